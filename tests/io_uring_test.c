@@ -1,5 +1,5 @@
-/* io_uring_test.c - what the engine on io_uring does in its own way: writing past the page cache, and keeping
- * locks until all is written. The contract of fairlead/io.h is tested with that of the engine on libuv. */
+/* io_uring_test.c - what the engine on io_uring does in its own way: writing past the page cache, keeping
+ * locks until all is written, and receiving. The contract of fairlead/io.h is tested with that of the engine on libuv. */
 #include "support/forbidden.h"
 #include "support/io_contract.h"
 #include "support/place.h"
@@ -16,8 +16,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* More than one window, and its end is within a block; much for one write. */
-enum { FILE_SIZE = 2500 * 1000, WRITE_MAX = 150 * 1000 };
+/* Its end is within a block; much for one write. */
+enum { FILE_SIZE = 2500 * 1000, BLOCK = 4096, WRITE_MAX = 36 * BLOCK };
 
 struct ringed {
     struct io_world world;
@@ -80,21 +80,36 @@ static bool has_direct_descriptor(void)
     return false;
 }
 
+/* As the log writes: with zeros up to the end of the block. */
+static void append(struct io_world *world, struct fl_io_file *file, char *twin, size_t at, size_t size,
+                   int byte)
+{
+    size_t whole = (at + size + BLOCK - 1) / BLOCK * BLOCK - at;
+    memset(twin + at, 0, whole);
+    memset(twin + at, byte, size);
+    assert_int_equal(io_write(world, file, twin + at, whole, at, true), whole);
+}
+
 static void test_a_used_file_keeps_what_lies_around_durable_writes(void **state)
 {
     struct io_world *world = *state;
-    char *twin, data[WRITE_MAX];
+    char *twin;
     struct fl_io_file *file = open_used(world, &twin);
     unsigned seed = 7;
     size_t at = 0;
     for (int k = 0; k < 900; k++) {
-        bool is_large = k / 100 % 2 == 1; /* So many that they go another way. */
-        size_t size = 1 + (size_t)rand_r(&seed) % (is_large || k % 8 == 0 ? WRITE_MAX : 900);
-        if (at + size > FILE_SIZE || k % 50 == 49)
-            at = (size_t)rand_r(&seed) % (FILE_SIZE - WRITE_MAX);
-        memset(data, k, size);
-        memset(twin + at, k, size);
-        assert_int_equal(io_write(world, file, data, size, at, k % 9 != 0), size);
+        size_t size = 1 + (size_t)rand_r(&seed) % (k % 8 == 0 ? WRITE_MAX : 900);
+        if (k % 7 == 0) /* A little before the last write, or behind it. */
+            at = (at > BLOCK ? at - BLOCK : 0) + (size_t)rand_r(&seed) % (2 * BLOCK);
+        if (at + size + BLOCK > FILE_SIZE || k % 50 == 49)
+            at = (size_t)rand_r(&seed) % (FILE_SIZE - WRITE_MAX - BLOCK);
+        if (k % 9 == 0) {
+            memset(twin + at, k, size);
+            assert_int_equal(io_write(world, file, twin + at, size, at, k % 2 == 0), size);
+        } else {
+            size = k % 11 == 0 ? BLOCK - at % BLOCK : size;
+            append(world, file, twin, at, size, k);
+        }
         at += size;
         if (k % 20 == 0)
             assert_same(world, file, twin, FILE_SIZE);
@@ -107,6 +122,36 @@ static void test_a_used_file_keeps_what_lies_around_durable_writes(void **state)
     assert_false(has_direct_descriptor());
 }
 
+/* Bytes that this process has read and written by calls of the system; those of a ring are not among them. */
+static unsigned long long count_bytes_called(void)
+{
+    char line[64];
+    unsigned long long count = 0;
+    FILE *file = fopen("/proc/self/io", "re");
+    while (file && fgets(line, sizeof line, file))
+        if (strncmp(line + 1, "char:", 5) == 0)
+            count += strtoull(line + 6, NULL, 10);
+    if (file)
+        (void)fclose(file);
+    return count;
+}
+
+static void test_a_log_is_written_without_a_thread_and_nothing_is_read(void **state)
+{
+    struct io_world *world = *state;
+    char *twin;
+    struct fl_io_file *file = open_used(world, &twin);
+    append(world, file, twin, 0, 100, 1);
+    unsigned long long before = count_bytes_called();
+    for (size_t k = 0; k < 20; k++)
+        append(world, file, twin, 100 + k * 100000, 100000, (int)k);
+    if (may_be_direct(world))
+        assert_in_range(count_bytes_called() - before, 0, BLOCK - 1);
+    assert_same(world, file, twin, FILE_SIZE);
+    io_close(world, file);
+    free(twin);
+}
+
 static void test_writes_at_once_into_one_block_all_count(void **state)
 {
     enum { COUNT = 200, SIZE = 30 };
@@ -114,13 +159,16 @@ static void test_writes_at_once_into_one_block_all_count(void **state)
     struct fl_io_op ops[COUNT] = {0};
     char *twin;
     struct fl_io_file *file = open_used(world, &twin);
+    char *data = malloc((size_t)COUNT * BLOCK);
     for (int k = 0; k < COUNT; k++) {
-        const struct fl_io_buffer buffer = {.data = twin + k * SIZE, .size = SIZE};
-        memset(twin + k * SIZE, k, SIZE);
+        const struct fl_io_buffer buffer = {.data = memset(data + k * BLOCK, k, BLOCK),
+                                            .size = (size_t)(BLOCK - k * SIZE % BLOCK)};
+        memset(twin + k * SIZE, k, buffer.size);
         world->io->vtable->write(world->io, &ops[k], file, &buffer, 1, (uint64_t)(k * SIZE), k % 3 != 0);
     }
     for (int k = 0; k < COUNT; k++)
-        assert_int_equal(world->io->vtable->wait(world->io, &ops[k]), SIZE);
+        assert_int_equal(world->io->vtable->wait(world->io, &ops[k]), BLOCK - k * SIZE % BLOCK);
+    free(data);
     assert_same(world, file, twin, FILE_SIZE);
     io_close(world, file);
     free(twin);
@@ -133,14 +181,13 @@ static void test_a_file_that_is_cut_and_grows_holds_zeros(void **state)
     struct fl_io_op op = {0};
     char *twin;
     struct fl_io_file *file = open_used(world, &twin);
-    assert_int_equal(io_write(world, file, "a", 1, 5000, true), 1);
+    append(world, file, twin, 5000, 1, 'a');
     world->io->vtable->truncate(world->io, &op, file, 4000);
     assert_int_equal(world->io->vtable->wait(world->io, &op), FL_OK);
     world->io->vtable->allocate(world->io, &op, file, 100000);
     assert_int_equal(world->io->vtable->wait(world->io, &op), FL_OK);
-    assert_int_equal(io_write(world, file, "b", 1, 6000, true), 1);
     memset(twin + 4000, 0, 96000);
-    twin[6000] = 'b';
+    append(world, file, twin, 6000, 1, 'b');
     assert_same(world, file, twin, 100000);
     io_close(world, file);
     free(twin);
@@ -158,8 +205,8 @@ static void write_for_ever(const struct io_world *world)
     if (own.io->vtable->wait(own.io, &op) != FL_OK)
         _exit(1);
     struct fl_io_file *file = open_used(&own, &twin);
-    for (;;)
-        (void)io_write(&own, file, twin, WRITE_MAX, 0, true);
+    for (uint64_t k = 0;; k++)
+        (void)io_write(&own, file, twin, WRITE_MAX, k % (FILE_SIZE / WRITE_MAX) * WRITE_MAX, true);
 }
 
 static void test_the_lock_of_a_process_that_was_killed_outlives_its_writes(void **state)
@@ -232,6 +279,99 @@ static void test_the_end_comes_with_the_last_bytes(void **state)
     io_server_close(&server);
 }
 
+/* A first small message makes it a stream that is received with multishot. */
+static int dial_and_greet(struct io_world *world, struct io_server *server, struct io_end *end,
+                          uint64_t credit)
+{
+    int client = dial(world, server, end);
+    world->io->vtable->add_credit(world->io, end->stream, credit - 100);
+    assert_int_equal(send(client, "a", 1, 0), 1);
+    io_await(world, &end->has_data);
+    io_turn(world);
+    return client;
+}
+
+static void test_an_end_or_a_reset_right_behind_bytes_is_told(void **state)
+{
+    struct io_world *world = *state;
+    struct io_server server;
+    io_server_open(world, &server, false);
+    for (int resets = 0; resets < 2; resets++) {
+        const struct linger linger = {.l_onoff = resets};
+        struct io_end end;
+        int client = dial_and_greet(world, &server, &end, 100000);
+        assert_int_equal(setsockopt(client, SOL_SOCKET, SO_LINGER, &linger, sizeof linger), 0);
+        assert_int_equal(send(client, "b", 1, 0), 1);
+        close(client);
+        io_await(world, resets ? &end.is_broken : &end.is_ended);
+        assert_in_range(end.size, 2 - resets, 2);
+        io_end_close(&end);
+    }
+    io_server_close(&server);
+}
+
+static void test_much_behind_little_comes_in_order_and_within_credit(void **state)
+{
+    struct io_world *world = *state;
+    struct io_server server;
+    char data[60000];
+    uint64_t beyond = 0;
+    for (size_t k = 0; k < sizeof data; k++)
+        data[k] = (char)(k % 251);
+    io_server_open(world, &server, false);
+    for (uint64_t credit = 16385; credit < sizeof data; credit += credit % 2 ? 1 : 8191) {
+        struct io_end end;
+        int client = dial_and_greet(world, &server, &end, credit);
+        assert_int_equal(send(client, data, sizeof data, 0), sizeof data);
+        close(client);
+        while (end.size < credit) {
+            end.has_data = false;
+            io_await(world, &end.has_data);
+        }
+        io_turn(world);
+        beyond += end.size - credit;
+        world->io->vtable->add_credit(world->io, end.stream, sizeof data);
+        io_await(world, &end.is_ended);
+        assert_int_equal(end.size, 1 + sizeof data);
+        assert_memory_equal(end.data + 1, data, sizeof data);
+        io_end_close(&end);
+    }
+    io_server_close(&server);
+    assert_int_equal(beyond, 0);
+}
+
+static void give_one_byte_once(void *context, const void *data, size_t size)
+{
+    struct io_end *end = context;
+    (void)data;
+    if (end->size == 0)
+        end->world->io->vtable->add_credit(end->world->io, end->stream, 1);
+    end->size += size;
+    end->has_data = end->size > 30000;
+}
+
+static void test_credit_given_amid_much_is_used_once(void **state)
+{
+    static const char data[60000];
+    const struct fl_io_buffer buffer = {.data = data, .size = sizeof data};
+    struct io_world *world = *state;
+    struct io_server server;
+    struct io_end client, end;
+    struct fl_io_op sent = {0};
+    const struct fl_io_stream_events events = {.on_data = give_one_byte_once, .context = &end};
+    io_server_open(world, &server, false);
+    io_connect(world, &server, &client, &end);
+    world->io->vtable->send(world->io, &sent, client.stream, &buffer, 1);
+    assert_int_equal(world->io->vtable->wait(world->io, &sent), FL_OK);
+    world->io->vtable->start(world->io, end.stream, &events, 30000);
+    io_await(world, &end.has_data);
+    io_turn(world);
+    io_end_close(&end);
+    io_end_close(&client);
+    io_server_close(&server);
+    assert_int_equal(end.size, 30001);
+}
+
 static void test_where_io_uring_is_forbidden_that_is_said_and_libuv_works(void **state)
 {
     int status;
@@ -261,6 +401,10 @@ int main(void)
         IO_TEST(test_writes_at_once_into_one_block_all_count),
         IO_TEST(test_a_file_that_is_cut_and_grows_holds_zeros),
         IO_TEST(test_the_end_comes_with_the_last_bytes),
+        IO_TEST(test_a_log_is_written_without_a_thread_and_nothing_is_read),
+        IO_TEST(test_an_end_or_a_reset_right_behind_bytes_is_told),
+        IO_TEST(test_much_behind_little_comes_in_order_and_within_credit),
+        IO_TEST(test_credit_given_amid_much_is_used_once),
         IO_TEST(test_the_lock_of_a_process_that_was_killed_outlives_its_writes),
         cmocka_unit_test(test_where_io_uring_is_forbidden_that_is_said_and_libuv_works),
     };

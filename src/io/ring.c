@@ -10,7 +10,6 @@
 
 #if FL__HAS_RING
 #include <errno.h>
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -265,13 +264,13 @@ static struct io_uring_sqe *next_work(struct fl__ring *ring, uint8_t operation, 
     return work;
 }
 
-void fl__ring_poll(struct fl__ring *ring, uint64_t tag, int descriptor)
+void fl__ring_poll(struct fl__ring *ring, uint64_t tag, int descriptor, uint16_t events)
 {
     struct io_uring_sqe *work = next_work(ring, IORING_OP_POLL_ADD, tag, descriptor);
 #if __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__
-    work->poll32_events = (uint32_t)POLLIN << 16;
+    work->poll32_events = (uint32_t)events << 16;
 #else
-    work->poll32_events = POLLIN;
+    work->poll32_events = events;
 #endif
 }
 
@@ -281,6 +280,17 @@ void fl__ring_receive(struct fl__ring *ring, uint64_t tag, int descriptor, size_
     work->len = size < FL__RING_BUFFER_SIZE ? (uint32_t)size : FL__RING_BUFFER_SIZE;
     work->flags = IOSQE_BUFFER_SELECT;
     work->ioprio = is_idle ? IORING_RECVSEND_POLL_FIRST : 0;
+}
+
+/* The kernel stops behind the piece that reaches the limit. Newer headers call its field `optlen`. */
+void fl__ring_receive_many(struct fl__ring *ring, uint64_t tag, int descriptor, size_t size)
+{
+    struct io_uring_sqe *work = next_work(ring, IORING_OP_RECV, tag, descriptor);
+    fl_assert(size > FL__RING_BUFFER_SIZE && size <= INT32_MAX);
+    work->len = FL__RING_BUFFER_SIZE;
+    work->file_index = (uint32_t)size - FL__RING_BUFFER_SIZE;
+    work->flags = IOSQE_BUFFER_SELECT;
+    work->ioprio = IORING_RECVSEND_POLL_FIRST | IORING_RECV_MULTISHOT;
 }
 
 void fl__ring_send(struct fl__ring *ring, uint64_t tag, int descriptor, const struct iovec *buffers,
@@ -350,5 +360,10 @@ void fl__ring_return(struct fl__ring *ring, const struct fl__ring_done *done)
 bool fl__ring_has_more(const struct fl__ring_done *done)
 {
     return (done->flags & IORING_CQE_F_SOCK_NONEMPTY) != 0;
+}
+
+bool fl__ring_goes_on(const struct fl__ring_done *done)
+{
+    return (done->flags & IORING_CQE_F_MORE) != 0;
 }
 #endif

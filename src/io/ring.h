@@ -46,11 +46,14 @@ void fl__ring_destroy(struct fl__ring *ring);
 FL_MUST_USE bool fl__ring_signal(struct fl__ring *ring, int descriptor);
 
 /* The next work is about `descriptor`. Sockets must be blocking ones: the kernel does the waiting. */
-/* Done when it is readable, once. */
-void fl__ring_poll(struct fl__ring *ring, uint64_t tag, int descriptor);
+/* Done when poll() would tell one of these events, once. */
+void fl__ring_poll(struct fl__ring *ring, uint64_t tag, int descriptor, uint16_t events);
 /* At most `size` bytes, which fl__ring_received() finds. It may end with -ENOBUFS: then all buffers are in
  * use. `is_idle`: nothing is expected to be there yet. */
 void fl__ring_receive(struct fl__ring *ring, uint64_t tag, int descriptor, size_t size, bool is_idle);
+/* The same again and again (multishot), `size` bytes at most in all, which is more than a buffer. Kernels before
+ * Linux 6.17 know no such limit: there it ends with -EINVAL. */
+void fl__ring_receive_many(struct fl__ring *ring, uint64_t tag, int descriptor, size_t size);
 /* May send less than all. */
 void fl__ring_send(struct fl__ring *ring, uint64_t tag, int descriptor, const struct iovec *buffers,
                    uint32_t count);
@@ -76,5 +79,7 @@ const void *fl__ring_received(struct fl__ring *ring, const struct fl__ring_done 
 void fl__ring_return(struct fl__ring *ring, const struct fl__ring_done *done);
 /* Whether more is there to be received than was taken. */
 bool fl__ring_has_more(const struct fl__ring_done *done);
+/* Whether the work is still under way, and will be done again. */
+bool fl__ring_goes_on(const struct fl__ring_done *done);
 
 #endif

@@ -9,6 +9,7 @@
 
 #if FL__HAS_RING
 #include <limits.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
@@ -42,7 +43,7 @@ static void hand_over(struct engine *engine, uint64_t wait_us)
     struct uring *uring = engine->uring;
     fl__uring_send_queued(uring);
     if (!uring->is_loop_watched)
-        fl__ring_poll(uring->ring, TAG_LOOP, uv_backend_fd(&engine->loop));
+        fl__ring_poll(uring->ring, TAG_LOOP, uv_backend_fd(&engine->loop), POLLIN);
     uring->is_loop_watched = true;
     fl__ring_enter(uring->ring, wait_us);
     engine->now = 0;
@@ -61,6 +62,9 @@ static void take_done(struct engine *engine)
             break;
         case TAG_RECEIVE:
             fl__uring_on_received(what, &done);
+            break;
+        case TAG_HANG_UP:
+            fl__uring_on_hang_up(what);
             break;
         case TAG_SEND:
             fl__uring_on_sent(what, done.result);

@@ -4,14 +4,13 @@
  * costs a thread that waits, and a page that is copied, marked, found again and written. Instead, the kernel
  * is given whole blocks here, which go to the disk as they are, and nobody waits.
  *
- * The blocks come from a window: a piece of the file in memory, the same as on the disk. What is written is
- * put there first; so the block in which it ends keeps what is behind. A thread reads the window, once for
- * many writes.
+ * The log fills each write up to the end of a block, and begins the next one in that block or right behind
+ * it. So one block of the file is all that has to be in memory, and nothing is read. A window has this block,
+ * and room in which the next write is put together.
  *
- * While a file has a window, that is what is in the file. So changes of one file are carried out one after
- * the other, and any but a durable write within the window ends it. Files that cannot be written so are
- * written as on libuv. And so is a file as long as much is written at a time: a thread that copies, and waits
- * for the disk, then costs less time than it saves the loop.
+ * A write that does not continue the last one is done as on libuv, which also syncs all that came before it,
+ * and then opens the window. While a file has a window, the block in it is the one on the disk. So changes of
+ * one file are carried out one after the other, and any other change closes the window.
  *
  * A process may end while the kernel still writes for it. The next one must not begin with a log that changes
  * under its hands: so the ring keeps the locks of the data directories, and they are free only when all that
@@ -27,21 +26,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define BLOCK ((uint64_t)4096) /* A multiple of what disks ask for. */
-#define WINDOW_SIZE ((uint64_t)1 << 20)
-#define MUCH ((uint64_t)48 << 10)
-#define USUAL_PART 8 /* By such a part of the difference each write changes what is usual. */
+#define BLOCK ((uint64_t)FL__BLOCK_SIZE)
+#define ROOM_SIZE ((uint64_t)2 << 20)   /* More is copied by a thread: the loop has no time for it. */
 #define FILE_SIZE_MIN ((off_t)64 << 10) /* Small files are written rarely. */
-#define RESTED 1000 /* A window that was not used for so many writes may go to another file. */
+#define RESTED 32 /* A window that was not used for so many writes may go to another file. */
 
 static uint64_t block_begin(uint64_t offset)
 {
     return offset / BLOCK * BLOCK;
-}
-
-static uint64_t block_end(uint64_t offset)
-{
-    return block_begin(offset + BLOCK - 1);
 }
 
 static uint64_t end_of(const struct file_request *request)
@@ -62,73 +54,63 @@ static void close_window(struct window *window)
         close(window->descriptor);
     window->file = NULL;
     window->descriptor = 0;
-    window->size = 0;
+    window->end = 0;
 }
 
 void fl__windows_release(struct uring *uring)
 {
     for (int k = 0; k < FL__WINDOW_COUNT; k++) {
         close_window(&uring->windows[k]);
-        free(uring->windows[k].data);
+        free(uring->windows[k].room);
     }
 }
 
-/* The file's, or the one that has rested the longest. NULL: all are in use, or there is no memory. They do
- * not go from file to file with each write: to read one costs more than it saves then. */
+/* The file's, or the first that is free. NULL: all are in use, or there is no memory. They do not go from
+ * file to file with each write: to open one costs more than it saves then. */
 static struct window *window_for(struct fl_io_file *file, struct uring *uring)
 {
     struct window *found = file->window;
-    for (int k = 0; k < FL__WINDOW_COUNT && !file->window; k++) {
+    uring->windows_used++;
+    for (int k = 0; k < FL__WINDOW_COUNT && !found; k++) {
         struct window *window = &uring->windows[k];
         bool has_rested = uring->windows_used - window->used_at > RESTED;
-        bool is_free = !window->file || (has_rested && !window->file->is_changing);
-        if (is_free && (!found || window->used_at < found->used_at))
+        if (!window->file || (has_rested && !window->file->is_changing))
             found = window;
     }
-    if (!found || (!found->data && posix_memalign((void **)&found->data, BLOCK, WINDOW_SIZE) != 0))
+    if (!found || (!found->room && posix_memalign((void **)&found->room, BLOCK, ROOM_SIZE) != 0))
         return NULL;
     if (found->file != file)
         close_window(found);
     found->file = file;
-    found->used_at = ++uring->windows_used;
+    found->used_at = uring->windows_used;
     file->window = found;
     return found;
 }
 
-static bool reads_all(int descriptor, char *data, size_t size, uint64_t offset)
-{
-    for (size_t done = 0; done < size;) {
-        ssize_t n = pread(descriptor, data + done, size - done, (off_t)(offset + done));
-        if (n <= 0)
-            return false;
-        done += (size_t)n;
-    }
-    return true;
-}
-
 /* On a worker's thread. The descriptor is one more for the same file: reads go on by way of the page cache.
- * What that holds of the window is given up, or each write would have to see to it. */
-static int64_t perform_load(struct file_request *request)
+ * What that holds from here on is given up, or each write would have to see to it. */
+static void open_window(struct window *window, int descriptor, uint64_t end)
 {
-    struct window *window = request->file->window;
     struct stat stat;
     char path[64];
-    int descriptor = request->file->descriptor;
+    if (fstat(descriptor, &stat) != 0 || stat.st_size < FILE_SIZE_MIN || (uint64_t)stat.st_size <= end)
+        return;
     snprintf(path, sizeof path, "/proc/self/fd/%d", descriptor);
-    if (window->descriptor == 0)
+    if (window->descriptor <= 0)
         window->descriptor = open(path, O_WRONLY | O_DIRECT | O_CLOEXEC);
-    if (window->descriptor < 0 || fstat(descriptor, &stat) != 0 || stat.st_size < FILE_SIZE_MIN)
-        return FL_EIO;
-    uint64_t begin = block_begin(request->offset), end = block_begin((uint64_t)stat.st_size);
-    if (end < block_end(end_of(request)))
-        return FL_EIO;
-    size_t size = end - begin < WINDOW_SIZE ? (size_t)(end - begin) : WINDOW_SIZE;
-    if (!reads_all(descriptor, window->data, size, begin))
-        return FL_EIO;
-    (void)posix_fadvise(descriptor, (off_t)begin, (off_t)size, POSIX_FADV_DONTNEED);
-    window->begin = begin;
-    window->size = size;
-    return FL_OK;
+    if (window->descriptor <= 0 || pread(descriptor, window->last, BLOCK, (off_t)(end - BLOCK)) != BLOCK)
+        return;
+    (void)posix_fadvise(descriptor, (off_t)(end - BLOCK), 0, POSIX_FADV_DONTNEED);
+    window->file_size = (uint64_t)stat.st_size;
+    window->end = end;
+}
+
+static int64_t perform_first(struct file_request *request)
+{
+    int64_t result = fl__file_perform_write(request);
+    if (result >= 0)
+        open_window(request->file->window, request->file->descriptor, end_of(request));
+    return result;
 }
 
 /* -------------------------------------------------------------------------------------------------- locks */
@@ -141,81 +123,64 @@ void fl__uring_lock(struct engine *engine, struct fl_io_file *file)
 
 /* ------------------------------------------------------------------------------------------------ changes */
 
-static void write_plainly(struct file_request *request)
+static void change_plainly(struct file_request *request)
 {
     if (request->file->window)
         close_window(request->file->window);
-    request->then = NULL;
-    request->perform = fl__file_perform_write;
     fl__file_work(request);
 }
 
-static void write_blocks(struct file_request *request)
+static void write_blocks(struct file_request *request, struct window *window)
 {
-    struct window *window = request->file->window;
-    uint64_t begin = block_begin(request->offset), end = block_end(end_of(request));
-    char *to = window->data + (request->offset - window->begin);
+    uint64_t begin = block_begin(request->offset);
+    size_t size = request->offset - begin;
+    memcpy(window->room, window->last, size);
     for (uint32_t k = 0; k < request->buffer_count; k++) {
-        memcpy(to, request->buffers[k].data, request->buffers[k].size);
-        to += request->buffers[k].size;
+        memcpy(window->room + size, request->buffers[k].data, request->buffers[k].size);
+        size += request->buffers[k].size;
     }
+    memcpy(window->last, window->room + size - BLOCK, BLOCK);
+    window->end = begin + size;
     fl__ring_write(request->base.engine->uring->ring, (uintptr_t)request | TAG_WRITE, window->descriptor,
-                   window->data + (begin - window->begin), end - begin, begin);
-}
-
-static void on_loaded(struct file_request *request)
-{
-    if (request->result == FL_OK) {
-        write_blocks(request);
-        return;
-    }
-    request->file->is_plain = true;
-    write_plainly(request);
+                   window->room, size, begin);
 }
 
 /* What the kernel would not write so, or not wholly, the page cache takes; and it says what is wrong. */
 void fl__uring_on_written(struct file_request *request, int64_t result)
 {
     uint64_t end = end_of(request);
-    bool is_whole = result == (int64_t)(block_end(end) - block_begin(request->offset));
-    if (is_whole) {
+    if (result == (int64_t)(end - block_begin(request->offset))) {
         fl__file_count_written(request->base.engine);
         fl__file_finish(request, (int64_t)(end - request->offset));
     } else if (result >= 0 || result == -EINVAL || result == -EOPNOTSUPP || result == -EAGAIN) {
         request->file->is_plain = true;
-        write_plainly(request);
+        change_plainly(request);
     } else {
         close_window(request->file->window);
         fl__file_finish(request, fl__engine_error((int)result));
     }
 }
 
-/* It does not change with each write: to read a window costs more than one saves. */
-static bool takes_much(struct fl_io_file *file, uint64_t size)
+static bool continues(const struct window *window, uint64_t offset, uint64_t end)
 {
-    file->usual = file->usual - file->usual / USUAL_PART + size / USUAL_PART;
-    file->takes_much = file->usual > (file->takes_much ? MUCH / 2 : MUCH);
-    return file->takes_much;
+    return window->end > 0 && offset >= window->end - BLOCK && offset <= window->end &&
+           end <= window->file_size;
 }
 
 static void begin_change(struct file_request *request)
 {
-    struct fl_io_file *file = request->file;
-    uint64_t begin = block_begin(request->offset), end = request->durable ? block_end(end_of(request)) : 0;
-    bool is_plain = file->is_plain || request->base.engine->uring->is_plain;
-    bool is_small = request->durable && !is_plain && end > begin && !takes_much(file, end - begin) &&
-                    end - begin <= WINDOW_SIZE;
-    struct window *window = is_small ? window_for(file, request->base.engine->uring) : file->window;
-    if (!is_small || !window) {
-        if (window)
-            close_window(window);
-        fl__file_work(request);
-    } else if (begin >= window->begin && end <= window->begin + window->size) {
-        write_blocks(request);
+    struct uring *uring = request->base.engine->uring;
+    uint64_t offset = request->offset, end = request->durable ? end_of(request) : 0;
+    bool fits = end > offset && end % BLOCK == 0 && end - block_begin(offset) <= ROOM_SIZE;
+    bool is_plain = !fits || request->file->is_plain || uring->is_plain;
+    struct window *window = is_plain ? NULL : window_for(request->file, uring);
+    if (!window) {
+        change_plainly(request);
+    } else if (continues(window, offset, end)) {
+        write_blocks(request, window);
     } else {
-        window->size = 0;
-        request->perform = perform_load;
-        request->then = on_loaded;
+        window->end = 0;
+        request->perform = perform_first;
         fl__file_work(request);
     }
 }

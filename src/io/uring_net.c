@@ -1,19 +1,26 @@
 /* uring_net.c - what goes in and out of a connection, on io_uring.
  *
- * Connections come to be as on libuv, which keeps their descriptors. The kernel is then asked to receive, one
- * piece at a time and never more than there is credit for, and to send: all that one turn has for a stream is
- * one piece of work, and the next waits for it, so that nothing overtakes. */
+ * Connections come to be as on libuv, which keeps their descriptors. The kernel is then asked to receive, never
+ * more than there is credit for, and to send: all that one turn has for a stream is one piece of work, and the
+ * next waits for it, so that nothing overtakes.
+ *
+ * Where little comes at a time, one piece of work receives many times (multishot). Some kernels then miss an
+ * end that arrives together with the last bytes. So such a stream is also watched for its end, and from
+ * there on it is received piece by piece. */
 #include "engine.h"
 #include "ring.h"
 
 #if FL__HAS_RING
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
 /* Buffers of one piece of work. */
 enum { VECTOR_MAX = 256 };
+/* Bytes of one multishot: all streams share the buffers. */
+enum { MULTISHOT_MAX = 4 * FL__RING_BUFFER_SIZE };
 
 static uint64_t tag_of(struct fl_io_stream *stream, uint64_t kind)
 {
@@ -40,7 +47,7 @@ static int descriptor_of(struct fl_io_stream *stream)
 
 static void release_if_done(struct fl_io_stream *stream)
 {
-    if (!stream->is_receiving && !stream->is_sending)
+    if (!stream->is_receiving && !stream->is_sending && !stream->is_watched)
         fl__stream_release(stream);
 }
 
@@ -80,10 +87,36 @@ static void leave_queue(struct fl_io_stream *stream)
 
 void fl__uring_receive(struct fl_io_stream *stream)
 {
-    size_t size = stream->credit < FL__RING_BUFFER_SIZE ? (size_t)stream->credit : FL__RING_BUFFER_SIZE;
+    struct uring *uring = stream->engine->uring;
+    size_t size = stream->credit < MULTISHOT_MAX ? (size_t)stream->credit : MULTISHOT_MAX;
+    int descriptor = descriptor_of(stream);
     stream->is_receiving = true;
-    fl__ring_receive(stream->engine->uring->ring, tag_of(stream, TAG_RECEIVE), descriptor_of(stream), size,
-                     stream->is_idle);
+    stream->is_multishot = stream->brings_little && size > FL__RING_BUFFER_SIZE && !stream->has_hung_up &&
+                           !uring->lacks_multishot;
+    if (!stream->is_multishot) {
+        fl__ring_receive(uring->ring, tag_of(stream, TAG_RECEIVE), descriptor, size, stream->is_idle);
+        return;
+    }
+    fl__ring_receive_many(uring->ring, tag_of(stream, TAG_RECEIVE), descriptor, size);
+    if (!stream->is_watched)
+        fl__ring_poll(uring->ring, tag_of(stream, TAG_HANG_UP), descriptor, POLLRDHUP);
+    stream->is_watched = true;
+}
+
+/* The kernel does not always find a multishot that is at work: so this follows each of its pieces, too. */
+static void maybe_end_multishot(struct fl_io_stream *stream)
+{
+    if (stream->is_receiving && stream->is_multishot && (stream->has_hung_up || stream->is_closing))
+        fl__ring_cancel(stream->engine->uring->ring, tag_of(stream, TAG_RECEIVE));
+}
+
+void fl__uring_on_hang_up(struct fl_io_stream *stream)
+{
+    stream->is_watched = false;
+    stream->has_hung_up = true;
+    maybe_end_multishot(stream);
+    if (stream->is_closing)
+        release_if_done(stream);
 }
 
 /* Where a whole buffer came there is much: the rest is taken in one large piece. */
@@ -97,26 +130,36 @@ static void receive_rest(struct fl_io_stream *stream)
         fl__stream_take(stream, stream->engine->receive, received);
 }
 
+static void take_piece(struct fl_io_stream *stream, const struct fl__ring_done *done, const void *data)
+{
+    stream->is_idle = !fl__ring_has_more(done);
+    stream->brings_little = stream->is_idle && done->result > 0 && done->result < FL__RING_BUFFER_SIZE;
+    bool is_unknown = stream->is_multishot && done->result == -EINVAL;
+    stream->engine->uring->lacks_multishot |= is_unknown;
+    bool is_refused = is_unknown || done->result == -ECANCELED || done->result == -ENOBUFS ||
+                      done->result == -EINTR || done->result == -EAGAIN;
+    if (!is_refused)
+        fl__stream_take(stream, data, done->result);
+    if (done->result == FL__RING_BUFFER_SIZE && !stream->is_idle && !fl__ring_goes_on(done))
+        receive_rest(stream);
+}
+
+/* It counts as receiving until the owner has all. Else credit that the owner gives meanwhile would be promised
+ * to the kernel, and used for the rest as well. */
 void fl__uring_on_received(struct fl_io_stream *stream, const struct fl__ring_done *done)
 {
     struct fl__ring *ring = stream->engine->uring->ring;
-    const void *data = fl__ring_received(ring, done);
-    stream->is_receiving = false;
-    if (stream->is_closing) {
-        if (done->result > 0)
-            reset_other_end(stream);
-        fl__ring_return(ring, done);
-        release_if_done(stream);
-        return;
-    }
-    stream->is_idle = !fl__ring_has_more(done);
-    bool is_refused = done->result == -ENOBUFS || done->result == -EINTR || done->result == -EAGAIN;
-    if (!is_refused)
-        fl__stream_take(stream, data, done->result);
+    if (!stream->is_closing)
+        take_piece(stream, done, fl__ring_received(ring, done));
+    else if (done->result > 0)
+        reset_other_end(stream);
     fl__ring_return(ring, done);
-    if (done->result == FL__RING_BUFFER_SIZE && !stream->is_idle)
-        receive_rest(stream);
-    fl__stream_receive(stream);
+    stream->is_receiving = fl__ring_goes_on(done);
+    maybe_end_multishot(stream);
+    if (stream->is_closing)
+        release_if_done(stream);
+    else
+        fl__stream_receive(stream);
 }
 
 /* ------------------------------------------------------------------------------------------------ sending */
@@ -256,6 +299,8 @@ void fl__uring_close(struct fl_io_stream *stream)
         fl__op_complete(stream->engine, stream->shutdown_op, FL_ECANCELED);
     if (stream->is_receiving)
         fl__ring_cancel(ring, tag_of(stream, TAG_RECEIVE));
+    if (stream->is_watched)
+        fl__ring_cancel(ring, tag_of(stream, TAG_HANG_UP));
     if (stream->is_sending)
         fl__ring_cancel(ring, tag_of(stream, TAG_SEND));
     else
