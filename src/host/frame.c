@@ -91,6 +91,8 @@
 #include "host.h"
 
 #include <string.h>
+
+#define XXH_INLINE_ALL
 #include <xxhash.h>
 
 #define MAGIC "FAIRLEAD"
@@ -449,8 +451,10 @@ int fl__frame_get_message(const struct fl__frame *frame, struct fl__message_spac
     uint64_t *const numbers[] = {&out->from, &out->to,        &out->term,  &out->boot,
                                  &out->prev, &out->prev_term, &out->last,  &out->commit,
                                  &out->held, &out->number,    &out->round, &out->stamp};
-    for (size_t k = 0; k < sizeof numbers / sizeof *numbers; k++)
-        *numbers[k] = fl__cursor_number(&cursor, 8);
+    const size_t number_count = sizeof numbers / sizeof *numbers;
+    const uint8_t *at = fl__cursor_bytes(&cursor, 8 * number_count);
+    for (size_t k = 0; at && k < number_count; k++)
+        *numbers[k] = fl__load64(at + 8 * k);
     out->granted = flags & MESSAGE_GRANTED;
     out->rejected = flags & MESSAGE_REJECTED;
     out->outline.present = flags & MESSAGE_OUTLINE;

@@ -12,6 +12,8 @@
  * Its checksum is taken once, when the entry is made; the log and the frames carry it along. */
 #include "log.h"
 #include <string.h>
+
+#define XXH_INLINE_ALL
 #include <xxhash.h>
 
 static struct fl__entry *allocate(struct fl__slab **slab, size_t body_size)

@@ -23,6 +23,8 @@
  *      Everything before that offset of that segment was durable when the mark was written. */
 #include "records.h"
 #include <string.h>
+
+#define XXH_INLINE_ALL
 #include <xxhash.h>
 
 static const uint32_t magic_head = 0x68724c46, magic_tail = 0x74724c46;

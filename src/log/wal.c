@@ -350,16 +350,16 @@ static void on_kept(void *context, int error)
 
 static void start_batch(struct fl__wal *wal)
 {
-    uint64_t need;
-    uint32_t count = fl__wal_measure(wal, &need);
     if (wal->is_writing || wal->is_noting || wal->is_installing || wal->is_failed)
         return;
     if (wal->install.index > 0) {
         start_install(wal);
         return;
     }
-    if (count == 0 && !wal->wants_mark)
+    if (wal->queued.count == 0 && !wal->wants_mark)
         return;
+    uint64_t need;
+    uint32_t count = fl__wal_measure(wal, &need);
     if (!find_segment(wal, need))
         return;
     if (!fl__batch_begin(&wal->batch, need, count + 1)) {
