@@ -213,6 +213,36 @@ static void test_entries_that_take_long_are_applied_one_in_a_turn(void **state)
     nodes_end(&nodes);
 }
 
+static uint32_t prefetched[3][300]; /* Each node's commands, at the places that they were shown for. */
+
+static void note_prefetched(void *state, const struct fl_io_buffer *commands, uint32_t count)
+{
+    const struct nodes_host *host = state;
+    assert_in_range(count, 1, FL_PREFETCH_MAX);
+    assert_in_range(host->count + count, 1, 300);
+    for (uint32_t k = 0; k < count; k++)
+        memcpy(&prefetched[host - host->nodes->hosts][host->count + k], commands[k].data, sizeof(uint32_t));
+}
+
+static void test_a_machine_is_shown_the_commands_that_it_applies_next(void **state)
+{
+    struct nodes nodes;
+    (void)state;
+    nodes_init(&nodes, 3, 1);
+    nodes.prefetch = note_prefetched;
+    nodes.options.cache_size = 1 << 20;
+    nodes_open_all(&nodes);
+    nodes_await_leader(&nodes);
+    propose_everywhere(&nodes, 100);
+    nodes_run(&nodes, 2 * NODES_SECOND);
+    for (uint32_t n = 0; n < 3; n++) {
+        assert_int_equal(nodes.hosts[n].count, 300);
+        assert_memory_equal(prefetched[n], nodes.hosts[n].list, sizeof prefetched[n]);
+        assert_int_equal(nodes.hosts[n].foreseen, 0);
+    }
+    nodes_end(&nodes);
+}
+
 static void test_a_leader_that_dies_takes_nothing_acknowledged_with_it(void **state)
 {
     struct nodes nodes;
@@ -729,6 +759,7 @@ int main(void)
         cmocka_unit_test(test_after_hours_without_any_node_the_clock_is_right_at_once),
         cmocka_unit_test(test_a_node_whose_wall_clock_is_far_ahead_does_not_take_the_others_with_it),
         cmocka_unit_test(test_entries_that_take_long_are_applied_one_in_a_turn),
+        cmocka_unit_test(test_a_machine_is_shown_the_commands_that_it_applies_next),
         cmocka_unit_test(test_a_leader_that_dies_takes_nothing_acknowledged_with_it),
         cmocka_unit_test(test_power_that_fails_everywhere_takes_nothing_acknowledged),
         cmocka_unit_test(test_processes_that_die_in_their_first_moments_leave_nothing_to_be_lost),

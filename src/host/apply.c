@@ -229,6 +229,23 @@ static void look_ahead(struct fl_node *node, struct fl_entry *view)
         view->coming = fl__entry_data(coming, &view->coming_size);
 }
 
+/* Shows the machine the next commands, as far as they are at hand. */
+static void prefetch(struct fl_node *node)
+{
+    const struct fl__applier *applier = &node->applier;
+    struct fl_io_buffer commands[FL_PREFETCH_MAX];
+    uint32_t count = 0;
+    for (fl_index k = 1; k <= FL_PREFETCH_MAX && applier->applied + k <= applier->commit; k++) {
+        const struct fl__entry *entry = find_entry(node, applier->applied + k);
+        if (!entry)
+            break;
+        commands[count].data = fl__entry_data(entry, &commands[count].size);
+        count += entry->kind == FL_ENTRY_COMMAND;
+    }
+    if (count > 0)
+        node->machine.prefetch(node->machine.state, commands, count);
+}
+
 /* Hands the entry to the machine, for the first time or again. */
 static void hand_out(struct fl_node *node)
 {
@@ -249,7 +266,8 @@ static void hand_out(struct fl_node *node)
         .level = fl__level_at(node, entry->index),
         .wall_us = applier->time_us + (uint64_t)fl__wall_at(&node->wall, entry->index),
     };
-    look_ahead(node, &view);
+    if (!node->machine.prefetch)
+        look_ahead(node, &view);
     applier->applying = FL__APPLYING_NOW;
     node->machine.apply(node->machine.state, &view, applier->request);
     if (applier->applying == FL__APPLYING_NOW)
@@ -371,7 +389,8 @@ void fl__apply_some(struct fl_node *node)
             fl__node_wake(node);
             break;
         }
-        count++;
+        if (count++ % FL_PREFETCH_MAX == 0 && node->machine.prefetch)
+            prefetch(node);
         if (applier->applying == FL__APPLYING_AGAIN) {
             hand_out(node);
             continue;

@@ -186,11 +186,21 @@ static void maybe_resize(struct fl__map *map)
     }
 }
 
-/* The items lie anywhere in memory, and to wait for each takes longer than to move it. */
-static void fetch_ahead(const struct fl__buckets *old, uint64_t bucket)
+/* Items lie anywhere in memory, and to wait for each takes longer than to move or to copy it. So a walk through
+ * the buckets up to `end` has the first item of a later bucket fetched, and the second of a nearer one.
+ * Unless it is inlined, gcc takes it for a function without effect. */
+static inline __attribute__((always_inline)) void fetch_ahead(const struct fl__buckets *buckets,
+                                                              uint64_t bucket, uint64_t end)
 {
-    if (bucket + AHEAD_BUCKETS < (uint64_t)1 << old->bits)
-        __builtin_prefetch(*bucket_at(old, bucket + AHEAD_BUCKETS), 1);
+    if (bucket + AHEAD_BUCKETS >= bucket_of(buckets, end))
+        return;
+    __builtin_prefetch(*bucket_at(buckets, bucket + AHEAD_BUCKETS));
+    const struct fl__item *nearer = *bucket_at(buckets, bucket + AHEAD_BUCKETS / 2);
+    if (nearer == NULL)
+        return;
+    __builtin_prefetch(nearer->next);
+    __builtin_prefetch(nearer->data + nearer->capacity / 2);
+    __builtin_prefetch(nearer->data + nearer->capacity);
 }
 
 /* Moves the items of one bucket of the table with fewer buckets. They come in order, so each bucket of main
@@ -206,7 +216,7 @@ static bool move_bucket(struct fl__map *map)
 
     struct fl__item **head = NULL, **tail = NULL;
     for (; bucket < bucket_end; bucket++) {
-        fetch_ahead(old, bucket);
+        fetch_ahead(old, bucket, FL__HASH_END);
         struct fl__item *next;
         for (struct fl__item *item = *bucket_at(old, bucket); item != NULL; item = next) {
             next = item->next;
@@ -293,16 +303,10 @@ struct fl__item **fl__map_find(const struct fl__map *map, uint64_t hash, struct 
     return link;
 }
 
-void fl__map_fetch_bucket(const struct fl__map *map, uint64_t hash)
+struct fl__item *const *fl__map_bucket(const struct fl__map *map, uint64_t hash)
 {
     const struct fl__buckets *buckets = table_of(map, hash);
-    __builtin_prefetch(bucket_at(buckets, bucket_of(buckets, hash)));
-}
-
-void fl__map_fetch_item(const struct fl__map *map, uint64_t hash)
-{
-    const struct fl__buckets *buckets = table_of(map, hash);
-    __builtin_prefetch(*bucket_at(buckets, bucket_of(buckets, hash)));
+    return bucket_at(buckets, bucket_of(buckets, hash));
 }
 
 struct fl__item *fl__map_seek(const struct fl__map *map, uint64_t position)
@@ -310,6 +314,7 @@ struct fl__item *fl__map_seek(const struct fl__map *map, uint64_t position)
     while (position < FL__HASH_END) {
         const struct fl__buckets *buckets = table_of(map, position);
         uint64_t bucket = bucket_of(buckets, position);
+        fetch_ahead(buckets, bucket, buckets == &map->main ? map->frontier : FL__HASH_END); /* M2 */
         for (struct fl__item *item = *bucket_at(buckets, bucket); item != NULL; item = item->next) {
             if (item->hash >= position)
                 return item;

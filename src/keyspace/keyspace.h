@@ -6,13 +6,14 @@
  *   number.c glob.c    text to integers and back; patterns
  *   decimal.c          numbers with a point, exactly
  *   utf8.c json.c      what of a text can be shown as it is; texts in JSON
- *   link.c             linked lists
+ *   link.c             linked lists: link.h
  *   resp.c reply.c     requests: bytes received to arguments; replies: values to bytes, in RESP2 and RESP3
  *   command.c          finds a call's row in the command table, and says what is wrong with a call
  *   payload.c          the format of a log entry's data: a tick, one command, or a transaction
  *   keymap.c           the hash table: keys in the order of a replicated hash
  *   deadline.c         when keys expire: heaps
  *   store.c            the keyspace: applies entries, answers reads, expires keys
+ *   prefetch.c         has the processor fetch the keys of several commands at once
  *   sum.c              a hash of the whole state
  *   forecast.c         what a call would take, before it runs
  *   walk.c load.c      the whole state as bytes, written beside running writes, and read back
@@ -57,21 +58,7 @@
 /* The code that ends the errors of whatever is larger than these: FL__CODE_TOO_BIG. */
 #define FL__TOO_BIG " [FL3006]"
 
-/* ------------------------------------------------------------------------------------------------- link.c */
-
-/* The head of a circular list, or an element within another struct. Who is in no list points to itself. */
-struct fl__link {
-    struct fl__link *next, *previous;
-};
-
-void fl__link_init(struct fl__link *link);
-bool fl__link_is_alone(const struct fl__link *link);
-void fl__link_remove(struct fl__link *link);
-/* At the end; no effect on who is in a list. */
-void fl__link_append(struct fl__link *head, struct fl__link *link);
-/* Moves everything from one list to another, so that what is put back into the first is not met again. */
-void fl__link_take_all(struct fl__link *from, struct fl__link *to);
-#define fl__container(pointer, type, member) ((type *)(void *)((char *)(pointer)-offsetof(type, member)))
+#include "link.h"
 
 /* ----------------------------------------------------------------------------------------------- number.c */
 
@@ -535,7 +522,6 @@ struct fl__context {
     uint32_t level;        /* As there. */
     uint64_t seed;
     fl_index index;
-    struct fl__bytes coming; /* As in struct fl_entry; empty: nothing is known. */
     /* Answers the k-th hole of a transaction (from 0) into `reply`, in order. Called only if a reply is
      * wanted; NULL: an error stands in its place. */
     void (*hole)(void *owner, uint32_t k, struct fl__reply *reply);
@@ -593,6 +579,10 @@ void fl__store_listen(struct fl__store *store, const struct fl__store_listener *
  *                every later call on the store returns FL_ENOMEM or an error reply. */
 FL_MUST_USE int fl__store_apply(struct fl__store *store, const struct fl__context *context,
                                 struct fl__bytes data, struct fl__reply *reply);
+
+/* Makes applying these entries quicker, if that comes next. Their data may be damaged. */
+#define FL__PREFETCH_MAX 32
+void fl__store_prefetch(const struct fl__store *store, const struct fl__bytes *entries, uint32_t count);
 
 /* Answers a READ command from the state as it is, by the log's clock. The call has passed
  * fl__command_find(). `seed` is what chance is made of, if the command leaves something to it (RANDOMKEY). */

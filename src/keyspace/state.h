@@ -55,10 +55,8 @@ void fl__map_give(struct fl__map *map, struct fl__item *item);
  * NULL: no memory, nothing changed. */
 struct fl__item *fl__map_replace(struct fl__map *map, struct fl__item **link, uint32_t value_size, bool spare,
                                  bool keeps_value);
-/* Fetch from memory what fl__map_find() will need for this hash: first its bucket, and a while later, when
- * that has come, the item behind it. */
-void fl__map_fetch_bucket(const struct fl__map *map, uint64_t hash);
-void fl__map_fetch_item(const struct fl__map *map, uint64_t hash);
+/* Where fl__map_find() begins to look for this hash. */
+struct fl__item *const *fl__map_bucket(const struct fl__map *map, uint64_t hash);
 /* Makes a table for so many keys, which will come in their order, and before all others: in a small one, most
  * would lie in one bucket. `expected` is set, and for the caller to clear at their end. */
 void fl__map_expect(struct fl__map *map, uint64_t count);
@@ -124,7 +122,6 @@ struct fl__tokens {
     struct fl__token_walk *walk; /* The picture's way through them; NULL: it has none to write. */
 };
 
-#define FL__COMING 4
 #define FL__READY_MAX 128
 
 /* Keys that came into being in the entry that runs, if it serves those who wait: their hashes. */
@@ -167,9 +164,6 @@ struct fl__store {
     uint64_t flushed_memory; /* About what their trees take: see fl__store_memory(). */
     struct fl__payload_reader reader;
     uint64_t hash_seed;
-    /* Hashes of keys whose buckets are being fetched, one after the other; above each, its database. */
-    uint64_t coming[FL__COMING];
-    uint32_t coming_at;
     uint64_t clock_us;
     int64_t
         wall_ahead_ms; /* In whole milliseconds, so that both clocks pass from one to the next together. */

@@ -664,19 +664,6 @@ int fl__store_run(struct fl__store *store, const struct fl__context *context, st
     return error;
 }
 
-/* A large keyspace is in memory and not in the processor's caches. Each key is asked for twice before its
- * command comes: for its bucket now, and some entries later for the item in there. */
-static void foresee(struct fl__store *store, struct fl__bytes data)
-{
-    uint32_t database;
-    struct fl__bytes key = fl__payload_key(data, &database);
-    uint64_t *next = &store->coming[store->coming_at++ % FL__COMING];
-    fl__map_fetch_item(&store->bases[*next >> FL__HASH_BITS]->map, *next & (FL__HASH_END - 1));
-    const uint64_t hash = key.data != NULL ? fl__store_hash_key(store, key) : 0;
-    fl__map_fetch_bucket(&store->bases[database]->map, hash);
-    *next = hash | (uint64_t)database << FL__HASH_BITS;
-}
-
 int fl__store_apply(struct fl__store *store, const struct fl__context *context, struct fl__bytes data,
                     struct fl__reply *reply)
 {
@@ -687,8 +674,6 @@ int fl__store_apply(struct fl__store *store, const struct fl__context *context, 
     fl__store_bring_clocks(store, context->time_us, context->wall_ahead_us);
     if (context->index > store->index)
         store->index = context->index;
-    if (context->coming.size > 0)
-        foresee(store, context->coming);
 
     int error = data.size == 0 ? FL_OK : fl__payload_check(data);
     bool has_calls = data.size > 0 && error == FL_OK;

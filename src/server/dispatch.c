@@ -187,7 +187,6 @@ static void apply_entry(struct fl_server *server, const struct fl_entry *entry, 
         .level = entry->level,
         .seed = entry->seed,
         .index = entry->index,
-        .coming = {entry->coming, entry->coming_size},
         .hole = fl__transaction_hole,
         .answered = fl__stats_answered,
         .selected = fl__transaction_selected,
@@ -209,6 +208,16 @@ static void apply_entry(struct fl_server *server, const struct fl_entry *entry, 
         fl__error(reply, FL__CODE_ANSWER_LOST,
                   "written, but its answer is lost: memory ran out; read from another node");
     }
+}
+
+void fl__dispatch_prefetch(void *context, const struct fl_io_buffer *commands, uint32_t count)
+{
+    const struct fl_server *server = context;
+    struct fl__bytes entries[FL_PREFETCH_MAX];
+    _Static_assert(FL_PREFETCH_MAX <= FL__PREFETCH_MAX, "the keyspace takes all at once");
+    for (uint32_t k = 0; k < count; k++)
+        entries[k] = (struct fl__bytes){commands[k].data, commands[k].size};
+    fl__store_prefetch(server->store, entries, count);
 }
 
 void fl__dispatch_apply(void *context, const struct fl_entry *entry, struct fl_request *request)

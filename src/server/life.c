@@ -461,6 +461,7 @@ static int open_node(struct fl_server *server, struct fl_error_report *report)
     struct fl_machine machine = {
         .state = server,
         .apply = fl__dispatch_apply,
+        .prefetch = fl__dispatch_prefetch,
         .answer = fl__dispatch_answer,
         .notice = on_notice,
         .room = fl__dispatch_room,

@@ -675,6 +675,7 @@ void fl__dispatch_room(void *server, struct fl_node *node); /* There is some aga
 void fl__dispatch_round(struct fl_server *server);          /* Looks at those who wait for the log's clock. */
 void fl__dispatch_tick(struct fl_server *server);           /* Proposes a tick unless one is on its way. */
 void fl__dispatch_apply(void *server, const struct fl_entry *entry, struct fl_request *request);
+void fl__dispatch_prefetch(void *context, const struct fl_io_buffer *commands, uint32_t count);
 void fl__dispatch_answer(void *server, struct fl_request *request, int outcome);
 
 /* ------------------------------------------------------------------------------------------------ ahead.c */

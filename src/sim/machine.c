@@ -182,6 +182,12 @@ static void reading(void *state, uint64_t read_size, uint64_t log_size)
         lodging->machine.reading(lodging->machine.state, read_size, log_size);
 }
 
+static void prefetch(void *state, const struct fl_io_buffer *commands, uint32_t count)
+{
+    struct lodging *lodging = state;
+    lodging->machine.prefetch(lodging->machine.state, commands, count);
+}
+
 /* ---------------------------------------------------------------------------------------------- snapshots */
 
 static const struct fl_snapshots *functions_of(const struct lodging *lodging)
@@ -289,15 +295,16 @@ static int open_node(struct fl__life_node *node, const struct fl_node_options *o
 {
     struct home *home = home_of(node->life);
     struct lodging *lodging = &home->lodgings[node->number];
+    *lodging = (struct lodging){.home = home, .node = node};
+    home->user->start(home->user->context, node->life, node->number, &lodging->machine);
     const struct fl_machine machine = {.state = lodging,
                                        .apply = apply,
                                        .answer = answer,
                                        .notice = notice,
                                        .event = event,
                                        .room = room,
-                                       .reading = reading};
-    *lodging = (struct lodging){.home = home, .node = node};
-    home->user->start(home->user->context, node->life, node->number, &lodging->machine);
+                                       .reading = reading,
+                                       .prefetch = lodging->machine.prefetch ? prefetch : NULL};
     if (!lodging->machine.apply) {
         fail(lodging, "machine", "got none of the functions that are required: start() must set apply");
         return FL_EINVAL;

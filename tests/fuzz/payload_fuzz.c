@@ -50,6 +50,7 @@ static int apply(struct pair *pair, struct fl__bytes entry)
                                         .wall_ahead_us = pair->wall_ahead_us,
                                         .level = FL__ACL_LEVEL};
     fl__reply_init(&reply, pair->index % 2 ? 3 : 2, 1 << 20);
+    fl__store_prefetch(pair->asked, (struct fl__bytes[]){entry, entry}, 2);
     int result = fl__store_apply(pair->asked, &context, entry, &reply);
     fl_assert(result == fl__store_apply(pair->other, &context, entry, NULL));
     fl_assert(result == FL_OK || result == FL_EMESSAGE);

@@ -320,8 +320,11 @@ int nodes_open(struct nodes *nodes, uint32_t n)
     struct nodes_host *host = &nodes->hosts[n];
     struct fl_node_member members[NODES_MAX] = {0};
     struct fl_node_options options = nodes->options;
-    const struct fl_machine machine = {
-        .state = host, .apply = on_apply, .answer = on_answer, .event = on_event};
+    const struct fl_machine machine = {.state = host,
+                                       .apply = on_apply,
+                                       .answer = on_answer,
+                                       .event = on_event,
+                                       .prefetch = nodes->prefetch};
     for (uint32_t k = 0; k < nodes->count; k++) {
         snprintf(members[k].name, sizeof members[k].name, "n%u", k);
         snprintf(members[k].address, sizeof members[k].address, "127.0.0.1:%u", 7000 + k);

@@ -95,6 +95,7 @@ struct nodes {
     /* Called first for each entry, unless NULL: whether the host holds it, and why, as for fl_node_hold().
      * */
     bool (*holds)(struct nodes_host *host, const struct fl_entry *entry, const char **why);
+    void (*prefetch)(void *host, const struct fl_io_buffer *commands, uint32_t count); /* The machines'. */
     /* Makes host->network before the node is opened, and after it is closed lets go of it. NULL: peers speak
      * in clear. */
     void (*secure)(struct nodes_host *host, bool begins);
