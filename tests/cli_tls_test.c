@@ -368,6 +368,13 @@ static void test_a_crowd_of_slow_handshakes_unseats_no_leader_and_is_cut_off(voi
     expect(place, 0, run(place, "%s", leader), before);
 }
 
+static void test_a_cluster_on_libuv_encrypts_everything_too(void **state)
+{
+    assert_int_equal(setenv("FAIRLEAD_IO", "uv", 1), 0);
+    test_a_local_cluster_encrypts_everything(state);
+    assert_int_equal(unsetenv("FAIRLEAD_IO"), 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make_place, leave_place)
 
 int main(void)
@@ -378,6 +385,7 @@ int main(void)
         TEST(test_only_what_the_authority_has_signed_is_renewed),
         TEST(test_a_node_starts_only_with_its_own_certificate),
         TEST(test_a_local_cluster_encrypts_everything),
+        TEST(test_a_cluster_on_libuv_encrypts_everything_too),
         TEST(test_a_local_cluster_of_before_goes_on_in_clear),
         TEST(test_a_certificate_that_expires_soon_is_told_until_it_is_replaced),
         TEST(test_a_certificate_stands_for_the_password),

@@ -35,16 +35,18 @@ sh "$here/install.sh" || {
 }
 
 # A line each, the longest first. Each that starts nodes has a hundred ports, which no other has, nor any unit test: those run
-# at the same time.
+# at the same time. Nodes use io_uring where they can, so some tests run again on the other engine.
 commands() {
     port=20000
     if [ "${FL_TEST_LONG:-0}" = 1 ]; then
         on_ports 'node "$here/chaos.mjs" "$binary" "$client" --nodes 3 --seconds 60'
         on_ports 'node "$here/chaos.mjs" "$binary" "$client" --nodes 5 --seconds 60'
+        on_ports 'env FAIRLEAD_IO=uv node "$here/chaos.mjs" "$binary" "$client" --nodes 3 --seconds 60'
         on_ports 'node "$here/real_clients.mjs" "$binary" "$counter" --moved'
     else
         on_ports 'node "$here/chaos.mjs" "$binary" "$client" --nodes 3 --seconds 22'
         on_ports 'node "$here/chaos.mjs" "$binary" "$client" --nodes 5 --seconds 14'
+        on_ports 'env FAIRLEAD_IO=uv node "$here/chaos.mjs" "$binary" "$client" --nodes 3 --seconds 14'
     fi
     if [ "${FL_TEST_BRIEF:-0}" = 0 ]; then
         on_ports 'node "$here/real_clients.mjs" "$binary" "$counter"'
@@ -57,6 +59,7 @@ commands() {
     on_ports 'node "$here/story.mjs" "$binary"'
     if [ "${FL_TEST_BRIEF:-0}" = 0 ]; then
         on_ports 'node "$here/rolling.mjs" "$binary"'
+        on_ports 'env FAIRLEAD_IO=uv node "$here/rolling.mjs" "$binary"'
         on_ports 'node "$here/members.mjs" "$binary"'
         on_ports 'node "$here/workers.mjs" "$binary"'
         on_ports 'node "$here/backup.mjs" "$binary"'
