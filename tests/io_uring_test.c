@@ -152,6 +152,24 @@ static void test_a_log_is_written_without_a_thread_and_nothing_is_read(void **st
     free(twin);
 }
 
+static void test_a_stale_page_replaces_nothing_that_was_written_directly(void **state)
+{
+    struct io_world *world = *state;
+    char *twin;
+    struct fl_io_file *file = open_used(world, &twin);
+    append(world, file, twin, 0, 100, 1);
+    append(world, file, twin, 100, 100, 2);
+    int other = open(io_path(world, "log").text, O_WRONLY | O_CLOEXEC);
+    if (may_be_direct(world))
+        assert_int_equal(pwrite(other, "stale", 5, 150), 5);
+    close(other);
+    append(world, file, twin, 200, 2200000, 3); /* Too much for a direct write. */
+    append(world, file, twin, 2200200, 100, 4);
+    assert_same(world, file, twin, FILE_SIZE);
+    io_close(world, file);
+    free(twin);
+}
+
 static void test_writes_at_once_into_one_block_all_count(void **state)
 {
     enum { COUNT = 200, SIZE = 30 };
@@ -398,6 +416,7 @@ int main(void)
 #define IO_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         IO_TEST(test_a_used_file_keeps_what_lies_around_durable_writes),
+        IO_TEST(test_a_stale_page_replaces_nothing_that_was_written_directly),
         IO_TEST(test_writes_at_once_into_one_block_all_count),
         IO_TEST(test_a_file_that_is_cut_and_grows_holds_zeros),
         IO_TEST(test_the_end_comes_with_the_last_bytes),

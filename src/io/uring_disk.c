@@ -19,6 +19,7 @@
 #include "ring.h"
 
 #if FL__HAS_RING
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -96,7 +97,7 @@ static void open_window(struct window *window, int descriptor, uint64_t end)
     if (fstat(descriptor, &stat) != 0 || stat.st_size < FILE_SIZE_MIN || (uint64_t)stat.st_size <= end)
         return;
     snprintf(path, sizeof path, "/proc/self/fd/%d", descriptor);
-    if (window->descriptor <= 0)
+    if (window->descriptor == 0)
         window->descriptor = open(path, O_WRONLY | O_DIRECT | O_CLOEXEC);
     if (window->descriptor <= 0 || pread(descriptor, window->last, BLOCK, (off_t)(end - BLOCK)) != BLOCK)
         return;
@@ -105,11 +106,27 @@ static void open_window(struct window *window, int descriptor, uint64_t end)
     window->end = end;
 }
 
-static int64_t perform_first(struct file_request *request)
+/* Whether all is known that a write at `offset` has before it in its block. */
+static bool continues(const struct window *window, uint64_t offset)
 {
+    return window->end > 0 && offset >= window->end - BLOCK && offset <= window->end;
+}
+
+/* A durable write by way of the page cache, of a file with a window. What is before it in its block was
+ * acknowledged, and comes from the window: a reader may have left an older page, or a write may have failed
+ * there. */
+static int64_t perform_beside(struct file_request *request)
+{
+    struct window *window = request->file->window;
+    int descriptor = request->file->descriptor;
+    size_t before = continues(window, request->offset) ? request->offset % BLOCK : 0;
+    ssize_t written = pwrite(descriptor, window->last, before, (off_t)(request->offset - before));
+    if (written != (ssize_t)before)
+        return written < 0 ? fl__engine_error(-errno) : FL_EIO;
+    window->end = 0;
     int64_t result = fl__file_perform_write(request);
-    if (result >= 0)
-        open_window(request->file->window, request->file->descriptor, end_of(request));
+    if (result > 0 && end_of(request) % BLOCK == 0)
+        open_window(window, descriptor, end_of(request));
     return result;
 }
 
@@ -123,10 +140,9 @@ void fl__uring_lock(struct engine *engine, struct fl_io_file *file)
 
 /* ------------------------------------------------------------------------------------------------ changes */
 
-static void change_plainly(struct file_request *request)
+static void write_beside(struct file_request *request)
 {
-    if (request->file->window)
-        close_window(request->file->window);
+    request->perform = perform_beside;
     fl__file_work(request);
 }
 
@@ -139,50 +155,47 @@ static void write_blocks(struct file_request *request, struct window *window)
         memcpy(window->room + size, request->buffers[k].data, request->buffers[k].size);
         size += request->buffers[k].size;
     }
-    memcpy(window->last, window->room + size - BLOCK, BLOCK);
-    window->end = begin + size;
     fl__ring_write(request->base.engine->uring->ring, (uintptr_t)request | TAG_WRITE, window->descriptor,
                    window->room, size, begin);
 }
 
-/* What the kernel would not write so, or not wholly, the page cache takes; and it says what is wrong. */
+/* What the kernel would not write so, or not wholly, the page cache takes; and it says what is wrong. Also where
+ * space is missing: all of these blocks are written anew, so no failed sync is relied on. */
 void fl__uring_on_written(struct file_request *request, int64_t result)
 {
-    uint64_t end = end_of(request);
-    if (result == (int64_t)(end - block_begin(request->offset))) {
+    struct window *window = request->file->window;
+    uint64_t end = end_of(request), size = end - block_begin(request->offset);
+    if (result == (int64_t)size) {
+        memcpy(window->last, window->room + size - BLOCK, BLOCK);
+        window->end = end;
         fl__file_count_written(request->base.engine);
         fl__file_finish(request, (int64_t)(end - request->offset));
-    } else if (result >= 0 || result == -EINVAL || result == -EOPNOTSUPP || result == -EAGAIN) {
+    } else if (result >= 0 || result == -EINVAL || result == -EOPNOTSUPP || result == -EAGAIN ||
+               fl__engine_error((int)result) == FL_ENOSPC) {
         request->file->is_plain = true;
-        change_plainly(request);
+        write_beside(request);
     } else {
-        close_window(request->file->window);
+        close_window(window);
         fl__file_finish(request, fl__engine_error((int)result));
     }
-}
-
-static bool continues(const struct window *window, uint64_t offset, uint64_t end)
-{
-    return window->end > 0 && offset >= window->end - BLOCK && offset <= window->end &&
-           end <= window->file_size;
 }
 
 static void begin_change(struct file_request *request)
 {
     struct uring *uring = request->base.engine->uring;
+    struct fl_io_file *file = request->file;
     uint64_t offset = request->offset, end = request->durable ? end_of(request) : 0;
+    file->is_plain |= uring->is_plain || (file->window && file->window->descriptor < 0);
+    if (file->window && (!request->durable || file->is_plain))
+        close_window(file->window);
     bool fits = end > offset && end % BLOCK == 0 && end - block_begin(offset) <= ROOM_SIZE;
-    bool is_plain = !fits || request->file->is_plain || uring->is_plain;
-    struct window *window = is_plain ? NULL : window_for(request->file, uring);
-    if (!window) {
-        change_plainly(request);
-    } else if (continues(window, offset, end)) {
-        write_blocks(request, window);
-    } else {
-        window->end = 0;
-        request->perform = perform_first;
+    struct window *window = fits && !file->is_plain ? window_for(file, uring) : file->window;
+    if (!window)
         fl__file_work(request);
-    }
+    else if (fits && continues(window, offset) && end <= window->file_size)
+        write_blocks(request, window);
+    else
+        write_beside(request);
 }
 
 void fl__uring_change(struct file_request *request)

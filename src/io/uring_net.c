@@ -128,6 +128,8 @@ static void receive_rest(struct fl_io_stream *stream)
     ssize_t received = recv(stream->descriptor, stream->engine->receive, size, MSG_DONTWAIT);
     if (received > 0)
         fl__stream_take(stream, stream->engine->receive, received);
+    else if (received < 0 && errno != EAGAIN && errno != EINTR) /* A socket tells its error once. */
+        fl__stream_take(stream, NULL, -errno);
 }
 
 static void take_piece(struct fl_io_stream *stream, const struct fl__ring_done *done, const void *data)

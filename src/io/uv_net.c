@@ -110,6 +110,7 @@ void fl__stream_take(struct fl_io_stream *stream, const void *data, int64_t size
             stream->events.on_error(stream->events.context, fl__engine_error((int)size));
         return;
     }
+    fl_assert((uint64_t)size <= stream->credit);
     stream->credit -= (uint64_t)size;
     stream->engine->now = 0; /* It may say what time it was when it was sent, and that is past. */
     stream->events.on_data(stream->events.context, data, (size_t)size);
