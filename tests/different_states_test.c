@@ -267,6 +267,10 @@ static void test_a_backup_has_what_most_nodes_have(void **state)
     assert_says(said, "n2 has taken no snapshot, others have. See why: ");
     assert_says(said,
                 "n1 and n3 have different data. The backup has that of n1, and nobody knows which is right");
+    set("small", "3");
+    fl__pause(500000);
+    assert_int_equal(backup(save, said, sizeof said), 0);
+    assert_says(said, "only n1 has this snapshot, so its data was compared with no other node's");
 }
 
 int main(void)

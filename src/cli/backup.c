@@ -31,8 +31,9 @@ struct saving {
     unsigned source; /* The node that is asked. */
     struct fl__ask ask;
     char id[40];     /* Of its content. */
-    uint32_t unlike; /* The nodes whose snapshot has another one; */
-    bool is_judged;  /* no other state has so many nodes as this one. */
+    uint32_t unlike; /* The nodes whose snapshot has another one. */
+    bool is_judged;  /* Most nodes that have this snapshot agree. */
+    bool is_alone;   /* No other node has it. */
     uint64_t size;   /* Of the state; so much of it is written: */
     uint64_t done;
     char *head; /* Stands behind the state, twice. */
@@ -301,14 +302,16 @@ static void choose_state(struct saving *saving, const struct fl__ask *asks)
         saving->source = node;
     }
     snprintf(saving->id, sizeof saving->id, "%s", id_of(&asks[saving->source]));
-    saving->is_judged = true;
+    unsigned others = 0;
     for (unsigned k = 0; k < count; k++) {
         const char *id = id_of(&asks[k]);
         if (id[0] == '\0' || strcmp(id, saving->id) == 0)
             continue;
         saving->unlike |= (uint32_t)1 << k;
-        saving->is_judged &= count_alike(asks, count, id) < most;
+        others++;
     }
+    saving->is_judged = most > others;
+    saving->is_alone = most + others == 1 && count > 1;
 }
 
 /* False: there is nothing to save, and that is said. */
@@ -359,6 +362,9 @@ static void say_unlike(const struct saving *saving)
                     saving->is_judged ? "as most nodes do" : "and nobody knows which is right");
     if (saving->unlike != 0)
         fprintf(stderr, "  to see which keys differ, use fairlead doctor\n");
+    if (saving->is_alone)
+        fprintf(stderr, "  only %s has this snapshot, so its data was compared with no other node's\n",
+                chosen);
 }
 
 static int save(struct saving *saving)
