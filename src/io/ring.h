@@ -51,8 +51,8 @@ void fl__ring_poll(struct fl__ring *ring, uint64_t tag, int descriptor, uint16_t
 /* At most `size` bytes, which fl__ring_received() finds. It may end with -ENOBUFS: then all buffers are in
  * use. `is_idle`: nothing is expected to be there yet. */
 void fl__ring_receive(struct fl__ring *ring, uint64_t tag, int descriptor, size_t size, bool is_idle);
-/* The same again and again (multishot), `size` bytes at most in all, which is more than a buffer. Kernels before
- * Linux 6.17 know no such limit: there it ends with -EINVAL. */
+/* The same again and again (multishot), `size` bytes at most in all, which is more than a buffer. Kernels
+ * before Linux 6.17 know no such limit: there it ends with -EINVAL. */
 void fl__ring_receive_many(struct fl__ring *ring, uint64_t tag, int descriptor, size_t size);
 /* May send less than all. */
 void fl__ring_send(struct fl__ring *ring, uint64_t tag, int descriptor, const struct iovec *buffers,

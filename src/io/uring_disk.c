@@ -159,8 +159,8 @@ static void write_blocks(struct file_request *request, struct window *window)
                    window->room, size, begin);
 }
 
-/* What the kernel would not write so, or not wholly, the page cache takes; and it says what is wrong. Also where
- * space is missing: all of these blocks are written anew, so no failed sync is relied on. */
+/* What the kernel would not write so, or not wholly, the page cache takes; and it says what is wrong. Also
+ * where space is missing: all of these blocks are written anew, so no failed sync is relied on. */
 void fl__uring_on_written(struct file_request *request, int64_t result)
 {
     struct window *window = request->file->window;

@@ -1,8 +1,8 @@
 /* uring_net.c - what goes in and out of a connection, on io_uring.
  *
- * Connections come to be as on libuv, which keeps their descriptors. The kernel is then asked to receive, never
- * more than there is credit for, and to send: all that one turn has for a stream is one piece of work, and the
- * next waits for it, so that nothing overtakes.
+ * Connections come to be as on libuv, which keeps their descriptors. The kernel is then asked to receive,
+ * never more than there is credit for, and to send: all that one turn has for a stream is one piece of work,
+ * and the next waits for it, so that nothing overtakes.
  *
  * Where little comes at a time, one piece of work receives many times (multishot). Some kernels then miss an
  * end that arrives together with the last bytes. So such a stream is also watched for its end, and from
@@ -146,8 +146,8 @@ static void take_piece(struct fl_io_stream *stream, const struct fl__ring_done *
         receive_rest(stream);
 }
 
-/* It counts as receiving until the owner has all. Else credit that the owner gives meanwhile would be promised
- * to the kernel, and used for the rest as well. */
+/* It counts as receiving until the owner has all. Else credit that the owner gives meanwhile would be
+ * promised to the kernel, and used for the rest as well. */
 void fl__uring_on_received(struct fl_io_stream *stream, const struct fl__ring_done *done)
 {
     struct fl__ring *ring = stream->engine->uring->ring;

@@ -186,9 +186,9 @@ static void maybe_resize(struct fl__map *map)
     }
 }
 
-/* Items lie anywhere in memory, and to wait for each takes longer than to move or to copy it. So a walk through
- * the buckets up to `end` has the first item of a later bucket fetched, and the second of a nearer one.
- * Unless it is inlined, gcc takes it for a function without effect. */
+/* Items lie anywhere in memory, and to wait for each takes longer than to move or to copy it. So a walk
+ * through the buckets up to `end` has the first item of a later bucket fetched, and the second of a nearer
+ * one. Unless it is inlined, gcc takes it for a function without effect. */
 static inline __attribute__((always_inline)) void fetch_ahead(const struct fl__buckets *buckets,
                                                               uint64_t bucket, uint64_t end)
 {
