@@ -63,6 +63,11 @@ for node in json.load(sys.stdin)["nodes"]:
         print(node[sys.argv[2]])' "$1" "$2"
 }
 
+# warm_up PORT: writes until the keys are there, and a log uses its files again. It needs `build load`.
+warm_up() {
+    "$work/load" --port "$1" --mode set --clients 50 --depth 16 --seconds 8 >/dev/null
+}
+
 # medians FILE: of "name value unit" lines, one line for each name, in the order of their first appearance.
 medians() {
     awk '

@@ -54,4 +54,5 @@ def main() -> None:
         print(f"idle.{name}.{field.removesuffix('_ms')} {used / seconds:.4g} {unit}", flush=True)
 
 
-main()
+if __name__ == "__main__":
+    main()

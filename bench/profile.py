@@ -12,7 +12,7 @@ PURPOSES = [
     ("send", r"^io_send(msg)?$"),
     ("receive", r"^io_recv$"),
     ("log.sync", r"^io_write$"),
-    ("poll", r"^(io_cqring_wait|io_poll_.*|__do_sys_io_uring_enter)$"),
+    ("poll", r"^(io_cqring_wait|io_poll_.*|__(do|se|x64)_sys_io_uring_enter)$"),
     ("log.sync", r"^(fdatasync|fsync|__GI_fdatasync|fdatasync.*)$"),
     ("log.write", r"^(__GI_)?_*(libc_|do_)?pwrite"),
     ("log.format", r"^fl__(wal|record|records|segment|tickets|cache)_|^(add_record|start_batch)$"),

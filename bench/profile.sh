@@ -15,6 +15,7 @@ ticks() { # PID: processor time so far, in hundredths of a second
 leader=$(field leader listen)
 leader_pid=$(field leader pid)
 follower_pid=$(field follower pid | head -n 1)
+warm_up "${leader##*:}"
 for mode in set get; do
     "$work/load" --port "${leader##*:}" --mode $mode --clients "${shape%x*}" --depth "${shape#*x}" --seconds $((seconds + 4)) \
         --name "profile.$mode" >"$work/load.txt" &

@@ -1,7 +1,7 @@
 #!/bin/sh
 # server.sh - writes and linearizable reads per second of a three-node cluster, clients connected to the leader, beside one Redis
 # (writes: appendfsync always; reads: plain GET) and, where it is installed, a three-member etcd (through its Go client, connected to
-# its leader; gets are linearizable). In rounds, each server in its turn; prints medians and ratios as "name value unit" lines.
+# its leader; gets are linearizable). In rounds, taking turns with each load; prints medians and ratios as "name value unit" lines.
 #
 # "skeleton" is the least that a replicated write can cost on this machine (skeleton.c). "rate" are BENCH_RATE (15,000) writes a second
 # of 50 clients, on a schedule that all of them can keep: there the latencies are compared.
@@ -18,37 +18,46 @@ shapes=${BENCH_SHAPES-1x1 16x1 50x1 256x1 50x16}
 rate=${BENCH_RATE:-15000}
 sh "$bench/../tests/process/install.sh"
 
-# measure SERVER PORT: every load once. What is written while a server rests must not be in the next one's time.
+port_of() { # SERVER
+    case $1 in
+    fairlead) echo "${leader##*:}" ;;
+    skeleton) echo "$skeleton_port" ;;
+    redis) echo "$redis_port" ;;
+    esac
+}
+
+# compare SERVERS NAME OPTIONS...: one load for each, right after each other, because the machine's speed changes within a minute.
+# What is written while a server rests must not be in the next one's time.
+compare() {
+    servers=$1
+    name=$2
+    shift 2
+    for server in $servers; do
+        sync
+        "$work/load" --port "$(port_of "$server")" --seconds "$seconds" --name "$server.$name" "$@"
+    done
+}
+
+# measure SERVERS MODE: every shape once.
 measure() {
     for shape in $shapes; do
-        for mode in set get; do
-            [ "$1.$mode" != skeleton.get ] || continue
-            name=$1.$mode.c${shape%x*}d${shape#*x}
+        compare "$1" "$2.c${shape%x*}d${shape#*x}" --mode "$2" --clients "${shape%x*}" --depth "${shape#*x}"
+        if [ "${shape#*x}" = 1 ] && has_etcd; then
             sync
-            if [ "$1" != etcd ]; then
-                "$work/load" --port "$2" --mode $mode --clients "${shape%x*}" --depth "${shape#*x}" --seconds "$seconds" --name "$name"
-            elif [ "${shape#*x}" = 1 ]; then
-                "$work/etcd_load" -endpoint "127.0.0.1:$2" -mode $mode -clients "${shape%x*}" -seconds "$seconds" -name "$name"
-            fi
-        done
+            "$work/etcd_load" -endpoint "127.0.0.1:$etcd_leader" -mode "$2" -clients "${shape%x*}" -seconds "$seconds" -name "etcd.$name"
+        fi
     done
 }
 
-# keep_rate SERVER PORT: writes at the fixed rate.
-keep_rate() {
-    [ -n "$shapes" ] || return 0
-    sync
-    "$work/load" --port "$2" --mode set --clients 50 --rate "$rate" --seconds "$seconds" --name "$1.rate"
-}
-
-# mix SERVER PORT: reads and writes in turn.
+# Reads and writes in turn.
 mix() {
     for mode in set mix; do
-        sync
-        "$work/load" --port "$2" --mode $mode --clients 1 --depth 4000 --size 8 --seconds "$seconds" --name "$1.pairs-$mode"
+        compare "fairlead redis" "pairs-$mode" --mode $mode --clients 1 --depth 4000 --size 8
     done
-    sync
-    node "$bench/callers.mjs" "$2" "$seconds" "$1.callers"
+    for server in fairlead redis; do
+        sync
+        node "$bench/callers.mjs" "$(port_of $server)" "$seconds" "$server.callers"
+    done
 }
 
 start_redis
@@ -56,20 +65,15 @@ start_redis
 leader=$(field leader listen)
 has_etcd && start_etcd
 [ -z "$shapes" ] || start_skeleton
-round=1
-while [ "$round" -le "$rounds" ]; do
+warm_up "$(port_of fairlead)"
+warm_up "$redis_port"
+for round in $(seq "$rounds"); do
     echo "round $round of $rounds" >&2
-    measure fairlead "${leader##*:}" >>"$work/server.raw"
-    keep_rate fairlead "${leader##*:}" >>"$work/server.raw"
-    mix fairlead "${leader##*:}" >>"$work/server.raw"
-    measure skeleton "$skeleton_port" >>"$work/server.raw"
-    keep_rate skeleton "$skeleton_port" >>"$work/server.raw"
-    measure redis "$redis_port" >>"$work/server.raw"
-    keep_rate redis "$redis_port" >>"$work/server.raw"
-    mix redis "$redis_port" >>"$work/server.raw"
-    has_etcd && measure etcd "$etcd_leader" >>"$work/server.raw"
-    round=$((round + 1))
-done
+    measure "skeleton fairlead redis" set
+    measure "fairlead redis" get
+    [ -z "$shapes" ] || compare "skeleton fairlead redis" rate --mode set --clients 50 --rate "$rate"
+    mix
+done >"$work/server.raw"
 medians "$work/server.raw" | tee "$work/server.txt"
 for other in skeleton redis etcd; do
     awk -v other="$other" '{ v[$1] = $2 } END { for (name in v) if (name ~ /^fairlead.*ops$/ && name !~ /rate/ || name ~ /^fairlead.rate.p/) {
