@@ -24,6 +24,7 @@ option(FL_COVERAGE "Count which lines run" OFF)
 option(FL_CHECK_INVARIANTS "Check all invariants of the core at each step, slowly" OFF)
 option(FL_LIBEDIT "Line editing in `fairlead cli`, where libedit is there; without it the prompt reads plain lines" ON)
 option(FL_LTO "Optimize when linking, as packages do: quicker by a tenth, and slow to build" OFF)
+set(FL_PGO "" CACHE STRING "Profile-guided optimization with gcc: generate or use; tools/train sets it")
 option(FL_URING "The engine on io_uring, where the kernel's headers know it" ON)
 set(FL_ONLY_FLOORS "" CACHE STRING "Folders of src/ to build, fewer while one does not compile; empty: all")
 
@@ -53,6 +54,14 @@ add_compile_options(
 if(FL_LTO) # Objects in libraries can also be linked without it.
     add_compile_options(-flto=auto -ffat-lto-objects)
     add_link_options(-flto=auto)
+endif()
+if(FL_PGO AND NOT (FL_PGO MATCHES "^(generate|use)$" AND CMAKE_C_COMPILER_ID STREQUAL GNU))
+    message(FATAL_ERROR "FL_PGO is generate or use, and needs gcc; with another compiler, use -DFL_PGO= -DFL_LTO=ON")
+elseif(FL_PGO STREQUAL generate)
+    add_compile_options(-fprofile-generate -fno-fat-lto-objects) # This build is not installed.
+    add_link_options(-fprofile-generate)
+elseif(FL_PGO STREQUAL use) # What the training did not reach is optimized as usual; threads count without locks.
+    add_compile_options(-fprofile-use -fprofile-partial-training -fprofile-correction -Wno-missing-profile)
 endif()
 if(FL_SANITIZE)
     add_compile_options(-fsanitize=${FL_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)

@@ -3,8 +3,8 @@ JOBS ?= $(shell nproc)
 BUILD = cmake --build build -j$(JOBS)
 
 .DEFAULT_GOAL = all
-.PHONY: all run test test-long asan tsan fuzz mutants check check-long bench bench-core bench-repair bench-server bench-memory bench-profile bench-failover bench-web bench-snapshot bench-members bench-tls bench-types \
-        deb test-deb static test-static install uninstall clean
+.PHONY: all run test test-long asan tsan fuzz mutants check check-long bench bench-core bench-repair bench-server bench-memory bench-profile bench-counts bench-failover bench-web bench-snapshot bench-members bench-tls bench-types \
+        optimized deb test-deb static test-static install uninstall clean
 
 all: build/Makefile
 	@$(BUILD)
@@ -44,7 +44,7 @@ check-long:
 bench: all
 	@bench/run
 
-bench-core bench-repair bench-server bench-memory bench-profile bench-failover bench-web bench-snapshot bench-members bench-tls bench-types: all
+bench-core bench-repair bench-server bench-memory bench-profile bench-counts bench-failover bench-web bench-snapshot bench-members bench-tls bench-types: all
 	@bench/run $(@:bench-%=%)
 
 # To /usr/local, or `make install PREFIX=/opt/fairlead`; DESTDIR is respected.
@@ -55,6 +55,12 @@ install: all
 # Removes from there what `make install` puts there; give it the same PREFIX and DESTDIR.
 uninstall: all
 	@tools/uninstall build $(PREFIX)
+
+# build-optimized/fairlead: the program as packages have it, optimized at link time and by a profile. Some minutes.
+optimized:
+	@cmake -S . -B build-optimized -DFL_LTO=ON -DCMAKE_COMPILE_WARNING_AS_ERROR=OFF
+	@JOBS=$(JOBS) tools/train build-optimized
+	@cmake --build build-optimized -j$(JOBS) --target fairlead
 
 # Debian packages, in build/deb. `make deb DEB_VERSION=1.2.3` gives them another version than the time of the build.
 deb:
@@ -78,4 +84,4 @@ test-static:
 	@sh tests/package/static.sh build/static
 
 clean:
-	rm -rf build build-asan build-tsan build-fuzz build-debug build-coverage build-clang
+	rm -rf build build-asan build-tsan build-fuzz build-debug build-coverage build-clang build-optimized
