@@ -76,7 +76,7 @@ export PATH="$scratch/bin:$PATH" BROKEN=none JOBS=1
 unset FL_TEST_LONG
 
 # Each stage has real processes of its own build; under a sanitizer, those in which nodes work hard and fail.
-ends_with "10 passed, 0 failed, 1 skipped" 0 tools/test plain
+ends_with "11 passed, 0 failed, 1 skipped" 0 tools/test plain
 says "the program is $PWD/build/fairlead, brief: 0"
 ends_with "9 passed, 0 failed, 1 skipped" 0 tools/test asan
 says "the program is $PWD/build-asan/fairlead, brief: 1"
@@ -155,7 +155,7 @@ until grep -q "^19 --build build-tsan " built; do sleep 0.1; done
 grep -q "^19 --build build-asan " built && echo "1 passed, 0 failed"
 END
 rm built
-ends_with "25 passed, 8 failed, 1 skipped" 1 ./test
+ends_with "26 passed, 8 failed, 1 skipped" 1 ./test
 
 BROKEN=release ends_with "15 passed, 8 failed, 1 skipped" 1 ./test
 echo "the tests are counted well"
