@@ -192,6 +192,15 @@ static int open_log(const struct fl__cluster *cluster, unsigned node)
     return file;
 }
 
+/* The kernel closes a process's descriptors before it shows the new program's command line. Until then the
+ * node would not be recognised, and be taken for one that has ended. */
+static void await_command_line(pid_t pid)
+{
+    char text[2];
+    while (read_proc(pid, "cmdline", text, sizeof text) == 0 && start_time_of(pid) != 0)
+        fl__pause(1000);
+}
+
 /* Returns once the child's program is the node's, which closes the pipe, or the child has said through it why
  * not. */
 static bool spawn(struct fl__local *local, const struct words *words, int log)
@@ -212,6 +221,8 @@ static bool spawn(struct fl__local *local, const struct words *words, int log)
         waitpid(pid, NULL, 0);
         errno = why;
     }
+    if (good)
+        await_command_line(pid);
     local->pid = good ? pid : 0;
     local->start_time = good ? start_time_of(pid) : 0;
     return good;
