@@ -49,22 +49,23 @@ static uint8_t *add_bytes(struct fl__batch *batch, size_t size)
     return at;
 }
 
-static void add_body(struct fl__batch *batch, const void *body, size_t size)
-{
-    if (size >= BY_REFERENCE_MIN)
-        batch->parts[batch->part_count++] = (struct fl__batch_part){.body = body, .size = size};
-    else if (size > 0)
-        memcpy(add_bytes(batch, size), body, size);
-    size_t padding = (8 - size % 8) % 8;
-    if (padding > 0)
-        memset(add_bytes(batch, padding), 0, padding);
-}
-
+/* The zeros behind a body are stored as a word, of which the tail takes the rest. */
 void fl__batch_add(struct fl__batch *batch, struct fl__record *record, uint64_t place, const void *body)
 {
-    fl__record_put_head(add_bytes(batch, FL__RECORD_COPY), record, place);
-    add_body(batch, body, record->size);
-    fl__record_put_tail(add_bytes(batch, FL__RECORD_COPY), record, place);
+    const size_t size = record->size, rest = fl__record_size(size) - FL__RECORD_COPY - size;
+    const bool is_copied = size < BY_REFERENCE_MIN;
+    uint8_t *at = add_bytes(batch, FL__RECORD_COPY + (is_copied ? size + rest : 0));
+    fl__record_put_head(at, record, place);
+    if (is_copied) {
+        if (size > 0)
+            memcpy(at + FL__RECORD_COPY, body, size);
+        at += FL__RECORD_COPY + size;
+    } else {
+        batch->parts[batch->part_count++] = (struct fl__batch_part){.body = body, .size = size};
+        at = add_bytes(batch, rest);
+    }
+    fl__store64(at, 0);
+    fl__record_put_tail(at + rest - FL__RECORD_COPY, record, place);
 }
 
 void fl__batch_end(struct fl__batch *batch, uint64_t end, uint64_t file_size)

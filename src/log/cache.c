@@ -12,7 +12,7 @@ struct fl__cache {
     struct fl__slab *slab;
 };
 
-enum { CAPACITY_MIN = 1024, OVERHEAD = sizeof(struct fl__entry) };
+enum { CAPACITY_MIN = 1024, AHEAD = 16, OVERHEAD = sizeof(struct fl__entry) };
 
 struct fl__cache *fl__cache_create(uint64_t size_max)
 {
@@ -107,6 +107,12 @@ struct fl__entry *fl__cache_get(const struct fl__cache *cache, fl_index index, f
 
 void fl__cache_trim(struct fl__cache *cache, fl_index keep_above)
 {
-    while (cache->size > cache->size_max && !is_empty(cache) && cache->first <= keep_above)
+    while (cache->size > cache->size_max && !is_empty(cache) && cache->first <= keep_above) {
+        const struct fl__entry *later = *place(cache, cache->first + AHEAD);
+        if (later) { /* The oldest entries have long left the processor's caches. */
+            __builtin_prefetch(&later->references, 1);
+            __builtin_prefetch(&later->place);
+        }
         drop(cache, cache->first++);
+    }
 }

@@ -55,10 +55,13 @@ static inline void fl__store32(uint8_t *at, uint32_t number)
     at[3] = (uint8_t)(number >> 24);
 }
 
+/* As one word: to read a word that was just stored in pieces stalls the processor. */
 static inline void fl__store64(uint8_t *at, uint64_t number)
 {
-    fl__store32(at, (uint32_t)number);
-    fl__store32(at + 4, (uint32_t)(number >> 32));
+#if __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__
+    number = __builtin_bswap64(number);
+#endif
+    __builtin_memcpy(at, &number, sizeof number);
 }
 
 /* Reads what nobody vouches for. Past the end it fails, stays failed and gives zeros (NULL, ""). */

@@ -31,10 +31,8 @@ static const uint32_t magic_head = 0x68724c46, magic_tail = 0x74724c46;
 
 static void put(uint8_t *out, const struct fl__record *record, uint32_t magic, uint64_t place)
 {
-    fl__store32(out, magic);
-    fl__store32(out + 4, record->size);
-    fl__store32(out + 8, record->kind);
-    fl__store32(out + 12, FL__GROUP);
+    fl__store64(out, magic | (uint64_t)record->size << 32);
+    fl__store64(out + 8, (uint32_t)record->kind | (uint64_t)FL__GROUP << 32);
     fl__store64(out + 16, record->index);
     fl__store64(out + 24, record->term);
     fl__store64(out + 32, record->body_checksum);

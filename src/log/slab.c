@@ -9,6 +9,8 @@
 
 #define SLAB_SIZE ((size_t)64 << 10)
 #define ALIGNMENT ((size_t)16)
+#define LINE_SIZE ((size_t)64)
+#define AHEAD_SIZE ((size_t)1024)
 #ifdef __SANITIZE_ADDRESS__ /* It sees what is done to an entry that is gone, if that had its own memory. */
 #define ENTRY_MAX ((size_t)0)
 #else
@@ -34,6 +36,14 @@ static struct fl__slab *open_slab(void)
     return slab;
 }
 
+/* A slab's memory was last used a whole cache ago, and an entry is read as soon as it is written. */
+static inline __attribute__((always_inline)) void fetch_ahead(const struct fl__slab *slab, size_t size)
+{
+    const size_t end = slab->used + AHEAD_SIZE < SLAB_SIZE ? slab->used + AHEAD_SIZE : SLAB_SIZE;
+    for (size_t at = slab->used + AHEAD_SIZE - size; at < end; at += LINE_SIZE)
+        __builtin_prefetch((const char *)slab + at, 1);
+}
+
 struct fl__entry *fl__slab_take(struct fl__slab **open, size_t size)
 {
     struct fl__entry *entry;
@@ -55,6 +65,7 @@ struct fl__entry *fl__slab_take(struct fl__slab **open, size_t size)
     entry->place = slab->used;
     slab->used += (uint32_t)size;
     slab->held++;
+    fetch_ahead(slab, size);
     return entry;
 }
 
