@@ -273,8 +273,7 @@ int fl__transaction_head(struct fl__transaction *transaction, const struct fl__o
 
 /* ------------------------------------------------------------------------------------------------ reading */
 
-/* Reads a number from the front of *rest. False: there is none, or not in its shortest form. */
-static bool take_number(struct fl__bytes *rest, uint32_t *number)
+static __attribute__((noinline)) bool take_long_number(struct fl__bytes *rest, uint32_t *number)
 {
     uint64_t value = 0;
     for (size_t k = 0; k < NUMBER_SIZE_MAX && k < rest->size; k++) {
@@ -292,6 +291,16 @@ static bool take_number(struct fl__bytes *rest, uint32_t *number)
     return false;
 }
 
+/* Reads a number from the front of *rest. False: there is none, or not in its shortest form. */
+static inline bool take_number(struct fl__bytes *rest, uint32_t *number)
+{
+    if (rest->size == 0 || (rest->data[0] & 0x80))
+        return take_long_number(rest, number);
+    *number = (unsigned char)*rest->data++;
+    rest->size--;
+    return true;
+}
+
 static bool take_bytes(struct fl__bytes *rest, size_t size, struct fl__bytes *bytes)
 {
     if (size > rest->size)
@@ -302,7 +311,7 @@ static bool take_bytes(struct fl__bytes *rest, size_t size, struct fl__bytes *by
     return true;
 }
 
-static bool take_arg(struct fl__bytes *rest, struct fl__bytes *arg)
+static inline bool take_arg(struct fl__bytes *rest, struct fl__bytes *arg)
 {
     uint32_t size;
     return take_number(rest, &size) && take_bytes(rest, size, arg);
@@ -310,12 +319,12 @@ static bool take_arg(struct fl__bytes *rest, struct fl__bytes *arg)
 
 /* Reads the number of arguments of a call. An argument takes a byte at least, so a number that is too large
  * for what follows is refused before anything is done with it. */
-static bool take_arg_count(struct fl__bytes *rest, uint32_t *arg_count)
+static inline bool take_arg_count(struct fl__bytes *rest, uint32_t *arg_count)
 {
     return take_number(rest, arg_count) && *arg_count <= FL__ARGS_MAX && *arg_count <= rest->size;
 }
 
-static bool skip_call(struct fl__bytes *rest, bool may_be_hole)
+static inline bool skip_call(struct fl__bytes *rest, bool may_be_hole)
 {
     uint32_t arg_count;
     struct fl__bytes arg;
@@ -419,6 +428,15 @@ static bool take_header(struct fl__bytes *rest, struct header *header)
     return false;
 }
 
+/* Nearly all data is one command with nothing before it, and is read without a header. */
+static inline bool take_bare(struct fl__bytes *rest)
+{
+    if (rest->size < HEADER_SIZE || rest->data[0] != VERSION || rest->data[1] != FL__PAYLOAD_COMMAND)
+        return false;
+    *rest = (struct fl__bytes){rest->data + HEADER_SIZE, rest->size - HEADER_SIZE};
+    return true;
+}
+
 /* Behind those who wait. */
 static int check(struct fl__bytes data)
 {
@@ -450,6 +468,8 @@ int fl__payload_check(struct fl__bytes data)
 {
     struct fl__served served;
     struct fl__waited waiter;
+    if (take_bare(&data))
+        return skip_call(&data, false) && data.size == 0 ? FL_OK : FL_EMESSAGE;
     if (!fl__served_take(&data, &served))
         return FL_EMESSAGE;
     while (fl__served_next(&served.waiters, &waiter)) {
@@ -459,30 +479,50 @@ int fl__payload_check(struct fl__bytes data)
     return check(data);
 }
 
+/* What stands before the call of one command. False: it is something else. */
+static bool take_command_header(struct fl__bytes *rest, uint32_t *database)
+{
+    struct header header;
+    struct fl__served served;
+    if (!fl__served_take(rest, &served) || !take_header(rest, &header))
+        return false;
+    *database = header.sender.database;
+    return header.kind == FL__PAYLOAD_COMMAND;
+}
+
 struct fl__bytes fl__payload_key(struct fl__bytes data, uint32_t *database)
 {
-    struct header header = {0};
     struct fl__bytes name, key;
     uint32_t arg_count;
-    struct fl__served served;
-    bool has_key = fl__served_take(&data, &served) && take_header(&data, &header) &&
-                   header.kind == FL__PAYLOAD_COMMAND && take_arg_count(&data, &arg_count) && arg_count > 1 &&
-                   take_arg(&data, &name) && take_arg(&data, &key);
-    *database = header.sender.database;
+    *database = 0;
+    bool has_key = (take_bare(&data) || take_command_header(&data, database)) &&
+                   take_arg_count(&data, &arg_count) && arg_count > 1 && take_arg(&data, &name) &&
+                   take_arg(&data, &key);
     return has_key ? key : (struct fl__bytes){0};
+}
+
+static void open_behind(struct fl__payload_reader *reader, const struct header *header, struct fl__bytes rest)
+{
+    reader->kind = header->kind;
+    reader->once = header->once;
+    reader->sender = header->sender;
+    reader->left = (uint32_t)header->calls;
+    reader->conditions_left = (uint32_t)header->conditions;
+    reader->rest = rest;
 }
 
 void fl__payload_open(struct fl__payload_reader *reader, struct fl__bytes data)
 {
+    static const struct header bare = {.kind = FL__PAYLOAD_COMMAND, .calls = 1};
     struct header header;
+    if (take_bare(&data)) {
+        reader->served = (struct fl__served){0};
+        open_behind(reader, &bare, data);
+        return;
+    }
     bool whole = fl__served_take(&data, &reader->served) && take_header(&data, &header);
     fl_assert(whole);
-    reader->kind = header.kind;
-    reader->once = header.once;
-    reader->sender = header.sender;
-    reader->left = (uint32_t)header.calls;
-    reader->conditions_left = (uint32_t)header.conditions;
-    reader->rest = data;
+    open_behind(reader, &header, data);
 }
 
 void fl__payload_next_condition(struct fl__payload_reader *reader, struct fl__bytes *key, uint64_t *revision)
