@@ -342,6 +342,7 @@ static struct fl_server *create(struct fl_io *io, const struct fl_server_options
     fl__link_init(&server->resumable);
     fl__link_init(&server->ticking);
     fl__link_init(&server->crowded);
+    fl__link_init(&server->slow);
     copy_options(server, options);
     make_run_id(server);
     server->scratch = malloc(FL__CREDIT);

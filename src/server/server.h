@@ -400,7 +400,7 @@ struct fl_server {
     struct fl__errors errors;
     struct fl__counted counted_from;
     struct fl__pace pace;
-    struct fl__slow *slow; /* The newest. */
+    struct fl__link slow; /* Of SLOWLOG, the oldest first. */
     uint32_t slow_count, slow_max;
     uint64_t slow_next_id;
     int64_t slower_than_us;             /* Negative: nothing is logged. */

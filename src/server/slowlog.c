@@ -1,6 +1,6 @@
 /* slowlog.c - SLOWLOG: the calls that took long, the newest first.
  *
- * A ring of entries, as many as slowlog-max-len says; each keeps a call's first arguments, cut to a size, in
+ * A list of entries, as many as slowlog-max-len says; each keeps a call's first arguments, cut to a size, in
  * one allocation. Without memory for one it is not logged. What a password may stand in is not shown. How
  * long a call took is said in stats.c. */
 #include "server.h"
@@ -15,7 +15,7 @@
 #define DEFAULT_COUNT 10
 
 struct fl__slow {
-    struct fl__slow *older;
+    struct fl__link link; /* Among the server's. */
     uint64_t id, time_s, duration_us;
     uint64_t client; /* Its id. */
     char address[FL_ADDRESS_MAX];
@@ -67,17 +67,18 @@ static struct fl__slow *create(const struct fl__command *command, const struct f
     return slow;
 }
 
-/* Keeps the newest entries, as many as that. */
-static void keep_newest(struct fl_server *server, uint32_t left)
+static struct fl__slow *slow_of(struct fl__link *link)
 {
-    struct fl__slow **end = &server->slow;
-    for (; *end != NULL && left > 0; left--)
-        end = &(*end)->older;
-    while (*end != NULL) {
-        struct fl__slow *slow = *end;
-        *end = slow->older;
-        server->slow_count--;
-        free(slow);
+    return fl__container(link, struct fl__slow, link);
+}
+
+/* Keeps the newest entries, as many as that. */
+static void keep_newest(struct fl_server *server, uint32_t count)
+{
+    for (; server->slow_count > count; server->slow_count--) {
+        struct fl__slow *oldest = slow_of(server->slow.next);
+        fl__link_remove(&oldest->link);
+        free(oldest);
     }
 }
 
@@ -95,8 +96,9 @@ void fl__slowlog_release(struct fl_server *server)
 static void put_address(const struct fl__client *client, struct fl__slow *slow)
 {
     const struct fl_server *server = client->server;
-    if (server->slow != NULL && server->slow->client == client->id)
-        memcpy(slow->address, server->slow->address, sizeof slow->address);
+    const struct fl__slow *newest = server->slow_count > 0 ? slow_of(server->slow.previous) : NULL;
+    if (newest != NULL && newest->client == client->id)
+        memcpy(slow->address, newest->address, sizeof slow->address);
     else
         server->network->vtable->peer_address(server->network, client->stream, slow->address,
                                               sizeof slow->address);
@@ -117,9 +119,11 @@ void fl__slowlog_add(struct fl__client *client, const struct fl__command *comman
     slow->duration_us = duration;
     slow->client = client->id;
     put_address(client, slow);
-    snprintf(slow->name, sizeof slow->name, "%s", client->name != NULL ? client->name : "");
-    slow->older = server->slow;
-    server->slow = slow;
+    slow->name[0] = '\0';
+    if (client->name != NULL)
+        snprintf(slow->name, sizeof slow->name, "%s", client->name);
+    fl__link_init(&slow->link);
+    fl__link_append(&server->slow, &slow->link);
     if (++server->slow_count > server->slow_max)
         fl__slowlog_trim(server);
 }
@@ -160,8 +164,8 @@ void fl__local_slowlog_get(struct fl__client *client, struct fl__reply *reply, c
     if (count < 0 || count > server->slow_count)
         count = server->slow_count;
     fl__reply_array(reply, (size_t)count);
-    for (const struct fl__slow *slow = server->slow; slow != NULL && count > 0; slow = slow->older, count--)
-        put_entry(reply, slow);
+    for (struct fl__link *link = server->slow.previous; count > 0; link = link->previous, count--)
+        put_entry(reply, slow_of(link));
 }
 
 void fl__local_slowlog_len(struct fl__client *client, struct fl__reply *reply, const struct fl__bytes *args,
