@@ -93,6 +93,35 @@ static void test_a_small_log_is_cut_before_it_is_full(void **state)
     }
 }
 
+/* Whether the leader takes a snapshot within a second, if its log seems to have grown by so much. */
+static bool saves_after(struct nodes *nodes, uint32_t leader, uint64_t growth)
+{
+    const fl_index before = nodes_status(nodes, leader).snapshot;
+    write_many(nodes, 1);
+    nodes->hosts[leader].node->stock.grown_at_start = growth;
+    nodes_run(nodes, NODES_SECOND);
+    return nodes_status(nodes, leader).snapshot > before;
+}
+
+static void test_soon_after_a_snapshot_the_log_has_to_grow_more_for_the_next(void **state)
+{
+    const uint64_t mebibyte = 1 << 20;
+    struct nodes nodes;
+    (void)state;
+    begin(&nodes, 3, 21);
+    nodes.options.log_size_max = 16384 * mebibyte;
+    nodes_open_all(&nodes);
+    const uint32_t leader = nodes_await_leader(&nodes);
+    assert_false(saves_after(&nodes, leader, 63 * mebibyte));
+    assert_true(saves_after(&nodes, leader, 64 * mebibyte));
+    assert_false(saves_after(&nodes, leader, 255 * mebibyte));
+    assert_true(saves_after(&nodes, leader, 256 * mebibyte));
+    assert_false(saves_after(&nodes, leader, 64 * mebibyte));
+    nodes_run(&nodes, 10 * NODES_SECOND); /* Also without further writes. */
+    assert_int_equal(nodes_status(&nodes, leader).snapshot, nodes_status(&nodes, leader).commit);
+    nodes_end(&nodes);
+}
+
 static void test_a_start_begins_with_the_newest_snapshot(void **state)
 {
     struct nodes nodes;
@@ -510,6 +539,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_all_members_save_the_same_after_the_same_entry),
         cmocka_unit_test(test_a_small_log_is_cut_before_it_is_full),
+        cmocka_unit_test(test_soon_after_a_snapshot_the_log_has_to_grow_more_for_the_next),
         cmocka_unit_test(test_a_start_begins_with_the_newest_snapshot),
         cmocka_unit_test(test_however_quick_a_state_is_loaded_a_turn_has_little_of_it),
         cmocka_unit_test(test_who_was_away_while_logs_were_cut_gets_a_snapshot),

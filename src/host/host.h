@@ -349,6 +349,7 @@ struct fl__stock {
     fl_index marker;         /* The last marker that is known, */
     uint64_t grown_before;   /* and what had been written to the log when it was applied. */
     uint64_t grown_at_start; /* What the log had as this process began; 0 once a marker was applied. */
+    fl_time_us hasty_until;  /* Before that, the next marker would follow closely on the last one. */
     fl_index told;           /* What the core knows as compacted. */
     bool is_noting;          /* A new one is being noted. */
     struct fl__snapshot_id next; /* To be noted after that; index 0: none. */

@@ -3,7 +3,8 @@
  * A leader puts a marker into the log when that has grown by as much as the last snapshot has, but at least
  * by 64 MiB and at most by a quarter of what the log may take. What counts is what the files take: of small
  * entries that is several times as much as their own bytes. A log that is full gets one in any case, or it
- * would stay full.
+ * would stay full. Within ten seconds of the last marker the least is 256 MiB: under full load a small state
+ * would else be saved without a pause.
  *
  * Each member that applies the marker saves its state there, so all have the same snapshots. While a member
  * gets one from here, the next marker waits until the log is half full. */
@@ -12,6 +13,8 @@
 #include <stdlib.h>
 
 #define GROWTH_MIN ((uint64_t)64 << 20)
+#define HASTY_GROWTH_MIN ((uint64_t)256 << 20)
+#define HASTY_US ((fl_time_us)10000000)
 #define FAR 65536 /* Entries behind the commit index: a node that far behind saves nothing on its way. */
 
 /* ------------------------------------------------------------------------------------------------ markers */
@@ -25,6 +28,7 @@ static void take(struct fl_node *node)
     stock->marker = applier->applied > stock->marker ? applier->applied : stock->marker;
     stock->grown_before = fl__wal_written(node->wal);
     stock->grown_at_start = 0;
+    stock->hasty_until = node->now + HASTY_US;
     bool is_far = applier->commit - applier->applied > FAR;
     bool is_half_full = fl__wal_used(node->wal) > node->options.log_size_max / 2;
     if (!is_far || is_half_full)
@@ -67,7 +71,8 @@ static void maybe_mark(struct fl_node *node)
     if (node->status.role != FL_LEADER || !node->stock.is_given ||
         fl__node_level(node) < FL__LEVEL_SNAPSHOTS || is_saving(node))
         return;
-    growth = growth < GROWTH_MIN ? GROWTH_MIN : growth;
+    const uint64_t least = node->now < node->stock.hasty_until ? HASTY_GROWTH_MIN : GROWTH_MIN;
+    growth = growth < least ? least : growth;
     const fl_index first = node->owner.first; /* Others cannot begin with anything older. */
     bool is_wanted = fl__wish_is_heard(node) || is_full(node) ||
                      (fl__stock_newest(node).index < first && node->stock.marker <= first);
