@@ -1,4 +1,5 @@
 /* cli_engine_test.c - which I/O engine a node gets, and what is said if it is not the one that was meant. */
+#include "io/engine.h"
 #include "serve.h"
 #include "support/forbidden.h"
 
@@ -60,11 +61,30 @@ static void test_who_insists_on_io_uring_hears_why_there_is_none(void **state)
     assert_non_null(strstr(said, "leave out --io uring"));
 }
 
+static void test_a_node_polls_unless_that_is_turned_off(void **state)
+{
+    struct fl__serve_log log = {.out = stderr, .json = true, .level = FL_LOG_WARN, .node = "n1"};
+    (void)state;
+    for (int is_off = 0; is_off < 2; is_off++) {
+        struct fl__settings settings;
+        struct fl_io *io;
+        fl__settings_init(&settings, fl__options_serve);
+        assert_true(!is_off || fl__settings_put(&settings, fl__settings_find(&settings, "busy-poll"), "off",
+                                                FL__FROM_COMMAND_LINE, 0));
+        assert_true(fl__settings_complete(&settings) && fl__engine_open(&io, &settings, &log));
+        const struct uring *uring = engine_of(io)->uring;
+        assert_true(!uring || uring->spin.is_on == !is_off);
+        fl_io_uv_destroy(io);
+        fl__settings_release(&settings);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_where_io_uring_is_forbidden_a_node_starts_and_says_so_once),
         cmocka_unit_test(test_who_insists_on_io_uring_hears_why_there_is_none),
+        cmocka_unit_test(test_a_node_polls_unless_that_is_turned_off),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -30,8 +30,10 @@ bool fl__engine_open(struct fl_io **out, const struct fl__settings *settings, st
     bool must_be_uring = strcmp(wanted, "uring") == 0, may_be_uring = strcmp(wanted, "uv") != 0;
     char line[256];
     int error = may_be_uring ? fl_io_uring_create(out) : FL_EVERSION;
-    if (error == FL_OK)
+    if (error == FL_OK) {
+        fl_io_uring_busy_poll(*out, fl__settings_flag(settings, "busy-poll"));
         return true;
+    }
     if (!must_be_uring) {
         if (may_be_uring) {
             snprintf(line, sizeof line, "io_uring cannot be used, so writes take more processor time: %s",

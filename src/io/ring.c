@@ -241,6 +241,11 @@ static bool is_work_due(const struct fl__ring *ring)
     return (__atomic_load_n(ring->work_flags, __ATOMIC_ACQUIRE) & due) != 0;
 }
 
+bool fl__ring_has_news(const struct fl__ring *ring)
+{
+    return fl__ring_has_done(ring) || is_work_due(ring);
+}
+
 void fl__ring_enter(struct fl__ring *ring, uint64_t wait_us)
 {
     const struct __kernel_timespec limit = {.tv_sec = (int64_t)(wait_us / 1000000),

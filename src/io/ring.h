@@ -72,6 +72,8 @@ void fl__ring_let_go(struct fl__ring *ring, uint32_t place);
 /* Hands over the work, and waits up to `wait_us` (UINT64_MAX: for ever) until something is done. */
 void fl__ring_enter(struct fl__ring *ring, uint64_t wait_us);
 bool fl__ring_has_done(const struct fl__ring *ring);
+/* Whether fl__ring_enter() would not wait: something is done, or will be when it is called. */
+bool fl__ring_has_news(const struct fl__ring *ring);
 /* The next of what is done; false: there is no more. */
 bool fl__ring_take(struct fl__ring *ring, struct fl__ring_done *out);
 /* Where the received bytes are, until fl__ring_return(). NULL: the work used no buffer. */

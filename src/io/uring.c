@@ -11,6 +11,7 @@
 #include <limits.h>
 #include <poll.h>
 #include <pthread.h>
+#include <sched.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -22,6 +23,12 @@ static uintptr_t this_thread(void)
 
 /* --------------------------------------------------------------------------------------------------- loop */
 
+static fl_time_us read_clock(struct engine *engine)
+{
+    engine->now = 0;
+    return engine->io.vtable->now(&engine->io);
+}
+
 /* Until libuv or a timer has something to do; 0: at once. */
 static uint64_t idle_time(struct engine *engine)
 {
@@ -32,10 +39,37 @@ static uint64_t idle_time(struct engine *engine)
     fl_time_us at = fl__next_timer(engine);
     if (at == UINT64_MAX || wait_us == 0)
         return wait_us;
-    engine->now = 0;
-    fl_time_us now = engine->io.vtable->now(&engine->io);
+    fl_time_us now = read_clock(engine);
     uint64_t timer_us = at > now ? at - now : 0;
     return timer_us < wait_us ? timer_us : wait_us;
+}
+
+/* Whoever else can run on this processor does so first. Returns when it ended. */
+static fl_time_us poll_until(struct engine *engine, fl_time_us end)
+{
+    fl_time_us now = read_clock(engine);
+    while (!fl__ring_has_news(engine->uring->ring) && now < end) {
+        (void)sched_yield();
+        now = read_clock(engine);
+    }
+    return now;
+}
+
+/* A wait that may begin with a poll. The work is handed over first: sends are mostly done at once, and that is
+ * no wait. */
+static void await_events(struct engine *engine, uint64_t wait_us)
+{
+    struct uring *uring = engine->uring;
+    fl__ring_enter(uring->ring, 0);
+    if (fl__ring_has_done(uring->ring))
+        return;
+    fl_time_us began = read_clock(engine), polled = began;
+    if (wait_us > FL__SPIN_US && fl__spin_is_worthwhile(&uring->spin, began))
+        polled = poll_until(engine, began + FL__SPIN_US);
+    if (wait_us != UINT64_MAX)
+        wait_us -= polled - began < wait_us ? polled - began : wait_us;
+    fl__ring_enter(uring->ring, wait_us);
+    fl__spin_count(&uring->spin, began, polled, read_clock(engine));
 }
 
 static void hand_over(struct engine *engine, uint64_t wait_us)
@@ -45,7 +79,10 @@ static void hand_over(struct engine *engine, uint64_t wait_us)
     if (!uring->is_loop_watched)
         fl__ring_poll(uring->ring, TAG_LOOP, uv_backend_fd(&engine->loop), POLLIN);
     uring->is_loop_watched = true;
-    fl__ring_enter(uring->ring, wait_us);
+    if (wait_us > 0 && uring->spin.is_on)
+        await_events(engine, wait_us);
+    else
+        fl__ring_enter(uring->ring, wait_us);
     engine->now = 0;
 }
 
@@ -184,3 +221,10 @@ int fl_io_uring_create(struct fl_io **out)
     return FL_EVERSION;
 }
 #endif
+
+void fl_io_uring_busy_poll(struct fl_io *io, bool is_on)
+{
+    struct uring *uring = engine_of(io)->uring;
+    if (uring)
+        uring->spin.is_on = is_on;
+}

@@ -1,0 +1,30 @@
+/* spin.c - decides on busy polling by the waits before; see spin.h and docs/decisions/057. */
+#include "spin.h"
+
+enum {
+    CLOSE_US = 4 * FL__SPIN_US, /* Events are close together if the usual wait is no longer. */
+    COUNTED_MAX_US = 10000,     /* Of one wait: after a rest, some thirty short ones make up for it. */
+    AVERAGE_PART = 8,           /* By such a part of the difference a wait counts. */
+    CROWDED_US = 2000,          /* A poll that takes so long has given way to somebody with much to do. */
+    PAUSE_FACTOR = 50,          /* So such polls delay the loop for a fiftieth of the time at most. */
+    PAUSE_MAX_US = 1000000
+};
+
+static uint64_t least(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+bool fl__spin_is_worthwhile(const struct fl__spin *spin, fl_time_us now)
+{
+    return spin->is_on && spin->usual_us <= CLOSE_US && now >= spin->paused_until;
+}
+
+/* An event interrupts others for a thread that sleeps, but not for one that has given way to them. */
+void fl__spin_count(struct fl__spin *spin, fl_time_us began, fl_time_us polled, fl_time_us ended)
+{
+    const uint64_t waited_us = least(ended - began, COUNTED_MAX_US);
+    spin->usual_us = (spin->usual_us * (AVERAGE_PART - 1) + waited_us) / AVERAGE_PART;
+    if (polled - began >= CROWDED_US)
+        spin->paused_until = polled + least((polled - began) * PAUSE_FACTOR, PAUSE_MAX_US);
+}
