@@ -54,9 +54,9 @@ conditions() {
     echo "# canonical libraft-dev $(dpkg-query -W -f '${Version}' libraft-dev 2>/dev/null || echo "of unknown version")"
 }
 
-# field NAME KEY: from `fairlead status -o json`, one field of each node that has role NAME ("any": of all).
+# field NAME KEY [FOLDER]: from `fairlead status -o json`, one field of each node that has role NAME ("any": of all).
 field() {
-    "$fairlead" status --dir "$work/cluster" -o json | python3 -c '
+    "$fairlead" status --dir "$work/${3:-cluster}" -o json | python3 -c '
 import json, sys
 for node in json.load(sys.stdin)["nodes"]:
     if sys.argv[1] in ("any", node.get("role")):
@@ -82,4 +82,20 @@ medians() {
                 print name, value[name, int((n + 1) / 2)], unit[name]
             }
         }' "$1"
+}
+
+# ratios FILE ONE OTHER NAMES: for the figures "ONE.x" whose names match, the median of the rounds' ratios to "OTHER.x". The machine's
+# speed differs less within a round than between rounds.
+ratios() {
+    awk -v one="$2" -v other="$3" -v names="$4" '
+        $1 ~ names { value[$1, ++count[$1]] = $2 }
+        END {
+            for (name in count) {
+                if (index(name, one ".") != 1) continue
+                figure = substr(name, length(one) + 1); shown = figure; sub(/[.]ops$/, "", shown)
+                for (k = 1; k <= count[name]; k++)
+                    if (value[other figure, k] > 0)
+                        printf "ratio%s.%s %.2f %s/%s\n", shown, other, value[name, k] / value[other figure, k], one, other
+            }
+        }' "$1" | medians - | sort
 }

@@ -74,10 +74,7 @@ for round in $(seq "$rounds"); do
     [ -z "$shapes" ] || compare "skeleton fairlead redis" rate --mode set --clients 50 --rate "$rate"
     mix
 done >"$work/server.raw"
-medians "$work/server.raw" | tee "$work/server.txt"
+medians "$work/server.raw"
 for other in skeleton redis etcd; do
-    awk -v other="$other" '{ v[$1] = $2 } END { for (name in v) if (name ~ /^fairlead.*ops$/ && name !~ /rate/ || name ~ /^fairlead.rate.p/) {
-        peer = name; sub(/^fairlead/, other, peer)
-        ratio = name; sub(/^fairlead/, "ratio", ratio); sub(/\.ops$/, "", ratio)
-        if (v[peer] > 0) printf "%s.%s %.2f fairlead/%s\n", ratio, other, v[name] / v[peer], other } }' "$work/server.txt" | sort
+    ratios "$work/server.raw" fairlead $other '(c[0-9]+d[0-9]+|pairs-[a-z]+|callers)[.]ops$|rate[.]p'
 done
