@@ -71,7 +71,7 @@ static void test_polls_lose_little_time_where_others_need_the_processor(void **s
         lost_us += polled - now;
         now = polled + 50;
     }
-    assert_in_range(lost_us, 2 * slice_us, end / 50);
+    assert_in_range(lost_us, 2 * slice_us, end / 25);
 }
 
 static void test_a_process_that_was_stopped_within_a_poll_polls_again_after_a_second(void **state)

@@ -5,8 +5,8 @@ enum {
     CLOSE_US = 4 * FL__SPIN_US, /* Events are close together if the usual wait is no longer. */
     COUNTED_MAX_US = 10000,     /* Of one wait: after a rest, some thirty short ones make up for it. */
     AVERAGE_PART = 8,           /* By such a part of the difference a wait counts. */
-    CROWDED_US = 2000,          /* A poll that takes so long has given way to somebody with much to do. */
-    PAUSE_FACTOR = 50,          /* So such polls delay the loop for a fiftieth of the time at most. */
+    CROWDED_US = 100,           /* A poll that takes so long has given way to others with work to do. */
+    PAUSE_FACTOR = 25,          /* So such polls delay the loop for 4 % of the time at most. */
     PAUSE_MAX_US = 1000000
 };
 
