@@ -318,6 +318,48 @@ static void test_a_snapshot_that_nobody_can_give_is_not_waited_for(void **state)
     nodes_end(&nodes);
 }
 
+/* It stays connected, and takes the questions. Without the member that waits for it nothing is committed. */
+static void test_a_snapshot_that_only_a_hanging_disk_has_is_not_waited_for(void **state)
+{
+    struct nodes nodes;
+    struct fl__buffer buffer = {0};
+    struct fl__frame frame;
+    struct fl__snapshot_id kept[2];
+    struct fl_io_op removal = {0};
+    char path[FL__PATH_MAX];
+    (void)state;
+    begin(&nodes, 3, 13);
+    nodes_open_all(&nodes);
+    write_many(&nodes, 4);
+    uint32_t leader = nodes_await_leader(&nodes), away = (leader + 1) % 3, hung = (leader + 2) % 3;
+    nodes_close(&nodes, away);
+    cut(&nodes);
+    struct fl_node *first = nodes.hosts[leader].node;
+    fl__wal_snapshots(first->wal, kept);
+    fl__snapshot_path(first->directory, kept[1].index, false, path, sizeof path);
+    first->io->vtable->unlink(first->io, &removal, path);
+    assert_int_equal(first->io->vtable->wait(first->io, &removal), FL_OK);
+    fl__memory_hang(nodes.hosts[hung].node->io, UINT64_MAX);
+    nodes_link(&nodes, leader, away, false); /* Its own offer is to come second. */
+    assert_int_equal(nodes_open(&nodes, away), FL_OK);
+    nodes_run(&nodes, NODES_SECOND / 4);
+    struct fl_node *node = nodes.hosts[away].node;
+    struct fl__slot *slot = fl__transport_slot(&node->transport, nodes_status(&nodes, hung).id);
+    assert_true(slot->is_up);
+    fl__chunk_put_offer(&buffer, &(struct fl__offer){.snapshot = kept[1], .head_size = 4096});
+    assert_int_equal(fl__frame_open(buffer.data, buffer.size, &frame), FL_OK);
+    assert_int_equal(fl__get_offered(node, slot, &frame), FL_OK);
+    nodes_link(&nodes, leader, away, true);
+    nodes_run(&nodes, 2 * nodes.options.election_timeout_us);
+    assert_int_equal(nodes_status(&nodes, away).jobs[0].index, kept[1].index);
+    nodes_run(&nodes, 20 * NODES_SECOND);
+    assert_int_equal(loaded(&nodes.hosts[away]), kept[0].index);
+    fl__memory_hang(nodes.hosts[hung].node->io, 0);
+    fl__buffer_release(&buffer);
+    nodes_must_settle(&nodes, 20 * NODES_SECOND);
+    nodes_end(&nodes);
+}
+
 /* The older one and the log behind it have all that the newest has. */
 static void test_a_damaged_snapshot_is_passed_over(void **state)
 {
@@ -548,6 +590,7 @@ int main(void)
         cmocka_unit_test(test_a_snapshot_is_got_across_restarts_of_both_sides),
         cmocka_unit_test(test_a_newer_snapshot_does_not_replace_the_one_under_way),
         cmocka_unit_test(test_a_snapshot_that_nobody_can_give_is_not_waited_for),
+        cmocka_unit_test(test_a_snapshot_that_only_a_hanging_disk_has_is_not_waited_for),
         cmocka_unit_test(test_a_damaged_snapshot_is_passed_over),
         cmocka_unit_test(test_half_a_state_is_forgotten_before_the_log_is_applied),
         cmocka_unit_test(test_a_program_that_loads_no_snapshot_cannot_open_a_cut_log),

@@ -15,6 +15,7 @@
 #include <string.h>
 
 #define WINDOW 4
+#define SILENT_MAX 4 /* Election time-outs without an answer. */
 
 enum step { IDLE, HEAD, OPENING, OLD, CHUNKS, ENDING, CLOSING, RENAMING, NAMING, REMOVING };
 
@@ -45,6 +46,7 @@ struct fl__getter {
     struct fl_io_buffer buffers[3];
     struct fl__buffer end;
     bool is_given_up;
+    uint32_t silent_count; /* Time-outs since the last answer. */
     fl_time_us began_at, moved_at, fails_until;
 };
 
@@ -165,13 +167,25 @@ static void ask_again(struct fl_node *node)
     }
 }
 
+static struct fl__slot *find_leader(struct fl_node *node)
+{
+    return node->status.has_leader ? fl__transport_slot(&node->transport, node->status.leader) : NULL;
+}
+
+/* A member whose disk hangs stays connected, and never answers. The leader has another snapshot to offer. */
+static bool is_in_vain(struct fl_node *node)
+{
+    const struct fl__getter *getter = node->getter;
+    const struct fl__slot *leader = find_leader(node);
+    return getter->silent_count >= SILENT_MAX && leader && getter->has_none[leader - node->transport.slots];
+}
+
 /* The leader if it has the snapshot, for it sees then that this node gets on; else the next one. */
 static bool find_source(struct fl_node *node)
 {
     struct fl__getter *getter = node->getter;
     struct fl__slot *slots = node->transport.slots;
-    struct fl__slot *leader =
-        node->status.has_leader ? fl__transport_slot(&node->transport, node->status.leader) : NULL;
+    struct fl__slot *leader = find_leader(node);
     if (leader && leader != getter->from && can_ask(leader) && !getter->has_none[leader - slots]) {
         getter->from = leader;
         return true;
@@ -328,6 +342,7 @@ int fl__get_take(struct fl_node *node, struct fl__slot *slot, const struct fl__f
     if (!is_wanted)
         return FL_OK;
     getter->moved_at = node->now;
+    getter->silent_count = 0;
     node->stock.got += chunk.size;
     if (chunk.size == 0)
         distrust(node, slot);
@@ -455,7 +470,7 @@ fl_time_us fl__get_look(struct fl_node *node)
     struct fl__getter *getter = node->getter;
     if (getter->is_given_up || (getter->step != HEAD && getter->step != CHUNKS))
         return UINT64_MAX;
-    if (!is_needed(node, getter->offer.snapshot.index)) {
+    if (!is_needed(node, getter->offer.snapshot.index) || is_in_vain(node)) {
         stop(node);
         return UINT64_MAX;
     }
@@ -464,6 +479,7 @@ fl_time_us fl__get_look(struct fl_node *node)
         return UINT64_MAX;
     }
     bool is_late = node->now - getter->moved_at >= node->options.election_timeout_us;
+    getter->silent_count += is_late && !is_writing(getter);
     if (is_late || !can_ask(getter->from)) {
         if (find_source(node)) {
             ask_again(node);
