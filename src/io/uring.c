@@ -55,8 +55,8 @@ static fl_time_us poll_until(struct engine *engine, fl_time_us end)
     return now;
 }
 
-/* A wait that may begin with a poll. The work is handed over first: sends are mostly done at once, and that is
- * no wait. */
+/* A wait that may begin with a poll. The work is handed over first: sends are mostly done at once, and that
+ * is no wait. */
 static void await_events(struct engine *engine, uint64_t wait_us)
 {
     struct uring *uring = engine->uring;

@@ -1,5 +1,9 @@
-/* spin.c - decides on busy polling by the waits before; see spin.h and docs/decisions/057. */
-#include "spin.h"
+/* uring_spin.c - when the loop looks for events for a moment, and does not sleep at once (busy polling).
+ *
+ * To sleep and to be woken takes longer than a message between two near nodes, above all in a virtual
+ * machine. But polling costs processor time. So it is done only while events come close together, and while
+ * nobody else needs the processor. See docs/decisions/057. */
+#include "engine.h"
 
 enum {
     CLOSE_US = 4 * FL__SPIN_US, /* Events are close together if the usual wait is no longer. */
