@@ -19,11 +19,13 @@ for polls in on off; do
     echo "--port ${leader##*:} --pid $(field leader pid $polls)" >"$work/$polls.options"
     warm_up "${leader##*:}"
 done
+# What one load leaves to be written is in the next one's time: so each cluster is the first in every second round.
 for round in $(seq "$rounds"); do
     echo "round $round of $rounds" >&2
-    for shape in ${BENCH_SHAPES-1x1 50x1}; do
-        for mode in set get; do
-            for polls in on off; do
+    [ $((round % 2)) = 1 ] && order="on off" || order="off on"
+    for mode in set get; do
+        for shape in ${BENCH_SHAPES-1x1 50x1}; do
+            for polls in $order; do
                 sync
                 "$work/load" $(cat "$work/$polls.options") --mode $mode --clients "${shape%x*}" --depth "${shape#*x}" \
                     --seconds "$seconds" --name "$polls.$mode.c${shape%x*}d${shape#*x}"
