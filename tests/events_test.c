@@ -255,6 +255,18 @@ static void test_status_tells_what_room_there_is(void **state)
     world_destroy(world);
 }
 
+static void test_the_node_learns_what_room_there_is(void **state)
+{
+    static const uint64_t disk_free = 5000;
+    struct fl_server_options options;
+    (void)state;
+    world_options(&options);
+    options.disk_free = &disk_free;
+    struct world *world = world_create_with(&options);
+    assert_ptr_equal(world->server->options.node.disk_free, &disk_free);
+    world_destroy(world);
+}
+
 /* However many events came since. */
 static void test_status_tells_when_damage_was_found_last(void **state)
 {
@@ -316,6 +328,7 @@ int main(void)
         cmocka_unit_test(test_status_tells_writes_and_reads_in_a_second),
         cmocka_unit_test(test_status_tells_when_damage_was_found_last),
         cmocka_unit_test(test_status_tells_what_room_there_is),
+        cmocka_unit_test(test_the_node_learns_what_room_there_is),
         cmocka_unit_test(test_status_tells_which_member_has_lost_what_it_had_acknowledged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -103,15 +103,24 @@ static bool saves_after(struct nodes *nodes, uint32_t leader, uint64_t growth)
     return nodes_status(nodes, leader).snapshot > before;
 }
 
+static const uint64_t mebibyte = 1 << 20;
+
+/* With a large limit of the log. Returns the leader. */
+static uint32_t open_on_disk(struct nodes *nodes, const uint64_t *disk_free)
+{
+    begin(nodes, 3, 21);
+    nodes->options.log_size_max = 16384 * mebibyte;
+    nodes->options.disk_free = disk_free;
+    nodes_open_all(nodes);
+    return nodes_await_leader(nodes);
+}
+
 static void test_soon_after_a_snapshot_the_log_has_to_grow_more_for_the_next(void **state)
 {
-    const uint64_t mebibyte = 1 << 20;
+    const uint64_t disk_free = 4096 * mebibyte;
     struct nodes nodes;
     (void)state;
-    begin(&nodes, 3, 21);
-    nodes.options.log_size_max = 16384 * mebibyte;
-    nodes_open_all(&nodes);
-    const uint32_t leader = nodes_await_leader(&nodes);
+    const uint32_t leader = open_on_disk(&nodes, &disk_free);
     assert_false(saves_after(&nodes, leader, 63 * mebibyte));
     assert_true(saves_after(&nodes, leader, 64 * mebibyte));
     assert_false(saves_after(&nodes, leader, 255 * mebibyte));
@@ -120,6 +129,19 @@ static void test_soon_after_a_snapshot_the_log_has_to_grow_more_for_the_next(voi
     nodes_run(&nodes, 10 * NODES_SECOND); /* Also without further writes. */
     assert_int_equal(nodes_status(&nodes, leader).snapshot, nodes_status(&nodes, leader).commit);
     nodes_end(&nodes);
+}
+
+static void test_the_log_stays_short_on_a_disk_that_may_be_small(void **state)
+{
+    const uint64_t little = 4095 * mebibyte, unknown = 0, *const disks[] = {&little, &unknown, NULL};
+    (void)state;
+    for (size_t k = 0; k < sizeof disks / sizeof *disks; k++) {
+        struct nodes nodes;
+        const uint32_t leader = open_on_disk(&nodes, disks[k]);
+        assert_true(saves_after(&nodes, leader, 64 * mebibyte));
+        assert_true(saves_after(&nodes, leader, 64 * mebibyte));
+        nodes_end(&nodes);
+    }
 }
 
 static void test_a_start_begins_with_the_newest_snapshot(void **state)
@@ -582,6 +604,7 @@ int main(void)
         cmocka_unit_test(test_all_members_save_the_same_after_the_same_entry),
         cmocka_unit_test(test_a_small_log_is_cut_before_it_is_full),
         cmocka_unit_test(test_soon_after_a_snapshot_the_log_has_to_grow_more_for_the_next),
+        cmocka_unit_test(test_the_log_stays_short_on_a_disk_that_may_be_small),
         cmocka_unit_test(test_a_start_begins_with_the_newest_snapshot),
         cmocka_unit_test(test_however_quick_a_state_is_loaded_a_turn_has_little_of_it),
         cmocka_unit_test(test_who_was_away_while_logs_were_cut_gets_a_snapshot),

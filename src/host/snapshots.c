@@ -3,8 +3,8 @@
  * A leader puts a marker into the log when that has grown by as much as the last snapshot has, but at least
  * by 64 MiB and at most by a quarter of what the log may take. What counts is what the files take: of small
  * entries that is several times as much as their own bytes. A log that is full gets one in any case, or it
- * would stay full. Within ten seconds of the last marker the least is 256 MiB: under full load a small state
- * would else be saved without a pause.
+ * would stay full. Within ten seconds of the last marker the least is 256 MiB, if the disk is known to have
+ * plenty of space: under full load a small state would else be saved without a pause.
  *
  * Each member that applies the marker saves its state there, so all have the same snapshots. While a member
  * gets one from here, the next marker waits until the log is half full. */
@@ -15,6 +15,7 @@
 #define GROWTH_MIN ((uint64_t)64 << 20)
 #define HASTY_GROWTH_MIN ((uint64_t)256 << 20)
 #define HASTY_US ((fl_time_us)10000000)
+#define HASTY_FREE_MIN ((uint64_t)4 << 30) /* The log and its spare files take several times its growth. */
 #define FAR 65536 /* Entries behind the commit index: a node that far behind saves nothing on its way. */
 
 /* ------------------------------------------------------------------------------------------------ markers */
@@ -65,13 +66,20 @@ static bool is_full(const struct fl_node *node)
            grown(node) > 0;
 }
 
+static uint64_t least_growth(const struct fl_node *node)
+{
+    const uint64_t *disk_free = node->options.disk_free;
+    const bool has_plenty = disk_free && __atomic_load_n(disk_free, __ATOMIC_RELAXED) >= HASTY_FREE_MIN;
+    return has_plenty && node->now < node->stock.hasty_until ? HASTY_GROWTH_MIN : GROWTH_MIN;
+}
+
 static void maybe_mark(struct fl_node *node)
 {
     uint64_t most = node->options.log_size_max / 4, growth = fl__stock_newest(node).size;
     if (node->status.role != FL_LEADER || !node->stock.is_given ||
         fl__node_level(node) < FL__LEVEL_SNAPSHOTS || is_saving(node))
         return;
-    const uint64_t least = node->now < node->stock.hasty_until ? HASTY_GROWTH_MIN : GROWTH_MIN;
+    const uint64_t least = least_growth(node);
     growth = growth < least ? least : growth;
     const fl_index first = node->owner.first; /* Others cannot begin with anything older. */
     bool is_wanted = fl__wish_is_heard(node) || is_full(node) ||

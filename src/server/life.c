@@ -270,6 +270,7 @@ static void copy_text(char *out, size_t out_size, const char *text)
 static void copy_options(struct fl_server *server, const struct fl_server_options *options)
 {
     server->options = *options;
+    server->options.node.disk_free = options->disk_free;
     copy_text(server->listen, sizeof server->listen, options->listen);
     copy_text(server->peer, sizeof server->peer, options->node.listen);
     copy_text(server->web, sizeof server->web, options->web);
