@@ -37,8 +37,6 @@ static void test_only_events_that_come_close_together_are_polled_for(void **stat
     assert_false(fl__spin_is_worthwhile(&spin, now));
     now = wait_often(&spin, now, 10, 100);
     assert_true(fl__spin_is_worthwhile(&spin, now));
-    spin.is_on = false;
-    assert_false(fl__spin_is_worthwhile(&spin, now));
 }
 
 static void test_heartbeats_are_not_polled_for_and_a_long_rest_is_soon_forgotten(void **state)

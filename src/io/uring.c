@@ -55,17 +55,18 @@ static fl_time_us poll_until(struct engine *engine, fl_time_us end)
     return now;
 }
 
-/* A wait that may begin with a poll. The work is handed over first: sends are mostly done at once, and that
- * is no wait. */
+/* A wait that may begin with a poll. Only then is the work handed over in a call of its own. */
 static void await_events(struct engine *engine, uint64_t wait_us)
 {
     struct uring *uring = engine->uring;
-    fl__ring_enter(uring->ring, 0);
-    if (fl__ring_has_done(uring->ring))
-        return;
     fl_time_us began = read_clock(engine), polled = began;
-    if (wait_us > FL__SPIN_US && fl__spin_is_worthwhile(&uring->spin, began))
+    if (wait_us > FL__SPIN_US && fl__spin_is_worthwhile(&uring->spin, began)) {
+        fl__ring_enter(uring->ring, 0);
+        if (fl__ring_has_done(uring->ring))
+            return;
+        began = read_clock(engine);
         polled = poll_until(engine, began + FL__SPIN_US);
+    }
     if (wait_us != UINT64_MAX)
         wait_us -= polled - began < wait_us ? polled - began : wait_us;
     fl__ring_enter(uring->ring, wait_us);
@@ -75,11 +76,13 @@ static void await_events(struct engine *engine, uint64_t wait_us)
 static void hand_over(struct engine *engine, uint64_t wait_us)
 {
     struct uring *uring = engine->uring;
+    /* Sends are mostly done at once: no wait follows them, and no poll. */
+    const bool will_wait = wait_us > 0 && !uring->queued && !fl__ring_has_done(uring->ring);
     fl__uring_send_queued(uring);
     if (!uring->is_loop_watched)
         fl__ring_poll(uring->ring, TAG_LOOP, uv_backend_fd(&engine->loop), POLLIN);
     uring->is_loop_watched = true;
-    if (wait_us > 0 && uring->spin.is_on)
+    if (will_wait && uring->spin.is_on)
         await_events(engine, wait_us);
     else
         fl__ring_enter(uring->ring, wait_us);

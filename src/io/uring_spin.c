@@ -21,7 +21,7 @@ static uint64_t least(uint64_t a, uint64_t b)
 
 bool fl__spin_is_worthwhile(const struct fl__spin *spin, fl_time_us now)
 {
-    return spin->is_on && spin->usual_us <= CLOSE_US && now >= spin->paused_until;
+    return spin->usual_us <= CLOSE_US && now >= spin->paused_until;
 }
 
 /* An event interrupts others for a thread that sleeps, but not for one that has given way to them. */
