@@ -72,8 +72,11 @@ static void test_a_node_polls_unless_that_is_turned_off(void **state)
         assert_true(!is_off || fl__settings_put(&settings, fl__settings_find(&settings, "busy-poll"), "off",
                                                 FL__FROM_COMMAND_LINE, 0));
         assert_true(fl__settings_complete(&settings));
-        assert_true(fl__engine_open(&io, &settings, &log));
+        const char *name = fl__engine_open(&io, &settings, &log);
         const struct uring *uring = engine_of(io)->uring;
+        assert_string_equal(name, !uring   ? "libuv"
+                                  : is_off ? "io_uring without busy polling"
+                                           : "io_uring with busy polling");
         assert_true(!uring || uring->spin.is_on == !is_off);
         fl_io_uv_destroy(io);
         fl__settings_release(&settings);

@@ -24,15 +24,17 @@ static void complain(bool must_be_uring, int error)
         fl__say_fact("do", "raise ulimit -n (LimitNOFILE=)");
 }
 
-bool fl__engine_open(struct fl_io **out, const struct fl__settings *settings, struct fl__serve_log *log)
+const char *fl__engine_open(struct fl_io **out, const struct fl__settings *settings,
+                            struct fl__serve_log *log)
 {
     const char *wanted = fl__settings_text(settings, "io");
     bool must_be_uring = strcmp(wanted, "uring") == 0, may_be_uring = strcmp(wanted, "uv") != 0;
     char line[256];
     int error = may_be_uring ? fl_io_uring_create(out) : FL_EVERSION;
     if (error == FL_OK) {
-        fl_io_uring_busy_poll(*out, fl__settings_flag(settings, "busy-poll"));
-        return true;
+        const bool polls = fl__settings_flag(settings, "busy-poll");
+        fl_io_uring_busy_poll(*out, polls);
+        return polls ? "io_uring with busy polling" : "io_uring without busy polling";
     }
     if (!must_be_uring) {
         if (may_be_uring) {
@@ -44,5 +46,5 @@ bool fl__engine_open(struct fl_io **out, const struct fl__settings *settings, st
     }
     if (error != FL_OK)
         complain(must_be_uring, error);
-    return error == FL_OK;
+    return error == FL_OK ? "libuv" : NULL;
 }

@@ -31,6 +31,7 @@ struct serving {
     struct fl__encryption encryption;
     struct fl__joining joining;
     struct fl__joiner *joiner;
+    const char *engine_name;
     uint64_t disk_free; /* The waiter's, for the server. */
     sigset_t signals;
     pthread_t waiter;
@@ -443,11 +444,11 @@ static void say_start(const struct serving *serving)
     char line[1024];
     const char *scheme = fl__encryption_has_https(serving->settings) ? ", web https://" : ", web http://";
     bool is_for_clients = strcmp(fl__settings_text(serving->settings, "tls-clients"), "required") == 0;
-    snprintf(line, sizeof line, "%s runs: Redis %s%s, peers %s%s%s%s, data %s", serving->name,
+    snprintf(line, sizeof line, "%s runs: Redis %s%s, peers %s%s%s%s, data %s, on %s", serving->name,
              options->listen, is_for_clients ? " (TLS)" : "", options->node.listen,
              fl__encryption_is_required(serving->settings) ? " (TLS)" : "",
              options->web == NULL ? "" : scheme, options->web == NULL ? "" : options->web,
-             options->node.directory);
+             options->node.directory, serving->engine_name);
     fl__serve_log_line((void *)(uintptr_t)&serving->log, FL_LOG_INFO, line);
 }
 
@@ -557,7 +558,8 @@ static int run(struct serving *serving)
 static int serve(struct serving *serving)
 {
     fl__limits_raise_files(); /* Each client needs one, and many systems give 1024 unless asked for more. */
-    if (!fl__engine_open(&serving->io, serving->settings, &serving->log))
+    serving->engine_name = fl__engine_open(&serving->io, serving->settings, &serving->log);
+    if (serving->engine_name == NULL)
         return FL__EXIT_REFUSED;
     if (!fl__encryption_open(&serving->encryption, serving->settings, serving->name, serving->io,
                              &serving->log)) {

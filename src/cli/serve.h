@@ -36,8 +36,9 @@ int fl__serve_log_level(const char *word);
 
 /* ----------------------------------------------------------------------------------------------- engine.c */
 
-/* As --io says. False: there is none, which was said. */
-bool fl__engine_open(struct fl_io **out, const struct fl__settings *settings, struct fl__serve_log *log);
+/* As --io says. Returns its name for people; NULL: there is none, which was said. */
+const char *fl__engine_open(struct fl_io **out, const struct fl__settings *settings,
+                            struct fl__serve_log *log);
 
 /* ----------------------------------------------------------------------------------------------- limits.c */
 

@@ -24,6 +24,7 @@ const struct fl__verb fl__verbs[] = {
          "removed. The directory of a removed node is kept, as n5.removed, until the next time. A node whose data is\n"
          "gone gets it from the others.\n\n"
          "The options after -- are given to each node: fairlead up -- --election-timeout 200\n\n"
+         "The cluster keeps these options until others are given; `fairlead up --` alone removes them.\n\n"
          "The nodes share the memory of the machine. Together they may fill 80 % of it, so each of three nodes\n"
          "gets --maxmemory 26%. (`fairlead config` shows 80 %, which is for a node alone.) Another limit for\n"
          "each node: FAIRLEAD_MAXMEMORY, or -- --maxmemory SIZE."},
