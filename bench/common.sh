@@ -68,9 +68,10 @@ warm_up() {
     "$work/load" --port "$1" --mode set --clients 50 --depth 16 --seconds 8 >/dev/null
 }
 
-# medians FILE: of "name value unit" lines, one line for each name, in the order of their first appearance.
+# medians FILE [quartiles]: of "name value unit" lines, one line for each name, in the order of their first appearance; and
+# "name.q1" and "name.q3" if they are asked for.
 medians() {
-    awk '
+    awk -v quartiles="${2:-}" '
         { if (!($1 in count)) order[++names] = $1; unit[$1] = $3; value[$1, ++count[$1]] = $2 }
         END {
             for (k = 1; k <= names; k++) {
@@ -80,12 +81,15 @@ medians() {
                         other = value[name, i]; value[name, i] = value[name, j]; value[name, j] = other
                     }
                 print name, value[name, int((n + 1) / 2)], unit[name]
+                if (quartiles == "") continue
+                print name ".q1", value[name, int((n + 3) / 4)], unit[name]
+                print name ".q3", value[name, n + 1 - int((n + 3) / 4)], unit[name]
             }
         }' "$1"
 }
 
-# ratios FILE ONE OTHER NAMES: for the figures "ONE.x" whose names match, the median of the rounds' ratios to "OTHER.x". The machine's
-# speed differs less within a round than between rounds.
+# ratios FILE ONE OTHER NAMES: for the figures "ONE.x" whose names match, the median of the rounds' ratios to "OTHER.x", and their
+# quartiles. The machine's speed differs less within a round than between rounds.
 ratios() {
     awk -v one="$2" -v other="$3" -v names="$4" '
         $1 ~ names { value[$1, ++count[$1]] = $2 }
@@ -97,5 +101,5 @@ ratios() {
                     if (value[other figure, k] > 0)
                         printf "ratio%s.%s %.2f %s/%s\n", shown, other, value[name, k] / value[other figure, k], one, other
             }
-        }' "$1" | medians - | sort
+        }' "$1" | medians - quartiles | sort
 }
