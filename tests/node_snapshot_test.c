@@ -313,6 +313,37 @@ static void test_a_newer_snapshot_does_not_replace_the_one_under_way(void **stat
     nodes_end(&nodes);
 }
 
+static void test_a_snapshot_that_the_log_has_left_behind_is_followed_by_the_newest_at_once(void **state)
+{
+    struct nodes nodes;
+    (void)state;
+    begin(&nodes, 3, 7);
+    nodes.options.catch_up_rate = 1000;
+    nodes_open_all(&nodes);
+    const uint32_t leader = nodes_await_leader(&nodes), away = (leader + 1) % 3;
+    struct fl_node *node = nodes.hosts[leader].node;
+    nodes_close(&nodes, away);
+    cut(&nodes);
+    assert_int_equal(nodes_open(&nodes, away), FL_OK);
+    for (int k = 0; k < 100 && nodes_status(&nodes, away).jobs[0].kind != FL_JOB_GET; k++)
+        nodes_run(&nodes, NODES_SECOND / 50);
+    const fl_index begun = nodes_status(&nodes, away).jobs[0].index;
+    for (int round = 0; round < 3; round++) {
+        for (int k = 0; k < 60; k++)
+            (void)nodes_propose(&nodes, leader);
+        nodes_run(&nodes, NODES_SECOND / 10);
+        assert_int_equal(fl_node_snapshot(node), FL_OK);
+        nodes_run(&nodes, NODES_SECOND / 5);
+    }
+    assert_true(begun > 0 && nodes_status(&nodes, leader).compacted > begun);
+    assert_int_equal(nodes.hosts[away].loads, 0);
+    assert_int_equal(fl_node_catch_up_rate(node, 0), FL_OK);
+    nodes_run(&nodes, 2 * NODES_SECOND);
+    assert_int_equal(nodes.hosts[away].loads, 2);
+    assert_int_equal(loaded(&nodes.hosts[away]), nodes_status(&nodes, leader).snapshot);
+    nodes_end(&nodes);
+}
+
 /* The one that offered it has a newer one by now, and who else might have it is away: the next offer
  * counts. */
 static void test_a_snapshot_that_nobody_can_give_is_not_waited_for(void **state)
@@ -612,6 +643,7 @@ int main(void)
         cmocka_unit_test(test_a_picture_is_given_up_before_another_state_is_loaded),
         cmocka_unit_test(test_a_snapshot_is_got_across_restarts_of_both_sides),
         cmocka_unit_test(test_a_newer_snapshot_does_not_replace_the_one_under_way),
+        cmocka_unit_test(test_a_snapshot_that_the_log_has_left_behind_is_followed_by_the_newest_at_once),
         cmocka_unit_test(test_a_snapshot_that_nobody_can_give_is_not_waited_for),
         cmocka_unit_test(test_a_snapshot_that_only_a_hanging_disk_has_is_not_waited_for),
         cmocka_unit_test(test_a_damaged_snapshot_is_passed_over),

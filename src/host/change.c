@@ -23,20 +23,12 @@
 
 /* --------------------------------------------------------------------------------------------- what is so */
 
-static bool find_peer(const struct fl_node *node, fl_id id, struct fl_peer_status *out)
-{
-    for (uint32_t k = 0; fl_raft_peer(node->raft, k, out); k++)
-        if (out->id == id)
-            return true;
-    return false;
-}
-
 bool fl__change_hears(struct fl_node *node, fl_id id)
 {
     struct fl_peer_status peer;
     const struct fl__slot *slot = fl__transport_slot(&node->transport, id);
     return id == node->identity.incarnation ||
-           (slot && slot->is_up && slot->standing.takes_part && find_peer(node, id, &peer) && peer.heard);
+           (slot && slot->is_up && slot->standing.takes_part && fl__node_peer(node, id, &peer) && peer.heard);
 }
 
 bool fl__change_is_possible(const struct fl_node *node)
@@ -112,7 +104,7 @@ static bool may_go(struct fl_node *node, fl_id id)
 {
     struct fl_peer_status peer;
     fl_time_us since = node->now - node->members_since;
-    bool knows = is_answered(node, id) && find_peer(node, id, &peer) && peer.match >= node->roster.index;
+    bool knows = is_answered(node, id) && fl__node_peer(node, id, &peer) && peer.match >= node->roster.index;
     return !fl__change_hears(node, id) || (knows && since >= GOING_HEARTBEATS * node->options.heartbeat_us) ||
            since >= GOING_TIMEOUTS * node->options.election_timeout_us;
 }
@@ -133,7 +125,7 @@ static const struct fl__lap *follow(struct fl_node *node, fl_id id)
 {
     struct fl_peer_status peer;
     struct fl__slot *slot = fl__transport_slot(&node->transport, id);
-    if (!slot || !fl__change_hears(node, id) || !find_peer(node, id, &peer))
+    if (!slot || !fl__change_hears(node, id) || !fl__node_peer(node, id, &peer))
         return NULL;
     struct fl__lap *round = &slot->round;
     if (round->term != node->status.term)

@@ -67,19 +67,11 @@ static void tell_lost_election(struct fl_node *node, fl_term term)
 
 /* ---------------------------------------------------------------------------- making logs like this one's */
 
-static bool find_peer(const struct fl_node *node, fl_id id, struct fl_peer_status *out)
-{
-    for (uint32_t k = 0; fl_raft_peer(node->raft, k, out); k++)
-        if (out->id == id)
-            return true;
-    return false;
-}
-
 /* From now on the member is followed. `has`: it lacks nothing if it has all up to here. */
 static void follow(struct fl_node *node, struct fl__slot *slot, fl_index has)
 {
     struct fl_peer_status peer;
-    if (!slot->used || !slot->member.id_known || !find_peer(node, slot->member.id, &peer))
+    if (!slot->used || !slot->member.id_known || !fl__node_peer(node, slot->member.id, &peer))
         return;
     slot->repair_from = peer.next;
     slot->repair_to = node->status.last;
@@ -160,7 +152,7 @@ static void tell_repair(struct fl_node *node, const struct fl__slot *slot, const
 static void maybe_tell_repair(struct fl_node *node, struct fl__slot *slot)
 {
     struct fl_peer_status peer;
-    if (slot->repair_to == 0 || !find_peer(node, slot->member.id, &peer) || peer.match < slot->repair_to)
+    if (slot->repair_to == 0 || !fl__node_peer(node, slot->member.id, &peer) || peer.match < slot->repair_to)
         return;
     if (slot->repair_is_needed && slot->repair_from <= slot->repair_to)
         tell_repair(node, slot, &peer);

@@ -92,7 +92,16 @@ static void offer(struct giver *giver)
             control, &(struct fl__offer){.snapshot = giver->id, .head_size = (giver->file_size - at) / 2});
 }
 
-/* A member that is getting one keeps to it; what is offered is the newest all the same, for it decides. */
+/* The member has all that the open snapshot holds, and the log here begins later by now. */
+static bool is_outdated(const struct giver *giver)
+{
+    const struct fl_node *node = giver->node;
+    struct fl_peer_status peer;
+    return node->raft && fl__node_peer(node, giver->slot->member.id, &peer) &&
+           peer.match >= giver->id.index && peer.match < node->stock.told;
+}
+
+/* A member that is getting one keeps to it; any other is offered the newest. */
 static void answer_wish(struct fl_node *node, struct fl__slot *slot)
 {
     struct giver *giver = giver_of(node, slot);
@@ -102,7 +111,7 @@ static void answer_wish(struct fl_node *node, struct fl__slot *slot)
         slot->channel->protocol < FL__PROTOCOL_PARTS)
         return;
     bool is_asked = giver->ask_count > 0 || (giver->given > 0 && node->now - giver->asked_at < QUIET_US);
-    if (giver->step == OPEN && (giver->id.index == newest.index || is_asked)) {
+    if (giver->step == OPEN && (giver->id.index == newest.index || (is_asked && !is_outdated(giver)))) {
         offer(giver);
     } else if (giver->step == OPEN) {
         close_file(giver);

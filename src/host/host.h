@@ -535,6 +535,7 @@ bool fl__node_is_stuck(const struct fl_node *node);
 bool fl__node_has_lost(const struct fl_node *node, const struct fl__wal_read *read);
 /* The entry at `index` as the core has it now, from the cache; NULL if it is not there. Borrowed. */
 struct fl__entry *fl__node_cached(struct fl_node *node, fl_index index);
+bool fl__node_peer(const struct fl_node *node, fl_id id, struct fl_peer_status *out); /* False: none. */
 void fl__node_wake(struct fl_node *node); /* A flush must come soon. */
 /* Something happened: a line for people, an event for the machine. Of *event the kind and the numbers are
  * read; a term of 0 stands for the node's own. */

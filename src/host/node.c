@@ -77,6 +77,14 @@ struct fl__entry *fl__node_cached(struct fl_node *node, fl_index index)
     return fl__cache_get(node->cache, index, fl_raft_term_at(node->raft, index));
 }
 
+bool fl__node_peer(const struct fl_node *node, fl_id id, struct fl_peer_status *out)
+{
+    for (uint32_t k = 0; fl_raft_peer(node->raft, k, out); k++)
+        if (out->id == id)
+            return true;
+    return false;
+}
+
 /* ------------------------------------------------------------------------------------------------- waking */
 
 static void on_wake(struct fl_io_op *op)

@@ -187,10 +187,7 @@ static void send_ahead(struct fl_node *node, struct fl__slot *slot, const struct
 {
     struct fl_message ahead = *message;
     struct fl_peer_status peer;
-    uint32_t k = 0;
-    while (fl_raft_peer(node->raft, k, &peer) && peer.id != message->to)
-        k++;
-    ahead.prev = ahead.last = peer.id == message->to ? peer.match : 0;
+    ahead.prev = ahead.last = fl__node_peer(node, message->to, &peer) ? peer.match : 0;
     ahead.prev_term = fl_raft_term_at(node->raft, ahead.prev);
     ahead.number = 0;
     fl__slot_send_ahead(slot, &ahead);
