@@ -14,6 +14,7 @@
 #include <string.h>
 
 #define CHANGE_TIMEOUT_US ((fl_time_us)15000000)
+#define LOOK_TIMEOUT_US ((fl_time_us)3000000) /* Of the last look: nodes are busy after a change. */
 #define STOP_TIMEOUT_US ((fl_time_us)30000000)
 
 static int say_died(const struct fl__cluster *cluster, unsigned node)
@@ -109,14 +110,13 @@ static uint64_t share_of(unsigned count)
 
 /* Nodes that share a machine share its memory. Those that run have the share of another number; whoever was
  * given a limit of its own keeps that. */
-static void share_memory(const struct fl__cluster *cluster, struct fl__survey *survey,
+static void share_memory(const struct fl__cluster *cluster, const struct fl__survey *survey,
                          const struct fl__asker *asker)
 {
     char share[32];
     struct fl__ask asks[FL__LOCAL_MAX] = {{.keep = false}};
     unsigned count = 0;
     snprintf(share, sizeof share, "%llu", (unsigned long long)share_of(cluster->count));
-    fl__survey_local(survey, asker, cluster);
     for (unsigned i = 0; i < cluster->count; i++) {
         const struct fl__view *view = &survey->views[i];
         bool is_share = false;
@@ -151,6 +151,9 @@ int fl__resize(struct fl__cluster *cluster, struct fl__survey *survey, const str
         else
             code = remove_node(cluster, survey, asker, call);
     }
-    share_memory(cluster, survey, asker);
+    struct fl__asker patient = *asker;
+    patient.timeout = LOOK_TIMEOUT_US;
+    fl__survey_local(survey, &patient, cluster);
+    share_memory(cluster, survey, &patient);
     return code;
 }

@@ -620,7 +620,6 @@ static int resize(struct up *up)
     int code = fl__resize(&up->cluster, &up->survey, &up->asker, up->wanted, up->call);
     if (code != FL__EXIT_OK || is_quiet)
         return code;
-    fl__survey_local(&up->survey, &up->asker, &up->cluster);
     print_nodes(&up->survey);
     printf("%s\n", up->survey.verdict);
     return fl__health_exit(up->survey.health);
