@@ -101,9 +101,7 @@ static void fill_peer(const struct fl_node *node, uint32_t k, struct fl_node_pee
         }
     }
     struct fl_peer_status peer;
-    for (uint32_t other = 0; node->raft && fl_raft_peer(node->raft, other, &peer); other++) {
-        if (peer.id != member->id)
-            continue;
+    if (node->raft && fl__node_peer(node, member->id, &peer)) {
         out->progress = peer.progress;
         out->match = peer.match;
         out->next = peer.next;
