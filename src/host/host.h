@@ -49,17 +49,7 @@
  *     origins.c        which of them were taken already
  *     forward.c        commands on their way to the leader's log
  *     apply.c          committed entries to the state machine
- *   Snapshots.
- *     get.c            gets a snapshot from other members
- *     save.c           saves the machine's state beside running entries
- *     load.c           loads a snapshot into the machine
- *     give.c           gives one to them
- *     mend.c           gets back what the disk has lost
- *     compare.c        whether all members saved the same state
- *     inspect.c        shows one to people
- *     scrub.c          reads all that is stored, once a week
- *     wish.c           what a node asks of the others: a snapshot, no clients
- *     snapshots.c      when they are taken; the turns of these
+ *   Snapshots: see snapshots.h.
  *   A node's life.
  *     moving.c         tells what takes long from what stands still
  *     founding.c       how a node comes to take part
@@ -81,6 +71,7 @@
 #include "members.h"
 #include "mend.h"
 #include "patience.h"
+#include "snapshots.h"
 #include "wire.h"
 
 /* ------------------------------------------------------------------------ slot.c, greeting.c, transport.c */
@@ -329,45 +320,6 @@ struct fl__moving {
     fl_time_us looked_at;
     uint64_t written;  /* What the engine said then. */
     bool others_moved; /* As a leader: a follower has said so since. */
-};
-
-/* stock.c: the snapshots on this node's disk. */
-struct fl__stock {
-    struct fl_snapshots functions; /* The machine's; without take() it is neither saved nor loaded. */
-    bool is_given;                 /* It has them. */
-    /* A snapshot that replaced the log, until the log's writer knows: its terms. */
-    struct fl__snapshot_id installed;
-    struct fl_run *runs;
-    uint32_t run_count;
-    struct fl__entry *configuration; /* The last one that the state has seen; NULL: none is known. */
-    struct fl__entry *found[2];      /* The newest two that the log had at the start: fl__stock_resumed(). */
-    bool must_load;                  /* Load a snapshot first: nothing is applied or read before that. */
-    fl_time_us mends_until; /* Only the newest will do, and is damaged: tried again then. 0: it is not so. */
-    uint64_t mends_chunk;   /* From this one on scrub.c mends it. */
-    /* When the next marker is due: */
-    bool is_marked;          /* The entry that was applied last is one, and nothing behind it is applied. */
-    fl_index marker;         /* The last marker that is known, */
-    uint64_t grown_before;   /* and what had been written to the log when it was applied. */
-    uint64_t grown_at_start; /* What the log had as this process began; 0 once a marker was applied. */
-    fl_time_us hasty_until;  /* Before that, the next marker would follow closely on the last one. */
-    fl_index told;           /* What the core knows as compacted. */
-    bool is_noting;          /* A new one is being noted. */
-    struct fl__snapshot_id next; /* To be noted after that; index 0: none. */
-    /* Files that are not needed any more are looked for, and removed one after the other. */
-    bool is_sweeping, victim_is_part;
-    fl_index victim;
-    struct fl_io_op sweep;
-    bool is_started;
-    fl_index lacks;           /* Up to here only a snapshot helps; 0: there is no need. */
-    uint64_t taken, installs; /* For the status; */
-    uint64_t given, got;      /* and these, in bytes. */
-};
-
-/* wish.c: this node wants a snapshot of what it had applied then, at least. */
-struct fl__wish {
-    bool is_made;
-    fl_index behind;
-    fl_time_us until;
 };
 
 /* origins.c: as the leader of a term, the last command that was taken of each origin's process. */
@@ -635,77 +587,6 @@ FL_MUST_USE int fl__own_append(struct fl_node *node, const uint8_t *data, size_t
 void fl__own_date(struct fl_node *node, int64_t ahead_us);
 /* The kind of such an entry; 0: it is none. */
 uint32_t fl__own_kind_of(const struct fl__entry *entry);
-
-/* -- stock.c */
-/* The newest snapshot that is noted; index 0: there is none. */
-struct fl__snapshot_id fl__stock_newest(const struct fl_node *node);
-/* The terms of what is below the log's own, while that is being replaced. */
-fl_term fl__stock_term_at(void *node, fl_index index);
-/* A snapshot's file is whole and durable, and this log holds its last entry: has it noted. */
-void fl__stock_add(struct fl_node *node, const struct fl__snapshot_id *snapshot);
-/* A snapshot's file is whole and durable, and came from another member. Takes the head's runs. */
-void fl__stock_install(struct fl_node *node, const struct fl__snapshot_id *snapshot,
-                       const struct fl__snapshot_head *head);
-void fl__stock_found(struct fl_node *node); /* Keeps the configurations that the log had at the start. */
-void fl__stock_keep(struct fl_node *node, struct fl__entry *configuration); /* And one that is back. */
-/* The first hole up to this entry that may say who the members are, or what day it is. NULL: none does. */
-const struct fl__log_hole *fl__stock_untold(const struct fl_node *node, fl_index last);
-/* The machine came with a state that holds everything up to this entry, and the log agrees: which members its
- * snapshots name. If that is not at hand any more, none is taken before the next configuration or start. */
-void fl__stock_resumed(struct fl_node *node, fl_index index);
-void fl__stock_look(struct fl_node *node); /* Once a turn: tells the core what is compacted. */
-void fl__stock_applied(struct fl_node *node, struct fl__entry *entry); /* Just now, and nothing behind it. */
-void fl__stock_release(struct fl_node *node);
-void fl__stock_taken(struct fl_node *node); /* The log's writer has the snapshot that replaces it. */
-/* -- save.c, load.c, get.c, give.c. `look` is called once a turn, and returns when it wants to be called
- * next. Each may be busy with the disk for a moment after `end`; a node that closes waits for that. */
-FL_MUST_USE int fl__save_create(struct fl_node *node);
-FL_MUST_USE int fl__load_create(struct fl_node *node);
-FL_MUST_USE int fl__get_create(struct fl_node *node);
-FL_MUST_USE int fl__give_create(struct fl_node *node);
-void fl__save_begin(struct fl_node *node);
-void fl__save_drop(struct fl_node *node); /* Another state is about to be loaded: of this one no picture. */
-fl_time_us fl__save_look(struct fl_node *node);
-void fl__save_end(struct fl_node *node);
-bool fl__save_is_busy(const struct fl_node *node);
-void fl__save_fill_job(const struct fl_node *node, struct fl_node_job *out);
-void fl__load_look(struct fl_node *node);
-void fl__load_end(struct fl_node *node);
-bool fl__load_is_busy(const struct fl_node *node);
-void fl__load_fill_job(const struct fl_node *node, struct fl_node_job *out);
-FL_MUST_USE int fl__get_offered(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame);
-FL_MUST_USE int fl__get_take(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame);
-fl_time_us fl__get_look(struct fl_node *node);
-void fl__get_end(struct fl_node *node);
-bool fl__get_is_busy(const struct fl_node *node);
-void fl__get_fill_job(const struct fl_node *node, struct fl_node_job *out);
-FL_MUST_USE int fl__give_asked(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame);
-fl_time_us fl__give_look(struct fl_node *node);
-void fl__give_end(struct fl_node *node);
-bool fl__give_is_busy(const struct fl_node *node);  /* With the disk; */
-bool fl__give_is_asked(const struct fl_node *node); /* or some member is getting a snapshot from here. */
-/* The k-th member that gets one, from 0. */
-FL_MUST_USE bool fl__give_fill_job(const struct fl_node *node, uint32_t k, struct fl_node_job *out);
-
-/* -- wish.c */
-void fl__wish_look(struct fl_node *node);           /* Once a turn. */
-bool fl__wish_is_heard(const struct fl_node *node); /* A marker is wanted, and none was made for it. */
-void fl__wish_grant(struct fl_node *node);          /* Now there is one. */
-/* -- compare.c */
-FL_MUST_USE int fl__compare_hear(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame);
-void fl__compare_look(struct fl_node *node); /* Once a turn. */
-
-/* -- inspect.c */
-FL_MUST_USE int fl__inspect_create(struct fl_node *node);
-void fl__inspect_end(struct fl_node *node); /* Answers; files are closed a moment later. */
-bool fl__inspect_is_busy(const struct fl_node *node);
-
-/* -- snapshots.c */
-FL_MUST_USE int fl__snapshots_create(struct fl_node *node);
-void fl__snapshots_destroy(struct fl_node *node);
-fl_time_us fl__snapshots_look(struct fl_node *node); /* Once a turn; returns when to come again. */
-void fl__snapshots_end(struct fl_node *node);
-bool fl__snapshots_are_busy(const struct fl_node *node);
 
 /* -- origins.c: whether a forwarded command is new. Then it counts as taken. */
 FL_MUST_USE bool fl__origins_take(struct fl_node *node, const struct fl__slot *slot, uint64_t sequence);
