@@ -597,10 +597,11 @@ foreach(test explore_test sim_servers_test sim_machine_test scarcity_test live_t
     endif()
 endforeach()
 
-# tools/test counts what passes, fails and is skipped.
+# tools/test counts what passes, fails and is skipped; tools/mutants tells kills from time-outs and broken tests.
 if(NOT FL_SANITIZE)
     add_test(NAME tests_are_counted COMMAND sh ${PROJECT_SOURCE_DIR}/tests/tools/run.sh)
-    set_tests_properties(tests_are_counted PROPERTIES LABELS unit)
+    add_test(NAME mutants_are_judged COMMAND sh ${PROJECT_SOURCE_DIR}/tests/tools/mutants.sh)
+    set_tests_properties(tests_are_counted mutants_are_judged PROPERTIES LABELS unit SKIP_RETURN_CODE 77)
 endif()
 
 if(EXISTS ${PROJECT_SOURCE_DIR}/bench/CMakeLists.txt)
