@@ -267,6 +267,7 @@ static void test_a_backup_has_what_most_nodes_have(void **state)
     assert_says(said, "n2 has taken no snapshot, others have. See why: ");
     assert_says(said,
                 "n1 and n3 have different data. The backup has that of n1, and nobody knows which is right");
+    assert_says(said, "a.backup was not replaced: the nodes have different data");
     set("small", "3");
     fl__pause(500000);
     assert_int_equal(backup(save, said, sizeof said), 0);

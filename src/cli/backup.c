@@ -3,6 +3,7 @@
  * A backup is a snapshot's file. All nodes take the same snapshot after the same entry, so its pieces may
  * come from any of them: one that does not go on is left for the next. They are written to FILE.part, which
  * is checked whole, and then renamed: under the name itself there is the old file or a good new one.
+ * backup_file.c decides whether the old file may be replaced.
  *
  * A node whose memory has failed may have other data than the rest. So all are asked what their snapshot is,
  * and the one that most of them have becomes the backup.
@@ -10,12 +11,13 @@
  * Where nobody leads, no new snapshot can be taken. Then the newest that a node has is better than none. */
 #include "backup.h"
 
+#include "backup_file.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -27,6 +29,9 @@ struct saving {
     const char *target; /* Of the backup; NULL: stdout. */
     char *part;         /* What is written until it is whole. */
     int file;
+    bool is_whole; /* The file was checked, and is not to be deleted whatever fails afterwards. */
+    struct fl__backup_summary fetched;
+    struct fl__backup_place place;
     fl_index index;  /* The snapshot's. */
     unsigned source; /* The node that is asked. */
     struct fl__ask ask;
@@ -156,17 +161,13 @@ static bool open_file(struct saving *saving)
     }
     if (!check_target(saving->target) || asprintf(&saving->part, "%s.part", saving->target) < 0)
         return false;
-    saving->file = open(saving->part, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-    if (saving->file < 0)
-        return say_failed(saving, "written");
-    if (flock(saving->file, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+    saving->file = fl__backup_file_open(saving->part);
+    if (saving->file < 0 && errno == EWOULDBLOCK) {
         fl__say_error(FL__CODE_FILE, "another backup is being written to %s", saving->part);
         fl__say_fact("do", "wait for it, or name another file");
-        close(saving->file);
-        saving->file = -1;
         return false;
     }
-    return ftruncate(saving->file, 0) == 0 || say_failed(saving, "written");
+    return saving->file >= 0 || say_failed(saving, "written");
 }
 
 static bool sync_directory(const struct saving *saving)
@@ -174,10 +175,17 @@ static bool sync_directory(const struct saving *saving)
     char *copy = strdup(saving->target);
     int directory = copy != NULL ? open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
     bool is_synced = directory >= 0 && fsync(directory) == 0;
+    if (!is_synced) {
+        const int error = errno;
+        fl__say_error(FL__CODE_FILE,
+                      "the directory of %s cannot be synced: a power failure may undo the backup",
+                      saving->place.path);
+        fl__say_cause(error);
+    }
     if (directory >= 0)
         close(directory);
     free(copy);
-    return is_synced || say_failed(saving, "named for good");
+    return is_synced;
 }
 
 /* ------------------------------------------------------------------------------------------------ copying */
@@ -239,20 +247,33 @@ static bool copy(struct saving *saving)
            write_all(saving, saving->head, saving->head_size);
 }
 
-/* Gives the file its name once it is known to be good. */
-static bool finish(struct saving *saving, struct fl_backup *backup, struct fl_server_contents *contents)
+/* The nodes have different states, and no majority has the one that was fetched. */
+static bool is_disputed(const struct saving *saving)
 {
+    return saving->unlike != 0 && !saving->is_judged;
+}
+
+/* Gives the file its name once it is known to be good. */
+static bool finish(struct saving *saving)
+{
+    struct fl_server_contents contents;
     if (fsync(saving->file) != 0)
         return say_failed(saving, "saved on the disk");
     struct fl_io *io = fl__backup_engine();
-    bool is_good = io != NULL && fl__backup_check(io, saving->part, backup, contents);
+    saving->is_whole = io != NULL && fl__backup_check(io, saving->part, &saving->fetched.head, &contents);
+    if (saving->is_whole) {
+        saving->fetched.keys = contents.keys;
+        fl__backup_file_choose(io, saving->target, &saving->fetched, is_disputed(saving), &saving->place);
+    }
     if (io != NULL)
         fl_io_uv_destroy(io);
-    if (!is_good)
+    if (!saving->is_whole)
         return false;
-    if (rename(saving->part, saving->target) != 0)
-        return say_failed(saving, "named");
-    return sync_directory(saving);
+    if (saving->place.path != NULL && rename(saving->part, saving->place.path) == 0)
+        return sync_directory(saving);
+    (void)say_failed(saving, "renamed");
+    fl__say_fact("do", "%s is a good backup: move it away, or the next run writes over it", saving->part);
+    return false;
 }
 
 /* ------------------------------------------------------------------------------------- which node's state */
@@ -338,15 +359,15 @@ static bool choose(struct saving *saving)
 
 /* ------------------------------------------------------------------------------------------------- `save` */
 
-static void say_saved(const struct saving *saving, const struct fl_backup *backup,
-                      const struct fl_server_contents *contents)
+static void say_saved(const struct saving *saving)
 {
+    const struct fl__backup_summary *fetched = &saving->fetched;
     char size[32], time[32], date[40], keys[32];
-    fl__value_size_text(backup->file_size, size, sizeof size);
+    fl__value_size_text(fetched->head.file_size, size, sizeof size);
     fl__value_time_text(fl__now() - saving->asked_at, time, sizeof time);
-    fl__date_text(backup->wall_us, date, sizeof date);
-    printf("%s: %s key%s, as of %s, in %s; saved and checked in %s\n", saving->target,
-           fl__grouped(contents->keys, keys), contents->keys == 1 ? "" : "s", date, size, time);
+    fl__date_text(fetched->head.wall_us, date, sizeof date);
+    printf("%s: %s key%s, as of %s, in %s; saved and checked in %s\n", saving->place.path,
+           fl__grouped(fetched->keys, keys), fetched->keys == 1 ? "" : "s", date, size, time);
 }
 
 /* On stderr, below what was saved. */
@@ -367,29 +388,36 @@ static void say_unlike(const struct saving *saving)
                 chosen);
 }
 
-static int save(struct saving *saving)
+static int save(struct saving *saving, bool has_leader)
 {
-    struct fl_backup *backup = calloc(1, sizeof *backup);
-    struct fl_server_contents contents;
-    bool is_saved = backup != NULL && choose(saving) && copy(saving);
-    if (is_saved && saving->target != NULL) {
-        is_saved = finish(saving, backup, &contents);
-        if (is_saved)
-            say_saved(saving, backup, &contents);
-    }
-    if (is_saved)
-        say_unlike(saving);
-    if (!is_saved && saving->part != NULL && saving->file >= 0)
-        (void)unlink(saving->part);
-    if (saving->target != NULL && saving->file >= 0)
+    if (!choose(saving) || !copy(saving) || (saving->target != NULL && !finish(saving)))
+        return FL__EXIT_REFUSED;
+    if (saving->target != NULL)
+        say_saved(saving);
+    say_unlike(saving);
+    if (!has_leader)
+        fprintf(
+            stderr,
+            "  no node leads, so no new snapshot could be taken: this is the newest one that there was\n");
+    if (saving->place.is_unchanged)
+        fprintf(stderr, "  %s held this snapshot already: the backup is not a new one\n", saving->target);
+    if (saving->place.objection != NULL)
+        fl__backup_file_say_kept(saving->target, &saving->fetched, &saving->place);
+    const bool is_new = has_leader && !saving->place.is_unchanged && saving->place.objection == NULL;
+    return is_new && !is_disputed(saving) ? FL__EXIT_OK : FL__EXIT_DEGRADED;
+}
+
+static void release(struct saving *saving)
+{
+    if (saving->target != NULL && saving->file >= 0) {
+        if (!saving->is_whole) /* Before the lock ends: afterwards, the name may be another run's. */
+            (void)unlink(saving->part);
         close(saving->file);
+    }
     fl__ask_release(&saving->ask, 1);
     free(saving->head);
     free(saving->part);
-    free(backup);
-    if (!is_saved)
-        return FL__EXIT_REFUSED;
-    return saving->unlike == 0 || saving->is_judged ? FL__EXIT_OK : FL__EXIT_DEGRADED;
+    free(saving->place.path);
 }
 
 static int act(struct fl__survey *survey, const struct fl__asker *asker, const struct fl__command_line *call)
@@ -406,14 +434,10 @@ static int act(struct fl__survey *survey, const struct fl__asker *asker, const s
         return FL__EXIT_REFUSED;
     bool has_leader = survey->leader < survey->count && survey->health != FL__UNAVAILABLE;
     int code = has_leader ? fl__snapshot_take(survey, asker, call->program) : FL__EXIT_OK;
-    if (code != FL__EXIT_OK)
-        return code;
-    code = save(&saving);
-    if (code != FL__EXIT_OK || has_leader)
-        return code;
-    fprintf(stderr,
-            "  no node leads, so no new snapshot could be taken: this is the newest one that there was\n");
-    return FL__EXIT_DEGRADED;
+    if (code == FL__EXIT_OK)
+        code = save(&saving, has_leader);
+    release(&saving);
+    return code;
 }
 
 int fl__run_backup_save(const struct fl__command_line *call)

@@ -1,6 +1,6 @@
 /* backup.h - what is shared by `backup`, `recover` and what they are made of.
  *
- *   backup.c   `backup save`
+ *   backup.c   `backup save`; backup_file.c names its file (backup_file.h)
  *   restore.c  `backup show`, `verify`, `restore`; the data with which `up --restore` begins
  *   recover.c  `recover`
  *   remains.c  which node of a lost cluster has the most complete log */

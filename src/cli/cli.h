@@ -131,6 +131,8 @@ enum fl__cli_code {
     FL__CODE_NOT_LOST = 1058,      /* A majority was to be recovered. */
     FL__CODE_NOT_COPIED = 1059,    /* Not all keys of a Redis were copied. */
     FL__CODE_SOURCE = 1060,        /* The Redis to copy from cannot be read. */
+    FL__CODE_BACKUP_KEPT = 1061,   /* A new backup did not replace an existing file. */
+    FL__CODE_COPY_UNSURE = 1062,   /* The source of an import changed in a way that cannot be followed. */
     /* Why members were not changed. */
     FL__CODE_CHANGE_BUSY = 2001,        /* Another change is under way. */
     FL__CODE_CHANGE_NO_QUORUM = 2002,   /* No majority is connected. */

@@ -188,6 +188,20 @@ static const struct fl_explanation pages[] = {
      "than Redis 7.0.",
      "Name the Redis port: fairlead import HOST:PORT. Its login is given with --from-user and --from-password-file, and "
      "--from-tls-ca encrypts. The user needs the commands INFO, SELECT, SCAN, DUMP and PTTL."},
+    {FL__CODE_BACKUP_KEPT, "error", "an existing file was not replaced by the new backup",
+     "`fairlead backup save` has saved and checked a backup, but under another name, which the message gives. The file "
+     "that you named is unchanged, because it may be the only copy of some data.",
+     "The file is a newer backup than the nodes that answer could give. Or it belongs to another cluster, such as the one "
+     "before a restore. Or it is no backup, or is damaged. Or the cluster has no keys now, or its nodes have different data.",
+     "Compare both files with `fairlead backup show`. If you still need the existing file, move it to another name. If not, "
+     "move the new backup over it. After either step, the next run uses the name again."},
+    {FL__CODE_COPY_UNSURE, "error", "the copy may differ from the source",
+     "While `fairlead import` ran, something happened in the source that can change keys without keyspace events, or hide "
+     "keys from SCAN. The cluster may lack keys, or have keys that the source no longer has.",
+     "The source was restarted, became a replica, lost its master, or loaded its data again. Or somebody used FLUSHALL, "
+     "FLUSHDB, SWAPDB, DEBUG, CONFIG RESETSTAT or, during --follow, CONFIG SET there.",
+     "Remove the copied keys from the cluster, with FLUSHALL if it has no others. Then run the command again, and keep "
+     "failovers and administration tools away from the source until it has ended."},
     /* Why members were not changed. */
     {FL__CODE_CHANGE_BUSY, "error", "another change of the members is under way",
      "The members change one step after the other. Nothing was changed by this command.",

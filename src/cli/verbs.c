@@ -121,8 +121,9 @@ const struct fl__verb fl__verbs[] = {
          "run the command, and start them again with the cluster's address. With --follow, you can stop them later:\n"
          "the command then goes on and copies each change, until you end it with Ctrl-C. For this, the source must be a\n"
          "master, outside a Redis cluster, with the setting notify-keyspace-events EA.\n\n"
-         "Exit: 0 all keys were copied, 1 it was refused or stopped, 3 the cluster has no leader, 4 the source or the\n"
-         "cluster does not answer, 5 all were read, and some could not be copied."},
+         "Exit: 0 all keys were copied, 1 it was refused or stopped, or the source changed in a way that cannot be\n"
+         "followed, 3 the cluster has no leader, 4 the source or the cluster does not answer, 5 all were read, and some\n"
+         "could not be copied, or changes may have been missed."},
     {.section = "See",
      .name = "status",
      .arguments = "",
@@ -280,10 +281,12 @@ const struct fl__verb fl__verbs[] = {
      .run = fl__run_backup_save,
      .notes =
          "Has the nodes take a snapshot, copies it to FILE over the Redis port, and checks it. Writes and reads go\n"
-         "on meanwhile. A file of that name is replaced once the new one is complete. With - as FILE, the backup\n"
-         "is written to stdout; check it with `fairlead backup verify` where it arrives.\n\n"
-         "Exit: 0 done, 1 nothing was saved, 4 no node answers, 5 saved, but no node leads, so it is an older\n"
-         "snapshot, or nodes have different data, and nobody knows which is right."},
+         "on meanwhile. With - as FILE, the backup is written to stdout; check it with `fairlead backup verify` where\n"
+         "it arrives.\n\n"
+         "An older backup of the same cluster in FILE is replaced once the new one is complete. A newer backup, one\n"
+         "of another cluster, or any other file is kept, and the new backup is saved beside it.\n\n"
+         "Exit: 0 FILE is a new backup, 1 it failed, 4 no node answers, 5 saved, but beside FILE; or no node leads,\n"
+         "so it is an older snapshot; or nodes have different data, and nobody knows which is right."},
     {.name = "backup show",
      .arguments = "FILE",
      .arguments_min = 1,

@@ -70,6 +70,16 @@ export class Cluster {
     return (await this.status()).find((node) => node.role === 'leader');
   }
 
+  // Waits until a node leads and is ready, as after the loss of a leader; returns that node.
+  async awaitLeader(seconds = 60) {
+    for (const end = Date.now() + seconds * 1000; Date.now() < end; ) {
+      const leader = await this.leader();
+      if (leader?.ready) return leader;
+      await new Promise((resolve) => setTimeout(resolve, 50));
+    }
+    throw new Error(`no node leads: ${JSON.stringify(await this.status())}`);
+  }
+
   // Waits until every node answers and all have applied the same entry.
   async settle(seconds = 60) {
     const end = Date.now() + seconds * 1000;

@@ -63,6 +63,7 @@ commands() {
         on_ports 'node "$here/members.mjs" "$binary"'
         on_ports 'node "$here/workers.mjs" "$binary"'
         on_ports 'node "$here/backup.mjs" "$binary"'
+        on_ports 'node "$here/backup_replace.mjs" "$binary"'
         echo 'node "$here/formats.mjs" "$binary"' # Their data name their ports, from 25300 on.
         on_ports 'node "$here/rewrite.mjs" "$binary"'
         on_ports 'node "$here/jobs.mjs" "$binary"'
