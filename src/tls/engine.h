@@ -137,6 +137,11 @@ bool fl__tls_identify(const X509 *certificate, struct fl_io_identity *out);
 /* The same of an authority. */
 bool fl__tls_signs_for(const X509 *certificate, uint8_t cluster_id[16]);
 
+/* -- tickets.c */
+
+/* From now on the context resumes no session after one of its certificates has expired. */
+void fl__tls_tickets_limit(SSL_CTX *context);
+
 /* -- look.c */
 /* Why a file has no certificate, or no key, that can be used. NULL: it seems to have one. */
 const char *fl__tls_look(const char *path, bool is_key);

@@ -179,6 +179,7 @@ int fl__tls_keys_load(struct fl__tls_keys **out, const struct fl__tls_files *fil
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     (void)SSL_CTX_set_num_tickets(context, 0); /* But for clients: see stream.c. */
     (void)SSL_CTX_set_session_id_context(context, context_name, sizeof context_name);
+    fl__tls_tickets_limit(context);
     SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
     int result = load_files(context, files, problem);
     if (result != FL_OK) {

@@ -5,6 +5,7 @@
  * here waits, and there is no thread: what OpenSSL wants to send and has received lies in memory.
  *
  *   keys.c    a certificate with its key, and the authority that signs others'
+ *   tickets.c until when a session may be resumed
  *   look.c    what is wrong with a file
  *   words.c   why a handshake failed, in words for both sides
  *   bytes.c   bytes between OpenSSL and the engine below
