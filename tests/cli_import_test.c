@@ -146,55 +146,6 @@ static void test_what_is_refused_in_company_is_tried_alone(void **state)
     close_sides(sides);
 }
 
-#define LETTERS(SIZE, TEXT) "*2\r\n$22\r\nnotify-keyspace-events\r\n$" SIZE "\r\n" TEXT "\r\n"
-#define COUNTS "$26\r\ncmdstat_flushdb:calls=7,\r\n\r\n"
-
-static void test_who_follows_sees_that_changes_are_told_no_more(void **state)
-{
-    (void)state;
-    static const char *const changed[] = {LETTERS("0", ""), LETTERS("1", "K"), LETTERS("2", "Eg")};
-    struct fl__source source = {.address = ""};
-    struct fl__followed *followed = calloc(1, sizeof *followed);
-    assert_non_null(followed);
-    followed->source = &source;
-    const int redis = connect_to(&followed->looker.talk);
-    followed->sweeps = 7;
-    followed->looker.asker.timeout = 1000000;
-    say(redis, LETTERS("2", "AE") COUNTS);
-    assert_true(fl__followed_check(followed, false) && followed->is_checked);
-    expect_heard(redis, "CONFIG GET notify-keyspace-events INFO commandstats ");
-    assert_true(fl__followed_check(followed, false)); /* It is too early to ask again. */
-    for (size_t k = 0; k < sizeof changed / sizeof changed[0]; k++) {
-        say(redis, changed[k]);
-        assert_false(fl__followed_check(followed, true));
-        assert_non_null(strstr(source.problem, "CONFIG SET notify-keyspace-events EA"));
-    }
-    followed->sweeps = 6;
-    say(redis, LETTERS("2", "AE") COUNTS);
-    assert_false(fl__followed_check(followed, true));
-    assert_non_null(strstr(source.problem, "FLUSHDB"));
-    fl__followed_close(followed);
-    free(followed);
-    close(redis);
-}
-
-static void test_who_follows_asks_again_when_the_connection_broke(void **state)
-{
-    (void)state;
-    struct fl__source source = {.address = ""};
-    struct fl__followed *followed = calloc(1, sizeof *followed);
-    assert_non_null(followed);
-    followed->source = &source;
-    const int redis = connect_to(&followed->looker.talk);
-    followed->looker.asker.timeout = 1000000;
-    assert_int_equal(shutdown(redis, SHUT_RDWR), 0);
-    assert_true(fl__followed_check(followed, true));
-    assert_false(followed->is_checked || followed->looker.talk.is_open);
-    fl__followed_close(followed);
-    free(followed);
-    close(redis);
-}
-
 static void test_kinds_and_names_are_told_in_words(void **state)
 {
     (void)state;
@@ -223,8 +174,6 @@ int main(void)
         cmocka_unit_test(test_a_key_about_to_expire_is_not_kept_for_ever),
         cmocka_unit_test(test_a_parcel_whose_outcome_is_unknown_keeps_its_token),
         cmocka_unit_test(test_what_is_refused_in_company_is_tried_alone),
-        cmocka_unit_test(test_who_follows_sees_that_changes_are_told_no_more),
-        cmocka_unit_test(test_who_follows_asks_again_when_the_connection_broke),
         cmocka_unit_test(test_kinds_and_names_are_told_in_words),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -22,6 +22,8 @@
 #define TURN_MS 50
 #define TELL_US 100000u /* From one look at the progress to the next. */
 #define DO_AGAIN "empty the cluster with FLUSHALL, and begin again"
+#define DOUBT                                                                                                \
+    "another client has used CONFIG in the source, and may have turned keyspace events off for a moment"
 
 /* ---------------------------------------------------------------------------------------------- beginning */
 
@@ -156,6 +158,17 @@ static struct pollfd poll_of(const struct fl__talk *talk, bool is_wanted)
     return (struct pollfd){.fd = talk->socket, .events = (short)(POLLIN | fl__talk_events(talk))};
 }
 
+static void watch_source(struct fl__import *import, bool is_last)
+{
+    if (!import->has_failed && !fl__source_watch_check(&import->watch, is_last))
+        import->has_failed = true;
+    if (import->has_failed || !import->watch.has_doubt || import->has_warned)
+        return;
+    import->has_warned = true; /* Now, while the user can begin again without any downtime. */
+    fl__progress_end(&import->progress);
+    fprintf(stderr, "warning: " DOUBT "\n");
+}
+
 static void wait_and_serve(struct fl__import *import)
 {
     struct pollfd polls[3 + FL__LANES] = {{.fd = import->interrupts, .events = POLLIN},
@@ -177,8 +190,7 @@ static void wait_and_serve(struct fl__import *import)
         if (polls[3 + k].revents != 0)
             fl__destination_serve(&import->to, &import->to.lanes[k], polls[3 + k].revents);
     }
-    if (import->followed != NULL && !import->has_failed && !fl__followed_check(import->followed, false))
-        import->has_failed = true;
+    watch_source(import, false);
 }
 
 bool fl__import_carry(struct fl__import *import)
@@ -242,9 +254,9 @@ static void follow(struct fl__import *import)
     import->first_over_at = fl__now();
     while (import->to.exit == FL__EXIT_OK && !import->has_failed) {
         const bool is_over = followed->behind == 0 && followed->is_complete;
-        if (is_over && !fl__followed_check(followed, true)) {
-            import->has_failed = true;
-        } else if (is_over && followed->is_checked) {
+        if (is_over)
+            watch_source(import, true);
+        if (import->has_failed || (is_over && import->watch.is_checked)) {
             break;
         } else if (followed->behind == 0) {
             tell(import);
@@ -254,6 +266,16 @@ static void follow(struct fl__import *import)
         } else if (!copy_changes(import, base)) {
             break;
         }
+    }
+}
+
+/* Without --follow, after all keys were read. */
+static void check_at_end(struct fl__import *import)
+{
+    watch_source(import, true);
+    while (!import->has_failed && !import->watch.is_checked && !import->is_stopped && !import->is_ended) {
+        wait_and_serve(import);
+        watch_source(import, true);
     }
 }
 
@@ -304,10 +326,33 @@ static int say_stopped(const struct fl__import *import)
     return FL__EXIT_REFUSED;
 }
 
+static int say_changed(const struct fl__import *import)
+{
+    fl__say_error(FL__CODE_COPY_UNSURE, "the copy may differ from %s, whose keys may have changed unseen",
+                  import->source.address);
+    fl__say_fact("now", "%s", import->source.problem);
+    fl__say_fact("do", import->followed != NULL ? DO_AGAIN
+                                                : "remove the copied keys (FLUSHALL, if the cluster has no "
+                                                  "others), and begin again");
+    return FL__EXIT_REFUSED;
+}
+
+static int say_doubt(void)
+{
+    fl__say_error(FL__CODE_COPY_UNSURE,
+                  "all keyspace events were followed, but some changes may have had none");
+    fl__say_fact("now", DOUBT);
+    fl__say_fact("do", "if you know that notify-keyspace-events was left alone, the copy is complete");
+    fl__say_fact("or", DO_AGAIN);
+    return FL__EXIT_DEGRADED;
+}
+
 static int finish(struct fl__import *import)
 {
     const struct fl__destination *to = &import->to;
     fl__sheet_complain(&import->sheet);
+    if (import->source.has_changed)
+        return say_changed(import);
     if (import->has_failed) {
         const int code = say_source(&import->source);
         if (import->followed != NULL)
@@ -322,6 +367,8 @@ static int finish(struct fl__import *import)
         fl__say_fact("do", "%s", to->advice != NULL ? to->advice : "run it again, with --replace");
         return to->exit;
     }
+    if (import->watch.has_doubt)
+        return say_doubt();
     if (fl__sheet_left(&import->sheet) > 0)
         return FL__EXIT_DEGRADED;
     say_followed(import);
@@ -357,6 +404,8 @@ static int copy_all(struct fl__import *import)
     unsigned base = 0;
     while (base < FL__SOURCE_BASES && (source->sizes[base] == 0 || copy_base(import, base)))
         base++;
+    if (base == FL__SOURCE_BASES && import->followed == NULL)
+        check_at_end(import);
     fl__progress_end(&import->progress);
     say_copied(import);
     if (base == FL__SOURCE_BASES && import->followed != NULL) {
@@ -366,10 +415,13 @@ static int copy_all(struct fl__import *import)
     return finish(import);
 }
 
-/* If that was asked for. What the cluster has is then to be what the source has. */
-static bool begin_to_follow(struct fl__import *import, const struct fl__settings *settings)
+/* Begins to follow, too, if that was asked for. What the cluster has is then to be what the source has. */
+static bool begin_to_watch(struct fl__import *import, const struct fl__settings *settings)
 {
-    if (!fl__settings_flag(settings, "follow"))
+    const bool follows = fl__settings_flag(settings, "follow");
+    if (!fl__source_watch_open(&import->watch, &import->source, follows))
+        return false;
+    if (!follows)
         return true;
     import->followed = calloc(1, sizeof *import->followed);
     import->sheet.is_followed = import->source.replaces = true;
@@ -382,6 +434,7 @@ static void release(struct fl__import *import)
         fl__followed_close(import->followed);
     free(import->followed);
     fl__key_set_release(&import->sheet.told);
+    fl__source_watch_close(&import->watch);
     fl__source_close(&import->source);
     fl__destination_close(&import->to);
     for (struct fl__parcel *parcel; (parcel = fl__pile_take(&import->pile)) != NULL;)
@@ -418,7 +471,7 @@ static int act(struct fl__survey *survey, const struct fl__asker *asker, const s
                       source->address);
         fl__say_fact("do", "name the other one, or with --node the cluster");
         code = FL__EXIT_REFUSED;
-    } else if (!begin_to_follow(import, &call->settings)) {
+    } else if (!begin_to_watch(import, &call->settings)) {
         code = say_source(source);
     } else {
         code = copy_all(import);

@@ -4,6 +4,7 @@
  *   import_follow.c  keys that change in the source meanwhile
  *   import_large.c  values with too many elements for one RESTORE
  *   import_read.c   reads keys from the source, and packs them into parcels
+ *   import_watch.c  what changes the source without keyspace events
  *   import_write.c  has the cluster take each parcel once
  *   import_count.c  what was copied, and what was not, in numbers and words
  *
@@ -143,7 +144,7 @@ struct fl__source {
     bool is_master;
     bool is_known;                    /* It has said who it is. */
     char run[64];                     /* The process; another one has its keys in another order. */
-    bool is_another;                  /* It is not the one that was there at first. */
+    bool has_changed;                 /* The problem is that its keys may have changed unseen. */
     uint64_t sizes[FL__SOURCE_BASES]; /* Keys of each database. */
     char problem[FL__PROBLEM_SIZE];   /* Why it cannot go on. */
 
@@ -162,6 +163,8 @@ struct fl__source {
     struct fl__key_set large;               /* Keys whose values are too large for that. */
 };
 
+/* The value of the field `name` in an answer to INFO, up to the end of the text; NULL: there is none. */
+const char *fl__info_field(const char *info, const char *name);
 /* Connects, and learns what there is. False, here and below: there is a problem. */
 bool fl__source_open(struct fl__source *source);
 void fl__source_close(struct fl__source *source);
@@ -186,15 +189,11 @@ bool fl__source_hear(struct fl__source *source);
 struct fl__followed {
     struct fl__source *source; /* Problems are its. */
     struct fl__talk talk;      /* It brings events. */
-    struct fl__source looker;  /* The same one, over a connection for what no event tells of. */
     struct fl__key_set changed[FL__SOURCE_BASES];
     bool is_ignored[FL__SOURCE_BASES]; /* Databases that the cluster does not have. */
     uint64_t behind;                   /* Keys in all of `changed`. */
     unsigned turn;                     /* The database that was last asked for. */
-    uint64_t sweeps;
-    bool is_complete;    /* All has come that was told before the end was asked for. */
-    bool is_checked;     /* The last check was answered, */
-    fl_time_us check_at; /* and the next one is due then. */
+    bool is_complete;                  /* All has come that was told before the end was asked for. */
 };
 
 /* Before any key is read. False, here and below: there is a problem. */
@@ -206,9 +205,39 @@ bool fl__followed_hear(struct fl__followed *followed); /* Takes what has come. *
 bool fl__followed_take(struct fl__followed *followed, unsigned *base);
 /* Nothing writes to the source any more. */
 bool fl__followed_end(struct fl__followed *followed);
-/* Looks every second, and at last, whether events tell of everything. True also if the source has not
- * answered, and will be asked again. */
-bool fl__followed_check(struct fl__followed *followed, bool is_last);
+
+/* ----------------------------------------------------------------------------------------- import_watch.c */
+
+#define FL__WATCHED_COUNT 4
+
+/* What one answer to INFO says of the source. */
+struct fl__source_state {
+    char run[64];
+    char history[48], earlier_history[48]; /* master_replid, master_replid2 */
+    bool is_replica, is_cut_off, is_loading;
+    uint64_t loaded_keys;
+    uint64_t connections, commands, looks; /* They only grow, until the statistics are reset. */
+    uint64_t config_sets, config_calls;
+    uint64_t calls[FL__WATCHED_COUNT];
+};
+
+struct fl__source_watch {
+    struct fl__source *source;     /* Problems are reported there. */
+    struct fl__source connection;  /* To the same server. */
+    struct fl__source_state state; /* At the last look. */
+    uint64_t own_config_calls;     /* Since then. */
+    bool needs_events;
+    bool has_doubt;      /* Keyspace events may have been off between two looks. */
+    bool is_checked;     /* The last look was answered. */
+    fl_time_us check_at; /* When the next one is due. */
+};
+
+/* Takes the first look, before any key is read. False, here and below: the source has a problem. */
+bool fl__source_watch_open(struct fl__source_watch *watch, struct fl__source *source, bool needs_events);
+void fl__source_watch_close(struct fl__source_watch *watch);
+/* Looks if that is due, or if this look is to be the last. True also if the source has not answered, and will
+ * be asked again: see is_checked. */
+bool fl__source_watch_check(struct fl__source_watch *watch, bool is_last);
 
 /* ----------------------------------------------------------------------------------------- import_write.c */
 
@@ -261,12 +290,14 @@ struct fl__import {
     struct fl__tally_sheet sheet;
     struct fl__pile pile;
     struct fl__followed *followed; /* NULL: what changes is not copied. */
+    struct fl__source_watch watch;
     struct fl__progress progress;
     uint64_t total;
     struct fl__job value; /* The large value that is being copied; its kind is empty if none is. */
     fl_time_us began_at, first_over_at, told_at, value_began_at;
     int interrupts;
     bool is_quiet;
+    bool has_warned; /* Of the watcher's doubt. */
     bool is_stopped; /* By Ctrl-C: what was read is still written. */
     bool is_ending;  /* Also by Ctrl-C, once all was read: no more changes will come. */
     bool is_ended;   /* By SIGTERM, or by Ctrl-C once more: at once. */

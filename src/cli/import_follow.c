@@ -4,9 +4,8 @@
  * key is read, and each key that it names is copied once more, after all that was on its way has arrived. So
  * the cluster has what the source has as soon as nothing writes there and all that was told is copied.
  *
- * Redis does not tell of FLUSHALL, FLUSHDB and SWAPDB, nor that it is to tell no more. It is asked for that
- * every second, and at the end. Events come in order: once a PING is answered behind them, none is missing.
- * If the connection breaks, some are lost, and there is no going on.
+ * Events come in order: once a PING is answered behind them, none is missing. If the connection breaks, some
+ * are lost, and there is no going on. import_watch.c looks for the changes that cause no event.
  *
  * Invariant: a key that was told of since it was last asked for is in `changed`. */
 #include "import.h"
@@ -17,9 +16,7 @@
 #include <string.h>
 
 #define PATTERN "__keyevent@*__:*"
-#define ASK_EVENTS "CONFIG GET notify-keyspace-events"
-#define CHECK_US 1000000u /* From one look at what no event tells of to the next. */
-#define ENOUGH "g$lshzxe" /* What the letter A stands for, without streams and modules. */
+#define NO_CONNECTION "it takes no second connection, for keyspace events"
 
 /* --------------------------------------------------------------------------------------------------- keys */
 
@@ -79,72 +76,45 @@ static bool fail(struct fl__followed *followed, const char *problem)
     return false;
 }
 
-/* Whether all changes are told, by the answer to ASK_EVENTS. */
-static bool tells_all(const struct fl__answer *answer)
+/* Behind a load balancer, a second connection may lead to another server, whose events would be of no use. */
+static bool is_same_process(const struct fl__followed *followed)
 {
-    const char *letters = fl__part_holds(answer, 0, "$$") ? fl__text_at(answer, 2) : "";
-    bool is_enough = strchr(letters, 'E') != NULL;
-    for (const char *letter = ENOUGH; is_enough && strchr(letters, 'A') == NULL && *letter != '\0'; letter++)
-        is_enough = strchr(letters, *letter) != NULL;
-    return is_enough;
+    const char *id = fl__info_field(fl__text_at(&followed->talk.answer, 0), "run_id");
+    const char *expected = followed->source->run;
+    return strncmp(id != NULL ? id : "", expected, strlen(expected)) == 0;
 }
 
-/* How often all keys of a database were removed or exchanged. */
-static bool count_sweeps(struct fl__source *source, uint64_t *sweeps)
+static bool ask(struct fl__followed *followed, const char *command, const char *argument, fl_time_us until)
 {
-    static const char *const names[] = {
-        "cmdstat_flushall:calls=", "cmdstat_flushdb:calls=", "cmdstat_swapdb:calls="};
-    *sweeps = 0;
-    if (!fl__source_query(source, "INFO commandstats"))
-        return false;
-    for (size_t k = 0; k < sizeof names / sizeof names[0]; k++) {
-        const char *found = strstr(fl__text_at(&source->talk.answer, 0), names[k]);
-        *sweeps += found != NULL ? strtoull(found + strlen(names[k]), NULL, 10) : 0;
-    }
-    return true;
-}
-
-static bool subscribe(struct fl__followed *followed)
-{
-    const struct fl__source *source = followed->source;
     struct fl__talk *talk = &followed->talk;
-    const struct fl__word words[] = {{"PSUBSCRIBE", 10}, {PATTERN, strlen(PATTERN)}};
-    const fl_time_us until = fl__now() + source->asker.timeout;
-    talk->interrupts = -1;
-    talk->keys = source->asker.keys;
-    talk->server = source->talk.server;
-    if (!fl__talk_open(talk, source->address, &source->asker, until) ||
-        fl__talk_send(talk, words, 2, until) != FL__READ_WHOLE ||
+    const struct fl__word words[] = {{command, strlen(command)}, {argument, strlen(argument)}};
+    if (fl__talk_send(talk, words, 2, until) != FL__READ_WHOLE ||
         fl__talk_hear(talk, until) != FL__READ_WHOLE)
-        return fail(followed, "it takes no second connection, for keyspace events");
+        return fail(followed, NO_CONNECTION);
     return talk->answer.parts[0].kind != '-' || fail(followed, fl__text_at(&talk->answer, 0));
 }
 
 bool fl__followed_open(struct fl__followed *followed, struct fl__source *source)
 {
+    struct fl__talk *talk = &followed->talk;
+    const fl_time_us until = fl__now() + source->asker.timeout;
     followed->source = source;
-    if (!source->is_master || source->is_part)
-        return fail(followed, "only the master of a Redis that is no cluster can be followed");
-    if (!fl__source_query(source, ASK_EVENTS))
+    talk->interrupts = -1;
+    talk->keys = source->asker.keys;
+    talk->server = source->talk.server;
+    if (!fl__talk_open(talk, source->address, &source->asker, until))
+        return fail(followed, NO_CONNECTION);
+    if (!ask(followed, "INFO", "server", until))
         return false;
-    if (!tells_all(&source->talk.answer))
-        return fail(followed, "it does not tell of all changes: CONFIG SET notify-keyspace-events EA");
-    /* It connects when it looks first, to the same process. */
-    struct fl__source *looker = &followed->looker;
-    looker->address = source->address;
-    looker->asker = source->asker;
-    looker->talk.server = source->talk.server;
-    looker->talk.interrupts = -1;
-    looker->is_known = true;
-    memcpy(looker->run, source->run, sizeof looker->run);
-    return subscribe(followed) && count_sweeps(source, &followed->sweeps);
+    if (!is_same_process(followed))
+        return fail(followed, "several servers answer at this address: name the master itself");
+    return ask(followed, "PSUBSCRIBE", PATTERN, until);
 }
 
 void fl__followed_close(struct fl__followed *followed)
 {
     for (unsigned base = 0; base < FL__SOURCE_BASES; base++)
         fl__key_set_release(&followed->changed[base]);
-    fl__source_close(&followed->looker);
     fl__talk_close(&followed->talk);
 }
 
@@ -205,37 +175,4 @@ bool fl__followed_end(struct fl__followed *followed)
     return fl__talk_send(&followed->talk, &ping, 1, fl__now() + followed->source->asker.timeout) ==
                FL__READ_WHOLE ||
            fail(followed, "the connection for keyspace events broke, and some are lost");
-}
-
-/* There was no answer. True: the question can be asked again, over a new connection. */
-static bool put_off(struct fl__followed *followed)
-{
-    const char *problem = followed->looker.problem;
-    fl__talk_hang_up(&followed->looker.talk);
-    return strncmp(problem, "it says: ", 9) != 0 || strncmp(problem, "it says: BUSY", 13) == 0 ||
-           fail(followed, problem);
-}
-
-bool fl__followed_check(struct fl__followed *followed, bool is_last)
-{
-    struct fl__source *looker = &followed->looker;
-    uint64_t sweeps;
-    if (!is_last && fl__now() < followed->check_at)
-        return true;
-    followed->is_checked = false;
-    if (!looker->talk.is_open && !fl__source_ask(looker))
-        return fail(followed, looker->problem);
-    if (!looker->talk.is_open)
-        return true;
-    if (!fl__source_query(looker, ASK_EVENTS))
-        return put_off(followed);
-    if (!tells_all(&looker->talk.answer))
-        return fail(followed, "notify-keyspace-events was changed there meanwhile, and changes may not have "
-                              "been told: CONFIG SET notify-keyspace-events EA");
-    if (!count_sweeps(looker, &sweeps))
-        return put_off(followed);
-    followed->is_checked = true;
-    followed->check_at = fl__now() + CHECK_US;
-    return sweeps == followed->sweeps ||
-           fail(followed, "FLUSHALL, FLUSHDB or SWAPDB was used there meanwhile, which no event tells of");
 }

@@ -30,6 +30,7 @@ struct large {
     char place[32]; /* SCAN's cursor; of a list, the index of the next element. */
     uint64_t count; /* Of the next piece. */
     bool is_read;
+    bool is_begun; /* The temporary key exists, and expires. */
 };
 
 static struct fl__word word_of(const char *text)
@@ -98,7 +99,8 @@ static bool begin_to_tell(const struct large *large)
     const struct fl__answer *answer = &import->source.talk.answer;
     const struct fl__word words[] = {word_of(large->form->count), large->key};
     const bool is_known = fl__source_ask_alone(&import->source, words, 2);
-    import->has_failed = !is_known && (answer->part_count == 0 || answer->parts[0].kind != '-');
+    if (!is_known && (answer->part_count == 0 || answer->parts[0].kind != '-'))
+        import->has_failed = true;
     import->value =
         (struct fl__job){.kind = "value", .size = is_known ? (uint64_t)fl__number_at(answer, 0) : 0};
     snprintf(import->value.peer, sizeof import->value.peer, "%s", large->form->words);
@@ -155,13 +157,30 @@ static bool copy_piece(struct large *large)
     large->count = fit < most ? fit : most;
     large->count = large->count < 1 ? 1 : large->count > COUNT_MAX ? COUNT_MAX : large->count;
     large->import->value.done += is_ranked || large->form->kind == FL__GOODS_HASH ? count / 2 : count;
-    if (count > 0)
-        return send(large, &draft);
-    fl__draft_release(&draft);
-    return true;
+    if (count == 0) {
+        fl__draft_release(&draft);
+        return true;
+    }
+    const bool is_first = !large->is_begun;
+    large->is_begun = true;
+    return send(large, &draft) &&
+           (!is_first || send_words(large, "PEXPIRE", word_of(large->name), word_of(LASTS)));
 }
 
 /* ------------------------------------------------------------------------------------------------ a value */
+
+/* Ends the temporary key's time to live. If it has none, it has expired or was deleted, and later pieces have
+ * made a new key without the earlier elements. False: that is so, or the import is over. */
+static bool persist(const struct large *large)
+{
+    struct fl__destination *to = &large->import->to;
+    if (!send_words(large, "PERSIST", word_of(large->name), (struct fl__word){0}))
+        return false;
+    if (to->number != 1)
+        snprintf(to->refusal, sizeof to->refusal,
+                 "its unfinished copy was deleted in the cluster, or took more than an hour");
+    return to->number == 1;
+}
 
 /* Its own name, and its time to live. */
 static bool give_name(struct large *large)
@@ -176,8 +195,7 @@ static bool give_name(struct large *large)
     snprintf(time, sizeof time, "%lld", left > 0 ? (long long)left : 1);
     if (left == -2) /* It is gone. */
         return send_words(large, "DEL", name, (struct fl__word){0});
-    if (!(left < 0 ? send_words(large, "PERSIST", name, (struct fl__word){0})
-                   : send_words(large, "PEXPIRE", name, word_of(time))) ||
+    if (!persist(large) || (left >= 0 && !send_words(large, "PEXPIRE", name, word_of(time))) ||
         !send_words(large, source->replaces ? "RENAME" : "RENAMENX", name, large->key))
         return false;
     if (source->replaces || import->to.number == 1) {
@@ -195,13 +213,15 @@ static bool copy(struct large *large)
     struct fl__source *source = &import->source;
     const struct fl__word words[] = {{"TYPE", 4}, large->key}, name = word_of(large->name);
     while (!source->talk.is_open) { /* An answer that was too long has ended it. */
-        import->has_failed = !fl__source_ask(source);
+        import->has_failed = import->has_failed || !fl__source_ask(source);
         if (import->has_failed)
             return false;
         fl__pause(source->talk.is_open ? 0 : PAUSE_US);
     }
     if (!ask(large, words, 2))
         return false;
+    if (fl__part_is(&source->talk.answer, 0, "none")) /* It was deleted meanwhile; an event tells of that. */
+        return true;
     large->form = form_of(fl__text_at(&source->talk.answer, 0));
     if (large->form == NULL) {
         fl__sheet_leave(&import->sheet, source->base, large->key, FL__GOODS_OTHER, FL__TOO_LARGE);
@@ -212,8 +232,7 @@ static bool copy(struct large *large)
         fl__sheet_leave_there(&import->sheet, source->base, large->key);
         return true;
     }
-    bool is_good = begin_to_tell(large) && send_words(large, "DEL", name, (struct fl__word){0}) &&
-                   copy_piece(large) && send_words(large, "PEXPIRE", name, word_of(LASTS));
+    bool is_good = begin_to_tell(large) && send_words(large, "DEL", name, (struct fl__word){0});
     while (is_good && !large->is_read)
         is_good = copy_piece(large);
     if ((is_good && give_name(large)) || import->to.refusal[0] == '\0')

@@ -114,8 +114,7 @@ bool fl__source_query(struct fl__source *source, const char *command)
     return fl__source_ask_alone(source, words, count);
 }
 
-/* What stands behind "NAME:" in INFO; NULL: nothing does. */
-static const char *info_of(const char *info, const char *name)
+const char *fl__info_field(const char *info, const char *name)
 {
     const size_t size = strlen(name);
     for (const char *line = info; line != NULL; line = strchr(line, '\n')) {
@@ -134,8 +133,12 @@ static void read_sizes(struct fl__source *source, const char *info)
     memset(source->sizes, 0, sizeof source->sizes);
     for (const char *line = info; line != NULL; line = strchr(line, '\n')) {
         line += *line == '\n';
-        if (sscanf(line, "db%u:keys=%llu", &base, &keys) == 2 && base < FL__SOURCE_BASES)
+        if (sscanf(line, "db%u:keys=%llu", &base, &keys) != 2)
+            continue;
+        if (base < FL__SOURCE_BASES)
             source->sizes[base] = keys;
+        else
+            fl__sheet_leave_base(source->sheet, base, keys, "the cluster has no such database");
     }
 }
 
@@ -143,7 +146,7 @@ static void read_sizes(struct fl__source *source, const char *info)
 static bool is_too_new(const char *info)
 {
     unsigned major = 0, minor = 0;
-    const char *version = info_of(info, "redis_version");
+    const char *version = fl__info_field(info, "redis_version");
     return version != NULL && sscanf(version, "%u.%u", &major, &minor) == 2 &&
            (major > 7 || (major == 7 && minor > 0));
 }
@@ -154,27 +157,29 @@ static bool look(struct fl__source *source)
     char run[sizeof source->run] = "";
     if (!fl__source_query(source, "INFO"))
         return false;
-    const char *info = fl__text_at(&source->talk.answer, 0), *id = info_of(info, "run_id");
+    const char *info = fl__text_at(&source->talk.answer, 0), *id = fl__info_field(info, "run_id");
     if (id != NULL)
         snprintf(run, sizeof run, "%.*s", (int)strcspn(id, "\r\n"), id);
     const bool is_known = source->is_known;
     source->is_known = true;
     if (is_known) {
-        source->is_another = strcmp(run, source->run) != 0;
-        return !source->is_another || fail(source, "it was restarted, and has its keys in another order now");
+        if (strcmp(run, source->run) == 0)
+            return true;
+        source->has_changed = true;
+        return fail(source, "it was restarted, and has its keys in another order now");
     }
     memcpy(source->run, run, sizeof run);
     if (is_too_new(info))
         return fail(source,
                     "it is newer than Redis 7.0, and writes values in a form that Fairlead does not know");
-    const char *link = info_of(info, "master_link_status");
+    const char *link = fl__info_field(info, "master_link_status");
     if (link != NULL && strncmp(link, "up", 2) != 0)
         return fail(source, "it is a replica without a connection to its master, and may lack keys");
-    const char *enabled = info_of(info, "cluster_enabled");
-    const char *role = info_of(info, "role");
+    const char *enabled = fl__info_field(info, "cluster_enabled");
+    const char *role = fl__info_field(info, "role");
     source->is_master =
-        role != NULL && strncmp(role, "master", 6) == 0 && info_of(info, "fairlead_version") == NULL;
-    source->is_part = enabled != NULL && *enabled == '1' && info_of(info, "fairlead_version") == NULL;
+        role != NULL && strncmp(role, "master", 6) == 0 && fl__info_field(info, "fairlead_version") == NULL;
+    source->is_part = enabled != NULL && *enabled == '1' && fl__info_field(info, "fairlead_version") == NULL;
     return true;
 }
 
@@ -226,7 +231,7 @@ static bool connect_again(struct fl__source *source)
     fl__talk_close(&source->talk);
     source->lost_at = source->lost_at == 0 ? now : source->lost_at;
     source->retry_at = fl__now() + RETRY_US;
-    return !source->is_another && now - source->lost_at < PATIENCE_US;
+    return !source->has_changed && now - source->lost_at < PATIENCE_US;
 }
 
 bool fl__source_open(struct fl__source *source)

@@ -68,6 +68,7 @@ commands() {
         on_ports 'node "$here/rewrite.mjs" "$binary"'
         on_ports 'node "$here/jobs.mjs" "$binary"'
         on_ports 'node "$here/import.mjs" "$binary"'
+        on_ports 'node "$here/import_changes.mjs" "$binary"'
         on_ports 'node "$here/applications.mjs" "$binary"'
         echo 'node --test "$here/linearizable_test.mjs"'
     fi
