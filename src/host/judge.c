@@ -156,10 +156,11 @@ static enum fl__verdict plan_removal(const struct fl__roster *now, struct fl__wa
 
 /* ----------------------------------------------------------------------------------------------- arriving */
 
-/* Who refused the question is of a version that did not know it. */
+/* The question was refused: because of another cluster, or by a version that does not know it. */
 static enum fl__verdict explain_refusal(struct fl__want *want, enum fl__refusal why)
 {
-    return refuse(want, why == FL__REFUSED_CLUSTER ? FL_CHANGE_CLUSTER : FL_CHANGE_VERSION, want->name);
+    const bool is_foreign = why == FL__REFUSED_CLUSTER || why == FL__REFUSED_CLUSTERS_CERTIFICATE;
+    return refuse(want, is_foreign ? FL_CHANGE_CLUSTER : FL_CHANGE_VERSION, want->name);
 }
 
 /* FL__VERDICT_BEGINS: who is at the address is who should be there. */
