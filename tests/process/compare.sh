@@ -1,7 +1,7 @@
 #!/bin/sh
 # compare.sh BINARY [--port N]: the same commands to a Redis 7.0 and to a cluster of three, and their answers compared, byte for
-# byte; what cluster clients ask, to a Redis cluster and to a cluster of one node each. Ends with 77, which is skipped, if
-# redis-server is not installed, or is another version.
+# byte; what cluster clients ask, to a Redis cluster and to a cluster of one node each; and the rights that each command needs
+# (rights.mjs). Ends with 77, which is skipped, if redis-server is not installed, or is another version.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 binary=$1
@@ -32,5 +32,6 @@ redis-server --port $((port + 1)) --cluster-enabled yes --cluster-announce-ip 12
 "$binary" up 1 --port $((port + 10)) --dir "$directory/single" --quiet
 redis-cli -p $((port + 1)) cluster addslotsrange 0 16383 >/dev/null
 until redis-cli -p $((port + 1)) cluster info | grep -q cluster_state:ok; do sleep 0.1; done
+node "$here/rights.mjs" "127.0.0.1:$port" "127.0.0.1:$((port + 50))"
 node "$here/redis_compare.mjs" "127.0.0.1:$port" "127.0.0.1:$((port + 50))" \
     --cluster "127.0.0.1:$((port + 1)),127.0.0.1:$((port + 10))" --count $count

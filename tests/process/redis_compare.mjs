@@ -51,7 +51,7 @@ function replyEnd(bytes, at) {
   return at;
 }
 
-class Connection {
+export class Connection {
   static async open(address) {
     const self = new Connection();
     const colon = address.lastIndexOf(':');
