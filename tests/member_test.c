@@ -118,6 +118,7 @@ static void test_what_is_no_change_asks_the_node_for_nothing(void **state)
         "FAIRLEAD MEMBER ADD n4",
         "FAIRLEAD MEMBER REMOVE",
         "FAIRLEAD MEMBER REMOVE n4 LEARNER",
+        "FAIRLEAD MEMBER REMOVE \"n2\\x00x\"",
         "FAIRLEAD MEMBER REPLACE n1 n2",
         "FAIRLEAD MEMBER ADD n4 10.0.0.4:7601 ID",
         "FAIRLEAD MEMBER ADD n4 10.0.0.4:7601 ID xyz",

@@ -753,9 +753,24 @@ static void test_one_flipped_bit_in_a_file_that_holds_nothing_is_harmless(void *
     assert_int_equal(refused[1], 0);
 }
 
+/* A prepared file has a number above the log's, and its name is about to be used again. */
+static void test_a_full_disk_removes_only_spare_files_that_the_log_has_left(void **state)
+{
+    enum { LEFT = 3, OLDEST = 5, PREPARED = 9 };
+    struct fl__spares spares = {0};
+    (void)state;
+    assert_true(fl__spare_add(&spares, PREPARED));
+    assert_true(fl__spare_add(&spares, LEFT));
+    assert_int_equal(fl__spare_drop(&spares, OLDEST), LEFT);
+    assert_int_equal(fl__spare_drop(&spares, OLDEST), 0);
+    assert_int_equal(fl__spare_take(&spares), PREPARED);
+    fl__spare_release(&spares);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_full_disk_removes_only_spare_files_that_the_log_has_left),
         cmocka_unit_test(test_a_full_disk_refuses_more_and_takes_it_once_there_is_space),
         cmocka_unit_test(test_a_log_with_a_file_of_larger_settings_goes_on),
         cmocka_unit_test(test_what_a_leader_takes_has_its_place_on_the_disk),
