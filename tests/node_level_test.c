@@ -270,7 +270,7 @@ static void test_whatever_happens_a_level_begins_once_and_at_one_entry(void **st
 
 static void test_a_configuration_of_a_later_version_says_that_it_is_one(void **state)
 {
-    const uint8_t later[] = {9, 7, 1, 2, 3};
+    const uint8_t later[] = {9, 99, 1, 2, 3};
     struct nodes nodes;
     struct fl_error_report report;
     (void)state;
@@ -287,7 +287,7 @@ static void test_a_configuration_of_a_later_version_says_that_it_is_one(void **s
     node->level.knows = 2;
     assert_int_equal(fl__roster_decode(later, sizeof later, 5, &node->roster), FL_EVERSION);
     assert_int_equal(fl__level_check(node, &report), FL_EVERSION);
-    assert_non_null(strstr(report.text, "it uses level 7, and this version knows 2"));
+    assert_non_null(strstr(report.text, "it uses level 99, and this version knows 2"));
     node->roster = before;
     nodes_release(&nodes);
 }

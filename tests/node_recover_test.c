@@ -185,6 +185,7 @@ static void test_a_cluster_can_be_lost_twice(void **state)
 {
     struct nodes nodes;
     struct asked asked = {0};
+    uint64_t restored_us = 0;
     (void)state;
     begin(&nodes, 3, 7);
     nodes_open_all(&nodes);
@@ -197,6 +198,10 @@ static void test_a_cluster_can_be_lost_twice(void **state)
         nodes_open_all(&nodes);
         write_many(&nodes, 0, 20);
         nodes_snapshot(&nodes);
+        const struct fl_node_status status = nodes_status(&nodes, 0);
+        assert_memory_equal(status.first_cluster_id, "sixteen bytes id", 16);
+        assert_true(status.restored_us > restored_us);
+        restored_us = status.restored_us;
     }
     nodes.count = 3;
     nodes_end(&nodes);
@@ -373,6 +378,8 @@ static void test_members_of_a_restored_cluster_join_with_the_directories_made_fo
     assert_false(nodes_status(&nodes, 1).has_leader || nodes_status(&nodes, 2).has_leader);
     assert_int_equal(nodes_open(&nodes, 0), FL_OK);
     write_many(&nodes, 2, 50);
+    for (uint32_t n = 0; n < 3; n++)
+        assert_memory_equal(nodes_status(&nodes, n).first_cluster_id, "sixteen bytes id", 16);
     nodes_close(&nodes, 0);
     write_many(&nodes, 2, 50);
     nodes_end(&nodes);

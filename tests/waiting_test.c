@@ -736,7 +736,7 @@ static void test_a_damaged_entry_serves_nobody(void **state)
     fl__payload_command_write(command, pop, 3);
     waiters[1] = (struct fl__waited){2, waiters[0].data};
     const size_t head = fl__served_size(waiters, 2), size = head + tick.size;
-    fl__served_write(data, 7, false, waiters, 2);
+    fl__served_write(data, 7, waiters, 2);
     memcpy(data + head, tick.data, tick.size);
     assert_int_equal(fl__payload_check((struct fl__bytes){data, size}), FL_OK);
     for (size_t cut = 0; cut < size; cut++) {
@@ -746,7 +746,7 @@ static void test_a_damaged_entry_serves_nobody(void **state)
         free(copy);
     }
     waiters[1].data = tick; /* Nobody waits for that. */
-    fl__served_write(data, 7, false, waiters, 2);
+    fl__served_write(data, 7, waiters, 2);
     const size_t other = fl__served_size(waiters, 2);
     memcpy(data + other, tick.data, tick.size);
     assert_int_equal(fl__payload_check((struct fl__bytes){data, other + tick.size}), FL_EMESSAGE);

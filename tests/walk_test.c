@@ -312,7 +312,7 @@ static void test_what_a_later_version_may_write_is_refused_as_such(void **state)
     static const struct {
         size_t at;
         char value;
-    } changes[] = {{7, 2}, {40, 7}, {41, 2}, {42, 1}, {43, 3}, {44, 16}};
+    } changes[] = {{7, 2}, {40, 99}, {41, 2}, {42, 1}, {43, 3}, {44, 16}};
     struct log log;
     (void)state;
     fill_small(&log);

@@ -246,6 +246,14 @@ static void prefetch(struct fl_node *node)
         node->machine.prefetch(node->machine.state, commands, count);
 }
 
+/* By the configuration before the entry: a recovered log goes on after entries of the old cluster. */
+static uint64_t find_restored(const struct fl_node *node, fl_index index)
+{
+    if (index > node->roster.index || node->roster.restored_us == 0)
+        return node->roster.restored_us;
+    return node->stock.configuration ? fl__roster_restored_us(node->stock.configuration) : 0;
+}
+
 /* Hands the entry to the machine, for the first time or again. */
 static void hand_out(struct fl_node *node)
 {
@@ -265,6 +273,7 @@ static void hand_out(struct fl_node *node)
         .size = is_command ? size : 0,
         .level = fl__level_at(node, entry->index),
         .wall_us = applier->time_us + (uint64_t)fl__wall_at(&node->wall, entry->index),
+        .restored_us = find_restored(node, entry->index),
     };
     if (!node->machine.prefetch)
         look_ahead(node, &view);

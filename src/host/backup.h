@@ -58,8 +58,11 @@ int64_t fl__backup_piece(struct fl__backup *backup, const char *path, uint64_t o
 
 /* -- beginning.c */
 struct fl__roster;
-/* What is left says which level was in force. */
-void fl__beginning_forget_members(struct fl__roster *roster);
+/* Turns the last configuration of the cluster `old_id` into the first one of its successor, which has no
+ * members yet. */
+void fl__beginning_inherit(struct fl_io *io, struct fl__roster *roster, const uint8_t old_id[16]);
+/* That configuration gets its index in the log, and begins the highest level. */
+void fl__beginning_place(struct fl__roster *roster, fl_index index);
 /* Gives the directory another identity, whose log goes on with this configuration. The files bear `owner`'s
  * name. */
 FL_MUST_USE int fl__beginning_commit(struct fl_io *io, const char *directory,

@@ -17,20 +17,37 @@
 
 #include "backup.h"
 #include <stddef.h>
+#include <stdlib.h>
 #include <string.h>
 
-void fl__beginning_forget_members(struct fl__roster *roster)
+void fl__beginning_inherit(struct fl_io *io, struct fl__roster *roster, const uint8_t old_id[16])
 {
     const size_t at = offsetof(struct fl__roster, count);
+    const uint64_t now_us = io->vtable->wall_clock_us(io);
     memset((uint8_t *)roster + at, 0, sizeof *roster - at);
+    if (roster->restored_us == 0)
+        memcpy(roster->first_cluster_id, old_id, sizeof roster->first_cluster_id);
+    roster->restored_us = now_us > roster->restored_us ? now_us : roster->restored_us + 1;
 }
 
-/* A crash came before the owner's file could say so. */
-static bool has_configuration(const struct fl__wal_recovered *found, const struct fl__buffer *members)
+void fl__beginning_place(struct fl__roster *roster, fl_index index)
 {
-    size_t size;
-    const uint8_t *data = found->configuration ? fl__entry_data(found->configuration, &size) : NULL;
-    return data && size == members->size && memcmp(data, members->data, size) == 0;
+    roster->index = index;
+    /* Damage may have ended the log before the entry that began a level. */
+    for (uint32_t level = FL__LEVEL_FIRST + 1; level <= roster->level; level++)
+        roster->began[level] = roster->began[level] < index ? roster->began[level] : index;
+    /* The state machine of a cluster at the first level may be one without snapshots, which knows no
+     * other. */
+    if (roster->level > FL__LEVEL_FIRST)
+        fl__roster_raise(roster, FL__LEVEL_MAX, index);
+}
+
+/* A crash came before the owner's file could say so. `roster` is scratch space. */
+static bool has_configuration(const struct fl__wal_recovered *found, const struct fl__identity *identity,
+                              struct fl__roster *roster)
+{
+    return found->configuration && fl__roster_from_entry(found->configuration, roster) == FL_OK &&
+           fl__roster_find(roster, identity->incarnation) != NULL;
 }
 
 static fl_term highest_term(const struct fl__files *files)
@@ -61,20 +78,22 @@ static int append(struct fl__files *files, struct fl__entry *entry, struct fl_er
 
 static int append_configuration(struct fl__files *files, const char *directory,
                                 const struct fl__identity *identity, struct fl__owner *owner,
-                                struct fl_error_report *report)
+                                struct fl__roster *roster, struct fl_error_report *report)
 {
-    const struct fl__buffer *members = &owner->members;
     struct fl__entry model = {.index = fl__files_last(files) + 1,
                               .term = highest_term(files) + 1,
                               .kind = FL_ENTRY_CONFIGURATION,
                               .origin = identity->incarnation};
     owner->first = model.index;
-    int result = fl__files_last_time(files, directory, &model.time_us, report);
+    int result = fl__roster_decode(owner->members.data, owner->members.size, UINT64_MAX, roster);
+    if (result != FL_OK)
+        return fl__report(report, result, "%s: the configuration of the recovered node cannot be read: %s",
+                          directory, fl_error_text(result));
+    fl__beginning_place(roster, model.index);
+    result = fl__files_last_time(files, directory, &model.time_us, report);
     if (result == FL_OK)
         result = fl__files_save_term(files, model.term, report);
-    return result == FL_OK
-               ? append(files, fl__entry_create(NULL, &model, members->data, members->size), report)
-               : result;
+    return result == FL_OK ? append(files, fl__roster_to_entry(roster, &model), report) : result;
 }
 
 int fl__beginning_settle(struct fl_io *io, const char *directory, const struct fl__identity *identity,
@@ -86,11 +105,15 @@ int fl__beginning_settle(struct fl_io *io, const char *directory, const struct f
         return result;
     }
     struct fl__files files;
+    struct fl__roster *roster = malloc(sizeof *roster);
     result = fl__files_open(&files, io, directory, owner, false, report);
-    if (result == FL_OK && has_configuration(&files.found, &owner->members))
+    if (result == FL_OK && !roster)
+        result = fl__report(report, FL_ENOMEM, "%s", fl_error_text(FL_ENOMEM));
+    else if (result == FL_OK && has_configuration(&files.found, identity, roster))
         owner->first = files.found.configuration->index;
     else if (result == FL_OK)
-        result = append_configuration(&files, directory, identity, owner, report);
+        result = append_configuration(&files, directory, identity, owner, roster, report);
+    free(roster);
     fl__files_close(&files);
     fl__buffer_release(&owner->members);
     return result == FL_OK ? fl__owner_save(io, directory, identity, owner, report) : result;

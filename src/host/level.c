@@ -10,6 +10,7 @@
  *     4  there are users, and entries say whose they are
  *     5  there are values other than strings
  *     6  there are databases other than number 0, and clients can wait for an element
+ *     7  revisions and the order of elements outlive a restore; a returned element undoes no deletion
  *
  * What is new at a level is written, and meant, behind the entry that began it, and never before. A member
  * says in its greeting which one it knows. A leader appends a configuration with the next one when

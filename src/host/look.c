@@ -250,6 +250,9 @@ void fl_node_status(const struct fl_node *node, struct fl_node_status *out)
     *out = (struct fl_node_status){.id = node->identity.incarnation, .boot = node->boot};
     memcpy(out->name, node->identity.name, sizeof out->name);
     memcpy(out->cluster_id, node->identity.cluster_id, sizeof out->cluster_id);
+    out->restored_us = node->roster.restored_us;
+    memcpy(out->first_cluster_id, out->restored_us != 0 ? node->roster.first_cluster_id : out->cluster_id,
+           sizeof out->first_cluster_id);
     fill_log(node, out);
     fill_members(node, out);
     out->founded = fl__node_is_founded(node);

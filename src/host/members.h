@@ -7,7 +7,7 @@
 /* ----------------------------------------------------------------------------------------------- roster.c */
 
 #define FL__LEVEL_FIRST 1     /* Of the first release: see level.c. */
-#define FL__LEVEL_MAX 6       /* The highest that this version knows. */
+#define FL__LEVEL_MAX 7       /* The highest that this version knows. */
 #define FL__LEVEL_SNAPSHOTS 2 /* From here on members take snapshots, and logs are cut; */
 #define FL__LEVEL_CLOCKS 2    /* and the log's clock only counts, beside a wall clock. */
 #define FL__LEVEL_MEMBERS 3   /* From here on members can change. */
@@ -18,6 +18,10 @@ struct fl__roster {
     uint32_t level; /* In force behind it; 0: no configuration is known, and it is the first. */
     fl_index began[FL__LEVEL_MAX + 1]; /* The entry behind which each level above the first began. */
     uint64_t lineage;                  /* From level 3 on; see struct fl__edition. */
+    /* The date of the last restore or recovery, and the id of the cluster from which the first one began.
+     * Zeros: there was none, or only with a version before level 7. */
+    uint64_t restored_us;
+    uint8_t first_cluster_id[16];
     uint32_t count;
     struct fl_node_member members[FL_MEMBERS_MAX];
     enum fl_member_kind kinds[FL_MEMBERS_MAX];
@@ -32,6 +36,8 @@ struct fl__roster {
 FL_MUST_USE int fl__roster_encode(const struct fl__roster *roster, struct fl__buffer *out);
 FL_MUST_USE int fl__roster_decode(const void *data, size_t size, fl_index index, struct fl__roster *out);
 FL_MUST_USE int fl__roster_from_entry(const struct fl__entry *entry, struct fl__roster *out);
+/* Its `restored_us` alone, without decoding the rest. */
+uint64_t fl__roster_restored_us(const struct fl__entry *entry);
 /* An entry like the model, with these members. NULL: no memory. */
 struct fl__entry *fl__roster_to_entry(const struct fl__roster *roster, const struct fl__entry *model);
 struct fl_members fl__roster_members(const struct fl__roster *roster, struct fl_member list[FL_MEMBERS_MAX]);

@@ -112,6 +112,7 @@ static int become_alone(struct recovering *recovering)
                           "%s was no member of its cluster any more\n  do     recover a node that was",
                           identity->name);
     const struct fl_node_member alone = *self;
+    fl__beginning_inherit(io, roster, identity->cluster_id);
     *identity = (struct fl__identity){.founder_count = 1};
     while (identity->incarnation == 0)
         io->vtable->random(io, &identity->incarnation, sizeof identity->incarnation);
@@ -119,7 +120,6 @@ static int become_alone(struct recovering *recovering)
     memcpy(identity->name, alone.name, FL_NAME_MAX);
     memcpy(identity->founders[0].name, alone.name, FL_NAME_MAX);
     memcpy(identity->founders[0].address, alone.address, FL_ADDRESS_MAX);
-    fl__beginning_forget_members(roster);
     roster->count = 1;
     roster->kinds[0] = FL_VOTER;
     roster->members[0] = alone;

@@ -1,7 +1,7 @@
 /* restore.c - a new cluster from a backup: the data directory of its first node, whose log is one snapshot.
  *
  * The state is copied as it is, and checked. The head is written anew: for another cluster, with its members.
- * So whoever gets this snapshot later knows nothing of the older cluster.
+ * So a node that gets this snapshot later knows no member of the older cluster.
  *
  * The other members begin without a log. They cannot found a cluster among themselves, for that takes all of
  * them, and the first one has a log: they join it, and get what it has. Until then they can neither lead nor
@@ -223,7 +223,7 @@ static fl_id draw_id(struct fl_io *io)
     return id;
 }
 
-/* The new cluster, at the level that was in force. */
+/* The configuration of the new cluster. */
 static int choose_members(struct restoring *restoring)
 {
     const struct fl_beginning *beginning = restoring->beginning;
@@ -232,7 +232,7 @@ static int choose_members(struct restoring *restoring)
     int result = fl__roster_from_entry(restoring->backup.head.configuration, roster);
     if (result != FL_OK)
         return refuse(restoring, result, "the level of the backup is not known");
-    fl__beginning_forget_members(roster);
+    fl__beginning_inherit(restoring->io, roster, restoring->backup.head.cluster_id);
     identity->founder_count = roster->count = beginning->member_count;
     restoring->io->vtable->random(restoring->io, identity->cluster_id, sizeof identity->cluster_id);
     (void)snprintf(identity->name, sizeof identity->name, "%s", beginning->name);
@@ -248,6 +248,7 @@ static int choose_members(struct restoring *restoring)
         if (strcmp(member->name, identity->name) == 0)
             identity->incarnation = member->id;
     }
+    fl__beginning_place(roster, restoring->backup.head.index);
     return FL_OK;
 }
 

@@ -4,7 +4,10 @@
  * whoever holds the log knows where everybody is. Such an entry's data, behind the envelope:
  *
  *     0  1  format: 1; 2 above the first level (level.c), which the first release cannot read; 3 from the
- *     level on at which members can change
+ *     level on at which members can change. With 128 added: the cluster was restored or recovered, which
+ *     versions before level 7 cannot read
+ *     -  8  if so, the date of that in microseconds, which is not 0
+ *     - 16  and the id of the first cluster that held the data
  *     -  1  from format 2 on: the level in force behind this entry, then for each above the first, upwards:
  *        8  the index of the entry behind which it began
  *     -  8  from format 3 on: the lineage, which is not 0
@@ -27,6 +30,7 @@
 #define FORMAT_FIRST 1
 #define FORMAT_LEVELS 2
 #define FORMAT_CHANGES 3
+#define FORMAT_RESTORED 128 /* Added to any of these. */
 
 #define FLAG_WANTS_VOTE 1
 #define FLAG_GOES 2
@@ -51,7 +55,11 @@ static void put_wishes(const struct fl__roster *roster, uint32_t k, struct fl__b
 int fl__roster_encode(const struct fl__roster *roster, struct fl__buffer *out)
 {
     uint32_t format = choose_format(roster);
-    fl__buffer_number(out, format, 1);
+    fl__buffer_number(out, format + (roster->restored_us != 0 ? FORMAT_RESTORED : 0), 1);
+    if (roster->restored_us != 0) {
+        fl__buffer_number(out, roster->restored_us, 8);
+        fl__buffer_put(out, roster->first_cluster_id, sizeof roster->first_cluster_id);
+    }
     if (format >= FORMAT_LEVELS)
         fl__buffer_number(out, roster->level, 1);
     for (uint32_t k = FL__LEVEL_FIRST + 1; k <= roster->level; k++)
@@ -87,11 +95,18 @@ static bool is_distinct(const struct fl__roster *roster, uint32_t k)
 static int get_levels(struct fl__cursor *cursor, struct fl__roster *out, uint64_t *format_out)
 {
     uint64_t format = fl__cursor_number(cursor, 1);
+    const bool is_restored = format > FORMAT_RESTORED && format <= FORMAT_RESTORED + FORMAT_CHANGES;
+    if (is_restored) {
+        format -= FORMAT_RESTORED;
+        out->restored_us = fl__cursor_number(cursor, 8);
+        for (size_t k = 0; k < sizeof out->first_cluster_id; k++)
+            out->first_cluster_id[k] = (uint8_t)fl__cursor_number(cursor, 1);
+    }
     *format_out = format;
     out->level = format >= FORMAT_LEVELS ? (uint32_t)fl__cursor_number(cursor, 1) : FL__LEVEL_FIRST;
     if (format > FORMAT_CHANGES || out->level > FL__LEVEL_MAX)
         return FL_EVERSION;
-    if (format != choose_format(out))
+    if (format != choose_format(out) || is_restored != (out->restored_us != 0))
         return FL_EMESSAGE;
     for (uint32_t k = FL__LEVEL_FIRST + 1; k <= out->level; k++) {
         out->began[k] = fl__cursor_number(cursor, 8);
@@ -153,6 +168,13 @@ int fl__roster_from_entry(const struct fl__entry *entry, struct fl__roster *out)
     size_t size;
     const uint8_t *data = fl__entry_data(entry, &size);
     return fl__roster_decode(data, size, entry->index, out);
+}
+
+uint64_t fl__roster_restored_us(const struct fl__entry *entry)
+{
+    size_t size;
+    const uint8_t *data = fl__entry_data(entry, &size);
+    return size > 8 && data[0] > FORMAT_RESTORED ? fl__load64(data + 1) : 0;
 }
 
 struct fl__entry *fl__roster_to_entry(const struct fl__roster *roster, const struct fl__entry *model)

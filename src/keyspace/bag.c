@@ -6,6 +6,7 @@
  *   B2  Before an element changes, the item is made this entry's own (fl__store_resize()), so that a picture
  *       keeps what it had. */
 #include "bag.h"
+#include "reorder.h"
 #include "state.h"
 
 #include <stdlib.h>
@@ -31,10 +32,25 @@ struct fl__bag fl__bag_create(struct fl__store *store, enum fl__type type)
 /* Finds again what lies behind the key. */
 static void look_again(struct fl__bag *bag)
 {
+    struct fl__tree roots[FL__ROOTS_MAX];
     bag->form = (*bag->link)->form;
     bag->pack = NULL;
-    if (fl__item_roots(*bag->link, &bag->tree) == 0)
+    if (fl__item_roots(*bag->link, roots) == 0)
         bag->pack = (*bag->link)->data + (*bag->link)->key_size;
+    else
+        bag->tree = roots[fl__reorder_has_copy(*bag->link) && !bag->store->is_applying];
+}
+
+/* Whether changes are also to be made in a sorted copy: see reorder.h. */
+static bool has_copy(const struct fl__bag *bag)
+{
+    return bag->link != NULL && fl__reorder_has_copy(*bag->link);
+}
+
+/* Bytes of the item of a large value. */
+static size_t roots_size(const struct fl__bag *bag)
+{
+    return sizeof bag->tree * (has_copy(bag) ? 2 : 1);
 }
 
 bool fl__bag_open(const struct fl__call *call, uint32_t k, enum fl__type type, struct fl__bag *out)
@@ -285,9 +301,11 @@ static int insert_packed(struct fl__bag *bag, uint32_t place, const struct fl__e
 static int put_in_tree(struct fl__bag *bag, const struct fl__element *element)
 {
     struct fl__spot spot;
+    if (has_copy(bag) && !fl__reorder_put(&bag->store->trees, *bag->link, element))
+        return fail(bag);
     if (bag->type == FL__TYPE_SET && fl__tree_find(&bag->store->trees, &bag->tree, element, &spot))
         return 0;
-    if (!bag->is_alone && !resize(bag, sizeof bag->tree))
+    if (!bag->is_alone && !resize(bag, roots_size(bag)))
         return fail(bag);
     int result = fl__tree_put(&bag->store->trees, &bag->tree, element);
     note_root(bag);
@@ -312,8 +330,12 @@ int fl__bag_put(struct fl__bag *bag, const struct fl__element *element)
 bool fl__bag_remove_at(struct fl__bag *bag, uint64_t rank)
 {
     const bool is_large = bag->form == FL__FORM_LARGE;
+    struct fl__spot spot;
     int result = FL_OK;
-    if (!(is_large && bag->is_alone) && !resize(bag, is_large ? sizeof bag->tree : fl__pack_size(bag->pack)))
+    if (has_copy(bag) && fl__tree_at(&bag->tree, rank, &spot) &&
+        !fl__reorder_remove(&bag->store->trees, *bag->link, spot.element.key))
+        return fail(bag) == FL_OK;
+    if (!(is_large && bag->is_alone) && !resize(bag, is_large ? roots_size(bag) : fl__pack_size(bag->pack)))
         result = FL_ENOMEM;
     else if (is_large)
         result = fl__tree_cut(&bag->store->trees, &bag->tree, rank, 1);
@@ -331,6 +353,8 @@ int fl__bag_remove(struct fl__bag *bag, struct fl__bytes name)
     const struct fl__element wanted = {.key = name};
     struct fl__spot spot;
     uint32_t place;
+    if (has_copy(bag) && !fl__reorder_remove(&bag->store->trees, *bag->link, name))
+        return fail(bag);
     bool found = bag->form == FL__FORM_LARGE ? fl__tree_find(&bag->store->trees, &bag->tree, &wanted, &spot)
                                              : find_place(bag, name, &place);
     if (!found)
@@ -343,6 +367,6 @@ void fl__bag_tell(struct fl__bag *bag, enum fl__key_event event, const char *nam
     struct fl__store *store = bag->store;
     store->change_count++;
     fl__store_notify(store, event, name, bag->key);
-    if (!store->broken && fl__bag_count(bag) == 0 && fl__store_remove(store, bag->key))
+    if (!store->broken && fl__bag_count(bag) == 0 && fl__store_remove_emptied(store, bag->key))
         fl__store_notify(store, FL__EVENT_GENERIC, "del", bag->key);
 }

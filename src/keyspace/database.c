@@ -63,8 +63,11 @@ void fl__store_swap(struct fl__store *store, uint32_t one, uint32_t other)
     if (one == other)
         return;
     for (uint32_t k = 0; k < 2; k++) {
+        const uint32_t before = fl__store_select(store, k == 0 ? one : other);
+        fl__store_tell_deleted(store, (struct fl__bytes){0});
+        (void)fl__store_select(store, before);
         if (bases[k] != &store->none)
-            bases[k]->swapped = store->index;
+            bases[k]->swapped = fl__store_entry_revision(store);
     }
     put(store, one, bases[1]);
     put(store, other, bases[0]);
@@ -207,7 +210,8 @@ void fl__store_clear(struct fl__store *store)
 void fl__store_clear_all(struct fl__store *store)
 {
     const uint32_t before = store->database;
-    for (uint32_t k = 0; k < store->base_end; k++) {
+    /* Also the empty ones: each counts as deleted, and base_end differs between nodes. */
+    for (uint32_t k = 0; k < FL__DATABASE_COUNT; k++) {
         (void)fl__store_select(store, k);
         fl__store_clear(store);
     }

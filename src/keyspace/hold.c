@@ -297,7 +297,7 @@ void fl__hold_tell(struct fl__hold *hold, enum fl__key_event event, const char *
     struct fl__store *store = hold->store;
     store->change_count++;
     fl__store_notify(store, event, name, hold->key);
-    if (!store->broken && fl__hold_count(hold) == 0 && fl__store_remove(store, hold->key))
+    if (!store->broken && fl__hold_count(hold) == 0 && fl__store_remove_emptied(store, hold->key))
         fl__store_notify(store, FL__EVENT_GENERIC, "del", hold->key);
 }
 

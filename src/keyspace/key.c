@@ -12,7 +12,6 @@ void fl__key_del(struct fl__call *call)
 {
     int64_t removed_count = 0;
     for (uint32_t k = 1; k < call->arg_count; k++) {
-        fl__store_tell_deleted(call->store, call->args[k]);
         if (!fl__store_remove(call->store, call->args[k]))
             continue;
         removed_count++;
@@ -142,7 +141,7 @@ void fl__key_copy(struct fl__call *call)
 
 /* ------------------------------------------------------------------------------------- what a key is like */
 
-/* The log index of the key's last change: who holds a lock that is a key may show it along with what he does,
+/* The revision of the key's last change: who holds a lock that is a key may show it along with what he does,
  * and whoever has seen a higher one refuses (a fencing token). 0, lower than every change, if there is no
  * key: so the answer can always be compared. */
 void fl__key_revision(struct fl__call *call)

@@ -15,6 +15,9 @@
  *   store.c            the keyspace: applies entries, answers reads, expires keys
  *   prefetch.c         has the processor fetch the keys of several commands at once
  *   sum.c              a hash of the whole state
+ *   revision.c         revisions after a restore: revision.h
+ *   deletions.c        when keys were last deleted: deletions.h
+ *   reorder.c          repairs hashes and sets that an older version's restore left out of order: reorder.h
  *   forecast.c         what a call would take, before it runs
  *   walk.c load.c      the whole state as bytes, written beside running writes, and read back
  *   peek.c recent.c    the keys in some of these bytes; those that recent entries changed
@@ -360,6 +363,7 @@ uint32_t fl__command_hash(struct fl__bytes name, uint64_t factor);
 
 #include "acl.h"
 #include "database.h"
+#include "deletions.h"
 #include "keys.h"
 #include "once.h"
 #include "recent.h"
@@ -465,7 +469,7 @@ void fl__payload_describe(struct fl__bytes data, char *out, size_t out_size);
 struct fl__item {
     struct fl__item *next; /* In its bucket, in order. */
     uint64_t hash;
-    uint64_t revision;      /* Log index of the last change. */
+    uint64_t revision;      /* Of the last change: revision.h. */
     uint32_t deadline : 31; /* Place in a heap of deadlines, from 1; 0: it has none. */
     uint32_t is_dated : 1;  /* That heap is the one of dates. */
     uint32_t key_size : 24;
@@ -519,7 +523,8 @@ struct fl__store;
 struct fl__context {
     uint64_t time_us;      /* As in struct fl_entry. The log's clock becomes the higher of itself and this. */
     int64_t wall_ahead_us; /* By how much the date is ahead of it. */
-    uint32_t level;        /* As there. */
+    uint32_t level;        /* As there, */
+    uint64_t restored_us;  /* and this too. */
     uint64_t seed;
     fl_index index;
     /* Answers the k-th hole of a transaction (from 0) into `reply`, in order. Called only if a reply is
@@ -538,6 +543,8 @@ struct fl__context {
  * not known to strangers (the cluster's id will do). NULL: no memory. */
 struct fl__store *fl__store_create(const struct fl__command_table *table, uint64_t hash_seed);
 void fl__store_destroy(struct fl__store *store);
+void fl__store_set_seed(struct fl__store *store, uint64_t hash_seed); /* Only while it holds nothing. */
+uint64_t fl__store_misordered(const struct fl__store *store); /* Values that await their repair: reorder.h. */
 
 /* What happens to keys, in Redis' classes of keyspace notifications, with the letters of its setting. */
 enum fl__key_event {
@@ -589,7 +596,7 @@ void fl__store_prefetch(const struct fl__store *store, const struct fl__bytes *e
 void fl__store_read(struct fl__store *store, const struct fl__command *command, const struct fl__bytes *args,
                     uint32_t arg_count, uint64_t seed, struct fl__reply *reply);
 uint64_t fl__store_work(const struct fl__store *store); /* What the calls of the last one that read spent. */
-/* Log index of a key's last change; 0: there is no such key by the log's clock. */
+/* The revision of a key's last change; 0: there is no such key by the log's clock. */
 uint64_t fl__store_revision(const struct fl__store *store, struct fl__bytes key);
 
 /* Answers a transaction without writes. Of the context, time and index are not used. */
@@ -698,6 +705,8 @@ FL_MUST_USE char *fl__store_edit(struct fl__call *call, struct fl__bytes key, si
 /* Gives a key that exists a deadline, or takes it away. */
 void fl__store_expire(struct fl__store *store, struct fl__bytes key, struct fl__deadline deadline);
 bool fl__store_remove(struct fl__store *store, struct fl__bytes key); /* False: no such key. */
+/* The same for a value that has lost its last element. That does not count as a deletion (deletions.h). */
+bool fl__store_remove_emptied(struct fl__store *store, struct fl__bytes key);
 /* Counts and tells that a key expired: for who gave it a deadline that was past. */
 void fl__store_count_expired(struct fl__store *store, struct fl__bytes key);
 /* Tells the listener, if there is one. */

@@ -5,6 +5,7 @@
  * refused. Damage that makes another right state is found by the checksum at the end; so nothing may use the
  * state before. A part that is read as a whole, but is cut by the end of a piece, is gathered first. Values
  * are not gathered: they go where they stay. */
+#include "reorder.h"
 #include "state.h"
 
 #include <stdlib.h>
@@ -17,6 +18,8 @@ enum part {
     PART_HEAD,
     PART_SECTION, /* Its kind. */
     PART_DATE,
+    PART_REVISIONS,
+    PART_DELETION,
     PART_BASE, /* A database, and how many keys it has. */
     PART_KEY,  /* What comes before the deadline. */
     PART_NAME, /* The deadline and the key. */
@@ -50,7 +53,9 @@ struct fl__state_load {
     uint64_t elements_left; /* Of its value, with this one. */
     char *room;             /* For an element that `buffer` has no room for. */
     size_t room_size;
-    bool has_begun;         /* A section was there. */
+    struct fl__order_check order; /* Of those elements. */
+    bool has_begun;               /* A section was there. */
+    char last_section;            /* The kind of the one before this. */
     struct fl__users users; /* Those that were read; none: there is the default user, as it is at first. */
     size_t user_size;
     struct fl__scripts scripts; /* Those that were read, */
@@ -205,8 +210,19 @@ static int read_head(struct fl__store *store, const char *at)
 static int read_section(struct fl__state_load *load, const char *at)
 {
     bool is_first = !load->has_begun;
+    const char before = load->last_section;
     load->has_begun = true;
+    load->last_section = *at;
+    if (before == FL__SECTION_DELETION && *at != FL__SECTION_DELETION && *at != FL__SECTION_SCRIPT &&
+        *at != FL__SECTION_END)
+        return FL_EDAMAGED;
     switch (*at) {
+    case FL__SECTION_REVISIONS:
+        load->part = PART_REVISIONS;
+        return is_first || before == FL__SECTION_DATE ? FL_OK : FL_EDAMAGED;
+    case FL__SECTION_DELETION:
+        load->part = PART_DELETION;
+        return load->keys_left == 0 && load->scripts.count == 0 ? FL_OK : FL_EDAMAGED;
     case FL__SECTION_DATE:
         load->part = PART_DATE;
         return is_first ? FL_OK : FL_EDAMAGED;
@@ -283,7 +299,7 @@ static int read_key(struct fl__store *store, const char *at)
     load->part = PART_NAME;
     if (error == FL_OK && (load->base == NULL || load->key.database != load->database))
         error = enter_base(store, load->key.database);
-    return error == FL_OK && load->key.revision > store->index ? FL_EDAMAGED : error;
+    return error == FL_OK && load->key.revision > fl__store_entry_revision(store) ? FL_EDAMAGED : error;
 }
 
 static int read_name(struct fl__store *store, const char *at)
@@ -318,6 +334,7 @@ static int read_name(struct fl__store *store, const char *at)
     load->keys_left--;
     load->in_bases[load->database]--;
     load->filled = 0;
+    load->order = (struct fl__order_check){0};
     load->elements_left = is_large ? load->key.value_size : 0;
     load->part = is_large ? PART_SIZES : load->key.value_size > 0 ? PART_VALUE : PART_SECTION;
     return FL_OK;
@@ -337,6 +354,26 @@ static int read_sizes(struct fl__state_load *load, const char *at)
     return load->room != NULL ? FL_OK : FL_ENOMEM;
 }
 
+/* Gives the value that was just loaded its sorted copy as a second root. */
+static int add_sorted_copy(struct fl__store *store, struct fl__tree roots[FL__ROOTS_MAX])
+{
+    struct fl__state_load *load = store->load;
+    struct fl__map *map = &load->base->map;
+    bool found;
+    if (fl__reorder_copy(&store->trees, &roots[0], &roots[1]) != FL_OK)
+        return FL_ENOMEM;
+    struct fl__item **link = fl__map_find(map, load->item->hash, fl__item_key(load->item), &found);
+    load->item = fl__map_resize(map, link, FL__ROOTS_MAX * sizeof *roots, false);
+    if (load->item == NULL) {
+        fl__tree_release(&store->trees, &roots[1]);
+        return FL_ENOMEM;
+    }
+    fl__deadlines_moved(&load->base->deadlines, load->item);
+    memcpy(load->item->data + load->item->key_size, roots, FL__ROOTS_MAX * sizeof *roots);
+    store->misordered_count++;
+    return FL_OK;
+}
+
 static int read_element(struct fl__store *store, const char *at)
 {
     struct fl__state_load *load = store->load;
@@ -344,10 +381,14 @@ static int read_element(struct fl__store *store, const char *at)
                                         .value = {at + load->element.key_size, load->element.value_size}};
     struct fl__tree roots[FL__ROOTS_MAX];
     const uint32_t count = fl__item_roots(load->item, roots);
+    if (roots[0].order == FL__BY_HASH)
+        fl__order_check_next(&load->order, &store->trees, &roots[0], &element);
     int error = fl__roots_append(&store->trees, load->key.type, roots, &element);
     memcpy(load->item->data + load->item->key_size, roots, count * sizeof *roots);
     load->elements_left--;
     load->part = load->elements_left > 0 ? PART_SIZES : PART_SECTION;
+    if (error == FL_OK && load->elements_left == 0 && load->order.is_broken)
+        error = add_sorted_copy(store, roots);
     return error;
 }
 
@@ -432,6 +473,10 @@ static size_t part_size(const struct fl__state_load *load)
         return 1;
     case PART_DATE:
         return FL__PICTURE_DATE_SIZE - 1;
+    case PART_REVISIONS:
+        return FL__REVISION_SECTION_SIZE - 1;
+    case PART_DELETION:
+        return FL__DELETION_SECTION_SIZE - 1;
     case PART_BASE:
         return FL__PICTURE_BASE_SIZE - 1;
     case PART_KEY:
@@ -473,6 +518,12 @@ static int read_part(struct fl__store *store, const char *at)
         return read_section(store->load, at);
     case PART_DATE:
         return read_date(store, at);
+    case PART_REVISIONS:
+        store->load->part = PART_SECTION;
+        return fl__revisions_load(store, at);
+    case PART_DELETION:
+        store->load->part = PART_SECTION;
+        return fl__deletions_load(store, at);
     case PART_BASE:
         return read_base(store->load, at);
     case PART_KEY:
@@ -556,6 +607,9 @@ static int begin(struct fl__store *store)
     store->clock_us = 0;
     store->wall_ahead_ms = 0;
     store->index = 0;
+    store->revisions = (struct fl__revisions){0};
+    store->deletions = (struct fl__deletions){0};
+    store->misordered_count = 0;
     store->broken = false;
     XXH64_reset(&load->sum, 0);
     return FL_OK;

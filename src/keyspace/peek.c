@@ -16,6 +16,7 @@ enum part {
     PART_HEAD,
     PART_SECTION,
     PART_DATE,
+    PART_REVISIONS,
     PART_BASE,
     PART_KEY,
     PART_NAME,
@@ -67,6 +68,8 @@ static size_t part_size(const struct fl__peek *peek)
         return 1;
     case PART_DATE:
         return FL__PICTURE_DATE_SIZE - 1;
+    case PART_REVISIONS:
+        return FL__REVISION_SECTION_SIZE - 1;
     case PART_BASE:
         return FL__PICTURE_BASE_SIZE - 1;
     case PART_KEY:
@@ -124,6 +127,35 @@ static int read_base(struct fl__peek *peek)
     return FL_OK;
 }
 
+static int read_section(struct fl__peek *peek)
+{
+    peek->key = (struct fl__peeked){.offset = peek->at - 1};
+    switch (peek->buffer[0]) {
+    case FL__SECTION_KEY:
+        peek->part = PART_KEY;
+        return FL_OK;
+    case FL__SECTION_DATE:
+        peek->part = PART_DATE;
+        return FL_OK;
+    case FL__SECTION_REVISIONS:
+        peek->part = PART_REVISIONS;
+        return FL_OK;
+    case FL__SECTION_BASE: /* Databases are announced only right after the head. */
+        peek->part = PART_BASE;
+        return peek->key_count > 0 ? FL_OK : FL_EVERSION;
+    case FL__SECTION_TOKEN: /* No key follows any of these. */
+    case FL__SECTION_USER:
+    case FL__SECTION_DELETION:
+    case FL__SECTION_SCRIPT:
+    case FL__SECTION_END:
+        peek->part = PART_END;
+        return FL_OK;
+    default:
+        peek->part = PART_END;
+        return FL_EVERSION;
+    }
+}
+
 /* What was gathered is a whole part. */
 static int read_part(struct fl__peek *peek)
 {
@@ -135,16 +167,9 @@ static int read_part(struct fl__peek *peek)
         peek->key_count = fl__load_number(in + FL__PICTURE_COUNT_AT, 8);
         return memcmp(in, FL__PICTURE_MAGIC, strlen(FL__PICTURE_MAGIC)) == 0 ? FL_OK : FL_EDAMAGED;
     case PART_SECTION:
-        peek->key = (struct fl__peeked){.offset = peek->at - 1};
-        peek->part = in[0] == FL__SECTION_KEY    ? PART_KEY
-                     : in[0] == FL__SECTION_DATE ? PART_DATE
-                     : in[0] == FL__SECTION_BASE ? PART_BASE
-                                                 : PART_END;
-        /* Databases are announced behind the head alone. */
-        return (unsigned char)in[0] <= FL__SECTION_SCRIPT || (peek->part == PART_BASE && peek->key_count > 0)
-                   ? FL_OK
-                   : FL_EVERSION; /* Behind the keys is what is no key, and the end. */
+        return read_section(peek);
     case PART_DATE:
+    case PART_REVISIONS:
         peek->part = PART_SECTION;
         return FL_OK;
     case PART_BASE:

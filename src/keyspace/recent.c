@@ -237,8 +237,10 @@ static bool is_recent(const struct fl__recent *recent, const struct fl__store *s
                       const struct fl__recent_key *key, fl_index *changed)
 {
     const bool is_own = key->database == store->database, is_applied = key->index <= store->index;
-    *changed = fl__store_revision(store, bytes_of(key));
-    if (*changed > 0)
+    const uint64_t revision = fl__store_revision(store, bytes_of(key)), offset = store->revisions.offset;
+    /* A revision from before a restore has another offset, and names no entry that is shown. */
+    *changed = revision > offset ? revision - offset : 0;
+    if (revision > 0)
         return *changed >= recent->first || (is_own && !is_applied);
     *changed = is_applied ? key->index : store->index;
     return is_own && key->was_there;

@@ -9,9 +9,11 @@
  *     offset  size  of the head, behind version and kind (payload.c)
  *     2       8     the boot nonce of the node whose clients wait
  *     10      1     1: what follows was taken for somebody who has gone, and is given back
+ *                   2: the same, unless its key may have been deleted since an entry (from level 7 on)
  *     11      4     bytes of those who wait; for each of them:
  *                     8  its number, of this life of the node's
- *                     4  bytes of its command; then this: whole data of kind 1, perhaps behind kind 5 */
+ *                     4  bytes of its command; then this: whole data of kind 1, perhaps behind kind 5
+ *     ..      8     only with 2 at offset 10: the index of that entry */
 #include "hold.h"
 #include "state.h"
 
@@ -22,6 +24,9 @@
 #define BACK_AT 10
 #define SIZE_AT 11
 #define WAITER_SIZE 12
+#define BACK_ALWAYS 1
+#define BACK_UNLESS_DELETED 2
+#define CHECKED_SIZE 8
 #define WORK_MAX (FL__WORK_MAX / 8)       /* Behind that, the others are served by another entry. */
 #define SEED UINT64_C(0xd1342543de82ef95) /* Apart from the seeds of the entry's calls. */
 #define ARGS_MAX 7 /* Of a call for one key: name, time-out, number of keys, key, side, COUNT, count. */
@@ -36,13 +41,13 @@ size_t fl__served_size(const struct fl__waited *list, uint32_t count)
     return size;
 }
 
-void fl__served_write(char *out, uint64_t boot, bool is_back, const struct fl__waited *list, uint32_t count)
+void fl__served_write(char *out, uint64_t boot, const struct fl__waited *list, uint32_t count)
 {
     const size_t size = fl__served_size(list, count) - HEAD_SIZE;
     *out++ = VERSION;
     *out++ = FL__PAYLOAD_SERVED;
     fl__put_number(&out, boot, 8);
-    *out++ = (char)is_back;
+    *out++ = 0;
     fl__put_number(&out, size, 4);
     for (uint32_t k = 0; k < count; k++) {
         fl__put_number(&out, list[k].number, 8);
@@ -50,6 +55,33 @@ void fl__served_write(char *out, uint64_t boot, bool is_back, const struct fl__w
         memcpy(out, list[k].data.data, list[k].data.size);
         out += list[k].data.size;
     }
+}
+
+size_t fl__served_back_size(fl_index checked)
+{
+    return HEAD_SIZE + (checked > 0 ? CHECKED_SIZE : 0);
+}
+
+void fl__served_write_back(char *out, uint64_t boot, fl_index checked)
+{
+    char *end = out + HEAD_SIZE;
+    fl__served_write(out, boot, NULL, 0);
+    out[BACK_AT] = checked > 0 ? BACK_UNLESS_DELETED : BACK_ALWAYS;
+    if (checked > 0)
+        fl__put_number(&end, checked, CHECKED_SIZE);
+}
+
+struct fl__bytes fl__served_back_key(struct fl__bytes data, uint32_t *database)
+{
+    struct fl__payload_reader reader = {0};
+    struct fl__bytes key;
+    uint64_t note;
+    fl__payload_open(&reader, data);
+    if (reader.conditions_left == 0)
+        return fl__payload_key(data, database);
+    fl__payload_next_condition(&reader, &key, &note);
+    *database = reader.sender.database;
+    return key;
 }
 
 bool fl__served_next(struct fl__bytes *waiters, struct fl__waited *out)
@@ -74,13 +106,16 @@ bool fl__served_take(struct fl__bytes *data, struct fl__served *out)
     if (data->size < HEAD_SIZE || data->data[0] != VERSION)
         return false;
     const size_t size = fl__load_number(data->data + SIZE_AT, 4);
-    if (size > data->size - HEAD_SIZE)
+    const size_t checked_size = data->data[BACK_AT] == BACK_UNLESS_DELETED ? CHECKED_SIZE : 0;
+    const size_t whole = HEAD_SIZE + size + checked_size;
+    if (size > data->size - HEAD_SIZE || whole > data->size)
         return false;
     struct fl__bytes rest = {data->data + HEAD_SIZE, size};
-    *out = (struct fl__served){fl__load_number(data->data + 2, 8), data->data[BACK_AT] != 0, rest};
+    *out = (struct fl__served){fl__load_number(data->data + 2, 8), data->data[BACK_AT] != 0, rest,
+                               fl__load_number(rest.data + size, (int)checked_size)};
     for (uint32_t k = 0; k < FL__WAITERS_MAX && fl__served_next(&rest, &waiter); k++)
         continue;
-    *data = (struct fl__bytes){data->data + HEAD_SIZE + size, data->size - HEAD_SIZE - size};
+    *data = (struct fl__bytes){data->data + whole, data->size - whole};
     return rest.size == 0 && out->boot != 0;
 }
 
@@ -101,12 +136,6 @@ void fl__store_tell_ready(struct fl__store *store, struct fl__bytes key, uint32_
         store->listener.ready(store->listener.owner, store->database, key);
     if (ready->is_noted && ready->count < FL__READY_MAX)
         ready->hashes[ready->count++] = hash_of(store, key);
-}
-
-void fl__store_tell_deleted(const struct fl__store *store, struct fl__bytes key)
-{
-    if (store->listener.deleted != NULL)
-        store->listener.deleted(store->listener.owner, store->database, key);
 }
 
 struct serving {
@@ -229,10 +258,22 @@ static int serve(struct fl__store *store, const struct fl__context *context, con
     return store->broken ? FL_ENOMEM : FL_OK;
 }
 
-int fl__served_run(struct fl__store *store, const struct fl__context *context, struct fl__reply *reply)
+static bool may_undo_deletion(const struct fl__store *store, struct fl__bytes data, fl_index checked)
+{
+    uint32_t database;
+    const struct fl__bytes key = fl__served_back_key(data, &database);
+    return fl__store_may_have_deleted(store, database, key, checked);
+}
+
+int fl__served_run(struct fl__store *store, const struct fl__context *context, struct fl__bytes data,
+                   struct fl__reply *reply)
 {
     const struct fl__served served = store->reader.served;
     int error = FL_OK;
+    if (served.checked > 0 && may_undo_deletion(store, data, served.checked)) {
+        fl__reply_null_array(reply);
+        return FL_OK;
+    }
     store->ready.is_noted = served.waiters.size > 0;
     store->ready.count = 0;
     if (fl__once_is_set(&store->reader.once))

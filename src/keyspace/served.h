@@ -22,11 +22,19 @@ struct fl__served {
     uint64_t boot;            /* Of the node whose clients wait; 0: there is nothing of this. */
     bool is_back;             /* What follows was taken for somebody who has gone: rights are not asked. */
     struct fl__bytes waiters; /* One behind the other: fl__served_next(). */
+    /* With is_back: the entry does nothing if its key may have been deleted after this index. 0: it is
+     * applied in any case. */
+    fl_index checked;
 };
 
 size_t fl__served_size(const struct fl__waited *list, uint32_t count);
 /* Exactly so many bytes. */
-void fl__served_write(char *out, uint64_t boot, bool is_back, const struct fl__waited *list, uint32_t count);
+void fl__served_write(char *out, uint64_t boot, const struct fl__waited *list, uint32_t count);
+/* The head of an entry that returns elements, with `checked` as in struct fl__served. */
+size_t fl__served_back_size(fl_index checked);
+void fl__served_write_back(char *out, uint64_t boot, fl_index checked);
+/* The key to which an entry returns elements, with or without that head, and the key's database. */
+struct fl__bytes fl__served_back_key(struct fl__bytes data, uint32_t *database);
 /* Takes it off the front of *data, if it is there. False: it is not whole. What the waiters ask is not looked
  * at. */
 FL_MUST_USE bool fl__served_take(struct fl__bytes *data, struct fl__served *out);
@@ -51,10 +59,8 @@ struct fl__hearer {
 /* Runs the calls of the entry that the store's reader has open, and gives those who wait what is there for
  * them then. Who gets nothing is told nothing. FL_ENOMEM: the state is not whole any more. */
 FL_MUST_USE int fl__served_run(struct fl__store *store, const struct fl__context *context,
-                               struct fl__reply *reply);
+                               struct fl__bytes data, struct fl__reply *reply);
 /* A list or a sorted set comes into being: tells it to the listener and to the entry that runs. */
 void fl__store_tell_ready(struct fl__store *store, struct fl__bytes key, uint32_t type); /* enum fl__type */
-/* Somebody deletes a key, whether it is there or not; data NULL: the whole selected database. */
-void fl__store_tell_deleted(const struct fl__store *store, struct fl__bytes key);
 
 #endif

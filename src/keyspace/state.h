@@ -4,6 +4,7 @@
 #define FAIRLEAD_KEYSPACE_STATE_H
 
 #include "keyspace.h"
+#include "revision.h"
 #include "tree.h"
 
 /* ----------------------------------------------------------------------------------------------- keymap.c */
@@ -109,7 +110,7 @@ void fl__deadlines_set_back(struct fl__deadlines *deadlines, uint64_t from_ms, u
 struct fl__database {
     struct fl__map map;
     struct fl__deadlines deadlines;
-    fl_index swapped;  /* The entry in which SWAPDB last gave it another number: then all its keys changed. */
+    uint64_t swapped;  /* The revision at which SWAPDB last gave it another number: all its keys changed. */
     uint32_t pictured; /* Its number in the picture being written; FL__DATABASE_COUNT: it is not in there. */
     uint64_t position; /* Up to where a leftover has been freed. */
     struct fl__database *next;
@@ -168,6 +169,9 @@ struct fl__store {
     int64_t
         wall_ahead_ms; /* In whole milliseconds, so that both clocks pass from one to the next together. */
     fl_index index;
+    struct fl__revisions revisions;
+    uint64_t misordered_count; /* Loaded values that have a sorted copy (reorder.h); 0: no value has one. */
+    bool is_applying;          /* An entry runs. */
     uint64_t expired_count, hit_count, miss_count, change_count;
     uint64_t work_read, work_written; /* Bytes, by the calls of one entry or read. */
     struct fl__store_listener listener;
@@ -183,7 +187,14 @@ struct fl__store {
     bool is_scripted;                       /* A script that may write is running. */
     struct fl__ready ready;
     bool broken;
+    struct fl__deletions deletions;
 };
+
+/* The revision that the entry that runs, or ran last, gives to the keys that it changes. */
+static inline uint64_t fl__store_entry_revision(const struct fl__store *store)
+{
+    return store->index + store->revisions.offset;
+}
 
 uint64_t fl__store_hash_key(const struct fl__store *store, struct fl__bytes key);
 struct fl__moment fl__store_moment(const struct fl__store *store);
@@ -203,8 +214,8 @@ struct fl__item *fl__database_first_due(const struct fl__store *store);
 struct fl__item *fl__store_first_due(struct fl__store *store);
 /* When that is, in milliseconds of the log's clock; INT64_MAX: never. */
 int64_t fl__store_due_ms(const struct fl__store *store);
-/* The log index of an item's last change. */
-static inline fl_index fl__database_revision(const struct fl__database *base, const struct fl__item *item)
+/* The revision of an item's last change. */
+static inline uint64_t fl__database_revision(const struct fl__database *base, const struct fl__item *item)
 {
     return item->revision > base->swapped ? item->revision : base->swapped;
 }
@@ -334,6 +345,8 @@ enum fl__picture_section {
     FL__SECTION_USER = 4,
     FL__SECTION_SCRIPT = 5,
     FL__SECTION_BASE = 6,
+    FL__SECTION_REVISIONS = 7,
+    FL__SECTION_DELETION = 8,
 };
 enum fl__picture_clock { FL__CLOCK_NONE = 0, FL__CLOCK_LOG = 1, FL__CLOCK_WALL = 2 };
 

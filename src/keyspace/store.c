@@ -14,6 +14,7 @@
  *       state is loaded.
  *   S4  While a state is loaded, nothing is applied.
  *   S5  Before an item changes or goes, the walk is asked (walk.c), if there is one. */
+#include "reorder.h"
 #include "state.h"
 
 #include <stdlib.h>
@@ -33,14 +34,19 @@
 #define INSERT_BUCKETS 4
 #define CLEAR_BUCKETS 128
 
+void fl__store_set_seed(struct fl__store *store, uint64_t hash_seed)
+{
+    store->hash_seed = hash_seed;
+    store->trees.hash_seed = hash_seed;
+}
+
 struct fl__store *fl__store_create(const struct fl__command_table *table, uint64_t hash_seed)
 {
     struct fl__store *store = calloc(1, sizeof *store);
     if (store == NULL)
         return NULL;
     store->table = table;
-    store->hash_seed = hash_seed;
-    store->trees.hash_seed = hash_seed;
+    fl__store_set_seed(store, hash_seed);
     uint64_t position = 0;
     store->base = &store->none;
     store->none.pictured = FL__DATABASE_COUNT;
@@ -299,7 +305,7 @@ struct fl__item *fl__store_resize(struct fl__store *store, struct fl__item **lin
         return NULL;
     }
     fl__deadlines_moved(&store->base->deadlines, item);
-    item->revision = store->index;
+    item->revision = fl__store_entry_revision(store);
     return item;
 }
 
@@ -311,7 +317,7 @@ static struct fl__item *insert_item(struct fl__store *store, struct fl__item **l
         store->broken = true;
         return NULL;
     }
-    item->revision = store->index;
+    item->revision = fl__store_entry_revision(store);
     free_leftovers(store, INSERT_BUCKETS);
     return item;
 }
@@ -343,6 +349,8 @@ static struct fl__item *make_item(struct fl__store *store, struct fl__bytes key,
     bool is_kept = found && !was_expired && deadline.time_ms == FL__KEEP_DEADLINE.time_ms;
     if (was_expired)
         fl__store_count_expired(store, key);
+    else if (found && (*link)->type != FL__TYPE_STRING)
+        fl__store_tell_deleted(store, key);
     struct fl__item *item =
         found ? fl__store_resize(store, link, size, false, false) : insert_item(store, link, hash, key, size);
     if (item == NULL)
@@ -392,6 +400,8 @@ static bool drop(struct fl__store *store, struct fl__bytes key)
 void fl__store_rename(struct fl__store *store, struct fl__bytes from, struct fl__bytes to)
 {
     bool found;
+    fl__store_tell_deleted(store, from);
+    fl__store_tell_deleted(store, to);
     (void)drop(store, to); /* What is expired may still be there. */
     struct fl__item **link = fl__map_find(&store->base->map, fl__store_hash_key(store, from), from, &found);
     fl_assert(found);
@@ -403,7 +413,7 @@ void fl__store_rename(struct fl__store *store, struct fl__bytes from, struct fl_
         store->broken = true;
         return;
     }
-    item->revision = store->index;
+    item->revision = fl__store_entry_revision(store);
     store->change_count++;
     fl__deadlines_moved(&store->base->deadlines, item);
     set_deadline(store, item, deadline); /* Its place among equal deadlines is another one. */
@@ -414,6 +424,7 @@ void fl__store_rename(struct fl__store *store, struct fl__bytes from, struct fl_
 void fl__store_move(struct fl__store *store, struct fl__bytes key, uint32_t database)
 {
     bool found;
+    fl__store_tell_deleted(store, key);
     const uint32_t from = fl__store_select(store, database);
     (void)drop(store, key); /* What is expired may still be there. */
     const bool has_memory = fl__database_begin(store);
@@ -430,7 +441,7 @@ void fl__store_move(struct fl__store *store, struct fl__bytes key, uint32_t data
     struct fl__item *item = fl__map_take(&store->base->map, link);
     (void)fl__store_select(store, database);
     fl__map_give(&store->base->map, item);
-    item->revision = store->index;
+    item->revision = fl__store_entry_revision(store);
     store->change_count++;
     set_deadline(store, item, deadline);
     fl__store_notify(store, FL__EVENT_NEW, "new", key);
@@ -488,16 +499,22 @@ void fl__store_expire(struct fl__store *store, struct fl__bytes key, struct fl__
     fl_assert(found);
     if (store->walk != NULL)
         (void)fl__walk_replace(store, link, (*link)->value_size, false, true);
-    (*link)->revision = store->index;
+    (*link)->revision = fl__store_entry_revision(store);
     store->change_count++;
     set_deadline(store, *link, deadline);
 }
 
-bool fl__store_remove(struct fl__store *store, struct fl__bytes key)
+bool fl__store_remove_emptied(struct fl__store *store, struct fl__bytes key)
 {
     bool was_live = drop(store, key);
     store->change_count += was_live;
     return was_live;
+}
+
+bool fl__store_remove(struct fl__store *store, struct fl__bytes key)
+{
+    fl__store_tell_deleted(store, key);
+    return fl__store_remove_emptied(store, key);
 }
 
 /* ---------------------------------------------------------------------------------------------- listening */
@@ -674,6 +691,11 @@ int fl__store_apply(struct fl__store *store, const struct fl__context *context, 
     fl__store_bring_clocks(store, context->time_us, context->wall_ahead_us);
     if (context->index > store->index)
         store->index = context->index;
+    store->level = context->level;
+    if (context->restored_us > store->revisions.restored_us)
+        fl__revisions_restart(store, context->restored_us);
+    if (store->misordered_count > 0 && context->level >= FL__REORDER_LEVEL)
+        fl__reorder_finish(store);
 
     int error = data.size == 0 ? FL_OK : fl__payload_check(data);
     bool has_calls = data.size > 0 && error == FL_OK;
@@ -682,12 +704,12 @@ int fl__store_apply(struct fl__store *store, const struct fl__context *context, 
         has_calls = store->reader.kind != FL__PAYLOAD_TICK || store->reader.served.boot != 0;
     }
     bool is_once = has_calls && fl__once_is_set(&store->reader.once);
-    store->level = context->level;
     if ((is_once && context->level < FL__ONCE_LEVEL) ||
         (has_calls && store->reader.sender.born > 0 && context->level < FL__ACL_LEVEL) ||
         (has_calls && store->reader.sender.is_scarce && context->level < FL__SCRIPT_LEVEL) ||
         (has_calls && store->reader.sender.database > 0 && context->level < FL__BASES_LEVEL) ||
-        (has_calls && store->reader.served.boot != 0 && context->level < FL__LINE_LEVEL)) {
+        (has_calls && store->reader.served.boot != 0 && context->level < FL__LINE_LEVEL) ||
+        (has_calls && store->reader.served.checked > 0 && context->level < FL__DELETIONS_LEVEL)) {
         error = FL_EMESSAGE; /* Older versions cannot read it, and have to go on to the same state. */
         has_calls = false;
     }
@@ -696,11 +718,12 @@ int fl__store_apply(struct fl__store *store, const struct fl__context *context, 
     free_leftovers(store, has_calls ? ENTRY_BUCKETS : TICK_BUCKETS);
     if (error != FL_OK)
         fl__reply_error(reply, "ERR the log entry is malformed; nothing was changed");
+    store->is_applying = true;
     if (has_calls)
-        error = fl__served_run(store, context, reply);
-    if (error == FL_ENOMEM)
-        store->broken = true;
-    return error;
+        error = fl__served_run(store, context, data, reply);
+    store->is_applying = false;
+    store->broken = store->broken || error == FL_ENOMEM;
+    return store->broken ? FL_ENOMEM : error;
 }
 
 /* ------------------------------------------------------------------------------------------------ reading */

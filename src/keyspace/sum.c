@@ -1,6 +1,8 @@
 /* sum.c - a hash of the whole state, by which nodes are compared. */
 #include "state.h"
 
+#include <string.h>
+
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
@@ -45,6 +47,17 @@ static uint64_t hash_item(const struct fl__store *store, const struct fl__databa
                                 database); /* As before there were others, of number 0. */
 }
 
+/* What came with level 7 counts once it is in use, so that members of older versions can be compared. */
+static uint64_t hash_history(const struct fl__store *store, uint64_t hash)
+{
+    static const struct fl__deletions none;
+    if (store->revisions.restored_us != 0)
+        hash = XXH3_64bits_withSeed(&store->revisions, sizeof store->revisions, hash);
+    if (memcmp(&store->deletions, &none, sizeof none) != 0)
+        hash = XXH3_64bits_withSeed(&store->deletions, sizeof store->deletions, hash);
+    return hash;
+}
+
 uint64_t fl__store_hash(const struct fl__store *store)
 {
     uint64_t parts[] = {store->clock_us, store->index, 0, 0, (uint64_t)store->wall_ahead_ms};
@@ -63,5 +76,5 @@ uint64_t fl__store_hash(const struct fl__store *store)
         XXH3_64bits(parts, store->wall_ahead_ms != 0 ? sizeof parts : sizeof parts - sizeof *parts);
     hash = tokens == 0 ? hash : XXH3_64bits_withSeed(&tokens, sizeof tokens, hash);
     hash = fl__users_are_untouched(&store->users) ? hash : fl__users_hash(&store->users, hash);
-    return fl__scripts_hash(&store->scripts, hash);
+    return fl__scripts_hash(&store->scripts, hash_history(store, hash));
 }

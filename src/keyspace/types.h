@@ -32,7 +32,8 @@ struct fl__tree;
 struct fl__element;
 
 const struct fl__trees *fl__store_trees(const struct fl__store *store); /* Those of all large values. */
-/* A large value is the roots of its trees, unaligned: a sorted set has two of them, a hash or a set one. */
+/* A large value is the roots of its trees, unaligned: a sorted set has two of them, a hash or a set one,
+ * or two while it awaits a repair (reorder.h). */
 #define FL__ROOTS_MAX 2
 /* Copies them out; returns how many there are: 0 of a value that is not large. */
 uint32_t fl__item_roots(const struct fl__item *item, struct fl__tree *roots);

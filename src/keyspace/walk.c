@@ -6,6 +6,7 @@
  *            u64 XXH64 of these 32 bytes
  *   date     u8 2; i64 milliseconds by which the wall clock is ahead of the log's. It comes before the keys,
  *            and only if both differ
+ *   restore  u8 7; see revision.h. It comes next, and only in a cluster that was restored or recovered
  *   database u8 6; u32 its number; u64 how many of the keys are in there. For each that has some, but number
  *            0; before the keys, in the order of the numbers
  *   key      u8 1; u8 type, u8 form: enum fl__type and fl__form; u8 the clock that its deadline counts by:
@@ -17,6 +18,7 @@
  *            tokens.c. They come behind all keys
  *   user     u8 4; u32 size of the text; the text: see acl_text.c. Users come behind the tokens, in the order
  *            of their names, unless there is only the default user, as it is at first
+ *   deletion u8 8; see deletions.h. They come after the users, in the order of their slots
  *   script   u8 5; see scripts.c. They come last
  *   end      u8 0; u64 XXH64 of all bytes before the end
  *
@@ -32,7 +34,7 @@
  * it is in memory. A large value is copied by sharing its trees, and its elements are written one by one.
  * Invariants:
  *   W1  A database's keys behind the current one are the items behind it that are kept, and those of the
- *       table walked with a revision up to the picture's index and a deadline that was not past.
+ *       table walked with a revision up to the picture's and a deadline that was not past.
  *   W2  The table walked is in the state, whatever number SWAPDB gave it, unless it is taken: then FLUSHALL
  *       or FLUSHDB took it out.
  *   W3  `left` is the number of these keys. */
@@ -53,12 +55,12 @@ struct pictured {
     struct fl__database *walked; /* Its table; not there any more once it is written, */
     bool is_taken;               /* unless this is set. */
     struct fl__database *kept;   /* Items that are not in there any more; NULL: there are none. */
-    fl_index swapped;            /* As in struct fl__database. */
+    uint64_t swapped;            /* As in struct fl__database. */
     uint64_t left;               /* Keys behind the current one. */
 };
 
 struct fl__state_walk {
-    fl_index index;           /* The picture's. */
+    uint64_t revision;        /* The picture's. */
     uint64_t trees_before;    /* What large values took then. */
     struct fl__moment moment; /* Likewise. */
     struct pictured bases[FL__DATABASE_COUNT];
@@ -69,8 +71,8 @@ struct fl__state_walk {
     uint64_t left;              /* Keys behind the current one, of all databases. */
     /* What is written now: a head, followed by the current key with its value. */
     const char *head; /* `room`, or the whole section of a token. */
-    char room[FL__PICTURE_HEAD_SIZE + FL__PICTURE_DATE_SIZE + FL__DATABASE_COUNT * FL__PICTURE_BASE_SIZE +
-              FL__PICTURE_KEY_SIZE + FL__PICTURE_DEADLINE_SIZE];
+    char room[FL__PICTURE_HEAD_SIZE + FL__PICTURE_DATE_SIZE + FL__REVISION_SECTION_SIZE +
+              FL__DATABASE_COUNT * FL__PICTURE_BASE_SIZE + FL__PICTURE_KEY_SIZE + FL__PICTURE_DEADLINE_SIZE];
     size_t head_size;
     struct fl__bytes data[2]; /* What follows it: a key, or what an element is made of. */
     size_t written;           /* Bytes of all three. */
@@ -79,7 +81,7 @@ struct fl__state_walk {
     bool has_users;           /* The head, or what came before it, has all of them. */
     bool is_ended;            /* The head is the end. */
     int error;                /* Given up. */
-    struct fl__reply users;   /* Their sections, until they are written. */
+    struct fl__reply users;   /* Their sections and those of deletions, until they are written. */
     struct fl__scripts scripts;
     uint32_t scripts_written;
     XXH64_state_t sum;
@@ -155,7 +157,7 @@ void fl__walk_end(struct fl__store *store)
 static inline bool is_pictured(const struct fl__state_walk *walk, const struct fl__deadlines *deadlines,
                                const struct fl__item *item)
 {
-    return item->revision <= walk->index &&
+    return item->revision <= walk->revision &&
            (item->deadline == 0 || !fl__deadline_is_past(fl__deadlines_of(deadlines, item), walk->moment));
 }
 
@@ -264,7 +266,7 @@ static void add_key_head(struct fl__state_walk *walk, const struct fl__deadlines
 {
     const struct fl__item *item = walk->current;
     const struct fl__deadline deadline = fl__deadlines_of(deadlines, item);
-    const fl_index swapped = walk->bases[walk->database].swapped;
+    const uint64_t swapped = walk->bases[walk->database].swapped;
     char *out = walk->room + walk->head_size;
     fl__put_number(&out, FL__SECTION_KEY, 1);
     fl__put_number(&out, item->type, 1);
@@ -514,6 +516,7 @@ static void begin_head(struct fl__store *store, uint64_t key_count)
         fl__put_number(&out, FL__SECTION_DATE, 1);
         fl__put_number(&out, (uint64_t)store->wall_ahead_ms, 8);
     }
+    fl__revisions_save(&store->revisions, &out);
     for (uint32_t k = 1; k < FL__DATABASE_COUNT; k++) {
         if (walk->bases[k].left == 0)
             continue;
@@ -543,6 +546,12 @@ static bool take_users(const struct fl__users *users, struct fl__reply *out)
     return true;
 }
 
+static bool take_deletions(const struct fl__deletions *deletions, struct fl__reply *out)
+{
+    fl__deletions_save(deletions, out);
+    return !out->failed;
+}
+
 int fl__walk_begin(struct fl__store *store)
 {
     if (store->broken)
@@ -551,6 +560,7 @@ int fl__walk_begin(struct fl__store *store)
         return FL_EBUSY;
     struct fl__state_walk *walk = calloc(1, sizeof *walk);
     if (walk == NULL || !take_users(&store->users, &walk->users) ||
+        !take_deletions(&store->deletions, &walk->users) ||
         !fl__scripts_copy(&store->scripts, &walk->scripts) || fl__tokens_begin_walk(store) != FL_OK) {
         if (walk != NULL) {
             fl__reply_release(&walk->users);
@@ -560,7 +570,7 @@ int fl__walk_begin(struct fl__store *store)
         return FL_ENOMEM;
     }
     walk->head = walk->room;
-    walk->index = store->index;
+    walk->revision = fl__store_entry_revision(store);
     walk->trees_before = store->trees.memory;
     walk->moment = fl__store_moment(store);
     XXH64_reset(&walk->sum, 0);

@@ -124,7 +124,7 @@ void fl__along_write(struct fl_server *server, const struct fl__along *along, ch
     if (along->count == 0)
         return;
     sort(along, list);
-    fl__served_write(out, server->lines.boot, false, list, along->count);
+    fl__served_write(out, server->lines.boot, list, along->count);
 }
 
 void fl__along_leave(struct fl_server *server, struct fl__along *along)
@@ -219,6 +219,7 @@ void fl__along_forget(struct fl_server *server)
 {
     struct fl__waiting *lines = &server->lines;
     lines->is_stale = true;
+    fl__back_skip(server);
     for (struct fl__link *link = lines->waiters.next, *next; link != &lines->waiters; link = next) {
         const struct fl__waiter *waiter = fl__container(link, struct fl__waiter, all);
         next = link->next;
@@ -315,6 +316,7 @@ void fl__along_came(struct fl__pending *p)
     if (p->kind != FL__PENDING_TURN)
         return;
     p->server->lines.is_settling = false;
+    fl__back_ended(p, true);
     settle(p->server, p->doubt);
 }
 
@@ -331,8 +333,7 @@ void fl__along_failed(struct fl__pending *p, int outcome)
         served.boot == 0)
         return;
     lines->retry_at = server->now + FL__ROUND_US / 2; /* What failed at once would do so again. */
-    if (served.is_back)
-        fl__back_keep(server, (struct fl__bytes){p->data, p->size});
+    fl__back_ended(p, false);
     const bool is_unknown = fl__outcome_is_unknown(outcome);
     lines->doubts += is_unknown;
     while (fl__served_next(&served.waiters, &one)) {

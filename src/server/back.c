@@ -4,8 +4,15 @@
  * where they were, at the same end, as a command that is done once (src/keyspace/once.c): so it can be sent
  * until it is known to be done. Nobody's rights are asked for that. What a BLMOVE took is in the other list.
  * The key may be no more, because the last element was taken: then it comes back as it was, with the time at
- * which it expires. What waits here to be given back goes with its key if somebody deletes that.
- * Only if this process ends before, they are lost, as when a Redis dies. */
+ * which it expires. If this process ends before, the elements are lost, as when a Redis dies.
+ *
+ * A returned element must not undo a deletion of its key. This node drops the element when it applies such a
+ * deletion, but its entry may be on its way by then. So from level 7 on the entry names the index up to which
+ * this node has checked, and does nothing if the key may have been deleted after that (deletions.h). Once
+ * this node applies its own entry, it knows whether that was so; if not, it proposes the entry again.
+ *
+ * Entries are proposed in batches with the same index, one batch at a time. So if one of them does nothing,
+ * neither do the later ones of its key, and the elements keep their order. */
 #include "server.h"
 
 #include <inttypes.h>
@@ -16,9 +23,12 @@
 #define LASTS_MS ((uint64_t)3600000)
 #define BEFORE_ELEMENTS 3 /* Of ZADD key NX; of LPUSH key one less. */
 
-/* An entry that is to be proposed. */
+/* An entry that is not known to have been applied yet; without its head. */
 struct fl__back {
     struct fl__back *next;
+    const struct fl__pending *proposal; /* NULL: it is not on its way. */
+    fl_index taken_at;                  /* The entry that took the elements. */
+    fl_index skipped_after;             /* A snapshot replaced the entries after this one; 0: none did. */
     size_t size;
     char data[];
 };
@@ -75,25 +85,11 @@ static uint32_t undo(const struct fl__call *call, struct fl__bytes reply, uint32
     return at + count - 1;
 }
 
-/* Whether `back` has to go off before `other`: it makes the key anew, and that one does not, of the same
- * elements. */
-static bool goes_before(const struct fl__back *back, const struct fl__back *other)
-{
-    struct fl__payload_reader its = {0}, others = {0};
-    fl__payload_open(&its, (struct fl__bytes){back->data, back->size});
-    if (its.conditions_left == 0)
-        return false;
-    fl__payload_open(&others, (struct fl__bytes){other->data, other->size});
-    return fl__bytes_equal(its.once.token, others.once.token);
-}
-
-/* They go off in their order, also where one comes back because it was refused. */
 static void add(struct fl_server *server, struct fl__back *back)
 {
     struct fl__back **link = &server->lines.backs;
-    while (*link != NULL && !goes_before(back, *link))
+    while (*link != NULL)
         link = &(*link)->next;
-    back->next = *link;
     *link = back;
     fl__server_kick(server);
 }
@@ -108,7 +104,7 @@ static struct fl__back *make(struct fl_server *server, size_t size)
 {
     struct fl__back *back = malloc(sizeof *back + size);
     if (back != NULL)
-        back->size = size;
+        *back = (struct fl__back){.taken_at = server->lines.applied, .size = size};
     else
         tell_loss(server);
     return back;
@@ -124,13 +120,12 @@ struct gift {
 
 static void give(struct fl_server *server, const struct gift *gift)
 {
-    const size_t once_at = fl__served_size(NULL, 0), sender_at = once_at + fl__payload_once_size(&gift->once);
+    const size_t sender_at = fl__payload_once_size(&gift->once);
     const size_t head_size = sender_at + fl__payload_sender_size(&gift->sender);
     struct fl__back *back = make(server, head_size + fl__payload_command_size(gift->args, gift->arg_count));
     if (back == NULL)
         return;
-    fl__served_write(back->data, server->lines.boot, true, NULL, 0);
-    fl__payload_once_write(back->data + once_at, &gift->once);
+    fl__payload_once_write(back->data, &gift->once);
     fl__payload_sender_write(back->data + sender_at, &gift->sender);
     fl__payload_command_write(back->data + head_size, gift->args, gift->arg_count);
     add(server, back);
@@ -164,15 +159,16 @@ static void give_anew(struct fl_server *server, const struct gift *gift, int64_t
     char date[24];
     const size_t date_size = (size_t)snprintf(date, sizeof date, "%" PRId64, expires_ms);
     const struct fl__bytes expire[] = {fl__bytes_of("PEXPIREAT"), gift->args[1], {date, date_size}};
-    const size_t head_size = fl__served_size(NULL, 0);
     struct fl__transaction transaction;
     fl__transaction_init(&transaction);
     if (add_call(&transaction, gift->args, gift->arg_count) == FL_OK &&
         add_call(&transaction, expire, 3) == FL_OK && guard(&transaction, gift) == FL_OK &&
-        fl__transaction_head(&transaction, &gift->once, &gift->sender) == FL_OK &&
-        fl__transaction_make_room(&transaction, head_size) == FL_OK) {
-        fl__served_write(transaction.data, server->lines.boot, true, NULL, 0);
-        fl__back_keep(server, (struct fl__bytes){transaction.data, transaction.size});
+        fl__transaction_head(&transaction, &gift->once, &gift->sender) == FL_OK) {
+        struct fl__back *back = make(server, transaction.size);
+        if (back != NULL) {
+            memcpy(back->data, transaction.data, transaction.size);
+            add(server, back);
+        }
     }
     fl__transaction_release(&transaction);
 }
@@ -202,38 +198,85 @@ void fl__back_take(struct fl_server *server, uint64_t number, uint32_t database,
     free(args);
 }
 
-void fl__back_keep(struct fl_server *server, struct fl__bytes data)
+/* ---------------------------------------------------------------------------------------------- proposing */
+
+static struct fl__bytes find_key(const struct fl__back *back, uint32_t *database)
 {
-    struct fl__back *back = make(server, data.size);
-    if (back == NULL)
-        return;
-    memcpy(back->data, data.data, data.size);
-    add(server, back);
+    return fl__served_back_key((struct fl__bytes){back->data, back->size}, database);
+}
+
+static void drop(struct fl__back **link)
+{
+    struct fl__back *back = *link;
+    *link = back->next;
+    free(back);
+}
+
+bool fl__back_is_due(const struct fl_server *server)
+{
+    return server->lines.backs != NULL && server->lines.backs_proposed == 0;
+}
+
+/* The index up to which this node has seen no deletion of the key; 0 below the level that knows of it. */
+static fl_index find_checked(struct fl_server *server, const struct fl__back *back)
+{
+    if (!fl__server_has_level(server, FL__DELETIONS_LEVEL))
+        return 0;
+    return back->skipped_after > 0 ? back->skipped_after : server->lines.applied;
 }
 
 bool fl__back_next(struct fl_server *server, struct fl__pending *p)
 {
     struct fl__back *back = server->lines.backs;
-    if (back == NULL || !fl__pending_reserve(p, back->size))
+    while (back != NULL && back->proposal != NULL)
+        back = back->next;
+    if (back == NULL)
         return false;
-    memcpy(p->data, back->data, back->size);
-    server->lines.backs = back->next;
-    free(back);
+    const fl_index checked = find_checked(server, back);
+    const size_t head_size = fl__served_back_size(checked);
+    if (!fl__pending_reserve(p, head_size + back->size))
+        return false;
+    fl__served_write_back(p->data, server->lines.boot, checked);
+    memcpy(p->data + head_size, back->data, back->size);
+    back->proposal = p;
+    server->lines.backs_proposed++;
     return true;
 }
 
-/* The key that it goes to. */
-static struct fl__bytes find_key(const struct fl__back *back, uint32_t *database)
+void fl__back_ended(struct fl__pending *p, bool is_applied)
 {
-    struct fl__payload_reader reader = {0};
-    struct fl__bytes key;
-    uint64_t note;
-    fl__payload_open(&reader, (struct fl__bytes){back->data, back->size});
-    if (reader.conditions_left == 0)
-        return fl__payload_key((struct fl__bytes){back->data, back->size}, database);
-    fl__payload_next_condition(&reader, &key, &note);
-    *database = reader.sender.database;
-    return key;
+    struct fl_server *server = p->server;
+    struct fl__back **link = &server->lines.backs;
+    struct fl__bytes data = {p->data, p->size};
+    struct fl__served served;
+    uint32_t database;
+    if (!fl__served_take(&data, &served) || !served.is_back)
+        return;
+    server->lines.backs_proposed--;
+    fl__server_kick(server);
+    while (*link != NULL && (*link)->proposal != p)
+        link = &(*link)->next;
+    if (*link == NULL)
+        return; /* Its key was deleted. */
+    (*link)->proposal = NULL;
+    if (!is_applied)
+        return;
+    const struct fl__bytes key = find_key(*link, &database);
+    if (served.checked == 0 || !fl__store_may_have_deleted(server->store, database, key, served.checked)) {
+        drop(link);
+    } else if ((*link)->skipped_after > 0) {
+        fl__server_log(server, FL_LOG_WARN,
+                       "drops elements that were taken for a disconnected client: this node has skipped "
+                       "entries, and one of them may have deleted their key");
+        drop(link);
+    }
+}
+
+void fl__back_skip(struct fl_server *server)
+{
+    for (struct fl__back *back = server->lines.backs; back != NULL; back = back->next)
+        if (back->skipped_after == 0)
+            back->skipped_after = server->lines.applied;
 }
 
 void fl__back_forget(void *context, uint32_t database, struct fl__bytes key)
@@ -241,23 +284,19 @@ void fl__back_forget(void *context, uint32_t database, struct fl__bytes key)
     struct fl_server *server = context;
     struct fl__back **link = &server->lines.backs;
     while (*link != NULL) {
-        struct fl__back *back = *link;
         uint32_t its_database;
-        const struct fl__bytes its_key = find_key(back, &its_database);
-        if (its_database == database && (key.data == NULL || fl__bytes_equal(its_key, key))) {
-            *link = back->next;
-            free(back);
-        } else {
-            link = &back->next;
-        }
+        const struct fl__bytes its_key = find_key(*link, &its_database);
+        /* After an older snapshot was loaded, entries from before the pop are applied once more. */
+        if (its_database == database && (key.data == NULL || fl__bytes_equal(its_key, key)) &&
+            fl__store_index(server->store) > (*link)->taken_at)
+            drop(link);
+        else
+            link = &(*link)->next;
     }
 }
 
 void fl__backs_release(struct fl_server *server)
 {
-    while (server->lines.backs != NULL) {
-        struct fl__back *back = server->lines.backs;
-        server->lines.backs = back->next;
-        free(back);
-    }
+    while (server->lines.backs != NULL)
+        drop(&server->lines.backs);
 }

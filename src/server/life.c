@@ -8,6 +8,7 @@
  * Three things drive it besides clients and the node: the flush hook, which sends what a batch of events has
  * gathered; the kick, which does what the node's answers made possible; and the round, ten times a second,
  * for everything that has a time limit. */
+#include "hash_seed.h"
 #include "server.h"
 
 #include <stdarg.h>
@@ -311,15 +312,6 @@ static void make_run_id(struct fl_server *server)
         snprintf(server->run_id + 2 * k, 3, "%02x", random[k]);
 }
 
-/* The order of keys in SCAN must be the same on all nodes and hard to guess; the cluster's id is both. */
-static uint64_t hash_seed(const struct fl_node_status *status)
-{
-    uint64_t seed = 14695981039346656037u;
-    for (int k = 0; k < 16; k++)
-        seed = (seed ^ status->cluster_id[k]) * 1099511628211u;
-    return seed;
-}
-
 /* False: it is not whole, and only good for free_server(). */
 static bool is_whole(const struct fl_server *server)
 {
@@ -477,7 +469,7 @@ static int open_node(struct fl_server *server, struct fl_error_report *report)
     /* The node applies nothing before the engine runs; and only now the cluster's id is known. */
     fl_node_status(server->node, &status);
     memcpy(server->cluster_id, status.cluster_id, sizeof server->cluster_id);
-    struct fl__store *store = fl__store_create(&fl__commands, hash_seed(&status));
+    struct fl__store *store = fl__store_create(&fl__commands, fl__hash_seed(&status));
     if (store == NULL)
         return fail(report, FL_ENOMEM, "memory could not be allocated");
     fl__store_destroy(server->store);

@@ -66,6 +66,7 @@ struct fl__waiting {
     fl_index applied;        /* Who waits heard of the entries up to here. */
     struct fl__reply unread; /* For replies that nobody reads. */
     struct fl__back *backs;
+    uint32_t backs_proposed; /* Their entries that are on their way. */
     /* turn.c's: */
     struct fl_io_op alarm;
     bool alarm_is_set;
@@ -138,12 +139,15 @@ bool fl__line_unblock(struct fl__client *client, bool is_error); /* False: it do
 
 /* ------------------------------------------------------------------------------------------------- back.c */
 
-/* Gives back what the call has replied to a waiter that has gone; and what could not be given back yet. Its
- * key was to expire at this date; 0: never. */
+/* Gives back what the call has replied to a waiter that has gone. Its key was to expire at this date; 0:
+ * never. */
 void fl__back_take(struct fl_server *server, uint64_t number, uint32_t database, const struct fl__call *call,
                    int64_t expires_ms);
-void fl__back_keep(struct fl_server *server, struct fl__bytes data);
+bool fl__back_is_due(const struct fl_server *server); /* The next batch of entries may be proposed. */
 bool fl__back_next(struct fl_server *server, struct fl__pending *p); /* False: there is none, or no memory. */
+/* An entry of the server's own was applied just now, or has failed. No effect unless it returns elements. */
+void fl__back_ended(struct fl__pending *p, bool is_applied);
+void fl__back_skip(struct fl_server *server); /* A snapshot is about to replace entries. */
 /* As a listener's `deleted`: what waits here to be given back to that key is gone with it. */
 void fl__back_forget(void *server, uint32_t database, struct fl__bytes key);
 void fl__backs_release(struct fl_server *server);

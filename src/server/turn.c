@@ -106,7 +106,9 @@ static void propose_waiters(struct fl_server *server, struct fl__along *along)
 
 static void give_back(struct fl_server *server)
 {
-    while (server->lines.backs != NULL && server->now >= server->lines.retry_at) {
+    if (!fl__back_is_due(server))
+        return;
+    while (server->now >= server->lines.retry_at) {
         struct fl__pending *p = begin_entry(server);
         if (p == NULL)
             return;

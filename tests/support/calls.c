@@ -50,8 +50,11 @@ void calls_end(struct calls *calls)
 
 const char *calls_apply_data(struct calls *calls, struct fl__bytes data)
 {
-    const struct fl__context context = {
-        .time_us = calls->time_us, .seed = 5, .level = calls->level, .index = ++calls->index};
+    const struct fl__context context = {.time_us = calls->time_us,
+                                        .seed = 5,
+                                        .level = calls->level,
+                                        .restored_us = calls->restored_us,
+                                        .index = ++calls->index};
     calls->reply.size = 0;
     calls->events[0] = '\0';
     assert_int_equal(fl__store_apply(calls->store, &context, data, &calls->reply), FL_OK);

@@ -9,6 +9,7 @@ struct calls {
     uint64_t time_us;
     fl_index index;
     uint32_t level;
+    uint64_t restored_us;
     uint32_t database;      /* In which they are said. */
     struct fl__reply reply; /* To the latest call. */
     char events[512];       /* What the latest call told: "$set k, gexpire k"; "k@3" is one of database 3. */
