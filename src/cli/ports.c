@@ -10,6 +10,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#define EXIT_PATIENCE_US 60000000u /* For the kernel to free the memory of a large node. */
+
 static bool port_is_free(unsigned port)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons((uint16_t)port)};
@@ -42,6 +44,9 @@ static void say_who_listens(const struct fl__asker *asker, unsigned port)
 
 bool fl__ports_free(const struct fl__cluster *cluster, unsigned node, const struct fl__asker *asker)
 {
+    /* A node that was just killed has its ports until it has exited. */
+    if (!fl__process_runs(cluster, node))
+        (void)fl__process_wait(cluster, node, EXIT_PATIENCE_US);
     for (unsigned i = 0; i < 3; i++) {
         unsigned port = fl__cluster_port(cluster, node) + i;
         if (port_is_free(port))

@@ -2,7 +2,10 @@
  *
  * A node's process outlives the command that starts it: it gets a session of its own, no terminal, and its
  * output goes to a file. Later commands know it by its number together with the moment of its start, from
- * /proc, and by its command line, so that no other process is ever taken for it. */
+ * /proc, and by its command line, so that no other process is ever taken for it.
+ *
+ * Between running and gone, a process exits: it has no command line any more, or its main thread is a zombie,
+ * but its ports stay open until the kernel has freed its memory and ended its last thread. */
 #include "aside.h"
 #include "encrypt.h"
 
@@ -38,19 +41,46 @@ static size_t read_proc(pid_t pid, const char *name, char *out, size_t size)
     return (size_t)count;
 }
 
-/* When a process started, in the kernel's ticks; 0 if it does not exist or has ended. */
+/* A numeric field of /proc/PID/stat, by its number in proc(5); `state` points at the third field. */
+static uint64_t stat_field(const char *state, unsigned number)
+{
+    const char *field = state;
+    for (unsigned i = 3; i < number && field != NULL; i++)
+        field = strchr(field + 1, ' ');
+    return field == NULL ? 0 : strtoull(field + 1, NULL, 10);
+}
+
+/* When a process started, in the kernel's ticks; 0 if it does not exist or all its threads have ended. */
 static uint64_t start_time_of(pid_t pid)
 {
+    enum { THREADS = 20, START_TIME = 22 };
     char text[1024];
     if (read_proc(pid, "stat", text, sizeof text) == 0)
         return 0;
     /* The second field is the program's name in parentheses, which may itself hold blanks and parentheses. */
-    const char *field = strrchr(text, ')');
-    if (field == NULL || field[1] != ' ' || field[2] == 'Z' || field[2] == 'X')
+    const char *name_end = strrchr(text, ')');
+    if (name_end == NULL || name_end[1] != ' ')
         return 0;
-    for (unsigned i = 2; i < 22 && field != NULL; i++)
-        field = strchr(field + 1, ' ');
-    return field == NULL ? 0 : strtoull(field + 1, NULL, 10);
+    const char *state = name_end + 2;
+    if ((*state == 'Z' || *state == 'X') && stat_field(state, THREADS) <= 1)
+        return 0;
+    return stat_field(state, START_TIME);
+}
+
+/* Whether the process was killed, or has begun to exit. */
+static bool is_exiting(pid_t pid)
+{
+    char text[4096];
+    (void)read_proc(pid, "status", text, sizeof text);
+    const char *pending = strstr(text, "\nShdPnd:");
+    if (pending != NULL && (strtoull(pending + strlen("\nShdPnd:"), NULL, 16) >> (SIGKILL - 1) & 1) != 0)
+        return true;
+    return read_proc(pid, "cmdline", text, sizeof text) == 0;
+}
+
+static bool exists(const struct fl__local *local)
+{
+    return local->pid > 0 && local->start_time != 0 && start_time_of(local->pid) == local->start_time;
 }
 
 /* Whether one of the words on a process's command line is this one. */
@@ -68,7 +98,7 @@ static bool has_word(pid_t pid, const char *word)
 bool fl__process_runs(const struct fl__cluster *cluster, unsigned node)
 {
     const struct fl__local *local = &cluster->nodes[node];
-    if (local->pid <= 0 || local->start_time == 0 || start_time_of(local->pid) != local->start_time)
+    if (!exists(local) || is_exiting(local->pid))
         return false;
     char *path = fl__cluster_path(cluster, node, NULL);
     bool ours = path != NULL && has_word(local->pid, path);
@@ -269,8 +299,9 @@ void fl__process_stop(const struct fl__cluster *cluster, unsigned node)
 
 bool fl__process_wait(const struct fl__cluster *cluster, unsigned node, fl_time_us timeout)
 {
+    const struct fl__local *local = &cluster->nodes[node];
     fl_time_us end = fl__now() + timeout;
-    while (fl__process_runs(cluster, node)) {
+    while (fl__process_runs(cluster, node) || (exists(local) && is_exiting(local->pid))) {
         if (fl__now() >= end)
             return false;
         fl__pause(5000);
