@@ -620,6 +620,11 @@ static void test_different_states_are_a_problem_that_names_keys(void **state)
     exam->differences = &differences;
     ASSERT_FOUND(exam, 4020);
     assert_says("which of the two is wrong is not known");
+    differences.list[0].is_in_log = true;
+    exam = make_exam(3);
+    exam->differences = &differences;
+    ASSERT_FOUND(exam, 4020);
+    assert_says("--join with the address of another member");
 }
 
 static void test_a_certificate_that_expires_soon_is_told(void **state)

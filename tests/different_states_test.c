@@ -2,14 +2,17 @@
  * write its snapshots: what `fairlead doctor` finds, and what is in a backup.
  *
  * These processes are the test's own: each is a whole server, but for a timer that has it do what no server
- * does. The node whose number the key "spoil" has changes its state without any entry; that of the key "small"
- * can write no large file any more; for that of the key "late" the log's time is not what its entries say. While there is a key "save", the leader has all take snapshots. */
+ * does. The node whose number the key "spoil" has changes its state without any entry; that of the key
+ * "small" can write no large file any more; for that of the key "late" the log's time is not what its entries
+ * say. The node then makes a file, for which the test waits. Snapshots are taken only when the test asks, so
+ * the doctor's findings come to rest. */
 #include "server.h"
 
 #include "host.h"
 
 #include "client.h"
 
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -29,6 +32,7 @@
 #define PORT 8400
 #define KEYS 12000 /* Together larger than a file of the log. */
 #define SEGMENT_SIZE (1 << 20)
+#define PATIENCE_US 120000000u
 #define FAIRLEAD FL_BUILD_DIR "/fairlead"
 
 struct process {
@@ -37,8 +41,7 @@ struct process {
     struct fl_io_op timer;
     pid_t test;
     unsigned number; /* From 1 on. */
-    bool is_spoilt, is_late;
-    fl_time_us saved_at; /* The doctor needs a while to look at a snapshot. */
+    const char *directory;
 };
 
 static void spoil(struct fl__store *store)
@@ -48,11 +51,21 @@ static void spoil(struct fl__store *store)
     fl__store_remove(store, fl__bytes_of("key:8000"));
 }
 
-/* Whether it is this node that the key is for. */
+static void name_receipt(const char *directory, const char *key, unsigned number, char path[128])
+{
+    snprintf(path, 128, "%s/%s-%u", directory, key, number);
+}
+
+/* True once, when the key names this node. Commands of the test reach the node only after this turn. */
 static bool is_meant(const struct process *process, const char *key)
 {
     const struct fl__item *item = fl__store_find(process->server->store, fl__bytes_of(key));
-    return item != NULL && fl__item_value(item).data[0] == (char)('0' + process->number);
+    char path[128];
+    if (item == NULL || fl__item_value(item).data[0] != (char)('0' + process->number))
+        return false;
+    name_receipt(process->directory, key, process->number, path);
+    const int file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    return file >= 0 && close(file) == 0;
 }
 
 static void on_timer(struct fl_io_op *op)
@@ -61,20 +74,13 @@ static void on_timer(struct fl_io_op *op)
     struct fl__store *store = process->server->store;
     if (getppid() != process->test)
         _exit(0); /* It ended without a word. */
-    if (!process->is_spoilt && is_meant(process, "spoil")) {
-        process->is_spoilt = true;
+    if (is_meant(process, "spoil"))
         spoil(store);
-    }
-    if (!process->is_late && is_meant(process, "late")) {
-        process->is_late = true;
+    if (is_meant(process, "late"))
         fl_server_node(process->server)->applier.time_us += 60000000;
-    }
     if (is_meant(process, "small"))
         (void)setrlimit(RLIMIT_FSIZE, &(struct rlimit){SEGMENT_SIZE, SEGMENT_SIZE});
     fl_time_us now = process->io->vtable->now(process->io);
-    if (fl__store_find(store, fl__bytes_of("save")) != NULL && now - process->saved_at > 2000000 &&
-        fl_node_snapshot(fl_server_node(process->server)) == FL_OK)
-        process->saved_at = now;
     process->timer = (struct fl_io_op){.done = on_timer, .owner = process};
     process->io->vtable->timer(process->io, &process->timer, now + 100000);
 }
@@ -84,12 +90,12 @@ static void serve(unsigned n, const char *directory, pid_t test)
 {
     static const uint8_t id[16] = "difference";
     struct fl_node_member members[NODES] = {0};
-    struct process process = {.test = test, .number = n + 1};
+    struct process process = {.test = test, .number = n + 1, .directory = directory};
     struct fl_server_options options;
     struct fl_error_report report;
     char listen[32], data[128];
     signal(SIGXFSZ, SIG_IGN);
-    alarm(100); /* Whatever becomes of the test. */
+    alarm(600); /* Whatever becomes of the test. */
     for (unsigned k = 0; k < NODES; k++) {
         snprintf(members[k].name, sizeof members[k].name, "n%u", k + 1);
         snprintf(members[k].address, sizeof members[k].address, "127.0.0.1:%u", PORT + 10 * k + 1);
@@ -115,10 +121,10 @@ static void serve(unsigned n, const char *directory, pid_t test)
     _exit(0);
 }
 
-/* Sends a command to n1 until it is done; false: it is not within half a minute. */
+/* Sends a command to n1 until it is done; false: it is not in time. */
 static bool command(const struct fl__word *words, size_t count)
 {
-    for (fl_time_us end = fl__now() + 30000000; fl__now() < end; fl__pause(100000)) {
+    for (fl_time_us end = fl__now() + PATIENCE_US; fl__now() < end; fl__pause(100000)) {
         struct fl__talk talk = {.interrupts = -1};
         char address[32];
         snprintf(address, sizeof address, "127.0.0.1:%d", PORT);
@@ -139,6 +145,16 @@ static void set(const char *key, const char *value)
     assert_true(command(words, 3));
 }
 
+/* Returns once the node has done what the key says. */
+static void order(const char *directory, const char *key, unsigned number)
+{
+    char path[128];
+    set(key, (const char[]){(char)('0' + number), '\0'});
+    name_receipt(directory, key, number, path);
+    for (fl_time_us end = fl__now() + PATIENCE_US; access(path, F_OK) != 0; fl__pause(10000))
+        assert_true(fl__now() < end);
+}
+
 static void fill(void)
 {
     struct fl__word *words = calloc(2 * KEYS + 1, sizeof *words);
@@ -155,12 +171,12 @@ static void fill(void)
     free(keys);
 }
 
-/* Runs `fairlead VERB` until it says this, or for half a minute. */
+/* Runs `fairlead VERB` until it says this, or no longer says it. */
 static void await(const char *verb, const char *text, bool is_said, char *said, size_t size)
 {
     char line[200];
-    snprintf(line, sizeof line, FAIRLEAD " %s --node 127.0.0.1:%d 2>&1", verb, PORT);
-    for (fl_time_us end = fl__now() + 30000000; fl__now() < end; fl__pause(200000)) {
+    snprintf(line, sizeof line, FAIRLEAD " %s --timeout 60s --node 127.0.0.1:%d 2>&1", verb, PORT);
+    for (fl_time_us end = fl__now() + PATIENCE_US; fl__now() < end; fl__pause(200000)) {
         FILE *program = popen(line, "r");
         assert_non_null(program);
         said[fread(said, 1, size - 1, program)] = '\0';
@@ -215,14 +231,24 @@ static void assert_says(const char *said, const char *text)
         fail_msg("\"%s\" is not said: %s", text, said);
 }
 
+/* Returns once all three nodes have a snapshot of their present state. */
+static void take_snapshot(void)
+{
+    static char said[8000];
+    await("status", "healthy: 3 of 3 up", true, said, sizeof said);
+    await("snapshot", "snapshot of entry", true, said, sizeof said);
+}
+
+/* The nodes compare pair by pair. Until each pair has, the doctor may not know which node is wrong, or may
+ * name either of the two that are right. */
 static void test_the_doctor_names_the_keys_that_differ_until_they_are_written_again(void **state)
 {
     static char said[8000];
-    (void)state;
     fill();
-    set("save", "1");
+    take_snapshot();
     await("doctor", "have different data", false, said, sizeof said);
-    set("spoil", "3");
+    order(*state, "spoil", 3);
+    take_snapshot();
     await("doctor", "1 other node has the state of n1: so n3 is probably wrong", true, said, sizeof said);
     assert_says(said, "n1 and n3 have different data [FL4020]");
     assert_says(said, "\"key:700\": different values of 77 bytes");
@@ -230,9 +256,12 @@ static void test_the_doctor_names_the_keys_that_differ_until_they_are_written_ag
     await("status", "n1 and n3 have different data", true, said, sizeof said);
     set("key:700", "right");
     set("key:8000", "right");
+    take_snapshot();
     await("doctor", "have different data", false, said, sizeof said);
-    set("late", "2");
-    await("doctor", "all keys are the same, and their logs are not", true, said, sizeof said);
+    order(*state, "late", 2);
+    take_snapshot();
+    await("doctor", "1 other node has the state of n1: so n2 is probably wrong", true, said, sizeof said);
+    assert_says(said, "all keys are the same, and their logs are not");
     assert_says(said, "What differs is the log's clock (by ");
     assert_says(said,
                 "start the node that is wrong with an empty directory, --join 127.0.0.1:8400 and --replace");
@@ -252,24 +281,23 @@ static int backup(const char *words, char *said, size_t size)
 static void test_a_backup_has_what_most_nodes_have(void **state)
 {
     static char said[4000], save[200], show[200];
-    snprintf(save, sizeof save, "save %s/a.backup --node 127.0.0.1:%d", (const char *)*state, PORT);
+    snprintf(save, sizeof save, "save %s/a.backup --timeout 60s --node 127.0.0.1:%d", (const char *)*state,
+             PORT);
     snprintf(show, sizeof show, "show %s/a.backup", (const char *)*state);
     fill();
-    set("spoil", "1");
-    fl__pause(500000); /* Its timer sees it. */
+    await("status", "healthy: 3 of 3 up", true, said, sizeof said);
+    order(*state, "spoil", 1);
     assert_int_equal(backup(save, said, sizeof said), 0);
     assert_says(said, "n2 and n1 have different data. The backup has that of n2, as most nodes do");
     assert_int_equal(backup(show, said, sizeof said), 0);
     assert_says(said, "keys     12,001");
-    set("small", "2");
-    fl__pause(500000);
+    order(*state, "small", 2);
     assert_int_equal(backup(save, said, sizeof said), 5);
     assert_says(said, "n2 has taken no snapshot, others have. See why: ");
     assert_says(said,
                 "n1 and n3 have different data. The backup has that of n1, and nobody knows which is right");
     assert_says(said, "a.backup was not replaced: the nodes have different data");
-    set("small", "3");
-    fl__pause(500000);
+    order(*state, "small", 3);
     assert_int_equal(backup(save, said, sizeof said), 0);
     assert_says(said, "only n1 has this snapshot, so its data was compared with no other node's");
 }

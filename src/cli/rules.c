@@ -258,7 +258,12 @@ static void find_different_states(const struct fl__exam *exam, struct fl__findin
                 "which of the two is wrong is not known: as far as they have compared, no state has more nodes");
         say_keys(finding, difference);
         fl__finding_say(finding, "then", "reads can get wrong data, from the node that is wrong");
-        if (difference->is_in_log)
+        if (difference->is_in_log && !difference->is_judged) /* The address of either may be its own. */
+            fl__finding_say(
+                finding, "do",
+                "start the node that is wrong with an empty directory, --join with the address of "
+                "another member, and --replace");
+        else if (difference->is_in_log)
             fl__finding_say(finding, "do",
                             "start the node that is wrong with an empty directory, --join %s and --replace",
                             exam->survey.views[difference->one].address);
