@@ -154,6 +154,26 @@ static void wait_for_status(struct place *place, int code)
     fail_msg("the status never came to %d:\n%s", code, place->output);
 }
 
+/* A write is acknowledged by a majority; this waits until the leader knows that all nodes have it. */
+static void wait_for_all_logs(struct place *place)
+{
+    for (unsigned i = 0; i < 1800; i++) {
+        unsigned lagging = RUN(place, "status", "-o", "json", "--timeout", "60s") != 0;
+        cJSON *json = cJSON_Parse(place->output);
+        const cJSON *node;
+        cJSON_ArrayForEach(node, cJSON_GetObjectItemCaseSensitive(json, "nodes"))
+        {
+            const cJSON *behind = cJSON_GetObjectItemCaseSensitive(node, "behind");
+            lagging += cJSON_IsNumber(behind) && behind->valueint != 0;
+        }
+        cJSON_Delete(json);
+        if (lagging == 0)
+            return;
+        usleep(100000);
+    }
+    fail_msg("a node stays behind:\n%s", place->output);
+}
+
 /* An ended process that nobody has waited for yet counts as ended. */
 static bool is_running(pid_t pid)
 {
@@ -342,6 +362,7 @@ static void write_some(struct place *place, const char *key)
     value[sizeof value - 1] = '\0';
     for (char name[] = "a"; name[0] <= 'e'; name[0]++)
         assert_runs(place, 0, "cli", "mset", key, value, name, value);
+    wait_for_all_logs(place);
 }
 
 static void test_the_doctor_tells_of_repaired_damage_and_of_an_old_copy_that_was_restored(void **state)
@@ -365,6 +386,8 @@ static void test_the_doctor_tells_of_repaired_damage_and_of_an_old_copy_that_was
     have_done(place, "cp -a n3 ../copy");
     RUN(place, "start", "n3", "--timeout", PATIENCE);
     wait_for_status(place, 0);
+    /* Only the leader to which n3 acknowledges these writes can miss them later. */
+    assert_runs(place, 0, "leader", "move", "n1", "--timeout", PATIENCE);
     write_some(place, "late");
     assert_runs(place, 0, "stop", "n3", "--timeout", PATIENCE);
     have_done(place, "rm -r n3 && mv ../copy n3");
@@ -410,6 +433,7 @@ static void test_of_several_logs_the_most_complete_is_chosen(void **state)
     assert_runs(place, 0, "up", "5", "--port", place->port, "--timeout", PATIENCE, "--", "--election-timeout",
                 "300");
     assert_runs(place, 0, "stop", "n1");
+    assert_runs(place, 0, "stop", "n5"); /* So that no majority is without n2. */
     assert_runs(place, 0, "cli", "set", "late", "here");
     assert_runs(place, 0, "down", "--timeout", PATIENCE);
     remove_data(place, "n3 n4 n5");

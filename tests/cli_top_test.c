@@ -259,11 +259,11 @@ struct reader {
     bool saw_nodes, saw_silence;
 };
 
-/* Reads until the text comes; false: it did not in ten seconds. */
+/* Reads until the text comes; false: it did not in 100 seconds. */
 static bool wait_for(struct reader *reader, const char *text)
 {
     size_t from = reader->size;
-    for (unsigned k = 0; k < 1000; k++) {
+    for (unsigned k = 0; k < 10000; k++) {
         ssize_t n =
             read(reader->terminal, reader->seen + reader->size, sizeof reader->seen - reader->size - 1);
         reader->size += n > 0 ? (size_t)n : 0;

@@ -152,6 +152,7 @@ static void test_a_node_that_lives_says_so_each_second(void **state)
     (void)state;
     open_site(&site);
     int fd = watch(&site, NULL, text);
+    assert_true(browser_await(fd, text, TEXT_SIZE, "{\"name\":\"n1\",\"up\":true", BROWSER_PATIENCE_MS));
     for (unsigned k = 0; k < 2; k++) {
         *text = '\0';
         assert_true(

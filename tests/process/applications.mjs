@@ -120,7 +120,7 @@ try {
   await limits();
   await sessions();
   const { cookie } = await ask(0, '/login/bob');
-  const { name, pid } = await cluster.leader();
+  const { name, pid } = await cluster.awaitLeader();
   const lost = cluster.names.indexOf(name);
   process.kill(pid, 'SIGKILL');
   const left = [0, 1, 2].filter((site) => site !== lost);

@@ -47,7 +47,7 @@ function start(verb, ...options) {
 const session = (...options) => start('cli', ...options);
 
 async function stopLeader() {
-  const { name } = await cluster.leader();
+  const { name } = await cluster.awaitLeader();
   await cluster.must('stop', name, '--dir', cluster.directory);
   return name;
 }
@@ -162,8 +162,10 @@ const tests = {
   async 'a node that cannot use its directory says what the system said'() {
     const data = join(directory, 'odd');
     mkdirSync(join(data, 'lock'), { recursive: true });
-    const founding = ['--name', 'n1', '--bootstrap', 'n1=127.0.0.1:7601', '--cluster-id', '1'.repeat(32)];
-    const { code, stderr } = await cluster.command('serve', '--dir', data, ...founding);
+    const base = Number(values.port) + 60;
+    const ports = ['--listen', '--peer', '--web'].flatMap((name, k) => [name, `127.0.0.1:${base + k}`]);
+    const founding = ['--name', 'n1', '--bootstrap', `n1=127.0.0.1:${base + 1}`, '--cluster-id', '1'.repeat(32)];
+    const { code, stderr } = await cluster.command('serve', '--dir', data, ...ports, ...founding);
     assert.equal(code, 1);
     assert.match(stderr, /odd\/lock cannot be locked: is a directory \[FL1006\]/);
   },
@@ -241,7 +243,13 @@ const tests = {
     const lines = session();
     let stopped;
     for (let k = 0; k < 200; k++) {
-      if (k === 80) stopped = stopLeader();
+      if (k === 80) {
+        // Both are at work before the leader stops, and the session has commands left when it has.
+        while (lines.stdout === '' || !(Number((await run('cli', 'GET', 'bench:n:0000000000')).stdout) > 0))
+          await sleep(10);
+        stopped = stopLeader();
+      }
+      if (k === 180) await stopped;
       lines.write('INCR session');
       lines.write('GET a');
       await sleep(10);
@@ -394,7 +402,6 @@ const tests = {
 
   async 'without a quorum both say so, and without any node too'() {
     await stopLeader();
-    while (!(await cluster.leader())) await sleep(100);
     await stopLeader();
     const refused = await run('cli', 'SET', 'a', '1');
     assert.equal(refused.code, 3);

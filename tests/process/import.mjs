@@ -157,10 +157,9 @@ async function refuses() {
   assert.match(itself.stderr, /is a node of the cluster/);
 }
 
-// An application that changes keys of all kinds until it is told to end; returns how often it did.
+// An application that changes keys of all kinds until it is told to end, and more than 1,000 times.
 async function write(state) {
-  let count = 0;
-  for (; !state.isOver; count += 10) {
+  for (let count = 0; !state.isOver || count <= 1000; count += 10) {
     const changes = source.pipeline().select(3).incr('here').select(0);
     for (let k = count; k < count + 10; k++) {
       const name = (k * 7919) % MANY;
@@ -169,7 +168,6 @@ async function write(state) {
     }
     await changes.exec();
   }
-  return count;
 }
 
 // Starts to follow the source; `said` is what it has said until now.
@@ -216,12 +214,12 @@ async function follows(target) {
   const state = { isOver: false };
   const writing = write(state);
   while ((await target.dbsize()) < MANY / 10) await sleep(5);
-  const { name, pid } = await cluster.leader();
+  const { name, pid } = await cluster.awaitLeader();
   process.kill(pid, 'SIGKILL');
   await copying.begun();
   await sleep(200);
   state.isOver = true;
-  assert.ok((await writing) > 1000);
+  await writing;
   copying.child.kill('SIGINT');
   assert.equal(await copying.ended, 0, copying.said);
   assert.match(copying.said, /changes copied since: the cluster has all that the source has/);

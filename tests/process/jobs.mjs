@@ -86,7 +86,7 @@ function doneBy(crew) {
 const countDone = () => crews.reduce((sum, crew) => sum + new Set(doneBy(crew)).size, 0);
 
 async function killLeader() {
-  const { name, pid } = await cluster.leader();
+  const { name, pid } = await cluster.awaitLeader();
   process.kill(pid, 'SIGKILL');
   return name;
 }

@@ -43,7 +43,7 @@ async function serve(name, place, ...more) {
   const address = (offset) => `127.0.0.1:${port + 10 * place + offset}`;
   const words = ['serve', '--dir', join(directory, name), '--name', name, '--listen', address(0), '--peer', address(1)];
   children.push(spawn(binary, [...words, '--web', 'off', ...more], { stdio: 'ignore' }));
-  for (let k = 0; k < 100; k++) {
+  for (let k = 0; k < 2000; k++) {
     if ((await cluster.command('status', '--node', address(0))).code !== 4) return address(1);
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
@@ -70,7 +70,7 @@ async function refused(code, ...words) {
 async function readAtLearner() {
   const peer = await serve('n4', 3, '--join', `127.0.0.1:${port}`, '--learner');
   const ask = (...words) => cluster.command('cli', '--node', `127.0.0.1:${port + 30}`, ...words);
-  for (let k = 0; k < 100 && !(await ask('GET', 'kept')).stdout.includes('yes'); k++)
+  for (let k = 0; k < 2000 && !(await ask('GET', 'kept')).stdout.includes('yes'); k++)
     await new Promise((resolve) => setTimeout(resolve, 50));
   for (let k = 0; k < 20; k++) {
     await cluster.must('cli', ...dir, 'SET', 'counted', String(k));

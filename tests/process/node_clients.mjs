@@ -75,8 +75,10 @@ const ways = {
       slotsRefreshInterval: 2000,
       redisOptions: { connectionName: name, commandTimeout: 6000, connectTimeout: 1000 },
     });
-    cluster.on('error', ignore);
-    return { increment: (key) => cluster.incr(key), end: () => cluster.disconnect() };
+    let lastError = 'none';
+    for (const event of ['error', 'node error']) cluster.on(event, ({ message }) => (lastError = message));
+    const describe = () => `${cluster.status}, ${cluster.nodes().length} nodes, last error: ${lastError}`;
+    return { increment: (key) => cluster.incr(key), end: () => cluster.disconnect(), describe };
   },
 
   async 'redis/standalone'(addresses, name) {
@@ -173,7 +175,8 @@ async function count(run, name, addresses) {
       await limited(client.increment(`${run}:${name}`), name.endsWith('/once') ? REPEATED_MS : LIMIT_MS);
       report({});
     } catch (error) {
-      report({ error: String(error.message ?? error) });
+      const state = error instanceof LateError && client?.describe ? ` (${client.describe()})` : '';
+      report({ error: String(error.message ?? error) + state });
       if (error instanceof LateError) {
         client?.end();
         client = null;

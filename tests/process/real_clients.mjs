@@ -18,6 +18,7 @@
 // --table does everything, and prints the table of docs/clients.md; its times are told, not judged.
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -42,15 +43,13 @@ async function cli(port, words, input) {
   return (await child).stdout;
 }
 
-// What a program that does not end by itself prints in `ms`.
-async function watch(program, words, ms) {
-  const child = spawn(program, words, { stdio: ['ignore', 'pipe', 'inherit'] });
+// Runs a program that does not end by itself until it has printed what matches.
+async function watch(program, words, pattern) {
+  const child = spawn(program, words, { stdio: ['ignore', 'pipe', 'inherit'], timeout: PATIENCE_MS / 2 });
   let text = '';
-  child.stdout.on('data', (part) => (text += part));
-  await sleep(ms);
-  child.kill();
+  child.stdout.on('data', (part) => pattern.test((text += part)) && child.kill());
   await new Promise((resolve) => child.on('close', resolve));
-  return text;
+  assert.match(text, pattern);
 }
 
 const encode = (words) =>
@@ -81,7 +80,7 @@ const toolChecks = {
   },
   async 'redis-cli --stat'(cluster) {
     const words = ['-oL', 'redis-cli', '-p', String(cluster.ports[0]), '--stat', '-i', '0.2'];
-    assert.match(await watch('stdbuf', words, 500), /^10\d\d +\d/m);
+    await watch('stdbuf', words, /^10\d\d +\d/m);
   },
   async 'redis-cli --latency'(cluster) {
     const text = await cli(cluster.ports[1], ['--latency', '-i', '0.3', '--raw']);
@@ -211,14 +210,6 @@ async function findConnections(cluster) {
   return found;
 }
 
-async function findLeader(cluster) {
-  for (const end = Date.now() + PATIENCE_MS; Date.now() < end; await sleep(100)) {
-    const leader = await cluster.leader();
-    if (leader) return leader;
-  }
-  throw new Error(`no leader for ${PATIENCE_MS / 1000} s: ${JSON.stringify(await cluster.status())}`);
-}
-
 async function kill(cluster, node, pauseMs) {
   process.kill(node.pid, 'SIGKILL');
   await sleep(pauseMs);
@@ -230,7 +221,9 @@ async function kill(cluster, node, pauseMs) {
 
 async function restartAll(cluster) {
   const from = Date.now();
-  for (const name of cluster.names) {
+  // The leader first: the subscribers of watchEvents() end with their nodes, and one must hear of the new leader.
+  const { name: first } = await cluster.awaitLeader();
+  for (const name of new Set([first, ...cluster.names])) {
     await cluster.must('stop', name, '--dir', cluster.directory);
     await cluster.start(name);
   }
@@ -260,7 +253,7 @@ async function killAll(cluster, pauseMs) {
     await sleep(pauseMs);
     faults.push({ ...fault, to: Date.now() });
   };
-  await during('killed', await findLeader(cluster), (node) => kill(cluster, node, pauseMs));
+  await during('killed', await cluster.awaitLeader(), (node) => kill(cluster, node, pauseMs));
   for (const name of cluster.names)
     await during('its node', await cluster.node(name), (node) => kill(cluster, node, pauseMs));
   return faults;
@@ -433,7 +426,7 @@ async function count(cluster, harm, { counter, only, pauseMs }) {
   const ports = harm === shrink ? cluster.ports.reverse() : cluster.ports;
   const applications = new Applications({ run: `count:${Date.now()}`, ports: ports.join(','), counter, only });
   await applications.begun();
-  const events = watchEvents(cluster);
+  const events = await within('the subscriptions', watchEvents(cluster));
   const faults = await harm(cluster, pauseMs);
   await applications.end();
   assert.match(events.end(), /^mymaster 127\.0\.0\.1 \d+ 127\.0\.0\.1 \d+$/m, 'no +switch-master was published');
@@ -447,10 +440,11 @@ async function count(cluster, harm, { counter, only, pauseMs }) {
 }
 
 // A subscriber on each node; whoever's node is killed hears no more.
-function watchEvents(cluster) {
+async function watchEvents(cluster) {
   let text = '';
   const children = cluster.ports.map((port) => spawn('redis-cli', ['-p', String(port), 'subscribe', '+switch-master']));
   for (const child of children) child.stdout.on('data', (part) => (text += part));
+  await Promise.all(children.map((child) => once(child.stdout, 'data')));
   return {
     end() {
       children.forEach((child) => child.kill());

@@ -1,5 +1,7 @@
 // rolling.mjs BINARY [--port PORT] - every node is stopped and started in turn while 20 clients write. No write's
 // outcome is unknown, because a node that stops hands over and answers what it was asked.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,26 +14,31 @@ const port = options[0] === '--port' ? Number(options[1]) : 21700;
 const directory = await mkdtemp(join(tmpdir(), 'fairlead-rolling-'));
 const cluster = new Cluster({ binary, directory: join(directory, 'data'), size: 3, port });
 
-// Until the load has ended; who led.
+// Each node at least once, however long that takes, and for at least SECONDS; returns the names of the leaders.
 async function roll(load) {
   const leaders = new Set();
-  let isOver = false;
-  load.then(() => (isOver = true));
-  while (!isOver && ((await cluster.leader())?.applied ?? 0) < 100); // It looks for the leader first.
-  for (let k = 0; !isOver; k = (k + 1) % cluster.size) {
-    leaders.add((await cluster.leader())?.name);
-    await cluster.must('stop', cluster.names[k], '--dir', cluster.directory);
-    await cluster.start(cluster.names[k]);
+  while (load.exitCode === null && ((await cluster.leader())?.applied ?? 0) < 100); // It looks for the leader first.
+  const end = Date.now() + SECONDS * 1000;
+  for (let k = 0; k <= cluster.size || Date.now() < end; k++) {
+    const name = cluster.names[k % cluster.size];
+    leaders.add((await cluster.awaitLeader()).name);
+    await cluster.must('stop', name, '--dir', cluster.directory);
+    await cluster.start(name);
   }
+  if (load.exitCode !== null) throw new Error('the load ended early');
   return leaders;
 }
 
 try {
   await cluster.up();
-  const words = ['-c', '20', '--for', String(SECONDS), '--writes', '80', '--incr', '--timeout', '60s', '-o', 'json'];
-  const load = cluster.command('bench', '--dir', cluster.directory, ...words);
-  const leaders = await roll(load);
-  const { stdout, stderr } = await load;
+  const words = ['-c', '20', '--for', '600', '--writes', '80', '--incr', '--timeout', '60s', '-o', 'json'];
+  const load = spawn(binary, ['bench', '--dir', cluster.directory, ...words]);
+  const ended = once(load, 'close');
+  let [stdout, stderr] = ['', ''];
+  load.stdout.on('data', (part) => (stdout += part));
+  load.stderr.on('data', (part) => (stderr += part));
+  const leaders = await roll(load).finally(() => load.kill('SIGINT'));
+  await ended;
   if (stdout === '') throw new Error(`there was no load: ${stderr}`);
   const result = JSON.parse(stdout);
   const said = `${result.unknown} outcomes unknown; leaders: ${[...leaders].join(" ")}; ${JSON.stringify(result.errors)}`;

@@ -33,7 +33,7 @@ function follow() {
 
 async function until(condition, what) {
   for (let k = 0; k < 2000; k++) {
-    if (condition()) return;
+    if (await condition()) return;
     await pause(50);
   }
   assert.fail(`never came: ${what}`);
@@ -48,19 +48,9 @@ async function doctor() {
   return { code, codes: JSON.parse(stdout).findings.map((finding) => finding.code) };
 }
 
-// One after the other, without waiting: a node that is alone does not become ready.
-async function startAll(names) {
-  const starts = [];
-  for (const name of names) {
-    starts.push(cluster.start(name));
-    await pause(500);
-  }
-  await Promise.all(starts);
-}
-
 // The leader takes entries that nobody else has, and dies; the others go on without it. Returns its name.
 async function partLogs() {
-  const { name } = await cluster.leader();
+  const { name } = await cluster.awaitLeader();
   const others = cluster.names.filter((one) => one !== name);
   const client = new Redis({
     port: cluster.ports[cluster.names.indexOf(name)],
@@ -69,12 +59,14 @@ async function partLogs() {
   });
   client.on('error', () => {});
   await client.connect();
-  for (const one of others) await kill(one);
+  const nodes = await cluster.settle();
+  for (const node of nodes) if (node.name !== name) process.kill(node.pid, 'SIGKILL');
   for (let k = 0; k < 3; k++) client.set(`lost${k}`, k).catch(() => {});
-  await pause(200);
+  const hasWritten = (node) => node.role !== 'leader' || node.durable > nodes[0].last;
+  await until(async () => hasWritten(await cluster.node(name)), 'an entry that only the leader has');
   await kill(name);
   client.disconnect();
-  await startAll(others);
+  for (const one of others) await cluster.start(one);
   return name;
 }
 
@@ -99,19 +91,20 @@ async function main() {
     const found = await doctor();
     assert.equal(found.code, 5);
     assert.ok(found.codes.includes('FL4001'));
+    const readyBefore = of('ready', name).length;
     await cluster.start(name);
-    await pause(1000);
+    await until(() => of('ready', name).length > readyBefore, `that ${name} is ready again`);
   }
+  const isRepair = (one) =>
+    one.event === 'repaired' && one.peer === name && one.index === of('truncated', name)[0]?.index;
+  await until(() => told.some(isRepair), `the repair of ${name}`);
+  await until(() => cluster.names.every((one) => of('opened', one).length >= 2), 'the restarts of all nodes');
   stop();
   const cuts = of('truncated', name);
   assert.equal(cuts.length, 1);
-  const repairs = told.filter((one) => one.event === 'repaired' && one.peer === name && one.index === cuts[0].index);
-  assert.equal(repairs.length, 1);
+  assert.equal(told.filter(isRepair).length, 1);
   assert.ok(cuts[0].entries <= 3);
-  for (const one of cluster.names) {
-    assert.ok(of('opened', one).length >= 2);
-    checkNumbers(told, one);
-  }
+  for (const one of cluster.names) checkNumbers(told, one);
 }
 
 try {

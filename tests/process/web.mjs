@@ -168,14 +168,15 @@ async function checkWrite(sources, client, key) {
 }
 
 async function checkStopAndStart(sources, client) {
+  await cluster.must('leader', 'move', 'n1', '--dir', directory); // Its end is to cause an election.
   await cluster.must('stop', 'n1', '--dir', directory);
   const others = { n2: sources.n2, n3: sources.n3 };
   for (const source of Object.values(others)) {
     await until(() => !node(source, 'n1').up && leader(source), 'a leader without n1');
     assert.equal(node(source, 'n1').role, 'down');
     assert.ok(node(source, 'n1').last > 0, 'its last numbers stay');
-    assert.ok(
-      [...told(source)].some((event) => event.event === 'leader' && event.node === leader(source).name),
+    await until(
+      () => [...told(source)].some((event) => event.event === 'leader' && event.node === leader(source)?.name),
       'its election',
     );
   }

@@ -62,7 +62,7 @@ function begin(ports) {
   const worker = spawn(process.execPath, [fileURLToPath(import.meta.url), '--work', ports.join()], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  const self = { worker, text: '' };
+  const self = { worker, text: '', ended: new Promise((resolve) => worker.on('close', resolve)) };
   worker.stdout.on('data', (part) => (self.text += part));
   return self;
 }
@@ -79,6 +79,16 @@ function judge(workers, left, doing) {
   return `${counts} jobs done by two workers, while the leader was killed and stopped`;
 }
 
+async function countBlocked(ports) {
+  let count = 0;
+  for (const port of ports) {
+    const redis = await connect(port);
+    count += Number((await redis.info('clients')).match(/blocked_clients:(\d+)/)[1]);
+    redis.disconnect();
+  }
+  return count;
+}
+
 // Until the queue is empty, or nothing is taken from it any more.
 async function finish(redis) {
   for (let left = Infinity, since = Date.now(); left > 0 && Date.now() - since < 10_000; await sleep(100)) {
@@ -86,7 +96,6 @@ async function finish(redis) {
     if (now < left) since = Date.now();
     left = Math.min(left, now);
   }
-  await sleep(500); // For what was taken last.
 }
 
 async function test(binary, port) {
@@ -97,10 +106,11 @@ async function test(binary, port) {
     await cluster.up();
     const [a, b, c] = cluster.ports;
     workers.push(begin([a, b, c]), begin([b, c, a]));
+    while ((await countBlocked([a, b])) < workers.length) await sleep(20); // Or one might come too late for any job.
     const pushed = push([c, a, b]);
     for (const way of ['kill', 'stop', 'kill']) {
       await sleep(700);
-      const leader = await cluster.leader();
+      const leader = await cluster.awaitLeader();
       if (way === 'kill') process.kill(leader.pid, 'SIGKILL');
       else await cluster.must('stop', leader.name, '--dir', cluster.directory);
       await sleep(1500);
@@ -110,8 +120,12 @@ async function test(binary, port) {
     await cluster.settle();
     const redis = await connect(a);
     await finish(redis);
-    const said = judge(workers, await redis.lrange('jobs', 0, -1), await redis.lrange('doing', 0, -1));
+    const lists = [await redis.lrange('jobs', 0, -1), await redis.lrange('doing', 0, -1)];
     redis.disconnect();
+    // A job that is in neither list was printed before; all output has arrived when the workers have ended.
+    for (const { worker } of workers) worker.kill('SIGKILL');
+    await Promise.all(workers.map(({ ended }) => ended));
+    const said = judge(workers, ...lists);
     console.log(`ok: ${said}`);
   } catch (error) {
     console.log(`FAILED: ${error.message}`);
