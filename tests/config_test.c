@@ -568,6 +568,9 @@ static void test_rewrite_outlives_its_client_and_the_server_waits_for_it(void **
     expect(client, "CONFIG SET hz 20", OK);
     client_queue_text(client, "CONFIG REWRITE\r\n");
     assert_true(world_receive_one(world));
+    node_answer(world->node, ASK_READ, FL_OK); /* Confirms the client's rights. */
+    while (world->server->rewrite == NULL)
+        assert_true(world_complete_one(world));
     client->events.on_error(client->events.context, FL_ECLOSED);
     world_destroy(world);
     assert_string_equal(disk.content[0], "name = n1\nredis.hz = 20\n");

@@ -167,7 +167,7 @@ static void test_every_code_has_a_page(void **state)
                     strlen(page->why) > 0 && strlen(page->remedy) > 0);
     }
     assert_null(fl_explain(3000));
-    assert_null(fl_explain(FL__CODE_DRAINED + 1));
+    assert_null(fl_explain(FL__CODE_UNCONFIRMED + 1));
     assert_string_equal(fl_explain(FL__CODE_UNKNOWN)->word, "TIMEOUT");
     assert_string_equal(fl_explain(FL__CODE_ANSWER_LOST)->word, "TIMEOUT");
 }
@@ -358,7 +358,7 @@ static void test_fairlead_probe_commits_an_entry_that_changes_nothing(void **sta
     struct fl_io_stream *client = client_connect(world);
     expect(client, "FAIRLEAD PROBE", OK);
     assert_int_equal(world->node->proposed, 1);
-    world->node->automatic = false;
+    world->node->holds_proposals = true;
     client_send(client, "FAIRLEAD PROBE\r\n");
     node_answer(world->node, ASK_PROPOSE, FL_EUNAVAILABLE);
     world_run(world);

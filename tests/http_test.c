@@ -23,6 +23,7 @@ static struct site open_site(void)
                                   &(struct fl_web_options){.address = "127.0.0.1:0"}, &report),
                      FL_OK);
     site.port = fl_web_port(site.web);
+    world_wait(site.world, 200000); /* The node confirms its users. */
     return site;
 }
 
@@ -64,6 +65,13 @@ static void test_readyz_says_why_not(void **state)
     struct fl_node_status *status = &site.world->node->status;
     expect_page(&site, "/readyz", 200, "\r\n\r\nok\n");
     expect_page(&site, "/readyz?verbose", 200, "[+] leader ok\n");
+    site.world->node->holds_reads = true;
+    world_wait(site.world, 2000000);
+    expect_page(&site, "/readyz?verbose", 503, "[-] caught up: a read has waited for ");
+    expect_page(&site, "/metrics", 200, "\nfairlead_ready 0\n");
+    site.world->node->holds_reads = false;
+    world_wait(site.world, 200000);
+    expect_page(&site, "/readyz", 200, "\r\n\r\nok\n");
     status->has_leader = status->ready = false;
     site.world->node->machine.notice(site.world->node->machine.state, site.world->node);
     world_run(site.world); /* A notice is published at once, not at the next round. */

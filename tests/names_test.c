@@ -106,6 +106,7 @@ static void test_a_name_server_that_hangs_holds_up_neither_the_page_nor_the_end(
     snprintf(world->server->client, sizeof world->server->client, "n1.hangs:1");
     world_wait(world, 200000);
     assert_int_equal(fl_web_start(&web, world->server, &options, &report), FL_OK);
+    world_wait(world, 200000); /* The node confirms its users. */
     int fd = browser_open(fl_web_port(web), "/live");
     assert_true(
         browser_await(fd, text, TEXT_SIZE, "the name server does not answer\"}", BROWSER_PATIENCE_MS));

@@ -214,7 +214,7 @@ static void test_without_the_password_nothing_but_authenticating_works(void **st
     expect(client, "AUTH secretsecret", "-WRONGPASS invalid username-password pair or user is disabled.\r\n");
     expect(client, "AUTH other secret", "-WRONGPASS invalid username-password pair or user is disabled.\r\n");
     expect(client, "AUTH a b c", "-ERR syntax error\r\n");
-    assert_int_equal(world->node->proposed + world->node->asked, 0);
+    assert_int_equal(world->node->proposed, 0);
     expect(client, "AUTH secret", OK);
     expect(client, "SET a 1", OK);
     expect(client, "RESET", "+RESET\r\n");

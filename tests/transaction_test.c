@@ -163,11 +163,15 @@ static void test_a_transaction_of_local_commands_asks_nobody(void **state)
     (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
+    client_send(client, "MULTI\r\nPING\r\nEXEC\r\n");
+    expect_text(client, OK QUEUED "*1\r\n+PONG\r\n");
+    assert_int_equal(world->node->asked, 0);
     client_send(client, "MULTI\r\nPING\r\nCLIENT ID\r\nFAIRLEAD PROBE\r\nFAIRLEAD LOG 1 2\r\nEXEC\r\n");
     expect_text(client, OK QUEUED QUEUED QUEUED QUEUED
                 "*4\r\n+PONG\r\n:1\r\n-ERR FAIRLEAD PROBE cannot be part of a transaction [FL3013]\r\n"
                 "-ERR FAIRLEAD LOG cannot be part of a transaction [FL3013]\r\n");
-    assert_int_equal(world->node->proposed + world->node->asked, 0);
+    assert_int_equal(world->node->proposed, 0);
+    assert_int_equal(world->node->asked, 1); /* For the rights to administrative commands. */
     world_destroy(world);
 }
 

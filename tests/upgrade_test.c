@@ -92,11 +92,13 @@ static void test_who_asks_a_node_that_has_just_started_waits_for_the_level(void 
     struct fl_io_stream *client = client_connect(world);
     world->node->status.level = FL__BASES_LEVEL - 1;
     world->node->status.ready = world->server->has_loaded = false;
+    world->node->holds_reads = true;
     client_send(client, "SELECT 3\r\nECHO next\r\n");
     world_wait(world, 200000);
     expect_text(client, "");
     world->node->status.level = FL__BASES_LEVEL;
     world->node->status.ready = true;
+    world->node->holds_reads = false;
     world_wait(world, 200000);
     expect_text(client, "+OK\r\n$4\r\nnext\r\n");
     world_destroy(world);

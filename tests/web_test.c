@@ -206,6 +206,7 @@ static void open_site(struct site *site, enum fl_web_admin admin)
              (unsigned)site->member.port);
     assert_int_equal(fl_web_start(&site->web, site->world->server, &options, &report), FL_OK);
     site->port = fl_web_port(site->web);
+    world_wait(site->world, 200000); /* The node confirms its users. */
 }
 
 static void close_site(struct site *site)
@@ -441,6 +442,25 @@ static void test_a_member_that_says_too_much_or_nonsense_is_down_and_the_others_
     check_bad_answer(&site, &second, say_an_error, "NOAUTH \\\"please\\\" ??");
     close_site(&site);
     stop_member(&second);
+}
+
+/* The node needs no password as far as it knows, and does not know enough: the Redis port decides. */
+static void test_a_node_that_has_not_confirmed_its_users_opens_the_live_view_to_nobody_by_itself(void **state)
+{
+    struct site site;
+    (void)state;
+    open_site(&site, FL_WEB_ADMIN_OFF);
+    set_say(&site.member, say_an_error);
+    site.world->node->holds_reads = true;
+    world_wait(site.world, 1000000);
+    char *response = browser_ask(site.port, "HEAD", "/live", "", NULL);
+    assert_non_null(strstr(response, "HTTP/1.1 401"));
+    free(response);
+    set_say(&site.member, say_view);
+    response = browser_ask(site.port, "HEAD", "/live", "", NULL);
+    assert_non_null(strstr(response, "HTTP/1.1 200"));
+    free(response);
+    close_site(&site);
 }
 
 static void test_nobody_is_asked_while_nobody_watches(void **state)
@@ -759,6 +779,8 @@ int main(void)
         cmocka_unit_test(test_a_playground_needs_no_node_and_shows_none),
         cmocka_unit_test(test_who_watches_sees_the_cluster_and_what_changes),
         cmocka_unit_test(test_a_member_that_says_too_much_or_nonsense_is_down_and_the_others_are_not),
+        cmocka_unit_test(
+            test_a_node_that_has_not_confirmed_its_users_opens_the_live_view_to_nobody_by_itself),
         cmocka_unit_test(test_nobody_is_asked_while_nobody_watches),
         cmocka_unit_test(test_watching_is_mostly_waiting),
         cmocka_unit_test(test_only_so_many_may_watch),

@@ -63,6 +63,8 @@ void fl__asker_release(struct fl__asker *asker)
 bool fl__asker_is_refused(const char *problem)
 {
     static const char *const answers[] = {"it says: NOAUTH", "it says: WRONGPASS", "it says: NOPERM"};
+    if (strstr(problem, "(its own data says ") != NULL) /* One of these, from a node without a quorum. */
+        return true;
     for (size_t k = 0; k < sizeof answers / sizeof answers[0]; k++) {
         if (strncmp(problem, answers[k], strlen(answers[k])) == 0)
             return true;

@@ -1,7 +1,7 @@
 /* connection.c - PING ECHO HELLO AUTH SELECT QUIT RESET: commands about the connection itself.
  *
  * HELLO's role is that of ROLE and INFO: the leader's is master. See docs/decisions/013. */
-#include "server.h"
+#include "confirm.h"
 
 #define HELLO_UNAUTHENTICATED                                                                                \
     "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> "    \
@@ -70,12 +70,11 @@ static bool log_in(struct fl__client *client, struct fl__bytes user, struct fl__
                    const char *command, struct fl__reply *reply)
 {
     int result = fl__user_log_in(client, user, password);
-    if (result == FL_EBUSY)
-        fl__error(reply, FL__CODE_LOADING, "%s has not read yet which users there are; safe to retry",
-                  client->server->name);
+    if (result == FL_OK)
+        fl__confirm_login(client);
     else if (result == FL_ENOMEM)
         fl__error(reply, FL__CODE_NO_MEMORY, "memory could not be allocated");
-    else if (result != FL_OK) {
+    else {
         if (!fl__user_is_member(client->server, user)) /* Its pass is older than this process. */
             fl__denials_add_login(client, user, command);
         fl__reply_error(reply, "WRONGPASS invalid username-password pair or user is disabled.");

@@ -171,6 +171,22 @@ static void break_server(struct fl_server *server, fl_index index)
         (unsigned long long)index);
 }
 
+void fl__users_review(struct fl_server *server)
+{
+    const struct fl__users *users = fl__store_users(server->store);
+    if (server->users_seen == users->changes)
+        return;
+    server->users_seen = users->changes;
+    for (struct fl__link *link = server->clients.next; link != &server->clients; link = link->next) {
+        struct fl__client *client = fl__container(link, struct fl__client, all);
+        if (!client->login.is_confirmed && client->subscriber == NULL) /* confirm.c checks it again. */
+            continue;
+        const struct fl__user *user = fl__user_of(client);
+        if (user == NULL || !fl__pubsub_may_stay(client, user))
+            fl__client_finish(client);
+    }
+}
+
 /* Who is connected may be affected: that is looked at once nothing is being answered. */
 static void notice_users(struct fl_server *server)
 {
@@ -224,6 +240,7 @@ void fl__dispatch_prefetch(void *context, const struct fl_io_buffer *commands, u
 void fl__dispatch_apply(void *context, const struct fl_entry *entry, struct fl_request *request)
 {
     struct fl_server *server = context;
+    fl__users_review(server); /* This entry may publish what the one before has forbidden to hear. */
     server->applied_commands += entry->data != NULL;
     if (request == NULL || request == &server->tick) {
         apply_entry(server, entry, NULL, NULL);
@@ -259,7 +276,7 @@ void fl__dispatch_answer(void *context, struct fl_request *request, int outcome)
         return;
     }
     if (request == &server->glance.request) {
-        fl__glance_answered(server);
+        fl__glance_answered(server, outcome);
         return;
     }
     struct fl__pending *p = request->owner;

@@ -111,6 +111,12 @@ static const struct fl_explanation explanations[] = {
      "Somebody called `fairlead drain`, mostly to work on the machine; or the node is being removed from the cluster.",
      "Use the address that the message names. To have a drained node take clients again: fairlead drain NAME --undo, or a "
      "restart of the node."},
+    {FL__CODE_UNCONFIRMED, "CLUSTERDOWN", "this node cannot confirm its users",
+     "The node cannot check with a majority that its users, rights and level are current, and the command depends on that. "
+     "Nothing was done. Unless the command was about keys, the connection is closed.",
+     "The node has no quorum, or is far behind its leader. If the reply names WRONGPASS, NOAUTH or NOPERM, the node's own data "
+     "does not allow the command.",
+     "Ask another node. On a node without a quorum, log in with the newest password that this node has received."},
     {FL__CODE_SUBSCRIPTIONS, "ERR", "too many subscriptions",
      "The client does not listen to this channel or pattern; what was confirmed before it holds.",
      "A name may have 64 KiB, a client 131,072 subscriptions that take 32 MiB, and all clients' buffers and "

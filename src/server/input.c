@@ -181,25 +181,6 @@ static void on_end(struct fl__client *client)
         fl__client_touch(client);
 }
 
-/* Who has shown a certificate of this cluster needs no password to be the default user: its key is worth as
- * much. If that user is off, members can still look after the cluster. */
-static void look_at_certificate(struct fl__client *client)
-{
-    const struct fl_server *server = client->server;
-    const struct fl_io_vtable *network = server->network->vtable;
-    struct fl_io_identity shown;
-    if (network->identify == NULL || !network->identify(server->network, client->stream, &shown) ||
-        shown.name[0] == '\0' || memcmp(shown.cluster_id, server->cluster_id, sizeof shown.cluster_id) != 0)
-        return;
-    if (!fl__user_default_is_on(server)) {
-        if (!shown.is_member)
-            return;
-        client->login.own = server->holder;
-    }
-    client->authenticated = true;
-    client->parser.restricted = false;
-}
-
 static void on_data(void *context, const void *data, size_t size)
 {
     struct fl__client *client = context;
@@ -213,8 +194,8 @@ static void on_data(void *context, const void *data, size_t size)
     client->progress = client->active = server->now;
     server->bytes_received += size;
     client->credit -= size < client->credit ? size : client->credit;
-    if (!client->authenticated)
-        look_at_certificate(client);
+    if (!client->authenticated) /* A certificate lifts the parser's limits for anonymous clients. */
+        fl__user_check_proof(client);
     if (!client->closing)
         take_bytes(client, data, size);
     /* Its last answer says that this node goes away, and nothing of it is on its way when it is closed. */
@@ -270,6 +251,7 @@ static struct fl__client *create_client(struct fl_server *server, struct fl_io_s
     fl__link_init(&client->resume);
     fl__link_init(&client->tick);
     fl__link_init(&client->crowd);
+    fl__link_init(&client->login.waiting);
     client->server = server;
     client->stream = stream;
     client->id = ++server->next_client_id;

@@ -8,8 +8,8 @@
  * Three things drive it besides clients and the node: the flush hook, which sends what a batch of events has
  * gathered; the kick, which does what the node's answers made possible; and the round, ten times a second,
  * for everything that has a time limit. */
+#include "confirm.h"
 #include "hash_seed.h"
-#include "server.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -70,6 +70,7 @@ static void on_kick(struct fl_io_op *op)
     server->kick_is_set = false;
     server->work = 0;
     server->now = server->io->vtable->now(server->io);
+    fl__confirm_kick(server);
     resume_all(server);
     if (server->tick_is_wanted)
         fl__dispatch_tick(server);
@@ -145,10 +146,8 @@ static void on_round(struct fl_io_op *op)
     fl__dispatch_round(server);
     fl__pause_round(server);
     fl__turn_round(server);
-    const bool had_loaded = server->has_loaded;
     fl__loading_look(server);
-    if (!had_loaded) /* Logins and new commands may wait for that. */
-        fl__client_resume_stalled(server);
+    fl__confirm_round(server);
     maybe_tick(server);
     if (server->node != NULL)
         fl__sentinel_round(server);
@@ -336,6 +335,7 @@ static struct fl_server *create(struct fl_io *io, const struct fl_server_options
     fl__link_init(&server->ticking);
     fl__link_init(&server->crowded);
     fl__link_init(&server->slow);
+    fl__link_init(&server->confirmations.clients);
     copy_options(server, options);
     make_run_id(server);
     server->scratch = malloc(FL__CREDIT);
@@ -380,6 +380,7 @@ static void free_server(struct fl_server *server)
     fl__setting_release(server);
     fl__history_destroy(server->history);
     fl__slowlog_release(server);
+    fl__log_users_release(server);
     fl__denials_release(&server->denials);
     fl__user_destroy(server->member);
     fl__user_destroy(server->holder);
@@ -669,7 +670,8 @@ static void leave(struct fl_server *server)
         finish_refused(server);
     bool is_needed = may_be_needed(server, &status, now);
     bool hands_over = others.can_lead && fl_node_transfer(server->node, NULL) == FL_OK;
-    bool has_left = now >= server->leave_until || (!hands_over && !is_needed && status.pending == 0);
+    bool is_idle = status.pending <= server->glance.is_open; /* No outcome depends on a glance. */
+    bool has_left = now >= server->leave_until || (!hands_over && !is_needed && is_idle);
     if (has_left && (now >= server->leave_until + SPEAK_US || !waits_for_client(server, now))) {
         fl_node_close(server->node, on_node_closed, server);
         return;

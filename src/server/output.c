@@ -216,6 +216,7 @@ static void release_memory(struct fl__client *client)
     struct fl_server *server = client->server;
     server->clients_memory -= client->memory;
     fl__link_remove(&client->all);
+    fl__link_remove(&client->login.waiting);
     fl__parser_release(&client->parser);
     fl__reply_release(&client->out);
     free(client->query);

@@ -73,6 +73,7 @@ struct fl__overview {
     bool web_has_https;
     bool has_file_password; /* The default user has the password of this node's file, if it has one. */
     uint32_t clients_left;  /* Of a drained node: those who are still to be sent away. */
+    char behind[96];        /* Why node.ready is false although the node had caught up; else empty. */
     char loading[96];       /* What it does before it can serve; empty: it is ready to. */
     char listen[FL_ADDRESS_MAX], peer[FL_ADDRESS_MAX], web[FL_ADDRESS_MAX], version[64];
     struct fl__rate writes, reads; /* Of the last second that is over; history.c knows them. */

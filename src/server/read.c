@@ -178,6 +178,8 @@ static void begin_glance(struct fl_server *server)
 {
     struct fl__glance *glance = &server->glance;
     glance->begun++;
+    if (glance->waits_since == 0)
+        glance->waits_since = server->now;
     glance->is_open =
         fl__server_obstacle(server) == FL_OK && fl_node_read(server->node, &glance->request) == FL_OK;
     if (!glance->is_open)
@@ -193,11 +195,16 @@ uint64_t fl__glance_ask(struct fl_server *server)
     return glance->wanted;
 }
 
-void fl__glance_answered(struct fl_server *server)
+void fl__glance_answered(struct fl_server *server, int outcome)
 {
-    server->glance.is_open = false;
-    server->glance.done = server->glance.begun;
-    fl__client_resume_stalled(server);
+    struct fl__glance *glance = &server->glance;
+    glance->is_open = false;
+    glance->done = glance->begun;
+    if (outcome == FL_OK && !server->broken) {
+        glance->passed = glance->begun;
+        glance->passed_at = server->now;
+        glance->waits_since = 0;
+    }
     fl__server_kick(server);
 }
 

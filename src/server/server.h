@@ -50,7 +50,7 @@
  *     kept.c         what values of settings look like
  *     setting.c      CONFIG GET and SET; settings.inc: the settings, a row each
  *     rewrite.c      CONFIG REWRITE
- *     users.c        ACL LOG and its like; what a change of users means for the clients that are there
+ *     users.c        ACL LOG and its like
  *     cluster.c      CLUSTER: the members as one shard of a Redis cluster
  *     sentinel.c     SENTINEL: each member watches who leads, and tells
  *     info.c latency.c function.c  INFO, LATENCY, FUNCTION
@@ -61,7 +61,7 @@
  *   Calls as they come.
  *     table.c        the command table, one row each; rows_*.inc: its rows
  *     docs.c         COMMAND and its subcommands, HELP: the table told to clients
- *     once.c session.c  ONCE; what a parsed call may do now: authentication, transactions' queues, order
+ *     once.c log_users.c confirm.c session.c  ONCE; what a parsed call may do now: logins, queues, order
  *     connection.c   PING ECHO HELLO AUTH SELECT QUIT RESET
  *     input.c        connections as they come, and their bytes in
  *     life.c         opening, closing, the timers
@@ -121,6 +121,7 @@ enum fl__code {
     FL__CODE_IO = 3015,
     FL__CODE_LOADING = 3016,
     FL__CODE_DRAINED = 3017,
+    FL__CODE_UNCONFIRMED = 3018,
     FL__CODE_SUBSCRIPTIONS = 3020,
     FL__CODE_NOT_HERE = 3030,
     FL__CODE_TOKEN_USED = 3040,
@@ -389,12 +390,12 @@ struct fl_server {
     bool pause_is_all;
 
     uint64_t command_count, applied_commands, bytes_received, bytes_sent;
+    struct fl__confirmations confirmations;
     struct fl__denials denials; /* users.c's. */
     struct fl__user *member;    /* FL__USER_MEMBER; NULL: members have nothing to show here. */
     struct fl__user *holder;    /* Of a member's certificate. */
     struct fl__glance glance;   /* read.c's. */
-    uint64_t users_seen;        /* struct fl__users' changes, as of the last look at who is connected; */
-    bool knows_users;           /* has_loaded, as of then. */
+    uint64_t users_seen;        /* struct fl__users' changes, as of the last look at who is connected. */
     uint64_t *calls;            /* By row of the table. */
     struct fl__usage *usage;    /* Likewise. */
     struct fl__errors errors;
@@ -663,7 +664,7 @@ void fl__read_retry(
     struct fl__client *client); /* It waited for the log's clock for a round: goes on, or ends. */
 
 uint64_t fl__glance_ask(struct fl_server *server); /* The number of the next one. */
-void fl__glance_answered(struct fl_server *server);
+void fl__glance_answered(struct fl_server *server, int outcome);
 void fl__glance_go_on(struct fl_server *server); /* Begins the next one, if somebody waits for it. */
 
 void fl__dispatch_write(struct fl__client *client, const struct fl__command *command,

@@ -23,7 +23,7 @@
  *
  * A call that may not start stalls its client: it is asked again when something was answered. So does a call
  * that CLIENT PAUSE holds back, until the pause ends, and a write for which the node has no room. */
-#include "server.h"
+#include "confirm.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -43,8 +43,9 @@ void fl__session_reset(struct fl__client *client)
         client->anonymous_since = client->server->now;
     fl__user_log_out(client);
     client->login.sender.database = 0;
-    client->authenticated = !fl__user_needs_login(client->server);
-    client->parser.restricted = !client->authenticated;
+    client->parser.restricted = true;
+    fl__user_check_proof(client);
+    fl__confirm_login(client);
     client->reply_off = client->reply_skip = client->reply_skip_next = false;
     client->no_evict = client->no_touch = client->readonly = false;
     free(client->name);
@@ -119,7 +120,20 @@ static void complain(struct fl__client *client, const struct fl__bytes *args, ui
             prefix, command->name);
 }
 
-static bool refuse_call(struct fl__client *client, const struct fl__bytes *args, uint32_t arg_count)
+/* A node that loads or is drained says that, whoever asks. */
+static void complain_unconfirmed(struct fl__client *client, const struct fl__bytes *args, uint32_t arg_count)
+{
+    const struct fl__command *command = fl__command_find(&fl__commands, args, arg_count, NULL);
+    if (!fl__loading_allows(client->server, command))
+        complain_loading(client);
+    else if (!fl__drain_allows(client, command))
+        fl__drain_complain(client);
+    else
+        fl__confirm_complain(client, command, args, arg_count);
+}
+
+static bool refuse_call(struct fl__client *client, const struct fl__bytes *args, uint32_t arg_count,
+                        bool is_unconfirmed)
 {
     if (client->depth > 0)
         return false;
@@ -132,7 +146,10 @@ static bool refuse_call(struct fl__client *client, const struct fl__bytes *args,
     const struct fl__command *named = fl__command_named(&fl__commands, args[0]);
     uint8_t marks = named != NULL ? named->marks : 0;
     bool is_exec = client->authenticated && (marks & FL__RUNS_QUEUE);
-    complain(client, args, arg_count, is_exec);
+    if (is_unconfirmed)
+        complain_unconfirmed(client, args, arg_count);
+    else
+        complain(client, args, arg_count, is_exec);
     fl__stats_refused(client->server, named, fl__reply_since(&client->out, before));
     if (is_silent(client))
         client->out.size = before;
@@ -142,6 +159,8 @@ static bool refuse_call(struct fl__client *client, const struct fl__bytes *args,
         fl__transaction_abort(client);
     if (arg_count > 1 && (marks & FL__NOTES_KEYS))
         fl__watch_failed(client);
+    if (client->login.proof.is_revoked) /* Its AUTH was answered with OK: it logs in anew elsewhere. */
+        fl__client_finish(client);
     after_reply(client);
     return true;
 }
@@ -262,20 +281,11 @@ static void refuse_early(struct fl__client *client, const struct fl__command *co
     fl__transaction_abort(client);
 }
 
-/* The level that a call needs. */
-static uint32_t level_of(const struct fl__command *command, const struct fl__bytes *args)
-{
-    uint32_t database = 0;
-    const bool selects =
-        command->store == fl__database_select && fl__database_read(args[1], &database) == NULL;
-    return selects && database > 0 ? FL__BASES_LEVEL : command->level;
-}
-
 static bool start(struct fl__client *client, const struct fl__command *command, const struct fl__bytes *args,
                   uint32_t arg_count)
 {
-    if (!fl__server_has_level(client->server, level_of(command, args)))
-        return !fl__loading_is_new(client->server) && run_now(client, refuse_early, command, args, arg_count);
+    if (!fl__server_has_level(client->server, fl__call_level(command, args)))
+        return run_now(client, refuse_early, command, args, arg_count);
     if (fl__role_redirects(client, command, args, arg_count))
         return run_now(client, fl__role_redirect, command, args, arg_count);
     if (client->multi != NULL && command->class != FL__CLASS_TRANSACTION)
@@ -357,7 +367,7 @@ static bool start_change(struct fl__client *client, const struct fl__command *co
     return is_started;
 }
 
-bool fl__session_call(struct fl__client *client, const struct fl__bytes *args, uint32_t arg_count)
+static bool try_call(struct fl__client *client, const struct fl__bytes *args, uint32_t arg_count)
 {
     struct fl_server *server = client->server;
     if (client->depth >= FL__PIPELINE_MAX || (client->depth > 0 && server->pending_count >= FL__PENDING_MAX))
@@ -365,11 +375,15 @@ bool fl__session_call(struct fl__client *client, const struct fl__bytes *args, u
     const struct fl__command *command = fl__command_find(&fl__commands, args, arg_count, NULL);
     const struct fl__command *once = fl__once_open(client, command, &args, &arg_count);
     command = once != NULL ? once : command;
-    bool may_run = command != NULL && (client->authenticated || (command->flags & FL__NO_AUTH)) &&
+    const enum fl__confirmation confirmation =
+        command != NULL ? fl__confirm_call(client, command, args, arg_count) : FL__CONFIRM_PROCEED;
+    if (confirmation == FL__CONFIRM_WAIT)
+        return false;
+    const bool is_unconfirmed = confirmation == FL__CONFIRM_FAILED;
+    bool may_run = command != NULL && !is_unconfirmed &&
+                   (client->authenticated || (command->flags & FL__NO_AUTH)) &&
                    fl__user_allows(client, command, args, arg_count) && fl__pubsub_allows(client, command) &&
                    fl__loading_allows(server, command) && fl__drain_allows(client, command);
-    if (command != NULL && fl__users_hold(client, command, args, arg_count))
-        return false;
     if (may_run && (fl__places_hold(client, command) || fl__pause_holds(client, command)))
         return false;
     if (may_run)
@@ -378,7 +392,8 @@ bool fl__session_call(struct fl__client *client, const struct fl__bytes *args, u
     typedef bool start_fn(struct fl__client *, const struct fl__command *, const struct fl__bytes *,
                           uint32_t);
     start_fn *begin = may_run && fl__user_is_changed_by(command) ? start_change : start;
-    if (may_run ? !begin(client, command, args, arg_count) : !refuse_call(client, args, arg_count))
+    if (may_run ? !begin(client, command, args, arg_count)
+                : !refuse_call(client, args, arg_count, is_unconfirmed))
         return false;
     fl__client_leave_line(client); /* A write that waited for room may have been refused meanwhile. */
     if (may_run && !client->is_rejected)
@@ -386,4 +401,11 @@ bool fl__session_call(struct fl__client *client, const struct fl__bytes *args, u
     client->reply_skip = client->reply_skip_next;
     client->reply_skip_next = false;
     return true;
+}
+
+bool fl__session_call(struct fl__client *client, const struct fl__bytes *args, uint32_t arg_count)
+{
+    const bool is_started = try_call(client, args, arg_count);
+    fl__confirm_call_end(client, is_started);
+    return is_started;
 }

@@ -9,9 +9,26 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define READ_LATE_US 1000000u /* A node whose reads wait longer, and longer than an election, is not ready. */
+
 static void copy_text(char *out, size_t out_size, const char *text)
 {
     snprintf(out, out_size, "%s", text);
+}
+
+/* A node that has caught up once may fall behind under the same leader, or be cut off and not know it yet.
+ * Its read barriers show that: see fl__confirm_round(). */
+static void check_readiness(const struct fl_server *server, struct fl__overview *out)
+{
+    const struct fl_node_job *get = fl__job_find(&out->node, FL_JOB_GET);
+    const fl_time_us election_us = server->options.node.election_timeout_us;
+    const fl_time_us waited_us =
+        server->glance.waits_since != 0 ? server->now - server->glance.waits_since : 0;
+    if ((get != NULL && get->index > out->node.applied) || fl__job_find(&out->node, FL_JOB_LOAD) != NULL)
+        snprintf(out->behind, sizeof out->behind, "it installs a snapshot");
+    else if (out->node.ready && waited_us > (election_us > READ_LATE_US ? election_us : READ_LATE_US))
+        snprintf(out->behind, sizeof out->behind, "a read has waited for %" PRIu64 " ms", waited_us / 1000);
+    out->node.ready = out->node.ready && out->behind[0] == '\0';
 }
 
 void fl__overview_take(struct fl_server *server, struct fl__overview *out)
@@ -52,6 +69,7 @@ void fl__overview_take(struct fl_server *server, struct fl__overview *out)
     out->clients_left = server->clients_left;
     out->users = fl__store_users(server->store)->count;
     out->has_file_password = fl__store_users(server->store)->plain->has_file_password;
+    check_readiness(server, out);
     if (server->is_loading)
         fl__loading_say(server, out->loading, sizeof out->loading);
     if (server->node == NULL) /* So that people see whose it is. */

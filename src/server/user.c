@@ -11,9 +11,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+static const struct fl__users *present_users(const struct fl_server *server)
+{
+    const struct fl__users *users = server->confirmations.users;
+    return users != NULL ? users : fl__store_users(server->store);
+}
+
 static const struct fl__user *default_user(const struct fl_server *server)
 {
-    return fl__store_users(server->store)->plain;
+    return present_users(server)->plain;
 }
 
 /* ------------------------------------------------------------------------------------------------ members */
@@ -60,8 +66,7 @@ bool fl__user_is_member(const struct fl_server *server, struct fl__bytes name)
 
 static const struct fl__user *user_named(const struct fl_server *server, struct fl__bytes name)
 {
-    return fl__user_is_member(server, name) ? server->member
-                                            : fl__users_find(fl__store_users(server->store), name);
+    return fl__user_is_member(server, name) ? server->member : fl__users_find(present_users(server), name);
 }
 
 /* ----------------------------------------------------------------------------------------------- a client */
@@ -71,6 +76,8 @@ const struct fl__user *fl__user_of(struct fl__client *client)
     struct fl__login *login = &client->login;
     if (login->own != NULL)
         return login->own;
+    if (client->server->confirmations.users != NULL)
+        return fl__users_of(client->server->confirmations.users, &login->sender);
     const struct fl__users *users = fl__store_users(client->server->store);
     if (login->changes != users->changes) {
         login->user = fl__users_of(users, &login->sender);
@@ -95,14 +102,9 @@ bool fl__user_has_password(const struct fl_server *server)
     return user->has_file_password ? server->password_size > 0 : !user->needs_no_password;
 }
 
-bool fl__user_default_is_on(const struct fl_server *server)
+static bool needs_login(const struct fl_server *server)
 {
-    return default_user(server)->is_on;
-}
-
-bool fl__user_needs_login(const struct fl_server *server)
-{
-    return fl__user_has_password(server) || !fl__user_default_is_on(server);
+    return fl__user_has_password(server) || !default_user(server)->is_on;
 }
 
 /* In constant time for a given length of what was tried, so that the time tells nothing about the
@@ -117,49 +119,94 @@ static bool is_file_password(const struct fl_server *server, struct fl__bytes tr
 }
 
 /* Likewise. */
-static bool is_password(const struct fl__user *user, struct fl__bytes tried)
+static bool is_password(const struct fl__user *user, const char hash[FL__SHA256_TEXT_SIZE])
 {
-    char hash[FL__SHA256_TEXT_SIZE], mark;
+    char mark;
     size_t at = 0;
     struct fl__bytes known;
     bool is_one = false;
-    fl__sha256_text(tried, hash);
     while (fl__texts_next(&user->passwords, &at, &mark, &known)) {
         unsigned char difference = 0;
-        for (size_t k = 0; k < sizeof hash; k++)
+        for (size_t k = 0; k < FL__SHA256_TEXT_SIZE; k++)
             difference |= (unsigned char)(hash[k] ^ known.data[k]);
         is_one |= difference == 0;
     }
     return is_one;
 }
 
-static bool fits(const struct fl_server *server, const struct fl__user *user, struct fl__bytes password)
+static struct fl__proof make_proof(const struct fl_server *server, struct fl__bytes password)
 {
-    if (user == NULL || !user->is_on)
+    struct fl__proof proof = {.has_password = true,
+                              .fits_file = server->password_size == 0 || is_file_password(server, password)};
+    fl__sha256_text(password, proof.hash);
+    return proof;
+}
+
+static bool fits(const struct fl__user *user, const struct fl__proof *proof)
+{
+    if (user == NULL || !user->is_on || proof->is_revoked)
         return false;
     if (user->has_file_password)
-        return server->password_size == 0 || is_file_password(server, password);
-    return user->needs_no_password || is_password(user, password);
+        return proof->fits_file;
+    return user->needs_no_password || (proof->has_password && is_password(user, proof->hash));
 }
 
 bool fl__user_fits(const struct fl_server *server, struct fl__bytes name, struct fl__bytes password)
 {
-    return fits(server, user_named(server, name), password);
+    const struct fl__proof proof = make_proof(server, password);
+    return fits(user_named(server, name), &proof);
+}
+
+/* A certificate of this cluster stands for the password of the default user: its key is worth as much. If
+ * that user is off, members can still look after the cluster. */
+static bool accept_certificate(struct fl__client *client)
+{
+    const struct fl_server *server = client->server;
+    const struct fl_io_vtable *network = server->network->vtable;
+    struct fl_io_identity shown;
+    if (network->identify == NULL || !network->identify(server->network, client->stream, &shown) ||
+        shown.name[0] == '\0' || memcmp(shown.cluster_id, server->cluster_id, sizeof shown.cluster_id) != 0)
+        return false;
+    if (default_user(server)->is_on)
+        return true;
+    client->login.own = shown.is_member ? server->holder : NULL;
+    return shown.is_member;
+}
+
+void fl__user_check_proof(struct fl__client *client)
+{
+    const struct fl_server *server = client->server;
+    struct fl__login *login = &client->login;
+    login->own = NULL;
+    login->changes = 0;
+    if (login->proof.has_password) {
+        const struct fl__user *user = user_named(server, login->sender.name);
+        client->authenticated = fits(user, &login->proof);
+        login->sender.born = user != NULL ? user->born : login->sender.born;
+        login->own = user == server->member ? user : NULL;
+    } else {
+        login->proof.fits_file |= server->password_size == 0;
+        client->authenticated = fits(default_user(server), &login->proof) || accept_certificate(client);
+    }
+    client->parser.restricted &= !client->authenticated;
 }
 
 void fl__user_log_out(struct fl__client *client)
 {
-    free((char *)(uintptr_t)client->login.sender.name.data);
-    client->login =
-        (struct fl__login){.glance = client->login.glance, .sender.database = client->login.sender.database};
+    struct fl__login *login = &client->login;
+    free((char *)(uintptr_t)login->sender.name.data);
+    login->sender = (struct fl__sender){.database = login->sender.database};
+    login->proof = (struct fl__proof){0};
+    login->user = login->own = NULL;
+    login->changes = 0;
+    login->is_confirmed = false;
 }
 
 int fl__user_log_in(struct fl__client *client, struct fl__bytes name, struct fl__bytes password)
 {
-    const struct fl_server *server = client->server;
-    const struct fl__user *user = user_named(server, name);
-    if (!fits(server, user, password))
-        return user == NULL && !server->has_loaded ? FL_EBUSY : FL_EREFUSED;
+    const struct fl__proof proof = make_proof(client->server, password);
+    if (!fits(user_named(client->server, name), &proof))
+        return FL_EREFUSED;
     char *copy = malloc(name.size + 1);
     if (copy == NULL)
         return FL_ENOMEM;
@@ -167,10 +214,8 @@ int fl__user_log_in(struct fl__client *client, struct fl__bytes name, struct fl_
         memcpy(copy, name.data, name.size);
     fl__user_log_out(client);
     client->login.sender.name = (struct fl__bytes){copy, name.size};
-    client->login.sender.born = user->born;
-    client->login.own = user == server->member ? user : NULL;
-    client->authenticated = true;
-    client->parser.restricted = false;
+    client->login.proof = proof;
+    fl__user_check_proof(client);
     return FL_OK;
 }
 
@@ -191,7 +236,7 @@ bool fl__user_all_may_look(const struct fl_server *server)
     const struct fl__bytes look[] = {fl__bytes_of("fairlead"), fl__bytes_of("view")};
     const struct fl__command *command = fl__command_find(&fl__commands, look, 2, NULL);
     uint32_t arg;
-    return !fl__user_needs_login(server) && command != NULL &&
+    return !needs_login(server) && command != NULL &&
            fl__user_check(default_user(server), &fl__commands, command, look, 2, &arg) == FL__ALLOWED;
 }
 
@@ -207,6 +252,14 @@ bool fl__user_may_change(const struct fl_server *server)
         return true;
     fl_node_status(server->node, &status);
     return status.level >= FL__ACL_LEVEL;
+}
+
+uint32_t fl__call_level(const struct fl__command *command, const struct fl__bytes *args)
+{
+    uint32_t database = 0;
+    const bool selects =
+        command->store == fl__database_select && fl__database_read(args[1], &database) == NULL;
+    return selects && database > 0 ? FL__BASES_LEVEL : command->level;
 }
 
 bool fl__user_allows(struct fl__client *client, const struct fl__command *command,

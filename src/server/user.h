@@ -6,13 +6,31 @@ struct fl__client;
 
 /* ------------------------------------------------------------------------------------------------- user.c */
 
+/* What a client has shown to log in. It is kept so that a provisional login can be checked again. */
+struct fl__proof {
+    bool has_password; /* By AUTH or HELLO. Otherwise a certificate counts, or that no password is needed. */
+    bool fits_file;    /* The password file of this node accepted it. */
+    bool is_revoked;   /* The password did not fit the confirmed users. */
+    char hash[FL__SHA256_TEXT_SIZE];
+};
+
 /* Which user a client is. It says nothing of whether the client has authenticated. */
 struct fl__login {
     struct fl__sender sender;    /* Its name is from malloc. */
     const struct fl__user *user; /* As of `changes` of the store's users; NULL: it was deleted. */
     uint64_t changes;
-    uint64_t glance;            /* The one that a refusal waits for; 0: none. */
     const struct fl__user *own; /* It is one of this node's own, who are in no list; NULL: it is not. */
+    struct fl__proof proof;
+
+    /* confirm.c's: */
+    bool is_confirmed;       /* The proof fitted users that were current. */
+    uint64_t glance;         /* The one that will confirm it; 0: none. */
+    struct fl__link waiting; /* In fl__confirmations.clients. */
+    struct {
+        uint64_t glance;  /* The one that the stalled call waits for; 0: none. */
+        fl_time_us since; /* 0: no call waits. */
+    } call;
+    fl_time_us timed_out_at; /* When a call last waited in vain. */
 };
 
 /* The node is asked for a moment at which it has applied what was acknowledged before. Glances are numbered,
@@ -21,6 +39,26 @@ struct fl__glance {
     struct fl_request request;
     bool is_open;
     uint64_t begun, done, wanted;
+    uint64_t passed;        /* The last one that did not fail, */
+    fl_time_us passed_at;   /* and when it ended. */
+    fl_time_us waits_since; /* When the first one after that began; 0: none has. */
+};
+
+/* log_users.c's. */
+struct fl__log_users {
+    struct fl__store *store; /* Has the users as of the entry before `next`, and no keys. NULL: none. */
+    fl_index next;
+    uint64_t truncated; /* fl_node_status.truncated_entries when the reading began. */
+    bool is_reading, has_failed;
+};
+
+/* confirm.c's. */
+struct fl__confirmations {
+    struct fl__link clients; /* Those with a provisional login, or a call that waits for a glance. */
+    uint64_t passed;         /* fl__glance.passed, as of the last look at them. */
+    /* The users that judge the call being started, on a node without a quorum. NULL: the applied ones. */
+    const struct fl__users *users;
+    struct fl__log_users log;
 };
 
 /* Members log in at each other as a user that is in no list, because its name has a space; the password is
@@ -40,16 +78,15 @@ bool fl__user_all_may_look(const struct fl_server *server);
 /* The client's user, as far as this node has applied the log; NULL: it was deleted. */
 const struct fl__user *fl__user_of(struct fl__client *client);
 struct fl__bytes fl__user_name(const struct fl__client *client);
-/* Whether clients that come are the default user without a word. */
-bool fl__user_needs_login(const struct fl_server *server);
-bool fl__user_default_is_on(const struct fl_server *server);
 /* Whether the default user has a password; by the password file or by ACL SETUSER. */
 bool fl__user_has_password(const struct fl_server *server);
-/* FL_OK; FL_EREFUSED; FL_ENOMEM; FL_EBUSY: the node does not know all users yet. */
+/* FL_OK; FL_EREFUSED; FL_ENOMEM. */
 FL_MUST_USE int fl__user_log_in(struct fl__client *client, struct fl__bytes name, struct fl__bytes password);
 /* Whether that would do. */
 bool fl__user_fits(const struct fl_server *server, struct fl__bytes name, struct fl__bytes password);
 void fl__user_log_out(struct fl__client *client); /* It is the default user again. */
+/* Sets client->authenticated, and which user the client is, by its proof and the present users. */
+void fl__user_check_proof(struct fl__client *client);
 /* Whether a call may be made. Its entry, or a read's moment, decides: this is what can be told now. */
 bool fl__user_allows(struct fl__client *client, const struct fl__command *command,
                      const struct fl__bytes *args, uint32_t arg_count);
@@ -62,6 +99,14 @@ bool fl__user_may_change(const struct fl_server *server);       /* The log has t
 /* Tells the store what the password file says now, for ACL LIST; and forgets whom clients were in another
  * store. */
 void fl__user_tell_password(struct fl_server *server);
+
+/* The level that a call needs; 0: any. */
+uint32_t fl__call_level(const struct fl__command *command, const struct fl__bytes *args);
+
+/* ---------------------------------------------------------------------------------------------- confirm.c */
+
+/* Whether read barriers pass in time on this node. The other functions of that file are in confirm.h. */
+bool fl__confirm_is_recent(const struct fl_server *server);
 
 /* ---------------------------------------------------------------------------------------------- script.c */
 
@@ -83,10 +128,9 @@ void fl__denials_release(struct fl__denials *denials);
 void fl__denials_add_call(struct fl__client *client, const struct fl__command *command,
                           const struct fl__bytes *args, uint32_t arg_count);
 void fl__denials_add_login(struct fl__client *client, struct fl__bytes user, const char *command);
-/* Whether a call has to wait: it would be refused, and this node may not know the newest rights and passwords
- * yet. */
-bool fl__users_hold(struct fl__client *client, const struct fl__command *command,
-                    const struct fl__bytes *args, uint32_t arg_count);
+
+/* --------------------------------------------------------------------------------------------- dispatch.c */
+
 /* Sends those away whose user is gone, or may not hear any more what they listen to. */
 void fl__users_review(struct fl_server *server);
 

@@ -1,6 +1,5 @@
-/* users.c - ACL WHOAMI, CAT, GENPASS and LOG: what concerns this node or its client; and what a change of
- * users means for the clients that are there. The commands about the users themselves are the keyspace's
- * (src/keyspace/acl_command.c).
+/* users.c - ACL WHOAMI, CAT, GENPASS and LOG: what concerns this node or its client. The commands about the
+ * users themselves are the keyspace's (src/keyspace/acl_command.c).
  *
  * ACL LOG has the calls that this node refused when they came. One that was refused in the log, because its
  * user had just lost the right, is not in there: its client was told. */
@@ -264,94 +263,4 @@ void fl__local_acl_genpass(struct fl__client *client, struct fl__reply *reply, c
     for (size_t k = 0; k < size; k++)
         text[k] = "0123456789abcdef"[random[k / 2] >> (k % 2 ? 0 : 4) & 15];
     fl__reply_bulk(reply, (struct fl__bytes){text, size});
-}
-
-/* ----------------------------------------------------------------------------------- before it is refused */
-
-/* Whether somebody is not let in, by what this node knows. While there were never any users but the default
- * one, the password file has the last word on that one: who tries passwords makes no work for the cluster. */
-static bool is_refused(const struct fl_server *server, struct fl__bytes name, struct fl__bytes password)
-{
-    bool is_plain = fl__users_are_untouched(fl__store_users(server->store)) &&
-                    fl__bytes_equal(name, fl__bytes_of(FL__ACL_DEFAULT));
-    return !is_plain && !fl__user_is_member(server, name) && !fl__user_fits(server, name, password);
-}
-
-/* The same of a call that logs somebody in. */
-static bool is_wrong_login(const struct fl_server *server, const struct fl__command *command,
-                           const struct fl__bytes *args, uint32_t arg_count)
-{
-    if (!(command->flags & FL__NO_AUTH))
-        return false;
-    if (strcmp(command->name, "auth") == 0 && (arg_count == 2 || arg_count == 3))
-        return is_refused(server, arg_count == 3 ? args[1] : fl__bytes_of(FL__ACL_DEFAULT),
-                          args[arg_count - 1]);
-    for (uint32_t k = 2; strcmp(command->name, "hello") == 0 && k + 2 < arg_count; k++) {
-        if (fl__bytes_is(args[k], "auth"))
-            return is_refused(server, args[k + 1], args[k + 2]);
-    }
-    return false;
-}
-
-/* Whether it would show data, or change settings, for a default user who may have lost that right. */
-static bool comes_early(const struct fl__client *client, const struct fl__command *command)
-{
-    const struct fl__login *login = &client->login;
-    return fl__loading_is_new(client->server) && client->authenticated && login->own == NULL &&
-           login->sender.born == 0 && (command->flags & FL__ADMIN) &&
-           (command->marks & (FL__NEEDS_LOG | FL__NAMES_SECRETS));
-}
-
-/* A node that has just started waits a little, until it knows what is committed; and each for a moment as a
- * read has it. So nobody is refused who was given the right before, through another node. */
-bool fl__users_hold(struct fl__client *client, const struct fl__command *command,
-                    const struct fl__bytes *args, uint32_t arg_count)
-{
-    struct fl_server *server = client->server;
-    bool may_call = client->authenticated || (command->flags & FL__NO_AUTH);
-    if (client->depth > 0) /* It is not refused before what is on its way. */
-        return false;
-    if (comes_early(client, command))
-        return true;
-    if (!may_call || (fl__user_allows(client, command, args, arg_count) &&
-                      !is_wrong_login(server, command, args, arg_count))) {
-        client->login.glance = 0;
-        return false;
-    }
-    if (fl__loading_is_new(server))
-        return true;
-    if (server->options.reads == FL_READS_STALE || fl__server_obstacle(server) != FL_OK ||
-        !fl__user_may_change(server))
-        return false;
-    if (client->login.glance == 0)
-        client->login.glance = fl__glance_ask(server);
-    if (server->glance.done < client->login.glance)
-        return true;
-    client->login.glance = 0;
-    return false;
-}
-
-/* ----------------------------------------------------------------------------------------------- a change */
-
-/* Whether a client came in while the node did not know yet that this is not enough. */
-static bool came_early(struct fl_server *server, const struct fl__client *client, const struct fl__user *user)
-{
-    bool is_default = client->authenticated && client->login.own == NULL && client->login.sender.born == 0;
-    return is_default && !server->knows_users && !(user->is_on && user->has_file_password);
-}
-
-void fl__users_review(struct fl_server *server)
-{
-    const struct fl__users *users = fl__store_users(server->store);
-    if (server->users_seen == users->changes && server->knows_users == server->has_loaded)
-        return;
-    server->users_seen = users->changes;
-    for (struct fl__link *link = server->clients.next; link != &server->clients; link = link->next) {
-        struct fl__client *client = fl__container(link, struct fl__client, all);
-        const struct fl__user *user = fl__user_of(client);
-        if (user == NULL || !fl__pubsub_may_stay(client, user) ||
-            (server->has_loaded && came_early(server, client, user)))
-            fl__client_finish(client);
-    }
-    server->knows_users = server->has_loaded;
 }

@@ -261,8 +261,10 @@ static bool is_private(const struct fl_web *web, const char *path)
 static enum MHD_Result answer_private(struct fl_web *web, struct MHD_Connection *connection, const char *path,
                                       bool is_head, struct fl__state **state, struct fl__page *page)
 {
-    const struct fl__visiting visiting = {
-        .published = web->published, .poller = web->poller, .connection = connection};
+    const struct fl__visiting visiting = {.wants_data = strcmp(path, "/live") == 0,
+                                          .published = web->published,
+                                          .poller = web->poller,
+                                          .connection = connection};
     uint64_t rights;
     if (strcmp(path, "/live") == 0 && fl__origin_is_foreign(connection)) {
         fl__page_say(page, MHD_HTTP_FORBIDDEN,

@@ -6,7 +6,8 @@
  * ones take as long, and stand in ACL LOG with the visitor's address as the name of the connection; and who
  * may not use that command does not see its answers here either.
  *
- * Where everybody is the default user without a password, and that one may look, nobody is asked. */
+ * Where everybody is the default user without a password, and that one may look, nobody is asked; unless
+ * the node cannot tell that this is still so. Then the Redis port is asked without a login. */
 #include "web.h"
 
 #include <microhttpd.h>
@@ -116,6 +117,8 @@ static bool begins_with(const char *text, const char *word)
 
 bool fl__login_is_refused(const char *text)
 {
+    if (strstr(text, "(its own data says ") != NULL) /* One of these words, from a node without a quorum. */
+        return true;
     return begins_with(text, "WRONGPASS") || begins_with(text, "NOAUTH") || begins_with(text, "NOPERM");
 }
 
@@ -138,7 +141,6 @@ static void ask(struct visit *visit, struct fl__poller *poller)
 {
     static const char *const words[] = {"FAIRLEAD", "VIEW", "COUNT", "1"};
     memcpy(visit->errand.words, words, sizeof words);
-    visit->errand.claim = &visit->claim;
     visit->errand.done = on_done;
     MHD_suspend_connection(visit->connection);
     if (fl__poller_run(poller, &visit->errand))
@@ -172,17 +174,20 @@ enum fl__admission fl__login_admit(const struct fl__visiting *visiting, struct f
     }
     struct fl__publication *latest = fl__published_take(visiting->published);
     bool is_open = latest != NULL && latest->all_may_look;
+    const bool is_certain = is_open && (latest->is_confirmed || !visiting->wants_data);
     *rights = latest != NULL ? latest->rights : 0;
     page->text.failed = latest == NULL;
     free(latest);
-    if (is_open || page->text.failed)
-        return is_open ? FL__ADMITTED : FL__NOT_ADMITTED;
+    if (is_certain || page->text.failed)
+        return is_certain ? FL__ADMITTED : FL__NOT_ADMITTED;
     visit = calloc(1, sizeof *visit);
     page->text.failed = visit == NULL;
     if (visit == NULL)
         return FL__NOT_ADMITTED;
     *visit = (struct visit){.state.release = release, .connection = visiting->connection, .rights = *rights};
-    if (fl__claim_read(visit->connection, &visit->claim) != FL__CLAIMED) {
+    const bool has_claim = fl__claim_read(visit->connection, &visit->claim) == FL__CLAIMED;
+    visit->errand.claim = has_claim ? &visit->claim : NULL;
+    if (!has_claim && !is_open) {
         free(visit);
         fl__login_ask(page, "This node shows the cluster to its users.");
         return FL__NOT_ADMITTED;

@@ -3,7 +3,7 @@
  *   /help          what there is
  *   /livez         200 unless the server's thread has not moved for ten seconds. Never because of a lost
  *                  quorum: a restart would not bring it back.
- *   /readyz        200 if the node knows a leader and has caught up; ?verbose says why not
+ *   /readyz        200 if the node knows a leader, has caught up and answers reads; ?verbose says why not
  *   /metrics       Prometheus' text
  *   /status.json   as FAIRLEAD STATUS */
 #include "web.h"
@@ -52,7 +52,8 @@ static void show_readyz(const struct fl__publication *latest, bool verbose, stru
     add_check(page, verbose, latest->overview.loading[0] == '\0', "loaded", latest->overview.loading);
     add_check(page, verbose, node->founded, "founded", "not all founding members have met yet");
     add_check(page, verbose, node->has_leader, "leader", "none is known; see fairlead status");
-    add_check(page, verbose, node->ready, "caught up", behind);
+    add_check(page, verbose, node->ready, "caught up",
+              latest->overview.behind[0] != '\0' ? latest->overview.behind : behind);
     add_check(page, verbose, !latest->overview.is_drained, "takes clients",
               "it was told not to; fairlead drain --undo ends that");
     add_check(page, verbose, !node->damaged, "undamaged", node->damage);

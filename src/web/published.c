@@ -29,6 +29,7 @@ static size_t published_size(void)
 static void note_rights(const struct fl_server *server, struct fl__publication *latest)
 {
     latest->all_may_look = fl__user_all_may_look(server);
+    latest->is_confirmed = fl__confirm_is_recent(server);
     latest->rights = 2 * fl__store_users(server->store)->changes + latest->all_may_look;
 }
 

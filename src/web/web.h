@@ -36,7 +36,8 @@ struct fl__publication {
     char password[FL__PASSWORD_SIZE_MAX + 1];
     size_t password_size;
     uint64_t pass;     /* With which this node's web port comes to its Redis port; 0: there is none. */
-    bool all_may_look; /* Nobody has to log in to see the cluster. */
+    bool all_may_look; /* Nobody has to log in to see the cluster, */
+    bool is_confirmed; /* and the node has lately confirmed that its users are current. */
     uint64_t rights;   /* Another number whenever somebody may have lost that right. */
     double moved_s;    /* When the server's thread last published. */
     uint64_t calls[];  /* By row of the table. */
@@ -303,6 +304,7 @@ void fl__login_ask(struct fl__page *page, const char *why);
 bool fl__login_is_refused(const char *text);
 
 struct fl__visiting {
+    bool wants_data; /* Keys and values, not just the page that shows them. */
     struct fl__published *published;
     struct fl__poller *poller;
     struct MHD_Connection *connection;

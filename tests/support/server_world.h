@@ -80,6 +80,7 @@ struct fl_node {
     int refuse_propose, refuse_read, refuse_wait;   /* Not FL_OK: what a call returns. */
     size_t room_max;                                /* Larger commands find no room; 0: all do. */
     bool holds_proposals, holds_reads, holds_waits; /* With automatic: but not these. */
+    bool holds_logins; /* client_connect() leaves the read that confirms the new connection to the test. */
     uint32_t holders;
     uint64_t proposed, asked, waited; /* Calls so far. */
     fl_index wait_index;
@@ -467,10 +468,8 @@ static inline void node_apply(struct fl_node *node)
     node_apply_data(node, request->data, request->size, request);
 }
 
-/* Answers the oldest request of a kind. */
-static inline void node_answer(struct fl_node *node, enum world_ask what, int outcome)
+static inline void node_answer_request(struct fl_node *node, struct fl_request *request, int outcome)
 {
-    struct fl_request *request = node_find(node, what);
     assert_non_null(request);
     node_pop(node, request);
     request->time_us = node->clock_us;
@@ -478,6 +477,12 @@ static inline void node_answer(struct fl_node *node, enum world_ask what, int ou
     node->in_callback = true;
     node->machine.answer(node->machine.state, request, outcome);
     node->in_callback = false;
+}
+
+/* Answers the oldest request of a kind. */
+static inline void node_answer(struct fl_node *node, enum world_ask what, int outcome)
+{
+    node_answer_request(node, node_find(node, what), outcome);
 }
 
 /* What a healthy cluster does with what it was asked. */

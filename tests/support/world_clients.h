@@ -4,6 +4,7 @@
 
 #include "support/server_world.h"
 
+/* A connection that needs no password is confirmed by a read. That one is answered, and not counted. */
 static inline struct fl_io_stream *client_connect(struct world *world)
 {
     struct fl_io_stream *stream = calloc(1, sizeof *stream);
@@ -11,7 +12,15 @@ static inline struct fl_io_stream *client_connect(struct world *world)
     stream->world = world;
     world->streams[world->stream_count++] = stream;
     assert_true(world->stream_count < 256);
+    struct fl_node *node = world->node;
+    const uint64_t asked = node != NULL ? node->asked : 0;
     world->listener.on_accept(world->listener.context, stream);
+    world_run(world);
+    if (node == NULL || node->holds_logins || node->asked == asked)
+        return stream;
+    node->asked = asked;
+    if (node->last != NULL && node->last->state == ASK_READ && node->last->owner == NULL)
+        node_answer_request(node, node->last, FL_OK);
     world_run(world);
     return stream;
 }
