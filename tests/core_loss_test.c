@@ -199,6 +199,40 @@ static void test_a_leader_tells_who_comes_back_with_an_older_copy_what_it_had(vo
     }
 }
 
+static void test_a_reported_loss_is_durable_before_the_answer_leaves(void **state)
+{
+    static const struct fl_run run = {.term = 2, .first = 1}, rest = {.term = 4, .first = 4};
+    struct single single;
+    (void)state;
+    single_init(&single, 3, 5, &run, 1, 3);
+    single.persist_at_once = false;
+    struct fl_message report = single_append(2, 5, 7, 4, 0);
+    report.held = 7;
+    assert_int_equal(single_receive(&single, &report), FL_OK);
+    const struct fl_persist persist = single_last(&single, FL_WORK_PERSIST)->persist;
+    assert_true(persist.is_vote && persist.term == 5 && persist.lost == 7 && persist.lost_term == 4);
+    assert_int_equal(single_count(&single, FL_WORK_SEND), 0);
+    single_persist(&single);
+    assert_true(single_sent(&single, FL_MSG_APPEND_REPLY, 2, 0)->rejected);
+
+    single_clear(&single); /* The same report costs no second write. */
+    assert_int_equal(single_receive(&single, &report), FL_OK);
+    assert_int_equal(single_count(&single, FL_WORK_PERSIST), 0);
+
+    single.persist_at_once = true; /* Later terms are saved with the loss, until the log has the entry. */
+    for (fl_index last = 6; last <= 7; last++) {
+        struct fl_message entries = single_append(2, last - 1, 3, 2, 0);
+        entries.last = last;
+        entries.runs = &rest;
+        entries.run_count = 1;
+        assert_int_equal(single_receive(&single, &entries), FL_OK);
+        const struct fl_message heartbeat = single_append(2, last, 3, 2, 0);
+        assert_int_equal(single_receive(&single, &heartbeat), FL_OK);
+        assert_int_equal(single_last(&single, FL_WORK_PERSIST)->persist.lost, last < 7 ? 7 : 0);
+    }
+    single_release(&single);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -207,6 +241,7 @@ int main(void)
         cmocka_unit_test(test_a_loss_beyond_its_term_is_no_start),
         cmocka_unit_test(test_it_votes_by_the_log_that_a_leader_remembers),
         cmocka_unit_test(test_a_leader_tells_who_comes_back_with_an_older_copy_what_it_had),
+        cmocka_unit_test(test_a_reported_loss_is_durable_before_the_answer_leaves),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

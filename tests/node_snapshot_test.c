@@ -319,6 +319,7 @@ static void test_a_snapshot_that_the_log_has_left_behind_is_followed_by_the_newe
     (void)state;
     begin(&nodes, 3, 7);
     nodes.options.catch_up_rate = 1000;
+    nodes.options.disk_free = &(const uint64_t){1}; /* No room to retain the log. */
     nodes_open_all(&nodes);
     const uint32_t leader = nodes_await_leader(&nodes), away = (leader + 1) % 3;
     struct fl_node *node = nodes.hosts[leader].node;
@@ -629,6 +630,75 @@ static void test_a_snapshot_is_of_the_entry_that_was_applied_and_not_of_one_that
     }
 }
 
+/* Returns the leader. All disks have ample space, but for that of the member after the leader. */
+static uint32_t open_beside_small_disk(struct nodes *nodes, const uint64_t *small)
+{
+    static const uint64_t ample = (uint64_t)4 << 30;
+    const uint32_t leader = open_on_disk(nodes, &ample);
+    nodes_close(nodes, (leader + 1) % 3);
+    nodes->options.disk_free = small;
+    assert_int_equal(nodes_open(nodes, (leader + 1) % 3), FL_OK);
+    nodes_run(nodes, NODES_SECOND);
+    assert_true(saves_after(nodes, leader, 64 * mebibyte));
+    return leader;
+}
+
+static struct fl__standing *standing_at(struct nodes *nodes, uint32_t n, uint32_t of)
+{
+    return &fl__transport_slot(&nodes->hosts[n].node->transport, nodes_status(nodes, of).id)->standing;
+}
+
+static void test_the_log_stays_short_unless_every_member_reports_ample_space(void **state)
+{
+    uint64_t disk_free = 4095 * mebibyte;
+    struct nodes nodes;
+    (void)state;
+    const uint32_t leader = open_beside_small_disk(&nodes, &disk_free), small = (leader + 1) % 3;
+    assert_true(saves_after(&nodes, leader, 64 * mebibyte));
+    disk_free = 4096 * mebibyte;
+    nodes_run(&nodes, NODES_SECOND / 2);
+    assert_false(saves_after(&nodes, leader, 64 * mebibyte));
+    standing_at(&nodes, leader, small)->space = FL__SPACE_UNTOLD;
+    assert_true(saves_after(&nodes, leader, 64 * mebibyte));
+    standing_at(&nodes, leader, small)->space = FL__SPACE_AMPLE;
+    assert_false(saves_after(&nodes, leader, 64 * mebibyte));
+    nodes_close(&nodes, small);
+    assert_true(saves_after(&nodes, leader, 64 * mebibyte));
+    nodes_end(&nodes);
+}
+
+static void test_a_follower_with_little_space_asks_a_leader_of_an_earlier_release_for_snapshots(void **state)
+{
+    const uint64_t disk_free = 4095 * mebibyte;
+    struct nodes nodes;
+    (void)state;
+    const uint32_t leader = open_beside_small_disk(&nodes, &disk_free), small = (leader + 1) % 3;
+    assert_false(saves_after(&nodes, small, 64 * mebibyte)); /* This leader decides by its own log. */
+    standing_at(&nodes, small, leader)->space = FL__SPACE_UNTOLD;
+    standing_at(&nodes, (leader + 2) % 3, leader)->space = FL__SPACE_UNTOLD;
+    const fl_index before = nodes_status(&nodes, small).snapshot;
+    nodes_run(&nodes, NODES_SECOND);
+    assert_true(nodes_status(&nodes, small).snapshot > before);
+    assert_false(saves_after(&nodes, small, 63 * mebibyte));
+    assert_false(saves_after(&nodes, (leader + 2) % 3, 64 * mebibyte));
+    nodes_end(&nodes);
+}
+
+static void test_the_state_frame_of_an_earlier_release_tells_no_space(void **state)
+{
+    struct fl__buffer buffer = {0};
+    struct fl__standing standing;
+    struct fl__frame frame;
+    (void)state;
+    const size_t at = fl__frame_begin(&buffer, FL__FRAME_STATE);
+    fl__buffer_number(&buffer, 3, 1);
+    assert_int_equal(fl__frame_end(&buffer, at, 0), FL_OK);
+    assert_int_equal(fl__frame_open(buffer.data, buffer.size, &frame), FL_OK);
+    assert_int_equal(fl__frame_get_state(&frame, &standing), FL_OK);
+    assert_true(standing.takes_part && standing.space == FL__SPACE_UNTOLD && standing.receiving == 0);
+    fl__buffer_release(&buffer);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -653,6 +723,9 @@ int main(void)
         cmocka_unit_test(test_a_newer_snapshot_takes_the_place_of_one_being_loaded),
         cmocka_unit_test(test_random_lives_lose_nothing),
         cmocka_unit_test(test_a_snapshot_is_of_the_entry_that_was_applied_and_not_of_one_that_was_cut),
+        cmocka_unit_test(test_the_log_stays_short_unless_every_member_reports_ample_space),
+        cmocka_unit_test(test_a_follower_with_little_space_asks_a_leader_of_an_earlier_release_for_snapshots),
+        cmocka_unit_test(test_the_state_frame_of_an_earlier_release_tells_no_space),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

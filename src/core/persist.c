@@ -30,6 +30,8 @@ static bool take_vote(struct fl_raft *raft, struct fl_work *work)
         .term = raft->term,
         .has_vote = raft->has_vote,
         .vote = raft->vote,
+        .lost = raft->lost,
+        .lost_term = raft->lost_term,
     };
     return true;
 }
@@ -148,6 +150,8 @@ int fl_raft_persisted(struct fl_raft *raft, fl_time_us now, fl_ticket ticket)
     raft->slow_disk = false;
     complete_votes(raft, ticket);
     raft->synced = fl__max(raft->synced, last);
+    if (raft->lost != 0)
+        fl__election_maybe_end_loss(raft);
     advance_durable(raft);
     return FL_OK;
 }

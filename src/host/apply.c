@@ -75,8 +75,9 @@ int fl_node_resume(struct fl_node *node, fl_index index, fl_term term, uint64_t 
         return FL_EINVAL;
     if (index == 0)
         return FL_OK;
+    const bool is_term_known = !node->found.lacks_terms || index >= node->found.compacted;
     /* Terms never decrease along a log. */
-    if (index <= commit ? term != term_at(node, index) : term < term_at(node, commit))
+    if (is_term_known && (index <= commit ? term != term_at(node, index) : term < term_at(node, commit)))
         return FL_EDAMAGED;
     applier->applied = index;
     applier->time_us = time_us;

@@ -17,7 +17,7 @@
  *    24  4  size, at most FL__CHUNK_SIZE
  *
  * CHUNK answers, in one frame or in several that follow each other. Without bytes: the sender has no such
- * snapshot.
+ * snapshot, or cannot read it.
  *     0  8  index
  *     8  8  first half of the id
  *    16  8  offset in the file

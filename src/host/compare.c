@@ -10,7 +10,8 @@
  * a later snapshot of both is the same again.
  *
  * One member may be ahead of another by a few snapshots. So the latest ones of both are remembered, also
- * those that are not on a disk any more. */
+ * those that are not on a disk any more. Ids are also told where states cannot be compared: snapshot_repair.c
+ * chooses among them. */
 #include "host.h"
 
 /* The remembered snapshot of that entry; NULL: there is none. */
@@ -82,7 +83,7 @@ int fl__compare_hear(struct fl_node *node, struct fl__slot *slot, const struct f
     struct fl__snapshot_id snapshot;
     if (fl__chunk_get_noted(frame, &snapshot) != FL_OK)
         return FL_EMESSAGE;
-    if (can_compare(node) && remember(&slot->comparison.noted, &snapshot))
+    if (remember(&slot->comparison.noted, &snapshot) && can_compare(node))
         compare(node, slot);
     return FL_OK;
 }
@@ -120,7 +121,7 @@ static void tell_snapshots(const struct fl_node *node, struct fl__slot *slot)
 void fl__compare_look(struct fl_node *node)
 {
     struct fl__snapshot_id kept[2];
-    if (!can_compare(node))
+    if (!node->stock.is_given)
         return;
     fl__wal_snapshots(node->wal, kept);
     bool is_new = false;
@@ -130,7 +131,7 @@ void fl__compare_look(struct fl_node *node)
         struct fl__slot *slot = &node->transport.slots[k];
         if (!slot->used)
             continue;
-        if (is_new)
+        if (is_new && can_compare(node))
             compare(node, slot);
         tell_snapshots(node, slot);
     }

@@ -277,7 +277,7 @@ static void read_last(struct fl_node *node)
 
 void fl__founding_advance(struct fl_node *node)
 {
-    if (node->raft || node->is_failed || node->last_is_loading)
+    if (node->raft || node->is_failed || node->last_is_loading || node->found.lacks_terms)
         return;
     bool is_snapshot_last = node->found.last == node->found.compacted;
     if (node->found.last == 0)

@@ -41,6 +41,8 @@
  * STATE follows the greeting, and each change.
  *     0  1  flags: 1 takes part, 2 founded, 4 its disk is full, 8 it is drained, 16 it wants a snapshot,
  *           32 somebody listens there, 64 it has found damage
+ *     1  1  enum fl__free_space; with what follows, absent in earlier releases
+ *     2  8  index of the snapshot that it is receiving; 0: none
  *
  * PING has no meta: an idle connection shows that it lives.
  *
@@ -302,6 +304,8 @@ void fl__frame_put_state(struct fl__buffer *out, const struct fl__standing *stan
                      standing->is_drained * 8u + standing->wants_snapshot * 16u + standing->listens * 32u +
                      standing->has_damage * 64u;
     fl__buffer_number(out, flags, 1);
+    fl__buffer_number(out, standing->space, 1);
+    fl__buffer_number(out, standing->receiving, 8);
     (void)fl__frame_end(out, begin, 0);
 }
 
@@ -316,6 +320,11 @@ int fl__frame_get_state(const struct fl__frame *frame, struct fl__standing *out)
                                  .wants_snapshot = flags & 16,
                                  .listens = flags & 32,
                                  .has_damage = flags & 64};
+    if (cursor.left > 0) {
+        const uint64_t space = fl__cursor_number(&cursor, 1);
+        out->space = space <= FL__SPACE_AMPLE ? (enum fl__free_space)space : FL__SPACE_LITTLE;
+        out->receiving = fl__cursor_number(&cursor, 8);
+    }
     return cursor.failed ? FL_EMESSAGE : FL_OK;
 }
 

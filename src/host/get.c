@@ -8,14 +8,23 @@
  * Only an offer begins or resumes this, so the term is not below the one in which the snapshot was
  * committed. Whoever has the same snapshot can go on where another one stopped: all members save theirs
  * after the same entries, and everything is checked by the id that was offered. So a new offer does not
- * replace one that is under way, as long as anybody answers. */
+ * replace one that is under way, as long as anybody answers.
+ *
+ * The exception is a repair (snapshot_repair.c). It begins without an offer, for a snapshot that this node
+ * knows to be committed, and finds the size of the head in the head's first bytes. */
 #include "host.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #define WINDOW 4
-#define SILENT_MAX 4 /* Election time-outs without an answer. */
+#define SILENT_MAX 4       /* Election time-outs without an answer. */
+#define STILL_US 60000000u /* Without progress for so long, the others need not retain their logs. */
+/* After a source has sent damaged bytes: longer than it keeps offering a snapshot that was asked for. */
+#define DAMAGED_PAUSE_US 12000000u
+#define HEAD_SIZE_MIN 4096
+#define HEAD_SIZE_AT 16
+#define HEAD_SIZE_MAX ((uint64_t)64 << 20) /* Of a head whose size no offer has told. */
 
 enum step { IDLE, HEAD, OPENING, OLD, CHUNKS, ENDING, CLOSING, RENAMING, NAMING, REMOVING };
 
@@ -46,8 +55,10 @@ struct fl__getter {
     struct fl_io_buffer buffers[3];
     struct fl__buffer end;
     bool is_given_up;
+    bool is_repair;
+    bool has_seen_damage;  /* Some member sent bytes that did not match their checksum. */
     uint32_t silent_count; /* Time-outs since the last answer. */
-    fl_time_us began_at, moved_at, fails_until;
+    fl_time_us began_at, moved_at, progress_at, fails_until;
 };
 
 int fl__get_create(struct fl_node *node)
@@ -177,6 +188,8 @@ static bool is_in_vain(struct fl_node *node)
 {
     const struct fl__getter *getter = node->getter;
     const struct fl__slot *leader = find_leader(node);
+    if (getter->is_repair && getter->step == HEAD) /* A damaged head may name a size beyond the file. */
+        return getter->silent_count >= SILENT_MAX;
     return getter->silent_count >= SILENT_MAX && leader && getter->has_none[leader - node->transport.slots];
 }
 
@@ -204,7 +217,27 @@ static bool find_source(struct fl_node *node)
 /* The log has not brought as much, or has lost it. */
 static bool is_needed(const struct fl_node *node, fl_index index)
 {
+    if (node->getter->is_repair)
+        return node->stock.mends_until != 0;
     return index > node->status.commit || (node->stock.lacks != 0 && node->stock.lacks <= index);
+}
+
+static void begin(struct fl_node *node, struct fl__slot *slot, const struct fl__offer *offer, bool is_repair)
+{
+    struct fl__getter *getter = node->getter;
+    getter->head_bytes = malloc((size_t)offer->head_size);
+    if (!getter->head_bytes)
+        return;
+    getter->step = HEAD;
+    getter->is_repair = is_repair;
+    getter->offer = *offer;
+    getter->from = slot;
+    getter->began_at = getter->moved_at = getter->progress_at = node->now;
+    if (node->raft)
+        fl__say(&node->log, FL_LOG_INFO, "gets the snapshot of entry %llu from %s: %llu bytes",
+                (unsigned long long)offer->snapshot.index, slot->member.name,
+                (unsigned long long)offer->snapshot.size);
+    ask_for_head(node);
 }
 
 int fl__get_offered(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame)
@@ -216,18 +249,14 @@ int fl__get_offered(struct fl_node *node, struct fl__slot *slot, const struct fl
     if (!node->raft || getter->step != IDLE || !node->stock.is_given || node->now < getter->fails_until ||
         !is_needed(node, offer.snapshot.index))
         return FL_OK;
-    getter->head_bytes = malloc((size_t)offer.head_size);
-    if (!getter->head_bytes)
-        return FL_OK;
-    getter->step = HEAD;
-    getter->offer = offer;
-    getter->from = slot;
-    getter->began_at = getter->moved_at = node->now;
-    fl__say(&node->log, FL_LOG_INFO, "gets the snapshot of entry %llu from %s: %llu bytes",
-            (unsigned long long)offer.snapshot.index, slot->member.name,
-            (unsigned long long)offer.snapshot.size);
-    ask_for_head(node);
+    begin(node, slot, &offer, false);
     return FL_OK;
+}
+
+void fl__get_for_repair(struct fl_node *node, struct fl__slot *slot, const struct fl__snapshot_id *snapshot)
+{
+    if (node->now >= node->getter->fails_until)
+        begin(node, slot, &(struct fl__offer){.snapshot = *snapshot, .head_size = HEAD_SIZE_MIN}, true);
 }
 
 /* -------------------------------------------------------------------------------------------- the answers */
@@ -248,10 +277,33 @@ static void distrust(struct fl_node *node, const struct fl__slot *slot)
     getter->head_received = getter->step == HEAD ? 0 : getter->head_received;
     if (slot != getter->from)
         return;
-    if (find_source(node))
+    if (find_source(node)) {
         ask_again(node);
-    else
-        stop(node); /* The next offer is of another one. */
+        return;
+    }
+    if (getter->has_seen_damage && !getter->is_repair) { /* The same one would be offered for ever. */
+        node->stock.repair.wants_new = true;
+        getter->fails_until = node->now + DAMAGED_PAUSE_US;
+    }
+    stop(node); /* The next offer is of another one. */
+}
+
+/* Whether the head has another size than was assumed. It is then asked for again. */
+static bool resize_head(struct fl_node *node)
+{
+    struct fl__getter *getter = node->getter;
+    const uint64_t told = fl__load64(getter->head_bytes + HEAD_SIZE_AT);
+    if (told == 0 || told > HEAD_SIZE_MAX)
+        return false;
+    const uint64_t size = fl__snapshot_head_at(told); /* Heads are padded as the state is. */
+    uint8_t *bytes = size != getter->offer.head_size ? realloc(getter->head_bytes, (size_t)size) : NULL;
+    if (!bytes)
+        return false;
+    getter->head_bytes = bytes;
+    getter->offer.head_size = size;
+    getter->head_received = 0;
+    ask_for_head(node);
+    return true;
 }
 
 static void take_head(struct fl_node *node, struct fl__slot *slot, const struct fl__chunk *chunk)
@@ -270,11 +322,20 @@ static void take_head(struct fl_node *node, struct fl__slot *slot, const struct 
             ask_for_head(node);
         return;
     }
+    if (getter->is_repair && resize_head(node))
+        return;
     int result = fl__snapshot_decode(getter->head_bytes, (size_t)getter->offer.head_size, &getter->head, &id);
     if (result != FL_OK || id.id[0] != snapshot->id[0] || id.id[1] != snapshot->id[1] ||
         getter->head.index != snapshot->index || getter->head.size != snapshot->size ||
         memcmp(getter->head.cluster_id, node->identity.cluster_id, sizeof getter->head.cluster_id) != 0) {
+        fl__snapshot_release(&getter->head);
+        getter->has_seen_damage = true;
         distrust(node, slot);
+        return;
+    }
+    if (!node->raft) {
+        fl__missing_terms_learn(node, &getter->head);
+        become_idle(node);
         return;
     }
     getter->count = (getter->head.size + FL__CHUNK_SIZE - 1) / FL__CHUNK_SIZE;
@@ -318,6 +379,7 @@ static void take_bytes(struct fl_node *node, struct fl__slot *slot, const struct
             return;
         if (fl__snapshot_checksum(part->bytes, part->size) != getter->head.checksums[part->number]) {
             part->received = 0;
+            getter->has_seen_damage = true;
             distrust(node, slot);
             return;
         }
@@ -341,7 +403,7 @@ int fl__get_take(struct fl_node *node, struct fl__slot *slot, const struct fl__f
                      chunk.index == snapshot->index && chunk.id == snapshot->id[0];
     if (!is_wanted)
         return FL_OK;
-    getter->moved_at = node->now;
+    getter->moved_at = getter->progress_at = node->now;
     getter->silent_count = 0;
     node->stock.got += chunk.size;
     if (chunk.size == 0)
@@ -414,7 +476,7 @@ static void on_step(struct fl_io_op *op)
 {
     struct fl_node *node = op->owner;
     struct fl__getter *getter = node->getter;
-    fl__node_now(node);
+    getter->progress_at = fl__node_now(node);
     fl__node_wake(node);
     if (getter->step == OPENING && op->result >= 0)
         getter->file = op->file;
@@ -503,6 +565,13 @@ void fl__get_end(struct fl_node *node)
 bool fl__get_is_busy(const struct fl_node *node)
 {
     return node->getter->step != IDLE;
+}
+
+fl_index fl__get_receiving(const struct fl_node *node)
+{
+    const struct fl__getter *getter = node->getter;
+    return getter->step != IDLE && node->now - getter->progress_at < STILL_US ? getter->offer.snapshot.index
+                                                                              : 0;
 }
 
 void fl__get_fill_job(const struct fl_node *node, struct fl_node_job *out)

@@ -3,7 +3,7 @@
  * The leader's core says to whom one is to be offered. The other member then asks for ranges of the file,
  * of whoever has it; so nothing is remembered of it here but the questions that are not answered yet, and
  * the file that is open for them. A file stays open while it is asked for, also when its name is gone:
- * whoever began to get it can end that.
+ * whoever began to get it can end that, also over a new connection.
  *
  * Answers wait while much else waits for that member, and to keep within options.catch_up_rate. */
 #include "host.h"
@@ -82,12 +82,21 @@ static void open_file(struct giver *giver, const struct fl__snapshot_id *id)
 
 /* ----------------------------------------------------------------------------------------------- offering */
 
+/* The file cannot be opened or read. If it is the newest snapshot, the members take another one. */
+static void note_unreadable(struct giver *giver)
+{
+    if (giver->id.index == fl__stock_newest(giver->node).index)
+        giver->node->stock.repair.wants_new = true;
+}
+
 static void offer(struct giver *giver)
 {
     struct fl__buffer *control = giver->slot->channel ? fl__channel_control(giver->slot->channel) : NULL;
     uint64_t at = fl__snapshot_head_at(giver->id.size);
     giver->is_offering = false;
-    if (control && giver->file_size > at)
+    if (giver->file_size <= at + 1)
+        note_unreadable(giver);
+    else if (control)
         fl__chunk_put_offer(
             control, &(struct fl__offer){.snapshot = giver->id, .head_size = (giver->file_size - at) / 2});
 }
@@ -142,6 +151,17 @@ static struct fl__snapshot_id find(const struct fl_node *node, const struct fl__
     return (struct fl__snapshot_id){0};
 }
 
+/* At a low rate the member repeats its questions before they are answered. */
+static bool is_queued(const struct giver *giver, const struct fl__chunk_ask *ask)
+{
+    for (uint32_t k = 0; k < giver->ask_count; k++) {
+        const struct fl__chunk_ask *queued = &giver->asks[k];
+        if (queued->index == ask->index && queued->offset == ask->offset && queued->size == ask->size)
+            return true;
+    }
+    return false;
+}
+
 int fl__give_asked(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame)
 {
     struct giver *giver = giver_of(node, slot);
@@ -163,7 +183,7 @@ int fl__give_asked(struct fl_node *node, struct fl__slot *slot, const struct fl_
     else if (!is_open && giver->step == IDLE)
         open_file(giver, &id);
     giver->asked_at = node->now;
-    if (giver->ask_count < ASKS_MAX) /* Else it asks again. */
+    if (giver->ask_count < ASKS_MAX && !is_queued(giver, &ask)) /* Else it asks again. */
         giver->asks[giver->ask_count++] = ask;
     return FL_OK;
 }
@@ -241,6 +261,15 @@ static void become_idle(struct giver *giver, bool may_go_on)
     giver->bytes = NULL;
 }
 
+/* The member turns to another source, and is then offered the newest snapshot. */
+static void fail_read(struct giver *giver)
+{
+    note_unreadable(giver);
+    refuse(giver->slot, &giver->asks[0]);
+    giver->ask_count = 0;
+    close_file(giver);
+}
+
 static void on_step(struct fl_io_op *op)
 {
     struct giver *giver = op->owner;
@@ -248,6 +277,8 @@ static void on_step(struct fl_io_op *op)
     enum step step = giver->step;
     fl__node_now(node);
     fl__node_wake(node);
+    if (step == OPENING && op->result < 0)
+        note_unreadable(giver);
     if (step == CLOSING || (step == OPENING && op->result < 0)) {
         become_idle(giver, step == CLOSING && giver->slot->is_up && !node->is_closing);
         return;
@@ -261,10 +292,10 @@ static void on_step(struct fl_io_op *op)
         close_file(giver);
     else if (step == OPENING && giver->is_offering)
         offer(giver);
-    else if (step == READING && op->result > 0)
+    else if (step == READING && op->result == giver->asks[0].size)
         send_bytes(giver, (size_t)op->result);
     else if (step == READING)
-        drop_ask(giver);
+        fail_read(giver);
 }
 
 /* -------------------------------------------------------------------------------------------------- turns */
@@ -296,7 +327,9 @@ fl_time_us fl__give_look(struct fl_node *node)
             answer_wish(node, &node->transport.slots[k]);
         if (giver->step != OPEN)
             continue;
-        if (node->now - giver->asked_at >= QUIET_US || !giver->slot->is_up) {
+        if (!giver->slot->is_up)
+            giver->ask_count = 0;
+        if (node->now - giver->asked_at >= QUIET_US) {
             close_file(giver);
             continue;
         }
@@ -335,6 +368,12 @@ bool fl__give_is_asked(const struct fl_node *node)
         if (is_giving(&node->givers->list[k]))
             return true;
     return false;
+}
+
+fl_index fl__give_sending(const struct fl_node *node, const struct fl__slot *slot)
+{
+    const struct giver *giver = &node->givers->list[slot - node->transport.slots];
+    return is_giving(giver) ? giver->id.index : 0;
 }
 
 bool fl__give_fill_job(const struct fl_node *node, uint32_t k, struct fl_node_job *out)

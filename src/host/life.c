@@ -217,6 +217,7 @@ static int open_files(struct fl_node *node, struct fl_error_report *report)
         .segment_size = fl__options_segment_size(&node->options),
         .log_size_max = node->options.log_size_max,
         .write_size_max = node->options.limits.write_size,
+        .may_lack_snapshot = true,
         .on_durable = fl__tickets_on_durable,
         .on_failed = on_log_failed,
         .on_space = on_log_space,
@@ -240,6 +241,8 @@ static int open_files(struct fl_node *node, struct fl_error_report *report)
         node->damaged = node->found.last + 1; /* Until a leader sends it again. */
     memcpy(node->damage, node->found.damage, sizeof node->damage);
     tell_findings(node);
+    node->stock.repair.started_without = node->found.lacks_terms;
+    fl__snapshot_repair_report(node);
     return take_configurations(node, report);
 }
 

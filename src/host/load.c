@@ -3,8 +3,8 @@
  *
  * Meanwhile the node votes and follows, and applies nothing, answers no read and hands on no command. Each
  * chunk is checked before the machine gets it. If the newest snapshot is damaged, the machine forgets what
- * it has and gets the one before it, and the log behind that. If the log is damaged there too, only the
- * newest will do: then it waits until that is mended (scrub.c). */
+ * it has and gets the one before it, and the log behind that. If no snapshot is left that the log
+ * continues, it waits until the newest is repaired or replaced (scrub.c, snapshot_repair.c). */
 #include "host.h"
 
 #include <stdlib.h>
@@ -38,6 +38,8 @@ struct fl__loading {
     fl_time_us handed_at; /* When the turn with the latest piece began. */
     int64_t read;         /* Bytes of the next chunk that are there, or why not. */
     int error;            /* Not FL_OK: this snapshot is of no use. */
+    bool is_refused;      /* A candidate failed for another reason than damage: no repair would help. */
+    bool is_waiting;      /* For a repair; the candidates are chosen again afterwards. */
     fl_time_us began_at;
 };
 
@@ -89,10 +91,10 @@ static fl_index last_gone(const struct fl_node *node)
     return compacted > installed ? compacted : installed;
 }
 
-/* Some of them the machine lacks. */
+/* Some of them the machine lacks. Without a snapshot, the dates of a state that it kept are unknown too. */
 static bool lacks_entries(const struct fl_node *node)
 {
-    return node->applier.applied < last_gone(node);
+    return node->applier.applied < last_gone(node) || node->stock.repair.started_without;
 }
 
 static void choose(struct fl_node *node)
@@ -100,6 +102,7 @@ static void choose(struct fl_node *node)
     struct fl__loading *loading = node->loading;
     bool is_start = !loading->is_known && node->applier.applied == 0 && node->stock.is_given;
     loading->is_known = true;
+    loading->is_refused = loading->is_waiting = false;
     fl__wal_snapshots(node->wal, loading->candidates);
     if (node->stock.installed.index > 0) {
         loading->candidates[0] = node->stock.installed;
@@ -116,40 +119,47 @@ static int hand_over(struct fl_node *node, const void *data, size_t size)
 {
     if (!data)
         fl__save_drop(node);
-    return node->stock.functions.load(node->machine.state, data, size);
+    const int result = node->stock.functions.load(node->machine.state, data, size);
+    node->loading->is_refused |= result != FL_OK;
+    return result;
 }
 
-/* The only one that would do cannot be read, and the log does not reach back to the one before it. */
-static void wait_for_mending(struct fl_node *node)
+/* No snapshot is left that the log continues. */
+static void wait_for_repair(struct fl_node *node)
 {
-    struct fl__loading *loading = node->loading;
-    fl__wal_snapshots(node->wal, loading->candidates);
-    if (node->stock.mends_until == 0)
-        fl__say(&node->log, FL_LOG_WARN,
-                "needs its snapshot of entry %llu, and gets what is damaged of it from the other members",
-                (unsigned long long)loading->candidates[0].index);
-    node->stock.mends_until = node->now + node->options.election_timeout_us;
+    const bool is_alone = node->raft && node->roster.count == 1;
+    if (node->loading->is_refused)
+        fl__node_fail(node,
+                      "the program cannot load the snapshots in %s, and the log does not reach back to the "
+                      "beginning; remove the cause that was logged before, then start the node again",
+                      node->directory);
+    else if (is_alone)
+        fl__node_fail(
+            node,
+            "no snapshot in %s can be read, the log does not reach back to the beginning, and there "
+            "is no other member; put back a copy of the newest file snapshot-*, or restore a backup",
+            node->directory);
+    else
+        node->stock.mends_until = node->now + node->options.election_timeout_us;
+    node->loading->is_waiting = true;
 }
 
 static void open_next(struct fl_node *node)
 {
     struct fl__loading *loading = node->loading;
     char path[FL__PATH_MAX];
-    if (loading->candidates[0].index > 0 && loading->candidates[0].index < last_gone(node)) {
-        wait_for_mending(node);
+    if (loading->is_waiting)
+        choose(node);
+    const fl_index next = loading->candidates[0].index;
+    if (next < last_gone(node) && (next > 0 || lacks_entries(node))) {
+        wait_for_repair(node);
         return;
     }
     loading->id = loading->candidates[0];
     loading->candidates[0] = loading->candidates[1];
     loading->candidates[1].index = 0;
     if (loading->id.index == 0) {
-        if (lacks_entries(node))
-            fl__node_fail(
-                node,
-                "no snapshot in %s can be read, and the log does not reach back to the beginning; copy "
-                "the newest file snapshot-* of another member into it, then start the node again",
-                node->directory);
-        else if (hand_over(node, NULL, 0) != FL_OK) /* It may have got part of one. */
+        if (hand_over(node, NULL, 0) != FL_OK) /* It may have got part of one. */
             fl__node_fail(node, "its state cannot be made anew; see what the program says of it, mend that, "
                                 "then start the node again");
         node->stock.must_load = false;
@@ -170,7 +180,9 @@ static void reject(struct fl_node *node, int error)
     if (node->stock.mends_until == 0)
         fl__say(&node->log, FL_LOG_ERROR, "cannot use its snapshot of entry %llu: %s",
                 (unsigned long long)node->loading->id.index, fl_error_text(error));
-    node->stock.mends_chunk = node->loading->at / FL__CHUNK_SIZE;
+    node->loading->is_refused |= error == FL_ENOMEM || error == FL_EVERSION;
+    if (node->loading->id.index == fl__stock_newest(node).index)
+        node->stock.mends_chunk = node->loading->at / FL__CHUNK_SIZE;
     close_file(node);
 }
 
@@ -241,7 +253,11 @@ static void finish(struct fl_node *node)
              (unsigned long long)head->index, has_skipped ? ", without the entries that it lacked" : "",
              (unsigned long long)head->size,
              (unsigned long long)((fl__node_now(node) - loading->began_at) / 1000));
-    node->stock.must_load = false;
+    fl__missing_terms_learn(node, head);
+    if (node->stock.repair.started_without &&
+        fl__wall_learn(&node->wall, head->index, head->wall_ahead_us) != FL_OK)
+        fl__node_fail(node, "memory ran out for the log's dates; give it more, then start the node again");
+    node->stock.must_load = node->stock.repair.started_without = false;
     node->stock.mends_until = 0;
     close_file(node);
 }
@@ -372,7 +388,8 @@ void fl__load_look(struct fl_node *node)
         choose(node);
     if (!node->stock.must_load || node->is_failed || node->applier.applying != FL__APPLYING_NOTHING)
         return;
-    if (loading->step == IDLE && node->now >= node->stock.mends_until)
+    const bool is_replacing = loading->is_waiting && (fl__get_is_busy(node) || node->stock.is_noting);
+    if (loading->step == IDLE && node->now >= node->stock.mends_until && !is_replacing)
         open_next(node);
     else if (loading->step == READY)
         go_on(node);

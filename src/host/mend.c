@@ -476,6 +476,8 @@ fl_time_us fl__mend_look(struct fl_node *node)
 bool fl__mend_is_stuck(const struct fl_node *node)
 {
     const struct fl__mender *mender = node->mender;
+    if (node->stock.mends_until != 0) /* It has no state until a snapshot is repaired. */
+        return true;
     return mender->first != 0 && node->now - mender->since >= node->options.election_timeout_us;
 }
 

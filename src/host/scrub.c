@@ -44,7 +44,8 @@ struct fl__scrubber {
     struct fl_io_file *file;
     struct fl_io_op op;
     struct fl_io_buffer buffer;
-    uint64_t found; /* Of this time. */
+    uint64_t found;         /* Of this time. */
+    uint64_t mended_before; /* When a hurried reading began. */
     /* For the status. */
     uint64_t ended_us, found_last, mended;
 };
@@ -65,7 +66,7 @@ void fl__scrub_destroy(struct fl_node *node)
 /* After `size` bytes, so that no more are read in a second than may be. */
 static void rest(struct fl_node *node, uint64_t size)
 {
-    const uint64_t rate = node->options.scrub_rate;
+    const uint64_t rate = node->scrubber->is_hurried ? 0 : node->options.scrub_rate;
     node->scrubber->next_at = node->now + (rate > 0 ? size * 1000000 / rate : 0);
     fl__node_wake(node);
 }
@@ -150,6 +151,9 @@ static void give_up_snapshot(struct fl_node *node)
     if (node->applier.applying == FL__APPLYING_NOTHING && fl__node_is_sure(node) &&
         fl__node_level(node) >= FL__LEVEL_SNAPSHOTS)
         fl__save_begin(node);
+    /* With no entry applied since the damaged snapshot, only a marker gives a new one. */
+    if (node->scrubber->id.index == node->applier.applied && fl__node_is_sure(node))
+        node->stock.repair.wants_new = true;
     node->scrubber->step = CHUNKS_READ;
     next_snapshot(node->scrubber);
 }
@@ -173,13 +177,14 @@ static bool read_chunks(struct fl_node *node)
 {
     struct fl__scrubber *scrubber = node->scrubber;
     struct fl__snapshot_id kept[2];
-    if (scrubber->result == FL_EDAMAGED || scrubber->result == FL_EIO) {
+    fl__wal_snapshots(node->wal, kept);
+    const bool is_missing = scrubber->result == FL_ENOENT && scrubber->id.index >= kept[1].index;
+    if (scrubber->result == FL_EDAMAGED || scrubber->result == FL_EIO || is_missing) {
         take_damage(node);
         return true;
     }
     if (scrubber->result != FL_OK || (scrubber->has_head && scrubber->chunk >= scrubber->count))
         next_snapshot(scrubber);
-    fl__wal_snapshots(node->wal, kept);
     if (scrubber->snapshot > 1 || kept[scrubber->snapshot].index == 0)
         return false;
     if (scrubber->chunk > 0 && !fl__snapshot_is_same(&scrubber->id, &kept[scrubber->snapshot]))
@@ -189,7 +194,7 @@ static bool read_chunks(struct fl_node *node)
     scrubber->is_busy = true;
     if (fl_node_inspect(node, scrubber->id.index, scrubber->chunk, CHUNKS, on_chunk, on_chunks, node) !=
         FL_OK)
-        on_chunks(node, FL_ENOENT);
+        on_chunks(node, FL_EBUSY);
     return true;
 }
 
@@ -301,6 +306,8 @@ static void finish(struct fl_node *node)
     scrubber->bytes = NULL;
     if (scrubber->is_hurried) {
         scrubber->is_hurried = false;
+        node->stock.repair.needs_file =
+            scrubber->mended == scrubber->mended_before && fl__slots_have_company(&node->transport);
         scrubber->next_at = node->now + node->options.election_timeout_us;
         return;
     }
@@ -332,6 +339,7 @@ static void start_hurried(struct fl_node *node)
     scrubber->chunk = node->stock.mends_chunk;
     scrubber->step = CHUNKS_READ;
     scrubber->is_hurried = true;
+    scrubber->mended_before = scrubber->mended;
 }
 
 fl_time_us fl__scrub_look(struct fl_node *node)
@@ -340,7 +348,7 @@ fl_time_us fl__scrub_look(struct fl_node *node)
     const fl_time_us every = node->options.scrub_every_us ? node->options.scrub_every_us : WEEK_US;
     if (!node->raft || scrubber->is_busy)
         return UINT64_MAX;
-    if (scrubber->step == RESTING && node->stock.mends_until != 0)
+    if (scrubber->step == RESTING && node->stock.mends_until != 0 && !fl__get_is_busy(node))
         start_hurried(node);
     if (node->options.scrub_rate == 0 && !scrubber->is_hurried)
         return UINT64_MAX;

@@ -3,11 +3,13 @@
  * A leader puts a marker into the log when that has grown by as much as the last snapshot has, but at least
  * by 64 MiB and at most by a quarter of what the log may take. What counts is what the files take: of small
  * entries that is several times as much as their own bytes. A log that is full gets one in any case, or it
- * would stay full. Within ten seconds of the last marker the least is 256 MiB, if the disk is known to have
- * plenty of space: under full load a small state would else be saved without a pause.
+ * would stay full. Within ten seconds of the last marker the least is 256 MiB, if the disk of every member is
+ * known to have ample space: under full load a small state would else be saved without a pause. A leader of
+ * an earlier release looks only at its own disk, so a follower with little space asks it for the marker.
  *
  * Each member that applies the marker saves its state there, so all have the same snapshots. While a member
- * gets one from here, the next marker waits until the log is half full. */
+ * gets one from here, and all disks have ample space, the next marker waits until the log is half full: so
+ * every member keeps the file. Markers that are asked for do not wait; see retention.c. */
 #include "host.h"
 
 #include <stdlib.h>
@@ -66,30 +68,58 @@ static bool is_full(const struct fl_node *node)
            grown(node) > 0;
 }
 
-static uint64_t least_growth(const struct fl_node *node)
+/* A member that is not connected may have little. */
+static bool have_all_ample_space(struct fl_node *node)
 {
-    const uint64_t *disk_free = node->options.disk_free;
-    const bool has_plenty = disk_free && __atomic_load_n(disk_free, __ATOMIC_RELAXED) >= HASTY_FREE_MIN;
-    return has_plenty && node->now < node->stock.hasty_until ? HASTY_GROWTH_MIN : GROWTH_MIN;
+    for (uint32_t k = 0; k < node->roster.count; k++) {
+        const fl_id id = node->roster.members[k].id;
+        const struct fl__slot *slot = fl__transport_slot(&node->transport, id);
+        if (id != node->identity.incarnation &&
+            !(slot && slot->is_up && slot->standing.space == FL__SPACE_AMPLE))
+            return false;
+    }
+    return node->stock.has_ample_space;
+}
+
+static bool has_grown_enough(const struct fl_node *node, uint64_t least)
+{
+    const uint64_t most = node->options.log_size_max / 4, size = fl__stock_newest(node).size;
+    const uint64_t growth = size < least ? least : size;
+    return grown(node) >= (growth < most ? growth : most);
+}
+
+static bool is_marker_due(struct fl_node *node)
+{
+    if (!has_grown_enough(node, GROWTH_MIN))
+        return false;
+    if (!have_all_ample_space(node))
+        return true;
+    if (node->now < node->stock.hasty_until && !has_grown_enough(node, HASTY_GROWTH_MIN))
+        return false;
+    return !fl__give_is_asked(node) || fl__wal_used(node->wal) >= node->options.log_size_max / 2;
+}
+
+static void maybe_ask_for_marker(struct fl_node *node)
+{
+    if (node->status.role != FL_FOLLOWER || !node->status.has_leader || node->stock.has_ample_space ||
+        node->now >= node->stock.hasty_until || node->wish.is_made ||
+        has_grown_enough(node, HASTY_GROWTH_MIN) || !has_grown_enough(node, GROWTH_MIN))
+        return;
+    const struct fl__slot *leader = fl__transport_slot(&node->transport, node->status.leader);
+    if (leader && leader->standing.space == FL__SPACE_UNTOLD)
+        fl__wish_make(node);
 }
 
 static void maybe_mark(struct fl_node *node)
 {
-    uint64_t most = node->options.log_size_max / 4, growth = fl__stock_newest(node).size;
     if (node->status.role != FL_LEADER || !node->stock.is_given ||
         fl__node_level(node) < FL__LEVEL_SNAPSHOTS || is_saving(node))
         return;
-    const uint64_t least = least_growth(node);
-    growth = growth < least ? least : growth;
     const fl_index first = node->owner.first; /* Others cannot begin with anything older. */
     bool is_wanted = fl__wish_is_heard(node) || is_full(node) ||
                      (fl__stock_newest(node).index < first && node->stock.marker <= first);
-    if (!is_wanted && grown(node) < (growth < most ? growth : most))
-        return;
-    /* A member is getting the last one: it had better end that. */
-    if (!is_wanted && fl__give_is_asked(node) && fl__wal_used(node->wal) < node->options.log_size_max / 2)
-        return;
-    (void)append_marker(node); /* Else with the next turn. */
+    if (is_wanted || is_marker_due(node))
+        (void)append_marker(node); /* Else with the next turn. */
 }
 
 int fl_node_snapshot(struct fl_node *node)
@@ -132,12 +162,27 @@ static void earlier(fl_time_us *deadline, fl_time_us at)
         *deadline = at;
 }
 
+/* Tells the other members when the free space or the snapshot being received changes. */
+static void update_standing(struct fl_node *node)
+{
+    struct fl__stock *stock = &node->stock;
+    const uint64_t *disk_free = node->options.disk_free;
+    const bool is_ample = disk_free && __atomic_load_n(disk_free, __ATOMIC_RELAXED) >= HASTY_FREE_MIN;
+    const fl_index receiving = fl__get_receiving(node);
+    if (is_ample == stock->has_ample_space && receiving == stock->receiving)
+        return;
+    stock->has_ample_space = is_ample;
+    stock->receiving = receiving;
+    fl__standing_tell(node);
+}
+
 fl_time_us fl__snapshots_look(struct fl_node *node)
 {
     struct fl__stock *stock = &node->stock;
     if (!stock->is_started)
         stock->grown_at_start = fl__wal_used(node->wal);
     fl__stock_look(node);
+    update_standing(node);
     fl_time_us at = fl__mend_look(node);
     fl__load_look(node);
     if (stock->mends_until > node->now)
@@ -145,12 +190,15 @@ fl_time_us fl__snapshots_look(struct fl_node *node)
     fl__compare_look(node);
     if (stock->is_marked)
         take(node);
+    earlier(&at, fl__snapshot_repair_look(node));
+    maybe_ask_for_marker(node);
     fl__wish_look(node);
     if (node->raft)
         maybe_mark(node);
     earlier(&at, fl__save_look(node));
     earlier(&at, fl__get_look(node));
     earlier(&at, fl__give_look(node));
+    earlier(&at, fl__retention_look(node));
     earlier(&at, fl__scrub_look(node));
     return at;
 }
@@ -170,6 +218,8 @@ int fl__snapshots_create(struct fl_node *node)
         result = fl__mend_create(node);
     if (result == FL_OK)
         result = fl__scrub_create(node);
+    if (result == FL_OK)
+        result = fl__retention_create(node);
     return result == FL_OK ? fl__give_create(node) : result;
 }
 
@@ -180,6 +230,7 @@ void fl__snapshots_destroy(struct fl_node *node)
     free(node->getter);
     free(node->givers);
     free(node->inspections);
+    fl__retention_destroy(node);
     fl__mend_destroy(node);
     fl__scrub_destroy(node);
     fl__stock_release(node);

@@ -1,15 +1,18 @@
 /* snapshots.h - the host's snapshots: a part of host.h. As there, a file calls only those above it.
  *
- *     get.c            gets a snapshot from other members
- *     save.c           saves the machine's state beside running entries
- *     load.c           loads a snapshot into the machine
- *     give.c           gives one to them
- *     mend.c           gets back what the disk has lost
- *     compare.c        whether all members saved the same state
- *     inspect.c        shows one to people
- *     scrub.c          reads all that is stored, once a week
- *     wish.c           what a node asks of the others: a snapshot, no clients
- *     snapshots.c      when they are taken; the turns of these */
+ *     missing_terms.c    takes the log's first terms from any snapshot, if no own one has a head
+ *     get.c              gets a snapshot from other members
+ *     save.c             saves the machine's state beside running entries
+ *     load.c             loads a snapshot into the machine
+ *     give.c             gives one to them
+ *     mend.c             gets back what the disk has lost
+ *     compare.c          whether all members saved the same state
+ *     inspect.c          shows one to people
+ *     scrub.c            reads all that is stored, once a week
+ *     wish.c             what a node asks of the others: a snapshot, no clients
+ *     retention.c        keeps the log for a member that catches up from a snapshot
+ *     snapshot_repair.c  replaces a snapshot that cannot be read
+ *     snapshots.c        when they are taken; the turns of these */
 #ifndef FAIRLEAD_HOST_SNAPSHOTS_H
 #define FAIRLEAD_HOST_SNAPSHOTS_H
 
@@ -17,6 +20,17 @@
 
 struct fl__slot;
 struct fl__frame;
+struct fl__retention; /* retention.c */
+
+/* snapshot_repair.c */
+struct fl__snapshot_repair {
+    bool started_without; /* No snapshot had a head at the start, and none has been loaded since. */
+    bool needs_file;      /* Single chunks from other members did not repair the newest snapshot. */
+    bool wants_new;       /* A snapshot, here or on another member, could not be read for a transfer. */
+    bool is_reported;     /* The status shows that the node waits for a snapshot. */
+    uint32_t attempts;    /* Since it began to wait. */
+    fl_time_us next_at, wish_at; /* The earliest time for the next attempt, and for the next wish. */
+};
 
 /* stock.c: the snapshots on this node's disk. */
 struct fl__stock {
@@ -45,7 +59,11 @@ struct fl__stock {
     fl_index victim;
     struct fl_io_op sweep;
     bool is_started;
-    fl_index lacks;           /* Up to here only a snapshot helps; 0: there is no need. */
+    fl_index lacks; /* Up to here only a snapshot helps; 0: there is no need. */
+    struct fl__snapshot_repair repair;
+    struct fl__retention *retention;
+    bool has_ample_space;     /* As told to the other members, */
+    fl_index receiving;       /* and so is the snapshot that this node is receiving; 0: none. */
     uint64_t taken, installs; /* For the status; */
     uint64_t given, got;      /* and these, in bytes. */
 };
@@ -64,6 +82,8 @@ struct fl__snapshot_id fl__stock_newest(const struct fl_node *node);
 fl_term fl__stock_term_at(void *node, fl_index index);
 /* A snapshot's file is whole and durable, and this log holds its last entry: has it noted. */
 void fl__stock_add(struct fl_node *node, const struct fl__snapshot_id *snapshot);
+/* Cuts the log as far as the noted snapshots allow. False: a snapshot is being noted; try again. */
+FL_MUST_USE bool fl__stock_cut_log(struct fl_node *node);
 /* A snapshot's file is whole and durable, and came from another member. Takes the head's runs. */
 void fl__stock_install(struct fl_node *node, const struct fl__snapshot_id *snapshot,
                        const struct fl__snapshot_head *head);
@@ -96,6 +116,9 @@ bool fl__load_is_busy(const struct fl_node *node);
 void fl__load_fill_job(const struct fl_node *node, struct fl_node_job *out);
 FL_MUST_USE int fl__get_offered(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame);
 FL_MUST_USE int fl__get_take(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame);
+/* Gets a snapshot that was not offered, first from this member. Without a core: only its head. */
+void fl__get_for_repair(struct fl_node *node, struct fl__slot *slot, const struct fl__snapshot_id *snapshot);
+fl_index fl__get_receiving(const struct fl_node *node); /* 0: no transfer runs, or it stands still. */
 fl_time_us fl__get_look(struct fl_node *node);
 void fl__get_end(struct fl_node *node);
 bool fl__get_is_busy(const struct fl_node *node);
@@ -105,11 +128,26 @@ fl_time_us fl__give_look(struct fl_node *node);
 void fl__give_end(struct fl_node *node);
 bool fl__give_is_busy(const struct fl_node *node);  /* With the disk; */
 bool fl__give_is_asked(const struct fl_node *node); /* or some member is getting a snapshot from here. */
+/* The snapshot that this member is getting from here; 0: none. */
+fl_index fl__give_sending(const struct fl_node *node, const struct fl__slot *slot);
 /* The k-th member that gets one, from 0. */
 FL_MUST_USE bool fl__give_fill_job(const struct fl_node *node, uint32_t k, struct fl_node_job *out);
 
+/* -- missing_terms.c: if the log lacks terms, takes them from this head; the core can be made then. */
+void fl__missing_terms_learn(struct fl_node *node, const struct fl__snapshot_head *head);
+
+/* -- retention.c */
+FL_MUST_USE int fl__retention_create(struct fl_node *node);
+void fl__retention_destroy(struct fl_node *node);
+fl_time_us fl__retention_look(struct fl_node *node); /* Once a turn; returns when to come again. */
+
+/* -- snapshot_repair.c */
+void fl__snapshot_repair_report(struct fl_node *node);     /* Shows in the status whether the node waits. */
+fl_time_us fl__snapshot_repair_look(struct fl_node *node); /* Once a turn; returns when to come again. */
+
 /* -- wish.c */
-void fl__wish_look(struct fl_node *node);           /* Once a turn. */
+void fl__wish_make(struct fl_node *node); /* Asks the leader for a marker behind all that are known here. */
+void fl__wish_look(struct fl_node *node); /* Once a turn. */
 bool fl__wish_is_heard(const struct fl_node *node); /* A marker is wanted, and none was made for it. */
 void fl__wish_grant(struct fl_node *node);          /* Now there is one. */
 /* -- compare.c */

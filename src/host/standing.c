@@ -41,7 +41,10 @@ void fl__standing_tell(struct fl_node *node)
                                           .is_drained = node->is_drained,
                                           .wants_snapshot = node->wish.is_made,
                                           .listens = node->listens,
-                                          .has_damage = has_damage(node)};
+                                          .has_damage = has_damage(node),
+                                          .space = node->stock.has_ample_space ? FL__SPACE_AMPLE
+                                                                               : FL__SPACE_LITTLE,
+                                          .receiving = node->stock.receiving};
     fl__transport_tell_state(&node->transport, &standing);
 }
 

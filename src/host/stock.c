@@ -146,6 +146,18 @@ void fl__stock_add(struct fl_node *node, const struct fl__snapshot_id *snapshot)
     note_next(node);
 }
 
+bool fl__stock_cut_log(struct fl_node *node)
+{
+    const struct fl__snapshot_id newest = fl__stock_newest(node);
+    if (node->stock.is_noting)
+        return false;
+    if (newest.index > 0) {
+        node->stock.is_noting = true;
+        fl__wal_snapshot(node->wal, &newest, on_noted, node);
+    }
+    return true;
+}
+
 /* The log is the snapshot's now, and so are the members. */
 static void follow(struct fl_node *node, const struct fl__snapshot_id *snapshot,
                    const struct fl__snapshot_head *head, struct fl_run *runs)
@@ -190,6 +202,11 @@ void fl__stock_install(struct fl_node *node, const struct fl__snapshot_id *snaps
                                      .run_count = head->run_count,
                                      .members = fl__roster_members(roster, list)};
     int result = fl_raft_install(node->raft, fl__node_now(node), &told, &replaced);
+    if (result == FL_ESTALE && node->stock.mends_until != 0 &&
+        fl_raft_term_at(node->raft, head->index) == head->term) {
+        fl_raft_found(node->raft, node->now, &told.members); /* Only the machine needs this one. */
+        result = FL_OK;
+    }
     if (result == FL_OK && replaced) {
         follow(node, snapshot, head, runs);
         fl__configuration_use(node, roster);
@@ -205,6 +222,8 @@ void fl__stock_install(struct fl_node *node, const struct fl__snapshot_id *snaps
         fl__say(&node->log, FL_LOG_WARN, "does not use the snapshot of entry %llu that it got: %s",
                 (unsigned long long)head->index, fl_error_text(result));
     node->stock.installs += result == FL_OK;
+    if (result == FL_OK && node->stock.mends_until != 0)
+        node->stock.mends_until = node->now; /* The next attempt to load need not wait. */
     fl__status_update(node);
     fl__node_wake(node);
 }

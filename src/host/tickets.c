@@ -27,7 +27,7 @@ struct fl__tickets {
     fl_ticket vote_first;  /* The lowest outstanding one of a vote; 0 if none. */
     fl_ticket vote_saving; /* What the save in flight covers; 0: none is in flight. */
     fl_term term_saving;   /* Its term. */
-    struct fl__vote_state next;
+    struct fl_persist next;
     fl_ticket next_first, next_last; /* What the save after it covers; 0: none follows. */
     fl_ticket issued, reported;
     uint64_t written, synced; /* Bytes of entries, since the start. */
@@ -226,11 +226,15 @@ static void take_log(struct fl_node *node, const struct fl_persist *persist)
 
 static void on_saved(void *context, int result);
 
-static void save(struct fl_node *node, const struct fl__vote_state *state, fl_ticket ticket)
+static void save(struct fl_node *node, const struct fl_persist *persist)
 {
-    node->tickets->vote_saving = ticket;
-    node->tickets->term_saving = state->term;
-    fl__vote_save(node->vote, state, on_saved, node);
+    const struct fl__vote_state state = {
+        .term = persist->term, .has_vote = persist->has_vote, .vote = persist->vote};
+    node->tickets->vote_saving = persist->ticket;
+    node->tickets->term_saving = persist->term;
+    if (persist->lost != 0)
+        fl__wal_set_lost(node->wal, persist->lost_term, persist->lost);
+    fl__vote_save(node->vote, &state, on_saved, node);
 }
 
 static void on_saved(void *context, int result)
@@ -252,9 +256,8 @@ static void on_saved(void *context, int result)
     node->durable_term = tickets->term_saving;
     tickets->vote_first = tickets->next_first;
     if (tickets->next_last != 0) {
-        fl_ticket ticket = tickets->next_last;
         tickets->next_first = tickets->next_last = 0;
-        save(node, &tickets->next, ticket);
+        save(node, &tickets->next);
     } else {
         let_go(node);
     }
@@ -267,15 +270,13 @@ static void on_saved(void *context, int result)
 static void take_vote(struct fl_node *node, const struct fl_persist *persist)
 {
     struct fl__tickets *tickets = node->tickets;
-    struct fl__vote_state state = {
-        .term = persist->term, .has_vote = persist->has_vote, .vote = persist->vote};
     if (tickets->vote_first == 0)
         tickets->vote_first = persist->ticket;
     if (tickets->vote_saving == 0) {
-        save(node, &state, persist->ticket);
+        save(node, persist);
         return;
     }
-    tickets->next = state;
+    tickets->next = *persist;
     tickets->next_last = persist->ticket;
     if (tickets->next_first == 0)
         tickets->next_first = persist->ticket;

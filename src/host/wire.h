@@ -122,12 +122,19 @@ struct fl__refuse {
 void fl__frame_put_refuse(struct fl__buffer *out, enum fl__refusal why);
 FL_MUST_USE int fl__frame_get_refuse(const struct fl__frame *frame, struct fl__refuse *out);
 /* What a node says of itself to those it is connected with. */
+enum fl__free_space {
+    FL__SPACE_UNTOLD = 0, /* An earlier release, which as a leader looks only at its own disk. */
+    FL__SPACE_LITTLE = 1, /* Or not measured. */
+    FL__SPACE_AMPLE = 2,
+};
 struct fl__standing {
     bool takes_part, founded;
     bool is_full;                    /* Its disk has no space for what a leader may still take. */
     bool is_drained, wants_snapshot; /* See wish.c. */
     bool listens;                    /* Somebody there waits for what others propose. */
     bool has_damage;                 /* It has found damage in its log, in this life. */
+    enum fl__free_space space;       /* See snapshots.c. */
+    fl_index receiving;              /* The snapshot that it is receiving; 0: none. See retention.c. */
 };
 void fl__frame_put_state(struct fl__buffer *out, const struct fl__standing *standing);
 FL_MUST_USE int fl__frame_get_state(const struct fl__frame *frame, struct fl__standing *out);

@@ -16,6 +16,14 @@ static bool is_open(const struct fl_node *node)
     return wish->is_made && node->stock.marker <= wish->behind && node->now < wish->until;
 }
 
+void fl__wish_make(struct fl_node *node)
+{
+    const fl_index applied = node->applier.applied, marker = node->stock.marker;
+    node->wish = (struct fl__wish){
+        .is_made = true, .behind = marker > applied ? marker : applied, .until = node->now + PATIENCE_US};
+    fl__node_wake(node);
+}
+
 int fl_node_ask_snapshot(struct fl_node *node)
 {
     fl__home_check(node->io, __func__);

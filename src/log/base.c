@@ -2,9 +2,11 @@
  *
  * Payloads are compacted, terms never: the log's terms up to its first file are in the snapshots, and so is
  * the configuration. Either of the two that are noted will do, for the files begin within the older one. The
- * newest one whose head can be read is taken. */
+ * newest one whose head can be read is taken. If there is none, a node opens the log all the same, and later
+ * supplies the terms from the head of another member's snapshot. */
 #include "records.h"
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* Reads the heads of those that are noted, and forgets those that have none. */
@@ -46,13 +48,31 @@ static int refuse(struct fl_error_report *report, int error, const char *directo
     return error;
 }
 
+/* The snapshots stay noted, for their files may come back. */
+static int begin_without_terms(const struct fl__log_base *noted, struct fl__recovery *out,
+                               struct fl__wal_recovered *found)
+{
+    const struct fl_run placeholder = {.term = noted->last_term, .first = 1};
+    out->base = *noted;
+    out->chain = noted->checksum;
+    found->lacks_terms = found->wall.has_gaps = true;
+    found->compacted = noted->last;
+    found->commit = noted->snapshots[0].index;
+    return fl__layout_replace(&out->layout, &placeholder, 1, noted->last);
+}
+
 int fl__base_begin(struct fl_io *io, const struct fl__wal_options *options, struct fl__recovery *out,
                    struct fl__wal_recovered *found, struct fl__snapshot_head *snapshot,
                    struct fl_error_report *report)
 {
     struct fl__log_base *base = &out->base;
     const fl_index newest = base->snapshots[0].index;
+    const struct fl__log_base noted = *base;
     int result = read_snapshots(io, options->directory, base, snapshot);
+    if (result == FL_EDAMAGED && options->may_lack_snapshot) {
+        result = begin_without_terms(&noted, out, found);
+        return result == FL_OK ? FL_OK : refuse(report, result, options->directory, newest);
+    }
     if (result == FL_OK && base->last > 0)
         result = fl__layout_replace(&out->layout, snapshot->runs, snapshot->run_count, snapshot->index);
     if (result != FL_OK)
@@ -64,5 +84,41 @@ int fl__base_begin(struct fl_io *io, const struct fl__wal_options *options, stru
     found->commit = newest;
     if (snapshot->index > 0)
         found->configuration = fl__entry_hold(snapshot->configuration);
+    return FL_OK;
+}
+
+int fl__base_check_end(const struct fl__wal_options *options, const struct fl__recovery *recovery,
+                       struct fl_error_report *report)
+{
+    const struct fl__snapshot_id *newest = &recovery->base.snapshots[0];
+    return fl__layout_term(&recovery->layout, newest->index) == newest->term
+               ? FL_OK
+               : refuse(report, FL_EDAMAGED, options->directory, newest->index);
+}
+
+int fl__wal_learn_terms(struct fl__wal *wal, const struct fl__snapshot_head *head,
+                        struct fl__wal_recovered *found)
+{
+    const struct fl__log_base *base = &wal->keeper.base;
+    struct fl__layout *layout = &wal->layout;
+    if (head->index < base->last || fl__snapshot_term(head, base->last) != base->last_term)
+        return FL_EDAMAGED;
+    struct fl_run *runs = malloc(((size_t)head->run_count + layout->run_count) * sizeof *runs);
+    uint32_t count = 0;
+    if (!runs)
+        return FL_ENOMEM;
+    for (uint32_t k = 0; k < head->run_count && head->runs[k].first <= base->last; k++)
+        runs[count++] = head->runs[k];
+    for (uint32_t k = 0; k < layout->run_count; k++)
+        if (layout->runs[k].first > base->last)
+            runs[count++] = layout->runs[k];
+    if (fl__layout_replace(layout, runs, count, layout->last) != FL_OK) {
+        free(runs);
+        return FL_ENOMEM;
+    }
+    free(found->runs);
+    found->runs = runs;
+    found->run_count = count;
+    found->lacks_terms = false;
     return FL_OK;
 }

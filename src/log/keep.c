@@ -7,7 +7,7 @@
  *
  * A file can be the log's first one if the older snapshot covers the last entry that was written before it:
  * that index, with that term. Then the snapshot says which terms the log had there. What was written counts,
- * and not what is queued. */
+ * and not what is queued. While another member catches up, the host may have older files retained. */
 #include "records.h"
 
 /* --------------------------------------------------------------------------------------- files that leave */
@@ -148,8 +148,15 @@ void fl__keep_advance(struct fl__keeper *keeper, fl_index last, struct fl__noter
 {
     const struct fl__snapshot_id *newest = &keeper->base.snapshots[0], *wanted = &keeper->wanted;
     struct fl__log_base *next = &keeper->next;
-    if (wanted->index < newest->index || fl__snapshot_is_same(wanted, newest)) {
-        answer(keeper, wanted->index < newest->index ? FL_ESTALE : FL_OK);
+    if (wanted->index < newest->index) {
+        answer(keeper, FL_ESTALE);
+        return;
+    }
+    const fl_index older = keeper->base.snapshots[wanted->index == newest->index].index;
+    const bool retains = keeper->retained != 0 && keeper->retained < older;
+    const struct fl__segment *first = find_first(keeper->layout, retains ? keeper->retained : older);
+    if (fl__snapshot_is_same(wanted, newest) && (!first || first->number <= keeper->base.oldest)) {
+        answer(keeper, FL_OK);
         return;
     }
     /* What the snapshot was taken of may be committed before the log is given it. */
@@ -159,7 +166,6 @@ void fl__keep_advance(struct fl__keeper *keeper, fl_index last, struct fl__noter
     next->snapshots[0] = *wanted;
     if (wanted->index > newest->index)
         next->snapshots[1] = *newest;
-    const struct fl__segment *first = find_first(keeper->layout, next->snapshots[1].index);
     if (first) {
         next->oldest = first->number;
         next->last = first->last_before;

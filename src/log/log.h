@@ -255,6 +255,7 @@ struct fl__wal_options {
     uint64_t segment_size;
     uint64_t log_size_max;
     uint64_t write_size_max; /* Bytes of one write, if it has more than one entry; 0: as is usual. */
+    bool may_lack_snapshot;  /* It also opens if no snapshot's head can be read: see lacks_terms below. */
     /* Durable now: everything up to this ticket. */
     void (*on_durable)(void *context, fl_ticket ticket);
     /* The log is beyond use: a write or a sync failed. Called once; nothing is durable from here on. */
@@ -289,6 +290,9 @@ struct fl__wal_recovered {
      * says so, if no payload is damaged. */
     fl_index lost;
     fl_term lost_term;
+    /* No snapshot's head can be read. The terms below `compacted` are placeholders, and the configuration is
+     * only known if the files have one. Nothing may be queued before fl__wal_learn_terms(). */
+    bool lacks_terms;
 };
 void fl__wal_recovered_release(struct fl__wal_recovered *found);
 
@@ -318,10 +322,21 @@ FL_MUST_USE int fl__wal_install(struct fl__wal *wal, const struct fl__snapshot_i
  * before that: those below the newest that is noted, but for the other one. */
 void fl__wal_snapshot(struct fl__wal *wal, const struct fl__snapshot_id *snapshot,
                       void (*done)(void *context, int result), void *context);
+/* Snapshots that are noted from now on leave the entries after `index` in the log; 0: no such limit. To cut
+ * the log once the limit is gone, call fl__wal_snapshot() again with the newest snapshot. */
+void fl__wal_retain(struct fl__wal *wal, fl_index index);
+/* For a log that lacks terms: takes those up to its first file from any snapshot that reaches so far, and
+ * updates the runs in *found. FL_EDAMAGED: the snapshot does not fit this log. FL_ENOMEM. */
+FL_MUST_USE int fl__wal_learn_terms(struct fl__wal *wal, const struct fl__snapshot_head *head,
+                                    struct fl__wal_recovered *found);
 /* Those that are noted, the newest first; index 0: none. */
 void fl__wal_snapshots(const struct fl__wal *wal, struct fl__snapshot_id out[2]);
 /* Entries up to here are in no file any more, and reading them gives FL_ESTALE; 0: all are there. */
 fl_index fl__wal_compacted(const struct fl__wal *wal);
+/* The log once went up to this entry. The next fl__vote_save() stores that, and fl__wal_open() reports it
+ * as `lost` until the log is as up to date again. Call both together: the saved term must not be below
+ * `term`. */
+void fl__wal_set_lost(struct fl__wal *wal, fl_term term, fl_index index);
 /* The next mark says that this much is committed. */
 void fl__wal_commit_hint(struct fl__wal *wal, fl_index commit);
 /* Starts to write what is queued, unless a sync is in flight: then it goes out when that is done. */
@@ -451,6 +466,8 @@ void fl__vote_note_end(struct fl__vote *vote, const struct fl__log_end *end,
  * one on, versions of this program that know no snapshots refuse the directory. */
 void fl__vote_note_base(struct fl__vote *vote, const struct fl__log_base *base, const struct fl__log_end *end,
                         void (*done)(void *context, int result), void *context);
+/* Marks this entry as lost in the note, whose place stays. The next write of both copies stores it. */
+void fl__vote_set_lost(struct fl__vote *vote, fl_term term, fl_index index);
 /* From now on a save that finds no space on the disk fails, and waits for none. */
 void fl__vote_wait_no_longer(struct fl__vote *vote);
 /* What is asked for is finished first, and answered. */

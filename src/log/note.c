@@ -5,7 +5,7 @@
  *
  * Where damage took the end of the log, the note goes on to name the entry that was the last one, until the
  * log has as much again. Then all that was promised is there: whoever leads holds it, and the log came from
- * such a one. */
+ * such a one. A loss that a leader reports, because an older copy replaced the directory, is noted alike. */
 #include "records.h"
 
 #define DELAY_US 1000000
@@ -63,6 +63,16 @@ void fl__note_entry(struct fl__noter *noter, fl_term term, fl_index index)
     end->is_lost = false;
     end->last = index;
     end->last_term = term;
+}
+
+void fl__note_lost(struct fl__noter *noter, fl_term term, fl_index index)
+{
+    if (!fl__is_behind(noter->end.last_term, noter->end.last, term, index))
+        return;
+    noter->end.last = noter->noted.last = index;
+    noter->end.last_term = noter->noted.last_term = term;
+    noter->end.is_lost = noter->noted.is_lost = true;
+    fl__vote_set_lost(noter->vote, term, index);
 }
 
 void fl__note_place(struct fl__noter *noter, uint64_t number, uint64_t offset, uint64_t checksum)

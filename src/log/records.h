@@ -208,6 +208,7 @@ struct fl__noter {
 /* The latest entry of what is durable; then its place, which is noted soon. */
 void fl__note_entry(struct fl__noter *noter, fl_term term, fl_index index);
 void fl__note_place(struct fl__noter *noter, uint64_t number, uint64_t offset, uint64_t checksum);
+void fl__note_lost(struct fl__noter *noter, fl_term term, fl_index index); /* See fl__wal_set_lost(). */
 /* The log goes on in this file, behind the record with that checksum. What is to be noted with that;
  * borrowed. */
 const struct fl__log_end *fl__note_file(struct fl__noter *noter, uint64_t number, uint64_t checksum);
@@ -260,6 +261,7 @@ struct fl__keeper {
     struct fl__spares *spares;
     struct fl__log_base base; /* As noted, without snapshots that cannot be read. */
     fl_index compacted;       /* Up to here entries are in no file, or may not be. */
+    fl_index retained;        /* See fl__wal_retain(). */
     /* Something has come to its end; an error: it could not be noted. */
     void (*changed)(void *context, int error);
     bool (*wants_spare)(void *context); /* Whether a file that leaves is kept, to be used again. */
@@ -347,6 +349,9 @@ FL_MUST_USE int fl__spare_sort_out(struct fl_io *io, const struct fl__wal_option
 FL_MUST_USE int fl__base_begin(struct fl_io *io, const struct fl__wal_options *options,
                                struct fl__recovery *out, struct fl__wal_recovered *found,
                                struct fl__snapshot_head *snapshot, struct fl_error_report *report);
+/* For a log that lacks terms, once it is read: FL_EDAMAGED unless it holds the newest snapshot's entry. */
+FL_MUST_USE int fl__base_check_end(const struct fl__wal_options *options, const struct fl__recovery *recovery,
+                                   struct fl_error_report *report);
 
 /* --------------------------------------------------------------------------------------------- recovery.c */
 FL_MUST_USE int fl__recovery_run(struct fl_io *io, const struct fl__wal_options *options,

@@ -259,7 +259,11 @@ static bool is_later(const struct content *a, const struct content *b)
         return a->newest.number > b->newest.number;
     if (a->base_count != b->base_count)
         return a->base_count > b->base_count;
-    return fl__log_end_is_later(&a->end, &b->end);
+    if (a->end.number != b->end.number || a->end.offset != b->end.offset)
+        return fl__log_end_is_later(&a->end, &b->end);
+    /* A loss that a leader reports raises the note's entry, and leaves its place. */
+    return a->end.last_term != b->end.last_term ? a->end.last_term > b->end.last_term
+                                                : a->end.last > b->end.last;
 }
 
 static bool is_same(const struct content *a, const struct content *b)
@@ -582,6 +586,13 @@ void fl__vote_note_end(struct fl__vote *vote, const struct fl__log_end *end,
     fl_assert(fl__log_end_is_later(end, &vote->content.end));
     vote->content.end = *end;
     ask(vote, &vote->note_end, done, context);
+}
+
+void fl__vote_set_lost(struct fl__vote *vote, fl_term term, fl_index index)
+{
+    vote->content.end.last = index;
+    vote->content.end.last_term = term;
+    vote->content.end.is_lost = true;
 }
 
 /* The next file may have been made already, and the one behind it has not: that is made once the next is in

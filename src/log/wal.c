@@ -451,6 +451,11 @@ void fl__wal_snapshot(struct fl__wal *wal, const struct fl__snapshot_id *snapsho
     fl__keep_snapshot(&wal->keeper, snapshot, done, context);
 }
 
+void fl__wal_retain(struct fl__wal *wal, fl_index index)
+{
+    wal->keeper.retained = index;
+}
+
 void fl__wal_snapshots(const struct fl__wal *wal, struct fl__snapshot_id out[2])
 {
     memcpy(out, wal->keeper.base.snapshots, sizeof wal->keeper.base.snapshots);
@@ -459,6 +464,11 @@ void fl__wal_snapshots(const struct fl__wal *wal, struct fl__snapshot_id out[2])
 fl_index fl__wal_compacted(const struct fl__wal *wal)
 {
     return wal->keeper.compacted;
+}
+
+void fl__wal_set_lost(struct fl__wal *wal, fl_term term, fl_index index)
+{
+    fl__note_lost(&wal->noter, term, index);
 }
 
 void fl__wal_commit_hint(struct fl__wal *wal, fl_index commit)
