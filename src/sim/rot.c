@@ -4,7 +4,8 @@
  * good copy in every majority of the others. And it must be able to see that it lost it. It sees that a file
  * is gone, or shorter than it was, and that the log ends before its note of where it ends. So of the log's
  * end that lies whatever was noted, and nothing behind it: what was synced since then, a second's worth, may
- * be lost without a word (docs/disks.md). Its snapshots are struck too: of two it needs one. */
+ * be lost without a word (docs/disks.md). Its snapshots are struck too, one or all of them: it then gets
+ * one from another member. */
 #include "../host/host.h"
 #include "sim.h"
 
@@ -14,6 +15,8 @@
 #define PAGE 4096
 
 #define LOG "data/log-"
+#define SNAPSHOT "data/snapshot-"
+#define SNAPSHOT_FILES_MAX 4
 
 /* One of a disk's files, the k-th of those that may be chosen. */
 struct choice {
@@ -77,6 +80,21 @@ static bool damage(struct fl__life_node *node, struct fl__chance *dice, const ch
     snprintf(text, sizeof text, "%s: %s, from byte %llu", choice.path, what, (unsigned long long)offset);
     fl__life_tell(node, "damaged", false, text);
     return true;
+}
+
+/* Some of the files may be gone afterwards, so their names are gathered first. False: there is no
+ * snapshot. */
+static bool damage_all_snapshots(struct fl__life_node *node, struct fl__chance *dice)
+{
+    struct choice files[SNAPSHOT_FILES_MAX];
+    bool is_any = false;
+    for (uint32_t k = 0; k < SNAPSHOT_FILES_MAX; k++) {
+        files[k] = (struct choice){.only = SNAPSHOT, .k = k};
+        fl__disk_each(node->disk, consider, &files[k]);
+    }
+    for (uint32_t k = 0; k < SNAPSHOT_FILES_MAX && files[k].path[0] != '\0'; k++)
+        is_any |= damage(node, dice, files[k].path);
+    return is_any;
 }
 
 static void ignore(void *context)
@@ -247,7 +265,8 @@ void fl__rot_victim(struct fl_sim_life *life, enum fl_sim_fault fault)
     if (fault == FL_SIM_DAMAGE && fl__chance_is(&life->ends, 300) && damage_end(node))
         return;
     if (fault == FL_SIM_DAMAGE && fl__chance_is(&life->scratches, 300) &&
-        damage(node, &life->scratches, "data/snapshot-"))
+        (fl__chance_is(&life->scratches, 500) ? damage_all_snapshots(node, &life->scratches)
+                                              : damage(node, &life->scratches, SNAPSHOT)))
         return;
     if (fault == FL_SIM_DAMAGE)
         (void)damage(node, &life->disk, NULL);
