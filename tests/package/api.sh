@@ -1,6 +1,6 @@
 #!/bin/sh
 # Can programs that were written for an earlier release be compiled with this one, and do they still work? Beside this
-# there is a directory for each release that promised something: api-1 has its headers and its examples, as they were.
+# there is a directory for each release that promised something: api-1 and so on have its headers and examples.
 # To add one for a new release, copy include/fairlead and examples, without server.h, which is not installed.
 #
 #   api.sh DIRECTORY [PORT]     pkg-config finds the library to be tried; three ports from PORT on are used
@@ -19,13 +19,14 @@ fail() {
 compile() { # OUTPUT SOURCE PACKAGE...
     output=$1 source=$2
     shift 2
-    cc -Werror=incompatible-pointer-types -Werror=implicit-function-declaration -o "$output" "$source" \
+    cc -pthread -Werror=incompatible-pointer-types -Werror=implicit-function-declaration -o "$output" "$source" \
         $(pkg-config --cflags --libs "$@") -Wl,-rpath,"$(pkg-config --variable=libdir fairlead)" 2>"$scratch/log" ||
         fail "does not compile: $(cat "$scratch/log")"
 }
 
 # All that its headers declared is used once.
 printf '#include <fairlead/sim.h>\n#include <fairlead/event.h>\n' >"$scratch/all.c"
+[ ! -f "$release/include/fairlead/backup.h" ] || echo '#include <fairlead/backup.h>' >>"$scratch/all.c"
 cc -E -P -I "$release/include" "$scratch/all.c" | python3 "$here/api_names.py" >"$scratch/names"
 [ "$(wc -l <"$scratch/names")" -gt 400 ] || fail "declares next to nothing, which cannot be"
 cat "$scratch/names" >>"$scratch/all.c"
@@ -41,5 +42,24 @@ for sum in 300 600; do
     "$scratch/counter" "$scratch/counters" "$port" >"$scratch/log" || fail "does not count: $(cat "$scratch/log")"
     [ "$(grep -c "counts $sum" "$scratch/log")" = 3 ] || fail "does not count to $sum: $(cat "$scratch/log")"
 done
-compile "$scratch/counter_sim" "$release/counter_sim.c" fairlead-sim fairlead
-"$scratch/counter_sim" 1 20 >"$scratch/log" || fail "does not live in the simulator: $(cat "$scratch/log")"
+for source in "$release"/*_sim.c; do
+    compile "$scratch/sim" "$source" fairlead-sim fairlead
+    "$scratch/sim" 1 20 >"$scratch/log" || fail "fails in the simulator: ${source##*/}: $(cat "$scratch/log")"
+done
+
+# The examples that only later releases have. Each runs twice, and the second run must find the first one's data.
+try_twice() { # PROGRAM ARGUMENT EXPECTED PACKAGE...
+    program=$1 argument=$2 expected=$3
+    shift 3
+    [ -f "$release/$program.c" ] && pkg-config --exists "$@" || return 0
+    compile "$scratch/$program" "$release/$program.c" "$@"
+    for run in first second; do
+        echo "$run" | "$scratch/$program" "$scratch/$program-data" "$argument" >"$scratch/log" 2>&1 ||
+            fail "fails: $program: $(cat "$scratch/log")"
+    done
+    grep -q "$expected" "$scratch/log" || fail "does not print '$expected': $program: $(cat "$scratch/log")"
+}
+try_twice grow "$port" "counted to 6" fairlead
+try_twice threads "$port" "all counted to 800" fairlead
+try_twice own_loop "$port" "^first" fairlead
+try_twice queue job "^added job" fairlead sqlite3

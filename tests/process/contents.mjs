@@ -22,10 +22,18 @@ const readers = {
   hash: ['HGETALL'],
 };
 
+// A value can list all its elements, and still not find them.
+async function lookUpByName(client, key, type, listed) {
+  const names = type === 'set' ? listed : listed.filter((_, k) => k % 2 === 0);
+  const found = await client.sendCommand([type === 'set' ? 'SMISMEMBER' : 'HMGET', key, ...names], asBytes);
+  if (found.some((answer) => answer === null || answer === 0)) throw new Error(`${key} does not find its elements`);
+}
+
 async function readValue(client, key, type) {
   const [command, ...more] = readers[type];
   const answer = await client.sendCommand([command, key, ...more], asBytes);
   if (type === 'string') return answer;
+  if (type === 'set' || type === 'hash') await lookUpByName(client, key, type, answer);
   const texts = [answer].flat().map((element) => element.toString('hex'));
   if (type === 'set') texts.sort();
   if (type !== 'hash') return Buffer.from(texts.join(' '));
@@ -36,10 +44,12 @@ async function readValue(client, key, type) {
 async function readKey(client, key) {
   const type = await client.sendCommand(['TYPE', key]);
   const value = await readValue(client, key, type);
+  const [deadline, revision] = await Promise.all([client.sendCommand(['PEXPIRETIME', key]),
+    client.sendCommand(['REVISION', key])]);
   return {
     ...(type === 'string' ? {} : { type }),
-    deadline_ms: Number(await client.sendCommand(['PEXPIRETIME', key])),
-    revision: Number(await client.sendCommand(['REVISION', key])),
+    deadline_ms: Number(deadline),
+    revision: Number(revision),
     sha256: createHash('sha256').update(value).digest('hex'),
     size: value.length,
   };
@@ -55,8 +65,9 @@ export async function readAll(port) {
     let cursor = '0';
     do {
       const [next, keys] = await client.sendCommand(['SCAN', cursor, 'COUNT', '100'], asBytes);
-      for (const key of keys)
+      await Promise.all(keys.map(async (key) => {
         found[`${database > 0 ? `${database}:` : ''}${key.toString('hex')}`] = await readKey(client, key);
+      }));
       cursor = next.toString();
     } while (cursor !== '0');
   }

@@ -1,8 +1,9 @@
 // formats.mjs BINARY - data that released versions wrote opens, whole, on every node: all at once, one node after the
-// other, and where one node's log has a torn end or a damaged entry.
+// other, where one node's log has a torn end or a damaged entry, and where one node is recovered alone.
 //
 // Each directory in tests/formats has a cluster's directory as a version left it (data.tar.xz), what its keys must be
 // (expected.json: see contents.mjs), and maybe commands with their answers (asked.json). make_format.mjs makes one.
+// Where the archive has a file all.backup, expected-backup.json and asked-backup.json say the same of that.
 import { mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -28,7 +29,10 @@ async function compare(cluster, { keys, asked }, count) {
   if (nodes.length !== count) throw new Error(`${nodes.length} nodes answer, and not ${count}`);
   for (const { name, listen } of nodes) {
     const port = Number(listen.split(':').pop());
-    if (!isDeepStrictEqual(await readAll(port), keys)) throw new Error(`${name} holds other data than expected`);
+    const found = await readAll(port);
+    for (const [key, { deadline_ms: deadline }] of Object.entries(keys)) // The date of a time to live is not fixed.
+      if (deadline === 'ttl' && found[key]?.deadline_ms > 0) found[key].deadline_ms = deadline;
+    if (!isDeepStrictEqual(found, keys)) throw new Error(`${name} holds other data than expected`);
     await ask(port, asked);
   }
 }
@@ -66,11 +70,30 @@ const ways = {
     await cluster.settle();
     await compare(cluster, expected, 3);
   },
+  'one node recovered': async (cluster, expected) => {
+    for (const name of ['n2', 'n3']) await rm(join(cluster.directory, name), { recursive: true });
+    await cluster.must('recover', '--dir', cluster.directory, '--yes');
+    await cluster.start('n1');
+    await compare(cluster, expected, 1);
+    const client = await connect(Number((await cluster.node('n1')).listen.split(':').pop()));
+    await client.sendCommand(['SET', 'lock', 'x']);
+    const revision = await client.sendCommand(['REVISION', 'lock']);
+    await client.close();
+    if (revision < 1e15) throw new Error(`revisions go on at ${revision}, which the lost nodes may have issued`);
+  },
+  'its backup': async (cluster, expected) => {
+    await rm(cluster.directory, { recursive: true });
+    const file = join(cluster.directory, '..', 'all.backup');
+    await cluster.must('up', '1', '--restore', file, '--dir', cluster.directory, '--port', '25400');
+    await compare(cluster, expected, 1);
+  },
 };
 
 async function check(format, way, directory) {
   const load = async (name) => JSON.parse(await readFile(join(formats, format, name), 'utf8'));
-  const expected = { keys: await load('expected.json'), asked: await load('asked.json').catch(() => []) };
+  const suffix = way === 'its backup' ? '-backup.json' : '.json';
+  if (way === 'its backup' && !(await readdir(join(formats, format))).includes(`expected${suffix}`)) return;
+  const expected = { keys: await load(`expected${suffix}`), asked: await load(`asked${suffix}`).catch(() => []) };
   await runLines('tar', ['-xf', join(formats, format, 'data.tar.xz'), '-C', directory]);
   const data = join(directory, 'fairlead-data');
   const cluster = new Cluster({ binary: process.argv[2], directory: data, size: 3, port: 0 });

@@ -51,6 +51,7 @@ commands() {
     if [ "${FL_TEST_BRIEF:-0}" = 0 ]; then
         on_ports 'node "$here/real_clients.mjs" "$binary" "$counter"'
         on_ports 'node "$here/real_clients.mjs" "$binary" "$counter" --members'
+        echo 'node "$here/state_paths.mjs" "$binary"' # Its data name its ports, from 25500 on.
         on_ports 'sh "$here/compare.sh" "$binary"'
         on_ports '/usr/bin/python3 "$here/script_clients.py" "$binary"'
         on_ports 'node "$here/cli_test.mjs" "$binary"'
