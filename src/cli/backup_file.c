@@ -155,8 +155,7 @@ void fl__backup_file_say_kept(const char *target, const struct fl__backup_summar
     if (place->has_existing)
         say_summary("kept", target, &place->existing);
     say_summary("new", place->path, fetched);
-    fl__say_fact("do", "if you still need %s, move it to another name; the next run can then use this one",
-                 target);
+    fl__say_fact("do", "if you still need %s, move it away; the next run then uses that name again", target);
     fl__say_fact("or", "if you do not need it: mv -- %s %s", fl__shell_word(place->path, from, sizeof from),
                  fl__shell_word(target, to, sizeof to));
 }
