@@ -752,8 +752,13 @@ static void test_doing_is_not_offered_to_a_whole_network_by_accident(void **stat
 
 static void *close_web(void *context)
 {
-    usleep(200000);
-    fl_web_stop(((struct site *)context)->web);
+    struct site *site = context;
+    for (bool is_under_way = false; !is_under_way; usleep(1000)) {
+        pthread_mutex_lock(&site->member.mutex);
+        is_under_way = strstr(site->member.heard, "SET") != NULL;
+        pthread_mutex_unlock(&site->member.mutex);
+    }
+    fl_web_stop(site->web);
     return NULL;
 }
 
