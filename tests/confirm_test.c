@@ -451,6 +451,44 @@ static void test_a_node_that_has_not_loaded_its_snapshot_gives_no_backup(void **
     world_destroy(world);
 }
 
+static void test_an_unreadable_entry_is_skipped_unless_a_snapshot_covers_it(void **state)
+{
+    (void)state;
+    struct world *world = begin_lagging("old", FL_READS_LINEAR);
+    lose_quorum(world);
+    append(world, REVOKE);
+    append(world, "SET b 1");
+    world->node->damaged = world->node->log_count;
+    expect_stranger(world, "AUTH old\r\n");
+    world_destroy(world);
+
+    world = begin_lagging("old", FL_READS_LINEAR);
+    lose_quorum(world);
+    append(world, REVOKE);
+    world->node->damaged = world->node->status.snapshot = world->node->log_count;
+    struct fl_io_stream *client = log_in_provisionally(world, "AUTH old\r\n");
+    client_send(client, "FAIRLEAD BACKUP 2 0\r\n");
+    world_wait(world, 4200000);
+    assert_non_null(strstr(client_take(client), "[FL3018]"));
+    world_destroy(world);
+}
+
+/* A connection that just ends would leave the outcome of the write unknown. */
+static void test_a_write_that_waits_for_its_login_is_refused_when_the_node_stops(void **state)
+{
+    (void)state;
+    struct world *world = begin_lagging(NULL, FL_READS_LINEAR);
+    lose_quorum(world);
+    struct fl_io_stream *client = client_connect(world);
+    client_send(client, "SET b 1\r\n");
+    world_wait(world, 1050000);
+    fl_server_close(world->server, world_on_closed, world);
+    world_wait(world, 3000000);
+    expect_text(client, "-CLUSTERDOWN n1 is stopping; not written, safe to retry [FL3002]\r\n");
+    assert_true(world->server_closed);
+    world_free(world);
+}
+
 /* It does not know yet whether the others are there, and what they did while it was down. */
 static void test_a_node_that_has_just_started_waits_for_the_others_before_it_shows_its_log(void **state)
 {
@@ -520,6 +558,8 @@ int main(void)
         cmocka_unit_test(test_entries_that_a_leader_replaced_count_no_longer),
         cmocka_unit_test(test_stale_reads_without_a_quorum_go_by_the_end_of_the_nodes_own_log),
         cmocka_unit_test(test_a_node_that_has_not_loaded_its_snapshot_gives_no_backup),
+        cmocka_unit_test(test_an_unreadable_entry_is_skipped_unless_a_snapshot_covers_it),
+        cmocka_unit_test(test_a_write_that_waits_for_its_login_is_refused_when_the_node_stops),
         cmocka_unit_test(test_a_node_that_has_just_started_waits_for_the_others_before_it_shows_its_log),
         cmocka_unit_test(test_a_node_is_not_ready_while_its_reads_wait_or_it_installs_a_snapshot),
     };

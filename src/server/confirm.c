@@ -212,24 +212,32 @@ void fl__confirm_kick(struct fl_server *server)
     }
 }
 
+bool fl__confirm_holds_calls(const struct fl_server *server)
+{
+    const struct fl__link *clients = &server->confirmations.clients;
+    for (struct fl__link *link = clients->next; link != clients; link = link->next) {
+        const struct fl__client *client = fl__container(link, struct fl__client, login.waiting);
+        if (client->stalled && !client->is_closed && !client->closing)
+            return true;
+    }
+    return false;
+}
+
 void fl__confirm_round(struct fl_server *server)
 {
     struct fl__confirmations *all = &server->confirmations;
     struct fl_node_status status;
-    bool has_stalled = false;
     for (struct fl__link *link = all->clients.next; link != &all->clients; link = link->next) {
         struct fl__client *client = fl__container(link, struct fl__client, login.waiting);
-        if (client->stalled && !client->is_closed) {
-            has_stalled = true;
+        if (client->stalled && !client->is_closed)
             fl__client_resume_soon(client);
-        }
     }
     const bool probes =
         server->publish != NULL && server->now - server->glance.passed_at >= PROBE_US && !server->stopping;
     if (server->node == NULL || server->glance.is_open || (server->glance.waits_since == 0 && !probes))
         return;
     fl_node_status(server->node, &status);
-    if (has_stalled || status.has_leader)
+    if (status.has_leader || fl__confirm_holds_calls(server))
         (void)fl__glance_ask(server);
 }
 
@@ -315,19 +323,28 @@ static enum fl__confirmation decide_alone(struct fl__client *client, const struc
         return FL__CONFIRM_WAIT;
     const bool is_alone = server->node != NULL && is_on_its_own(server, &status);
     const struct fl__users *users = is_alone ? fl__log_users_get(server, &status) : NULL;
-    const bool is_refused = judge_by(client, call, users) != REFUSAL_NONE;
+    const enum refusal refusal = judge_by(client, call, users);
+    const fl_time_us waited_us = server->now - client->login.call.since;
     const bool is_new = fl__loading_is_new(server) && fl__server_obstacle(server) == FL_OK;
-    if (!is_refused && (scope == SCOPE_PUBLIC || (users != NULL && !is_new)))
+    const bool is_final = users != NULL && !is_new;
+    if (is_alone && server->confirmations.log.is_reading && waited_us < BRIEF_US)
+        return FL__CONFIRM_WAIT;
+    if (refusal == REFUSAL_NONE && (scope == SCOPE_PUBLIC || is_final))
         return FL__CONFIRM_PROCEED;
-    if (server->is_loading || (users != NULL && !is_new))
+    /* `fairlead status` without a password turns to the web port, and has little time for that. */
+    if (server->is_loading || is_final ||
+        (refusal == REFUSAL_ANONYMOUS && scope == SCOPE_PUBLIC && waited_us >= START_US))
         return FL__CONFIRM_FAILED;
     return wait_or_fail(client);
 }
 
 /* -------------------------------------------------------------------------------------------------- calls */
 
-static enum fl__confirmation decide(struct fl__client *client, const struct call *call)
+enum fl__confirmation fl__confirm_call(struct fl__client *client, const struct fl__command *command,
+                                       const struct fl__bytes *args, uint32_t arg_count)
 {
+    const struct call *call = &(struct call){command, args, arg_count};
+    struct fl__bytes name, password;
     struct fl_server *server = client->server;
     struct fl__login *login = &client->login;
     if (is_independent(client, call))
@@ -335,9 +352,8 @@ static enum fl__confirmation decide(struct fl__client *client, const struct call
     if (!login->is_confirmed)
         check_login(client);
     const enum scope scope = scope_of(client, call->command);
-    const bool needs_own_barrier =
-        scope == SCOPE_NODE || find_refusal(client, call) != REFUSAL_NONE ||
-        (is_login(call->command) && find_credentials(call, &(struct fl__bytes){0}, &(struct fl__bytes){0}));
+    const bool needs_own_barrier = scope == SCOPE_NODE || find_refusal(client, call) != REFUSAL_NONE ||
+                                   (is_login(call->command) && find_credentials(call, &name, &password));
     if (login->is_confirmed && !needs_own_barrier)
         return FL__CONFIRM_PROCEED;
     if (has_passed(server, login->call.glance))
@@ -354,12 +370,6 @@ static enum fl__confirmation decide(struct fl__client *client, const struct call
     if (scope != SCOPE_KEYS)
         return decide_alone(client, call, scope);
     return fl__server_obstacle(server) != FL_OK ? FL__CONFIRM_FAILED : wait_or_fail(client);
-}
-
-enum fl__confirmation fl__confirm_call(struct fl__client *client, const struct fl__command *command,
-                                       const struct fl__bytes *args, uint32_t arg_count)
-{
-    return decide(client, &(struct call){command, args, arg_count});
 }
 
 void fl__confirm_call_end(struct fl__client *client, bool is_started)

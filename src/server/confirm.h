@@ -23,6 +23,7 @@ void fl__confirm_complain(struct fl__client *client, const struct fl__command *c
 void fl__confirm_call_end(struct fl__client *client, bool is_started);
 /* Has the client's new login confirmed in the background. May be called within an answer of the node. */
 void fl__confirm_login(struct fl__client *client);
+bool fl__confirm_holds_calls(const struct fl_server *server); /* Whether a call waits for a barrier. */
 void fl__confirm_kick(struct fl_server *server);  /* Confirms the logins whose read barrier has passed. */
 void fl__confirm_round(struct fl_server *server); /* Time limits, and new barriers after failed ones. */
 

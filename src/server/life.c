@@ -670,7 +670,7 @@ static void leave(struct fl_server *server)
         finish_refused(server);
     bool is_needed = may_be_needed(server, &status, now);
     bool hands_over = others.can_lead && fl_node_transfer(server->node, NULL) == FL_OK;
-    bool is_idle = status.pending <= server->glance.is_open; /* No outcome depends on a glance. */
+    bool is_idle = status.pending <= server->glance.is_open && !fl__confirm_holds_calls(server);
     bool has_left = now >= server->leave_until || (!hands_over && !is_needed && is_idle);
     if (has_left && (now >= server->leave_until + SPEAK_US || !waits_for_client(server, now))) {
         fl_node_close(server->node, on_node_closed, server);

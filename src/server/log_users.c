@@ -3,7 +3,8 @@
  * Such a node cannot learn whether the last entries of its log are committed, so it does not apply them. They
  * may hold an acknowledged ACL SETUSER. This file applies the changes of users among them to a copy of the
  * users, in a store of its own. The keyspace's own code does that, so a change that its sender may not make
- * has no effect here either. WATCH conditions are taken as met, and unreadable entries are skipped. */
+ * has no effect here either. WATCH conditions are taken as met, and unreadable entries are skipped,
+ * unless a snapshot that is not loaded covers them. */
 #include "confirm.h"
 
 #include <stdlib.h>
@@ -79,7 +80,7 @@ static void on_done(void *context, int result)
 {
     struct fl__log_users *log = context;
     log->is_reading = false;
-    if (result == FL_EDAMAGED || result == FL_EIO)
+    if ((result == FL_EDAMAGED || result == FL_EIO) && log->next > log->snapshot)
         log->next++;
     else if (result != FL_OK)
         log->has_failed = true;
@@ -106,8 +107,8 @@ static bool begin(struct fl_server *server, const struct fl_node_status *status)
 const struct fl__users *fl__log_users_get(struct fl_server *server, const struct fl_node_status *status)
 {
     struct fl__log_users *log = &server->confirmations.log;
-    const bool lacks_snapshot =
-        status->applied < status->compacted || fl__job_find(status, FL_JOB_LOAD) != NULL;
+    const bool lacks_snapshot = status->applied < status->compacted || status->snapshot > status->last ||
+                                fl__job_find(status, FL_JOB_LOAD) != NULL;
     if (lacks_snapshot || log->is_reading)
         return NULL;
     /* A keyspace that ran out of memory has left out entries that the node counts as applied. */
@@ -118,6 +119,7 @@ const struct fl__users *fl__log_users_get(struct fl_server *server, const struct
         return fl__store_users(server->store);
     if (known.applied < known.compacted || (!is_valid(log, &known) && !begin(server, &known)))
         return NULL;
+    log->snapshot = status->snapshot;
     while (log->next <= known.last && !log->is_reading && !log->has_failed) {
         const fl_index last = known.last - log->next < SCAN_ENTRIES ? known.last : log->next + SCAN_ENTRIES;
         log->is_reading = true;

@@ -24,7 +24,9 @@ static void check_readiness(const struct fl_server *server, struct fl__overview 
     const fl_time_us election_us = server->options.node.election_timeout_us;
     const fl_time_us waited_us =
         server->glance.waits_since != 0 ? server->now - server->glance.waits_since : 0;
-    if ((get != NULL && get->index > out->node.applied) || fl__job_find(&out->node, FL_JOB_LOAD) != NULL)
+    if (server->stopping)
+        snprintf(out->behind, sizeof out->behind, "it is stopping");
+    else if ((get != NULL && get->index > out->node.applied) || fl__job_find(&out->node, FL_JOB_LOAD) != NULL)
         snprintf(out->behind, sizeof out->behind, "it installs a snapshot");
     else if (out->node.ready && waited_us > (election_us > READ_LATE_US ? election_us : READ_LATE_US))
         snprintf(out->behind, sizeof out->behind, "a read has waited for %" PRIu64 " ms", waited_us / 1000);

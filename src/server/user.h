@@ -48,6 +48,7 @@ struct fl__glance {
 struct fl__log_users {
     struct fl__store *store; /* Has the users as of the entry before `next`, and no keys. NULL: none. */
     fl_index next;
+    fl_index snapshot;  /* The last entry of the node's newest snapshot. */
     uint64_t truncated; /* fl_node_status.truncated_entries when the reading began. */
     bool is_reading, has_failed;
 };
