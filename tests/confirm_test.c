@@ -445,7 +445,11 @@ static void test_a_node_that_has_not_loaded_its_snapshot_gives_no_backup(void **
     world->node->status.jobs[0] = (struct fl_node_job){.kind = FL_JOB_LOAD, .index = 9};
     struct fl_io_stream *client = log_in_provisionally(world, "AUTH old\r\n");
     expect_part(client, "FAIRLEAD STATUS", "\"name\":\"n1\"");
+    struct fl_io_stream *other = log_in_provisionally(world, "AUTH old\r\n");
     expect(client, "FAIRLEAD BACKUP 9 0", "");
+    world->server->is_loading = true;
+    expect(other, "CONFIG GET maxmemory", ""); /* It is not refused: the loading may end in time. */
+    world->server->is_loading = false;
     world_wait(world, 4200000);
     assert_non_null(strstr(client_take(client), "[FL3018]"));
     world_destroy(world);

@@ -450,16 +450,14 @@ static void test_a_node_that_has_not_confirmed_its_users_opens_the_live_view_to_
     struct site site;
     (void)state;
     open_site(&site, FL_WEB_ADMIN_OFF);
-    set_say(&site.member, say_an_error);
     site.world->node->holds_reads = true;
     world_wait(site.world, 1000000);
-    char *response = browser_ask(site.port, "HEAD", "/live", "", NULL);
-    assert_non_null(strstr(response, "HTTP/1.1 401"));
-    free(response);
-    set_say(&site.member, say_view);
-    response = browser_ask(site.port, "HEAD", "/live", "", NULL);
-    assert_non_null(strstr(response, "HTTP/1.1 200"));
-    free(response);
+    for (int is_open = 0; is_open < 2; is_open++) {
+        set_say(&site.member, is_open ? say_view : say_an_error);
+        char *response = browser_ask(site.port, "HEAD", "/live", "", NULL);
+        assert_non_null(strstr(response, is_open ? "HTTP/1.1 200" : "HTTP/1.1 401"));
+        free(response);
+    }
     close_site(&site);
 }
 

@@ -331,9 +331,10 @@ static enum fl__confirmation decide_alone(struct fl__client *client, const struc
         return FL__CONFIRM_WAIT;
     if (refusal == REFUSAL_NONE && (scope == SCOPE_PUBLIC || is_final))
         return FL__CONFIRM_PROCEED;
+    if (is_final || (server->is_loading && refusal != REFUSAL_NONE))
+        return FL__CONFIRM_FAILED;
     /* `fairlead status` without a password turns to the web port, and has little time for that. */
-    if (server->is_loading || is_final ||
-        (refusal == REFUSAL_ANONYMOUS && scope == SCOPE_PUBLIC && waited_us >= START_US))
+    if (refusal == REFUSAL_ANONYMOUS && scope == SCOPE_PUBLIC && waited_us >= START_US)
         return FL__CONFIRM_FAILED;
     return wait_or_fail(client);
 }
@@ -366,6 +367,8 @@ enum fl__confirmation fl__confirm_call(struct fl__client *client, const struct f
         login->call.since = server->now;
     if (login->call.glance == 0 && needs_own_barrier)
         login->call.glance = fl__glance_ask(server);
+    else if (!server->glance.is_open) /* The last one failed, or is yet to begin. */
+        (void)fl__glance_ask(server);
     enlist(client);
     if (scope != SCOPE_KEYS)
         return decide_alone(client, call, scope);

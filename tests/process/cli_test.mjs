@@ -151,7 +151,7 @@ const tests = {
       const child = spawn(binary, ['serve', '--dir', data, ...ports, ...words], { stdio: 'ignore' });
       const ended = new Promise((resolve) => child.on('exit', (code, signal) => resolve(signal ?? code)));
       const node = ['--node', `127.0.0.1:${base}`, '--to', 'node'];
-      while ((await run('cli', ...node, 'PING')).stdout !== 'PONG\n') await sleep(50);
+      while ((await run('cli', ...node, 'EXISTS', 'a')).code !== 0) await sleep(50);
       for (const signal of ['SIGHUP', 'SIGUSR1', 'SIGUSR2']) child.kill(signal);
       assert.equal((await run('cli', ...node, 'CONFIG', 'GET', 'name')).stdout, 'name\ndb1\n');
       child.kill('SIGTERM');
