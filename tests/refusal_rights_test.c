@@ -171,9 +171,13 @@ static void test_each_key_and_channel_needs_the_right_that_the_table_names(void 
     char call[LINE_SIZE];
     struct row row;
     FILE *table = open_table();
+    struct scene scene = begin();
     (void)state;
     while (read_row(table, &row)) {
-        const struct scene scene = begin();
+        if (scene.world->stream_count > 200) { /* A world has room for 256 connections. */
+            world_destroy(scene.world);
+            scene = begin();
+        }
         for (size_t u = 0; u < sizeof users / sizeof *users; u++) {
             set_user(&scene, users[u].rules);
             write_call(&row, 0, call);
@@ -187,9 +191,9 @@ static void test_each_key_and_channel_needs_the_right_that_the_table_names(void 
                 check_real_call(&scene, users[u].name, call, is_allowed);
             }
         }
-        world_destroy(scene.world);
     }
     fclose(table);
+    world_destroy(scene.world);
 }
 
 static void test_each_command_needs_a_login_and_a_rule_that_allows_it(void **state)
