@@ -11,7 +11,17 @@
 // cmocka wants the four headers above before its own.
 #include <cmocka.h>
 
-enum harm { FLIPPED, UNREADABLE, BOTH_HEADS, CUT_IN_STATE, CUT_AFTER_FIRST_HEAD, MISSING, HARMS };
+/* Only the first chunk has other bytes than zeros, which a file with holes would have anyway. */
+enum harm {
+    FLIPPED_FIRST,
+    FLIPPED,
+    UNREADABLE,
+    BOTH_HEADS,
+    CUT_IN_STATE,
+    CUT_AFTER_FIRST_HEAD,
+    MISSING,
+    HARMS
+};
 
 #define PADDING 600000 /* Three chunks. */
 #define PAGE ((size_t)4096)
@@ -66,8 +76,8 @@ static void harm_file(struct fl__disk *disk, const struct fl__snapshot_id *snaps
     fl__snapshot_path("data", snapshot->index, false, path, sizeof path);
     assert_non_null(fl__disk_bytes(disk, path, &size));
     const uint64_t head_at = fl__snapshot_head_at(snapshot->size);
-    if (harm == FLIPPED)
-        fl__disk_flip(disk, path, 300000, 4);
+    if (harm == FLIPPED_FIRST || harm == FLIPPED)
+        fl__disk_flip(disk, path, harm == FLIPPED ? 300000 : 20, 4);
     else if (harm == UNREADABLE)
         fl__disk_set_unreadable(disk, path, 0, PAGE);
     else if (harm == CUT_IN_STATE || harm == CUT_AFTER_FIRST_HEAD)
@@ -215,7 +225,7 @@ static void test_a_node_without_its_state_leaves_the_lead_to_others(void **state
 /* No member has this node's snapshot, and none has a newer one. */
 static void test_a_new_snapshot_is_taken_if_the_others_have_none_that_helps(void **state)
 {
-    static const enum harm harms[] = {FLIPPED, MISSING};
+    static const enum harm harms[] = {FLIPPED_FIRST, MISSING};
     (void)state;
     for (int k = 0; k < 2; k++) {
         struct nodes nodes;
@@ -224,9 +234,13 @@ static void test_a_new_snapshot_is_taken_if_the_others_have_none_that_helps(void
         const uint32_t n = start(&nodes);
         fl__wal_snapshots(nodes.hosts[n].node->wal, kept);
         harm_node(&nodes, n, harms[k]);
-        harm_file(nodes.hosts[(n + 1) % 3].disk, &kept[0], FLIPPED);
-        harm_file(nodes.hosts[(n + 2) % 3].disk, &kept[0], FLIPPED);
+        for (int j = 0; j < 2; j++) {
+            harm_file(nodes.hosts[(n + 1) % 3].disk, &kept[j], FLIPPED_FIRST);
+            harm_file(nodes.hosts[(n + 2) % 3].disk, &kept[j], FLIPPED_FIRST);
+        }
         assert_int_equal(nodes_open(&nodes, n), FL_OK);
+        await_state(&nodes, n);
+        assert_true(nodes_status(&nodes, n).snapshot > kept[0].index);
         check_repaired(&nodes, n);
     }
 }
@@ -330,7 +344,7 @@ static void test_power_may_fail_at_any_step_of_a_repair(void **state)
 
 static void test_a_node_without_other_members_says_what_to_do(void **state)
 {
-    static const enum harm harms[] = {FLIPPED, MISSING};
+    static const enum harm harms[] = {FLIPPED_FIRST, MISSING};
     (void)state;
     for (int k = 0; k < 2; k++) {
         struct nodes nodes;

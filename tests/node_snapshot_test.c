@@ -662,6 +662,11 @@ static void test_the_log_stays_short_unless_every_member_reports_ample_space(voi
     assert_true(saves_after(&nodes, leader, 64 * mebibyte));
     standing_at(&nodes, leader, small)->space = FL__SPACE_AMPLE;
     assert_false(saves_after(&nodes, leader, 64 * mebibyte));
+    const uint64_t *own = nodes.hosts[leader].node->options.disk_free;
+    nodes.hosts[leader].node->options.disk_free = NULL; /* The leader's own disk counts too. */
+    assert_true(saves_after(&nodes, leader, 64 * mebibyte));
+    nodes.hosts[leader].node->options.disk_free = own;
+    assert_false(saves_after(&nodes, leader, 64 * mebibyte));
     nodes_close(&nodes, small);
     assert_true(saves_after(&nodes, leader, 64 * mebibyte));
     nodes_end(&nodes);

@@ -61,11 +61,13 @@ void fl__snapshot_repair_report(struct fl_node *node)
 
 static bool is_useful(const struct fl_node *node, const struct fl__snapshot_id *snapshot)
 {
-    const struct fl__snapshot_id newest = fl__stock_newest(node);
+    struct fl__snapshot_id kept[2];
+    fl__wal_snapshots(node->wal, kept);
     if (snapshot->index < fl__wal_compacted(node->wal))
         return false;
-    return !node->raft || fl__snapshot_is_same(snapshot, &newest) ||
-           (snapshot->index > newest.index && snapshot->index <= node->status.commit);
+    return !node->raft || fl__snapshot_is_same(snapshot, &kept[0]) ||
+           fl__snapshot_is_same(snapshot, &kept[1]) ||
+           (snapshot->index > kept[0].index && snapshot->index <= node->status.commit);
 }
 
 /* The useful snapshots of connected members, the newest first; returns their number. */
