@@ -119,7 +119,7 @@ static void live_as_servers(uint64_t k)
     options.seed = seed;
     options.mode = FL_SIM_SERVERS;
     fl_sim_run(&options, &result);
-    static const char *const follow[] = {"V1", "V12", "V13", "S1"};
+    static const char *const follow[] = {"V1", "V12", "V13", "V14", "S1"};
     bool is_followed = false;
     for (size_t n = 0; n < sizeof follow / sizeof *follow; n++)
         is_followed |= k > 0 && strcmp(result.rule, follow[n]) == 0;

@@ -53,10 +53,11 @@ static void test_servers_lose_nothing_and_answer_when_a_majority_heals(void **st
     const char *brief = getenv("FL_TEST_BRIEF"); /* Under a sanitizer: all marks are seen without it. */
     if (brief && strcmp(brief, "1") == 0)
         return;
-    /* Some marks hang on the words of a server's log. The last ones are reached by ledgers alone, the rarest
+    /* Some marks hang on the words of a server's log. Three are reached by ledgers alone, the rarest
      * by one of these lives in forty. */
     for (uint64_t seed = count + 1; !only && missing(marks) < FL__MARK_COUNT && seed <= 1000; seed++)
-        if (missing(marks) < FL__MARK_RESUMED || seed % FL__LEDGER_EVERY == 0)
+        if (missing(marks) < FL__MARK_RESUMED || missing(marks) > FL__MARK_HELD ||
+            seed % FL__LEDGER_EVERY == 0)
             marks |= live(seed).marks;
     if (!only && missing(marks) < FL__MARK_COUNT)
         fail_msg("never: %s", fl_sim_mark_name(missing(marks)));

@@ -11,8 +11,9 @@
 #define EVERY_US (250 * FL__MILLISECOND)
 #define FILES_BESIDE 4       /* Open without a name, or twice: what is being removed, or read again. */
 #define STREAMS_PER_MEMBER 2 /* One in use, one that is dialled. */
-/* Who reads lists, waits for dates, repeats; two who quarrel about rights; and three at a queue. */
-#define OTHER_CLIENTS 8
+/* Who reads lists, waits for dates, repeats; two who quarrel about rights; three at a queue; and the four of
+ * deleter.c, inventory.c and logins.c. */
+#define OTHER_CLIENTS 12
 
 /* A state that some node had. */
 struct held {

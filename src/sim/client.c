@@ -37,13 +37,19 @@ static struct fl__chance *chance_of(struct fl__sim_client *client)
     return &client->redis->life->workload;
 }
 
+/* The number in a list's key. */
+static uint32_t key_of(const struct fl__sim_client *client, uint32_t list)
+{
+    return client->redis->first_list + list;
+}
+
 /* ----------------------------------------------------------------------------------------------- requests */
 
 /* A command of words separated by blanks. */
 __attribute__((format(printf, 2, 3))) static void put_command(struct fl__sim_client *client,
                                                               const char *format, ...)
 {
-    char line[512];
+    char line[2048];
     size_t count = 1;
     va_list arguments;
     va_start(arguments, format);
@@ -93,7 +99,8 @@ static void put_append(struct fl__sim_client *client, uint32_t list, uint64_t el
         padding = 0;
     history->padded += padding;
     begin_append(client, element, is_alone);
-    fl__draft_word(&client->out, key, (size_t)snprintf(key, sizeof key, "list%" PRIu32, list));
+    fl__draft_word(&client->out, key,
+                   (size_t)snprintf(key, sizeof key, "list%" PRIu32, key_of(client, list)));
     char *value = fl__draft_space(&client->out, padding + tail_size);
     fl_assert(value != NULL);
     memset(value, '.', padding);
@@ -106,6 +113,7 @@ static struct fl__asked *ask(struct fl__sim_client *client, uint32_t replies)
     if (!asked)
         fl_panic(__FILE__, __LINE__, "out of memory");
     asked->replies = replies;
+    asked->at = now_of(client);
     if (client->last)
         client->last->next = asked;
     else
@@ -173,8 +181,8 @@ static void ask_detour(struct fl__sim_client *client, uint32_t list)
     snprintf(there, sizeof there, "SWAPDB %" PRIu32 " %" PRIu32, home, other);
     memcpy(back, there, sizeof back);
     if (moves) {
-        snprintf(there, sizeof there, "MOVE list%" PRIu32 " %" PRIu32, list, other);
-        snprintf(back, sizeof back, "MOVE list%" PRIu32 " %" PRIu32, list, home);
+        snprintf(there, sizeof there, "MOVE list%" PRIu32 " %" PRIu32, key_of(client, list), other);
+        snprintf(back, sizeof back, "MOVE list%" PRIu32 " %" PRIu32, key_of(client, list), home);
     }
     put_command(client, "MULTI");
     put_command(client, "%s", there);
@@ -212,7 +220,7 @@ static void ask_transaction(struct fl__sim_client *client)
         put_append(client, list, element, false);
         note_deed(client, asked, list, element);
     }
-    put_command(client, "STRLEN list0");
+    put_command(client, "STRLEN list%" PRIu32, key_of(client, 0));
     note_deed(client, asked, 0, 0);
     put_command(client, "EXEC");
 }
@@ -236,7 +244,7 @@ static void on_compared(void *context, uint32_t list, const char *bytes, size_t 
         return;
     }
     uint64_t number = ++client->redis->history.elements;
-    size_t key_size = (size_t)snprintf(key, sizeof key, "list%" PRIu32, list);
+    size_t key_size = (size_t)snprintf(key, sizeof key, "list%" PRIu32, key_of(client, list));
     size_t added = (size_t)snprintf(element, sizeof element, "%" PRIu64 ";", number);
     struct fl__asked *asked = ask(client, 3);
     asked->swapped_size = size + added;
@@ -260,151 +268,15 @@ static void ask_compare_and_set(struct fl__sim_client *client, uint32_t list)
     asked->context = client;
     asked->list = list;
     client->is_comparing = true;
-    put_command(client, "WATCH list%" PRIu32, list);
-    put_command(client, "GET list%" PRIu32, list);
+    put_command(client, "WATCH list%" PRIu32, key_of(client, list));
+    put_command(client, "GET list%" PRIu32, key_of(client, list));
     note_deed(client, asked, list, 0);
 }
 
-/* Everything else, on keys of its own. A %u is a small number. */
-static const char *const others[] = {
-    "SET x%u v%u",
-    "SET x%u %u EX 100000",
-    "INCR c%u",
-    "DECRBY c%u %u",
-    "GETSET x%u w%u",
-    "DEL x%u",
-    "MSET x%u a y%u b",
-    "MGET x%u y%u",
-    "EXPIRE x%u 100",
-    "TTL x%u",
-    "PERSIST x%u",
-    "STRLEN x%u",
-    "GETDEL x%u",
-    "SETNX x%u v%u",
-    "TYPE x%u",
-    "EXISTS x%u",
-    "DBSIZE",
-    "SCAN 0 COUNT 5",
-    "PING",
-    "ECHO hello",
-    "TIME",
-    "INFO raft",
-    "COMMAND COUNT",
-    "CLIENT ID",
-    "WAIT 1 10",
-    "PEXPIRE x%u 50",
-    "PTTL x%u",
-    "UNLINK x%u",
-    "GET x%u",
-    "SELECT 99",
-    "MOVE x%u 3",
-    "COPY x%u x%u DB 4 REPLACE",
-    "SWAPDB 3 4",
-    "EVAL redis.call('select',3);return(redis.call('flushdb')) 0",
-    "CLIENT SETNAME c%u",
-    "INCRBY x%u 3",
-    "SET x%u v NX GET",
-    "NONSENSE %u",
-    "GET",
-    "CONFIG GET max*",
-    "CONFIG SET slowlog-log-slower-than %u hz 2%u",
-    "CONFIG RESETSTAT",
-    "SLOWLOG GET",
-    "LATENCY HISTOGRAM",
-    "INFO everything",
-    "CLIENT LIST",
-    "CLIENT PAUSE 3%u WRITE",
-    "CLIENT UNPAUSE",
-    "CLIENT KILL ID 1%u",
-    "CLIENT UNBLOCK 1%u ERROR",
-    "UNWATCH",
-    "PUBLISH c%u hello",
-    "PUBSUB NUMSUB news%u",
-    "SETEX x%u 3%u v",
-    "PSETEX x%u 2%u v",
-    "GETEX x%u PX 4%u",
-    "MSETNX x%u a z%u b",
-    "SETRANGE x%u %u tail",
-    "GETRANGE x%u 0 %u",
-    "INCRBYFLOAT f%u 0.%u",
-    "LCS x%u y%u LEN",
-    "SETBIT b%u %u 1",
-    "GETBIT b%u %u",
-    "BITCOUNT b%u",
-    "BITPOS b%u 1",
-    "BITOP XOR b%u b%u x1",
-    "BITFIELD b%u INCRBY u7 %u 5",
-    "BITFIELD_RO b%u GET u7 %u",
-    "EXPIRETIME x%u",
-    "EXPIRE x%u %u GT",
-    "RENAME x%u y%u",
-    "RENAMENX y%u z%u",
-    "COPY x%u z%u REPLACE",
-    "TOUCH x%u y%u",
-    "KEYS x*",
-    "RANDOMKEY",
-    "OBJECT ENCODING x%u",
-    "MEMORY USAGE x%u",
-    "DUMP x%u",
-    "RESTORE x%u 0 nonsense",
-    "REVISION x%u",
-    "HSET h%u f%u 1 g %u",
-    "HGETALL h%u",
-    "HDEL h%u f%u g",
-    "HINCRBYFLOAT h%u f%u 0.5",
-    "HSCAN h%u 0 COUNT 3",
-    "SADD s%u %u m%u 17",
-    "SADD s%u %u",
-    "SREM s%u %u",
-    "SPOP s%u",
-    "SPOP s%u 2",
-    "SMEMBERS s%u",
-    "SRANDMEMBER s%u 3",
-    "SMOVE s%u s1 %u",
-    "SDIFFSTORE s%u s%u s2",
-    "SINTERSTORE x%u s%u s2",
-    "COPY s%u x%u REPLACE",
-    "RENAME h%u x%u",
-    "DUMP s%u",
-    "RPUSH l%u %u %u",
-    "LPUSH l%u a-rather-long-element-so-that-some-lists-are-large %u",
-    "LPOP l%u",
-    "RPOP l%u 3",
-    "LMOVE l%u l%u LEFT RIGHT",
-    "LTRIM l%u 1 20",
-    "LREM l%u 0 %u",
-    "LINSERT l%u BEFORE %u x",
-    "LRANGE l%u 0 -1",
-    "ZADD z%u %u m%u 5 n",
-    "ZADD z%u %u a-rather-long-member-so-that-some-sorted-sets-are-large-and-have-trees-%u",
-    "ZINCRBY z%u 0.1 m%u",
-    "ZREM z%u m%u n",
-    "ZPOPMIN z%u",
-    "ZREMRANGEBYRANK z%u 5 %u",
-    "ZRANGE z%u 0 -1 WITHSCORES",
-    "ZRANGESTORE z%u z%u 0 3",
-    "ZUNIONSTORE z%u 2 z1 s%u WEIGHTS 1 0.3",
-    "COPY z%u x%u REPLACE",
-    "RENAME l%u x%u",
-};
-
 static void ask_something(struct fl__sim_client *client)
 {
-    uint64_t k = fl__chance_below(chance_of(client), sizeof others / sizeof *others);
-    unsigned a = (unsigned)fl__chance_below(chance_of(client), 6),
-             b = (unsigned)fl__chance_below(chance_of(client), 100);
-    char line[160];
-    size_t at = 0;
-    for (const char *from = others[k]; *from && at + 12 < sizeof line; from++) {
-        if (from[0] == '%') {
-            at += (size_t)snprintf(line + at, sizeof line - at, "%u", a);
-            a = b;
-            from++;
-        } else {
-            line[at++] = *from;
-        }
-    }
-    line[at] = '\0';
+    char line[FL__DRAWN_COMMAND_SIZE];
+    fl__commands_draw(chance_of(client), line);
     (void)ask(client, 1);
     put_command(client, "%s", line);
 }
@@ -435,10 +307,10 @@ static void ask_by_chance(struct fl__sim_client *client)
     } else if (kind < 45) {
         ask_append(client, list);
     } else if (kind < 60) {
-        put_command(client, "GET list%" PRIu32, list);
+        put_command(client, "GET list%" PRIu32, key_of(client, list));
         note_deed(client, ask(client, 1), list, 0);
     } else if (kind < 75) {
-        put_command(client, "STRLEN list%" PRIu32, list);
+        put_command(client, "STRLEN list%" PRIu32, key_of(client, list));
         note_deed(client, ask(client, 1), list, 0);
     } else if (kind < 81 && client->database == 0) { /* Where its lists are. */
         ask_transaction(client);
@@ -462,7 +334,7 @@ void fl__client_read(struct fl__sim_client *client, uint32_t list,
         put_command(client, "MULTI");
         put_command(client, "SELECT %" PRIu32, home_of(client->redis, list));
     }
-    put_command(client, "GET list%" PRIu32, list);
+    put_command(client, "GET list%" PRIu32, key_of(client, list));
     if (selects)
         put_command(client, "EXEC");
 }
@@ -621,6 +493,17 @@ static void answer(struct fl__sim_client *client, const struct fl__answer *last)
 
 static void think_soon(struct fl__sim_client *client);
 
+/* One of the two passwords is valid. A node that accepts neither is tried again with a new connection. */
+static void read_login_replies(struct fl__sim_client *client)
+{
+    while (client->login_replies > 0 && fl__answer_next(&client->in) == FL__READ_WHOLE) {
+        client->login_replies--;
+        client->is_logged_in |= !is_error(&client->in);
+    }
+    if (client->login_replies == 0 && !client->is_logged_in)
+        hang_up(client);
+}
+
 /* Of several replies to one question only the last one counts: the others say OK and QUEUED, or why not. */
 static void on_data(void *context, const void *data, size_t size)
 {
@@ -632,8 +515,14 @@ static void on_data(void *context, const void *data, size_t size)
         return;
     }
     fl_assert(fl__answer_add(in, data, size));
+    if (client->login_replies > 0) {
+        read_login_replies(client);
+        return;
+    }
     while (client->first && (read = fl__answer_next(in)) == FL__READ_WHOLE) {
         client->asked_at = now_of(client);
+        if (is_error(in))
+            fl__upgrade_judge_error(client->redis->life, fl__text_at(in, 0), client->first->at);
         if (--client->first->replies == 0)
             answer(client, in);
     }
@@ -665,6 +554,7 @@ static void forget(struct fl__sim_client *client)
     client->asked_count = 0;
     client->out.size = 0;
     client->is_unserved = false;
+    client->login_replies = 0;
 }
 
 static void on_closed(struct fl_io_op *op)
@@ -685,6 +575,20 @@ static void hang_up(struct fl__sim_client *client)
     io_of(client)->vtable->close(io_of(client), &client->closing, client->stream);
 }
 
+static void on_sent(struct fl_io_op *op);
+
+static void log_in(struct fl__sim_client *client)
+{
+    static const char request[] =
+        "AUTH default " FL__SIM_FILE_PASSWORD "\r\nAUTH default " FL__SIM_MAIN_PASSWORD "\r\n";
+    const struct fl_io_buffer buffer = {.data = request, .size = sizeof request - 1};
+    client->login_replies = 2;
+    client->asked_at = now_of(client);
+    client->is_sending = true;
+    client->sending = (struct fl_io_op){.done = on_sent, .owner = client};
+    io_of(client)->vtable->send(io_of(client), &client->sending, client->stream, &buffer, 1);
+}
+
 static void on_connected(struct fl_io_op *op)
 {
     struct fl__sim_client *client = op->owner;
@@ -695,6 +599,9 @@ static void on_connected(struct fl_io_op *op)
         client->session = ++client->redis->history.sessions;
         client->database = 0;
         io_of(client)->vtable->start(io_of(client), client->stream, &events, REPLY_CREDIT);
+        client->is_logged_in = !client->redis->logins.redis;
+        if (!client->is_logged_in)
+            log_in(client);
     }
     think_soon(client);
 }
@@ -740,13 +647,14 @@ static void think(struct fl_io_op *op)
         connect_now(client);
         return;
     }
-    bool is_stuck = client->asked_count > 0 && now_of(client) - client->asked_at > PATIENCE_US;
+    bool is_stuck =
+        client->asked_count + client->login_replies > 0 && now_of(client) - client->asked_at > PATIENCE_US;
     bool is_fickle = !client->is_bound && fl__chance_is(chance_of(client), FICKLE_CHANCE);
     if (is_stuck || is_fickle) {
         hang_up(client);
         return;
     }
-    bool goes_on = !client->is_stopped;
+    bool goes_on = !client->is_stopped && client->login_replies == 0;
     while (goes_on && !client->is_comparing && client->asked_count < client->redis->life->plan.depth) {
         if (client->is_unserved)
             ask_who_leads(client);
@@ -754,8 +662,7 @@ static void think(struct fl_io_op *op)
             ask_by_chance(client);
         goes_on = fl__chance_is(&client->redis->bursts, client->redis->burst_chance);
     }
-    if (client->out.size > 0 && !client->is_sending)
-        send_now(client);
+    fl__client_send(client);
     think_soon(client);
 }
 
@@ -777,6 +684,19 @@ void fl__client_open(struct fl__sim_client *client)
 void fl__client_stop(struct fl__sim_client *client)
 {
     client->is_stopped = true;
+}
+
+void fl__client_send(struct fl__sim_client *client)
+{
+    const bool is_open = client->stream && !client->is_closing && client->login_replies == 0;
+    if (is_open && client->out.size > 0 && !client->is_sending)
+        send_now(client);
+}
+
+void fl__client_move(struct fl__sim_client *client, uint32_t node)
+{
+    client->node = node;
+    hang_up(client);
 }
 
 bool fl__client_is_idle(const struct fl__sim_client *client)

@@ -8,9 +8,11 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define TROUBLE_US (20 * FL__SECOND)
 #define PEACE_US (60 * FL__SECOND)
+#define SLOW_CLIENTS_US (20 * FL__MILLISECOND)
 #define DRIFT_MAX 100000
 
 fl_time_us fl__life_now(const struct fl_sim_life *life)
@@ -59,6 +61,7 @@ static fl_time_us next_deed(const struct fl_sim_life *life)
     fl_time_us next = life->fault_at < life->work_at ? life->fault_at : life->work_at;
     next = life->transfer_at < next ? life->transfer_at : next;
     next = life->save_at < next ? life->save_at : next;
+    next = life->upgrade.act_at < next ? life->upgrade.act_at : next;
     next = fl__staff_next(life) < next ? fl__staff_next(life) : next;
     for (uint32_t n = 0; n < life->plan.count; n++) {
         fl_time_us start_at = fl__node_start_time(&life->nodes[n]);
@@ -119,6 +122,8 @@ static void run(struct fl_sim_life *life, fl_time_us until, uint64_t events_max)
             save(life);
         if (fl__staff_next(life) <= fl__life_now(life))
             fl__staff_work(life);
+        if (life->upgrade.act_at <= fl__life_now(life))
+            fl__upgrade_act(life);
         if (life->work_at <= fl__life_now(life))
             life->tenant->work(life);
     }
@@ -161,6 +166,30 @@ static void close_all(struct fl_sim_life *life)
     fl__world_destroy(life->world);
     fl__promises_destroy(life->promises);
     fl__census_destroy(life->census);
+    fl__disaster_release(&life->disaster);
+}
+
+/* The faults. A backup is made at some moment before each disaster, and a new cluster gets half as many
+ * events as the first one. */
+static void make_trouble(struct fl_sim_life *life)
+{
+    struct fl__disaster *disaster = &life->disaster;
+    uint64_t begin = 0, events = life->options->events_max / 2;
+    for (fl_time_us time = TROUBLE_US;; time = TROUBLE_US / 2) {
+        const fl_time_us now = fl__life_now(life);
+        if (disaster->left > 0) {
+            const uint64_t percent = fl__chance_from(&disaster->chance, 30, 100);
+            run(life, now + time / 100 * percent, begin + events / 100 * percent);
+            if (!disaster->backup || fl__chance_is(&disaster->chance, 700))
+                fl__disaster_back_up(life);
+        }
+        run(life, now + time, begin + events);
+        if (disaster->left == 0 || life->result->failed)
+            return;
+        fl__disaster_strike(life);
+        begin = fl__world_events(life->world);
+        events = life->options->events_max / 4;
+    }
 }
 
 /* -------------------------------------------------------------------------------------------------- peace */
@@ -222,6 +251,21 @@ static void reunite(struct fl_sim_life *life)
     heal(life, (1u << life->plan.count) - 1);
     while (!life->result->failed && !fl__staff_is_done(life, since))
         run(life, fl__life_now(life) + 20 * FL__MILLISECOND, UINT64_MAX);
+}
+
+/* The upgrade comes to its end, for which all nodes must run. */
+static void finish_upgrade(struct fl_sim_life *life)
+{
+    const fl_time_us end = fl__life_now(life) + 3 * PEACE_US;
+    if (life->upgrade.done_at != FL__NEVER || life->result->failed)
+        return;
+    calm_down(life);
+    heal(life, (1u << life->plan.count) - 1);
+    while (life->upgrade.done_at == FL__NEVER && !life->result->failed) {
+        if (fl__life_now(life) >= end)
+            fl__life_fail(life, "V14", "V14: all nodes run the new version, and its level does not begin");
+        run(life, fl__life_now(life) + 20 * FL__MILLISECOND, UINT64_MAX);
+    }
 }
 
 /* Time passes until all is as it must be; false: it has not come to that. */
@@ -344,12 +388,23 @@ void fl__life_live(const struct fl_sim_options *options, const struct fl__life_p
     if (fl__chance_is(&life->saving, 800))
         life->save_every = fl__chance_octave(&life->saving, 10, 4000) * FL__MILLISECOND;
     life->save_at = life->save_every ? life->save_every : FL__NEVER;
+    memcpy(life->cluster_id, "sixteen bytes id", sizeof life->cluster_id);
+    life->upgrade.act_at = FL__NEVER;
+    if (life->tenant == &fl__redis_tenant) {
+        fl__disaster_draw(life);
+        fl__upgrade_draw(life);
+    }
     fl__staff_begin(life);
     fl__world_set(life->world, &life->plan.world);
     open_all(life);
     life->fault_at = fl__life_after(life, plan->fault_every) + FL__SECOND / 2;
-    run(life, fl__life_now(life) + TROUBLE_US, options->events_max / 2);
+    make_trouble(life);
+    fl__upgrade_hurry(life);
+    /* Busy clients would cost millions of events while nodes join or are upgraded. */
+    if ((life->disaster.is_drawn || life->upgrade.from > 0) && life->plan.think_us < SLOW_CLIENTS_US)
+        life->plan.think_us = SLOW_CLIENTS_US;
     reunite(life);
+    finish_upgrade(life);
     come_to_verdict(life);
     life->is_over = true;
     result->events = fl__world_events(life->world);

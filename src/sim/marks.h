@@ -67,8 +67,15 @@ enum fl__mark {
     FL__MARK_DENIED,
     FL__MARK_KEPT,
     FL__MARK_WORKED,
+    FL__MARK_RESTORED,
+    FL__MARK_RECOVERED,
+    FL__MARK_INTERRUPTED,
+    FL__MARK_UPGRADED,
+    FL__MARK_REVOKED,
+    FL__MARK_ABANDONED,
     FL__MARK_COUNT,
 };
+_Static_assert(FL__MARK_COUNT <= 64, "marks are the bits of fl_sim_result.marks");
 
 void fl__mark(uint64_t *marks, enum fl__mark mark);
 /* Sets the bits of what this event shows. */

@@ -28,6 +28,10 @@ static const char *const fault_names[FL_SIM_FAULTS] = {
     [FL_SIM_HANG] = "hang",
     [FL_SIM_STALE] = "stale",
     [FL_SIM_WIPE] = "wipe",
+    [FL_SIM_RESTORE] = "restore",
+    [FL_SIM_RECOVER] = "recover",
+    [FL_SIM_UPGRADE] = "upgrade",
+    [FL_SIM_REVOKE] = "revoke",
 };
 
 const char *fl_sim_fault_name(enum fl_sim_fault fault)
@@ -259,7 +263,7 @@ void fl__plan_draw_life(struct fl__life_plan *plan, uint64_t seed, uint32_t with
     draw_limits(plan, &dice);
     draw_world(plan, &dice, without);
     plan->fault_every = fl__chance_octave(&dice, 10 * FL__MILLISECOND, 1000 * FL__MILLISECOND);
-    for (enum fl_sim_fault fault = FL_SIM_CUT; fault < FL_SIM_FAULTS; fault++)
+    for (enum fl_sim_fault fault = FL_SIM_CUT; fault <= FL_SIM_WIPE; fault++)
         plan->weights[fault] = (uint32_t)draw_rate(&dice, without, fault, 64);
     plan->weights[FL_SIM_SLOW_DISK] = plan->weights[FL_SIM_SLOW_READ] = plan->weights[FL_SIM_FLIP] = 0;
     plan->victim = (uint32_t)fl__chance_below(&dice, plan->count);

@@ -5,8 +5,6 @@
 
 #include <string.h>
 
-const uint8_t fl__life_cluster_id[16] = "sixteen bytes id";
-
 /* Some of what people would read in a log is a state worth reaching. */
 static void on_line(void *context, int level, const char *line)
 {
@@ -25,23 +23,32 @@ static void on_line(void *context, int level, const char *line)
     fl__life_tell(node, "log", level > FL_LOG_INFO, line);
 }
 
-static void fill_options(const struct fl__life_node *node, struct fl_node_member *members,
-                         struct fl_node_join *join, struct fl_node_options *options)
+void fl__life_members(const struct fl_sim_life *life, struct fl_node_member *members)
 {
-    const struct fl_sim_life *life = node->life;
-    fl_node_options_init(options);
     for (uint32_t k = 0; k < life->plan.count; k++) {
         snprintf(members[k].name, sizeof members[k].name, "%s", life->nodes[k].name);
         snprintf(members[k].address, sizeof members[k].address, "%s", life->nodes[k].peer);
     }
+}
+
+/* A node that was restored or recovered is started without members and without a cluster id. */
+static void fill_options(const struct fl__life_node *node, struct fl_node_member *members,
+                         struct fl_node_join *join, struct fl_node_options *options)
+{
+    const struct fl_sim_life *life = node->life;
+    const bool founds = !node->joins && life->disaster.generation == 0;
+    fl_node_options_init(options);
+    fl__life_members(life, members);
     options->directory = "data";
     options->name = node->name;
     options->listen = node->peer;
-    options->members = node->joins ? NULL : members;
-    options->member_count = node->joins ? 0 : life->plan.count;
+    options->members = founds ? members : NULL;
+    options->member_count = founds ? life->plan.count : 0;
     options->join = node->joins ? join : NULL;
     *join = (struct fl_node_join){.contacts = members, .contact_count = life->plan.count};
-    options->cluster_id = fl__life_cluster_id;
+    options->cluster_id = founds || node->joins ? life->cluster_id : NULL;
+    if (life->upgrade.after_us > 0)
+        options->upgrade_after_us = life->upgrade.after_us;
     options->campaign_first = node->number == 0;
     options->election_timeout_us = life->plan.election_timeout_us;
     options->heartbeat_us = life->plan.heartbeat_us;
@@ -65,14 +72,8 @@ void fl__node_unplug(struct fl__life_node *node)
         node->life->tenant->gone(node);
 }
 
-static void set_off(struct fl__life_node *node, fl_time_us start_at)
+void fl__node_lose_unsynced(struct fl__life_node *node)
 {
-    bool is_crashed = fl__memory_is_crashed(node->io);
-    fl__node_unplug(node);
-    node->power = FL__POWER_OFF;
-    node->start_at = start_at;
-    if (!is_crashed || node->is_killed)
-        return;
     static const enum fl__survival ways[] = {FL__SURVIVES_NONE, FL__SURVIVES_ALL, FL__SURVIVES_PREFIX,
                                              FL__SURVIVES_SOME};
     struct fl__chance *dice = &node->life->disk;
@@ -83,6 +84,26 @@ static void set_off(struct fl__life_node *node, fl_time_us start_at)
     struct fl__disk *found = fl__disk_after_power_loss(node->disk, way, choice);
     fl__disk_destroy(node->disk);
     node->disk = found;
+}
+
+static void set_off(struct fl__life_node *node, fl_time_us start_at)
+{
+    bool is_crashed = fl__memory_is_crashed(node->io);
+    fl__node_unplug(node);
+    node->power = FL__POWER_OFF;
+    node->start_at = start_at;
+    if (is_crashed && !node->is_killed)
+        fl__node_lose_unsynced(node);
+}
+
+void fl__node_await_off(struct fl__life_node *node)
+{
+    if (node->power != FL__POWER_DYING)
+        return;
+    for (uint32_t k = 0; !node->is_closed && k < 10000; k++)
+        fl__world_advance(node->life->world, FL__MILLISECOND);
+    fl_assert(node->is_closed);
+    set_off(node, fl__life_now(node->life));
 }
 
 /* A node may refuse to start only where the plan has hurt its disk, or where power fails again. */
@@ -176,6 +197,9 @@ void fl__node_look_after(struct fl__life_node *node)
         set_off(node, life->is_peace ? fl__life_now(life) : fl__life_after(life, 300 * FL__MILLISECOND));
     if (fl__node_start_time(node) <= fl__life_now(life))
         start(node);
-    if (!life->is_founded && node->power == FL__POWER_ON)
-        life->is_founded = fl__node_status_of(node).founded;
+    if (life->is_founded || node->power != FL__POWER_ON)
+        return;
+    const struct fl_node_status status = fl__node_status_of(node);
+    life->is_founded =
+        status.founded && fl__disaster_is_replicated(node, &status) && fl__upgrade_allows_loss(node);
 }

@@ -64,13 +64,14 @@ static void ignore_failure(void *context, int error, const char *text)
 
 /* How far its log would reach after a loss of power now: a copy of the disk is recovered as a node does it.
  * UINT64_MAX: not at all, which is for the node itself to find. */
-static fl_index read_last(const struct fl__life_node *node, fl_id incarnation)
+static fl_index read_last(const struct fl__life_node *node)
 {
+    const struct fl__owner *owner = &node->node->owner; /* After a recovery the files keep their old owner. */
     struct fl__disk *sure = fl__disk_after_power_loss(node->disk, FL__SURVIVES_NONE, 0);
     struct fl__world *world = fl__world_create(1);
     struct fl_io *io = fl__memory_create(world, sure);
     struct fl__wal_options settings = {.directory = "data",
-                                       .incarnation = incarnation,
+                                       .incarnation = owner->incarnation,
                                        .segment_size = node->life->plan.segment_size,
                                        .log_size_max = UINT64_MAX,
                                        .on_failed = ignore_failure};
@@ -79,8 +80,8 @@ static fl_index read_last(const struct fl__life_node *node, fl_id incarnation)
     struct fl__wal *wal;
     fl_index last = UINT64_MAX;
     fl__disk_set_capacity(sure, UINT64_MAX); /* Its next file shall find room. */
-    memcpy(settings.cluster_id, fl__life_cluster_id, sizeof settings.cluster_id);
-    if (fl__vote_open(&settings.vote, io, "data", fl__life_cluster_id, incarnation, false, &report) ==
+    memcpy(settings.cluster_id, owner->cluster_id, sizeof settings.cluster_id);
+    if (fl__vote_open(&settings.vote, io, "data", owner->cluster_id, owner->incarnation, false, &report) ==
         FL_OK) {
         if (fl__wal_open(&wal, io, &settings, &found, &report) == FL_OK) {
             last = found.damaged ? found.damaged - 1 : found.last;
@@ -103,9 +104,10 @@ static fl_index read_last(const struct fl__life_node *node, fl_id incarnation)
 static void judge_acknowledgement(struct fl__life_node *node, const struct fl_message *message)
 {
     char text[160];
-    if (message->last == 0 || fl__mix64(message->last ^ message->term << 32) % ACKNOWLEDGEMENTS != 0)
+    if (!node->node || message->last == 0 ||
+        fl__mix64(message->last ^ message->term << 32) % ACKNOWLEDGEMENTS != 0)
         return;
-    fl_index last = read_last(node, message->from);
+    fl_index last = read_last(node);
     if (last >= message->last)
         return;
     snprintf(text, sizeof text, "R11: %s acknowledges entry %llu, and its disk holds the log up to %llu",

@@ -1,5 +1,6 @@
 /* redis.c - servers, and clients that append to their lists; in the end each node tells each list. Others
  * listen to what was published of these lists. */
+#include "contents.h"
 #include "sim.h"
 
 #include <inttypes.h>
@@ -18,16 +19,47 @@ static struct fl__redis *redis_of(const struct fl_sim_life *life)
 static int open_server(struct fl__life_node *node, const struct fl_node_options *options)
 {
     struct fl_server_options server;
+    struct fl__logins *logins = &redis_of(node->life)->logins;
     fl_server_options_init(&server);
     server.node = *options;
     server.listen = node->client;
+    server.password = logins->has_file ? FL__SIM_FILE_PASSWORD : NULL;
+    fl__logins_visit(logins, node->number);
     int error = fl_server_open(&node->server, node->io, &server, &node->report);
     node->node = error == FL_OK ? fl_server_node(node->server) : NULL;
-    return error;
+    if (error != FL_OK)
+        return error;
+    fl__upgrade_set_version(node);
+    if (node->life->disaster.is_drawn)
+        fl__checkpoints_watch(node);
+    return FL_OK;
+}
+
+static void on_list(void *context, uint32_t list, const char *bytes, size_t size);
+
+/* Whatever a client was told, some process had applied; and all processes end before a disaster. */
+static void keep_latest_lists(const struct fl__life_node *node)
+{
+    struct fl__redis *redis = redis_of(node->life);
+    const fl_index index = fl__sim_contents_index(node->server);
+    if (index <= redis->latest_index)
+        return;
+    redis->latest_index = index;
+    for (uint32_t list = 0; list < node->life->plan.key_count; list++) {
+        char key[16];
+        size_t size;
+        snprintf(key, sizeof key, "list%" PRIu32, redis->first_list + list);
+        const char *bytes = fl__sim_contents_string(node->server, key, &size);
+        on_list(&redis->latest, list, bytes, size);
+    }
 }
 
 static void close_server(struct fl__life_node *node)
 {
+    if (node->life->disaster.left > 0 && !node->life->is_over) {
+        fl__disaster_note_stop(node);
+        keep_latest_lists(node);
+    }
     fl_server_close(node->server, fl__node_closed, node);
     node->server = NULL;
 }
@@ -41,6 +73,8 @@ static void begin(struct fl_sim_life *life)
     redis->life = life;
     redis->disk = fl__disk_create();
     redis->io = fl__memory_create(life->world, redis->disk);
+    redis->first_list = life->disaster.generation * FL__SIM_LISTS_MAX;
+    fl__logins_open(&redis->logins, redis);
     life->work_at = 0;
 }
 
@@ -60,6 +94,8 @@ static void work(struct fl_sim_life *life)
     }
     redis->chance = fl__chance_begin(life->plan.seed, FL__STREAM_LISTENERS);
     redis->listener_count = (uint32_t)fl__chance_below(&redis->chance, FL__SIM_LISTENERS_MAX + 1);
+    if (redis->logins.redis) /* Listeners do not log in. */
+        redis->listener_count = 0;
     for (uint32_t k = 0; k < redis->listener_count; k++) {
         redis->listeners[k].redis = redis;
         fl__listener_open(&redis->listeners[k]);
@@ -69,6 +105,10 @@ static void work(struct fl_sim_life *life)
         redis->lockers[k].redis = redis;
         fl__locker_open(&redis->lockers[k]);
     }
+    fl__inventory_open(&redis->inventory, redis);
+    if (life->disaster.generation > 0) /* The others rely on keys and ONCE tokens that nobody has used. */
+        return;
+    fl__deleter_open(&redis->deleter, redis);
     fl__repeater_open(&redis->repeater, redis);
     fl__warden_open(&redis->warden, redis);
     fl__keeper_open(&redis->keeper, redis);
@@ -89,6 +129,11 @@ static void end(struct fl_sim_life *life)
     fl__warden_release(&redis->warden);
     fl__keeper_release(&redis->keeper);
     fl__workshop_release(&redis->workshop);
+    fl__deleter_release(&redis->deleter);
+    fl__inventory_release(&redis->inventory);
+    fl__logins_release(&redis->logins);
+    for (uint32_t list = 0; list < FL__SIM_LISTS_MAX; list++)
+        free(redis->latest.lists[list]);
     for (uint32_t n = 0; n < FL__LIFE_NODES_MAX; n++) {
         fl__client_release(&redis->readings[n].client);
         for (uint32_t list = 0; list < FL__SIM_LISTS_MAX; list++)
@@ -114,6 +159,8 @@ static void rest(struct fl_sim_life *life)
     fl__warden_rest(&redis->warden);
     fl__keeper_rest(&redis->keeper);
     fl__workshop_rest(&redis->workshop);
+    fl__deleter_rest(&redis->deleter);
+    fl__logins_rest(&redis->logins);
     if (life->healthy == (1u << life->plan.count) - 1)
         fl__dated_open(&redis->dated, redis);
     redis->quiet_since = fl__life_now(life);
@@ -262,7 +309,8 @@ static bool settle(struct fl_sim_life *life)
         missing += fl__life_counts(&life->nodes[n]) && !has_read_all(life, n);
     }
     return complete > 0 && missing == 0 && fl__dated_is_over(&redis_of(life)->dated) &&
-           fl__workshop_is_over(&redis_of(life)->workshop) && have_heard_all(life);
+           fl__workshop_is_over(&redis_of(life)->workshop) &&
+           fl__inventory_is_over(&redis_of(life)->inventory) && have_heard_all(life);
 }
 
 /* ------------------------------------------------------------------------------------------------ verdict */
@@ -288,14 +336,20 @@ static void compare(struct fl_sim_life *life, uint32_t a, uint32_t b)
     }
 }
 
-static void judge_list(struct fl_sim_life *life, uint32_t list)
+static const struct fl__reading *find_longest(const struct fl_sim_life *life, uint32_t list)
 {
-    struct fl__redis *redis = redis_of(life);
+    const struct fl__redis *redis = redis_of(life);
     const struct fl__reading *longest = NULL;
-    char text[320];
     for (uint32_t n = 0; n < life->plan.count; n++)
         if (has_read_all(life, n) && (!longest || redis->readings[n].sizes[list] > longest->sizes[list]))
             longest = &redis->readings[n];
+    return longest;
+}
+
+static void judge_list(struct fl_sim_life *life, uint32_t list, const struct fl__reading *longest)
+{
+    struct fl__redis *redis = redis_of(life);
+    char text[320];
     if (!fl__history_judge(&redis->history, list, longest->lists[list], longest->sizes[list], text,
                            sizeof text))
         fl__life_fail(life, "L1", text);
@@ -314,9 +368,21 @@ static void judge(struct fl_sim_life *life)
         before = n;
     }
     for (uint32_t list = 0; list < life->plan.key_count; list++)
-        judge_list(life, list);
+        judge_list(life, list, find_longest(life, list));
     life->result->checks = redis_of(life)->history.count;
     fl__mark(&life->result->marks, FL__MARK_SERVED_ALL);
+}
+
+void fl__redis_replace_clients(struct fl_sim_life *life)
+{
+    struct fl__redis *redis = redis_of(life);
+    const struct fl__inventory_model model = redis->inventory.model;
+    for (uint32_t list = 0; redis->latest_index > 0 && list < life->plan.key_count; list++)
+        judge_list(life, list, &redis->latest);
+    redis->inventory.model.writes = NULL;
+    end(life);
+    begin(life);
+    redis_of(life)->inventory.model = model;
 }
 
 const struct fl__tenant fl__redis_tenant = {

@@ -15,13 +15,20 @@
  *   harm.c     what befalls them
  *   rot.c      what befalls their disks
  *   staff.c    whoever changes their members
+ *   upgrade.c  a cluster is upgraded from an older level: upgrade.h
+ *   disaster.c a cluster is lost, and restored or recovered: disaster.h
+ *   checkpoints.c, contents.c  whether the new cluster holds what the old one held
  *   redis.c    servers run on them, and clients use them
  *   client.c   such a client
+ *   commands.c its commands besides those on lists
  *   locker.c   clients that take locks which end by themselves
  *   dated.c    a client whose keys end at a date
  *   repeater.c a client that repeats its commands, which are done once
  *   keeper.c   a client that knows what its sets and its hash hold: keeper.h
  *   worker.c   clients that wait for jobs: worker.h
+ *   deleter.c  a client that deletes a queue whose blocked client has disconnected: deleter.h
+ *   inventory.c  a client that knows its large values, also in a new cluster: inventory.h
+ *   logins.c   clients with valid and revoked passwords: logins.h
  *   warden.c   a user whose right to write comes and goes
  *   listener.c clients that listen to what the others publish, and whether they heard it all
  *   machine.c  a user's own state machine runs on them
@@ -85,6 +92,11 @@ enum fl__stream {
     FL__STREAM_KEEPER,
     FL__STREAM_WORKERS,
     FL__STREAM_HOMES,
+    FL__STREAM_DISASTERS,
+    FL__STREAM_UPGRADES,
+    FL__STREAM_INVENTORY,
+    FL__STREAM_LOGINS,
+    FL__STREAM_DELETER,
 };
 
 /* Choices made by somebody else, a fuzzer: bytes that stand for numbers, the next one first. */
@@ -346,6 +358,9 @@ bool fl__history_judge(const struct fl__history *history, uint32_t list, const c
 #define FL__SIM_LOCKERS_MAX 3
 #define FL__SIM_LOCKS 2
 
+#include "disaster.h"
+#include "upgrade.h"
+
 enum fl__power { FL__POWER_OFF, FL__POWER_ON, FL__POWER_DYING };
 
 struct fl__life_node {
@@ -371,6 +386,9 @@ struct fl__life_node {
     struct fl_run asked; /* with this last entry. */
     struct fl_run lost;  /* The last entry of its log before the end of that was damaged; 0: none. */
     fl_id granted_to;
+    fl_term
+        applied_term; /* checkpoints.c: of the entry that it applied last; 0: it loaded a snapshot since. */
+    fl_index kept;    /* disaster.c: its last durable entry when it stopped; 0: it was no member. */
 };
 
 /* What runs on the nodes, and who uses it. */
@@ -418,11 +436,16 @@ struct fl_sim_life {
     struct fl__chance saving;
     fl_time_us save_every, save_at; /* Every 0: no snapshots but those that nodes take by themselves. */
     struct fl__staff staff;
+    struct fl__disaster disaster;
+    struct fl__upgrade upgrade;
+    uint8_t cluster_id[16];
     uint32_t strikes;
     uint32_t healthy; /* In peace: nodes that are whole. */
     bool is_peace;
-    bool is_over;           /* All is told. */
-    bool is_founded;        /* Some node knows the founding configuration to be committed. */
+    bool is_over; /* All is told. */
+    /* Some node knows the founding configuration to be committed, and the cluster can do without a node: see
+     * fl__upgrade_allows_loss() and fl__disaster_is_replicated(). */
+    bool is_founded;
     bool is_hurt;           /* The victim's disk has been damaged, or has failed. */
     struct fl__disk *image; /* The victim's, as it once was; NULL: none was kept. */
 };
@@ -442,7 +465,8 @@ bool fl__life_counts(const struct fl__life_node *node);
 
 /* ------------------------------------------------------------------------------------------------ power.c */
 
-extern const uint8_t fl__life_cluster_id[16];
+/* The names and addresses of all nodes. */
+void fl__life_members(const struct fl_sim_life *life, struct fl_node_member *members);
 /* Its power fails if it has, it is gone if it is, and it starts if its time has come. */
 void fl__node_look_after(struct fl__life_node *node);
 /* FL__NEVER: it runs, or must not start. */
@@ -451,6 +475,10 @@ fl_time_us fl__node_start_time(const struct fl__life_node *node);
 void fl__node_die(struct fl__life_node *node, bool is_killed);
 /* The same during so many calls on files from now; chance says whether its power fails or it is killed. */
 void fl__node_die_in(struct fl__life_node *node, uint64_t calls);
+/* Lets time pass until a node that is dying is off. */
+void fl__node_await_off(struct fl__life_node *node);
+/* The power of a node without a process fails: chance says which unsynced writes are on its disk. */
+void fl__node_lose_unsynced(struct fl__life_node *node);
 /* For the tenant to call, with the node. */
 void fl__node_closed(void *node);
 /* Takes its engine away, if it has one, and what was in flight there. */
@@ -477,6 +505,8 @@ void fl__harm_heal_links(struct fl_sim_life *life, uint32_t nodes);
 /* ------------------------------------------------------------------------------------------------ staff.c */
 
 void fl__staff_begin(struct fl_sim_life *life);
+/* A recovered node is alone: from now on members change, also if they did not before. */
+void fl__staff_expect_joiners(struct fl_sim_life *life);
 fl_time_us fl__staff_next(const struct fl_sim_life *life); /* When it has something to do. */
 void fl__staff_work(struct fl_sim_life *life);
 /* Since then nothing has befallen the nodes: whether all are voters again. */
@@ -510,7 +540,8 @@ struct fl__asked {
     uint32_t list;
     uint64_t swapped_size; /* Compare and set: what the list's size is once it is done; else 0. */
     uint32_t skipped;      /* Items of EXEC's answer that stand before that of the first deed. */
-    bool asks_who_leads;   /* Of a node that said that it serves nobody. */
+    fl_time_us at;
+    bool asks_who_leads; /* Of a node that said that it serves nobody. */
 };
 
 /* A Redis client on a connection of its own, with several commands on the way. */
@@ -524,6 +555,8 @@ struct fl__sim_client {
     bool is_connecting, is_closing, is_timed, is_sending, is_stopped;
     bool is_comparing;              /* It has asked for what it compares with, or for another database. */
     uint32_t database;              /* Its connection's. */
+    uint32_t login_replies;         /* Replies to AUTH that must come before anything else is sent. */
+    bool is_logged_in;              /* Or the run has no passwords. */
     bool is_unserved;               /* Its node said that it serves nobody. */
     struct fl__asked *first, *last; /* Asked, and not answered. */
     uint32_t asked_count;
@@ -537,6 +570,10 @@ struct fl__sim_client {
 void fl__client_open(struct fl__sim_client *client);
 /* Takes no further commands of its own. */
 void fl__client_stop(struct fl__sim_client *client);
+/* Sends what was asked now, if it is connected. */
+void fl__client_send(struct fl__sim_client *client);
+/* Gives up its connection and what was asked, and connects to this node. Not from within `got`. */
+void fl__client_move(struct fl__sim_client *client, uint32_t node);
 bool fl__client_is_idle(const struct fl__sim_client *client); /* All that it asked is answered. */
 /* Asks for a list's content, and hands it over when it comes; NULL bytes: an error came instead. */
 void fl__client_read(struct fl__sim_client *client, uint32_t list,
@@ -557,6 +594,10 @@ void fl__client_ask_all(struct fl__sim_client *client, const char *const *comman
 /* Once its engine is gone. */
 void fl__client_release(struct fl__sim_client *client);
 
+/* commands.c: any command, as words separated by blanks. */
+#define FL__DRAWN_COMMAND_SIZE 160
+void fl__commands_draw(struct fl__chance *chance, char line[FL__DRAWN_COMMAND_SIZE]);
+
 /* What one node answers for each list in the end. */
 struct fl__reading {
     bool is_wanted;
@@ -565,45 +606,6 @@ struct fl__reading {
     char *lists[FL__SIM_LISTS_MAX];
     size_t sizes[FL__SIM_LISTS_MAX];
 };
-
-/* --------------------------------------------------------------------------------------------- listener.c */
-
-/* What one connection heard: elements of lists, in the order in which they came. */
-struct fl__hearing {
-    uint32_t node;
-    fl_time_us asked, confirmed; /* SUBSCRIBE; FL__NEVER: it was not confirmed. */
-    struct fl__heard {
-        uint32_t list;
-        uint64_t element;
-    } * heard;
-    size_t count, capacity;
-};
-
-/* Listens to all lists' channels, on one node after the other. */
-struct fl__sim_listener {
-    struct fl__redis *redis;
-    uint32_t node;
-    bool by_pattern;
-    struct fl_io_stream *stream; /* NULL: not connected. */
-    struct fl_io_op connecting, closing, timer, sending;
-    bool is_connecting, is_closing, is_timed, is_sending;
-    uint32_t unconfirmed; /* Answers to SUBSCRIBE that must still come. */
-    fl_time_us heard_at;  /* Anything at all. */
-    char request[128];
-    struct fl__answer in;
-    struct fl__hearing *hearings; /* The last one is that of this connection. */
-    size_t hearing_count, hearing_capacity;
-};
-
-void fl__listener_open(struct fl__sim_listener *listener);
-/* Whether it has heard the last element that was published of this list, as its node tells it; true if it is
- * not listening there, or has heard nothing of it so far. */
-bool fl__listener_is_done(const struct fl__sim_listener *listener, uint32_t node, uint32_t list,
-                          const char *bytes, size_t size);
-/* Judges everything that it heard of a list by the final content. */
-void fl__listener_judge(const struct fl__sim_listener *listener, uint32_t list, const char *bytes,
-                        size_t size);
-void fl__listener_release(struct fl__sim_listener *listener); /* Once its engine is gone. */
 
 /* ----------------------------------------------------------------------------------------------- locker.c */
 
@@ -672,34 +674,13 @@ void fl__repeater_open(struct fl__repeater *repeater, struct fl__redis *redis); 
 void fl__repeater_rest(struct fl__repeater *repeater);                          /* Peace has come. */
 void fl__repeater_release(struct fl__repeater *repeater);
 
+#include "deleter.h"
+#include "inventory.h"
 #include "keeper.h"
+#include "listener.h"
+#include "logins.h"
+#include "warden.h"
 #include "worker.h"
-
-/* ----------------------------------------------------------------------------------------------- warden.c */
-
-/* Gives a user a right and takes it away, while that user writes through each node. */
-struct fl__warden {
-    struct fl__redis *redis; /* NULL: it was not opened. */
-    struct fl__chance chance;
-    struct fl_io_op timer;
-    fl_time_us until;
-    struct fl__sim_client changers[FL__LIFE_NODES_MAX];
-    uint32_t changer;        /* Who was asked last; */
-    bool is_changing, gives; /* and is still to answer; what for. */
-    bool has_user, is_unsure;
-    fl_time_us taken_at; /* The user has had no right since then; FL__NEVER: it may have it. */
-    struct fl__ward {
-        struct fl__warden *warden;
-        struct fl__sim_client client;
-        uint32_t session; /* In which it is that user. */
-        bool is_asking;
-        fl_time_us asked_at;
-    } wards[FL__LIFE_NODES_MAX];
-};
-
-void fl__warden_open(struct fl__warden *warden, struct fl__redis *redis); /* In some of the lives. */
-void fl__warden_rest(struct fl__warden *warden);                          /* Peace has come. */
-void fl__warden_release(struct fl__warden *warden);
 
 /* redis.c: servers and their clients. */
 struct fl__redis {
@@ -724,6 +705,13 @@ struct fl__redis {
     struct fl__warden warden;
     struct fl__sim_keeper keeper;
     struct fl__sim_workshop workshop;
+    struct fl__deleter deleter;
+    struct fl__inventory inventory;
+    struct fl__logins logins;
+    uint32_t first_list; /* The number in the key of list 0: each new cluster has lists of its own. */
+    /* While a disaster is to come: the lists after the highest entry that a stopped server had applied. */
+    struct fl__reading latest;
+    fl_index latest_index;
     struct fl__history history;
     struct fl__reading readings[FL__LIFE_NODES_MAX];
     fl_time_us quiet_since;
@@ -732,6 +720,8 @@ struct fl__redis {
 };
 
 extern const struct fl__tenant fl__redis_tenant;
+/* All servers have stopped for good: judges what their clients saw, and makes clients for a new cluster. */
+void fl__redis_replace_clients(struct fl_sim_life *life);
 
 /* ---------------------------------------------------------------------------------------------- machine.c */
 

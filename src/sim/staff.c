@@ -138,6 +138,24 @@ static void fail(struct fl_sim_life *life)
     fl__life_fail(life, "V13", text);
 }
 
+static void begin_changes(struct fl_sim_life *life)
+{
+    struct fl__staff *staff = &life->staff;
+    staff->every = fl__chance_octave(&staff->dice, 100, 5000) * FL__MILLISECOND;
+    staff->act_at = fl__life_now(life) + staff->every;
+    staff->ask_at = fl__life_now(life) + ASK_US;
+    /* Disks are lost here, one at a time: no other may be. */
+    static const enum fl_sim_fault others[] = {FL_SIM_DAMAGE, FL_SIM_DISK_FAILS, FL_SIM_STALE, FL_SIM_WIPE};
+    for (uint32_t k = 0; k < sizeof others / sizeof *others; k++)
+        life->plan.weights[others[k]] = 0;
+}
+
+void fl__staff_expect_joiners(struct fl_sim_life *life)
+{
+    begin_changes(life);
+    life->staff.has_lost = true;
+}
+
 void fl__staff_begin(struct fl_sim_life *life)
 {
     struct fl__staff *staff = &life->staff;
@@ -151,13 +169,7 @@ void fl__staff_begin(struct fl_sim_life *life)
      * in that long time than anybody could read in the end. */
     if (!fl__chance_is(&staff->dice, 600) || !can_change || world->link_rate > 0 || world->disk_rate > 0)
         return;
-    staff->every = fl__chance_octave(&staff->dice, 100, 5000) * FL__MILLISECOND;
-    staff->act_at = staff->every;
-    staff->ask_at = ASK_US;
-    /* Disks are lost here, one at a time: no other may be. */
-    static const enum fl_sim_fault others[] = {FL_SIM_DAMAGE, FL_SIM_DISK_FAILS, FL_SIM_STALE, FL_SIM_WIPE};
-    for (uint32_t k = 0; k < sizeof others / sizeof *others; k++)
-        life->plan.weights[others[k]] = 0;
+    begin_changes(life);
 }
 
 fl_time_us fl__staff_next(const struct fl_sim_life *life)

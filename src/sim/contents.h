@@ -1,0 +1,21 @@
+/* contents.h - what a server holds, read from its memory: contents.c. */
+#ifndef FAIRLEAD_SIM_CONTENTS_H
+#define FAIRLEAD_SIM_CONTENTS_H
+
+#include <fairlead/server.h>
+
+struct fl__sim_contents {
+    /* Of keys, values, deadlines, users, scripts and ONCE tokens. Revisions and the order of the elements of
+     * hashes and sets are left out, because a new cluster may change them. */
+    uint64_t hash;
+    uint64_t revision_max; /* Of all keys. */
+    char broken_key[64];   /* A key that lists an element which is not found by its name; empty: none. */
+};
+
+/* The index of the last entry that the keyspace has applied; 0 while it loads a snapshot. */
+fl_index fl__sim_contents_index(const struct fl_server *server);
+void fl__sim_contents_read(struct fl_server *server, struct fl__sim_contents *out);
+/* The string under this key, in whichever database; empty if there is none. Valid until the next entry. */
+const char *fl__sim_contents_string(struct fl_server *server, const char *key, size_t *size);
+
+#endif

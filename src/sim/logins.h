@@ -1,0 +1,56 @@
+/* logins.h - passwords that are added and revoked, and clients that log in with them: logins.c. A part of
+ * sim.h. */
+#ifndef FAIRLEAD_SIM_LOGINS_H
+#define FAIRLEAD_SIM_LOGINS_H
+
+/* The other clients log in as the default user with either of these: the first is that of the password file,
+ * and the second replaces it. */
+#define FL__SIM_FILE_PASSWORD "from-the-file"
+#define FL__SIM_MAIN_PASSWORD "main"
+
+#define FL__SIM_PASSWORDS_MAX 128
+#define FL__SIM_LOGINS_MAX 6
+
+enum fl__password_state { FL__PASSWORD_UNSURE, FL__PASSWORD_VALID, FL__PASSWORD_REVOKED };
+
+/* One connection: a login, and one command behind it. */
+struct fl__sim_login {
+    struct fl__logins *logins;
+    bool is_busy, is_closing;
+    uint32_t node, password;
+    enum fl__password_state state; /* Of the password, when the connection began. */
+    bool is_early;                 /* The node was not ready then. */
+    bool is_accepted;              /* AUTH was answered with OK. */
+    bool asks_for_intruder;        /* The command reads the key that revoked logins try to write. */
+    uint32_t replies;              /* Still to come. */
+    fl_time_us began_at;
+    struct fl_io_stream *stream;
+    struct fl_io_op timer, connecting, sending, closing;
+    char request[160];
+    struct fl__answer in;
+};
+
+struct fl__logins {
+    struct fl__redis *redis; /* NULL: this run has no passwords. */
+    struct fl__chance chance;
+    bool has_file; /* The nodes have a password file. */
+    struct fl_io_op timer;
+    fl_time_us until;
+    struct fl__sim_client admin;
+    bool is_changing, has_failed; /* The admin's latest request, */
+    bool revokes;                 /* what it does, */
+    uint32_t changed;             /* and to which password. */
+    fl_time_us changed_at;
+    uint32_t count; /* Of passwords; 0 until the default user has the main one. */
+    enum fl__password_state states[FL__SIM_PASSWORDS_MAX];
+    struct fl__sim_login attempts[FL__SIM_LOGINS_MAX];
+};
+
+/* In some of the runs, and before the first node starts. */
+void fl__logins_open(struct fl__logins *logins, struct fl__redis *redis);
+/* A node is about to start: clients come at once. */
+void fl__logins_visit(struct fl__logins *logins, uint32_t node);
+void fl__logins_rest(struct fl__logins *logins); /* The faults have ended. */
+void fl__logins_release(struct fl__logins *logins);
+
+#endif

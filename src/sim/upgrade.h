@@ -1,0 +1,32 @@
+/* upgrade.h - a cluster that begins at an older level, and is upgraded node by node: upgrade.c. A part of
+ * sim.h. */
+#ifndef FAIRLEAD_SIM_UPGRADE_H
+#define FAIRLEAD_SIM_UPGRADE_H
+
+struct fl__upgrade {
+    struct fl__chance chance;
+    uint32_t from;       /* The level at which the cluster is founded; 0: this run has no upgrade. */
+    uint32_t old_nodes;  /* Nodes that run the version which knows no higher level, as bits. */
+    fl_time_us every;    /* The mean time between two steps of the operator. */
+    fl_time_us act_at;   /* The next step. */
+    fl_time_us after_us; /* The level begins by itself after so long; 0: the operator asks for it. */
+    /* Since then the highest level is known to be committed. FL__NEVER: it is not; 0 without an upgrade. */
+    fl_time_us done_at;
+};
+
+/* Draws whether this run of servers has an upgrade. */
+void fl__upgrade_draw(struct fl_sim_life *life);
+/* A node was opened: gives it its version. */
+void fl__upgrade_set_version(struct fl__life_node *node);
+/* The operator's next step, when act_at has come. */
+void fl__upgrade_act(struct fl_sim_life *life);
+/* A new cluster begins, perhaps at the old level, with the new version on all nodes. */
+void fl__upgrade_resume(struct fl_sim_life *life);
+/* The faults have ended: the operator does the remaining steps soon. */
+void fl__upgrade_hurry(struct fl_sim_life *life);
+/* Whether the cluster's level lets it make up for a lost disk. */
+bool fl__upgrade_allows_loss(const struct fl__life_node *node);
+/* Judges an error reply to a command that was sent at `asked_at`. */
+void fl__upgrade_judge_error(struct fl_sim_life *life, const char *error, fl_time_us asked_at);
+
+#endif
