@@ -180,6 +180,31 @@ static void test_one_survivor_goes_on_alone_with_all_that_was_acknowledged(void 
     }
 }
 
+/* Nobody can join before a recovered node has a snapshot of the new cluster. */
+static void test_a_recovered_node_tries_its_first_snapshot_until_it_has_one(void **state)
+{
+    struct nodes nodes;
+    struct asked asked = {0};
+    (void)state;
+    begin(&nodes, 3, 1);
+    nodes_open_all(&nodes);
+    write_many(&nodes, 1, 20);
+    close_all(&nodes);
+    recover(&nodes, &asked);
+    nodes_open_all(&nodes);
+    const struct fl__memory_failure full = {
+        .call = FL__CALL_OPEN, .path = "snapshot-", .count = UINT64_MAX, .error = FL_ENOSPC};
+    fl__memory_fail(nodes.hosts[0].io, &full);
+    nodes_run(&nodes, 10 * NODES_SECOND);
+    assert_int_equal(nodes_status(&nodes, 0).snapshot, 0);
+    assert_true(nodes_status(&nodes, 0).last < asked.remains.last + 20); /* It pauses between attempts. */
+    fl__memory_fail(nodes.hosts[0].io, &(struct fl__memory_failure){0});
+    nodes_run(&nodes, 10 * NODES_SECOND);
+    assert_true(nodes_status(&nodes, 0).snapshot > asked.remains.last);
+    nodes.count = 3;
+    nodes_end(&nodes);
+}
+
 /* One that was recovered once can be again: its files bear the name of the first cluster. */
 static void test_a_cluster_can_be_lost_twice(void **state)
 {
@@ -513,6 +538,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_one_survivor_goes_on_alone_with_all_that_was_acknowledged),
+        cmocka_unit_test(test_a_recovered_node_tries_its_first_snapshot_until_it_has_one),
         cmocka_unit_test(test_a_cluster_can_be_lost_twice),
         cmocka_unit_test(test_damage_does_not_keep_the_last_node_from_serving),
         cmocka_unit_test(test_the_old_members_and_the_new_one_refuse_each_other),

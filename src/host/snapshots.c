@@ -17,6 +17,7 @@
 #define GROWTH_MIN ((uint64_t)64 << 20)
 #define HASTY_GROWTH_MIN ((uint64_t)256 << 20)
 #define HASTY_US ((fl_time_us)10000000)
+#define FIRST_RETRY_US ((fl_time_us)2000000)
 #define HASTY_FREE_MIN ((uint64_t)4 << 30) /* The log and its spare files take several times its growth. */
 #define FAR 65536 /* Entries behind the commit index: a node that far behind saves nothing on its way. */
 
@@ -110,14 +111,22 @@ static void maybe_ask_for_marker(struct fl_node *node)
         fl__wish_make(node);
 }
 
+/* Other members can join a recovered node only with a snapshot of the new cluster. A marker may yield none:
+ * the save fails, or one from the old cluster's log is still running. Then another follows, after a pause. */
+static bool needs_first_snapshot(const struct fl_node *node)
+{
+    const struct fl__stock *stock = &node->stock;
+    const fl_index first = node->owner.first;
+    const bool has_paused = node->now + HASTY_US >= stock->hasty_until + FIRST_RETRY_US;
+    return fl__stock_newest(node).index < first && (stock->marker <= first || has_paused);
+}
+
 static void maybe_mark(struct fl_node *node)
 {
     if (node->status.role != FL_LEADER || !node->stock.is_given ||
         fl__node_level(node) < FL__LEVEL_SNAPSHOTS || is_saving(node))
         return;
-    const fl_index first = node->owner.first; /* Others cannot begin with anything older. */
-    bool is_wanted = fl__wish_is_heard(node) || is_full(node) ||
-                     (fl__stock_newest(node).index < first && node->stock.marker <= first);
+    bool is_wanted = fl__wish_is_heard(node) || is_full(node) || needs_first_snapshot(node);
     if (is_wanted || is_marker_due(node))
         (void)append_marker(node); /* Else with the next turn. */
 }
