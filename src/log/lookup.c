@@ -217,8 +217,10 @@ void fl__wal_read(struct fl__wal *wal, struct fl__wal_read *read)
     struct job *job = calloc(1, sizeof *job);
     uint64_t offset;
     struct fl__segment segment;
-    int result = fl__wal_read_begun(wal, read->first, &segment, &offset);
-    if (!read->entries || !job)
+    const bool has_memory = read->entries && job;
+    /* No segment has index 0, so a read that cannot begin holds none. */
+    int result = fl__wal_read_begun(wal, has_memory ? read->first : 0, &segment, &offset);
+    if (!has_memory)
         result = FL_ENOMEM;
     if (result == FL_OK) {
         *job = (struct job){.wal = wal, .read = read, .segment = segment};
