@@ -16,8 +16,10 @@
 // cmocka wants the four headers above before its own.
 #include <cmocka.h>
 
+#include "host.h"
 #include "listeners.h"
 #include "nodes.h"
+#include "records.h"
 #include "seeds.h"
 #include "server.h"
 #include "sim.h"
@@ -103,6 +105,33 @@ static void test_nodes_survive_each_allocation_that_fails(void **state)
     for_each_allocation(live_as_nodes, seeds_count(150, 1000000));
 }
 
+static void on_log_read(struct fl__wal_read *read)
+{
+    free(read->entries);
+}
+
+/* A segment that counts as being read is never freed, and keeps its node from closing. */
+static void test_a_read_of_the_log_without_memory_holds_no_segment(void **state)
+{
+    struct nodes nodes;
+    (void)state;
+    refused_at = 0;
+    nodes_init(&nodes, 1, 7);
+    open_all(&nodes);
+    (void)nodes_await_leader(&nodes);
+    nodes_must_settle(&nodes, NODES_SECOND);
+    struct fl__wal *wal = nodes.hosts[0].node->wal;
+    for (uint64_t k = 1; k <= 2; k++) {
+        struct fl__wal_read read = {.first = 1, .last = 1, .size_max = 4096, .done = on_log_read};
+        refused_at = asked + k;
+        fl__wal_read(wal, &read);
+        nodes_run(&nodes, NODES_SECOND);
+        assert_int_equal(read.result, FL_ENOMEM);
+        assert_int_equal(wal->layout.segments[0].reader_count, 0);
+    }
+    nodes_release(&nodes);
+}
+
 /* ------------------------------------------------------------------------------------------------ servers */
 
 static uint64_t seed;
@@ -125,6 +154,18 @@ static void live_as_servers(uint64_t k)
         is_followed |= k > 0 && strcmp(result.rule, follow[n]) == 0;
     if (result.failed && !is_followed)
         fail_msg("seed %" PRIu64 ", allocation %" PRIu64 ": %s", seed, k, result.text);
+}
+
+/* A wrong hash would make equal nodes look different. */
+static void test_a_hash_of_users_without_memory_is_unknown_and_not_wrong(void **state)
+{
+    (void)state;
+    refused_at = 0;
+    struct fl__store *store = fl__store_create(&fl__commands, 1);
+    assert_int_not_equal(fl__users_hash(fl__store_users(store), 1), 0);
+    refused_at = asked + 1;
+    assert_int_equal(fl__users_hash(fl__store_users(store), 1), 0);
+    fl__store_destroy(store);
 }
 
 static void test_servers_survive_each_allocation_that_fails(void **state)
@@ -314,6 +355,8 @@ int main(void)
         cmocka_unit_test(test_a_keyspace_survives_each_allocation_that_fails_beside_its_picture),
         cmocka_unit_test(test_listeners_survive_each_allocation_that_fails),
         cmocka_unit_test(test_nodes_survive_each_allocation_that_fails),
+        cmocka_unit_test(test_a_read_of_the_log_without_memory_holds_no_segment),
+        cmocka_unit_test(test_a_hash_of_users_without_memory_is_unknown_and_not_wrong),
         cmocka_unit_test(test_servers_survive_each_allocation_that_fails),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -119,7 +119,7 @@ void fl__selector_print_channels(const struct fl__selector *selector, struct fl_
 void fl__selector_print_commands(const struct fl__selector *selector, struct fl__reply *out);
 /* A user as a line of text: when it was born, its name and its rules. */
 void fl__user_print_line(const struct fl__user *user, struct fl__reply *out);
-uint64_t fl__users_hash(const struct fl__users *users, uint64_t seed);
+uint64_t fl__users_hash(const struct fl__users *users, uint64_t seed); /* 0: no memory. */
 /* Adds a user from such a line; they come in the order of their names. FL_EDAMAGED; FL_EVERSION: a rule is
  * unknown; FL_ENOMEM. */
 FL_MUST_USE int fl__users_parse(struct fl__users *users, struct fl__bytes whole);

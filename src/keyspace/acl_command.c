@@ -39,7 +39,7 @@ uint64_t fl__users_hash(const struct fl__users *users, uint64_t seed)
         fl__user_print_line(users->list[k], &text);
         fl__reply_raw(&text, fl__bytes_of("\n"));
     }
-    uint64_t hash = XXH3_64bits_withSeed(text.data, text.size, seed);
+    uint64_t hash = text.failed ? 0 : XXH3_64bits_withSeed(text.data, text.size, seed);
     fl__reply_release(&text);
     return hash;
 }

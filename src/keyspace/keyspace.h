@@ -651,7 +651,7 @@ void fl__store_counts(const struct fl__store *store, struct fl__store_counts *ou
 
 /* A hash of all live keys with values, deadlines and revisions, and of the clocks and the index: equal
  * states, equal hashes, whatever the history of their tables. Walks everything: for tests and for people, not
- * for each entry. */
+ * for each entry. 0: there was no memory to compute it. */
 uint64_t fl__store_hash(const struct fl__store *store);
 
 /* What command bodies see of the store. A key past its deadline by the log's clock does not exist for

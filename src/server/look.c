@@ -57,7 +57,12 @@ void fl__local_fairlead_hash(struct fl__client *client, struct fl__reply *reply,
     char text[17];
     (void)args;
     (void)arg_count;
-    snprintf(text, sizeof text, "%016llx", (unsigned long long)fl__store_hash(store));
+    const uint64_t hash = fl__store_hash(store);
+    if (hash == 0) {
+        fl__error(reply, FL__CODE_NO_MEMORY, "memory could not be allocated");
+        return;
+    }
+    snprintf(text, sizeof text, "%016llx", (unsigned long long)hash);
     fl__reply_array(reply, 2);
     fl__reply_integer(reply, (int64_t)fl__store_index(store));
     fl__reply_text(reply, text);

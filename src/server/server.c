@@ -107,6 +107,7 @@ void fl_server_counts(const struct fl_server *server, struct fl_server_counts *o
 
 uint64_t fl_server_state(const struct fl_server *server, fl_index *applied)
 {
-    *applied = server->broken ? 0 : fl__store_index(server->store);
-    return fl__store_hash(server->store);
+    const uint64_t hash = fl__store_hash(server->store);
+    *applied = server->broken || hash == 0 ? 0 : fl__store_index(server->store);
+    return hash;
 }
