@@ -48,7 +48,8 @@ static void spoil(struct fl__store *store)
 {
     const char *value = "another value that is as long as the others: 0123456789 0123456789 0123456789";
     fl__store_put(store, fl__bytes_of("key:700"), fl__bytes_of(value), FL__NO_DEADLINE);
-    fl__store_remove(store, fl__bytes_of("key:8000"));
+    /* The key is lost, not deleted: the store would remember a deletion, as part of its state. */
+    fl__store_remove_emptied(store, fl__bytes_of("key:8000"));
 }
 
 static void name_receipt(const char *directory, const char *key, unsigned number, char path[128])

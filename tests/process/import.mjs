@@ -28,6 +28,7 @@ const directory = mkdtempSync(join(tmpdir(), 'fairlead-import-'));
 const cluster = new Cluster({ binary, directory: join(directory, 'cluster'), size: 3, port });
 const address = `127.0.0.1:${port + 50}`;
 const MANY = 50000;
+const followers = []; // Processes of `import --follow`.
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 const password = join(directory, 'password');
@@ -174,6 +175,7 @@ async function write(state) {
 function follow() {
   const words = ['import', address, '--dir', cluster.directory, '--from-password-file', password, '--follow'];
   const child = spawn(binary, words, { stdio: ['ignore', 'pipe', 'pipe'] });
+  followers.push(child);
   const copying = { child, said: '', ended: new Promise((resolve) => child.on('close', resolve)) };
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (part) => (copying.said += part));
   copying.begun = async () => {
@@ -252,7 +254,9 @@ try {
   process.exitCode = 1;
 } finally {
   source.disconnect();
+  for (const child of followers) child.kill('SIGKILL');
   server.kill('SIGTERM');
   await cluster.down();
   rmSync(directory, { recursive: true, force: true });
 }
+process.exit(); // After a failure, clients would try to reconnect for ever.
