@@ -87,6 +87,83 @@ static void test_another_state_is_told_once_by_all_who_see_it(void **state)
     nodes_end(&nodes);
 }
 
+/* Returns a follower whose state differs, and that has begun to take the leader's. */
+static uint32_t begin_resync(struct nodes *nodes, uint64_t seed, uint32_t *leader)
+{
+    begin(nodes, 3, seed);
+    *leader = nodes_await_leader(nodes);
+    const uint32_t follower = (*leader + 1) % 3;
+    change(nodes, follower);
+    assert_odd(nodes, follower, save(nodes));
+    assert_int_equal(fl_node_resync(nodes->hosts[*leader].node), FL_EINVAL);
+    assert_int_equal(fl_node_resync(nodes->hosts[follower].node), FL_OK);
+    assert_int_equal(fl_node_resync(nodes->hosts[follower].node), FL_EBUSY);
+    return follower;
+}
+
+static void test_a_resync_gives_a_follower_the_leaders_state_for_good(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 10; seed++) {
+        struct nodes nodes;
+        uint32_t leader;
+        const uint32_t follower = begin_resync(&nodes, seed, &leader);
+        for (uint32_t k = 0; k < 100; k++) {
+            (void)nodes_propose(&nodes, k % 3);
+            if (k >= 10) /* Until the marker, reads get the state that it has. */
+                (void)nodes_read(&nodes, follower);
+            nodes_run(&nodes, 3000);
+        }
+        nodes_must_settle(&nodes, 10 * NODES_SECOND);
+        assert_odd(&nodes, 3, nodes_status(&nodes, leader).snapshot);
+        nodes_check(&nodes);
+        nodes_crash(&nodes, follower, FL__SURVIVES_NONE, 0);
+        assert_int_equal(nodes_open(&nodes, follower), FL_OK);
+        nodes_must_settle(&nodes, 10 * NODES_SECOND);
+        nodes_end(&nodes);
+    }
+}
+
+static void test_a_resync_does_not_wait_for_a_leader_that_is_gone_or_cannot_save(void **state)
+{
+    (void)state;
+    for (int is_gone = 0; is_gone < 2; is_gone++) {
+        struct nodes nodes;
+        uint32_t leader;
+        const uint32_t follower = begin_resync(&nodes, 4, &leader);
+        nodes.hosts[leader].is_slow_to_save = true;
+        nodes_run(&nodes, NODES_SECOND);
+        (void)nodes_propose(&nodes, leader);
+        nodes_run(&nodes, NODES_SECOND);
+        assert_true(nodes.hosts[follower].count < nodes.hosts[leader].count);
+        if (is_gone)
+            nodes_kill(&nodes, leader);
+        nodes_must_settle(&nodes, (is_gone ? 10 : 310) * NODES_SECOND);
+        if (!is_gone)
+            assert_int_equal(fl_node_resync(nodes.hosts[follower].node), FL_EBUSY);
+        change(&nodes, follower);
+        nodes_end(&nodes);
+    }
+}
+
+static void test_power_may_fail_at_any_moment_of_a_resync(void **state)
+{
+    (void)state;
+    for (fl_time_us after_us = 0; after_us < 60000; after_us += 2000) {
+        struct nodes nodes;
+        uint32_t leader;
+        const uint32_t follower = begin_resync(&nodes, 5, &leader);
+        nodes_run(&nodes, after_us);
+        nodes_crash(&nodes, follower, FL__SURVIVES_SOME, after_us);
+        assert_int_equal(nodes_open(&nodes, follower), FL_OK);
+        nodes_run(&nodes, 2 * NODES_SECOND);
+        assert_int_equal(fl_node_resync(nodes.hosts[follower].node), FL_OK);
+        nodes_run(&nodes, 2 * NODES_SECOND);
+        assert_odd(&nodes, 3, nodes_status(&nodes, leader).snapshot);
+        nodes_end(&nodes);
+    }
+}
+
 static void test_a_difference_is_still_known_after_a_restart(void **state)
 {
     struct nodes nodes;
@@ -271,6 +348,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_another_state_is_told_once_by_all_who_see_it),
+        cmocka_unit_test(test_a_resync_gives_a_follower_the_leaders_state_for_good),
+        cmocka_unit_test(test_a_resync_does_not_wait_for_a_leader_that_is_gone_or_cannot_save),
+        cmocka_unit_test(test_power_may_fail_at_any_moment_of_a_resync),
         cmocka_unit_test(test_a_difference_is_still_known_after_a_restart),
         cmocka_unit_test(test_who_was_away_is_compared_by_what_both_have_had),
         cmocka_unit_test(test_states_that_are_saved_in_many_ways_are_not_compared),

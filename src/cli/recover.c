@@ -103,6 +103,8 @@ static void explain(const struct recovering *recovering, const struct fl_remains
     if (others[0] != '\0') {
         tell("lost", "what %s acknowledged and %s does not have: nobody can tell from here what that is",
              others, remains->name);
+        tell("users",
+             "a password or right whose revocation is among what is lost works again: check ACL LIST");
         tell("before",
              "if the disk of another node can still be read, give its directory too, with another --dir: "
              "the node with the most complete log goes on");

@@ -205,6 +205,8 @@ static void say_restored(const struct restoring *restoring, const struct fl_back
         if (strcmp(restoring->members[k].name, restoring->name) != 0)
             printf("  %-6s move %s/member-%s to its machine, as its data directory, and start it likewise\n",
                    restoring->members[k].name, directory, restoring->members[k].name);
+    printf(
+        "  users  are those of the backup: revoke again the passwords and rights that were revoked since\n");
     printf("  note   if a node's settings have cluster-id or bootstrap, remove these lines\n");
 }
 

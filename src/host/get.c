@@ -218,7 +218,7 @@ static bool find_source(struct fl_node *node)
 static bool is_needed(const struct fl_node *node, fl_index index)
 {
     if (node->getter->is_repair)
-        return node->stock.mends_until != 0;
+        return fl__stock_awaits_file(node);
     return index > node->status.commit || (node->stock.lacks != 0 && node->stock.lacks <= index);
 }
 

@@ -94,7 +94,8 @@ static fl_index last_gone(const struct fl_node *node)
 /* Some of them the machine lacks. Without a snapshot, the dates of a state that it kept are unknown too. */
 static bool lacks_entries(const struct fl_node *node)
 {
-    return node->applier.applied < last_gone(node) || node->stock.repair.started_without;
+    return node->applier.applied < last_gone(node) || node->stock.repair.started_without ||
+           node->stock.resync.step == FL__RESYNC_LOADING;
 }
 
 static void choose(struct fl_node *node)
@@ -259,6 +260,7 @@ static void finish(struct fl_node *node)
         fl__node_fail(node, "memory ran out for the log's dates; give it more, then start the node again");
     node->stock.must_load = node->stock.repair.started_without = false;
     node->stock.mends_until = 0;
+    node->stock.resync = (struct fl__resync){0};
     close_file(node);
 }
 

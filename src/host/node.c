@@ -58,7 +58,8 @@ bool fl__node_is_founded(const struct fl_node *node)
 
 bool fl__node_is_sure(const struct fl_node *node)
 {
-    return node->applier.resumed == 0 && !node->stock.must_load;
+    return node->applier.resumed == 0 && !node->stock.must_load &&
+           node->stock.resync.step < FL__RESYNC_PAUSED;
 }
 
 bool fl__node_is_stuck(const struct fl_node *node)

@@ -35,7 +35,7 @@ static void take(struct fl_node *node)
     stock->hasty_until = node->now + HASTY_US;
     bool is_far = applier->commit - applier->applied > FAR;
     bool is_half_full = fl__wal_used(node->wal) > node->options.log_size_max / 2;
-    if (!is_far || is_half_full)
+    if (!fl__resync_pauses_at_marker(node) && (!is_far || is_half_full))
         fl__save_begin(node);
 }
 
@@ -200,6 +200,7 @@ fl_time_us fl__snapshots_look(struct fl_node *node)
     if (stock->is_marked)
         take(node);
     earlier(&at, fl__snapshot_repair_look(node));
+    earlier(&at, fl__resync_look(node));
     maybe_ask_for_marker(node);
     fl__wish_look(node);
     if (node->raft)

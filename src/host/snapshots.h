@@ -12,6 +12,7 @@
  *     wish.c             what a node asks of the others: a snapshot, no clients
  *     retention.c        keeps the log for a member that catches up from a snapshot
  *     snapshot_repair.c  replaces a snapshot that cannot be read
+ *     snapshot_resync.c  replaces the state by the leader's
  *     snapshots.c        when they are taken; the turns of these */
 #ifndef FAIRLEAD_HOST_SNAPSHOTS_H
 #define FAIRLEAD_HOST_SNAPSHOTS_H
@@ -30,6 +31,14 @@ struct fl__snapshot_repair {
     bool is_reported;     /* The status shows that the node waits for a snapshot. */
     uint32_t attempts;    /* Since it began to wait. */
     fl_time_us next_at, wish_at; /* The earliest time for the next attempt, and for the next wish. */
+};
+
+/* snapshot_resync.c */
+struct fl__resync {
+    enum { FL__RESYNC_IDLE, FL__RESYNC_WANTED, FL__RESYNC_PAUSED, FL__RESYNC_LOADING } step;
+    fl_term term;    /* Of the leader whose state is wanted. */
+    fl_index marker; /* At which applying has paused. */
+    fl_time_us next_at, give_up_at;
 };
 
 /* stock.c: the snapshots on this node's disk. */
@@ -61,6 +70,7 @@ struct fl__stock {
     bool is_started;
     fl_index lacks; /* Up to here only a snapshot helps; 0: there is no need. */
     struct fl__snapshot_repair repair;
+    struct fl__resync resync;
     struct fl__retention *retention;
     bool has_ample_space;     /* As told to the other members, */
     fl_index receiving;       /* and so is the snapshot that this node is receiving; 0: none. */
@@ -87,6 +97,8 @@ FL_MUST_USE bool fl__stock_cut_log(struct fl_node *node);
 /* A snapshot's file is whole and durable, and came from another member. Takes the head's runs. */
 void fl__stock_install(struct fl_node *node, const struct fl__snapshot_id *snapshot,
                        const struct fl__snapshot_head *head);
+/* The log is whole, and the machine waits for another member's snapshot: a repair, or a resync. */
+bool fl__stock_awaits_file(const struct fl_node *node);
 void fl__stock_found(struct fl_node *node); /* Keeps the configurations that the log had at the start. */
 void fl__stock_keep(struct fl_node *node, struct fl__entry *configuration); /* And one that is back. */
 /* The first hole up to this entry that may say who the members are, or what day it is. NULL: none does. */
@@ -135,6 +147,11 @@ FL_MUST_USE bool fl__give_fill_job(const struct fl_node *node, uint32_t k, struc
 
 /* -- missing_terms.c: if the log lacks terms, takes them from this head; the core can be made then. */
 void fl__missing_terms_learn(struct fl_node *node, const struct fl__snapshot_head *head);
+
+/* -- snapshot_resync.c */
+/* A marker was applied just now. True: this node saves nothing there, and waits for the leader's snapshot. */
+bool fl__resync_pauses_at_marker(struct fl_node *node);
+fl_time_us fl__resync_look(struct fl_node *node);
 
 /* -- retention.c */
 FL_MUST_USE int fl__retention_create(struct fl_node *node);

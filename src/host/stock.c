@@ -184,6 +184,11 @@ static void learn(struct fl_node *node, const struct fl__snapshot_head *head, co
         fl__node_fail(node, "memory ran out for the log's dates; give it more, then start the node again");
 }
 
+bool fl__stock_awaits_file(const struct fl_node *node)
+{
+    return node->stock.mends_until != 0 || node->stock.resync.step == FL__RESYNC_PAUSED;
+}
+
 void fl__stock_install(struct fl_node *node, const struct fl__snapshot_id *snapshot,
                        const struct fl__snapshot_head *head)
 {
@@ -202,7 +207,7 @@ void fl__stock_install(struct fl_node *node, const struct fl__snapshot_id *snaps
                                      .run_count = head->run_count,
                                      .members = fl__roster_members(roster, list)};
     int result = fl_raft_install(node->raft, fl__node_now(node), &told, &replaced);
-    if (result == FL_ESTALE && node->stock.mends_until != 0 &&
+    if (result == FL_ESTALE && fl__stock_awaits_file(node) &&
         fl_raft_term_at(node->raft, head->index) == head->term) {
         fl_raft_found(node->raft, node->now, &told.members); /* Only the machine needs this one. */
         result = FL_OK;

@@ -146,6 +146,12 @@ void fl__reorder_finish(struct fl__store *store)
         (void)fl__store_select(store, before);
     }
     store->misordered_count = 0;
+    store->repaired_at = store->index;
+}
+
+fl_index fl__store_repaired_at(const struct fl__store *store)
+{
+    return store->repaired_at;
 }
 
 uint64_t fl__store_misordered(const struct fl__store *store)

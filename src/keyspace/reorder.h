@@ -18,8 +18,6 @@
 
 #include "tree.h"
 
-#define FL__REORDER_LEVEL 7
-
 /* Whether the elements of a large hash or set have arrived in their order so far. Zero it for each value. */
 struct fl__order_check {
     uint64_t last_hash;

@@ -171,6 +171,7 @@ struct fl__store {
     fl_index index;
     struct fl__revisions revisions;
     uint64_t misordered_count; /* Loaded values that have a sorted copy (reorder.h); 0: no value has one. */
+    fl_index repaired_at;      /* The entry at which this store replaced such values; no part of the state. */
     bool is_applying;          /* An entry runs. */
     uint64_t expired_count, hit_count, miss_count, change_count;
     uint64_t work_read, work_written; /* Bytes, by the calls of one entry or read. */

@@ -54,6 +54,10 @@ void fl__item_share(struct fl__item *item);
 /* Gives up an item's trees; its value is empty then. Takes no time: they are freed later. */
 void fl__item_release(struct fl__trees *trees, struct fl__item *item);
 
+#define FL__REORDER_LEVEL 7 /* Its first entry repairs misordered values. */
+/* The entry at which this store repaired misordered values (reorder.h); 0: it has not. Loading keeps it. */
+fl_index fl__store_repaired_at(const struct fl__store *store);
+
 #define FL__ERROR_TYPE "WRONGTYPE Operation against a key holding the wrong kind of value"
 
 /* As TYPE tells it. */

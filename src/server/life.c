@@ -10,6 +10,7 @@
  * for everything that has a time limit. */
 #include "confirm.h"
 #include "hash_seed.h"
+#include "resync.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -158,6 +159,7 @@ static void on_round(struct fl_io_op *op)
     maybe_send_away(server);
     fl__drain_round(server);
     fl__saves_round(server);
+    fl__resync_round(server);
     fl__users_review(server);
     fl__store_tidy(server->store);
     if (++server->rounds % CHECK_ROUNDS == 0 || server->stopping)

@@ -159,7 +159,7 @@
     {COMMAND("revision", 2, READ), .store = fl__key_revision,
      .flags = FL__READONLY | FL__FAST, .categories = FL__OF_KEYSPACE | FL__OF_READ | FL__OF_FAST,
      KEYS(1, 1, 1, "RO"),
-     ABOUT("generic", "0.1.0", "Get the log index of a key's last change, which only rises: a fencing token; 0 if "
+     ABOUT("generic", "0.1.0", "Get the revision of a key's last change, which only rises: a fencing token; 0 if "
                                "there is no such key",
            "O(1)"),
      .arguments = "key:key"},

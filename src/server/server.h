@@ -415,7 +415,8 @@ struct fl_server {
     char *config_file;                     /* NULL: there is none. */
     char directory[1024];
     struct fl__saves saves;
-    struct fl__rewrite *rewrite; /* In progress; NULL: none is. */
+    bool resync_has_asked, resync_is_done; /* See resync.c. */
+    struct fl__rewrite *rewrite;           /* In progress; NULL: none is. */
     void (*publish)(void *context, const struct fl__overview *overview);
     void *publish_context;
     bool publish_is_due;

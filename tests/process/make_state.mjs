@@ -1,15 +1,16 @@
 // make_state.mjs BINARY NAME - has a released version write the state of state_model.mjs, for the upgrades in
-// state_paths.mjs. It makes two archives in tests/states, each with three data directories and the model:
+// state_paths.mjs. It makes three archives in tests/states, each with three data directories and the model:
 //
 //   NAME.tar.xz           a snapshot, and entries after it
 //   NAME-restored.tar.xz  a cluster that this version has restored from a backup, and written to since
+//   NAME-diverged.tar.xz  a restored cluster whose nodes have come to differ, as in release 2 they did
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { fill, write } from './state_model.mjs';
+import { connect, fill, write } from './state_model.mjs';
 import {
-  addressOf, awaitServing, directory, fairlead, kill, lose, membersOf, portOf, restore, root, run, running, snapshot,
-  start,
+  addressOf, awaitServing, call, dataOf, directory, fairlead, kill, lose, membersOf, portOf, restore, root, run,
+  running, snapshot, start,
 } from './state_nodes.mjs';
 
 async function archive(name, model) {
@@ -19,6 +20,24 @@ async function archive(name, model) {
   mkdirSync(join(root, 'tests/states'), { recursive: true });
   const target = join(root, 'tests/states', `${name}.tar.xz`);
   await run('tar', ['--owner=0', '--group=0', '-C', directory, '-cJf', target, 'a', 'b', 'c', 'model.json']);
+}
+
+// Release 2 loads a misordered hash in another shape than it had, and then puts new fields in other places. This
+// writes to a copy of one, in a database that the model does not use.
+async function diverge() {
+  const client = connect(portOf('a'), { db: 5 });
+  const addFields = async (prefix) => {
+    for (let k = 0; k < 600; k++) await client.hset('copy', `${prefix}${k % 300}`, k);
+  };
+  await call('a', 'COPY', 'hash:large:never', 'copy', 'DB', 5);
+  await addFields('a');
+  await snapshot();
+  await kill('b');
+  start('b');
+  await awaitServing();
+  await addFields('b');
+  await fairlead('snapshot', '--node', addressOf('a'));
+  client.disconnect();
 }
 
 try {
@@ -35,6 +54,12 @@ try {
   await awaitServing();
   await fairlead('backup', 'save', backup, '--node', addressOf('a'));
   await lose('abc');
+  await restore(backup);
+  await awaitServing();
+  await diverge();
+  await archive(`${process.argv[3]}-diverged`, model);
+
+  for (const name of 'abc') rmSync(dataOf(name), { recursive: true });
   await restore(backup);
   await awaitServing();
   for (const name of 'abc') await write(portOf(name), model, { takesAnyReply: true });

@@ -36,6 +36,7 @@ async function copyKeys(to, copy) {
 // What the last release left behind: make_state.mjs.
 async function upgradeFrom(archive) {
   await lose([...running.keys()]);
+  for (const name of 'abc') rmSync(logOf(name));
   await run('tar', ['-xf', join(root, 'tests/states', archive), '-C', directory]);
   model = JSON.parse(readFileSync(join(directory, 'model.json'), 'utf8'));
   for (const name of 'abc') start(name, '--upgrade', 'manual');
@@ -140,6 +141,15 @@ const PATHS = {
       await upgradeFrom('2-restored.tar.xz');
       for (const name of 'abc') await check(portOf(name), model); // Reads are right before the level begins.
       await finishUpgrade();
+    },
+  },
+  'upgrade of a restored cluster whose nodes differ': {
+    verbs: [],
+    async take() {
+      await upgradeFrom('2-diverged.tar.xz');
+      await finishUpgrade();
+      const agrees = (name) => readFileSync(logOf(name), 'utf8').includes('all nodes have the same data');
+      await until('the nodes agree', async () => [...'abc'].every(agrees));
     },
   },
 };

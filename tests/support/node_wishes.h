@@ -26,6 +26,13 @@ int fl_node_ask_snapshot(struct fl_node *node)
     return node->refuse_snapshot;
 }
 
+int fl_node_resync(struct fl_node *node)
+{
+    (void)node;
+    fail_msg("no test with this node loads misordered values");
+    return FL_EINVAL;
+}
+
 int fl_node_drain(struct fl_node *node, bool drains)
 {
     assert_false(node->in_callback);
