@@ -13,6 +13,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define EVERY_ENTRIES 32
 
@@ -42,6 +43,23 @@ void fl__checkpoints_truncate(struct fl__checkpoints *checkpoints, fl_index last
         if (checkpoints->list[k].index <= last)
             checkpoints->list[kept++] = checkpoints->list[k];
     checkpoints->count = kept;
+    for (size_t index = last + 1; index < checkpoints->term_count; index++)
+        checkpoints->terms[index] = 0;
+}
+
+static void note_term(struct fl__checkpoints *checkpoints, const struct fl_entry *entry)
+{
+    if (entry->index >= checkpoints->term_count) {
+        const size_t before = checkpoints->term_count;
+        checkpoints->term_count = 2 * entry->index;
+        checkpoints->terms = realloc(checkpoints->terms, checkpoints->term_count * sizeof(fl_term));
+        if (!checkpoints->terms)
+            fl_panic(__FILE__, __LINE__, "out of memory");
+        memset(checkpoints->terms + before, 0, (checkpoints->term_count - before) * sizeof(fl_term));
+    }
+    fl_term *term = &checkpoints->terms[entry->index];
+    checkpoints->has_diverged |= *term != 0 && *term != entry->term;
+    *term = entry->term;
 }
 
 /* -------------------------------------------------------------------------------------------- the checker */
@@ -116,6 +134,7 @@ static void on_apply(void *state, const struct fl_entry *entry, struct fl_reques
     const struct fl__disaster *disaster = &node->life->disaster;
     disaster->checkpoints.apply(state, entry, request);
     node->applied_term = entry->term;
+    note_term(&node->life->disaster.checkpoints, entry);
     if (entry->index == disaster->inherited.first && entry->term != disaster->inherited.term)
         fail(node, "B3", entry->index, "has applied another entry than the survivor's last one");
     if (!node->life->is_peace)

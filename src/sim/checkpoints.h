@@ -14,6 +14,10 @@ struct fl__checkpoint {
 struct fl__checkpoints {
     struct fl__checkpoint *list;
     size_t count, capacity;
+    fl_term *terms; /* Of the entries that were applied, by index; 0: none was. */
+    size_t term_count;
+    /* A survivor's log ended with entries in whose place the old cluster had committed others. */
+    bool has_diverged;
     uint64_t revision_max; /* The highest revision that was seen in any cluster so far. */
     /* The server's own callbacks, which those of checkpoints.c call. */
     void (*apply)(void *state, const struct fl_entry *entry, struct fl_request *request);

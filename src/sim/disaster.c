@@ -42,6 +42,7 @@ void fl__disaster_release(struct fl__disaster *disaster)
 {
     free(disaster->backup);
     free(disaster->checkpoints.list);
+    free(disaster->checkpoints.terms);
 }
 
 static bool is_hurt(const struct fl__life_node *node)

@@ -182,22 +182,42 @@ static void on_written(void *context, uint32_t list, const char *bytes, size_t s
     model->pending = 0;
 }
 
-/* For each type the reply has the count, and an array with what is found under each name. */
+/* For each type an audit's reply has the count, here, and an array with what is found under each name. */
+static size_t place_of(enum type type)
+{
+    return 2 + (size_t)type * (2 + ELEMENTS);
+}
+
+static int64_t found_in(const struct fl__answer *audit, enum type type, uint32_t element)
+{
+    const size_t place = place_of(type) + 2 + element;
+    return audit->parts[place].kind == '_' ? 0 : fl__number_at(audit, place);
+}
+
 static void compare(const struct fl__inventory *inventory, uint32_t number)
 {
     const struct fl__answer *in = &inventory->client.in;
     const struct fl__inventory_write *write = &inventory->model.writes[number];
-    size_t place = 2;
-    for (enum type type = 0; type < TYPES; type++, place += 2 + ELEMENTS) {
-        if (fl__number_at(in, place) != count_of(write->values[type]))
+    for (enum type type = 0; type < TYPES; type++) {
+        if (fl__number_at(in, place_of(type)) != count_of(write->values[type]))
             fail(inventory, number, type, "the number of elements is wrong");
-        for (uint32_t k = 0; k < ELEMENTS; k++) {
-            const size_t at = place + 2 + k;
-            if ((in->parts[at].kind == '_' ? 0 : fl__number_at(in, at)) != write->values[type][k])
+        for (uint32_t k = 0; k < ELEMENTS; k++)
+            if (found_in(in, type, k) != write->values[type][k])
                 fail(inventory, number, type,
                      "an element that is looked up by name is not as it was written");
-        }
     }
+}
+
+/* A survivor may have kept attempts that the old cluster never committed, while it committed their
+ * repetitions. No reply says what such an attempt did, so the model begins anew with what is found. */
+static void adopt(struct fl__inventory *inventory, uint32_t number)
+{
+    const struct fl__answer *in = &inventory->client.in;
+    struct fl__inventory_write *write = &inventory->model.writes[number];
+    for (enum type type = 0; type < TYPES; type++)
+        for (uint32_t k = 0; k < ELEMENTS; k++)
+            write->values[type][k] = (uint8_t)found_in(in, type, k);
+    write->is_answered = true;
 }
 
 static void on_audited(void *context, uint32_t list, const char *bytes, size_t size)
@@ -214,6 +234,8 @@ static void on_audited(void *context, uint32_t list, const char *bytes, size_t s
         fail(inventory, number, HASH, "this is not the latest write");
         return;
     }
+    if (inventory->is_new_cluster && life_of(inventory)->disaster.checkpoints.has_diverged)
+        adopt(inventory, number);
     const bool is_known = model->writes[number].is_answered;
     if (inventory->is_new_cluster) { /* An inherited write without an answer gets it from its ONCE token. */
         model->done = number;
