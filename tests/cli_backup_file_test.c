@@ -64,6 +64,11 @@ static void test_a_state_of_another_log_with_the_same_cluster_id_does_not(void *
     fetched[2].head.time_us = yesterday.head.time_us - 1;
     for (size_t k = 0; k < sizeof fetched / sizeof fetched[0]; k++)
         expect_objection(&fetched[k], "another history");
+    struct fl__backup_summary before = yesterday, after = today; /* Its log may be longer already. */
+    after.head.lineage = 8;
+    assert_null(fl__backup_file_objection(&before, &after)); /* An upgrade to level 3. */
+    before.head.lineage = 7;
+    assert_non_null(fl__backup_file_objection(&before, &after));
 }
 
 static void test_an_empty_state_does_not(void **state)

@@ -275,6 +275,36 @@ static void test_damage_does_not_keep_the_last_node_from_serving(void **state)
     check_damage(true);
 }
 
+static void flip_in_snapshot(void *context, const char *path)
+{
+    if (strncmp(path, "data/snapshot-", 14) == 0)
+        fl__disk_flip(context, path, 17, 4);
+}
+
+/* It would be the only node of a cluster that can never serve, while a node with a shorter log could. */
+static void test_a_node_without_a_readable_snapshot_is_not_recovered(void **state)
+{
+    struct nodes nodes;
+    struct asked asked = {0};
+    (void)state;
+    begin(&nodes, 1, 11);
+    nodes.command_size = 2000;
+    nodes_open_all(&nodes);
+    while (nodes_status(&nodes, 0).compacted == 0) {
+        write_many(&nodes, 0, 20);
+        nodes_snapshot(&nodes);
+    }
+    close_all(&nodes);
+    fl__disk_each(nodes.hosts[0].disk, flip_in_snapshot, nodes.hosts[0].disk);
+    assert_int_equal(recover_on(&nodes, nodes.hosts[0].disk, &asked, 0), FL_EDAMAGED);
+    assert_non_null(strstr(asked.report.text, "no snapshot in data can be read"));
+    fl__disk_each(nodes.hosts[0].disk, flip_in_snapshot, nodes.hosts[0].disk);
+    recover(&nodes, &asked);
+    nodes_open_all(&nodes);
+    write_many(&nodes, 0, 1);
+    nodes_end(&nodes);
+}
+
 static void test_the_old_members_and_the_new_one_refuse_each_other(void **state)
 {
     struct nodes nodes;
@@ -473,7 +503,7 @@ static int read_backup(struct fl_io *io, struct fl_error_report *report)
         assert_int_equal(backup.member_count, 1);
         assert_string_equal(backup.members[0].name, "n0");
         assert_memory_equal(backup.cluster_id, "sixteen bytes id", 16);
-        assert_true(backup.index > 60 && backup.wall_us > 0);
+        assert_true(backup.index > 60 && backup.wall_us > 0 && backup.lineage != 0);
     }
     return result;
 }
@@ -541,6 +571,7 @@ int main(void)
         cmocka_unit_test(test_a_recovered_node_tries_its_first_snapshot_until_it_has_one),
         cmocka_unit_test(test_a_cluster_can_be_lost_twice),
         cmocka_unit_test(test_damage_does_not_keep_the_last_node_from_serving),
+        cmocka_unit_test(test_a_node_without_a_readable_snapshot_is_not_recovered),
         cmocka_unit_test(test_the_old_members_and_the_new_one_refuse_each_other),
         cmocka_unit_test(test_whoever_declines_has_changed_nothing),
         cmocka_unit_test(test_power_may_fail_between_any_two_steps_of_a_recovery),

@@ -64,6 +64,8 @@ const char *fl__backup_file_objection(const struct fl__backup_summary *existing,
     const struct fl_backup *before = &existing->head, *after = &fetched->head;
     if (memcmp(before->cluster_id, after->cluster_id, sizeof before->cluster_id) != 0)
         return "it is a backup of another cluster";
+    if (before->lineage != 0 && before->lineage != after->lineage && after->lineage != 0)
+        return "it is a backup of an earlier cluster that was bootstrapped with the same id";
     if (is_same_state(before, after))
         return NULL;
     if (after->index < before->index)
@@ -147,6 +149,13 @@ static void say_summary(const char *label, const char *path, const struct fl__ba
                  fl__grouped(summary->head.index, index), cluster);
 }
 
+/* The new backup is an older state of the same log: it comes from nodes that have been away. */
+static bool is_behind(const struct fl_backup *existing, const struct fl_backup *fetched)
+{
+    return memcmp(existing->cluster_id, fetched->cluster_id, sizeof existing->cluster_id) == 0 &&
+           existing->lineage == fetched->lineage && fetched->index < existing->index;
+}
+
 void fl__backup_file_say_kept(const char *target, const struct fl__backup_summary *fetched,
                               const struct fl__backup_place *place)
 {
@@ -155,6 +164,10 @@ void fl__backup_file_say_kept(const char *target, const struct fl__backup_summar
     if (place->has_existing)
         say_summary("kept", target, &place->existing);
     say_summary("new", place->path, fetched);
+    if (place->has_existing && is_behind(&place->existing.head, &fetched->head)) {
+        fl__say_fact("do", "keep %s, and start the other nodes; the next run then replaces it", target);
+        return;
+    }
     fl__say_fact("do", "if you still need %s, move it away; the next run then uses that name again", target);
     fl__say_fact("or", "if you do not need it: mv -- %s %s", fl__shell_word(place->path, from, sizeof from),
                  fl__shell_word(target, to, sizeof to));

@@ -134,7 +134,8 @@ static int describe(const struct fl__backup *backup, const char *path, struct fl
                               .file_size = backup->size,
                               .id = {backup->id.id[0], backup->id.id[1]},
                               .level = head->level,
-                              .member_count = roster->count};
+                              .member_count = roster->count,
+                              .lineage = roster->lineage};
     memcpy(out->cluster_id, head->cluster_id, sizeof out->cluster_id);
     memcpy(out->members, roster->members, roster->count * sizeof *out->members);
     free(roster);

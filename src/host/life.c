@@ -63,7 +63,7 @@ static int create_identity(struct fl_node *node, const struct fl_node_options *o
         return fl__report(
             report, FL_EDAMAGED,
             "%s holds a log, but the file that says whose it is (identity) is gone\n  do     put back a copy of "
-            "that file, however old: it never changes",
+            "that file: only `fairlead recover` ever changes it",
             node->directory);
     if (options->member_count == 0 && !options->join)
         return fl__report(

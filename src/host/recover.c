@@ -17,6 +17,7 @@ struct recovering {
     struct fl__owner owner;
     struct fl__roster roster; /* Likewise. */
     struct fl_remains remains;
+    struct fl_backup snapshot; /* Of the one that is being checked. */
 };
 
 /* The date of the log's last entry. */
@@ -65,6 +66,32 @@ static int look(struct recovering *recovering, struct fl__files *files)
     return FL_OK;
 }
 
+static int ignore_piece(void *context, const void *data, size_t size)
+{
+    (void)context, (void)data, (void)size;
+    return 0;
+}
+
+/* A node that is alone can get no snapshot from anybody. Without one, a compacted log is of no use. */
+static int check_snapshots(struct recovering *recovering, const struct fl__wal_recovered *found)
+{
+    int result = found->compacted == 0 ? FL_OK : FL_EDAMAGED;
+    char path[FL__PATH_MAX];
+    for (uint32_t k = 0; k < 2 && result != FL_OK && found->snapshots[k].index >= found->compacted; k++) {
+        fl__snapshot_path(recovering->directory, found->snapshots[k].index, false, path, sizeof path);
+        result = fl_backup_read(recovering->io, path, &recovering->snapshot, ignore_piece, NULL,
+                                recovering->report);
+    }
+    if (result == FL_OK || result == FL_ENOMEM)
+        return result;
+    return fl__report(
+        recovering->report, FL_EDAMAGED,
+        "no snapshot in %s can be read, and its log does not reach back to the beginning\n"
+        "  do     recover another node; or copy a file snapshot-* of the same name from another "
+        "node; or restore a backup",
+        recovering->directory);
+}
+
 static int load_identity(struct recovering *recovering)
 {
     int result =
@@ -96,6 +123,8 @@ static int examine(struct recovering *recovering)
     result = fl__files_open(&files, recovering->io, directory, &recovering->owner, false, recovering->report);
     if (result == FL_OK)
         result = look(recovering, &files);
+    if (result == FL_OK)
+        result = check_snapshots(recovering, &files.found);
     fl__files_close(&files);
     return result;
 }

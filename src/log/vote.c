@@ -393,7 +393,7 @@ static int create(struct fl__vote *vote, const char *directory, struct fl_error_
         return refuse(
             report, FL_EDAMAGED, directory,
             "there are promises, but the file that says whose they are (identity) is gone\n  do     "
-            "put back a copy of that file, however old: it never changes");
+            "put back a copy of that file: only `fairlead recover` ever changes it");
     encode(vote);
     return write_both(vote, directory, 0, report);
 }
