@@ -47,12 +47,22 @@ static void test_an_earlier_state_does_not(void **state)
     expect_objection(&fetched, "later entries");
 }
 
-static void test_a_state_of_another_cluster_does_not(void **state)
+static void test_a_state_of_another_cluster_does_not_unless_it_began_with_all_of_it(void **state)
 {
     (void)state;
     struct fl__backup_summary fetched = today;
     fetched.head.cluster_id[15] = 1;
     expect_objection(&fetched, "another cluster");
+    for (int is_parent = 0; is_parent < 2; is_parent++) {
+        struct fl__backup_summary restored = fetched;
+        struct fl_ancestor *ancestor = is_parent ? &restored.head.parent : &restored.head.first;
+        *ancestor = (struct fl_ancestor){.cluster_id = {0xab}, .last = yesterday.head.index - 1};
+        expect_objection(&restored, "another cluster"); /* It began with an older backup. */
+        ancestor->last++;
+        assert_null(fl__backup_file_objection(&yesterday, &restored));
+        ancestor->cluster_id[1] = 1;
+        expect_objection(&restored, "another cluster");
+    }
 }
 
 static void test_a_state_of_another_log_with_the_same_cluster_id_does_not(void **state)
@@ -154,7 +164,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_later_or_equal_state_replaces_a_backup),
         cmocka_unit_test(test_an_earlier_state_does_not),
-        cmocka_unit_test(test_a_state_of_another_cluster_does_not),
+        cmocka_unit_test(test_a_state_of_another_cluster_does_not_unless_it_began_with_all_of_it),
         cmocka_unit_test(test_a_state_of_another_log_with_the_same_cluster_id_does_not),
         cmocka_unit_test(test_an_empty_state_does_not),
         cmocka_unit_test(test_a_file_that_is_no_backup_is_kept_unless_it_is_empty),

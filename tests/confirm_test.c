@@ -187,6 +187,27 @@ static void test_a_barrier_confirms_only_logins_that_came_before_it(void **state
     world_destroy(world);
 }
 
+static void test_a_client_that_disconnects_before_its_call_starts_does_not_block(void **state)
+{
+    static const char *const calls[] = {"BLPOP l 0\r\n", "SET b 1\r\nBLMOVE l m LEFT LEFT 0\r\n",
+                                        "SET b 1\r\nWAIT 9 0\r\n"};
+    (void)state;
+    for (size_t k = 0; k < sizeof calls / sizeof *calls; k++) {
+        struct world *world = begin_lagging(NULL, FL_READS_LINEAR);
+        struct fl_io_stream *client = client_connect(world);
+        client_send(client, calls[k]);
+        client_end(client);
+        catch_up(world);
+        world_wait(world, 200000);
+        expect_text(client, k > 0 ? OK : "");
+        assert_true(client->closed);
+        struct fl_io_stream *other = client_connect(world);
+        expect(other, "RPUSH l job", ":1\r\n");
+        expect(other, "LLEN l", ":1\r\n");
+        world_destroy(world);
+    }
+}
+
 static void test_a_barrier_that_fails_confirms_nothing(void **state)
 {
     (void)state;
@@ -549,6 +570,7 @@ int main(void)
         cmocka_unit_test(test_a_client_without_a_password_gets_nothing_if_one_was_set_elsewhere),
         cmocka_unit_test(test_auth_and_hello_wait_for_a_barrier_and_go_by_the_newest_passwords),
         cmocka_unit_test(test_a_barrier_confirms_only_logins_that_came_before_it),
+        cmocka_unit_test(test_a_client_that_disconnects_before_its_call_starts_does_not_block),
         cmocka_unit_test(test_a_barrier_that_fails_confirms_nothing),
         cmocka_unit_test(test_a_confirmed_login_needs_no_more_barriers),
         cmocka_unit_test(test_a_valid_login_survives_the_history_of_its_user),

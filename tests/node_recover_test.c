@@ -440,6 +440,42 @@ static void test_members_of_a_restored_cluster_join_with_the_directories_made_fo
     nodes_end(&nodes);
 }
 
+static void lose_snapshot(void *context, const char *path)
+{
+    if (strncmp(path, "data/snapshot-", 14) == 0)
+        fl__disk_lose(context, path);
+}
+
+/* The state machine chooses its hash seed by that id, before the node has taken its members from the file. */
+static void test_a_snapshot_that_is_put_back_is_loaded_with_the_first_clusters_id(void **state)
+{
+    struct nodes nodes;
+    struct asked asked = {0};
+    char path[64] = "";
+    size_t size;
+    (void)state;
+    struct fl__disk *disk = make_backup(&nodes, 1, 12);
+    assert_int_equal(restore_on(&nodes, disk, &asked, 0), FL_OK);
+    memcpy(nodes.cluster_id, asked.cluster_id, 16);
+    fl__disk_destroy(nodes.hosts[0].disk);
+    nodes.hosts[0].disk = disk;
+    nodes_open_all(&nodes);
+    write_many(&nodes, 0, 20);
+    nodes_snapshot(&nodes);
+    close_all(&nodes);
+    struct fl__disk *copy = back_up(&nodes, 0);
+    fl__disk_each(disk, find_snapshot, path);
+    fl__disk_each(disk, lose_snapshot, disk);
+    nodes_open_all(&nodes);
+    nodes_run(&nodes, NODES_SECOND);
+    const uint8_t *bytes = fl__disk_bytes(copy, "backup", &size);
+    fl__disk_overwrite(disk, path, 0, bytes, size);
+    (void)nodes_await_leader(&nodes);
+    assert_memory_equal(nodes.hosts[0].loading.first_cluster_id, "sixteen bytes id", 16);
+    fl__disk_destroy(copy);
+    nodes_end(&nodes);
+}
+
 /* From the file that says who a directory is. */
 static void read_cluster_id(struct nodes *nodes)
 {
@@ -576,6 +612,7 @@ int main(void)
         cmocka_unit_test(test_whoever_declines_has_changed_nothing),
         cmocka_unit_test(test_power_may_fail_between_any_two_steps_of_a_recovery),
         cmocka_unit_test(test_members_of_a_restored_cluster_join_with_the_directories_made_for_them),
+        cmocka_unit_test(test_a_snapshot_that_is_put_back_is_loaded_with_the_first_clusters_id),
         cmocka_unit_test(test_power_may_fail_between_any_two_steps_of_a_restore),
         cmocka_unit_test(test_a_backup_that_is_not_whole_is_refused),
         cmocka_unit_test(test_a_directory_that_is_used_is_left_alone),

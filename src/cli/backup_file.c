@@ -58,11 +58,19 @@ static bool is_same_state(const struct fl_backup *one, const struct fl_backup *o
     return one->index == other->index && memcmp(one->id, other->id, sizeof one->id) == 0;
 }
 
+/* Whether a cluster that was restored or recovered from this ancestor has all entries of the backup. */
+static bool is_shared(const struct fl_backup *backup, const struct fl_ancestor *ancestor)
+{
+    return backup->index <= ancestor->last &&
+           memcmp(backup->cluster_id, ancestor->cluster_id, sizeof backup->cluster_id) == 0;
+}
+
 const char *fl__backup_file_objection(const struct fl__backup_summary *existing,
                                       const struct fl__backup_summary *fetched)
 {
     const struct fl_backup *before = &existing->head, *after = &fetched->head;
-    if (memcmp(before->cluster_id, after->cluster_id, sizeof before->cluster_id) != 0)
+    if (memcmp(before->cluster_id, after->cluster_id, sizeof before->cluster_id) != 0 &&
+        !is_shared(before, &after->first) && !is_shared(before, &after->parent))
         return "it is a backup of another cluster";
     if (before->lineage != 0 && before->lineage != after->lineage && after->lineage != 0)
         return "it is a backup of an earlier cluster that was bootstrapped with the same id";

@@ -135,7 +135,9 @@ static int describe(const struct fl__backup *backup, const char *path, struct fl
                               .id = {backup->id.id[0], backup->id.id[1]},
                               .level = head->level,
                               .member_count = roster->count,
-                              .lineage = roster->lineage};
+                              .lineage = roster->lineage,
+                              .first = roster->first,
+                              .parent = roster->parent};
     memcpy(out->cluster_id, head->cluster_id, sizeof out->cluster_id);
     memcpy(out->members, roster->members, roster->count * sizeof *out->members);
     free(roster);

@@ -58,9 +58,10 @@ int64_t fl__backup_piece(struct fl__backup *backup, const char *path, uint64_t o
 
 /* -- beginning.c */
 struct fl__roster;
-/* Turns the last configuration of the cluster `old_id` into the first one of its successor, which has no
- * members yet. */
-void fl__beginning_inherit(struct fl_io *io, struct fl__roster *roster, const uint8_t old_id[16]);
+/* Turns the last configuration of a cluster into the first one of its successor, which has no members
+ * yet. The successor has that cluster's committed entries up to `shared`. */
+void fl__beginning_inherit(struct fl_io *io, struct fl__roster *roster, const uint8_t old_id[16],
+                           fl_index shared);
 /* That configuration gets its index in the log, and begins the highest level. */
 void fl__beginning_place(struct fl__roster *roster, fl_index index);
 /* Gives the directory another identity, whose log goes on with this configuration. The files bear `owner`'s

@@ -20,13 +20,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-void fl__beginning_inherit(struct fl_io *io, struct fl__roster *roster, const uint8_t old_id[16])
+void fl__beginning_inherit(struct fl_io *io, struct fl__roster *roster, const uint8_t old_id[16],
+                           fl_index shared)
 {
     const size_t at = offsetof(struct fl__roster, count);
     const uint64_t now_us = io->vtable->wall_clock_us(io);
     memset((uint8_t *)roster + at, 0, sizeof *roster - at);
+    memcpy(roster->parent.cluster_id, old_id, sizeof roster->parent.cluster_id);
+    roster->parent.last = shared;
     if (roster->restored_us == 0)
-        memcpy(roster->first_cluster_id, old_id, sizeof roster->first_cluster_id);
+        roster->first = roster->parent;
+    else if (shared < roster->first.last) /* Damage has taken some of them. */
+        roster->first.last = shared;
     roster->restored_us = now_us > roster->restored_us ? now_us : roster->restored_us + 1;
 }
 

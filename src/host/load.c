@@ -408,6 +408,11 @@ bool fl__load_is_busy(const struct fl_node *node)
     return node->loading->step != IDLE;
 }
 
+const struct fl__entry *fl__load_configuration(const struct fl_node *node)
+{
+    return node->loading ? node->loading->head.configuration : NULL;
+}
+
 void fl__load_fill_job(const struct fl_node *node, struct fl_node_job *out)
 {
     const struct fl__loading *loading = node->loading;

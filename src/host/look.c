@@ -231,7 +231,8 @@ static void fill_snapshots(const struct fl_node *node, struct fl_node_status *ou
     out->snapshots_installed = node->stock.installs;
     out->snapshot_sent = node->stock.given;
     out->snapshot_received = node->stock.got;
-    out->snapshot_is_due = node->wish.is_made || node->applier.applied < node->stock.marker;
+    out->snapshot_is_due =
+        node->wish.is_made || node->applier.applied < node->stock.marker || node->stock.is_marked;
 }
 
 static void fill_scrubs(const struct fl_node *node, struct fl_node_status *out)
@@ -244,15 +245,27 @@ static void fill_scrubs(const struct fl_node *node, struct fl_node_status *out)
     out->unreadable = fl__mend_first(node);
 }
 
+/* A node that had lost its snapshots may know no configuration but that of the one which it loads. */
+static void fill_origin(const struct fl_node *node, struct fl_node_status *out)
+{
+    const struct fl__entry *loaded = fl__load_configuration(node);
+    const uint64_t loaded_us = loaded ? fl__roster_restored_us(loaded) : 0;
+    out->restored_us = node->roster.restored_us != 0 ? node->roster.restored_us : loaded_us;
+    if (node->roster.restored_us != 0)
+        memcpy(out->first_cluster_id, node->roster.first.cluster_id, sizeof out->first_cluster_id);
+    else if (loaded_us != 0)
+        fl__roster_first_cluster_id(loaded, out->first_cluster_id);
+    else
+        memcpy(out->first_cluster_id, node->identity.cluster_id, sizeof out->first_cluster_id);
+}
+
 void fl_node_status(const struct fl_node *node, struct fl_node_status *out)
 {
     fl__home_check(node->io, __func__);
     *out = (struct fl_node_status){.id = node->identity.incarnation, .boot = node->boot};
     memcpy(out->name, node->identity.name, sizeof out->name);
     memcpy(out->cluster_id, node->identity.cluster_id, sizeof out->cluster_id);
-    out->restored_us = node->roster.restored_us;
-    memcpy(out->first_cluster_id, out->restored_us != 0 ? node->roster.first_cluster_id : out->cluster_id,
-           sizeof out->first_cluster_id);
+    fill_origin(node, out);
     fill_log(node, out);
     fill_members(node, out);
     out->founded = fl__node_is_founded(node);

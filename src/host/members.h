@@ -4,6 +4,8 @@
 
 #include "wire.h"
 
+#include <fairlead/backup.h>
+
 /* ----------------------------------------------------------------------------------------------- roster.c */
 
 #define FL__LEVEL_FIRST 1     /* Of the first release: see level.c. */
@@ -18,10 +20,10 @@ struct fl__roster {
     uint32_t level; /* In force behind it; 0: no configuration is known, and it is the first. */
     fl_index began[FL__LEVEL_MAX + 1]; /* The entry behind which each level above the first began. */
     uint64_t lineage;                  /* From level 3 on; see struct fl__edition. */
-    /* The date of the last restore or recovery, and the id of the cluster from which the first one began.
+    /* The date of the last restore or recovery, and the clusters before the first and the last one.
      * Zeros: there was none, or only with a version before level 7. */
     uint64_t restored_us;
-    uint8_t first_cluster_id[16];
+    struct fl_ancestor first, parent;
     uint32_t count;
     struct fl_node_member members[FL_MEMBERS_MAX];
     enum fl_member_kind kinds[FL_MEMBERS_MAX];
@@ -38,6 +40,8 @@ FL_MUST_USE int fl__roster_decode(const void *data, size_t size, fl_index index,
 FL_MUST_USE int fl__roster_from_entry(const struct fl__entry *entry, struct fl__roster *out);
 /* Its `restored_us` alone, without decoding the rest. */
 uint64_t fl__roster_restored_us(const struct fl__entry *entry);
+/* Its first.cluster_id likewise, if it has a `restored_us`. */
+void fl__roster_first_cluster_id(const struct fl__entry *entry, uint8_t out[16]);
 /* An entry like the model, with these members. NULL: no memory. */
 struct fl__entry *fl__roster_to_entry(const struct fl__roster *roster, const struct fl__entry *model);
 struct fl_members fl__roster_members(const struct fl__roster *roster, struct fl_member list[FL_MEMBERS_MAX]);

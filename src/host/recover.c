@@ -141,7 +141,7 @@ static int become_alone(struct recovering *recovering)
                           "%s was no member of its cluster any more\n  do     recover a node that was",
                           identity->name);
     const struct fl_node_member alone = *self;
-    fl__beginning_inherit(io, roster, identity->cluster_id);
+    fl__beginning_inherit(io, roster, identity->cluster_id, recovering->remains.commit);
     *identity = (struct fl__identity){.founder_count = 1};
     while (identity->incarnation == 0)
         io->vtable->random(io, &identity->incarnation, sizeof identity->incarnation);

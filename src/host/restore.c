@@ -232,7 +232,8 @@ static int choose_members(struct restoring *restoring)
     int result = fl__roster_from_entry(restoring->backup.head.configuration, roster);
     if (result != FL_OK)
         return refuse(restoring, result, "the level of the backup is not known");
-    fl__beginning_inherit(restoring->io, roster, restoring->backup.head.cluster_id);
+    fl__beginning_inherit(restoring->io, roster, restoring->backup.head.cluster_id,
+                          restoring->backup.head.index);
     identity->founder_count = roster->count = beginning->member_count;
     restoring->io->vtable->random(restoring->io, identity->cluster_id, sizeof identity->cluster_id);
     (void)snprintf(identity->name, sizeof identity->name, "%s", beginning->name);

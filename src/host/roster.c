@@ -7,7 +7,8 @@
  *     level on at which members can change. With 128 added: the cluster was restored or recovered, which
  *     versions before level 7 cannot read
  *     -  8  if so, the date of that in microseconds, which is not 0
- *     - 16  and the id of the first cluster that held the data
+ *     - 24  and the first cluster that held the data: its id, and the last entry that it shares with this one
+ *     - 24  and the same of the cluster just before this one
  *     -  1  from format 2 on: the level in force behind this entry, then for each above the first, upwards:
  *        8  the index of the entry behind which it began
  *     -  8  from format 3 on: the lineage, which is not 0
@@ -31,6 +32,7 @@
 #define FORMAT_LEVELS 2
 #define FORMAT_CHANGES 3
 #define FORMAT_RESTORED 128 /* Added to any of these. */
+#define FIRST_AT 9
 
 #define FLAG_WANTS_VOTE 1
 #define FLAG_GOES 2
@@ -52,13 +54,20 @@ static void put_wishes(const struct fl__roster *roster, uint32_t k, struct fl__b
         fl__buffer_number(out, roster->replaces[k], 8);
 }
 
+static void put_ancestor(const struct fl_ancestor *ancestor, struct fl__buffer *out)
+{
+    fl__buffer_put(out, ancestor->cluster_id, sizeof ancestor->cluster_id);
+    fl__buffer_number(out, ancestor->last, 8);
+}
+
 int fl__roster_encode(const struct fl__roster *roster, struct fl__buffer *out)
 {
     uint32_t format = choose_format(roster);
     fl__buffer_number(out, format + (roster->restored_us != 0 ? FORMAT_RESTORED : 0), 1);
     if (roster->restored_us != 0) {
         fl__buffer_number(out, roster->restored_us, 8);
-        fl__buffer_put(out, roster->first_cluster_id, sizeof roster->first_cluster_id);
+        put_ancestor(&roster->first, out);
+        put_ancestor(&roster->parent, out);
     }
     if (format >= FORMAT_LEVELS)
         fl__buffer_number(out, roster->level, 1);
@@ -91,6 +100,13 @@ static bool is_distinct(const struct fl__roster *roster, uint32_t k)
     return true;
 }
 
+static void get_ancestor(struct fl__cursor *cursor, struct fl_ancestor *out)
+{
+    for (size_t k = 0; k < sizeof out->cluster_id; k++)
+        out->cluster_id[k] = (uint8_t)fl__cursor_number(cursor, 1);
+    out->last = fl__cursor_number(cursor, 8);
+}
+
 /* The format too. Of one that cannot be read, out->level still says why. */
 static int get_levels(struct fl__cursor *cursor, struct fl__roster *out, uint64_t *format_out)
 {
@@ -99,8 +115,8 @@ static int get_levels(struct fl__cursor *cursor, struct fl__roster *out, uint64_
     if (is_restored) {
         format -= FORMAT_RESTORED;
         out->restored_us = fl__cursor_number(cursor, 8);
-        for (size_t k = 0; k < sizeof out->first_cluster_id; k++)
-            out->first_cluster_id[k] = (uint8_t)fl__cursor_number(cursor, 1);
+        get_ancestor(cursor, &out->first);
+        get_ancestor(cursor, &out->parent);
     }
     *format_out = format;
     out->level = format >= FORMAT_LEVELS ? (uint32_t)fl__cursor_number(cursor, 1) : FL__LEVEL_FIRST;
@@ -174,7 +190,13 @@ uint64_t fl__roster_restored_us(const struct fl__entry *entry)
 {
     size_t size;
     const uint8_t *data = fl__entry_data(entry, &size);
-    return size > 8 && data[0] > FORMAT_RESTORED ? fl__load64(data + 1) : 0;
+    return size >= FIRST_AT + 16 && data[0] > FORMAT_RESTORED ? fl__load64(data + 1) : 0;
+}
+
+void fl__roster_first_cluster_id(const struct fl__entry *entry, uint8_t out[16])
+{
+    size_t size;
+    memcpy(out, fl__entry_data(entry, &size) + FIRST_AT, 16);
 }
 
 struct fl__entry *fl__roster_to_entry(const struct fl__roster *roster, const struct fl__entry *model)

@@ -125,6 +125,8 @@ void fl__save_fill_job(const struct fl_node *node, struct fl_node_job *out);
 void fl__load_look(struct fl_node *node);
 void fl__load_end(struct fl_node *node);
 bool fl__load_is_busy(const struct fl_node *node);
+/* That of the snapshot which is being loaded; NULL: none is. Borrowed. */
+const struct fl__entry *fl__load_configuration(const struct fl_node *node);
 void fl__load_fill_job(const struct fl_node *node, struct fl_node_job *out);
 FL_MUST_USE int fl__get_offered(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame);
 FL_MUST_USE int fl__get_take(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame);

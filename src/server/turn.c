@@ -214,6 +214,10 @@ bool fl__turn_begin(struct fl__client *client, const struct fl__command *command
     struct fl_server *server = client->server;
     if (client->depth > 0)
         return false;
+    if (client->ended) { /* It disconnected while this call had not started: an element would be lost. */
+        fl__client_finish(client);
+        return true;
+    }
     if (fl__dispatch_refuses_growth(client, command))
         return true;
     struct fl__pending *p = fl__pending_begin_call(client, FL__PENDING_LINE, command);

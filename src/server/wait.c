@@ -71,6 +71,10 @@ void fl__local_wait(struct fl__client *client, struct fl__reply *reply, const st
         fl__reply_integer(reply, count_certain(client));
         return;
     }
+    if (client->ended) { /* It disconnected while this call had not started, and the call may never end. */
+        fl__client_finish(client);
+        return;
+    }
     struct fl__pending *p = NULL;
     if (server->wait_count < FL__WAITS_MAX)
         p = fl__pending_begin(client, FL__PENDING_WAIT, NULL);

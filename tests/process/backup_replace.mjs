@@ -32,7 +32,7 @@ async function expectReplaced(cluster, keys) {
   assert.equal(await keysIn(file), keys);
 }
 
-// The file stays as it is, and the new backup is beside it. Returns the command that the message offers.
+// The file stays as it is, and the new backup is beside it. Returns the message.
 async function expectKept(cluster, reason, keys) {
   const before = readFileSync(file);
   const result = await save(cluster);
@@ -40,7 +40,7 @@ async function expectKept(cluster, reason, keys) {
   assert.match(result.stderr, reason);
   assert.deepEqual(readFileSync(file), before);
   assert.equal(await keysIn(result.stdout.split(': ')[0]), keys);
-  return result.stderr.match(/mv -- .*/)[0];
+  return result.stderr;
 }
 
 // n3 is away while keys are written, and is then the only node that is left.
@@ -55,7 +55,11 @@ async function staleNode() {
   await first.down();
   await first.command('start', 'n3', '--dir', first.directory, '--timeout', '100ms');
   while (!Number.isInteger((await first.node('n3'))?.applied)) await new Promise((resolve) => setTimeout(resolve, 50));
-  execSync(await expectKept(first, /holds later entries/, 1));
+  const said = await expectKept(first, /holds later entries/, 1);
+  assert.match(said, /start the other nodes/);
+  assert.doesNotMatch(said, /mv --/);
+  rmSync(file);
+  await save(first);
   const again = await save(first);
   assert.equal(again.code, 5, again.stderr);
   assert.match(again.stderr, /held this snapshot already/);
@@ -67,8 +71,8 @@ async function otherCluster() {
   await expectKept(second, /backup of another cluster/, 0);
   await send(second, 'MSET', 'c', '3', 'd', '4');
   const remedy = await expectKept(second, /backup of another cluster/, 2);
-  assert.equal(readdirSync(backups).length, 2, 'runs that nobody looks after share one more file');
-  execSync(remedy);
+  assert.equal(readdirSync(backups).length, 3, 'runs that nobody looks after share one more file');
+  execSync(remedy.match(/mv -- .*/)[0]);
   await send(second, 'DEL', 'c');
   await expectReplaced(second, 1);
 }

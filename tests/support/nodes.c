@@ -196,6 +196,8 @@ static void on_release(void *state, void *picture)
 static int on_load(void *state, const void *data, size_t size)
 {
     struct nodes_host *host = state;
+    if (!data)
+        fl_node_status(host->node, &host->loading);
     assert_false(host->has_picture);
     if (data && size > 0) {
         host->loaded = realloc(host->loaded, host->loaded_size + size);

@@ -59,19 +59,20 @@ struct nodes_host {
     struct {
         fl_index index;
         uint32_t number;
-    } coming[8];                /* Commands that it was shown before their turn. */
-    uint32_t foreseen;          /* How many of them came as they were shown. */
-    struct fl_entry held;       /* What fl_node_hold() was called for last. */
-    uint32_t holds;             /* How often it was. */
-    int resumed;                /* What fl_node_resume() said to it in this life. */
-    bool has_picture;           /* Of its list, which is being saved: */
-    size_t saved;               /* bytes of it that were read. */
-    bool is_slow_to_save;       /* No more of them are there yet. */
-    uint8_t *loaded;            /* Bytes of a snapshot, until the last has come; */
-    size_t loaded_size;         /* so many. */
-    size_t piece_max;           /* The most that came in one turn. */
-    uint32_t loads;             /* How often a snapshot was loaded. */
-    struct nodes_event *events; /* Of all its lives. */
+    } coming[8];                   /* Commands that it was shown before their turn. */
+    uint32_t foreseen;             /* How many of them came as they were shown. */
+    struct fl_entry held;          /* What fl_node_hold() was called for last. */
+    uint32_t holds;                /* How often it was. */
+    int resumed;                   /* What fl_node_resume() said to it in this life. */
+    bool has_picture;              /* Of its list, which is being saved: */
+    size_t saved;                  /* bytes of it that were read. */
+    bool is_slow_to_save;          /* No more of them are there yet. */
+    uint8_t *loaded;               /* Bytes of a snapshot, until the last has come; */
+    size_t loaded_size;            /* so many. */
+    size_t piece_max;              /* The most that came in one turn. */
+    struct fl_node_status loading; /* As the last load began. */
+    uint32_t loads;                /* How often a snapshot was loaded. */
+    struct nodes_event *events;    /* Of all its lives. */
     uint32_t event_count, event_capacity;
     struct fl_error_report report; /* Of the last opening that failed. */
 };
