@@ -443,9 +443,8 @@ if(cmocka_FOUND AND NOT FL_FUZZ)
         target_link_libraries(${test} PRIVATE fl_test_settings ${test_libraries} PkgConfig::cmocka PkgConfig::xxhash m)
         set_target_properties(${test} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
         target_link_options(${test} PRIVATE ${test_linker})
-        if(FL_SANITIZE) # What is tested is optimized, as the preset says; the tests themselves are compiled in half the time.
-            target_compile_options(${test} PRIVATE -O0)
-        endif()
+        # What is tested is optimized, as the preset says; the tests themselves are compiled in half the time.
+        target_compile_options(${test} PRIVATE -O0)
         add_test(NAME ${test} COMMAND ${test} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
         set_property(TEST ${test} PROPERTY LABELS unit)
         add_dependencies(unit-tests ${test})
