@@ -156,8 +156,6 @@ await check('the page of a node that went away says so, and goes on when it is b
   await fairlead('start', 'n2');
   await until(() => tab.evaluate(() => !/connection lost/i.test(document.body.innerText)), 'the connection', WAIT_MS);
   assert.deepEqual(await shown(), ['LIVE', false]);
-  // The browser's own words.
-  tab.trouble = tab.trouble.filter((line) => !/ERR_CONNECTION|ERR_INCOMPLETE|net::/.test(line));
 });
 
 // How many pixels of the tab are green.
@@ -276,6 +274,8 @@ await check('with --web-admin one writes and times a node out', async () => {
 await check('no request left the cluster, and nothing was forbidden', async () => {
   const strangers = [...tab.requests].filter((url) => !/^http:\/\/127\.0\.0\.1:|^about:/.test(url));
   assert.deepEqual(strangers, []);
+  // The browser's own words about nodes that were down, or were starting and could not confirm a login yet.
+  tab.trouble = tab.trouble.filter((line) => !/net::|status of 503/.test(line));
   await mustBeQuiet(tab);
 });
 
