@@ -277,6 +277,7 @@ static void test_the_end_comes_with_the_last_bytes(void **state)
 {
     struct io_world *world = *state;
     const struct fl_io_buffer buffer = {.data = "answer", .size = 6};
+    const struct timeval patience = {.tv_sec = 10};
     struct io_server server;
     io_server_open(world, &server, false);
     for (int k = 0; k < 100; k++) {
@@ -285,12 +286,14 @@ static void test_the_end_comes_with_the_last_bytes(void **state)
         pthread_t reader;
         void *is_whole;
         int client = dial(world, &server, &end);
+        assert_int_equal(setsockopt(client, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience), 0);
         assert_int_equal(pthread_create(&reader, NULL, read_answer, &client), 0);
         world->io->vtable->send(world->io, &sent, end.stream, &buffer, 1);
         world->io->vtable->shutdown(world->io, &ended, end.stream);
+        assert_int_equal(pthread_join(reader, &is_whole),
+                         0); /* Both have left before the engine's next turn. */
         assert_int_equal(world->io->vtable->wait(world->io, &sent), FL_OK);
         assert_int_equal(world->io->vtable->wait(world->io, &ended), FL_OK);
-        assert_int_equal(pthread_join(reader, &is_whole), 0);
         assert_non_null(is_whole);
         io_end_close(&end);
         close(client);

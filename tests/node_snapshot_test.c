@@ -368,6 +368,13 @@ static void test_a_snapshot_that_nobody_can_give_is_not_waited_for(void **state)
     assert_true(fl__get_is_busy(node));
     nodes_run(&nodes, 20 * NODES_SECOND);
     assert_false(fl__get_is_busy(node));
+    /* Nor does a node wait that reaches no member at all, and so no leader that could deny having it. */
+    nodes_link(&nodes, n, leader, false);
+    nodes_link(&nodes, leader, n, false);
+    assert_int_equal(fl__get_offered(node, slot, &frame), FL_OK);
+    assert_true(fl__get_is_busy(node));
+    nodes_run(&nodes, 20 * NODES_SECOND);
+    assert_false(fl__get_is_busy(node));
     fl__buffer_release(&buffer);
     nodes_end(&nodes);
 }
