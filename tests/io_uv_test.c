@@ -18,6 +18,9 @@
 
 /* How long the machine was suspended: one clock went on, the other did not. All tests run after a while. */
 static uint64_t suspended_s = 1000;
+/* The engine also reads its clock again after each tick of the kernel. That hides what it must do by itself
+ * between two ticks, so some tests stop the ticks. */
+static bool has_no_ticks;
 
 int clock_gettime(clockid_t clock, struct timespec *out)
 {
@@ -26,6 +29,8 @@ int clock_gettime(clockid_t clock, struct timespec *out)
     int result = system(clock, out);
     if (clock == CLOCK_BOOTTIME)
         out->tv_sec += (time_t)__atomic_load_n(&suspended_s, __ATOMIC_RELAXED);
+    if (clock == CLOCK_MONOTONIC_COARSE && __atomic_load_n(&has_no_ticks, __ATOMIC_RELAXED))
+        out->tv_nsec = 0;
     return result;
 }
 
@@ -33,6 +38,7 @@ static int set_up(void **state)
 {
     struct io_world *world = calloc(1, sizeof *world);
     const char *parent = getenv("TMPDIR");
+    __atomic_store_n(&has_no_ticks, false, __ATOMIC_RELAXED);
     snprintf(world->directory, sizeof world->directory, "%s/fairlead-io-XXXXXX", parent ? parent : "/tmp");
     if (!mkdtemp(world->directory) || engines_create(&world->io) != FL_OK)
         return -1;
@@ -322,6 +328,7 @@ static void test_the_time_is_not_before_what_arrives_was_sent(void **state)
     io_server_open(world, &server, false);
     timed_open(world, &server, &one);
     timed_open(world, &server, &two);
+    __atomic_store_n(&has_no_ticks, true, __ATOMIC_RELAXED);
     world->io->vtable->add_flush(world->io, look_at_the_clock, world);
     pid_t child = fork();
     if (child == 0) {
@@ -374,6 +381,7 @@ static void test_the_time_is_not_before_who_is_accepted_connected(void **state)
     char address[FL_ADDRESS_MAX];
     int times[2];
     fl_time_us stamp = 0;
+    __atomic_store_n(&has_no_ticks, true, __ATOMIC_RELAXED);
     assert_int_equal(pipe(times), 0);
     assert_int_equal(
         world->io->vtable->listen(world->io, &listener, "127.0.0.1:0", false, note_time, &accepted), FL_OK);
