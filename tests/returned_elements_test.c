@@ -121,6 +121,10 @@ static void test_deletions_of_other_keys_lose_no_element_and_keep_the_order(void
         node_apply(world->node);
         world_run(world);
         delete_neighbour(world);
+        while (node_find(world->node, ASK_PROPOSE) != NULL) { /* One at a time, with turns between them. */
+            node_apply(world->node);
+            world_run(world);
+        }
         expect_in_the_end(world, "LRANGE q 0 -1\r\n", "*3\r\n$1\r\nc\r\n$1\r\nb\r\n$1\r\na\r\n");
     }
 }
