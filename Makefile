@@ -29,7 +29,7 @@ test-long:
 asan tsan fuzz:
 	@JOBS=$(JOBS) tools/test $@
 
-# Does the testing bite? Each small fault of tests/mutants is put in, and must be noticed. Half an hour.
+# Does the testing bite? Each small fault of tests/mutants is put in, and must be noticed. Twenty minutes.
 mutants:
 	@JOBS=$(JOBS) tools/mutants
 
