@@ -133,6 +133,12 @@ static bool close_tool(struct fl__life_node *node, struct fl_io *io, int result)
     return is_interrupted;
 }
 
+static bool has_identity_file(const struct fl__life_node *node)
+{
+    size_t size;
+    return fl__disk_bytes(node->disk, "data/identity", &size) != NULL;
+}
+
 /* False: the directory has no identity. */
 static bool read_cluster_id(const struct fl__life_node *node, uint8_t cluster_id[16])
 {
@@ -174,7 +180,8 @@ static void hand_over(struct fl__life_node *first, struct fl__life_node *member)
     }
 }
 
-/* An attempt that was interrupted at its very end has made the directory a node's. */
+/* An attempt that was interrupted at its very end has made the directory a node's, so the next one is
+ * refused. If a power failure then takes the identity, which was not synced, the operator restores again. */
 static bool restore_on(struct fl__life_node *first)
 {
     struct fl_sim_life *life = first->life;
@@ -187,11 +194,11 @@ static bool restore_on(struct fl__life_node *first)
     for (bool was_interrupted = false;; was_interrupted = true) {
         struct fl_io *io = open_tool(first);
         const int result = fl_backup_restore(io, BACKUP, &beginning, life->cluster_id, &report);
-        if (close_tool(first, io, result))
+        const bool is_done_already = result == FL_EEXIST && was_interrupted && has_identity_file(first);
+        if (close_tool(first, io, result) || (is_done_already && !has_identity_file(first)))
             continue;
         fl__disk_lose(first->disk, BACKUP);
-        if (result == FL_OK ||
-            (result == FL_EEXIST && was_interrupted && read_cluster_id(first, life->cluster_id)))
+        if (result == FL_OK || (is_done_already && read_cluster_id(first, life->cluster_id)))
             return true;
         fail(first, "cannot restore the backup", &report);
         return false;
