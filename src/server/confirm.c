@@ -54,9 +54,19 @@ static bool is_administrative(const struct fl__command *command)
     return true;
 }
 
+static bool is_auth(const struct fl__command *command)
+{
+    return (command->flags & FL__NO_AUTH) && strcmp(command->name, "auth") == 0;
+}
+
+static bool is_hello(const struct fl__command *command)
+{
+    return (command->flags & FL__NO_AUTH) && strcmp(command->name, "hello") == 0;
+}
+
 static bool is_login(const struct fl__command *command)
 {
-    return command->local == fl__local_auth || command->local == fl__local_hello;
+    return is_auth(command) || is_hello(command);
 }
 
 static bool has_administrative_hole(const struct fl__multi *multi)
@@ -98,12 +108,12 @@ static enum scope scope_of(const struct fl__client *client, const struct fl__com
 static bool find_credentials(const struct call *call, struct fl__bytes *name, struct fl__bytes *password)
 {
     const struct fl__bytes *args = call->args;
-    bool is_found = call->command->local == fl__local_auth && call->arg_count <= 3;
+    bool is_found = is_auth(call->command) && call->arg_count <= 3;
     if (is_found) {
         *name = call->arg_count == 3 ? args[1] : fl__bytes_of(FL__ACL_DEFAULT);
         *password = args[call->arg_count - 1];
     }
-    for (uint32_t k = 2; call->command->local == fl__local_hello && k + 2 < call->arg_count; k += 2) {
+    for (uint32_t k = 2; is_hello(call->command) && k + 2 < call->arg_count; k += 2) {
         if (!fl__bytes_is(args[k], "auth"))
             continue;
         *name = args[++k];
@@ -130,7 +140,7 @@ static enum refusal find_refusal(struct fl__client *client, const struct call *c
     struct fl__bytes name, password;
     if (is_login(call->command) && find_credentials(call, &name, &password)) {
         const bool is_needless =
-            call->command->local == fl__local_auth && call->arg_count == 2 && !fl__user_has_password(server);
+            is_auth(call->command) && call->arg_count == 2 && !fl__user_has_password(server);
         return is_needless || !fl__user_fits(server, name, password) ? REFUSAL_PASSWORD : REFUSAL_NONE;
     }
     if (!client->authenticated)

@@ -36,7 +36,7 @@
  *     read.c         reads: their moment, and the clock that they need
  *     ahead.c        reads that stand ahead of a write of their connection
  *     save.c         SAVE BGSAVE LASTSAVE, FAIRLEAD SNAPSHOT
- *     snapshot.c     saves and loads the keyspace
+ *     snapshot.c resync.c  saves and loads the keyspace; takes the leader's after a repair
  *     dispatch.c     writes and ticks, and the node's answers
  *     turn.c         BLPOP and its like; entries for those whose turn has come
  *     transaction.c  MULTI, EXEC, DISCARD
