@@ -373,6 +373,32 @@ static void test_a_kept_reply_is_not_repeated_without_the_right_for_its_call(voi
     world_destroy(scene.world);
 }
 
+static void test_a_kept_reply_of_a_script_is_not_repeated_to_another_user(void **state)
+{
+    static const char *const calls[] = {
+        "ONCE one EVAL \"redis.call('INCR', 'n') return redis.call('GET', 'a')\" 0",
+        "MULTI\r\nINCR n\r\nEVAL \"return redis.call('GET', 'a')\" 0\r\nONCE two EXEC"};
+    const struct scene scene = begin();
+    (void)state;
+    scene.world->node->status.level = FL__ONCE_OWNER_LEVEL;
+    world_wait(scene.world, 200000);
+    expect(scene.admin, "SET a secret", OK);
+    set_user(&scene, "bob on >pw +@all ~a ~n");
+    struct fl_io_stream *bob = log_in(&scene, "bob"), *ann = ann_with(&scene, "+@all ~n");
+    for (size_t k = 0; k < 2; k++) {
+        expect_part(bob, calls[k], "secret");
+        const char *reply = ask(ann, "", calls[k]);
+        assert_null(strstr(reply, "secret"));
+        assert_non_null(strstr(reply, "-DONE"));
+        expect_part(bob, calls[k], "secret");
+        expect_part(scene.admin, calls[k], "secret"); /* The default user has all rights. */
+    }
+    expect_part(bob, "ONCE one GET a", "-TOKENUSED");
+    expect(bob, "ONCE three INCR n", ":3\r\n"); /* Without a script, the rights for the call are enough. */
+    expect(ann, "ONCE three INCR n", ":3\r\n");
+    world_destroy(scene.world);
+}
+
 static void test_a_transaction_does_not_run_after_its_watch_was_denied(void **state)
 {
     const struct scene scene = begin();
@@ -430,6 +456,7 @@ int main(void)
         cmocka_unit_test(test_a_blocked_client_gets_no_element_after_it_has_lost_the_key),
         cmocka_unit_test(test_a_deleted_user_gets_nothing_more),
         cmocka_unit_test(test_a_kept_reply_is_not_repeated_without_the_right_for_its_call),
+        cmocka_unit_test(test_a_kept_reply_of_a_script_is_not_repeated_to_another_user),
         cmocka_unit_test(test_a_transaction_does_not_run_after_its_watch_was_denied),
         cmocka_unit_test(test_a_subscriber_is_disconnected_when_it_loses_a_channel),
         cmocka_unit_test(test_one_user_who_can_log_in_and_change_users_always_remains),

@@ -20,6 +20,9 @@
     "for each" FL__TOKEN_USED
 #define ERROR_NOT_KEPT                                                                                       \
     "DONE it was done when it came first; that reply had more than 64 KiB, and was not kept" FL__REPLY_NOT_KEPT
+#define ERROR_NOT_OWNER                                                                                      \
+    "DONE it was done when it came first; the reply of a script is repeated only to the user who ran "       \
+    "it" FL__REPLY_NOT_KEPT
 #define KIND_SIZE 4    /* "txt:" */
 #define ROOM_SIZE 1024 /* Replies ask for a little more room than they take. */
 
@@ -43,6 +46,21 @@ static uint64_t sum_calls(const struct fl__payload_reader *opened)
         fl__payload_next_condition(&reader, &key, &revision);
     return XXH3_64bits_withSeed(reader.rest.data, reader.rest.size,
                                 (reader.kind == FL__PAYLOAD_COMMAND) | (uint64_t)reader.sender.database << 1);
+}
+
+/* A script can use keys and commands that its call does not name, so the rights for the call do not cover its
+ * reply. The token's sum is then XORed with this tag of the user, which leaves its upper half as it is. */
+static uint32_t tag_of_user(const struct fl__sender *sender)
+{
+    if (sender->born == 0)
+        return 2;
+    return (uint32_t)XXH3_64bits_withSeed(sender->name.data, sender->name.size, sender->born) | 1;
+}
+
+static bool may_see_reply(const struct fl__store *store, const struct fl__sender *sender, uint64_t owner)
+{
+    const struct fl__user *user = fl__users_of(&store->users, sender);
+    return owner == 0 || owner == tag_of_user(sender) || (user != NULL && user->is_free);
 }
 
 /* ------------------------------------------------------------------------------------------------ replies */
@@ -197,8 +215,11 @@ static int run(struct fl__store *store, const struct fl__context *context, const
     if (reply == NULL)
         alone.answered = NULL;
     store->is_once = true;
+    store->script_has_run = false;
     int error = fl__store_run(store, &alone, &made);
     store->is_once = false;
+    if (store->script_has_run && context->level >= FL__ONCE_OWNER_LEVEL)
+        sum ^= tag_of_user(&opened.sender);
     bool is_refused = store->reader.kind == FL__PAYLOAD_GUARDED && made.size > 0 && made.data[0] == '_';
     bool is_kept = !made.failed && made.size <= FL__ONCE_REPLY_MAX;
     const struct fl__done done = {.sum = sum, .reply = {made.data, is_kept ? made.size : 0}};
@@ -224,8 +245,11 @@ int fl__once_run(struct fl__store *store, const struct fl__context *context, str
         return run(store, context, &once, sum, reply);
     if (!fl__acl_allows_all(store, reply))
         return FL_OK;
-    if (done.sum != sum)
+    const uint64_t owner = done.sum ^ sum; /* For the same calls: 0, or the tag of a user. */
+    if (owner > UINT32_MAX)
         fl__reply_error(reply, ERROR_USED);
+    else if (!may_see_reply(store, &opened.sender, owner))
+        fl__reply_error(reply, ERROR_NOT_OWNER);
     else if (done.reply.size == 0)
         fl__reply_error(reply, ERROR_NOT_KEPT);
     else

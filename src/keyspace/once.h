@@ -7,6 +7,7 @@ struct fl__store;
 
 /* Below this level of the log (struct fl_entry) nothing is done once: older versions do not know how. */
 #define FL__ONCE_LEVEL 3
+#define FL__ONCE_OWNER_LEVEL 7 /* From this level on, the kept reply of a script belongs to its user. */
 #define FL__TOKEN_SIZE_MAX 256u
 /* The codes that end its errors: FL__CODE_TOKEN_USED, FL__CODE_REPLY_NOT_KEPT. */
 #define FL__TOKEN_USED " [FL3040]"

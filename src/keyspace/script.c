@@ -165,6 +165,7 @@ static void run(struct fl__call *call, struct fl__box *box, struct fl__bytes tex
         .protocol = 2,
     };
     store->is_scripted = !is_read;
+    store->script_has_run = true;
     const uint32_t database = store->database;
     fl__box_run(box, &script, call->reply);
     (void)fl__store_select(store, database);

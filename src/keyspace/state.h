@@ -179,8 +179,9 @@ struct fl__store {
     struct fl__users users;
     char file_password[FL__SHA256_TEXT_SIZE]; /* Not of the state: see fl__store_set_file_password(). */
     size_t file_password_size;
-    uint32_t level; /* Of the entry that runs. */
-    bool is_once;   /* What runs is done once. */
+    uint32_t level;      /* Of the entry that runs. */
+    bool is_once;        /* What runs is done once. */
+    bool script_has_run; /* Since once.c cleared this. */
     struct fl__scripts scripts;
     struct fl__box *box;                    /* NULL: no script was run yet. */
     int64_t steps_left, steps_left_reading; /* For scripts: of the entry, and of its or others' reads. */

@@ -131,7 +131,7 @@ static const struct fl_explanation explanations[] = {
      "Two commands have the same token, or one command was sent again with other arguments.",
      "Use a new token for each command, such as a random UUID, and the same one only to repeat it word for word."},
     {FL__CODE_REPLY_NOT_KEPT, "DONE", "done before, and its reply is not kept",
-     "The command was done when it came first, and was not done again. Its reply had more than 64 KiB, and is not kept.",
+     "The command was done when it came first, and was not done again. Its reply had more than 64 KiB and is not kept, or it is that of another user's script.",
      "Replies are kept in the memory of all nodes until the token ends.",
      "Read what you need with a command of its own."},
     {FL__CODE_NOT_BEFORE_UPGRADE, "ERR", "not before the upgrade is complete",
