@@ -177,12 +177,12 @@ static void test_a_local_cluster_encrypts_everything(void **state)
     const char *ca = "--tls-ca fairlead-data/tls/ca.crt";
     expect(place, 0, run(place, "fairlead up 2 --tls --port %u " PATIENCE, place->port),
            "between the nodes, and for clients");
-    expect(place, 0, run(place, "fairlead status"), "healthy: 2 of 2 up");
+    expect(place, 0, run(place, "fairlead status " PATIENCE), "healthy: 2 of 2 up");
     expect(place, 0, run(place, "fairlead cli set greeting hello"), "OK");
     expect(place, 0, run(place, "fairlead backup save all.backup"), "1 key");
     expect(place, 0, run(place, "fairlead up 3 " PATIENCE), "n3 has joined");
     expect(place, 4, run(place, "fairlead status --node 127.0.0.1:%u", place->port), "--tls-ca FILE");
-    expect(place, 0, run(place, "fairlead status --node 127.0.0.1:%u %s", place->port, ca),
+    expect(place, 0, run(place, "fairlead status " PATIENCE " --node 127.0.0.1:%u %s", place->port, ca),
            "healthy: 3 of 3 up");
     expect(place, 0,
            run(place, "fairlead bench --for 1s --clients 5 --node 127.0.0.1:%u %s", place->port, ca),

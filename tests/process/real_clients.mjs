@@ -356,12 +356,10 @@ const local = (name) => new URL(name, import.meta.url).pathname;
 
 // Programs that count, each for some applications, until their input ends.
 const programs = ({ counter, ports, run: name }) => [
-  // A process for each: on a busy machine `redis` blocks the event loop for seconds while it creates its clients, and
-  // the time-outs of ioredis would expire meanwhile.
-  ...['ioredis', 'redis'].map((library) => ({
-    names: [...inAllWays(library), `${library}/once`],
+  {
+    names: ['ioredis', 'redis'].flatMap((one) => [...inAllWays(one), `${one}/once`]),
     words: (names) => [process.execPath, local('node_clients.mjs'), name, ports, ...names],
-  })),
+  },
   ...['hiredis/list', 'hiredis/once'].map((only) => ({
     names: [only],
     words: () => [counter, ports, `${name}:${only}`, only],
