@@ -584,8 +584,12 @@ if(TARGET fairlead_sim AND TARGET printed)
     add_test(NAME machine_starts_without_majority COMMAND sh ${PROJECT_SOURCE_DIR}/tests/package/unit.sh)
     set_tests_properties(package_serves_others source_is_part_of_others programs_go_on_running machine_starts_without_majority
                          PROPERTIES LABELS unit SKIP_RETURN_CODE 77)
-    # Both run `words`, of now and of an earlier release, which has one port.
-    set_tests_properties(words_are_kept package_serves_others PROPERTIES RESOURCE_LOCK port_of_words)
+    # The examples `words` and `queue` have fixed ports, also in the earlier releases that package_serves_others runs.
+    foreach(test words_are_kept jobs_are_kept package_serves_others)
+        if(TEST ${test})
+            set_property(TEST ${test} PROPERTY RESOURCE_LOCK ports_of_examples)
+        endif()
+    endforeach()
 endif()
 
 # The longest ones begin first, so that no processor is idle at the end. ctest knows better once it has run them.

@@ -25,8 +25,8 @@ struct place {
 /* The first of 40 free ports. */
 static unsigned find_ports(void)
 {
-    unsigned free = 0, port = 29400;
-    for (; port < 31000 && free < 40; port++) {
+    unsigned free = 0, port = 30000;
+    for (; port < 31399 && free < 40; port++) {
         struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons((uint16_t)port)};
         int one = 1, file = socket(AF_INET, SOCK_STREAM, 0);
         address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);

@@ -26,7 +26,7 @@ trap finish EXIT
 trap 'exit 1' INT TERM
 redis-server --port $port --save '' --appendonly no --proto-max-bulk-len 64mb --dir "$directory" \
     --pidfile "$directory/redis.pid" --daemonize yes >/dev/null
-redis-server --port $((port + 1)) --cluster-enabled yes --cluster-announce-ip 127.0.0.1 --save '' --dir "$directory" \
+redis-server --port $((port + 1)) --cluster-enabled yes --cluster-port $((port + 2)) --cluster-announce-ip 127.0.0.1 --save '' --dir "$directory" \
     --pidfile "$directory/redis-cluster.pid" --daemonize yes >/dev/null
 "$binary" up 3 --port $((port + 50)) --dir "$directory/cluster" --quiet
 "$binary" up 1 --port $((port + 10)) --dir "$directory/single" --quiet

@@ -1,7 +1,7 @@
 // Three real nodes under a million writes, and clients that come and go: neither memory nor descriptors may grow with
 // them.
 //
-// node endurance.mjs BINARY [--writes 1000000] [--port 21300]
+// node endurance.mjs BINARY [--writes 1000000] [--port 24600]
 // Not for a sanitizer's build, which keeps what is freed. Last line: "N passed, N failed".
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
@@ -17,7 +17,7 @@ const GROWTH_MAX = 12 << 20; // Bytes: what malloc keeps, and what the log knows
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { writes: { type: 'string', default: '1000000' }, port: { type: 'string', default: '21300' } },
+  options: { writes: { type: 'string', default: '1000000' }, port: { type: 'string', default: '24600' } },
 });
 
 // A connection, some batches of INCR on it, and its end. Resolves to how many were acknowledged.

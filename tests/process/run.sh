@@ -1,6 +1,7 @@
 #!/bin/sh
 # The tests with real processes: run.sh BINARY HIREDIS_CLIENT (hiredis_counter is beside it). FL_TEST_LONG=1 for the long ones,
 # FL_TEST_BRIEF=1 for those alone in which nodes work hard and fail.
+# `run.sh list` prints their commands.
 # Needs Node.js 18 or later; its client libraries are installed on first use. Last line: "N passed, N failed, N skipped"; what
 # ends with 77 was skipped, and said why.
 #
@@ -21,23 +22,10 @@ if [ "$1" = one ]; then
     exit 0
 fi
 
-here=$(cd "$(dirname "$0")" && pwd)
-binary=$1
-client=$2
-counter=$(dirname "$client")/hiredis_counter
-results=$(mktemp)
-trap 'rm -f "$results"' EXIT
-export here binary client counter results
-
-sh "$here/install.sh" || {
-    echo "0 passed, 1 failed"
-    exit 1
-}
-
-# A line each, the longest first. Each that starts nodes has a hundred ports, which no other has, nor any unit test: those run
-# at the same time. Nodes use io_uring where they can, so some tests run again on the other engine.
+# A line each, the longest first. Each that starts nodes has a hundred ports, from this script's range in tests/ports.
+# Nodes use io_uring where they can, so some tests run again on the other engine.
 commands() {
-    port=20000
+    port=26000
     if [ "${FL_TEST_LONG:-0}" = 1 ]; then
         on_ports 'node "$here/chaos.mjs" "$binary" "$client" --nodes 3 --seconds 60'
         on_ports 'node "$here/chaos.mjs" "$binary" "$client" --nodes 5 --seconds 60'
@@ -51,7 +39,7 @@ commands() {
     if [ "${FL_TEST_BRIEF:-0}" = 0 ]; then
         on_ports 'node "$here/real_clients.mjs" "$binary" "$counter"'
         on_ports 'node "$here/real_clients.mjs" "$binary" "$counter" --members'
-        echo 'node "$here/state_paths.mjs" "$binary"' # Its data name its ports, from 25500 on.
+        echo 'node "$here/state_paths.mjs" "$binary"' # Its data name its ports.
         on_ports 'sh "$here/compare.sh" "$binary"'
         on_ports '/usr/bin/python3 "$here/script_clients.py" "$binary"'
         on_ports 'node "$here/cli_test.mjs" "$binary"'
@@ -65,7 +53,7 @@ commands() {
         on_ports 'node "$here/workers.mjs" "$binary"'
         on_ports 'node "$here/backup.mjs" "$binary"'
         on_ports 'node "$here/backup_replace.mjs" "$binary"'
-        echo 'node "$here/formats.mjs" "$binary"' # Their data name their ports, from 25300 on.
+        echo 'node "$here/formats.mjs" "$binary"' # Their data name their ports.
         on_ports 'node "$here/rewrite.mjs" "$binary"'
         on_ports 'node "$here/jobs.mjs" "$binary"'
         on_ports 'node "$here/import.mjs" "$binary"'
@@ -78,6 +66,24 @@ commands() {
 on_ports() { # COMMAND
     echo "$1 --port $port"
     port=$((port + 100))
+}
+
+if [ "$1" = list ]; then
+    commands
+    exit
+fi
+
+here=$(cd "$(dirname "$0")" && pwd)
+binary=$1
+client=$2
+counter=$(dirname "$client")/hiredis_counter
+results=$(mktemp)
+trap 'rm -f "$results"' EXIT
+export here binary client counter results
+
+sh "$here/install.sh" || {
+    echo "0 passed, 1 failed"
+    exit 1
 }
 
 begun=$(commands | wc -l)

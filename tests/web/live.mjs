@@ -1,7 +1,7 @@
 // The page of a cluster that runs, in a browser: three real nodes, one of which is stopped and comes back, and what may
 // be done where --web-admin allows it.
 //
-//   node live.mjs BINARY [--port 22400]
+//   node live.mjs BINARY [--port 23200]
 //
 // FL_SCREENSHOTS=DIR: pictures of it are written there.
 import assert from 'node:assert/strict';
@@ -29,7 +29,7 @@ import {
 } from './browser.mjs';
 
 const [binary, ...options] = process.argv.slice(2);
-const port = options[0] === '--port' ? Number(options[1]) : 22400;
+const port = options[0] === '--port' ? Number(options[1]) : 23200;
 const pictures = process.env.FL_SCREENSHOTS;
 const WAIT_MS = 100000;
 const SIZES = [[360, 780], [1024, 768], [1920, 1080]];

@@ -1,7 +1,7 @@
 // The playground in a browser: every action works, also by the keyboard alone; links, files and the way back lead where
 // they should.
 //
-//   node playground.mjs BINARY [--port 22200]
+//   node playground.mjs BINARY [--port 23000]
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,7 +13,7 @@ import {
 } from './browser.mjs';
 
 const [binary, ...options] = process.argv.slice(2);
-const port = options[0] === '--port' ? Number(options[1]) : 22200;
+const port = options[0] === '--port' ? Number(options[1]) : 23000;
 
 const root = new URL('../../', import.meta.url);
 const read = (path) => readFileSync(new URL(path, root), 'utf8');

@@ -1,6 +1,6 @@
 // What is told in the playground, in a browser: every scenario plays to its end, every lesson opens, and its links act.
 //
-//   node scenarios.mjs BINARY [--port 22600]
+//   node scenarios.mjs BINARY [--port 23400]
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 
@@ -10,7 +10,7 @@ import {
 } from './browser.mjs';
 
 const [binary, ...options] = process.argv.slice(2);
-const port = options[0] === '--port' ? Number(options[1]) : 22600;
+const port = options[0] === '--port' ? Number(options[1]) : 23400;
 const LINES_MAX = 300;
 
 const root = new URL('../../', import.meta.url);

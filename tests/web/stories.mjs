@@ -2,7 +2,7 @@
 // on a large screen or in Chinese on a telephone's, by turns; and at each moment what the words name is on the screen,
 // lit, and so. FL_TEST_LONG=1, or a word: each in both ways.
 //
-//   node stories.mjs BINARY [--port 22500] [WORD]: with a word only the stories whose names have it
+//   node stories.mjs BINARY [--port 23300] [WORD]: with a word only the stories whose names have it
 //
 // FL_SCREENSHOTS=DIR: a picture of each moment is written there.
 import assert from 'node:assert/strict';
@@ -13,7 +13,7 @@ import { showsOf } from '../../web/story.js';
 import { check, finish, launch, learn, mustBeQuiet, openPlayground, openTab, press, until } from './browser.mjs';
 
 const [binary, ...options] = process.argv.slice(2);
-const port = options[0] === '--port' ? Number(options[1]) : 22500;
+const port = options[0] === '--port' ? Number(options[1]) : 23300;
 const wanted = options[0] === '--port' ? (options[2] ?? '') : (options[0] ?? '');
 const pictures = process.env.FL_SCREENSHOTS;
 const SCREENS = [
