@@ -6,7 +6,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 SKIPPED = re.compile(r"^(build.*|\.git|\.cache|node_modules|fairlead-data|__pycache__)$")
 
 
-def files(*folders: str, suffixes: str | tuple[str, ...] | None = None) -> list[str]:
+def files(*folders, suffixes=None):
     """Paths relative to the root, of the files below the folders (all of the project if none), sorted."""
     found = []
     for folder in folders or [""]:
@@ -21,7 +21,7 @@ def files(*folders: str, suffixes: str | tuple[str, ...] | None = None) -> list[
     return sorted(found)
 
 
-def read(path: str) -> str:
+def read(path):
     with open(os.path.join(ROOT, path), encoding="utf-8") as file:
         return file.read()
 
@@ -29,10 +29,10 @@ def read(path: str) -> str:
 TOKEN = re.compile(r'//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])*\'', re.S)
 
 
-def code_only(text: str) -> str:
+def code_only(text):
     """The text with comments and the insides of strings blanked out; lines stay where they are."""
 
-    def blank(match: re.Match[str]) -> str:
+    def blank(match):
         token = match.group(0)
         if token[0] in "\"'":
             return token[0] + " " * (len(token) - 2) + token[-1]
@@ -44,12 +44,12 @@ def code_only(text: str) -> str:
 class Problems:
     """Collects problems; finish() is the exit status."""
 
-    def __init__(self) -> None:
+    def __init__(self):
         self.count = 0
 
-    def add(self, path: str, line: int, text: str) -> None:
+    def add(self, path, line, text):
         self.count += 1
         print(f"{path}:{line}: {text}")
 
-    def finish(self) -> int:
+    def finish(self):
         return 1 if self.count else 0
