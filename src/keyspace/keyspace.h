@@ -13,6 +13,7 @@
  *   keymap.c           the hash table: keys in the order of a replicated hash
  *   deadline.c         when keys expire: heaps
  *   store.c            the keyspace: applies entries, answers reads, expires keys
+ *   work.c             counts the work of entries and reads, and limits it: work.h
  *   prefetch.c         has the processor fetch the keys of several commands at once
  *   sum.c              a hash of the whole state
  *   revision.c         revisions after a restore: revision.h

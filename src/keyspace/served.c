@@ -200,7 +200,7 @@ static void serve_one(struct serving *serving, uint32_t i, struct fl__call *call
     struct fl__store *store = serving->store;
     struct fl__bytes args[ARGS_MAX];
     const int64_t expires_ms = serving->is_own ? find_end(store, call->args[k]) : 0;
-    store->work_read = store->work_written = 0;
+    store->work.read = store->work.written = 0;
     call->reply = serving->is_own ? hearer->begin(hearer->owner, number) : NULL;
     serving->is_served[i] = true;
     if (fl__acl_allows(store, call->command, call->args, call->arg_count, call->reply)) {
@@ -208,7 +208,7 @@ static void serve_one(struct serving *serving, uint32_t i, struct fl__call *call
         call->args = args;
         call->command->store(call);
     }
-    serving->work += store->work_written;
+    serving->work += store->work.written;
     if (serving->is_own && !store->broken)
         hearer->end(hearer->owner, number, store->database, call, expires_ms);
 }

@@ -6,6 +6,7 @@
 #include "keyspace.h"
 #include "revision.h"
 #include "tree.h"
+#include "work.h"
 
 /* ----------------------------------------------------------------------------------------------- keymap.c */
 
@@ -174,7 +175,7 @@ struct fl__store {
     fl_index repaired_at;      /* The entry at which this store replaced such values; no part of the state. */
     bool is_applying;          /* An entry runs. */
     uint64_t expired_count, hit_count, miss_count, change_count;
-    uint64_t work_read, work_written; /* Bytes, by the calls of one entry or read. */
+    struct fl__work work;
     struct fl__store_listener listener;
     struct fl__users users;
     char file_password[FL__SHA256_TEXT_SIZE]; /* Not of the state: see fl__store_set_file_password(). */
@@ -183,10 +184,10 @@ struct fl__store {
     bool is_once;        /* What runs is done once. */
     bool script_has_run; /* Since once.c cleared this. */
     struct fl__scripts scripts;
-    struct fl__box *box;                    /* NULL: no script was run yet. */
-    int64_t steps_left, steps_left_reading; /* For scripts: of the entry, and of its or others' reads. */
-    const struct fl__sender *asker;         /* Of the read that runs; NULL: the entry says it. */
-    bool is_scripted;                       /* A script that may write is running. */
+    struct fl__box *box;            /* NULL: no script was run yet. */
+    const struct fl__sender *asker; /* Of the read that runs; NULL: the entry says it. */
+    bool is_scripted;               /* A script that may write is running. */
+    bool is_shared_read;            /* A read is running that all nodes run, in a transaction that writes. */
     struct fl__ready ready;
     bool broken;
     struct fl__deletions deletions;

@@ -46,6 +46,7 @@ struct fl__store *fl__store_create(const struct fl__command_table *table, uint64
     if (store == NULL)
         return NULL;
     store->table = table;
+    store->work.script_time_ms = FL__SCRIPT_TIME_DEFAULT_MS;
     fl__store_set_seed(store, hash_seed);
     uint64_t position = 0;
     store->base = &store->none;
@@ -540,36 +541,6 @@ uint64_t fl__store_publish(struct fl__store *store, bool sharded, struct fl__byt
     return store->is_once || store->is_scripted ? 0 : heard; /* Another node has other listeners. */
 }
 
-/* --------------------------------------------------------------------------------------------------- work */
-
-uint64_t fl__store_work(const struct fl__store *store)
-{
-    return store->work_read;
-}
-
-static void forget_work(struct fl__store *store)
-{
-    store->work_read = store->work_written = 0;
-    store->steps_left = store->steps_left_reading = FL__SCRIPT_STEPS_MAX;
-}
-
-bool fl__store_spend(struct fl__call *call, uint64_t size)
-{
-    struct fl__store *store = call->store;
-    bool is_write = call->command->class == FL__CLASS_WRITE || store->is_scripted;
-    uint64_t *work = is_write ? &store->work_written : &store->work_read;
-    if (size <= FL__WORK_MAX - *work) {
-        *work += size;
-        return true;
-    }
-    fl__reply_error_format(
-        call->reply,
-        "ERR a command, or all commands of a transaction, may go through %u MiB of values; "
-        "this one was not carried out" FL__TOO_BIG,
-        FL__WORK_MAX >> 20);
-    return false;
-}
-
 /* ----------------------------------------------------------------------------------------------- applying */
 
 /* What stands in an entry that came before its command: older versions know none of that name, and have to go
@@ -675,7 +646,7 @@ int fl__store_run(struct fl__store *store, const struct fl__context *context, st
 {
     const uint32_t before = store->database;
     turn_to(store, store->reader.sender.database);
-    forget_work(store);
+    fl__work_begin(store);
     const int error = run_calls(store, context, reply);
     turn_to(store, before);
     return error;
@@ -742,7 +713,7 @@ void fl__store_read(struct fl__store *store, const struct fl__command *command, 
 {
     fl_assert(command->class == FL__CLASS_READ);
     struct fl__call call = {store, command, args, arg_count, reply, seed};
-    forget_work(store);
+    fl__work_begin(store);
     if (!refuse_if_incomplete(store, reply))
         command->store(&call);
 }
