@@ -173,7 +173,7 @@ static void break_server(struct fl_server *server, fl_index index)
 
 void fl__users_review(struct fl_server *server)
 {
-    const struct fl__users *users = fl__store_users(server->store);
+    const struct fl__users *users = server->users;
     if (server->users_seen == users->changes)
         return;
     server->users_seen = users->changes;
@@ -190,7 +190,7 @@ void fl__users_review(struct fl_server *server)
 /* Who is connected may be affected: that is looked at once nothing is being answered. */
 static void notice_users(struct fl_server *server)
 {
-    if (fl__store_users(server->store)->changes != server->users_seen)
+    if (server->users->changes != server->users_seen)
         fl__server_kick(server);
 }
 

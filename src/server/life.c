@@ -313,12 +313,19 @@ static void make_run_id(struct fl_server *server)
         snprintf(server->run_id + 2 * k, 3, "%02x", random[k]);
 }
 
+static void use_store(struct fl_server *server, struct fl__store *store)
+{
+    server->store = store;
+    server->users = fl__store_users(store);
+    fl__user_tell_password(server);
+}
+
 /* False: it is not whole, and only good for free_server(). */
 static bool is_whole(const struct fl_server *server)
 {
     return server->scratch != NULL && server->calls != NULL && server->usage != NULL &&
            server->pubsub != NULL && server->lines.by_number.buckets != NULL && server->events != NULL &&
-           server->store != NULL && server->holder != NULL &&
+           server->store != NULL && server->figures != NULL && server->holder != NULL &&
            (server->member != NULL || server->options.node.pass == 0);
 }
 
@@ -349,9 +356,10 @@ static struct fl_server *create(struct fl_io *io, const struct fl_server_options
     server->pubsub = fl__pubsub_create(XXH3_64bits(server->run_id, sizeof server->run_id));
     (void)!fl__waiting_init(&server->lines, XXH3_64bits(server->run_id, sizeof server->run_id));
     server->events = fl__events_create();
+    server->figures = fl__figures_create();
     server->store = fl__store_create(&fl__commands, 0); /* An empty one, until the cluster's id is known. */
     if (server->store != NULL)
-        fl__user_tell_password(server);
+        use_store(server, server->store);
     if (options->node.pass != 0)
         server->member = fl__user_make_member(options->node.pass);
     server->holder = fl__user_make_holder();
@@ -375,6 +383,7 @@ static void free_server(struct fl_server *server)
     fl__pubsub_destroy(server->pubsub);
     fl__backs_release(server);
     fl__waiting_release(&server->lines);
+    free(server->figures);
     free(server->scratch);
     free(server->calls);
     free(server->usage);
@@ -476,8 +485,7 @@ static int open_node(struct fl_server *server, struct fl_error_report *report)
     if (store == NULL)
         return fail(report, FL_ENOMEM, "memory could not be allocated");
     fl__store_destroy(server->store);
-    server->store = store;
-    fl__user_tell_password(server);
+    use_store(server, store);
     fl__notify_listen(server);
     result = fl_node_snapshots(server->node, &fl__snapshot_functions);
     fl_assert(result == FL_OK); /* Nothing is applied yet. */

@@ -100,7 +100,7 @@ static bool begin(struct fl_server *server, const struct fl_node_status *status)
     *log = (struct fl__log_users){.store = fl__store_create(&fl__commands, 0),
                                   .next = status->applied + 1,
                                   .truncated = status->truncated_entries};
-    log->has_failed = log->store == NULL || !copy_users(fl__store_users(server->store), log->store);
+    log->has_failed = log->store == NULL || !copy_users(server->users, log->store);
     return !log->has_failed;
 }
 
@@ -114,9 +114,9 @@ const struct fl__users *fl__log_users_get(struct fl_server *server, const struct
     /* A keyspace that ran out of memory has left out entries that the node counts as applied. */
     struct fl_node_status known = *status;
     if (server->broken)
-        known.applied = fl__store_index(server->store);
+        known.applied = fl__figures_index(server);
     if (known.applied >= known.last)
-        return fl__store_users(server->store);
+        return server->users;
     if (known.applied < known.compacted || (!is_valid(log, &known) && !begin(server, &known)))
         return NULL;
     log->snapshot = status->snapshot;

@@ -13,7 +13,7 @@
 void fl__saves_taken(struct fl_server *server)
 {
     struct fl__store_counts counts;
-    fl__store_counts(server->store, &counts);
+    fl__figures_counts(server, &counts);
     server->saves.began_at = server->io->vtable->now(server->io);
     server->saves.changes_then = counts.changes;
 }
@@ -23,7 +23,7 @@ void fl__saves_event(struct fl_server *server, const struct fl_node_event *event
     struct fl__saves *saves = &server->saves;
     struct fl__store_counts counts;
     if (event->kind == FL_NODE_LOADED) {
-        fl__store_counts(server->store, &counts);
+        fl__figures_counts(server, &counts);
         saves->changes = counts.changes;
     }
     if (event->kind != FL_NODE_SNAPSHOT && event->kind != FL_NODE_SNAPSHOT_FAILED)

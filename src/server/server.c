@@ -78,7 +78,7 @@ bool fl__server_has_level(struct fl_server *server, uint32_t level)
 
 bool fl__server_is_over_memory(const struct fl_server *server)
 {
-    return server->options.memory_max > 0 && fl__store_memory(server->store) > server->options.memory_max;
+    return server->options.memory_max > 0 && fl__figures_memory(server) > server->options.memory_max;
 }
 
 /* ------------------------------------------------------------------------------------------------ figures */
@@ -96,18 +96,18 @@ void fl_server_certificate(struct fl_server *server, uint64_t expires_s)
 void fl_server_counts(const struct fl_server *server, struct fl_server_counts *out)
 {
     struct fl__store_counts counts;
-    fl__store_counts(server->store, &counts);
+    fl__figures_counts(server, &counts);
     *out = (struct fl_server_counts){
         .clients = server->client_count,
         .commands = server->command_count,
         .keys = counts.keys,
-        .memory = fl__store_memory(server->store),
+        .memory = fl__figures_memory(server),
     };
 }
 
 uint64_t fl_server_state(const struct fl_server *server, fl_index *applied)
 {
     const uint64_t hash = fl__store_hash(server->store);
-    *applied = server->broken || hash == 0 ? 0 : fl__store_index(server->store);
+    *applied = server->broken || hash == 0 ? 0 : fl__figures_index(server);
     return hash;
 }

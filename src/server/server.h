@@ -6,6 +6,7 @@
  * the round, which life.c runs, do it.
  *
  *   The ground, for all files.
+ *     figures.c      the keyspace in numbers, also while long work is paused
  *     server.c       the log, the kick, what the server can do now
  *     stats.c        how often each command was called, how long it took, which errors there were
  *     slowlog.c      SLOWLOG: the calls that took long
@@ -76,9 +77,11 @@
 
 #include "../io/process.h"
 #include "../keyspace/keyspace.h"
+#include "figures.h"
 #include "kept.h"
 #include "line.h"
 #include "overview.h"
+#include "pubsub.h"
 #include "user.h"
 
 /* Everything that a client can make grow has a limit. */
@@ -220,52 +223,6 @@ void fl__slowlog_add(struct fl__client *client, const struct fl__command *comman
 void fl__slowlog_trim(struct fl_server *server); /* To slow_max entries. */
 void fl__slowlog_release(struct fl_server *server);
 
-/* ------------------------------------------------------------------------ pubsub.c, subscribe.c, notify.c */
-
-enum fl__topic_kind { FL__TOPIC_CHANNEL, FL__TOPIC_PATTERN, FL__TOPIC_SHARD };
-#define FL__TOPIC_KINDS 3
-
-struct fl__pubsub;     /* Who listens to what. */
-struct fl__subscriber; /* What one client listens to. */
-
-struct fl__pubsub *fl__pubsub_create(uint64_t hash_seed); /* NULL: no memory. */
-void fl__pubsub_destroy(struct fl__pubsub *pubsub);       /* NULL is allowed. Its clients are gone. */
-void fl__pubsub_leave(struct fl__client *client); /* It listens to nothing any more, and isn't told so. */
-/* To those on this node who listen to the channel, by its name or by a pattern; returns how many copies that
- * was. May be called at any time but within a local command, whose reply may be half written. Nobody is
- * disconnected before the flush. */
-uint64_t fl__pubsub_deliver(struct fl_server *server, struct fl__bytes channel, struct fl__bytes message);
-/* A listener's `message`. */
-uint64_t fl__pubsub_message(void *server, bool sharded, struct fl__bytes channel, struct fl__bytes message);
-/* FL_ETOOBIG: a limit is reached; FL_ENOMEM. Nothing has changed then. Twice is as good as once. */
-FL_MUST_USE int fl__pubsub_subscribe(struct fl__client *client, enum fl__topic_kind kind,
-                                     struct fl__bytes name);
-void fl__pubsub_unsubscribe(struct fl__client *client, enum fl__topic_kind kind, struct fl__bytes name);
-/* A client's oldest subscription of a kind; false: there is none. */
-bool fl__pubsub_first(const struct fl__client *client, enum fl__topic_kind kind, struct fl__bytes *name);
-/* Goes through what is listened to on this node; *at is NULL at first, and again behind the last one. */
-bool fl__pubsub_next(const struct fl_server *server, enum fl__topic_kind kind, const struct fl__link **at,
-                     struct fl__bytes *name);
-uint32_t fl__pubsub_listeners(const struct fl_server *server, enum fl__topic_kind kind,
-                              struct fl__bytes name);
-/* A client of RESP2 that listens could not tell a message from a reply: it may call little. */
-bool fl__pubsub_allows(const struct fl__client *client, const struct fl__command *command);
-size_t fl__pubsub_memory(const struct fl__client *client);
-/* Whether a user may hear all that the client listens to. */
-bool fl__pubsub_may_stay(const struct fl__client *client, const struct fl__user *user);
-/* How many of a kind a client listens to, are listened to by anybody; and how many clients listen. */
-uint32_t fl__pubsub_count(const struct fl__client *client, enum fl__topic_kind kind);
-uint32_t fl__pubsub_topics(const struct fl_server *server, enum fl__topic_kind kind);
-uint32_t fl__pubsub_clients(const struct fl_server *server);
-
-/* Classes of events as letters, as in notify-keyspace-events; a set of these is 32 bits. False: no such. */
-#define FL__NOTIFY_SIZE 20
-FL_MUST_USE bool fl__notify_parse(struct fl__bytes text, uint32_t *classes);
-void fl__notify_print(uint32_t classes, char out[FL__NOTIFY_SIZE]); /* Terminated. */
-/* From now on the server hears what its store applies; of events nothing if `notify` is empty. */
-void fl__notify_listen(struct fl_server *server);
-#define FL__NOTIFY_PREFIX_MAX 16 /* Of a channel that tells events of a key. */
-
 /* ----------------------------------------------------------------------------------------------- memory.c */
 
 /* What this node takes, in bytes. */
@@ -316,7 +273,9 @@ struct fl__place {
 struct fl_server {
     struct fl_io *io, *network; /* The second one has the clients. */
     struct fl_node *node;       /* NULL before it is open and after it is closed. */
-    struct fl__store *store;
+    struct fl__store *store;    /* NULL while long work is paused in it. */
+    struct fl__figures *figures;
+    const struct fl__users *users; /* The store's. They may be read during a pause. */
     struct fl__events *events;
     struct fl_server_options options; /* Its texts are the copies below. */
     char listen[FL_ADDRESS_MAX], client[FL_ADDRESS_MAX], peer[FL_ADDRESS_MAX], web[FL_ADDRESS_MAX];
@@ -394,6 +353,7 @@ struct fl_server {
     struct fl__denials denials; /* users.c's. */
     struct fl__user *member;    /* FL__USER_MEMBER; NULL: members have nothing to show here. */
     struct fl__user *holder;    /* Of a member's certificate. */
+    fl_time_us worked_at;       /* When long work last kept an entry from being applied; 0: never. */
     struct fl__glance glance;   /* read.c's. */
     uint64_t users_seen;        /* struct fl__users' changes, as of the last look at who is connected. */
     uint64_t *calls;            /* By row of the table. */
@@ -756,45 +716,6 @@ void fl__wait_resume(struct fl__client *client); /* Asks the node again, if the 
 bool fl__pause_holds(const struct fl__client *client, const struct fl__command *command);
 void fl__pause_round(struct fl_server *server); /* Ends the pause if its time is over. */
 
-/* --------------------------------------------------------------------------- places.c, role.c, sentinel.c */
-
-struct fl__places {
-    struct fl__place list[FL_MEMBERS_MAX];
-    uint32_t count;  /* At least one: this node. */
-    uint32_t self;   /* Which one is this node, */
-    uint32_t leader; /* and which one leads or did; see places.c. */
-    bool has_leader; /* Somebody leads, */
-    bool leads;      /* this node does. */
-    bool is_ready;   /* As in struct fl_node_status. */
-    bool is_blind;   /* This node serves nobody, and reaches nobody: who else is up it cannot say. */
-    fl_term term;
-};
-
-/* Fills in host and ports, for a member with that client and peer address; false: nothing to send a client
- * to. */
-bool fl__places_locate(const char *client, const char *peer, struct fl__place *out);
-void fl__places_take(const struct fl_server *server, struct fl__places *out);
-void fl__places_of(const struct fl_server *server, const struct fl_node_status *node, struct fl__places *out);
-const struct fl__place *fl__places_leader(const struct fl__places *places);
-/* One that is reached; of a blind node, any other. */
-bool fl__places_is_replica(const struct fl__places *places, uint32_t k);
-uint32_t fl__places_replicas(const struct fl__places *places); /* How many there are of those. */
-/* What the node noticed: remembers who leads. */
-void fl__places_notice(struct fl_server *server, const struct fl_node_status *node, struct fl__places *out);
-/* Whether the call has to wait, because it asks who leads and that is about to be known. */
-bool fl__places_hold(const struct fl__client *client, const struct fl__command *command);
-/* Looks whether such calls may go on. */
-void fl__places_release(struct fl_server *server, const struct fl__places *places);
-
-/* Whether a call is answered with MOVED; and that answer. */
-bool fl__role_redirects(const struct fl__client *client, const struct fl__command *command,
-                        const struct fl__bytes *args, uint32_t arg_count);
-void fl__role_redirect(struct fl__client *client, const struct fl__command *command,
-                       const struct fl__bytes *args, uint32_t arg_count, struct fl__reply *reply);
-
-/* What the node noticed: publishes another leader. */
-void fl__sentinel_notice(struct fl_server *server, const struct fl_node_status *node);
-void fl__sentinel_round(
-    struct fl_server *server); /* Publishes which members are up or down since the last. */
+#include "places.h"
 
 #endif

@@ -14,7 +14,7 @@
 static const struct fl__users *present_users(const struct fl_server *server)
 {
     const struct fl__users *users = server->confirmations.users;
-    return users != NULL ? users : fl__store_users(server->store);
+    return users != NULL ? users : server->users;
 }
 
 static const struct fl__user *default_user(const struct fl_server *server)
@@ -78,7 +78,7 @@ const struct fl__user *fl__user_of(struct fl__client *client)
         return login->own;
     if (client->server->confirmations.users != NULL)
         return fl__users_of(client->server->confirmations.users, &login->sender);
-    const struct fl__users *users = fl__store_users(client->server->store);
+    const struct fl__users *users = client->server->users;
     if (login->changes != users->changes) {
         login->user = fl__users_of(users, &login->sender);
         login->changes = users->changes;

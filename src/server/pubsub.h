@@ -1,0 +1,51 @@
+/* pubsub.h - subscriptions, messages and keyspace notifications: a part of server.h. */
+#ifndef FAIRLEAD_SERVER_PUBSUB_H
+#define FAIRLEAD_SERVER_PUBSUB_H
+
+/* ------------------------------------------------------------------------ pubsub.c, subscribe.c, notify.c */
+
+enum fl__topic_kind { FL__TOPIC_CHANNEL, FL__TOPIC_PATTERN, FL__TOPIC_SHARD };
+#define FL__TOPIC_KINDS 3
+
+struct fl__pubsub;     /* Who listens to what. */
+struct fl__subscriber; /* What one client listens to. */
+
+struct fl__pubsub *fl__pubsub_create(uint64_t hash_seed); /* NULL: no memory. */
+void fl__pubsub_destroy(struct fl__pubsub *pubsub);       /* NULL is allowed. Its clients are gone. */
+void fl__pubsub_leave(struct fl__client *client); /* It listens to nothing any more, and isn't told so. */
+/* To those on this node who listen to the channel, by its name or by a pattern; returns how many copies that
+ * was. May be called at any time but within a local command, whose reply may be half written. Nobody is
+ * disconnected before the flush. */
+uint64_t fl__pubsub_deliver(struct fl_server *server, struct fl__bytes channel, struct fl__bytes message);
+/* A listener's `message`. */
+uint64_t fl__pubsub_message(void *server, bool sharded, struct fl__bytes channel, struct fl__bytes message);
+/* FL_ETOOBIG: a limit is reached; FL_ENOMEM. Nothing has changed then. Twice is as good as once. */
+FL_MUST_USE int fl__pubsub_subscribe(struct fl__client *client, enum fl__topic_kind kind,
+                                     struct fl__bytes name);
+void fl__pubsub_unsubscribe(struct fl__client *client, enum fl__topic_kind kind, struct fl__bytes name);
+/* A client's oldest subscription of a kind; false: there is none. */
+bool fl__pubsub_first(const struct fl__client *client, enum fl__topic_kind kind, struct fl__bytes *name);
+/* Goes through what is listened to on this node; *at is NULL at first, and again behind the last one. */
+bool fl__pubsub_next(const struct fl_server *server, enum fl__topic_kind kind, const struct fl__link **at,
+                     struct fl__bytes *name);
+uint32_t fl__pubsub_listeners(const struct fl_server *server, enum fl__topic_kind kind,
+                              struct fl__bytes name);
+/* A client of RESP2 that listens could not tell a message from a reply: it may call little. */
+bool fl__pubsub_allows(const struct fl__client *client, const struct fl__command *command);
+size_t fl__pubsub_memory(const struct fl__client *client);
+/* Whether a user may hear all that the client listens to. */
+bool fl__pubsub_may_stay(const struct fl__client *client, const struct fl__user *user);
+/* How many of a kind a client listens to, are listened to by anybody; and how many clients listen. */
+uint32_t fl__pubsub_count(const struct fl__client *client, enum fl__topic_kind kind);
+uint32_t fl__pubsub_topics(const struct fl_server *server, enum fl__topic_kind kind);
+uint32_t fl__pubsub_clients(const struct fl_server *server);
+
+/* Classes of events as letters, as in notify-keyspace-events; a set of these is 32 bits. False: no such. */
+#define FL__NOTIFY_SIZE 20
+FL_MUST_USE bool fl__notify_parse(struct fl__bytes text, uint32_t *classes);
+void fl__notify_print(uint32_t classes, char out[FL__NOTIFY_SIZE]); /* Terminated. */
+/* From now on the server hears what its store applies; of events nothing if `notify` is empty. */
+void fl__notify_listen(struct fl_server *server);
+#define FL__NOTIFY_PREFIX_MAX 16 /* Of a channel that tells events of a key. */
+
+#endif
