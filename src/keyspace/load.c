@@ -20,6 +20,7 @@ enum part {
     PART_DATE,
     PART_REVISIONS,
     PART_DELETION,
+    PART_SETTING,
     PART_BASE, /* A database, and how many keys it has. */
     PART_KEY,  /* What comes before the deadline. */
     PART_NAME, /* The deadline and the key. */
@@ -58,6 +59,7 @@ struct fl__state_load {
     char last_section;            /* The kind of the one before this. */
     struct fl__users users; /* Those that were read; none: there is the default user, as it is at first. */
     size_t user_size;
+    struct fl__cluster_settings settings;
     struct fl__scripts scripts; /* Those that were read, */
     struct fl__script *script;  /* and that is read; `filled` counts its text. */
     XXH64_state_t sum;
@@ -76,7 +78,8 @@ void fl__load_release(struct fl__state_load *load)
     free(load);
 }
 
-/* Until all is there, the users are those of before: clients may ask meanwhile. So are the scripts. */
+/* Until all is there, the users are those of before: clients may ask meanwhile. So are the scripts and
+ * the settings. */
 static int take_users(struct fl__store *store)
 {
     struct fl__users *users = &store->load->users;
@@ -92,6 +95,7 @@ static int take_users(struct fl__store *store)
     fl__scripts_release(&store->scripts);
     store->scripts = store->load->scripts;
     store->load->scripts = (struct fl__scripts){0};
+    fl__cluster_settings_put(store, &store->load->settings);
     return FL_OK;
 }
 
@@ -207,14 +211,23 @@ static int read_head(struct fl__store *store, const char *at)
     return FL_OK;
 }
 
+/* Deletions, settings and scripts come behind all else, in this order. */
+static bool may_follow(char before, char kind)
+{
+    const bool may_follow_settings =
+        kind == FL__SECTION_SETTING || kind == FL__SECTION_SCRIPT || kind == FL__SECTION_END;
+    if (before == FL__SECTION_DELETION)
+        return may_follow_settings || kind == FL__SECTION_DELETION;
+    return may_follow_settings || before != FL__SECTION_SETTING;
+}
+
 static int read_section(struct fl__state_load *load, const char *at)
 {
     bool is_first = !load->has_begun;
     const char before = load->last_section;
     load->has_begun = true;
     load->last_section = *at;
-    if (before == FL__SECTION_DELETION && *at != FL__SECTION_DELETION && *at != FL__SECTION_SCRIPT &&
-        *at != FL__SECTION_END)
+    if (!may_follow(before, *at))
         return FL_EDAMAGED;
     switch (*at) {
     case FL__SECTION_REVISIONS:
@@ -222,6 +235,9 @@ static int read_section(struct fl__state_load *load, const char *at)
         return is_first || before == FL__SECTION_DATE ? FL_OK : FL_EDAMAGED;
     case FL__SECTION_DELETION:
         load->part = PART_DELETION;
+        return load->keys_left == 0 && load->scripts.count == 0 ? FL_OK : FL_EDAMAGED;
+    case FL__SECTION_SETTING:
+        load->part = PART_SETTING;
         return load->keys_left == 0 && load->scripts.count == 0 ? FL_OK : FL_EDAMAGED;
     case FL__SECTION_DATE:
         load->part = PART_DATE;
@@ -477,6 +493,8 @@ static size_t part_size(const struct fl__state_load *load)
         return FL__REVISION_SECTION_SIZE - 1;
     case PART_DELETION:
         return FL__DELETION_SECTION_SIZE - 1;
+    case PART_SETTING:
+        return FL__SETTING_SECTION_SIZE - 1;
     case PART_BASE:
         return FL__PICTURE_BASE_SIZE - 1;
     case PART_KEY:
@@ -524,6 +542,9 @@ static int read_part(struct fl__store *store, const char *at)
     case PART_DELETION:
         store->load->part = PART_SECTION;
         return fl__deletions_load(store, at);
+    case PART_SETTING:
+        store->load->part = PART_SECTION;
+        return fl__cluster_settings_load(&store->load->settings, at);
     case PART_BASE:
         return read_base(store->load, at);
     case PART_KEY:
@@ -604,6 +625,7 @@ static int begin(struct fl__store *store)
     fl__load_release(store->load);
     store->load = load;
     load->users.table = store->table;
+    load->settings = fl__cluster_settings_defaults();
     store->clock_us = 0;
     store->wall_ahead_ms = 0;
     store->index = 0;

@@ -146,6 +146,7 @@ static int read_section(struct fl__peek *peek)
     case FL__SECTION_TOKEN: /* No key follows any of these. */
     case FL__SECTION_USER:
     case FL__SECTION_DELETION:
+    case FL__SECTION_SETTING:
     case FL__SECTION_SCRIPT:
     case FL__SECTION_END:
         peek->part = PART_END;

@@ -19,6 +19,7 @@
  *   user     u8 4; u32 size of the text; the text: see acl_text.c. Users come behind the tokens, in the order
  *            of their names, unless there is only the default user, as it is at first
  *   deletion u8 8; see deletions.h. They come after the users, in the order of their slots
+ *   setting  u8 9; see cluster_settings.h. They come after the deletions
  *   script   u8 5; see scripts.c. They come last
  *   end      u8 0; u64 XXH64 of all bytes before the end
  *
@@ -81,7 +82,7 @@ struct fl__state_walk {
     bool has_users;           /* The head, or what came before it, has all of them. */
     bool is_ended;            /* The head is the end. */
     int error;                /* Given up. */
-    struct fl__reply users;   /* Their sections and those of deletions, until they are written. */
+    struct fl__reply users;   /* Their sections, with deletions and settings, until written. */
     struct fl__scripts scripts;
     uint32_t scripts_written;
     XXH64_state_t sum;
@@ -546,9 +547,10 @@ static bool take_users(const struct fl__users *users, struct fl__reply *out)
     return true;
 }
 
-static bool take_deletions(const struct fl__deletions *deletions, struct fl__reply *out)
+static bool take_deletions_and_settings(const struct fl__store *store, struct fl__reply *out)
 {
-    fl__deletions_save(deletions, out);
+    fl__deletions_save(&store->deletions, out);
+    fl__cluster_settings_save(store, out);
     return !out->failed;
 }
 
@@ -560,7 +562,7 @@ int fl__walk_begin(struct fl__store *store)
         return FL_EBUSY;
     struct fl__state_walk *walk = calloc(1, sizeof *walk);
     if (walk == NULL || !take_users(&store->users, &walk->users) ||
-        !take_deletions(&store->deletions, &walk->users) ||
+        !take_deletions_and_settings(store, &walk->users) ||
         !fl__scripts_copy(&store->scripts, &walk->scripts) || fl__tokens_begin_walk(store) != FL_OK) {
         if (walk != NULL) {
             fl__reply_release(&walk->users);

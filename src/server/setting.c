@@ -1,9 +1,12 @@
-/* setting.c - CONFIG GET and SET: this node's settings, in memory.
+/* setting.c - CONFIG GET and SET: this node's settings, in memory, and those of the cluster.
  *
  * Every name of Redis 7.0 is known. Those that Fairlead honours do what they say. Some can have one value
  * only, because any other would take away what Fairlead promises (that what is acknowledged is durable, that
  * nobody reads it without a password), or what Redis does not let anybody change either. The rest is kept and
- * has no effect, and INFO says so. settings.inc has a row for each. */
+ * has no effect, and INFO says so. settings.inc has a row for each.
+ *
+ * A setting of the cluster is set by an entry of the log. CONFIG SET is all or nothing, so one call cannot
+ * mix such settings with the node's own. CONFIG GET tells the value that this node has applied. */
 #include "server.h"
 
 #include <stdio.h>
@@ -21,7 +24,7 @@ struct setting {
     /* Why not, or NULL. Changes nothing unless `change`. */
     const char *(*set)(struct fl_server *server, struct fl__bytes value, bool change);
     const char *why;
-    bool is_shown, is_option, is_hidden;
+    bool is_shown, is_option, is_hidden, is_of_cluster;
 };
 
 /* ----------------------------------------------------------------------------------------- with functions */
@@ -118,6 +121,7 @@ static void apply_scrub_rate(struct fl_server *server)
 #define SHOWN .is_shown = true
 #define OPTION .is_option = true
 #define HIDDEN .is_hidden = true
+#define OF_CLUSTER .is_of_cluster = true
 
 #define FIXED {.kind = FL__KEPT_FIXED}
 #define ALIAS {.kind = FL__KEPT_ALIAS}
@@ -214,6 +218,12 @@ struct fl__bytes fl__setting_get(const struct fl_server *server, uint32_t settin
     const char *text = row->initial;
     if (row->set == set_password) /* A zero byte in it does not end it. */
         return (struct fl__bytes){server->password, server->password_size};
+    if (row->is_of_cluster) {
+        const uint32_t value =
+            fl__cluster_settings_get(server->store, fl__cluster_settings_find(fl__bytes_of(row->name)));
+        snprintf(out, FL__SETTING_SIZE, "%u", (unsigned)value);
+        return fl__bytes_of(out);
+    }
     if (row->get != NULL) {
         row->get(server, out, FL__SETTING_SIZE);
         return fl__bytes_of(out);
@@ -268,6 +278,8 @@ const char *fl__setting_set(struct fl_server *server, uint32_t setting, struct f
         return NULL;
     if (is_fixed || row->is_shown)
         why = "can't set immutable config";
+    else if (row->is_of_cluster)
+        why = "it is a setting of the whole cluster, kept in its log: use CONFIG SET on any running node";
     else if (row->set != NULL)
         why = row->set(server, value, change);
     else if (row->size > 0)
@@ -351,8 +363,27 @@ static void refuse(struct fl__reply *reply, uint32_t setting, const char *why)
                            settings[setting].name, why);
 }
 
+static bool is_of_cluster(struct fl__bytes name)
+{
+    return fl__cluster_settings_find(name) < FL__CLUSTER_SETTING_COUNT;
+}
+
+/* NULL, or why the setting cannot get the value in a call that names `first` first. */
+static const char *check_value(struct fl__client *client, uint32_t setting, struct fl__bytes value,
+                               struct fl__bytes first)
+{
+    const struct setting *row = &settings[setting];
+    if (row->is_of_cluster != is_of_cluster(first))
+        return "settings of the cluster and of one node cannot be set together; use one call for each kind";
+    if (!row->is_of_cluster)
+        return fl__setting_set(client->server, setting, value, false);
+    if (client->in_exec)
+        return "a setting of the cluster cannot be set in a transaction; send the call by itself";
+    return fl__cluster_settings_check(fl__cluster_settings_find(fl__bytes_of(row->name)), value);
+}
+
 /* Replies and returns false unless all pairs are fine. */
-static bool check_pairs(struct fl_server *server, const struct fl__bytes *pairs, uint32_t pair_count,
+static bool check_pairs(struct fl__client *client, const struct fl__bytes *pairs, uint32_t pair_count,
                         struct fl__reply *reply)
 {
     bool found[FL__SETTINGS_MAX] = {false};
@@ -364,8 +395,8 @@ static bool check_pairs(struct fl_server *server, const struct fl__bytes *pairs,
                                    (int)(name.size < 128 ? name.size : 128), name.data);
             return false;
         }
-        const char *why = found[setting] ? "duplicate parameter"
-                                         : fl__setting_set(server, setting, pairs[2 * k + 1], false);
+        const char *why =
+            found[setting] ? "duplicate parameter" : check_value(client, setting, pairs[2 * k + 1], pairs[0]);
         if (why != NULL) {
             refuse(reply, setting, why);
             return false;
@@ -373,6 +404,25 @@ static bool check_pairs(struct fl_server *server, const struct fl__bytes *pairs,
         found[setting] = true;
     }
     return true;
+}
+
+/* Sends the call through the log. Each node checks the user's rights where the entry stands. */
+static void propose(struct fl__client *client, struct fl__reply *reply, const struct fl__bytes *args,
+                    uint32_t arg_count)
+{
+    struct fl_server *server = client->server;
+    const int obstacle = fl__server_obstacle(server);
+    if (obstacle != FL_OK || !client->login.is_confirmed) {
+        /* Without a quorum, a login that cannot be confirmed is good for this node's own settings only. */
+        fl__error_outcome(reply, server, obstacle != FL_OK ? obstacle : FL_EUNAVAILABLE, true);
+    } else if (!fl__server_has_level(server, FL__SETTINGS_LEVEL)) {
+        fl__error(reply, FL__CODE_NOT_BEFORE_UPGRADE,
+                  "settings of the cluster begin when all nodes have this version, and the upgrade is "
+                  "complete: fairlead upgrade finish; not done");
+    } else {
+        client->deferred = true;
+        fl__dispatch_write(client, fl__command_look_up(&fl__commands, args, arg_count), args, arg_count);
+    }
 }
 
 void fl__local_config_set(struct fl__client *client, struct fl__reply *reply, const struct fl__bytes *args,
@@ -383,8 +433,12 @@ void fl__local_config_set(struct fl__client *client, struct fl__reply *reply, co
         fl__reply_error(reply, "ERR syntax error");
         return;
     }
-    if (!check_pairs(client->server, args + 2, pair_count, reply))
+    if (!check_pairs(client, args + 2, pair_count, reply))
         return;
+    if (is_of_cluster(args[2])) {
+        propose(client, reply, args, arg_count);
+        return;
+    }
     for (uint32_t k = 0; k < pair_count; k++) {
         uint32_t setting = fl__setting_find(args[2 + 2 * k]);
         const char *why = fl__setting_set(client->server, setting, args[3 + 2 * k], true);

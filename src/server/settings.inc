@@ -9,6 +9,7 @@
  *     SHOWN        cannot be set
  *     OPTION       `serve` has an option of that name; it gives the first value, too
  *     HIDDEN       told by its whole name only
+ *     OF_CLUSTER   it is part of the replicated state; src/keyspace/cluster_settings.c has its default and its range
  *
  * FIXED: has one value. ALIAS: another name of the setting that is named. */
     ROW("appendfsync", FIXED, "always", .why = SYNCED),
@@ -40,6 +41,7 @@
     ROW("reads", CHOICE("linear, stale"), NULL, IN(options.reads), OPTION),
     ROW("requirepass", TEXT, NULL, IN(password), .set = set_password),
     ROW("save", FIXED, "", .why = "every write is in a log already; snapshots are taken as the log grows, and by BGSAVE"),
+    ROW("script-time-limit", TEXT, NULL, OF_CLUSTER),
     ROW("scrub-rate", MEMORY(0), NULL, IN(options.node.scrub_rate), .applied = apply_scrub_rate, OPTION),
     ROW("sentinel-name", TEXT, "", IN(sentinel_name), SHOWN),
     ROW("slowlog-log-slower-than", NUMBER(-1, 9223372036854775807), "10000", IN(slower_than_us)),
