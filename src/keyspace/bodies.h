@@ -2,6 +2,8 @@
 #ifndef FAIRLEAD_KEYSPACE_BODIES_H
 #define FAIRLEAD_KEYSPACE_BODIES_H
 
+#include "cluster_settings.h"
+
 /* string.c lcs.c */
 fl__store_fn fl__string_append, fl__string_decr, fl__string_decrby, fl__string_get, fl__string_getdel,
     fl__string_getex, fl__string_getrange, fl__string_getset, fl__string_incr, fl__string_incrby,

@@ -12,7 +12,6 @@
 struct fl__call;
 struct fl__store;
 
-#define FL__SECTION_SETTING 9
 #define FL__SETTING_SECTION_SIZE 11
 #define FL__SETTINGS_LEVEL 8
 

@@ -2,8 +2,6 @@
 #ifndef FAIRLEAD_KEYSPACE_KEYS_H
 #define FAIRLEAD_KEYSPACE_KEYS_H
 
-#include "cluster_settings.h"
-
 struct fl__command;
 
 /* Goes through the keys: while (fl__keys_next(&keys, &k)) args[k] is one. First come those that have a place

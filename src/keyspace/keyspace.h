@@ -24,7 +24,7 @@
  *   peek.c recent.c    the keys in some of these bytes; those that recent entries changed
  *   database.c select.c  databases, and command bodies about one as a whole: database.h
  *   once.c tokens.c    ONCE: what is done once; which replies were given for it
- *   acl*.c             users and what they may do: acl.h
+ *   acl*.c cluster_settings.c  users and what they may do: acl.h; settings: cluster_settings.h
  *   crc64.c            the checksum of serialized values
  *   type.c             what all types have in common: types.h
  *   pack.c tree.c      elements of small and of large values: pack.h, tree.h

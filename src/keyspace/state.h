@@ -350,6 +350,7 @@ enum fl__picture_section {
     FL__SECTION_BASE = 6,
     FL__SECTION_REVISIONS = 7,
     FL__SECTION_DELETION = 8,
+    FL__SECTION_SETTING = 9,
 };
 enum fl__picture_clock { FL__CLOCK_NONE = 0, FL__CLOCK_LOG = 1, FL__CLOCK_WALL = 2 };
 

@@ -586,6 +586,8 @@ static void run_call(struct fl__store *store, const struct fl__context *context,
         select_base(&call, context);
     else if (command->class == FL__CLASS_WRITE || (command->class == FL__CLASS_READ && reply != NULL))
         command->store(&call);
+    else if (fl__cluster_settings_are_set_by(&call))
+        fl__cluster_settings_set(&call);
     else if (command->class != FL__CLASS_READ)
         fl__reply_error_format(reply, "ERR '%s' is about a node and cannot be applied", command->name);
     if (reader->kind != FL__PAYLOAD_COMMAND && reply != NULL && context->answered != NULL &&
