@@ -183,6 +183,20 @@ bool fl__users_put(struct fl__users *users, struct fl__user *user)
     return true;
 }
 
+bool fl__users_copy(struct fl__users *out, const struct fl__users *from)
+{
+    *out = (struct fl__users){.table = from->table};
+    for (uint32_t k = 0; k < from->count; k++) {
+        struct fl__user *user = fl__user_copy(from->list[k]);
+        if (user == NULL || !fl__users_put(out, user)) {
+            fl__user_destroy(user);
+            fl__users_release(out);
+            return false;
+        }
+    }
+    return true;
+}
+
 bool fl__users_remove(struct fl__users *users, struct fl__bytes name)
 {
     bool found;

@@ -100,6 +100,8 @@ void fl__user_finish(struct fl__user *user, const struct fl__command_table *tabl
 /* The default user alone. False: no memory. */
 FL_MUST_USE bool fl__users_init(struct fl__users *users, const struct fl__command_table *table);
 void fl__users_release(struct fl__users *users);
+/* Makes `out` a table of its own with the same users. False: no memory, and nothing is to be released. */
+FL_MUST_USE bool fl__users_copy(struct fl__users *out, const struct fl__users *from);
 /* NULL: there is none of that name. */
 const struct fl__user *fl__users_find(const struct fl__users *users, struct fl__bytes name);
 /* Takes the user over, in the place of one of the same name. False: no memory; it is still the caller's. */

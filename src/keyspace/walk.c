@@ -38,7 +38,9 @@
  *       table walked with a revision up to the picture's and a deadline that was not past.
  *   W2  The table walked is in the state, whatever number SWAPDB gave it, unless it is taken: then FLUSHALL
  *       or FLUSHDB took it out.
- *   W3  `left` is the number of these keys. */
+ *   W3  `left` is the number of these keys.
+ *   W4  A rollback (undo.h) can put an item with its old revision back into the table, although the key is
+ *       kept already. Both items are equal then, and only the kept one counts. */
 #include "state.h"
 
 #include <stdlib.h>
@@ -168,14 +170,29 @@ static bool is_ahead(const struct fl__state_walk *walk, const struct fl__databas
     return walk->current != NULL && base->pictured >= walk->database && base->pictured < FL__DATABASE_COUNT;
 }
 
-/* The same of an item of the selected one. */
+static bool has_same_key(const struct fl__item *one, const struct fl__item *other)
+{
+    return one->hash == other->hash && fl__bytes_equal(fl__item_key(one), fl__item_key(other));
+}
+
+/* Whether the picture has its own item for this key of the selected database (W4). */
+static bool is_kept(const struct fl__store *store, const struct fl__item *item)
+{
+    const struct fl__database *kept = store->walk->bases[store->base->pictured].kept;
+    bool found = false;
+    if (kept != NULL)
+        (void)fl__map_find(&kept->map, item->hash, fl__item_key(item), &found);
+    return found;
+}
+
+/* Whether an item of the selected database is still to be written. */
 static bool is_needed(const struct fl__store *store, const struct fl__item *item)
 {
     const struct fl__state_walk *walk = store->walk;
     return is_ahead(walk, store->base) &&
            (store->base->pictured > walk->database ||
             !fl__item_precedes(item, walk->current->hash, fl__item_key(walk->current))) &&
-           is_pictured(walk, &store->base->deadlines, item);
+           is_pictured(walk, &store->base->deadlines, item) && !is_kept(store, item);
 }
 
 /* Takes an item that has left the selected database, and its deadlines. */
@@ -318,7 +335,7 @@ static void enter_next(struct fl__store *store, struct turn *turn)
             break;
         }
         turn->next = fl__map_after(&base->walked->map, item);
-        if (is_pictured(walk, deadlines, item)) {
+        if (is_pictured(walk, deadlines, item) && (kept == NULL || !has_same_key(kept, item))) {
             walk->current = item;
             walk->home = base->is_taken ? base->walked : NULL;
             break;
