@@ -108,7 +108,7 @@ static void add_memory_section(struct info *info)
     add(info, "maxmemory_policy:noeviction");
     add(info, "mem_clients_normal:%" PRIu64, info->overview.clients_memory);
     struct fl__store_counts counts;
-    fl__store_counts(info->server->store, &counts);
+    fl__figures_counts(info->server, &counts);
     add(info, "lazyfree_pending_objects:%" PRIu64, counts.discarded);
 }
 
@@ -149,7 +149,7 @@ static void add_persistence(struct info *info)
     add(info, "loading:%d", info->server->is_loading);
     add(info, "async_loading:0");
     struct fl__store_counts counts;
-    fl__store_counts(info->server->store, &counts);
+    fl__figures_counts(info->server, &counts);
     add_saves(info, counts.changes);
     add(info, "aof_enabled:1");
     add(info, "aof_rewrite_in_progress:0");
@@ -176,7 +176,7 @@ static void add_stats(struct info *info)
     add(info, "keyspace_hits:%" PRIu64, overview->hits - from->hits);
     add(info, "keyspace_misses:%" PRIu64, overview->misses - from->misses);
     add(info, "total_error_replies:%" PRIu64, info->server->errors.total);
-    add(info, "once_tokens:%" PRIu64, fl__store_tokens(info->server->store));
+    add(info, "once_tokens:%" PRIu64, fl__figures_tokens(info->server));
     add(info, "pubsub_channels:%u", (unsigned)fl__pubsub_topics(info->server, FL__TOPIC_CHANNEL));
     add(info, "pubsub_patterns:%u", (unsigned)fl__pubsub_topics(info->server, FL__TOPIC_PATTERN));
     add(info, "pubsubshard_channels:%u", (unsigned)fl__pubsub_topics(info->server, FL__TOPIC_SHARD));
@@ -374,7 +374,7 @@ static void add_keyspace(struct info *info)
         const struct fl__database_counts *counts = &info->overview.databases[k];
         if (counts->keys > 0)
             add(info, "db%u:keys=%" PRIu64 ",expires=%" PRIu64 ",avg_ttl=%" PRIu64, (unsigned)k, counts->keys,
-                counts->expires, fl__store_mean_life_ms(info->server->store, k));
+                counts->expires, fl__figures_mean_life_ms(info->server, k));
     }
 }
 

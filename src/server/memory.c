@@ -10,7 +10,7 @@
 
 static uint64_t count_used(const struct fl_server *server)
 {
-    return fl__store_memory(server->store) + server->clients_memory;
+    return fl__figures_memory(server) + server->clients_memory;
 }
 
 static uint64_t find_resident(const struct fl_server *server)
@@ -77,7 +77,7 @@ static void put_used(struct fl__reply *reply, const struct fl_server *server,
 static bool has_keys(const struct fl_server *server, uint32_t database)
 {
     struct fl__database_counts counts;
-    fl__store_count_base(server->store, database, &counts);
+    fl__figures_count_base(server, database, &counts);
     return counts.keys > 0;
 }
 
@@ -156,7 +156,7 @@ void fl__local_memory_doctor(struct fl__client *client, struct fl__reply *reply,
 {
     (void)args, (void)arg_count;
     const struct fl_server *server = client->server;
-    uint64_t memory = fl__store_memory(server->store), memory_max = server->options.memory_max;
+    uint64_t memory = fl__figures_memory(server), memory_max = server->options.memory_max;
     char text[256];
     int size;
     if (memory_max == 0)

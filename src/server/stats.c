@@ -152,7 +152,7 @@ void fl__local_config_resetstat(struct fl__client *client, struct fl__reply *rep
     struct fl__store_counts counts;
     (void)args;
     (void)arg_count;
-    fl__store_counts(server->store, &counts);
+    fl__figures_counts(server, &counts);
     server->counted_from = (struct fl__counted){
         .commands = server->command_count,
         .accepted = server->clients_accepted,
