@@ -47,12 +47,6 @@ static bool has_copy(const struct fl__bag *bag)
     return bag->link != NULL && fl__reorder_has_copy(*bag->link);
 }
 
-/* Bytes of the item of a large value. */
-static size_t roots_size(const struct fl__bag *bag)
-{
-    return sizeof bag->tree * (has_copy(bag) ? 2 : 1);
-}
-
 bool fl__bag_open(const struct fl__call *call, uint32_t k, enum fl__type type, struct fl__bag *out)
 {
     const struct fl__item *item;
@@ -219,6 +213,12 @@ static void trim(struct fl__bag *bag)
     bag->pack = (*bag->link)->data + (*bag->link)->key_size;
 }
 
+/* Before a change of the tree (B2). False: no memory. */
+static bool open_tree(const struct fl__bag *bag, struct fl__element_change change)
+{
+    return bag->is_alone || fl__store_change_elements(bag->store, bag->link, &change);
+}
+
 /* Puts the tree's root where it belongs, behind a change. */
 static void note_root(struct fl__bag *bag)
 {
@@ -300,16 +300,22 @@ static int insert_packed(struct fl__bag *bag, uint32_t place, const struct fl__e
 
 static int put_in_tree(struct fl__bag *bag, const struct fl__element *element)
 {
+    struct fl__trees *trees = &bag->store->trees;
     struct fl__spot spot;
-    if (has_copy(bag) && !fl__reorder_put(&bag->store->trees, *bag->link, element))
+    if (has_copy(bag) && !fl__reorder_put(trees, *bag->link, element))
         return fail(bag);
-    if (bag->type == FL__TYPE_SET && fl__tree_find(&bag->store->trees, &bag->tree, element, &spot))
+    const bool found = fl__tree_find(trees, &bag->tree, element, &spot);
+    if (found && bag->type == FL__TYPE_SET)
         return 0;
-    if (!bag->is_alone && !resize(bag, roots_size(bag)))
+    const bool is_same = found && fl__bytes_equal(spot.element.value, element->value);
+    if (!open_tree(bag, (struct fl__element_change){spot.rank, found, spot.rank, true}))
         return fail(bag);
-    int result = fl__tree_put(&bag->store->trees, &bag->tree, element);
+    if (is_same)
+        return 0;
+    const int error = found ? fl__tree_replace(trees, &bag->tree, spot.rank, element)
+                            : fl__tree_insert(trees, &bag->tree, spot.rank, element);
     note_root(bag);
-    return result < 0 ? fail(bag) : result;
+    return error != FL_OK ? fail(bag) : !found;
 }
 
 int fl__bag_put(struct fl__bag *bag, const struct fl__element *element)
@@ -335,7 +341,8 @@ bool fl__bag_remove_at(struct fl__bag *bag, uint64_t rank)
     if (has_copy(bag) && fl__tree_at(&bag->tree, rank, &spot) &&
         !fl__reorder_remove(&bag->store->trees, *bag->link, spot.element.key))
         return fail(bag) == FL_OK;
-    if (!(is_large && bag->is_alone) && !resize(bag, is_large ? roots_size(bag) : fl__pack_size(bag->pack)))
+    if (is_large ? !open_tree(bag, (struct fl__element_change){.removed_at = rank, .removed_count = 1})
+                 : !resize(bag, fl__pack_size(bag->pack)))
         result = FL_ENOMEM;
     else if (is_large)
         result = fl__tree_cut(&bag->store->trees, &bag->tree, rank, 1);

@@ -7,6 +7,7 @@
  * Invariants:
  *   B1  Nothing is put into `none`. Whoever puts a first key into a database begins it before.
  *   B2  Only databases below base_end have keys. */
+#include "effects.h"
 #include "state.h"
 
 #include <stdlib.h>
@@ -24,8 +25,7 @@ struct fl__database *fl__database_create(struct fl__store *store)
     return base;
 }
 
-/* Puts a database, or `none`, in the place of a number. */
-static void put(struct fl__store *store, uint32_t database, struct fl__database *base)
+void fl__database_put(struct fl__store *store, uint32_t database, struct fl__database *base)
 {
     store->bases[database] = base;
     store->base = store->bases[store->database];
@@ -39,7 +39,7 @@ bool fl__database_begin(struct fl__store *store)
         return true;
     struct fl__database *base = fl__database_create(store);
     if (base != NULL)
-        put(store, store->database, base);
+        fl__database_put(store, store->database, base);
     return base != NULL;
 }
 
@@ -62,6 +62,8 @@ void fl__store_swap(struct fl__store *store, uint32_t one, uint32_t other)
     struct fl__database *const bases[] = {store->bases[one], store->bases[other]};
     if (one == other)
         return;
+    if (store->undo.is_active)
+        fl__undo_note_swap(store, one, other);
     for (uint32_t k = 0; k < 2; k++) {
         const uint32_t before = fl__store_select(store, k == 0 ? one : other);
         fl__store_tell_deleted(store, (struct fl__bytes){0});
@@ -69,13 +71,11 @@ void fl__store_swap(struct fl__store *store, uint32_t one, uint32_t other)
         if (bases[k] != &store->none)
             bases[k]->swapped = fl__store_entry_revision(store);
     }
-    put(store, one, bases[1]);
-    put(store, other, bases[0]);
+    fl__database_put(store, one, bases[1]);
+    fl__database_put(store, other, bases[0]);
     store->change_count++;
-    if (store->listener.ready != NULL) {
-        store->listener.ready(store->listener.owner, one, (struct fl__bytes){0});
-        store->listener.ready(store->listener.owner, other, (struct fl__bytes){0});
-    }
+    fl__effects_ready(store, one, (struct fl__bytes){0});
+    fl__effects_ready(store, other, (struct fl__bytes){0});
 }
 
 /* -------------------------------------------------------------------------------------------- deadlines */
@@ -174,7 +174,7 @@ void fl__store_free_leftovers(struct fl__store *store, uint64_t bucket_count)
 /* What the trees of one database take is not known: as much as its part of all keys. */
 static void expect_less(struct fl__store *store, const struct fl__database *base)
 {
-    uint64_t key_count = 0;
+    uint64_t key_count = base->map.count;
     for (uint32_t k = 0; k < store->base_end; k++)
         key_count += store->bases[k]->map.count;
     if (key_count == 0 || store->trees.memory <= store->flushed_memory)
@@ -188,9 +188,16 @@ void fl__database_forget(struct fl__store *store)
     for (uint32_t k = 0; k < FL__DATABASE_COUNT; k++) {
         if (store->bases[k] != &store->none)
             fl__store_leave(store, store->bases[k]);
-        put(store, k, &store->none);
+        fl__database_put(store, k, &store->none);
     }
     store->base_end = 0;
+}
+
+void fl__database_discard(struct fl__store *store, struct fl__database *base)
+{
+    expect_less(store, base);
+    if (store->walk == NULL || !fl__walk_take_all(store, base))
+        fl__store_leave(store, base);
 }
 
 void fl__store_clear(struct fl__store *store)
@@ -201,10 +208,11 @@ void fl__store_clear(struct fl__store *store)
         return;
     fl__store_free_leftovers(store, CLEAR_BUCKETS);
     store->change_count += all->map.count;
-    expect_less(store, all);
-    put(store, store->database, &store->none);
-    if (store->walk == NULL || !fl__walk_take_all(store, all))
-        fl__store_leave(store, all);
+    fl__database_put(store, store->database, &store->none);
+    if (store->undo.is_active)
+        fl__undo_take_database(store, all);
+    else
+        fl__database_discard(store, all);
 }
 
 void fl__store_clear_all(struct fl__store *store)

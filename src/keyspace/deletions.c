@@ -1,4 +1,5 @@
 /* deletions.c - remembers when keys were last deleted: see deletions.h. */
+#include "effects.h"
 #include "state.h"
 
 static uint32_t key_slot(const struct fl__store *store, uint32_t database, struct fl__bytes key)
@@ -14,11 +15,13 @@ static uint32_t database_slot(uint32_t database)
 void fl__store_tell_deleted(struct fl__store *store, struct fl__bytes key)
 {
     const uint32_t database = store->database;
-    if (store->level >= FL__DELETIONS_LEVEL)
-        store->deletions.at[key.data != NULL ? key_slot(store, database, key) : database_slot(database)] =
-            store->index;
-    if (store->listener.deleted != NULL)
-        store->listener.deleted(store->listener.owner, database, key);
+    if (store->level >= FL__DELETIONS_LEVEL) {
+        const uint32_t slot = key.data != NULL ? key_slot(store, database, key) : database_slot(database);
+        if (store->undo.is_active)
+            fl__undo_note_deletion(store, slot);
+        store->deletions.at[slot] = store->index;
+    }
+    fl__effects_deleted(store, database, key);
 }
 
 bool fl__store_may_have_deleted(const struct fl__store *store, uint32_t database, struct fl__bytes key,

@@ -154,11 +154,11 @@ static void trim(struct fl__hold *hold)
 }
 
 /* Makes the trees those of this entry alone (L1). */
-static bool open_roots(struct fl__hold *hold)
+static bool open_roots(struct fl__hold *hold, struct fl__element_change change)
 {
     if (hold->is_alone)
         return true;
-    if (fl__store_resize(hold->store, hold->link, roots_size(hold), false, true) == NULL)
+    if (!fl__store_change_elements(hold->store, hold->link, &change))
         return false;
     look_again(hold);
     return true;
@@ -219,7 +219,7 @@ int fl__hold_insert(struct fl__hold *hold, uint64_t rank, const struct fl__eleme
     }
     if (hold->form != FL__FORM_LARGE && !enlarge(hold))
         return fail(hold);
-    if (!open_roots(hold))
+    if (!open_roots(hold, (struct fl__element_change){.inserts = true, .inserted_at = rank}))
         return fail(hold);
     int error = fl__tree_insert(trees, &hold->roots[0], rank, element);
     if (error == FL_OK && hold->type == FL__TYPE_SORTED_SET)
@@ -250,7 +250,7 @@ int fl__hold_cut(struct fl__hold *hold, uint64_t rank, uint64_t count)
         trim(hold);
         return FL_OK;
     }
-    if (!open_roots(hold))
+    if (!open_roots(hold, (struct fl__element_change){.removed_at = rank, .removed_count = count}))
         return fail(hold);
     int error = FL_OK;
     if (hold->type == FL__TYPE_SORTED_SET && count == fl__hold_count(hold))
@@ -269,7 +269,7 @@ int fl__hold_move(struct fl__hold *set, uint64_t from, uint64_t to, const struct
         int error = fl__hold_cut(set, from, 1);
         return error != FL_OK ? error : fl__hold_insert(set, to, element);
     }
-    if (!open_roots(set))
+    if (!open_roots(set, (struct fl__element_change){from, 1, to, true}))
         return fail(set);
     int error = fl__tree_cut(trees, &set->roots[0], from, 1);
     if (error == FL_OK)
@@ -283,7 +283,7 @@ int fl__hold_replace(struct fl__hold *hold, uint64_t rank, const struct fl__elem
 {
     fl_assert(hold->type == FL__TYPE_LIST);
     if (hold->form == FL__FORM_LARGE) {
-        if (!open_roots(hold))
+        if (!open_roots(hold, (struct fl__element_change){rank, 1, rank, true}))
             return fail(hold);
         return note_roots(hold, fl__tree_replace(&hold->store->trees, &hold->roots[0], rank, element));
     }

@@ -13,6 +13,8 @@
  *   keymap.c           the hash table: keys in the order of a replicated hash
  *   deadline.c         when keys expire: heaps
  *   store.c            the keyspace: applies entries, answers reads, expires keys
+ *   run.c              runs the calls of an entry, and rolls it back if it exceeds a limit
+ *   undo.c rollback.c  the undo log: undo.h; effects.c queues what listeners hear meanwhile: effects.h
  *   work.c             counts the work of entries and reads, and limits it: work.h
  *   prefetch.c         has the processor fetch the keys of several commands at once
  *   sum.c              a hash of the whole state
@@ -473,9 +475,10 @@ struct fl__item {
     uint64_t revision;      /* Of the last change: revision.h. */
     uint32_t deadline : 31; /* Place in a heap of deadlines, from 1; 0: it has none. */
     uint32_t is_dated : 1;  /* That heap is the one of dates. */
-    uint32_t key_size : 24;
-    uint32_t type : 5; /* enum fl__type */
-    uint32_t form : 3; /* enum fl__form */
+    uint32_t key_size : 23;
+    uint32_t is_saved : 1; /* In the undo log, if the running entry has changed it: undo.h. */
+    uint32_t type : 5;     /* enum fl__type */
+    uint32_t form : 3;     /* enum fl__form */
     uint32_t value_size;
     uint32_t capacity; /* Bytes of data: at least key_size + value_size. */
     char data[];       /* The key, then the value. */
@@ -703,6 +706,9 @@ FL_MUST_USE bool fl__store_spend(struct fl__call *call, uint64_t size);
  * spent. A key that does not exist comes into being, and a value of another type is replaced. Valid until the
  * next change. NULL: the call is over, because of that or for want of memory. */
 FL_MUST_USE char *fl__store_edit(struct fl__call *call, struct fl__bytes key, size_t value_size);
+/* The same for small changes, each of which the caller announces with fl__store_will_write(). */
+FL_MUST_USE char *fl__store_edit_parts(struct fl__call *call, struct fl__bytes key, size_t value_size);
+void fl__store_will_write(struct fl__store *store, struct fl__bytes key, size_t offset, size_t size);
 /* Gives a key that exists a deadline, or takes it away. */
 void fl__store_expire(struct fl__store *store, struct fl__bytes key, struct fl__deadline deadline);
 bool fl__store_remove(struct fl__store *store, struct fl__bytes key); /* False: no such key. */
@@ -713,8 +719,9 @@ void fl__store_count_expired(struct fl__store *store, struct fl__bytes key);
 /* Tells the listener, if there is one. */
 void fl__store_notify(struct fl__store *store, enum fl__key_event event, const char *name,
                       struct fl__bytes key);
-uint64_t fl__store_publish(struct fl__store *store, bool sharded, struct fl__bytes channel,
-                           struct fl__bytes message);
+/* Publishes a message, and replies with the number of its receivers. */
+void fl__store_publish(const struct fl__call *call, bool sharded, struct fl__bytes channel,
+                       struct fl__bytes message);
 
 /* ----------------------------------------------------------------------------------------- walk.c, load.c */
 
@@ -743,32 +750,6 @@ uint64_t fl__walk_kept(const struct fl__store *store);
  *   FL_ENOMEM    as it says; with data NULL, nothing was done. */
 FL_MUST_USE int fl__store_load(struct fl__store *store, const void *data, size_t size);
 
-/* ------------------------------------------------------------------------------------------------- peek.c */
-
-/* A key as it stands in a picture. */
-struct fl__peeked {
-    uint64_t offset, end; /* Where its bytes begin, and where the next key's do. */
-    uint32_t database;
-    uint64_t hash; /* Keys stand in the order of the database, of this, and then of their bytes. */
-    struct fl__bytes key;
-    uint64_t revision;
-    struct fl__deadline deadline; /* FL__NO_DEADLINE: it has none. */
-    uint64_t value_size, value_sum;
-};
-
-struct fl__peek;
-/* For the bytes from `offset` on: 0, or where a key begins. The store tells the keys' hashes; nothing is put
- * into it. NULL: no memory. */
-struct fl__peek *fl__peek_create(const struct fl__store *store, uint64_t offset);
-void fl__peek_destroy(struct fl__peek *peek);
-/* Calls `found` for each key that ends in this piece. FL_EDAMAGED, FL_EVERSION: no key begins there, or one
- * that this version does not know; nothing may follow. */
-FL_MUST_USE int fl__peek_feed(struct fl__peek *peek, struct fl__bytes piece,
-                              void (*found)(void *context, const struct fl__peeked *key), void *context);
-bool fl__peek_is_at_end(const struct fl__peek *peek);     /* No key follows. */
-uint64_t fl__peek_key_count(const struct fl__peek *peek); /* In all of it; 0: the head was not read. */
-uint64_t fl__peek_count_base(const struct fl__peek *peek, uint32_t database); /* Likewise; of one database. */
-
 /* ------------------------------------------------------------------------------------------------- slot.c */
 
 #define FL__SLOT_COUNT 16384
@@ -795,6 +776,7 @@ static inline bool fl__call_integer(const struct fl__call *call, uint32_t k, int
 uint64_t fl__call_growth(const struct fl__call *call, uint32_t k, uint64_t value_size);
 
 #include "bodies.h"
+#include "peek.h"
 #include "script.h"
 
 #endif

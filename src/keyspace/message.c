@@ -10,7 +10,7 @@ static void publish(struct fl__call *call, bool sharded)
         fl__reply_error_format(call->reply, "ERR a channel's name has %zu bytes; it may have %u" FL__TOO_BIG,
                                channel.size, FL__KEY_SIZE_MAX);
     else
-        fl__reply_integer(call->reply, (int64_t)fl__store_publish(call->store, sharded, channel, message));
+        fl__store_publish(call, sharded, channel, message);
 }
 
 void fl__message_publish(struct fl__call *call)

@@ -5,8 +5,9 @@
  * its reply (tokens.c); the later ones get that reply. So every node makes the reply, whether somebody asked
  * there or not, and it must be the same on all: see fl__once_takes(), and PUBLISH answers 0.
  *
- * The token comes before what was watched: the first run has changed that. What a WATCH has refused was not
- * done, and leaves no token: a token that is known stands for something that was done. */
+ * The token comes before what was watched: the first run has changed that. What a WATCH has refused, or
+ * what exceeded a limit, was not done and leaves no token: a token that is known stands for something
+ * that was done. */
 #include "state.h"
 
 #include <stdlib.h>
@@ -223,7 +224,7 @@ static int run(struct fl__store *store, const struct fl__context *context, const
     bool is_refused = store->reader.kind == FL__PAYLOAD_GUARDED && made.size > 0 && made.data[0] == '_';
     bool is_kept = !made.failed && made.size <= FL__ONCE_REPLY_MAX;
     const struct fl__done done = {.sum = sum, .reply = {made.data, is_kept ? made.size : 0}};
-    if (error == FL_OK && !is_refused)
+    if (error == FL_OK && !is_refused && !fl__work_is_refused(store))
         error = fl__tokens_add(store, once, &done);
     if (is_refused)
         fl__reply_null_array(reply);

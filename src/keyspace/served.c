@@ -14,6 +14,7 @@
  *                     8  its number, of this life of the node's
  *                     4  bytes of its command; then this: whole data of kind 1, perhaps behind kind 5
  *     ..      8     only with 2 at offset 10: the index of that entry */
+#include "effects.h"
 #include "hold.h"
 #include "state.h"
 
@@ -132,8 +133,7 @@ void fl__store_tell_ready(struct fl__store *store, struct fl__bytes key, uint32_
     struct fl__ready *ready = &store->ready;
     if (type != FL__TYPE_LIST && type != FL__TYPE_SORTED_SET)
         return;
-    if (store->listener.ready != NULL)
-        store->listener.ready(store->listener.owner, store->database, key);
+    fl__effects_ready(store, store->database, key);
     if (ready->is_noted && ready->count < FL__READY_MAX)
         ready->hashes[ready->count++] = hash_of(store, key);
 }
@@ -200,7 +200,7 @@ static void serve_one(struct serving *serving, uint32_t i, struct fl__call *call
     struct fl__store *store = serving->store;
     struct fl__bytes args[ARGS_MAX];
     const int64_t expires_ms = serving->is_own ? find_end(store, call->args[k]) : 0;
-    store->work.read = store->work.written = 0;
+    fl__work_begin(store);
     call->reply = serving->is_own ? hearer->begin(hearer->owner, number) : NULL;
     serving->is_served[i] = true;
     if (fl__acl_allows(store, call->command, call->args, call->arg_count, call->reply)) {

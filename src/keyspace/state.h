@@ -6,6 +6,7 @@
 #include "keyspace.h"
 #include "revision.h"
 #include "tree.h"
+#include "undo.h"
 #include "work.h"
 
 /* ----------------------------------------------------------------------------------------------- keymap.c */
@@ -176,6 +177,8 @@ struct fl__store {
     bool is_applying;          /* An entry runs. */
     uint64_t expired_count, hit_count, miss_count, change_count;
     struct fl__work work;
+    struct fl__undo undo;
+    struct fl__arena effects; /* Queued for the listener: effects.h. */
     struct fl__store_listener listener;
     struct fl__users users;
     char file_password[FL__SHA256_TEXT_SIZE]; /* Not of the state: see fl__store_set_file_password(). */
@@ -188,6 +191,7 @@ struct fl__store {
     const struct fl__sender *asker; /* Of the read that runs; NULL: the entry says it. */
     bool is_scripted;               /* A script that may write is running. */
     bool is_shared_read;            /* A read is running that all nodes run, in a transaction that writes. */
+    bool is_unasked;                /* And this node makes no reply for it. */
     struct fl__ready ready;
     bool broken;
     struct fl__deletions deletions;
@@ -208,6 +212,10 @@ struct fl__database *fl__database_create(struct fl__store *store); /* NULL: no m
 /* Gives the selected database a table, if it has none. False: no memory. */
 FL_MUST_USE bool fl__database_begin(struct fl__store *store);
 void fl__database_forget(struct fl__store *store); /* Leaves all of them, because another state comes. */
+/* Puts a database, or `none`, in the place of a number. */
+void fl__database_put(struct fl__store *store, uint32_t database, struct fl__database *base);
+/* Takes a database that FLUSHDB has removed from the state. */
+void fl__database_discard(struct fl__store *store, struct fl__database *base);
 /* Leaves it to be freed in small pieces; these are so many buckets. */
 void fl__store_leave(struct fl__store *store, struct fl__database *leftover);
 void fl__store_free_leftovers(struct fl__store *store, uint64_t bucket_count);
@@ -229,6 +237,15 @@ static inline uint64_t fl__database_revision(const struct fl__database *base, co
  * picture's. What the value was is kept only if asked for. NULL: no memory. */
 struct fl__item *fl__store_resize(struct fl__store *store, struct fl__item **link, size_t value_size,
                                   bool spare, bool keeps_value);
+
+/* The same before a change of the elements of a large value. False: no memory. */
+FL_MUST_USE bool fl__store_change_elements(struct fl__store *store, struct fl__item **link,
+                                           const struct fl__element_change *change);
+/* Sets or clears the deadline of an item of the selected database, and does nothing else. FL__KEEP_DEADLINE
+ * clears it too. */
+void fl__store_set_deadline(struct fl__store *store, struct fl__item *item, struct fl__deadline deadline);
+
+/* -------------------------------------------------------------------------------------------------- run.c */
 
 /* Runs the calls of the entry that the store's reader has open. FL_ENOMEM: some were not run, or not to their
  * end, and the reply is not whole. */

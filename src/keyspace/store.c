@@ -13,7 +13,8 @@
  *   S3  Once broken (memory ran out within an entry), nothing is applied or answered any more, until another
  *       state is loaded.
  *   S4  While a state is loaded, nothing is applied.
- *   S5  Before an item changes or goes, the walk is asked (walk.c), if there is one. */
+ *   S5  Before an item changes or goes, the undo log is told (undo.h) if it is active, and then the walk is
+ *       asked (walk.c) if there is one. */
 #include "reorder.h"
 #include "state.h"
 
@@ -82,6 +83,8 @@ void fl__store_destroy(struct fl__store *store)
     fl__users_release(&store->users);
     fl__scripts_release(&store->scripts);
     fl__box_destroy(store->box);
+    fl__arena_release(&store->undo.records);
+    fl__arena_release(&store->effects);
     free(store);
 }
 
@@ -120,6 +123,8 @@ static void remove_item(struct fl__store *store, struct fl__item **link)
 {
     if (is_expired(store, *link))
         fl__store_count_expired(store, fl__item_key(*link));
+    if (store->undo.is_active && fl__undo_take_item(store, link))
+        return;
     if (store->walk != NULL && fl__walk_remove(store, link))
         return;
     fl__deadlines_clear(&store->base->deadlines, *link);
@@ -248,6 +253,8 @@ uint64_t fl__store_note(const struct fl__store *store, struct fl__bytes key)
 const struct fl__item *fl__store_look_up(struct fl__store *store, struct fl__bytes key)
 {
     const struct fl__item *item = fl__store_find(store, key);
+    if (store->is_unasked)
+        return item;
     store->hit_count += item != NULL;
     store->miss_count += item == NULL;
     if (item == NULL)
@@ -282,8 +289,7 @@ bool fl__store_is_past(const struct fl__store *store, struct fl__deadline deadli
 
 /* ---------------------------------------------------------------------------- for command bodies: writing */
 
-/* Of one that has nothing to keep, FL__KEEP_DEADLINE makes one without a deadline. */
-static void set_deadline(struct fl__store *store, struct fl__item *item, struct fl__deadline deadline)
+void fl__store_set_deadline(struct fl__store *store, struct fl__item *item, struct fl__deadline deadline)
 {
     if (!fl__deadline_is_set(deadline))
         fl__deadlines_clear(&store->base->deadlines, item);
@@ -291,8 +297,9 @@ static void set_deadline(struct fl__store *store, struct fl__item *item, struct 
         store->broken = true;
 }
 
-struct fl__item *fl__store_resize(struct fl__store *store, struct fl__item **link, size_t value_size,
-                                  bool spare, bool keeps_value)
+/* As fl__store_resize(), for a change that the undo log knows already. */
+static struct fl__item *resize_item(struct fl__store *store, struct fl__item **link, size_t value_size,
+                                    bool spare, bool keeps_value)
 {
     struct fl__item *item = NULL;
     if (store->walk != NULL)
@@ -310,6 +317,31 @@ struct fl__item *fl__store_resize(struct fl__store *store, struct fl__item **lin
     return item;
 }
 
+struct fl__item *fl__store_resize(struct fl__store *store, struct fl__item **link, size_t value_size,
+                                  bool spare, bool keeps_value)
+{
+    if (store->undo.is_active)
+        fl__undo_save_item(store, link, value_size, keeps_value);
+    return resize_item(store, link, value_size, spare, keeps_value);
+}
+
+bool fl__store_change_elements(struct fl__store *store, struct fl__item **link,
+                               const struct fl__element_change *change)
+{
+    if (store->undo.is_active)
+        fl__undo_note_elements(store, link, change);
+    return resize_item(store, link, (*link)->value_size, false, true) != NULL;
+}
+
+/* Gives a string another size, and keeps its bytes. */
+static struct fl__item *resize_string(struct fl__store *store, struct fl__item **link, size_t value_size,
+                                      bool spare)
+{
+    if (store->undo.is_active)
+        fl__undo_note_size(store, link, value_size);
+    return resize_item(store, link, value_size, spare, true);
+}
+
 static struct fl__item *insert_item(struct fl__store *store, struct fl__item **link, uint64_t hash,
                                     struct fl__bytes key, size_t value_size)
 {
@@ -319,6 +351,8 @@ static struct fl__item *insert_item(struct fl__store *store, struct fl__item **l
         return NULL;
     }
     item->revision = fl__store_entry_revision(store);
+    if (store->undo.is_active)
+        fl__undo_note_created(store, item);
     free_leftovers(store, INSERT_BUCKETS);
     return item;
 }
@@ -360,7 +394,7 @@ static struct fl__item *make_item(struct fl__store *store, struct fl__bytes key,
     item->form = FL__FORM_PLAIN;
     store->change_count++;
     if (!is_kept)
-        set_deadline(store, item, deadline);
+        fl__store_set_deadline(store, item, deadline);
     if (!found || was_expired)
         fl__store_notify(store, FL__EVENT_NEW, "new", key);
     return item;
@@ -407,6 +441,8 @@ void fl__store_rename(struct fl__store *store, struct fl__bytes from, struct fl_
     struct fl__item **link = fl__map_find(&store->base->map, fl__store_hash_key(store, from), from, &found);
     fl_assert(found);
     struct fl__deadline deadline = fl__store_deadline(store, *link);
+    if (store->undo.is_active)
+        fl__undo_note_move(store, *link, store->database, to);
     if (store->walk != NULL)
         (void)fl__walk_replace(store, link, (*link)->value_size, false, true);
     struct fl__item *item = fl__map_rename(&store->base->map, link, fl__store_hash_key(store, to), to);
@@ -417,7 +453,7 @@ void fl__store_rename(struct fl__store *store, struct fl__bytes from, struct fl_
     item->revision = fl__store_entry_revision(store);
     store->change_count++;
     fl__deadlines_moved(&store->base->deadlines, item);
-    set_deadline(store, item, deadline); /* Its place among equal deadlines is another one. */
+    fl__store_set_deadline(store, item, deadline); /* Its place among equal deadlines is another one. */
     fl__store_notify(store, FL__EVENT_NEW, "new", to);
     fl__store_tell_ready(store, to, item->type);
 }
@@ -436,6 +472,8 @@ void fl__store_move(struct fl__store *store, struct fl__bytes key, uint32_t data
     store->broken = store->broken || !has_memory;
     if (store->broken)
         return;
+    if (store->undo.is_active)
+        fl__undo_note_move(store, *link, database, key);
     if (store->walk != NULL)
         (void)fl__walk_replace(store, link, (*link)->value_size, false, true);
     fl__deadlines_clear(&store->base->deadlines, *link);
@@ -444,7 +482,7 @@ void fl__store_move(struct fl__store *store, struct fl__bytes key, uint32_t data
     fl__map_give(&store->base->map, item);
     item->revision = fl__store_entry_revision(store);
     store->change_count++;
-    set_deadline(store, item, deadline);
+    fl__store_set_deadline(store, item, deadline);
     fl__store_notify(store, FL__EVENT_NEW, "new", key);
     fl__store_tell_ready(store, key, item->type);
     (void)fl__store_select(store, from);
@@ -459,13 +497,13 @@ void fl__store_append(struct fl__store *store, struct fl__bytes key, struct fl__
         return;
     }
     size_t size = (*link)->value_size;
-    struct fl__item *item = fl__store_resize(store, link, size + tail.size, true, true);
+    struct fl__item *item = resize_string(store, link, size + tail.size, true);
     store->change_count++;
     if (item != NULL)
         copy_to(item->data + item->key_size + size, tail);
 }
 
-char *fl__store_edit(struct fl__call *call, struct fl__bytes key, size_t value_size)
+static char *edit(struct fl__call *call, struct fl__bytes key, size_t value_size, bool is_partial)
 {
     struct fl__store *store = call->store;
     const struct fl__item *before = fl__store_find(store, key);
@@ -484,7 +522,8 @@ char *fl__store_edit(struct fl__call *call, struct fl__bytes key, size_t value_s
     struct fl__item **link = fl__map_find(&store->base->map, fl__store_hash_key(store, key), key, &found);
     /* What has grown before may grow again. */
     bool spare = size_before > 0 && value_size > size_before;
-    struct fl__item *item = fl__store_resize(store, link, value_size, spare, true);
+    struct fl__item *item = is_partial ? resize_string(store, link, value_size, spare)
+                                       : fl__store_resize(store, link, value_size, spare, true);
     if (item == NULL)
         return NULL;
     char *value = item->data + item->key_size;
@@ -493,16 +532,38 @@ char *fl__store_edit(struct fl__call *call, struct fl__bytes key, size_t value_s
     return value;
 }
 
+char *fl__store_edit(struct fl__call *call, struct fl__bytes key, size_t value_size)
+{
+    return edit(call, key, value_size, false);
+}
+
+char *fl__store_edit_parts(struct fl__call *call, struct fl__bytes key, size_t value_size)
+{
+    return edit(call, key, value_size, true);
+}
+
+void fl__store_will_write(struct fl__store *store, struct fl__bytes key, size_t offset, size_t size)
+{
+    bool found;
+    if (!store->undo.is_active)
+        return;
+    struct fl__item **link = fl__map_find(&store->base->map, fl__store_hash_key(store, key), key, &found);
+    fl_assert(found && offset + size <= (*link)->value_size);
+    fl__undo_note_bytes(store, *link, offset, size);
+}
+
 void fl__store_expire(struct fl__store *store, struct fl__bytes key, struct fl__deadline deadline)
 {
     bool found;
     struct fl__item **link = fl__map_find(&store->base->map, fl__store_hash_key(store, key), key, &found);
     fl_assert(found);
+    if (store->undo.is_active)
+        fl__undo_note_deadline(store, *link);
     if (store->walk != NULL)
         (void)fl__walk_replace(store, link, (*link)->value_size, false, true);
     (*link)->revision = fl__store_entry_revision(store);
     store->change_count++;
-    set_deadline(store, *link, deadline);
+    fl__store_set_deadline(store, *link, deadline);
 }
 
 bool fl__store_remove_emptied(struct fl__store *store, struct fl__bytes key)
@@ -518,141 +579,7 @@ bool fl__store_remove(struct fl__store *store, struct fl__bytes key)
     return fl__store_remove_emptied(store, key);
 }
 
-/* ---------------------------------------------------------------------------------------------- listening */
-
-void fl__store_listen(struct fl__store *store, const struct fl__store_listener *listener)
-{
-    store->listener = *listener;
-}
-
-void fl__store_notify(struct fl__store *store, enum fl__key_event event, const char *name,
-                      struct fl__bytes key)
-{
-    if (store->listener.event != NULL && !store->broken)
-        store->listener.event(store->listener.owner, store->database, event, name, key);
-}
-
-uint64_t fl__store_publish(struct fl__store *store, bool sharded, struct fl__bytes channel,
-                           struct fl__bytes message)
-{
-    if (store->listener.message == NULL)
-        return 0;
-    uint64_t heard = store->listener.message(store->listener.owner, sharded, channel, message);
-    return store->is_once || store->is_scripted ? 0 : heard; /* Another node has other listeners. */
-}
-
 /* ----------------------------------------------------------------------------------------------- applying */
-
-/* What stands in an entry that came before its command: older versions know none of that name, and have to go
- * on to the same state, in which ONCE keeps replies. */
-static bool is_before_its_time(const struct fl__store *store, const struct fl__context *context,
-                               struct fl__reply *reply)
-{
-    const struct fl__payload_reader *reader = &store->reader;
-    if (context->level >= FL__TYPES_LEVEL)
-        return false;
-    const struct fl__command *command = fl__command_look_up(store->table, reader->args, reader->arg_count);
-    if (command == NULL || command->level <= context->level)
-        return false;
-    fl__command_complain_unknown(reader->args, reader->arg_count, reply);
-    return true;
-}
-
-/* For the calls behind it, and for the client. */
-static void select_base(struct fl__call *call, const struct fl__context *context)
-{
-    fl__database_select(call);
-    if (call->reply != NULL && context->selected != NULL)
-        context->selected(context->owner, call->store->database);
-}
-
-/* The one that the store's reader has just read. */
-static void run_call(struct fl__store *store, const struct fl__context *context, struct fl__reply *reply)
-{
-    const struct fl__payload_reader *reader = &store->reader;
-    if (is_before_its_time(store, context, reply))
-        return;
-    const struct fl__command *command =
-        fl__command_find(store->table, reader->args, reader->arg_count, reply);
-    size_t before = reply != NULL ? reply->size : 0;
-    if (command == NULL)
-        return;
-    struct fl__call call = {
-        store, command, reader->args, reader->arg_count, reply, context->seed + reader->left};
-    const bool is_wanted = command->class != FL__CLASS_READ || reply != NULL;
-    if (is_wanted && !fl__acl_allows(store, command, reader->args, reader->arg_count, reply))
-        ; /* It was told so. */
-    else if (command->store == fl__database_select)
-        select_base(&call, context);
-    else if (command->class == FL__CLASS_WRITE || (command->class == FL__CLASS_READ && reply != NULL))
-        command->store(&call);
-    else if (fl__cluster_settings_are_set_by(&call))
-        fl__cluster_settings_set(&call);
-    else if (command->class != FL__CLASS_READ)
-        fl__reply_error_format(reply, "ERR '%s' is about a node and cannot be applied", command->name);
-    if (reader->kind != FL__PAYLOAD_COMMAND && reply != NULL && context->answered != NULL &&
-        reply->size > before)
-        context->answered(context->owner, command,
-                          (struct fl__bytes){reply->data + before, reply->size - before});
-}
-
-/* Whether every key that a client watched is as it was then. */
-static bool conditions_hold(struct fl__store *store)
-{
-    const uint32_t before = store->database;
-    struct fl__bytes key;
-    uint64_t note;
-    bool hold = true;
-    while (hold && store->reader.conditions_left > 0) {
-        fl__payload_next_condition(&store->reader, &key, &note);
-        hold = note >> FL__CONDITION_BASE_AT < FL__DATABASE_COUNT;
-        if (hold) {
-            (void)fl__store_select(store, (uint32_t)(note >> FL__CONDITION_BASE_AT));
-            hold = fl__store_note(store, key) == note;
-        }
-    }
-    turn_to(store, before);
-    return hold;
-}
-
-static int run_calls(struct fl__store *store, const struct fl__context *context, struct fl__reply *reply)
-{
-    struct fl__payload_reader *reader = &store->reader;
-    uint32_t hole_count = 0;
-    int error = FL_OK;
-    if (!conditions_hold(store)) {
-        fl__reply_null_array(reply);
-        return FL_OK;
-    }
-    if (reader->kind != FL__PAYLOAD_COMMAND)
-        fl__reply_array(reply, reader->left);
-    while (reader->left > 0 && !store->broken && error == FL_OK) {
-        error = fl__payload_next(reader);
-        if (error != FL_OK)
-            break;
-        if (reader->arg_count > 0)
-            run_call(store, context, reply);
-        else if (context->hole != NULL && reply != NULL)
-            context->hole(context->owner, hole_count++, reply);
-        else
-            fl__reply_error(reply, "ERR the node that was asked has to answer this command");
-    }
-    if (store->broken)
-        error = FL_ENOMEM;
-    if (error != FL_OK && reply != NULL)
-        reply->failed = true;
-    return error;
-}
-
-int fl__store_run(struct fl__store *store, const struct fl__context *context, struct fl__reply *reply)
-{
-    const uint32_t before = store->database;
-    turn_to(store, store->reader.sender.database);
-    fl__work_begin(store);
-    const int error = run_calls(store, context, reply);
-    turn_to(store, before);
-    return error;
-}
 
 int fl__store_apply(struct fl__store *store, const struct fl__context *context, struct fl__bytes data,
                     struct fl__reply *reply)
