@@ -105,6 +105,9 @@ struct fl_node {
     int (*inspect)(fl_index, uint64_t, uint64_t, bool (*)(void *, const struct fl_snapshot_view *),
                    void (*)(void *, int), void *); /* fl_node_inspect(); NULL: there is no snapshot. */
     bool in_callback;
+    bool is_held; /* fl_node_hold(): with automatic, nothing is applied and no read is confirmed meanwhile. */
+    uint32_t hold_count;
+    struct fl_snapshots snapshots;
 };
 
 enum world_ask { ASK_PROPOSE, ASK_READ, ASK_WAIT };
@@ -438,6 +441,7 @@ static inline struct fl_request *node_find(struct fl_node *node, enum world_ask 
 static inline void node_apply_data(struct fl_node *node, const void *data, size_t size,
                                    struct fl_request *request)
 {
+    assert_false(node->is_held);
     node->log = realloc(node->log, (node->log_count + 1) * sizeof *node->log);
     struct world_entry *entry = &node->log[node->log_count++];
     *entry = (struct world_entry){.term = node->status.term, .data = malloc(size + 1), .size = size};
@@ -489,9 +493,10 @@ static inline void node_answer(struct fl_node *node, enum world_ask what, int ou
 static inline void node_flush(void *context)
 {
     struct fl_node *node = context;
-    while (node->automatic && !node->holds_proposals && node_find(node, ASK_PROPOSE) != NULL)
+    while (node->automatic && !node->is_held && !node->holds_proposals &&
+           node_find(node, ASK_PROPOSE) != NULL)
         node_apply(node);
-    while (node->automatic && !node->holds_reads && node_find(node, ASK_READ) != NULL)
+    while (node->automatic && !node->is_held && !node->holds_reads && node_find(node, ASK_READ) != NULL)
         node_answer(node, ASK_READ, FL_OK);
     struct fl_request *wait = node_find(node, ASK_WAIT);
     if (wait != NULL && node->automatic && !node->holds_waits &&
@@ -605,8 +610,22 @@ int fl_node_campaign(struct fl_node *node)
 
 int fl_node_snapshots(struct fl_node *node, const struct fl_snapshots *snapshots)
 {
-    (void)node, (void)snapshots;
+    node->snapshots = *snapshots;
     return FL_OK;
+}
+
+void fl_node_hold(struct fl_node *node, const char *why)
+{
+    (void)why;
+    node->is_held = true;
+    node->hold_count++;
+}
+
+struct fl_request *fl_node_go_on(struct fl_node *node, bool is_applied)
+{
+    (void)is_applied;
+    node->is_held = false;
+    return NULL;
 }
 
 #include "node_wishes.h"
