@@ -117,6 +117,9 @@ static void test_a_step_ends_early_where_there_is_too_much_to_look_at(void **sta
 static void test_a_pattern_that_takes_too_long_is_refused(void **state)
 {
     struct log log;
+    const char *refusal =
+        "-ERR matching this pattern takes too long: the limit is 67108864 steps for one name; "
+        "use a shorter pattern [FL3006]\r\n";
     size_t size = 60000;
     char *key = malloc(size), *pattern = malloc(size);
     (void)state;
@@ -130,10 +133,10 @@ static void test_a_pattern_that_takes_too_long_is_refused(void **state)
     struct fl__bytes scan[] = {{"scan", 4}, {"0", 1}, {"match", 5}, {pattern, size / 2 + 1}};
     log.reply.size = 0;
     fl__store_read(log.store, fl__command_find(&fl__commands, keys, 2, NULL), keys, 2, 0, &log.reply);
-    assert_memory_equal(log.reply.data, "-ERR KEYS would stop this node", 30);
+    check_reply(&log, refusal);
     log.reply.size = 0;
     fl__store_read(log.store, fl__command_find(&fl__commands, scan, 4, NULL), scan, 4, 0, &log.reply);
-    check_reply(&log, "-ERR matching this pattern takes too long\r\n");
+    check_reply(&log, refusal);
     log_end(&log);
     free(key);
     free(pattern);

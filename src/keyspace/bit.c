@@ -1,11 +1,12 @@
 /* bit.c - command bodies: strings as bits. Bit 0 is the highest one of the first byte. Replies and complaints
  * are Redis 7.0's, word for word. */
-#include "keyspace.h"
+#include "cost.h"
 
 #include <string.h>
 
 #define BITS_MAX ((uint64_t)FL__VALUE_SIZE_MAX * 8)
 #define ALL_ONES UINT64_MAX
+#define PIECE_SIZE (256u << 10) /* Bytes between two reports of progress. */
 
 static uint64_t word_at(const char *data)
 {
@@ -27,7 +28,8 @@ bool fl__bit_read_offset(const struct fl__call *call, uint32_t k, uint32_t width
     if (is_valid && in_fields)
         is_valid = !__builtin_mul_overflow(number, (int64_t)width, &number);
     if (!is_valid || (uint64_t)number >= BITS_MAX) {
-        fl__reply_error(call->reply, "ERR bit offset is not an integer or out of range");
+        fl__work_refuse_string(call, is_valid ? (uint64_t)number / 8 + 1 : UINT64_MAX,
+                               "ERR bit offset is not an integer or out of range");
         return false;
     }
     *offset = (uint64_t)number;
@@ -71,9 +73,10 @@ void fl__bit_setbit(struct fl__call *call)
     size_t at = offset / 8;
     bool was_set = is_set(value, offset);
     if (at >= value.size || was_set != (bit == 1)) {
-        char *bytes = fl__store_edit(call, call->args[1], at < value.size ? value.size : at + 1);
+        char *bytes = fl__store_edit_parts(call, call->args[1], at < value.size ? value.size : at + 1);
         if (bytes == NULL)
             return;
+        fl__store_will_write(call->store, call->args[1], at, 1);
         if (was_set != (bit == 1))
             bytes[at] = (char)(bytes[at] ^ 0x80 >> offset % 8);
         fl__store_notify(call->store, FL__EVENT_STRING, "setbit", call->args[1]);
@@ -169,13 +172,25 @@ static int64_t count_ones(const char *data, size_t size)
     return (int64_t)(count + sum_of_bytes(count_in_bytes(rest)));
 }
 
-static int64_t count_ones_within(struct fl__bytes value, const struct span *span)
+/* Charges for going through a span. False: refused. */
+static bool charge_span(const struct fl__call *call, const struct span *span)
+{
+    const uint64_t size = (uint64_t)(span->last - span->first) / 8;
+    return fl__work_charge_legacy(call, size) && fl__work_charge(call, fl__cost_copy(size));
+}
+
+static int64_t count_ones_within(struct fl__store *store, struct fl__bytes value, const struct span *span)
 {
     size_t first = (size_t)span->first / 8, last = (size_t)span->last / 8;
     char ends[] = {(char)byte_within(value, span, span->first / 8, 0),
                    first == last ? 0 : (char)byte_within(value, span, span->last / 8, 0)};
     int64_t count = count_ones(ends, sizeof ends);
-    return last > first + 1 ? count + count_ones(value.data + first + 1, last - first - 1) : count;
+    for (size_t at = first + 1; at < last; at += PIECE_SIZE) {
+        const size_t size = last - at < PIECE_SIZE ? last - at : PIECE_SIZE;
+        count += count_ones(value.data + at, size);
+        fl__work_progress(store, fl__cost_copy(size));
+    }
+    return count;
 }
 
 /* BITCOUNT key [start end [BYTE | BIT]] */
@@ -201,31 +216,35 @@ void fl__bit_bitcount(struct fl__call *call)
         return;
     if (is_backwards || !fit_span(&span, value.size))
         fl__reply_integer(call->reply, 0);
-    else if (fl__store_spend(call, (uint64_t)(span.last - span.first) / 8))
-        fl__reply_integer(call->reply, count_ones_within(value, &span));
+    else if (charge_span(call, &span))
+        fl__reply_integer(call->reply, count_ones_within(call->store, value, &span));
 }
 
 /* The first byte of the span in which a bit is not as in `dull`, which has only bits that are not looked for.
  * Behind the last one: there is none. */
-static int64_t find_byte(struct fl__bytes value, const struct span *span, unsigned char dull)
+static int64_t find_byte(struct fl__store *store, struct fl__bytes value, const struct span *span,
+                         unsigned char dull)
 {
     int64_t at = span->first / 8, last = span->last / 8;
     if (byte_within(value, span, at, dull) != dull)
         return at;
     at++;
     uint64_t dull_word = dull == 0 ? 0 : ALL_ONES;
-    while (at + (int64_t)sizeof dull_word <= last && word_at(value.data + at) == dull_word)
+    while (at + (int64_t)sizeof dull_word <= last && word_at(value.data + at) == dull_word) {
         at += (int64_t)sizeof dull_word;
+        if ((uint64_t)at % PIECE_SIZE < sizeof dull_word)
+            fl__work_progress(store, fl__cost_copy(PIECE_SIZE));
+    }
     while (at <= last && byte_within(value, span, at, dull) == dull)
         at++;
     return at;
 }
 
 /* The first bit of that value in the span, or -1. */
-static int64_t find_bit(struct fl__bytes value, const struct span *span, bool bit)
+static int64_t find_bit(struct fl__store *store, struct fl__bytes value, const struct span *span, bool bit)
 {
     unsigned char dull = bit ? 0 : 0xff;
-    int64_t at = find_byte(value, span, dull);
+    int64_t at = find_byte(store, value, span, dull);
     if (at > span->last / 8)
         return -1;
     unsigned differing = byte_within(value, span, at, dull) ^ dull;
@@ -240,9 +259,9 @@ static void reply_position(struct fl__call *call, struct fl__bytes value, struct
         fl__reply_integer(call->reply, -1);
         return;
     }
-    if (!fl__store_spend(call, (uint64_t)(span->last - span->first) / 8))
+    if (!charge_span(call, span))
         return;
-    int64_t position = find_bit(value, span, bit);
+    int64_t position = find_bit(call->store, value, span, bit);
     fl__reply_integer(call->reply, position < 0 && !bit && goes_on ? (int64_t)value.size * 8 : position);
 }
 
@@ -314,6 +333,7 @@ static bool are_strings(const struct fl__call *call)
 {
     const struct fl__item *item;
     for (uint32_t k = 3; k < call->arg_count; k++) {
+        fl__work_progress(call->store, FL__COST_KEY);
         if (!fl__call_find(call, k, FL__TYPE_STRING, &item))
             return false;
     }
@@ -325,7 +345,8 @@ static bool is_target(const struct fl__call *call, uint32_t k)
     return fl__bytes_equal(call->args[k], call->args[2]);
 }
 
-static struct sources look_at_sources(const struct fl__call *call)
+/* Only a call that runs may pause, not a forecast. */
+static struct sources look_at_sources(const struct fl__call *call, bool may_pause)
 {
     struct sources sources = {.size_min = SIZE_MAX};
     for (uint32_t k = 3; k < call->arg_count; k++) {
@@ -334,6 +355,8 @@ static struct sources look_at_sources(const struct fl__call *call)
         sources.size_min = size < sources.size_min ? size : sources.size_min;
         sources.size_total += size;
         sources.target_count += is_target(call, k);
+        if (may_pause)
+            fl__work_progress(call->store, FL__COST_KEY);
     }
     return sources;
 }
@@ -365,8 +388,13 @@ static void combine(enum operation operation, char *target, const char *source, 
 
 static void invert(char *bytes, size_t size)
 {
-    for (size_t k = 0; k < size; k++)
-        bytes[k] = (char)~bytes[k];
+    size_t at = 0;
+    for (; at + sizeof(uint64_t) <= size; at += sizeof(uint64_t)) {
+        uint64_t word = ~word_at(bytes + at);
+        memcpy(bytes + at, &word, sizeof word);
+    }
+    for (; at < size; at++)
+        bytes[at] = (char)~bytes[at];
 }
 
 /* The order of the sources does not matter, so the target may begin with what it has, if it is one of them,
@@ -385,14 +413,19 @@ static void combine_sources(struct fl__call *call, enum operation operation, con
         memset(target + sources->size_min, 0, sources->size_max - sources->size_min);
     for (uint32_t k = 3; k < call->arg_count; k++) {
         struct fl__bytes value = source_value(call, k);
-        if (!is_target(call, k))
-            combine(operation, target, value.data, operation == AND ? sources->size_min : value.size);
+        const size_t size = is_target(call, k) ? 0 : operation == AND ? sources->size_min : value.size;
+        fl__work_progress(call->store, FL__COST_KEY);
+        for (size_t at = 0; at < size; at += PIECE_SIZE) {
+            const size_t piece = size - at < PIECE_SIZE ? size - at : PIECE_SIZE;
+            combine(operation, target + at, value.data + at, piece);
+            fl__work_progress(call->store, fl__cost_copy(piece));
+        }
     }
 }
 
 uint64_t fl__bit_stretch_bitop(const struct fl__call *call)
 {
-    return fl__call_growth(call, 2, look_at_sources(call).size_max);
+    return fl__call_growth(call, 2, look_at_sources(call, false).size_max);
 }
 
 void fl__bit_bitop(struct fl__call *call)
@@ -401,8 +434,10 @@ void fl__bit_bitop(struct fl__call *call)
     struct fl__bytes target = call->args[2];
     if (!read_operation(call, &operation) || !are_strings(call))
         return;
-    struct sources sources = look_at_sources(call);
-    if (!fl__store_spend(call, sources.size_total))
+    struct sources sources = look_at_sources(call, true);
+    if (!fl__work_charge_legacy(call, sources.size_total) ||
+        !fl__work_charge(call, (uint64_t)call->arg_count * FL__COST_KEY +
+                                   fl__cost_copy(sources.size_total + sources.size_max)))
         return;
     if (sources.size_max > 0) {
         char *bytes = fl__store_edit(call, target, sources.size_max);

@@ -3,7 +3,9 @@
  * BITFIELD's arguments are a list of operations. It is read again and again, without being kept: first to see
  * that all of it is right, then whether it changes anything, then to carry it out. Replies and complaints are
  * Redis 7.0's, word for word. */
-#include "keyspace.h"
+#include "cost.h"
+
+#define OPERATION_COST 300 /* It is read three times. */
 
 enum operation { GET, SET, INCRBY };
 enum overflow { WRAP, SATURATE, FAIL };
@@ -197,7 +199,8 @@ static bool check_list(const struct fl__call *call, struct summary *summary)
         return false;
     }
     if (summary->size_written > FL__VALUE_SIZE_MAX) {
-        fl__reply_error(call->reply, "ERR bit offset is not an integer or out of range");
+        fl__work_refuse_string(call, summary->size_written,
+                               "ERR bit offset is not an integer or out of range");
         return false;
     }
     return true;
@@ -228,8 +231,11 @@ static bool run_operation(struct fl__call *call, const struct list *list, const 
         fl__reply_null(call->reply);
         return false;
     }
-    if (number != old)
+    if (number != old) {
+        const size_t first = list->field.offset / 8, last = (list->field.offset + list->field.width - 1) / 8;
+        fl__store_will_write(call->store, call->args[1], first, last - first + 1);
         set_field(target->bytes, &list->field, number);
+    }
     fl__reply_integer(call->reply, list->operation == SET ? old : number);
     return number != old || target->has_grown;
 }
@@ -239,6 +245,7 @@ static void take_next(const struct fl__call *call, struct list *list)
 {
     bool is_right = skip_overflows(call, list) && read_next(call, list);
     fl_assert(is_right);
+    fl__work_progress(call->store, OPERATION_COST);
 }
 
 /* True: it has changed something. */
@@ -273,7 +280,7 @@ static void write_fields(struct fl__call *call, const struct summary *summary, s
     struct target target = {.value = value, .has_grown = summary->size_written > value.size};
     if (target.has_grown || would_change(call, summary, value)) {
         size_t size = target.has_grown ? summary->size_written : value.size;
-        target.bytes = fl__store_edit(call, call->args[1], size);
+        target.bytes = fl__store_edit_parts(call, call->args[1], size);
         if (target.bytes == NULL)
             return;
         target.value = (struct fl__bytes){target.bytes, size};
@@ -286,6 +293,7 @@ void fl__bit_bitfield(struct fl__call *call)
 {
     struct summary summary;
     const struct fl__item *item;
-    if (check_list(call, &summary) && fl__call_find(call, 1, FL__TYPE_STRING, &item))
+    if (check_list(call, &summary) && fl__call_find(call, 1, FL__TYPE_STRING, &item) &&
+        fl__work_charge(call, summary.count * OPERATION_COST))
         write_fields(call, &summary, item == NULL ? (struct fl__bytes){0} : fl__item_value(item));
 }

@@ -2,7 +2,7 @@
  * for word.
  *
  * What is made for a key stands alone until it is whole, because that key may be one of the sources. */
-#include "bag.h"
+#include "element_reply.h"
 
 #include <stdlib.h>
 
@@ -14,12 +14,14 @@ struct sources {
     uint32_t count;
     uint64_t member_count;
     bool has_empty; /* One of them is, or is not there. */
+    struct fl__meter meter;
 };
 
 /* Those from args[first] on. False: complained; nothing to release. */
 static bool open_sources(struct fl__call *call, uint32_t first, uint32_t count, struct sources *sources)
 {
-    *sources = (struct sources){.list = calloc(count, sizeof *sources->list), .count = count};
+    *sources = (struct sources){
+        .list = calloc(count, sizeof *sources->list), .count = count, .meter = fl__meter_begin(call)};
     if (sources->list == NULL) {
         fl__call_fail(call);
         return false;
@@ -32,6 +34,7 @@ static bool open_sources(struct fl__call *call, uint32_t first, uint32_t count, 
         const uint64_t size = fl__bag_count(&sources->list[k]);
         if (size == 0 && call->command->class == FL__CLASS_WRITE)
             fl__store_notify(call->store, FL__EVENT_MISS, "keymiss", call->args[first + k]);
+        fl__progress_of_arg(call, FL__COST_KEY, first + k);
         sources->has_empty |= size == 0;
         sources->member_count += size;
     }
@@ -40,7 +43,7 @@ static bool open_sources(struct fl__call *call, uint32_t first, uint32_t count, 
 
 /* ---------------------------------------------------------------------------------------------- combining */
 
-#define MAKE_LOOKS 4 /* A member that is put into a set takes as long as so many that are looked for. */
+#define MAKE_LOOKS 4 /* Legacy entries count so many looks for each member of a union. */
 
 /* Hears of each member that the result has; false: it has heard enough. */
 typedef bool hear_fn(void *context, const struct fl__element *member);
@@ -51,11 +54,14 @@ static bool is_in(const struct fl__bag *set, struct fl__bytes name)
     return fl__bag_find(set, name, &value);
 }
 
-/* Whether the others have a member, all of them or any. */
-static bool others_have(const struct sources *sources, uint32_t except, struct fl__bytes name, bool all)
+/* Whether the others have a member, all of them or any. It means nothing after a refusal. */
+static bool others_have(struct sources *sources, uint32_t except, struct fl__bytes name, bool all)
 {
     for (uint32_t k = 0; k < sources->count; k++) {
-        if (k != except && is_in(&sources->list[k], name) != all)
+        if (k == except)
+            continue;
+        const uint64_t cost = fl__cost_find(fl__bag_extent(&sources->list[k])) + fl__cost_read(name.size);
+        if (!fl__meter_add(&sources->meter, cost) || is_in(&sources->list[k], name) != all)
             return !all;
     }
     return all;
@@ -72,22 +78,21 @@ static uint32_t find_smallest(const struct sources *sources)
 }
 
 /* Goes through one set, and looks whether the others have the same. */
-static void sift(const struct sources *sources, uint32_t base, bool wants_common, hear_fn *hear,
-                 void *context)
+static void sift(struct sources *sources, uint32_t base, bool wants_common, hear_fn *hear, void *context)
 {
     struct fl__bag_spot spot;
     bool found = fl__bag_at(&sources->list[base], 0, &spot);
-    for (; found; found = fl__bag_next(&spot)) {
+    for (; found && fl__meter_add(&sources->meter, FL__COST_NEXT); found = fl__bag_next(&spot)) {
         if (others_have(sources, base, spot.element.key, wants_common) == wants_common &&
             !hear(context, &spot.element))
             return;
     }
 }
 
-/* Of a union, each member is heard once for each set that has it. False: complained, because it takes too
- * long. */
-static bool combine(struct fl__call *call, const struct sources *sources, enum operation operation,
-                    hear_fn *hear, void *context)
+/* Of a union, each member is heard once for each set that has it. False: complained, because it exceeds a
+ * limit. */
+static bool combine(struct fl__call *call, struct sources *sources, enum operation operation, hear_fn *hear,
+                    void *context)
 {
     const uint32_t base = operation == INTERSECTION ? find_smallest(sources) : 0;
     uint64_t looks = operation == UNION ? sources->member_count * MAKE_LOOKS
@@ -95,17 +100,17 @@ static bool combine(struct fl__call *call, const struct sources *sources, enum o
     struct fl__bag_spot spot;
     if (operation == INTERSECTION && sources->has_empty)
         looks = 0;
-    if (!fl__store_spend(call, looks * FL__LOOK_WORK))
+    if (!fl__work_charge_legacy(call, looks * FL__LOOK_WORK))
         return false;
     if (looks > 0 && operation != UNION)
         sift(sources, base, operation == INTERSECTION, hear, context);
     for (uint32_t k = 0; k < sources->count && operation == UNION; k++) {
         for (bool found = fl__bag_at(&sources->list[k], 0, &spot); found; found = fl__bag_next(&spot)) {
             if (!hear(context, &spot.element))
-                return true;
+                return fl__meter_flush(&sources->meter);
         }
     }
-    return true;
+    return fl__meter_flush(&sources->meter);
 }
 
 /* ------------------------------------------------------------------------------------------------ results */
@@ -113,41 +118,59 @@ static bool combine(struct fl__call *call, const struct sources *sources, enum o
 /* A set that is being made. */
 struct made {
     struct fl__bag set;
-    bool failed; /* For want of memory. */
+    struct fl__meter *meter;
+    uint64_t memory; /* Reserved for it. */
+    bool failed;     /* For want of memory. */
 };
 
 static bool put_into(void *context, const struct fl__element *member)
 {
     struct made *made = context;
-    made->failed = fl__bag_put(&made->set, member) < 0;
+    const uint64_t memory = fl__element_memory(FL__TYPE_SET, member);
+    if (!fl__meter_add(made->meter, fl__cost_build(fl__bag_extent(&made->set), member)) ||
+        !fl__meter_reserve(made->meter, memory))
+        return false;
+    const int result = fl__bag_put(&made->set, member);
+    if (result > 0)
+        made->memory += memory;
+    else
+        fl__work_unreserve(made->meter->call, memory);
+    made->failed = result < 0;
     return !made->failed;
 }
 
-/* False: complained, and there is nothing to release. */
-static bool make(struct fl__call *call, const struct sources *sources, enum operation operation,
-                 struct made *made)
+static void discard(const struct fl__call *call, struct made *made)
 {
-    *made = (struct made){.set = fl__bag_create(call->store, FL__TYPE_SET)};
+    fl__bag_release(&made->set);
+    fl__work_free_result(call, made->memory);
+}
+
+/* False: complained, and there is nothing to release. */
+static bool make(struct fl__call *call, struct sources *sources, enum operation operation, struct made *made)
+{
+    *made = (struct made){.set = fl__bag_create(call->store, FL__TYPE_SET), .meter = &sources->meter};
     bool is_made = combine(call, sources, operation, put_into, made);
     if (is_made && made->failed)
         fl__call_fail(call);
     if (is_made && !made->failed)
         return true;
-    fl__bag_release(&made->set);
+    discard(call, made);
     return false;
 }
 
 struct told {
-    struct fl__reply *reply;
+    struct fl__meter *meter;
     uint64_t count;
 };
 
 static bool tell(void *context, const struct fl__element *member)
 {
     struct told *told = context;
-    fl__reply_bulk(told->reply, member->key);
+    if (!fl__meter_add(told->meter, fl__cost_bulk(member->key)))
+        return false;
+    fl__reply_bulk(told->meter->call->reply, member->key);
     told->count++;
-    return told->reply != NULL && !told->reply->failed;
+    return !fl__work_may_stop(told->meter->call);
 }
 
 /* An intersection is told as it is found; the others are made first, as in Redis, which decides on their
@@ -156,7 +179,7 @@ static void answer(struct fl__call *call, enum operation operation)
 {
     struct sources sources;
     struct made made;
-    struct told told = {.reply = call->reply};
+    struct told told = {.meter = &sources.meter};
     const size_t before = call->reply != NULL ? call->reply->size : 0;
     if (!open_sources(call, 1, call->arg_count - 1, &sources))
         return;
@@ -164,8 +187,8 @@ static void answer(struct fl__call *call, enum operation operation)
         if (combine(call, &sources, operation, tell, &told))
             fl__reply_set_from(call->reply, before, told.count);
     } else if (make(call, &sources, operation, &made)) {
-        fl__bag_reply(call->reply, &made.set);
-        fl__bag_release(&made.set);
+        (void)fl__reply_members(&sources.meter, &made.set);
+        discard(call, &made);
     }
     free(sources.list);
 }
@@ -198,8 +221,8 @@ static void store(struct fl__call *call, enum operation operation, const char *e
     if (!is_made)
         return;
     const uint64_t count = fl__bag_count(&made.set);
-    if (!fl__store_spend(call, count * FL__ELEMENT_WORK)) {
-        fl__bag_release(&made.set);
+    if (!fl__work_charge_legacy(call, count * FL__ELEMENT_WORK)) {
+        discard(call, &made);
         return;
     }
     if (count > 0) {

@@ -20,6 +20,7 @@
  *
  * What a client brings to RESTORE is checked to its last byte before anything is changed, on each node alike.
  * DUMP writes numbers as such, and never compresses. */
+#include "cost.h"
 #include "serial.h"
 
 #include <string.h>
@@ -32,7 +33,9 @@
 #define CHECKSUM_SIZE 8
 #define FOOTER_SIZE FL__DUMP_FOOTER_SIZE
 #define TYPE_STRING 0
-#define HEAD_SIZE_MAX 10 /* Type and length. */
+#define HEAD_SIZE_MAX 10               /* Type and length. */
+#define PIECE_SIZE (256u << 10)        /* Bytes between two reports of progress. */
+#define FORECAST_SIZE_MAX (256u << 10) /* A larger serialized value is not read in advance. */
 
 /* ------------------------------------------------------------------------------------------------ reading */
 
@@ -168,7 +171,19 @@ bool fl__dump_take_string(struct fl__bytes *from, struct fl__dump *dump)
     return take(from, length, &dump->bytes);
 }
 
-const char *fl__dump_check(struct fl__bytes serialized, struct fl__bytes *body)
+/* As fl__crc64(); reports its progress, unless the store is NULL. */
+static uint64_t checksum_of(struct fl__store *store, uint64_t crc, struct fl__bytes bytes)
+{
+    struct fl__bytes piece;
+    while (store != NULL && take(&bytes, PIECE_SIZE, &piece)) {
+        crc = fl__crc64(crc, piece);
+        fl__work_progress(store, (uint64_t)PIECE_SIZE * FL__COST_CHECKSUM);
+    }
+    return fl__crc64(crc, bytes);
+}
+
+/* Checks version and checksum; *body is what stands before them. NULL, or the complaint. */
+static const char *check_footer(struct fl__store *store, struct fl__bytes serialized, struct fl__bytes *body)
 {
     if (serialized.size < FOOTER_SIZE)
         return ERROR_CHECKSUM;
@@ -177,22 +192,27 @@ const char *fl__dump_check(struct fl__bytes serialized, struct fl__bytes *body)
                       take(&rest, CHECKSUM_SIZE, &checksum);
     fl_assert(has_footer);
     summed = (struct fl__bytes){serialized.data, serialized.size - CHECKSUM_SIZE};
-    if (little_endian(version) > VERSION || little_endian(checksum) != fl__crc64(0, summed))
+    if (little_endian(version) > VERSION || little_endian(checksum) != checksum_of(store, 0, summed))
         return ERROR_CHECKSUM;
     return NULL;
+}
+
+/* NULL, or the complaint. */
+static const char *read_string_body(struct fl__bytes body, struct fl__dump *dump)
+{
+    uint8_t type;
+    const bool is_read =
+        take_byte(&body, &type) && type == TYPE_STRING && fl__dump_take_string(&body, dump) && body.size == 0;
+    return is_read ? NULL : FL__ERROR_FORMAT;
 }
 
 const char *fl__dump_read(struct fl__bytes serialized, struct fl__dump *dump)
 {
     struct fl__bytes body;
-    uint8_t type;
-    const char *error = fl__dump_check(serialized, &body);
-    if (error != NULL)
-        return error;
-    if (!take_byte(&body, &type) || type != TYPE_STRING || !fl__dump_take_string(&body, dump) ||
-        body.size > 0)
-        return FL__ERROR_FORMAT;
-    return dump->size > FL__VALUE_SIZE_MAX ? FL__ERROR_TOO_LONG : NULL;
+    const char *error = check_footer(NULL, serialized, &body);
+    if (error == NULL)
+        error = read_string_body(body, dump);
+    return error == NULL && dump->size > FL__VALUE_SIZE_MAX ? FL__ERROR_TOO_LONG : error;
 }
 
 void fl__dump_unpack(const struct fl__dump *dump, char *out)
@@ -238,12 +258,13 @@ static bool write_number(struct fl__bytes value, char *out, size_t *size)
     return true;
 }
 
-void fl__dump_write_footer(char out[FL__DUMP_FOOTER_SIZE], const struct fl__bytes *pieces, uint32_t count)
+void fl__dump_write_footer(struct fl__store *store, char out[FL__DUMP_FOOTER_SIZE],
+                           const struct fl__bytes *pieces, uint32_t count)
 {
     uint64_t crc = 0;
     write_bytes(out, VERSION, 2, false);
     for (uint32_t k = 0; k < count; k++)
-        crc = fl__crc64(crc, pieces[k]);
+        crc = checksum_of(store, crc, pieces[k]);
     crc = fl__crc64(crc, (struct fl__bytes){out, 2});
     write_bytes(out + 2, (uint32_t)crc, 4, false);
     write_bytes(out + 6, (uint32_t)(crc >> 32), 4, false);
@@ -260,7 +281,10 @@ void fl__dump_dump(struct fl__call *call)
         fl__dump_elements(call, item);
         return;
     }
-    if (!fl__store_spend(call, item->value_size))
+    const uint64_t size = item->value_size;
+    if (!fl__work_charge_legacy(call, size) ||
+        !fl__work_charge(call, FL__COST_KEY + size * FL__COST_CHECKSUM + fl__cost_copy(size)) ||
+        call->reply == NULL)
         return;
     char head[HEAD_SIZE_MAX] = {TYPE_STRING}, footer[FOOTER_SIZE];
     struct fl__bytes value = fl__item_value(item);
@@ -271,7 +295,7 @@ void fl__dump_dump(struct fl__call *call)
         head_size = fl__dump_write_length(head + 1, value.size);
 
     const struct fl__bytes pieces[] = {{head, 1 + head_size}, value, {footer, FOOTER_SIZE}};
-    fl__dump_write_footer(footer, pieces, 2);
+    fl__dump_write_footer(call->store, footer, pieces, 2);
     fl__reply_pieces(call->reply, pieces, 3);
 }
 
@@ -367,15 +391,23 @@ static bool is_string(struct fl__bytes body)
     return body.size == 0 || body.data[0] == TYPE_STRING;
 }
 
+/* Of a string's body. */
+static bool is_compressed(struct fl__bytes body)
+{
+    return body.size > 1 && (uint8_t)body.data[1] == 0xc3;
+}
+
 uint64_t fl__dump_stretch_restore(const struct fl__call *call)
 {
     struct fl__dump dump = {0};
     struct fl__bytes body;
-    if (fl__dump_check(call->args[3], &body) != NULL)
+    if (call->args[3].size > FORECAST_SIZE_MAX)
+        return call->args[3].size;
+    if (check_footer(NULL, call->args[3], &body) != NULL)
         return 0;
     if (!is_string(body))
-        dump.size = fl__serial_size(body);
-    else if (fl__dump_read(call->args[3], &dump) != NULL)
+        dump.size = fl__serial_size(NULL, body, 2 * (uint64_t)FORECAST_SIZE_MAX);
+    else if (read_string_body(body, &dump) != NULL || dump.size > FL__VALUE_SIZE_MAX)
         return 0;
     return growth_of(call, &dump);
 }
@@ -391,19 +423,28 @@ void fl__dump_restore(struct fl__call *call)
         error = "BUSYKEY Target key name already exists.";
     if (error == NULL)
         error = read_deadline(call, options.is_absolute, &deadline);
+    if (error == NULL && !fl__work_charge(call, FL__COST_KEY + call->args[3].size * FL__COST_CHECKSUM))
+        return;
     if (error == NULL)
-        error = fl__dump_check(call->args[3], &body);
+        error = check_footer(call->store, call->args[3], &body);
     if (error == NULL && !is_string(body)) {
         fl__restore_elements(call, body, options.replace, deadline);
         return;
     }
+    if (error == NULL && is_compressed(body) && !fl__work_charge(call, 2 * body.size * FL__COST_UNPACK))
+        return;
     if (error == NULL)
-        error = fl__dump_read(call->args[3], &dump);
+        error = read_string_body(body, &dump);
     if (error != NULL) {
         fl__reply_error(call->reply, error);
         return;
     }
-    if (!fl__store_spend(call, growth_of(call, &dump)))
+    if (dump.size > FL__VALUE_SIZE_MAX) {
+        fl__work_refuse_string(call, dump.size, FL__ERROR_TOO_LONG);
+        return;
+    }
+    if (!fl__store_spend(call, growth_of(call, &dump)) ||
+        !fl__work_charge(call, dump.form == FL__DUMP_COMPRESSED ? dump.size * FL__COST_UNPACK : 0))
         return;
     restore(call, &dump, options.replace, deadline);
     fl__reply_ok(call->reply);

@@ -4,6 +4,9 @@
 
 #include "keyspace.h"
 
+#define FL__COST_CHECKSUM 1 /* Units of work.h for a byte. */
+#define FL__COST_UNPACK 3   /* For a byte that is decompressed, or of compressed data that is checked. */
+
 /* CRC-64 of Jones, as Redis has it: `crc` is that of the bytes before; 0: there are none. */
 uint64_t fl__crc64(uint64_t crc, struct fl__bytes bytes);
 
@@ -18,8 +21,6 @@ struct fl__dump {
 
 /* NULL, or the complaint. With NULL, fl__dump_unpack() writes exactly dump->size bytes. */
 FL_MUST_USE const char *fl__dump_read(struct fl__bytes serialized, struct fl__dump *dump);
-/* The same in steps: checks version and checksum, and *body is what stands before them. */
-FL_MUST_USE const char *fl__dump_check(struct fl__bytes serialized, struct fl__bytes *body);
 /* Take a length, and a string, from the front of a body. False: there is none. */
 FL_MUST_USE bool fl__dump_take_length(struct fl__bytes *from, uint64_t *length);
 FL_MUST_USE bool fl__dump_take_string(struct fl__bytes *from, struct fl__dump *dump);
@@ -37,7 +38,8 @@ bool fl__restore_is_over(struct fl__call *call, bool replace, struct fl__deadlin
 /* What DUMP writes: a length, and what ends it (12 bytes at most). */
 size_t fl__dump_write_length(char *out, size_t length);
 #define FL__DUMP_FOOTER_SIZE 10
-/* The version, and the checksum of the pieces before it. */
-void fl__dump_write_footer(char out[FL__DUMP_FOOTER_SIZE], const struct fl__bytes *pieces, uint32_t count);
+/* The version, and the checksum of the pieces before it. Progress is reported to the store. */
+void fl__dump_write_footer(struct fl__store *store, char out[FL__DUMP_FOOTER_SIZE],
+                           const struct fl__bytes *pieces, uint32_t count);
 
 #endif

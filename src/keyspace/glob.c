@@ -5,7 +5,9 @@
  *
  * Only the last star seen ever needs a second try: whatever an earlier star could cover, the later one can
  * too. So there is one point to return to, and no recursion. */
-#include "keyspace.h"
+#include "cost.h"
+
+#define METERED_STEPS 8192 /* Steps between two looks at the meter. */
 
 static unsigned char fold(char c, bool ignore_case)
 {
@@ -55,36 +57,68 @@ static bool take_steps(uint64_t *steps, uint64_t count)
     return *steps > 0;
 }
 
+/* Where a match stands. */
+struct position {
+    size_t p, t;
+    bool starred;
+    size_t star, covered; /* Where the pattern goes on behind the last star; where its cover ends. */
+};
+
+enum outcome { DIFFERENT, MATCHED, UNDECIDED };
+
+/* Goes on until the outcome is known, or at most `steps_left` of *steps are left. */
+static inline enum outcome advance(struct fl__bytes pattern, struct fl__bytes text, bool ignore_case,
+                                   struct position *at, uint64_t *steps, uint64_t steps_left)
+{
+    while (at->t < text.size) {
+        size_t start = at->p;
+        bool is_star = at->p < pattern.size && pattern.data[at->p] == '*';
+        bool is_same = !is_star && at->p < pattern.size &&
+                       match_one(pattern, &at->p, fold(text.data[at->t], ignore_case), ignore_case);
+        /* A class takes as many steps as it is long, whether the byte is in it or not. */
+        if (!take_steps(steps, at->p > start ? at->p - start : 1))
+            return DIFFERENT;
+        if (is_star) {
+            at->starred = true;
+            at->star = ++at->p;
+            at->covered = at->t;
+        } else if (is_same) {
+            at->t++;
+        } else if (at->starred) {
+            at->p = at->star;
+            at->t = ++at->covered;
+        } else {
+            return DIFFERENT;
+        }
+        if (*steps <= steps_left)
+            return UNDECIDED;
+    }
+    for (; at->p < pattern.size && pattern.data[at->p] == '*'; at->p++) {
+        if (!take_steps(steps, 1))
+            return DIFFERENT;
+    }
+    return at->p == pattern.size ? MATCHED : DIFFERENT;
+}
+
 bool fl__glob_match(struct fl__bytes pattern, struct fl__bytes text, bool ignore_case, uint64_t *steps)
 {
-    size_t p = 0, t = 0;
-    bool starred = false;
-    size_t star = 0, covered = 0; /* Where the pattern goes on behind the last star; where its cover ends. */
+    struct position at = {0};
+    return advance(pattern, text, ignore_case, &at, steps, 0) == MATCHED;
+}
 
-    while (t < text.size) {
-        size_t start = p;
-        bool is_star = p < pattern.size && pattern.data[p] == '*';
-        bool is_same = !is_star && p < pattern.size &&
-                       match_one(pattern, &p, fold(text.data[t], ignore_case), ignore_case);
-        /* A class takes as many steps as it is long, whether the byte is in it or not. */
-        if (!take_steps(steps, p > start ? p - start : 1))
-            return false;
-        if (is_star) {
-            starred = true;
-            star = ++p;
-            covered = t;
-        } else if (is_same) {
-            t++;
-        } else if (starred) {
-            p = star;
-            t = ++covered;
-        } else {
+bool fl__glob_match_metered(struct fl__meter *meter, struct fl__bytes pattern, struct fl__bytes text,
+                            uint64_t *steps)
+{
+    struct position at = {0};
+    enum outcome outcome = UNDECIDED;
+    while (outcome == UNDECIDED) {
+        const uint64_t before = *steps;
+        outcome =
+            advance(pattern, text, false, &at, steps, before > METERED_STEPS ? before - METERED_STEPS : 0);
+        if (!fl__meter_add(meter, FL__COST_NEXT + (before - *steps) * FL__COST_GLOB)) {
+            *steps = 0;
             return false;
         }
     }
-    for (; p < pattern.size && pattern.data[p] == '*'; p++) {
-        if (!take_steps(steps, 1))
-            return false;
-    }
-    return p == pattern.size;
+    return outcome == MATCHED;
 }

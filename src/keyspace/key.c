@@ -1,5 +1,6 @@
 /* key.c - command bodies: keys of any type, what is to be known about one, and the time.
  * Replies and complaints are Redis 7.0's, word for word. */
+#include "cost.h"
 #include "state.h"
 
 #define ERROR_SYNTAX "ERR syntax error"
@@ -8,10 +9,26 @@
 
 /* --------------------------------------------------------------------------------------------------- keys */
 
+/* A string or a packed value is freed at once; trees are freed later, in pieces. */
+static uint64_t cost_of_removal(const struct fl__call *call, uint32_t k)
+{
+    const struct fl__item *item = fl__store_find(call->store, call->args[k]);
+    return FL__COST_KEY / 2 + fl__cost_read(call->args[k].size) + (item != NULL ? item->value_size / 32 : 0);
+}
+
 void fl__key_del(struct fl__call *call)
 {
+    struct fl__meter meter = fl__meter_begin(call);
     int64_t removed_count = 0;
     for (uint32_t k = 1; k < call->arg_count; k++) {
+        if (!fl__meter_add(&meter, cost_of_removal(call, k)))
+            return;
+    }
+    if (!fl__meter_flush(&meter))
+        return;
+    for (uint32_t k = 1; k < call->arg_count; k++) {
+        if (call->arg_count > 2)
+            fl__work_progress(call->store, FL__COST_KEY + cost_of_removal(call, k));
         if (!fl__store_remove(call->store, call->args[k]))
             continue;
         removed_count++;
@@ -29,8 +46,10 @@ void fl__key_unlink(struct fl__call *call)
 void fl__key_exists(struct fl__call *call)
 {
     int64_t count = 0;
-    for (uint32_t k = 1; k < call->arg_count; k++)
+    for (uint32_t k = 1; k < call->arg_count; k++) {
         count += fl__store_look_up(call->store, call->args[k]) != NULL;
+        fl__work_progress(call->store, FL__COST_KEY + fl__cost_read(call->args[k].size));
+    }
     fl__reply_integer(call->reply, count);
 }
 
@@ -57,7 +76,9 @@ static void rename_key(struct fl__call *call, bool if_absent)
     bool is_same = fl__bytes_equal(from, to);
     bool is_refused = if_absent && (is_same || fl__store_find(call->store, to) != NULL);
     if (!is_same && !is_refused) {
-        if (!fl__store_spend(call, item->value_size)) /* The value stands behind the key, and moves. */
+        /* The value stands behind the key, and moves. */
+        if (!fl__work_charge_legacy(call, item->value_size) ||
+            !fl__work_charge(call, 2 * (uint64_t)FL__COST_KEY + fl__cost_copy(item->value_size)))
             return;
         fl__store_rename(call->store, from, to);
         fl__store_notify(call->store, FL__EVENT_GENERIC, "rename_from", from);
@@ -111,6 +132,23 @@ uint64_t fl__key_stretch_copy(const struct fl__call *call)
     return growth;
 }
 
+/* A copy shares the trees of a large value at first. It takes memory of its own as soon as either value
+ * changes or a snapshot is loaded, so all of that is counted now. False: refused. */
+static bool charge_copy(struct fl__call *call, const struct fl__item *item)
+{
+    if (item->form != FL__FORM_LARGE || fl__work_is_legacy(call->store))
+        return fl__store_spend(call, item->value_size) && fl__work_charge(call, 2 * (uint64_t)FL__COST_KEY);
+    struct fl__meter meter = fl__meter_begin(call);
+    struct fl__item_spot spot;
+    uint64_t memory = 0;
+    bool found = fl__item_first(item, &spot);
+    for (; found && memory <= FL__MEMORY_LIMIT && fl__meter_add(&meter, FL__COST_NEXT);
+         found = fl__item_next(&spot))
+        memory += fl__element_memory(item->type, &spot.element);
+    return fl__meter_add(&meter, 2 * (uint64_t)FL__COST_KEY) && fl__meter_flush(&meter) &&
+           fl__work_reserve(call, memory);
+}
+
 void fl__key_copy(struct fl__call *call)
 {
     struct fl__store *store = call->store;
@@ -128,7 +166,7 @@ void fl__key_copy(struct fl__call *call)
     const struct fl__deadline deadline = item == NULL ? FL__NO_DEADLINE : fl__store_deadline(store, item);
     const uint32_t before = fl__store_select(store, database);
     bool is_copied = item != NULL && (replace || fl__store_find(store, to) == NULL);
-    const bool is_refused = is_copied && !fl__store_spend(call, item->value_size);
+    const bool is_refused = is_copied && !charge_copy(call, item);
     if (is_copied && !is_refused) {
         fl__store_remove(store, to);
         fl__item_copy(store, to, item, deadline); /* Items stay where they are while others come. */

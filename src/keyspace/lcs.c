@@ -8,14 +8,16 @@
  * CELLS_MAX bounds the time, and with it everything else: the shorter string, hence the row and the result,
  * has less than SHORTER_MAX bytes, and the bits take less than 10 MiB. It is where Redis stops, whose table
  * of four bytes a cell may take proto-max-bulk-len, if that is our limit of a value (docs/decisions/008). */
-#include "keyspace.h"
+#include "cost.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #define CELLS_MAX (FL__VALUE_SIZE_MAX / 4)
 #define SHORTER_MAX 4096 /* Its square is CELLS_MAX. */
-#define CELL_WORK 8      /* A cell takes as long as so many bytes do elsewhere. */
+#define CELL_COST 6
+#define ROW_COST 60                           /* With the way back, and a range in the reply. */
+#define REDIS_CELLS_MAX (UINT64_C(128) << 20) /* With its default for proto-max-bulk-len. */
 
 struct options {
     bool wants_size, wants_ranges, wants_range_sizes;
@@ -100,14 +102,16 @@ static void fill_row(const struct lcs *lcs, struct fl__bytes along, char last, u
     }
 }
 
-static void fill_table(struct lcs *lcs)
+static void fill_table(struct fl__store *store, struct lcs *lcs)
 {
     struct fl__bytes along = lcs->is_along_a ? lcs->a : lcs->b;
     struct fl__bytes across = lcs->is_along_a ? lcs->b : lcs->a;
     uint16_t row[SHORTER_MAX] = {0};
     fl_assert(along.size < SHORTER_MAX);
-    for (size_t k = 1; k <= across.size; k++)
+    for (size_t k = 1; k <= across.size; k++) {
         fill_row(lcs, along, across.data[k - 1], row, lcs->steps == NULL ? NULL : row_steps(lcs, k));
+        fl__work_progress(store, ROW_COST + along.size * CELL_COST);
+    }
     lcs->size = row[along.size];
 }
 
@@ -203,26 +207,40 @@ static bool find_values(const struct fl__call *call, struct lcs *lcs)
     return are_strings;
 }
 
+/* False: complained. */
+static bool charge_table(const struct fl__call *call, const struct lcs *lcs)
+{
+    const uint64_t a = lcs->a.size, b = lcs->b.size, cells = (a + 1) * (b + 1);
+    if (cells <= CELLS_MAX)
+        return fl__work_charge_legacy(call, a * b * FL__CELL_WORK) &&
+               fl__work_charge(call, cells * CELL_COST + (a + b) * ROW_COST + SHORTER_MAX / 16);
+    if (cells > REDIS_CELLS_MAX || fl__work_is_legacy(call->store))
+        fl__reply_error(
+            call->reply,
+            "ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len" FL__TOO_BIG);
+    else
+        fl__work_refuse(
+            call,
+            "ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len: the limit "
+            "for the product of both lengths is %u; compare shorter strings" FL__TOO_BIG,
+            CELLS_MAX);
+    return false;
+}
+
 void fl__string_lcs(struct fl__call *call)
 {
     struct options options = {0};
     struct lcs lcs = {0};
     if (!find_values(call, &lcs) || !read_options(call, &options))
         return;
-    if ((uint64_t)(lcs.a.size + 1) * (lcs.b.size + 1) > CELLS_MAX) {
-        fl__reply_error(
-            call->reply,
-            "ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len" FL__TOO_BIG);
-        return;
-    }
-    if (!fl__store_spend(call, (uint64_t)lcs.a.size * lcs.b.size * CELL_WORK))
+    if (!charge_table(call, &lcs))
         return;
     lcs.is_along_a = lcs.a.size < lcs.b.size;
     if (!options.wants_size && !allocate_steps(&lcs)) {
         fl__reply_error(call->reply, "ERR Insufficient memory, failed allocating transient memory for LCS");
         return;
     }
-    fill_table(&lcs);
+    fill_table(call->store, &lcs);
     if (options.wants_size)
         fl__reply_integer(call->reply, (int64_t)lcs.size);
     else if (options.wants_ranges)

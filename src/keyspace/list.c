@@ -1,10 +1,8 @@
 /* list.c - command bodies: lists. Replies and complaints are Redis 7.0's, word for word. */
-#include "hold.h"
+#include "element_reply.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#define PASS_WORK 32 /* What an element that is passed by counts, in bytes (fl__store_spend()). */
 
 /* The list args[k]. False: complained. */
 static bool open_list(const struct fl__call *call, uint32_t k, struct fl__hold *out)
@@ -23,6 +21,12 @@ static int put_at_end(struct fl__hold *list, bool is_last, struct fl__bytes valu
     return fl__hold_insert(list, is_last ? fl__hold_count(list) : 0, &element);
 }
 
+/* Going to an element, and comparing it with a value. */
+static uint64_t cost_of_comparing(const struct fl__hold_spot *spot, struct fl__bytes value)
+{
+    return FL__COST_NEXT + 5 + (spot->element.key.size == value.size ? fl__cost_read(value.size) : 0);
+}
+
 /* ------------------------------------------------------------------------------------------------ pushing */
 
 static void push(struct fl__call *call, bool is_last, bool must_exist)
@@ -34,7 +38,11 @@ static void push(struct fl__call *call, bool is_last, bool must_exist)
         fl__reply_integer(call->reply, 0);
         return;
     }
+    if (!fl__work_charge(call, fl__cost_insertions(&list, call->args + 2, call->arg_count - 2)))
+        return;
     for (uint32_t k = 2; k < call->arg_count; k++) {
+        if (k > 2)
+            fl__progress_of_arg(call, fl__cost_change(fl__hold_extent(&list)), k);
         if (put_at_end(&list, is_last, call->args[k]) != FL_OK)
             return;
     }
@@ -91,25 +99,12 @@ void fl__list_lindex(struct fl__call *call)
         fl__reply_null(call->reply);
         return;
     }
-    if (!fl__call_integer(call, 2, &index))
+    if (!fl__call_integer(call, 2, &index) || !fl__work_charge(call, fl__cost_rank(fl__hold_extent(&list))))
         return;
-    if (find_place(&list, index, &rank) && fl__hold_at(&list, rank, &spot))
-        fl__reply_bulk(call->reply, spot.element.key);
-    else
+    if (!find_place(&list, index, &rank) || !fl__hold_at(&list, rank, &spot))
         fl__reply_null(call->reply);
-}
-
-/* Tells `count` elements from a rank on, or up to there backwards. */
-static void put_elements(struct fl__reply *reply, const struct fl__hold *list, uint64_t rank, uint64_t count,
-                         bool is_back)
-{
-    struct fl__hold_spot spot;
-    if (reply == NULL)
-        return;
-    fl__reply_array(reply, count);
-    bool found = count > 0 && fl__hold_at(list, rank, &spot);
-    for (; count > 0 && found; count--, found = fl__hold_go(&spot, is_back))
-        fl__reply_bulk(reply, spot.element.key);
+    else if (fl__charge_bulk(call, spot.element.key))
+        fl__reply_bulk(call->reply, spot.element.key);
 }
 
 /* Reads "start stop" from args[2] on, and returns which ranks these are: *from is never behind *to. False:
@@ -138,7 +133,9 @@ void fl__list_lrange(struct fl__call *call)
     if (!read_range(call, &first, &last) || !open_list(call, 1, &list))
         return;
     find_range(&list, first, last, &from, &to);
-    put_elements(call->reply, &list, from, to - from, false);
+    struct fl__meter meter = fl__meter_begin(call);
+    fl__reply_array(call->reply, to - from);
+    (void)fl__reply_ranked(&meter, &list, (struct fl__ranks){from, to}, false, FL__RANKED_NAMES);
 }
 
 /* ----------------------------------------------------------------------------------------------- changing */
@@ -161,7 +158,9 @@ void fl__list_lset(struct fl__call *call)
         fl__reply_error(call->reply, "ERR index out of range");
         return;
     }
-    if (fl__hold_replace(&list, rank, &element) != FL_OK)
+    if (!fl__work_charge(call, fl__cost_change(fl__hold_extent(&list)) +
+                                   fl__cost_insertions(&list, &element.key, 1)) ||
+        fl__hold_replace(&list, rank, &element) != FL_OK)
         return;
     fl__hold_tell(&list, FL__EVENT_LIST, "lset");
     fl__reply_ok(call->reply);
@@ -176,7 +175,9 @@ void fl__list_ltrim(struct fl__call *call)
         return;
     if (fl__hold_count(&list) > 0) {
         find_range(&list, first, last, &from, &to);
-        if (fl__hold_cut(&list, to, fl__hold_count(&list) - to) != FL_OK ||
+        const struct fl__extent extent = fl__hold_extent(&list);
+        if (!fl__work_charge(call, fl__cost_cut(extent, from) + fl__cost_cut(extent, extent.count - to)) ||
+            fl__hold_cut(&list, to, fl__hold_count(&list) - to) != FL_OK ||
             fl__hold_cut(&list, 0, from) != FL_OK)
             return;
         fl__hold_tell(&list, FL__EVENT_LIST, "ltrim");
@@ -198,11 +199,16 @@ void fl__list_linsert(struct fl__call *call)
     if (!open_list(call, 1, &list))
         return;
     const uint64_t count = fl__hold_count(&list);
-    if (!fl__store_spend(call, count * PASS_WORK))
+    if (!fl__work_charge_legacy(call, count * FL__PASS_WORK))
         return;
+    struct fl__meter meter = fl__meter_begin(call);
     bool found = fl__hold_at(&list, 0, &spot);
-    while (found && !fl__bytes_equal(spot.element.key, call->args[3]))
+    while (found && fl__meter_add(&meter, cost_of_comparing(&spot, call->args[3])) &&
+           !fl__bytes_equal(spot.element.key, call->args[3]))
         found = fl__hold_go(&spot, false);
+    if (!fl__meter_add(&meter, found ? fl__cost_insertions(&list, &element.key, 1) : 0) ||
+        !fl__meter_flush(&meter))
+        return;
     if (!found) {
         fl__reply_integer(call->reply, count == 0 ? 0 : -1);
         return;
@@ -213,13 +219,16 @@ void fl__list_linsert(struct fl__call *call)
     fl__reply_integer(call->reply, (int64_t)fl__hold_count(&list));
 }
 
-/* How many elements are that value, up to a limit. */
-static uint64_t count_matches(const struct fl__hold *list, struct fl__bytes value, uint64_t limit)
+/* How many elements are that value, up to a limit. It charges for the removal's pass over them too. */
+static uint64_t count_matches(struct fl__meter *meter, const struct fl__hold *list, struct fl__bytes value,
+                              uint64_t limit, bool is_back)
 {
+    const uint64_t all = fl__hold_count(list);
     struct fl__hold_spot spot;
     uint64_t count = 0;
-    bool found = fl__hold_at(list, 0, &spot);
-    for (; found && count < limit; found = fl__hold_go(&spot, false))
+    bool found = fl__hold_at(list, is_back && all > 0 ? all - 1 : 0, &spot);
+    for (; found && count < limit && fl__meter_add(meter, 2 * cost_of_comparing(&spot, value));
+         found = fl__hold_go(&spot, is_back))
         count += fl__bytes_equal(spot.element.key, value);
     return count;
 }
@@ -235,14 +244,18 @@ void fl__list_lrem(struct fl__call *call)
         return;
     const bool is_back = wanted < 0;
     const uint64_t all = fl__hold_count(&list), limit = is_back ? 0 - (uint64_t)wanted : (uint64_t)wanted;
-    if (!fl__store_spend(call, all * PASS_WORK))
+    if (!fl__work_charge_legacy(call, all * FL__PASS_WORK))
         return;
-    const uint64_t count = count_matches(&list, call->args[3], limit > 0 ? limit : all);
-    if (!fl__store_spend(call, count * FL__ELEMENT_WORK))
+    struct fl__meter meter = fl__meter_begin(call);
+    const uint64_t count = count_matches(&meter, &list, call->args[3], limit > 0 ? limit : all, is_back);
+    const uint64_t cost = fl__cost_change(fl__hold_extent(&list)) + fl__cost_rank(fl__hold_extent(&list));
+    if (!fl__meter_flush(&meter) || !fl__work_charge_legacy(call, count * FL__ELEMENT_WORK) ||
+        !fl__work_charge(call, count * cost))
         return;
     bool found = fl__hold_at(&list, is_back && all > 0 ? all - 1 : 0, &spot);
     while (found && removed < count) {
         const uint64_t rank = spot.rank;
+        fl__work_progress(call->store, cost_of_comparing(&spot, call->args[3]));
         if (!fl__bytes_equal(spot.element.key, call->args[3])) {
             found = fl__hold_go(&spot, is_back);
             continue;
@@ -250,6 +263,7 @@ void fl__list_lrem(struct fl__call *call)
         if (fl__hold_cut(&list, rank, 1) != FL_OK)
             return;
         removed++;
+        fl__work_progress(call->store, cost);
         found = (!is_back || rank > 0) && fl__hold_at(&list, is_back ? rank - 1 : rank, &spot);
     }
     if (removed > 0)
@@ -260,11 +274,13 @@ void fl__list_lrem(struct fl__call *call)
 /* ------------------------------------------------------------------------------------------------ popping */
 
 /* Tells and removes `count` elements of either end, as an array. */
-static void pop_some(struct fl__call *call, struct fl__hold *list, bool is_last, uint64_t count)
+static void pop_some(struct fl__meter *meter, struct fl__hold *list, bool is_last, uint64_t count)
 {
-    const uint64_t all = fl__hold_count(list);
-    put_elements(call->reply, list, is_last ? all - 1 : 0, count, is_last);
-    if (fl__hold_cut(list, is_last ? all - count : 0, count) == FL_OK)
+    const uint64_t from = is_last ? fl__hold_count(list) - count : 0;
+    fl__reply_array(meter->call->reply, count);
+    if (fl__meter_add(meter, fl__cost_cut(fl__hold_extent(list), count)) &&
+        fl__reply_ranked(meter, list, (struct fl__ranks){from, from + count}, is_last, FL__RANKED_NAMES) &&
+        fl__hold_cut(list, from, count) == FL_OK)
         fl__hold_tell(list, FL__EVENT_LIST, is_last ? "rpop" : "lpop");
 }
 
@@ -291,10 +307,12 @@ static void pop(struct fl__call *call, bool is_last)
     } else if (has_count && wanted == 0) {
         fl__reply_array(call->reply, 0);
     } else if (has_count) {
-        pop_some(call, &list, is_last, (uint64_t)wanted < all ? (uint64_t)wanted : all);
-    } else {
-        if (fl__hold_at(&list, is_last ? all - 1 : 0, &spot))
-            fl__reply_bulk(call->reply, spot.element.key);
+        struct fl__meter meter = fl__meter_begin(call);
+        pop_some(&meter, &list, is_last, (uint64_t)wanted < all ? (uint64_t)wanted : all);
+    } else if (fl__hold_at(&list, is_last ? all - 1 : 0, &spot) &&
+               fl__work_charge(call,
+                               fl__cost_change(fl__hold_extent(&list)) + fl__cost_bulk(spot.element.key))) {
+        fl__reply_bulk(call->reply, spot.element.key);
         if (fl__hold_cut(&list, is_last ? all - 1 : 0, 1) == FL_OK)
             fl__hold_tell(&list, FL__EVENT_LIST, is_last ? "rpop" : "lpop");
     }
@@ -321,11 +339,13 @@ void fl__list_lmpop(struct fl__call *call)
         if (!open_list(call, k, &list))
             return;
         const uint64_t all = fl__hold_count(&list);
+        fl__progress_of_arg(call, FL__COST_KEY, k);
         if (all == 0)
             continue;
+        struct fl__meter meter = fl__meter_begin(call);
         fl__reply_array(call->reply, 2);
         fl__reply_bulk(call->reply, call->args[k]);
-        pop_some(call, &list, popping.is_last, popping.count < all ? popping.count : all);
+        pop_some(&meter, &list, popping.is_last, popping.count < all ? popping.count : all);
         return;
     }
     fl__reply_null_array(call->reply);
@@ -350,12 +370,24 @@ static char *take(struct fl__call *call, struct fl__hold *list, bool is_last, si
     return NULL;
 }
 
+/* The element is copied out, into the other list, and into the reply. False: complained, also if
+ * the other key is no list. */
+static bool charge_move(const struct fl__call *call, const struct fl__hold *from, bool from_last)
+{
+    struct fl__hold to;
+    struct fl__hold_spot spot;
+    if (!fl__hold_at(from, from_last ? fl__hold_count(from) - 1 : 0, &spot) || !open_list(call, 2, &to))
+        return false;
+    return fl__work_charge(call, 3 * (FL__COST_KEY + fl__cost_copy(spot.element.key.size)) +
+                                     fl__cost_change(fl__hold_extent(from)) +
+                                     fl__cost_insertions(&to, &spot.element.key, 1));
+}
+
 /* Moves the element at one end of the list args[1] to an end of args[2], which may be the same list: then it
  * is never without an element for others. */
 static void move(struct fl__call *call, bool from_last, bool to_last)
 {
     struct fl__hold from, to;
-    const struct fl__item *target;
     size_t size;
     if (!open_list(call, 1, &from))
         return;
@@ -363,7 +395,7 @@ static void move(struct fl__call *call, bool from_last, bool to_last)
         fl__reply_null(call->reply);
         return;
     }
-    if (!fl__call_find(call, 2, FL__TYPE_LIST, &target))
+    if (!charge_move(call, &from, from_last))
         return;
     char *value = take(call, &from, from_last, &size);
     if (value == NULL)
@@ -433,9 +465,10 @@ static const char *read_looking(const struct fl__call *call, struct looking *out
 }
 
 /* Tells the places of matches; returns how many. */
-static size_t put_places(const struct fl__call *call, const struct fl__hold *list,
-                         const struct looking *looking, uint64_t looks)
+static size_t put_places(struct fl__meter *meter, const struct fl__hold *list, const struct looking *looking,
+                         uint64_t looks)
 {
+    const struct fl__call *call = meter->call;
     const bool is_back = looking->rank < 0;
     const uint64_t all = fl__hold_count(list),
                    first = is_back ? 0 - (uint64_t)looking->rank : (uint64_t)looking->rank;
@@ -445,7 +478,10 @@ static size_t put_places(const struct fl__call *call, const struct fl__hold *lis
     size_t told = 0;
     bool found = fl__hold_at(list, is_back && all > 0 ? all - 1 : 0, &spot);
     for (; found && looks > 0 && told < count_max; looks--, found = fl__hold_go(&spot, is_back)) {
-        if (fl__bytes_equal(spot.element.key, call->args[2]) && ++matches >= first) {
+        if (!fl__meter_add(meter, cost_of_comparing(&spot, call->args[2])))
+            break;
+        if (fl__bytes_equal(spot.element.key, call->args[2]) && ++matches >= first &&
+            fl__meter_add(meter, FL__COST_REPLY)) {
             fl__reply_integer(call->reply, (int64_t)spot.rank);
             told++;
         }
@@ -464,15 +500,18 @@ void fl__list_lpos(struct fl__call *call)
             fl__reply_error(call->reply, error);
         return;
     }
-    if (!open_list(call, 1, &list) || call->reply == NULL)
+    if (!open_list(call, 1, &list))
         return;
     const uint64_t all = fl__hold_count(&list), looks_max = (uint64_t)looking.looks_max;
     const uint64_t looks = looks_max > 0 && looks_max < all ? looks_max : all;
-    if (!fl__store_spend(call, looks * PASS_WORK))
+    if (!fl__work_charge_legacy(call, looks * FL__PASS_WORK))
         return;
-    const size_t at = call->reply->size, told = put_places(call, &list, &looking, looks);
+    struct fl__meter meter = fl__meter_begin(call);
+    const size_t told = put_places(&meter, &list, &looking, looks);
+    if (!fl__meter_flush(&meter))
+        return;
     if (looking.count >= 0)
-        fl__reply_array_from(call->reply, at, told);
+        fl__reply_array_from(call->reply, meter.reply_start, told);
     else if (told == 0)
         fl__reply_null(call->reply);
 }

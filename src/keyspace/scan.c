@@ -1,32 +1,87 @@
 /* scan.c - command bodies: SCAN, KEYS, RANDOMKEY, which look at all keys, in the order of their hashes; and
  * what HSCAN and its like do with the elements of a value.
  *
- * A node that looks for long does nothing else meanwhile: it hears no leader, and loses its followers. So
- * each call has a limit of work: SCAN ends its step early; KEYS, whose answer has to be whole, refuses. And
- * what a call takes is spent, a step as a byte, so that a transaction cannot call them without end. */
-#include "bag.h"
+ * SCAN and its like end a step early when it has taken long. KEYS has to be complete, so only the limits of
+ * work.h end it. Where every node runs these commands, the caller has freed all expired keys before. */
+#include "cost.h"
 #include "draw.h"
+#include "score.h"
 
 #define ERROR_SYNTAX "ERR syntax error"
 #define ERROR_NUMBER "ERR value is not an integer or out of range"
 #define SCAN_COUNT 10 /* Without COUNT. */
 
-/* Work is counted in steps of matching a pattern, of a few nanoseconds; a key that is met takes many. */
+/* The length of a step of SCAN is measured in steps of matching a pattern; a name that is met takes many. */
 #define KEY_STEPS 64
 #define SCAN_STEPS_MAX (UINT64_C(1) << 24)
+#define NAME_STEPS_MAX FL__GLOB_STEPS_MAX /* For matching one name. */
 
-/* What is met takes time, and so does the pattern. False and *steps 0: it takes too long to say. */
-static bool name_matches(struct fl__bytes name, struct fl__bytes pattern, uint64_t *steps)
+/* Matches the names that one call meets. */
+struct search {
+    struct fl__meter meter;
+    struct fl__bytes pattern;
+    uint64_t steps;            /* So far. */
+    uint64_t legacy_steps_max; /* For all names together, in a legacy entry; else 0. */
+    bool is_too_long;
+};
+
+static struct search begin_search(const struct fl__call *call, struct fl__bytes pattern,
+                                  uint64_t legacy_steps_max)
 {
-    *steps = *steps > KEY_STEPS ? *steps - KEY_STEPS : 0;
-    return *steps > 0 && fl__glob_match(pattern, name, false, steps);
+    return (struct search){.meter = fl__meter_begin(call),
+                           .pattern = pattern,
+                           .legacy_steps_max = fl__work_is_legacy(call->store) ? legacy_steps_max : 0};
 }
 
-/* Whether an item is a live key that matches; likewise. */
-static bool matches(const struct fl__call *call, const struct fl__item *item, struct fl__bytes pattern,
-                    uint64_t *steps)
+static bool goes_on(const struct search *search)
 {
-    return name_matches(fl__item_key(item), pattern, steps) && fl__store_is_live(call->store, item);
+    return !search->is_too_long && !search->meter.is_refused;
+}
+
+/* `cost` is that of coming to the name. */
+static bool name_matches(struct search *search, struct fl__bytes name, uint64_t cost)
+{
+    const uint64_t all = search->legacy_steps_max;
+    search->steps += KEY_STEPS;
+    const uint64_t allowed = all == 0 ? NAME_STEPS_MAX : all > search->steps ? all - search->steps : 0;
+    uint64_t left = allowed;
+    const bool is_match = left > 0 && fl__meter_add(&search->meter, cost) &&
+                          fl__glob_match_metered(&search->meter, search->pattern, name, &left);
+    search->steps += allowed - left;
+    search->is_too_long = left == 0;
+    return is_match;
+}
+
+static bool is_live_match(struct search *search, const struct fl__item *item)
+{
+    return name_matches(search, fl__item_key(item), FL__COST_KEY) &&
+           fl__store_is_live(search->meter.call->store, item);
+}
+
+/* False: refused, and that is the whole reply. */
+static bool end_search(struct search *search, const char *legacy_error)
+{
+    const struct fl__call *call = search->meter.call;
+    if (!fl__meter_flush(&search->meter))
+        return false;
+    if (!search->is_too_long && search->legacy_steps_max == 0)
+        return true;
+    const size_t end = call->reply != NULL ? call->reply->size : 0;
+    fl__meter_abandon(&search->meter);
+    if (search->legacy_steps_max == 0) {
+        fl__work_refuse(
+            call,
+            "ERR matching this pattern takes too long: the limit is %llu steps for one name; use a "
+            "shorter pattern" FL__TOO_BIG,
+            (unsigned long long)NAME_STEPS_MAX);
+    } else if (search->is_too_long) {
+        fl__reply_error(call->reply, legacy_error);
+    } else if (fl__work_charge_legacy(call, search->steps)) {
+        if (call->reply != NULL)
+            call->reply->size = end;
+        return true;
+    }
+    return false;
 }
 
 /* --------------------------------------------------------------------------------------------------- SCAN */
@@ -56,6 +111,12 @@ static bool read_cursor(struct fl__bytes text, uint64_t *cursor)
     return is_valid;
 }
 
+/* Of reading a cursor, which may begin with any number of zeros, and going there. */
+static uint64_t cost_of_step(struct fl__bytes cursor)
+{
+    return 2 * (uint64_t)FL__COST_KEY + FL__COST_DIGIT * (uint64_t)cursor.size;
+}
+
 /* From args[k] on. NULL, or the complaint. */
 static const char *read_options(const struct fl__call *call, uint32_t k, struct scan_options *options)
 {
@@ -78,111 +139,121 @@ static const char *read_options(const struct fl__call *call, uint32_t k, struct 
     return NULL;
 }
 
-static bool is_wanted(const struct fl__call *call, const struct scan_options *options,
-                      const struct fl__item *item, uint64_t *steps)
+/* One call of SCAN or its like. Its results are collected apart, because the cursor comes before them. */
+struct step {
+    struct search search;
+    struct scan_options options;
+    uint64_t cursor;
+    struct fl__reply found, *out; /* NULL: nobody asked here. */
+    size_t count;                 /* Replies in there. */
+};
+
+static void begin_step(const struct fl__call *call, struct step *step)
 {
-    return matches(call, item, options->pattern, steps) &&
-           (options->type.data == NULL || fl__bytes_is(options->type, fl__type_name(item->type)));
+    const struct fl__reply *reply = call->reply;
+    step->search = begin_search(call, step->options.pattern, SCAN_STEPS_MAX);
+    fl__reply_init(&step->found, reply != NULL ? reply->protocol : 2, reply != NULL ? reply->size_max : 0);
+    step->out = reply != NULL ? &step->found : NULL;
 }
 
-/* Moves the cursor to the end of a step: behind `count` items and those of the last one's hash, or as far as
- * there is work in it for one call. Counts the keys that match. False: one alone takes too long. */
-static bool find_end(const struct fl__call *call, const struct scan_options *options, uint64_t *cursor,
-                     size_t *match_count, uint64_t *steps)
+/* Moves the cursor behind a hash. False: the step ends before it, because it has met COUNT names and all of
+ * the last one's hash, or has taken long enough. */
+static bool step_over(struct step *step, uint64_t hash)
 {
-    const struct fl__item *item = fl__store_seek(call->store, *cursor);
-    int64_t left = options->count;
-    for (; item != NULL; item = fl__store_after(call->store, item), left--) {
-        bool is_enough = left <= 0 || *steps < SCAN_STEPS_MAX / 2;
-        if (is_enough && item->hash >= *cursor)
-            return true;
-        *cursor = item->hash + 1;
-        *match_count += is_wanted(call, options, item, steps);
-        if (*steps == 0)
-            return false;
-    }
-    *cursor = FL__HASH_END;
+    const bool is_enough = step->options.count <= 0 || step->search.steps > SCAN_STEPS_MAX / 2;
+    if (!goes_on(&step->search) || (is_enough && hash >= step->cursor))
+        return false;
+    step->cursor = hash + 1;
+    step->options.count--;
     return true;
 }
 
-/* What comes before the keys or elements of a step. */
-static void put_cursor(struct fl__reply *reply, uint64_t end)
+static void end_step(const struct fl__call *call, struct step *step)
 {
     char text[FL__NUMBER_SIZE];
-    fl__reply_array(reply, 2);
-    fl__reply_bulk(reply,
-                   (struct fl__bytes){text, fl__number_print(end == FL__HASH_END ? 0 : (int64_t)end, text)});
-}
-
-static void put_step(const struct fl__call *call, const struct scan_options *options, uint64_t cursor,
-                     uint64_t end, size_t match_count)
-{
-    put_cursor(call->reply, end);
-    fl__reply_array(call->reply, match_count);
-    const struct fl__item *item = fl__store_seek(call->store, cursor);
-    uint64_t steps = SCAN_STEPS_MAX;
-    for (; item != NULL && item->hash < end; item = fl__store_after(call->store, item)) {
-        if (is_wanted(call, options, item, &steps))
-            fl__reply_bulk(call->reply, fl__item_key(item));
+    if (end_search(&step->search, FL__ERROR_STEPS)) {
+        const int64_t cursor = step->cursor == FL__HASH_END ? 0 : (int64_t)step->cursor;
+        fl__reply_array(call->reply, 2);
+        fl__reply_bulk(call->reply, (struct fl__bytes){text, fl__number_print(cursor, text)});
+        fl__reply_array(call->reply, step->count);
+        fl__reply_raw(call->reply, (struct fl__bytes){step->found.data, step->found.size});
+        if (step->found.failed)
+            call->reply->failed = true;
     }
+    fl__reply_release(&step->found);
 }
 
 void fl__scan_scan(struct fl__call *call)
 {
-    struct scan_options options = {.count = SCAN_COUNT, .pattern = {"*", 1}};
-    uint64_t cursor, end, steps = SCAN_STEPS_MAX;
-    size_t match_count = 0;
-    const char *error =
-        read_cursor(call->args[1], &cursor) ? read_options(call, 2, &options) : "ERR invalid cursor";
-    end = cursor;
-    if (error == NULL && !find_end(call, &options, &end, &match_count, &steps))
-        error = FL__ERROR_STEPS;
-    if (error != NULL)
+    struct step step = {.options = {.count = SCAN_COUNT, .pattern = {"*", 1}}};
+    if (!fl__work_charge(call, cost_of_step(call->args[1])))
+        return;
+    const char *error = read_cursor(call->args[1], &step.cursor) ? read_options(call, 2, &step.options)
+                                                                 : "ERR invalid cursor";
+    if (error != NULL) {
         fl__reply_error(call->reply, error);
-    else if (fl__store_spend(call, SCAN_STEPS_MAX - steps))
-        put_step(call, &options, cursor, end, match_count);
+        return;
+    }
+    begin_step(call, &step);
+    const struct fl__bytes type = step.options.type;
+    const struct fl__item *item = fl__store_seek(call->store, step.cursor);
+    for (; item != NULL && step_over(&step, item->hash); item = fl__store_after(call->store, item)) {
+        if (is_live_match(&step.search, item) &&
+            (type.data == NULL || fl__bytes_is(type, fl__type_name(item->type))) &&
+            fl__meter_add(&step.search.meter, 2 * fl__cost_bulk(fl__item_key(item)))) {
+            fl__reply_bulk(step.out, fl__item_key(item));
+            step.count++;
+        }
+    }
+    if (item == NULL)
+        step.cursor = FL__HASH_END;
+    end_step(call, &step);
 }
 
 /* ------------------------------------------------------------------------------------- HSCAN and its like */
 
-/* Writes the elements of a tree from a cursor on that match, and moves the cursor as find_end() does. */
-static size_t put_some(const struct fl__element_scan *scan, const struct scan_options *options,
-                       struct fl__reply *reply, uint64_t *cursor, uint64_t *steps)
+static void put_if_match(const struct fl__element_scan *scan, struct step *step,
+                         const struct fl__element *element)
 {
-    struct fl__spot spot;
-    size_t count = 0;
-    int64_t left = options->count;
-    bool found = fl__tree_seek(scan->trees, &scan->tree, *cursor, &spot);
-    for (; found; found = fl__tree_next(&spot), left--) {
-        const uint64_t hash = fl__trees_hash(scan->trees, spot.element.key);
-        if (hash >= *cursor && (left <= 0 || *steps < SCAN_STEPS_MAX / 2))
-            return count;
-        *cursor = hash + 1;
-        if (name_matches(spot.element.key, options->pattern, steps)) {
-            scan->put(reply, &spot.element);
-            count++;
-        }
-    }
-    *cursor = FL__HASH_END;
-    return count;
+    const struct fl__call *call = step->search.meter.call;
+    if (!name_matches(&step->search, element->key,
+                      2 * (uint64_t)FL__COST_NEXT + fl__cost_read(element->key.size)))
+        return;
+    uint64_t cost = 2 * (fl__cost_bulk(element->key) + fl__cost_copy(element->value.size));
+    if (call->command->categories & FL__OF_SORTED_SET)
+        cost += fl__cost_print_score(fl__score_unpack(element->value));
+    if (!fl__meter_add(&step->search.meter, cost))
+        return;
+    if (step->out != NULL)
+        scan->put(step->out, element);
+    step->count += scan->parts;
 }
 
-static size_t put_all(const struct fl__element_scan *scan, const struct scan_options *options,
-                      struct fl__reply *reply, uint64_t *steps)
+static void put_some(const struct fl__element_scan *scan, struct step *step)
 {
-    size_t count = 0;
-    for (uint32_t k = 0; k < fl__pack_count(scan->pack); k++) {
+    struct fl__spot spot;
+    bool found = fl__tree_seek(scan->trees, &scan->tree, step->cursor, &spot);
+    for (; found && step_over(step, fl__trees_hash(scan->trees, spot.element.key));
+         found = fl__tree_next(&spot))
+        put_if_match(scan, step, &spot.element);
+    if (!found)
+        step->cursor = FL__HASH_END;
+    else /* The name that ended the step was hashed too. */
+        step->search.meter.pending += fl__cost_read(spot.element.key.size);
+}
+
+static void put_all(const struct fl__element_scan *scan, struct step *step)
+{
+    for (uint32_t k = 0; k < fl__pack_count(scan->pack) && goes_on(&step->search); k++) {
         const struct fl__element element = fl__pack_at(scan->pack, k);
-        if (name_matches(element.key, options->pattern, steps)) {
-            scan->put(reply, &element);
-            count++;
-        }
+        put_if_match(scan, step, &element);
     }
-    return count;
 }
 
 bool fl__scan_cursor(const struct fl__call *call, uint64_t *cursor)
 {
+    if (!fl__work_charge(call, cost_of_step(call->args[2])))
+        return false;
     if (read_cursor(call->args[2], cursor))
         return true;
     fl__reply_error(call->reply, "ERR invalid cursor");
@@ -191,31 +262,20 @@ bool fl__scan_cursor(const struct fl__call *call, uint64_t *cursor)
 
 void fl__scan_elements(struct fl__call *call, uint64_t cursor, const struct fl__element_scan *scan)
 {
-    struct scan_options options = {.count = SCAN_COUNT, .pattern = {"*", 1}};
-    const char *error = scan == NULL ? NULL : read_options(call, 3, &options);
-    uint64_t steps = SCAN_STEPS_MAX;
-    const bool is_whole = scan == NULL || scan->pack != NULL;
-    struct fl__reply found;
-    size_t count = 0;
+    struct step step = {.options = {.count = SCAN_COUNT, .pattern = {"*", 1}}, .cursor = FL__HASH_END};
+    const char *error = scan == NULL ? NULL : read_options(call, 3, &step.options);
     if (error != NULL) {
         fl__reply_error(call->reply, error);
         return;
     }
-    fl__reply_init(&found, call->reply != NULL ? call->reply->protocol : 2, SIZE_MAX);
-    if (scan != NULL && is_whole)
-        count = put_all(scan, &options, &found, &steps);
-    else if (scan != NULL)
-        count = put_some(scan, &options, &found, &cursor, &steps);
-    if (steps == 0) {
-        fl__reply_error(call->reply, FL__ERROR_STEPS);
-    } else if (fl__store_spend(call, SCAN_STEPS_MAX - steps)) {
-        put_cursor(call->reply, is_whole ? FL__HASH_END : cursor);
-        fl__reply_array(call->reply, count * (scan != NULL ? scan->parts : 1));
-        fl__reply_raw(call->reply, (struct fl__bytes){found.data, found.size});
+    begin_step(call, &step);
+    if (scan != NULL && scan->pack != NULL) {
+        put_all(scan, &step);
+    } else if (scan != NULL) {
+        step.cursor = cursor;
+        put_some(scan, &step);
     }
-    if (found.failed && call->reply != NULL)
-        call->reply->failed = true;
-    fl__reply_release(&found);
+    end_step(call, &step);
 }
 
 /* --------------------------------------------------------------------------------------------------- KEYS */
@@ -230,34 +290,26 @@ static bool has_wildcard(struct fl__bytes pattern)
     return false;
 }
 
-/* Writes the keys that match. False: complained, because it is too much work. */
+/* Writes the keys that match. False: refused. */
 static bool put_matches(struct fl__call *call, size_t *count)
 {
-    struct fl__reply *reply = call->reply;
+    struct search search = begin_search(call, call->args[1], FL__GLOB_STEPS_MAX);
     const struct fl__item *item = fl__store_seek(call->store, 0);
-    uint64_t steps = FL__GLOB_STEPS_MAX;
-    size_t start = reply->size, end;
-    for (; item != NULL && steps > 0 && !reply->failed; item = fl__store_after(call->store, item)) {
-        if (matches(call, item, call->args[1], &steps)) {
-            fl__reply_bulk(reply, fl__item_key(item));
+    for (; item != NULL && goes_on(&search) && !fl__work_may_stop(call);
+         item = fl__store_after(call->store, item)) {
+        if (is_live_match(&search, item) && fl__meter_add(&search.meter, fl__cost_bulk(fl__item_key(item)))) {
+            fl__reply_bulk(call->reply, fl__item_key(item));
             ++*count;
         }
     }
-    end = reply->size;
-    reply->size = start; /* Where a complaint would stand. */
-    if (steps == 0)
-        fl__reply_error(reply, "ERR KEYS would stop this node for too long; use SCAN");
-    if (steps == 0 || !fl__store_spend(call, FL__GLOB_STEPS_MAX - steps))
-        return false;
-    reply->size = end;
-    return true;
+    return end_search(&search, "ERR KEYS would stop this node for too long; use SCAN");
 }
 
 void fl__scan_keys(struct fl__call *call)
 {
-    if (call->reply == NULL)
+    size_t count = 0, start = call->reply != NULL ? call->reply->size : 0;
+    if (!fl__work_charge(call, 2 * (uint64_t)call->args[1].size))
         return;
-    size_t count = 0, start = call->reply->size;
     if (has_wildcard(call->args[1])) {
         if (!put_matches(call, &count))
             return;
@@ -272,6 +324,7 @@ void fl__scan_keys(struct fl__call *call)
 
 #define RANK_COUNT 16
 #define TRIES_MAX 1024
+#define DRAW_COST 1500 /* On average, one try in 16 to 32 meets a key. */
 
 /* The item of a rank, counted from 0, among those at positions [start, end). NULL: they are fewer. */
 static const struct fl__item *item_at(const struct fl__store *store, uint64_t start, uint64_t end,
@@ -286,7 +339,7 @@ static const struct fl__item *item_at(const struct fl__store *store, uint64_t st
 /* Each live key with the same chance. The order is cut into slices of equal width, with one key in each or a
  * little less on average; a slice and a rank in it are drawn, until there is a live key of that rank. That a
  * slice has more keys than there are ranks does not happen. */
-static const struct fl__item *draw_key(const struct fl__store *store, uint64_t seed)
+static const struct fl__item *draw_key(struct fl__store *store, uint64_t seed)
 {
     uint64_t state = fl__draw_begin(seed), width = FL__HASH_END;
     while (width > 1 && FL__HASH_END / width < fl__store_held(store))
@@ -305,6 +358,7 @@ static const struct fl__item *draw_key(const struct fl__store *store, uint64_t s
         for (; item != NULL; item = fl__store_after(store, item)) {
             if (fl__store_is_live(store, item))
                 return item;
+            fl__work_progress(store, FL__COST_KEY);
         }
     }
     return NULL;
@@ -312,9 +366,11 @@ static const struct fl__item *draw_key(const struct fl__store *store, uint64_t s
 
 void fl__scan_randomkey(struct fl__call *call)
 {
+    if (!fl__work_charge(call, DRAW_COST))
+        return;
     const struct fl__item *item = fl__store_held(call->store) > 0 ? draw_key(call->store, call->seed) : NULL;
     if (item == NULL)
         fl__reply_null(call->reply);
-    else
+    else if (fl__charge_bulk(call, fl__item_key(item)))
         fl__reply_bulk(call->reply, fl__item_key(item));
 }

@@ -29,6 +29,7 @@
  *     1110nnnn n               n bytes               11110011 4 bytes   the same
  *                                                    11110100 8 bytes   the same */
 #include "serial.h"
+#include "cost.h"
 
 #include <stdlib.h>
 
@@ -219,6 +220,7 @@ static bool open_piece(struct fl__serial *serial, struct fl__bytes *from)
         if (serial->no_memory)
             return false;
         fl__dump_unpack(&piece, serial->unpacked);
+        serial->unpacked_size += piece.size;
         piece.bytes = (struct fl__bytes){serial->unpacked, (size_t)piece.size};
     }
     serial->rest = piece.bytes;
@@ -342,7 +344,7 @@ void fl__serial_close(struct fl__serial *serial)
     serial->unpacked = NULL;
 }
 
-uint64_t fl__serial_size(struct fl__bytes body)
+uint64_t fl__serial_size(struct fl__store *store, struct fl__bytes body, uint64_t size_max)
 {
     struct fl__serial serial;
     struct fl__dump string;
@@ -350,8 +352,11 @@ uint64_t fl__serial_size(struct fl__bytes body)
     bool no_memory;
     if (!fl__serial_open(&serial, body, &no_memory))
         return 0;
-    while (fl__serial_next(&serial, &string) == FL__SERIAL_STRING)
+    while (size <= size_max && fl__serial_next(&serial, &string) == FL__SERIAL_STRING) {
         size += string.size;
+        if (store != NULL)
+            fl__work_progress(store, FL__COST_REPLY + string.size);
+    }
     fl__serial_close(&serial);
     return size;
 }

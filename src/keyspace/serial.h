@@ -20,9 +20,10 @@ struct fl__serial {
     enum fl__serial_form form;
     uint64_t left; /* Strings that are to come; not known of lists in one piece. */
     struct fl__bytes rest;
-    int64_t latest;       /* Of numbers in order. */
-    uint32_t number_size; /* Bytes of each. */
-    char *unpacked;       /* What `rest` points into, if it was compressed. */
+    int64_t latest;         /* Of numbers in order. */
+    uint32_t number_size;   /* Bytes of each. */
+    char *unpacked;         /* What `rest` points into, if it was compressed. */
+    uint64_t unpacked_size; /* Bytes of all pieces that were decompressed; the caller may reset it. */
     /* A list may be in several pieces; those that are to come: */
     struct fl__bytes pieces;
     uint64_t pieces_left;
@@ -40,7 +41,8 @@ enum fl__serial_next { FL__SERIAL_STRING, FL__SERIAL_END, FL__SERIAL_BAD };
 /* END comes only behind the value's last byte. */
 enum fl__serial_next fl__serial_next(struct fl__serial *serial, struct fl__dump *out);
 
-/* How many bytes all strings have together; 0: it is no such value. */
-uint64_t fl__serial_size(struct fl__bytes body);
+/* How many bytes all strings have together; 0: it is no such value. It stops as soon as they are more than
+ * size_max. Progress is reported to the store, unless that is NULL. */
+uint64_t fl__serial_size(struct fl__store *store, struct fl__bytes body, uint64_t size_max);
 
 #endif

@@ -6,7 +6,7 @@
  * that is nothing.
  *
  * A Redis cluster has database 0 alone, so these keys are in there, whichever one the client has selected. */
-#include "keyspace.h"
+#include "cost.h"
 
 #include <string.h>
 
@@ -47,22 +47,27 @@ uint32_t fl__slot_of(struct fl__bytes key)
 
 /* ----------------------------------------------------------------------------------------- keys of a slot */
 
-/* The next live key of a slot, from `item` on; NULL: there is none. */
-static const struct fl__item *skip_others(const struct fl__store *store, const struct fl__item *item,
-                                          uint32_t slot)
-{
-    while (item != NULL && (fl__slot_of(fl__item_key(item)) != slot || !fl__store_is_live(store, item)))
-        item = fl__store_after(store, item);
-    return item;
-}
+#define BYTE_COST 6 /* Of the checksum. */
 
-static uint64_t count_keys(const struct fl__store *store, uint32_t slot, uint64_t count_max)
+/* Counts the live keys of a slot, up to count_max, and writes them to `out`, which may be NULL. False:
+ * refused. */
+static bool find_keys(const struct fl__call *call, uint32_t slot, uint64_t count_max, struct fl__reply *out,
+                      uint64_t *count)
 {
-    uint64_t count = 0;
-    const struct fl__item *item = skip_others(store, fl__store_seek(store, 0), slot);
-    for (; item != NULL && count < count_max; count++)
-        item = skip_others(store, fl__store_after(store, item), slot);
-    return count;
+    struct fl__store *store = call->store;
+    struct fl__meter meter = fl__meter_begin(call);
+    const uint32_t before = fl__store_select(store, 0);
+    const struct fl__item *item = fl__store_seek(store, 0);
+    for (*count = 0; item != NULL && *count < count_max; item = fl__store_after(store, item)) {
+        if (!fl__meter_add(&meter, FL__COST_KEY + BYTE_COST * (uint64_t)item->key_size))
+            break;
+        if (fl__slot_of(fl__item_key(item)) == slot && fl__store_is_live(store, item)) {
+            fl__reply_bulk(out, fl__item_key(item));
+            ++*count;
+        }
+    }
+    (void)fl__store_select(store, before);
+    return fl__meter_flush(&meter);
 }
 
 static bool is_slot(int64_t number)
@@ -73,15 +78,13 @@ static bool is_slot(int64_t number)
 void fl__slot_count_keys(struct fl__call *call)
 {
     int64_t slot;
+    uint64_t count;
     if (!fl__number_parse(call->args[2], &slot))
         fl__reply_error(call->reply, "ERR value is not an integer or out of range");
     else if (!is_slot(slot))
         fl__reply_error(call->reply, "ERR Invalid slot");
-    else {
-        const uint32_t before = fl__store_select(call->store, 0);
-        fl__reply_integer(call->reply, (int64_t)count_keys(call->store, (uint32_t)slot, UINT64_MAX));
-        (void)fl__store_select(call->store, before);
-    }
+    else if (find_keys(call, (uint32_t)slot, UINT64_MAX, NULL, &count))
+        fl__reply_integer(call->reply, (int64_t)count);
 }
 
 void fl__slot_keys(struct fl__call *call)
@@ -95,14 +98,8 @@ void fl__slot_keys(struct fl__call *call)
         fl__reply_error(call->reply, "ERR Invalid slot or number of keys");
         return;
     }
-    const uint32_t before = fl__store_select(call->store, 0);
-    uint64_t left = count_keys(call->store, (uint32_t)slot, (uint64_t)count_max);
-    fl__reply_array(call->reply, left);
-    const struct fl__item *item = fl__store_seek(call->store, 0);
-    for (; left > 0; left--) {
-        item = skip_others(call->store, item, (uint32_t)slot);
-        fl__reply_bulk(call->reply, fl__item_key(item));
-        item = fl__store_after(call->store, item);
-    }
-    (void)fl__store_select(call->store, before);
+    const size_t start = call->reply != NULL ? call->reply->size : 0;
+    uint64_t count;
+    if (find_keys(call, (uint32_t)slot, (uint64_t)count_max, call->reply, &count))
+        fl__reply_array_from(call->reply, start, count);
 }

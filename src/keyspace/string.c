@@ -1,15 +1,19 @@
 /* string.c - command bodies: strings as a whole, their parts, and numbers. Replies and complaints are Redis
  * 7.0's, word for word. */
-#include "keyspace.h"
+#include "cost.h"
 
 #include <string.h>
 
-static void reply_value(struct fl__call *call, const struct fl__item *item)
+/* False: refused. */
+static inline bool reply_value(struct fl__call *call, const struct fl__item *item)
 {
     if (item == NULL)
         fl__reply_null(call->reply);
-    else
+    else if (fl__charge_bulk(call, fl__item_value(item)))
         fl__reply_bulk(call->reply, fl__item_value(item));
+    else
+        return false;
+    return true;
 }
 
 /* The string that is the call's first key; false: complained. */
@@ -22,16 +26,24 @@ void fl__string_get(struct fl__call *call)
 {
     const struct fl__item *item;
     if (find_string(call, &item))
-        reply_value(call, item);
+        (void)reply_value(call, item);
 }
 
 void fl__string_mget(struct fl__call *call)
 {
+    struct fl__meter meter = fl__meter_begin(call);
     fl__reply_array(call->reply, call->arg_count - 1);
     for (uint32_t k = 1; k < call->arg_count; k++) {
         const struct fl__item *item = fl__store_look_up(call->store, call->args[k]);
-        reply_value(call, item != NULL && item->type == FL__TYPE_STRING ? item : NULL);
+        fl__work_progress(call->store, FL__COST_KEY + fl__cost_read(call->args[k].size));
+        if (item == NULL || item->type != FL__TYPE_STRING)
+            fl__reply_null(call->reply);
+        else if (fl__meter_add(&meter, fl__cost_bulk(fl__item_value(item))))
+            fl__reply_bulk(call->reply, fl__item_value(item));
+        else
+            return;
     }
+    (void)fl__meter_flush(&meter);
 }
 
 /* ---------------------------------------------------------------------------------------------------- SET */
@@ -172,12 +184,14 @@ void fl__string_set(struct fl__call *call)
     if (options.get && !find_string(call, &item))
         return;
     bool is_refused = (options.if_absent && item != NULL) || (options.if_present && item == NULL);
-    if (options.get)
-        reply_value(call, item);
-    else if (is_refused)
+    if (options.get) {
+        if (!reply_value(call, item))
+            return;
+    } else if (is_refused) {
         fl__reply_null(call->reply);
-    else
+    } else {
         fl__reply_ok(call->reply);
+    }
     if (!is_refused)
         put(call, call->args[2], deadline);
 }
@@ -215,10 +229,8 @@ void fl__string_setnx(struct fl__call *call)
 void fl__string_getset(struct fl__call *call)
 {
     const struct fl__item *item;
-    if (!find_string(call, &item))
-        return;
-    reply_value(call, item);
-    put(call, call->args[2], FL__NO_DEADLINE);
+    if (find_string(call, &item) && reply_value(call, item))
+        put(call, call->args[2], FL__NO_DEADLINE);
 }
 
 /* --------------------------------------------------------------------------------------- GETDEL and GETEX */
@@ -232,10 +244,8 @@ static void remove_key(struct fl__call *call)
 void fl__string_getdel(struct fl__call *call)
 {
     const struct fl__item *item;
-    if (!find_string(call, &item))
-        return;
-    reply_value(call, item);
-    remove_key(call);
+    if (find_string(call, &item) && reply_value(call, item))
+        remove_key(call);
 }
 
 static void persist(struct fl__call *call, const struct fl__item *item)
@@ -258,9 +268,8 @@ void fl__string_getex(struct fl__call *call)
         fl__reply_null(call->reply);
         return;
     }
-    if (!read_deadline(call, &options, &deadline))
+    if (!read_deadline(call, &options, &deadline) || !reply_value(call, item))
         return;
-    reply_value(call, item);
     if (options.expiry == EXPIRY_PERSIST) {
         persist(call, item);
     } else if (has_time(&options) && deadline.time_ms <= fl__store_time_ms(call->store, deadline.is_date)) {
@@ -288,6 +297,8 @@ static void put_pairs(struct fl__call *call)
     for (uint32_t k = 1; k < call->arg_count; k += 2) {
         fl__store_put(call->store, call->args[k], call->args[k + 1], FL__NO_DEADLINE);
         fl__store_notify(call->store, FL__EVENT_STRING, "set", call->args[k]);
+        fl__work_progress(call->store,
+                          FL__COST_KEY + fl__cost_copy(call->args[k].size + call->args[k + 1].size));
     }
 }
 
@@ -304,6 +315,7 @@ void fl__string_msetnx(struct fl__call *call)
     if (!has_pairs(call))
         return;
     for (uint32_t k = 1; k < call->arg_count; k += 2) {
+        fl__work_progress(call->store, FL__COST_KEY + fl__cost_read(call->args[k].size));
         if (fl__store_find(call->store, call->args[k]) != NULL) {
             fl__reply_integer(call->reply, 0);
             return;
@@ -343,10 +355,11 @@ void fl__string_getrange(struct fl__call *call)
     first = place_in(first, size);
     last = place_in(last, size);
     last = last < size ? last : size - 1;
-    if (is_backwards || first > last)
-        fl__reply_bulk(call->reply, (struct fl__bytes){"", 0});
-    else
-        fl__reply_bulk(call->reply, (struct fl__bytes){value.data + first, (size_t)(last - first + 1)});
+    struct fl__bytes part = {"", 0};
+    if (!is_backwards && first <= last)
+        part = (struct fl__bytes){value.data + first, (size_t)(last - first + 1)};
+    if (fl__charge_bulk(call, part))
+        fl__reply_bulk(call->reply, part);
 }
 
 uint64_t fl__string_stretch_setrange(const struct fl__call *call)
@@ -376,14 +389,15 @@ void fl__string_setrange(struct fl__call *call)
         return;
     }
     if (offset > FL__VALUE_SIZE_MAX || (size_t)offset + piece.size > FL__VALUE_SIZE_MAX) {
-        fl__reply_error(call->reply, FL__ERROR_TOO_LONG);
+        fl__work_refuse_string(call, (uint64_t)offset + piece.size, FL__ERROR_TOO_LONG);
         return;
     }
     size_t end = (size_t)offset + piece.size;
     size = size > end ? size : end;
-    char *value = fl__store_edit(call, call->args[1], size);
+    char *value = fl__store_edit_parts(call, call->args[1], size);
     if (value == NULL)
         return;
+    fl__store_will_write(call->store, call->args[1], (size_t)offset, piece.size);
     memcpy(value + offset, piece.data, piece.size);
     fl__store_notify(call->store, FL__EVENT_STRING, "setrange", call->args[1]);
     fl__reply_integer(call->reply, (int64_t)size);
@@ -396,7 +410,7 @@ void fl__string_append(struct fl__call *call)
         return;
     size_t size = (item == NULL ? 0 : item->value_size) + call->args[2].size;
     if (size > FL__VALUE_SIZE_MAX) {
-        fl__reply_error(call->reply, FL__ERROR_TOO_LONG);
+        fl__work_refuse_string(call, size, FL__ERROR_TOO_LONG);
         return;
     }
     fl__store_append(call->store, call->args[1], call->args[2]);
@@ -466,6 +480,8 @@ void fl__string_incrbyfloat(struct fl__call *call)
         return;
     struct fl__bytes value = item == NULL ? fl__bytes_of("0") : fl__item_value(item);
     struct fl__decimal sum, change;
+    if (!fl__charge_decimal_texts(call, value, call->args[2]))
+        return;
     enum fl__decimal_kind kinds[] = {fl__decimal_parse(value, &sum),
                                      fl__decimal_parse(call->args[2], &change)};
     if (kinds[0] == FL__DECIMAL_NONE || kinds[1] == FL__DECIMAL_NONE) {
@@ -473,7 +489,7 @@ void fl__string_incrbyfloat(struct fl__call *call)
         return;
     }
     bool is_finite = kinds[0] == FL__DECIMAL_FINITE && kinds[1] == FL__DECIMAL_FINITE;
-    if (is_finite && !fl__store_spend(call, FL__DIGIT_WORK * ((uint64_t)sum.size + change.size)))
+    if (is_finite && !fl__charge_decimal_sum(call, &sum, &change))
         return;
     if (!is_finite || !fl__decimal_add(&sum, &change)) {
         fl__reply_error(call->reply, "ERR increment would produce NaN or Infinity");

@@ -68,10 +68,7 @@ const char *fl__type_name(enum fl__type type);
 FL_MUST_USE bool fl__call_find(const struct fl__call *call, uint32_t k, enum fl__type type,
                                const struct fl__item **item);
 
-/* What a command that goes through, or makes, more than it brings spends (fl__store_spend()), in bytes: */
-#define FL__ELEMENT_WORK 4096 /* for an element that is added or removed, */
-#define FL__LOOK_WORK 256     /* for one that is looked for, */
-#define FL__DIGIT_WORK 2      /* and for a digit that is added. */
+#define FL__ELEMENT_WORK 4096 /* As in work.h, for fl__sorted_cut(). */
 
 /* Reads args[k] as a number of elements. False: complained. */
 FL_MUST_USE bool fl__call_count(const struct fl__call *call, uint32_t k, int64_t *out); /* Any sign. */

@@ -3,11 +3,13 @@
  *
  * A member of the result is met in the first source that has it, and gets the scores of the later ones there:
  * so sums are made in the order of the sources, on which their last digits depend. */
-#include "bag.h"
-#include "sorted.h"
+#include "element_reply.h"
 
 #include <math.h>
 #include <stdlib.h>
+
+#define COMPARISON_COST 30 /* Of two sources, while they are sorted. */
+#define FEW_SOURCES 4      /* Up to so many, a union looks for each member in all other sources. */
 
 enum operation { UNION, INTERSECTION, DIFFERENCE };
 enum aggregate { SUM, LEAST, MOST };
@@ -28,6 +30,8 @@ struct combining {
     uint64_t limit; /* Of what is counted; 0: none. */
     struct fl__hold result;
     uint64_t result_count;
+    struct fl__meter meter;
+    uint64_t memory; /* Reserved for the result. */
     bool has_failed; /* Complained. */
     int error;
 };
@@ -59,6 +63,7 @@ static bool open_sources(struct fl__call *call, uint32_t first, struct combining
     for (uint32_t k = 0; k < all->count; k++) {
         if (!open_source(call, first + k, &all->sources[k].members))
             return false;
+        fl__progress_of_arg(call, FL__COST_KEY, first + k);
         all->sources[k].weight = 1;
         all->sources[k].place = k;
     }
@@ -69,6 +74,7 @@ static int compare_sizes(const void *a, const void *b)
 {
     const struct source *one = a, *other = b;
     const uint64_t count = fl__bag_count(&one->members), other_count = fl__bag_count(&other->members);
+    fl__work_progress(one->members.store, COMPARISON_COST);
     if (count != other_count)
         return count < other_count ? -1 : 1;
     return one->place < other->place ? -1 : 1;
@@ -83,6 +89,8 @@ static int64_t read_weights(const struct fl__call *call, uint32_t k, struct comb
     if (!fl__bytes_is(call->args[k], "weights") || call->arg_count - k <= all->count)
         return 0;
     for (uint32_t source = 0; source < all->count; source++) {
+        if (!fl__work_charge(call, fl__cost_parse_score(call->args[k + 1 + source])))
+            return -1;
         if (!fl__score_parse(call->args[k + 1 + source], false, &all->sources[source].weight)) {
             fl__reply_error(call->reply, "ERR weight value is not a float");
             return -1;
@@ -180,14 +188,17 @@ static double whole(double score)
     return isnan(score) ? 0 : score;
 }
 
-/* Whether the result has a member that source `at` has, and with which score. */
-static bool weigh(const struct combining *all, uint32_t at, const struct fl__element *member, double *score)
+/* Whether the result has a member that source `at` has, and with which score. False also after a refusal. */
+static bool weigh(struct combining *all, uint32_t at, const struct fl__element *member, double *score)
 {
     *score = whole(score_of(&all->sources[at], member->value));
     for (uint32_t k = 0; k < all->count; k++) {
         struct fl__bytes value;
         if (k == at)
             continue;
+        if (!fl__meter_add(&all->meter, fl__cost_find(fl__bag_extent(&all->sources[k].members)) +
+                                            fl__cost_read(member->key.size)))
+            return false;
         const bool has_it = fl__bag_find(&all->sources[k].members, member->key, &value);
         if (has_it != (all->operation == INTERSECTION) && (all->operation != UNION || (has_it && k < at)))
             return false; /* Of a union: it was met there. */
@@ -199,14 +210,51 @@ static bool weigh(const struct combining *all, uint32_t at, const struct fl__ele
     return true;
 }
 
+/* Adds a member that the result does not have. False: refused, or no memory. */
+static bool add_to_result(struct combining *all, const struct fl__element *member, double score)
+{
+    const struct fl__element element = {member->key, {.size = FL__SCORE_SIZE}};
+    const uint64_t memory = fl__element_memory(FL__TYPE_SORTED_SET, &element);
+    if (!fl__meter_add(&all->meter, fl__cost_build(fl__hold_extent(&all->result), &element)) ||
+        !fl__meter_reserve(&all->meter, memory))
+        return false;
+    all->memory += memory;
+    all->error = fl__sorted_add(&all->result, member->key, score);
+    return all->error == FL_OK;
+}
+
+/* Merges one source into a union of many, in a time that does not depend on their number. The scores are put
+ * together in the same order as by weigh(). False: there is no need to go on. */
+static bool merge(struct combining *all, uint32_t at)
+{
+    struct fl__bag_spot spot;
+    bool found = fl__bag_at(&all->sources[at].members, 0, &spot);
+    for (; found; found = fl__bag_next(&spot)) {
+        const struct fl__bytes name = spot.element.key;
+        const struct fl__extent extent = fl__hold_extent(&all->result);
+        double old, score = whole(score_of(&all->sources[at], spot.element.value));
+        if (!fl__meter_add(&all->meter, fl__cost_find(extent) + fl__cost_read(name.size)))
+            return false;
+        if (!fl__sorted_find(&all->result, name, &old)) {
+            if (!add_to_result(all, &spot.element, score))
+                return false;
+        } else if ((score = put_together(all->aggregate, old, score)) != old) {
+            if (!fl__meter_add(&all->meter, fl__cost_build(extent, &spot.element)) ||
+                (all->error = fl__sorted_change(&all->result, name, old, score)) != FL_OK)
+                return false;
+        }
+    }
+    return true;
+}
+
 /* Goes through one source; false: there is no need to go on. */
 static bool go_through(struct fl__call *call, struct combining *all, uint32_t at)
 {
     struct fl__bag_spot spot;
     double score;
     bool found = fl__bag_at(&all->sources[at].members, 0, &spot);
-    for (; found; found = fl__bag_next(&spot)) {
-        if (!fl__store_spend(call, FL__LOOK_WORK * (uint64_t)all->count)) {
+    for (; found && fl__meter_add(&all->meter, 2 * (uint64_t)FL__COST_NEXT); found = fl__bag_next(&spot)) {
+        if (!fl__work_charge_legacy(call, FL__LOOK_WORK * (uint64_t)all->count)) {
             all->has_failed = true;
             return false;
         }
@@ -216,35 +264,40 @@ static bool go_through(struct fl__call *call, struct combining *all, uint32_t at
             return false;
         if (all->is_counted)
             continue;
-        if (all->is_stored && !fl__store_spend(call, FL__ELEMENT_WORK)) {
+        if (all->is_stored && !fl__work_charge_legacy(call, FL__ELEMENT_WORK)) {
             all->has_failed = true;
             return false;
         }
-        all->error = fl__sorted_add(&all->result, spot.element.key, score);
-        if (all->error != FL_OK)
+        if (!add_to_result(all, &spot.element, score))
             return false;
     }
-    return true;
+    return !found;
 }
 
 /* False: complained. */
 static bool combine(struct fl__call *call, uint32_t first, struct combining *all)
 {
     all->result = fl__hold_create(call->store, FL__TYPE_SORTED_SET);
+    all->meter = fl__meter_begin(call);
     if (!read_all(call, first, all))
+        return false;
+    const uint64_t comparisons = (uint64_t)all->count * (uint64_t)(32 - __builtin_clz(all->count));
+    if (!fl__work_charge(call, comparisons * COMPARISON_COST))
         return false;
     if (all->operation != DIFFERENCE)
         qsort(all->sources, all->count, sizeof *all->sources, compare_sizes);
     const uint32_t base_count = all->operation == UNION ? all->count : 1;
-    for (uint32_t k = 0; k < base_count && go_through(call, all, k); k++)
+    const bool merges = base_count > FEW_SOURCES && !fl__work_is_legacy(call->store);
+    for (uint32_t k = 0; k < base_count && (merges ? merge(all, k) : go_through(call, all, k)); k++)
         ;
-    return !all->has_failed;
+    return !all->has_failed && fl__meter_flush(&all->meter);
 }
 
-static void end(struct combining *all)
+static void end(const struct fl__call *call, struct combining *all)
 {
     free(all->sources);
     fl__hold_release(&all->result);
+    fl__work_free_result(call, all->memory);
 }
 
 static void store(struct fl__call *call, enum operation operation, const char *event)
@@ -254,7 +307,7 @@ static void store(struct fl__call *call, enum operation operation, const char *e
         fl__sorted_store(call, &all.result, all.error, event);
         free(all.sources);
     } else {
-        end(&all);
+        end(call, &all);
     }
 }
 
@@ -293,9 +346,9 @@ static void answer(struct fl__call *call, enum operation operation)
     if (is_whole && all.error != FL_OK)
         fl__call_fail(call);
     else if (is_whole)
-        fl__sorted_reply(call->reply, &all.result, (struct fl__ranks){0, fl__hold_count(&all.result)}, false,
-                         all.has_scores);
-    end(&all);
+        fl__reply_sorted_range(call, &all.result, (struct fl__ranks){0, fl__hold_count(&all.result)}, false,
+                               all.has_scores);
+    end(call, &all);
 }
 
 void fl__zset_zunion(struct fl__call *call)
@@ -319,5 +372,5 @@ void fl__zset_zintercard(struct fl__call *call)
     struct combining all = {.operation = INTERSECTION, .is_counted = true};
     if (combine(call, 1, &all))
         fl__reply_integer(call->reply, (int64_t)all.result_count);
-    end(&all);
+    end(call, &all);
 }

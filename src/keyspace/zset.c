@@ -1,6 +1,6 @@
 /* zset.c - command bodies: sorted sets. Replies and complaints are Redis 7.0's, word for word. Ranges are in
  * zrange.c, and what several sets are together in zcombine.c. */
-#include "sorted.h"
+#include "element_reply.h"
 
 #include <math.h>
 
@@ -38,7 +38,7 @@ static void read_options(const struct fl__call *call, struct adding *adding)
     }
 }
 
-/* What is wrong with them, or NULL. */
+/* What is wrong with them, or NULL; empty: the call was refused. */
 static const char *check_options(const struct fl__call *call, const struct adding *adding)
 {
     const uint32_t flags = adding->flags, rest = call->arg_count - adding->first;
@@ -53,10 +53,23 @@ static const char *check_options(const struct fl__call *call, const struct addin
         return "ERR INCR option supports a single increment-element pair";
     for (uint32_t k = adding->first; k < call->arg_count; k += 2) {
         double score;
+        /* Each score is read again when its member is added. */
+        if (!fl__work_charge(call, 2 * fl__cost_parse_score(call->args[k])))
+            return "";
         if (!fl__score_parse(call->args[k], false, &score))
             return "ERR value is not a valid float";
     }
     return NULL;
+}
+
+/* False: refused. */
+static bool charge_additions(const struct fl__call *call, const struct adding *adding)
+{
+    const uint32_t count = (call->arg_count - adding->first) / 2;
+    uint64_t cost = fl__cost_additions(call, fl__hold_extent(&adding->set), count);
+    for (uint32_t k = adding->first + 1; k < call->arg_count; k += 2)
+        cost += 2 * fl__cost_copy(call->args[k].size); /* A member is in two trees. */
+    return fl__work_charge(call, cost);
 }
 
 /* One score and its member. False: it is over, for want of memory, or because there is no such number. */
@@ -98,19 +111,22 @@ static void add(struct fl__call *call, uint32_t flags)
     struct adding adding = {.flags = flags};
     read_options(call, &adding);
     const char *error = check_options(call, &adding);
-    if (error != NULL) {
+    if (error != NULL && *error != '\0')
         fl__reply_error(call->reply, error);
-        return;
-    }
-    if (!fl__sorted_open(call, 1, &adding.set))
+    if (error != NULL || !fl__sorted_open(call, 1, &adding.set) || !charge_additions(call, &adding))
         return;
     bool goes_on = true;
-    for (uint32_t k = adding.first; k < call->arg_count && goes_on; k += 2)
+    for (uint32_t k = adding.first; k < call->arg_count && goes_on; k += 2) {
+        if (k > adding.first)
+            fl__progress_of_arg(call, fl__cost_change(fl__hold_extent(&adding.set)), k + 1);
         goes_on = add_member(call, &adding, k);
+    }
     if (adding.added + adding.changed > 0)
         fl__hold_tell(&adding.set, FL__EVENT_SORTED_SET, adding.flags & ADD_TO_SCORE ? "zincr" : "zadd");
     if (!goes_on)
         return;
+    if ((adding.flags & ADD_TO_SCORE) && adding.is_done)
+        fl__work_add(call, fl__cost_print_score(adding.score));
     if (!(adding.flags & ADD_TO_SCORE))
         fl__reply_integer(call->reply,
                           (int64_t)(adding.added + (adding.flags & TELL_CHANGED ? adding.changed : 0)));
@@ -139,37 +155,42 @@ void fl__zset_zcard(struct fl__call *call)
         fl__reply_integer(call->reply, (int64_t)fl__hold_count(&set));
 }
 
-static void put_score(struct fl__call *call, const struct fl__hold *set, struct fl__bytes member)
+/* The scores of the members from args[2] on. */
+static void put_scores(struct fl__call *call, bool as_array)
 {
+    struct fl__hold set;
     double score;
-    if (fl__sorted_find(set, member, &score))
-        fl__reply_score(call->reply, score);
-    else
-        fl__reply_null(call->reply);
+    if (!fl__sorted_open(call, 1, &set))
+        return;
+    struct fl__meter meter = fl__meter_begin(call);
+    const uint64_t cost = fl__cost_find(fl__hold_extent(&set));
+    if (as_array)
+        fl__reply_array(call->reply, call->arg_count - 2);
+    for (uint32_t k = 2;
+         k < call->arg_count && fl__meter_add(&meter, cost + fl__cost_read(call->args[k].size)); k++) {
+        if (!fl__sorted_find(&set, call->args[k], &score))
+            fl__reply_null(call->reply);
+        else if (fl__meter_add(&meter, fl__cost_print_score(score)))
+            fl__reply_score(call->reply, score);
+    }
+    (void)fl__meter_flush(&meter);
 }
 
 void fl__zset_zscore(struct fl__call *call)
 {
-    struct fl__hold set;
-    if (fl__sorted_open(call, 1, &set))
-        put_score(call, &set, call->args[2]);
+    put_scores(call, false);
 }
 
 void fl__zset_zmscore(struct fl__call *call)
 {
-    struct fl__hold set;
-    if (!fl__sorted_open(call, 1, &set))
-        return;
-    fl__reply_array(call->reply, call->arg_count - 2);
-    for (uint32_t k = 2; k < call->arg_count; k++)
-        put_score(call, &set, call->args[k]);
+    put_scores(call, true);
 }
 
 static void tell_rank(struct fl__call *call, bool is_reverse)
 {
     struct fl__hold set;
     double score;
-    if (!fl__sorted_open(call, 1, &set))
+    if (!fl__sorted_open(call, 1, &set) || !fl__work_charge(call, 2 * fl__cost_find(fl__hold_extent(&set))))
         return;
     if (!fl__sorted_find(&set, call->args[2], &score)) {
         fl__reply_null(call->reply);
@@ -189,13 +210,24 @@ void fl__zset_zrevrank(struct fl__call *call)
     tell_rank(call, true);
 }
 
-static void count_range(struct fl__call *call, enum fl__range_kind kind)
+/* The members of the set args[1] between the bounds args[2] and args[3]. False: complained. */
+static bool find_range(const struct fl__call *call, enum fl__range_kind kind, struct fl__hold *set,
+                       struct fl__ranks *ranks)
 {
     struct fl__sorted_range range;
+    if (!fl__charge_bounds(call, kind, 2) || !fl__range_read(call, kind, 2, 3, &range) ||
+        !fl__sorted_open(call, 1, set) || !fl__work_charge(call, fl__cost_range(fl__hold_extent(set), kind)))
+        return false;
+    *ranks = fl__range_find(&range, set, false);
+    return true;
+}
+
+static void count_range(struct fl__call *call, enum fl__range_kind kind)
+{
     struct fl__hold set;
-    if (!fl__range_read(call, kind, 2, 3, &range) || !fl__sorted_open(call, 1, &set))
+    struct fl__ranks ranks;
+    if (!find_range(call, kind, &set, &ranks))
         return;
-    const struct fl__ranks ranks = fl__range_find(&range, &set, false);
     fl__reply_integer(call->reply, (int64_t)(ranks.to - ranks.from));
 }
 
@@ -272,7 +304,11 @@ void fl__zset_zrem(struct fl__call *call)
     double score;
     if (!fl__sorted_open(call, 1, &set))
         return;
+    const uint64_t cost = fl__cost_change(fl__hold_extent(&set));
+    if (!fl__work_charge(call, (call->arg_count - 2) * cost))
+        return;
     for (uint32_t k = 2; k < call->arg_count && fl__hold_count(&set) > 0; k++) {
+        fl__progress_of_arg(call, cost, k);
         if (!fl__sorted_find(&set, call->args[k], &score))
             continue;
         if (fl__sorted_remove(&set, call->args[k], score) != FL_OK)
@@ -284,16 +320,36 @@ void fl__zset_zrem(struct fl__call *call)
     fl__reply_integer(call->reply, count);
 }
 
+/* Charges for removing the members with some ranks. Unless all go, each is removed from the tree that finds
+ * members, by the hash of its name. False: refused. */
+static bool charge_cut(const struct fl__call *call, const struct fl__hold *set, struct fl__ranks ranks)
+{
+    const struct fl__extent extent = fl__hold_extent(set),
+                            members = {FL__TYPE_SET, extent.form, extent.count};
+    uint64_t left = ranks.to - ranks.from;
+    if (left == extent.count)
+        return fl__work_charge(call, FL__COST_KEY);
+    const uint64_t each = extent.form == FL__FORM_LARGE ? fl__cost_change(members) : 0;
+    if (!fl__work_charge_legacy(call, left * FL__ELEMENT_WORK) ||
+        !fl__work_charge(call, fl__cost_cut(extent, left) + left * each))
+        return false;
+    struct fl__meter meter = fl__meter_begin(call);
+    struct fl__hold_spot spot;
+    bool found = each > 0 && left > 0 && fl__hold_at(set, ranks.from, &spot);
+    while (found && fl__meter_add(&meter, FL__COST_NEXT + fl__cost_read(spot.element.key.size)))
+        found = --left > 0 && fl__hold_go(&spot, false);
+    return fl__meter_flush(&meter);
+}
+
 static void remove_range(struct fl__call *call, enum fl__range_kind kind, const char *event)
 {
-    struct fl__sorted_range range;
     struct fl__hold set;
-    if (!fl__range_read(call, kind, 2, 3, &range) || !fl__sorted_open(call, 1, &set))
+    struct fl__ranks ranks;
+    if (!find_range(call, kind, &set, &ranks))
         return;
-    const struct fl__ranks ranks = fl__range_find(&range, &set, false);
     const uint64_t count = ranks.to - ranks.from;
     if (count > 0) {
-        if (!fl__sorted_cut(call, &set, ranks.from, count))
+        if (!charge_cut(call, &set, ranks) || fl__hold_cut(&set, ranks.from, count) != FL_OK)
             return;
         fl__hold_tell(&set, FL__EVENT_SORTED_SET, event);
     }
@@ -315,39 +371,21 @@ void fl__zset_zremrangebyscore(struct fl__call *call)
     remove_range(call, FL__RANGE_BY_SCORE, "zremrangebyscore");
 }
 
-/* Tells and removes the members with the highest or the lowest scores. The reply's head is written already;
- * `pair` comes before each. */
-static void pop(struct fl__call *call, struct fl__hold *set, uint64_t count, bool is_max,
-                void (*pair)(struct fl__reply *reply))
+/* The ranks of up to `count` members with the highest or the lowest scores. */
+static struct fl__ranks ranks_to_pop(const struct fl__hold *set, uint64_t count, bool is_max)
 {
     const uint64_t all = fl__hold_count(set);
-    struct fl__hold_spot spot;
-    bool found = fl__hold_at(set, is_max ? all - 1 : 0, &spot);
-    for (uint64_t k = 0; k < count && found; k++, found = fl__hold_go(&spot, is_max)) {
-        pair(call->reply);
-        fl__reply_bulk(call->reply, spot.element.key);
-        fl__reply_score(call->reply, fl__score_unpack(spot.element.value));
-    }
-    if (fl__hold_cut(set, is_max ? all - count : 0, count) == FL_OK)
+    count = count < all ? count : all;
+    return is_max ? (struct fl__ranks){all - count, all} : (struct fl__ranks){0, count};
+}
+
+/* Tells and removes them. The reply's head is written already. */
+static void pop(struct fl__meter *meter, struct fl__hold *set, struct fl__ranks ranks, bool is_max,
+                enum fl__ranked_style style)
+{
+    if (fl__reply_ranked(meter, set, ranks, is_max, style) &&
+        fl__hold_cut(set, ranks.from, ranks.to - ranks.from) == FL_OK)
         fl__hold_tell(set, FL__EVENT_SORTED_SET, is_max ? "zpopmax" : "zpopmin");
-}
-
-static void put_nothing(struct fl__reply *reply)
-{
-    (void)reply;
-}
-
-static void put_array_of_two(struct fl__reply *reply)
-{
-    fl__reply_array(reply, 2);
-}
-
-/* How many of so many members a pop takes. False: complained, because these are too many. */
-static bool limit_count(struct fl__call *call, const struct fl__hold *set, uint64_t *count)
-{
-    const uint64_t all = fl__hold_count(set);
-    *count = *count < all ? *count : all;
-    return *count == all || fl__store_spend(call, *count * FL__ELEMENT_WORK);
 }
 
 static void pop_some(struct fl__call *call, bool is_max)
@@ -360,17 +398,20 @@ static void pop_some(struct fl__call *call, bool is_max)
     }
     if (call->arg_count == 3 && !fl__call_positive(call, 2, &wanted))
         return;
-    uint64_t count = (uint64_t)wanted;
-    if (!fl__sorted_open(call, 1, &set) || !limit_count(call, &set, &count))
+    if (!fl__sorted_open(call, 1, &set))
         return;
-    if (count == 0) {
+    const struct fl__ranks ranks = ranks_to_pop(&set, (uint64_t)wanted, is_max);
+    struct fl__meter meter = fl__meter_begin(call);
+    if (!charge_cut(call, &set, ranks))
+        return;
+    if (ranks.from == ranks.to) {
         fl__reply_array(call->reply, 0);
     } else if (call->arg_count == 2) {
         fl__reply_array(call->reply, 2);
-        pop(call, &set, count, is_max, put_nothing);
+        pop(&meter, &set, ranks, is_max, FL__RANKED_FLAT);
     } else {
-        fl__reply_pairs(call->reply, count);
-        pop(call, &set, count, is_max, fl__reply_pair);
+        fl__reply_pairs(call->reply, ranks.to - ranks.from);
+        pop(&meter, &set, ranks, is_max, FL__RANKED_PAIRS);
     }
 }
 
@@ -394,14 +435,17 @@ void fl__zset_zmpop(struct fl__call *call)
     for (uint32_t k = 2; k < popping.side; k++) {
         if (!fl__sorted_open(call, k, &set))
             return;
+        fl__progress_of_arg(call, FL__COST_KEY, k);
         if (fl__hold_count(&set) == 0)
             continue;
-        if (!limit_count(call, &set, &popping.count))
+        const struct fl__ranks ranks = ranks_to_pop(&set, popping.count, popping.is_last);
+        struct fl__meter meter = fl__meter_begin(call);
+        if (!charge_cut(call, &set, ranks))
             return;
         fl__reply_array(call->reply, 2);
         fl__reply_bulk(call->reply, call->args[k]);
-        fl__reply_array(call->reply, popping.count);
-        pop(call, &set, popping.count, popping.is_last, put_array_of_two);
+        fl__reply_array(call->reply, ranks.to - ranks.from);
+        pop(&meter, &set, ranks, popping.is_last, FL__RANKED_ARRAYS);
         return;
     }
     fl__reply_null_array(call->reply);
