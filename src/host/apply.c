@@ -57,6 +57,18 @@ void fl__apply_release(struct fl_node *node)
     fl__entry_release(node->applier.entry);
 }
 
+void fl__apply_restart(struct fl_node *node, fl_index applied, uint64_t time_us)
+{
+    struct fl__applier *applier = &node->applier;
+    drop(&applier->loaded[0]);
+    drop(&applier->loaded[1]);
+    applier->applied = applied;
+    applier->time_us = time_us;
+    applier->resumed = 0;
+    applier->mark = 0;
+    fl__fatal_loaded(node);
+}
+
 /* --------------------------------------------------------------------------------- a state that was there */
 
 static fl_term term_at(const struct fl_node *node, fl_index index)
@@ -208,17 +220,28 @@ static struct fl_request *finish(struct fl_node *node)
 {
     struct fl__applier *applier = &node->applier;
     struct fl_request *request = applier->request;
-    fl__stock_applied(node, applier->entry);
+    node->fatal.crashes->mark = 0;
+    if (!node->fatal.is_ruined) {
+        fl__crashes_pass(node->fatal.crashes, applier->applied);
+        fl__stock_applied(node, applier->entry);
+    }
     fl__entry_release(applier->entry);
     applier->entry = NULL;
     applier->request = NULL;
     applier->applying = FL__APPLYING_NOTHING;
-    bool was_stuck = fl__node_is_stuck(node);
-    applier->stuck[0] = '\0';
-    if (was_stuck)
+    if (fl__node_is_stuck(node) && !node->fatal.is_ruined) {
+        applier->stuck[0] = '\0';
         fl__say(&node->log, FL_LOG_INFO, "can apply entries again: has applied entry %llu",
                 (unsigned long long)applier->applied);
+    }
     return request;
+}
+
+/* The machine is not shown an entry early that it will not get, or that it has died in. */
+static bool is_harmless_command(const struct fl_node *node, const struct fl__entry *entry)
+{
+    return entry->kind == FL_ENTRY_COMMAND && node->fatal.crashes->suspect_count == 0 &&
+           (node->roster.skip_count == 0 || !fl__roster_skip_of(&node->roster, entry->index));
 }
 
 /* Tells the machine what it will get soon. */
@@ -226,7 +249,7 @@ static void look_ahead(struct fl_node *node, struct fl_entry *view)
 {
     fl_index index = view->index + COMING;
     const struct fl__entry *coming = index <= node->applier.commit ? find_entry(node, index) : NULL;
-    if (coming && coming->kind == FL_ENTRY_COMMAND)
+    if (coming && is_harmless_command(node, coming))
         view->coming = fl__entry_data(coming, &view->coming_size);
 }
 
@@ -241,10 +264,14 @@ static void prefetch(struct fl_node *node)
         if (!entry)
             break;
         commands[count].data = fl__entry_data(entry, &commands[count].size);
-        count += entry->kind == FL_ENTRY_COMMAND;
+        count += is_harmless_command(node, entry);
     }
-    if (count > 0)
-        node->machine.prefetch(node->machine.state, commands, count);
+    if (count == 0)
+        return;
+    const uint64_t mark = node->fatal.crashes->mark; /* Of an entry that is handed out again. */
+    node->fatal.crashes->mark = FL__MARK_PREFETCH;
+    node->machine.prefetch(node->machine.state, commands, count);
+    node->fatal.crashes->mark = mark;
 }
 
 /* By the configuration before the entry: a recovered log goes on after entries of the old cluster. */
@@ -262,7 +289,7 @@ static void hand_out(struct fl_node *node)
     const struct fl__entry *entry = applier->entry;
     size_t size;
     const uint8_t *data = fl__entry_data(entry, &size);
-    bool is_command = entry->kind == FL_ENTRY_COMMAND;
+    bool is_command = entry->kind == FL_ENTRY_COMMAND && !applier->is_skipped;
     enter(node);
     struct fl_entry view = {
         .index = entry->index,
@@ -279,6 +306,7 @@ static void hand_out(struct fl_node *node)
     if (!node->machine.prefetch)
         look_ahead(node, &view);
     applier->applying = FL__APPLYING_NOW;
+    node->fatal.crashes->mark = entry->index + (applier->is_skipped ? FL__MARK_SKIPPED : 0);
     node->machine.apply(node->machine.state, &view, applier->request);
     if (applier->applying == FL__APPLYING_NOW)
         (void)finish(node);
@@ -293,6 +321,10 @@ static void apply_entry(struct fl_node *node, struct fl__entry *entry)
     fl__clock_restore(&node->clock, entry->time_us);
     fl__forward_verdict(node, entry->term);
     struct fl_request *request = entry->kind == FL_ENTRY_COMMAND ? fl__forward_match(node, entry) : NULL;
+    if (request && applier->is_skipped) {
+        fl__node_answer(node, request, FL_EUNKNOWN);
+        request = NULL;
+    }
     if (request) {
         fl_time_us started = request->expires - node->options.request_timeout_us;
         fl__histogram_add(&applier->commit_time, node->now > started ? node->now - started : 0);
@@ -313,6 +345,10 @@ void fl_node_hold(struct fl_node *node, const char *why)
     if (applier->applying == FL__APPLYING_NOW)
         leave(node);
     applier->applying = FL__APPLYING_HELD;
+    if (node->fatal.is_ruined)
+        return;
+    if (why) /* Nothing is at work on the entry. */
+        node->fatal.crashes->mark = 0;
     char stuck[sizeof applier->stuck];
     (void)snprintf(stuck, sizeof stuck, "%s", why ? why : "");
     if (strcmp(stuck, applier->stuck) == 0)
@@ -334,7 +370,9 @@ struct fl_request *fl_node_go_on(struct fl_node *node, bool is_applied)
     fl__node_wake(node);
     if (is_applied) {
         enter(node);
-        return finish(node);
+        struct fl_request *request = finish(node);
+        fl__fatal_look(node); /* A skip may have been decided meanwhile. */
+        return request;
     }
     applier->applying = FL__APPLYING_AGAIN;
     return NULL;
@@ -379,6 +417,15 @@ static void note_time(struct fl_node *node)
     applier->mark = 0;
 }
 
+/* Whether the entry is to be handed to the machine now. */
+static bool admit(struct fl_node *node, const struct fl__entry *entry)
+{
+    const bool is_plain = node->roster.skip_count == 0 && node->fatal.crashes->suspect_count == 0;
+    const enum fl__admission admission = is_plain ? FL__ADMIT_APPLY : fl__fatal_admit(node, entry);
+    node->applier.is_skipped = admission == FL__ADMIT_SKIP;
+    return admission != FL__ADMIT_NOT;
+}
+
 void fl__apply_some(struct fl_node *node)
 {
     struct fl__applier *applier = &node->applier;
@@ -389,7 +436,7 @@ void fl__apply_some(struct fl_node *node)
     if (applier->resumed != 0)
         compare_state(node);
     while (applier->applied < applier->commit && fl__node_is_sure(node) && !node->is_closing) {
-        if (applier->applying == FL__APPLYING_HELD)
+        if (applier->applying == FL__APPLYING_HELD || node->fatal.halt.index != 0)
             break;
         if (node->stock.is_marked) { /* The state is to be saved as it is now. */
             fl__node_wake(node);
@@ -399,10 +446,11 @@ void fl__apply_some(struct fl_node *node)
             fl__node_wake(node);
             break;
         }
-        if (count++ % FL_PREFETCH_MAX == 0 && node->machine.prefetch)
+        if (count++ % FL_PREFETCH_MAX == 0 && node->machine.prefetch && !node->fatal.crashes->avoids_prefetch)
             prefetch(node);
         if (applier->applying == FL__APPLYING_AGAIN) {
             hand_out(node);
+            fl__fatal_look(node); /* A skip may have been decided meanwhile. */
             continue;
         }
         struct fl__entry *entry = find_entry(node, applier->applied + 1);
@@ -410,6 +458,8 @@ void fl__apply_some(struct fl_node *node)
             start_load(node, applier->applied + 1);
             break;
         }
+        if (!admit(node, entry))
+            break;
         size += entry->size;
         apply_entry(node, entry);
     }

@@ -41,6 +41,14 @@ void fl__beginning_place(struct fl__roster *roster, fl_index index)
     /* Damage may have ended the log before the entry that began a level. */
     for (uint32_t level = FL__LEVEL_FIRST + 1; level <= roster->level; level++)
         roster->began[level] = roster->began[level] < index ? roster->began[level] : index;
+    uint32_t kept = 0; /* Or before the one that decided a skip. */
+    for (uint32_t k = 0; k < roster->skip_count; k++) {
+        const struct fl__skip skip = roster->skips[k];
+        if (skip.index < index)
+            roster->skips[kept++] =
+                (struct fl__skip){skip.index, skip.decided < index ? skip.decided : index};
+    }
+    roster->skip_count = kept;
     /* The state machine of a cluster at the first level may be one without snapshots, which knows no
      * other. */
     if (roster->level > FL__LEVEL_FIRST)

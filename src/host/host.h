@@ -41,6 +41,7 @@
  *     level.c          which formats and meanings are in force, and when newer ones begin
  *     own.c            entries of the host's own: markers of snapshots, dates
  *     stock.c          the snapshots on this node's disk
+ *   Fatal entries: see fatal.h.
  *   What the core wants done.
  *     tickets.c        what it wants on disk, in order
  *     patience.c       when a leader's own disk can write later
@@ -68,6 +69,7 @@
 
 #include "../log/log.h"
 #include "clock.h"
+#include "fatal.h"
 #include "members.h"
 #include "mend.h"
 #include "patience.h"
@@ -303,6 +305,7 @@ struct fl__applier {
     /* What the machine has. */
     enum fl__applying applying;
     struct fl__entry *entry;
+    bool is_skipped;
     struct fl_request *request; /* That it answers, if any. While the entry is held it is the node's, */
     fl_time_us expires;         /* until then. */
     uint64_t time_before;       /* time_us without the entry. */
@@ -414,6 +417,7 @@ struct fl_node {
     struct fl__wall_watch wall_watch;
     struct fl__tickets *tickets;
     struct fl__applier applier;
+    struct fl__fatal fatal;
     struct fl__moving moving;
     struct fl__patience patience;
     struct fl__commands *commands;
@@ -575,6 +579,8 @@ void fl__apply_expire(struct fl_node *node, fl_time_us now);
 fl_time_us fl__apply_deadline(const struct fl_node *node);
 void fl__apply_end(struct fl_node *node); /* Answers the request of an entry that is held. */
 void fl__apply_release(struct fl_node *node);
+/* The machine has another state: that after this entry, which may be an earlier one. */
+void fl__apply_restart(struct fl_node *node, fl_index applied, uint64_t time_us);
 
 /* -- own.c: as a leader that hands over to nobody. */
 /* Appends an entry of kind FL_ENTRY_NOOP with data, which begins with one of these: */

@@ -424,6 +424,7 @@ void fl_node_close(struct fl_node *node, void (*closed)(void *context), void *co
     fl__home_check(node->io, __func__);
     fl_assert(!node->is_closing);
     node->is_closing = true;
+    node->fatal.crashes->mark = 0; /* An orderly stop is no death. */
     fl__apply_end(node);
     fl__wanted_end(node, FL_ESTOPPED);
     fl__forward_end(node, FL_ESTOPPED);
@@ -475,6 +476,8 @@ static int open_all(struct fl_node *node, const struct fl_node_options *options,
         result = open_identity(node, options, report);
     if (result == FL_OK)
         result = open_files(node, report);
+    if (result == FL_OK)
+        fl__crashes_open(node);
     return result;
 }
 

@@ -95,7 +95,19 @@ static fl_index last_gone(const struct fl_node *node)
 static bool lacks_entries(const struct fl_node *node)
 {
     return node->applier.applied < last_gone(node) || node->stock.repair.started_without ||
-           node->stock.resync.step == FL__RESYNC_LOADING;
+           node->stock.resync.step == FL__RESYNC_LOADING || node->fatal.must_reload;
+}
+
+/* A snapshot that holds a skipped entry is never loaded: F3 of fatal.c. */
+static void drop_void(struct fl_node *node)
+{
+    struct fl__snapshot_id *candidates = node->loading->candidates;
+    if (fl__fatal_is_void(node, candidates[1].index))
+        candidates[1].index = 0;
+    if (!fl__fatal_is_void(node, candidates[0].index))
+        return;
+    candidates[0] = candidates[1];
+    candidates[1].index = 0;
 }
 
 static void choose(struct fl_node *node)
@@ -109,6 +121,7 @@ static void choose(struct fl_node *node)
         loading->candidates[0] = node->stock.installed;
         loading->candidates[1].index = 0;
     }
+    drop_void(node);
     node->stock.must_load = lacks_entries(node) || (is_start && loading->candidates[0].index > 0);
     if (node->stock.must_load && !node->stock.is_given)
         fl__node_fail(node,
@@ -134,6 +147,11 @@ static void wait_for_repair(struct fl_node *node)
                       "the program cannot load the snapshots in %s, and the log does not reach back to the "
                       "beginning; remove the cause that was logged before, then start the node again",
                       node->directory);
+    else if (is_alone && fl__fatal_is_void(node, fl__stock_newest(node).index))
+        fl__node_fail(
+            node,
+            "the snapshots in %s hold a skipped entry, and there is no other member; recover another node, or restore a backup",
+            node->directory);
     else if (is_alone)
         fl__node_fail(
             node,
@@ -163,6 +181,7 @@ static void open_next(struct fl_node *node)
         if (hand_over(node, NULL, 0) != FL_OK) /* It may have got part of one. */
             fl__node_fail(node, "its state cannot be made anew; see what the program says of it, mend that, "
                                 "then start the node again");
+        fl__apply_restart(node, 0, 0);
         node->stock.must_load = false;
         return;
     }
@@ -240,11 +259,8 @@ static void finish(struct fl_node *node)
     struct fl__loading *loading = node->loading;
     struct fl__applier *applier = &node->applier;
     const struct fl__snapshot_head *head = &loading->head;
-    bool has_skipped = applier->applied > 0;
-    applier->applied = head->index;
-    applier->time_us = head->time_us;
-    applier->resumed = 0;
-    applier->mark = 0;
+    bool has_skipped = applier->applied > 0 && applier->applied < head->index;
+    fl__apply_restart(node, head->index, head->time_us);
     fl__clock_observe(&node->clock, node->now, head->time_us);
     fl__entry_release(node->stock.configuration);
     node->stock.configuration = fl__entry_hold(head->configuration);

@@ -192,12 +192,18 @@ static void fill_damage(const struct fl_node *node, struct fl_node_status *out)
 {
     bool is_refused = fl__transport_is_refused(&node->transport);
     bool is_stuck = fl__node_is_stuck(node);
+    const struct fl__halt *halt = &node->fatal.halt;
+    out->fatal = halt->index;
+    out->fatal_was_applied = halt->was_applied;
+    out->fatal_is_tick = halt->is_tick;
+    out->skipped = node->roster.skip_count;
     out->damaged = node->is_failed || node->damaged > 0 || is_refused || is_stuck;
     if (node->is_failed || node->damaged > 0)
         memcpy(out->damage, node->damage, sizeof out->damage);
     else if (is_stuck)
         snprintf(out->damage, sizeof out->damage, "entry %llu cannot be applied: %s",
-                 (unsigned long long)node->applier.entry->index, node->applier.stuck);
+                 (unsigned long long)(halt->index ? halt->index : node->applier.entry->index),
+                 node->applier.stuck);
     else if (is_refused)
         snprintf(out->damage, sizeof out->damage, "the other members refuse it: %s", node->transport.refusal);
 }
@@ -309,6 +315,7 @@ static void show(struct job *job, const struct fl__entry *entry)
     size_t size;
     const uint8_t *data = fl__entry_data(entry, &size);
     bool is_command = entry->kind == FL_ENTRY_COMMAND;
+    const struct fl__skip *skip = fl__roster_skip_of(&node->roster, entry->index);
     const struct fl_log_line line = {
         .index = entry->index,
         .term = entry->term,
@@ -318,6 +325,8 @@ static void show(struct job *job, const struct fl__entry *entry)
         .data = is_command ? data : NULL,
         .size = is_command ? size : 0,
         .about = about(entry),
+        .is_skipped = skip && skip->decided <= status->commit,
+        .is_fatal = entry->index == node->fatal.halt.index,
     };
     job->next = entry->index + 1;
     job->line(job->context, &line);

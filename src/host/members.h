@@ -13,6 +13,14 @@
 #define FL__LEVEL_SNAPSHOTS 2 /* From here on members take snapshots, and logs are cut; */
 #define FL__LEVEL_CLOCKS 2    /* and the log's clock only counts, beside a wall clock. */
 #define FL__LEVEL_MEMBERS 3   /* From here on members can change. */
+#define FL__LEVEL_SKIPS 8     /* From here on a configuration can name entries that are skipped. */
+
+#define FL__SKIPS_MAX 256
+
+/* The entry at `index` is applied as a tick: the configuration at `decided` was the first to say so. */
+struct fl__skip {
+    fl_index index, decided;
+};
 
 /* A configuration with names and addresses. */
 struct fl__roster {
@@ -24,6 +32,8 @@ struct fl__roster {
      * Zeros: there was none, or only with a version before level 7. */
     uint64_t restored_us;
     struct fl_ancestor first, parent;
+    uint32_t skip_count;
+    struct fl__skip skips[FL__SKIPS_MAX]; /* In the order in which they were decided. */
     uint32_t count;
     struct fl_node_member members[FL_MEMBERS_MAX];
     enum fl_member_kind kinds[FL_MEMBERS_MAX];
@@ -61,6 +71,9 @@ const struct fl_node_member *fl__roster_find(const struct fl__roster *roster, fl
 const struct fl_node_member *fl__roster_named(const struct fl__roster *roster, const char *name);
 /* As the entry at `index` it begins this level, if that is higher. */
 void fl__roster_raise(struct fl__roster *roster, uint32_t level, fl_index index);
+const struct fl__skip *fl__roster_skip_of(const struct fl__roster *roster, fl_index index); /* Or NULL. */
+/* Where the newest skip up to that entry was decided; 0: none was. */
+fl_index fl__roster_skip_decided(const struct fl__roster *roster, fl_index last);
 /* Without the member in that place. */
 void fl__roster_drop(struct fl__roster *roster, uint32_t place);
 

@@ -58,8 +58,9 @@ bool fl__node_is_founded(const struct fl_node *node)
 
 bool fl__node_is_sure(const struct fl_node *node)
 {
-    return node->applier.resumed == 0 && !node->stock.must_load &&
-           node->stock.resync.step < FL__RESYNC_PAUSED;
+    const struct fl__fatal *fatal = &node->fatal;
+    return node->applier.resumed == 0 && !node->stock.must_load && !fatal->is_ruined && !fatal->must_reload &&
+           !fatal->is_in_doubt && node->stock.resync.step < FL__RESYNC_PAUSED;
 }
 
 bool fl__node_is_stuck(const struct fl_node *node)

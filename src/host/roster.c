@@ -20,6 +20,9 @@
  *        -  text: name       (a text is its size in 2 bytes, then that many bytes)
  *        -  text: address of its peer port
  *        -  text: address of its client port; may be empty
+ *     -  2  from level 8 on, and only if there are any: count of skipped entries (fatal.c), then for each:
+ *        8  its index
+ *        8  the index of the configuration that named it first; these never decrease
  *
  * Ids are distinct, and none is 0. Names are distinct, too, but for who takes the place of a member of the
  * same name. The newest configuration alone says which level is in force at any entry, and what is still to
@@ -85,6 +88,12 @@ int fl__roster_encode(const struct fl__roster *roster, struct fl__buffer *out)
         fl__buffer_text(out, member->name);
         fl__buffer_text(out, member->address);
         fl__buffer_text(out, member->client);
+    }
+    if (roster->skip_count > 0)
+        fl__buffer_number(out, roster->skip_count, 2);
+    for (uint32_t k = 0; k < roster->skip_count; k++) {
+        fl__buffer_number(out, roster->skips[k].index, 8);
+        fl__buffer_number(out, roster->skips[k].decided, 8);
     }
     return out->failed ? FL_ENOMEM : FL_OK;
 }
@@ -160,6 +169,23 @@ static bool get_member(struct fl__cursor *cursor, uint64_t format, struct fl__ro
     return is_known && !cursor->failed && member->id != 0 && member->name[0] != '\0';
 }
 
+static bool get_skips(struct fl__cursor *cursor, struct fl__roster *out)
+{
+    const uint64_t count = fl__cursor_number(cursor, 2);
+    if (count == 0 || count > FL__SKIPS_MAX || out->level < FL__LEVEL_SKIPS)
+        return false;
+    for (uint32_t k = 0; k < count; k++) {
+        struct fl__skip *skip = &out->skips[k];
+        skip->index = fl__cursor_number(cursor, 8);
+        skip->decided = fl__cursor_number(cursor, 8);
+        if (skip->index == 0 || skip->index >= skip->decided || skip->decided > out->index ||
+            (k > 0 && skip->decided < out->skips[k - 1].decided))
+            return false;
+    }
+    out->skip_count = (uint32_t)count;
+    return !cursor->failed;
+}
+
 /* FL_EMESSAGE, FL_EVERSION. */
 int fl__roster_decode(const void *data, size_t size, fl_index index, struct fl__roster *out)
 {
@@ -176,6 +202,8 @@ int fl__roster_decode(const void *data, size_t size, fl_index index, struct fl__
     for (uint32_t k = 0; k < out->count; k++)
         if (!get_member(&cursor, format, out, k) || !is_distinct(out, k))
             return FL_EMESSAGE;
+    if (cursor.left > 0 && !get_skips(&cursor, out))
+        return FL_EMESSAGE;
     return cursor.left == 0 ? FL_OK : FL_EMESSAGE;
 }
 
@@ -284,6 +312,22 @@ void fl__roster_raise(struct fl__roster *roster, uint32_t level, fl_index index)
         roster->began[++roster->level] = index;
     if (roster->lineage == 0 && level >= FL__LEVEL_MEMBERS)
         roster->lineage = make_lineage(roster);
+}
+
+const struct fl__skip *fl__roster_skip_of(const struct fl__roster *roster, fl_index index)
+{
+    for (uint32_t k = roster->skip_count; k > 0 && roster->skips[k - 1].decided > index; k--)
+        if (roster->skips[k - 1].index == index)
+            return &roster->skips[k - 1];
+    return NULL;
+}
+
+fl_index fl__roster_skip_decided(const struct fl__roster *roster, fl_index last)
+{
+    uint32_t k = roster->skip_count;
+    while (k > 0 && roster->skips[k - 1].decided > last)
+        k--;
+    return k > 0 ? roster->skips[k - 1].decided : 0;
 }
 
 void fl__roster_drop(struct fl__roster *roster, uint32_t place)

@@ -306,7 +306,8 @@ void fl__save_begin(struct fl_node *node)
     const struct fl__applier *applier = &node->applier;
     char path[FL__PATH_MAX];
     if (saver->step != IDLE || fl__get_is_busy(node) || !node->stock.is_given || !node->stock.configuration ||
-        node->is_closing || applier->applied <= fl__stock_newest(node).index)
+        node->is_closing || applier->applied <= fl__stock_newest(node).index ||
+        fl__fatal_is_void(node, applier->applied))
         return;
     saver->chunk = malloc(FL__CHUNK_SIZE);
     saver->picture = saver->chunk ? node->stock.functions.take(node->machine.state) : NULL;

@@ -348,7 +348,8 @@ fl_time_us fl__scrub_look(struct fl_node *node)
     const fl_time_us every = node->options.scrub_every_us ? node->options.scrub_every_us : WEEK_US;
     if (!node->raft || scrubber->is_busy)
         return UINT64_MAX;
-    if (scrubber->step == RESTING && node->stock.mends_until != 0 && !fl__get_is_busy(node))
+    if (scrubber->step == RESTING && node->stock.mends_until != 0 && !fl__get_is_busy(node) &&
+        !fl__fatal_is_void(node, fl__stock_newest(node).index))
         start_hurried(node);
     if (node->options.scrub_rate == 0 && !scrubber->is_hurried)
         return UINT64_MAX;

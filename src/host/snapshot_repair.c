@@ -47,7 +47,13 @@ void fl__snapshot_repair_report(struct fl_node *node)
     const fl_index newest = fl__stock_newest(node).index;
     fl__snapshot_name(newest, false, name, sizeof name);
     if (node->damaged == 0)
-        node->damaged = 1; /* Nothing from the first entry on can be applied. */
+        node->damaged = 1;                 /* Nothing from the first entry on can be applied. */
+    if (fl__fatal_is_void(node, newest)) { /* That is no fault of the disk. */
+        (void)snprintf(node->damage, sizeof node->damage,
+                       "its snapshots hold a skipped entry; it gets a snapshot from another member");
+        repair->is_reported = true;
+        return;
+    }
     (void)snprintf(
         node->damage, sizeof node->damage,
         "its file %s is damaged or missing; it gets a snapshot from another member. If the cluster has "
@@ -63,7 +69,7 @@ static bool is_useful(const struct fl_node *node, const struct fl__snapshot_id *
 {
     struct fl__snapshot_id kept[2];
     fl__wal_snapshots(node->wal, kept);
-    if (snapshot->index < fl__wal_compacted(node->wal))
+    if (snapshot->index < fl__wal_compacted(node->wal) || fl__fatal_is_void(node, snapshot->index))
         return false;
     return !node->raft || fl__snapshot_is_same(snapshot, &kept[0]) ||
            fl__snapshot_is_same(snapshot, &kept[1]) ||
@@ -123,6 +129,8 @@ fl_time_us fl__snapshot_repair_look(struct fl_node *node)
     if (repair->wants_new)
         maybe_wish(node);
     repair->wants_new = false; /* The next failure asks again. */
+    if (node->stock.mends_until != 0 && fl__fatal_is_void(node, fl__stock_newest(node).index))
+        repair->needs_file = true;
     const bool is_due = node->raft ? repair->needs_file : node->found.lacks_terms;
     if (node->stock.mends_until == 0 || !is_due || fl__get_is_busy(node) || fl__load_is_busy(node) ||
         node->stock.is_noting || node->stock.installed.index > 0)

@@ -56,10 +56,11 @@ static int append_marker(struct fl_node *node)
     return result;
 }
 
-/* The last marker is not applied, or its snapshot not finished. */
+/* The last marker is not applied, or its snapshot not finished. A node that has stopped applies none. */
 static bool is_saving(const struct fl_node *node)
 {
-    return node->applier.applied < node->stock.marker || fl__save_is_busy(node) || node->stock.is_noting;
+    return (node->applier.applied < node->stock.marker && node->fatal.halt.index == 0) ||
+           fl__save_is_busy(node) || node->stock.is_noting;
 }
 
 /* And there is something behind the last marker. */
@@ -126,8 +127,9 @@ static void maybe_mark(struct fl_node *node)
     if (node->status.role != FL_LEADER || !node->stock.is_given ||
         fl__node_level(node) < FL__LEVEL_SNAPSHOTS || is_saving(node))
         return;
-    bool is_wanted = fl__wish_is_heard(node) || is_full(node) || needs_first_snapshot(node);
-    if (is_wanted || is_marker_due(node))
+    const bool applies = node->fatal.halt.index == 0; /* Else what is due would stay due. */
+    if (fl__wish_is_heard(node) ||
+        (applies && (is_full(node) || needs_first_snapshot(node) || is_marker_due(node))))
         (void)append_marker(node); /* Else with the next turn. */
 }
 
@@ -201,6 +203,7 @@ fl_time_us fl__snapshots_look(struct fl_node *node)
         take(node);
     earlier(&at, fl__snapshot_repair_look(node));
     earlier(&at, fl__resync_look(node));
+    earlier(&at, fl__skip_look(node));
     maybe_ask_for_marker(node);
     fl__wish_look(node);
     if (node->raft)

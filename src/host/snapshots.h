@@ -13,6 +13,7 @@
  *     retention.c        keeps the log for a member that catches up from a snapshot
  *     snapshot_repair.c  replaces a snapshot that cannot be read
  *     snapshot_resync.c  replaces the state by the leader's
+ *     skip.c             the ways past a fatal entry (fatal.h)
  *     snapshots.c        when they are taken; the turns of these */
 #ifndef FAIRLEAD_HOST_SNAPSHOTS_H
 #define FAIRLEAD_HOST_SNAPSHOTS_H

@@ -35,16 +35,18 @@ static bool has_damage(const struct fl_node *node)
 
 void fl__standing_tell(struct fl_node *node)
 {
-    const struct fl__standing standing = {.takes_part = node->raft != NULL,
-                                          .founded = fl__node_has_members(node),
-                                          .is_full = fl__standing_is_full(node),
-                                          .is_drained = node->is_drained,
-                                          .wants_snapshot = node->wish.is_made,
-                                          .listens = node->listens,
-                                          .has_damage = has_damage(node),
-                                          .space = node->stock.has_ample_space ? FL__SPACE_AMPLE
-                                                                               : FL__SPACE_LITTLE,
-                                          .receiving = node->stock.receiving};
+    const struct fl__standing standing = {
+        .takes_part = node->raft != NULL,
+        .founded = fl__node_has_members(node),
+        .is_full = fl__standing_is_full(node),
+        .is_drained = node->is_drained,
+        .wants_snapshot = node->wish.is_made,
+        .listens = node->listens,
+        .has_damage = has_damage(node),
+        .space = node->stock.has_ample_space ? FL__SPACE_AMPLE : FL__SPACE_LITTLE,
+        .receiving = node->stock.receiving,
+        .halt = node->fatal.halt,
+        .skip_decided = fl__roster_skip_decided(&node->roster, node->applier.commit)};
     fl__transport_tell_state(&node->transport, &standing);
 }
 

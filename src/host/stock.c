@@ -186,7 +186,8 @@ static void learn(struct fl_node *node, const struct fl__snapshot_head *head, co
 
 bool fl__stock_awaits_file(const struct fl_node *node)
 {
-    return node->stock.mends_until != 0 || node->stock.resync.step == FL__RESYNC_PAUSED;
+    return node->stock.mends_until != 0 || node->stock.resync.step == FL__RESYNC_PAUSED ||
+           node->fatal.copies_from != 0;
 }
 
 void fl__stock_install(struct fl_node *node, const struct fl__snapshot_id *snapshot,

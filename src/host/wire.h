@@ -127,6 +127,12 @@ enum fl__free_space {
     FL__SPACE_LITTLE = 1, /* Or not measured. */
     FL__SPACE_AMPLE = 2,
 };
+/* The fatal entry at which a node has stopped: see fatal.c. */
+struct fl__halt {
+    fl_index index;   /* 0: it has not stopped. */
+    bool was_applied; /* It had applied the entry in an earlier process. */
+    bool is_tick;     /* The entry is no command, or is skipped already. */
+};
 struct fl__standing {
     bool takes_part, founded;
     bool is_full;                    /* Its disk has no space for what a leader may still take. */
@@ -135,6 +141,8 @@ struct fl__standing {
     bool has_damage;                 /* It has found damage in its log, in this life. */
     enum fl__free_space space;       /* See snapshots.c. */
     fl_index receiving;              /* The snapshot that it is receiving; 0: none. See retention.c. */
+    struct fl__halt halt;
+    fl_index skip_decided; /* Where the newest skip was decided that it knows as committed; 0: none. */
 };
 void fl__frame_put_state(struct fl__buffer *out, const struct fl__standing *standing);
 FL_MUST_USE int fl__frame_get_state(const struct fl__frame *frame, struct fl__standing *out);
