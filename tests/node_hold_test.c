@@ -71,6 +71,28 @@ static void test_a_leader_whose_machine_takes_long_stays_one(void **state)
     nodes_end(&nodes);
 }
 
+static void test_requests_do_not_time_out_while_a_held_entry_advances(void **state)
+{
+    struct nodes nodes;
+    (void)state;
+    begin(&nodes, 3, 1);
+    const uint32_t leader = nodes_await_leader(&nodes);
+    make_hold(&nodes, 1u << leader, NULL);
+    const struct nodes_ask *first = nodes_propose(&nodes, leader), *second = nodes_propose(&nodes, leader);
+    nodes_run(&nodes, NODES_SECOND);
+    const struct nodes_ask *read = nodes_read(&nodes, leader);
+    for (uint32_t k = 0; k < 10; k++) {
+        fl_node_hold(nodes.hosts[leader].node, NULL);
+        nodes_run(&nodes, NODES_SECOND);
+    }
+    assert_int_equal(first->answers + second->answers + read->answers, 0);
+    nodes_run(&nodes, 4 * NODES_SECOND);
+    assert_int_equal(first->outcome, FL_EUNKNOWN);
+    assert_int_equal(second->outcome, FL_EUNKNOWN);
+    assert_int_equal(read->outcome, FL_EUNAVAILABLE);
+    nodes_end(&nodes);
+}
+
 static void test_an_entry_whose_request_ran_out_of_time_is_applied_all_the_same(void **state)
 {
     struct nodes nodes;
@@ -430,6 +452,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_leader_whose_machine_takes_long_stays_one),
+        cmocka_unit_test(test_requests_do_not_time_out_while_a_held_entry_advances),
         cmocka_unit_test(test_an_entry_whose_request_ran_out_of_time_is_applied_all_the_same),
         cmocka_unit_test(test_a_node_that_is_closed_meanwhile_does_not_say_that_nothing_was_done),
         cmocka_unit_test(test_who_cannot_apply_serves_nobody_until_it_can),

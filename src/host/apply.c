@@ -344,6 +344,8 @@ void fl_node_hold(struct fl_node *node, const char *why)
     fl_assert(applier->applying != FL__APPLYING_NOTHING);
     if (applier->applying == FL__APPLYING_NOW)
         leave(node);
+    else if (!why && !fl__node_is_stuck(node))
+        applier->expires = applier->patient_until = fl__node_now(node) + node->options.request_timeout_us;
     applier->applying = FL__APPLYING_HELD;
     if (node->fatal.is_ruined)
         return;

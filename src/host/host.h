@@ -308,6 +308,7 @@ struct fl__applier {
     bool is_skipped;
     struct fl_request *request; /* That it answers, if any. While the entry is held it is the node's, */
     fl_time_us expires;         /* until then. */
+    fl_time_us patient_until;   /* Requests that wait behind a held entry do not time out before then. */
     uint64_t time_before;       /* time_us without the entry. */
     char stuck[160];            /* Why the machine cannot apply it; empty: nothing is known to be wrong. */
     bool is_loading;

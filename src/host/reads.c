@@ -317,7 +317,8 @@ static void expire_queue(struct fl_node *node, struct fl__queue *queue, fl_time_
 void fl__reads_expire(struct fl_node *node, fl_time_us now)
 {
     struct fl__reads *reads = node->reads;
-    expire_queue(node, &reads->confirmed, now);
+    if (now >= node->applier.patient_until)
+        expire_queue(node, &reads->confirmed, now);
     expire_queue(node, &reads->asked, now);
     expire_queue(node, &reads->fresh, now);
     if (reads->waits_deadline <= now)
@@ -332,8 +333,10 @@ static fl_time_us head_expires(const struct fl__queue *queue)
 fl_time_us fl__reads_deadline(const struct fl_node *node)
 {
     const struct fl__reads *reads = node->reads;
-    fl_time_us at = reads->waits_deadline;
-    const struct fl__queue *const queues[] = {&reads->fresh, &reads->asked, &reads->confirmed};
+    fl_time_us at = head_expires(&reads->confirmed);
+    at = at > node->applier.patient_until ? at : node->applier.patient_until;
+    at = at < reads->waits_deadline ? at : reads->waits_deadline;
+    const struct fl__queue *const queues[] = {&reads->fresh, &reads->asked};
     for (size_t k = 0; k < sizeof queues / sizeof *queues; k++)
         if (head_expires(queues[k]) < at)
             at = head_expires(queues[k]);

@@ -50,7 +50,7 @@ static bool parse_condition(const struct fl_server *server, struct filter *filte
         return true;
     } else if (fl__bytes_is(name, "user")) {
         filter->user = value;
-        if (fl__users_find(fl__store_users(server->store), value) != NULL)
+        if (fl__users_find(server->users, value) != NULL)
             return true;
         fl__reply_error_format(reply, "ERR No such user '%.*s'", shown(value), value.data);
     } else if (fl__bytes_is(name, "skipme") && (fl__bytes_is(value, "yes") || fl__bytes_is(value, "no"))) {

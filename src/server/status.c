@@ -22,8 +22,10 @@ static void check_readiness(const struct fl_server *server, struct fl__overview 
 {
     const struct fl_node_job *get = fl__job_find(&out->node, FL_JOB_GET);
     const fl_time_us election_us = server->options.node.election_timeout_us;
-    const fl_time_us waited_us =
-        server->glance.waits_since != 0 ? server->now - server->glance.waits_since : 0;
+    /* All nodes apply a long entry at the same time, so the time that it takes does not count. */
+    const fl_time_us since =
+        server->glance.waits_since > server->worked_at ? server->glance.waits_since : server->worked_at;
+    const fl_time_us waited_us = server->glance.waits_since != 0 ? server->now - since : 0;
     if (server->stopping)
         snprintf(out->behind, sizeof out->behind, "it is stopping");
     else if ((get != NULL && get->index > out->node.applied) || fl__job_find(&out->node, FL_JOB_LOAD) != NULL)
@@ -36,13 +38,13 @@ static void check_readiness(const struct fl_server *server, struct fl__overview 
 void fl__overview_take(struct fl_server *server, struct fl__overview *out)
 {
     struct fl__store_counts counts;
-    fl__store_counts(server->store, &counts);
+    fl__figures_counts(server, &counts);
     memset(out, 0, sizeof *out);
     if (server->node != NULL)
         fl_node_status(server->node, &out->node);
     fl_server_counts(server, &out->counts);
     for (uint32_t k = 0; k < FL__DATABASE_COUNT; k++)
-        fl__store_count_base(server->store, k, &out->databases[k]);
+        fl__figures_count_base(server, k, &out->databases[k]);
     out->expires = counts.expires;
     out->expired = counts.expired;
     out->hits = counts.hits;
@@ -69,8 +71,8 @@ void fl__overview_take(struct fl_server *server, struct fl__overview *out)
     out->broken = server->broken;
     out->is_drained = server->is_drained;
     out->clients_left = server->clients_left;
-    out->users = fl__store_users(server->store)->count;
-    out->has_file_password = fl__store_users(server->store)->plain->has_file_password;
+    out->users = server->users->count;
+    out->has_file_password = server->users->plain->has_file_password;
     check_readiness(server, out);
     if (server->is_loading)
         fl__loading_say(server, out->loading, sizeof out->loading);
@@ -85,7 +87,7 @@ void fl__overview_take(struct fl_server *server, struct fl__overview *out)
         out->node.damaged = true;
         snprintf(out->node.damage, sizeof out->node.damage,
                  "keyspace: memory ran out while entry %" PRIu64 " was applied; restart this node",
-                 fl__store_index(server->store));
+                 fl__figures_index(server));
     }
 }
 

@@ -30,7 +30,7 @@ static void note_rights(const struct fl_server *server, struct fl__publication *
 {
     latest->all_may_look = fl__user_all_may_look(server);
     latest->is_confirmed = fl__confirm_is_recent(server);
-    latest->rights = 2 * fl__store_users(server->store)->changes + latest->all_may_look;
+    latest->rights = 2 * server->users->changes + latest->all_may_look;
 }
 
 static void on_publish(void *context, const struct fl__overview *overview)
