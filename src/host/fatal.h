@@ -38,7 +38,7 @@ struct fl__fatal {
     bool must_reload; /* The state is to be made anew, from a snapshot and the log. */
     bool is_in_doubt; /* A skip that is not committed here yet may make the state void. */
     fl_index checked; /* The state agrees with all skips that were decided up to here. */
-    /* skip.c: it gets another member's snapshot, which must be of this entry or a later one; 0: it does not. */
+    /* skip.c: it gets another member's snapshot, of this entry or a later one; 0: it does not. */
     fl_index copies_from;
     uint32_t attempts;
     fl_time_us next_at, wish_at;

@@ -43,7 +43,7 @@
  *           32 somebody listens there, 64 it has found damage
  *     1  1  enum fl__free_space; with what follows, absent in earlier releases
  *     2  8  index of the snapshot that it is receiving; 0: none
- *    10  8  index of the fatal entry at which it has stopped; 0: none. With what follows, absent before level 8
+ *    10  8  index of the fatal entry at which it has stopped; 0: none. From here on new at level 8
  *    18  1  flags of that entry: 1 it was applied there before, 2 it holds no command
  *    19  8  index of the newest committed configuration that decided a skip; 0: none
  *
