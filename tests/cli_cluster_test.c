@@ -194,7 +194,7 @@ static void test_up_returns_when_a_write_is_on_all_nodes_and_down_keeps_the_data
     struct place *place = *state;
     assert_runs(place, 0, "up", "--port", place->port, "--timeout", PATIENCE);
     assert_said(place, "a test write is committed on all 3 nodes.");
-    assert_runs(place, 0, "status");
+    assert_runs(place, 0, "status", "--timeout", PATIENCE);
     assert_said(place, "healthy: 3 of 3 up, tolerates 1 more");
     pid_t pid = process_of(place, "n2");
     assert_true(pid > 0 && kill(pid, 0) == 0);
@@ -219,10 +219,10 @@ static void test_up_returns_when_a_write_is_on_all_nodes_and_down_keeps_the_data
     assert_runs(place, 0, "down", "--timeout", PATIENCE);
     assert_said(place, "Stopped n1, n2, n3.");
     assert_false(is_running(pid));
-    assert_runs(place, 4, "status");
+    assert_runs(place, 4, "status", "--timeout", PATIENCE);
     assert_said(place, "fairlead up\n");
     assert_said(place, "or name a node that runs: --node HOST:PORT\n");
-    assert_runs(place, 4, "status", "--dir", "./fairlead-data");
+    assert_runs(place, 4, "status", "--dir", "./fairlead-data", "--timeout", PATIENCE);
     assert_said(place, "fairlead up --dir ./fairlead-data\n");
     assert_runs(place, 0, "down");
     assert_said(place, "No node");
@@ -546,7 +546,7 @@ static void test_a_node_that_could_not_be_found_again_is_not_started(void **stat
     assert_said(place, "does not take the state file");
     assert_said(place, "Is a directory");
     assert_said(place, "do     make room there");
-    assert_runs(place, 4, "status", "--node", address);
+    assert_runs(place, 4, "status", "--node", address, "--timeout", PATIENCE);
     assert_int_equal(rmdir(path), 0);
     assert_runs(place, 0, "start", "n1", "--timeout", PATIENCE);
 }
@@ -571,12 +571,12 @@ static void test_a_password_that_is_missing_or_wrong_is_told_as_that(void **stat
     write_line(place, "wrong", "guess");
     assert_runs(place, 0, "up", "1", "--port", place->port, "--timeout", PATIENCE, "--", "--password-file",
                 "right");
-    assert_runs(place, 4, "status", "--node", address);
+    assert_runs(place, 4, "status", "--node", address, "--timeout", PATIENCE);
     assert_said(place, "no node answers without its password [FL1030]");
-    assert_runs(place, 4, "status", "--node", address, "--password-file", "wrong");
+    assert_runs(place, 4, "status", "--node", address, "--password-file", "wrong", "--timeout", PATIENCE);
     assert_said(place, "no node takes this password [FL1030]");
     assert_said(place, "--password-file FILE");
-    assert_runs(place, 0, "status", "--node", address, "--password-file", "right");
+    assert_runs(place, 0, "status", "--node", address, "--password-file", "right", "--timeout", PATIENCE);
 }
 
 static void test_who_made_a_cluster_starts_and_sees_it_whoever_its_users_are(void **state)
@@ -585,7 +585,7 @@ static void test_who_made_a_cluster_starts_and_sees_it_whoever_its_users_are(voi
     assert_runs(place, 0, "up", "1", "--port", place->port, "--timeout", PATIENCE);
     assert_runs(place, 0, "cli", "ACL", "SETUSER", "boss", "on", ">word", "~*", "&*", "+@all");
     assert_runs(place, 0, "cli", "ACL", "SETUSER", "default", "off");
-    assert_runs(place, 0, "status");
+    assert_runs(place, 0, "status", "--timeout", PATIENCE);
     assert_said(place, "healthy: 1 of 1 up");
     assert_runs(place, 0, "stop", "n1", "--timeout", PATIENCE);
     assert_runs(place, 0, "start", "n1", "--timeout", PATIENCE);
@@ -597,12 +597,12 @@ static void test_who_made_a_cluster_starts_and_sees_it_whoever_its_users_are(voi
     assert_runs(place, 4, "cli", "DBSIZE");
     assert_said(place, "without its password [FL1030]");
     write_line(place, "wrong", "words");
-    assert_runs(place, 4, "status", "--user", "boss", "--password-file", "wrong");
+    assert_runs(place, 4, "status", "--user", "boss", "--password-file", "wrong", "--timeout", PATIENCE);
     assert_said(place, "no node takes this password");
     write_line(place, "password", "word");
-    assert_runs(place, 4, "status", "--password-file", "password");
+    assert_runs(place, 4, "status", "--password-file", "password", "--timeout", PATIENCE);
     assert_said(place, "name the user whose password it is: --user NAME");
-    assert_runs(place, 0, "status", "--user", "boss", "--password-file", "password");
+    assert_runs(place, 0, "status", "--user", "boss", "--password-file", "password", "--timeout", PATIENCE);
 }
 
 static void test_a_port_that_is_no_redis_port_is_told_as_what_it_is(void **state)
@@ -615,14 +615,14 @@ static void test_a_port_that_is_no_redis_port_is_told_as_what_it_is(void **state
     snprintf(web, sizeof web, "127.0.0.1:%u", port + 2);
     write_line(place, "password", "secret");
     assert_runs(place, 0, "up", "1", "--port", place->port, "--timeout", PATIENCE);
-    assert_runs(place, 4, "status", "--node", web);
+    assert_runs(place, 4, "status", "--node", web, "--timeout", PATIENCE);
     snprintf(said, sizeof said, "now    %s is the web port of n1; its Redis port is %s\n", web, redis);
     assert_said(place, said);
     snprintf(said, sizeof said, "do     name the Redis port: --node %s\n", redis);
     assert_said(place, said);
     assert_runs(place, 4, "doctor", "--node", peer);
     assert_said(place, "It may be the peer port of a node\n");
-    assert_runs(place, 4, "status", "--node", redis, "--password-file", "password");
+    assert_runs(place, 4, "status", "--node", redis, "--password-file", "password", "--timeout", PATIENCE);
     assert_said(place, "error: a password was given, but the nodes have none [FL1030]\n");
     assert_said(place, "do     leave out --password-file");
     assert_null(strstr(place->output, "fairlead up"));

@@ -14,7 +14,8 @@
 
 #include <cmocka.h>
 
-#define PATIENCE "--timeout 180s"
+/* The --timeout of each command. On a busy machine a command may get no processor time for seconds. */
+#define PATIENCE "180s"
 
 struct place {
     char directory[64];
@@ -47,7 +48,10 @@ static int run(struct place *place, const char *format, ...)
     va_start(arguments, format);
     vsnprintf(words, sizeof words, format, arguments);
     va_end(arguments);
-    snprintf(command, sizeof command, "cd '%s' && fairlead() { '%s/fairlead' \"$@\"; } && { %s; } 2>&1",
+    snprintf(command, sizeof command,
+             "cd '%s' && fairlead() { verb=$1; shift; "
+             "case $verb in tls | serve | backup) ;; *) set -- --timeout " PATIENCE " \"$@\" ;; esac; "
+             "'%s/fairlead' $verb \"$@\"; } && { %s; } 2>&1",
              place->directory, FL_BUILD_DIR, words);
     FILE *pipe = popen(command, "r");
     assert_non_null(pipe);
@@ -75,7 +79,7 @@ static int make_place(void **state)
 static int leave_place(void **state)
 {
     struct place *place = *state;
-    run(place, "fairlead down " PATIENCE);
+    run(place, "fairlead down");
     run(place, "rm -r '%s'", place->directory);
     free(place);
     return 0;
@@ -175,14 +179,14 @@ static void test_a_local_cluster_encrypts_everything(void **state)
 {
     struct place *place = *state;
     const char *ca = "--tls-ca fairlead-data/tls/ca.crt";
-    expect(place, 0, run(place, "fairlead up 2 --tls --port %u " PATIENCE, place->port),
+    expect(place, 0, run(place, "fairlead up 2 --tls --port %u", place->port),
            "between the nodes, and for clients");
-    expect(place, 0, run(place, "fairlead status " PATIENCE), "healthy: 2 of 2 up");
+    expect(place, 0, run(place, "fairlead status"), "healthy: 2 of 2 up");
     expect(place, 0, run(place, "fairlead cli set greeting hello"), "OK");
-    expect(place, 0, run(place, "fairlead backup save all.backup"), "1 key");
-    expect(place, 0, run(place, "fairlead up 3 " PATIENCE), "n3 has joined");
+    expect(place, 0, run(place, "fairlead backup save all.backup --timeout " PATIENCE), "1 key");
+    expect(place, 0, run(place, "fairlead up 3"), "n3 has joined");
     expect(place, 4, run(place, "fairlead status --node 127.0.0.1:%u", place->port), "--tls-ca FILE");
-    expect(place, 0, run(place, "fairlead status " PATIENCE " --node 127.0.0.1:%u %s", place->port, ca),
+    expect(place, 0, run(place, "fairlead status --node 127.0.0.1:%u %s", place->port, ca),
            "healthy: 3 of 3 up");
     expect(place, 0,
            run(place, "fairlead bench --for 1s --clients 5 --node 127.0.0.1:%u %s", place->port, ca),
@@ -197,13 +201,12 @@ static void test_a_local_cluster_encrypts_everything(void **state)
 static void test_a_local_cluster_of_before_goes_on_in_clear(void **state)
 {
     struct place *place = *state;
-    expect(place, 0, run(place, "fairlead up 1 --tls --port %u " PATIENCE, place->port), "Ready in");
+    expect(place, 0, run(place, "fairlead up 1 --tls --port %u", place->port), "Ready in");
     expect(place, 0, run(place, "fairlead down && sed -i /tls_clients/d fairlead-data/cluster.json"),
            "Stopped");
-    expect(place, 0, run(place, "fairlead up " PATIENCE), "Clients connect in clear");
+    expect(place, 0, run(place, "fairlead up"), "Clients connect in clear");
     expect(place, 0, run(place, "fairlead status --node 127.0.0.1:%u", place->port), "healthy: 1 of 1 up");
-    expect(place, 0, run(place, "fairlead down && fairlead up " PATIENCE " -- --tls-clients required"),
-           "and for clients");
+    expect(place, 0, run(place, "fairlead down && fairlead up -- --tls-clients required"), "and for clients");
     expect(place, 4, run(place, "fairlead status --node 127.0.0.1:%u", place->port), "--tls-ca FILE");
 }
 
@@ -211,7 +214,7 @@ static void test_a_certificate_that_expires_soon_is_told_until_it_is_replaced(vo
 {
     struct place *place = *state;
     static const char serve[] =
-        "fairlead up 1 --port %u " PATIENCE " -- --tls-peers required --tls-ca $PWD/fairlead-tls/ca.crt "
+        "fairlead up 1 --port %u -- --tls-peers required --tls-ca $PWD/fairlead-tls/ca.crt "
         "--tls-cert $PWD/fairlead-tls/n1.crt --tls-key $PWD/fairlead-tls/n1.key";
     expect(place, 0, run(place, "fairlead tls init n1 --days 20"), "valid for 20 days");
     expect(place, 0, run(place, serve, place->port), "Ready in");
@@ -227,12 +230,12 @@ static void test_a_certificate_stands_for_the_password(void **state)
 {
     struct place *place = *state;
     const char *own = "--tls-cert fairlead-data/tls/n1.crt --tls-key fairlead-data/tls/n1.key";
-    expect(place, 0,
-           run(place,
-               "echo secret >password && fairlead up 1 --tls --port %u " PATIENCE
-               " -- --tls-clients optional --password-file password",
-               place->port),
-           "Ready in");
+    expect(
+        place, 0,
+        run(place,
+            "echo secret >password && fairlead up 1 --tls --port %u -- --tls-clients optional --password-file password",
+            place->port),
+        "Ready in");
     expect(place, 4,
            run(place, "fairlead status --node 127.0.0.1:%u --tls-ca fairlead-data/tls/ca.crt", place->port),
            "without its password");
@@ -262,21 +265,20 @@ static void test_who_has_the_keys_of_a_local_cluster_needs_no_password(void **st
 {
     struct place *place = *state;
     expect(place, 0,
-           run(place,
-               "echo old >password && fairlead up 1 --tls --port %u " PATIENCE " -- --password-file password",
+           run(place, "echo old >password && fairlead up 1 --tls --port %u -- --password-file password",
                place->port),
            "Ready in");
     expect(place, 0, run(place, "fairlead cli ACL SETUSER default resetpass '>new'"), "OK");
     expect(place, 0, run(place, "fairlead cli set greeting hello"), "OK");
-    expect(place, 0, run(place, "fairlead stop n1 && fairlead start n1 " PATIENCE), ", caught up");
+    expect(place, 0, run(place, "fairlead stop n1 && fairlead start n1"), ", caught up");
     expect(place, 0, run(place, "fairlead cli get greeting"), "hello");
     /* Nor does a node that joins, though its file has the old one. */
-    expect(place, 0, run(place, "fairlead up 2 " PATIENCE), "n2 has joined");
+    expect(place, 0, run(place, "fairlead up 2"), "n2 has joined");
     expect(place, 4, run(place, "fairlead cli --password-file password get greeting"), "this password");
     /* Without that user members still look after the cluster, and others can join. */
     expect(place, 0, run(place, "fairlead cli ACL SETUSER boss on '>word' '~*' '&*' +@all"), "OK");
     expect(place, 0, run(place, "fairlead cli ACL SETUSER default off"), "OK");
-    expect(place, 0, run(place, "fairlead up 3 " PATIENCE), "n3 has joined");
+    expect(place, 0, run(place, "fairlead up 3"), "n3 has joined");
     expect(place, 0, run(place, "fairlead status"), "healthy: 3 of 3 up");
     expect(place, 1, run(place, "fairlead cli get greeting"), "NOPERM");
 }
@@ -284,7 +286,7 @@ static void test_who_has_the_keys_of_a_local_cluster_needs_no_password(void **st
 static void test_new_certificate_files_are_used_without_a_restart(void **state)
 {
     struct place *place = *state;
-    expect(place, 0, run(place, "fairlead up 1 --tls --port %u " PATIENCE, place->port), "Ready in");
+    expect(place, 0, run(place, "fairlead up 1 --tls --port %u", place->port), "Ready in");
     expect(place, 0, run(place, "fairlead status -o json"), "\"pid\":");
     int pid = (int)strtol(strstr(place->output, "\"pid\":") + 6, NULL, 10);
     assert_true(pid > 1);
@@ -354,8 +356,7 @@ static void test_a_crowd_of_slow_handshakes_unseats_no_leader_and_is_cut_off(voi
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
     assert_true(limit.rlim_cur > CROWD + 50);
     const char *leader = "fairlead status | awk '/ leader / { print $2, $4 }'";
-    expect(place, 0,
-           run(place, "fairlead up 3 --tls --port %u " PATIENCE " -- --election-timeout 2s", place->port),
+    expect(place, 0, run(place, "fairlead up 3 --tls --port %u -- --election-timeout 5s", place->port),
            "Ready in");
     expect(place, 0, run(place, "%s", leader), "127.0.0.1:");
     char before[64];

@@ -212,8 +212,8 @@ static void test_a_file_that_is_cut_and_grows_holds_zeros(void **state)
     free(twin);
 }
 
-/* Writes without end, until it is killed. */
-static void write_for_ever(const struct io_world *world)
+/* Writes without end, until it is killed. Sends a byte to `begun` after the first write. */
+static void write_for_ever(const struct io_world *world, int begun)
 {
     struct io_world own = *world;
     struct fl_io_op op = {0};
@@ -224,30 +224,59 @@ static void write_for_ever(const struct io_world *world)
     if (own.io->vtable->wait(own.io, &op) != FL_OK)
         _exit(1);
     struct fl_io_file *file = open_used(&own, &twin);
-    for (uint64_t k = 0;; k++)
+    for (uint64_t k = 0;; k++) {
         (void)io_write(&own, file, twin, WRITE_MAX, k % (FILE_SIZE / WRITE_MAX) * WRITE_MAX, true);
+        if (k == 0 && write(begun, "", 1) != 1)
+            _exit(1);
+    }
 }
 
+static void kill_a_writer(const struct io_world *world)
+{
+    int begun[2];
+    char byte;
+    assert_int_equal(pipe(begun), 0);
+    pid_t child = fork();
+    if (child == 0)
+        write_for_ever(world, begun[1]);
+    close(begun[1]);
+    assert_int_equal(read(begun[0], &byte, 1), 1);
+    close(begun[0]);
+    assert_int_equal(kill(child, SIGKILL), 0);
+    assert_int_equal(waitpid(child, NULL, 0), child);
+}
+
+/* Returns how often the engine gave up waiting for the lock before it got it. */
+static int take_the_lock(struct io_world *world)
+{
+    for (int given_up = 0; given_up < 300; given_up++) {
+        struct fl_io_op op = {0};
+        world->io->vtable->lock(world->io, &op, io_path(world, "lock").text);
+        int result = world->io->vtable->wait(world->io, &op);
+        if (result == FL_OK) {
+            io_close(world, op.file);
+            return given_up;
+        }
+        assert_int_equal(result, FL_ELOCKED);
+    }
+    fail_msg("the lock does not become free");
+    return -1;
+}
+
+/* On a busy machine the kernel may free the lock before this test looks, or after the engine has given up. So
+ * the test repeats until it has seen a lock that was still held, and for which the engine waited. */
 static void test_the_lock_of_a_process_that_was_killed_outlives_its_writes(void **state)
 {
     struct io_world *world = *state;
-    int refused_count = 0;
-    for (int k = 0; k < 5; k++) {
-        struct fl_io_op op = {0};
-        pid_t child = fork();
-        if (child == 0)
-            write_for_ever(world);
-        usleep(200000);
-        assert_int_equal(kill(child, SIGKILL), 0);
-        assert_int_equal(waitpid(child, NULL, 0), child);
+    for (int k = 0; k < 100; k++) {
+        kill_a_writer(world);
         int lock = open(io_path(world, "lock").text, O_RDWR | O_CREAT | O_CLOEXEC, 0640);
-        refused_count += flock(lock, LOCK_EX | LOCK_NB) != 0;
+        bool is_held = flock(lock, LOCK_EX | LOCK_NB) != 0;
         close(lock);
-        world->io->vtable->lock(world->io, &op, io_path(world, "lock").text); /* It waits for that. */
-        assert_int_equal(world->io->vtable->wait(world->io, &op), FL_OK);
-        io_close(world, op.file);
+        if (take_the_lock(world) == 0 && is_held)
+            return;
     }
-    assert_in_range(refused_count, 1, 5);
+    fail_msg("the lock was never held after the kill, or the engine never waited for it");
 }
 
 /* As a client does that looks for the end before it sends anything more. */

@@ -81,6 +81,12 @@ async function bench(...words) {
   }
 }
 
+// Repeats a measurement that a busy machine can spoil, until it returns true. Otherwise it returns what it measured.
+async function untilUndisturbed(measure) {
+  const end = Date.now() + PATIENCE_MS;
+  for (let result = await measure(); result !== true; result = await measure()) assert.ok(Date.now() < end, result);
+}
+
 // What was acknowledged was done once; what is unknown, at most once.
 function checkCounter(acknowledged, unknown, counted) {
   const message = `${acknowledged} acknowledged, ${unknown} unknown, ${counted} counted`;
@@ -217,24 +223,17 @@ const tests = {
   },
 
   async 'a rate is kept, counters count, and --keep keeps them'() {
-    const { code, report } = await bench(
-      '--rate',
-      '500',
-      '--for',
-      '1s',
-      '--writes',
-      '100',
-      '--incr',
-      '--keys',
-      '1',
-      '--keep',
-    );
-    assert.equal(code, 0);
-    const { operations, longest_gap_ms: gap } = report.writes;
-    const missed = gap / 2; // What was due in a pause at the end.
-    assert.ok(operations <= 525 && operations >= 475 - missed, `${operations} operations, a gap of ${gap} ms`);
-    assert.equal((await run('cli', 'GET', 'bench:n:0000000000')).stdout, `${report.writes.operations}\n`);
-    assert.equal((await run('cli', 'DEL', 'bench:n:0000000000')).stdout, '1\n');
+    await untilUndisturbed(async () => {
+      const what = ['--writes', '100', '--incr', '--keys', '1', '--keep'];
+      const { code, report } = await bench('--rate', '500', '--for', '1s', ...what);
+      assert.equal(code, 0);
+      const { operations, longest_gap_ms: gap } = report.writes;
+      assert.ok(operations <= 525, `${operations} operations`);
+      assert.equal((await run('cli', 'GET', 'bench:n:0000000000')).stdout, `${operations}\n`);
+      assert.equal((await run('cli', 'DEL', 'bench:n:0000000000')).stdout, '1\n');
+      const missed = gap / 2; // What was due in a pause at the end.
+      return operations >= 475 - missed || `${operations} operations, a gap of ${gap} ms`;
+    });
   },
 
   async 'when the leader stops, a load test and a session go on, and nothing is written twice'() {
@@ -325,14 +324,14 @@ const tests = {
       setTimeout(answer, stalls ? 400 : 0);
     });
     const load = ['--writes', '100', '--rate', '200', '--for', '1s', '--clients', '1', '--keep'];
-    const { code, report } = await bench('--to', 'node', '--node', `127.0.0.1:${port}`, ...load);
-    assert.equal(code, 0);
-    // 80 of 200 commands were due during the stall, and came 0 to 400 ms late.
-    assert.ok(
-      report.writes.latency_us.p90 > 150000 && report.writes.latency_us.max >= 399000,
-      JSON.stringify(report.writes),
-    );
-    assert.ok(report.writes.longest_gap_ms >= 395, JSON.stringify(report.writes));
+    await untilUndisturbed(async () => {
+      served = 0;
+      const { code, report } = await bench('--to', 'node', '--node', `127.0.0.1:${port}`, ...load);
+      assert.equal(code, 0);
+      // 80 of 200 commands were due during the stall, and came 0 to 400 ms late.
+      const { latency_us: latency, longest_gap_ms: gap } = report.writes;
+      return (latency.p90 > 150000 && latency.max >= 399000 && gap >= 395) || JSON.stringify(report.writes);
+    });
     close();
   },
 

@@ -1,12 +1,21 @@
 // A local cluster, run through the command line as a user would.
-import { execFile, spawn } from 'node:child_process';
+import { execFile, spawn, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
 
 const run = promisify(execFile);
 
+// Nodes are daemons. A test that is ended by a signal stops them, because the next run needs their ports.
+const clusters = new Set();
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
+  process.on(signal, () => {
+    for (const { binary, directory } of clusters) spawnSync(binary, ['down', '--dir', directory], { timeout: 60000 });
+    process.exit(1);
+  });
+
 export class Cluster {
   constructor({ binary, directory, size, port }) {
     Object.assign(this, { binary, directory, size, port });
+    clusters.add(this);
   }
 
   get names() {
@@ -53,8 +62,9 @@ export class Cluster {
     return this.must('start', name, '--dir', this.directory);
   }
 
+  // On a busy machine `status` itself may not get the processor within its usual 2 s, and would call a node down.
   async status() {
-    const { stdout } = await this.command('status', '--dir', this.directory, '-o', 'json');
+    const { stdout } = await this.command('status', '--dir', this.directory, '-o', 'json', '--timeout', '30s');
     try {
       return JSON.parse(stdout).nodes;
     } catch {

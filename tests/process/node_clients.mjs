@@ -4,12 +4,16 @@
 //
 // One application for each NAME, "ioredis/sentinel" for instance, until standard input ends. Each try becomes a line of
 // JSON: whose, when it was answered (milliseconds since 1970), and how. The functions that connect are those of
-// docs/clients.md.
+// docs/clients.md, but for CONNECT_MS.
 import { randomUUID } from 'node:crypto';
 import Redis from 'ioredis';
 import { createClient, createCluster, createSentinel } from 'redis';
 
 const PAUSE_MS = 5;
+// The manual has 1000, for machines that vanish; here a port without a node refuses at once. `redis` needs much
+// processor time for each client that it creates, and creates new ones after each time-out. In a process with a small
+// share of a processor, a short limit therefore expires again and again.
+const CONNECT_MS = 15000;
 // For a call that the library forgets, as `redis` through Sentinel was seen to do.
 const LIMIT_MS = 20000;
 const ONCE_LIMIT_MS = 6000; // The same, if it can be sent again; the server answers within 4 s.
@@ -57,7 +61,7 @@ const ways = {
       connectionName: name,
       maxRetriesPerRequest: 0,
       commandTimeout: 6000,
-      sentinelCommandTimeout: 1000,
+      sentinelCommandTimeout: CONNECT_MS,
     });
     redis.on('error', ignore);
     const send = (words) => redis.call(...words);
@@ -73,7 +77,8 @@ const ways = {
     const cluster = new Redis.Cluster(addresses, {
       retryDelayOnFailover: 0,
       slotsRefreshInterval: 2000,
-      redisOptions: { connectionName: name, commandTimeout: 6000, connectTimeout: 1000 },
+      slotsRefreshTimeout: CONNECT_MS,
+      redisOptions: { connectionName: name, commandTimeout: 6000, connectTimeout: CONNECT_MS },
     });
     let lastError = 'none';
     for (const event of ['error', 'node error']) cluster.on(event, ({ message }) => (lastError = message));
@@ -82,7 +87,7 @@ const ways = {
   },
 
   async 'redis/standalone'(addresses, name) {
-    const client = createClient({ name, socket: { ...addresses.at(-1), connectTimeout: 1000 } });
+    const client = createClient({ name, socket: { ...addresses.at(-1), connectTimeout: CONNECT_MS } });
     client.on('error', ignore);
     await client.connect();
     return { increment: (key) => client.incr(key), end: () => client.destroy() };
@@ -93,8 +98,8 @@ const ways = {
       name: 'mymaster',
       sentinelRootNodes: addresses,
       maxCommandRediscovers: 0,
-      nodeClientOptions: { name, socket: { connectTimeout: 1000 } },
-      sentinelClientOptions: { socket: { connectTimeout: 1000 } },
+      nodeClientOptions: { name, socket: { connectTimeout: CONNECT_MS } },
+      sentinelClientOptions: { socket: { connectTimeout: CONNECT_MS } },
     });
     sentinel.on('error', ignore);
     await sentinel.connect();
@@ -126,7 +131,7 @@ const ways = {
     const open = async () => {
       const opening = createCluster({
         rootNodes: addresses.map((address) => ({ socket: address })),
-        defaults: { name, socket: { connectTimeout: 1000, reconnectStrategy: false } },
+        defaults: { name, socket: { connectTimeout: CONNECT_MS, reconnectStrategy: false } },
       });
       opening.on('error', ignore);
       await opening.connect();

@@ -372,6 +372,10 @@ const programs = ({ counter, ports, run: name }) => [
 
 const since = (time) => (time === undefined ? 'never answered' : `silent for ${(Date.now() - time) / 1000} s`);
 
+// Applications repeat a command for minutes, also when the test has failed or was ended by a signal.
+const running = new Set();
+process.on('exit', () => running.forEach((child) => child.kill('SIGKILL')));
+
 // What each application did: { name, key, tries: [{ t, error? }] }, with t in milliseconds since 1970.
 class Applications {
   constructor(options) {
@@ -390,6 +394,7 @@ class Applications {
       this.list.get(app).tries.push(attempt);
     });
     this.children.push(child);
+    running.add(child);
     this.ends.push(
       new Promise((resolve, reject) => {
         child.on('error', reject);
