@@ -103,6 +103,7 @@ export const TYPES = {
 export const SECTIONS = {
   key: 'TYPES', date: 'expiry dates', base: 'DATABASES', token: 'ONCE', user: 'logins', script: 'EVALSHA',
   revisions: 'REVISION', deletion: 'the key "deleted", and the comparison of snapshots', end: 'every load',
+  setting: 'CONFIG GET script-time-limit',
 };
 
 export function connect(port, options = {}) {
@@ -120,13 +121,14 @@ async function withClient(port, action) {
   }
 }
 
-// Users, the script and ONCE tokens. Commands that copy keys leave these behind.
+// Users, the script, settings and ONCE tokens. Commands that copy keys leave these behind.
 export async function addAllButKeys(port, model) {
   await withClient(port, (client) => expectAll(client, [
     [['SCRIPT', 'LOAD', SCRIPT], SCRIPT_SHA],
     [['ACL', 'SETUSER', 'ann', 'on', `>secret${model.round}`, '~string:*', '+@read']],
   ]));
   model.tokens = [];
+  model.scriptTimeLimit = undefined;
   model.revision = 0;
 }
 
@@ -170,6 +172,10 @@ export async function write(port, model, { takesAnyReply = false } = {}) {
   await withClient(port, async (client) => {
     client.takesAnyReply = takesAnyReply;
     await expectAll(client, [[['ACL', 'SETUSER', 'ann', 'resetpass', `>secret${round}`]]]);
+    // Data of the last release has no settings, and takes none before the upgrade is finished.
+    const setting = await client.config('SET', 'script-time-limit', 3000 + round).catch((error) => error.message);
+    if (setting === 'OK') model.scriptTimeLimit = 3000 + round;
+    else assert.ok(model.isOfOlderLevel || setting.includes('Unknown option'), setting);
     const once = ['ONCE', `token${round}`, 'PX', TTL_MS, 'INCR', 'counter'];
     model.tokens.push([once, await client.call(...once)]);
     for (const key of model.keys) {
@@ -204,6 +210,8 @@ export async function check(port, model) {
       for (const key of keys) await checkKey(client, key);
     }
     await expectAll(client, [[['SCRIPT', 'EXISTS', SCRIPT_SHA], [1]], ...model.tokens]);
+    const limit = ['script-time-limit', `${model.scriptTimeLimit ?? 2000}`];
+    assert.deepEqual(await client.config('GET', limit[0]), limit);
     await checkUser(client, model.round);
   });
 }

@@ -39,13 +39,17 @@ async function upgradeFrom(archive) {
   for (const name of 'abc') rmSync(logOf(name));
   await run('tar', ['-xf', join(root, 'tests/states', archive), '-C', directory]);
   model = JSON.parse(readFileSync(join(directory, 'model.json'), 'utf8'));
+  model.isOfOlderLevel = true;
   for (const name of 'abc') start(name, '--upgrade', 'manual');
   await awaitServing();
   const { level, level_known: known } = await statusOf('a');
   assert.ok(level < known, 'the data is of an older level');
 }
 
-const finishUpgrade = () => fairlead('upgrade', 'finish', '--node', addressOf('a'), '--timeout', '60s');
+async function finishUpgrade() {
+  await fairlead('upgrade', 'finish', '--node', addressOf('a'), '--timeout', '60s');
+  model.isOfOlderLevel = false;
+}
 
 // In the order in which they are taken; `verbs` are those of the command line that take the path.
 const PATHS = {
