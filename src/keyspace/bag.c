@@ -308,7 +308,8 @@ static int put_in_tree(struct fl__bag *bag, const struct fl__element *element)
     if (found && bag->type == FL__TYPE_SET)
         return 0;
     const bool is_same = found && fl__bytes_equal(spot.element.value, element->value);
-    if (!open_tree(bag, (struct fl__element_change){spot.rank, found, spot.rank, true}))
+    if (!open_tree(bag, (struct fl__element_change){spot.rank, found, spot.rank, true,
+                                                    found ? &spot.element : NULL}))
         return fail(bag);
     if (is_same)
         return 0;

@@ -269,7 +269,7 @@ int fl__hold_move(struct fl__hold *set, uint64_t from, uint64_t to, const struct
         int error = fl__hold_cut(set, from, 1);
         return error != FL_OK ? error : fl__hold_insert(set, to, element);
     }
-    if (!open_roots(set, (struct fl__element_change){from, 1, to, true}))
+    if (!open_roots(set, (struct fl__element_change){from, 1, to, true, NULL}))
         return fail(set);
     int error = fl__tree_cut(trees, &set->roots[0], from, 1);
     if (error == FL_OK)
@@ -283,7 +283,7 @@ int fl__hold_replace(struct fl__hold *hold, uint64_t rank, const struct fl__elem
 {
     fl_assert(hold->type == FL__TYPE_LIST);
     if (hold->form == FL__FORM_LARGE) {
-        if (!open_roots(hold, (struct fl__element_change){rank, 1, rank, true}))
+        if (!open_roots(hold, (struct fl__element_change){rank, 1, rank, true, NULL}))
             return fail(hold);
         return note_roots(hold, fl__tree_replace(&hold->store->trees, &hold->roots[0], rank, element));
     }

@@ -59,8 +59,8 @@ static inline struct fl__undo_record *add_key_record(struct fl__store *store, en
 }
 
 /* The same for one change of a key. Its later changes need records of their own. */
-static struct fl__undo_record *add_partial_record(struct fl__store *store, enum fl__undo_kind kind,
-                                                  struct fl__item *item, size_t data_size)
+static inline struct fl__undo_record *add_partial_record(struct fl__store *store, enum fl__undo_kind kind,
+                                                         struct fl__item *item, size_t data_size)
 {
     item->is_saved = false;
     store->undo.partial_size += sizeof(struct fl__undo_record) + item->key_size + data_size;
@@ -200,30 +200,44 @@ void fl__undo_note_bytes(struct fl__store *store, struct fl__item *item, size_t 
     memcpy(record->bytes + record->key_size, item->data + item->key_size + offset, size);
 }
 
-/* False: an element is too large for a record, and none was written. */
-static bool note_removed(struct fl__store *store, struct fl__item *item, uint64_t rank, uint64_t count)
+/* False: the element is too large for a record. */
+static bool note_removed(struct fl__store *store, struct fl__item *item, uint64_t rank,
+                         const struct fl__element *element)
 {
-    struct fl__element elements[PARTIAL_ELEMENTS_MAX];
+    const struct fl__bytes name = element->key, value = element->value;
+    if (name.size + value.size > PARTIAL_ELEMENT_SIZE_MAX)
+        return false;
+    struct fl__undo_record *record =
+        add_partial_record(store, FL__UNDO_REMOVED, item, name.size + value.size);
+    if (record == NULL)
+        return true;
+    record->element.rank = rank;
+    record->element.name_size = name.size;
+    memcpy(record->bytes + record->key_size, name.data, name.size);
+    if (value.size > 0)
+        memcpy(record->bytes + record->key_size + name.size, value.data, value.size);
+    return true;
+}
+
+/* False: the removal is too large for records, and none was written. */
+static bool note_removal(struct fl__store *store, struct fl__item *item,
+                         const struct fl__element_change *change)
+{
+    struct fl__undo *undo = &store->undo;
+    const size_t size = undo->records.size, newest = undo->newest;
     struct fl__tree first;
     struct fl__spot spot;
+    if (change->removed != NULL)
+        return note_removed(store, item, change->removed_at, change->removed);
     memcpy(&first, item->data + item->key_size, sizeof first);
-    for (uint64_t k = 0; k < count; k++) {
-        fl_assert(k == 0 ? fl__tree_at(&first, rank, &spot) : fl__tree_next(&spot));
-        elements[k] = spot.element;
-        if (spot.element.key.size + spot.element.value.size > PARTIAL_ELEMENT_SIZE_MAX)
+    for (uint64_t k = 0; k < change->removed_count; k++) {
+        const bool found = k == 0 ? fl__tree_at(&first, change->removed_at, &spot) : fl__tree_next(&spot);
+        fl_assert(found);
+        if (!note_removed(store, item, change->removed_at, &spot.element)) {
+            undo->records.size = size;
+            undo->newest = newest;
             return false;
-    }
-    for (uint64_t k = 0; k < count; k++) {
-        const struct fl__bytes name = elements[k].key, value = elements[k].value;
-        struct fl__undo_record *record =
-            add_partial_record(store, FL__UNDO_REMOVED, item, name.size + value.size);
-        if (record == NULL)
-            break;
-        record->element.rank = rank;
-        record->element.name_size = name.size;
-        memcpy(record->bytes + record->key_size, name.data, name.size);
-        if (value.size > 0)
-            memcpy(record->bytes + record->key_size + name.size, value.data, value.size);
+        }
     }
     return true;
 }
@@ -235,8 +249,7 @@ void fl__undo_note_elements(struct fl__store *store, struct fl__item **link,
     if (is_saved(store, item))
         return;
     if (change->removed_count > PARTIAL_ELEMENTS_MAX || store->undo.partial_size > PARTIAL_SIZE_MAX ||
-        (change->removed_count > 0 &&
-         !note_removed(store, item, change->removed_at, change->removed_count))) {
+        (change->removed_count > 0 && !note_removal(store, item, change))) {
         fl__undo_save_item(store, link, item->value_size, true);
         return;
     }

@@ -60,6 +60,7 @@ struct fl__element_change {
     uint64_t removed_at, removed_count;
     uint64_t inserted_at;
     bool inserts;
+    const struct fl__element *removed; /* The one element that is removed, if the caller has it; or NULL. */
 };
 
 void fl__undo_note_elements(struct fl__store *store, struct fl__item **link,
