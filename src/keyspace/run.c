@@ -158,6 +158,8 @@ static int run_calls(struct pass *pass)
             context->hole(context->owner, hole_count++, pass->reply);
         else
             fl__reply_error(pass->reply, "ERR the node that was asked has to answer this command");
+        if (store->reader.left > 0)
+            fl__work_progress(store, 500); /* A transaction may have a million small commands. */
     }
     return FL_OK;
 }
