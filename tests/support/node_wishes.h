@@ -33,6 +33,18 @@ int fl_node_resync(struct fl_node *node)
     return FL_EINVAL;
 }
 
+int fl_node_skip(struct fl_node *node, fl_index index, enum fl_skip how, struct fl_error_report *report)
+{
+    (void)node, (void)index, (void)how;
+    *report = (struct fl_error_report){.error = FL_EINVAL, .text = "this node never stops at an entry"};
+    return FL_EINVAL;
+}
+
+void fl_node_abandon(struct fl_node *node, const char *why)
+{
+    (void)node, (void)why;
+}
+
 int fl_node_drain(struct fl_node *node, bool drains)
 {
     assert_false(node->in_callback);
