@@ -94,6 +94,9 @@ static inline void fl__progress_of_arg(const struct fl__call *call, uint64_t cos
 FL_MUST_USE bool fl__charge_bounds(const struct fl__call *call, enum fl__range_kind kind, uint32_t k);
 uint64_t fl__cost_range(struct fl__extent set, enum fl__range_kind kind); /* Finding both bounds. */
 
+/* An ACL command, which goes through one user or all of them. 0 for other commands. */
+uint64_t fl__cost_acl_command(const struct fl__call *call);
+
 /* Bytes that an element takes in a large value of that type. */
 uint64_t fl__element_memory(enum fl__type type, const struct fl__element *element);
 

@@ -162,6 +162,8 @@ bool fl__work_charge_call(const struct fl__call *call)
         size += call->args[k].size;
     if (call->store->is_scripted && !reserve_args(call, size))
         return false;
+    if ((command->categories & FL__OF_ADMIN) && !fl__work_charge(call, fl__cost_acl_command(call)))
+        return false;
     return fl__work_charge(call, FL__COST_CALL + each * call->arg_count + fl__cost_copy(size));
 }
 
@@ -210,11 +212,10 @@ bool fl__work_reserve(const struct fl__call *call, uint64_t size)
         *memory += size;
         return true;
     }
-    fl__work_refuse(
-        call,
-        "ERR '%s' exceeds the limit of %u MiB of new data for one command, transaction or script; "
-        "%s, or do less at a time" FL__TOO_BIG,
-        call->command->name, (unsigned)(FL__MEMORY_LIMIT >> 20), remedy_for(call->command));
+    fl__work_refuse(call,
+                    "ERR '%s' exceeds the limit of %u MiB of new data for one command, transaction or "
+                    "script; %s, or do less at a time" FL__TOO_BIG,
+                    call->command->name, (unsigned)(FL__MEMORY_LIMIT >> 20), remedy_for(call->command));
     return false;
 }
 

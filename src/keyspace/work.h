@@ -59,7 +59,7 @@ FL_MUST_USE bool fl__work_charge(const struct fl__call *call, uint64_t units);
 /* Bytes that are about to be allocated, and that the call does not bring. */
 FL_MUST_USE bool fl__work_reserve(const struct fl__call *call, uint64_t size);
 void fl__work_unreserve(const struct fl__call *call, uint64_t size);
-/* Work that cannot be known in advance, and cannot be given up. Above the limit the next charge is refused. */
+/* Work that is neither known in advance nor can be given up. Above the limit, the next charge fails. */
 void fl__work_add(const struct fl__call *call, uint64_t units);
 /* Frees the trees of a temporary result that was just released, and gives back the bytes reserved for it. */
 void fl__work_free_result(const struct fl__call *call, uint64_t size);
