@@ -51,8 +51,6 @@ struct fl__bag_spot {
 bool fl__bag_at(const struct fl__bag *bag, uint64_t rank, struct fl__bag_spot *out);
 bool fl__bag_next(struct fl__bag_spot *spot);
 
-/* Its names, as a set. */
-void fl__bag_reply(struct fl__reply *reply, const struct fl__bag *bag);
 /* What SRANDMEMBER and HRANDFIELD answer: `count` different elements, or if it is negative any; without
  * args[2], one alone. With their values, if asked for. */
 void fl__bag_reply_some(struct fl__call *call, const struct fl__bag *bag, int64_t count, bool has_values);

@@ -3,9 +3,7 @@
  * Whoever waits does so on its node, and not in the log (src/server/line.c). As a part of a transaction or a
  * script, and wherever an entry has such a call, it never waits: it takes something, or answers that there is
  * nothing. Replies and complaints are Redis 7.0's, word for word. */
-#include "bag.h"
-#include "hold.h"
-#include "score.h"
+#include "cost.h"
 
 #include <math.h>
 #include <string.h>
@@ -147,6 +145,11 @@ uint32_t fl__command_brings(const struct fl__command *command, uint32_t arg_coun
 
 /* ------------------------------------------------------------------------------------------------- bodies */
 
+static bool charge_timeout(const struct fl__call *call, uint32_t k)
+{
+    return fl__work_charge(call, fl__cost_parse_score(call->args[k]));
+}
+
 /* Tells and removes the element at one end. */
 static void pop(struct fl__call *call, struct fl__hold *hold, bool is_last)
 {
@@ -154,6 +157,10 @@ static void pop(struct fl__call *call, struct fl__hold *hold, bool is_last)
     const uint64_t rank = is_last ? fl__hold_count(hold) - 1 : 0;
     struct fl__hold_spot spot;
     fl_assert(fl__hold_at(hold, rank, &spot));
+    if (!fl__work_charge(call,
+                         fl__cost_change(fl__hold_extent(hold)) + 2 * fl__cost_bulk(spot.element.key) +
+                             (is_list ? 0 : fl__cost_print_score(fl__score_unpack(spot.element.value)))))
+        return;
     fl__reply_array(call->reply, is_list ? 2 : 3);
     fl__reply_bulk(call->reply, hold->key);
     fl__reply_bulk(call->reply, spot.element.key);
@@ -174,11 +181,12 @@ void fl__blocking_pop(struct fl__call *call)
     const bool is_last = strcmp(name, "brpop") == 0 || strcmp(name, "bzpopmax") == 0;
     struct fl__aim aim;
     struct fl__hold hold;
-    if (!fl__aim_read(call, &aim))
+    if (!charge_timeout(call, call->arg_count - 1) || !fl__aim_read(call, &aim))
         return;
     for (uint32_t k = aim.first; k < aim.end; k++) {
         if (!fl__hold_open(call, k, aim.type, &hold))
             return;
+        fl__progress_of_arg(call, FL__COST_KEY, k);
         if (fl__hold_count(&hold) > 0) {
             pop(call, &hold, is_last);
             return;
@@ -192,7 +200,7 @@ void fl__blocking_mpop(struct fl__call *call)
 {
     struct fl__aim aim;
     struct fl__call inner = without_timeout(call);
-    if (!fl__aim_read(call, &aim))
+    if (!charge_timeout(call, 1) || !fl__aim_read(call, &aim))
         return;
     if (aim.type == FL__TYPE_LIST)
         fl__list_lmpop(&inner);
@@ -206,7 +214,7 @@ static void move(struct fl__call *call, fl__store_fn *inner_body)
     struct fl__aim aim;
     struct fl__call inner = *call;
     inner.arg_count--;
-    if (fl__aim_read(call, &aim))
+    if (charge_timeout(call, call->arg_count - 1) && fl__aim_read(call, &aim))
         inner_body(&inner);
 }
 

@@ -5,6 +5,7 @@
  *       keeps what it had.
  *   L2  Both trees of a sorted set have the same elements. */
 #include "hold.h"
+#include "cost.h"
 #include "state.h"
 
 #include <stdlib.h>
@@ -231,10 +232,13 @@ int fl__hold_insert(struct fl__hold *hold, uint64_t rank, const struct fl__eleme
 static bool forget_members(struct fl__hold *hold, uint64_t rank, uint64_t count)
 {
     struct fl__spot spot;
+    const uint64_t cost = count > 1 ? fl__cost_change(fl__hold_extent(hold)) / 2 : 0;
     bool found = fl__tree_at(&hold->roots[0], rank, &spot);
     for (; count > 0 && found; count--, found = fl__tree_next(&spot)) {
         if (fl__tree_remove(&hold->store->trees, &hold->roots[1], &spot.element) < 0)
             return false;
+        if (count > 1)
+            fl__work_progress(hold->store, cost + fl__cost_read(spot.element.key.size));
     }
     return true;
 }

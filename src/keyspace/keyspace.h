@@ -16,6 +16,8 @@
  *   run.c              runs the calls of an entry, and rolls it back if it exceeds a limit
  *   undo.c rollback.c  the undo log: undo.h; effects.c queues what listeners hear meanwhile: effects.h
  *   work.c             counts the work of entries and reads, and limits it: work.h
+ *   cost.c             what the steps of commands cost: cost.h
+ *   element_reply.c    replies with many elements: element_reply.h
  *   prefetch.c         has the processor fetch the keys of several commands at once
  *   sum.c              a hash of the whole state
  *   revision.c         revisions after a restore: revision.h
@@ -60,7 +62,7 @@
 /* All arguments of one call together: a value and a key of the largest size, with room for options. */
 #define FL__CALL_SIZE_MAX (FL__VALUE_SIZE_MAX + (1u << 20))
 #define FL__TRANSACTION_SIZE_MAX (64u << 20) /* All commands of one transaction together. */
-#define FL__WORK_MAX (512u << 20)            /* See fl__store_spend(). */
+#define FL__WORK_MAX (512u << 20)            /* See fl__work_charge_legacy(). */
 /* The code that ends the errors of whatever is larger than these: FL__CODE_TOO_BIG. */
 #define FL__TOO_BIG " [FL3006]"
 
@@ -696,11 +698,8 @@ FL_MUST_USE char *fl__store_make(struct fl__store *store, struct fl__bytes key, 
 void fl__store_rename(struct fl__store *store, struct fl__bytes from, struct fl__bytes to);
 /* Appends to a key's value, which is empty if there is no such key. */
 void fl__store_append(struct fl__store *store, struct fl__bytes key, struct fl__bytes tail);
-/* Asks whether a call may go through, or make, so many bytes of values besides those that it brings. The
- * calls of one entry, or one read, get FL__WORK_MAX together: a transaction may have a million of them, each
- * small, and could stop all nodes for hours, or take all of their memory. Calls that read and calls that
- * write are counted apart, because the former are not run where nobody asks. False: complained; nothing may
- * be changed any more. */
+/* Charges the work and the memory for bytes of a value that the call makes and does not bring (work.h).
+ * False: refused; nothing may be changed any more. */
 FL_MUST_USE bool fl__store_spend(struct fl__call *call, uint64_t size);
 /* Gives a key's string a size, and returns its bytes to be changed in place; what it gains is 0, and is
  * spent. A key that does not exist comes into being, and a value of another type is replaced. Valid until the

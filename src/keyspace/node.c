@@ -16,9 +16,10 @@ uint64_t fl__node_count(const struct fl__node *node)
 
 /* ------------------------------------------------------------------------------------------------- memory */
 
+/* Without its hash: DUMP in entries below level 8 is limited by this figure. */
 static uint64_t apart_memory(const struct fl__apart *apart)
 {
-    return fl__block_size(sizeof *apart + apart->key_size + apart->value_size);
+    return fl__block_size(3 * sizeof(uint32_t) + apart->key_size + apart->value_size);
 }
 
 uint64_t fl__node_own_memory(const struct fl__node *node)
@@ -138,14 +139,16 @@ bool fl__node_own(struct fl__trees *trees, struct fl__node **link)
     return true;
 }
 
-struct fl__apart *fl__apart_create(struct fl__trees *trees, const struct fl__element *element)
+struct fl__apart *fl__apart_create(struct fl__trees *trees, enum fl__tree_order order,
+                                   const struct fl__element *element)
 {
     const struct fl__bytes key = element->key, value = element->value;
     struct fl__apart *apart = malloc(sizeof *apart + key.size + value.size);
     if (apart == NULL)
         return NULL;
     fl_assert(key.size <= UINT32_MAX && value.size <= UINT32_MAX);
-    *apart = (struct fl__apart){1, (uint32_t)key.size, (uint32_t)value.size};
+    *apart = (struct fl__apart){order == FL__BY_HASH ? fl__trees_hash(trees, key) : 0, 1, (uint32_t)key.size,
+                                (uint32_t)value.size};
     if (key.size > 0)
         memcpy(apart->data, key.data, key.size);
     if (value.size > 0)
@@ -193,7 +196,7 @@ static uint64_t first_lead(const struct fl__trees *trees, enum fl__tree_order or
     if (node->level > 0)
         return fl__branch_seen(node)->leads[0];
     const struct fl__element first = fl__pack_at(fl__leaf_packed(node), 0);
-    return fl__order_lead(trees, order, &first);
+    return fl__leaf_lead(trees, order, fl__leaf_packed(node), 0, &first);
 }
 
 /* ----------------------------------------------------------------------------------------------- children */

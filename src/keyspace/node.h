@@ -62,7 +62,8 @@ uint64_t fl__node_own_memory(const struct fl__node *node); /* Without that. */
 /* All have one reference, the caller's. NULL: no memory. */
 struct fl__node *fl__leaf_create(struct fl__trees *trees, size_t room);
 struct fl__branch *fl__branch_create(struct fl__trees *trees, uint8_t level);
-struct fl__apart *fl__apart_create(struct fl__trees *trees, const struct fl__element *element);
+struct fl__apart *fl__apart_create(struct fl__trees *trees, enum fl__tree_order order,
+                                   const struct fl__element *element);
 /* Give a reference back. NULL does nothing. */
 void fl__node_drop(struct fl__trees *trees, struct fl__node *node);
 void fl__apart_drop(struct fl__trees *trees, struct fl__apart *apart);
@@ -74,6 +75,15 @@ FL_MUST_USE bool fl__node_own(struct fl__trees *trees, struct fl__node **link);
 /* Elements are in the order of this number, and where it is equal, in that of their keys. */
 uint64_t fl__order_lead(const struct fl__trees *trees, enum fl__tree_order order,
                         const struct fl__element *element);
+
+/* The same of an element that was read from that place of a leaf. */
+static inline uint64_t fl__leaf_lead(const struct fl__trees *trees, enum fl__tree_order order,
+                                     const char *pack, uint32_t place, const struct fl__element *element)
+{
+    const struct fl__apart *apart =
+        element->key.size > 128 && order == FL__BY_HASH ? fl__pack_apart(pack, place) : NULL;
+    return apart != NULL ? apart->hash : fl__order_lead(trees, order, element);
+}
 
 /* After a change of a child: the branch notes it (T4). */
 void fl__branch_note(const struct fl__trees *trees, enum fl__tree_order order, struct fl__branch *branch,

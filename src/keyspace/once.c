@@ -244,6 +244,7 @@ int fl__once_run(struct fl__store *store, const struct fl__context *context, str
     struct fl__done done;
     if (!fl__tokens_find(store, once.token, &done))
         return run(store, context, &once, sum, reply);
+    fl__work_begin(store);
     if (!fl__acl_allows_all(store, reply))
         return FL_OK;
     const uint64_t owner = done.sum ^ sum; /* For the same calls: 0, or the tag of a user. */

@@ -53,6 +53,7 @@ void fl__pack_replace(char *pack, uint32_t place, const struct fl__element *elem
 
 /* An element in a block of its own, which leaves share. */
 struct fl__apart {
+    uint64_t hash; /* Of the key, in a tree that is ordered by that: searches do not read a long key again. */
     uint32_t refs;
     uint32_t key_size, value_size;
     char data[]; /* The key, then the value. */

@@ -4,6 +4,7 @@
  * back: it changes nothing, publishes nothing and wakes nobody. All nodes must decide that alike, so all of
  * them run the reads of such a transaction too. A single command needs no rollback, because it counts its
  * work before it changes anything. See docs/decisions/066-an-entry-that-exceeds-a-limit-is-rolled-back.md. */
+#include "cost.h"
 #include "effects.h"
 #include "state.h"
 
@@ -67,10 +68,9 @@ static void run_shared_read(struct fl__call *call)
     struct fl__store *store = call->store;
     if (call->command->asks == FL__ASKS_ALL_KEYS)
         fl__store_free_expired(store); /* Nodes differ in how many of them are still there. */
-    store->is_shared_read = true;
     store->is_unasked = call->reply == NULL;
     call->command->store(call);
-    store->is_shared_read = store->is_unasked = false;
+    store->is_unasked = false;
 }
 
 static void run_write(const struct pass *pass, struct fl__call *call)
@@ -102,7 +102,11 @@ static void run_call(struct pass *pass)
         store, command, reader->args, reader->arg_count, reply, context->seed + reader->left};
     const bool is_shared = is_shared_read(pass, command);
     const bool is_wanted = command->class != FL__CLASS_READ || reply != NULL || is_shared;
-    if (is_wanted && !fl__acl_allows(store, command, reader->args, reader->arg_count, reply))
+    /* All nodes run SELECT and CONFIG SET too. */
+    store->is_shared_read = is_shared || (pass->is_atomic && command->class != FL__CLASS_READ);
+    if (is_wanted && !fl__work_charge_call(&call))
+        ; /* It was refused. */
+    else if (is_wanted && !fl__acl_allows(store, command, reader->args, reader->arg_count, reply))
         ; /* It was told so. */
     else if (command->store == fl__database_select)
         select_database(pass, &call);
@@ -116,6 +120,7 @@ static void run_call(struct pass *pass)
         fl__cluster_settings_set(&call);
     else if (command->class != FL__CLASS_READ)
         fl__reply_error_format(reply, "ERR '%s' is about a node and cannot be applied", command->name);
+    store->is_shared_read = false;
     if (reader->kind != FL__PAYLOAD_COMMAND && reply != NULL && context->answered != NULL &&
         reply->size > before)
         context->answered(context->owner, command,
@@ -133,6 +138,7 @@ static bool conditions_hold(struct fl__store *store)
     bool hold = true;
     while (hold && store->reader.conditions_left > 0) {
         fl__payload_next_condition(&store->reader, &key, &note);
+        fl__work_progress(store, FL__COST_KEY);
         hold = note >> FL__CONDITION_BASE_AT < FL__DATABASE_COUNT;
         if (hold) {
             (void)fl__store_select(store, (uint32_t)(note >> FL__CONDITION_BASE_AT));

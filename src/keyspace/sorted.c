@@ -89,15 +89,6 @@ int fl__sorted_remove(struct fl__hold *set, struct fl__bytes member, double scor
     return fl__hold_cut(set, fl__sorted_place(set, member, score), 1);
 }
 
-bool fl__sorted_cut(struct fl__call *call, struct fl__hold *set, uint64_t rank, uint64_t count)
-{
-    const uint64_t work_max = UINT64_MAX / FL__ELEMENT_WORK;
-    const bool is_all = count == fl__hold_count(set);
-    if (!is_all && !fl__store_spend(call, (count < work_max ? count : work_max) * FL__ELEMENT_WORK))
-        return false;
-    return fl__hold_cut(set, rank, count) == FL_OK;
-}
-
 struct fl__bag fl__sorted_as_bag(const struct fl__hold *set)
 {
     return (struct fl__bag){
@@ -107,27 +98,6 @@ struct fl__bag fl__sorted_as_bag(const struct fl__hold *set)
         .pack = set->pack,
         .tree = set->roots[1],
     };
-}
-
-void fl__sorted_reply(struct fl__reply *reply, const struct fl__hold *set, struct fl__ranks ranks,
-                      bool is_reverse, bool has_scores)
-{
-    const uint64_t count = ranks.to - ranks.from;
-    struct fl__hold_spot spot;
-    if (reply == NULL)
-        return;
-    if (has_scores)
-        fl__reply_pairs(reply, count);
-    else
-        fl__reply_array(reply, count);
-    bool found = count > 0 && fl__hold_at(set, is_reverse ? ranks.to - 1 : ranks.from, &spot);
-    for (uint64_t k = 0; k < count && found; k++, found = fl__hold_go(&spot, is_reverse)) {
-        if (has_scores)
-            fl__reply_pair(reply);
-        fl__reply_bulk(reply, spot.element.key);
-        if (has_scores)
-            fl__reply_score(reply, fl__score_unpack(spot.element.value));
-    }
 }
 
 /* ------------------------------------------------------------------------------------------------- ranges */

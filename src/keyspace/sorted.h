@@ -19,9 +19,6 @@ struct fl__bag fl__sorted_as_bag(const struct fl__hold *set);
 FL_MUST_USE int fl__sorted_add(struct fl__hold *set, struct fl__bytes member, double score);
 FL_MUST_USE int fl__sorted_change(struct fl__hold *set, struct fl__bytes member, double old, double score);
 FL_MUST_USE int fl__sorted_remove(struct fl__hold *set, struct fl__bytes member, double score);
-/* Removes members by rank, if the call may do so much: each counts as FL__ELEMENT_WORK, unless all go. False:
- * complained, or no memory. */
-FL_MUST_USE bool fl__sorted_cut(struct fl__call *call, struct fl__hold *set, uint64_t rank, uint64_t count);
 
 /* Makes a sorted set that stands alone the value of the key args[1], which goes if the set is empty; tells
  * it, and replies how many members it has. After an error it does none of that. The set is gone. */
@@ -43,10 +40,6 @@ struct fl__sorted_range {
     enum fl__range_end { FL__END_OF_ALL_LOW = -1, FL__END_IS_PLACE, FL__END_OF_ALL_HIGH } low_end, high_end;
     bool leaves_low, leaves_high; /* The bound itself is not meant. */
 };
-
-/* Tells the members of some ranks, from the last one on if `is_reverse`. */
-void fl__sorted_reply(struct fl__reply *reply, const struct fl__hold *set, struct fl__ranks ranks,
-                      bool is_reverse, bool has_scores);
 
 /* Reads the bounds args[low] and args[high]. False: complained. */
 FL_MUST_USE bool fl__range_read(const struct fl__call *call, enum fl__range_kind kind, uint32_t low,

@@ -21,20 +21,21 @@ struct goal {
     const struct fl__bytes *key; /* NULL: the first one with that lead. */
 };
 
-/* Below 0: the element stands before the goal; 0: it is the one. */
-static int compare(const struct goal *goal, const struct fl__element *element)
+/* Below 0: the element at that place of a leaf stands before the goal; 0: it is the one. */
+static int compare(const struct goal *goal, const char *pack, uint32_t place)
 {
-    uint64_t lead = fl__order_lead(goal->trees, goal->order, element);
+    const struct fl__element element = fl__pack_at(pack, place);
+    uint64_t lead = fl__leaf_lead(goal->trees, goal->order, pack, place, &element);
     if (lead != goal->lead)
         return lead < goal->lead ? -1 : 1;
-    return goal->key == NULL ? 1 : compare_bytes(element->key, *goal->key);
+    return goal->key == NULL ? 1 : compare_bytes(element.key, *goal->key);
 }
 
-static struct fl__element first_of(const struct fl__node *node)
+static const char *first_pack(const struct fl__node *node)
 {
     while (node->level > 0)
         node = fl__branch_seen(node)->children[0];
-    return fl__pack_at(fl__leaf_packed(node), 0);
+    return fl__leaf_packed(node);
 }
 
 /* ------------------------------------------------------------------------------------------------ looking */
@@ -45,10 +46,8 @@ static uint32_t choose_child(const struct goal *goal, const struct fl__branch *b
     while (high - low > 1) {
         uint32_t middle = (low + high) / 2;
         bool is_before = branch->leads[middle] < goal->lead;
-        if (branch->leads[middle] == goal->lead) {
-            const struct fl__element first = first_of(branch->children[middle]);
-            is_before = compare(goal, &first) <= 0;
-        }
+        if (branch->leads[middle] == goal->lead)
+            is_before = compare(goal, first_pack(branch->children[middle]), 0) <= 0;
         if (is_before)
             low = middle;
         else
@@ -70,8 +69,7 @@ static uint32_t search_leaf(const struct goal *goal, const char *pack, bool *fou
     *found = false;
     while (low < high) {
         uint32_t middle = (low + high) / 2;
-        const struct fl__element element = fl__pack_at(pack, middle);
-        int order = compare(goal, &element);
+        int order = compare(goal, pack, middle);
         if (order == 0) {
             *found = true;
             return middle;

@@ -15,6 +15,7 @@
  *   S4  While a state is loaded, nothing is applied.
  *   S5  Before an item changes or goes, the undo log is told (undo.h) if it is active, and then the walk is
  *       asked (walk.c) if there is one. */
+#include "cost.h"
 #include "reorder.h"
 #include "state.h"
 
@@ -146,8 +147,11 @@ static bool maybe_free(struct fl__store *store, struct fl__item *item)
 static void free_expired(struct fl__store *store, uint32_t count_max)
 {
     const uint32_t before = store->database;
-    while (count_max > 0 && maybe_free(store, fl__store_first_due(store)))
+    while (count_max > 0 && maybe_free(store, fl__store_first_due(store))) {
         count_max--;
+        if (store->is_applying)
+            fl__work_progress(store, 3 * (uint64_t)FL__COST_KEY);
+    }
     turn_to(store, before);
 }
 
@@ -643,7 +647,7 @@ void fl__store_read(struct fl__store *store, const struct fl__command *command, 
     fl_assert(command->class == FL__CLASS_READ);
     struct fl__call call = {store, command, args, arg_count, reply, seed};
     fl__work_begin(store);
-    if (!refuse_if_incomplete(store, reply))
+    if (!refuse_if_incomplete(store, reply) && fl__work_charge_call(&call))
         command->store(&call);
 }
 

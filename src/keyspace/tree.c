@@ -238,7 +238,7 @@ int fl__tree_insert(struct fl__trees *trees, struct fl__tree *tree, uint64_t ran
     fl_assert(rank <= fl__tree_count(tree));
     if (!is_large(element))
         return insert(trees, tree, rank, element, NULL);
-    struct fl__apart *apart = fl__apart_create(trees, element);
+    struct fl__apart *apart = fl__apart_create(trees, tree->order, element);
     if (apart == NULL)
         return FL_ENOMEM;
     int error = insert(trees, tree, rank, NULL, apart);
