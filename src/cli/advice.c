@@ -122,3 +122,11 @@ char *fl__advice_option(const struct fl__settings *settings, const char *name, c
                  fl__shell_word(fl__settings_text(settings, name), word, sizeof word));
     return out;
 }
+
+void fl__advice_cluster(const struct fl__settings *settings, char *out, size_t size)
+{
+    static const char *const names[] = {"node",   "dir",      "password-file", "user",
+                                        "tls-ca", "tls-cert", "tls-key"};
+    for (size_t k = 0; k < sizeof names / sizeof names[0]; k++)
+        fl__advice_option(settings, names[k], out, size);
+}

@@ -67,6 +67,9 @@ static void read_own(const cJSON *json, struct fl__view *view)
     view->ready = read_bool(json, "ready");
     view->founded = read_bool(json, "founded");
     view->damaged = read_bool(json, "damaged");
+    view->fatal = read_number(json, "fatal");
+    view->fatal_was_applied = read_bool(json, "fatal_was_applied");
+    view->fatal_is_tick = read_bool(json, "fatal_is_tick");
     view->term = read_number(json, "term");
     view->last = read_number(json, "last");
     view->durable = read_number(json, "durable");

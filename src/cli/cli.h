@@ -18,7 +18,7 @@
  *   advice.c     commands in advice, as the reader's shell would run them
  *   table.c      aligned columns, colours, the terminal's width
  *   serve.c      `serve`: one node in this process
- *   serve.h      what is shared by `serve` and its files
+ *   serve.h      what is shared by `serve` and its files; crash_file.c: where it counts its deaths
  *   cluster.c    the local cluster's directory and its state file
  *   aside.c      directories of nodes that it does not use any more (aside.h)
  *   process.c    its processes: start, find, stop
@@ -31,6 +31,7 @@
  *   status.c     `status`
  *   leader.c     `leader`; drain.c: `drain`
  *   snapshot.c   `snapshot`; with `backup` and `recover` it shares backup.h
+ *   skip.c       `skip`; with fatal.c it shares skip.h
  *   jobs.c       long work of nodes, a line each
  *   import.c     `import`; its files share import.h
  *   events.c     `events`: what all nodes lived through, as one story (timeline.c)
@@ -133,6 +134,7 @@ enum fl__cli_code {
     FL__CODE_SOURCE = 1060,        /* The Redis to copy from cannot be read. */
     FL__CODE_BACKUP_KEPT = 1061,   /* A new backup did not replace an existing file. */
     FL__CODE_COPY_UNSURE = 1062,   /* The source of an import changed in a way that cannot be followed. */
+    FL__CODE_NOT_SKIPPED = 1063,   /* The cluster was not brought past a fatal entry. */
     /* Why members were not changed. */
     FL__CODE_CHANGE_BUSY = 2001,        /* Another change is under way. */
     FL__CODE_CHANGE_NO_QUORUM = 2002,   /* No majority is connected. */
@@ -175,6 +177,7 @@ enum fl__cli_code {
     FL__CODE_LITTLE_ROOM = 4025,        /* A disk has no room for another snapshot. */
     FL__CODE_MANY_TERMS = 4026,         /* The log has very many terms. */
     FL__CODE_GONE = 4027,               /* A node runs that is no member any more. */
+    FL__CODE_STOPPED_AT_ENTRY = 4028,   /* Nodes have stopped at a fatal entry. */
 };
 
 /* ------------------------------------------------------------------------------------ message.c, advice.c */
@@ -200,6 +203,8 @@ char *fl__shell_word(const char *text, char *out, size_t size);
 /* Appends " --NAME VALUE" if the option stood on the command line: the next command needs it again. Returns
  * `out`. */
 char *fl__advice_option(const struct fl__settings *settings, const char *name, char *out, size_t size);
+/* The same for all options that say where the cluster is, and how to log in. */
+void fl__advice_cluster(const struct fl__settings *settings, char *out, size_t size);
 
 /* ------------------------------------------------------------------------------------------------- text.c */
 
@@ -305,7 +310,7 @@ extern const struct fl__option fl__options_up[], fl__options_local[], fl__option
     fl__options_status[], fl__options_leader[], fl__options_log[], fl__options_events[], fl__options_doctor[],
     fl__options_sim_fuzz[], fl__options_sim_replay[], fl__options_sim_run[], fl__options_sim_shrink[],
     fl__options_sim_explore[], fl__options_none[], fl__options_config[], fl__options_completion[],
-    fl__options_bench[], fl__options_cli[], fl__options_learn[], fl__options_drain[];
+    fl__options_bench[], fl__options_cli[], fl__options_learn[], fl__options_drain[], fl__options_skip[];
 
 enum fl__origin { FL__FROM_DEFAULT, FL__FROM_FILE, FL__FROM_ENVIRONMENT, FL__FROM_COMMAND_LINE };
 
@@ -629,6 +634,9 @@ struct fl__view {
     char id[24], role[16], version[24], web[FL_ADDRESS_MAX], leader[FL_NAME_MAX];
     char peer[FL_ADDRESS_MAX]; /* Or as others have it. */
     char damage[256];
+    uint64_t fatal;       /* The entry at which it has stopped; 0: none. */
+    char fatal_text[200]; /* What that is, once fl__fatal_entry_describe() has asked. */
+    bool fatal_was_applied, fatal_is_tick;
     char full[8]; /* "log" or "disk": it refuses writes while it leads. */
     bool ready, founded, damaged, has_https;
     uint64_t term, last, durable, commit, applied, pid;

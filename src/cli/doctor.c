@@ -12,8 +12,8 @@
  *     verdict    as in `status`
  *     findings   array of {gravity ("problem", "warning", "hint"), code ("FL4001"), title,
  *                facts: array of {label, text}} */
-#include "doctor.h"
 #include "difference.h"
+#include "skip.h"
 
 #include <cjson/cJSON.h>
 #include <stdlib.h>
@@ -224,6 +224,7 @@ static int examine(struct fl__exam *exam, struct fl__findings *findings, const s
     find_local(exam, settings);
     exam->directory = fl__settings_text(settings, "dir");
     ask_for_events(&exam->survey, asker);
+    fl__fatal_entry_describe(&exam->survey, asker);
     struct fl__differences differences;
     look_for_differences(&exam->survey, asker, &differences);
     exam->differences = &differences;
@@ -245,12 +246,9 @@ int fl__run_doctor(const struct fl__command_line *call)
     if (exam != NULL && findings != NULL && fl__asker_init(&asker, &call->settings))
         code = fl__survey_reach(&exam->survey, &asker, &call->settings);
     if (code == FL__EXIT_OK) {
-        static const char *const options[] = {"node",   "dir",      "password-file", "user",
-                                              "tls-ca", "tls-cert", "tls-key"};
         exam->program = call->program;
         fl__advice_option(&call->settings, "dir", exam->dir_option, sizeof exam->dir_option);
-        for (size_t k = 0; k < sizeof options / sizeof options[0]; k++)
-            fl__advice_option(&call->settings, options[k], exam->options, sizeof exam->options);
+        fl__advice_cluster(&call->settings, exam->options, sizeof exam->options);
         code = examine(exam, findings, &asker, &call->settings);
     }
     fl__asker_release(&asker);

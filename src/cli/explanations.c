@@ -203,6 +203,11 @@ static const struct fl_explanation pages[] = {
      "Remove the copied keys from the cluster, with FLUSHALL if it has no others. Then run the command again, and keep "
      "failovers and administration tools away from the source until it has ended."},
     /* Why members were not changed. */
+    {FL__CODE_NOT_SKIPPED, "error", "the cluster is not past the entry",
+     "`fairlead skip` has changed nothing, or has begun and not all nodes are past the entry yet. The message says which.",
+     "An entry is skipped only if every node that answers has stopped at it, and runs a version that knows level 8. If a "
+     "node does not answer, or had applied the entry, an acknowledged write may be lost, and --force is needed.",
+     "Start all nodes with this version, and follow what fairlead doctor says. Running the command again does no harm."},
     {FL__CODE_CHANGE_BUSY, "error", "another change of the members is under way",
      "The members change one step after the other. Nothing was changed by this command.",
      "A node was added or replaced a short while ago, and is still catching up; or another command is at work.",
@@ -436,6 +441,12 @@ static const struct fl_explanation pages[] = {
      "Removing a member does not stop its process.",
      "Stop the node. Its data directory is of no use now. To take part again, the node needs an empty one: see "
      "fairlead help member."},
+    {FL__CODE_STOPPED_AT_ENTRY, "problem", "nodes have stopped at an entry of the log",
+     "These nodes do not apply the entry, nor any behind it. They vote and keep the log, but refuse reads and writes.",
+     "The process died twice while it applied this entry, or memory ran out within it. The cause is a bug, too little "
+     "memory, or somebody who killed the node twice during a long command.",
+     "Run fairlead skip with the index of the entry. It says what it will do, and asks. If the cause is gone, add --retry. "
+     "Another version of the program tries the entry again by itself."},
 };
 /* clang-format on */
 

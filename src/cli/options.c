@@ -116,6 +116,21 @@ const struct fl__option fl__options_drain[] = {
     OPTIONS_END,
 };
 
+const struct fl__option fl__options_skip[] = {
+    {.name = "retry",
+     .kind = FL__FLAG,
+     .local = true,
+     .help = "skip nothing: the nodes try the entry once more"},
+    {.name = "force", .kind = FL__FLAG, .local = true, .help = "even if an acknowledged write may be lost"},
+    {.name = "yes", .kind = FL__FLAG, .local = true, .help = "do not ask"},
+    ROW_NODE,
+    ROW_CLUSTER_DIR,
+    ROW_TIMEOUT("30s"),
+    ROW_PASSWORD,
+    ROW_HELP,
+    OPTIONS_END,
+};
+
 #define ROW_FORCE                                                                                            \
     {                                                                                                        \
         .name = "force", .kind = FL__FLAG, .local = true, .help = "even if fewer nodes may fail afterwards"  \

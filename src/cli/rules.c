@@ -4,8 +4,8 @@
  * changes nothing, so a test gives it a survey that is made up. Codes never change their meaning;
  * explanations.c says at length what each means. */
 #include "difference.h"
-#include "doctor.h"
 #include "member.h"
+#include "skip.h"
 
 #include <string.h>
 
@@ -136,7 +136,8 @@ static void find_no_leader(const struct fl__exam *exam, struct fl__findings *out
 {
     const struct fl__survey *survey = &exam->survey;
     char reached[1000];
-    if (survey->health != FL__UNAVAILABLE)
+    if (survey->health != FL__UNAVAILABLE ||
+        (survey->leader < survey->count && fl__fatal_entry_next(survey) != 0))
         return;
     const char *why = strchr(survey->verdict, ' ') + 1; /* Without its first word. */
     struct fl__finding *finding =
@@ -216,8 +217,8 @@ static void find_damaged(const struct fl__exam *exam, struct fl__findings *out)
 {
     for (unsigned i = 0; i < exam->survey.count; i++) {
         const struct fl__view *view = &exam->survey.views[i];
-        if (!view->answers || !view->damaged || fl__member_is_empty(&exam->survey, view) ||
-            fl__survey_is_gone(&exam->survey, view))
+        if (!view->answers || !view->damaged || view->fatal != 0 ||
+            fl__member_is_empty(&exam->survey, view) || fl__survey_is_gone(&exam->survey, view))
             continue;
         struct fl__finding *finding =
             fl__finding_add(out, FL__PROBLEM, FL__CODE_NODE_DAMAGED, "%s is damaged", fl__view_name(view));
@@ -668,15 +669,34 @@ static void find_one_machine(const struct fl__exam *exam, struct fl__findings *o
 void fl__rules_apply(const struct fl__exam *exam, struct fl__findings *out)
 {
     static void (*const rules[])(const struct fl__exam *exam, struct fl__findings *out) = {
-        find_silent,       find_no_leader,       find_behind,
-        find_clocks,       find_full_log,        fl__disks_full,
-        find_slow_disks,   find_elections,       find_gone,
-        find_damaged,      find_versions,        find_disagreement,
-        find_full_memory,  find_refused_clients, find_even,
-        find_single,       find_one_machine,     find_short_timeouts,
-        find_cut_links,    find_upgrade,         find_different_states,
-        fl__disks_damaged, find_empty,           find_certificates,
-        fl__disks_lost,    fl__disks_room,       fl__disks_terms,
+        find_silent,
+        find_no_leader,
+        find_behind,
+        find_clocks,
+        find_full_log,
+        fl__disks_full,
+        find_slow_disks,
+        find_elections,
+        find_gone,
+        find_damaged,
+        find_versions,
+        find_disagreement,
+        find_full_memory,
+        find_refused_clients,
+        find_even,
+        find_single,
+        find_one_machine,
+        find_short_timeouts,
+        find_cut_links,
+        find_upgrade,
+        find_different_states,
+        fl__disks_damaged,
+        find_empty,
+        find_certificates,
+        fl__disks_lost,
+        fl__disks_room,
+        fl__disks_terms,
+        fl__fatal_entry_examine,
     };
     out->count = 0;
     out->is_cut = false;

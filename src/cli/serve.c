@@ -3,6 +3,7 @@
  * Settings become options of fairlead/server.h; the libuv engine runs the rest. Signals are taken by a thread
  * that does nothing else: it asks the engine to stop, and on a second signal ends the process at once. So no
  * handler interrupts anything, and nothing is global. */
+#include "crash_file.h"
 #include "encrypt.h"
 
 #include <errno.h>
@@ -525,9 +526,17 @@ static int load(struct serving *serving, struct fl_error_report *report)
     if (result != FL_OK)
         return result;
     fl__notify_loading();
+    fl__crash_file_open(&serving->options.node);
     __atomic_store_n(&serving->loading, true, __ATOMIC_RELEASE);
     result = fl_server_load(serving->server, report);
     __atomic_store_n(&serving->loading, false, __ATOMIC_RELEASE);
+    if (result == FL_OK && !fl__crash_file_create(&serving->options.node)) {
+        char line[256];
+        snprintf(line, sizeof line,
+                 "cannot use the file \"crashes\", so it would not notice an entry that kills it: %s",
+                 strerror(errno));
+        fl__serve_log_line(&serving->log, FL_LOG_WARN, line);
+    }
     return result;
 }
 
@@ -580,7 +589,9 @@ static int serve(struct serving *serving)
     }
     serving->log.outlet =
         fl__outlet_open(STDERR_FILENO); /* Without one lines are written where they are said. */
+    fl__crash_file_prepare(&serving->options.node);
     int code = run(serving);
+    fl__crash_file_close(&serving->options.node);
     stop_waiter(serving);
     fl__outlet_close(serving->log.outlet);
     serving->log.outlet = NULL;

@@ -15,14 +15,15 @@
  *     different         array of pairs of names: these nodes had different data after the same entry
  *     nodes       array, in the order of the configuration; what is not known is null:
  *       kind ("voter", "learner", "joining", "leaving"), name, listen (Redis port), role ("leader", "follower", ..., "down"), up, term, pid, last, durable,
- *       commit, applied, behind, ready, damaged, damage, id, peer, web, https (whether the web port speaks
+ *       commit, applied, behind, ready, damaged, damage, fatal (the entry at which it has stopped, or 0),
+ *       id, peer, web, https (whether the web port speaks
  *       it), version, level_known, problem (why a node that is down does not answer), drained (it takes no
  *       clients), compacted (up to here its entries
  *       are in snapshots only), snapshot (the last entry of the newest one), snapshot_size (bytes), jobs (an
  *       array: kind, peer, done, size, time_us; the kinds are "save", "load", "get", "give") */
 #include "difference.h"
-#include "doctor.h"
 #include "member.h"
+#include "skip.h"
 #include "top.h"
 
 #include <cjson/cJSON.h>
@@ -86,6 +87,7 @@ static cJSON *node_as_json(const struct fl__survey *survey, const struct fl__vie
     cJSON_AddBoolToObject(json, "ready", view->ready);
     cJSON_AddBoolToObject(json, "damaged", view->damaged);
     add_text(json, "damage", view->damage);
+    cJSON_AddNumberToObject(json, "fatal", (double)view->fatal);
     add_text(json, "id", view->id);
     add_text(json, "peer", view->peer);
     add_text(json, "web", view->web);
@@ -201,6 +203,8 @@ void fl__status_state(const struct fl__survey *survey, unsigned node, char *out,
         snprintf(out, size, is_unasked(survey, node) ? "connected" : "no answer");
     else if (fl__survey_is_gone(survey, view))
         snprintf(out, size, "no member");
+    else if (view->fatal != 0)
+        snprintf(out, size, "stopped at %llu", (unsigned long long)view->fatal);
     else if (view->damaged)
         snprintf(out, size, "damaged");
     else if (survey->is_new && fl__survey_missing(survey, missing, sizeof missing) == 1)
@@ -290,9 +294,16 @@ static void print_reasons(const struct fl__survey *survey, FILE *out)
                     view->connected ? " (but the leader is connected to it)" : "");
         else if (fl__survey_is_gone(survey, view))
             fprintf(out, "  %s is no member any more: stop it\n", view->name);
+        else if (view->fatal != 0)
+            fprintf(out, "  %s: %.*s\n", view->name, (int)strcspn(view->damage, ";"), view->damage);
         else if (view->damaged)
             fprintf(out, "  %s is damaged: %s\n", view->name, view->damage);
     }
+    const unsigned long long fatal = fl__fatal_entry_next(survey);
+    if (fatal != 0 && fl__fatal_entry_text(survey, fatal)[0] != '\0')
+        fprintf(out, "  entry %llu is: %s\n", fatal, fl__fatal_entry_text(survey, fatal));
+    if (fatal != 0)
+        fprintf(out, "  to get past it, use fairlead skip %llu\n", fatal);
 }
 
 /* What the weekly reading found last time, if that was anything. */
@@ -501,6 +512,8 @@ int fl__run_status(const struct fl__command_line *call)
     asker.is_onlooker = asker.user == NULL && asker.password == NULL;
     int code = fl__survey_take(survey, &asker, &call->settings);
     const char *output = fl__settings_text(&call->settings, "output");
+    if (code == FL__EXIT_OK)
+        fl__fatal_entry_describe(survey, &asker);
     if (code == FL__EXIT_OK && strcmp(output, "json") == 0)
         code = print_json(survey);
     else if (code == FL__EXIT_OK && survey->health == FL__HEALTH_UNKNOWN)

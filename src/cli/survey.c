@@ -376,6 +376,18 @@ static const struct fl__view *find_answering(const struct fl__survey *survey)
     return NULL;
 }
 
+/* The voters that have stopped at a fatal entry; they also count as damaged. */
+static unsigned count_stopped(const struct fl__survey *survey)
+{
+    unsigned count = 0;
+    for (unsigned i = 0; i < survey->count; i++) {
+        const struct fl__view *view = &survey->views[i];
+        count += view->answers && view->damaged && view->fatal != 0 && (view->voter || view->old_votes) &&
+                 !fl__survey_is_gone(survey, view);
+    }
+    return count;
+}
+
 void fl__survey_judge(struct fl__survey *survey)
 {
     unsigned answering = 0, catching_up = 0, damaged = 0;
@@ -388,8 +400,11 @@ void fl__survey_judge(struct fl__survey *survey)
     survey->tolerates = led && survey->up > majority ? survey->up - majority : 0;
     if (led && catching_up > 0)
         snprintf(extra, sizeof extra, ", %u catching up", catching_up);
-    if (damaged > 0)
-        snprintf(extra + strlen(extra), sizeof extra - strlen(extra), ", %u damaged", damaged);
+    const unsigned stopped = count_stopped(survey);
+    if (damaged > stopped)
+        snprintf(extra + strlen(extra), sizeof extra - strlen(extra), ", %u damaged", damaged - stopped);
+    if (stopped > 0)
+        snprintf(extra + strlen(extra), sizeof extra - strlen(extra), ", %u stopped at an entry", stopped);
     const struct fl__view *guest = find_answering(survey);
     if (answering == 0 && (guest == NULL || survey->voters > 0)) {
         survey->health = FL__HEALTH_UNKNOWN;
@@ -408,8 +423,14 @@ void fl__survey_judge(struct fl__survey *survey)
         judge_new(survey);
         return;
     }
-    /* What a damaged node cannot read it does not acknowledge. */
-    bool has_quorum = answering - damaged >= majority;
+    if (stopped > 0 && survey->up == 0 && answering >= majority) {
+        survey->health = FL__UNAVAILABLE;
+        snprintf(survey->verdict, sizeof survey->verdict, "unavailable: %u of %u up%s", answering,
+                 survey->voters, extra);
+        return;
+    }
+    /* What a damaged node cannot read it does not acknowledge. One that has stopped at an entry does. */
+    bool has_quorum = answering - (damaged - stopped) >= majority;
     if (!has_quorum || !led) {
         survey->health = FL__UNAVAILABLE;
         snprintf(survey->verdict, sizeof survey->verdict, "unavailable: %u of %u up%s, %s", answering,

@@ -3,6 +3,7 @@
 #include "encrypt.h"
 #include "import.h"
 #include "member.h"
+#include "skip.h"
 #include "top.h"
 
 #include <string.h>
@@ -331,6 +332,23 @@ const struct fl__verb fl__verbs[] = {
          "is. To renew certificates, use --renew, with names or without. A renewed certificate has the same key as\n"
          "before, so only the .crt file changes. A node that runs notices the new file by itself.\n\n"
          "Exit: 0 done, 1 a file cannot be read or written."},
+    {.name = "skip",
+     .arguments = "ENTRY",
+     .arguments_min = 1,
+     .arguments_max = 1,
+     .summary = "get past a log entry that crashes the nodes",
+     .options = fl__options_skip,
+     .run = fl__run_skip,
+     .notes =
+         "A node that has died twice while it applied the same entry stops before that entry. A node that runs\n"
+         "out of memory within an entry stops at once. `fairlead status` and `fairlead doctor` name the entry.\n\n"
+         "If another node has applied the entry, the stopped nodes copy its state, and no write is lost. If none\n"
+         "has, all nodes skip the entry for good. The command says which it will do, and asks.\n\n"
+         "Skipping needs --force if a node does not answer, or had applied the entry before a restart: then its\n"
+         "client may have been told that it was done. Use --retry if the nodes were only killed, or have more\n"
+         "memory now.\n\n"
+         "Exit: 0 done, 1 refused, 3 there is no leader, 4 no node answers, 5 done, but a later entry cannot be\n"
+         "applied either, 6 begun, and not all nodes are past the entry yet."},
     {.name = "recover",
      .arguments = "",
      .summary = "go on with one node when most are lost for good",

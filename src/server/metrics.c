@@ -232,6 +232,9 @@ static void add_server(struct fl__reply *out, const struct fl__overview *overvie
               "Whether /readyz says yes.");
     add_gauge(out, "drained", overview->is_drained, "Whether the node was told to take no clients.");
     add_gauge(out, "damaged", overview->node.damaged, "Whether the node takes no part until somebody acts.");
+    add_gauge(out, "fatal_entry", overview->node.fatal,
+              "The entry at which the node has stopped, for fairlead skip; 0: none.");
+    add_gauge(out, "skipped_entries", overview->node.skipped, "How many entries the cluster has skipped.");
     add_gauge(out, "disk_bytes", overview->node.log_size, "Size of the log on disk.");
     add_gauge(out, "disk_max_bytes", overview->log_max,
               "The limit, log-max: the log is cut before it reaches it.");

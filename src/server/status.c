@@ -83,6 +83,11 @@ void fl__overview_take(struct fl_server *server, struct fl__overview *out)
     copy_text(out->web, sizeof out->web, server->web);
     out->web_has_https = server->options.web_has_https;
     copy_text(out->version, sizeof out->version, server->version);
+    if (out->node.fatal != 0) {
+        const size_t used = strlen(out->node.damage);
+        snprintf(out->node.damage + used, sizeof out->node.damage - used, "; run: fairlead skip %" PRIu64,
+                 out->node.fatal);
+    }
     if (server->broken && !out->node.damaged) {
         out->node.damaged = true;
         snprintf(out->node.damage, sizeof out->node.damage,
@@ -114,6 +119,9 @@ void fl__overview_health(const struct fl__overview *overview, char *out, size_t 
     uint32_t needed = voters / 2 + 1;
     if (voters == 0 || !overview->node.founded)
         copy_text(out, out_size, "unknown");
+    else if (overview->node.fatal != 0)
+        snprintf(out, out_size, "degraded: %s has stopped at entry %" PRIu64, overview->node.name,
+                 overview->node.fatal);
     else if (!overview->node.has_leader || up < needed)
         copy_text(out, out_size, "unavailable");
     else if (overview->node.role == FL_LEADER && overview->node.log_room == FL_ENOSPC)
@@ -264,6 +272,10 @@ static void add_node(cJSON *root, const struct fl__overview *overview)
     cJSON_AddBoolToObject(root, "ready", node->ready && !node->damaged);
     cJSON_AddBoolToObject(root, "damaged", node->damaged);
     cJSON_AddStringToObject(root, "damage", node->damage);
+    add_number(root, "fatal", node->fatal);
+    cJSON_AddBoolToObject(root, "fatal_was_applied", node->fatal_was_applied);
+    cJSON_AddBoolToObject(root, "fatal_is_tick", node->fatal_is_tick);
+    add_number(root, "skipped", node->skipped);
     add_number(root, "last", node->last);
     add_number(root, "durable", node->durable);
     add_number(root, "commit", node->commit);

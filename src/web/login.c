@@ -109,17 +109,13 @@ void fl__login_ask(struct fl__page *page, const char *why)
         "         ACL SETUSER NAME +fairlead|view\n");
 }
 
-/* What the node has answered begins with a word. */
-static bool begins_with(const char *text, const char *word)
-{
-    return strncmp(text, word, strlen(word)) == 0;
-}
-
 bool fl__login_is_refused(const char *text)
 {
-    if (strstr(text, "(its own data says ") != NULL) /* One of these words, from a node without a quorum. */
-        return true;
-    return begins_with(text, "WRONGPASS") || begins_with(text, "NOAUTH") || begins_with(text, "NOPERM");
+    static const char *const words[] = {"WRONGPASS", "NOAUTH", "NOPERM"};
+    for (size_t k = 0; k < sizeof words / sizeof words[0]; k++)
+        if (strncmp(text, words[k], strlen(words[k])) == 0)
+            return true;
+    return strstr(text, "(its own data says ") != NULL; /* One of these, from a node without a quorum. */
 }
 
 /* ----------------------------------------------------------------------------------------------- visiting */

@@ -1,0 +1,95 @@
+// An entry that kills every node that applies it: fatal.mjs FAULTY_BINARY --port N
+// The binary is fairlead_faulty (fatal_fault.c). The cluster is a local one with TLS and a password.
+import assert from 'node:assert/strict';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Cluster } from './cluster.mjs';
+
+const binary = process.argv[2];
+const port = Number(process.argv[process.argv.indexOf('--port') + 1]);
+const root = mkdtempSync(join(tmpdir(), 'fairlead-fatal-'));
+const directory = join(root, 'cluster');
+const cluster = new Cluster({ binary, directory, size: 3, port });
+
+const run = (verb, ...words) => cluster.command(verb, '--dir', directory, ...words);
+const cli = async (...words) => (await cluster.must('cli', '--dir', directory, ...words)).trim();
+const count = (name, text) => readFileSync(join(directory, name, 'log'), 'utf8').split(text).length - 1;
+
+function secret(name) {
+  writeFileSync(join(root, name), `${name}-secret\n`);
+  return join(root, name);
+}
+
+async function expect(code, pattern, verb, ...words) {
+  const result = await run(verb, ...words);
+  const text = result.stdout + result.stderr;
+  assert.match(text, pattern);
+  assert.equal(result.code, code, text);
+}
+
+// Starts nodes that have died, as a service manager would, until these have stopped at an entry. Returns its index.
+async function supervise(names) {
+  for (const end = Date.now() + 120000; Date.now() < end; await sleep(50)) {
+    const nodes = await cluster.status();
+    const stopped = nodes.filter((node) => node.fatal > 0);
+    if (names.every((name) => stopped.some((node) => node.name === name))) return stopped[0].fatal;
+    const down = cluster.names.filter((name) => !nodes.some((node) => node.name === name && node.up));
+    for (const name of down) await run('start', name, '--timeout', '300ms');
+  }
+  throw new Error(`the nodes did not stop at the entry: ${JSON.stringify(await cluster.status())}`);
+}
+
+async function expectEqualStates() {
+  await cluster.settle();
+  const hashes = [];
+  for (const nodePort of cluster.ports) hashes.push(await cli('--node', `127.0.0.1:${nodePort}`, 'fairlead', 'hash'));
+  assert.equal(new Set(hashes.map((hash) => /[0-9a-f]{16}/.exec(hash)[0])).size, 1, hashes.join('\n'));
+}
+
+async function skipsEverywhere() {
+  await cli('set', 'before', '1');
+  await cli('acl', 'setuser', 'app', 'on', '>app-secret', '~*', '+@all', '-fairlead|skip');
+  await run('cli', '--timeout', '1s', 'set', 'fatal-entry', '1');
+  const index = await supervise(cluster.names);
+  for (const name of cluster.names) assert.equal(count(name, `ended while it applied entry ${index}`), 2);
+  assert.equal(count('n1', `fairlead skip ${index}`), 1);
+
+  await expect(3, new RegExp(`SET fatal-entry 1\n.*skip ${index}\n`, 'i'), 'status');
+  await expect(5, new RegExp(`FL4028[^]*SET fatal-entry 1[^]*skip ${index} --dir`, 'i'), 'doctor');
+  const refusal = await run('cli', '--timeout', '1s', 'get', 'before');
+  assert.match(refusal.stdout + refusal.stderr, new RegExp(`skip ${index} \\[FL3019\\]`));
+
+  await expect(1, /no node has stopped at entry/, 'skip', String(index + 1), '--yes');
+  await expect(1, /no terminal/, 'skip', String(index));
+  await expect(1, /NOPERM/, 'skip', String(index), '--yes', '--user', 'app', '--password-file', secret('app'));
+  await cluster.must('stop', 'n3', '--dir', directory);
+  await expect(1, /no answer from n3[^]*--force/, 'skip', String(index), '--yes');
+  await expect(0, /all nodes skip it[^]*done/, 'skip', String(index), '--yes', '--force');
+  await cluster.start('n3');
+  assert.match(await cli('exists', 'before', 'fatal-entry'), /\b1$/);
+  await expectEqualStates();
+}
+
+async function copiesFromTheNodeThatSurvived() {
+  await cluster.must('stop', 'n2', '--dir', directory);
+  writeFileSync(join(directory, 'n2', 'immune'), '');
+  await cluster.start('n2');
+  await run('cli', '--timeout', '1s', 'set', 'fatal-entry', '2');
+  const index = await supervise(['n1', 'n3']);
+  await expect(0, /n2 applied it[^]*done/, 'skip', String(index), '--yes');
+  assert.match(await cli('get', 'fatal-entry'), /2/);
+  await expectEqualStates();
+}
+
+try {
+  await cluster.must('up', '3', '--port', String(port), '--dir', directory, '--tls', '--', '--election-timeout', '300',
+    '--tls-clients', 'required', '--password-file', secret('admin'));
+  await skipsEverywhere();
+  await copiesFromTheNodeThatSurvived();
+  console.log('ok: a fatal entry is skipped, or the state behind it is copied');
+} finally {
+  await cluster.down();
+  rmSync(root, { recursive: true, force: true });
+}
