@@ -32,8 +32,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is damaged and does not take part in the cluster."
           description: >-
-            Its disk failed, its log has a damaged part, or the other members refuse it. The node cannot repair itself. Run
-            `fairlead doctor`. Do not delete its data before you know what is wrong. The other nodes still work.
+            Its disk failed, its log has a damaged part, the other members refuse it, or it has stopped at an entry that
+            crashes it. The node cannot repair itself. Run `fairlead doctor`. Do not delete its data before you know what is wrong.
 
       - alert: FairleadStatesDiffer
         expr: fairlead_peer_diverged == 1

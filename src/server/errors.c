@@ -50,11 +50,14 @@ static const struct fl_explanation explanations[] = {
     {FL__CODE_TOO_BIG, "ERR", "too big",
      "Something in the command is larger than Fairlead allows. Nothing was done. The limits are: 64 KiB for a key "
      "or the name of a channel, 64 MiB for a value, 65 MiB and 1,048,576 arguments for one command, 64 KiB for a "
-     "command typed as a line. A command, or all commands of a transaction, may go through 512 MiB of values. For "
-     "LCS, the sizes of the two values may give about 16,000,000 when multiplied.",
+     "command typed as a line. For LCS, the sizes of the two values may give about 16,000,000 when multiplied. One "
+     "command, transaction or script may do 10 seconds of counted work (or script-time-limit, if that is higher), and may "
+     "create 512 MiB of data beyond what it sends. Matching a pattern against one name may take 67 million steps. The "
+     "error names the limit that was hit.",
      "One command becomes one entry of the log. Every node holds the whole entry in memory, and does nothing else "
      "while it applies it.",
-     "Split the value over several keys, or the command into several."},
+     "Split the value over several keys, or the command or transaction into several. Read large values with SCAN, HSCAN, "
+     "SSCAN, ZSCAN or smaller ranges."},
     {FL__CODE_BUSY, "TRYAGAIN", "too many commands on their way",
      "The node has reached its limit of unanswered commands. Nothing was done, and you can safely send the command "
      "again a little later.",

@@ -44,7 +44,9 @@ async function supervise(names) {
 async function expectEqualStates() {
   await cluster.settle();
   const hashes = [];
-  for (const nodePort of cluster.ports) hashes.push(await cli('--node', `127.0.0.1:${nodePort}`, 'fairlead', 'hash'));
+  const login = ['--tls-ca', join(directory, 'tls', 'ca.crt'), '--password-file', secret('admin')];
+  for (const nodePort of cluster.ports)
+    hashes.push(await cli('--node', `127.0.0.1:${nodePort}`, ...login, 'fairlead', 'hash'));
   assert.equal(new Set(hashes.map((hash) => /[0-9a-f]{16}/.exec(hash)[0])).size, 1, hashes.join('\n'));
 }
 
