@@ -44,6 +44,10 @@ static uint64_t weigh(const struct fl__pending *p)
 bool fl__ahead_allows(struct fl__client *client)
 {
     for (struct fl__pending *p = client->unweighed; p != NULL; p = p->next) {
+        if (fl__pending_is_read(p) && client->server->task.is_paused) {
+            client->unweighed = p;
+            return false;
+        }
         p->weight = weigh(p);
         client->weight += p->weight;
     }
@@ -63,8 +67,6 @@ static bool has_room(const struct fl__client *client)
 void fl__ahead_settle(struct fl__pending *write, const struct fl_entry *entry)
 {
     struct fl__client *client = write->client;
-    if (client == NULL || client->first == write)
-        return;
     fl__store_bring_clocks(write->server->store, entry->time_us, (int64_t)(entry->wall_us - entry->time_us));
     /* The client may be cut off meanwhile, and lose its calls. */
     while (write->client != NULL && client->first != write) {
@@ -83,7 +85,7 @@ void fl__ahead_give_up(struct fl__pending *write)
     /* From the front each time: with a call go the answered ones behind it. */
     while (write->client != NULL) {
         struct fl__pending *p = write->client->first;
-        while (p != write && (p->answered || !fl__pending_is_read(p)))
+        while (p != write && (p->answered || !fl__pending_is_read(p) || p == p->server->task.read))
             p = p->next;
         if (p == write)
             return;

@@ -160,6 +160,10 @@ void fl__waiter_look(struct fl_server *server, struct fl__waiter *waiter)
         answer(waiter, waiter->ending == FL__ENDS_IN_ERROR ? UNBLOCKED : NULL);
         return;
     }
+    if (server->task.is_paused) {
+        server->lines.is_unchecked = true;
+        return;
+    }
     for (uint32_t k = aim->first; k < aim->end; k++) {
         struct fl__line *line = fl__line_of(&server->lines, waiter->database, args[k]);
         if (line == NULL ||
@@ -173,6 +177,10 @@ void fl__waiter_look(struct fl_server *server, struct fl__waiter *waiter)
 /* At a moment that is not before it came: a key may have another type. */
 static void look_first(struct fl_server *server, struct fl__waiter *waiter)
 {
+    if (server->task.is_paused) {
+        waiter->is_answered = server->lines.is_unchecked = true;
+        return;
+    }
     const bool was_new = waiter->is_new;
     waiter->is_new = false;
     if (was_new && fl__aim_look(server->store, waiter->database, &waiter->aim, waiter->pending->args) ==
@@ -189,6 +197,18 @@ static void look_again(struct fl_server *server, struct fl__waiter *waiter)
         look_first(server, waiter);
     else
         fl__waiter_look(server, waiter);
+}
+
+void fl__along_catch_up(struct fl_server *server)
+{
+    struct fl__waiting *lines = &server->lines;
+    if (!lines->is_unchecked)
+        return;
+    lines->is_unchecked = false;
+    for (struct fl__link *link = lines->waiters.next, *next; link != &lines->waiters; link = next) {
+        next = link->next;
+        look_again(server, fl__container(link, struct fl__waiter, all));
+    }
 }
 
 void fl__along_answered(struct fl__pending *p, int outcome)

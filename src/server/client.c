@@ -86,6 +86,21 @@ void fl__pending_recycle(struct fl__pending *p)
     server->free_count++;
 }
 
+/* A large reply is not copied if nothing stands before it. */
+static void put_out(struct fl__reply *out, struct fl__reply *reply)
+{
+    if (out->size > 0 || out->failed || reply->size <= out->capacity || reply->capacity > out->size_max) {
+        fl__reply_raw(out, (struct fl__bytes){reply->data, reply->size});
+        return;
+    }
+    free(out->data);
+    out->data = reply->data;
+    out->size = reply->size;
+    out->capacity = reply->capacity;
+    reply->data = NULL;
+    reply->size = reply->capacity = 0;
+}
+
 /* Takes the first call from the queue, and puts the reply that it kept, if it did, into the output. */
 static struct fl__pending *pop_first(struct fl__client *client)
 {
@@ -100,7 +115,7 @@ static struct fl__pending *pop_first(struct fl__client *client)
     if (p->reply.failed)
         client->out.failed = true;
     if (p->reply.size > 0 && !p->silent)
-        fl__reply_raw(&client->out, (struct fl__bytes){p->reply.data, p->reply.size});
+        put_out(&client->out, &p->reply);
     return p;
 }
 

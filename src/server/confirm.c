@@ -206,7 +206,7 @@ static void check_login(struct fl__client *client)
 void fl__confirm_kick(struct fl_server *server)
 {
     struct fl__confirmations *all = &server->confirmations;
-    if (all->passed == server->glance.passed)
+    if (all->passed == server->glance.passed || fl__users_are_changing(server))
         return;
     all->passed = server->glance.passed;
     fl__log_users_release(server);
@@ -272,6 +272,12 @@ static bool reaches_leader(const struct fl_node_status *status)
     return status->has_leader;
 }
 
+/* Long work delays barriers, also where there is a quorum. */
+static bool waits_for_work(const struct fl_server *server)
+{
+    return server->worked_at != 0 && server->now - server->worked_at < BRIEF_US;
+}
+
 /* Whether no barrier is to be expected, so that the node's own log is the best that anybody can know here. A
  * follower that reaches its leader is never on its own, however far behind it is. */
 static bool is_on_its_own(const struct fl_server *server, const struct fl_node_status *status)
@@ -280,7 +286,7 @@ static bool is_on_its_own(const struct fl_server *server, const struct fl_node_s
     if (fl__server_obstacle(server) != FL_OK)
         return true;
     if (status->role == FL_LEADER)
-        return is_overdue(server);
+        return is_overdue(server) && !waits_for_work(server);
     if (reaches_leader(status))
         return false;
     fl__overview_voters(status, &voters, &up);
@@ -292,7 +298,9 @@ static bool is_on_its_own(const struct fl_server *server, const struct fl_node_s
 static bool is_late(const struct fl__client *client)
 {
     const struct fl_server *server = client->server;
-    return server->now - client->login.call.since >= server->options.node.request_timeout_us ||
+    const fl_time_us since =
+        client->login.call.since > server->worked_at ? client->login.call.since : server->worked_at;
+    return server->now - since >= server->options.node.request_timeout_us ||
            client->active < client->login.timed_out_at;
 }
 

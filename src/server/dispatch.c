@@ -69,10 +69,11 @@ static void refuse_growth(struct fl__client *client, const struct fl__command *c
 bool fl__dispatch_is_too_much(const struct fl__client *client, bool may_grow)
 {
     const struct fl_server *server = client->server;
+    if (!fl__server_is_over_memory(server))
+        return false;
     /* What was done already only gets its reply again. */
-    if (fl__once_is_set(&client->once))
-        may_grow = !fl__store_knows_token(server->store, client->once.token);
-    return may_grow && fl__server_is_over_memory(server);
+    return fl__once_is_set(&client->once) ? !fl__store_knows_token(server->store, client->once.token)
+                                          : may_grow;
 }
 
 bool fl__dispatch_refuses_growth(struct fl__client *client, const struct fl__command *command)
@@ -171,12 +172,9 @@ static void break_server(struct fl_server *server, fl_index index)
         (unsigned long long)index);
 }
 
-void fl__users_review(struct fl_server *server)
+static void dismiss_clients(struct fl_server *server)
 {
-    const struct fl__users *users = server->users;
-    if (server->users_seen == users->changes)
-        return;
-    server->users_seen = users->changes;
+    server->users_seen = server->users->changes;
     for (struct fl__link *link = server->clients.next; link != &server->clients; link = link->next) {
         struct fl__client *client = fl__container(link, struct fl__client, all);
         if (!client->login.is_confirmed && client->subscriber == NULL) /* confirm.c checks it again. */
@@ -187,6 +185,18 @@ void fl__users_review(struct fl_server *server)
     }
 }
 
+static void review_users(struct fl_server *server)
+{
+    if (server->users_seen != server->users->changes)
+        dismiss_clients(server);
+}
+
+void fl__users_review(struct fl_server *server)
+{
+    if (!fl__users_are_changing(server))
+        review_users(server);
+}
+
 /* Who is connected may be affected: that is looked at once nothing is being answered. */
 static void notice_users(struct fl_server *server)
 {
@@ -194,6 +204,7 @@ static void notice_users(struct fl_server *server)
         fl__server_kick(server);
 }
 
+/* `entry` is not used after a pause. */
 static void apply_entry(struct fl_server *server, const struct fl_entry *entry, struct fl__pending *p,
                         struct fl__reply *reply)
 {
@@ -218,7 +229,7 @@ static void apply_entry(struct fl_server *server, const struct fl_entry *entry, 
     notice_users(server);
     if (result != FL_ENOMEM)
         return;
-    break_server(server, entry->index);
+    break_server(server, context.index);
     if (reply != NULL) {
         reply->size = before;
         reply->failed = false;
@@ -232,44 +243,100 @@ void fl__dispatch_prefetch(void *context, const struct fl_io_buffer *commands, u
     const struct fl_server *server = context;
     struct fl__bytes entries[FL_PREFETCH_MAX];
     _Static_assert(FL_PREFETCH_MAX <= FL__PREFETCH_MAX, "the keyspace takes all at once");
+    if (server->task.is_paused)
+        return;
     for (uint32_t k = 0; k < count; k++)
         entries[k] = (struct fl__bytes){commands[k].data, commands[k].size};
     fl__store_prefetch(server->store, entries, count);
 }
 
-void fl__dispatch_apply(void *context, const struct fl_entry *entry, struct fl_request *request)
+/* The task of an entry. */
+static void run_entry(void *context)
 {
     struct fl_server *server = context;
-    fl__users_review(server); /* This entry may publish what the one before has forbidden to hear. */
+    struct fl__task *task = &server->task;
+    const struct fl_entry *entry = task->entry;
+    review_users(server); /* This entry may publish what the one before has forbidden to hear. */
     server->applied_commands += entry->data != NULL;
-    if (request == NULL || request == &server->tick) {
+    if (task->request == NULL || task->request == &server->tick) {
+        task->client = NULL;
         apply_entry(server, entry, NULL, NULL);
-        if (request != NULL) {
-            server->tick_is_open = false;
-            advance_all(server);
-        }
         return;
     }
-    struct fl__pending *p = request->owner;
-    fl__ahead_settle(p, entry);
+    struct fl__pending *p = task->request->owner;
+    task->client = p->client;
+    if (p->client != NULL && p->client->first != p) {
+        task->held_entry = *entry; /* A read may pause, and the node's copy is gone then. */
+        entry = &task->held_entry;
+        fl__ahead_settle(p, entry);
+    }
     struct fl__client *client = p->client;
     p->with_node = false;
     if (p->kind == FL__PENDING_PROBE) {
         apply_entry(server, entry, NULL, NULL);
         fl__reply_ok(fl__pending_reply(p));
     } else {
+        const fl_index index = entry->index;
         apply_entry(server, entry, p, fl__pending_reply(p));
         if (client != NULL)
-            client->last_write = entry->index;
+            client->last_write = index;
     }
     fl__along_came(p);
     fl__pending_end(p);
-    fl__read_advance(client); /* Reads behind it may have had their moment long ago. */
+}
+
+/* Reads that waited for the entry's clock, or stood behind it, may have had their moment long ago. */
+static void advance_reads(struct fl_server *server)
+{
+    if (server->task.request == &server->tick) {
+        server->tick_is_open = false;
+        advance_all(server);
+    } else if (server->task.client != NULL && server->task.client->first != NULL) {
+        fl__read_advance(server->task.client);
+    }
+}
+
+static void hold(struct fl_server *server, const struct fl_entry *entry, enum fl__held held)
+{
+    server->task.held_entry = *entry;
+    server->task.entry = &server->task.held_entry;
+    server->task.held = held;
+    server->worked_at = server->now;
+    fl_node_hold(server->node, NULL);
+}
+
+void fl__dispatch_apply(void *context, const struct fl_entry *entry, struct fl_request *request)
+{
+    struct fl_server *server = context;
+    struct fl__task *task = &server->task;
+    task->entry = entry;
+    task->request = request;
+    if (task->is_paused)
+        hold(server, entry, FL__HELD_WAITING);
+    else if (!fl__task_run(task, run_entry, server))
+        hold(server, entry, FL__HELD_BEGUN);
+    else
+        advance_reads(server);
+}
+
+bool fl__dispatch_begin_held(struct fl_server *server)
+{
+    server->task.held = FL__HELD_BEGUN;
+    return fl__task_run(&server->task, run_entry, server);
+}
+
+void fl__dispatch_end_held(struct fl_server *server)
+{
+    server->task.held = FL__HELD_NOTHING;
+    (void)fl_node_go_on(server->node, true); /* The task has answered the request. */
+    advance_reads(server);
 }
 
 void fl__dispatch_answer(void *context, struct fl_request *request, int outcome)
 {
     struct fl_server *server = context;
+    if (server->task.held != FL__HELD_NOTHING && request == server->task.request)
+        return; /* The node's time-out has passed, but the entry's task will give the reply. */
     if (request == &server->tick) {
         /* Who waits for it stays on the list; the next round asks again, or gives up. */
         server->tick_is_open = false;
@@ -280,6 +347,10 @@ void fl__dispatch_answer(void *context, struct fl_request *request, int outcome)
         return;
     }
     struct fl__pending *p = request->owner;
+    if (p == server->task.read) { /* It is being answered ahead of an entry. */
+        p->with_node = false;
+        return;
+    }
     /* That may cut its client off, and a call that is not with the node goes with it. */
     if ((p->kind == FL__PENDING_WRITE || p->kind == FL__PENDING_PROBE) && fl__outcome_is_unknown(outcome))
         fl__ahead_give_up(p);

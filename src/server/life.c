@@ -28,6 +28,7 @@
 #define SPEAK_US 500000u  /* and so much longer for commands on their way; */
 #define SERVE_US 300000u  /* and so long it takes new ones, if the others can; */
 #define SETTLE_US 200000u /* and so long it helps to commit what others have taken. */
+#define TASK_US 15000000u /* A stop waits so long for the replies that long work delays. */
 #define LEAVE_STEP_US 2000u
 
 static void on_kick(struct fl_io_op *op);
@@ -84,6 +85,17 @@ static void on_kick(struct fl_io_op *op)
         (void)maybe_free(server);
 }
 
+static void on_task_timer(struct fl_io_op *op)
+{
+    struct fl_server *server = op->owner;
+    server->task.timer_is_set = false;
+    server->work = 0;
+    server->now = server->io->vtable->now(server->io);
+    fl__backlog_go_on(server);
+    if (server->stopping)
+        (void)maybe_free(server);
+}
+
 static void publish(struct fl_server *server)
 {
     struct fl__overview overview;
@@ -105,6 +117,14 @@ static void maybe_tick(struct fl_server *server)
     fl_node_status(server->node, &status);
     if (fl__store_deadline_us(server->store) <= status.leader_time_us)
         fl__dispatch_tick(server);
+}
+
+static void tend_store(struct fl_server *server)
+{
+    maybe_tick(server);
+    fl__resync_round(server);
+    fl__store_tidy(server->store);
+    fl__figures_keep(server);
 }
 
 static void check_clients(struct fl_server *server)
@@ -149,7 +169,8 @@ static void on_round(struct fl_io_op *op)
     fl__turn_round(server);
     fl__loading_look(server);
     fl__confirm_round(server);
-    maybe_tick(server);
+    if (!server->task.is_paused)
+        tend_store(server);
     if (server->node != NULL)
         fl__sentinel_round(server);
     else if (server->now - server->started > FL__LOADING_PATIENCE_US)
@@ -159,9 +180,7 @@ static void on_round(struct fl_io_op *op)
     maybe_send_away(server);
     fl__drain_round(server);
     fl__saves_round(server);
-    fl__resync_round(server);
     fl__users_review(server);
-    fl__store_tidy(server->store);
     if (++server->rounds % CHECK_ROUNDS == 0 || server->stopping)
         check_clients(server);
     publish(server);
@@ -315,7 +334,8 @@ static void make_run_id(struct fl_server *server)
 
 static void use_store(struct fl_server *server, struct fl__store *store)
 {
-    server->store = store;
+    server->store = server->task.store = store;
+    fl__task_set_interval(server, FL__PAUSE_INTERVAL);
     server->users = fl__store_users(store);
     fl__user_tell_password(server);
 }
@@ -325,8 +345,8 @@ static bool is_whole(const struct fl_server *server)
 {
     return server->scratch != NULL && server->calls != NULL && server->usage != NULL &&
            server->pubsub != NULL && server->lines.by_number.buckets != NULL && server->events != NULL &&
-           server->store != NULL && server->figures != NULL && server->holder != NULL &&
-           (server->member != NULL || server->options.node.pass == 0);
+           server->store != NULL && server->figures != NULL && server->task.fiber != NULL &&
+           server->holder != NULL && (server->member != NULL || server->options.node.pass == 0);
 }
 
 static struct fl_server *create(struct fl_io *io, const struct fl_server_options *options)
@@ -337,6 +357,8 @@ static struct fl_server *create(struct fl_io *io, const struct fl_server_options
     server->io = io;
     server->network = options->network != NULL ? options->network : io;
     server->on_kick = on_kick;
+    server->task.on_timer = on_task_timer;
+    server->task.fiber = fl__fiber_create(false);
     server->now = server->started = server->leaderless_since = io->vtable->now(io);
     fl__link_init(&server->clients);
     fl__link_init(&server->dirty);
@@ -344,6 +366,7 @@ static struct fl_server *create(struct fl_io *io, const struct fl_server_options
     fl__link_init(&server->ticking);
     fl__link_init(&server->crowded);
     fl__link_init(&server->slow);
+    fl__link_init(&server->task.waiting);
     fl__link_init(&server->confirmations.clients);
     copy_options(server, options);
     make_run_id(server);
@@ -383,6 +406,7 @@ static void free_server(struct fl_server *server)
     fl__pubsub_destroy(server->pubsub);
     fl__backs_release(server);
     fl__waiting_release(&server->lines);
+    fl__fiber_destroy(server->task.fiber);
     free(server->figures);
     free(server->scratch);
     free(server->calls);
@@ -584,7 +608,7 @@ static bool maybe_free(struct fl_server *server)
 {
     if (server->node != NULL || !fl__link_is_alone(&server->clients) || server->kick_is_set ||
         server->round_is_set || server->lines.alarm_is_set || server->spare.done != NULL ||
-        server->rewrite != NULL)
+        server->rewrite != NULL || server->task.timer_is_set)
         return false;
     void (*closed)(void *context) = server->closed;
     void *context = server->closed_context;
@@ -659,6 +683,13 @@ static bool may_be_needed(const struct fl_server *server, const struct fl_node_s
            since < (status->commit < status->last ? SETTLE_US : SETTLE_US / 10);
 }
 
+/* Whether a client's reply depends on long work that is still under way. */
+static bool waits_for_task(const struct fl_server *server, bool is_idle)
+{
+    return server->task.is_paused && (server->task.client != NULL || !is_idle) &&
+           server->now < server->serve_until + TASK_US;
+}
+
 /* Before the node closes, another one leads, and what clients have asked is answered. They are sent to the
  * others behind an answer (farewell.c); who goes on for too long, or has nowhere to go, is refused. So an
  * orderly stop leaves no outcome unknown, and nobody waits for an election. A cluster that cannot do either
@@ -681,8 +712,13 @@ static void leave(struct fl_server *server)
     bool is_needed = may_be_needed(server, &status, now);
     bool hands_over = others.can_lead && fl_node_transfer(server->node, NULL) == FL_OK;
     bool is_idle = status.pending <= server->glance.is_open && !fl__confirm_holds_calls(server);
+    if (waits_for_task(server, is_idle)) {
+        is_idle = false;
+        server->leave_until = now + SETTLE_US > server->leave_until ? now + SETTLE_US : server->leave_until;
+    }
     bool has_left = now >= server->leave_until || (!hands_over && !is_needed && is_idle);
     if (has_left && (now >= server->leave_until + SPEAK_US || !waits_for_client(server, now))) {
+        fl__backlog_finish(server); /* The data of a held entry goes with the node. */
         fl_node_close(server->node, on_node_closed, server);
         return;
     }

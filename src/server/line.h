@@ -60,6 +60,7 @@ struct fl__waiting {
     uint64_t doubts, doubts_settled; /* How many there were, and up to which they are settled. */
     bool is_settling;
     bool is_stale;           /* Another state was loaded: who waits has to be looked at. */
+    bool is_unchecked;       /* The same, because a task was paused when a waiter needed the store. */
     fl_time_us retry_at;     /* No entry of waiters alone before that. */
     fl_time_us went_at;      /* When it was last seen whether there should be one. */
     uint64_t glance;         /* And none before this one is done. */
@@ -131,6 +132,7 @@ void fl__along_failed(struct fl__pending *p, int outcome);
 void fl__along_came(struct fl__pending *p); /* p was applied: what is older has been, or never will be. */
 /* The moment is there for which a new waiter has asked, or will not come. */
 void fl__along_answered(struct fl__pending *p, int outcome);
+void fl__along_catch_up(struct fl_server *server); /* Looks at the waiters, after a paused task. */
 /* Another state is about to take the place of this one. */
 void fl__along_forget(struct fl_server *server);
 /* Looks whether a waiter that is on no way goes on: its time may be over, or there is something for it. */

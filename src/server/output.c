@@ -74,6 +74,8 @@ void fl__client_flush(struct fl__client *client)
 {
     struct fl_server *server = client->server;
     fl__link_remove(&client->dirty);
+    if (client->is_pinned)
+        return;
     if (client->out.failed)
         fl__client_cut(client, "it did not read its messages, or its patterns take too long to match");
     if (client->is_closed || client->is_sending)
@@ -121,15 +123,6 @@ static fl_time_us finish_by(const struct fl__client *client)
     return server->stopping && by > server->leave_until + STOP_US ? server->leave_until + STOP_US : by;
 }
 
-/* It has read a piece, and there is more. */
-static void go_on(struct fl__client *client)
-{
-    client->progress = client->server->now;
-    if (client->closing)
-        client->close_by = finish_by(client);
-    send_piece(client);
-}
-
 static void on_sent(struct fl_io_op *op)
 {
     struct fl__client *client = op->owner;
@@ -137,7 +130,8 @@ static void on_sent(struct fl_io_op *op)
     bool was_full = fl__client_is_full(client);
     server->now = server->io->vtable->now(server->io);
     if (op->result >= 0 && !client->is_closed && client->sent < client->sending_size) {
-        go_on(client);
+        fl__client_extend(client);
+        send_piece(client);
         end_op(client);
         return;
     }
@@ -181,14 +175,26 @@ void fl__client_finish(struct fl__client *client)
     fl__client_touch(client);
 }
 
+void fl__client_extend(struct fl__client *client)
+{
+    client->progress = client->server->now;
+    if (client->closing)
+        client->close_by = finish_by(client);
+}
+
 void fl__client_cut(struct fl__client *client, const char *why)
 {
     struct fl_server *server = client->server;
     if (client->is_closed)
         return;
-    if (why != NULL)
+    if (why != NULL && !client->must_be_cut)
         fl__server_log(server, FL_LOG_WARN, "client %llu was disconnected: %s",
                        (unsigned long long)client->id, why);
+    if (client->is_pinned) {
+        client->must_be_cut = true;
+        fl__client_finish(client);
+        return;
+    }
     client->is_closed = true;
     if (client->refused)
         server->refused_count--;
@@ -282,8 +288,10 @@ static const char *find_exceeded(const struct fl__client *client)
 void fl__client_check(struct fl__client *client)
 {
     fl_time_us now = client->server->now;
-    if (client->is_closed)
+    if (client->is_closed || client->is_pinned)
         return;
+    if (client->depth > 0 && client->server->task.blocks_reads) /* Its replies wait for long work. */
+        fl__client_extend(client);
     const char *why = find_exceeded(client);
     if (why != NULL || is_idle(client) || (client->is_shutdown && now > client->close_by)) {
         fl__client_cut(client, why);

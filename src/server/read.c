@@ -6,7 +6,7 @@
  * proposed first, one for all reads that wait for one, and the read is looked at again once it is applied. It
  * needs no second moment: the state only moves forward.
  *
- * Reads that are long work leave the node its turns in between: it has heartbeats to send and to hear.
+ * Each read is a task, so a long one pauses (task.h). Many short ones leave the node its turns in between.
  *
  * With `reads stale` there is neither: a read is executed at once, as long as the node serves. But who
  * subscribes waits for a moment even then, so that nobody hears what was published before
@@ -94,8 +94,9 @@ static bool is_permitted(struct fl__pending *p, struct fl__reply *reply)
     return false;
 }
 
-void fl__read_execute(struct fl__pending *p)
+void fl__read_execute(void *pending)
 {
+    struct fl__pending *p = pending;
     struct fl_server *server = p->server;
     struct fl__store *store = p->server->store;
     struct fl__reply *reply = fl__pending_reply(p);
@@ -104,6 +105,7 @@ void fl__read_execute(struct fl__pending *p)
         fl__pending_end(p);
         return;
     }
+    server->task.read = p;
     if (p->kind == FL__PENDING_READ) {
         fl__store_set_asker(store, p->client != NULL ? &p->client->login.sender : NULL);
         fl__store_read(store, p->command, p->args, p->arg_count, seed, reply);
@@ -121,6 +123,7 @@ void fl__read_execute(struct fl__pending *p)
                                       .owner = p};
         fl__store_read_transaction(store, &context, (struct fl__bytes){p->data, p->size}, reply);
     }
+    server->task.read = NULL;
     server->work += fl__store_work(store);
     fl__pending_end(p);
 }
@@ -141,6 +144,11 @@ void fl__read_advance(struct fl__client *client)
         struct fl__pending *p = client->first;
         if (p == NULL || !fl__pending_is_read(p) || !p->confirmed || fl__client_is_full(client))
             return;
+        struct fl__task *task = &client->server->task;
+        if (task->blocks_reads) {
+            fl__task_wait(client);
+            return;
+        }
         if (client->server->work > WORK_MAX) {
             fl__client_resume_soon(client);
             return;
@@ -149,7 +157,9 @@ void fl__read_advance(struct fl__client *client)
             wait_for_tick(client);
             return;
         }
-        fl__read_execute(p);
+        task->client = client;
+        if (!fl__task_run(task, fl__read_execute, p))
+            return;
     }
 }
 
@@ -166,7 +176,11 @@ void fl__read_retry(struct fl__client *client)
     struct fl__pending *p = client->first;
     if (!fl__pending_is_read(p) || !p->confirmed)
         return; /* What waited was answered by a write behind it. */
-    if (client->server->now >= p->deadline)
+    const struct fl_server *server = client->server;
+    if (p == server->task.read)
+        return;
+    const fl_time_us since_pause_us = server->now - server->task.paused_at; /* A tick waits for long work. */
+    if (server->now >= p->deadline && since_pause_us >= server->options.node.request_timeout_us)
         expire_read(p);
     else
         wait_for_tick(client);

@@ -107,7 +107,7 @@ void fl_server_counts(const struct fl_server *server, struct fl_server_counts *o
 
 uint64_t fl_server_state(const struct fl_server *server, fl_index *applied)
 {
-    const uint64_t hash = fl__store_hash(server->store);
+    const uint64_t hash = server->task.is_paused ? 0 : fl__store_hash(server->store);
     *applied = server->broken || hash == 0 ? 0 : fl__figures_index(server);
     return hash;
 }

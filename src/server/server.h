@@ -28,6 +28,7 @@
  *     pubsub.c       who listens to which channel and pattern, and what they hear
  *     farewell.c     which connections end, where a node goes away
  *     output.c       bytes out, and the end of a connection
+ *     task.c         reads and entries that pause: task.h
  *     pending.c      calls on their way, and their replies in the order of the requests
  *     back.c along.c  those who wait are taken along in entries; what was taken for one that has gone
  *     notify.c       keyspace notifications, and who else hears of what is applied
@@ -62,9 +63,11 @@
  *   Calls as they come.
  *     table.c        the command table, one row each; rows_*.inc: its rows
  *     docs.c         COMMAND and its subcommands, HELP: the table told to clients
+ *     admit.c        which calls may start while a task is paused
  *     once.c log_users.c confirm.c session.c  ONCE; what a parsed call may do now: logins, queues, order
  *     connection.c   PING ECHO HELLO AUTH SELECT QUIT RESET
  *     input.c        connections as they come, and their bytes in
+ *     backlog.c      continues a paused task, and then what has waited for it
  *     life.c         opening, closing, the timers
  *
  * One rule keeps it simple: the node is asked for something only while a client's bytes are handled or
@@ -82,6 +85,7 @@
 #include "line.h"
 #include "overview.h"
 #include "pubsub.h"
+#include "task.h"
 #include "user.h"
 
 /* Everything that a client can make grow has a limit. */
@@ -274,6 +278,7 @@ struct fl_server {
     struct fl_io *io, *network; /* The second one has the clients. */
     struct fl_node *node;       /* NULL before it is open and after it is closed. */
     struct fl__store *store;    /* NULL while long work is paused in it. */
+    struct fl__task task;
     struct fl__figures *figures;
     const struct fl__users *users; /* The store's. They may be read during a pause. */
     struct fl__events *events;
@@ -559,6 +564,7 @@ struct fl__client {
 
     uint32_t ops; /* Of the above, in flight. */
 
+    bool is_pinned, must_be_cut; /* By a paused task (task.h); it is cut off when that ends. */
     bool is_started;             /* It receives. */
     bool refused;                /* Beyond clients_max. */
     bool ended;                  /* The other side has shut down its half. */
@@ -586,6 +592,7 @@ void fl__pending_free_all(struct fl_server *server);
 void fl__client_flush(struct fl__client *client);  /* Sends; closes it if its time has come. */
 void fl__client_finish(struct fl__client *client); /* No more calls; closed once all is answered, sent. */
 void fl__client_cut(struct fl__client *client, const char *why); /* Closes it now; logs why, unless NULL. */
+void fl__client_extend(struct fl__client *client);  /* It has waited for the server: its time starts anew. */
 void fl__client_account(struct fl__client *client); /* Counts its memory; cuts it off if all have too much. */
 void fl__client_check(struct fl__client *client);   /* Budgets of time. */
 
@@ -617,8 +624,8 @@ void fl__read_begin(struct fl__client *client, const struct fl__command *command
                     const struct fl__bytes *args, uint32_t arg_count);
 void fl__read_watch(struct fl__client *client, const struct fl__command *command,
                     const struct fl__bytes *args, uint32_t arg_count);
-void fl__read_ask(struct fl__pending *p);     /* Asks for its moment. */
-void fl__read_execute(struct fl__pending *p); /* Its moment is now; p is no more. */
+void fl__read_ask(struct fl__pending *p); /* Asks for its moment. */
+void fl__read_execute(void *pending);     /* Within a task: its moment is now, and it is no more. */
 /* Executes a client's reads, as far as their moment has come. NULL is allowed. */
 void fl__read_advance(struct fl__client *client);
 void fl__read_retry(
@@ -644,7 +651,8 @@ void fl__dispatch_answer(void *server, struct fl_request *request, int outcome);
 
 /* Whether a write may enter the log behind the calls on their way, none of which is answered yet. */
 bool fl__ahead_allows(struct fl__client *client);
-/* The entry of `write` is about to be applied: answers the reads ahead of it, by its clocks. */
+/* The entry of `write` is about to be applied, and its client has reads ahead of it: answers these, by the
+ * clocks of the entry. */
 void fl__ahead_settle(struct fl__pending *write, const struct fl_entry *entry);
 /* The outcome of `write` is unknown: ends the reads ahead of it. */
 void fl__ahead_give_up(struct fl__pending *write);

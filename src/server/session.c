@@ -257,6 +257,8 @@ static bool has_to_wait(const struct fl__client *client, const struct fl__comman
 {
     if (client->depth == 0 || command->stretch == NULL)
         return false;
+    if (client->server->task.is_paused)
+        return true;
     struct fl__store *store = client->server->store;
     fl__store_set_asker(store, &client->login.sender);
     const bool stretches = fl__store_stretches(store, command, args, arg_count);
@@ -375,6 +377,8 @@ static bool try_call(struct fl__client *client, const struct fl__bytes *args, ui
     const struct fl__command *command = fl__command_find(&fl__commands, args, arg_count, NULL);
     const struct fl__command *once = fl__once_open(client, command, &args, &arg_count);
     command = once != NULL ? once : command;
+    if (server->task.is_paused && fl__admit_holds(client, command))
+        return false;
     const enum fl__confirmation confirmation =
         command != NULL ? fl__confirm_call(client, command, args, arg_count) : FL__CONFIRM_PROCEED;
     if (confirmation == FL__CONFIRM_WAIT)

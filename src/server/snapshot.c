@@ -6,31 +6,59 @@
 
 #define URGENT_PART 8 /* Of the keyspace: then what is kept for a picture costs too much memory. */
 
+static bool begin_picture(struct fl_server *server)
+{
+    if (fl__walk_begin(server->store) != FL_OK)
+        return false;
+    fl__saves_taken(server);
+    return true;
+}
+
+/* A paused read changes nothing, so the picture is the same if it begins when that read has ended. */
 static void *take(void *state)
 {
     struct fl_server *server = state;
-    if (fl__walk_begin(server->store) != FL_OK)
-        return NULL;
-    fl__saves_taken(server);
-    return server->store;
+    struct fl__task *task = &server->task;
+    fl_assert(task->held == FL__HELD_NOTHING);
+    task->lacks_picture = false;
+    task->must_begin_picture = task->is_paused;
+    return task->is_paused || begin_picture(server) ? server : NULL;
 }
 
 static int64_t read_some(void *state, void *picture, void *out, size_t size)
 {
-    (void)state;
-    return fl__walk_read(picture, out, size);
+    const struct fl_server *server = state;
+    (void)picture;
+    if (server->task.is_paused)
+        return FL_EBUSY;
+    return server->task.lacks_picture ? FL_ENOMEM : fl__walk_read(server->store, out, size);
 }
 
 static void release(void *state, void *picture)
 {
-    (void)state;
-    fl__walk_end(picture);
+    struct fl_server *server = state;
+    (void)picture;
+    server->task.must_begin_picture = false;
+    server->task.must_end_picture = server->task.is_paused;
+    if (!server->task.is_paused)
+        fl__walk_end(server->store);
 }
 
 static bool is_urgent(void *state, void *picture)
 {
-    (void)state;
-    return fl__walk_kept(picture) > fl__store_memory(picture) / URGENT_PART;
+    const struct fl__store *store = ((const struct fl_server *)state)->store;
+    (void)picture;
+    return store != NULL && fl__walk_kept(store) > fl__store_memory(store) / URGENT_PART;
+}
+
+void fl__snapshot_catch_up(struct fl_server *server)
+{
+    struct fl__task *task = &server->task;
+    if (task->must_end_picture)
+        fl__walk_end(server->store);
+    if (task->must_begin_picture)
+        task->lacks_picture = !begin_picture(server);
+    task->must_end_picture = task->must_begin_picture = false;
 }
 
 /* Messages are entries, and some of them will never be applied here: a client that listens must not take
@@ -74,6 +102,9 @@ static void warn_of_misordered(struct fl_server *server)
 static int load(void *state, const void *data, size_t size)
 {
     struct fl_server *server = state;
+    while (server->task.is_paused) /* A read. The node cannot wait for it, so it ends without more pauses. */
+        (void)fl__task_resume(server);
+    fl__snapshot_catch_up(server);
     if (data == NULL)
         return begin_load(server);
     const int result = fl__store_load(server->store, data, size);

@@ -154,7 +154,8 @@ void fl__turn_go(struct fl_server *server)
 {
     struct fl__waiting *lines = &server->lines;
     struct fl__along along;
-    if (server->pause_until != 0 || fl__server_obstacle(server) != FL_OK || is_behind(server))
+    if (server->pause_until != 0 || fl__server_obstacle(server) != FL_OK || is_behind(server) ||
+        server->task.is_paused)
         return;
     give_back(server);
     while (!fl__link_is_alone(&lines->ready) && server->now >= lines->retry_at) {
@@ -259,7 +260,7 @@ static bool is_better_elsewhere(const struct fl__waiter *waiter)
 void fl__turn_round(struct fl_server *server)
 {
     struct fl__waiting *lines = &server->lines;
-    const bool was_stale = lines->is_stale && fl__store_index(server->store) > 0;
+    const bool was_stale = lines->is_stale && fl__figures_index(server) > 0;
     lines->is_stale = lines->is_stale && !was_stale;
     for (struct fl__link *link = lines->waiters.next, *next; link != &lines->waiters; link = next) {
         struct fl__waiter *waiter = fl__container(link, struct fl__waiter, all);

@@ -231,12 +231,17 @@ void fl__user_tell_password(struct fl_server *server)
 
 /* ------------------------------------------------------------------------------------------------- rights */
 
+bool fl__users_are_changing(const struct fl_server *server)
+{
+    return server->task.held == FL__HELD_BEGUN && server->users->changes != server->users_seen;
+}
+
 bool fl__user_all_may_look(const struct fl_server *server)
 {
     const struct fl__bytes look[] = {fl__bytes_of("fairlead"), fl__bytes_of("view")};
     const struct fl__command *command = fl__command_find(&fl__commands, look, 2, NULL);
     uint32_t arg;
-    return !needs_login(server) && command != NULL &&
+    return !fl__users_are_changing(server) && !needs_login(server) && command != NULL &&
            fl__user_check(default_user(server), &fl__commands, command, look, 2, &arg) == FL__ALLOWED;
 }
 

@@ -95,6 +95,8 @@ bool fl__user_allows(struct fl__client *client, const struct fl__command *comman
 FL_MUST_USE bool fl__user_permits(struct fl__client *client, const struct fl__command *command,
                                   const struct fl__bytes *args, uint32_t arg_count, bool is_queued,
                                   struct fl__reply *reply);
+/* Whether a paused entry has changed the users. Nothing may depend on them then: it may be rolled back. */
+bool fl__users_are_changing(const struct fl_server *server);
 bool fl__user_is_changed_by(const struct fl__command *command); /* ACL SETUSER, DELUSER. */
 bool fl__user_may_change(const struct fl_server *server);       /* The log has the level that this needs. */
 /* Tells the store what the password file says now, for ACL LIST; and forgets whom clients were in another

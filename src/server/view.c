@@ -163,7 +163,10 @@ static void write_view(struct fl__reply *out, struct fl_server *server, const st
                     at_most(node->applied, last));
     add_entries(out, view, count);
     fl__reply_print(out, ",\"keys\":");
-    fl__recent_write(&view->recent, server->store, out);
+    if (server->task.is_paused)
+        fl__reply_print(out, "[]");
+    else
+        fl__recent_write(&view->recent, server->store, out);
     fl__reply_print(out, ",\"election_us\":-1,\"timeout_us\":-1,\"disk\":\"fast\",\"writes\":0");
     add_peers(out, node, last);
     add_counters(out, overview);
@@ -202,7 +205,8 @@ static void on_line(void *context, const struct fl_log_line *line)
     if (line->kind == FL_ENTRY_COMMAND) {
         const struct fl__bytes data = {line->data, line->size};
         fl__payload_describe(data, entry->text, sizeof entry->text);
-        fl__recent_note(&view->recent, p->server->store, line->index, data);
+        if (!p->server->task.is_paused)
+            fl__recent_note(&view->recent, p->server->store, line->index, data);
     } else if (line->about != NULL) {
         snprintf(entry->text, sizeof entry->text, "%s", line->about);
     }
