@@ -63,6 +63,30 @@ static void test_servers_lose_nothing_and_answer_when_a_majority_heals(void **st
         fail_msg("never: %s", fl_sim_mark_name(missing(marks)));
 }
 
+static void count_told(void *context, const struct fl_sim_event *event)
+{
+    uint32_t *counts = context;
+    counts[0] += strcmp(event->text, FL__TOLD_PAUSES) == 0;
+    counts[1] += strcmp(event->text, FL__TOLD_ROLLBACK) == 0;
+}
+
+static void test_some_runs_have_pauses_and_rollbacks(void **state)
+{
+    (void)state;
+    uint32_t counts[2] = {0};
+    for (uint64_t seed = 1; seed <= 100 && (counts[0] == 0 || counts[1] == 0); seed++) {
+        struct fl_sim_options options;
+        struct fl_sim_result result;
+        fl_sim_options_init(&options);
+        options.seed = seed;
+        options.mode = FL_SIM_SERVERS;
+        options.tell = count_told;
+        options.tell_context = counts;
+        fl_sim_run(&options, &result);
+    }
+    assert_true(counts[0] > 0 && counts[1] > 0);
+}
+
 static void test_a_servers_life_follows_from_its_seed(void **state)
 {
     (void)state;
@@ -75,6 +99,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_servers_lose_nothing_and_answer_when_a_majority_heals),
+        cmocka_unit_test(test_some_runs_have_pauses_and_rollbacks),
         cmocka_unit_test(test_a_servers_life_follows_from_its_seed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -131,6 +131,9 @@ static void test_figures_show_no_half_entry(void **state)
     expect_part(s.other, "INFO keyspace", "keys=2,");
     finish(&s);
     expect_part(s.other, "INFO keyspace", "keys=4,");
+    expect(s.other, "DEL c", ":1\r\n");
+    start(&s, LONG_READ);
+    expect_part(s.other, "INFO keyspace", "keys=3,");
     world_destroy(s.world);
 }
 

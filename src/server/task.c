@@ -53,6 +53,8 @@ static void pause_task(void *context)
     if (!task->is_running) /* The store is used outside of a task, as for a snapshot. */
         return;
     server->now = task->paused_at = server->io->vtable->now(server->io);
+    if (task->read != NULL && !task->blocks_reads) /* A read changes no figures, so they can be current. */
+        fl__figures_keep(server);
     pin_clients(server);
     fl__task_set_timer(server);
     task->pause_count++;

@@ -30,6 +30,7 @@ static int open_server(struct fl__life_node *node, const struct fl_node_options 
     if (error != FL_OK)
         return error;
     fl__upgrade_set_version(node);
+    fl__pauses_set(node);
     if (node->life->disaster.is_drawn)
         fl__checkpoints_watch(node);
     return FL_OK;
@@ -60,6 +61,7 @@ static void close_server(struct fl__life_node *node)
         fl__disaster_note_stop(node);
         keep_latest_lists(node);
     }
+    fl__pauses_tell(node);
     fl_server_close(node->server, fl__node_closed, node);
     node->server = NULL;
 }
@@ -109,6 +111,7 @@ static void work(struct fl_sim_life *life)
     if (life->disaster.generation > 0) /* The others rely on keys and ONCE tokens that nobody has used. */
         return;
     fl__deleter_open(&redis->deleter, redis);
+    fl__overrun_open(&redis->overrun, redis);
     fl__repeater_open(&redis->repeater, redis);
     fl__warden_open(&redis->warden, redis);
     fl__keeper_open(&redis->keeper, redis);
@@ -130,6 +133,7 @@ static void end(struct fl_sim_life *life)
     fl__keeper_release(&redis->keeper);
     fl__workshop_release(&redis->workshop);
     fl__deleter_release(&redis->deleter);
+    fl__overrun_release(&redis->overrun);
     fl__inventory_release(&redis->inventory);
     fl__logins_release(&redis->logins);
     for (uint32_t list = 0; list < FL__SIM_LISTS_MAX; list++)
@@ -160,6 +164,7 @@ static void rest(struct fl_sim_life *life)
     fl__keeper_rest(&redis->keeper);
     fl__workshop_rest(&redis->workshop);
     fl__deleter_rest(&redis->deleter);
+    fl__overrun_rest(&redis->overrun);
     fl__logins_rest(&redis->logins);
     if (life->healthy == (1u << life->plan.count) - 1)
         fl__dated_open(&redis->dated, redis);

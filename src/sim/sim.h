@@ -97,6 +97,8 @@ enum fl__stream {
     FL__STREAM_INVENTORY,
     FL__STREAM_LOGINS,
     FL__STREAM_DELETER,
+    FL__STREAM_PAUSES,
+    FL__STREAM_OVERRUN,
 };
 
 /* Choices made by somebody else, a fuzzer: bytes that stand for numbers, the next one first. */
@@ -679,6 +681,7 @@ void fl__repeater_release(struct fl__repeater *repeater);
 #include "keeper.h"
 #include "listener.h"
 #include "logins.h"
+#include "overrun.h"
 #include "warden.h"
 #include "worker.h"
 
@@ -706,6 +709,7 @@ struct fl__redis {
     struct fl__sim_keeper keeper;
     struct fl__sim_workshop workshop;
     struct fl__deleter deleter;
+    struct fl__overrun overrun;
     struct fl__inventory inventory;
     struct fl__logins logins;
     uint32_t first_list; /* The number in the key of list 0: each new cluster has lists of its own. */

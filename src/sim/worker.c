@@ -34,7 +34,7 @@ static void fail(const struct fl__sim_workshop *shop, const char *rule, uint32_t
 static void take(struct fl__sim_workshop *shop, const char *text, bool is_move)
 {
     const uint32_t number = (uint32_t)strtoul(text, NULL, 10);
-    struct fl__task *job = &shop->jobs[number - 1];
+    struct fl__sim_task *job = &shop->jobs[number - 1];
     fl_assert(number > 0 && number <= shop->job_count);
     if (is_move ? job->is_moved : job->is_taken)
         fail(shop, "L12", number, is_move ? "was moved twice" : "was given to two clients");
@@ -91,7 +91,7 @@ static void on_push(void *context, uint32_t list, const char *bytes, size_t size
     (void)list, (void)bytes, (void)size;
     pusher->is_asking = false;
     for (uint32_t k = 0; k < pusher->pushes; k++) {
-        struct fl__task *job = &shop->jobs[pusher->first - 1 + k];
+        struct fl__sim_task *job = &shop->jobs[pusher->first - 1 + k];
         job->is_pushed = in->part_count > 0 && !is_error;
         job->is_refused = is_error && strncmp(fl__text_at(in, 0), "TIMEOUT", 7) != 0;
         if (job->is_refused && job->is_taken)
@@ -275,7 +275,7 @@ static bool wake_somebody(struct fl__sim_workshop *shop)
 /* The job that all wait for has come, or it is too late for that. */
 static void judge_sleep(struct fl__sim_workshop *shop)
 {
-    const struct fl__task *job = &shop->jobs[shop->last - 1];
+    const struct fl__sim_task *job = &shop->jobs[shop->last - 1];
     if (shop->pushed_at == FL__NEVER || job->is_taken) {
         shop->is_over = job->is_taken || !is_busy(shop);
         return;

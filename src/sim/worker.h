@@ -13,7 +13,7 @@ struct fl__sim_workshop {
     fl_time_us until;    /* No jobs from then on, */
     fl_time_us quiet_at; /* and nobody had anything on its way since then. */
     uint32_t job_count;
-    struct fl__task {
+    struct fl__sim_task {
         bool is_pushed, is_refused; /* Neither: nobody knows. */
         bool is_taken, is_moved;
     } jobs[FL__JOBS_MAX];  /* Job number k + 1. */
