@@ -9,7 +9,10 @@
 #include <cmocka.h>
 
 /* AddressSanitizer warns of swapcontext(). */
-#ifdef __SANITIZE_ADDRESS__
+#ifndef __has_feature
+#define __has_feature(name) 0
+#endif
+#if defined(__SANITIZE_ADDRESS__) || __has_feature(address_sanitizer)
 #define WAYS 1
 #else
 #define WAYS 2
