@@ -40,9 +40,9 @@ static void unpin_clients(struct fl_server *server)
         if (client->must_be_cut)
             fl__client_cut(client, NULL);
         fl__client_extend(client);
-        fl__client_touch(client);
         fl__link_remove(&client->resume); /* Its next call comes after those that have waited. */
         fl__task_wait(client);
+        fl__client_flush(client); /* Now, because its next read may pin it again. */
     }
 }
 
