@@ -558,7 +558,7 @@ static void test_clients_that_come_and_go_under_random_answers_leave_nothing_beh
         play_chaos(seed);
 }
 
-/* Of 16.7 million cells each, 128 MiB of work; the node has its turn between any two. */
+/* Of 16.7 million cells each. Each reply leaves before the next read begins. */
 static void test_long_reads_are_answered_one_in_a_turn(void **state)
 {
     (void)state;
@@ -574,7 +574,7 @@ static void test_long_reads_are_answered_one_in_a_turn(void **state)
     world_run(world);
     expect_text(client, ":4001\r\n:4001\r\n$-1\r\n");
     expect_text(other, ":4001\r\n");
-    assert_int_equal(client->send_count - before, 2);
+    assert_int_equal(client->send_count - before, 3);
     world_destroy(world);
 }
 
