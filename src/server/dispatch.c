@@ -170,6 +170,7 @@ static void break_server(struct fl_server *server, fl_index index)
         "memory ran out while entry %llu was applied: this node takes no more commands; restart it with more "
         "memory (it still votes and keeps the log)",
         (unsigned long long)index);
+    fl_node_abandon(server->node, "memory ran out while it was applied");
 }
 
 static void dismiss_clients(struct fl_server *server)

@@ -9,6 +9,7 @@
  * gathered; the kick, which does what the node's answers made possible; and the round, ten times a second,
  * for everything that has a time limit. */
 #include "confirm.h"
+#include "fatal.h"
 #include "hash_seed.h"
 #include "resync.h"
 
@@ -224,6 +225,7 @@ static void on_event(void *context, const struct fl_node_event *event)
     struct fl_server *server = context;
     fl__events_keep(server->events, event);
     fl__saves_event(server, event);
+    fl__fatal_event(server, event);
 }
 
 void fl__server_watch(struct fl_server *server,

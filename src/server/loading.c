@@ -32,8 +32,8 @@ void fl__loading_look(struct fl_server *server)
     bool is_long =
         load != NULL ? load->size - load->done > SIZE_MIN : status.commit > status.applied + ENTRIES_MIN;
     server->has_loaded = status.ready;
-    server->is_loading =
-        !status.ready && is_long && server->now > server->opened_at + FL__LOADING_PATIENCE_US;
+    server->is_loading = !status.ready && is_long && status.fatal == 0 &&
+                         server->now > server->opened_at + FL__LOADING_PATIENCE_US;
 }
 
 void fl__loading_read(void *context, uint64_t read_size, uint64_t log_size)

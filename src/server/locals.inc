@@ -12,7 +12,7 @@ fl__local_fn
     fl__local_command_getkeysandflags, fl__local_command_info, fl__local_command_list, fl__local_config_get,
     fl__local_config_resetstat, fl__local_config_rewrite, fl__local_config_set, fl__local_discard,
     fl__local_echo, fl__local_exec, fl__local_fairlead_backup, fl__local_fairlead_campaign, fl__local_fairlead_checksums, fl__local_fairlead_drain, fl__local_fairlead_events,
-    fl__local_fairlead_hash, fl__local_fairlead_history, fl__local_fairlead_items, fl__local_fairlead_log, fl__local_fairlead_member, fl__local_fairlead_probe, fl__local_fairlead_snapshot, fl__local_fairlead_status, fl__local_fairlead_transfer, fl__local_fairlead_upgrade,
+    fl__local_fairlead_hash, fl__local_fairlead_history, fl__local_fairlead_items, fl__local_fairlead_log, fl__local_fairlead_member, fl__local_fairlead_probe, fl__local_fairlead_skip, fl__local_fairlead_snapshot, fl__local_fairlead_status, fl__local_fairlead_transfer, fl__local_fairlead_upgrade,
     fl__local_fairlead_view, fl__local_function_flush, fl__local_function_list, fl__local_function_stats,
     fl__local_hello, fl__local_help, fl__local_info, fl__local_lastsave, fl__local_latency_doctor, fl__local_latency_graph,
     fl__local_latency_histogram, fl__local_latency_history, fl__local_latency_latest, fl__local_latency_reset,

@@ -65,6 +65,8 @@ static void on_entry(void *context, const struct fl_log_line *line)
     struct fl__bytes key;
     uint64_t note;
     log->next = line->index + 1;
+    if (line->is_skipped || line->is_fatal) /* Reading it might end the process. */
+        return;
     if (line->kind != FL_ENTRY_COMMAND || data.size == 0 || fl__payload_check(data) != FL_OK)
         return;
     fl__payload_open(&reader, data);

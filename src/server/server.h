@@ -44,7 +44,7 @@
  *     transaction.c  MULTI, EXEC, DISCARD
  *   Commands about a client, the node or the cluster.
  *     drain.c        FAIRLEAD DRAIN: sends the clients elsewhere
- *     member.c       FAIRLEAD MEMBER: who belongs to the cluster
+ *     member.c fatal.c  FAIRLEAD MEMBER: who belongs to the cluster; FAIRLEAD SKIP
  *     role.c         ROLE READONLY READWRITE ASKING, and which calls belong on another node
  *     clients.c      CLIENT: what a client says of itself, and sees of others
  *     control.c      CLIENT KILL, UNBLOCK, PAUSE, UNPAUSE
@@ -129,6 +129,7 @@ enum fl__code {
     FL__CODE_LOADING = 3016,
     FL__CODE_DRAINED = 3017,
     FL__CODE_UNCONFIRMED = 3018,
+    FL__CODE_FATAL_ENTRY = 3019,
     FL__CODE_SUBSCRIPTIONS = 3020,
     FL__CODE_NOT_HERE = 3030,
     FL__CODE_TOKEN_USED = 3040,

@@ -81,9 +81,11 @@ static int begin_load(struct fl_server *server)
     fl__along_forget(server);
     const int result = fl__store_load(server->store, NULL, 0);
     fl_node_status(server->node, &status);
-    if (result == FL_OK)
-        fl__store_set_seed(server->store, fl__hash_seed(&status));
-    return result;
+    if (result != FL_OK)
+        return result;
+    fl__store_set_seed(server->store, fl__hash_seed(&status));
+    server->broken = false;
+    return FL_OK;
 }
 
 static void warn_of_misordered(struct fl_server *server)
