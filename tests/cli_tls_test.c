@@ -356,7 +356,7 @@ static void test_a_crowd_of_slow_handshakes_unseats_no_leader_and_is_cut_off(voi
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
     assert_true(limit.rlim_cur > CROWD + 50);
     const char *leader = "fairlead status | awk '/ leader / { print $2, $4 }'";
-    expect(place, 0, run(place, "fairlead up 3 --tls --port %u -- --election-timeout 5s", place->port),
+    expect(place, 0, run(place, "fairlead up 3 --tls --port %u -- --election-timeout 2s", place->port),
            "Ready in");
     expect(place, 0, run(place, "%s", leader), "127.0.0.1:");
     char before[64];

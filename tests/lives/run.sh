@@ -2,7 +2,8 @@
 # A seed is the same life everywhere: compilers, optimizations and sanitizers must agree on the hash of all that
 # happened. Usage: run.sh [SEEDS]; the last line is "N passed, N failed".
 #
-# Two that have nothing in common are enough each day: same.sh compares the programs of the other stages. FL_TEST_LONG=1: all five.
+# The everyday run compares ./build (usually gcc -O2) with clang -O0, and same.sh compares the sanitizers' programs with
+# ./build. FL_TEST_LONG=1 adds four more builds.
 set -u
 cd "$(dirname "$0")/../.."
 seeds=${1:-60}
@@ -29,10 +30,18 @@ live() { # NAME COMPILER FLAGS...
     "$scratch/$name/lives" "$seeds"
 }
 
-set -- "gcc -O0" "clang -O3"
-[ "${FL_TEST_LONG:-0}" = 1 ] && set -- "$@" "gcc -O3" "clang -O0" "gcc -O1 -fsanitize=address,undefined"
+live_as_built() {
+    cc -Iinclude tests/lives/main.c build/libfairlead-sim.a -o "$scratch/as-built" $libraries && "$scratch/as-built" "$seeds"
+}
+
+set -- ./build "clang -O0"
+[ "${FL_TEST_LONG:-0}" = 1 ] && set -- "$@" "gcc -O0" "gcc -O3" "clang -O3" "gcc -O1 -fsanitize=address,undefined"
 for variant; do
-    hash=$(live "$(echo "$variant" | tr ' ,=' ___)" $variant)
+    if [ "$variant" = ./build ]; then
+        hash=$(live_as_built)
+    else
+        hash=$(live "$(echo "$variant" | tr ' ,=' ___)" $variant)
+    fi
     : "${first:=$hash}"
     if [ -n "$hash" ] && [ "$hash" = "$first" ]; then
         echo "ok      $hash  $variant"

@@ -11,6 +11,7 @@ set -u
 # one COMMAND: as this script calls itself for each. What hangs is a failure, not a wait: none takes a fifth of the limit.
 if [ "$1" = one ]; then
     log=$(mktemp)
+    started=$(date +%s)
     eval "timeout --foreground -k 10 600 $2" >"$log" 2>&1
     status=$?
     [ $status != 124 ] || echo "FAILED: it did not end in 600 s" >>"$log"
@@ -18,6 +19,7 @@ if [ "$1" = one ]; then
     { echo "$name" && cat "$log"; } | dd bs=1M iflag=fullblock status=none
     [ $status = 0 ] || [ $status = 77 ] || "$here/../../tools/failed" "$name" "$log"
     echo $status >>"$results"
+    [ -z "${FL_TEST_TIMES:-}" ] || echo "$(($(date +%s) - started)) $name" >>"$FL_TEST_TIMES"
     rm -f "$log"
     exit 0
 fi
@@ -77,9 +79,17 @@ here=$(cd "$(dirname "$0")" && pwd)
 binary=$1
 client=$2
 counter=$(dirname "$client")/hiredis_counter
-results=$(mktemp)
-trap 'rm -f "$results"' EXIT
+scratch=$(mktemp -d)
+results=$scratch/results
+trap 'rm -rf "$scratch"' EXIT
 export here binary client counter results
+
+# Debian's package redis-server would start a system service. Its program is only a link to redis-check-rdb of the package
+# redis-tools, which is the server when it is called by that name.
+if ! command -v redis-server >/dev/null && checker=$(command -v redis-check-rdb); then
+    ln -s "$checker" "$scratch/redis-server"
+    PATH=$scratch:$PATH
+fi
 
 sh "$here/install.sh" || {
     echo "0 passed, 1 failed"

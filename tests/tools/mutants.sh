@@ -104,6 +104,17 @@ says '^endless +TIMED OUT'
 says '^expected +timed out'
 says 'killed 0, timed out 2,'
 
+# With ./build for the unchanged code, the verdicts are the same, and that build stays without a fault.
+if command -v ninja >/dev/null; then
+    cmake -S . -B build -G Ninja -DCMAKE_EXPORT_COMPILE_COMMANDS=ON >"$scratch/said"
+    ends_with "4 passed, 1 failed" 1 --in-place --limit 600 named header seeds program unnoticed
+    says '^header +killed .* one_test'
+    says '^program +killed .* program_test'
+    says '^unnoticed +SURVIVED'
+    build/one_test && build/program_test || fail "./build was not used, or has a fault now"
+    rm -r build
+fi
+
 # A kept build follows the sources.
 echo 'int four(void); int main(void) { return four() != 4; }' >tests/one_test.c
 ends_with "1 passed, 0 failed" 0 --limit 600 --only-named unnoticed

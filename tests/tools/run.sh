@@ -66,6 +66,7 @@ END
 done
 program tests/process/run.sh <<'END'
 echo "the program is $1, brief: ${FL_TEST_BRIEF:-0}"
+echo "9999 a slow one" >>"$FL_TEST_TIMES"
 echo "2 passed, 0 failed, 1 skipped"
 END
 for tree in build build-asan build-tsan; do
@@ -78,6 +79,8 @@ unset FL_TEST_LONG
 # Each stage has real processes of its own build; under a sanitizer, those in which nodes work hard and fail.
 ends_with "11 passed, 0 failed, 1 skipped" 0 tools/test plain
 says "the program is $PWD/build/fairlead, brief: 0"
+sed '1,/^== the slowest tests/d' "$scratch/said" | grep -A 9 '^ *9999 s  *a slow one$' | grep -q ' s  *web_test in build$' ||
+    fail "it does not list the slowest tests in their order"
 ends_with "9 passed, 0 failed, 1 skipped" 0 tools/test asan
 says "the program is $PWD/build-asan/fairlead, brief: 1"
 ends_with "8 passed, 0 failed, 1 skipped" 0 tools/test tsan

@@ -8,13 +8,16 @@ import puppeteer from 'puppeteer-core';
 export const CHROMIUM = process.env.CHROMIUM ?? '/usr/bin/chromium';
 const SHELL = process.env.CHROMIUM_SHELL ?? CHROMIUM;
 const WAIT_MS = 100000; // Longer than anything takes on a busy machine.
+// Fewer processes, and fewer messages between them.
+const FRUGAL = ['--disable-gpu', '--in-process-gpu', '--enable-features=NetworkServiceInProcess2'];
 
 // The browser without windows of its own, if there is one: it does the same with a third of the work, but takes each
 // tab for one that is seen. `options`: further ones of puppeteer's, such as another browser.
+// `networkEnabled: false` saves processor time in tests that do not read a tab's `requests`.
 export function launch(options = {}) {
   // Tests run as root in containers, where Chromium's own sandbox cannot start.
-  const args = ['--no-sandbox', '--disable-dev-shm-usage', '--lang=en'];
-  return puppeteer.launch({ executablePath: SHELL, args, timeout: WAIT_MS, ...options });
+  const args = ['--no-sandbox', '--disable-dev-shm-usage', '--lang=en', ...FRUGAL];
+  return puppeteer.launch({ executablePath: SHELL, args, timeout: WAIT_MS, issuesEnabled: false, ...options });
 }
 
 // ---- a count

@@ -20,7 +20,7 @@ const read = (path) => readFileSync(new URL(path, root), 'utf8');
 const lessons = JSON.parse(read('docs/learn/index.json'));
 
 const server = await learn(binary, port);
-const browser = await launch();
+const browser = await launch({ networkEnabled: false });
 const tab = await openTab(browser);
 const downloads = mkdtempSync(join(tmpdir(), 'fairlead-browser-'));
 

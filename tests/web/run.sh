@@ -64,9 +64,11 @@ export CHROMIUM CHROMIUM_SHELL="${CHROMIUM_SHELL:-$CHROMIUM}"
 
 # Each has a browser and ports of its own, and waits for them half of the time: four run at once, the longest first.
 printf '%s\n' scenarios playground stories looks live | xargs -n 1 -P 4 sh -c '
+    started=$(date +%s)
     timeout --foreground -k 10 "$0" node "$1/$4.mjs" "$2" >"$3/$4" 2>&1
     status=$?
     [ $status != 124 ] || echo "FAILED: it did not end in $0 s" >>"$3/$4"
+    [ -z "${FL_TEST_TIMES:-}" ] || echo "$(($(date +%s) - started)) web test: $1/$4.mjs" >>"$FL_TEST_TIMES"
     echo $status >"$3/$4.status"' "$limit" "$here" "$binary" "$logs"
 for name in scenarios playground stories looks live; do
     echo "web test: node $here/$name.mjs $binary"

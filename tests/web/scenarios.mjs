@@ -19,7 +19,7 @@ const scenarios = JSON.parse(read('web/scenarios/index.json'));
 const lessons = JSON.parse(read('docs/learn/index.json'));
 
 const server = await learn(binary, port);
-const browser = await launch();
+const browser = await launch({ networkEnabled: false });
 const tab = await openTab(browser);
 
 // ---- scenarios

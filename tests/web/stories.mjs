@@ -28,7 +28,7 @@ const lessons = JSON.parse(read('docs/learn/index.json'));
 const chinese = JSON.parse(read('web/scenarios/zh.json'));
 
 const server = await learn(binary, port);
-const browser = await launch();
+const browser = await launch({ networkEnabled: false });
 if (pictures) mkdirSync(pictures, { recursive: true });
 
 // What the story says, in the order in which it is told: each branch after the one before.
