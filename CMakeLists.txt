@@ -494,6 +494,17 @@ if(hiredis_FOUND AND NOT FL_FUZZ)
     endforeach()
 endif()
 
+# The program with a fault that kills it within certain entries, for tests/process/fatal.mjs. It is never installed.
+if(TARGET fairlead AND NOT FL_FUZZ)
+    add_executable(fairlead_faulty EXCLUDE_FROM_ALL src/cli/main.c tests/process/fatal_fault.c)
+    target_compile_definitions(fairlead_faulty PRIVATE _GNU_SOURCE)
+    target_compile_options(fairlead_faulty PRIVATE -fno-lto) # The linker cannot wrap a call that was inlined.
+    target_link_options(fairlead_faulty PRIVATE -fno-lto -Wl,--wrap=fl_node_open)
+    target_link_libraries(fairlead_faulty PRIVATE ${fl_everything})
+    set_target_properties(fairlead_faulty PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+    add_dependencies(process-tests fairlead_faulty)
+endif()
+
 # tests/fuzz/<name>_fuzz.c defines LLVMFuzzerTestOneInput and feeds one parser.
 file(GLOB fuzz_sources CONFIGURE_DEPENDS tests/fuzz/*_fuzz.c)
 add_custom_target(fuzzers)

@@ -153,7 +153,8 @@ const loosely = {
 };
 
 // Fairlead ends what Redis says of too large values with its own code.
-const withoutCode = (reply) => Buffer.from(reply.toString('latin1').replaceAll(' [FL3006]\r\n', '\r\n'), 'latin1');
+const withoutCode = (reply) =>
+  Buffer.from(reply.toString('latin1').replace(/(: the limit [^\r]*)? \[FL3006\]\r\n/g, '\r\n'), 'latin1');
 
 function agree(words, a, b, late) {
   if (a === null || b === null) return a === b;
