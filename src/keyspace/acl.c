@@ -104,8 +104,7 @@ static int compare(struct fl__bytes a, struct fl__bytes b)
     return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
 }
 
-/* Where a user of that name is, or would be. */
-static uint32_t find_place(const struct fl__users *users, struct fl__bytes name, bool *found)
+uint32_t fl__users_place(const struct fl__users *users, struct fl__bytes name, bool *found)
 {
     uint32_t low = 0, high = users->count;
     *found = false;
@@ -146,7 +145,7 @@ void fl__users_release(struct fl__users *users)
 const struct fl__user *fl__users_find(const struct fl__users *users, struct fl__bytes name)
 {
     bool found;
-    uint32_t place = find_place(users, name, &found);
+    uint32_t place = fl__users_place(users, name, &found);
     return found ? users->list[place] : NULL;
 }
 
@@ -166,7 +165,7 @@ static bool make_room(struct fl__users *users)
 bool fl__users_put(struct fl__users *users, struct fl__user *user)
 {
     bool found;
-    uint32_t place = find_place(users, user->name, &found);
+    uint32_t place = fl__users_place(users, user->name, &found);
     if (!found && !make_room(users))
         return false;
     if (found) {
@@ -200,7 +199,7 @@ bool fl__users_copy(struct fl__users *out, const struct fl__users *from)
 bool fl__users_remove(struct fl__users *users, struct fl__bytes name)
 {
     bool found;
-    uint32_t place = find_place(users, name, &found);
+    uint32_t place = fl__users_place(users, name, &found);
     if (!found)
         return false;
     fl__user_destroy(users->list[place]);

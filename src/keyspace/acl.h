@@ -13,6 +13,7 @@
 
 struct fl__store;
 struct fl__call;
+struct fl__meter;
 
 /* ---------------------------------------------------------------------------------------------- sha256.c */
 
@@ -93,7 +94,17 @@ size_t fl__user_size(const struct fl__user *user);           /* What counts for 
  * FL__ACL_NO_MEMORY. */
 const char *fl__user_set(struct fl__user *user, struct fl__bytes rule);
 #define FL__ACL_NO_MEMORY "memory could not be allocated"
+#define FL__ACL_TOO_MANY_RULES "A user, or a selector, may have 256 rules about commands"
 #define FL__ACL_NO_PASSWORD "The password you are trying to remove from the user does not exist"
+#define FL__ACL_COMMAND_RULES_MAX 256 /* Of one selector: each is compared with the others. */
+/* Takes the next word from a rule: the rule itself, or each one within a selector. False: none is left. */
+bool fl__acl_next_word(struct fl__bytes *rule, struct fl__bytes *word);
+/* How much a list of rules is; the time that setting them takes depends on this. Zeroed: no rules. */
+struct fl__acl_extent {
+    uint64_t size, word_count;
+    uint64_t pair_count; /* At most so many pairs of rules about commands are compared. */
+};
+void fl__acl_measure(struct fl__acl_extent *extent, struct fl__bytes rule); /* Adds a rule. */
 /* Behind the last rule: makes of them what fl__user_check() looks at. */
 void fl__user_finish(struct fl__user *user, const struct fl__command_table *table);
 
@@ -106,6 +117,8 @@ FL_MUST_USE bool fl__users_copy(struct fl__users *out, const struct fl__users *f
 const struct fl__user *fl__users_find(const struct fl__users *users, struct fl__bytes name);
 /* Takes the user over, in the place of one of the same name. False: no memory; it is still the caller's. */
 FL_MUST_USE bool fl__users_put(struct fl__users *users, struct fl__user *user);
+/* The place in `list` of the user with that name, or where it would be. */
+uint32_t fl__users_place(const struct fl__users *users, struct fl__bytes name, bool *found);
 bool fl__users_remove(struct fl__users *users, struct fl__bytes name); /* False: there was none. */
 size_t fl__users_size(const struct fl__users *users);
 bool fl__users_are_untouched(
@@ -128,13 +141,32 @@ FL_MUST_USE int fl__users_parse(struct fl__users *users, struct fl__bytes whole)
 
 /* ------------------------------------------------------------------------------------------- acl_check.c */
 
-enum fl__denied { FL__ALLOWED, FL__DENIED_COMMAND, FL__DENIED_KEY, FL__DENIED_CHANNEL };
+/* FL__DENIED_LIMIT: the check itself would take too long. */
+enum fl__denied { FL__ALLOWED, FL__DENIED_COMMAND, FL__DENIED_KEY, FL__DENIED_CHANNEL, FL__DENIED_LIMIT };
+#define FL__ERROR_RIGHTS_LIMIT                                                                               \
+    "ERR checking the user's rights for this command exceeds the limit of 67 million steps; use fewer or "   \
+    "shorter keys, or give the user fewer or simpler patterns" FL__TOO_BIG
 
-/* Whether a user may make a call, which has passed fl__command_find(). If not, *arg is the argument that is
- * why. */
+/* The steps of matching that a check may still take. */
+struct fl__acl_steps {
+    uint64_t left;
+    bool is_legacy; /* Entries below level 8 have FL__GLOB_STEPS_MAX for each selector and each channel. */
+    struct fl__meter *meter; /* Counts them as work; may be NULL. */
+};
+
+/* Whether a user may make a call, which may have a wrong number of arguments. If not, *arg is the argument
+ * that is why. */
 enum fl__denied fl__user_check(const struct fl__user *user, const struct fl__command_table *table,
                                const struct fl__command *command, const struct fl__bytes *args,
                                uint32_t arg_count, uint32_t *arg);
+enum fl__denied fl__user_check_within(struct fl__acl_steps *steps, const struct fl__user *user,
+                                      const struct fl__command_table *table,
+                                      const struct fl__command *command, const struct fl__bytes *args,
+                                      uint32_t arg_count, uint32_t *arg);
+/* The same while an entry or a read runs; the steps count as work of `payer`. FL__DENIED_LIMIT: `payer` was
+ * refused, and has its error reply. */
+enum fl__denied fl__user_check_counted(const struct fl__call *payer, const struct fl__user *user,
+                                       const struct fl__call *checked, uint32_t *arg);
 /* Whether it may listen to a channel, or to a pattern of some. */
 bool fl__user_may_hear(const struct fl__user *user, struct fl__bytes channel, bool is_pattern);
 /* The error reply; in a transaction, it had been allowed when it was queued. */
@@ -155,11 +187,19 @@ void fl__payload_sender_write(char *out, const struct fl__sender *sender);
 
 /* As far as the store has applied the log. Valid until `changes` rises; they are one thread's. */
 const struct fl__users *fl__store_users(const struct fl__store *store);
+/* Replaces the store's users by a copy of these. False: no memory; nothing changed. */
+FL_MUST_USE bool fl__store_copy_users(struct fl__store *store, const struct fl__users *from);
 /* NULL: there is no such user any more. */
 const struct fl__user *fl__users_of(const struct fl__users *users, const struct fl__sender *sender);
 /* What ACL LIST tells of the default user while the password file counts: fl__sha256_text() or nothing. It is
  * this node's, and no part of the state. */
 void fl__store_set_file_password(struct fl__store *store, struct fl__bytes hash);
+
+/* ------------------------------------------------------------------------------------------ acl_absent.c */
+
+#define FL__ACL_ABSENT_LEVEL 8 /* From this level on, rules may name such commands. */
+/* Whether Redis 7.0 has a command or subcommand of that name, in any case, and Fairlead does not. */
+bool fl__acl_is_absent(struct fl__bytes name, bool *is_container);
 
 /* ------------------------------------------------------------------------------------------- acl_words.c */
 
@@ -171,5 +211,9 @@ FL_MUST_USE bool fl__category_find(struct fl__bytes name, uint32_t *bit); /* In 
  * selector in one piece. `out` gets one text for each, from the rules on. False: complained. */
 FL_MUST_USE bool fl__acl_prepare(const struct fl__command_table *table, const struct fl__bytes *args,
                                  uint32_t arg_count, struct fl__texts *out, struct fl__reply *error);
+/* Whether one of the rules that this gave names an absent command. */
+bool fl__acl_names_absent(const struct fl__texts *rules);
+
+#include "script_call.h"
 
 #endif

@@ -1,8 +1,38 @@
 /* acl_check.c - whether a user may make a call. It may if one of its selectors allows all of it: the command,
  * each key in the way in which the command uses it, and each channel. */
-#include "keyspace.h"
+#include "cost.h"
 
 #include <string.h>
+
+#define RULE_STEPS 8 /* For looking at one rule about commands. */
+#define SELECTOR_STEPS 20
+
+/* Work besides matching, which old entries do not count. */
+static void take_steps(struct fl__acl_steps *steps, uint64_t count)
+{
+    if (!steps->is_legacy)
+        steps->left = steps->left > count ? steps->left - count : 0;
+    if (steps->meter != NULL && !fl__meter_add(steps->meter, count * FL__COST_GLOB))
+        steps->left = 0;
+}
+
+static bool matches(struct fl__bytes pattern, struct fl__bytes text, struct fl__acl_steps *steps)
+{
+    if (steps->meter != NULL)
+        return fl__glob_match_metered(steps->meter, pattern, text, &steps->left);
+    return fl__glob_match(pattern, text, false, &steps->left);
+}
+
+static bool is_exhausted(const struct fl__acl_steps *steps)
+{
+    return steps->left == 0 && !steps->is_legacy;
+}
+
+static void maybe_renew(struct fl__acl_steps *steps)
+{
+    if (steps->is_legacy)
+        steps->left = FL__GLOB_STEPS_MAX;
+}
 
 /* ------------------------------------------------------------------------------------------- the command */
 
@@ -85,14 +115,15 @@ static uint8_t needs_first(const struct fl__command *command, const struct fl__b
 }
 
 static bool allows_key(const struct fl__selector *selector, struct fl__bytes key, uint8_t needs,
-                       uint64_t *steps)
+                       struct fl__acl_steps *steps)
 {
     char marks;
     size_t at = 0;
     struct fl__bytes pattern;
     while (fl__texts_next(&selector->keys, &at, &marks, &pattern)) {
-        if ((marks & needs) == needs && fl__glob_match(pattern, key, false, steps))
+        if ((marks & needs) == needs && matches(pattern, key, steps))
             return true;
+        take_steps(steps, 1);
     }
     return false;
 }
@@ -124,15 +155,17 @@ bool fl__uses_next(struct fl__uses *uses, uint32_t *k)
 }
 
 static bool allows_keys(const struct fl__selector *selector, const struct fl__command *command,
-                        const struct fl__bytes *args, uint32_t arg_count, uint32_t *arg)
+                        const struct fl__bytes *args, uint32_t arg_count, uint32_t *arg,
+                        struct fl__acl_steps *steps)
 {
-    uint64_t steps = FL__GLOB_STEPS_MAX;
     if (selector->has_all_keys)
         return true;
+    maybe_renew(steps);
+    take_steps(steps, arg_count); /* Some commands look at all arguments for how they use their key. */
     struct fl__uses uses = fl__command_uses(command, args, arg_count);
     for (uint32_t k; fl__uses_next(&uses, &k);) {
         *arg = k;
-        if (!allows_key(selector, args[k], uses.needs, &steps))
+        if (is_exhausted(steps) || !allows_key(selector, args[k], uses.needs, steps))
             return false;
     }
     return true;
@@ -141,30 +174,33 @@ static bool allows_keys(const struct fl__selector *selector, const struct fl__co
 /* ----------------------------------------------------------------------------------------------- channels */
 
 /* A pattern is only allowed as it stands in the rule: what else it matches cannot be told. */
-static bool allows_channel(const struct fl__selector *selector, struct fl__bytes channel, bool is_pattern)
+static bool allows_channel(const struct fl__selector *selector, struct fl__bytes channel, bool is_pattern,
+                           struct fl__acl_steps *steps)
 {
     char mark;
     size_t at = 0;
-    uint64_t steps = FL__GLOB_STEPS_MAX;
     struct fl__bytes pattern;
     if (selector->has_all_channels)
         return true;
+    maybe_renew(steps);
     while (fl__texts_next(&selector->channels, &at, &mark, &pattern)) {
-        if (is_pattern ? fl__bytes_equal(pattern, channel) : fl__glob_match(pattern, channel, false, &steps))
+        if (is_pattern ? fl__bytes_equal(pattern, channel) : matches(pattern, channel, steps))
             return true;
+        take_steps(steps, 1);
     }
     return false;
 }
 
 static bool allows_channels(const struct fl__selector *selector, const struct fl__command *command,
-                            const struct fl__bytes *args, uint32_t arg_count, uint32_t *arg)
+                            const struct fl__bytes *args, uint32_t arg_count, uint32_t *arg,
+                            struct fl__acl_steps *steps)
 {
     bool listens = command->class == FL__CLASS_SUBSCRIBE, is_pattern = command->name[0] == 'p';
     bool speaks = command->store == fl__message_publish || command->store == fl__message_spublish;
-    if (!listens && !speaks)
+    if ((!listens && !speaks) || selector->has_all_channels)
         return true;
-    for (*arg = 1; *arg < (listens ? arg_count : 2); ++*arg) {
-        if (!allows_channel(selector, args[*arg], listens && is_pattern))
+    for (*arg = 1; *arg < arg_count && (listens || *arg == 1); ++*arg) {
+        if (is_exhausted(steps) || !allows_channel(selector, args[*arg], listens && is_pattern, steps))
             return false;
     }
     return true;
@@ -172,8 +208,9 @@ static bool allows_channels(const struct fl__selector *selector, const struct fl
 
 bool fl__user_may_hear(const struct fl__user *user, struct fl__bytes channel, bool is_pattern)
 {
+    struct fl__acl_steps steps = {.left = FL__GLOB_STEPS_MAX};
     for (uint32_t k = 0; k < user->selector_count; k++) {
-        if (allows_channel(&user->selectors[k], channel, is_pattern))
+        if (allows_channel(&user->selectors[k], channel, is_pattern, &steps))
             return true;
     }
     return false;
@@ -181,9 +218,10 @@ bool fl__user_may_hear(const struct fl__user *user, struct fl__bytes channel, bo
 
 /* ---------------------------------------------------------------------------------------------------- all */
 
-enum fl__denied fl__user_check(const struct fl__user *user, const struct fl__command_table *table,
-                               const struct fl__command *command, const struct fl__bytes *args,
-                               uint32_t arg_count, uint32_t *arg)
+enum fl__denied fl__user_check_within(struct fl__acl_steps *steps, const struct fl__user *user,
+                                      const struct fl__command_table *table,
+                                      const struct fl__command *command, const struct fl__bytes *args,
+                                      uint32_t arg_count, uint32_t *arg)
 {
     enum fl__denied worst = FL__ALLOWED;
     uint32_t at = 0;
@@ -193,14 +231,18 @@ enum fl__denied fl__user_check(const struct fl__user *user, const struct fl__com
     for (uint32_t k = 0; k < user->selector_count; k++) {
         const struct fl__selector *selector = &user->selectors[k];
         enum fl__denied denied = FL__ALLOWED;
+        take_steps(steps, SELECTOR_STEPS +
+                              (selector->has_first_args ? (uint64_t)RULE_STEPS * selector->rules.count : 0));
         if (!allows_command(selector, table, command, args, arg_count))
             denied = FL__DENIED_COMMAND;
-        else if (!allows_keys(selector, command, args, arg_count, &at))
+        else if (!allows_keys(selector, command, args, arg_count, &at, steps))
             denied = FL__DENIED_KEY;
-        else if (!allows_channels(selector, command, args, arg_count, &at))
+        else if (!allows_channels(selector, command, args, arg_count, &at, steps))
             denied = FL__DENIED_CHANNEL;
         if (denied == FL__ALLOWED)
             return FL__ALLOWED;
+        if (is_exhausted(steps))
+            return FL__DENIED_LIMIT;
         /* What is told is how far the call came. */
         if (denied > worst || (denied == worst && at > *arg)) {
             worst = denied;
@@ -210,6 +252,14 @@ enum fl__denied fl__user_check(const struct fl__user *user, const struct fl__com
     return worst;
 }
 
+enum fl__denied fl__user_check(const struct fl__user *user, const struct fl__command_table *table,
+                               const struct fl__command *command, const struct fl__bytes *args,
+                               uint32_t arg_count, uint32_t *arg)
+{
+    struct fl__acl_steps steps = {.left = FL__GLOB_STEPS_MAX};
+    return fl__user_check_within(&steps, user, table, command, args, arg_count, arg);
+}
+
 #define CHANGED                                                                                              \
     "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. This "  \
     "command is no longer allowed for the following reason: "
@@ -217,7 +267,9 @@ enum fl__denied fl__user_check(const struct fl__user *user, const struct fl__com
 void fl__denied_reply(enum fl__denied denied, const struct fl__command *command, bool is_queued,
                       struct fl__reply *reply)
 {
-    if (denied == FL__DENIED_COMMAND && !is_queued)
+    if (denied == FL__DENIED_LIMIT)
+        fl__reply_error(reply, FL__ERROR_RIGHTS_LIMIT);
+    else if (denied == FL__DENIED_COMMAND && !is_queued)
         fl__reply_error_format(reply, "NOPERM this user has no permissions to run the '%s' command",
                                command->name);
     else if (denied == FL__DENIED_COMMAND)

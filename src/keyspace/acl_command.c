@@ -6,6 +6,7 @@
 #include "state.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define XXH_INLINE_ALL
@@ -14,6 +15,17 @@
 const struct fl__users *fl__store_users(const struct fl__store *store)
 {
     return &store->users;
+}
+
+bool fl__store_copy_users(struct fl__store *store, const struct fl__users *from)
+{
+    struct fl__users copy;
+    if (!fl__users_copy(&copy, from))
+        return false;
+    copy.changes = store->users.changes + 1;
+    fl__users_release(&store->users);
+    store->users = copy;
+    return true;
 }
 
 const struct fl__user *fl__users_of(const struct fl__users *users, const struct fl__sender *sender)
@@ -46,19 +58,34 @@ uint64_t fl__users_hash(const struct fl__users *users, uint64_t seed)
 
 /* ------------------------------------------------------------------------------------------------- rights */
 
+enum fl__denied fl__user_check_counted(const struct fl__call *payer, const struct fl__user *user,
+                                       const struct fl__call *checked, uint32_t *arg)
+{
+    struct fl__meter meter = fl__meter_begin(payer);
+    struct fl__acl_steps steps = {FL__GLOB_STEPS_MAX, fl__work_is_legacy(payer->store), &meter};
+    const enum fl__denied denied = fl__user_check_within(&steps, user, payer->store->table, checked->command,
+                                                         checked->args, checked->arg_count, arg);
+    if (!fl__meter_flush(&meter))
+        return FL__DENIED_LIMIT;
+    if (denied == FL__DENIED_LIMIT)
+        fl__work_refuse(payer, FL__ERROR_RIGHTS_LIMIT);
+    return denied;
+}
+
 bool fl__acl_allows(struct fl__store *store, const struct fl__command *command, const struct fl__bytes *args,
                     uint32_t arg_count, struct fl__reply *reply)
 {
     const struct fl__user *user = fl__users_of(&store->users, &store->reader.sender);
-    uint32_t arg;
-    if (store->reader.served.is_back)
+    if (store->reader.served.is_back || (user != NULL && user->is_free))
         return true;
     if (user == NULL) {
         fl__reply_error(reply, FL__ERROR_USER_DELETED);
         return false;
     }
-    enum fl__denied denied = fl__user_check(user, store->table, command, args, arg_count, &arg);
-    if (denied != FL__ALLOWED)
+    const struct fl__call call = {store, command, args, arg_count, reply, 0};
+    uint32_t arg;
+    const enum fl__denied denied = fl__user_check_counted(&call, user, &call, &arg);
+    if (denied != FL__ALLOWED && denied != FL__DENIED_LIMIT)
         fl__denied_reply(denied, command, store->reader.kind != FL__PAYLOAD_COMMAND, reply);
     return denied == FL__ALLOWED;
 }
@@ -69,8 +96,14 @@ bool fl__acl_allows_all(struct fl__store *store, struct fl__reply *reply)
     struct fl__bytes key;
     uint64_t revision;
     const struct fl__user *user = fl__users_of(&store->users, &reader->sender);
+    /* Only the reply depends on this check, so it is no work of the entry. All calls share its steps. */
+    struct fl__acl_steps steps = {.left = FL__GLOB_STEPS_MAX};
     if (user != NULL && user->is_free)
         return true;
+    if (user == NULL) {
+        fl__reply_error(reply, FL__ERROR_USER_DELETED);
+        return false;
+    }
     while (reader->conditions_left > 0)
         fl__payload_next_condition(reader, &key, &revision);
     while (reader->left > 0) {
@@ -81,8 +114,15 @@ bool fl__acl_allows_all(struct fl__store *store, struct fl__reply *reply)
         const struct fl__command *command =
             reader->arg_count > 0 ? fl__command_find(store->table, reader->args, reader->arg_count, NULL)
                                   : NULL;
-        if (command != NULL && !fl__acl_allows(store, command, reader->args, reader->arg_count, reply))
+        uint32_t arg;
+        const enum fl__denied denied = command == NULL
+                                           ? FL__ALLOWED
+                                           : fl__user_check_within(&steps, user, store->table, command,
+                                                                   reader->args, reader->arg_count, &arg);
+        if (denied != FL__ALLOWED) {
+            fl__denied_reply(denied, command, reader->kind != FL__PAYLOAD_COMMAND, reply);
             return false;
+        }
     }
     return true;
 }
@@ -98,6 +138,12 @@ static bool has_level(const struct fl__call *call)
     return false;
 }
 
+/* Whether a refusal of this call rolls a transaction back. */
+static bool is_rolled_back(const struct fl__call *call)
+{
+    return call->store->reader.kind != FL__PAYLOAD_COMMAND && !fl__work_is_legacy(call->store);
+}
+
 /* The rules of the call. False: complained. */
 static bool set_rules(struct fl__call *call, struct fl__user *user)
 {
@@ -107,8 +153,11 @@ static bool set_rules(struct fl__call *call, struct fl__user *user)
         if (error == NULL)
             continue;
         call->store->broken = call->store->broken || strcmp(error, FL__ACL_NO_MEMORY) == 0;
-        fl__reply_error_format(call->reply, "ERR Error in ACL SETUSER modifier '%.*s': %s",
-                               (int)(rule.size < 256 ? rule.size : 256), rule.data, error);
+        if (strcmp(error, FL__ACL_TOO_MANY_RULES) == 0 && is_rolled_back(call))
+            fl__work_refuse(call, "ERR " FL__ACL_TOO_MANY_RULES);
+        else
+            fl__reply_error_format(call->reply, "ERR Error in ACL SETUSER modifier '%.*s': %s",
+                                   (int)(rule.size < 256 ? rule.size : 256), rule.data, error);
         return false;
     }
     return true;
@@ -121,10 +170,10 @@ static bool has_room(struct fl__call *call, const struct fl__user *before, const
         all -= fl__user_size(before);
     if (size <= FL__ACL_USER_SIZE_MAX && all <= FL__ACL_SIZE_MAX)
         return true;
-    fl__reply_error_format(call->reply,
-                           "ERR a user with its rules may take %u KiB, and all users %u KiB; nothing was "
-                           "changed" FL__TOO_BIG,
-                           FL__ACL_USER_SIZE_MAX >> 10, FL__ACL_SIZE_MAX >> 10);
+    /* A rollback adds that nothing was changed. */
+    fl__work_refuse(call, "ERR a user with its rules may take %u KiB, and all users %u KiB%s" FL__TOO_BIG,
+                    FL__ACL_USER_SIZE_MAX >> 10, FL__ACL_SIZE_MAX >> 10,
+                    is_rolled_back(call) ? "" : "; nothing was changed");
     return false;
 }
 
@@ -144,13 +193,21 @@ static bool may_set_users(const struct fl__user *user, const struct fl__command_
 static bool leaves_somebody(struct fl__call *call, const struct fl__user *after)
 {
     const struct fl__users *users = &call->store->users;
-    bool is_left = after != NULL && may_set_users(after, users->table);
-    for (uint32_t k = 0; k < users->count && !is_left; k++) {
-        bool is_gone = after != NULL && fl__bytes_equal(users->list[k]->name, after->name);
-        for (uint32_t arg = 2; arg < call->arg_count && after == NULL && !is_gone; arg++)
-            is_gone = fl__bytes_equal(users->list[k]->name, call->args[arg]);
-        is_left = !is_gone && may_set_users(users->list[k], users->table);
+    if (after != NULL && may_set_users(after, users->table))
+        return true;
+    bool *is_gone = calloc(users->count, sizeof *is_gone), is_left = false, found;
+    if (is_gone == NULL) {
+        call->store->broken = true;
+        return false;
     }
+    for (uint32_t arg = 2; arg < (after != NULL ? 3 : call->arg_count); arg++) {
+        const uint32_t place = fl__users_place(users, call->args[arg], &found);
+        if (found)
+            is_gone[place] = true;
+    }
+    for (uint32_t k = 0; k < users->count && !is_left; k++)
+        is_left = !is_gone[k] && may_set_users(users->list[k], users->table);
+    free(is_gone);
     if (!is_left)
         fl__reply_error(call->reply, "ERR nobody could log in and change users any more, on no node and "
                                      "never; first make another user who can; nothing was changed");
@@ -255,6 +312,8 @@ void fl__acl_getuser(struct fl__call *call)
         fl__reply_null(reply);
         return;
     }
+    if (fl__work_may_stop(call))
+        return;
     struct fl__bytes file_password = {store->file_password,
                                       user->has_file_password ? store->file_password_size : 0};
     fl__reply_map(reply, 6);
@@ -272,6 +331,8 @@ void fl__acl_getuser(struct fl__call *call)
 void fl__acl_list(struct fl__call *call)
 {
     const struct fl__store *store = call->store;
+    if (fl__work_may_stop(call))
+        return;
     fl__reply_array(call->reply, store->users.count);
     for (uint32_t k = 0; k < store->users.count; k++) {
         const struct fl__user *user = store->users.list[k];
@@ -289,6 +350,8 @@ void fl__acl_list(struct fl__call *call)
 void fl__acl_users(struct fl__call *call)
 {
     const struct fl__users *users = &call->store->users;
+    if (fl__work_may_stop(call))
+        return;
     fl__reply_array(call->reply, users->count);
     for (uint32_t k = 0; k < users->count; k++)
         fl__reply_bulk(call->reply, users->list[k]->name);
@@ -319,7 +382,10 @@ void fl__acl_dryrun(struct fl__call *call)
     const struct fl__command *command = fl__command_find(store->table, args, arg_count, call->reply);
     if (command == NULL)
         return;
-    enum fl__denied denied = fl__user_check(user, store->table, command, args, arg_count, &arg);
+    const struct fl__call tried = {.command = command, .args = args, .arg_count = arg_count};
+    const enum fl__denied denied = fl__user_check_counted(call, user, &tried, &arg);
+    if (denied == FL__DENIED_LIMIT)
+        return;
     if (denied == FL__ALLOWED) {
         fl__reply_ok(call->reply);
         return;

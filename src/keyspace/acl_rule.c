@@ -15,8 +15,6 @@
 #define ERROR_HASH                                                                                           \
     "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters"
 
-#define RULES_MAX 256 /* About commands, of one selector: each is compared with the others. */
-
 static struct fl__bytes skip(struct fl__bytes text, size_t size)
 {
     return (struct fl__bytes){text.data + size, text.size - size};
@@ -98,8 +96,8 @@ static const char *set_command(struct fl__selector *selector, char sign, struct 
         if (fl__bytes_equal(rule, name) || is_part(rule, name))
             fl__texts_remove(&selector->rules, &at);
     }
-    if (selector->rules.count == RULES_MAX)
-        return "A user, or a selector, may have 256 rules about commands";
+    if (selector->rules.count == FL__ACL_COMMAND_RULES_MAX)
+        return FL__ACL_TOO_MANY_RULES;
     return fl__texts_add(&selector->rules, sign, name) && tidy(selector) ? NULL : FL__ACL_NO_MEMORY;
 }
 
@@ -234,6 +232,35 @@ static const char *add_selector(struct fl__user *user, struct fl__bytes rule)
     if (error != NULL)
         drop_selectors(user, user->selector_count - 1);
     return error;
+}
+
+bool fl__acl_next_word(struct fl__bytes *rule, struct fl__bytes *word)
+{
+    if (rule->size >= 2 && rule->data[0] == '(' && rule->data[rule->size - 1] == ')')
+        *rule = (struct fl__bytes){rule->data + 1, rule->size - 2};
+    while (rule->size > 0 && rule->data[0] == ' ')
+        *rule = skip(*rule, 1);
+    if (rule->size == 0)
+        return false;
+    const char *blank = memchr(rule->data, ' ', rule->size);
+    *word = (struct fl__bytes){rule->data, blank != NULL ? (size_t)(blank - rule->data) : rule->size};
+    *rule = skip(*rule, word->size);
+    return true;
+}
+
+void fl__acl_measure(struct fl__acl_extent *extent, struct fl__bytes rule)
+{
+    struct fl__bytes word;
+    /* A new selector begins without rules. The user's own may be full already. */
+    uint64_t count = rule.size > 0 && rule.data[0] == '(' ? 0 : FL__ACL_COMMAND_RULES_MAX;
+    extent->size += rule.size;
+    while (fl__acl_next_word(&rule, &word)) {
+        extent->word_count++;
+        if (word.data[0] != '+' && word.data[0] != '-')
+            continue;
+        count += count < FL__ACL_COMMAND_RULES_MAX;
+        extent->pair_count += count * count / 2;
+    }
 }
 
 /* ---------------------------------------------------------------------------------------------- passwords */

@@ -8,6 +8,12 @@
 #include <string.h>
 
 #define RULES_MAX 1000 /* Of one ACL SETUSER: all nodes are busy with them at the same time. */
+/* The same with the rules within selectors. The largest user takes fewer words and bytes. */
+#define WORDS_MAX 12000
+#define PAIRS_MAX ((uint64_t)RULES_MAX * FL__ACL_COMMAND_RULES_MAX * FL__ACL_COMMAND_RULES_MAX / 2)
+#define TEXT_SIZE_MAX (128u << 10)
+#define ERROR_TOO_MUCH                                                                                       \
+    "Too many rules for one call, which takes 128 KiB, 12000 patterns, or about 1000 commands; use several calls" FL__TOO_BIG
 #define ERROR_NAME "Unknown command or category name in ACL"
 #define ERROR_SYNTAX "Syntax error"
 
@@ -41,33 +47,64 @@ static struct fl__bytes skip(struct fl__bytes text, size_t size)
     return (struct fl__bytes){text.data + size, text.size - size};
 }
 
+/* Whether this version or Redis 7.0 has such a command or subcommand. */
+static bool is_command(const struct fl__command_table *table, struct fl__bytes name, bool *is_container)
+{
+    const struct fl__command *command = fl__command_named(table, name);
+    *is_container = command != NULL && command->is_container;
+    return command != NULL || fl__acl_is_absent(name, is_container);
+}
+
 /* "get|x": a command without subcommands, allowed with one first argument. */
 static const char *check_first_arg(const struct fl__command_table *table, char sign, struct fl__bytes name,
                                    size_t command_size)
 {
     const struct fl__bytes rest = skip(name, command_size + 1);
-    const struct fl__command *command = fl__command_named(table, (struct fl__bytes){name.data, command_size});
-    if (command == NULL)
+    bool is_container, unused;
+    if (!is_command(table, (struct fl__bytes){name.data, command_size}, &is_container))
         return ERROR_NAME;
     if (rest.size == 0)
         return ERROR_SYNTAX;
     const char *bar = memchr(rest.data, '|', rest.size);
     const struct fl__bytes sub = {name.data, bar != NULL ? (size_t)(bar - name.data) : 0};
-    if (bar != NULL && fl__command_named(table, sub) != NULL)
+    if (bar != NULL && is_command(table, sub, &unused))
         return "Allowing first-arg of a subcommand is not supported";
-    return command->is_container || bar != NULL || sign == '-' ? ERROR_NAME : NULL;
+    return is_container || bar != NULL || sign == '-' ? ERROR_NAME : NULL;
 }
 
-/* Whether there is such a command or category in this version. */
+/* Whether there is such a command or category. */
 static const char *check_name(const struct fl__command_table *table, char sign, struct fl__bytes name)
 {
     uint32_t bit;
+    bool is_container;
     if (name.size > 0 && name.data[0] == '@')
         return fl__bytes_is(name, "@all") || fl__category_find(skip(name, 1), &bit) ? NULL : ERROR_NAME;
-    if (fl__command_named(table, name) != NULL)
+    if (is_command(table, name, &is_container))
         return NULL;
     const char *bar = name.size > 0 ? memchr(name.data, '|', name.size) : NULL;
     return bar == NULL ? ERROR_NAME : check_first_arg(table, sign, name, (size_t)(bar - name.data));
+}
+
+static bool is_absent(struct fl__bytes name)
+{
+    bool is_container;
+    const char *bar = memchr(name.data, '|', name.size);
+    return fl__acl_is_absent(name, &is_container) ||
+           (bar != NULL &&
+            fl__acl_is_absent((struct fl__bytes){name.data, (size_t)(bar - name.data)}, &is_container));
+}
+
+bool fl__acl_names_absent(const struct fl__texts *rules)
+{
+    char mark;
+    size_t at = 0;
+    struct fl__bytes rule, word;
+    while (fl__texts_next(rules, &at, &mark, &rule)) {
+        while (fl__acl_next_word(&rule, &word))
+            if ((word.data[0] == '+' || word.data[0] == '-') && is_absent(skip(word, 1)))
+                return true;
+    }
+    return false;
 }
 
 /* -------------------------------------------------------------------------------------------------- rules */
@@ -89,7 +126,7 @@ static const char *add_word(const struct fl__command_table *table, struct fl__by
         return NULL;
     }
     const char *error = check_name(table, sign, skip(word, 1));
-    for (size_t k = 0; k < word.size && error == NULL; k++) {
+    for (size_t k = 0; k < word.size && error == NULL && !out->failed; k++) {
         const char letter = fl__small_letter(word.data[k]);
         fl__reply_raw(out, (struct fl__bytes){&letter, 1});
     }
@@ -101,7 +138,7 @@ static const char *add_words(const struct fl__command_table *table, struct fl__b
                              struct fl__reply *out)
 {
     const char *error = NULL;
-    while (text.size > 0 && error == NULL) {
+    while (text.size > 0 && error == NULL && !out->failed) {
         const char *blank = memchr(text.data, ' ', text.size);
         size_t size = blank != NULL ? (size_t)(blank - text.data) : text.size;
         const struct fl__bytes word = {text.data, size};
@@ -165,21 +202,30 @@ static bool complain(struct fl__reply *error, struct fl__bytes rule, const char 
     return false;
 }
 
+static bool is_too_much(const struct fl__acl_extent *extent)
+{
+    return extent->pair_count > PAIRS_MAX || extent->word_count > WORDS_MAX || extent->size > TEXT_SIZE_MAX;
+}
+
 /* Tries each rule on a user who has none. What depends on the rules that there are is for the log to say. */
 static bool prepare(const struct fl__command_table *table, const struct fl__bytes *args, uint32_t arg_count,
                     struct fl__user *trial, struct fl__texts *out, struct fl__reply *error)
 {
+    struct fl__acl_extent extent = {0};
     for (uint32_t k = 3; k < arg_count; k++) {
         const struct fl__bytes first = args[k];
         struct fl__reply text;
         fl__reply_init(&text, 2, FL__ACL_SIZE_MAX);
         const char *wrong = add_rule(table, args, arg_count, &k, &text);
         const struct fl__bytes rule = {text.data, text.size};
-        if (wrong == NULL && !text.failed)
+        fl__acl_measure(&extent, rule);
+        if (wrong == NULL && (is_too_much(&extent) || text.failed))
+            wrong = ERROR_TOO_MUCH;
+        if (wrong == NULL)
             wrong = fl__user_set(trial, rule);
         if (wrong != NULL && strcmp(wrong, FL__ACL_NO_PASSWORD) == 0)
             wrong = NULL;
-        if (wrong == NULL && (text.failed || !fl__texts_add(out, 0, rule)))
+        if (wrong == NULL && !fl__texts_add(out, 0, rule))
             wrong = FL__ACL_NO_MEMORY;
         fl__reply_release(&text);
         if (wrong != NULL)

@@ -167,8 +167,7 @@ static bool are_keys_short(const struct fl__command *command, const struct fl__b
     while (fl__keys_next(&keys, &k)) {
         if (args[k].size <= FL__KEY_SIZE_MAX)
             continue;
-        fl__reply_error_format(error, "ERR a key has %zu bytes; a key may have %u" FL__TOO_BIG, args[k].size,
-                               FL__KEY_SIZE_MAX);
+        fl__reply_error_format(error, FL__ERROR_KEY_SIZE, args[k].size, FL__KEY_SIZE_MAX);
         return false;
     }
     return true;

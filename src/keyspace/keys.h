@@ -4,6 +4,11 @@
 
 struct fl__command;
 
+/* For matching patterns with the few, short names of commands or settings: see FL__GLOB_STEPS_MAX. */
+#define FL__NAME_STEPS_MAX (UINT64_C(1) << 21)
+/* Takes the size of the key and FL__KEY_SIZE_MAX. */
+#define FL__ERROR_KEY_SIZE "ERR a key has %zu bytes; a key may have %u" FL__TOO_BIG
+
 /* Goes through the keys: while (fl__keys_next(&keys, &k)) args[k] is one. First come those that have a place
  * of their own, then those that an argument counts (numkeys); if it does not count right, there are none. */
 struct fl__keys {

@@ -15,6 +15,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#define NAMES_MAX 1024u /* Of COMMAND INFO and DOCS: more than there are. */
+#define ERROR_ARG_COUNT "ERR Invalid number of arguments specified for command"
+
 static const char *const flag_names[] = {
     "write",    "readonly",    "denyoom",      "admin", "pubsub",  "noscript",          "blocking",
     "loading",  "stale",       "skip_slowlog", "fast",  "no_auth", "no_mandatory_keys", "no_async_loading",
@@ -167,8 +170,35 @@ static void put_key_specification(struct fl__reply *reply, const struct fl__comm
     put_number(reply, "limit", 0);
 }
 
+static bool is_once(const struct fl__command *command)
+{
+    return command != NULL && strcmp(command->name, "once") == 0;
+}
+
+/* The keys of ONCE depend on the command in it. The type "unknown" sends clients to COMMAND GETKEYS. */
+static void put_unknown_keys(struct fl__reply *reply)
+{
+    static const char *const steps[] = {"begin_search", "find_keys"};
+    fl__reply_set(reply, 1);
+    fl__reply_map(reply, 4);
+    put_pair(reply, "notes", "The keys of the command that is done once");
+    fl__reply_text(reply, "flags");
+    put_words(reply, fl__bytes_of("RW access update incomplete variable_flags"));
+    for (size_t k = 0; k < 2; k++) {
+        fl__reply_text(reply, steps[k]);
+        fl__reply_map(reply, 2);
+        put_pair(reply, "type", "unknown");
+        fl__reply_text(reply, "spec");
+        fl__reply_map(reply, 0);
+    }
+}
+
 static void put_key_specifications(struct fl__reply *reply, const struct fl__command *command)
 {
+    if (is_once(command)) {
+        put_unknown_keys(reply);
+        return;
+    }
     const char *rest = fl__command_has_keys(command) ? command->key_flags : NULL;
     fl__reply_set(reply, count_pieces(rest, '|'));
     for (size_t k = 0; rest != NULL && *rest != '\0'; k++) {
@@ -218,6 +248,16 @@ void fl__local_command_count(struct fl__client *client, struct fl__reply *reply,
     fl__reply_integer(reply, (int64_t)count_tops());
 }
 
+/* Each name may bring several KiB. False: complained. */
+static bool are_few(struct fl__reply *reply, uint32_t name_count)
+{
+    if (name_count > NAMES_MAX)
+        fl__reply_error_format(
+            reply, "ERR COMMAND takes %u names at a time; without names it tells all commands" FL__TOO_BIG,
+            NAMES_MAX);
+    return name_count <= NAMES_MAX;
+}
+
 void fl__local_command_info(struct fl__client *client, struct fl__reply *reply, const struct fl__bytes *args,
                             uint32_t arg_count)
 {
@@ -226,6 +266,8 @@ void fl__local_command_info(struct fl__client *client, struct fl__reply *reply, 
         put_all_info(reply);
         return;
     }
+    if (!are_few(reply, arg_count - 2))
+        return;
     fl__reply_array(reply, arg_count - 2);
     for (uint32_t k = 2; k < arg_count; k++) {
         const struct fl__command *command = fl__command_named(&fl__commands, args[k]);
@@ -403,6 +445,8 @@ void fl__local_command_docs(struct fl__client *client, struct fl__reply *reply, 
         }
         return;
     }
+    if (!are_few(reply, arg_count - 2))
+        return;
     size_t found_count = 0;
     for (uint32_t k = 2; k < arg_count; k++)
         found_count += fl__command_named(&fl__commands, args[k]) != NULL;
@@ -450,7 +494,7 @@ void fl__local_command_list(struct fl__client *client, struct fl__reply *reply, 
     }
     struct fl__bytes value = is_filtered ? args[4] : (struct fl__bytes){0};
     size_t listed_count = 0;
-    uint64_t steps = FL__GLOB_STEPS_MAX;
+    uint64_t steps = FL__NAME_STEPS_MAX;
     for (uint32_t k = 0; k < fl__commands.count; k++)
         listed_count += is_listed(&fl__commands.rows[k], filter, value, &steps);
     if (steps == 0) {
@@ -458,7 +502,7 @@ void fl__local_command_list(struct fl__client *client, struct fl__reply *reply, 
         return;
     }
     fl__reply_array(reply, listed_count);
-    steps = FL__GLOB_STEPS_MAX;
+    steps = FL__NAME_STEPS_MAX;
     for (uint32_t k = 0; k < fl__commands.count; k++) {
         if (is_listed(&fl__commands.rows[k], filter, value, &steps))
             fl__reply_text(reply, fl__commands.rows[k].name);
@@ -533,15 +577,24 @@ static void put_keys(struct fl__reply *reply, const struct fl__command *command,
 static void get_keys(struct fl__reply *reply, const struct fl__bytes *args, uint32_t arg_count,
                      bool with_flags)
 {
-    const struct fl__command *command = fl__command_look_up(&fl__commands, args + 2, arg_count - 2);
+    uint32_t at = 2;
+    const struct fl__command *command = fl__command_look_up(&fl__commands, args + at, arg_count - at);
+    if (is_once(command)) { /* ONCE token [PX milliseconds] command ... */
+        at += arg_count > at + 2 && fl__bytes_is(args[at + 2], "px") ? 4 : 2;
+        if (at >= arg_count) {
+            fl__reply_error(reply, ERROR_ARG_COUNT);
+            return;
+        }
+        command = fl__command_look_up(&fl__commands, args + at, arg_count - at);
+    }
     if (command == NULL)
         fl__reply_error(reply, "ERR Invalid command specified");
     else if (!fl__command_has_keys(command))
         fl__reply_error(reply, "ERR The command has no key arguments");
-    else if (!fl__command_takes(command, arg_count - 2))
-        fl__reply_error(reply, "ERR Invalid number of arguments specified for command");
+    else if (!fl__command_takes(command, arg_count - at))
+        fl__reply_error(reply, ERROR_ARG_COUNT);
     else
-        put_keys(reply, command, args + 2, arg_count - 2, with_flags);
+        put_keys(reply, command, args + at, arg_count - at, with_flags);
 }
 
 void fl__local_command_getkeys(struct fl__client *client, struct fl__reply *reply,

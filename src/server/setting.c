@@ -336,7 +336,7 @@ void fl__local_config_get(struct fl__client *client, struct fl__reply *reply, co
 {
     const struct fl__bytes *chosen[FL__SETTINGS_MAX];
     size_t count = 0;
-    uint64_t steps = FL__GLOB_STEPS_MAX;
+    uint64_t steps = FL__NAME_STEPS_MAX;
     for (uint32_t k = 0; k < SETTING_COUNT; k++) {
         chosen[k] = find_pattern(k, args + 2, arg_count - 2, &steps);
         count += chosen[k] != NULL;

@@ -259,6 +259,20 @@ bool fl__user_may_change(const struct fl_server *server)
     return status.level >= FL__ACL_LEVEL;
 }
 
+bool fl__user_prepare_rules(struct fl_server *server, const struct fl__bytes *args, uint32_t arg_count,
+                            struct fl__texts *out, struct fl__reply *error)
+{
+    if (!fl__acl_prepare(&fl__commands, args, arg_count, out, error))
+        return false;
+    if (fl__server_has_level(server, FL__ACL_ABSENT_LEVEL) || !fl__acl_names_absent(out))
+        return true;
+    fl__texts_release(out);
+    fl__error(error, FL__CODE_NOT_BEFORE_UPGRADE,
+              "rules about commands that Fairlead lacks begin when all nodes have this version, and the "
+              "upgrade is complete: fairlead upgrade finish; not done");
+    return false;
+}
+
 uint32_t fl__call_level(const struct fl__command *command, const struct fl__bytes *args)
 {
     uint32_t database = 0;

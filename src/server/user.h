@@ -99,6 +99,9 @@ FL_MUST_USE bool fl__user_permits(struct fl__client *client, const struct fl__co
 bool fl__users_are_changing(const struct fl_server *server);
 bool fl__user_is_changed_by(const struct fl__command *command); /* ACL SETUSER, DELUSER. */
 bool fl__user_may_change(const struct fl_server *server);       /* The log has the level that this needs. */
+/* fl__acl_prepare(), and whether the level of the log allows these rules. */
+FL_MUST_USE bool fl__user_prepare_rules(struct fl_server *server, const struct fl__bytes *args,
+                                        uint32_t arg_count, struct fl__texts *out, struct fl__reply *error);
 /* Tells the store what the password file says now, for ACL LIST; and forgets whom clients were in another
  * store. */
 void fl__user_tell_password(struct fl_server *server);
@@ -130,6 +133,7 @@ void fl__denials_release(struct fl__denials *denials);
 /* Notes for ACL LOG that a client was denied a call, or to log in as that user. */
 void fl__denials_add_call(struct fl__client *client, const struct fl__command *command,
                           const struct fl__bytes *args, uint32_t arg_count);
+void fl__denials_add_script_call(struct fl__client *client, const struct fl__script_report *report);
 void fl__denials_add_login(struct fl__client *client, struct fl__bytes user, const char *command);
 
 /* --------------------------------------------------------------------------------------------- dispatch.c */

@@ -1,8 +1,8 @@
 /* users.c - ACL WHOAMI, CAT, GENPASS and LOG: what concerns this node or its client. The commands about the
  * users themselves are the keyspace's (src/keyspace/acl_command.c).
  *
- * ACL LOG has the calls that this node refused when they came. One that was refused in the log, because its
- * user had just lost the right, is not in there: its client was told. */
+ * ACL LOG has the calls that this node refused when they came, and those of its clients' scripts. A call that
+ * was refused in the log, because its user had just lost the right, is not in there: its client was told. */
 #include "server.h"
 
 #include <stdio.h>
@@ -20,8 +20,8 @@
 
 struct fl__denial {
     struct fl__denial *older;
-    const char *reason; /* As Redis calls them: "command", "key", "channel", "auth". */
-    bool is_queued;     /* In a transaction. */
+    const char *reason;  /* As Redis calls them: "command", "key", "channel", "auth". */
+    const char *context; /* Likewise: "toplevel", "multi", "lua". */
     uint64_t count;
     fl_time_us at;
     struct fl__bytes object, user, client; /* Behind the struct. */
@@ -70,7 +70,7 @@ static uint64_t take_same(struct fl__denials *denials, const struct fl__denial *
         struct fl__denial *denial = *link;
         if (wanted->at - denial->at > TOGETHER_US)
             return 0;
-        if (strcmp(denial->reason, wanted->reason) != 0 || denial->is_queued != wanted->is_queued ||
+        if (strcmp(denial->reason, wanted->reason) != 0 || strcmp(denial->context, wanted->context) != 0 ||
             !fl__bytes_equal(denial->object, wanted->object) || !fl__bytes_equal(denial->user, wanted->user))
             continue;
         uint64_t count = denial->count;
@@ -109,29 +109,43 @@ static struct fl__bytes cut(struct fl__bytes text)
     return (struct fl__bytes){text.data, text.size < OBJECT_SIZE_MAX ? text.size : OBJECT_SIZE_MAX};
 }
 
+static void add_denied(struct fl__client *client, enum fl__denied denied, const struct fl__command *command,
+                       struct fl__bytes object, const char *context)
+{
+    static const char *const reasons[] = {"", "command", "key", "channel"};
+    if (denied == FL__DENIED_LIMIT) /* No rule has denied it. */
+        return;
+    const struct fl__denial denial = {
+        .reason = reasons[denied],
+        .context = context,
+        .object = denied == FL__DENIED_COMMAND ? fl__bytes_of(command->name) : cut(object),
+        .user = fl__user_name(client),
+    };
+    add(client, &denial);
+}
+
 void fl__denials_add_call(struct fl__client *client, const struct fl__command *command,
                           const struct fl__bytes *args, uint32_t arg_count)
 {
-    static const char *const reasons[] = {"", "command", "key", "channel"};
     const struct fl__user *user = fl__user_of(client);
     uint32_t arg = 0;
     enum fl__denied denied = FL__DENIED_COMMAND;
     if (user != NULL)
         denied = fl__user_check(user, &fl__commands, command, args, arg_count, &arg);
-    const struct fl__denial denial = {
-        .reason = reasons[denied],
-        .is_queued = client->multi != NULL || client->in_exec,
-        .object = denied == FL__DENIED_COMMAND ? fl__bytes_of(command->name) : cut(args[arg]),
-        .user = fl__user_name(client),
-    };
-    add(client, &denial);
+    add_denied(client, denied, command, args[arg],
+               client->multi != NULL || client->in_exec ? "multi" : "toplevel");
+}
+
+void fl__denials_add_script_call(struct fl__client *client, const struct fl__script_report *report)
+{
+    add_denied(client, report->denied, report->command, report->object, "lua");
 }
 
 void fl__denials_add_login(struct fl__client *client, struct fl__bytes user, const char *command)
 {
     const struct fl__denial denial = {
         .reason = "auth",
-        .is_queued = client->in_exec,
+        .context = client->in_exec ? "multi" : "toplevel",
         .object = fl__bytes_of(command),
         .user = cut(user),
     };
@@ -153,7 +167,7 @@ static void put_denial(struct fl__reply *reply, const struct fl__denial *denial,
     fl__reply_text(reply, "count");
     fl__reply_integer(reply, (int64_t)denial->count);
     put_pair(reply, "reason", fl__bytes_of(denial->reason));
-    put_pair(reply, "context", fl__bytes_of(denial->is_queued ? "multi" : "toplevel"));
+    put_pair(reply, "context", fl__bytes_of(denial->context));
     put_pair(reply, "object", denial->object);
     put_pair(reply, "username", denial->user);
     fl__reply_text(reply, "age-seconds");

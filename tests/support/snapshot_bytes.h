@@ -5,7 +5,7 @@
 #include "store_log.h"
 
 struct snapshot {
-    char data[8192];
+    char data[1 << 17];
     size_t size;
 };
 
