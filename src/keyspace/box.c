@@ -1,4 +1,4 @@
-/* box.c - the box in which scripts run.
+/* box.c - the sandbox in which scripts run.
  *
  * Each node runs each script that writes, and all must come to the same state. So a script must not meet
  * anything that differs between nodes: no address, no clock, nothing left by an earlier script, and memory
@@ -10,8 +10,9 @@
  *   W1  All that the block holds depends on the script, its arguments, and what its calls were answered.
  *       Only the addresses of C functions are this process's, and nothing is made of these.
  *   W2  Memory of a size is taken from the same place after the same allocations.
- *   W3  Who is out of steps gets no further than to the end of the innermost function in C. */
+ *   W3  The units of a run depend neither on the images that this node has, nor on whether it replies. */
 #include "box.h"
+#include "state.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,22 +20,34 @@
 #include <sys/mman.h>
 
 #define ALIGNMENT ((uintptr_t)1 << 32)
-#define REPLY_SIZE_MAX (FL__VALUE_SIZE_MAX + (1u << 20)) /* More does not fit into the block anyway. */
-#define TRIM_SIZE (1u << 20)                             /* What more was used is given back to the system. */
-#define SMALL_SIZE 512                                   /* Up to here sizes are rounded to 16 bytes, */
-#define SMALL_STEP 16                                    /* then to a quarter of the power of two below. */
-#define SMALL_CLASSES (SMALL_SIZE / SMALL_STEP + 1)
-#define HOOK_STEPS 1000
-#define STEP_SIZE 64    /* Bytes of memory that cost a step. */
-#define SCRIPT "script" /* Its name in Lua's registry. */
+#define MAPPED_SIZE ((size_t)FL__BOX_SPAN + FL__BOX_REPLY_SIZE_MAX)
+#define LEGACY_REPLY_SIZE_MAX (FL__VALUE_SIZE_MAX + (1u << 20))
+#define UNLIMITED (INT64_MAX / 2)
+#define NAME "@user_script"
+#define SCRIPT "script" /* A legacy script's name in Lua's registry. */
 #define IMAGES 32
 #define IMAGE_SIZE_MAX (4u << 20)
+#define PAID_MAX 8
+#define RUN_UNITS 300
+#define IMAGE_PER_UNIT 32 /* Bytes that are put back. */
+
+_Static_assert(sizeof(struct fl__block) <= FL__BOX_HEADER_SIZE, "the header must end before Lua's state");
+_Static_assert(FL__BOX_SIZE <= FL__BOX_SPAN, "the memory of a script must end before the replies");
 
 struct image {
     char *data; /* NULL: there is none. */
     size_t size;
     uint64_t used; /* Rises. */
+    int64_t units; /* That compiling took. */
+    bool is_legacy;
     uint8_t hash[FL__SHA1_SIZE];
+};
+
+/* The scripts whose compiling the current entry, or read, has counted last. It does not count them again, and
+ * their images stay. So a transaction may call one long script many times. */
+struct paid {
+    uint8_t hashes[PAID_MAX][FL__SHA1_SIZE];
+    size_t count; /* Of all so far. */
 };
 
 struct fl__box {
@@ -42,108 +55,19 @@ struct fl__box {
     struct image bare; /* Without a script. */
     struct image images[IMAGES];
     uint64_t used;
+    struct paid paid[2]; /* By reads, and by the entry. */
+    size_t top_max;      /* Of all runs. */
+    lua_State *coroutines[FL__BOX_COROUTINES_MAX];
     char error[256]; /* Of a text that cannot be compiled. */
 };
-
-extern void luaD_throw(lua_State *lua, int status); /* Without the handlers that lua_error() calls. */
-
-static void on_count(lua_State *lua, lua_Debug *where);
-
-void fl__box_count(struct fl__block *block, uint64_t steps)
-{
-    block->steps_left -= (int64_t)(steps < FL__SCRIPT_STEPS_MAX ? steps : FL__SCRIPT_STEPS_MAX);
-    if (block->steps_left < 0 && block->run != NULL)
-        lua_sethook(block->lua, on_count, LUA_MASKCOUNT, 1); /* At the next instruction. */
-}
-
-/* ------------------------------------------------------------------------------------------------- memory */
-
-static int class_of(size_t size)
-{
-    if (size <= SMALL_SIZE)
-        return (int)((size + SMALL_STEP - 1) / SMALL_STEP);
-    int bits = 63 - __builtin_clzll(size - 1);
-    size_t base = (size_t)1 << bits, part = (size - 1 - base) / (base / 4);
-    return SMALL_CLASSES + (bits - 9) * 4 + (int)part;
-}
-
-static size_t size_of(int class)
-{
-    if (class < SMALL_CLASSES)
-        return (size_t) class * SMALL_STEP;
-    size_t base = (size_t)1 << ((class - SMALL_CLASSES) / 4 + 9);
-    return base + (size_t)((class - SMALL_CLASSES) % 4 + 1) * (base / 4);
-}
-
-static void *take(struct fl__block *block, int class)
-{
-    void *place = block->free[class];
-    if (place != NULL) {
-        memcpy(&block->free[class], place, sizeof place);
-        return place;
-    }
-    size_t size = size_of(class);
-    if (size > FL__BOX_SIZE - block->top)
-        return NULL;
-    place = (char *)block + block->top;
-    block->top += size;
-    return place;
-}
-
-void *fl__box_allocate(void *context, void *old, size_t old_size, size_t size)
-{
-    struct fl__block *block = context;
-    if (size > FL__BOX_SIZE)
-        return NULL;
-    int before = old != NULL ? class_of(old_size) : 0, after = class_of(size);
-    fl__box_count(block, 1 + size / STEP_SIZE);
-    if (before == after)
-        return size > 0 ? old : NULL;
-    void *place = NULL;
-    if (size > 0) {
-        place = take(block, after);
-        if (place == NULL)
-            return size < old_size ? old : NULL; /* Lua counts on getting less. */
-        if (old != NULL)
-            memcpy(place, old, old_size < size ? old_size : size);
-    }
-    if (old != NULL && before > 0 && (size_t)((char *)old - (char *)block) >= block->sealed) {
-        memcpy(old, &block->free[before], sizeof old);
-        block->free[before] = old;
-    }
-    return place;
-}
-
-/* ------------------------------------------------------------------------------------------------- limits */
-
-void fl__box_end(lua_State *lua)
-{
-    fl__block_of(lua)->is_over = true;
-    lua_pushnil(lua); /* And no text, since making one is work, too. */
-    luaD_throw(lua, LUA_ERRRUN);
-}
-
-void fl__box_spend(const void *place, uint64_t steps)
-{
-    struct fl__block *block = fl__block_of(place);
-    block->steps_left -= (int64_t)(steps < FL__SCRIPT_STEPS_MAX ? steps : FL__SCRIPT_STEPS_MAX);
-    if (block->steps_left < 0 && block->run != NULL)
-        fl__box_end(block->lua);
-}
-
-static void on_count(lua_State *lua, lua_Debug *where)
-{
-    struct fl__block *block = fl__block_of(lua);
-    (void)where;
-    block->steps_left -= HOOK_STEPS;
-    if (block->steps_left < 0 && block->run != NULL)
-        fl__box_end(lua);
-}
 
 /* ------------------------------------------------------------------------------------------------- images */
 
 static void put_back(struct fl__box *box, const struct image *image)
 {
+    if (box->block->top > image->size)
+        fl__box_poison((char *)box->block + image->size, box->block->top - image->size);
+    fl__box_unpoison(box->block, image->size);
     memcpy(box->block, image->data, image->size);
 }
 
@@ -153,6 +77,7 @@ static bool keep(struct fl__box *box, struct image *image)
     char *data = size <= IMAGE_SIZE_MAX ? malloc(size) : NULL;
     if (data == NULL)
         return false;
+    fl__box_unpoison(box->block, size);
     memcpy(data, box->block, size);
     free(image->data);
     image->data = data;
@@ -160,42 +85,69 @@ static bool keep(struct fl__box *box, struct image *image)
     return true;
 }
 
-static int open_all(lua_State *lua)
+/* Gives memory back to the system after a script that has used much. */
+static void trim(struct fl__box *box)
+{
+    struct fl__block *block = box->block;
+    const size_t end = block->needs_trim ? MAPPED_SIZE : block->top;
+    box->top_max = block->top > box->top_max ? block->top : box->top_max;
+    if (end > FL__BOX_TRIM_SIZE)
+        (void)madvise((char *)block + FL__BOX_TRIM_SIZE, end - FL__BOX_TRIM_SIZE, MADV_DONTNEED);
+}
+
+static int open_libraries(lua_State *lua)
 {
     fl__box_open(lua);
     return 0;
 }
 
+/* An error that no thread catches. A legacy script causes one when it lacks the memory to pass arguments to a
+ * coroutine. Lua would end the process. */
+static int on_panic(lua_State *lua)
+{
+    fl__box_stop(fl__block_of(lua), FL__BOX_MEMORY);
+}
+
+static void open_lua(lua_State *lua, void *is_open)
+{
+    *(bool *)is_open = lua_cpcall(lua, open_libraries, NULL) == 0;
+    lua_gc(lua, LUA_GCCOLLECT, 0);
+    lua_gc(lua, LUA_GCCOLLECT, 0);
+}
+
+/* The bare image serves all levels: its strings are so short that both hash functions agree on them. */
 static bool make_bare(struct fl__box *box)
 {
     struct fl__block *block = box->block;
-    *block = (struct fl__block){.top = (sizeof *block + SMALL_STEP - 1) / SMALL_STEP * SMALL_STEP,
-                                .steps_left = FL__SCRIPT_STEPS_MAX};
-    block->reply = (struct fl__reply){.data = (char *)block + FL__BOX_SIZE,
-                                      .capacity = REPLY_SIZE_MAX,
-                                      .size_max = REPLY_SIZE_MAX,
+    bool is_open = false;
+    *block = (struct fl__block){.units_left = UNLIMITED,
+                                .steps_left = UNLIMITED,
+                                .top = FL__BOX_HEADER_SIZE,
+                                .size = FL__BOX_LEGACY_SIZE,
+                                .is_legacy = true,
+                                .coroutines = box->coroutines};
+    block->reply = (struct fl__reply){.data = (char *)block + FL__BOX_SPAN,
+                                      .capacity = LEGACY_REPLY_SIZE_MAX,
+                                      .size_max = LEGACY_REPLY_SIZE_MAX,
                                       .protocol = 2};
     lua_State *lua = block->lua = lua_newstate(fl__box_allocate, block);
-    fl__box_enter(block);
-    bool is_open = lua != NULL && lua_cpcall(lua, open_all, NULL) == 0;
-    fl__box_enter(NULL);
-    if (!is_open)
+    if (lua == NULL || fl__box_protect(block, open_lua, &is_open, UNLIMITED, UNLIMITED) != 0 || !is_open)
         return false;
-    lua_gc(lua, LUA_GCCOLLECT, 0);
-    lua_gc(lua, LUA_GCCOLLECT, 0);
-    lua_sethook(lua, on_count, LUA_MASKCOUNT, HOOK_STEPS);
+    lua_atpanic(lua, on_panic);
+    lua_sethook(lua, fl__box_on_count, LUA_MASKCOUNT, FL__BOX_LEGACY_HOOK_PERIOD);
+    fl__box_check_layout(lua);
     memset(block->free, 0, sizeof block->free); /* So that nothing new lies among the libraries. */
-    block->sealed = block->top;
+    box->top_max = block->sealed = block->top;
     return keep(box, &box->bare);
 }
 
 struct fl__box *fl__box_create(void)
 {
-    const size_t size = FL__BOX_SIZE + REPLY_SIZE_MAX;
     struct fl__box *box = calloc(1, sizeof *box);
     if (box == NULL)
         return NULL;
-    char *space = mmap(NULL, ALIGNMENT + size, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    char *space =
+        mmap(NULL, ALIGNMENT + MAPPED_SIZE, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     if (space == MAP_FAILED) {
         free(box);
         return NULL;
@@ -203,9 +155,9 @@ struct fl__box *fl__box_create(void)
     char *start = (char *)(((uintptr_t)space + ALIGNMENT - 1) & ~(ALIGNMENT - 1));
     if (start > space)
         munmap(space, (size_t)(start - space));
-    munmap(start + size, (size_t)(space + ALIGNMENT - start));
+    munmap(start + MAPPED_SIZE, (size_t)(space + ALIGNMENT - start));
     box->block = (struct fl__block *)(void *)start;
-    if (mprotect(start, size, PROT_READ | PROT_WRITE) != 0 || !make_bare(box)) {
+    if (mprotect(start, MAPPED_SIZE, PROT_READ | PROT_WRITE) != 0 || !make_bare(box)) {
         fl__box_destroy(box);
         return NULL;
     }
@@ -216,33 +168,79 @@ void fl__box_destroy(struct fl__box *box)
 {
     if (box == NULL)
         return;
-    munmap(box->block, FL__BOX_SIZE + REPLY_SIZE_MAX);
+    fl__box_unpoison(box->block, box->top_max);
+    munmap(box->block, MAPPED_SIZE);
     for (int k = 0; k < IMAGES; k++)
         free(box->images[k].data);
     free(box->bare.data);
     free(box);
 }
 
-/* The image of a script; NULL: there is none yet, and *oldest is where it will be. */
-static struct image *find_image(struct fl__box *box, const uint8_t *hash, struct image **oldest)
+static bool is_paid(const struct paid *paid, const uint8_t *hash)
 {
-    *oldest = box->images;
+    for (size_t k = 0; k < paid->count && k < PAID_MAX; k++) {
+        if (memcmp(paid->hashes[k], hash, FL__SHA1_SIZE) == 0)
+            return true;
+    }
+    return false;
+}
+
+static struct image *find_image(struct fl__box *box, const uint8_t *hash, bool is_legacy)
+{
     for (struct image *image = box->images; image < box->images + IMAGES; image++) {
-        if (image->data != NULL && memcmp(image->hash, hash, FL__SHA1_SIZE) == 0)
+        if (image->data != NULL && image->is_legacy == is_legacy &&
+            memcmp(image->hash, hash, FL__SHA1_SIZE) == 0)
             return image;
-        if (image->used < (*oldest)->used)
-            *oldest = image;
     }
     return NULL;
 }
 
-/* Within lua_cpcall(), like all that may find no memory. */
-static int compile(lua_State *lua)
+/* Keeps the block as the image of a script, in the place of the one that was used longest ago. */
+static void keep_script(struct fl__box *box, const uint8_t *hash)
+{
+    struct image *oldest = NULL;
+    for (struct image *image = box->images; image < box->images + IMAGES; image++) {
+        if ((oldest == NULL || image->used < oldest->used) &&
+            (image->is_legacy || image->data == NULL ||
+             !(is_paid(&box->paid[0], image->hash) || is_paid(&box->paid[1], image->hash))))
+            oldest = image;
+    }
+    if (oldest == NULL || !keep(box, oldest))
+        return;
+    oldest->used = ++box->used;
+    oldest->units = fl__box_units(box->block);
+    oldest->is_legacy = box->block->is_legacy;
+    memcpy(oldest->hash, hash, FL__SHA1_SIZE);
+}
+
+/* ---------------------------------------------------------------------------------------------- compiling */
+
+static void set_list(lua_State *lua, const char *name, const struct fl__bytes *list, uint32_t count)
+{
+    lua_createtable(lua, (int)count, 0);
+    for (uint32_t k = 0; k < count; k++) {
+        lua_pushlstring(lua, list[k].size > 0 ? list[k].data : "", list[k].size);
+        lua_rawseti(lua, -2, (int)k + 1);
+    }
+    lua_setglobal(lua, name);
+}
+
+static void set_arguments(lua_State *lua, const struct fl__run *run)
+{
+    struct fl__block *block = fl__block_of(lua);
+    const size_t sealed = block->sealed;
+    block->sealed = 0;
+    set_list(lua, "KEYS", run->keys, run->key_count);
+    set_list(lua, "ARGV", run->args, run->arg_count);
+    block->sealed = sealed;
+}
+
+static int register_legacy_script(lua_State *lua)
 {
     const struct fl__bytes *text = lua_touserdata(lua, 1);
     struct fl__block *block = fl__block_of(lua);
-    size_t sealed = block->sealed;
-    if (luaL_loadbuffer(lua, text->data, text->size, "@user_script") != 0)
+    const size_t sealed = block->sealed;
+    if (luaL_loadbuffer(lua, text->data, text->size, NAME) != 0)
         lua_error(lua);
     block->sealed = 0;
     lua_setfield(lua, LUA_REGISTRYINDEX, SCRIPT);
@@ -250,71 +248,136 @@ static int compile(lua_State *lua)
     return 0;
 }
 
-/* Leaves the block with the compiled script. NULL, or what is wrong. */
-static const char *enter(struct fl__box *box, struct fl__bytes text, const uint8_t *hash)
+static void compile_legacy(lua_State *lua, void *text)
 {
-    struct image *oldest, *image = find_image(box, hash, &oldest);
-    box->used++;
-    if (image != NULL) {
-        image->used = box->used;
-        put_back(box, image);
-        return NULL;
-    }
-    put_back(box, &box->bare);
-    lua_State *lua = box->block->lua;
-    if (lua_cpcall(lua, compile, &text) != 0) {
-        const char *error = lua_type(lua, -1) == LUA_TSTRING ? lua_tostring(lua, -1) : "unknown error";
-        snprintf(box->error, sizeof box->error, "%s", error);
-        return box->error;
-    }
+    if (lua_cpcall(lua, register_legacy_script, text) != 0)
+        luaD_throw(lua, LUA_ERRSYNTAX);
     lua_gc(lua, LUA_GCCOLLECT, 0);
-    if (keep(box, oldest)) {
-        oldest->used = box->used;
-        memcpy(oldest->hash, hash, FL__SHA1_SIZE);
+}
+
+/* Leaves the error handler and the script on the stack, and does all else that each run would have to. */
+static void compile(lua_State *lua, void *context)
+{
+    const struct fl__bytes *text = context;
+    fl__box_plan_collection(lua);
+    if (luaL_loadbuffer(lua, text->data, text->size, NAME) != 0)
+        luaD_throw(lua, LUA_ERRSYNTAX);
+    lua_pushcfunction(lua, fl__box_on_error);
+    lua_insert(lua, 1);
+    set_arguments(lua, &(struct fl__run){0});
+    fl__box_plan_collection(lua);
+    fl__box_charge(lua, fl__block_of(lua)->top / IMAGE_PER_UNIT);
+}
+
+/* Leaves the block with the compiled script. False: box->error, or the block's limit, says what is wrong. */
+static bool make_image(struct fl__box *box, struct fl__store *store, struct fl__bytes text,
+                       const uint8_t *hash, bool is_legacy, int64_t units_max)
+{
+    struct fl__block *block = box->block;
+    put_back(box, &box->bare);
+    block->store = store;
+    block->is_legacy = is_legacy;
+    if (!is_legacy) {
+        block->size = FL__BOX_SIZE;
+        block->reply.capacity = block->reply.size_max = FL__BOX_REPLY_SIZE_MAX;
     }
-    return NULL;
+    if (fl__box_protect(block, is_legacy ? compile_legacy : compile, &text, units_max, UNLIMITED) == 0) {
+        keep_script(box, hash);
+        return true;
+    }
+    if (block->limit == FL__BOX_NO_LIMIT)
+        snprintf(box->error, sizeof box->error, "%s",
+                 lua_type(block->lua, -1) == LUA_TSTRING ? lua_tostring(block->lua, -1) : "unknown error");
+    return false;
+}
+
+/* The units that the scripts of this entry, or read, have taken. */
+static uint64_t *units_of(const struct fl__call *call)
+{
+    struct fl__work *work = &call->store->work;
+    return fl__work_is_replicated(call) ? &work->script_written : &work->script_read;
+}
+
+/* Below 0 if earlier scripts have taken too much. */
+static int64_t units_left_for(const struct fl__call *call, uint64_t taken)
+{
+    return (int64_t)call->store->work.script_time_ms * 1000000 - (int64_t)taken;
+}
+
+/* Leaves the block with the compiled script, and adds the work to *taken. False: the call was answered. */
+static bool enter(struct fl__box *box, const struct fl__call *call, struct fl__bytes text,
+                  const uint8_t *hash, uint64_t *taken)
+{
+    struct fl__block *block = box->block;
+    struct paid *paid = &box->paid[taken == &call->store->work.script_written];
+    const bool is_legacy = fl__work_is_legacy(call->store);
+    if (*taken == 0)
+        paid->count = 0;
+    const bool is_free = is_legacy || is_paid(paid, hash);
+    const int64_t units_max = is_free ? UNLIMITED : units_left_for(call, *taken);
+    struct image *image = find_image(box, hash, is_legacy);
+    /* Where the time ends during compiling, that is repeated: so it ends at the same unit on all nodes. */
+    const bool is_cached = image != NULL && image->units <= units_max;
+    bool is_compiled = true;
+    if (is_cached) {
+        image->used = ++box->used;
+        put_back(box, image);
+        block->store = call->store;
+    } else {
+        is_compiled = make_image(box, call->store, text, hash, is_legacy, units_max);
+    }
+    if (!is_free) {
+        *taken += (uint64_t)(is_cached ? image->units : fl__box_units(block));
+        if (is_compiled && block->top <= IMAGE_SIZE_MAX)
+            memcpy(paid->hashes[paid->count++ % PAID_MAX], hash, FL__SHA1_SIZE);
+    }
+    if (block->limit != FL__BOX_NO_LIMIT)
+        fl__box_refuse(block, call);
+    else if (!is_compiled)
+        fl__reply_error_format(call->reply, "ERR Error compiling script (new function): %s", box->error);
+    return is_compiled;
+}
+
+bool fl__box_compile(struct fl__box *box, const struct fl__call *call, struct fl__bytes text,
+                     const uint8_t hash[FL__SHA1_SIZE])
+{
+    const bool is_compiled = enter(box, call, text, hash, units_of(call));
+    trim(box);
+    return is_compiled;
 }
 
 const char *fl__box_check(struct fl__box *box, struct fl__bytes text, const uint8_t hash[FL__SHA1_SIZE])
 {
-    return enter(box, text, hash);
+    return find_image(box, hash, true) != NULL || make_image(box, NULL, text, hash, true, UNLIMITED)
+               ? NULL
+               : box->error;
 }
 
 /* -------------------------------------------------------------------------------------------------- a run */
 
-static void set_list(lua_State *lua, const char *name, const struct fl__bytes *list, uint32_t count)
+static void write_reply(lua_State *lua, int status, struct fl__reply *reply)
 {
-    lua_createtable(lua, (int)count, 0);
-    for (uint32_t k = 0; k < count; k++) {
-        lua_pushlstring(lua, count > 0 && list[k].size > 0 ? list[k].data : "", list[k].size);
-        lua_rawseti(lua, -2, (int)k + 1);
-    }
-    lua_setglobal(lua, name);
-}
-
-static void put_error(lua_State *lua, const struct fl__run *run, struct fl__reply *reply)
-{
-    char hash[FL__SHA1_TEXT_SIZE];
-    if (!lua_istable(lua, -1)) {
-        fl__reply_error_format(reply, "ERR %s",
-                               lua_isstring(lua, -1) ? lua_tostring(lua, -1) : "unknown error");
-        return;
-    }
-    lua_getfield(lua, -1, "err");
-    lua_getfield(lua, -2, "source");
-    lua_getfield(lua, -3, "line");
-    const char *error = lua_isstring(lua, -3) ? lua_tostring(lua, -3) : "ERR unknown error";
-    fl__sha1_print(run->hash, hash);
-    if (lua_isstring(lua, -2))
-        fl__reply_error_format(reply, "%s script: %.*s, on %s:%d.", error, FL__SHA1_TEXT_SIZE, hash,
-                               lua_tostring(lua, -2), (int)lua_tointeger(lua, -1));
+    if (status != 0)
+        fl__box_reply_error(lua, reply);
     else
-        fl__reply_error(reply, error);
+        fl__box_reply(lua, reply);
 }
 
-/* What a reply takes must not count, since only the node that was asked makes it: the next script of the
- * entry has to find as many steps left on each node. */
-static void end_work(struct fl__block *block)
+static void run_script(lua_State *lua, void *reply)
+{
+    struct fl__block *block = fl__block_of(lua);
+    const struct fl__lua_thread *thread = fl__lua_thread_of(lua);
+    fl__box_charge(block, RUN_UNITS + block->top / IMAGE_PER_UNIT);
+    set_arguments(lua, block->run);
+    const int status = lua_pcall(lua, 0, 1, 1);
+    fl__box_charge(block,
+                   FL__BOX_INSTRUCTION_UNITS * (uint64_t)(thread->hook_period - thread->hook_countdown));
+    write_reply(lua, status, reply);
+}
+
+/* Only the node that was asked makes the reply of a legacy script. Its steps must not count: the next script
+ * of the entry has to find as many left on each node. */
+static void end_legacy_steps(struct fl__block *block)
 {
     if (block->has_ended)
         return;
@@ -323,69 +386,60 @@ static void end_work(struct fl__block *block)
     block->steps_left = FL__SCRIPT_STEPS_MAX;
 }
 
-/* What a run does, within lua_cpcall(). */
-static int run_script(lua_State *lua)
+static int call_legacy_script(lua_State *lua)
 {
     struct fl__reply *reply = lua_touserdata(lua, 1);
     struct fl__block *block = fl__block_of(lua);
-    struct fl__run *run = block->run;
-    size_t sealed = block->sealed;
-    block->sealed = 0;
-    set_list(lua, "KEYS", run->keys, run->key_count);
-    set_list(lua, "ARGV", run->args, run->arg_count);
-    block->sealed = sealed;
+    set_arguments(lua, block->run);
     lua_pushcfunction(lua, fl__box_on_error);
     lua_getfield(lua, LUA_REGISTRYINDEX, SCRIPT);
-    int result = lua_pcall(lua, 0, 1, -2);
-    block->lacks_memory = result == LUA_ERRMEM;
-    end_work(block);
-    if (result != 0 && (block->lacks_memory || block->is_over))
-        lua_error(lua);
-    if (reply != NULL && result != 0)
-        put_error(lua, run, reply);
-    else if (reply != NULL)
-        fl__box_reply(lua, reply);
+    const int status = lua_pcall(lua, 0, 1, -2);
+    end_legacy_steps(block);
+    if (status == LUA_ERRMEM)
+        fl__box_stop(block, FL__BOX_MEMORY);
+    if (reply != NULL)
+        write_reply(lua, status, reply);
     return 0;
 }
 
-/* Of what could not be told, or must not be. */
-static void complain(const struct fl__block *block, struct fl__reply *reply)
+static void run_legacy_script(lua_State *lua, void *reply)
 {
-    if (block->is_over)
-        fl__reply_error_format(
-            reply,
-            "ERR this script was stopped: the scripts of a command or transaction may take %u "
-            "million steps; what it had written stays" FL__TOO_BIG,
-            FL__SCRIPT_STEPS_MAX / 1000000);
+    if (lua_cpcall(lua, call_legacy_script, reply) != 0)
+        fl__box_stop(fl__block_of(lua), FL__BOX_MEMORY);
+}
+
+/* Takes back what a stopped script has written of its reply. Under ONCE, nodes without a client have a buffer
+ * that does not grow, and the reply of a legacy script has stayed failed there: so it fails on all nodes. */
+static void take_back(const struct fl__block *block, struct fl__reply *reply, const struct fl__reply *before)
+{
+    reply->size = before->size;
+    if (block->is_legacy && block->store->is_once)
+        reply->failed |= reply->capacity > before->capacity;
     else
-        fl__reply_error_format(
-            reply, "ERR this script needs more than %u MiB of memory; what it had written stays" FL__TOO_BIG,
-            FL__BOX_SIZE >> 20);
+        reply->failed = before->failed;
 }
 
 void fl__box_run(struct fl__box *box, struct fl__run *run, struct fl__reply *reply)
 {
     struct fl__block *block = box->block;
-    size_t start = reply != NULL ? reply->size : 0;
-    const char *error = enter(box, run->text, run->hash);
-    if (error != NULL) {
-        fl__reply_error_format(reply, "ERR Error compiling script (new function): %s", error);
-        return;
+    const struct fl__reply before = reply != NULL ? *reply : (struct fl__reply){0};
+    uint64_t *taken = units_of(run->call);
+    int status = 0;
+    if (enter(box, run->call, run->text, run->hash, taken)) {
+        block->run = run;
+        block->chance = run->call->seed;
+        if (block->is_legacy) {
+            status = fl__box_protect(block, run_legacy_script, reply, UNLIMITED, run->steps_left);
+            end_legacy_steps(block);
+        } else {
+            status = fl__box_protect(block, run_script, reply, units_left_for(run->call, *taken), UNLIMITED);
+            *taken += (uint64_t)fl__box_units(block);
+        }
     }
-    block->run = run;
-    block->chance = run->call->seed;
-    block->steps_left = run->steps_left;
-    lua_State *lua = block->lua;
-    fl__box_enter(block);
-    if (lua_cpcall(lua, run_script, reply) != 0 && reply != NULL) {
-        reply->size = start;
-        complain(block, reply);
+    if (status != 0) {
+        if (reply != NULL)
+            take_back(block, reply, &before);
+        fl__box_refuse(block, run->call);
     }
-    fl__box_enter(NULL);
-    end_work(block);
-    block->run = NULL;
-    if (block->top > TRIM_SIZE)
-        (void)madvise((char *)block + TRIM_SIZE, FL__BOX_SIZE - TRIM_SIZE, MADV_DONTNEED);
-    if (block->reply.size > TRIM_SIZE)
-        (void)madvise(block->reply.data, REPLY_SIZE_MAX, MADV_DONTNEED);
+    trim(box);
 }

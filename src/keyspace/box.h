@@ -1,33 +1,77 @@
-/* box.h - the block of memory in which scripts run, for the files that fill it: box*.c. */
+/* box.h - the sandbox in which scripts run, for the files that make it up: box*.c.
+ *
+ * Work is counted in two ways at once. Units stand for nanoseconds (work.h): they limit a script from
+ * FL__LIMITS_LEVEL on, and tell the store's owner of progress at every level. Steps limit legacy scripts,
+ * those of older entries. Logs depend on the steps and on the allocations of a legacy script, so neither may
+ * ever change: tests/script_legacy_test.c pins them. */
 #ifndef FAIRLEAD_KEYSPACE_BOX_H
 #define FAIRLEAD_KEYSPACE_BOX_H
 
+#include "box_lua.h"
 #include "keyspace.h"
 
-#include <lua_names.h>
+#define FL__BOX_CLASSES 112
+#define FL__BOX_HEADER_SIZE 928 /* Lua's first allocation lies here. Legacy scripts can see addresses. */
+#define FL__BOX_LEGACY_SIZE (64u << 20)
+#define FL__BOX_LEGACY_HOOK_PERIOD 1000
+#define FL__BOX_INSTRUCTION_UNITS 3
+/* Addresses behind the memory of a legacy script: see fail_buffer() in box_memory.c. */
+#define FL__BOX_SPARE_SIZE (512u << 20)
+#define FL__BOX_SPAN (FL__BOX_LEGACY_SIZE + FL__BOX_SPARE_SIZE + (8u << 20))
+#define FL__BOX_COROUTINES_MAX (3 * LUAI_MAXCCALLS) /* That run within each other. */
+#define FL__BOX_REPLY_SIZE_MAX (128u << 20)         /* Of a command to a script. */
+#define FL__BOX_TRIM_SIZE (1u << 20) /* After a run, memory beyond this is given back to the system. */
+#define FL__BOX_REPLY_DEPTH_MAX 32
+#define FL__BOX_CHOICES_MAX 200 /* Of a pattern: see box_text.c. */
+#define FL__BOX_MESSAGE_DEPTH_MAX 200
 
-#include <lua.h>
+/* Why a script was stopped. */
+enum fl__box_limit {
+    FL__BOX_NO_LIMIT,
+    FL__BOX_TIME,
+    FL__BOX_MEMORY,
+    FL__BOX_COMMAND, /* A command was refused: store->work.refusal says why. */
+    FL__BOX_ARGUMENTS,
+    FL__BOX_REPLY_SIZE,
+    FL__BOX_REPLY_DEPTH,
+    FL__BOX_PATTERN,
+    FL__BOX_MESSAGE_DEPTH,
+};
 
-#include <lauxlib.h>
-#include <lualib.h>
+/* What an error may jump over. Functions that catch errors put it back. */
+struct fl__box_nesting {
+    uint16_t coroutine_count; /* In `coroutines`. */
+    uint16_t parser_count;
+    uint16_t json_failure_count; /* Whose error handlers have not returned. */
+};
 
-#define FL__BOX_CLASSES 104
-
-/* The block begins with this; Lua's state and all that it allocates lie behind. It stands at a multiple of
- * 4 GiB: so each address in it leads here, and the lower half of an address, which Lua hashes, is a place
- * in the block and the same on each node. */
+/* The block begins with this header; Lua's state and all that it allocates lie behind. The block stands at a
+ * multiple of 4 GiB. So each address in it leads to the header, and the lower half of an address, which Lua
+ * hashes, is the same on each node. */
 struct fl__block {
-    size_t top;    /* Nothing behind it was used yet. */
-    size_t sealed; /* What lies below cannot be changed by scripts: the libraries. */
-    void *free[FL__BOX_CLASSES];
-    lua_State *lua;
-    uint64_t chance;
+    int64_t units_left; /* Until fl__box_settle() must be called. */
     int64_t steps_left;
-    bool is_over; /* There are none left: no script may catch that. */
-    bool lacks_memory;
-    bool has_ended; /* All that counts for the state was done: what is left is the reply. */
+    size_t top;    /* Nothing behind it was used yet. */
+    size_t size;   /* The limit for `top`. */
+    size_t sealed; /* Scripts cannot change what lies below: the libraries. */
+    bool is_legacy;
+    bool has_ended;  /* A legacy script has done all that counts for the state. Its reply is left. */
+    bool needs_trim; /* Much memory behind `top` or of `reply` may be in use. */
+    enum fl__box_limit limit;
+    struct fl__box_nesting nesting;
+    lua_State *lua;
+    struct fl__store *store;
     struct fl__run *run;
-    struct fl__reply reply; /* Of the last call. */
+    void *exit; /* The error jump that leaves Lua altogether. */
+    /* Units: taken before the current slice; in that slice; and allowed in all. */
+    int64_t units_taken, slice, units_max;
+    uint64_t chance;
+    uint32_t hook_chance;
+    struct fl__lua_table *growing;       /* The table that got a new key last. */
+    struct fl__json_buffer *json_buffer; /* The buffer for which lua-cjson allocates now, or NULL. */
+    lua_State **coroutines;              /* Those that run, the outermost first. */
+    struct fl__reply reply;              /* Of the last command. */
+    uint32_t free[FL__BOX_CLASSES];      /* Offsets of the first free chunk of each size; 0: none. */
 };
 
 static inline struct fl__block *fl__block_of(const void *place)
@@ -35,60 +79,92 @@ static inline struct fl__block *fl__block_of(const void *place)
     return (struct fl__block *)((uintptr_t)place & ~(uintptr_t)UINT32_MAX);
 }
 
-/* ------------------------------------------------------------------------------------------------ box.c */
+/* A table without nodes points to one that Lua shares, which lies outside the block. */
+static inline bool fl__box_has_nodes(const struct fl__lua_table *table)
+{
+    return (uintptr_t)table->nodes - (uintptr_t)fl__block_of(table) < FL__BOX_SPAN;
+}
+
+/* -------------------------------------------------------------------------------------------- box_limit.c */
+
+/* The block that this thread runs in, for functions that are given no address in it. */
+struct fl__block *fl__box_current(void);
+/* Sets it. Other stores may run scripts during a pause, so this follows each call that may pause. */
+void fl__box_enter(struct fl__block *block);
+
+/* Calls `function`, which may take `units_max` units and `steps` steps. Returns 0 or Lua's status of an
+ * error; block->limit tells whether a limit has stopped it. Then only an image makes the block usable. */
+int fl__box_protect(struct fl__block *block, void (*function)(lua_State *, void *), void *data,
+                    int64_t units_max, int64_t steps);
+/* Leaves fl__box_protect() in one jump. Nothing of the script runs any more. */
+_Noreturn void fl__box_stop(struct fl__block *block, enum fl__box_limit limit);
+/* Stops the script. A legacy script gets `error` instead, which it may catch. */
+void fl__box_exceed(lua_State *lua, enum fl__box_limit limit, const char *error);
+/* Answers the call of a script that was stopped. */
+void fl__box_refuse(const struct fl__block *block, const struct fl__call *call);
+
+/* Reports progress, and stops the script if its time is over. */
+void fl__box_settle(struct fl__block *block);
+/* Counts units. It may pause, or stop the script. `place` is any address in the block. */
+static inline void fl__box_charge(const void *place, uint64_t units)
+{
+    struct fl__block *block = fl__block_of(place);
+    block->units_left -= (int64_t)units;
+    if (block->units_left < 0)
+        fl__box_settle(block);
+}
+/* Counts the units of a command, which has reported its progress itself. */
+void fl__box_charge_command(struct fl__block *block, uint64_t units);
+static inline int64_t fl__box_units(const struct fl__block *block)
+{
+    return block->units_taken + block->slice - block->units_left;
+}
+
+/* Counts steps, and stops the script if none are left. */
+static inline void fl__box_spend(const void *place, uint64_t steps)
+{
+    struct fl__block *block = fl__block_of(place);
+    block->steps_left -= (int64_t)steps;
+    if (block->steps_left < 0)
+        fl__box_stop(block, FL__BOX_TIME);
+}
+/* Counts steps. If none are left, the script stops at its next instruction. */
+void fl__box_count(struct fl__block *block, uint64_t steps);
+
+/* Lua's count hook. */
+void fl__box_on_count(lua_State *lua, lua_Debug *where);
+
+/* ------------------------------------------------------------------------------------------- box_memory.c */
 
 void *fl__box_allocate(void *block, void *old, size_t old_size, size_t size);
-/* Counts work where nothing may be thrown: if there are no steps left, the run is over soon. */
-void fl__box_count(struct fl__block *block, uint64_t steps);
-/* Counts work. Where there are no steps left it does not return: the run is over. `place` is anything in the
- * block. */
-void fl__box_spend(const void *place, uint64_t steps);
-/* Ends the run: does not return, and runs nothing of the script's any more. */
-void fl__box_end(lua_State *lua);
+/* Sets the amount of memory at which the next collection begins. */
+void fl__box_plan_collection(lua_State *lua);
+/* Tells AddressSanitizer, if it is there, whether memory may be used. */
+void fl__box_poison(const void *place, size_t size);
+void fl__box_unpoison(const void *place, size_t size);
 
-/* ------------------------------------------------------------------------------------------- box_base.c */
+/* --------------------------------------------------------------------------------------------- box_base.c */
 
-/* Which block this thread is in, for the functions below that are given no place in it; NULL: in none. */
-void fl__box_enter(struct fl__block *block);
 /* Makes the libraries that scripts see. */
 void fl__box_open(lua_State *lua);
-/* The calls of Lua's libraries that lead here instead: see tools/lua. */
-void *fl__box_set(lua_State *lua, void *table, const void *key);
-int fl__box_collate(const char *a, const char *b);
-int fl__box_compare(const void *a, const void *b, size_t size);
-double fl__box_strtod(const char *text, char **end);
-unsigned long fl__box_strtoul(const char *text, char **end, int base);
-int fl__box_load(lua_State *lua, lua_Reader reader, void *data, const char *name);
-int fl__box_pcall(lua_State *lua, int arg_count, int result_count, int handler);
-int fl__box_resume(lua_State *lua, int arg_count);
-int fl__box_gc(lua_State *lua, int what, int data);
-const void *fl__box_place(lua_State *lua, int index);
-void fl__box_rawset(lua_State *lua, int index);
-int fl__box_setmetatable(lua_State *lua, int index);
-void fl__box_rawgeti(lua_State *lua, int index, int n);
-void fl__box_rawseti(lua_State *lua, int index, int n);
-void fl__box_put(lua_State *lua, int index);
-int fl__box_lessthan(lua_State *lua, int a, int b);
-int fl__box_next(lua_State *lua, int index);
-const char *fl__box_checklstring(lua_State *lua, int arg, size_t *size);
-void *fl__box_malloc(size_t size);
-void *fl__box_realloc(void *old, size_t size);
-void fl__box_free(void *old);
-int fl__box_rand(void);
-void fl__box_srand(unsigned seed);
-
-/* ---------------------------------------------------------------------------------- the libraries' own
- * files */
+/* Asserts that box_lua.h describes this Lua. It allocates nothing. */
+void fl__box_check_layout(lua_State *lua);
 
 extern const luaL_Reg fl__box_text[], fl__box_bit[], fl__box_struct[], fl__box_message[], fl__box_redis[];
 
-/* ------------------------------------------------------------------------------------------ box_redis.c */
+/* -------------------------------------------------------------------------------------------- box_redis.c */
 
 /* Gives the table redis, which is on top, its constants. */
 void fl__box_redis_constants(lua_State *lua);
-/* Writes what a script returned, the value on top, and takes it away. */
-void fl__box_reply(lua_State *lua, struct fl__reply *reply);
 /* The handler of a script's errors: makes a table of the error that says where it was. */
 int fl__box_on_error(lua_State *lua);
+
+/* -------------------------------------------------------------------------------------------- box_reply.c */
+
+/* Writes what a script returned, the value on top, and takes it away. `reply` may be NULL: the work that is
+ * counted is the same. */
+void fl__box_reply(lua_State *lua, struct fl__reply *reply);
+/* Likewise for the error on top, which stays. */
+void fl__box_reply_error(lua_State *lua, struct fl__reply *reply);
 
 #endif

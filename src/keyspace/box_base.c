@@ -1,224 +1,48 @@
 /* box_base.c - Lua's own libraries, as scripts see them.
  *
- * The libraries are the distribution's. Where a function of theirs may go through much, or would tell
- * something that differs between nodes, the functions here stand in the place of what it calls (tools/lua
- * has the list). They count the work, since Lua itself counts only instructions; and they keep scripts from
- * changing the libraries.
+ * The libraries are the distribution's. The functions here stand in the place of some that they call
+ * (tools/lua has the list). They count work, keep scripts from changing the libraries, and hide what differs
+ * between nodes.
  *
- * Some holes that the distribution's Lua 5.1 has are closed here, too: nothing is collected while a text is
- * parsed, and unpack() does not count beyond an int. Bytecode is read as text, and refused. */
-#include "box.h"
+ * fl__box_open() makes the image that every script starts from. Legacy scripts can see its addresses, so it
+ * must allocate exactly as it does now. */
+#include "box_calls.h"
 
-#include <ctype.h>
-#include <limits.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define READ_ONLY "Attempt to modify a readonly table"
-#define READ_STEPS 50     /* For a piece of a script's text, and */
-#define PARSE_STEPS 8     /* for a byte of it, */
-#define JSON_STEPS 4      /* and of JSON. */
-#define ELEMENT_STEPS 4   /* Of a table, in the functions that go through some. */
-#define RESUME_STEPS 1000 /* A coroutine has a counter of its own, which begins anew. */
-#define COLLECT_STEPS 300 /* For each KiB that is looked at. */
-#define SKIPPED_PLACES 4  /* Empty ones. */
-#define COMPARED_SIZE 64  /* Bytes compared in a step. */
-#define COLLATED_SIZE 8   /* Or put in order. */
-#define CONVERTED_SIZE 4  /* Letters and digits converted in one. */
 #define UNPACKED_MAX 8000 /* As many values as a function may have. */
 
-/* In Lua's struct Table, on machines of 64 bits: of how many bits the number of its hashed places is, and how
- * many numbered ones there are. fl__box_open() looks whether it is so. */
-#define NODE_BITS_AT 11
-#define ARRAY_SIZE_AT 56
+#define ELEMENT_UNITS 6 /* Of a table, in the functions that go through some. */
+#define VALUE_UNITS 3
+#define JSON_BYTE_UNITS 2
+#define JSON_ESCAPE_UNITS 10
+#define JSON_OPTION_UNITS 100
 
-/* What Lua's objects have besides its programming interface. */
-extern void *luaH_set(lua_State *lua, void *table, const void *key);
-extern void luaG_runerror(lua_State *lua, const char *format, ...);
-extern int luaopen_cjson(lua_State *lua);
+#define LEGACY_JSON_STEPS 4 /* For a byte. */
+#define LEGACY_ELEMENT_STEPS 4
+#define LEGACY_SKIPPED_PLACES 4 /* Empty ones, in a step. */
+#define LEGACY_CONVERTED_SIZE 4 /* Letters in a step. */
 
-static _Thread_local struct fl__block *current;
+/* ------------------------------------------------------------------------------------------ sealed tables */
 
-void fl__box_enter(struct fl__block *block)
-{
-    current = block;
-}
-
-/* ------------------------------------------------------------------------------------------- sealed
- * tables */
-
-static void check_seal(lua_State *lua, const void *table)
+void fl__box_check_seal(lua_State *lua, const void *table)
 {
     const struct fl__block *block = fl__block_of(lua);
     if (table != NULL && (size_t)((const char *)table - (const char *)block) < block->sealed)
         luaG_runerror(lua, READ_ONLY);
 }
 
-void *fl__box_set(lua_State *lua, void *table, const void *key)
-{
-    check_seal(lua, table);
-    return luaH_set(lua, table, key);
-}
-
 void fl__box_rawset(lua_State *lua, int index)
 {
-    check_seal(lua, lua_topointer(lua, index));
+    fl__box_check_seal(lua, lua_topointer(lua, index));
     lua_rawset(lua, index);
 }
 
 int fl__box_setmetatable(lua_State *lua, int index)
 {
-    check_seal(lua, lua_topointer(lua, index));
+    fl__box_check_seal(lua, lua_topointer(lua, index));
     return lua_setmetatable(lua, index);
-}
-
-/* ----------------------------------------------------------------------------------------- work is
- * counted */
-
-void fl__box_rawgeti(lua_State *lua, int index, int n)
-{
-    fl__box_spend(lua, ELEMENT_STEPS);
-    lua_rawgeti(lua, index, n);
-}
-
-void fl__box_rawseti(lua_State *lua, int index, int n)
-{
-    fl__box_spend(lua, ELEMENT_STEPS);
-    check_seal(lua, lua_topointer(lua, index));
-    lua_rawseti(lua, index, n);
-}
-
-void fl__box_put(lua_State *lua, int index)
-{
-    fl__box_spend(lua, ELEMENT_STEPS);
-    lua_rawset(lua, index);
-}
-
-int fl__box_lessthan(lua_State *lua, int a, int b)
-{
-    fl__box_spend(lua, ELEMENT_STEPS);
-    return lua_lessthan(lua, a, b);
-}
-
-/* The places that a table has for elements, empty ones too: Lua's programming interface does not tell. */
-static size_t places_of(const void *table)
-{
-    int array_size;
-    memcpy(&array_size, (const char *)table + ARRAY_SIZE_AT, sizeof array_size);
-    return (size_t)array_size + ((size_t)1 << ((const unsigned char *)table)[NODE_BITS_AT]);
-}
-
-/* Lua goes through the empty places before the next element. Of a table that has lost its elements these are
- * all, each time somebody asks for the first one. */
-int fl__box_next(lua_State *lua, int index)
-{
-    size_t skipped = lua_isnil(lua, -1) ? places_of(lua_topointer(lua, index)) : 0;
-    fl__box_spend(lua, ELEMENT_STEPS + skipped / SKIPPED_PLACES);
-    return lua_next(lua, index);
-}
-
-/* In the order of bytes, whatever the locale; both are texts of Lua's, which may have a NUL within. */
-int fl__box_collate(const char *a, const char *b)
-{
-    size_t k = 0;
-    while (a[k] == b[k] && a[k] != '\0')
-        k++;
-    fl__box_spend(a, k / COLLATED_SIZE);
-    return (int)(unsigned char)a[k] - (int)(unsigned char)b[k];
-}
-
-/* Asked by Lua for each text that could be the one it is about to make, also of an error that ends a
- * script: so this throws nothing. `b` is there already. */
-int fl__box_compare(const void *a, const void *b, size_t size)
-{
-    fl__box_count(fl__block_of(b), size / COMPARED_SIZE);
-    return memcmp(a, b, size);
-}
-
-double fl__box_strtod(const char *text, char **end)
-{
-    double value = strtod(text, end);
-    if (current != NULL)
-        fl__box_spend(current, (uint64_t)(*end - text) / CONVERTED_SIZE);
-    return value;
-}
-
-unsigned long fl__box_strtoul(const char *text, char **end, int base)
-{
-    unsigned long value = strtoul(text, end, base);
-    if (current != NULL)
-        fl__box_spend(current, (uint64_t)(*end - text) / CONVERTED_SIZE);
-    return value;
-}
-
-const char *fl__box_checklstring(lua_State *lua, int arg, size_t *size)
-{
-    const char *text = luaL_checklstring(lua, arg, size);
-    fl__box_spend(lua, *size * JSON_STEPS);
-    return text;
-}
-
-/* ----------------------------------------------------------------------------- functions that run
- * functions */
-
-struct source {
-    lua_Reader reader;
-    void *data;
-};
-
-static const char *read_source(lua_State *lua, void *context, size_t *size)
-{
-    const struct source *source = context;
-    const char *part = source->reader(lua, source->data, size);
-    if (part != NULL)
-        fl__box_spend(lua, READ_STEPS + PARSE_STEPS * (uint64_t)*size);
-    return part;
-}
-
-int fl__box_load(lua_State *lua, lua_Reader reader, void *data, const char *name)
-{
-    struct source source = {reader, data};
-    lua_gc(lua, LUA_GCSTOP, 0);
-    int result = lua_load(lua, read_source, &source, name);
-    lua_gc(lua, LUA_GCRESTART, 0);
-    if (result != 0 && fl__block_of(lua)->is_over)
-        fl__box_end(lua);
-    return result;
-}
-
-/* pcall() and xpcall(). As in Redis, pcall() gives the text of an error that is a table with one. */
-int fl__box_pcall(lua_State *lua, int arg_count, int result_count, int handler)
-{
-    int result = lua_pcall(lua, arg_count, result_count, handler);
-    if (result == 0)
-        return 0;
-    if (fl__block_of(lua)->is_over)
-        fl__box_end(lua);
-    if (handler == 0 && lua_istable(lua, -1)) {
-        lua_pushliteral(lua, "err");
-        lua_rawget(lua, -2);
-        if (lua_isstring(lua, -1))
-            lua_replace(lua, -2);
-        else
-            lua_pop(lua, 1);
-    }
-    return result;
-}
-
-int fl__box_resume(lua_State *lua, int arg_count)
-{
-    fl__box_spend(lua, RESUME_STEPS);
-    int result = lua_resume(lua, arg_count);
-    if (fl__block_of(lua)->is_over)
-        fl__box_end(fl__block_of(lua)->lua); /* Of the main thread: `lua` is the coroutine. */
-    return result;
-}
-
-int fl__box_gc(lua_State *lua, int what, int data)
-{
-    if (what == LUA_GCCOLLECT || what == LUA_GCSTEP)
-        fl__box_spend(lua, COLLECT_STEPS * (uint64_t)lua_gc(lua, LUA_GCCOUNT, 0));
-    return lua_gc(lua, what, data);
 }
 
 /* An address as far as it is the same everywhere. */
@@ -227,45 +51,90 @@ const void *fl__box_place(lua_State *lua, int index)
     return (const void *)((uintptr_t)lua_topointer(lua, index) & UINT32_MAX);
 }
 
-/* ------------------------------------------------------------------------------------- memory of
- * lua-cjson */
+/* ----------------------------------------------------------------------------------------------- elements */
 
-#define SIZE_SIZE 16
-
-void *fl__box_malloc(size_t size)
+static inline void count_element(lua_State *lua)
 {
-    size_t whole = size + SIZE_SIZE;
-    char *place = size < FL__BOX_SIZE ? fl__box_allocate(current, NULL, 0, whole) : NULL;
-    if (place == NULL) {
-        current->lacks_memory = true;
-        luaL_error(current->lua,
-                   "not enough memory"); /* Does not return: the caller would end the process. */
-        return NULL;
-    }
-    memcpy(place, &whole, sizeof whole);
-    return place + SIZE_SIZE;
+    fl__box_spend(lua, LEGACY_ELEMENT_STEPS);
+    fl__box_charge(lua, ELEMENT_UNITS);
 }
 
-void fl__box_free(void *old)
+void fl__box_rawgeti(lua_State *lua, int index, int n)
 {
-    size_t size;
-    if (old == NULL)
-        return;
-    memcpy(&size, (char *)old - SIZE_SIZE, sizeof size);
-    (void)fl__box_allocate(fl__block_of(old), (char *)old - SIZE_SIZE, size, 0);
+    count_element(lua);
+    lua_rawgeti(lua, index, n);
 }
 
-void *fl__box_realloc(void *old, size_t size)
+void fl__box_rawseti(lua_State *lua, int index, int n)
 {
-    size_t before = SIZE_SIZE;
-    char *place = fl__box_malloc(size);
-    if (old != NULL)
-        memcpy(&before, (char *)old - SIZE_SIZE, sizeof before);
-    before -= SIZE_SIZE;
-    if (before > 0)
-        memcpy(place, old, before < size ? before : size);
-    fl__box_free(old);
-    return place;
+    count_element(lua);
+    fl__box_check_seal(lua, lua_topointer(lua, index));
+    lua_rawseti(lua, index, n);
+}
+
+void fl__box_put(lua_State *lua, int index)
+{
+    count_element(lua);
+    lua_rawset(lua, index);
+}
+
+int fl__box_lessthan(lua_State *lua, int a, int b)
+{
+    count_element(lua);
+    return lua_lessthan(lua, a, b);
+}
+
+static size_t places_of(const struct fl__lua_table *table)
+{
+    return (size_t)table->array_size + ((size_t)1 << table->node_bits);
+}
+
+/* A legacy script pays for all places of a table when it asks for the first element. */
+int fl__box_next(lua_State *lua, int index)
+{
+    if (fl__block_of(lua)->is_legacy && lua_isnil(lua, -1))
+        fl__box_spend(lua, places_of(lua_topointer(lua, index)) / LEGACY_SKIPPED_PLACES);
+    count_element(lua);
+    return lua_next(lua, index);
+}
+
+/* string.byte() asks for room for all its results. */
+void fl__box_checkstack(lua_State *lua, int count, const char *error)
+{
+    luaL_checkstack(lua, count, error);
+    fl__box_charge(lua, VALUE_UNITS * (uint64_t)count);
+}
+
+/* ---------------------------------------------------------------------------------------------- lua-cjson */
+
+/* The text that is decoded. */
+const char *fl__box_json_text(lua_State *lua, int arg, size_t *size)
+{
+    const char *text = luaL_checklstring(lua, arg, size);
+    fl__box_spend(lua, *size * LEGACY_JSON_STEPS);
+    fl__box_charge(lua, *size * JSON_BYTE_UNITS);
+    return text;
+}
+
+/* A string that is encoded. */
+const char *fl__box_json_string(lua_State *lua, int index, size_t *size)
+{
+    const char *text = lua_tolstring(lua, index, size);
+    fl__box_charge(lua, ELEMENT_UNITS + *size * JSON_BYTE_UNITS);
+    return text;
+}
+
+void fl__box_json_escape(struct fl__json_buffer *buffer, const char *text)
+{
+    fl__box_charge(fl__box_current(), JSON_ESCAPE_UNITS);
+    strbuf_append_string(buffer, text);
+}
+
+/* lua-cjson formats the error for an option before it checks the value. */
+lua_Integer fl__box_json_option(lua_State *lua, int arg)
+{
+    fl__box_charge(lua, JSON_OPTION_UNITS);
+    return luaL_checkinteger(lua, arg);
 }
 
 /* ------------------------------------------------------------------------------------------------- chance */
@@ -273,7 +142,7 @@ void *fl__box_realloc(void *old, size_t size)
 /* splitmix64, from the entry's seed on. */
 int fl__box_rand(void)
 {
-    uint64_t z = current->chance += UINT64_C(0x9e3779b97f4a7c15);
+    uint64_t z = fl__box_current()->chance += UINT64_C(0x9e3779b97f4a7c15);
     z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
     z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
     return (int)((z ^ z >> 31) >> 33);
@@ -281,11 +150,10 @@ int fl__box_rand(void)
 
 void fl__box_srand(unsigned seed)
 {
-    current->chance = seed;
+    fl__box_current()->chance = seed;
 }
 
-/* ---------------------------------------------------------------------------------------- functions of
- * ours */
+/* ------------------------------------------------------------------------------------------ the libraries */
 
 static int unpack(lua_State *lua)
 {
@@ -298,6 +166,7 @@ static int unpack(lua_State *lua)
     if (count >= UNPACKED_MAX || !lua_checkstack(lua, (int)count))
         return luaL_error(lua, "too many results to unpack");
     fl__box_spend(lua, (uint64_t)count);
+    fl__box_charge(lua, VALUE_UNITS * (uint64_t)count);
     for (int k = 0; k < (int)count; k++)
         lua_rawgeti(lua, 1, first + k);
     return (int)count;
@@ -314,7 +183,7 @@ static int counted(lua_State *lua)
 {
     size_t size;
     (void)luaL_checklstring(lua, 1, &size);
-    fl__box_spend(lua, size / CONVERTED_SIZE);
+    fl__box_spend(lua, size / LEGACY_CONVERTED_SIZE);
     lua_pushvalue(lua, lua_upvalueindex(1));
     lua_insert(lua, 1);
     lua_call(lua, lua_gettop(lua) - 1, LUA_MULTRET);
@@ -385,6 +254,17 @@ static void check_places(lua_State *lua)
     lua_createtable(lua, 5, 16);
     fl_assert(places_of(lua_topointer(lua, -1)) == 5 + 16);
     lua_pop(lua, 1);
+}
+
+void fl__box_check_layout(lua_State *lua)
+{
+    const struct fl__lua_thread *thread = fl__lua_thread_of(lua);
+    const struct fl__lua_global *global = thread->global;
+    fl_assert(thread->type == LUA_TTHREAD && thread->top - thread->base == lua_gettop(lua));
+    fl_assert(thread->hook == lua_gethook(lua) && thread->hook_period == lua_gethookcount(lua));
+    fl_assert(thread->globals.object == lua_topointer(lua, LUA_GLOBALSINDEX) && thread->error_jump == NULL);
+    fl_assert(global->allocate == fl__box_allocate && global->step_multiplier == LUAI_GCMUL);
+    fl_assert(global->total >> 10 == (size_t)lua_gc(lua, LUA_GCCOUNT, 0));
 }
 
 void fl__box_open(lua_State *lua)

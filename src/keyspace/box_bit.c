@@ -12,7 +12,7 @@
  *   x              a byte of padding
  *   < > =          the lowest byte comes first, or last; = is <
  *   !              values stand at multiples of their size, up to 8 or the number behind it */
-#include "box.h"
+#include "box_calls.h"
 
 #include <ctype.h>
 #include <limits.h>
@@ -131,6 +131,8 @@ const luaL_Reg fl__box_bit[] = {
 
 #define INTEGER_SIZE_MAX 32
 #define ALIGNMENT_DEFAULT 8
+#define LETTER_UNITS 6 /* Of a format. Each byte of a number takes one more. */
+#define OPTION_UNITS 16
 
 struct format {
     lua_State *lua;
@@ -151,6 +153,7 @@ static size_t read_number(struct format *format, size_t otherwise)
     if (!isdigit((unsigned char)*format->next))
         return otherwise;
     while (isdigit((unsigned char)*format->next)) {
+        fl__box_charge(format->lua, 2);
         value = value * 10 + (uint64_t)(*format->next++ - '0');
         if (value > INT_MAX)
             luaL_error(format->lua, "integral size overflow");
@@ -203,6 +206,7 @@ static bool next_option(struct format *format, size_t at, struct option *out)
 {
     fl__box_spend(format->lua, 1);
     while (*format->next != '\0') {
+        fl__box_charge(format->lua, LETTER_UNITS);
         char letter = *format->next++;
         *out = (struct option){.letter = letter, .size = read_size(format, letter)};
         switch (letter) {
@@ -226,6 +230,7 @@ static bool next_option(struct format *format, size_t at, struct option *out)
         size_t alignment = out->size < format->alignment ? out->size : format->alignment;
         if (letter != 'c' && alignment > 1)
             out->padding = (alignment - (at & (alignment - 1))) & (alignment - 1);
+        fl__box_charge(format->lua, OPTION_UNITS + (letter != 'c' ? 2 * (out->size + out->padding) : 0));
         return true;
     }
     return false;
@@ -273,7 +278,7 @@ static size_t put_text(lua_State *lua, luaL_Buffer *out, int arg, const struct o
     const char *text = luaL_checklstring(lua, arg, &size);
     size_t wanted = option->letter == 's' || option->size == 0 ? size : option->size;
     luaL_argcheck(lua, size >= wanted, arg + 1, "string too short"); /* So Redis counts. */
-    luaL_addlstring(out, text, wanted);
+    fl__box_addlstring(out, text, wanted);
     if (option->letter == 's')
         luaL_addchar(out, '\0');
     return wanted + (option->letter == 's');
@@ -303,7 +308,7 @@ static int struct_pack(lua_State *lua)
             put_bytes(&out, to_integer(value), option.size, format.is_big);
         }
     }
-    luaL_pushresult(&out);
+    fl__box_pushresult(&out);
     return 1;
 }
 
@@ -344,6 +349,7 @@ static size_t push_text(lua_State *lua, const char *data, size_t left, const str
 {
     if (option->letter == 's') {
         const char *end = memchr(data, '\0', left);
+        fl__box_charge(lua, (end != NULL ? (size_t)(end - data) : left) / 16);
         if (end == NULL)
             luaL_error(lua, "unfinished string in data");
         lua_pushlstring(lua, data, (size_t)(end - data));

@@ -2,13 +2,13 @@
  *
  * A table whose keys are 1 to n becomes an array, any other a map. What MessagePack cannot say, and tables
  * nested deeper than NESTING, become nil. */
-#include "box.h"
+#include "box_calls.h"
 
 #include <math.h>
 #include <string.h>
 
-#define NESTING 16    /* Of tables that are packed. */
-#define DEPTH_MAX 200 /* Of arrays and maps that are unpacked. */
+#define NESTING 16 /* Of tables that are packed. */
+#define VALUE_UNITS 24
 #define CAPACITY_MIN 128
 
 /* ------------------------------------------------------------------------------------------------ packing */
@@ -168,6 +168,7 @@ static void add_value(struct packed *out)
     int depth = 0;
     for (;;) {
         fl__box_spend(lua, 1);
+        fl__box_charge(lua, VALUE_UNITS);
         if (lua_istable(lua, -1) && depth < NESTING) {
             open[depth].count = begin_table(out, &open[depth].is_array);
             open[depth].next = 1;
@@ -314,17 +315,18 @@ static void put_into(lua_State *lua, struct open_table *table)
 /* Pushes one value with all that is in it. */
 static void push_value(struct source *in)
 {
-    struct open_table open[DEPTH_MAX];
+    struct open_table open[FL__BOX_MESSAGE_DEPTH_MAX];
     lua_State *lua = in->lua;
     int depth = 0;
     do {
         uint64_t count = 0;
         bool is_map = false;
         fl__box_spend(lua, 1);
+        fl__box_charge(lua, VALUE_UNITS);
         luaL_checkstack(lua, 4, "in function cmsgpack.unpack");
         if (push_next(in, &count, &is_map) && count > 0) {
-            if (depth == DEPTH_MAX)
-                luaL_error(lua, "MessagePack is nested too deeply.");
+            if (depth == FL__BOX_MESSAGE_DEPTH_MAX)
+                fl__box_exceed(lua, FL__BOX_MESSAGE_DEPTH, "MessagePack is nested too deeply.");
             open[depth++] = (struct open_table){is_map ? 2 * count : count, 1, is_map};
             continue;
         }

@@ -1,4 +1,5 @@
-/* box_redis.c - for scripts: the table `redis`; replies of commands as Lua's values, and back.
+/* box_redis.c - for scripts: the table `redis`; replies of commands as Lua's values. box_reply.c has
+ * the way back.
  *
  *     of a command         in Lua                       what a script returns   becomes
  *     integer              number                       number                  integer, cut
@@ -10,19 +11,24 @@
  *     double, big number,  {double=number},                                     RESP2 arrays and texts
  *     text of a kind       {big_number=text},
  *                          {verbatim_string={format=, string=}} */
-#include "box.h"
+#include "box_calls.h"
+#include "state.h"
 
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
-#define CALL_STEPS 20
-#define WRITTEN_SIZE 4 /* Bytes of arguments that cost a step: a script can give many that its entry lacks. */
-#define REPLY_SIZE 64  /* Bytes of a reply. */
-#define HASH_STEPS 3   /* For a byte of redis.sha1hex(). */
-#define LOG_STEPS 1000 /* For a line in the node's log. */
-#define DEPTH_MAX 32   /* Of arrays in the reply of a command. */
-#define NUMBER_SIZE 32
+#define CALL_UNITS 120
+#define ARGUMENT_UNITS 12
+#define ELEMENT_UNITS 16 /* Of a reply. */
+#define COPIED_PER_UNIT 8
+#define HASH_UNITS 4 /* For a byte of redis.sha1hex(), which hashes 64 at least. */
+#define LOG_UNITS 4000
+
+#define LEGACY_CALL_STEPS 20
+#define LEGACY_WRITTEN_SIZE 4 /* Bytes of arguments that cost a step. */
+#define LEGACY_REPLY_SIZE 64  /* Bytes of a reply. */
+#define LEGACY_HASH_STEPS 3
+#define LEGACY_LOG_STEPS 1000
 
 /* ------------------------------------------------------------------------------------------------- errors */
 
@@ -101,6 +107,11 @@ static void push_line(lua_State *lua, char type, struct fl__bytes line)
         lua_pushboolean(lua, line.data[0] == 't');
         return;
     }
+    int64_t integer;
+    if (type == ':' && !fl__block_of(lua)->is_legacy && fl__number_parse(line, &integer)) {
+        lua_pushnumber(lua, (lua_Number)integer);
+        return;
+    }
     lua_pushlstring(lua, line.data, line.size);
     if (type == ':' || type == ',') {
         lua_pushnumber(lua, lua_tonumber(lua, -1));
@@ -164,14 +175,15 @@ static void put_into(lua_State *lua, struct open_reply *table)
 
 static void push_reply(lua_State *lua, const char *at)
 {
-    struct open_reply open[DEPTH_MAX];
+    struct open_reply open[FL__BOX_REPLY_DEPTH_MAX];
     int depth = 0;
     do {
+        fl__box_charge(lua, ELEMENT_UNITS);
         luaL_checkstack(lua, 8, "reply is nested too deeply");
         if (push_next(lua, &at, &open[depth])) {
             if (open[depth].left > 0) {
-                if (++depth == DEPTH_MAX)
-                    luaL_error(lua, "reply is nested too deeply");
+                if (++depth == FL__BOX_REPLY_DEPTH_MAX)
+                    fl__box_exceed(lua, FL__BOX_REPLY_DEPTH, "reply is nested too deeply");
                 continue;
             }
             if (open[depth].holder != OF_ARRAY)
@@ -188,186 +200,7 @@ static void push_reply(lua_State *lua, const char *at)
     } while (depth > 0);
 }
 
-/* -------------------------------------------------------------------------------------- values to replies */
-
-static void put_number(struct fl__reply *reply, double value)
-{
-    bool is_integer = value >= -0x1p63 && value < 0x1p63;
-    fl__reply_integer(reply, is_integer ? (int64_t)value : INT64_MIN);
-}
-
-static void put_double(struct fl__reply *reply, double value)
-{
-    char text[NUMBER_SIZE];
-    if (isinf(value) || isnan(value))
-        snprintf(text, sizeof text, "%s", isnan(value) ? "nan" : value > 0 ? "inf" : "-inf");
-    else
-        snprintf(text, sizeof text, "%.17g", value);
-    if (reply->protocol == 3)
-        fl__reply_print(reply, ",%s\r\n", text);
-    else
-        fl__reply_text(reply, text);
-}
-
-static void put_big_number(struct fl__reply *reply, const char *digits)
-{
-    if (reply->protocol == 3)
-        fl__reply_print(reply, "(%s\r\n", digits);
-    else
-        fl__reply_text(reply, digits);
-}
-
-static void put_line(struct fl__reply *reply, const char *text, bool is_error)
-{
-    if (is_error)
-        fl__reply_error(reply, text);
-    else
-        fl__reply_status(reply, text);
-}
-
-/* Whether the table on top has such a field, of a type; if so, the field is pushed. */
-static bool has_field(lua_State *lua, const char *name, int type)
-{
-    lua_pushstring(lua, name);
-    lua_rawget(lua, -2);
-    if (lua_type(lua, -1) == type)
-        return true;
-    lua_pop(lua, 1);
-    return false;
-}
-
-static void put_verbatim(lua_State *lua, struct fl__reply *reply)
-{
-    if (has_field(lua, "format", LUA_TSTRING)) {
-        char kind[4] = "txt";
-        snprintf(kind, sizeof kind, "%-3s", lua_tostring(lua, -1));
-        lua_pop(lua, 1);
-        if (has_field(lua, "string", LUA_TSTRING)) {
-            struct fl__bytes text;
-            text.data = lua_tolstring(lua, -1, &text.size);
-            fl__reply_verbatim(reply, kind, text);
-            lua_pop(lua, 1);
-            return;
-        }
-    }
-    fl__reply_null(reply);
-}
-
-/* Writes the table on top if it is one value. */
-static bool put_single(lua_State *lua, struct fl__reply *reply)
-{
-    if (has_field(lua, "err", LUA_TSTRING))
-        put_line(reply, lua_tostring(lua, -1), true);
-    else if (has_field(lua, "ok", LUA_TSTRING))
-        put_line(reply, lua_tostring(lua, -1), false);
-    else if (has_field(lua, "double", LUA_TNUMBER))
-        put_double(reply, lua_tonumber(lua, -1));
-    else if (has_field(lua, "big_number", LUA_TSTRING))
-        put_big_number(reply, lua_tostring(lua, -1));
-    else if (has_field(lua, "verbatim_string", LUA_TTABLE))
-        put_verbatim(lua, reply);
-    else
-        return false;
-    return true;
-}
-
-/* In the place of the table on top: a list of the keys and values of its field, or of its keys. */
-static bool list_field(lua_State *lua, const char *name, bool has_values, int *count)
-{
-    if (!has_field(lua, name, LUA_TTABLE))
-        return false;
-    lua_newtable(lua);
-    for (lua_pushnil(lua); fl__box_next(lua, -3) != 0;) {
-        lua_pushvalue(lua, -2);
-        lua_rawseti(lua, -4, ++*count);
-        if (has_values)
-            lua_rawseti(lua, -3, ++*count);
-        else
-            lua_pop(lua, 1);
-    }
-    lua_replace(lua, -3);
-    lua_pop(lua, 1);
-    return true;
-}
-
-/* Writes how many elements follow, and leaves their list on top. */
-static void begin_table(lua_State *lua, struct fl__reply *reply)
-{
-    int count = 0;
-    if (list_field(lua, "map", true, &count)) {
-        fl__reply_map(reply, (size_t)count / 2);
-    } else if (list_field(lua, "set", false, &count)) {
-        fl__reply_set(reply, (size_t)count);
-    } else {
-        for (bool is_there = true; is_there; count += is_there) {
-            fl__box_rawgeti(lua, -1, count + 1);
-            is_there = !lua_isnil(lua, -1);
-            lua_pop(lua, 1);
-        }
-        fl__reply_array(reply, (size_t)count);
-    }
-}
-
-/* Writes the value on top; false: it was a table, whose list is on top now. */
-static bool put_value(lua_State *lua, struct fl__reply *reply)
-{
-    struct fl__bytes text;
-    switch (lua_type(lua, -1)) {
-    case LUA_TSTRING:
-        text.data = lua_tolstring(lua, -1, &text.size);
-        fl__reply_bulk(reply, text);
-        return true;
-    case LUA_TNUMBER:
-        put_number(reply, lua_tonumber(lua, -1));
-        return true;
-    case LUA_TBOOLEAN:
-        if (fl__block_of(lua)->run->protocol == 3 && reply->protocol == 3)
-            fl__reply_print(reply, lua_toboolean(lua, -1) ? "#t\r\n" : "#f\r\n");
-        else if (fl__block_of(lua)->run->protocol == 3 || lua_toboolean(lua, -1))
-            fl__reply_integer(reply, lua_toboolean(lua, -1));
-        else
-            fl__reply_null(reply);
-        return true;
-    case LUA_TTABLE:
-        if (put_single(lua, reply)) {
-            lua_pop(lua, 1);
-            return true;
-        }
-        begin_table(lua, reply);
-        return false;
-    default:
-        fl__reply_null(reply);
-        return true;
-    }
-}
-
-void fl__box_reply(lua_State *lua, struct fl__reply *reply)
-{
-    const int bottom = lua_gettop(lua) - 1;
-    do {
-        fl__box_spend(lua, 1);
-        if (!lua_checkstack(lua, 8)) {
-            fl__reply_error(reply, "ERR reached lua stack limit");
-            lua_pop(lua, 1);
-        } else if (put_value(lua, reply)) {
-            lua_pop(lua, 1);
-        } else {
-            lua_pushinteger(lua, 0); /* A list that is written has on it how far that is. */
-        }
-        while (lua_gettop(lua) > bottom) {
-            int next = (int)lua_tointeger(lua, -1) + 1;
-            lua_pop(lua, 1);
-            lua_pushinteger(lua, next);
-            lua_rawgeti(lua, -2, next);
-            if (!lua_isnil(lua, -1))
-                break;
-            lua_pop(lua, 3);
-        }
-    } while (lua_gettop(lua) > bottom);
-}
-
-/* ------------------------------------------------------------------------------------------------
- * commands */
+/* ----------------------------------------------------------------------------------------------- commands */
 
 /* The arguments as bytes, valid as long as they stand on Lua's stack. NULL: one is neither text nor
  * number. */
@@ -378,10 +211,10 @@ static struct fl__bytes *read_args(lua_State *lua, int arg_count, size_t *total)
     for (int k = 0; k < arg_count; k++) {
         int type = lua_type(lua, k + 1);
         if (type == LUA_TNUMBER) {
-            char text[NUMBER_SIZE];
+            char text[FL__BOX_NUMBER_SIZE] = "-nan";
             double number = lua_tonumber(lua, k + 1);
-            int size = isnan(number) ? snprintf(text, sizeof text, "-nan")
-                                     : snprintf(text, sizeof text, "%.17g", number);
+            int size =
+                isnan(number) ? (int)strlen(text) : fl__box_print_number(fl__block_of(lua), text, number, 17);
             lua_pushlstring(lua, text, (size_t)size);
             lua_replace(lua, k + 1);
         } else if (type != LUA_TSTRING) {
@@ -391,6 +224,41 @@ static struct fl__bytes *read_args(lua_State *lua, int arg_count, size_t *total)
         *total += args[k].size;
     }
     return args;
+}
+
+/* Counts the arguments of a command. Scripts can make more and larger ones than a client may send. */
+static void count_args(struct fl__block *block, const struct fl__bytes *args, uint32_t count, size_t total)
+{
+    fl__box_spend(block, LEGACY_CALL_STEPS + total / LEGACY_WRITTEN_SIZE);
+    fl__box_charge(block, CALL_UNITS + ARGUMENT_UNITS * (uint64_t)count + total / COPIED_PER_UNIT);
+    if (block->is_legacy || (count <= FL__ARGS_MAX && total <= FL__VALUE_SIZE_MAX))
+        return;
+    for (uint32_t k = 0; k < count; k++) {
+        if (k == FL__ARGS_MAX || args[k].size > FL__VALUE_SIZE_MAX)
+            fl__box_stop(block, FL__BOX_ARGUMENTS);
+    }
+}
+
+/* Runs a command, and counts its work as the script's. */
+static void run_command(struct fl__block *block, const struct fl__bytes *args, uint32_t count)
+{
+    struct fl__reply *reply = &block->reply;
+    const struct fl__work *work = &block->store->work;
+    const uint64_t before = work->written + work->read;
+    reply->size = 0;
+    reply->failed = false;
+    reply->protocol = block->run->protocol;
+    fl__script_call(block->run, args, count, reply);
+    fl__box_enter(block);
+    block->needs_trim |= reply->size > FL__BOX_TRIM_SIZE;
+    fl__box_spend(block, reply->size / LEGACY_REPLY_SIZE);
+    if (block->is_legacy)
+        return;
+    if (fl__work_is_refused(block->store))
+        fl__box_stop(block, FL__BOX_COMMAND);
+    if (reply->failed)
+        fl__box_stop(block, FL__BOX_REPLY_SIZE);
+    fl__box_charge_command(block, work->written + work->read - before + reply->size / COPIED_PER_UNIT);
 }
 
 /* Pushes what the command was answered, or why it was not done. */
@@ -409,14 +277,14 @@ static void call_command(lua_State *lua)
         (void)push_error(lua, "ERR Lua redis lib command arguments must be strings or integers");
         return;
     }
-    fl__box_spend(lua, CALL_STEPS + total / WRITTEN_SIZE);
-    reply->size = 0;
-    reply->failed = false;
-    reply->protocol = block->run->protocol;
-    fl__script_call(block->run, args, (uint32_t)arg_count, reply);
-    fl__box_spend(lua, reply->size / REPLY_SIZE);
+    count_args(block, args, (uint32_t)arg_count, total);
+    run_command(block, args, (uint32_t)arg_count);
+    if (!block->is_legacy) /* Thousands of arguments leave no room on Lua's stack for the reply. */
+        lua_settop(lua, 0);
     if (reply->failed)
         (void)push_error(lua, "ERR the reply is too large for a script" FL__TOO_BIG);
+    else if (reply->size == 0)
+        (void)push_error(lua, "ERR this node ran out of memory");
     else
         push_reply(lua, reply->data);
 }
@@ -448,13 +316,12 @@ static int redis_acl_check_cmd(lua_State *lua)
     const struct fl__bytes *args = read_args(lua, arg_count, &total);
     if (args == NULL)
         return raise_error(lua, "ERR redis.acl_check_cmd() arguments must be strings or integers");
-    fl__box_spend(lua, CALL_STEPS + total / WRITTEN_SIZE);
+    count_args(fl__block_of(lua), args, (uint32_t)arg_count, total);
     lua_pushboolean(lua, fl__script_allows(fl__block_of(lua)->run, args, (uint32_t)arg_count, &is_known));
     return is_known ? 1 : raise_error(lua, "ERR Invalid command passed to redis.acl_check_cmd()");
 }
 
-/* ------------------------------------------------------------------------------------------------ the
- * rest */
+/* ----------------------------------------------------------------------------------------------- the rest */
 
 static int push_single(lua_State *lua, const char *field)
 {
@@ -469,6 +336,7 @@ static int redis_error_reply(lua_State *lua)
 {
     if (lua_gettop(lua) == 1 && lua_type(lua, 1) == LUA_TSTRING) {
         const char *text = lua_tostring(lua, 1);
+        fl__box_charge(lua, ELEMENT_UNITS);
         text += *text == '-';
         lua_pushfstring(lua, strchr(text, ' ') == NULL ? "ERR %s" : "%s", text);
         lua_replace(lua, 1);
@@ -490,11 +358,21 @@ static int redis_sha1hex(lua_State *lua)
         return raise_error(lua, "ERR wrong number of arguments");
     if (lua_isstring(lua, 1))
         text.data = lua_tolstring(lua, 1, &text.size);
-    fl__box_spend(lua, HASH_STEPS * (uint64_t)text.size);
+    fl__box_spend(lua, LEGACY_HASH_STEPS * (uint64_t)text.size);
+    fl__box_charge(lua, HASH_UNITS * ((uint64_t)text.size + 64));
     fl__sha1(text, hash);
     fl__sha1_print(hash, printed);
     lua_pushlstring(lua, printed, sizeof printed);
     return 1;
+}
+
+/* Makes room for two more values. luaL_checkstack() would refuse more than 8,000, and would grow the stack at
+ * other moments than legacy scripts have seen. */
+static void grow_stack_if_full(lua_State *lua)
+{
+    const struct fl__lua_thread *thread = fl__lua_thread_of(lua);
+    if (thread->stack + thread->stack_count - thread->top <= 2)
+        luaD_growstack(lua, 2);
 }
 
 static int redis_log(lua_State *lua)
@@ -510,6 +388,7 @@ static int redis_log(lua_State *lua)
         return raise_error(lua, "ERR Invalid debug level.");
     luaL_checkstack(lua, arg_count, "too many arguments");
     for (int k = 2; k <= arg_count; k++) {
+        grow_stack_if_full(lua);
         lua_pushstring(lua, k == 2 ? "" : " ");
         lua_pushvalue(lua, k);
         if (!lua_isstring(lua, -1)) {
@@ -519,7 +398,8 @@ static int redis_log(lua_State *lua)
     }
     lua_concat(lua, 2 * (arg_count - 1));
     line.data = lua_tolstring(lua, -1, &line.size);
-    fl__box_spend(lua, LOG_STEPS + line.size);
+    fl__box_spend(lua, LEGACY_LOG_STEPS + line.size);
+    fl__box_charge(lua, LOG_UNITS + line.size);
     fl__script_log(fl__block_of(lua)->run, level, line);
     return 0;
 }

@@ -5,17 +5,19 @@
  * go on in several ways, the others are noted in a list, which is no longer than the pattern.
  *
  * Invariant: behind `choices[k]` stands what was done since then; taking it back restores the captures. */
-#include "box.h"
+#include "box_calls.h"
 
 #include <ctype.h>
 #include <string.h>
 
-#define CHOICES_MAX 200
 #define UNFINISHED (-1)
 #define POSITION (-2)
 #define SPECIAL "^$*+?.([%-"
-#define COUNTED_MAX 4096 /* Steps that are counted together. */
-#define FOUND_SIZE 16    /* Bytes that are searched for a plain text, or copied, in a step. */
+#define STEP_UNITS 3 /* For a character of the pattern that is compared with one of the text. */
+#define ITEM_UNITS 5
+#define WINDOW_SIZE 65536 /* Bytes that are searched for a plain text at a time. */
+#define COUNTED_MAX 4096  /* Legacy steps that are counted together. */
+#define FOUND_SIZE 16     /* Bytes that are searched for a plain text, or copied, in a legacy step. */
 
 enum choice_kind {
     FEWER, /* `count` more characters were taken than must be: one less may do. */
@@ -44,11 +46,12 @@ struct match {
         ptrdiff_t size; /* Or UNFINISHED or POSITION. */
     } captures[LUA_MAXCAPTURES];
     int choice_count;
-    struct choice choices[CHOICES_MAX];
+    struct choice choices[FL__BOX_CHOICES_MAX];
 };
 
 static void count(struct match *match, size_t steps)
 {
+    fl__box_charge(match->lua, STEP_UNITS * (uint64_t)(steps + 1));
     match->steps += (uint32_t)(steps < COUNTED_MAX ? steps : COUNTED_MAX);
     if (match->steps < COUNTED_MAX && steps < COUNTED_MAX)
         return;
@@ -74,6 +77,7 @@ static const char *item_end(const struct match *match, const char *item)
         if (at == match->pattern_end)
             luaL_error(match->lua, "malformed pattern (missing ']')");
         at += *at == '%' && at + 1 < match->pattern_end ? 2 : 1;
+        fl__box_charge(match->lua, 2);
     } while (at == match->pattern_end || *at != ']');
     return at + 1;
 }
@@ -161,8 +165,8 @@ static bool fits(struct match *match, const char *at, const char *item, const ch
 
 static struct choice *note(struct match *match, enum choice_kind kind)
 {
-    if (match->choice_count == CHOICES_MAX)
-        luaL_error(match->lua, "pattern too complex");
+    if (match->choice_count == FL__BOX_CHOICES_MAX)
+        fl__box_exceed(match->lua, FL__BOX_PATTERN, "pattern too complex");
     struct choice *choice = &match->choices[match->choice_count++];
     *choice = (struct choice){.kind = (uint16_t)kind};
     return choice;
@@ -366,6 +370,7 @@ static const char *match_here(struct match *match, const char *at, const char *p
     match->choice_count = 0;
     count(match, 1);
     while (pattern < match->pattern_end) {
+        fl__box_charge(match->lua, ITEM_UNITS);
         if (!take_next(match, &at, &pattern) && !go_back(match, &at, &pattern))
             return NULL;
     }
@@ -378,11 +383,13 @@ static const char *match_here(struct match *match, const char *at, const char *p
 static void begin(struct match *match, lua_State *lua, const char *text, size_t text_size,
                   const char *pattern, size_t pattern_size)
 {
-    *match = (struct match){.lua = lua,
-                            .text = text,
-                            .text_end = text + text_size,
-                            .pattern = pattern,
-                            .pattern_end = pattern + pattern_size};
+    match->lua = lua;
+    match->text = text;
+    match->text_end = text + text_size;
+    match->pattern = pattern;
+    match->pattern_end = pattern + pattern_size;
+    match->steps = 0;
+    fl__box_charge(lua, 4 * ITEM_UNITS);
 }
 
 /* The k-th capture, or all of the match if there are none. */
@@ -416,16 +423,33 @@ static int push_captures(struct match *match, const char *start, const char *end
 static bool is_plain(const char *pattern, size_t size)
 {
     for (size_t k = 0; k < size; k++) {
+        fl__box_charge(pattern, STEP_UNITS);
         if (pattern[k] != '\0' && strchr(SPECIAL, pattern[k]) != NULL)
             return false;
     }
     return true;
 }
 
+/* memmem(), in windows that overlap, so that a long search can be counted as it goes. */
+static const char *search(const char *text, const char *end, const char *pattern, size_t size)
+{
+    const size_t stride = size > WINDOW_SIZE ? size : WINDOW_SIZE;
+    for (; (size_t)(end - text) >= size; text += stride) {
+        const size_t left = (size_t)(end - text), window = left < stride + size ? left : stride + size;
+        fl__box_charge(pattern, 8 * ITEM_UNITS + STEP_UNITS * (uint64_t)size);
+        const char *found = memmem(text, window, pattern, size);
+        const size_t passed = found != NULL ? (size_t)(found - text) : window;
+        fl__box_charge(pattern, size == 1 ? passed / FOUND_SIZE : 2 * passed);
+        if (found != NULL || window == left)
+            return found;
+    }
+    return NULL;
+}
+
 static int find_plain(lua_State *lua, const char *text, size_t text_size, size_t from, const char *pattern,
                       size_t pattern_size)
 {
-    const char *found = memmem(text + from, text_size - from, pattern, pattern_size);
+    const char *found = search(text + from, text + text_size, pattern, pattern_size);
     size_t passed = found != NULL ? (size_t)(found - text) - from : text_size - from;
     fl__box_spend(lua, passed / FOUND_SIZE);
     if (found == NULL) {
@@ -512,6 +536,7 @@ static void add_text(struct match *match, luaL_Buffer *out, const char *start, c
     size_t size;
     const char *text = lua_tolstring(match->lua, 3, &size);
     count(match, size / 4);
+    fl__box_charge(match->lua, 2 * (uint64_t)size);
     for (size_t k = 0; k < size; k++) {
         if (text[k] != '%') {
             luaL_addchar(out, text[k]);
@@ -521,7 +546,7 @@ static void add_text(struct match *match, luaL_Buffer *out, const char *start, c
         if (!isdigit((unsigned char)text[k])) { /* Behind the end stands a NUL. */
             luaL_addchar(out, text[k]);
         } else if (text[k] == '0') {
-            luaL_addlstring(out, start, (size_t)(end - start));
+            fl__box_addlstring(out, start, (size_t)(end - start));
         } else {
             push_capture(match, text[k] - '1', start, end);
             luaL_addvalue(out);
@@ -578,14 +603,14 @@ static int text_gsub(lua_State *lua)
         if (end != NULL && end > at)
             at = end;
         else if (at < match.text_end)
-            luaL_addlstring(&out, at++, 1);
+            fl__box_addlstring(&out, at++, 1);
         else
             break;
         if (is_anchored)
             break;
     }
-    luaL_addlstring(&out, at, (size_t)(match.text_end - at));
-    luaL_pushresult(&out);
+    fl__box_addlstring(&out, at, (size_t)(match.text_end - at));
+    fl__box_pushresult(&out);
     lua_pushinteger(lua, replaced);
     return 2;
 }
@@ -600,8 +625,8 @@ static int text_rep(lua_State *lua)
         lua_pushliteral(lua, "");
         return 1;
     }
-    if ((size_t)times > FL__BOX_SIZE / size)
-        return luaL_error(lua, "resulting string too large");
+    if ((size_t)times > fl__block_of(lua)->size / size)
+        fl__box_exceed(lua, FL__BOX_MEMORY, "resulting string too large");
     size_t whole = size * (size_t)times;
     fl__box_spend(lua, whole / FOUND_SIZE);
     char *out = lua_newuserdata(lua, whole);

@@ -193,7 +193,10 @@ static bool keep(struct fl__call *call, struct fl__box *box, struct fl__bytes te
         fl__reply_error_format(call->reply, "ERR Error compiling script (new function): %s", error);
         return false;
     }
-    store->broken = !fl__scripts_keep(&store->scripts, text, hash, is_loaded, order_of(store));
+    if (store->undo.is_active)
+        fl__undo_save_scripts(store);
+    store->broken =
+        store->broken || !fl__scripts_keep(&store->scripts, text, hash, is_loaded, order_of(store));
     return !store->broken;
 }
 
@@ -277,6 +280,8 @@ void fl__script_flush(struct fl__call *call)
         fl__reply_error(call->reply, "ERR SCRIPT FLUSH only support SYNC|ASYNC option");
         return;
     }
+    if (call->store->undo.is_active)
+        fl__undo_save_scripts(call->store);
     fl__scripts_release(&call->store->scripts);
     fl__reply_ok(call->reply);
 }

@@ -1,12 +1,17 @@
 /* script.h - scripts: their texts, which are a part of the state, and the box in which they run. A part of
  * keyspace.h, for its length.
  *
- *   box.c            the box: a block of memory that is put back from an image before each run; its limits
- *   box_base.c       what Lua's own libraries are led to, so that they count their work
- *   box_text.c       patterns: find, match, gmatch, gsub
- *   box_bit.c        the tables bit and struct
- *   box_message.c    the table cmsgpack
- *   box_redis.c      the table redis; replies to Lua's values, and back
+ *   box.c              the sandbox: a block of memory that is put back from an image before each run
+ *   box_limit.c        its limits: counting time, and stopping a script
+ *   box_memory.c       its allocator and garbage collector
+ *   box_base.c         Lua's own libraries
+ *   box_call.c, box_number.c, box_parse.c, box_string.c, box_table.c
+ *                      the work of Lua's interpreter and compiler, counted
+ *   box_text.c         patterns: find, match, gmatch, gsub
+ *   box_bit.c          the tables bit and struct
+ *   box_message.c      the table cmsgpack
+ *   box_redis.c        the table redis
+ *   box_reply.c        the reply of a script
  *   exact.c            floating-point functions that are the same everywhere
  *   scripts.c          the texts, under their SHA-1
  *   script.c           command bodies: EVAL and its like, SCRIPT */
@@ -19,8 +24,8 @@ struct fl__store;
 /* Below this level of the log nothing runs a script: older versions do not know how. */
 #define FL__SCRIPT_LEVEL 5
 #define FL__SCRIPT_SIZE_MAX (1u << 20) /* Bytes of one text. */
-#define FL__BOX_SIZE (64u << 20)
-/* What all scripts of one entry, or of one read, may take: about an instruction each, or 64 bytes of
+#define FL__BOX_SIZE (256u << 20)      /* The memory of a script. */
+/* What all scripts of an entry below FL__LIMITS_LEVEL may take: about an instruction each, or 64 bytes of
  * memory. */
 #define FL__SCRIPT_STEPS_MAX 20000000
 
@@ -44,7 +49,7 @@ struct fl__run {
     const uint8_t *hash;   /* Of the whole text. */
     const struct fl__bytes *keys, *args;
     uint32_t key_count, arg_count;
-    int64_t steps_left;  /* Goes down. */
+    int64_t steps_left;  /* Of a legacy script. Goes down. */
     bool may_not_write;  /* Calls of WRITE commands are refused, */
     bool may_not_grow;   /* and of those that may make the keyspace grow. */
     uint8_t protocol;    /* In which calls are answered: redis.setresp(). */
@@ -54,9 +59,12 @@ struct fl__run {
 /* NULL: no memory. Takes addresses, and memory as far as it is used. */
 struct fl__box *fl__box_create(void);
 void fl__box_destroy(struct fl__box *box); /* NULL is allowed. */
-/* Runs a script and writes its reply, which may be NULL. What it does depends on the run, on the keyspace,
- * and on nothing else. */
+/* Runs a script and writes its reply: that of the run's call, which may be NULL. What it does depends on the
+ * run, on the keyspace, and on nothing else. A limit of the sandbox is reported with fl__work_refuse(). */
 void fl__box_run(struct fl__box *box, struct fl__run *run, struct fl__reply *reply);
+/* Compiles a text, and counts that as work of the call. False: the call was answered with an error. */
+FL_MUST_USE bool fl__box_compile(struct fl__box *box, const struct fl__call *call, struct fl__bytes text,
+                                 const uint8_t hash[FL__SHA1_SIZE]);
 /* NULL, or what is wrong with a text; valid until the next use. */
 const char *fl__box_check(struct fl__box *box, struct fl__bytes text, const uint8_t hash[FL__SHA1_SIZE]);
 
