@@ -118,11 +118,11 @@ bool fl__fatal_is_void(const struct fl_node *node, fl_index index)
 /* Once for each skip, also across restarts. */
 static void report(struct fl_node *node, const struct fl__skip *skip)
 {
-    const bool has_it = node->applier.applied - node->fatal.is_ruined >= skip->index;
+    const bool has_it = covers(skip, node->applier.applied - node->fatal.is_ruined);
     struct fl__crashes *crashes = node->fatal.crashes;
     const struct fl_node_event event = {
         .kind = FL_NODE_SKIPPED, .index = skip->index, .other = skip->decided};
-    if (skip->decided <= crashes->skips_seen || skip->decided <= node->applier.applied)
+    if (skip->decided <= crashes->skips_seen)
         return;
     crashes->skips_seen = skip->decided;
     if (crashes->reached >= skip->index || has_it)
@@ -130,7 +130,7 @@ static void report(struct fl_node *node, const struct fl__skip *skip)
                  "skips entry %" PRIu64 ", which it had applied: a client may have been told that this write "
                  "was done, and the commands up to entry %" PRIu64 " may now have other results",
                  skip->index, skip->decided);
-    else
+    else if (node->applier.applied < skip->decided)
         fl__tell(node, FL_LOG_WARN, &event, "skips entry %" PRIu64 ", as all members do", skip->index);
 }
 
