@@ -67,9 +67,8 @@ static const struct fl_explanation explanations[] = {
     {FL__CODE_DAMAGED, "CLUSTERDOWN", "this node is damaged",
      "This node cannot use its log or its state, and takes no commands. Nothing was done; other nodes "
      "work.",
-     "One of these: its disk failed, or returned other data than was written; the other members refuse it; or it ran "
-     "out of memory while it applied an entry.",
-     "Use another node. fairlead status says what is damaged; the node's log has it in full. A restart helps only if it ran out of memory."},
+     "Its disk failed, or returned other data than was written; or the other members refuse it.",
+     "Use another node. fairlead status says what is damaged; the node's log has it in full."},
     {FL__CODE_REFUSED, "CLUSTERDOWN", "the command was refused",
      "Another leader's log replaced the command before it was committed. It did not happen and never will; "
      "sending it again is safe.",
@@ -81,10 +80,10 @@ static const struct fl_explanation explanations[] = {
      "The machine, or the control group that the process is in, is out of memory.",
      "Give it more, or set --maxmemory so that the limit of Fairlead's own comes first."},
     {FL__CODE_ANSWER_LOST, "TIMEOUT", "written, but its answer is lost",
-     "The command is in the log for good and the other nodes apply it, but this node ran out of memory and "
-     "cannot say what it answered.",
+     "The command is in the log, but this node ran out of memory and cannot say what it answered. It is done unless no "
+     "node can apply it, and the operator has it skipped.",
      "Memory ran out while the entry was applied. Since then the keys of this node differ from those of the cluster.",
-     "Read from another node. Restart this one with more memory: it takes everything from its log again."},
+     "Read from another node. Restart this one with more memory, or see what fairlead doctor says."},
     {FL__CODE_TRANSACTION_TOO_BIG, "ERR", "the transaction is too big",
      "The commands between MULTI and EXEC go to the log as one entry, of at most 64 MiB and 1,048,576 "
      "commands. The transaction is discarded by its EXEC; nothing was done.",
@@ -120,6 +119,10 @@ static const struct fl_explanation explanations[] = {
      "The node has no quorum, or is far behind its leader. If the reply names WRONGPASS, NOAUTH or NOPERM, the node's own data "
      "does not allow the command.",
      "Ask another node. On a node without a quorum, log in with the newest password that this node has received."},
+    {FL__CODE_FATAL_ENTRY, "CLUSTERDOWN", "this node has stopped at an entry of the log",
+     "The node cannot apply the entry that the message names, and takes no commands. Nothing was done.",
+     "Its process died twice while it applied this entry, or memory ran out within it. Usually that happens on all nodes.",
+     "Try another node. The operator runs fairlead skip with the index of the entry; it says what it will do, and asks."},
     {FL__CODE_SUBSCRIPTIONS, "ERR", "too many subscriptions",
      "The client does not listen to this channel or pattern; what was confirmed before it holds.",
      "A name may have 64 KiB, a client 131,072 subscriptions that take 32 MiB, and all clients' buffers and "
@@ -135,8 +138,9 @@ static const struct fl_explanation explanations[] = {
      "Use a new token for each command, such as a random UUID, and the same one only to repeat it word for word."},
     {FL__CODE_REPLY_NOT_KEPT, "DONE", "done before, and its reply is not kept",
      "The command was done when it came first, and was not done again. Its reply had more than 64 KiB and is not kept, or it is that of another user's script.",
-     "Replies are kept in the memory of all nodes until the token ends.",
-     "Read what you need with a command of its own."},
+     "Replies are kept in the memory of all nodes until the token ends. The reply of a script is repeated only to the user "
+     "who ran it, because it may hold data that other users may not read.",
+     "Read what you need with a command of its own. For the reply of a script, repeat the command as the user who ran it."},
     {FL__CODE_NOT_BEFORE_UPGRADE, "ERR", "not before the upgrade is complete",
      "The command needs something that older versions do not know. Nothing was done.",
      "Some nodes run an older version, or all were replaced less than ten minutes ago.",
@@ -175,6 +179,19 @@ void fl__error(struct fl__reply *reply, enum fl__code code, const char *format, 
     fl__reply_error_format(reply, "%s %s [FL%d]", fl_explain(code)->word, text, (int)code);
 }
 
+static void explain_damage(struct fl__reply *reply, struct fl_server *server, const char *what)
+{
+    struct fl_node_status status = {0};
+    if (server->node != NULL)
+        fl_node_status(server->node, &status);
+    if (status.fatal != 0)
+        fl__error(reply, FL__CODE_FATAL_ENTRY,
+                  "%s cannot apply entry %llu of the log; %s; the operator can run: fairlead skip %llu",
+                  server->name, (unsigned long long)status.fatal, what, (unsigned long long)status.fatal);
+    else
+        fl__error(reply, FL__CODE_DAMAGED, "%s is damaged, other nodes work; %s", server->name, what);
+}
+
 /* Says why nobody could be asked: too few voters, or enough of them but no leader. */
 static void explain_no_quorum(struct fl__reply *reply, struct fl_server *server, const char *what)
 {
@@ -185,6 +202,10 @@ static void explain_no_quorum(struct fl__reply *reply, struct fl_server *server,
     struct fl_node_status status;
     uint32_t voters, up;
     fl_node_status(server->node, &status);
+    if (status.fatal != 0) {
+        explain_damage(reply, server, what);
+        return;
+    }
     fl__overview_voters(&status, &voters, &up);
     uint32_t needed = voters / 2 + 1;
     if (!status.founded && voters > 0) {
@@ -242,7 +263,7 @@ void fl__error_outcome(struct fl__reply *reply, struct fl_server *server, int ou
                   what);
         return;
     case FL_EDAMAGED:
-        fl__error(reply, FL__CODE_DAMAGED, "%s is damaged, other nodes work; %s", server->name, what);
+        explain_damage(reply, server, what);
         return;
     case FL_EREFUSED:
         fl__error(reply, FL__CODE_REFUSED, "a change of leader replaced it; %s, safe to retry", what);
