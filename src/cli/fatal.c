@@ -15,7 +15,7 @@ static void add_name(char list[FL__NAMES_SIZE], const struct fl__view *view)
 
 static void place(struct fl__fatal_entry *entry, const struct fl__view *view)
 {
-    if (!view->answers) {
+    if (!view->answers || (view->damaged && view->fatal == 0)) {
         add_name(entry->away, view);
     } else if (view->fatal == entry->index) {
         add_name(entry->stopped, view);
@@ -24,7 +24,7 @@ static void place(struct fl__fatal_entry *entry, const struct fl__view *view)
             add_name(entry->had_applied, view);
     } else if (view->fatal > entry->index) {
         entry->later = view->fatal > entry->later ? view->fatal : entry->later;
-    } else if (view->fatal == 0 && view->applied >= entry->index && !view->damaged) {
+    } else if (view->fatal == 0 && view->applied >= entry->index) {
         add_name(entry->passed, view);
     } else if (view->fatal == 0) {
         add_name(entry->coming, view);

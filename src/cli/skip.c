@@ -218,7 +218,7 @@ static void explain_skip(const struct skipping *skipping)
     if (entry->had_applied[0] != '\0')
         printf("  risk   %s applied it before a restart\n", entry->had_applied);
     if (entry->away[0] != '\0')
-        printf("  risk   no answer from %s, where it may have been applied\n", entry->away);
+        printf("  risk   it may have been applied on %s (down or damaged)\n", entry->away);
     if (is_risky(entry))
         printf(
             "         if its client was answered, that write is lost, and later ones may have other results\n");
@@ -266,8 +266,7 @@ static int refuse_skip(const struct skipping *skipping)
     } else if (entry->coming[0] != '\0') {
         fl__say_error(FL__CODE_NOT_SKIPPED, "entry %s may still be applied on %s", skipping->index,
                       entry->coming);
-        fl__say_fact("do",
-                     "wait, and run this command again. If such a node hangs or is damaged, stop it first");
+        fl__say_fact("do", "wait, and run this command again. If such a node hangs, kill it first");
     } else if (entry->is_tick) {
         fl__say_error(FL__CODE_NOT_SKIPPED, "entry %s holds no command that could be left out",
                       skipping->index);
@@ -296,7 +295,7 @@ static int skip_everywhere(struct skipping *skipping)
         fflush(stdout);
         fl__say_error(FL__CODE_NOT_SKIPPED, "nothing was changed: an acknowledged write may be lost");
         if (entry->away[0] != '\0')
-            fl__say_fact("do", "start %s, and run this command again", entry->away);
+            fl__say_fact("do", "start or repair %s, and run this command again", entry->away);
         else
             advise(skipping, "do",
                    "go back to the memory and the version that applied it; then: ", entry->index, " --retry");

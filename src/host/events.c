@@ -400,7 +400,7 @@ void fl__events_note(struct fl_node *node, const struct fl_note *note)
     case FL_NOTE_YIELDED:
         fl__tell(
             node, FL_LOG_WARN, &(struct fl_node_event){.kind = FL_NODE_YIELDED, .term = note->term}, "%s",
-            fl__node_is_stuck(node)
+            fl__node_is_stuck(node) || node->damaged != 0
                 ? "steps down: it cannot apply committed entries, and another member may lead"
                 : "steps down: its disk is full, and without it there is still a majority with free space");
         break;

@@ -92,7 +92,7 @@ bool fl__fatal_has_better_leader(const struct fl_node *node)
     for (uint32_t k = 0; k < node->transport.slot_count; k++) {
         const struct fl__slot *slot = &node->transport.slots[k];
         if (slot->used && slot->is_up && slot->standing.takes_part && slot->standing.halt.index == 0 &&
-            fl__roster_is_voter(&node->roster, slot->member.id))
+            !slot->standing.awaits_repair && fl__roster_is_voter(&node->roster, slot->member.id))
             return true;
     }
     return false;
@@ -184,7 +184,7 @@ void fl__fatal_look(struct fl_node *node)
     /* An entry that the machine holds is not counted yet, but will be: it is looked at afterwards. */
     if (!node->stock.must_load && node->applier.applying == FL__APPLYING_NOTHING)
         check_state(node);
-    if (told->halt.index != fatal->halt.index ||
+    if (told->halt.index != fatal->halt.index || told->awaits_repair != (node->damaged != 0) ||
         told->skip_decided != fl__roster_skip_decided(&node->roster, node->applier.commit))
         fl__standing_tell(node);
 }

@@ -44,7 +44,7 @@
  *     1  1  enum fl__free_space; with what follows, absent in earlier releases
  *     2  8  index of the snapshot that it is receiving; 0: none
  *    10  8  index of the fatal entry at which it has stopped; 0: none. From here on new at level 8
- *    18  1  flags of that entry: 1 it was applied there before, 2 it holds no command
+ *    18  1  flags: 1 it had applied that entry before, 2 the entry holds no command, 4 it awaits a repair
  *    19  8  index of the newest committed configuration that decided a skip; 0: none
  *
  * PING has no meta: an idle connection shows that it lives.
@@ -310,7 +310,8 @@ void fl__frame_put_state(struct fl__buffer *out, const struct fl__standing *stan
     fl__buffer_number(out, standing->space, 1);
     fl__buffer_number(out, standing->receiving, 8);
     fl__buffer_number(out, standing->halt.index, 8);
-    fl__buffer_number(out, standing->halt.was_applied * 1u + standing->halt.is_tick * 2u, 1);
+    fl__buffer_number(
+        out, standing->halt.was_applied * 1u + standing->halt.is_tick * 2u + standing->awaits_repair * 4u, 1);
     fl__buffer_number(out, standing->skip_decided, 8);
     (void)fl__frame_end(out, begin, 0);
 }
@@ -336,6 +337,7 @@ int fl__frame_get_state(const struct fl__frame *frame, struct fl__standing *out)
         flags = fl__cursor_number(&cursor, 1);
         out->halt.was_applied = flags & 1;
         out->halt.is_tick = flags & 2;
+        out->awaits_repair = flags & 4;
         out->skip_decided = fl__cursor_number(&cursor, 8);
     }
     return cursor.failed ? FL_EMESSAGE : FL_OK;

@@ -99,9 +99,14 @@ struct census {
     const char *applied, *away, *old, *running;
 };
 
-static void count(struct census *census, fl_index index, const char *name, const struct fl__halt *halt)
+/* A member that awaits a repair counts as away: its repair may need a snapshot from behind this entry. */
+static void count(struct census *census, fl_index index, const char *name,
+                  const struct fl__standing *standing)
 {
-    if (halt->index == 0 || halt->index > index)
+    const struct fl__halt *halt = &standing->halt;
+    if (halt->index == 0 && standing->awaits_repair)
+        census->away = name;
+    else if (halt->index == 0 || halt->index > index)
         census->running = name;
     if (halt->index != index)
         return;
@@ -122,11 +127,11 @@ static struct census take_census(struct fl_node *node, fl_index index, bool is_f
         if (level != 0 && level < FL__LEVEL_SKIPS && (is_self || is_up || !is_forced))
             census.old = member->name;
         if (is_self)
-            count(&census, index, member->name, &node->fatal.halt);
+            count(&census, index, member->name, &node->transport.standing);
         else if (!is_up)
             census.away = member->name;
         else if (slot->standing.takes_part)
-            count(&census, index, member->name, &slot->standing.halt);
+            count(&census, index, member->name, &slot->standing);
         else /* It has only just started. */
             census.running = member->name;
     }
@@ -154,8 +159,9 @@ static int judge(struct fl_node *node, fl_index index, bool is_forced, struct fl
                           "%s had applied entry %" PRIu64 " before, so its client may have been answered",
                           census.applied, index);
     if (census.away && !is_forced)
-        return fl__report(report, FL_EREFUSED, "%s is not connected, and may have applied entry %" PRIu64,
-                          census.away, index);
+        return fl__report(report, FL_EREFUSED,
+                          "%s is damaged or not connected, and may have applied entry %" PRIu64, census.away,
+                          index);
     if (node->roster.skip_count == FL__SKIPS_MAX)
         return fl__report(report, FL_EFULL, "the cluster has skipped %u entries, and can skip no more",
                           FL__SKIPS_MAX);
@@ -170,6 +176,7 @@ static int skip(struct fl_node *node, fl_index index, bool is_forced, struct fl_
         return fl__report(report, FL_ENOTLEADER, "%s does not lead", node->identity.name);
     if (is_listed && !(node->fatal.halt.index == index && node->fatal.halt.is_tick))
         return FL_OK;
+    fl__fatal_look(node); /* Brings its own standing up to date. */
     const int result = judge(node, index, is_forced, report);
     if (result != FL_OK)
         return result;

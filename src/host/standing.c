@@ -46,6 +46,7 @@ void fl__standing_tell(struct fl_node *node)
         .space = node->stock.has_ample_space ? FL__SPACE_AMPLE : FL__SPACE_LITTLE,
         .receiving = node->stock.receiving,
         .halt = node->fatal.halt,
+        .awaits_repair = node->damaged != 0,
         .skip_decided = fl__roster_skip_decided(&node->roster, node->applier.commit)};
     fl__transport_tell_state(&node->transport, &standing);
 }

@@ -142,6 +142,7 @@ struct fl__standing {
     enum fl__free_space space;       /* See snapshots.c. */
     fl_index receiving;              /* The snapshot that it is receiving; 0: none. See retention.c. */
     struct fl__halt halt;
+    bool awaits_repair;    /* It applies nothing until it has got entries or a snapshot back. */
     fl_index skip_decided; /* Where the newest skip was decided that it knows as committed; 0: none. */
 };
 void fl__frame_put_state(struct fl__buffer *out, const struct fl__standing *standing);
