@@ -214,6 +214,4 @@ FL_MUST_USE bool fl__acl_prepare(const struct fl__command_table *table, const st
 /* Whether one of the rules that this gave names an absent command. */
 bool fl__acl_names_absent(const struct fl__texts *rules);
 
-#include "script_call.h"
-
 #endif

@@ -566,6 +566,8 @@ enum fl__key_event {
     FL__EVENT_STREAM = 1 << 9,     /* t */
 };
 
+#include "script_call.h"
+
 /* Who hears of what is applied, on each node alike. Called in the middle of an entry: it may not use the
  * store. */
 struct fl__store_listener {
@@ -576,6 +578,7 @@ struct fl__store_listener {
     uint64_t (*message)(void *owner, bool sharded, struct fl__bytes channel, struct fl__bytes message);
     /* What a script says with redis.log(), at the levels of that: 0 for details to 3 for warnings. */
     void (*log)(void *owner, int level, struct fl__bytes line);
+    void (*script_called)(void *owner, const struct fl__script_report *report); /* Also in reads. */
     /* A list or a sorted set comes into being; data NULL: perhaps any key of that database. */
     void (*ready)(void *owner, uint32_t database, struct fl__bytes key);
     void (*deleted)(void *owner, uint32_t database, struct fl__bytes key); /* fl__store_tell_deleted() */

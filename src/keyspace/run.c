@@ -209,10 +209,12 @@ static int try_transaction(const struct pass *pass)
     struct pass trial = *pass;
     trial.reply = NULL;
     store->listener.log = NULL;
+    store->listener.script_called = NULL;
     fl__undo_begin(store);
     const int error = run_calls(&trial);
     roll_back(store);
     store->listener.log = listener.log;
+    store->listener.script_called = listener.script_called;
     reader->rest = calls;
     reader->left = count;
     (void)fl__store_select(store, reader->sender.database);

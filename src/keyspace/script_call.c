@@ -202,6 +202,8 @@ void fl__script_call(struct fl__run *run, const struct fl__bytes *args, uint32_t
     struct fl__call call = {store, look_up(store, args, arg_count, store->level), args, arg_count, reply, 0};
     struct fl__script_report report = {.command = call.command, .reply = reply};
     report.has_run = try_call(run, &call, &report);
+    if (store->listener.script_called != NULL)
+        store->listener.script_called(store->listener.owner, &report);
 }
 
 bool fl__script_allows(struct fl__run *run, const struct fl__bytes *args, uint32_t arg_count, bool *is_known)
