@@ -21,7 +21,6 @@
 #define ARGUMENT_UNITS 12
 #define ELEMENT_UNITS 16 /* Of a reply. */
 #define COPIED_PER_UNIT 8
-#define HASH_UNITS 4 /* For a byte of redis.sha1hex(), which hashes 64 at least. */
 #define LOG_UNITS 4000
 
 #define LEGACY_CALL_STEPS 20
@@ -359,7 +358,7 @@ static int redis_sha1hex(lua_State *lua)
     if (lua_isstring(lua, 1))
         text.data = lua_tolstring(lua, 1, &text.size);
     fl__box_spend(lua, LEGACY_HASH_STEPS * (uint64_t)text.size);
-    fl__box_charge(lua, HASH_UNITS * ((uint64_t)text.size + 64));
+    fl__box_charge(lua, FL__SHA1_UNITS * ((uint64_t)text.size + 64));
     fl__sha1(text, hash);
     fl__sha1_print(hash, printed);
     lua_pushlstring(lua, printed, sizeof printed);
