@@ -3,7 +3,7 @@
  * A script that may write is an entry of the log, and each node runs it, whether somebody asked there or
  * not. So what it is told must be the same on each node: calls that read are made everywhere, count as work
  * of the entry, and must not depend on what only one node has. What a script had written when it failed
- * stays, as in Redis. */
+ * stays, as in Redis, unless it has exceeded a limit that Redis does not have (work.h). */
 #include "state.h"
 
 #include <stdlib.h>
@@ -181,23 +181,29 @@ static bool keep(struct fl__call *call, struct fl__box *box, struct fl__bytes te
     struct fl__store *store = call->store;
     struct header header;
     if (text.size > FL__SCRIPT_SIZE_MAX) {
-        fl__reply_error_format(call->reply, "ERR a script has %zu bytes; it may have %u" FL__TOO_BIG,
-                               text.size, FL__SCRIPT_SIZE_MAX);
+        fl__work_refuse(call, "ERR a script has %zu bytes; it may have %u" FL__TOO_BIG, text.size,
+                        FL__SCRIPT_SIZE_MAX);
         return false;
     }
     if (!read_header(text, &header, call->reply))
         return false;
-    const char *error =
-        fl__box_check(box, (struct fl__bytes){text.data + header.size, text.size - header.size}, hash);
-    if (error != NULL) {
-        fl__reply_error_format(call->reply, "ERR Error compiling script (new function): %s", error);
+    if (!fl__box_compile(box, call, (struct fl__bytes){text.data + header.size, text.size - header.size},
+                         hash))
         return false;
-    }
     if (store->undo.is_active)
         fl__undo_save_scripts(store);
     store->broken =
         store->broken || !fl__scripts_keep(&store->scripts, text, hash, is_loaded, order_of(store));
     return !store->broken;
+}
+
+/* False: the call was refused. */
+static bool hash_text(const struct fl__call *call, struct fl__bytes text, uint8_t hash[FL__SHA1_SIZE])
+{
+    if (!fl__work_charge(call, FL__SHA1_UNITS * (uint64_t)text.size))
+        return false;
+    fl__sha1(text, hash);
+    return true;
 }
 
 /* A read whose client has gone. */
@@ -215,7 +221,8 @@ void fl__script_eval(struct fl__call *call)
         return;
     if (!read_key_count(call, &key_count) || (box = find_box(call)) == NULL)
         return;
-    fl__sha1(call->args[1], hash);
+    if (!hash_text(call, call->args[1], hash))
+        return;
     if (call->command->class == FL__CLASS_READ || fl__scripts_find(&call->store->scripts, hash) != NULL ||
         keep(call, box, call->args[1], hash, false))
         run(call, box, call->args[1], hash, key_count);
@@ -256,7 +263,8 @@ void fl__script_load(struct fl__call *call)
     }
     if ((box = find_box(call)) == NULL)
         return;
-    fl__sha1(call->args[2], hash);
+    if (!hash_text(call, call->args[2], hash))
+        return;
     if (!keep(call, box, call->args[2], hash, true))
         return;
     fl__sha1_print(hash, text);
