@@ -1,13 +1,20 @@
-/* script_fuzz.c - scripts made of pieces that the input chooses, or its own bytes, run on two nodes. One is
- * asked, and has run other scripts that read; the other is not. They must end in the same state. */
+/* script_fuzz.c - scripts run on two nodes. One is asked, and has run other scripts that read; the other is
+ * not. They must count the same work and end in the same state.
+ *
+ * A script is made of pieces that the input chooses. An input that begins with "--" is itself the script, and
+ * its third byte chooses the conditions: the level, ONCE, and how little memory there is. */
+#include "box.h"
 #include "server.h"
+#include "state.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum { TEXT_SIZE = 2048, SCRIPTS_MAX = 6, DEPTH_MAX = 10 };
-enum { STATEMENTS_WITHIN = 11 }; /* Of all but the last, which ends a block. */
+enum { TIME_MS = 3 };
+/* The bits of a script's conditions. The two highest say how much memory is left, if it is scarce. */
+enum { RESP3 = 1, LEGACY = 2, ONCE = 4, SCARCE = 8, READ_TOO = 16 };
 
 /* What scripts are made of; a "%" is where another piece goes, and a "@" where a statement does. */
 static const char *const pieces[] = {
@@ -71,6 +78,52 @@ static const char *const pieces[] = {
     "loadstring(%)",
     "setmetatable(%, %)",
     "collectgarbage('count')",
+    "collectgarbage()",
+    "collectgarbage('step', %)",
+    "collectgarbage('setpause', %)",
+    "collectgarbage('setstepmul', 0)",
+    "collectgarbage('stop')",
+    "2^31",
+    "-2^31",
+    "(0/0)",
+    "1e308",
+    "7990",
+    "...",
+    "(% < %)",
+    "('x'):rep(40000)",
+    "('['):rep(1200)",
+    "('\\145'):rep(300)",
+    "('a?b-'):rep(120)",
+    "unpack(%, 1, %)",
+    "unpack({}, 1, 3900)",
+    "error(%)",
+    "xpcall(function() @ end, function() @ end)",
+    "coroutine.create(function(...) @ end)",
+    "coroutine.resume(%, %)",
+    "coroutine.wrap(function(...) @ end)(%)",
+    "coroutine.yield(%)",
+    "load(function() @ end)",
+    "string.dump(%)",
+    "string.format(%, %)",
+    "string.gsub('ab', '.', function() @ end)",
+    "table.remove(%, %)",
+    "table.insert(%, %, %)",
+    "rawset(%, %, %)",
+    "setmetatable({}, {__index = function() @ end})",
+    "setmetatable({}, {__newindex = function() @ end})",
+    "setmetatable(t, {__mode = 'kv'})",
+    "cjson.new().encode(%)",
+    "cjson.encode_keep_buffer(% == 1)",
+    "cjson.encode_max_depth(%)",
+    "pcall(cjson.encode, %)",
+    "redis.log(0, %)",
+    "redis.setresp(3)",
+    "redis.pcall('rpush', 'l', %)",
+    "{err=%}",
+    "{big_number=%}",
+    "{map=%}",
+    "{double=%}",
+    "{verbatim_string={format=%, string=%}}",
 };
 
 static const char *const statements[] = {
@@ -85,8 +138,15 @@ static const char *const statements[] = {
     "redis.call('set', 'r', tostring(%)) ",
     "redis.call('append', 'r', #tostring(%)) ",
     "pcall(function() @ end) ",
+    "for i = 1, 300 do @ end ",
+    "while true do @ end ",
+    "t = {t, t} ",
+    "pcall(function() while true do t = {t, %} end end) ",
+    "local function f(...) @ return (f(1, ...)) end pcall(f) ",
     "return % ",
 };
+/* All but the last, which ends a block. */
+#define STATEMENTS_WITHIN (sizeof statements / sizeof *statements - 1)
 
 struct input {
     const uint8_t *data;
@@ -136,30 +196,53 @@ static void fill(struct input *input, char *text, const char *statement)
     }
 }
 
-static void run(struct fl__store *asked, struct fl__store *other, const char *text, uint8_t seed,
+/* Makes the limits of the sandbox small, at the same point of a script on both nodes. */
+static void on_pause(void *owner)
+{
+    const uint8_t conditions = *(const uint8_t *)owner;
+    struct fl__block *block = fl__box_current();
+    if (block == NULL || block->run == NULL || block->has_ended)
+        return;
+    if ((conditions & SCARCE) && block->size >= FL__BOX_LEGACY_SIZE)
+        block->size = block->top + ((size_t)4096 << 3 * (conditions >> 6));
+    if (block->is_legacy && fl__box_units(block) > TIME_MS * 1000000)
+        block->steps_left = -1;
+}
+
+static void run(struct fl__store *asked, struct fl__store *other, const char *text, uint8_t conditions,
                 fl_index index)
 {
     const struct fl__bytes args[] = {fl__bytes_of("eval"), fl__bytes_of(text), fl__bytes_of("1"),
                                      fl__bytes_of("k"), fl__bytes_of("7")};
-    const struct fl__context context = {
-        .time_us = 1700000000000000u, .level = FL__SCRIPT_LEVEL, .seed = seed, .index = index};
-    size_t size = fl__payload_command_size(args, 5);
+    const struct fl__context context = {.time_us = 1700000000000000u,
+                                        .level = FL__LIMITS_LEVEL - !!(conditions & LEGACY),
+                                        .seed = conditions,
+                                        .index = index};
+    const char token = (char)('0' + index);
+    const struct fl__once once = {.token = {&token, !!(conditions & ONCE)}, .lasts_ms = 1000};
+    const size_t head_size = fl__payload_once_size(&once),
+                 size = head_size + fl__payload_command_size(args, 5);
     char *data = malloc(size);
     struct fl__reply reply;
-    fl__payload_command_write(data, args, 5);
-    fl__reply_init(&reply, seed % 2 ? 3 : 2, 1 << 20);
-    fl_assert(fl__store_apply(asked, &context, (struct fl__bytes){data, size}, &reply) == FL_OK);
-    fl_assert(fl__store_apply(other, &context, (struct fl__bytes){data, size}, NULL) == FL_OK);
-    fl_assert(reply.failed || reply.size > 0);
-    fl_assert(fl__store_hash(asked) == fl__store_hash(other));
-    if (seed % 3 == 0) { /* A read, of which the other node hears nothing. */
+    fl__payload_once_write(data, &once);
+    fl__payload_command_write(data + head_size, args, 5);
+    fl__reply_init(&reply, conditions & RESP3 ? 3 : 2, 1 << 20);
+    fl__work_set_pause(asked, on_pause, &conditions, 1);
+    fl__work_set_pause(other, on_pause, &conditions, 1);
+    if (conditions & READ_TOO) { /* The other node hears nothing of it. */
         const struct fl__sender nobody = {0};
         const struct fl__command *command = fl__command_named(&fl__commands, fl__bytes_of("eval_ro"));
         fl__store_set_asker(asked, &nobody);
-        fl__store_read(asked, command, args, 5, seed, &reply);
+        fl__store_read(asked, command, args, 5, conditions, &reply);
         fl__store_set_asker(asked, NULL);
-        fl_assert(fl__store_hash(asked) == fl__store_hash(other));
+        fl__reply_release(&reply);
     }
+    fl_assert(fl__store_apply(asked, &context, (struct fl__bytes){data, size}, &reply) == FL_OK);
+    fl_assert(fl__store_apply(other, &context, (struct fl__bytes){data, size}, NULL) == FL_OK);
+    fl_assert(reply.failed || reply.size > 0);
+    fl_assert(asked->work.script_written == other->work.script_written);
+    fl_assert(asked->work.steps_left == other->work.steps_left);
+    fl_assert(fl__store_hash(asked) == fl__store_hash(other));
     fl__reply_release(&reply);
     free(data);
 }
@@ -169,16 +252,21 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct input input = {data, size};
     struct fl__store *asked = fl__store_create(&fl__commands, 1), *other = fl__store_create(&fl__commands, 1);
     fl_assert(asked && other);
+    asked->work.script_time_ms = other->work.script_time_ms = TIME_MS;
+    if (size > 2 && memcmp(data, "--", 2) == 0) {
+        char text[TEXT_SIZE];
+        snprintf(text, sizeof text, "%.*s", (int)size, (const char *)data);
+        text[2] = ' ';
+        run(asked, other, text, data[2], 1);
+        run(asked, other, text, data[2] ^ LEGACY, 2);
+        input.left = 0;
+    }
     for (fl_index index = 1; index <= SCRIPTS_MAX && input.left > 0; index++) {
         char text[TEXT_SIZE] = "local a, b, t = 1, 'x', {} ";
-        uint8_t choice = byte(&input), seed = byte(&input);
-        if (choice == 255) {
-            snprintf(text, sizeof text, "%.*s", (int)input.left, (const char *)input.data);
-            input.left = 0;
-        }
-        for (int k = choice % 8; choice != 255 && k > 0; k--)
+        const uint8_t count = byte(&input) % 8, conditions = byte(&input);
+        for (int k = 0; k < count; k++)
             fill(&input, text, statements[byte(&input) % (sizeof statements / sizeof *statements)]);
-        run(asked, other, text, seed, index);
+        run(asked, other, text, conditions, index);
     }
     fl__store_destroy(asked);
     fl__store_destroy(other);
