@@ -42,7 +42,7 @@ struct fl_io_stream {
     bool inbox_ended;
     size_t chunk_max; /* Bytes handed over at once; 0: as credit allows. */
     char *output;     /* Sent by the server. */
-    size_t output_size;
+    size_t output_capacity, output_size;
     uint32_t send_count;
     bool holds_sends; /* The client does not read: sends do not complete. */
     struct fl_io_op *held;
@@ -223,7 +223,11 @@ static inline void world_io_send(struct fl_io *io, struct fl_io_op *op, struct f
     assert_false(stream->closed || stream->was_shutdown);
     stream->send_count++;
     for (uint32_t k = 0; k < count; k++) {
-        stream->output = realloc(stream->output, stream->output_size + buffers[k].size + 1);
+        const size_t needed = stream->output_size + buffers[k].size + 1;
+        if (needed > stream->output_capacity) { /* AddressSanitizer's realloc copies everything each time. */
+            stream->output_capacity = 2 * needed;
+            stream->output = realloc(stream->output, stream->output_capacity);
+        }
         memcpy(stream->output + stream->output_size, buffers[k].data, buffers[k].size);
         stream->output_size += buffers[k].size;
         stream->output[stream->output_size] = '\0';
