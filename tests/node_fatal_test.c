@@ -36,6 +36,8 @@ static bool dies(struct nodes_host *host, const struct fl_entry *entry, const ch
     *why = NULL;
     if (entry->data)
         memcpy(&number, entry->data, sizeof number);
+    else /* It may have been shown as a command before it was skipped. */
+        host->coming[entry->index % 8].index = 0;
     world.is_dying[n] = world.is_fatal[number] && !(world.immune >> n & 1);
     return world.is_dying[n];
 }

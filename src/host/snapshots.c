@@ -56,11 +56,18 @@ static int append_marker(struct fl_node *node)
     return result;
 }
 
-/* The last marker is not applied, or its snapshot not finished. A node that has stopped applies none. */
+/* A leader that has stopped at an entry, or has no state, applies no marker. It appends those that are asked
+ * for, since another member's snapshot may be its way out. */
+static bool applies_markers(const struct fl_node *node)
+{
+    return node->fatal.halt.index == 0 && node->stock.mends_until == 0;
+}
+
+/* The last marker is not applied, or its snapshot not finished. */
 static bool is_saving(const struct fl_node *node)
 {
-    return (node->applier.applied < node->stock.marker && node->fatal.halt.index == 0) ||
-           fl__save_is_busy(node) || node->stock.is_noting;
+    return (node->applier.applied < node->stock.marker && applies_markers(node)) || fl__save_is_busy(node) ||
+           node->stock.is_noting;
 }
 
 /* And there is something behind the last marker. */
@@ -127,9 +134,8 @@ static void maybe_mark(struct fl_node *node)
     if (node->status.role != FL_LEADER || !node->stock.is_given ||
         fl__node_level(node) < FL__LEVEL_SNAPSHOTS || is_saving(node))
         return;
-    const bool applies = node->fatal.halt.index == 0; /* Else what is due would stay due. */
     if (fl__wish_is_heard(node) ||
-        (applies && (is_full(node) || needs_first_snapshot(node) || is_marker_due(node))))
+        (applies_markers(node) && (is_full(node) || needs_first_snapshot(node) || is_marker_due(node))))
         (void)append_marker(node); /* Else with the next turn. */
 }
 
