@@ -7,3 +7,11 @@ if(canonical_raft_FOUND)
         target_link_libraries(bench_${program} PRIVATE fl_core PkgConfig::canonical_raft)
     endforeach()
 endif()
+
+# Counted work against real work: work.sh.
+find_path(FL_CALLGRIND_INCLUDE valgrind/callgrind.h DOC "Where valgrind's headers are, for make bench-work")
+if(FL_CALLGRIND_INCLUDE AND TARGET fl_server)
+    add_executable(bench_work bench_work.c)
+    target_link_libraries(bench_work PRIVATE fl_test_settings ${fl_everything} PkgConfig::xxhash m)
+    target_link_options(bench_work PRIVATE LINKER:-z,now,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=free)
+endif()

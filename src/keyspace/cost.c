@@ -182,7 +182,7 @@ uint64_t fl__element_memory(enum fl__type type, const struct fl__element *elemen
 
 #define USER_COST 100  /* Of passing a user. */
 #define PAIR_COST 6    /* Of comparing two rules about commands. */
-#define RULES_MAX 512  /* So many of these a selector has at most, about. */
+#define RULES_MAX 256 /* So many of these a selector has at most. */
 #define RULE_COST 4000 /* Of comparing a rule with all rows of the command table. */
 
 /* Of printing or copying a user, and of working out what its rules allow. */

@@ -1,0 +1,189 @@
+/* bench_work.c - runs the calls of work_cases.inc against a keyspace, for work.sh: bench_work SHAPE [PREFIX]
+ *
+ * Each call runs alone, with one argument and with many. A short one also runs a hundred times in a
+ * transaction. It prints a line for each, of fields separated by tabs: name, counted units, nanoseconds of
+ * processor time, the most nanoseconds between two pauses, peak bytes allocated, bytes of the reply.
+ * Under callgrind it also dumps the instructions of each under its name. */
+#include "work_fixture.h"
+
+#include <malloc.h>
+#include <time.h>
+#include <valgrind/callgrind.h>
+
+#define SHORT_UNITS 20000
+#define TRANSACTION_CALLS 100
+#define PAUSE_UNITS 250000
+
+static const struct shape shapes[] = {
+    {"tiny", 4, 8, 1000},      {"packed", 120, 60, 1000},   {"tree", 5000, 12, 1000},
+    {"wide", 300, 500, 300},   {"large", 12, 100000, 12},   {"million", 1000000, 16, 100000},
+    {"huge", 12, 4000000, 6},
+};
+
+/* ---------------------------------------------------------------------------------- memory and processor */
+
+static struct {
+    bool is_on;
+    int64_t now, peak;
+} heap;
+
+/* The linker sends the keyspace's allocations here (--wrap). */
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+void *__real_malloc(size_t size), *__wrap_malloc(size_t size);
+void *__real_calloc(size_t count, size_t size), *__wrap_calloc(size_t count, size_t size);
+void *__real_realloc(void *block, size_t size), *__wrap_realloc(void *block, size_t size);
+void __real_free(void *block), __wrap_free(void *block);
+
+static void *note(void *block, int64_t sign)
+{
+    if (heap.is_on) {
+        heap.now += sign * (int64_t)malloc_usable_size(block);
+        heap.peak = heap.now > heap.peak ? heap.now : heap.peak;
+    }
+    return block;
+}
+
+void *__wrap_malloc(size_t size)
+{
+    return note(__real_malloc(size), 1);
+}
+
+void *__wrap_calloc(size_t count, size_t size)
+{
+    return note(__real_calloc(count, size), 1);
+}
+
+void *__wrap_realloc(void *block, size_t size)
+{
+    return note(__real_realloc(note(block, -1), size), 1);
+}
+
+void __wrap_free(void *block)
+{
+    __real_free(note(block, -1));
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
+static uint64_t processor_ns(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+    return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
+}
+
+struct pauses {
+    uint64_t last_ns, longest_ns;
+};
+
+static void on_pause(void *owner)
+{
+    struct pauses *pauses = owner;
+    const uint64_t now_ns = processor_ns();
+    if (now_ns - pauses->last_ns > pauses->longest_ns)
+        pauses->longest_ns = now_ns - pauses->last_ns;
+    pauses->last_ns = now_ns;
+}
+
+/* ---------------------------------------------------------------------------------------------- measuring */
+
+/* Applies an entry; with data NULL, reads `words` instead. Without a name it only warms up. Returns units. */
+static uint64_t measure(struct fixture *fixture, const char *name, const struct words *words, struct fl__bytes data)
+{
+    struct fl__store *store = fixture->store;
+    const struct fl__command *command = words_command(words);
+    struct fl__reply reply;
+    fl__reply_init(&reply, 2, SIZE_MAX);
+    heap.is_on = !RUNNING_ON_VALGRIND;
+    heap.now = heap.peak = 0;
+    const uint64_t start_ns = processor_ns();
+    struct pauses pauses = {.last_ns = start_ns};
+    fl__work_set_pause(store, heap.is_on ? on_pause : NULL, &pauses, PAUSE_UNITS);
+    CALLGRIND_TOGGLE_COLLECT;
+    if (data.data != NULL)
+        fixture_apply(fixture, FL__LIMITS_LEVEL, data, &reply);
+    else
+        fl__store_read(store, command, words->args, words->count, 5, &reply);
+    CALLGRIND_TOGGLE_COLLECT;
+    on_pause(&pauses);
+    heap.is_on = false;
+    fl__work_set_pause(store, NULL, NULL, 0);
+    const struct fl__work *work = &store->work;
+    const uint64_t units = work->read + work->written + work->script_read + work->script_written;
+    if (name != NULL) {
+        CALLGRIND_DUMP_STATS_AT(name);
+        printf("%s\t%llu\t%llu\t%llu\t%lld\t%zu\n", name, (unsigned long long)units,
+               (unsigned long long)(pauses.last_ns - start_ns), (unsigned long long)pauses.longest_ns,
+               (long long)heap.peak, reply.size);
+    }
+    CALLGRIND_ZERO_STATS;
+    if (name != NULL && reply.size > 0 && reply.data[0] == '-')
+        fprintf(stderr, "# %s: %.*s\n", name, (int)reply.size - 2, reply.data);
+    fl__reply_release(&reply);
+    if (command->class == FL__CLASS_WRITE)
+        fixture_restore(fixture);
+    return units;
+}
+
+static uint64_t run_alone(struct fixture *fixture, const char *text, uint32_t repetitions, const char *name)
+{
+    struct words words = make_words(fixture, text, 0, repetitions);
+    const bool is_entry = words_command(&words)->class == FL__CLASS_WRITE || words.is_limited;
+    size_t size = 0;
+    char *data = is_entry ? make_entry(fixture, &words, &size) : NULL;
+    const uint64_t units = measure(fixture, name, &words, (struct fl__bytes){data, size});
+    free(data);
+    words_release(&words);
+    return units;
+}
+
+static void run_transaction(struct fixture *fixture, const char *text, const char *name)
+{
+    struct words first = make_words(fixture, text, 0, 1);
+    struct fl__transaction transaction;
+    fl__transaction_init(&transaction);
+    for (uint32_t k = 0; k < TRANSACTION_CALLS; k++) {
+        struct words words = make_words(fixture, text, k % fixture->shape.repetitions, 1);
+        fl_assert(fl__transaction_add(&transaction, words_command(&words), words.args, words.count) == FL_OK);
+        words_release(&words);
+    }
+    if (first.is_limited)
+        fl_assert(fl__transaction_head(&transaction, &(struct fl__once){0}, &fixture->limited) == FL_OK);
+    (void)measure(fixture, name, &first, (struct fl__bytes){transaction.data, transaction.size});
+    fl__transaction_release(&transaction);
+    words_release(&first);
+}
+
+static void run_case(struct fixture *fixture, const char *text)
+{
+    const bool is_small = (uint64_t)fixture->shape.count * fixture->shape.size < (1u << 20);
+    char name[160];
+    if (is_small)
+        (void)run_alone(fixture, text, 1, NULL);
+    snprintf(name, sizeof name, "%s, one: %s", fixture->shape.name, text);
+    const uint64_t units = run_alone(fixture, text, 1, name);
+    snprintf(name, sizeof name, "%s, many: %s", fixture->shape.name, text);
+    if (strchr(text, '{') != NULL)
+        (void)run_alone(fixture, text, fixture->shape.repetitions, name);
+    snprintf(name, sizeof name, "%s, transaction: %s", fixture->shape.name, text);
+    if (units < SHORT_UNITS)
+        run_transaction(fixture, text, name);
+}
+
+int main(int count, char **words)
+{
+    const char *prefix = count > 2 ? words[2] : "";
+    for (size_t k = 0; count > 1 && k < sizeof shapes / sizeof *shapes; k++) {
+        struct fixture fixture;
+        if (strcmp(words[1], shapes[k].name) != 0)
+            continue;
+        fixture_begin(&fixture, shapes[k]);
+        for (size_t c = 0; c < WORK_CASE_COUNT; c++) {
+            if (strncmp(work_cases[c], prefix, strlen(prefix)) == 0)
+                run_case(&fixture, work_cases[c]);
+        }
+        fl__store_destroy(fixture.store);
+        return 0;
+    }
+    fprintf(stderr, "usage: bench_work tiny|packed|tree|wide|large|million|huge [PREFIX]\n");
+    return 2;
+}

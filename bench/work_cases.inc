@@ -1,0 +1,78 @@
+/* The calls of `make bench-work`, which tests/work_test.c runs too. Every command that reads or writes the
+ * keyspace needs at least one. work_fixture.h describes the keys and the placeholders. */
+
+/* Strings. */
+"get string", "getdel string", "getex string ex 100", "getex string { persist }", "getset string %v",
+"set string %v", "set %j %v ex 100", "set string %v get", "set string %v { xx }", "setnx %j %v",
+"setex %j 100 %v", "psetex %j 100 %v", "mget { %k }", "mget { string }", "mset { %j %v }", "msetnx { %j %v }",
+"append string %v", "strlen string", "getrange string 0 -1", "substr string 0 -1", "setrange string 1 %v",
+"setrange %j 100000 x", "incr counter", "decr counter", "incrby counter 5", "decrby counter 5",
+"incrbyfloat counter 1.5", "incrbyfloat %j 1e4000", "incrbyfloat digits 1", "lcs text text2",
+"lcs text text2 idx withmatchlen", "lcs text nothing", "lcs counter string",
+
+/* Bits. */
+"getbit string 9", "setbit string 9 1", "setbit %j 800000 1", "bitcount string", "bitpos zeros 1",
+"bitop and %j { string }", "bitop xor %j { counter }", "bitop not string string",
+"bitfield string { incrby i64 3 1 }", "bitfield string { overflow sat }", "bitfield_ro string { get i64 3 }",
+
+/* Keys. */
+"del { %k }", "del string hash set zset list", "unlink { %k }", "exists { %k }", "touch { %k }", "type %k",
+"rename string %j", "renamenx hash %j", "copy string %j", "copy hash %j", "copy zset %j db 2", "move %k 2",
+"revision %k", "expire %k 100", "expire %k 100 { nx }", "pexpire %k 100", "expireat %k 9999999999",
+"pexpireat %k 9999999999999", "persist %k", "ttl %k", "pttl %k", "expiretime %k", "pexpiretime %k",
+"object encoding hash", "object freq hash", "object idletime hash", "object refcount counter",
+"memory usage hash", "keys *", "keys *a*b?[c-e]", "keys *%v", "keys %k", "scan 0", "scan 0 count 1000000",
+"scan 0 match *x count 1000000 type hash", "scan 0 { count 1 }", "randomkey", "cluster countkeysinslot 5",
+"cluster getkeysinslot 5 10", "dump string", "dump hash", "dump set", "dump zset", "dump list",
+"restore %j 0 %dstring", "restore %j 0 %dhash", "restore %j 0 %dset", "restore %j 0 %dzset",
+"restore %j 0 %dlist",
+
+/* Databases, messages, users and scripts. */
+"dbsize", "flushdb", "flushall", "swapdb 0 2", "time", "publish channel %v", "spublish channel %v",
+"acl setuser other on { ~%j }", "acl setuser other { +get -@hash }", "acl setuser limited on",
+"acl setuser other { +select|%i }", "acl deluser { %j }", "acl getuser limited", "acl list", "acl users",
+"acl dryrun limited mget { %k }", "LIMITED mget { %k }", "LIMITED set %k %v", "LIMITED publish %k x",
+"eval return(1) 0 { %v }", "eval_ro return(1) 0", "evalsha %x 0", "evalsha_ro %x 0", "script load return(%i)",
+"script exists { %x }", "script flush",
+
+/* Hashes. */
+"hset hash { %n %v }", "hset hash { %m %v }", "hset %j { %n %v }", "hset hash long %l", "hmset hash { %n %v }",
+"hsetnx hash %n %v", "hdel hash { %m }", "hdel hash { %n }", "hget hash %m", "hget hash x", "hmget hash { %m }",
+"hmget hash { x }", "hexists hash %n", "hstrlen hash %m", "hlen hash", "hincrby hash %n 1",
+"hincrbyfloat hash %n 1.5", "hincrbyfloat hash %n 1e4000", "hgetall hash", "hkeys hash", "hvals hash",
+"hscan hash 0", "hscan hash 0 count 1000000", "hrandfield hash", "hrandfield hash 2",
+"hrandfield hash %h withvalues", "hrandfield hash -%c withvalues",
+
+/* Sets. */
+"sadd set { %n }", "sadd set { %m }", "sadd set x", "sadd numbers { %i }", "sadd numbers x", "sadd %j { %i }",
+"srem set { %m }", "srem numbers { %i }", "sismember set %n", "sismember set x", "sismember numbers 77",
+"smismember set { %m }", "scard set", "smembers set", "smove set set2 %m", "spop set", "spop set %h",
+"spop set %c", "spop numbers 100", "srandmember set", "srandmember set 2", "srandmember set %c",
+"srandmember set -%c", "sscan set 0", "sscan set 0 match *1 count 1000000", "sunion set set2", "sunion { nothing }",
+"sinter set set2", "sinter numbers numbers", "sdiff set set2", "sdiff set { nothing }", "sintercard 2 set set2",
+"sunionstore %j set set2", "sunionstore %j numbers set", "sinterstore %j set set2", "sdiffstore %j set set2",
+
+/* Lists. */
+"lpush list { %n }", "rpush list { %n }", "rpush %j { x }", "lpushx list %n", "rpushx list %n", "lpop list",
+"rpop list", "lpop list %h", "rpop list %c", "lmpop %r { nothing } left", "lmpop 1 list right count %h",
+"llen list", "lindex list %h", "lrange list 0 -1", "lset list %h %v", "ltrim list 1 %h", "ltrim list 1 -1",
+"linsert list before %n x", "linsert list after %m %v", "lrem list 0 %m", "lrem equal 0 x", "lrem equal -5 x",
+"lpos list %n", "lpos equal x count 0", "lmove list list left right", "lmove list equal left left",
+"rpoplpush list %j", "blpop { nothing } list 0", "brpop list 0.5", "blmpop 0 1 list left count %h",
+"blmove list %j left right 0", "brpoplpush list list 1e-300",
+
+/* Sorted sets. */
+"zadd zset { %s %n }", "zadd zset { %s %m }", "zadd lex { 0 %n }", "zadd %j { %i %n }", "zadd zset 1 %l",
+"zadd zset { 1.2345678901234567e-300 x }", "zadd zset %f x", "zadd zset { ch } 1 x", "zincrby zset 1.5 %m",
+"zrem zset { %m }", "zrem lex { %m }", "zcard zset", "zscore zset %m", "zscore extreme x", "zmscore zset { %m }",
+"zrank zset %m", "zrevrank lex %m", "zcount zset 1.5 (1e9", "zlexcount lex [%m (%n", "zrange zset 0 -1",
+"zrange zset 0 -1 withscores", "zrange lex 0 -1 withscores", "zrange extreme 0 -1 withscores",
+"zrevrange zset 0 0", "zrangebyscore zset -inf +inf limit 1 1", "zrevrangebyscore zset +inf -inf withscores",
+"zrangebylex lex - +", "zrevrangebylex lex + [%m", "zrangestore %j zset 0 -1", "zrangestore %j lex 0 1",
+"zremrangebyrank zset 1 -1", "zremrangebyrank zset 0 -1", "zremrangebyscore zset 0 %h",
+"zremrangebylex lex (%m +", "zpopmin zset", "zpopmin zset %h", "zpopmax zset %c", "zmpop 1 zset min count %h",
+"zmpop %r { nothing } max", "bzpopmin zset 0", "bzpopmax { nothing } zset 0", "bzmpop 0 1 zset max count %h",
+"zrandmember zset", "zrandmember zset -%c withscores", "zscan zset 0", "zscan zset 0 count 1000000",
+"zunion 2 zset set2 withscores", "zunion 5 zset lex set set2 zset", "zunion %r { nothing } weights { 1.5 }",
+"zinter 2 zset lex withscores", "zdiff 2 zset set2", "zintercard 2 zset lex", "zunionstore %j 2 zset set2",
+"zinterstore %j 2 zset set", "zdiffstore %j 2 zset set2",
