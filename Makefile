@@ -6,14 +6,14 @@ BUILD = cmake --build build -j$(JOBS)
 .PHONY: all run test test-long asan tsan fuzz mutants check check-long bench bench-core bench-repair bench-server bench-memory bench-profile bench-counts bench-failover bench-web bench-snapshot bench-members bench-tls bench-types bench-polling bench-work \
         optimized deb test-deb static test-static install uninstall clean
 
-all: build/Makefile
+all: build/compile_commands.json
 	@$(BUILD)
 
-build/Makefile:
+build/compile_commands.json:
 	@cmake --preset release
 
 # A cluster of three on this machine; its data is in ./fairlead-data, and it stays when this returns.
-run: build/Makefile
+run: build/compile_commands.json
 	@$(BUILD) --target fairlead
 	@build/fairlead up
 

@@ -15,8 +15,8 @@
 #define PAUSE_UNITS 250000
 
 static const struct shape shapes[] = {
-    {"tiny", 4, 8, 1000},      {"packed", 120, 60, 1000},   {"tree", 5000, 12, 1000},
-    {"wide", 300, 500, 300},   {"large", 12, 100000, 12},   {"million", 1000000, 16, 100000},
+    {"tiny", 4, 8, 1000},     {"packed", 120, 60, 1000}, {"tree", 5000, 12, 1000},
+    {"wide", 300, 500, 300},  {"large", 12, 100000, 12}, {"million", 1000000, 16, 100000},
     {"huge", 12, 4000000, 6},
 };
 
@@ -87,7 +87,8 @@ static void on_pause(void *owner)
 /* ---------------------------------------------------------------------------------------------- measuring */
 
 /* Applies an entry; with data NULL, reads `words` instead. Without a name it only warms up. Returns units. */
-static uint64_t measure(struct fixture *fixture, const char *name, const struct words *words, struct fl__bytes data)
+static uint64_t measure(struct fixture *fixture, const char *name, const struct words *words,
+                        struct fl__bytes data)
 {
     struct fl__store *store = fixture->store;
     const struct fl__command *command = words_command(words);

@@ -90,8 +90,8 @@ static inline void put_dump(struct fixture *fixture, struct fl__bytes key, struc
     fl__reply_release(&reply);
 }
 
-static inline void put_placeholder(const struct fixture *fixture, char kind, uint32_t turn, uint32_t repetitions,
-                                   struct fl__reply *out)
+static inline void put_placeholder(const struct fixture *fixture, char kind, uint32_t turn,
+                                   uint32_t repetitions, struct fl__reply *out)
 {
     const uint32_t count = fixture->shape.count, size = fixture->shape.size;
     const uint32_t key_size = size < FIXTURE_KEY_SIZE_MAX ? size : FIXTURE_KEY_SIZE_MAX;
@@ -107,13 +107,17 @@ static inline void put_placeholder(const struct fixture *fixture, char kind, uin
     else if (kind == 'x')
         fl__reply_print(out, "%s", fixture->script_hash);
     else
-        fl__reply_print(out, "%u", kind == 'c' ? count : kind == 'h' ? count / 2 : kind == 'r' ? repetitions : turn);
+        fl__reply_print(out, "%u",
+                        kind == 'c'   ? count
+                        : kind == 'h' ? count / 2
+                        : kind == 'r' ? repetitions
+                                      : turn);
     if (kind == 'f')
         fl__reply_print(out, "e-999");
 }
 
-static inline void add_word(struct fixture *fixture, struct fl__bytes word, uint32_t turn, uint32_t repetitions,
-                            struct words *words)
+static inline void add_word(struct fixture *fixture, struct fl__bytes word, uint32_t turn,
+                            uint32_t repetitions, struct words *words)
 {
     const size_t before = words->bytes.size;
     for (size_t k = 0; k < word.size; k++) {
@@ -184,8 +188,8 @@ static inline char *make_entry(const struct fixture *fixture, const struct words
 }
 
 /* A write that prepares the keys. At the level before the limits, COPY takes no time. */
-static inline void fixture_say(struct fixture *fixture, const char *text, uint32_t first_turn, uint32_t repetitions,
-                               struct fl__reply *reply)
+static inline void fixture_say(struct fixture *fixture, const char *text, uint32_t first_turn,
+                               uint32_t repetitions, struct fl__reply *reply)
 {
     struct words words = make_words(fixture, text, first_turn, repetitions);
     size_t size;
@@ -202,10 +206,11 @@ static inline void fixture_fill(struct fixture *fixture, const char *text, uint3
         fixture_say(fixture, text, done, count - done < batch ? count - done : batch, NULL);
 }
 
-static const char *const fixture_keys[] = {"string", "zeros", "counter", "digits", "text",    "text2", "hash", "set",
-                                           "set2",   "numbers", "zset",  "lex",    "extreme", "list",  "equal"};
+static const char *const fixture_keys[] = {"string", "zeros", "counter", "digits", "text",
+                                           "text2",  "hash",  "set",     "set2",   "numbers",
+                                           "zset",   "lex",   "extreme", "list",   "equal"};
 
-/* Undoes what a case has changed. The keys beside the named ones come back only if some are missing. */
+/* Undoes what a case has changed. */
 static inline void fixture_reset(struct fixture *fixture)
 {
     const uint32_t named_count = sizeof fixture_keys / sizeof *fixture_keys;
@@ -225,6 +230,7 @@ static inline void fixture_reset(struct fixture *fixture)
         (void)fl__store_select(fixture->store, 0);
         fl__item_copy(fixture->store, key, item, FL__NO_DEADLINE);
     }
+    fixture_say(fixture, "mset { %k x }", 0, fixture->shape.repetitions, NULL);
     if (fl__store_held(fixture->store) < named_count + fixture->shape.count)
         fixture_fill(fixture, "mset { %k x }", fixture->shape.count);
     fixture_say(fixture, "acl deluser other", 0, 1, NULL);

@@ -72,6 +72,8 @@ void fl__bit_setbit(struct fl__call *call)
     struct fl__bytes value = item == NULL ? (struct fl__bytes){0} : fl__item_value(item);
     size_t at = offset / 8;
     bool was_set = is_set(value, offset);
+    if (at >= value.size && !fl__work_charge(call, fl__cost_growth(call, item)))
+        return;
     if (at >= value.size || was_set != (bit == 1)) {
         char *bytes = fl__store_edit_parts(call, call->args[1], at < value.size ? value.size : at + 1);
         if (bytes == NULL)

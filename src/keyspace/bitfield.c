@@ -293,7 +293,10 @@ void fl__bit_bitfield(struct fl__call *call)
 {
     struct summary summary;
     const struct fl__item *item;
-    if (check_list(call, &summary) && fl__call_find(call, 1, FL__TYPE_STRING, &item) &&
-        fl__work_charge(call, summary.count * OPERATION_COST))
-        write_fields(call, &summary, item == NULL ? (struct fl__bytes){0} : fl__item_value(item));
+    if (!check_list(call, &summary) || !fl__call_find(call, 1, FL__TYPE_STRING, &item))
+        return;
+    const struct fl__bytes value = item == NULL ? (struct fl__bytes){0} : fl__item_value(item);
+    const uint64_t growth = summary.size_written > value.size ? fl__cost_growth(call, item) : 0;
+    if (fl__work_charge(call, summary.count * OPERATION_COST + growth))
+        write_fields(call, &summary, value);
 }

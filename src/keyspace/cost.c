@@ -1,5 +1,6 @@
 /* cost.c - what the steps of commands cost: see cost.h. */
 #include "cost.h"
+#include "state.h"
 
 #include <string.h>
 
@@ -79,7 +80,7 @@ uint64_t fl__cost_find(struct fl__extent value)
 uint64_t fl__cost_change(struct fl__extent value)
 {
     if (value.type == FL__TYPE_LIST)
-        return value.form == FL__FORM_LARGE ? 200 + 5 * bits_of(value.count) : 120 + value.count;
+        return value.form == FL__FORM_LARGE ? 250 + 5 * bits_of(value.count) : 120 + value.count;
     const uint64_t find = fl__cost_find(value);
     if (value.form != FL__FORM_LARGE)
         return find + 4 * value.count + (value.type == FL__TYPE_SORTED_SET ? 400 : 150);
@@ -178,12 +179,21 @@ uint64_t fl__element_memory(enum fl__type type, const struct fl__element *elemen
     return type == FL__TYPE_SORTED_SET ? 2 * memory : memory;
 }
 
-/* -------------------------------------------------------------------------------------------------- users */
+/* A string that has grown keeps spare room, so it moves again only after as many bytes as are charged anyway.
+ * How much room it has differs between nodes; whether this entry has changed it does not. */
+uint64_t fl__cost_growth(const struct fl__call *call, const struct fl__item *item)
+{
+    const bool may_move = item != NULL && item->revision != fl__store_entry_revision(call->store);
+    return may_move ? fl__cost_read(item->value_size) : 0;
+}
 
-#define USER_COST 100  /* Of passing a user. */
-#define PAIR_COST 6    /* Of comparing two rules about commands. */
-#define RULES_MAX 256 /* So many of these a selector has at most. */
-#define RULE_COST 4000 /* Of comparing a rule with all rows of the command table. */
+/* ------------------------------------------------------------------------- users, scripts and databases */
+
+#define FLUSH_COST 3000 /* Each flush frees a little of what earlier ones have left. */
+#define USER_COST 100   /* Of passing a user. */
+#define PAIR_COST 6     /* Of comparing two rules about commands. */
+#define RULES_MAX 256   /* So many of these a selector has at most. */
+#define RULE_COST 4000  /* Of comparing a rule with all rows of the command table. */
 
 /* Of printing or copying a user, and of working out what its rules allow. */
 static uint64_t cost_of_user(const struct fl__user *user)
@@ -218,7 +228,7 @@ static uint64_t cost_of_rules(const struct fl__call *call, const struct fl__user
     return cost + RULE_COST;
 }
 
-uint64_t fl__cost_acl_command(const struct fl__call *call)
+static uint64_t cost_of_acl_command(const struct fl__call *call)
 {
     fl__store_fn *body = call->command->store;
     const struct fl__users *users = fl__store_users(call->store);
@@ -229,11 +239,27 @@ uint64_t fl__cost_acl_command(const struct fl__call *call)
     if (body == fl__acl_setuser)
         cost = cost_of_user(named) + cost_of_rules(call, named);
     else if (body == fl__acl_deluser)
-        cost = (uint64_t)call->arg_count * (USER_COST + 10 * (uint64_t)users->count);
+        cost = (uint64_t)call->arg_count * (USER_COST + (uint64_t)users->count / 2);
     else if (body != fl__acl_list && body != fl__acl_users)
         return 0;
     for (uint32_t k = 0; k < users->count; k++)
         cost += body == fl__acl_list ? cost_of_user(users->list[k])
                                      : USER_COST + fl__user_size(users->list[k]) / 2;
     return cost;
+}
+
+uint64_t fl__cost_extra(const struct fl__call *call)
+{
+    fl__store_fn *body = call->command->store;
+    if (call->command->categories & FL__OF_ADMIN)
+        return cost_of_acl_command(call);
+    if (body == fl__database_flushall)
+        return 2 * (uint64_t)FLUSH_COST;
+    if (body == fl__database_flushdb)
+        return FLUSH_COST;
+    if (body == fl__database_move || body == fl__database_swapdb)
+        return 3 * (uint64_t)FL__COST_KEY;
+    if (body == fl__script_exists)
+        return (uint64_t)call->arg_count * FL__COST_KEY;
+    return body == fl__script_flush ? ((uint64_t)call->store->scripts.count + 2) * USER_COST : 0;
 }

@@ -11,7 +11,7 @@
 #include "sorted.h"
 #include "work.h"
 
-#define FL__COST_CALL 120 /* Finding a command, and its first key. */
+#define FL__COST_CALL 150 /* Finding a command, and its first key. */
 #define FL__COST_ARG 40   /* Reading an argument. */
 #define FL__COST_KEY 150  /* Finding, creating or removing one of many keys. */
 #define FL__COST_NEXT 15  /* Going from an element to the next one. */
@@ -94,8 +94,13 @@ static inline void fl__progress_of_arg(const struct fl__call *call, uint64_t cos
 FL_MUST_USE bool fl__charge_bounds(const struct fl__call *call, enum fl__range_kind kind, uint32_t k);
 uint64_t fl__cost_range(struct fl__extent set, enum fl__range_kind kind); /* Finding both bounds. */
 
-/* An ACL command, which goes through one user or all of them. 0 for other commands. */
-uint64_t fl__cost_acl_command(const struct fl__call *call);
+/* Making a string longer, which may move it; `item` may be NULL. */
+uint64_t fl__cost_growth(const struct fl__call *call, const struct fl__item *item);
+
+/* What commands about users, scripts and whole databases cost beyond the base; their bodies do not charge it.
+ * They are among these categories. 0 for all other commands. */
+#define FL__COST_EXTRA_CATEGORIES (FL__OF_ADMIN | FL__OF_SCRIPTING | FL__OF_KEYSPACE)
+uint64_t fl__cost_extra(const struct fl__call *call);
 
 /* Bytes that an element takes in a large value of that type. */
 uint64_t fl__element_memory(enum fl__type type, const struct fl__element *element);

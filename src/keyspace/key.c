@@ -142,7 +142,7 @@ static bool charge_copy(struct fl__call *call, const struct fl__item *item)
     struct fl__item_spot spot;
     uint64_t memory = 0;
     bool found = fl__item_first(item, &spot);
-    for (; found && memory <= FL__MEMORY_LIMIT && fl__meter_add(&meter, FL__COST_NEXT);
+    for (; found && memory <= FL__MEMORY_LIMIT && fl__meter_add(&meter, 2 * (uint64_t)FL__COST_NEXT);
          found = fl__item_next(&spot))
         memory += fl__element_memory(item->type, &spot.element);
     return fl__meter_add(&meter, 2 * (uint64_t)FL__COST_KEY) && fl__meter_flush(&meter) &&

@@ -393,6 +393,8 @@ void fl__string_setrange(struct fl__call *call)
         return;
     }
     size_t end = (size_t)offset + piece.size;
+    if (end > size && !fl__work_charge(call, fl__cost_growth(call, item)))
+        return;
     size = size > end ? size : end;
     char *value = fl__store_edit_parts(call, call->args[1], size);
     if (value == NULL)
@@ -413,6 +415,8 @@ void fl__string_append(struct fl__call *call)
         fl__work_refuse_string(call, size, FL__ERROR_TOO_LONG);
         return;
     }
+    if (!fl__work_charge(call, fl__cost_growth(call, item)))
+        return;
     fl__store_append(call->store, call->args[1], call->args[2]);
     fl__store_notify(call->store, FL__EVENT_STRING, "append", call->args[1]);
     fl__reply_integer(call->reply, (int64_t)size);

@@ -68,8 +68,6 @@ const char *fl__type_name(enum fl__type type);
 FL_MUST_USE bool fl__call_find(const struct fl__call *call, uint32_t k, enum fl__type type,
                                const struct fl__item **item);
 
-#define FL__ELEMENT_WORK 4096 /* As in work.h, for fl__sorted_cut(). */
-
 /* Reads args[k] as a number of elements. False: complained. */
 FL_MUST_USE bool fl__call_count(const struct fl__call *call, uint32_t k, int64_t *out); /* Any sign. */
 FL_MUST_USE bool fl__call_positive(const struct fl__call *call, uint32_t k, int64_t *out);

@@ -162,7 +162,7 @@ bool fl__work_charge_call(const struct fl__call *call)
         size += call->args[k].size;
     if (call->store->is_scripted && !reserve_args(call, size))
         return false;
-    if ((command->categories & FL__OF_ADMIN) && !fl__work_charge(call, fl__cost_acl_command(call)))
+    if ((command->categories & FL__COST_EXTRA_CATEGORIES) && !fl__work_charge(call, fl__cost_extra(call)))
         return false;
     return fl__work_charge(call, FL__COST_CALL + each * call->arg_count + fl__cost_copy(size));
 }
