@@ -237,7 +237,11 @@ void fl__string_lcs(struct fl__call *call)
         return;
     lcs.is_along_a = lcs.a.size < lcs.b.size;
     if (!options.wants_size && !allocate_steps(&lcs)) {
-        fl__reply_error(call->reply, "ERR Insufficient memory, failed allocating transient memory for LCS");
+        if (fl__work_is_replicated(call)) /* Other nodes may have the memory, and go on differently. */
+            fl__call_fail(call);
+        else
+            fl__reply_error(call->reply,
+                            "ERR Insufficient memory, failed allocating transient memory for LCS");
         return;
     }
     fill_table(call->store, &lcs);
