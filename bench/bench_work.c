@@ -12,11 +12,12 @@
 
 #define SHORT_UNITS 20000
 #define TRANSACTION_CALLS 100
+#define REPLY_SIZE_MAX (256u << 20) /* The default of client-output-max. */
 #define PAUSE_UNITS 250000
 
 static const struct shape shapes[] = {
     {"tiny", 4, 8, 1000},     {"packed", 120, 60, 1000}, {"tree", 5000, 12, 1000},
-    {"wide", 300, 500, 300},  {"large", 12, 100000, 12}, {"million", 1000000, 16, 100000},
+    {"wide", 300, 500, 300},  {"large", 12, 100000, 12}, {"million", 1000000, 16, 20000},
     {"huge", 12, 4000000, 6},
 };
 
@@ -93,7 +94,7 @@ static uint64_t measure(struct fixture *fixture, const char *name, const struct 
     struct fl__store *store = fixture->store;
     const struct fl__command *command = words_command(words);
     struct fl__reply reply;
-    fl__reply_init(&reply, 2, SIZE_MAX);
+    fl__reply_init(&reply, 2, REPLY_SIZE_MAX);
     heap.is_on = !RUNNING_ON_VALGRIND;
     heap.now = heap.peak = 0;
     const uint64_t start_ns = processor_ns();
@@ -172,6 +173,7 @@ static void run_case(struct fixture *fixture, const char *text)
 
 int main(int count, char **words)
 {
+    setvbuf(stdout, NULL, _IOLBF, 0);
     const char *prefix = count > 2 ? words[2] : "";
     for (size_t k = 0; count > 1 && k < sizeof shapes / sizeof *shapes; k++) {
         struct fixture fixture;

@@ -65,7 +65,7 @@ static inline const struct fl__command *words_command(const struct words *words)
     return command;
 }
 
-/* -------------------------------------------------------------------------------------------- placeholders */
+/* ------------------------------------------------------------------------------------------- placeholders */
 
 /* A name of `size` bytes that ends with a number: comparisons read all of it. */
 static inline void put_padded(struct fl__reply *out, char fill, uint32_t number, uint32_t size)

@@ -419,7 +419,7 @@ static void test_a_union_of_many_sorted_sets_is_not_quadratic(void **state)
     fl__store_destroy(fixture.store);
 }
 
-/* ---------------------------------------------------------------------------------------- sizes of strings */
+/* --------------------------------------------------------------------------------------- sizes of strings */
 
 static void test_a_string_that_only_redis_could_hold_rolls_a_script_back(void **state)
 {

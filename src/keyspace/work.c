@@ -141,8 +141,8 @@ bool fl__work_charge(const struct fl__call *call, uint64_t units)
     return false;
 }
 
-/* The entry does not bring the arguments that a script makes. The keyspace may keep them, and the undo log and
- * the queue of messages do until the entry ends. */
+/* The entry does not bring the arguments that a script makes. The keyspace may keep them; the undo log and
+ * the queue of messages keep them until the entry ends. */
 __attribute__((noinline)) static bool reserve_args(const struct fl__call *call, uint64_t size)
 {
     const struct fl__command *command = call->command;
