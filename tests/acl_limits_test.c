@@ -204,6 +204,29 @@ static void test_all_selectors_and_channels_of_a_check_share_its_steps(void **st
     }
 }
 
+static void test_checks_count_for_the_time_limit_of_a_script(void **state)
+{
+    struct log *log = *state;
+    const char *script = "for k = 1, 100 do redis.acl_check_cmd('get', ARGV[1]) end return 1";
+    SEND(log, now, "config", "set", "script-time-limit", "10");
+    SEND(log, now, "acl", "setuser", "ann", "+@all", slow_pattern("~", 100, ""));
+    assert_string_equal(SEND(log, ann_now, "eval", script, "0", "a"), ":1\r\n");
+    expect_part(SEND(log, ann_now, "eval", script, "0", name_of(1000)), "nothing was changed");
+}
+
+static void test_a_new_script_costs_more_among_many(void **state)
+{
+    struct log *log = *state;
+    SEND(log, now, "eval", "return 1", "0");
+    const uint64_t among_few = log->store->work.written;
+    for (int k = 0; k < 300; k++) {
+        (void)snprintf(text, sizeof text, "return -%d", k);
+        SEND(log, now, "script", "load", text);
+    }
+    SEND(log, now, "eval", "return 2", "0");
+    assert_true(log->store->work.written >= among_few + 2000);
+}
+
 static void test_a_check_that_takes_too_long_rolls_the_script_back(void **state)
 {
     struct log *log = *state;
@@ -224,6 +247,8 @@ int main(void)
         TEST(test_a_limit_of_users_discards_the_transaction),
         TEST(test_checks_count_as_work_also_in_scripts),
         TEST(test_all_selectors_and_channels_of_a_check_share_its_steps),
+        TEST(test_checks_count_for_the_time_limit_of_a_script),
+        TEST(test_a_new_script_costs_more_among_many),
         TEST(test_a_check_that_takes_too_long_rolls_the_script_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

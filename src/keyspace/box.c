@@ -346,13 +346,6 @@ bool fl__box_compile(struct fl__box *box, const struct fl__call *call, struct fl
     return is_compiled;
 }
 
-const char *fl__box_check(struct fl__box *box, struct fl__bytes text, const uint8_t hash[FL__SHA1_SIZE])
-{
-    return find_image(box, hash, true) != NULL || make_image(box, NULL, text, hash, true, UNLIMITED)
-               ? NULL
-               : box->error;
-}
-
 /* -------------------------------------------------------------------------------------------------- a run */
 
 static void write_reply(lua_State *lua, int status, struct fl__reply *reply)

@@ -163,7 +163,7 @@ void fl__box_settle(struct fl__block *block)
     if (block->units_taken > block->units_max)
         fl__box_stop(block, FL__BOX_TIME);
     begin_slice(block);
-    if (block->store != NULL)
+    if (block->store != NULL) /* The bare image is made without one. */
         fl__work_progress(block->store, (uint64_t)units);
     current = block;
 }

@@ -238,26 +238,36 @@ static void count_args(struct fl__block *block, const struct fl__bytes *args, ui
     }
 }
 
-/* Runs a command, and counts its work as the script's. */
-static void run_command(struct fl__block *block, const struct fl__bytes *args, uint32_t count)
+static uint64_t work_of_commands(const struct fl__block *block)
 {
-    struct fl__reply *reply = &block->reply;
-    const struct fl__work *work = &block->store->work;
-    const uint64_t before = work->written + work->read;
-    reply->size = 0;
-    reply->failed = false;
-    reply->protocol = block->run->protocol;
-    fl__script_call(block->run, args, count, reply);
+    return block->store->work.written + block->store->work.read;
+}
+
+/* Follows each call into the keyspace, which may have paused or been refused. Its work is the script's. */
+static void return_from_keyspace(struct fl__block *block, uint64_t work_before)
+{
     fl__box_enter(block);
-    block->needs_trim |= reply->size > FL__BOX_TRIM_SIZE;
-    fl__box_spend(block, reply->size / LEGACY_REPLY_SIZE);
     if (block->is_legacy)
         return;
     if (fl__work_is_refused(block->store))
         fl__box_stop(block, FL__BOX_COMMAND);
-    if (reply->failed)
+    fl__box_charge_command(block, work_of_commands(block) - work_before);
+}
+
+static void run_command(struct fl__block *block, const struct fl__bytes *args, uint32_t count)
+{
+    struct fl__reply *reply = &block->reply;
+    const uint64_t work_before = work_of_commands(block);
+    reply->size = 0;
+    reply->failed = false;
+    reply->protocol = block->run->protocol;
+    fl__script_call(block->run, args, count, reply);
+    block->needs_trim |= reply->size > FL__BOX_TRIM_SIZE;
+    return_from_keyspace(block, work_before);
+    fl__box_spend(block, reply->size / LEGACY_REPLY_SIZE);
+    if (reply->failed && !block->is_legacy)
         fl__box_stop(block, FL__BOX_REPLY_SIZE);
-    fl__box_charge_command(block, work->written + work->read - before + reply->size / COPIED_PER_UNIT);
+    fl__box_charge(block, reply->size / COPIED_PER_UNIT);
 }
 
 /* Pushes what the command was answered, or why it was not done. */
@@ -315,8 +325,12 @@ static int redis_acl_check_cmd(lua_State *lua)
     const struct fl__bytes *args = read_args(lua, arg_count, &total);
     if (args == NULL)
         return raise_error(lua, "ERR redis.acl_check_cmd() arguments must be strings or integers");
-    count_args(fl__block_of(lua), args, (uint32_t)arg_count, total);
-    lua_pushboolean(lua, fl__script_allows(fl__block_of(lua)->run, args, (uint32_t)arg_count, &is_known));
+    struct fl__block *block = fl__block_of(lua);
+    count_args(block, args, (uint32_t)arg_count, total);
+    const uint64_t work_before = work_of_commands(block);
+    const bool is_allowed = fl__script_allows(block->run, args, (uint32_t)arg_count, &is_known);
+    return_from_keyspace(block, work_before);
+    lua_pushboolean(lua, is_allowed);
     return is_known ? 1 : raise_error(lua, "ERR Invalid command passed to redis.acl_check_cmd()");
 }
 

@@ -100,7 +100,7 @@ static struct fl__box *find_box(struct fl__call *call)
         store->box = fl__box_create();
     if (store->box != NULL)
         return store->box;
-    if (call->command->class == FL__CLASS_WRITE)
+    if (fl__work_is_replicated(call))
         store->broken = true;
     fl__reply_error(call->reply, "ERR this node has no memory for scripts");
     return NULL;
@@ -163,7 +163,7 @@ static void run(struct fl__call *call, struct fl__box *box, struct fl__bytes tex
         .may_not_grow = is_scarce && !header.may_grow,
         .protocol = 2,
     };
-    store->is_scripted = !is_read;
+    store->is_scripted = fl__work_is_replicated(call);
     store->script_has_run = true;
     const uint32_t database = store->database;
     fl__box_run(box, &script, call->reply);
@@ -190,6 +190,9 @@ static bool keep(struct fl__call *call, struct fl__box *box, struct fl__bytes te
     if (!fl__box_compile(box, call, (struct fl__bytes){text.data + header.size, text.size - header.size},
                          hash))
         return false;
+    /* The list of texts is sorted, and EVAL's oldest text is searched in it. */
+    if (!fl__work_charge(call, (uint64_t)store->scripts.count * (is_loaded ? 1 : 8)))
+        return false;
     if (store->undo.is_active)
         fl__undo_save_scripts(store);
     store->broken =
@@ -209,7 +212,7 @@ static bool hash_text(const struct fl__call *call, struct fl__bytes text, uint8_
 /* A read whose client has gone. */
 static bool is_for_nobody(const struct fl__call *call)
 {
-    return call->command->class == FL__CLASS_READ && call->reply == NULL;
+    return call->reply == NULL && !fl__work_is_replicated(call);
 }
 
 void fl__script_eval(struct fl__call *call)

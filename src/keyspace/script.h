@@ -66,8 +66,6 @@ void fl__box_run(struct fl__box *box, struct fl__run *run, struct fl__reply *rep
 /* Compiles a text, and counts that as work of the call. False: the call was answered with an error. */
 FL_MUST_USE bool fl__box_compile(struct fl__box *box, const struct fl__call *call, struct fl__bytes text,
                                  const uint8_t hash[FL__SHA1_SIZE]);
-/* NULL, or what is wrong with a text; valid until the next use. */
-const char *fl__box_check(struct fl__box *box, struct fl__bytes text, const uint8_t hash[FL__SHA1_SIZE]);
 
 /* For redis.call(): runs a command, whose reply may be an error. */
 void fl__script_call(struct fl__run *run, const struct fl__bytes *args, uint32_t arg_count,
