@@ -48,6 +48,11 @@ static void test_questions_about_names_have_limits(void **state)
     expect_part(client, repeat("COMMAND LIST FILTERBY PATTERN *[", "a", 2000, "]x"), "takes too long");
     expect_part(client, repeat("CONFIG GET *[", "a", 2000, "]x"), "takes too long");
     expect_part(client, repeat("CONFIG GET", " *no-such-name*", 200, " hz"), "*2\r\n$2\r\nhz\r\n");
+    expect_part(client, repeat("LATENCY HISTOGRAM", " x", 1025, ""), "takes 1024 names at a time");
+    expect_part(client, repeat("MULTI\r\n", "CONFIG GET x\r\n", 256, "PING\r\nEXEC"), "*257\r\n");
+    expect_part(client, repeat("MULTI\r\n", "CONFIG GET x\r\n", 256, "COMMAND"),
+                "takes 256 commands that list");
+    expect_part(client, "EXEC", "EXECABORT");
     world_destroy(world);
 }
 

@@ -311,13 +311,15 @@ static void add_commandstats(struct info *info)
 {
     for (uint32_t k = 0; k < fl__commands.count; k++) {
         const struct fl__usage *usage = &info->server->usage[k];
-        if (usage->calls == 0 && usage->rejected == 0)
+        const uint64_t calls = usage->calls + usage->script_calls;
+        if (calls == 0 && usage->rejected == 0)
             continue;
-        double each = usage->calls == 0 ? 0 : (double)usage->usec / (double)usage->calls;
+        double each = calls == 0 ? 0 : (double)usage->usec / (double)calls;
         add(info,
             "cmdstat_%s:calls=%" PRIu64 ",usec=%" PRIu64 ",usec_per_call=%.2f,rejected_calls=%" PRIu64
             ",failed_calls=%" PRIu64,
-            fl__commands.rows[k].name, usage->calls, usage->usec, each, usage->rejected, usage->failed);
+            fl__commands.rows[k].name, calls, usage->usec, each, usage->rejected,
+            usage->failed + usage->script_failed);
     }
 }
 

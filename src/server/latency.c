@@ -52,6 +52,8 @@ void fl__local_latency_reset(struct fl__client *client, struct fl__reply *reply,
 
 /* ---------------------------------------------------------------------------------------------- HISTOGRAM */
 
+#define NAMES_MAX 1024u /* Each is compared with each command. */
+
 /* A row with calls that took time; a command's name also means its subcommands. */
 static bool is_chosen(const struct fl_server *server, uint32_t row, const struct fl__bytes *names,
                       uint32_t name_count)
@@ -103,6 +105,13 @@ void fl__local_latency_histogram(struct fl__client *client, struct fl__reply *re
 {
     const struct fl_server *server = client->server;
     size_t count = 0;
+    if (arg_count - 2 > NAMES_MAX) {
+        fl__reply_error_format(
+            reply,
+            "ERR LATENCY HISTOGRAM takes %u names at a time; without names it tells all commands" FL__TOO_BIG,
+            NAMES_MAX);
+        return;
+    }
     for (uint32_t row = 0; row < fl__commands.count; row++)
         count += is_chosen(server, row, args + 2, arg_count - 2);
     fl__reply_map(reply, count);

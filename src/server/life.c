@@ -512,6 +512,7 @@ static int open_node(struct fl_server *server, struct fl_error_report *report)
         return fail(report, FL_ENOMEM, "memory could not be allocated");
     fl__store_destroy(server->store);
     use_store(server, store);
+    server->on_script_call = fl__users_on_script_call;
     fl__notify_listen(server);
     result = fl_node_snapshots(server->node, &fl__snapshot_functions);
     fl_assert(result == FL_OK); /* Nothing is applied yet. */

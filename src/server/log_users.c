@@ -11,19 +11,6 @@
 
 #define SCAN_ENTRIES 65536 /* Asked of the node at a time. */
 
-static bool copy_users(const struct fl__users *from, struct fl__store *store)
-{
-    struct fl__users *to = (struct fl__users *)(uintptr_t)fl__store_users(store);
-    for (uint32_t k = 0; k < from->count; k++) {
-        struct fl__user *user = fl__user_copy(from->list[k]);
-        if (user == NULL || !fl__users_put(to, user)) {
-            fl__user_destroy(user);
-            return false;
-        }
-    }
-    return true;
-}
-
 void fl__log_users_release(struct fl_server *server)
 {
     struct fl__log_users *log = &server->confirmations.log;
@@ -102,7 +89,7 @@ static bool begin(struct fl_server *server, const struct fl_node_status *status)
     *log = (struct fl__log_users){.store = fl__store_create(&fl__commands, 0),
                                   .next = status->applied + 1,
                                   .truncated = status->truncated_entries};
-    log->has_failed = log->store == NULL || !copy_users(server->users, log->store);
+    log->has_failed = log->store == NULL || !fl__store_copy_users(log->store, server->users);
     return !log->has_failed;
 }
 

@@ -61,7 +61,8 @@ int fl__hole_add(struct fl__multi *multi, const struct fl__command *command, con
                  uint32_t arg_count)
 {
     size_t size = sizeof(struct fl__hole) + fl__args_size(args, arg_count);
-    if (multi->holes_size + size > FL__TRANSACTION_SIZE_MAX || multi->transaction.holes == FL__HOLES_MAX)
+    if (multi->holes_size + size > FL__TRANSACTION_SIZE_MAX || multi->transaction.holes == FL__HOLES_MAX ||
+        (command->is_long && multi->long_hole_count == FL__LONG_HOLES_MAX))
         return FL_ETOOBIG;
     struct fl__hole *hole = malloc(size);
     if (hole == NULL)
@@ -81,6 +82,7 @@ int fl__hole_add(struct fl__multi *multi, const struct fl__command *command, con
         multi->holes = hole;
     multi->last_hole = hole;
     multi->holes_size += size;
+    multi->long_hole_count += command->is_long;
     multi->subscribes |= command->class == FL__CLASS_SUBSCRIBE;
     return FL_OK;
 }

@@ -95,6 +95,7 @@ void fl__notify_listen(struct fl_server *server)
     struct fl__store_listener listener = {.owner = server,
                                           .message = fl__pubsub_message,
                                           .log = fl__script_log_line,
+                                          .script_called = server->on_script_call,
                                           .ready = fl__line_ready,
                                           .deleted = fl__back_forget};
     if (server->notify != 0)

@@ -47,7 +47,7 @@
                   "master:pure-token=MASTER@3.2.0 slave:pure-token=SLAVE replica:pure-token=REPLICA@5.0.0 "
                   "pubsub:pure-token=PUBSUB) username:string=USER? ip:port:string=ADDR? "
                   "ip:port:string=LADDR@6.2.0? yes/no:string=SKIPME?))"},
-    {COMMAND("client|list", -2, LOCAL), .local = fl__local_client_list,
+    {COMMAND("client|list", -2, LOCAL), .is_long = true, .local = fl__local_client_list,
      .flags = FL__ADMIN | FL__NOSCRIPT | FL__LOADING | FL__STALE,
      .categories = FL__OF_ADMIN | FL__OF_SLOW | FL__OF_DANGEROUS | FL__OF_CONNECTION,
      .tips = "nondeterministic_output",

@@ -14,7 +14,7 @@
     {COMMAND("pubsub", -2, LOCAL), .is_container = true,
      .categories = FL__OF_SLOW,
      ABOUT("pubsub", "2.8.0", "A container for Pub/Sub commands", "Depends on subcommand.")},
-    {COMMAND("pubsub|channels", -2, LOCAL), .local = fl__local_pubsub_channels,
+    {COMMAND("pubsub|channels", -2, LOCAL), .is_long = true, .local = fl__local_pubsub_channels,
      .flags = FL__PUBSUB | FL__LOADING | FL__STALE, .categories = FL__OF_PUBSUB | FL__OF_SLOW,
      ABOUT("pubsub", "2.8.0", "List active channels",
            "O(N) where N is the number of active channels, and assuming constant time pattern matching "
@@ -31,7 +31,7 @@
      ABOUT("pubsub", "2.8.0", "Get the count of subscribers for channels",
            "O(N) for the NUMSUB subcommand, where N is the number of requested channels"),
      .arguments = "channel:string?*"},
-    {COMMAND("pubsub|shardchannels", -2, LOCAL), .local = fl__local_pubsub_shardchannels,
+    {COMMAND("pubsub|shardchannels", -2, LOCAL), .is_long = true, .local = fl__local_pubsub_shardchannels,
      .flags = FL__PUBSUB | FL__LOADING | FL__STALE, .categories = FL__OF_PUBSUB | FL__OF_SLOW,
      ABOUT("pubsub", "7.0.0", "List active shard channels",
            "O(N) where N is the number of active shard channels, and assuming constant time pattern matching "

@@ -175,6 +175,7 @@ struct fl__rewrite; /* CONFIG REWRITE at work. */
  * more than the power before, in slices of equal width; the first has all of at most one. */
 struct fl__usage {
     uint64_t calls, usec, rejected, failed;
+    uint64_t script_calls, script_failed; /* Made by scripts, and so no requests of clients. */
     uint64_t by_time[FL__USAGE_POWERS][FL__USAGE_SLICES];
 };
 
@@ -185,6 +186,7 @@ struct fl__errors {
         char word[FL__ERROR_WORD_SIZE];
         uint64_t count;
     } words[FL__ERROR_WORDS_MAX];
+    char of_script[64]; /* How the latest error of a call in a script begins; empty: there is none. */
 };
 
 /* What counters that never go back were at the last CONFIG RESETSTAT. */
@@ -216,6 +218,7 @@ void fl__stats_rejected(struct fl__client *client, const struct fl__command *com
 void fl__stats_failed(struct fl_server *server, const struct fl__command *command, struct fl__bytes reply);
 void fl__stats_answered(void *pending, const struct fl__command *command,
                         struct fl__bytes reply); /* The same, as in struct fl__context. */
+void fl__stats_script_call(struct fl_server *server, const struct fl__script_report *report);
 uint64_t fl__stats_timed(const struct fl__usage *usage, uint32_t power); /* Calls of that power. */
 /* So many microseconds were enough for `percent` of the calls, to an eighth. 0: none was timed. */
 uint64_t fl__stats_percentile(const struct fl__usage *usage, double percent);
@@ -280,6 +283,7 @@ struct fl_server {
     struct fl_node *node;       /* NULL before it is open and after it is closed. */
     struct fl__store *store;    /* NULL while long work is paused in it. */
     struct fl__task task;
+    void (*on_script_call)(void *server, const struct fl__script_report *report); /* For its listener. */
     struct fl__figures *figures;
     const struct fl__users *users; /* The store's. They may be read during a pause. */
     struct fl__events *events;
@@ -683,13 +687,15 @@ struct fl__hole {
     uint32_t arg_count;
     struct fl__bytes args[]; /* And their bytes. */
 };
-#define FL__HOLES_MAX 4096 /* Of one transaction: they are run in one go, and some tell much. */
+#define FL__HOLES_MAX 4096     /* Of one transaction: they are run in one go, and some tell much. */
+#define FL__LONG_HOLES_MAX 256 /* Of those, the ones that may take milliseconds: `is_long` in their rows. */
 
 /* A transaction from MULTI on. */
 struct fl__multi {
     struct fl__transaction transaction;
     struct fl__hole *holes, *last_hole;
     size_t holes_size;
+    uint32_t long_hole_count;
     bool subscribes; /* A hole is of FL__CLASS_SUBSCRIBE, and waits for a moment as a read does. */
     bool sets_users; /* It changes who may do what, also for the commands behind it. */
     bool selects;    /* The same of the database. */

@@ -334,7 +334,7 @@ static void refuse_change(struct fl__client *client, const struct fl__command *c
         fl__error(reply, FL__CODE_NOT_BEFORE_UPGRADE,
                   "users begin when all nodes have this version, and the upgrade is complete: fairlead "
                   "upgrade finish; not done");
-    else if (fl__acl_prepare(&fl__commands, args, arg_count, &rules, reply))
+    else if (fl__user_prepare_rules(client->server, args, arg_count, &rules, reply))
         fl__texts_release(&rules);
     fl__stats_rejected(client, command, fl__reply_since(reply, before));
     fl__transaction_abort(client);
@@ -349,7 +349,7 @@ static bool start_change(struct fl__client *client, const struct fl__command *co
     size_t at = 0;
     char mark;
     if (!fl__user_may_change(client->server) ||
-        (has_rules && !fl__acl_prepare(&fl__commands, args, arg_count, &rules, NULL)))
+        (has_rules && !fl__user_prepare_rules(client->server, args, arg_count, &rules, NULL)))
         return run_now(client, refuse_change, command, args, arg_count);
     if (!has_rules)
         return start(client, command, args, arg_count);

@@ -5,10 +5,13 @@
  * a client waits for. A call that the node answers at once takes no time that the engine's clock shows. WAIT
  * waits because it was told to, and has no time here either. See docs/decisions/012.
  *
+ * The calls of a script count on the node that was asked to run it. Their time is the script's.
+ *
  * Errors are counted by their first word, the first ERROR_WORDS_MAX of them, within a transaction's answer
  * too. What nobody reads (CLIENT REPLY OFF) is not written, and so its errors are not counted. */
 #include "server.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static uint32_t row_of(const struct fl__command *command)
@@ -72,11 +75,39 @@ void fl__stats_rejected(struct fl__client *client, const struct fl__command *com
     fl__stats_refused(client->server, command, reply);
 }
 
+void fl__stats_script_call(struct fl_server *server, const struct fl__script_report *report)
+{
+    const struct fl__bytes reply = fl__reply_since(report->reply, 0);
+    if (report->command != NULL) {
+        struct fl__usage *usage = &server->usage[row_of(report->command)];
+        usage->script_calls += report->has_run;
+        usage->script_failed += report->has_run && is_error(reply);
+        usage->rejected += !report->has_run;
+    }
+    if (!is_error(reply))
+        return;
+    count_error(server, reply);
+    (void)snprintf(server->errors.of_script, sizeof server->errors.of_script, "%.*s", (int)reply.size - 2,
+                   reply.data);
+}
+
+/* An error that a script passes on was counted for the call that gave it. */
+static void count_answer(struct fl_server *server, const struct fl__command *command, struct fl__bytes error)
+{
+    char *start = server->errors.of_script;
+    const size_t size = strlen(start);
+    if (command != NULL && (command->categories & FL__OF_SCRIPTING) && size > 0 && size <= error.size &&
+        memcmp(error.data, start, size) == 0)
+        start[0] = '\0';
+    else
+        count_error(server, error);
+}
+
 void fl__stats_failed(struct fl_server *server, const struct fl__command *command, struct fl__bytes reply)
 {
     if (!is_error(reply))
         return;
-    count_error(server, reply);
+    count_answer(server, command, reply);
     server->usage[row_of(command)].failed++;
 }
 
@@ -105,7 +136,7 @@ void fl__stats_done(struct fl_server *server, const struct fl__command *command,
                     struct fl__bytes reply)
 {
     if (is_error(reply))
-        count_error(server, reply);
+        count_answer(server, command, reply);
     if (command == NULL)
         return;
     struct fl__usage *usage = &server->usage[row_of(command)];

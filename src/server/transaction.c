@@ -44,7 +44,11 @@ void fl__transaction_queue(struct fl__client *client, const struct fl__command *
         return;
     }
     multi->aborted = true;
-    if (result == FL_ETOOBIG)
+    if (result == FL_ETOOBIG && command->is_long && multi->long_hole_count == FL__LONG_HOLES_MAX)
+        fl__error(reply, FL__CODE_TRANSACTION_TOO_BIG,
+                  "a transaction takes %u commands that list things, such as '%s'; EXEC will discard it",
+                  (unsigned)FL__LONG_HOLES_MAX, command->name);
+    else if (result == FL_ETOOBIG)
         fl__error(reply, FL__CODE_TRANSACTION_TOO_BIG,
                   "the transaction is larger than %u MiB or %u commands, or %u of them are not about keys; "
                   "EXEC will discard it",

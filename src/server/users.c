@@ -136,9 +136,14 @@ void fl__denials_add_call(struct fl__client *client, const struct fl__command *c
                client->multi != NULL || client->in_exec ? "multi" : "toplevel");
 }
 
-void fl__denials_add_script_call(struct fl__client *client, const struct fl__script_report *report)
+void fl__users_on_script_call(void *owner, const struct fl__script_report *report)
 {
-    add_denied(client, report->denied, report->command, report->object, "lua");
+    struct fl_server *server = owner;
+    if (server->task.client == NULL)
+        return;
+    fl__stats_script_call(server, report);
+    if (report->denied != FL__ALLOWED)
+        add_denied(server->task.client, report->denied, report->command, report->object, "lua");
 }
 
 void fl__denials_add_login(struct fl__client *client, struct fl__bytes user, const char *command)
