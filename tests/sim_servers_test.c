@@ -74,7 +74,7 @@ static void test_some_runs_have_pauses_and_rollbacks(void **state)
 {
     (void)state;
     uint32_t counts[2] = {0};
-    for (uint64_t seed = 1; seed <= 100 && counts[0] == 0; seed++) {
+    for (uint64_t seed = 1; seed <= 100 && (counts[0] == 0 || counts[1] == 0); seed++) {
         struct fl_sim_options options;
         struct fl_sim_result result;
         fl_sim_options_init(&options);
@@ -84,7 +84,7 @@ static void test_some_runs_have_pauses_and_rollbacks(void **state)
         options.tell_context = counts;
         fl_sim_run(&options, &result);
     }
-    assert_true(counts[0] > 0);
+    assert_true(counts[0] > 0 && counts[1] > 0);
 }
 
 static void test_a_servers_life_follows_from_its_seed(void **state)

@@ -111,6 +111,7 @@ static void work(struct fl_sim_life *life)
     if (life->disaster.generation > 0) /* The others rely on keys and ONCE tokens that nobody has used. */
         return;
     fl__deleter_open(&redis->deleter, redis);
+    fl__overrun_open(&redis->overrun, redis);
     fl__repeater_open(&redis->repeater, redis);
     fl__warden_open(&redis->warden, redis);
     fl__keeper_open(&redis->keeper, redis);
