@@ -90,6 +90,9 @@ static void test_a_read_that_exceeds_a_limit_discards_the_writes_of_its_transact
     (void)state;
     queue(client, "DECR from\r\n" TOO_MUCH "\r\nDEL set\r\n");
     expect_discarded(client);
+    expect(client, "CONFIG SET script-time-limit 1", OK);
+    queue(client, "DEL set\r\nEVAL_RO \"while true do end\" 0\r\n");
+    expect_discarded(client);
     expect(client, "EXISTS set", ":1\r\n");
     expect(client, "GET from", "$3\r\n100\r\n");
     world_destroy(world);

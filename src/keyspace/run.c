@@ -55,11 +55,12 @@ static void select_database(struct pass *pass, struct fl__call *call)
         tell_selected(pass);
 }
 
-/* Whether all nodes run this read of a transaction, and count the same work for it. */
+/* Whether all nodes run this read of a transaction, and count the same work for it. The others tell what one
+ * node has: its memory, or the password in its file. */
 static bool is_shared_read(const struct pass *pass, const struct fl__command *command)
 {
     return pass->is_atomic && command->class == FL__CLASS_READ &&
-           (fl__once_takes(command) || command->asks == FL__ASKS_ALL_KEYS);
+           command->store != fl__key_memory_usage && !(command->categories & FL__OF_ADMIN);
 }
 
 /* Only the node that replies counts a hit or a miss, and sends the event of a miss. */

@@ -189,7 +189,7 @@ struct fl__store {
     struct fl__scripts scripts;
     struct fl__box *box;            /* NULL: no script was run yet. */
     const struct fl__sender *asker; /* Of the read that runs; NULL: the entry says it. */
-    bool is_scripted;               /* A script that may write is running. */
+    bool is_scripted;               /* A script is running that all nodes run. */
     bool is_shared_read;            /* A read is running that all nodes run, in a transaction that writes. */
     bool is_unasked;                /* And this node makes no reply for it. */
     struct fl__ready ready;

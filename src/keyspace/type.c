@@ -55,9 +55,10 @@ bool fl__call_positive(const struct fl__call *call, uint32_t k, int64_t *out)
 
 void fl__call_fail(struct fl__call *call)
 {
-    if (call->command->class == FL__CLASS_WRITE)
+    /* What all nodes run, a script's read for instance, may not have another result on one of them. */
+    if (fl__work_is_replicated(call) || call->store->is_once)
         call->store->broken = true;
-    else
+    if (call->command->class != FL__CLASS_WRITE)
         fl__reply_error(call->reply, "ERR this node has too little memory for the answer");
 }
 

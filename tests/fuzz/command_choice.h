@@ -309,7 +309,7 @@ static uint32_t choose_script(struct input *input, struct fl__bytes args[SCRIPT_
     size += (size_t)snprintf(text + size, text_size - size, "%s",
                              endings[ending < 224 ? 0 : ending % COUNT_OF(endings)]);
     fl_assert(size < text_size);
-    args[0] = fl__bytes_of("eval");
+    args[0] = fl__bytes_of(ending % 16 == 1 ? "eval_ro" : "eval");
     args[1] = (struct fl__bytes){text, size};
     args[2] = fl__bytes_of("0");
     return count;
