@@ -1,4 +1,4 @@
-/* bench_work.c - runs the calls of work_cases.inc against a keyspace, for work.sh: bench_work SHAPE [PREFIX]
+/* bench_work.c - runs the calls of work_cases.inc against a keyspace, for work.sh: bench_work SHAPE [PREFIX...]
  *
  * Each call runs alone, with one argument and with many. A short one also runs a hundred times in a
  * transaction. It prints a line for each, of fields separated by tabs: name, counted units, nanoseconds of
@@ -171,22 +171,30 @@ static void run_case(struct fixture *fixture, const char *text)
         run_transaction(fixture, text, name);
 }
 
+static bool is_chosen(const char *text, char *const *prefixes, int count)
+{
+    for (int k = 0; k < count; k++) {
+        if (strncmp(text, prefixes[k], strlen(prefixes[k])) == 0)
+            return true;
+    }
+    return count == 0;
+}
+
 int main(int count, char **words)
 {
     setvbuf(stdout, NULL, _IOLBF, 0);
-    const char *prefix = count > 2 ? words[2] : "";
     for (size_t k = 0; count > 1 && k < sizeof shapes / sizeof *shapes; k++) {
         struct fixture fixture;
         if (strcmp(words[1], shapes[k].name) != 0)
             continue;
         fixture_begin(&fixture, shapes[k]);
         for (size_t c = 0; c < WORK_CASE_COUNT; c++) {
-            if (strncmp(work_cases[c], prefix, strlen(prefix)) == 0)
+            if (is_chosen(work_cases[c], words + 2, count - 2))
                 run_case(&fixture, work_cases[c]);
         }
         fl__store_destroy(fixture.store);
         return 0;
     }
-    fprintf(stderr, "usage: bench_work tiny|packed|tree|wide|large|million|huge [PREFIX]\n");
+    fprintf(stderr, "usage: bench_work tiny|packed|tree|wide|large|million|huge [PREFIX...]\n");
     return 2;
 }

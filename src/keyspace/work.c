@@ -152,19 +152,47 @@ __attribute__((noinline)) static bool reserve_args(const struct fl__call *call, 
     return fl__work_reserve(call, command->categories & FL__OF_SORTED_SET ? 2 * size : size);
 }
 
+static inline uint64_t size_of_args(const struct fl__call *call)
+{
+    uint64_t size = 0;
+    for (const struct fl__bytes *arg = call->args + call->arg_count - 1; arg > call->args; arg--)
+        size += arg->size;
+    return size;
+}
+
+static inline uint64_t base_cost(const struct fl__call *call, uint64_t size)
+{
+    const bool has_many_keys = call->command->last_key < 0 || call->command->count_at != 0;
+    return FL__COST_CALL + (uint64_t)call->arg_count * (has_many_keys ? FL__COST_KEY : FL__COST_ARG) +
+           fl__cost_copy(size);
+}
+
+__attribute__((noinline)) static bool charge_any_call(const struct fl__call *call)
+{
+    const uint64_t size = size_of_args(call);
+    const bool has_extra = call->command->categories & FL__COST_EXTRA_CATEGORIES;
+    return (!call->store->is_scripted || reserve_args(call, size)) &&
+           fl__work_charge(call, base_cost(call, size) + (has_extra ? fl__cost_extra(call) : 0));
+}
+
 bool fl__work_charge_call(const struct fl__call *call)
 {
-    const struct fl__command *command = call->command;
-    const bool has_many_keys = command->last_key < 0 || command->count_at != 0;
-    const uint64_t each = has_many_keys ? FL__COST_KEY : FL__COST_ARG;
-    uint64_t size = 0;
-    for (uint32_t k = call->arg_count - 1; k > 0; k--)
-        size += call->args[k].size;
-    if (call->store->is_scripted && !reserve_args(call, size))
-        return false;
-    if ((command->categories & FL__COST_EXTRA_CATEGORIES) && !fl__work_charge(call, fl__cost_extra(call)))
-        return false;
-    return fl__work_charge(call, FL__COST_CALL + each * call->arg_count + fl__cost_copy(size));
+    struct fl__store *store = call->store;
+    /* The first write of an entry, such as a lone SET, takes a short way: its base cost is below the limit. */
+    if (store->work.written != 0 || store->level < FL__LIMITS_LEVEL || store->is_scripted ||
+        call->command->class != FL__CLASS_WRITE || (call->command->categories & FL__COST_EXTRA_CATEGORIES))
+        return charge_any_call(call);
+    store->work.written = base_cost(call, size_of_args(call));
+    return true;
+}
+
+bool fl__work_begin_read(const struct fl__call *call)
+{
+    fl__work_begin(call->store);
+    if (call->arg_count != 2 || (call->command->categories & FL__COST_EXTRA_CATEGORIES))
+        return charge_any_call(call);
+    call->store->work.read = FL__COST_CALL + 2 * FL__COST_ARG + fl__cost_copy(call->args[1].size);
+    return true;
 }
 
 void fl__work_add(const struct fl__call *call, uint64_t units)

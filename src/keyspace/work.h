@@ -54,6 +54,8 @@ bool fl__work_is_refused(const struct fl__store *store);
 /* The base cost of a call and its arguments; for a script's call also the memory that they will take. The
  * caller of a command body asks this first. */
 FL_MUST_USE bool fl__work_charge_call(const struct fl__call *call);
+/* fl__work_begin() and this, for a read that is no part of an entry or a transaction. */
+FL_MUST_USE bool fl__work_begin_read(const struct fl__call *call);
 /* Work that is about to be done: at most 2^62 units. */
 FL_MUST_USE bool fl__work_charge(const struct fl__call *call, uint64_t units);
 /* Bytes that are about to be allocated, and that the call does not bring. */
