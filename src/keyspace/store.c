@@ -646,8 +646,9 @@ void fl__store_read(struct fl__store *store, const struct fl__command *command, 
 {
     fl_assert(command->class == FL__CLASS_READ);
     struct fl__call call = {store, command, args, arg_count, reply, seed};
-    fl__work_begin(store);
-    if (!refuse_if_incomplete(store, reply) && fl__work_charge_call(&call))
+    if (refuse_if_incomplete(store, reply))
+        fl__work_begin(store);
+    else if (fl__work_begin_read(&call))
         command->store(&call);
 }
 
