@@ -52,6 +52,8 @@ static void test_ping_and_echo_need_their_rights_from_level_8_on(void **state)
     read_state(log, "eval_ro return(redis.pcall('ping')) 0");
     fl__store_set_asker(log->store, NULL);
     check_reply(log, DENIED);
+    const struct sent queued = {FL__LIMITS_LEVEL - 1, "ann", NULL, true};
+    assert_string_equal(SEND(log, queued, "eval_ro", PCALL, "0", "ping"), "*1\r\n" DENIED);
 }
 
 static void test_rights_come_before_other_obstacles_from_level_8_on(void **state)

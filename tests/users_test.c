@@ -343,6 +343,24 @@ static void test_who_is_refused_while_it_waits_for_room_holds_up_nobody(void **s
     world_destroy(world);
 }
 
+static void test_a_check_that_takes_too_long_names_its_limit_and_follows_new_rules(void **state)
+{
+    static char name[40001], line[41000];
+    (void)state;
+    struct world *world = begin();
+    struct fl_io_stream *admin = client_connect(world);
+    memset(name, 'a', sizeof name - 1);
+    (void)snprintf(line, sizeof line, "ACL SETUSER ann on >pw +@all ~*[%.2000s]b ~a*", name);
+    expect_part(admin, line, OK);
+    struct fl_io_stream *ann = log_in(world, "ann");
+    (void)snprintf(line, sizeof line, "GET %s", name);
+    expect_part(ann, line, "fewer or simpler patterns");
+    expect(admin, "ACL LOG", "*0\r\n");
+    expect(admin, "ACL SETUSER ann resetkeys ~a*", OK);
+    expect_part(ann, line, "$-1\r\n");
+    world_destroy(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -359,6 +377,7 @@ int main(void)
         cmocka_unit_test(test_a_login_waits_until_the_node_knows_its_users),
         cmocka_unit_test(test_nobody_is_refused_by_old_rights_or_passwords),
         cmocka_unit_test(test_refusals_are_logged_and_counted),
+        cmocka_unit_test(test_a_check_that_takes_too_long_names_its_limit_and_follows_new_rules),
         cmocka_unit_test(test_a_member_may_look_and_nothing_else),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -180,7 +180,7 @@ static void run_body(struct fl__run *run, struct fl__call *call)
 /* False: the call was rejected before it began. */
 static bool try_call(struct fl__run *run, struct fl__call *call, struct fl__script_report *report)
 {
-    const bool is_legacy = fl__work_is_legacy(call->store);
+    const bool is_legacy = call->store->is_scripted && fl__work_is_legacy(call->store);
     if (call->store->broken)
         return reject(call, "ERR this node ran out of memory");
     if (call->command == NULL)

@@ -11,6 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
 static const struct fl__users *present_users(const struct fl_server *server)
 {
     const struct fl__users *users = server->confirmations.users;
@@ -199,6 +202,7 @@ void fl__user_log_out(struct fl__client *client)
     login->proof = (struct fl__proof){0};
     login->user = login->own = NULL;
     login->changes = 0;
+    login->too_long_call = 0;
     login->is_confirmed = false;
 }
 
@@ -281,13 +285,37 @@ uint32_t fl__call_level(const struct fl__command *command, const struct fl__byte
     return selects && database > 0 ? FL__BASES_LEVEL : command->level;
 }
 
+static uint64_t hash_call(const struct fl__client *client, const struct fl__bytes *args, uint32_t arg_count)
+{
+    uint64_t hash = present_users(client->server)->changes;
+    for (uint32_t k = 0; k < arg_count; k++)
+        hash = XXH3_64bits_withSeed(args[k].data, args[k].size, hash);
+    return hash | 1;
+}
+
+/* A refused call is judged several times, and a check that reaches its limit takes half a second. */
+enum fl__denied fl__user_judge(struct fl__client *client, const struct fl__command *command,
+                               const struct fl__bytes *args, uint32_t arg_count, uint32_t *arg)
+{
+    const struct fl__user *user = fl__user_of(client);
+    uint64_t *too_long_call = &client->login.too_long_call;
+    *arg = 0;
+    if (user == NULL)
+        return FL__DENIED_COMMAND;
+    if (*too_long_call != 0 && *too_long_call == hash_call(client, args, arg_count))
+        return FL__DENIED_LIMIT;
+    const enum fl__denied denied = fl__user_check(user, &fl__commands, command, args, arg_count, arg);
+    *too_long_call = denied == FL__DENIED_LIMIT ? hash_call(client, args, arg_count) : 0;
+    return denied;
+}
+
 bool fl__user_allows(struct fl__client *client, const struct fl__command *command,
                      const struct fl__bytes *args, uint32_t arg_count)
 {
     const struct fl__user *user = fl__user_of(client);
     uint32_t arg;
-    return user != NULL && (user->is_free || fl__user_check(user, &fl__commands, command, args, arg_count,
-                                                            &arg) == FL__ALLOWED);
+    return user != NULL &&
+           (user->is_free || fl__user_judge(client, command, args, arg_count, &arg) == FL__ALLOWED);
 }
 
 bool fl__user_permits(struct fl__client *client, const struct fl__command *command,
@@ -300,7 +328,7 @@ bool fl__user_permits(struct fl__client *client, const struct fl__command *comma
         fl__reply_error(reply, FL__ERROR_USER_DELETED);
         return false;
     }
-    enum fl__denied denied = fl__user_check(user, &fl__commands, command, args, arg_count, &arg);
+    enum fl__denied denied = fl__user_judge(client, command, args, arg_count, &arg);
     if (denied != FL__ALLOWED)
         fl__denied_reply(denied, command, is_queued, reply);
     return denied == FL__ALLOWED;

@@ -21,6 +21,8 @@ struct fl__login {
     uint64_t changes;
     const struct fl__user *own; /* It is one of this node's own, who are in no list; NULL: it is not. */
     struct fl__proof proof;
+    uint64_t
+        too_long_call; /* A hash of the latest call, if checking its rights exceeded the limit; else 0. */
 
     /* confirm.c's: */
     bool is_confirmed;       /* The proof fitted users that were current. */
@@ -88,6 +90,9 @@ bool fl__user_fits(const struct fl_server *server, struct fl__bytes name, struct
 void fl__user_log_out(struct fl__client *client); /* It is the default user again. */
 /* Sets client->authenticated, and which user the client is, by its proof and the present users. */
 void fl__user_check_proof(struct fl__client *client);
+/* fl__user_check() with the client's user. A user that was deleted may run no command. */
+enum fl__denied fl__user_judge(struct fl__client *client, const struct fl__command *command,
+                               const struct fl__bytes *args, uint32_t arg_count, uint32_t *arg);
 /* Whether a call may be made. Its entry, or a read's moment, decides: this is what can be told now. */
 bool fl__user_allows(struct fl__client *client, const struct fl__command *command,
                      const struct fl__bytes *args, uint32_t arg_count);

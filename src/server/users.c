@@ -127,11 +127,8 @@ static void add_denied(struct fl__client *client, enum fl__denied denied, const 
 void fl__denials_add_call(struct fl__client *client, const struct fl__command *command,
                           const struct fl__bytes *args, uint32_t arg_count)
 {
-    const struct fl__user *user = fl__user_of(client);
-    uint32_t arg = 0;
-    enum fl__denied denied = FL__DENIED_COMMAND;
-    if (user != NULL)
-        denied = fl__user_check(user, &fl__commands, command, args, arg_count, &arg);
+    uint32_t arg;
+    const enum fl__denied denied = fl__user_judge(client, command, args, arg_count, &arg);
     add_denied(client, denied, command, args[arg],
                client->multi != NULL || client->in_exec ? "multi" : "toplevel");
 }
