@@ -172,9 +172,12 @@ static void test_checks_count_as_work_also_in_scripts(void **state)
     SEND(log, ann_now, "eval", "return redis.acl_check_cmd('get', ARGV[1])", "0", name_of(1000));
     assert_true(log->store->work.written > 500000);
 
-    /* One node runs this script, so what it tries is no work of the entry. */
-    const struct sent queued = {FL__LIMITS_LEVEL, "ann", NULL, true};
-    SEND(log, queued, "eval_ro", "return redis.pcall('del', ARGV[1])", "0", name_of(1000));
+    /* One node runs this script, so the write that it tries is work of the read. */
+    const struct fl__bytes name = fl__bytes_of("ann");
+    const struct fl__sender ann = {.name = name, .born = fl__users_find(&log->store->users, name)->born};
+    fl__store_set_asker(log->store, &ann);
+    read_state(log, "eval_ro redis.pcall('del',string.rep('a',1000)) 0");
+    fl__store_set_asker(log->store, NULL);
     assert_true(log->store->work.read > 500000);
     assert_true(log->store->work.written < 10000);
 }
