@@ -324,7 +324,7 @@ void fl__scan_keys(struct fl__call *call)
 
 #define RANK_COUNT 16
 #define TRIES_MAX 1024
-#define DRAW_COST 1500 /* On average, one try in 16 to 32 meets a key. */
+#define DRAW_COST 3000 /* On average, one try in 16 to 32 meets a key. */
 
 /* The item of a rank, counted from 0, among those at positions [start, end). NULL: they are fewer. */
 static const struct fl__item *item_at(const struct fl__store *store, uint64_t start, uint64_t end,

@@ -163,7 +163,7 @@ static inline uint64_t size_of_args(const struct fl__call *call)
 static inline uint64_t base_cost(const struct fl__call *call, uint64_t size)
 {
     const bool has_many_keys = call->command->last_key < 0 || call->command->count_at != 0;
-    return FL__COST_CALL + (uint64_t)call->arg_count * (has_many_keys ? FL__COST_KEY : FL__COST_ARG) +
+    return FL__COST_CALL + (uint64_t)call->arg_count * (has_many_keys ? 2 * FL__COST_KEY : FL__COST_ARG) +
            fl__cost_copy(size);
 }
 
