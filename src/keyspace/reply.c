@@ -75,8 +75,8 @@ static void put_header(struct fl__reply *reply, char type, int64_t number)
 
 void fl__reply_raw(struct fl__reply *reply, struct fl__bytes bytes)
 {
-    char *out = reserve(reply, bytes.size);
-    if (out == NULL || bytes.size == 0)
+    char *out = bytes.size > 0 ? reserve(reply, bytes.size) : NULL;
+    if (out == NULL)
         return;
     memcpy(out, bytes.data, bytes.size);
     reply->size += bytes.size;
