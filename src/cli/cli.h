@@ -635,7 +635,7 @@ struct fl__view {
     char peer[FL_ADDRESS_MAX]; /* Or as others have it. */
     char damage[256];
     uint64_t fatal;       /* The entry at which it has stopped; 0: none. */
-    char fatal_text[200]; /* What that is, once fl__fatal_entry_describe() has asked. */
+    char fatal_text[512]; /* What that is, once fl__fatal_entry_describe() has asked. */
     bool fatal_was_applied, fatal_is_tick;
     char full[8]; /* "log" or "disk": it refuses writes while it leads. */
     bool ready, founded, damaged, has_https;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #define SKIP_LEVEL 8
+#define TEXT_COLUMNS 120
 
 static void add_name(char list[FL__NAMES_SIZE], const struct fl__view *view)
 {
@@ -15,6 +16,8 @@ static void add_name(char list[FL__NAMES_SIZE], const struct fl__view *view)
 
 static void place(struct fl__fatal_entry *entry, const struct fl__view *view)
 {
+    if (view->answers && view->level_known < SKIP_LEVEL)
+        add_name(entry->old, view);
     if (!view->answers || (view->damaged && view->fatal == 0)) {
         add_name(entry->away, view);
     } else if (view->fatal == entry->index) {
@@ -28,8 +31,6 @@ static void place(struct fl__fatal_entry *entry, const struct fl__view *view)
         add_name(entry->passed, view);
     } else if (view->fatal == 0) {
         add_name(entry->coming, view);
-        if (view->level_known < SKIP_LEVEL)
-            add_name(entry->old, view);
     }
 }
 
@@ -58,6 +59,13 @@ const char *fl__fatal_entry_text(const struct fl__survey *survey, fl_index index
     return "";
 }
 
+static void keep_text(struct fl__view *view, const char *text)
+{
+    const size_t size = fl__text_bytes(text, TEXT_COLUMNS);
+    snprintf(view->fatal_text, sizeof view->fatal_text, "%.*s%s", (int)size, text,
+             text[size] != '\0' ? "..." : "");
+}
+
 void fl__fatal_entry_describe(struct fl__survey *survey, const struct fl__asker *asker)
 {
     for (unsigned i = 0; i < survey->count; i++) {
@@ -68,8 +76,7 @@ void fl__fatal_entry_describe(struct fl__survey *survey, const struct fl__asker 
             !fl__entries_get(asker, view->address, view->fatal, view->fatal, &entries, problem))
             continue;
         if (entries.count == 1)
-            snprintf(view->fatal_text, sizeof view->fatal_text, "%s",
-                     entries.list[0].text[0] != '\0' ? entries.list[0].text : entries.list[0].kind);
+            keep_text(view, entries.list[0].text[0] != '\0' ? entries.list[0].text : entries.list[0].kind);
         fl__entries_release(&entries);
     }
 }

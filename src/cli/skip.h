@@ -16,7 +16,7 @@ struct fl__fatal_entry {
     char had_applied[FL__NAMES_SIZE]; /* Those of them that applied it in an earlier process. */
     char passed[FL__NAMES_SIZE];      /* Have a state that holds it, and go on. */
     char coming[FL__NAMES_SIZE];      /* Have neither reached it nor stopped. */
-    char old[FL__NAMES_SIZE];         /* Those of `coming` that run a version which cannot skip. */
+    char old[FL__NAMES_SIZE];         /* Answer, and run a version that cannot skip. */
     char away[FL__NAMES_SIZE];        /* Do not answer, or are damaged. */
     fl_index later;                   /* A member has stopped at this entry behind it; 0: none has. */
     bool is_tick;                     /* It holds no command. */
