@@ -423,7 +423,7 @@ static void note_time(struct fl_node *node)
 static bool admit(struct fl_node *node, const struct fl__entry *entry)
 {
     const bool is_plain = node->roster.skip_count == 0 && node->fatal.crashes->suspect_count == 0;
-    const enum fl__admission admission = is_plain ? FL__ADMIT_APPLY : fl__fatal_admit(node, entry);
+    const enum fl__entry_admission admission = is_plain ? FL__ADMIT_APPLY : fl__fatal_admit(node, entry);
     node->applier.is_skipped = admission == FL__ADMIT_SKIP;
     return admission != FL__ADMIT_NOT;
 }

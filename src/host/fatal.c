@@ -76,7 +76,7 @@ void fl__fatal_loaded(struct fl_node *node)
     end_halt(node);
 }
 
-enum fl__admission fl__fatal_admit(struct fl_node *node, const struct fl__entry *entry)
+enum fl__entry_admission fl__fatal_admit(struct fl_node *node, const struct fl__entry *entry)
 {
     const struct fl__skip *skip = fl__roster_skip_of(&node->roster, entry->index);
     if (skip && skip->decided > node->applier.commit) /* F1 */

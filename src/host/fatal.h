@@ -53,12 +53,12 @@ void fl__crashes_allow_one(struct fl__crashes *crashes, fl_index index); /* One 
 void fl__crashes_pass(struct fl__crashes *crashes, fl_index index);      /* This entry is applied. */
 
 /* -- fatal.c */
-enum fl__admission {
+enum fl__entry_admission {
     FL__ADMIT_APPLY,
     FL__ADMIT_SKIP, /* The machine gets it without its data. */
     FL__ADMIT_NOT,  /* Not now. */
 };
-enum fl__admission fl__fatal_admit(struct fl_node *node, const struct fl__entry *entry);
+enum fl__entry_admission fl__fatal_admit(struct fl_node *node, const struct fl__entry *entry);
 /* Whether a state after this entry may hold a skipped one, by the skips that are committed. */
 bool fl__fatal_is_void(const struct fl_node *node, fl_index index);
 void fl__fatal_look(struct fl_node *node);   /* Before entries are applied, or reads answered. */

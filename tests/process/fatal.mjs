@@ -53,13 +53,14 @@ async function expectEqualStates() {
 async function skipsEverywhere() {
   await cli('set', 'before', '1');
   await cli('acl', 'setuser', 'app', 'on', '>app-secret', '~*', '+@all', '-fairlead|skip');
-  await run('cli', '--timeout', '1s', 'set', 'fatal-entry', '1');
+  // The right that this entry would grant must not count when the nodes check who may skip it.
+  await run('cli', '--timeout', '1s', 'acl', 'setuser', 'app', '+fairlead|skip', '&fatal-entry');
   const index = await supervise(cluster.names);
   for (const name of cluster.names) assert.equal(count(name, `ended while it applied entry ${index}`), 2);
   assert.equal(count('n1', `fairlead skip ${index}`), 1);
 
-  await expect(3, new RegExp(`SET fatal-entry 1\n.*skip ${index}\n`, 'i'), 'status');
-  await expect(5, new RegExp(`FL4028[^]*SET fatal-entry 1[^]*skip ${index} --dir`, 'i'), 'doctor');
+  await expect(3, new RegExp(`acl setuser app.*\n.*skip ${index}\n`, 'i'), 'status');
+  await expect(5, new RegExp(`FL4028[^]*acl setuser app[^]*skip ${index} --dir`, 'i'), 'doctor');
   const refusal = await run('cli', '--timeout', '1s', 'get', 'before');
   assert.match(refusal.stdout + refusal.stderr, new RegExp(`skip ${index} \\[FL3019\\]`));
 
@@ -70,7 +71,8 @@ async function skipsEverywhere() {
   await expect(1, /applied on n3 \(down[^]*--force/, 'skip', String(index), '--yes');
   await expect(0, /all nodes skip it[^]*done/, 'skip', String(index), '--yes', '--force');
   await cluster.start('n3');
-  assert.match(await cli('exists', 'before', 'fatal-entry'), /\b1$/);
+  assert.match(await cli('get', 'before'), /1/);
+  assert.doesNotMatch(await cli('acl', 'list'), /fatal-entry/);
   await expectEqualStates();
 }
 
