@@ -400,6 +400,8 @@ static void test_a_member_that_was_away_discards_the_entry(void **state)
         run(20 * NODES_SECOND);
         assert_int_equal(ask(find_leader(), index, FL_SKIP_EVERYWHERE), FL_EREFUSED);
         skip_entry(index, FL_SKIP_FORCED);
+        assert_int_equal(nodes_told(&nodes, 0, FL_NODE_SNAPSHOT),
+                         1); /* None at the markers before the skip. */
         cut_off(2, false);
         if (is_down)
             start(2);

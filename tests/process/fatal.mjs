@@ -1,7 +1,7 @@
 // An entry that kills every node that applies it: fatal.mjs FAULTY_BINARY --port N
 // The binary is fairlead_faulty (fatal_fault.c). The cluster is a local one with TLS and a password.
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -87,11 +87,19 @@ async function copiesFromTheNodeThatSurvived() {
   await expectEqualStates();
 }
 
+// A store into the mapped file then raises SIGBUS, as it does on a full file system that copies on write.
+async function survivesTheLossOfItsRecord() {
+  for (const name of cluster.names) truncateSync(join(directory, name, 'crashes'));
+  await cli('set', 'after', '1');
+  await expectEqualStates();
+}
+
 try {
   await cluster.must('up', '3', '--port', String(port), '--dir', directory, '--tls', '--', '--election-timeout', '300',
     '--tls-clients', 'required', '--password-file', secret('admin'));
   await skipsEverywhere();
   await copiesFromTheNodeThatSurvived();
+  await survivesTheLossOfItsRecord();
   console.log('ok: a fatal entry is skipped, or the state behind it is copied');
 } finally {
   await cluster.down();
