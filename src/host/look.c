@@ -326,7 +326,8 @@ static void show(struct job *job, const struct fl__entry *entry)
         .size = is_command ? size : 0,
         .about = about(entry),
         .is_skipped = skip && skip->decided <= status->commit,
-        .is_fatal = entry->index == node->fatal.halt.index,
+        .is_fatal = entry->index == node->fatal.halt.index ||
+                    fl__crashes_count(node->fatal.crashes, entry->index) >= FL__DEATHS_MAX,
     };
     job->next = entry->index + 1;
     job->line(job->context, &line);

@@ -50,7 +50,7 @@ static void attempt(struct fl_node *node)
 static void maybe_ask_for_snapshot(struct fl_node *node)
 {
     const fl_index decided = fl__roster_skip_decided(&node->roster, node->applier.applied);
-    if (decided <= node->fatal.wished_for || !node->status.has_leader ||
+    if (decided <= node->fatal.wished_for || node->status.role != FL_LEADER ||
         node->applier.applied < node->status.commit)
         return;
     node->fatal.wished_for = decided;
