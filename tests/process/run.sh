@@ -51,6 +51,7 @@ commands() {
     if [ "${FL_TEST_BRIEF:-0}" = 0 ]; then
         on_ports 'node "$here/rolling.mjs" "$binary"'
         on_ports 'env FAIRLEAD_IO=uv node "$here/rolling.mjs" "$binary"'
+        on_ports 'node "$here/fatal.mjs" "$(dirname "$client")/fairlead_faulty"'
         on_ports 'node "$here/members.mjs" "$binary"'
         on_ports 'node "$here/workers.mjs" "$binary"'
         on_ports 'node "$here/backup.mjs" "$binary"'
