@@ -1,4 +1,4 @@
-"""Applications that live by scripts, through Debian's python3-redis: its Lock, a rate limit, and Redlock.
+"""Applications that live by scripts, through Debian's python3-redis: its Lock, a rate limit, Redlock, and ONCE.
 
 script_clients.py BINARY [--port N]
 
@@ -97,6 +97,15 @@ def check_rate(ports: list[int]) -> None:
     assert sum(allowed) == LIMIT, allowed
 
 
+def check_once(port: int) -> None:
+    """The cluster client asks COMMAND for the keys of ONCE, and sends no command whose keys it does not learn."""
+    client = redis.RedisCluster("127.0.0.1", port, decode_responses=True, socket_timeout=8)
+    for _ in range(2):
+        assert client.execute_command("ONCE", "first", "INCR", "once") == 1
+        assert client.execute_command("ONCE", "second", "PX", 60000, "EVAL", RATE_LIMIT, 1, "once", 2, 60000) == 1
+    assert client.get("once") == "2"
+
+
 def redlock(masters: "list[redis.Redis[str]]", name: str, duration_ms: int) -> "str | None":
     """A token if a majority of independent masters gave the lock in time."""
     token, begun = uuid.uuid4().hex, time.monotonic()
@@ -148,6 +157,7 @@ def main() -> None:
         ports = [port, port + 10, port + 20]
         check_lock(ports)
         check_rate(ports)
+        check_once(port)
         fairlead("down", "--dir", os.path.join(directory, "master1"))
         check_redlock([base for _, _, base in clusters[1:]])
         print("locks exclude, and limits hold")
