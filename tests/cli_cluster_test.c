@@ -761,5 +761,6 @@ int main(void)
                                         make_place, leave_place),
         cmocka_unit_test_setup_teardown(test_a_node_that_cannot_start_says_why, make_place, leave_place),
     };
+    setenv("FAIRLEAD_SEGMENT_SIZE", "4MiB", 0); /* Each new node fills two log files with zeros. */
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

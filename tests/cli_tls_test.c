@@ -394,5 +394,6 @@ int main(void)
         TEST(test_new_certificate_files_are_used_without_a_restart),
         TEST(test_a_crowd_of_slow_handshakes_unseats_no_leader_and_is_cut_off),
     };
+    setenv("FAIRLEAD_SEGMENT_SIZE", "4MiB", 0); /* Each new node fills two log files with zeros. */
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -34,7 +34,7 @@ commands() {
         on_ports 'env FAIRLEAD_IO=uv node "$here/chaos.mjs" "$binary" "$client" --nodes 3 --seconds 60'
         on_ports 'node "$here/real_clients.mjs" "$binary" "$counter" --moved'
     else
-        on_ports 'node "$here/chaos.mjs" "$binary" "$client" --nodes 3 --seconds 22'
+        on_ports 'env -u FAIRLEAD_SEGMENT_SIZE node "$here/chaos.mjs" "$binary" "$client" --nodes 3 --seconds 22'
         on_ports 'node "$here/chaos.mjs" "$binary" "$client" --nodes 5 --seconds 14'
         on_ports 'env FAIRLEAD_IO=uv node "$here/chaos.mjs" "$binary" "$client" --nodes 3 --seconds 14'
     fi
@@ -84,6 +84,9 @@ scratch=$(mktemp -d)
 results=$scratch/results
 trap 'rm -rf "$scratch"' EXIT
 export here binary client counter results
+
+# A new node fills two log files with zeros. With files of the default size these tests would write 20 GB.
+[ "${FL_TEST_LONG:-0}" = 1 ] || export FAIRLEAD_SEGMENT_SIZE=4MiB
 
 # Debian's package redis-server would start a system service. Its program is only a link to redis-check-rdb of the package
 # redis-tools, which is the server when it is called by that name.
