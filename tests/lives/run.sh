@@ -9,8 +9,8 @@ cd "$(dirname "$0")/../.."
 seeds=${1:-60}
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
-sources=$(ls src/core/*.c src/scenario/*.c src/io/address.c src/io/directory.c src/io/memory*.c src/io/panic.c src/io/process.c src/log/*.c \
-    src/host/*.c src/keyspace/*.c src/server/*.c src/client/answer.c src/client/draft.c src/sim/*.c tests/lives/main.c)
+sources=$(ls src/core/*.c src/scenario/*.c src/io/address.c src/io/directory.c src/io/fiber*.c src/io/memory*.c src/io/panic.c src/io/process.c \
+    src/log/*.c src/host/*.c src/keyspace/*.c src/server/*.c src/client/answer.c src/client/draft.c src/sim/*.c tests/lives/main.c)
 libraries="-lxxhash -lcjson -lpthread -lm"
 lua=$PWD/build/lua # As the build has made them (tools/lua).
 lua_headers=$(sed -n 's/^FL_LUA_INCLUDE:[A-Z]*=//p' build/CMakeCache.txt)

@@ -161,8 +161,8 @@ const PATHS = {
 // ----------------------------------------------------------------------------------- nothing stays out of the tables
 
 const VERBS_WITHOUT_PATH = ['down', 'stop', 'learn', 'cli', 'bench', 'status', 'top', 'log', 'events', 'doctor',
-  'member list', 'leader', 'drain', 'backup show', 'backup verify', 'tls init', 'sim fuzz', 'sim replay', 'sim run',
-  'sim shrink', 'sim explore', 'explain', 'config', 'completion', 'version', 'help'];
+  'member list', 'leader', 'drain', 'skip', 'backup show', 'backup verify', 'tls init', 'sim fuzz', 'sim replay',
+  'sim run', 'sim shrink', 'sim explore', 'explain', 'config', 'completion', 'version', 'help'];
 const GROUPS_WITHOUT_TYPE = ['cluster', 'connection', 'fairlead', 'generic', 'pubsub', 'scripting', 'sentinel',
   'server', 'transactions'];
 
