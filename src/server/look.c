@@ -50,13 +50,9 @@ void fl__local_fairlead_status(struct fl__client *client, struct fl__reply *repl
     free(json);
 }
 
-void fl__local_fairlead_hash(struct fl__client *client, struct fl__reply *reply, const struct fl__bytes *args,
-                             uint32_t arg_count)
+static void reply_hash(const struct fl__store *store, struct fl__reply *reply)
 {
-    const struct fl__store *store = client->server->store;
     char text[17];
-    (void)args;
-    (void)arg_count;
     const uint64_t hash = fl__store_hash(store);
     if (hash == 0) {
         fl__error(reply, FL__CODE_NO_MEMORY, "memory could not be allocated");
@@ -66,6 +62,34 @@ void fl__local_fairlead_hash(struct fl__client *client, struct fl__reply *reply,
     fl__reply_array(reply, 2);
     fl__reply_integer(reply, (int64_t)fl__store_index(store));
     fl__reply_text(reply, text);
+}
+
+static void run_hash(void *pending)
+{
+    struct fl__pending *p = pending;
+    reply_hash(p->server->store, fl__pending_reply(p));
+    fl__pending_end(p);
+}
+
+/* It reads all keys, so it is a task. */
+void fl__local_fairlead_hash(struct fl__client *client, struct fl__reply *reply, const struct fl__bytes *args,
+                             uint32_t arg_count)
+{
+    struct fl_server *server = client->server;
+    (void)args;
+    (void)arg_count;
+    if (client->in_exec) {
+        reply_hash(server->store, reply);
+        return;
+    }
+    struct fl__pending *p = fl__pending_begin(client, FL__PENDING_LOG, client->last_command);
+    if (p == NULL) {
+        fl__error(reply, FL__CODE_BUSY, "too many commands are on their way; try again later");
+        return;
+    }
+    client->deferred = true;
+    server->task.client = client;
+    (void)fl__task_run(&server->task, run_hash, p);
 }
 
 void fl__local_fairlead_probe(struct fl__client *client, struct fl__reply *reply,

@@ -1,7 +1,7 @@
 /* task.h - reads and entries that pause, so that long work stops neither heartbeats nor PING: a part of
  * server.h. docs/decisions/064-long-work-pauses.md gives the reasons.
  *
- * A *task* is one read or one entry, together with its reply. It runs on a fiber, and pauses each time the
+ * A *task* is one read, one entry or one FAIRLEAD HASH, together with its reply. It runs on a fiber, and pauses each time the
  * store has reported some milliseconds of progress. Most tasks end before their first pause.
  *
  * Invariants:
