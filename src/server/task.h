@@ -1,8 +1,8 @@
 /* task.h - reads and entries that pause, so that long work stops neither heartbeats nor PING: a part of
  * server.h. docs/decisions/064-long-work-pauses.md gives the reasons.
  *
- * A *task* is one read, one entry or one FAIRLEAD HASH, together with its reply. It runs on a fiber, and pauses each time the
- * store has reported some milliseconds of progress. Most tasks end before their first pause.
+ * A *task* is one read, one entry or one FAIRLEAD HASH, together with its reply. It runs on a fiber, and
+ * pauses each time the store has reported some milliseconds of progress. Most tasks never pause.
  *
  * Invariants:
  *   T1  There is at most one task. While it is paused, server->store is NULL, so no other code can use the
