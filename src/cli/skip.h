@@ -7,7 +7,7 @@
 
 #include "doctor.h"
 
-#define FL__NAMES_SIZE (FL_MEMBERS_MAX * (FL_NAME_MAX + 2))
+#define FL__NAMES_SIZE ((size_t)FL_MEMBERS_MAX * (FL_NAME_MAX + 2))
 
 /* The members as they stand towards one entry. Each is a list of names, "n1, n2"; empty: nobody. */
 struct fl__fatal_entry {

@@ -84,7 +84,7 @@
      .flags = FL__ADMIN | FL__NOSCRIPT | FL__LOADING | FL__STALE,
      .categories = FL__OF_ADMIN | FL__OF_SLOW | FL__OF_DANGEROUS,
      ABOUT("fairlead", "0.1.0", "Get past a log entry at which nodes have stopped: see fairlead help skip", "O(1)"),
-     .arguments = "index:integer how:oneof(retry:pure-token=RETRY copy:pure-token=COPY force:pure-token=FORCE)?"},
+     .arguments = "index:integer how:oneof?(retry:pure-token=RETRY copy:pure-token=COPY force:pure-token=FORCE)"},
     {COMMAND("fairlead|snapshot", 2, LOCAL), .local = fl__local_fairlead_snapshot,
      .marks = FL__NEEDS_LOG | FL__NOT_PAUSED,
      .flags = FL__ADMIN | FL__NOSCRIPT | FL__LOADING | FL__STALE,
