@@ -248,6 +248,33 @@ static void test_a_rehash_that_makes_keys_collide_is_counted(void **state)
     log_end(&log);
 }
 
+static void test_a_failed_insertion_is_not_taken_for_a_rehash(void **state)
+{
+    struct log log;
+    (void)state;
+    log_begin(&log);
+    assert_string_equal(eval(&log, "return select(2, xpcall(function() KEYS[nil] = 1 end, "
+                                   "function() return ({5, 6, unpack(KEYS, 1, 300)})[2] end))"),
+                        ":6\r\n");
+    log_end(&log);
+}
+
+static void test_a_plain_search_finds_what_a_pattern_finds(void **state)
+{
+    struct log log;
+    (void)state;
+    log_begin(&log);
+    assert_string_equal(
+        eval(&log,
+             "local function word(n) local s = '' for i = 1, math.random(0, n) do "
+             "s = s .. math.random(2) end return s end "
+             "for i = 1, 2000 do local s, p, from = word(12), word(4), math.random(14) "
+             "assert(s:find(p, from, true) == s:find(p .. '()', from)) end "
+             "for n = 65533, 65538 do assert((('x'):rep(n) .. 'abc'):find('abc') == n + 1) end return 1"),
+        ":1\r\n");
+    log_end(&log);
+}
+
 static void test_settings_of_the_collector_change_no_work(void **state)
 {
     static const char *const settings[] = {"collectgarbage('setpause', 0) collectgarbage('setstepmul', 0)",
@@ -343,6 +370,8 @@ int main(void)
         cmocka_unit_test(test_the_work_of_commands_counts_for_the_script),
         cmocka_unit_test(test_strings_that_differ_in_one_byte_do_not_collide),
         cmocka_unit_test(test_a_rehash_that_makes_keys_collide_is_counted),
+        cmocka_unit_test(test_a_failed_insertion_is_not_taken_for_a_rehash),
+        cmocka_unit_test(test_a_plain_search_finds_what_a_pattern_finds),
         cmocka_unit_test(test_settings_of_the_collector_change_no_work),
         cmocka_unit_test(test_a_queue_cleans_100000_jobs_in_one_script),
         cmocka_unit_test(test_a_command_with_7990_arguments_is_answered),

@@ -105,13 +105,16 @@ void fl__box_refuse(const struct fl__block *block, const struct fl__call *call);
 
 /* Reports progress, and stops the script if its time is over. */
 void fl__box_settle(struct fl__block *block);
-/* Counts units. It may pause, or stop the script. `place` is any address in the block. */
+/* Counts units. True: fl__box_settle() must follow. `place` is any address in the block. */
+static inline bool fl__box_use_up(const void *place, uint64_t units)
+{
+    return (fl__block_of(place)->units_left -= (int64_t)units) < 0;
+}
+/* Counts units. It may pause, or stop the script. */
 static inline void fl__box_charge(const void *place, uint64_t units)
 {
-    struct fl__block *block = fl__block_of(place);
-    block->units_left -= (int64_t)units;
-    if (block->units_left < 0)
-        fl__box_settle(block);
+    if (fl__box_use_up(place, units))
+        fl__box_settle(fl__block_of(place));
 }
 /* Counts the units of a command, which has reported its progress itself. */
 void fl__box_charge_command(struct fl__block *block, uint64_t units);

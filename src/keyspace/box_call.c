@@ -15,34 +15,49 @@
 
 #define LEGACY_RESUME_STEPS 1000
 
-/* Lua fills in the results that are wanted and missing, and clears the registers of a Lua function. */
-static inline void charge_call(lua_State *lua, const struct fl__lua_value *function, int result_count)
+/* Lua clears the registers of a Lua function, and fills in the results that are wanted and missing. For a
+ * metamethod __call, the number of registers is not known yet. */
+static inline uint64_t units_of_call(lua_State *lua, const struct fl__lua_value *function, int result_count)
 {
-    uint64_t units = CALL_UNITS + VALUE_UNITS * (uint64_t)(fl__lua_thread_of(lua)->top - function) +
-                     (uint64_t)(result_count + 1) / REGISTERS_PER_UNIT;
     const struct fl__lua_closure *closure = function->object;
-    if (function->type != LUA_TFUNCTION) /* A metamethod __call, whose size is not known yet. */
-        units += UINT8_MAX / REGISTERS_PER_UNIT;
-    else if (!closure->is_c)
-        units += closure->prototype->register_count / REGISTERS_PER_UNIT;
-    fl__box_charge(lua, units);
+    const uint32_t registers = function->type != LUA_TFUNCTION ? UINT8_MAX
+                               : closure->is_c                 ? 0
+                                                               : closure->prototype->register_count;
+    return CALL_UNITS + VALUE_UNITS * (uint64_t)(fl__lua_thread_of(lua)->top - function) +
+           (registers + (uint32_t)(result_count + 1)) / REGISTERS_PER_UNIT;
+}
+
+/* These two are functions of their own, so that the usual case saves no registers and ends in a jump. */
+__attribute__((noinline)) static int settle_and_precall(lua_State *lua, struct fl__lua_value *function,
+                                                        int result_count)
+{
+    fl__box_settle(fl__block_of(lua));
+    return luaD_precall(lua, function, result_count);
+}
+
+__attribute__((noinline)) static int settle_and_poscall(lua_State *lua, struct fl__lua_value *first_result)
+{
+    fl__box_settle(fl__block_of(lua));
+    return luaD_poscall(lua, first_result);
 }
 
 int fl__box_precall(lua_State *lua, struct fl__lua_value *function, int result_count)
 {
-    charge_call(lua, function, result_count);
+    if (fl__box_use_up(lua, units_of_call(lua, function, result_count)))
+        return settle_and_precall(lua, function, result_count);
     return luaD_precall(lua, function, result_count);
 }
 
 int fl__box_poscall(lua_State *lua, struct fl__lua_value *first_result)
 {
-    fl__box_charge(lua, VALUE_UNITS * (uint64_t)(fl__lua_thread_of(lua)->top - first_result));
+    if (fl__box_use_up(lua, VALUE_UNITS * (uint64_t)(fl__lua_thread_of(lua)->top - first_result)))
+        return settle_and_poscall(lua, first_result);
     return luaD_poscall(lua, first_result);
 }
 
 void fl__box_call(lua_State *lua, struct fl__lua_value *function, int result_count)
 {
-    charge_call(lua, function, result_count);
+    fl__box_charge(lua, units_of_call(lua, function, result_count));
     luaD_call(lua, function, result_count);
 }
 
@@ -51,6 +66,7 @@ void fl__box_call(lua_State *lua, struct fl__lua_value *function, int result_cou
 void fl__box_call_handler(lua_State *lua, struct fl__lua_value *function, int result_count)
 {
     fl__lua_thread_of(lua)->allows_hook = 1;
+    fl__block_of(lua)->growing = NULL; /* The error may come from an insertion. */
     fl__box_call(lua, function, result_count);
 }
 

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #define NESTING 16 /* Of tables that are packed. */
-#define VALUE_UNITS 24
+#define VALUE_UNITS 14
 #define CAPACITY_MIN 128
 
 /* ------------------------------------------------------------------------------------------------ packing */

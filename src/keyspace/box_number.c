@@ -16,6 +16,10 @@
 #define FLOAT_UNITS 200
 #define PARSE_UNITS 50
 #define DIGIT_UNITS 8
+#define PARSED_DIGIT_UNITS 3
+#define PARSED_DIGITS_MAX 800 /* Further digits cannot change a double. */
+#define ATAN2_UNITS 1400
+#define POWER_UNITS 2000
 #define ITEM_SIZE 512 /* string.format() prints each item into so many bytes. */
 
 #define LEGACY_CONVERTED_SIZE 4 /* Characters that are parsed in a step. */
@@ -109,7 +113,8 @@ static double parse(struct fl__block *block, const char *text, char **end)
     const uint64_t size = (uint64_t)(*end - text),
                    exponent = value != 0 || size < 3 ? exponent_of(value) : 1024;
     fl__box_spend(block, size / LEGACY_CONVERTED_SIZE);
-    fl__box_charge(block, PARSE_UNITS + exponent / 2 + (size < 800 ? size : 800) * DIGIT_UNITS);
+    fl__box_charge(block, PARSE_UNITS + exponent / 4 +
+                              (size < PARSED_DIGITS_MAX ? size : PARSED_DIGITS_MAX) * PARSED_DIGIT_UNITS);
     return value;
 }
 
@@ -117,7 +122,7 @@ static double parse(struct fl__block *block, const char *text, char **end)
 double fl__box_strtod(const char *text, char **end)
 {
     struct fl__block *block = fl__box_current();
-    fl__box_charge(block, 2 * strlen(text));
+    fl__box_charge(block, strlen(text));
     return parse(block, text, end);
 }
 
@@ -130,7 +135,7 @@ double fl__box_json_strtod(const char *text, char **end)
 unsigned long fl__box_strtoul(const char *text, char **end, int base)
 {
     struct fl__block *block = fl__box_current();
-    fl__box_charge(block, INTEGER_UNITS + 3 * strlen(text));
+    fl__box_charge(block, INTEGER_UNITS + 2 * strlen(text));
     const unsigned long value = strtoul(text, end, base);
     fl__box_spend(block, (uint64_t)(*end - text) / LEGACY_CONVERTED_SIZE);
     return value;
@@ -145,28 +150,28 @@ unsigned long fl__box_strtoul(const char *text, char **end, int base)
         return fl__exact_##name(x);                                                                          \
     }
 
-COUNTED(acos, 500)
-COUNTED(asin, 500)
-COUNTED(atan, 500)
-COUNTED(cos, 500)
-COUNTED(cosh, 500)
-COUNTED(exp, 500)
-COUNTED(log, 500)
-COUNTED(log10, 500)
-COUNTED(sin, 500)
-COUNTED(sinh, 500)
-COUNTED(tan, 500)
-COUNTED(tanh, 500)
+COUNTED(acos, 1300)
+COUNTED(asin, 1300)
+COUNTED(atan, 1200)
+COUNTED(cos, 1200)
+COUNTED(cosh, 1000)
+COUNTED(exp, 900)
+COUNTED(log, 1200)
+COUNTED(log10, 1200)
+COUNTED(sin, 1200)
+COUNTED(sinh, 1000)
+COUNTED(tan, 2200)
+COUNTED(tanh, 2000)
 
 double fl__box_atan2(double y, double x)
 {
-    fl__box_charge(fl__box_current(), 500);
+    fl__box_charge(fl__box_current(), ATAN2_UNITS);
     return fl__exact_atan2(y, x);
 }
 
 double fl__box_pow(double x, double y)
 {
-    fl__box_charge(fl__box_current(), 500);
+    fl__box_charge(fl__box_current(), POWER_UNITS);
     return fl__exact_pow(x, y);
 }
 

@@ -7,7 +7,7 @@
 #define LOAD_UNITS 200
 #define BYTE_UNITS 3
 #define TOKEN_UNITS 30
-#define JUMP_UNITS 3
+#define JUMP_UNITS 5
 
 #define LEGACY_READ_STEPS 50 /* For a piece of a text, */
 #define LEGACY_BYTE_STEPS 8  /* and for a byte of it. */

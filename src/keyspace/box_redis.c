@@ -17,7 +17,7 @@
 #include <math.h>
 #include <string.h>
 
-#define CALL_UNITS 120
+#define CALL_UNITS 60
 #define ARGUMENT_UNITS 12
 #define ELEMENT_UNITS 16 /* Of a reply. */
 #define COPIED_PER_UNIT 8

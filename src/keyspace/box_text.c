@@ -15,6 +15,7 @@
 #define SPECIAL "^$*+?.([%-"
 #define STEP_UNITS 3 /* For a character of the pattern that is compared with one of the text. */
 #define ITEM_UNITS 5
+#define SEARCHED_PER_UNIT 32
 #define WINDOW_SIZE 65536 /* Bytes that are searched for a plain text at a time. */
 #define COUNTED_MAX 4096  /* Legacy steps that are counted together. */
 #define FOUND_SIZE 16     /* Bytes that are searched for a plain text, or copied, in a legacy step. */
@@ -430,18 +431,25 @@ static bool is_plain(const char *pattern, size_t size)
     return true;
 }
 
-/* memmem(), in windows that overlap, so that a long search can be counted as it goes. */
+/* Compares the pattern wherever its first byte stands, as Lua does. The work of memmem() could not be
+ * counted: it differs between libraries. A legacy script has no limit for this search, so it needs
+ * memmem(). */
 static const char *search(const char *text, const char *end, const char *pattern, size_t size)
 {
-    const size_t stride = size > WINDOW_SIZE ? size : WINDOW_SIZE;
-    for (; (size_t)(end - text) >= size; text += stride) {
-        const size_t left = (size_t)(end - text), window = left < stride + size ? left : stride + size;
-        fl__box_charge(pattern, 8 * ITEM_UNITS + STEP_UNITS * (uint64_t)size);
-        const char *found = memmem(text, window, pattern, size);
-        const size_t passed = found != NULL ? (size_t)(found - text) : window;
-        fl__box_charge(pattern, size == 1 ? passed / FOUND_SIZE : 2 * passed);
-        if (found != NULL || window == left)
-            return found;
+    if (size == 0 || fl__block_of(pattern)->is_legacy)
+        return memmem(text, (size_t)(end - text), pattern, size);
+    while ((size_t)(end - text) >= size) {
+        const size_t starts = (size_t)(end - text) - size + 1,
+                     window = starts < WINDOW_SIZE ? starts : WINDOW_SIZE;
+        const char *first = memchr(text, *pattern, window);
+        const size_t passed = first != NULL ? (size_t)(first - text) + 1 : window;
+        size_t same = 0;
+        while (first != NULL && same < size && first[same] == pattern[same])
+            same++;
+        fl__box_charge(pattern, 2 * ITEM_UNITS + passed / SEARCHED_PER_UNIT + same);
+        if (same == size)
+            return first;
+        text += passed;
     }
     return NULL;
 }

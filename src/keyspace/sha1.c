@@ -14,34 +14,30 @@ static uint32_t turn(uint32_t word, int bits)
 
 static void add_block(uint32_t state[5], const uint8_t *block)
 {
-    uint32_t words[ROUNDS], s[5];
+    uint32_t words[16], a = state[0], b = state[1], c = state[2], d = state[3], e = state[4];
     for (int k = 0; k < 16; k++, block += 4)
         words[k] = (uint32_t)block[0] << 24 | (uint32_t)block[1] << 16 | (uint32_t)block[2] << 8 | block[3];
-    for (int k = 16; k < ROUNDS; k++)
-        words[k] = turn(words[k - 3] ^ words[k - 8] ^ words[k - 14] ^ words[k - 16], 1);
-    memcpy(s, state, sizeof s);
+#pragma GCC unroll 80
     for (int k = 0; k < ROUNDS; k++) {
-        uint32_t mixed, constant;
-        if (k < 20) {
-            mixed = (s[1] & s[2]) | (~s[1] & s[3]);
-            constant = 0x5a827999;
-        } else if (k < 40) {
-            mixed = s[1] ^ s[2] ^ s[3];
-            constant = 0x6ed9eba1;
-        } else if (k < 60) {
-            mixed = (s[1] & s[2]) | (s[1] & s[3]) | (s[2] & s[3]);
-            constant = 0x8f1bbcdc;
-        } else {
-            mixed = s[1] ^ s[2] ^ s[3];
-            constant = 0xca62c1d6;
-        }
-        uint32_t next = turn(s[0], 5) + mixed + s[4] + constant + words[k];
-        memmove(s + 1, s, 4 * sizeof *s);
-        s[2] = turn(s[2], 30);
-        s[0] = next;
+        if (k >= 16) /* Only the last 16 words are kept. */
+            words[k % 16] =
+                turn(words[(k - 3) % 16] ^ words[(k - 8) % 16] ^ words[(k - 14) % 16] ^ words[k % 16], 1);
+        const uint32_t mixed = k < 20   ? ((b & c) | (~b & d)) + 0x5a827999
+                               : k < 40 ? (b ^ c ^ d) + 0x6ed9eba1
+                               : k < 60 ? ((b & c) | (b & d) | (c & d)) + 0x8f1bbcdc
+                                        : (b ^ c ^ d) + 0xca62c1d6;
+        const uint32_t next = turn(a, 5) + mixed + e + words[k % 16];
+        e = d;
+        d = c;
+        c = turn(b, 30);
+        b = a;
+        a = next;
     }
-    for (int k = 0; k < 5; k++)
-        state[k] += s[k];
+    state[0] += a;
+    state[1] += b;
+    state[2] += c;
+    state[3] += d;
+    state[4] += e;
 }
 
 void fl__sha1(struct fl__bytes data, uint8_t out[FL__SHA1_SIZE])

@@ -1,0 +1,19 @@
+#!/bin/sh
+# lua.sh - whether the work that is counted for scripts follows real work. Each function and operator of Lua runs with small, large
+# and many arguments: see lua_cases.h. Prints a remark for each case, and least, median and most of:
+#
+#   lua.instructions   instructions for each counted unit, by callgrind; fails if a case is above four times the median
+#   lua.time           nanoseconds of processor time for each unit
+#   lua.unpaused       the longest stretch of a case in which the node could not pause it
+#   lua.peak           the memory that the sandbox used
+. "$(dirname "$0")/common.sh"
+tree=${BENCH_BUILD:-$(dirname "$fairlead")}
+[ -e /usr/include/valgrind/callgrind.h ] || { echo "error: callgrind counts the instructions: apt-get install valgrind" >&2; exit 1; }
+cmake "$tree" >/dev/null # It may have been configured before valgrind was there.
+cmake --build "$tree" --target bench_lua >&2
+program=$tree/bench/bench_lua
+
+"$program" 30000000 >"$work/timed"
+valgrind --tool=callgrind --combine-dumps=yes --dump-line=no --callgrind-out-file="$work/callgrind" \
+    "$program" 500000 >"$work/counted" 2>"$work/errors" || { cat "$work/errors" >&2; exit 1; }
+python3 "$bench/lua.py" "$work"
