@@ -42,7 +42,9 @@ static bool ask_node(const struct skipping *skipping, const struct fl__view *vie
     struct fl__ask ask = {.words = {"FAIRLEAD", "SKIP", skipping->index, way}};
     snprintf(ask.address, sizeof ask.address, "%s", view->address);
     fl__ask_all(skipping->asker, &ask, 1);
-    const bool has_begun = ask.answered && ask.problem[0] == '\0';
+    /* A node that tries the entry again may die before it answers. */
+    const bool is_retry = way != NULL && strcmp(way, "RETRY") == 0;
+    const bool has_begun = ask.answered ? ask.problem[0] == '\0' : is_retry && ask.is_sent;
     memcpy(problem, ask.problem, FL__PROBLEM_SIZE);
     fl__ask_release(&ask, 1);
     return has_begun;
