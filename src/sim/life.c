@@ -62,6 +62,7 @@ static fl_time_us next_deed(const struct fl_sim_life *life)
     next = life->transfer_at < next ? life->transfer_at : next;
     next = life->save_at < next ? life->save_at : next;
     next = life->upgrade.act_at < next ? life->upgrade.act_at : next;
+    next = fl__poison_next(life) < next ? fl__poison_next(life) : next;
     next = fl__staff_next(life) < next ? fl__staff_next(life) : next;
     for (uint32_t n = 0; n < life->plan.count; n++) {
         fl_time_us start_at = fl__node_start_time(&life->nodes[n]);
@@ -124,6 +125,8 @@ static void run(struct fl_sim_life *life, fl_time_us until, uint64_t events_max)
             fl__staff_work(life);
         if (life->upgrade.act_at <= fl__life_now(life))
             fl__upgrade_act(life);
+        if (fl__poison_next(life) <= fl__life_now(life))
+            fl__poison_act(life);
         if (life->work_at <= fl__life_now(life))
             life->tenant->work(life);
     }
@@ -167,6 +170,7 @@ static void close_all(struct fl_sim_life *life)
     fl__promises_destroy(life->promises);
     fl__census_destroy(life->census);
     fl__disaster_release(&life->disaster);
+    fl__poison_release(life);
 }
 
 /* The faults. A backup is made at some moment before each disaster, and a new cluster gets half as many
@@ -393,12 +397,14 @@ void fl__life_live(const struct fl_sim_options *options, const struct fl__life_p
     if (life->tenant == &fl__redis_tenant) {
         fl__disaster_draw(life);
         fl__upgrade_draw(life);
+        fl__poison_draw(life);
     }
     fl__staff_begin(life);
     fl__world_set(life->world, &life->plan.world);
     open_all(life);
     life->fault_at = fl__life_after(life, plan->fault_every) + FL__SECOND / 2;
     make_trouble(life);
+    fl__poison_cure(life);
     fl__upgrade_hurry(life);
     /* Busy clients would cost millions of events while nodes join or are upgraded. */
     if ((life->disaster.is_drawn || life->upgrade.from > 0) && life->plan.think_us < SLOW_CLIENTS_US)

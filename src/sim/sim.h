@@ -99,6 +99,7 @@ enum fl__stream {
     FL__STREAM_DELETER,
     FL__STREAM_PAUSES,
     FL__STREAM_OVERRUN,
+    FL__STREAM_POISON,
 };
 
 /* Choices made by somebody else, a fuzzer: bytes that stand for numbers, the next one first. */
@@ -361,6 +362,7 @@ bool fl__history_judge(const struct fl__history *history, uint32_t list, const c
 #define FL__SIM_LOCKS 2
 
 #include "disaster.h"
+#include "poison.h"
 #include "upgrade.h"
 
 enum fl__power { FL__POWER_OFF, FL__POWER_ON, FL__POWER_DYING };
@@ -440,6 +442,7 @@ struct fl_sim_life {
     struct fl__staff staff;
     struct fl__disaster disaster;
     struct fl__upgrade upgrade;
+    struct fl__poison *poison; /* NULL: no entry is fatal. */
     uint8_t cluster_id[16];
     uint32_t strikes;
     uint32_t healthy; /* In peace: nodes that are whole. */
