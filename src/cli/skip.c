@@ -24,7 +24,10 @@ struct skipping {
 static void look_again(struct skipping *skipping)
 {
     fl__pause(LOOK_US);
-    (void)fl__survey_again(skipping->survey, skipping->asker);
+    const bool is_answered = fl__survey_again(skipping->survey, skipping->asker);
+    for (unsigned i = 0; !is_answered && i < skipping->survey->count;
+         i++) /* The survey is the old one then. */
+        skipping->survey->views[i].answers = false;
     fl__fatal_entry_find(skipping->survey, skipping->entry.index, &skipping->entry);
 }
 
