@@ -656,6 +656,8 @@ export const zh = {
   'event.data-loss': '发现 {3} 丢失了已确认的条目：曾到 {0}，现在到 {1}',
   'event.mended': '日志恢复完整：从条目 {0} 起读不出的部分已经取回',
   'event.scrubbed': '读过了存储的全部数据，损坏的部分已修复',
+  'event.fatal-entry': '停在条目 {0}：应用它时进程两次终止，或内存耗尽',
+  'event.skipped': '得知集群跳过条目 {0}',
   'event.diverged': '条目 {0} 之后的数据与 {3} 不同：两者至少有一个是错的',
   'event.opened': '启动，任期 {2}，最后条目为 {0}',
   'event.torn': '截去了日志末尾未写完的部分，剩到条目 {0}',
