@@ -52,12 +52,12 @@ static const struct fl_explanation explanations[] = {
      "or the name of a channel, 64 MiB for a value, 65 MiB and 1,048,576 arguments for one command, 64 KiB for a "
      "command typed as a line. For LCS, the sizes of the two values may give about 16,000,000 when multiplied. One "
      "command, transaction or script may do 10 seconds of counted work (or script-time-limit, if that is higher), and may "
-     "create 512 MiB of data beyond what it sends. Matching a pattern against one name may take 67 million steps. The "
-     "error names the limit that was hit.",
+     "create 512 MiB of data beyond what it sends. Matching a pattern against one name may take 67 million steps. "
+     "Scripts have script-time-limit, by default 2 seconds, and 256 MiB of memory. The error names the limit that was hit.",
      "One command becomes one entry of the log. Every node holds the whole entry in memory, and does nothing else "
      "while it applies it.",
      "Split the value over several keys, or the command or transaction into several. Read large values with SCAN, HSCAN, "
-     "SSCAN, ZSCAN or smaller ranges."},
+     "SSCAN, ZSCAN or smaller ranges. Give scripts more time with CONFIG SET script-time-limit MS."},
     {FL__CODE_BUSY, "TRYAGAIN", "too many commands on their way",
      "The node has reached its limit of unanswered commands. Nothing was done, and you can safely send the command "
      "again a little later.",
