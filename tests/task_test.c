@@ -298,6 +298,22 @@ static void test_blocked_clients_time_out_during_a_pause_and_are_served_after_it
     world_destroy(s.world);
 }
 
+static void test_the_hash_of_all_keys_pauses(void **state)
+{
+    (void)state;
+    const struct scene s = begin();
+    char wanted[64];
+    client_send(s.slow, "FAIRLEAD HASH\r\n");
+    snprintf(wanted, sizeof wanted, "%.40s+PONG\r\n", client_take(s.slow));
+    pause_from_now(&s);
+    expect(s.slow, "FAIRLEAD HASH\r\nPING", "");
+    expect(s.other, "PING\r\nDEL b", "+PONG\r\n");
+    finish(&s);
+    expect_text(s.slow, wanted);
+    expect_text(s.other, ":1\r\n");
+    world_destroy(s.world);
+}
+
 /* server->store is NULL during a pause, so a command that uses it and does not wait ends this test. */
 static void test_each_command_either_waits_or_does_without_the_store(void **state)
 {
@@ -405,6 +421,7 @@ int main(void)
         cmocka_unit_test(test_a_read_ahead_of_a_write_may_pause_and_outlast_its_request),
         cmocka_unit_test(test_writes_that_have_to_look_at_keys_wait),
         cmocka_unit_test(test_blocked_clients_time_out_during_a_pause_and_are_served_after_it),
+        cmocka_unit_test(test_the_hash_of_all_keys_pauses),
         cmocka_unit_test(test_each_command_either_waits_or_does_without_the_store),
         cmocka_unit_test(test_a_picture_that_is_taken_during_a_read_lacks_the_next_entry),
         cmocka_unit_test(test_a_read_ends_before_a_snapshot_is_loaded),

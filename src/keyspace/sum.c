@@ -6,18 +6,27 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#define HASH_COST 100 /* Of a key or an element, without its bytes. */
+
+/* The count of progress is no part of the state, so the store stays constant for callers. */
+static void report_progress(const struct fl__store *store, uint64_t size)
+{
+    fl__work_progress((struct fl__store *)(uintptr_t)store, HASH_COST + size / 4);
+}
+
 /* Where the elements of a large value lie is no part of the state, and their order is. */
-static uint64_t hash_elements(const struct fl__tree *tree, uint64_t seed)
+static uint64_t hash_elements(const struct fl__store *store, const struct fl__tree *tree, uint64_t seed)
 {
     struct fl__spot spot;
     for (bool found = fl__tree_at(tree, 0, &spot); found; found = fl__tree_next(&spot)) {
         seed = XXH3_64bits_withSeed(spot.element.key.data, spot.element.key.size, seed);
         seed = XXH3_64bits_withSeed(spot.element.value.data, spot.element.value.size, seed);
+        report_progress(store, spot.element.key.size + spot.element.value.size);
     }
     return seed;
 }
 
-static uint64_t hash_value(const struct fl__item *item)
+static uint64_t hash_value(const struct fl__store *store, const struct fl__item *item)
 {
     const struct fl__bytes value = fl__item_value(item);
     const uint64_t kind = (uint64_t)item->type << 8 | item->form;
@@ -25,7 +34,7 @@ static uint64_t hash_value(const struct fl__item *item)
     if (item->type == FL__TYPE_STRING) /* As before there were others. */
         return XXH3_64bits(value.data, value.size);
     if (fl__item_roots(item, roots) > 0)
-        return hash_elements(&roots[0], kind);
+        return hash_elements(store, &roots[0], kind);
     return XXH3_64bits_withSeed(value.data, value.size, kind);
 }
 
@@ -39,7 +48,7 @@ static uint64_t hash_item(const struct fl__store *store, const struct fl__databa
     struct fl__bytes key = fl__item_key(item);
     uint64_t parts[] = {
         XXH3_64bits(key.data, key.size),
-        hash_value(item),
+        hash_value(store, item),
         deadline.time_ms | date_bit,
         fl__database_revision(base, item),
     };
@@ -65,6 +74,7 @@ uint64_t fl__store_hash(const struct fl__store *store)
         const struct fl__database *base = store->bases[k];
         const struct fl__item *item = fl__map_seek(&base->map, 0);
         for (; item != NULL; item = fl__map_after(&base->map, item)) {
+            report_progress(store, item->key_size + item->value_size);
             if (fl__store_is_past(store, fl__deadlines_of(&base->deadlines, item)))
                 continue;
             parts[2] += hash_item(store, base, k, item);
