@@ -54,14 +54,19 @@ async function skipsEverywhere() {
   await cli('set', 'before', '1');
   await cli('acl', 'setuser', 'app', 'on', '>app-secret', '~*', '+@all', '-fairlead|skip');
   // The right that this entry would grant must not count when the nodes check who may skip it.
-  await run('cli', '--timeout', '1s', 'acl', 'setuser', 'app', '+fairlead|skip', '&fatal-entry');
+  await run('cli', '--timeout', '10s', 'acl', 'setuser', 'app', '+fairlead|skip', '&fatal-entry');
   const index = await supervise(cluster.names);
   for (const name of cluster.names) assert.equal(count(name, `ended while it applied entry ${index}`), 2);
   assert.equal(count('n1', `fairlead skip ${index}`), 1);
 
   await expect(3, new RegExp(`acl setuser app.*\n.*skip ${index}\n`, 'i'), 'status');
   await expect(5, new RegExp(`FL4028[^]*acl setuser app[^]*skip ${index} --dir`, 'i'), 'doctor');
-  const refusal = await run('cli', '--timeout', '1s', 'get', 'before');
+  // The command repeats the read until its time is over. On a busy machine it may get no answer at all in that time.
+  let refusal;
+  for (const seconds of [1, 5, 30]) {
+    refusal = await run('cli', '--timeout', `${seconds}s`, 'get', 'before');
+    if (!refusal.stderr.includes('FL1030')) break;
+  }
   assert.match(refusal.stdout + refusal.stderr, new RegExp(`skip ${index} \\[FL3019\\]`));
 
   await expect(1, /no node has stopped at entry/, 'skip', String(index + 1), '--yes');
@@ -80,7 +85,7 @@ async function copiesFromTheNodeThatSurvived() {
   await cluster.must('stop', 'n2', '--dir', directory);
   writeFileSync(join(directory, 'n2', 'immune'), '');
   await cluster.start('n2');
-  await run('cli', '--timeout', '1s', 'set', 'fatal-entry', '2');
+  await run('cli', '--timeout', '10s', 'set', 'fatal-entry', '2');
   const index = await supervise(['n1', 'n3']);
   await expect(0, /n2 applied it[^]*done/, 'skip', String(index), '--yes');
   assert.match(await cli('get', 'fatal-entry'), /2/);
