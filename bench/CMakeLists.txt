@@ -8,10 +8,13 @@ if(canonical_raft_FOUND)
     endforeach()
 endif()
 
-# Counted work against real work: work.sh.
+# Counted work against real work: work.sh and lua.sh.
 find_path(FL_CALLGRIND_INCLUDE valgrind/callgrind.h DOC "Where valgrind's headers are, for make bench-work")
 if(FL_CALLGRIND_INCLUDE AND TARGET fl_server)
     add_executable(bench_work bench_work.c)
     target_link_libraries(bench_work PRIVATE fl_test_settings ${fl_everything} PkgConfig::xxhash m)
     target_link_options(bench_work PRIVATE LINKER:-z,now,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=free)
+    add_executable(bench_lua bench_lua.c)
+    target_link_libraries(bench_lua PRIVATE fl_test_settings fl_lua ${fl_everything} PkgConfig::xxhash m)
+    target_link_options(bench_lua PRIVATE LINKER:-z,now)
 endif()
