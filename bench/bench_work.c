@@ -13,6 +13,7 @@
 #define SHORT_UNITS 20000
 #define TRANSACTION_CALLS 100
 #define REPLY_SIZE_MAX (256u << 20) /* The default of client-output-max. */
+#define RULES_MAX 1000              /* A server does not propose more rules in one ACL SETUSER. */
 #define PAUSE_UNITS 250000
 
 static const struct shape shapes[] = {
@@ -164,8 +165,10 @@ static void run_case(struct fixture *fixture, const char *text)
     snprintf(name, sizeof name, "%s, one: %s", fixture->shape.name, text);
     const uint64_t units = run_alone(fixture, text, 1, name);
     snprintf(name, sizeof name, "%s, many: %s", fixture->shape.name, text);
+    const uint32_t many = fixture->shape.repetitions;
+    const bool has_rules = strncmp(text, "acl setuser", strlen("acl setuser")) == 0;
     if (strchr(text, '{') != NULL)
-        (void)run_alone(fixture, text, fixture->shape.repetitions, name);
+        (void)run_alone(fixture, text, has_rules && many > RULES_MAX ? RULES_MAX : many, name);
     snprintf(name, sizeof name, "%s, transaction: %s", fixture->shape.name, text);
     if (units < SHORT_UNITS)
         run_transaction(fixture, text, name);

@@ -42,6 +42,7 @@ struct fixture {
     fl_index index;
     struct fl__sender limited;
     char script_hash[41];
+    uint32_t turn_count; /* Repetitions whose keys a case may have changed since the last reset. */
 };
 
 /* A call. Its arguments point into `bytes` once it is whole. */
@@ -120,6 +121,8 @@ static inline void add_word(struct fixture *fixture, struct fl__bytes word, uint
                             uint32_t repetitions, struct words *words)
 {
     const size_t before = words->bytes.size;
+    if (turn >= fixture->turn_count)
+        fixture->turn_count = turn + 1;
     for (size_t k = 0; k < word.size; k++) {
         if (word.data[k] != '%') {
             fl__reply_raw(&words->bytes, (struct fl__bytes){word.data + k, 1});
@@ -214,11 +217,11 @@ static const char *const fixture_keys[] = {"string", "zeros", "counter", "digits
 static inline void fixture_reset(struct fixture *fixture)
 {
     const uint32_t named_count = sizeof fixture_keys / sizeof *fixture_keys;
+    const uint32_t turn_count = fixture->turn_count;
     struct fl__reply reply;
     char text[64];
     fl__reply_init(&reply, 2, SIZE_MAX);
-    for (uint32_t turn = 0; turn <= fixture->shape.repetitions; turn += fixture->shape.repetitions)
-        fixture_say(fixture, "del { %j }", turn, fixture->shape.repetitions, NULL);
+    fixture_say(fixture, "del { %j }", 0, turn_count, NULL);
     (void)fl__store_select(fixture->store, 2);
     fl__store_clear(fixture->store);
     for (uint32_t k = 0; k < named_count; k++) {
@@ -230,7 +233,7 @@ static inline void fixture_reset(struct fixture *fixture)
         (void)fl__store_select(fixture->store, 0);
         fl__item_copy(fixture->store, key, item, FL__NO_DEADLINE);
     }
-    fixture_say(fixture, "mset { %k x }", 0, fixture->shape.repetitions, NULL);
+    fixture_say(fixture, "mset { %k x }", 0, turn_count, NULL);
     if (fl__store_held(fixture->store) < named_count + fixture->shape.count)
         fixture_fill(fixture, "mset { %k x }", fixture->shape.count);
     fixture_say(fixture, "acl deluser other", 0, 1, NULL);
@@ -239,6 +242,7 @@ static inline void fixture_reset(struct fixture *fixture)
     memcpy(fixture->script_hash, text, sizeof fixture->script_hash);
     while (fixture->store->leftovers != NULL || fixture->store->trees.released != NULL)
         fl__store_tidy(fixture->store);
+    fixture->turn_count = 1;
     fl__reply_release(&reply);
 }
 
@@ -269,6 +273,7 @@ static inline void fixture_begin(struct fixture *fixture, struct shape shape)
     fixture->limited = (struct fl__sender){.name = fl__bytes_of("limited"), .born = fixture->index};
     (void)fl__store_select(fixture->store, 0);
     fl_assert(fl__database_begin(fixture->store));
+    fixture->turn_count = 1;
     fixture_reset(fixture);
 }
 

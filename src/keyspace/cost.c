@@ -11,6 +11,7 @@
 #define PACKED_LIST_SIZE 1024
 #define INLINE_SIZE 512
 
+#define PATH_COST 300         /* The first change of a tree that is shared copies some nodes. */
 #define NUMBER_TEXT_SIZE 5120 /* Longer texts are rejected unread. */
 
 /* ------------------------------------------------------------------------------------------------ numbers */
@@ -83,8 +84,9 @@ uint64_t fl__cost_change(struct fl__extent value)
         return value.form == FL__FORM_LARGE ? 250 + 5 * bits_of(value.count) : 120 + value.count;
     const uint64_t find = fl__cost_find(value);
     if (value.form != FL__FORM_LARGE)
-        return find + 4 * value.count + (value.type == FL__TYPE_SORTED_SET ? 400 : 150);
-    return value.type == FL__TYPE_SORTED_SET ? 2 * find + 700 : find + 350;
+        return find + 4 * value.count + value.pack_size / 16 +
+               (value.type == FL__TYPE_SORTED_SET ? 400 : 150);
+    return value.type == FL__TYPE_SORTED_SET ? 2 * find + 900 : find + 450;
 }
 
 /* How many elements a packed value has at most. */
@@ -95,7 +97,7 @@ static uint64_t packed_count_max(struct fl__extent value)
 
 static uint64_t cost_of_conversion(struct fl__extent value)
 {
-    return value.count * fl__cost_change((struct fl__extent){value.type, FL__FORM_LARGE, value.count});
+    return value.count * fl__cost_change((struct fl__extent){value.type, FL__FORM_LARGE, value.count, 0});
 }
 
 uint64_t fl__cost_conversion_for(struct fl__extent value, struct fl__bytes part)
@@ -125,12 +127,14 @@ static bool has_misfit(const struct fl__call *call, struct fl__extent value)
 
 uint64_t fl__cost_additions(const struct fl__call *call, struct fl__extent value, uint64_t count)
 {
-    const struct fl__extent tree = {value.type, FL__FORM_LARGE, value.count + count};
+    const struct fl__extent tree = {value.type, FL__FORM_LARGE, value.count + count, 0};
     if (value.form == FL__FORM_LARGE)
-        return count * fl__cost_change(tree);
+        return PATH_COST + count * fl__cost_change(tree);
     const uint64_t count_max = packed_count_max(value);
-    const struct fl__extent half_way = {
-        value.type, value.form, value.count + count / 2 < count_max ? value.count + count / 2 : count_max};
+    struct fl__extent half_way = value;
+    half_way.count = value.count + count / 2 < count_max ? value.count + count / 2 : count_max;
+    if (half_way.count > value.count)
+        half_way.pack_size += (half_way.count - value.count) * PACKED_PART_SIZE;
     if (tree.count <= count_max && !has_misfit(call, value))
         return count * fl__cost_change(half_way);
     /* Elements that are there already leave it packed, and each may cost more than in a tree. */
@@ -141,21 +145,22 @@ uint64_t fl__cost_additions(const struct fl__call *call, struct fl__extent value
 uint64_t fl__cost_insertions(const struct fl__hold *list, const struct fl__bytes *values, uint32_t count)
 {
     const struct fl__extent value = fl__hold_extent(list);
-    const struct fl__extent tree = {value.type, FL__FORM_LARGE, value.count + count};
+    const struct fl__extent tree = {value.type, FL__FORM_LARGE, value.count + count, 0};
     if (value.form == FL__FORM_LARGE)
-        return count * fl__cost_change(tree);
-    uint64_t size = list->pack != NULL ? fl__pack_size(list->pack) : FL__PACK_HEAD_SIZE;
+        return PATH_COST + count * fl__cost_change(tree);
+    uint64_t size = value.pack_size + FL__PACK_HEAD_SIZE;
     for (uint32_t k = 0; k < count && size <= PACKED_LIST_SIZE; k++)
         size += values[k].size + 5;
     if (size <= PACKED_LIST_SIZE)
-        return count * fl__cost_change((struct fl__extent){value.type, value.form, tree.count});
+        return count * fl__cost_change((struct fl__extent){value.type, value.form, tree.count, size});
     return cost_of_conversion(value) + count * fl__cost_change(tree);
 }
 
 /* Whole subtrees are unlinked at once, and freed later. */
 uint64_t fl__cost_cut(struct fl__extent value, uint64_t count)
 {
-    const uint64_t one = fl__cost_change((struct fl__extent){FL__TYPE_LIST, value.form, value.count});
+    const uint64_t one =
+        fl__cost_change((struct fl__extent){FL__TYPE_LIST, value.form, value.count, value.pack_size});
     return count == 0 ? 0 : value.form == FL__FORM_LARGE ? one * bits_of(count) : one;
 }
 
@@ -189,11 +194,12 @@ uint64_t fl__cost_growth(const struct fl__call *call, const struct fl__item *ite
 
 /* ------------------------------------------------------------------------- users, scripts and databases */
 
-#define FLUSH_COST 3000 /* Each flush frees a little of what earlier ones have left. */
-#define USER_COST 100   /* Of passing a user. */
-#define PAIR_COST 6     /* Of comparing two rules about commands. */
-#define RULES_MAX 256   /* So many of these a selector has at most. */
-#define RULE_COST 4000  /* Of comparing a rule with all rows of the command table. */
+#define SCRIPT_COST 2000 /* Preparing the interpreter; the script counts its own work. */
+#define FLUSH_COST 3000  /* Each flush frees a little of what earlier ones have left. */
+#define USER_COST 100    /* Of passing a user. */
+#define PAIR_COST 6      /* Of comparing two rules about commands. */
+#define RULES_MAX 256    /* So many of these a selector has at most. */
+#define RULE_COST 4000   /* Of comparing a rule with all rows of the command table. */
 
 /* Of printing or copying a user, and of working out what its rules allow. */
 static uint64_t cost_of_user(const struct fl__user *user)
@@ -259,6 +265,10 @@ uint64_t fl__cost_extra(const struct fl__call *call)
         return FLUSH_COST;
     if (body == fl__database_move || body == fl__database_swapdb)
         return 3 * (uint64_t)FL__COST_KEY;
+    if (body == fl__script_eval || body == fl__script_evalsha)
+        return SCRIPT_COST;
+    if (body == fl__script_load)
+        return 3 * (uint64_t)SCRIPT_COST;
     if (body == fl__script_exists)
         return (uint64_t)call->arg_count * FL__COST_KEY;
     return body == fl__script_flush ? ((uint64_t)call->store->scripts.count + 2) * USER_COST : 0;

@@ -56,16 +56,24 @@ struct fl__extent {
     enum fl__type type;
     enum fl__form form;
     uint64_t count;
+    uint64_t pack_size; /* Bytes of a packed value, which a change moves. */
 };
+
+static inline struct fl__extent fl__extent_of(enum fl__type type, enum fl__form form, uint64_t count,
+                                              const char *pack)
+{
+    return (struct fl__extent){type, form, count,
+                               form != FL__FORM_LARGE && pack != NULL ? fl__pack_size(pack) : 0};
+}
 
 static inline struct fl__extent fl__bag_extent(const struct fl__bag *bag)
 {
-    return (struct fl__extent){bag->type, bag->form, fl__bag_count(bag)};
+    return fl__extent_of(bag->type, bag->form, fl__bag_count(bag), bag->pack);
 }
 
 static inline struct fl__extent fl__hold_extent(const struct fl__hold *hold)
 {
-    return (struct fl__extent){hold->type, hold->form, fl__hold_count(hold)};
+    return fl__extent_of(hold->type, hold->form, fl__hold_count(hold), hold->pack);
 }
 
 /* Each is for one element, without its bytes. */

@@ -161,8 +161,9 @@ static uint64_t cost_of_pop(const struct fl__bag *set)
 {
     const struct fl__extent extent = fl__bag_extent(set);
     /* A member is removed by its rank, so a pack is not searched. */
-    return fl__cost_rank(extent) +
-           (extent.form == FL__FORM_LARGE ? fl__cost_change(extent) : 200 + 4 * extent.count);
+    return fl__cost_rank(extent) + (extent.form == FL__FORM_LARGE
+                                        ? fl__cost_change(extent)
+                                        : 200 + 4 * extent.count + extent.pack_size / 16);
 }
 
 /* Takes some members out of a set that keeps others, and tells them. Which ones come next depends on those

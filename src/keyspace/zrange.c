@@ -124,7 +124,7 @@ static bool charge_copy(const struct fl__call *call, const struct fl__hold *set,
     struct fl__meter meter = fl__meter_begin(call);
     struct fl__hold_spot spot;
     uint64_t left = ranks.to - ranks.from, memory = 0, cost = FL__COST_KEY;
-    const struct fl__extent copy = {FL__TYPE_SORTED_SET, FL__FORM_LARGE, left};
+    const struct fl__extent copy = {FL__TYPE_SORTED_SET, FL__FORM_LARGE, left, 0};
     if (!fl__work_charge_legacy(call, left * FL__ELEMENT_WORK))
         return false;
     bool found = left > 0 && fl__hold_at(set, ranks.from, &spot);

@@ -325,7 +325,7 @@ void fl__zset_zrem(struct fl__call *call)
 static bool charge_cut(const struct fl__call *call, const struct fl__hold *set, struct fl__ranks ranks)
 {
     const struct fl__extent extent = fl__hold_extent(set),
-                            members = {FL__TYPE_SET, extent.form, extent.count};
+                            members = {FL__TYPE_SET, extent.form, extent.count, extent.pack_size};
     uint64_t left = ranks.to - ranks.from;
     if (left == extent.count)
         return fl__work_charge(call, FL__COST_KEY);
