@@ -253,9 +253,10 @@ static void test_a_failed_insertion_is_not_taken_for_a_rehash(void **state)
     struct log log;
     (void)state;
     log_begin(&log);
-    assert_string_equal(eval(&log, "return select(2, xpcall(function() KEYS[nil] = 1 end, "
-                                   "function() return ({5, 6, unpack(KEYS, 1, 300)})[2] end))"),
-                        ":6\r\n");
+    assert_string_equal(
+        eval(&log, "local handler = loadstring('return ({' .. ('6,'):rep(64) .. 'unpack(KEYS, 1, 300)})[2]') "
+                   "return select(2, xpcall(function() KEYS[nil] = 1 end, handler))"),
+        ":6\r\n");
     log_end(&log);
 }
 
