@@ -47,7 +47,7 @@ static struct figures measure(const struct lua_case *one, unsigned rounds, const
     char text[LUA_CASE_TEXT_SIZE];
     char number[16];
     lua_case_text(one, text);
-    (void)snprintf(number, sizeof number, "%09u", rounds);
+    (void)snprintf(number, sizeof number, "%09u", rounds + 1);
     const struct fl__bytes args[] = {fl__bytes_of("eval"), fl__bytes_of(text), fl__bytes_of("0"),
                                      fl__bytes_of(number)};
     const struct fl__context context = {.time_us = 1700000000000000u, .level = FL__LIMITS_LEVEL, .index = 1};
@@ -94,6 +94,7 @@ int main(int count, char **words)
             continue;
         const struct figures none = measure(one, 0, "-");
         const uint64_t round = measure(one, 1, NULL).units - none.units;
+        fl_assert(round > 0 && round <= INT64_MAX);
         const struct figures all = measure(one, (unsigned)(strtoull(words[1], NULL, 10) / round + 1), "+");
         printf("%s\t%llu\t%lld\t%llu\t%zu\n", one->name, (unsigned long long)(all.units - none.units),
                (long long)(all.time_ns - none.time_ns), (unsigned long long)all.unpaused_ns, all.peak_size);

@@ -49,7 +49,8 @@ def main() -> int:
     folder = Path(sys.argv[1])
     counted, timed = read_cases(folder / "counted"), read_cases(folder / "timed")
     instructions = read_instructions(folder / "callgrind")
-    ratios = {name: (instructions["+" + name] - instructions["-" + name]) / case.units for name, case in counted.items()}
+    ratios = {name: (instructions["+" + name] - instructions["-" + name]) / case.units
+              for name, case in counted.items()}
     times = {name: case.time_ns / case.units for name, case in timed.items() if case.units >= TIMED_UNITS_MIN}
     print("# instructions/unit  ns/unit   peak bytes  case")
     for name, ratio in ratios.items():
@@ -62,7 +63,8 @@ def main() -> int:
     summarize("peak", "MiB", {name: case.peak_size / 2**20 for name, case in timed.items()})
     above = [name for name, ratio in ratios.items() if ratio > FACTOR_MAX * median]
     for name in above:
-        print(f"error: {ratios[name]:.1f} instructions for each unit, above {FACTOR_MAX} times the median: {name}", file=sys.stderr)
+        print(f"error: {ratios[name]:.1f} instructions for each unit, above {FACTOR_MAX} times the median: {name}",
+              file=sys.stderr)
     return 1 if above else 0
 
 

@@ -230,11 +230,11 @@ static const struct lua_case lua_cases[] = {
 #define LUA_CASE_COUNT (sizeof lua_cases / sizeof *lua_cases)
 #define LUA_CASE_TEXT_SIZE 2048
 
-/* A script that runs the body four times in each round. ARGV[1] is the number of rounds. */
+/* A script that runs the body four times in each round. ARGV[1] is the number of rounds plus one. */
 static inline void lua_case_text(const struct lua_case *one, char out[LUA_CASE_TEXT_SIZE])
 {
     (void)snprintf(out, LUA_CASE_TEXT_SIZE,
-                   "%s for _ = 1, ARGV[1] do do %s end do %s end do %s end do %s end end", one->setup,
+                   "%s for _ = 2, ARGV[1] do do %s end do %s end do %s end do %s end end", one->setup,
                    one->body, one->body, one->body, one->body);
 }
 

@@ -21,6 +21,7 @@
 #define ALLOCATED_PER_UNIT 8 /* Bytes, which the caller goes on to fill. */
 #define FRESH_PER_UNIT 2     /* Bytes that were not used before: the kernel has to provide their pages. */
 #define MARKED_PER_UNIT 12   /* Bytes in use when a collection begins. */
+#define COLLECTOR_CALL_UNITS 28
 #define COLLECTOR_STEP_UNITS 600
 #define COLLECTOR_STEP_MULTIPLIER 200 /* Lua's default: a step sweeps 200 objects, or marks 2,000 bytes. */
 #define GARBAGE_SIZE_MIN (256u << 10) /* Between two collections. */
@@ -203,7 +204,7 @@ int fl__box_gc(lua_State *lua, int what, int data)
         }
         return lua_gc(lua, what, data);
     }
-    fl__box_charge(lua, 2 * ALLOCATION_UNITS);
+    fl__box_charge(lua, COLLECTOR_CALL_UNITS);
     switch (what) {
     case LUA_GCSTOP:
     case LUA_GCRESTART:

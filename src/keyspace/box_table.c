@@ -9,7 +9,8 @@
 #include <string.h>
 
 #define LOOKUP_UNITS 4
-#define NODE_UNITS 3 /* For each further node of a chain. */
+#define HASHED_UNITS 8 /* For a lookup that computes a hash, and for next(). */
+#define NODE_UNITS 3   /* For each further node of a chain. */
 #define INSERT_UNITS 24
 #define REHASH_UNITS 100
 #define SKIPPED_PER_UNIT 1    /* Empty slots that next() passes. */
@@ -77,7 +78,7 @@ static inline struct fl__lua_value *find_string(const struct fl__lua_table *tabl
 static struct fl__lua_value *find_hashed(const struct fl__lua_table *table, const struct fl__lua_value *key)
 {
     struct fl__lua_node *node = key->type != LUA_TNIL ? main_node(table, key) : NULL;
-    uint64_t units = 2 * LOOKUP_UNITS;
+    uint64_t units = HASHED_UNITS;
     for (; node != NULL && !is_same(&node->key, key); node = node->next)
         units += NODE_UNITS;
     fl__box_charge(table, units);
@@ -282,7 +283,7 @@ int fl__box_next_key(lua_State *lua, struct fl__lua_table *table, struct fl__lua
         k++;
     while (k >= slot_count && k < end && table->nodes[k - slot_count].value.type == LUA_TNIL)
         k++;
-    fl__box_charge(table, 2 * LOOKUP_UNITS + (k - first) / SKIPPED_PER_UNIT);
+    fl__box_charge(table, HASHED_UNITS + (k - first) / SKIPPED_PER_UNIT);
     if (k < slot_count) {
         key[0] = (struct fl__lua_value){.number = (lua_Number)(k + 1), .type = LUA_TNUMBER};
         key[1] = table->array[k];

@@ -15,6 +15,8 @@
 #define SPECIAL "^$*+?.([%-"
 #define STEP_UNITS 3 /* For a character of the pattern that is compared with one of the text. */
 #define ITEM_UNITS 5
+#define MATCH_UNITS 20
+#define CANDIDATE_UNITS 10 /* For a place at which a plain text may begin. */
 #define SEARCHED_PER_UNIT 32
 #define WINDOW_SIZE 65536 /* Bytes that are searched for a plain text at a time. */
 #define COUNTED_MAX 4096  /* Legacy steps that are counted together. */
@@ -390,7 +392,7 @@ static void begin(struct match *match, lua_State *lua, const char *text, size_t 
     match->pattern = pattern;
     match->pattern_end = pattern + pattern_size;
     match->steps = 0;
-    fl__box_charge(lua, 4 * ITEM_UNITS);
+    fl__box_charge(lua, MATCH_UNITS);
 }
 
 /* The k-th capture, or all of the match if there are none. */
@@ -446,7 +448,7 @@ static const char *search(const char *text, const char *end, const char *pattern
         size_t same = 0;
         while (first != NULL && same < size && first[same] == pattern[same])
             same++;
-        fl__box_charge(pattern, 2 * ITEM_UNITS + passed / SEARCHED_PER_UNIT + same);
+        fl__box_charge(pattern, CANDIDATE_UNITS + passed / SEARCHED_PER_UNIT + same);
         if (same == size)
             return first;
         text += passed;
