@@ -1,4 +1,6 @@
-/* bench_work.c - runs the calls of work_cases.inc against a keyspace, for work.sh: bench_work SHAPE [PREFIX...]
+/* bench_work.c - runs the calls of work_cases.inc against a keyspace, for work.sh.
+ *
+ *     bench_work SHAPE [PREFIX...]    with prefixes, only the cases that begin with one of them
  *
  * Each call runs alone, with one argument and with many. A short one also runs a hundred times in a
  * transaction. It prints a line for each, of fields separated by tabs: name, counted units, nanoseconds of

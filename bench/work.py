@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""work.py FOLDER: the figures of work.sh, from what bench_work left there: SHAPE.times, and SHAPE.callgrind for some shapes.
+"""work.py FOLDER: the figures of work.sh, from the files SHAPE.times and SHAPE.callgrind that it left there.
 
 Fails if a call takes more than four times the median of instructions for each counted unit."""
 from __future__ import annotations
@@ -54,7 +54,8 @@ def main() -> int:
     print("# instructions/unit      ns/unit        units   peak bytes  reply bytes  call")
     for name, call in calls.items():
         ratio = f"{ratios[name]:.2f}" if name in ratios else "-"
-        print(f"# {ratio:>17} {call.time_ns / call.units:12.2f} {call.units:12} {call.peak_size:12} {call.reply_size:12}  {name}")
+        print(f"# {ratio:>17} {call.time_ns / call.units:12.2f} {call.units:12} {call.peak_size:12}",
+              f"{call.reply_size:12}  {name}")
     timed = {name: call for name, call in calls.items() if call.units >= TIMED_UNITS_MIN}
     print(f"work.calls {len(ratios)} calls")
     median = summarize("instructions", "1/unit", ratios)
@@ -63,7 +64,8 @@ def main() -> int:
     summarize("peak", "MiB", {name: call.peak_size / 2**20 for name, call in calls.items()})
     above = [name for name, ratio in ratios.items() if ratio > FACTOR_MAX * median]
     for name in above:
-        print(f"error: {ratios[name]:.1f} instructions for each unit, above {FACTOR_MAX} times the median: {name}", file=sys.stderr)
+        print(f"error: {ratios[name]:.1f} instructions for each unit, above {FACTOR_MAX} times the median: {name}",
+              file=sys.stderr)
     return 1 if above else 0
 
 

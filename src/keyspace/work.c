@@ -178,7 +178,7 @@ __attribute__((noinline)) static bool charge_any_call(const struct fl__call *cal
 bool fl__work_charge_call(const struct fl__call *call)
 {
     struct fl__store *store = call->store;
-    /* The first write of an entry, such as a lone SET, takes a short way: its base cost is below the limit. */
+    /* The first write of an entry, such as a lone SET, takes a short way: no base cost reaches the limit. */
     if (store->work.written != 0 || store->level < FL__LIMITS_LEVEL || store->is_scripted ||
         call->command->class != FL__CLASS_WRITE || (call->command->categories & FL__COST_EXTRA_CATEGORIES))
         return charge_any_call(call);
