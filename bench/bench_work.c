@@ -112,7 +112,7 @@ static uint64_t measure(struct fixture *fixture, const char *name, const struct 
     on_pause(&pauses);
     heap.is_on = false;
     fl__work_set_pause(store, NULL, NULL, 0);
-    const struct fl__work *work = &store->work;
+    const struct fl__work_count *work = &store->work;
     const uint64_t units = work->read + work->written + work->script_read + work->script_written;
     if (name != NULL) {
         CALLGRIND_DUMP_STATS_AT(name);

@@ -294,7 +294,7 @@ static bool make_image(struct fl__box *box, struct fl__store *store, struct fl__
 /* The units that the scripts of this entry, or read, have taken. */
 static uint64_t *units_of(const struct fl__call *call)
 {
-    struct fl__work *work = &call->store->work;
+    struct fl__work_count *work = &call->store->work;
     return fl__work_is_replicated(call) ? &work->script_written : &work->script_read;
 }
 

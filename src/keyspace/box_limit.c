@@ -97,7 +97,7 @@ static void refuse_legacy(const struct fl__block *block, struct fl__reply *reply
 
 void fl__box_refuse(const struct fl__block *block, const struct fl__call *call)
 {
-    const struct fl__work *work = &call->store->work;
+    const struct fl__work_count *work = &call->store->work;
     if (block->is_legacy) {
         refuse_legacy(block, call->reply);
         return;

@@ -176,7 +176,7 @@ struct fl__store {
     fl_index repaired_at;      /* The entry at which this store replaced such values; no part of the state. */
     bool is_applying;          /* An entry runs. */
     uint64_t expired_count, hit_count, miss_count, change_count;
-    struct fl__work work;
+    struct fl__work_count work;
     struct fl__undo undo;
     struct fl__arena effects; /* Queued for the listener: effects.h. */
     struct fl__store_listener listener;

@@ -14,7 +14,7 @@
 
 void fl__work_begin(struct fl__store *store)
 {
-    struct fl__work *work = &store->work;
+    struct fl__work_count *work = &store->work;
     work->read = work->written = 0;
     work->memory_read = work->memory_written = 0;
     work->steps_left = work->steps_left_reading = FL__SCRIPT_STEPS_MAX;
@@ -310,7 +310,7 @@ void fl__work_set_pause(struct fl__store *store, void (*pause)(void *owner), voi
 
 void fl__work_progress(struct fl__store *store, uint64_t units)
 {
-    struct fl__work *work = &store->work;
+    struct fl__work_count *work = &store->work;
     work->since_pause += units;
     if (work->since_pause < work->pause_interval || work->pause == NULL)
         return;

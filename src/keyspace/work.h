@@ -17,7 +17,7 @@
 /* Bytes by which one entry or read may make the keyspace and its own results grow, beyond those it brings. */
 #define FL__MEMORY_LIMIT (UINT64_C(512) << 20)
 
-struct fl__work {
+struct fl__work_count {
     /* Units so far. `written` is the same on all nodes; `read` is what only the node that replies does. */
     uint64_t read, written;
     uint64_t memory_read, memory_written;   /* Bytes so far, likewise. */
