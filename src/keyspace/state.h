@@ -178,7 +178,7 @@ struct fl__store {
     uint64_t expired_count, hit_count, miss_count, change_count;
     struct fl__work_count work;
     struct fl__undo undo;
-    struct fl__arena effects; /* Queued for the listener: effects.h. */
+    struct fl__records effects; /* Queued for the listener: effects.h. */
     struct fl__store_listener listener;
     struct fl__users users;
     char file_password[FL__SHA256_TEXT_SIZE]; /* Not of the state: see fl__store_set_file_password(). */

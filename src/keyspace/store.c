@@ -84,8 +84,8 @@ void fl__store_destroy(struct fl__store *store)
     fl__users_release(&store->users);
     fl__scripts_release(&store->scripts);
     fl__box_destroy(store->box);
-    fl__arena_release(&store->undo.records);
-    fl__arena_release(&store->effects);
+    fl__records_release(&store->undo.records);
+    fl__records_release(&store->effects);
     free(store);
 }
 

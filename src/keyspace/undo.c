@@ -32,7 +32,7 @@ static inline struct fl__undo_record *add_record(struct fl__store *store, enum f
 {
     struct fl__undo *undo = &store->undo;
     const size_t start = undo->records.size;
-    struct fl__undo_record *record = fl__arena_add(&undo->records, sizeof *record + key_size + data_size);
+    struct fl__undo_record *record = fl__records_add(&undo->records, sizeof *record + key_size + data_size);
     if (record == NULL) {
         store->broken = true;
         return NULL;
