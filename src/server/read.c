@@ -6,7 +6,7 @@
  * proposed first, one for all reads that wait for one, and the read is looked at again once it is applied. It
  * needs no second moment: the state only moves forward.
  *
- * Each read is a task, so a long one pauses (task.h). Many short ones leave the node its turns in between.
+ * A read that may be long is a task, and pauses (task.h). Many short ones leave the node its turns.
  *
  * With `reads stale` there is neither: a read is executed at once, as long as the node serves. But who
  * subscribes waits for a moment even then, so that nobody hears what was published before
@@ -136,6 +136,12 @@ static void wait_for_tick(struct fl__client *client)
     fl__server_kick(server);
 }
 
+/* Such a read cannot take long, and does without the switch of stacks. */
+static bool is_quick(const struct fl__pending *p)
+{
+    return (p->command->flags & FL__FAST) && p->command->first_key > 0 && p->size <= sizeof p->room;
+}
+
 void fl__read_advance(struct fl__client *client)
 {
     if (client == NULL)
@@ -158,7 +164,9 @@ void fl__read_advance(struct fl__client *client)
             return;
         }
         task->client = client;
-        if (!fl__task_run(task, fl__read_execute, p))
+        if (is_quick(p))
+            fl__read_execute(p);
+        else if (!fl__task_run(task, fl__read_execute, p))
             return;
     }
 }

@@ -630,7 +630,7 @@ void fl__read_begin(struct fl__client *client, const struct fl__command *command
 void fl__read_watch(struct fl__client *client, const struct fl__command *command,
                     const struct fl__bytes *args, uint32_t arg_count);
 void fl__read_ask(struct fl__pending *p); /* Asks for its moment. */
-void fl__read_execute(void *pending);     /* Within a task: its moment is now, and it is no more. */
+void fl__read_execute(void *pending);     /* Its moment is now, and then it is no more. */
 /* Executes a client's reads, as far as their moment has come. NULL is allowed. */
 void fl__read_advance(struct fl__client *client);
 void fl__read_retry(
