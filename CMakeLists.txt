@@ -605,7 +605,8 @@ endif()
 
 # The longest ones begin first, so that no processor is idle at the end. ctest knows better once it has run them.
 foreach(test explore_test sim_servers_test sim_machine_test scarcity_test live_test cli_cluster_test web_test node_change_test
-        node_hold_test node_level_test node_resume_test source_is_part_of_others package_serves_others)
+        node_hold_test node_level_test node_resume_test node_test node_retention_test node_snapshot_repair_test jobs_test
+        playground_test script_test tls_handshakes_test cli_tls_test source_is_part_of_others package_serves_others)
     if(TEST ${test})
         set_property(TEST ${test} PROPERTY COST 20)
     endif()

@@ -64,8 +64,8 @@ export CHROMIUM CHROMIUM_SHELL="${CHROMIUM_SHELL:-$CHROMIUM}"
 
 [ "${FL_TEST_LONG:-0}" = 1 ] || export FAIRLEAD_SEGMENT_SIZE=4MiB # New nodes fill their log files with zeros.
 
-# Each has a browser and ports of its own, and waits for them half of the time: four run at once, the longest first.
-printf '%s\n' scenarios playground stories looks live | xargs -n 1 -P 4 sh -c '
+# Each has a browser and ports of its own, and waits for them half of the time: all run at once.
+printf '%s\n' scenarios playground stories looks live | xargs -n 1 -P 5 sh -c '
     started=$(date +%s)
     timeout --foreground -k 10 "$0" node "$1/$4.mjs" "$2" >"$3/$4" 2>&1
     status=$?
