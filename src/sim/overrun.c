@@ -39,7 +39,9 @@ static void fail(const struct fl__overrun *overrun, const char *what)
 /* The first byte of the reply that has just come; 0: the connection was lost. */
 static char kind_of(const struct fl__sim_client *client)
 {
-    return client->in.part_count > 0 ? client->in.parts[0].kind : '\0';
+    if (client->in.part_count == 0)
+        return '\0';
+    return client->in.parts[0].kind;
 }
 
 /* ------------------------------------------------------------------------------------------------ replies */
@@ -200,12 +202,12 @@ void fl__overrun_open(struct fl__overrun *overrun, struct fl__redis *redis)
 {
     struct fl__chance chance = fl__chance_begin(redis->life->plan.seed, FL__STREAM_OVERRUN);
     struct fl__sim_client *const clients[] = {&overrun->writer, &overrun->reader, &overrun->consumer,
-                                              &overrun->subscriber};
+                                              &overrun->subscriber, NULL};
     if (!fl__chance_is(&chance, OVERRUN_CHANCE))
         return;
     *overrun =
         (struct fl__overrun){.redis = redis, .chance = chance, .until = FL__NEVER, .left = ENTRIES_MAX};
-    for (size_t k = 0; k < sizeof clients / sizeof *clients; k++) {
+    for (size_t k = 0; clients[k] != NULL; k++) {
         *clients[k] = (struct fl__sim_client){
             .redis = redis,
             .node = (uint32_t)fl__chance_below(&overrun->chance, redis->life->plan.count),
