@@ -44,6 +44,7 @@ static void test_a_script_that_exceeds_a_limit_changes_nothing(void **state)
         "while true do pcall(function() while true do end end) end",
         "pcall(string.rep, 'x', 2e9)",
         TOO_MUCH_LUA,
+        "redis.pcall('publish', string.rep('k', 65537), 1)",
     };
     struct fl_io_stream *client;
     struct world *world = begin(FL__LIMITS_LEVEL, &client);

@@ -271,6 +271,22 @@ static void test_results_count_by_their_bytes(void **state)
     fl__store_destroy(fixture.store);
 }
 
+/* Otherwise maxmemory would see the copies only when a snapshot is loaded. */
+static void test_a_copy_takes_its_memory_at_once(void **state)
+{
+    struct calls calls;
+    (void)state;
+    calls_begin(&calls);
+    calls.level = FL__LIMITS_LEVEL;
+    calls_expect(&calls, "eval for\ti=1,200\tdo\tredis.call('zadd','z',i,string.rep('m',1000)..i)end 0",
+                 "$-1\r\n");
+    const uint64_t before = fl__store_memory(calls.store);
+    calls_expect(&calls, "copy z y", ":1\r\n");
+    assert_in_range(fl__store_memory(calls.store) - before, 400000, 450000);
+    calls_expect(&calls, "zintercard 2 z y", ":200\r\n");
+    calls_end(&calls);
+}
+
 static void test_a_temporary_result_is_freed_at_once(void **state)
 {
     struct fixture fixture;
@@ -358,7 +374,7 @@ static void test_a_higher_limit_for_scripts_raises_the_limit_for_commands(void *
     assert_string_equal(
         run(&fixture, "keys *", trial).reply,
         "-ERR 'keys' exceeds the limit of 10000 ms of counted work for one command, transaction or "
-        "script; use SCAN, or do less at a time [FL3006]\r\n");
+        "script; use SCAN, do less at a time, or raise script-time-limit above that [FL3006]\r\n");
     fixture.store->work.script_time_ms = 10001;
     assert_false(run(&fixture, "keys *", trial).is_refused);
     assert_non_null(strstr(run(&fixture, "srandmember set -1000000000", trial).reply, "limit of 10001 ms"));
@@ -461,6 +477,7 @@ int main(void)
         cmocka_unit_test(test_a_command_that_just_fits_replies_as_in_a_legacy_entry),
         cmocka_unit_test(test_legacy_entries_keep_their_counts),
         cmocka_unit_test(test_results_count_by_their_bytes),
+        cmocka_unit_test(test_a_copy_takes_its_memory_at_once),
         cmocka_unit_test(test_a_temporary_result_is_freed_at_once),
         cmocka_unit_test(test_what_a_script_writes_counts_as_memory),
         cmocka_unit_test(test_bytes_count_as_well_as_elements),

@@ -3,6 +3,9 @@
 #include "cost.h"
 #include "state.h"
 
+#include "state.h"
+#include <string.h>
+
 #define ERROR_SYNTAX "ERR syntax error"
 #define ERROR_NUMBER "ERR value is not an integer or out of range"
 #define ERROR_SAME "ERR source and destination objects are the same"
@@ -132,21 +135,57 @@ uint64_t fl__key_stretch_copy(const struct fl__call *call)
     return growth;
 }
 
-/* A copy shares the trees of a large value at first. It takes memory of its own as soon as either value
- * changes or a snapshot is loaded, so all of that is counted now. False: refused. */
+/* Old entries share the trees of a large value. Such copies take memory only when a snapshot is loaded, so
+ * `maxmemory` could not refuse them in time. */
+static bool copies_elements(const struct fl__call *call, const struct fl__item *item)
+{
+    return item->form == FL__FORM_LARGE && !fl__work_is_legacy(call->store);
+}
+
+static uint64_t cost_of_copying(const struct fl__item *item, const struct fl__element *element)
+{
+    return fl__cost_build((struct fl__extent){item->type, FL__FORM_LARGE, fl__item_count(item), 0}, element);
+}
+
+/* False: refused. */
 static bool charge_copy(struct fl__call *call, const struct fl__item *item)
 {
-    if (item->form != FL__FORM_LARGE || fl__work_is_legacy(call->store))
+    if (!copies_elements(call, item))
         return fl__store_spend(call, item->value_size) && fl__work_charge(call, 2 * (uint64_t)FL__COST_KEY);
     struct fl__meter meter = fl__meter_begin(call);
     struct fl__item_spot spot;
-    uint64_t memory = 0;
+    uint64_t memory = 0, cost = 2 * (uint64_t)FL__COST_KEY;
     bool found = fl__item_first(item, &spot);
     for (; found && memory <= FL__MEMORY_LIMIT && fl__meter_add(&meter, 2 * (uint64_t)FL__COST_NEXT);
-         found = fl__item_next(&spot))
+         found = fl__item_next(&spot)) {
         memory += fl__element_memory(item->type, &spot.element);
-    return fl__meter_add(&meter, 2 * (uint64_t)FL__COST_KEY) && fl__meter_flush(&meter) &&
-           fl__work_reserve(call, memory);
+        cost += cost_of_copying(item, &spot.element);
+    }
+    return fl__meter_flush(&meter) && fl__work_reserve(call, memory) && fl__work_charge(call, cost);
+}
+
+static void copy_elements(struct fl__call *call, struct fl__bytes key, const struct fl__item *item,
+                          struct fl__deadline deadline)
+{
+    struct fl__trees *trees = &call->store->trees;
+    struct fl__tree roots[FL__ROOTS_MAX];
+    struct fl__item_spot spot;
+    const uint32_t count = fl__roots_begin(item->type, roots);
+    int error = FL_OK;
+    for (bool found = fl__item_first(item, &spot); found && error == FL_OK; found = fl__item_next(&spot)) {
+        error = fl__roots_append(trees, item->type, roots, &spot.element);
+        fl__work_progress(call->store, cost_of_copying(item, &spot.element));
+    }
+    char *value = error == FL_OK ? fl__store_make(call->store, key, item->type, FL__FORM_LARGE,
+                                                  count * sizeof *roots, deadline)
+                                 : NULL;
+    if (value != NULL) {
+        memcpy(value, roots, count * sizeof *roots);
+        return;
+    }
+    for (uint32_t k = 0; k < count; k++)
+        fl__tree_release(trees, &roots[k]);
+    fl__call_fail(call);
 }
 
 void fl__key_copy(struct fl__call *call)
@@ -168,8 +207,11 @@ void fl__key_copy(struct fl__call *call)
     bool is_copied = item != NULL && (replace || fl__store_find(store, to) == NULL);
     const bool is_refused = is_copied && !charge_copy(call, item);
     if (is_copied && !is_refused) {
-        fl__store_remove(store, to);
-        fl__item_copy(store, to, item, deadline); /* Items stay where they are while others come. */
+        fl__store_remove(store, to); /* Items stay where they are while others come and go. */
+        if (copies_elements(call, item))
+            copy_elements(call, to, item, deadline);
+        else
+            fl__item_copy(store, to, item, deadline);
         fl__store_notify(store, FL__EVENT_GENERIC, "copy_to", to);
     }
     (void)fl__store_select(store, before);

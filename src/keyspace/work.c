@@ -101,7 +101,7 @@ __attribute__((cold, noinline)) static void refuse_work(const struct fl__call *c
 {
     fl__work_refuse(call,
                     "ERR '%s' exceeds the limit of %llu ms of counted work for one command, transaction or "
-                    "script; %s, or do less at a time" FL__TOO_BIG,
+                    "script; %s, do less at a time, or raise script-time-limit above that" FL__TOO_BIG,
                     call->command->name, (unsigned long long)(limit_of(call->store) / UNITS_PER_MS),
                     remedy_for(call->command));
 }
