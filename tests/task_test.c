@@ -123,6 +123,30 @@ static void test_a_client_with_many_long_reads_lets_others_in_between(void **sta
     world_destroy(s.world);
 }
 
+static void cut_off(void *server, int level, struct fl__bytes line)
+{
+    (void)level, (void)line;
+    fl__client_cut(((struct fl_server *)server)->task.client, NULL);
+}
+
+/* As when a read ahead of the entry exceeds client-output-max. */
+static void test_a_client_that_is_cut_off_before_the_first_pause_lasts_until_the_task_ends(void **state)
+{
+    (void)state;
+    const struct scene s = begin();
+    struct fl_server *server = s.world->server;
+    fl__store_listen(server->store, &(struct fl__store_listener){.owner = server, .log = cut_off});
+    s.task->pause_us = SECOND;
+    client_send(s.slow,
+                "EVAL \"redis.log(2, 'x') for i = 1, 3e6 do end return redis.call('incr', 'a')\" 0\r\n");
+    assert_true(s.task->is_paused && s.slow->closed);
+    assert_ptr_equal(server->clients.next, &s.task->client->all);
+    finish(&s);
+    assert_null(s.task->client);
+    expect(s.other, "GET a", TWO);
+    world_destroy(s.world);
+}
+
 static void test_figures_show_no_half_entry(void **state)
 {
     (void)state;
@@ -412,6 +436,7 @@ int main(void)
         cmocka_unit_test(test_a_new_connection_gets_ping_and_hello_during_an_entry),
         cmocka_unit_test(test_an_entry_waits_for_a_read_and_goes_before_the_next_one),
         cmocka_unit_test(test_a_client_with_many_long_reads_lets_others_in_between),
+        cmocka_unit_test(test_a_client_that_is_cut_off_before_the_first_pause_lasts_until_the_task_ends),
         cmocka_unit_test(test_figures_show_no_half_entry),
         cmocka_unit_test(test_users_that_a_paused_entry_has_changed_are_not_seen),
         cmocka_unit_test(test_a_client_that_goes_away_is_closed_when_its_task_ends),

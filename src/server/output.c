@@ -101,11 +101,16 @@ void fl__client_flush(struct fl__client *client)
 
 static void release_memory(struct fl__client *client);
 
+void fl__client_maybe_free(struct fl__client *client)
+{
+    if (client->is_closed && client->ops == 0 && !client->is_pinned)
+        release_memory(client);
+}
+
 static void end_op(struct fl__client *client)
 {
     client->ops--;
-    if (client->is_closed && client->ops == 0)
-        release_memory(client);
+    fl__client_maybe_free(client);
 }
 
 static void free_spare(struct fl__client *client)

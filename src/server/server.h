@@ -594,8 +594,9 @@ void fl__pending_abandon(struct fl__client *client); /* The client goes away: it
 void fl__pending_free_all(struct fl_server *server);
 
 /* output.c: */
-void fl__client_flush(struct fl__client *client);  /* Sends; closes it if its time has come. */
-void fl__client_finish(struct fl__client *client); /* No more calls; closed once all is answered, sent. */
+void fl__client_flush(struct fl__client *client);      /* Sends; closes it if its time has come. */
+void fl__client_finish(struct fl__client *client);     /* No more calls; closed once all is answered, sent. */
+void fl__client_maybe_free(struct fl__client *client); /* If it is closed, and nothing refers to it. */
 void fl__client_cut(struct fl__client *client, const char *why); /* Closes it now; logs why, unless NULL. */
 void fl__client_extend(struct fl__client *client);  /* It has waited for the server: its time starts anew. */
 void fl__client_account(struct fl__client *client); /* Counts its memory; cuts it off if all have too much. */

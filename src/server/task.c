@@ -32,11 +32,18 @@ static void pin_clients(struct fl_server *server)
 
 static void unpin_clients(struct fl_server *server)
 {
-    for (struct fl__link *link = server->clients.next; link != &server->clients; link = link->next) {
+    if (server->task.client != NULL && server->task.client->is_closed)
+        server->task.client = NULL;
+    for (struct fl__link *link = server->clients.next, *next; link != &server->clients; link = next) {
         struct fl__client *client = fl__container(link, struct fl__client, all);
+        next = link->next;
         if (!client->is_pinned)
             continue;
         client->is_pinned = false;
+        if (client->is_closed) { /* The task itself has disconnected it, before the first pause. */
+            fl__client_maybe_free(client);
+            continue;
+        }
         if (client->must_be_cut)
             fl__client_cut(client, NULL);
         fl__client_extend(client);
