@@ -431,6 +431,29 @@ static void test_without_a_quorum_operators_get_in_by_the_end_of_the_nodes_own_l
     world_destroy(world);
 }
 
+/* The transaction may have been discarded, by a WATCH or at a limit. */
+static void test_without_a_quorum_a_transaction_that_changes_users_admits_nobody(void **state)
+{
+    const struct fl__bytes args[] = {fl__bytes_of("acl"), fl__bytes_of("setuser"), fl__bytes_of("default"),
+                                     fl__bytes_of("nopass")};
+    struct fl__transaction transaction;
+    (void)state;
+    struct world *world = begin_lagging("old", FL_READS_LINEAR);
+    lose_quorum(world);
+    fl__transaction_init(&transaction);
+    assert_int_equal(
+        fl__transaction_add(&transaction, fl__command_find(&fl__commands, args, 4, NULL), args, 4), FL_OK);
+    append(world, "SET b 1");
+    struct world_entry *entry = &world->node->log[world->node->log_count - 1];
+    memcpy(entry->data, transaction.data, entry->size = transaction.size);
+    fl__transaction_release(&transaction);
+    struct fl_io_stream *client = client_connect(world);
+    client_send(client, "FAIRLEAD LOG\r\n");
+    world_wait(world, 4200000);
+    assert_non_null(strstr(client_take(client), "[FL3018]"));
+    world_destroy(world);
+}
+
 static void test_entries_that_a_leader_replaced_count_no_longer(void **state)
 {
     (void)state;
@@ -581,6 +604,7 @@ int main(void)
         cmocka_unit_test(test_no_command_is_refused_for_a_level_that_the_node_has_not_confirmed),
         cmocka_unit_test(test_a_connection_ends_where_select_could_not_be_confirmed),
         cmocka_unit_test(test_without_a_quorum_operators_get_in_by_the_end_of_the_nodes_own_log),
+        cmocka_unit_test(test_without_a_quorum_a_transaction_that_changes_users_admits_nobody),
         cmocka_unit_test(test_entries_that_a_leader_replaced_count_no_longer),
         cmocka_unit_test(test_stale_reads_without_a_quorum_go_by_the_end_of_the_nodes_own_log),
         cmocka_unit_test(test_a_node_that_has_not_loaded_its_snapshot_gives_no_backup),

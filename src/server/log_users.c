@@ -3,8 +3,9 @@
  * Such a node cannot learn whether the last entries of its log are committed, so it does not apply them. They
  * may hold an acknowledged ACL SETUSER. This file applies the changes of users among them to a copy of the
  * users, in a store of its own. The keyspace's own code does that, so a change that its sender may not make
- * has no effect here either. WATCH conditions are taken as met, and unreadable entries are skipped,
- * unless a snapshot that is not loaded covers them. */
+ * has no effect here either. Unreadable entries are skipped, unless a snapshot that is not loaded covers
+ * them. A transaction that changes users leaves them unknown: only its keys could tell whether a WATCH or a
+ * limit discards it. */
 #include "confirm.h"
 
 #include <stdlib.h>
@@ -61,7 +62,8 @@ static void on_entry(void *context, const struct fl_log_line *line)
         fl__payload_next_condition(&reader, &key, &note);
     while (reader.left > 0 && !log->has_failed)
         log->has_failed = fl__payload_next(&reader) != FL_OK ||
-                          (changes_users(&reader) && !apply_call(log, &reader, line->index));
+                          (changes_users(&reader) &&
+                           (reader.kind != FL__PAYLOAD_COMMAND || !apply_call(log, &reader, line->index)));
     fl__payload_release(&reader);
 }
 
