@@ -123,24 +123,23 @@ static void test_a_client_with_many_long_reads_lets_others_in_between(void **sta
     world_destroy(s.world);
 }
 
-static void cut_off(void *server, int level, struct fl__bytes line)
-{
-    (void)level, (void)line;
-    fl__client_cut(((struct fl_server *)server)->task.client, NULL);
-}
-
-/* As when a read ahead of the entry exceeds client-output-max. */
+/* The second reply fills the client's output, so GET waits, and is answered ahead of the last entry. */
 static void test_a_client_that_is_cut_off_before_the_first_pause_lasts_until_the_task_ends(void **state)
 {
     (void)state;
     const struct scene s = begin();
-    struct fl_server *server = s.world->server;
-    fl__store_listen(server->store, &(struct fl__store_listener){.owner = server, .log = cut_off});
+    expect(s.other, "CONFIG SET client-output-max 1mb", OK);
+    struct fl_io_stream *client = client_connect(s.world);
     s.task->pause_us = SECOND;
-    client_send(s.slow,
-                "EVAL \"redis.log(2, 'x') for i = 1, 3e6 do end return redis.call('incr', 'a')\" 0\r\n");
-    assert_true(s.task->is_paused && s.slow->closed);
-    assert_ptr_equal(server->clients.next, &s.task->client->all);
+    s.node->automatic = false;
+    client_send(
+        client,
+        "EVAL \"redis.call('setrange', 'k', 2000000, 'x')\" 0\r\nEVAL \"return string.rep('y', 300000)\" 0\r\nGET k\r\n"
+        "EVAL \"for i = 1, 3e6 do end return redis.call('incr', 'a')\" 0\r\n");
+    s.node->automatic = true;
+    world_run(s.world);
+    assert_true(s.task->is_paused && client->closed);
+    assert_ptr_equal(s.world->server->clients.previous, &s.task->client->all);
     finish(&s);
     assert_null(s.task->client);
     expect(s.other, "GET a", TWO);
@@ -399,6 +398,23 @@ static void test_a_picture_that_is_taken_during_a_read_lacks_the_next_entry(void
     world_destroy(s.world);
 }
 
+static void test_a_picture_is_written_beside_a_read_but_not_beside_an_entry(void **state)
+{
+    (void)state;
+    const struct scene s = begin();
+    const struct fl_snapshots *snapshots = &s.node->snapshots;
+    char bytes[8];
+    void *picture = snapshots->take(s.world->server);
+    start(&s, LONG_READ);
+    assert_int_equal(snapshots->read(s.world->server, picture, bytes, sizeof bytes), sizeof bytes);
+    finish(&s);
+    client_take(s.slow);
+    start(&s, LONG_WRITE);
+    assert_int_equal(snapshots->read(s.world->server, picture, bytes, sizeof bytes), FL_EBUSY);
+    finish(&s);
+    world_destroy(s.world);
+}
+
 static void test_a_read_ends_before_a_snapshot_is_loaded(void **state)
 {
     (void)state;
@@ -449,6 +465,7 @@ int main(void)
         cmocka_unit_test(test_the_hash_of_all_keys_pauses),
         cmocka_unit_test(test_each_command_either_waits_or_does_without_the_store),
         cmocka_unit_test(test_a_picture_that_is_taken_during_a_read_lacks_the_next_entry),
+        cmocka_unit_test(test_a_picture_is_written_beside_a_read_but_not_beside_an_entry),
         cmocka_unit_test(test_a_read_ends_before_a_snapshot_is_loaded),
         cmocka_unit_test(test_a_stop_waits_for_a_long_entry_and_for_the_write_behind_it),
     };

@@ -59,8 +59,8 @@ static void select_database(struct pass *pass, struct fl__call *call)
  * node has: its memory, or the password in its file. */
 static bool is_shared_read(const struct pass *pass, const struct fl__command *command)
 {
-    return pass->is_atomic && command->class == FL__CLASS_READ &&
-           command->store != fl__key_memory_usage && !(command->categories & FL__OF_ADMIN);
+    return pass->is_atomic && command->class == FL__CLASS_READ && command->store != fl__key_memory_usage &&
+           !(command->categories & FL__OF_ADMIN);
 }
 
 /* Only the node that replies counts a hit or a miss, and sends the event of a miss. */

@@ -28,10 +28,12 @@ static void *take(void *state)
 static int64_t read_some(void *state, void *picture, void *out, size_t size)
 {
     const struct fl_server *server = state;
+    const struct fl__task *task = &server->task;
     (void)picture;
-    if (server->task.is_paused)
+    /* A paused read changes nothing, so a picture goes on beside it. Long reads would starve it. */
+    if (task->is_paused && (task->held == FL__HELD_BEGUN || task->must_begin_picture))
         return FL_EBUSY;
-    return server->task.lacks_picture ? FL_ENOMEM : fl__walk_read(server->store, out, size);
+    return task->lacks_picture ? FL_ENOMEM : fl__walk_read(task->store, out, size);
 }
 
 static void release(void *state, void *picture)

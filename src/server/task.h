@@ -6,7 +6,7 @@
  *
  * Invariants:
  *   T1  There is at most one task. While it is paused, server->store is NULL, so no other code can use the
- *       store. Such code waits, or uses figures.h and server->users.
+ *       store. Such code waits, or uses figures.h and server->users. Only a snapshot goes on beside a read.
  *   T2  While a task is paused, each client whose reply it writes is *pinned*: nothing is sent to that
  *       client, none of its calls starts, and its connection is not closed.
  *   T3  An entry that has paused, or that came during a paused read, is held with fl_node_hold().
