@@ -70,6 +70,9 @@ static void read_own(const cJSON *json, struct fl__view *view)
     view->fatal = read_number(json, "fatal");
     view->fatal_was_applied = read_bool(json, "fatal_was_applied");
     view->fatal_is_tick = read_bool(json, "fatal_is_tick");
+    view->applied_level = read_number(json, "applied_level");
+    view->applying = read_number(json, "applying");
+    view->applying_us = read_number(json, "applying_us");
     view->term = read_number(json, "term");
     view->last = read_number(json, "last");
     view->durable = read_number(json, "durable");

@@ -178,6 +178,7 @@ enum fl__cli_code {
     FL__CODE_MANY_TERMS = 4026,         /* The log has very many terms. */
     FL__CODE_GONE = 4027,               /* A node runs that is no member any more. */
     FL__CODE_STOPPED_AT_ENTRY = 4028,   /* Nodes have stopped at a fatal entry. */
+    FL__CODE_LONG_ENTRY = 4029,         /* A node has been applying one entry for long. */
 };
 
 /* ------------------------------------------------------------------------------------ message.c, advice.c */
@@ -637,7 +638,9 @@ struct fl__view {
     uint64_t fatal;       /* The entry at which it has stopped; 0: none. */
     char fatal_text[512]; /* What that is, once fl__fatal_entry_describe() has asked. */
     bool fatal_was_applied, fatal_is_tick;
-    char full[8]; /* "log" or "disk": it refuses writes while it leads. */
+    uint64_t applied_level;         /* In force at the last entry that it has applied; 0: not known. */
+    uint64_t applying, applying_us; /* The entry in which it has paused, 0: none; how long ago that began. */
+    char full[8];                   /* "log" or "disk": it refuses writes while it leads. */
     bool ready, founded, damaged, has_https;
     uint64_t term, last, durable, commit, applied, pid;
     uint64_t level, level_known; /* What it uses, and the highest that it knows; 0: too old to say. */

@@ -447,6 +447,13 @@ static const struct fl_explanation pages[] = {
      "memory, or somebody who killed the node twice during a long command.",
      "Run fairlead skip with the index of the entry. It says what it will do, and asks. If the cause is gone, add --retry. "
      "Another version of the program tries the entry again by itself."},
+    {FL__CODE_LONG_ENTRY, "warning", "a node has been applying one entry for 5 seconds or more",
+     "The node answers and votes, but its reads and writes wait until the entry ends. All nodes apply the same entries, "
+     "so usually the whole cluster waits.",
+     "The entry is a command on very much data, or a script that runs for long under a high script-time-limit.",
+     "Wait: a script ends at script-time-limit, and an orderly stop waits for the entry too. To give the entry up, end "
+     "each node with kill -9 while it applies the entry, start it, and do that once more. Then run fairlead skip with "
+     "the index of the entry."},
 };
 /* clang-format on */
 

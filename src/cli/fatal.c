@@ -23,6 +23,7 @@ static void place(struct fl__fatal_entry *entry, const struct fl__view *view)
     } else if (view->fatal == entry->index) {
         add_name(entry->stopped, view);
         entry->is_tick |= view->fatal_is_tick;
+        entry->is_recorded |= view->applied_level >= SKIP_LEVEL;
         if (view->fatal_was_applied)
             add_name(entry->had_applied, view);
     } else if (view->fatal > entry->index) {
@@ -79,6 +80,28 @@ void fl__fatal_entry_describe(struct fl__survey *survey, const struct fl__asker 
             keep_text(view, entries.list[0].text[0] != '\0' ? entries.list[0].text : entries.list[0].kind);
         fl__entries_release(&entries);
     }
+}
+
+void fl__fatal_entry_print(const struct fl__survey *survey, const char *program, const char *options,
+                           FILE *out)
+{
+    struct fl__fatal_entry entry;
+    const fl_index index = fl__fatal_entry_next(survey);
+    if (index == 0)
+        return;
+    fl__fatal_entry_find(survey, index, &entry);
+    const char *text = fl__fatal_entry_text(survey, index);
+    if (text[0] != '\0')
+        fprintf(out, "  entry %" PRIu64 " is: %s\n", index, text);
+    if (entry.had_applied[0] != '\0' && entry.passed[0] == '\0') {
+        fprintf(out, "  %s applied it before a restart, so skipping it may lose an acknowledged write\n",
+                entry.had_applied);
+        fprintf(out, "  to try it again, use %s skip %" PRIu64 " --retry%s\n", program, index, options);
+        return;
+    }
+    fprintf(out, "  to get past it, use %s skip %" PRIu64 "%s\n", program, index, options);
+    fprintf(out, "  if the nodes were only killed or lacked memory, use %s skip %" PRIu64 " --retry%s\n",
+            program, index, options);
 }
 
 void fl__fatal_entry_examine(const struct fl__exam *exam, struct fl__findings *out)

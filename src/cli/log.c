@@ -6,7 +6,8 @@
  *       120     5  durable      SET hello again
  *       121     5  in memory    DEL hello
  *
- * Committed entries stay for ever; others may still be replaced. Those that are in a snapshot, and not in the
+ * Committed entries stay for ever; others may still be replaced. A skipped one is committed, but its commands
+ * are never done. Those that are in a snapshot, and not in the
  * log any more, are one line. */
 #include "picture.h"
 
@@ -28,6 +29,8 @@ struct listing {
 
 static const char *state_of(const struct fl__told_entry *entry)
 {
+    if (strcmp(entry->kind, "skipped") == 0)
+        return "skipped";
     return entry->committed ? "committed" : entry->durable ? "durable" : "in memory";
 }
 
@@ -41,6 +44,8 @@ static const char *text_of(const struct fl__told_entry *entry)
         return "(a new leader's first entry)";
     if (strcmp(entry->kind, "configuration") == 0 && entry->text[0] == '\0')
         return "(the members)";
+    if (strcmp(entry->kind, "configuration") == 0 && strcmp(entry->text, "skip") == 0)
+        return "(the decision to skip an entry)";
     return entry->text;
 }
 

@@ -4,6 +4,7 @@
  * changes nothing, so a test gives it a survey that is made up. Codes never change their meaning;
  * explanations.c says at length what each means. */
 #include "difference.h"
+#include "long_entry.h"
 #include "member.h"
 #include "skip.h"
 
@@ -697,6 +698,7 @@ void fl__rules_apply(const struct fl__exam *exam, struct fl__findings *out)
         fl__disks_room,
         fl__disks_terms,
         fl__fatal_entry_examine,
+        fl__long_entry_examine,
     };
     out->count = 0;
     out->is_cut = false;

@@ -4,6 +4,7 @@
  * The leader checks the conditions for that once more, so a survey that is out of date does no harm. */
 #include "skip.h"
 #include "encrypt.h"
+#include "long_entry.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -130,6 +131,26 @@ static bool is_at_work(const struct skipping *skipping)
     return skipping->entry.stopped[0] != '\0' || skipping->entry.coming[0] != '\0';
 }
 
+/* False if no node is within the entry. */
+static bool say_still_applying(const struct skipping *skipping)
+{
+    char text[FL__LONG_ENTRY_TEXT_SIZE];
+    bool is_said = false;
+    for (unsigned i = 0; i < skipping->survey->count; i++) {
+        const struct fl__view *view = &skipping->survey->views[i];
+        if (!view->answers || view->applying != skipping->entry.index)
+            continue;
+        if (!is_said)
+            fl__say_error(FL__CODE_NOT_SKIPPED, "the nodes are still applying entry %s", skipping->index);
+        fl__say_fact(is_said ? "" : "now", "%s", fl__long_entry_text(view, text));
+        is_said = true;
+    }
+    if (is_said)
+        fl__say_fact("do", "they go on by themselves. Look again: %s status%s", skipping->call->program,
+                     skipping->options);
+    return is_said;
+}
+
 static int say_outcome(struct skipping *skipping, const struct fl__view *lost)
 {
     const struct fl__fatal_entry *entry = &skipping->entry;
@@ -140,6 +161,8 @@ static int say_outcome(struct skipping *skipping, const struct fl__view *lost)
         fl__say_fact("do", "start it, then: %s doctor%s", skipping->call->program, skipping->options);
         return FL__EXIT_UNKNOWN;
     }
+    if (entry->stopped[0] == '\0' && say_still_applying(skipping))
+        return FL__EXIT_UNKNOWN;
     if (entry->stopped[0] != '\0' || entry->coming[0] != '\0') {
         fl__say_error(FL__CODE_NOT_SKIPPED, "not past entry %s yet: %s", skipping->index,
                       entry->stopped[0] != '\0' ? entry->stopped : entry->coming);
@@ -228,8 +251,8 @@ static void explain_skip(const struct skipping *skipping)
         printf(
             "         if its client was answered, that write is lost, and later ones may have other results\n");
     else
-        printf(
-            "  risk   no node is known to have applied it. Versions before level 8 kept no record of that\n");
+        printf("  risk   no node is known to have applied it%s\n",
+               entry->is_recorded ? "" : ". Versions before level 8 kept no record of that");
 }
 
 /* The leader may be new, or about to change. */

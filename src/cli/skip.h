@@ -20,6 +20,7 @@ struct fl__fatal_entry {
     char away[FL__NAMES_SIZE];        /* Do not answer, or are damaged. */
     fl_index later;                   /* A member has stopped at this entry behind it; 0: none has. */
     bool is_tick;                     /* It holds no command. */
+    bool is_recorded;                 /* It is of level 8 or later: a node that applied it would know. */
 };
 
 void fl__fatal_entry_find(const struct fl__survey *survey, fl_index index, struct fl__fatal_entry *out);
@@ -29,6 +30,9 @@ fl_index fl__fatal_entry_next(const struct fl__survey *survey);
 void fl__fatal_entry_describe(struct fl__survey *survey, const struct fl__asker *asker);
 /* What the members that have stopped at the entry say it is; empty: they did not say. */
 const char *fl__fatal_entry_text(const struct fl__survey *survey, fl_index index);
+/* The lines of `status` and `up`: the entry, and the ways past it. `options`: see fl__advice_cluster(). */
+void fl__fatal_entry_print(const struct fl__survey *survey, const char *program, const char *options,
+                           FILE *out);
 void fl__fatal_entry_examine(const struct fl__exam *exam, struct fl__findings *out);
 
 int fl__run_skip(const struct fl__command_line *call);

@@ -16,12 +16,14 @@
  *     nodes       array, in the order of the configuration; what is not known is null:
  *       kind ("voter", "learner", "joining", "leaving"), name, listen (Redis port), role ("leader", "follower", ..., "down"), up, term, pid, last, durable,
  *       commit, applied, behind, ready, damaged, damage, fatal (the entry at which it has stopped, or 0),
+ *       applying (the long entry that it is applying, or 0), applying_us (for how long),
  *       id, peer, web, https (whether the web port speaks
  *       it), version, level_known, problem (why a node that is down does not answer), drained (it takes no
  *       clients), compacted (up to here its entries
  *       are in snapshots only), snapshot (the last entry of the newest one), snapshot_size (bytes), jobs (an
  *       array: kind, peer, done, size, time_us; the kinds are "save", "load", "get", "give") */
 #include "difference.h"
+#include "long_entry.h"
 #include "member.h"
 #include "skip.h"
 #include "top.h"
@@ -88,6 +90,8 @@ static cJSON *node_as_json(const struct fl__survey *survey, const struct fl__vie
     cJSON_AddBoolToObject(json, "damaged", view->damaged);
     add_text(json, "damage", view->damage);
     cJSON_AddNumberToObject(json, "fatal", (double)view->fatal);
+    add_number(json, "applying", up, view->applying);
+    add_number(json, "applying_us", up, view->applying_us);
     add_text(json, "id", view->id);
     add_text(json, "peer", view->peer);
     add_text(json, "web", view->web);
@@ -299,11 +303,6 @@ static void print_reasons(const struct fl__survey *survey, FILE *out)
         else if (view->damaged)
             fprintf(out, "  %s is damaged: %s\n", view->name, view->damage);
     }
-    const unsigned long long fatal = fl__fatal_entry_next(survey);
-    if (fatal != 0 && fl__fatal_entry_text(survey, fatal)[0] != '\0')
-        fprintf(out, "  entry %llu is: %s\n", fatal, fl__fatal_entry_text(survey, fatal));
-    if (fatal != 0)
-        fprintf(out, "  to get past it, use fairlead skip %llu\n", fatal);
 }
 
 /* What the weekly reading found last time, if that was anything. */
@@ -321,12 +320,12 @@ static void print_scrubs(const struct fl__survey *survey, FILE *out)
     }
 }
 
-static void print_losses(const struct fl__survey *survey, FILE *out)
+static void print_losses(const struct fl__survey *survey, const char *program, const char *options, FILE *out)
 {
     for (unsigned i = 0; i < survey->count; i++)
         if (fl__disk_has_lost(&survey->views[i]))
-            fprintf(out, "  disks: %s came back with an older state of its disk: see fairlead doctor\n",
-                    survey->views[i].name);
+            fprintf(out, "  disks: %s came back with an older state of its disk: see %s doctor%s\n",
+                    survey->views[i].name, program, options);
 }
 
 static void print_certificates(const struct fl__survey *survey, FILE *out)
@@ -338,13 +337,15 @@ static void print_certificates(const struct fl__survey *survey, FILE *out)
     }
 }
 
-static void print_differences(const struct fl__survey *survey, FILE *out)
+static void print_differences(const struct fl__survey *survey, const char *program, const char *options,
+                              FILE *out)
 {
     struct fl__differences differences;
     fl__differences_judge(survey, &differences);
     for (unsigned k = 0; k < differences.count; k++)
-        fprintf(out, "  %s and %s have different data: to see which keys, use fairlead doctor\n",
-                survey->views[differences.list[k].one].name, survey->views[differences.list[k].other].name);
+        fprintf(out, "  %s and %s have different data: to see which keys, use %s doctor%s\n",
+                survey->views[differences.list[k].one].name, survey->views[differences.list[k].other].name,
+                program, options);
 }
 
 /* Which is no matter of health: what is written is safe, and what expires does so at another time. */
@@ -370,7 +371,8 @@ static void print_drift(const struct fl__survey *survey, FILE *out)
 }
 
 /* Some nodes know more than the cluster uses. */
-static void print_upgrade(const struct fl__survey *survey, FILE *out)
+static void print_upgrade(const struct fl__survey *survey, const char *program, const char *options,
+                          FILE *out)
 {
     uint64_t level = 0, known = 0;
     for (unsigned i = 0; i < survey->count; i++) {
@@ -379,7 +381,8 @@ static void print_upgrade(const struct fl__survey *survey, FILE *out)
         known = view->level_known > known ? view->level_known : known;
     }
     if (known > level && survey->leader < survey->count) /* Before that, nodes may not know the level yet. */
-        fprintf(out, "  an upgrade is not complete: to see what is missing, use fairlead upgrade check\n");
+        fprintf(out, "  an upgrade is not complete: to see what is missing, use %s upgrade check%s\n",
+                program, options);
 }
 
 /* Which password the default user has, if that is not the file's any more. */
@@ -391,16 +394,20 @@ static void print_users(const struct fl__survey *survey, FILE *out)
                      "--password-file\n");
 }
 
-void fl__status_notes(const struct fl__survey *survey, FILE *out)
+void fl__status_notes(const struct fl__survey *survey, const char *options, FILE *out)
 {
+    char program[FL__WORD_SIZE];
+    fl__program(program);
     print_reasons(survey, out);
-    print_differences(survey, out);
+    fl__fatal_entry_print(survey, program, options, out);
+    fl__long_entry_print(survey, program, options, out);
+    print_differences(survey, program, options, out);
     fl__jobs_print(survey, out, "  ", "\n");
     print_drift(survey, out);
     print_scrubs(survey, out);
-    print_losses(survey, out);
+    print_losses(survey, program, options, out);
     print_certificates(survey, out);
-    print_upgrade(survey, out);
+    print_upgrade(survey, program, options, out);
     print_users(survey, out);
 }
 
@@ -413,12 +420,13 @@ void fl__status_verdict(const struct fl__survey *survey, FILE *out, bool colours
 }
 
 /* On a terminal, lines that are too long go on below. */
-static void print_notes(const struct fl__survey *survey)
+static void print_notes(const struct fl__survey *survey, const struct fl__settings *settings)
 {
-    char *text = NULL;
+    char *text = NULL, options[FL__ADVICE_SIZE] = "";
     size_t size = 0;
     FILE *out = isatty(STDOUT_FILENO) == 1 ? open_memstream(&text, &size) : NULL;
-    fl__status_notes(survey, out != NULL ? out : stdout);
+    fl__advice_cluster(settings, options, sizeof options);
+    fl__status_notes(survey, options, out != NULL ? out : stdout);
     if (out != NULL)
         fclose(out);
     for (char *rest = text, *line = strsep(&rest, "\n"); line != NULL && rest != NULL;
@@ -451,7 +459,7 @@ static int print_text(const struct fl__survey *survey, const struct fl__settings
     fl__table_release(&table);
     fl__status_verdict(survey, stdout, colours);
     printf("\n");
-    print_notes(survey);
+    print_notes(survey, settings);
     return fl__health_exit(survey->health);
 }
 

@@ -11,6 +11,7 @@
  *   unavailable  nodes answer, but there is no majority of them, or none leads
  *   unknown      nobody answers */
 #include "encrypt.h"
+#include "long_entry.h"
 #include "page.h"
 #include "top.h"
 
@@ -445,6 +446,8 @@ void fl__survey_judge(struct fl__survey *survey)
     else if (leader->full[0] != '\0')
         snprintf(full, sizeof full, "%s's %s is full, writes are refused until it is cut; ", leader->name,
                  leader->full);
+    else if (fl__long_entry_find(survey) != NULL)
+        snprintf(full, sizeof full, "reads and writes wait for a long entry; ");
     bool is_whole = survey->up == survey->voters && full[0] == '\0';
     survey->health = is_whole ? FL__HEALTHY : FL__DEGRADED;
     snprintf(survey->verdict, sizeof survey->verdict, "%s: %s%u of %u up%s, tolerates %u more",

@@ -26,7 +26,7 @@ void fl__status_order(const struct fl__survey *survey, unsigned order[FL_MEMBERS
 enum fl__colour fl__status_colour(const struct fl__survey *survey, unsigned node);
 void fl__status_verdict(const struct fl__survey *survey, FILE *out, bool colours);
 /* What goes on and what is wrong, a line each. */
-void fl__status_notes(const struct fl__survey *survey, FILE *out);
+void fl__status_notes(const struct fl__survey *survey, const char *options, FILE *out);
 
 /* -------------------------------------------------------------------------------------------- top_watch.c */
 
@@ -37,6 +37,7 @@ void fl__status_notes(const struct fl__survey *survey, FILE *out);
 struct fl__watch {
     struct fl__asker asker;
     struct fl__survey survey;
+    char options[FL__ADVICE_SIZE];       /* That say where the cluster is, for commands in advice. */
     struct fl__ask asks[FL_MEMBERS_MAX]; /* FAIRLEAD STATUS, to each member with an address. */
     bool was_kept[FL_MEMBERS_MAX];       /* The ask's connection is of an earlier round. */
     unsigned ask_count;

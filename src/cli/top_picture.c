@@ -349,7 +349,7 @@ char *fl__top_draw(const struct fl__watch *watch, struct fl__look *look)
         close_part(&nodes, out);
     }
     if (out != NULL && (out = open_memstream(&notes.text, &notes.size)) != NULL) {
-        fl__status_notes(&watch->survey, out);
+        fl__status_notes(&watch->survey, watch->options, out);
         close_part(&notes, out);
     }
     if (out != NULL && (out = open_memstream(&whole.text, &whole.size)) != NULL) {

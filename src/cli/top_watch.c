@@ -74,6 +74,7 @@ int fl__watch_open(struct fl__watch *watch, const struct fl__settings *settings)
 {
     if (!fl__asker_init(&watch->asker, settings))
         return FL__EXIT_REFUSED;
+    fl__advice_cluster(settings, watch->options, sizeof watch->options);
     int code = fl__survey_reach(&watch->survey, &watch->asker, settings);
     if (!fl__settings_given(settings, "timeout"))
         watch->asker.timeout = TIMEOUT_US;

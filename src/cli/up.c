@@ -10,7 +10,9 @@
 #include "aside.h"
 #include "backup.h"
 #include "encrypt.h"
+#include "long_entry.h"
 #include "member.h"
+#include "skip.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -226,7 +228,41 @@ static void stop_what_was_started(struct up *up)
 
 /* ------------------------------------------------------------------------------------------------ waiting */
 
-static int say_not_ready(const struct up *up, const char *what)
+/* Says which entry the nodes have stopped at or are busy with, if there is one, and what to do. */
+static void print_entry_advice(struct up *up, FILE *out)
+{
+    char options[FL__ADVICE_SIZE] = "";
+    fl__advice_option(&up->call->settings, "dir", options, sizeof options);
+    fl__fatal_entry_describe(&up->survey, &up->asker);
+    fl__fatal_entry_print(&up->survey, up->call->program, options, out);
+    fl__long_entry_print(&up->survey, up->call->program, options, out);
+}
+
+/* Whether every node that runs has stopped at an entry, so that waiting cannot help. */
+static bool have_all_stopped(const struct up *up)
+{
+    unsigned stopped = 0;
+    for (unsigned i = 0; i < up->cluster.count; i++) {
+        const struct fl__view *view = fl__member_find(&up->survey, up->cluster.nodes[i].name);
+        if (up->has_died[i] || (up->is_lost[i] && !up->is_complete))
+            continue;
+        if (view == NULL || !view->answers || !view->damaged)
+            return false;
+        stopped += view->fatal != 0;
+    }
+    return stopped > 0;
+}
+
+/* The nodes keep running, because `skip` needs them. */
+static int say_stopped(struct up *up)
+{
+    fl__say_error(FL__CODE_STOPPED_AT_ENTRY, "the nodes run, but have stopped at entry %llu",
+                  (unsigned long long)fl__fatal_entry_next(&up->survey));
+    print_entry_advice(up, stderr);
+    return FL__EXIT_NO_QUORUM;
+}
+
+static int say_not_ready(struct up *up, const char *what)
 {
     char time[32];
     fl__value_duration_text(up->end - up->begun, time, sizeof time);
@@ -240,6 +276,7 @@ static int say_not_ready(const struct up *up, const char *what)
     }
     fl__say_fact("do", "they keep running. Look again: fairlead status --dir %s", up->cluster.word);
     fl__say_fact("", "or stop them: fairlead down --dir %s", up->cluster.word);
+    print_entry_advice(up, stderr);
     return FL__EXIT_NO_QUORUM;
 }
 
@@ -266,6 +303,8 @@ static int look(struct up *up, const char *what)
         }
     }
     fl__survey_local(&up->survey, &up->asker, &up->cluster);
+    if (have_all_stopped(up))
+        return say_stopped(up);
     return fl__now() < up->end ? FL__EXIT_OK : say_not_ready(up, what);
 }
 
@@ -508,7 +547,9 @@ static void print_nodes(const struct fl__survey *survey)
         uint64_t behind = fl__survey_behind(survey, view);
         printf("  %-*s  %-*s  %-9s ", (int)name_width, view->name, (int)width, view->address,
                view->answers ? view->role : "down");
-        if (!view->answers || view->damaged)
+        if (view->fatal != 0)
+            printf("stopped at entry %llu\n", (unsigned long long)view->fatal);
+        else if (!view->answers || view->damaged)
             printf("%s\n", view->answers ? view->damage : view->problem);
         else if (i == survey->leader)
             printf("term %llu\n", (unsigned long long)view->term);
@@ -577,7 +618,7 @@ static void print_login(const struct up *up)
            up->call->program, dir);
 }
 
-static void print_ready(const struct up *up)
+static void print_ready(struct up *up)
 {
     unsigned count = up->cluster.count, tenths = (unsigned)((fl__now() - up->begun + 50000) / 100000);
     if (fl__settings_flag(&up->call->settings, "quiet"))
@@ -586,6 +627,7 @@ static void print_ready(const struct up *up)
     printf("Ready in %u.%u s: ", tenths / 10, tenths % 10);
     if (fl__asker_is_refused(up->refusal)) {
         printf("%s\n", up->survey.verdict);
+        print_entry_advice(up, stdout);
         print_login(up);
         return;
     }
@@ -596,6 +638,7 @@ static void print_ready(const struct up *up)
         printf("the others.\n%s\n", up->survey.verdict);
     else
         printf("%s %u nodes.\n", count == 2 ? "both of" : "all", count);
+    print_entry_advice(up, stdout);
     print_hints(up);
 }
 
@@ -606,6 +649,7 @@ static int report_running(struct up *up)
         printf("The cluster in %s runs already; nothing was changed.\n", up->cluster.shown);
         print_nodes(&up->survey);
         printf("%s\n", up->survey.verdict);
+        print_entry_advice(up, stdout);
         if (up->call->rest_count > 0)
             printf("  note   the options after -- take effect when the nodes start: first run %s down%s\n",
                    up->call->program, fl__advice_option(&up->call->settings, "dir", dir, sizeof dir));

@@ -302,8 +302,11 @@ void fl_node_status(const struct fl_node *node, struct fl_node_status *out)
 
 /* -------------------------------------------------------------------------------------- the log's entries */
 
-static const char *about(const struct fl__entry *entry)
+static const char *about(const struct fl_node *node, const struct fl__entry *entry)
 {
+    for (uint32_t k = 0; entry->kind == FL_ENTRY_CONFIGURATION && k < node->roster.skip_count; k++)
+        if (node->roster.skips[k].decided == entry->index)
+            return "skip";
     uint32_t kind = fl__own_kind_of(entry);
     return kind == 0 ? NULL : kind == FL__OWN_MARKER ? "snapshot" : "date";
 }
@@ -324,7 +327,7 @@ static void show(struct job *job, const struct fl__entry *entry)
         .durable = !node->raft || entry->index <= status->durable,
         .data = is_command ? data : NULL,
         .size = is_command ? size : 0,
-        .about = about(entry),
+        .about = about(node, entry),
         .is_skipped = skip && skip->decided <= status->commit,
         .is_fatal = entry->index == node->fatal.halt.index ||
                     fl__crashes_count(node->fatal.crashes, entry->index) >= FL__DEATHS_MAX,
