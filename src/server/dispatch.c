@@ -302,7 +302,8 @@ static void hold(struct fl_server *server, const struct fl_entry *entry, enum fl
     server->task.held_entry = *entry;
     server->task.entry = &server->task.held_entry;
     server->task.held = held;
-    server->worked_at = server->now;
+    server->task.is_reported = false;
+    server->worked_at = server->task.begun_at = server->now;
     fl_node_hold(server->node, NULL);
 }
 
@@ -312,6 +313,7 @@ void fl__dispatch_apply(void *context, const struct fl_entry *entry, struct fl_r
     struct fl__task *task = &server->task;
     task->entry = entry;
     task->request = request;
+    task->level = entry->level;
     if (task->is_paused)
         hold(server, entry, FL__HELD_WAITING);
     else if (!fl__task_run(task, run_entry, server))
@@ -323,6 +325,7 @@ void fl__dispatch_apply(void *context, const struct fl_entry *entry, struct fl_r
 bool fl__dispatch_begin_held(struct fl_server *server)
 {
     server->task.held = FL__HELD_BEGUN;
+    server->task.begun_at = server->now;
     return fl__task_run(&server->task, run_entry, server);
 }
 

@@ -217,7 +217,7 @@ static void on_line(void *context, const struct fl_log_line *line)
     fl__reply_array(&p->reply, 6);
     fl__reply_integer(&p->reply, (int64_t)line->index);
     fl__reply_integer(&p->reply, (int64_t)line->term);
-    fl__reply_text(&p->reply, kind_text(line->kind));
+    fl__reply_text(&p->reply, line->is_skipped ? "skipped" : kind_text(line->kind));
     fl__reply_integer(&p->reply, line->committed);
     fl__reply_integer(&p->reply, line->durable);
     fl__reply_text(&p->reply, text);

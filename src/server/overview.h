@@ -67,6 +67,9 @@ struct fl__overview {
     uint64_t wall_us;    /* This machine's clock. */
     fl_time_us uptime_us, election_timeout_us, heartbeat_us;
     fl_time_us leaderless_us; /* How long no leader is known; 0: one is. */
+    fl_index applying;        /* The entry in which the server has paused; 0: none. */
+    fl_time_us applying_us;   /* How long ago that entry began. */
+    uint32_t applied_level;   /* In force at the latest entry; 0: there was none in this process. */
     bool broken;              /* As in struct fl_server. */
     bool is_drained;          /* Likewise. */
     uint32_t users;           /* How many there are, as ACL USERS tells them. */

@@ -68,6 +68,11 @@ void fl__overview_take(struct fl_server *server, struct fl__overview *out)
     fl__events_sum(server->events, out);
     out->uptime_us = server->now - server->started;
     out->leaderless_us = out->node.has_leader ? 0 : server->now - server->leaderless_since;
+    if (server->task.held == FL__HELD_BEGUN) {
+        out->applying = server->task.held_entry.index;
+        out->applying_us = server->now - server->task.begun_at;
+    }
+    out->applied_level = server->task.level;
     out->broken = server->broken;
     out->is_drained = server->is_drained;
     out->clients_left = server->clients_left;
@@ -280,6 +285,9 @@ static void add_node(cJSON *root, const struct fl__overview *overview)
     add_number(root, "durable", node->durable);
     add_number(root, "commit", node->commit);
     add_number(root, "applied", node->applied);
+    add_number(root, "applied_level", overview->applied_level);
+    add_number(root, "applying", overview->applying);
+    add_number(root, "applying_us", overview->applying_us);
     add_number(root, "log_size", node->log_size);
     add_number(root, "pending", node->pending);
     add_number(root, "level", node->level);

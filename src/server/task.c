@@ -53,6 +53,20 @@ static void unpin_clients(struct fl_server *server)
     }
 }
 
+/* FAIRLEAD LOG waits for the entry, so only the server's log can show it meanwhile. */
+static void maybe_report_entry(struct fl_server *server)
+{
+    struct fl__task *task = &server->task;
+    char text[256];
+    if (task->held != FL__HELD_BEGUN || task->is_reported ||
+        server->now - task->begun_at < FL__REPORT_AFTER_US)
+        return;
+    task->is_reported = true;
+    fl__payload_describe((struct fl__bytes){task->held_entry.data, task->held_entry.size}, text, sizeof text);
+    fl__server_log(server, FL_LOG_WARN, "is still applying entry %llu: %s",
+                   (unsigned long long)task->held_entry.index, text);
+}
+
 static void pause_task(void *context)
 {
     struct fl_server *server = context;
@@ -84,8 +98,10 @@ bool fl__task_resume(struct fl_server *server)
     task->is_running = true;
     fl__fiber_resume(task->fiber);
     task->is_running = false;
-    if (task->is_paused)
+    if (task->is_paused) {
+        maybe_report_entry(server);
         return false;
+    }
     server->now = server->io->vtable->now(server->io);
     unpin_clients(server);
     return true;

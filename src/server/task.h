@@ -17,6 +17,8 @@
 #include "../io/fiber.h"
 
 #define FL__PAUSE_INTERVAL 5000000u /* Units of progress from one pause to the next: about 5 ms. */
+#define FL__REPORT_AFTER_US                                                                                  \
+    4000000u /* An entry is named in the server's log before `fairlead status` points there. */
 
 enum fl__held { FL__HELD_NOTHING, FL__HELD_WAITING, FL__HELD_BEGUN };
 
@@ -32,6 +34,9 @@ struct fl__task {
     const struct fl_entry *entry; /* Valid until the task's first pause, or a pointer to held_entry. */
     struct fl_entry held_entry;
     struct fl_request *request; /* That the entry answers. */
+    fl_time_us begun_at;        /* Of the held entry, once it has begun. */
+    bool is_reported;           /* The server's log has named the held entry as a long one. */
+    uint32_t level;             /* In force at the latest entry; 0: there was none in this process. */
 
     struct fl__link waiting; /* Clients, by their link `resume`, in the order in which they began to wait. */
     fl_time_us paused_at;    /* The latest pause; 0: there was none. */
