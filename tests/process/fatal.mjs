@@ -59,7 +59,7 @@ async function skipsEverywhere() {
   for (const name of cluster.names) assert.equal(count(name, `ended while it applied entry ${index}`), 2);
   assert.equal(count('n1', `fairlead skip ${index}`), 1);
 
-  await expect(3, new RegExp(`acl setuser app.*\n.*skip ${index}\n`, 'i'), 'status');
+  await expect(3, new RegExp(`acl setuser app.*\n.*skip ${index} --dir`, 'i'), 'status');
   await expect(5, new RegExp(`FL4028[^]*acl setuser app[^]*skip ${index} --dir`, 'i'), 'doctor');
   // The command repeats the read until its time is over. On a busy machine it may get no answer at all in that time.
   let refusal;
