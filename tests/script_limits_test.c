@@ -358,9 +358,34 @@ static void test_line_breaks_never_end_a_reply_early(void **state)
     log_end(&log);
 }
 
+/* What `ulimit -d` counts, in MiB. */
+static long writable_size(void)
+{
+    char line[128];
+    long size = -1;
+    FILE *status = fopen("/proc/self/status", "r");
+    assert_non_null(status);
+    while (fgets(line, sizeof line, status) != NULL)
+        size = strncmp(line, "VmData:", 7) == 0 ? strtol(line + 7, NULL, 10) / 1024 : size;
+    fclose(status);
+    return size;
+}
+
+static void test_the_sandbox_is_writable_only_as_far_as_a_running_script_needs(void **state)
+{
+    struct log log;
+    (void)state;
+    log_begin(&log);
+    const long before = writable_size();
+    assert_string_equal(eval(&log, "return #string.rep('x', 4e7)"), ":40000000\r\n");
+    assert_in_range(writable_size() - before, 128, 160);
+    log_end(&log);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_sandbox_is_writable_only_as_far_as_a_running_script_needs),
         cmocka_unit_test(test_an_endless_script_is_stopped_and_rolled_back),
         cmocka_unit_test(test_no_other_limit_can_be_caught),
         cmocka_unit_test(test_errors_that_redis_has_too_can_be_caught_and_keep_writes),

@@ -32,6 +32,7 @@
 #define IMAGE_PER_UNIT 32 /* Bytes that are put back. */
 
 _Static_assert(sizeof(struct fl__block) <= FL__BOX_HEADER_SIZE, "the header must end before Lua's state");
+_Static_assert(IMAGE_SIZE_MAX <= FL__BOX_OPEN_SIZE, "an image must fit into what is always writable");
 _Static_assert(FL__BOX_SIZE <= FL__BOX_SPAN, "the memory of a script must end before the replies");
 
 struct image {
@@ -93,6 +94,8 @@ static void trim(struct fl__box *box)
     box->top_max = block->top > box->top_max ? block->top : box->top_max;
     if (end > FL__BOX_TRIM_SIZE)
         (void)madvise((char *)block + FL__BOX_TRIM_SIZE, end - FL__BOX_TRIM_SIZE, MADV_DONTNEED);
+    if (block->needs_trim)
+        (void)mprotect((char *)block + FL__BOX_OPEN_SIZE, FL__BOX_SPAN - FL__BOX_OPEN_SIZE, PROT_NONE);
 }
 
 static int open_libraries(lua_State *lua)
@@ -157,7 +160,9 @@ struct fl__box *fl__box_create(void)
         munmap(space, (size_t)(start - space));
     munmap(start + MAPPED_SIZE, (size_t)(space + ALIGNMENT - start));
     box->block = (struct fl__block *)(void *)start;
-    if (mprotect(start, MAPPED_SIZE, PROT_READ | PROT_WRITE) != 0 || !make_bare(box)) {
+    if (mprotect(start, FL__BOX_OPEN_SIZE, PROT_READ | PROT_WRITE) != 0 ||
+        mprotect(start + FL__BOX_SPAN, FL__BOX_REPLY_SIZE_MAX, PROT_READ | PROT_WRITE) != 0 ||
+        !make_bare(box)) {
         fl__box_destroy(box);
         return NULL;
     }

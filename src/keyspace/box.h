@@ -21,6 +21,9 @@
 #define FL__BOX_COROUTINES_MAX (3 * LUAI_MAXCCALLS) /* That run within each other. */
 #define FL__BOX_REPLY_SIZE_MAX (128u << 20)         /* Of a command to a script. */
 #define FL__BOX_TRIM_SIZE (1u << 20) /* After a run, memory beyond this is given back to the system. */
+/* So much of the block is writable at first, and more becomes so in such steps. `ulimit -d` and strict
+ * overcommit count writable addresses, also those that were never used. */
+#define FL__BOX_OPEN_SIZE (8u << 20)
 #define FL__BOX_REPLY_DEPTH_MAX 32
 #define FL__BOX_CHOICES_MAX 200 /* Of a pattern: see box_text.c. */
 #define FL__BOX_MESSAGE_DEPTH_MAX 200
@@ -30,7 +33,8 @@ enum fl__box_limit {
     FL__BOX_NO_LIMIT,
     FL__BOX_TIME,
     FL__BOX_MEMORY,
-    FL__BOX_COMMAND, /* A command was refused: store->work.refusal says why. */
+    FL__BOX_NODE_MEMORY, /* Not a limit of the sandbox: the system has refused memory. */
+    FL__BOX_COMMAND,     /* A command was refused: store->work.refusal says why. */
     FL__BOX_ARGUMENTS,
     FL__BOX_REPLY_SIZE,
     FL__BOX_REPLY_DEPTH,

@@ -98,6 +98,10 @@ static void refuse_legacy(const struct fl__block *block, struct fl__reply *reply
 void fl__box_refuse(const struct fl__block *block, const struct fl__call *call)
 {
     const struct fl__work_count *work = &call->store->work;
+    if (block->limit == FL__BOX_NODE_MEMORY) {
+        fl__reply_error(call->reply, "ERR this node has too little memory for the script");
+        return;
+    }
     if (block->is_legacy) {
         refuse_legacy(block, call->reply);
         return;
@@ -111,6 +115,7 @@ void fl__box_refuse(const struct fl__block *block, const struct fl__call *call)
                         work->script_time_ms);
         break;
     case FL__BOX_NO_LIMIT:
+    case FL__BOX_NODE_MEMORY:
     case FL__BOX_MEMORY:
         fl__work_refuse(call,
                         "ERR this script needs more than %u MiB of memory; let it work on less data in one "

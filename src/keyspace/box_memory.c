@@ -7,8 +7,10 @@
  * moments that scripts cannot choose by a setting. A legacy script may catch a failed allocation, and uses
  * Lua's incremental collector as it is. */
 #include "box_calls.h"
+#include "state.h"
 
 #include <string.h>
+#include <sys/mman.h>
 
 #define SMALL_SIZE 512 /* Up to here sizes are rounded to 16 bytes, */
 #define SMALL_STEP 16  /* then to a quarter of the power of two below. */
@@ -79,6 +81,17 @@ static size_t offset_of(const void *place)
     return (uintptr_t)place & UINT32_MAX;
 }
 
+/* Makes the block writable up to `end`. If the system refuses, this node cannot apply the entry. */
+static void open_up_to(struct fl__block *block, size_t end)
+{
+    const size_t size = (end + FL__BOX_OPEN_SIZE - 1) / FL__BOX_OPEN_SIZE * FL__BOX_OPEN_SIZE;
+    block->needs_trim = true;
+    if (mprotect(block, size, PROT_READ | PROT_WRITE) == 0)
+        return;
+    block->store->broken |= block->store->is_applying;
+    fl__box_stop(block, FL__BOX_NODE_MEMORY);
+}
+
 /* NULL: the block is full. */
 static char *take(struct fl__block *block, int class)
 {
@@ -91,6 +104,8 @@ static char *take(struct fl__block *block, int class)
     const size_t size = size_of(class);
     if (size > block->size - block->top)
         return NULL;
+    if ((block->top - 1) / FL__BOX_OPEN_SIZE != (block->top + size - 1) / FL__BOX_OPEN_SIZE)
+        open_up_to(block, block->top + size);
     block->units_left -= (int64_t)(size / FRESH_PER_UNIT);
     block->top += size;
     return (char *)block + block->top - size;
@@ -261,7 +276,7 @@ static void fail_buffer(struct fl__block *block, size_t size)
         fl__box_stop(block, FL__BOX_MEMORY);
     if (buffer != NULL) {
         buffer->data = spare_for(block, chunk_of(block, buffer->data));
-        block->needs_trim = true;
+        open_up_to(block, offset_of(buffer->data) + size);
         UNPOISON(buffer->data, size);
     }
     luaL_error(block->lua, "not enough memory");
