@@ -79,7 +79,7 @@ static void test_an_older_entry_keeps_what_it_wrote(void **state)
     (void)state;
     expect_part(client, "EVAL \"redis.call('decrby', 'from', 10) return " TOO_MUCH_LUA "\" 0", "[FL3006]");
     queue(client, "DECRBY from 10\r\n" TOO_MUCH "\r\n");
-    expect_part(client, "EXEC", "*2\r\n:80\r\n-ERR");
+    expect_part(client, "EXEC", "*2\r\n:80\r\n-ERR a command, or all commands of a transaction, may go");
     world_destroy(world);
 }
 
