@@ -4,14 +4,13 @@
 Fails if a case takes more than four times the median of instructions for each counted unit."""
 from __future__ import annotations
 
-import statistics
 import sys
 from pathlib import Path
 from typing import NamedTuple
 
-FACTOR_MAX = 4
+from counted import FACTOR_MAX, read_instructions, summarize
+
 TIMED_UNITS_MIN = 5_000_000  # A reply is built only once, and that is too short to be timed.
-TRIGGER = "desc: Trigger: Client Request: "
 
 
 class Case(NamedTuple):
@@ -26,29 +25,10 @@ def read_cases(path: Path) -> dict[str, Case]:
     return {name: Case(*map(int, figures)) for name, *figures in rows}
 
 
-def read_instructions(path: Path) -> dict[str, int]:
-    counts, name = {}, ""
-    for line in path.read_text().splitlines():
-        if line.startswith(TRIGGER):
-            name = line[len(TRIGGER):]
-        elif line.startswith("totals:") and name:
-            counts[name], name = int(line.split()[1]), ""
-    return counts
-
-
-def summarize(title: str, unit: str, values: dict[str, float]) -> float:
-    ranked = sorted(values, key=values.__getitem__)
-    median = statistics.median(values.values())
-    print(f"lua.{title}.least {values[ranked[0]]:.2f} {unit} # {ranked[0]}")
-    print(f"lua.{title}.median {median:.2f} {unit}")
-    print(f"lua.{title}.most {values[ranked[-1]]:.2f} {unit} # {ranked[-1]}")
-    return median
-
-
 def main() -> int:
     folder = Path(sys.argv[1])
     counted, timed = read_cases(folder / "counted"), read_cases(folder / "timed")
-    instructions = read_instructions(folder / "callgrind")
+    instructions = read_instructions([folder / "callgrind"])
     ratios = {name: (instructions["+" + name] - instructions["-" + name]) / case.units
               for name, case in counted.items()}
     times = {name: case.time_ns / case.units for name, case in timed.items() if case.units >= TIMED_UNITS_MIN}
@@ -57,10 +37,10 @@ def main() -> int:
         time = f"{times[name]:.2f}" if name in times else "-"
         print(f"# {ratio:17.2f} {time:>8} {timed[name].peak_size:12}  {name}")
     print(f"lua.cases {len(ratios)} cases")
-    median = summarize("instructions", "1/unit", ratios)
-    summarize("time", "ns/unit", times)
-    summarize("unpaused", "ms", {name: case.unpaused_ns / 1e6 for name, case in timed.items()})
-    summarize("peak", "MiB", {name: case.peak_size / 2**20 for name, case in timed.items()})
+    median = summarize("lua.instructions", "1/unit", ratios)
+    summarize("lua.time", "ns/unit", times)
+    summarize("lua.unpaused", "ms", {name: case.unpaused_ns / 1e6 for name, case in timed.items()})
+    summarize("lua.peak", "MiB", {name: case.peak_size / 2**20 for name, case in timed.items()})
     above = [name for name, ratio in ratios.items() if ratio > FACTOR_MAX * median]
     for name in above:
         print(f"error: {ratios[name]:.1f} instructions for each unit, above {FACTOR_MAX} times the median: {name}",
