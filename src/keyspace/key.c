@@ -142,9 +142,9 @@ static bool copies_elements(const struct fl__call *call, const struct fl__item *
     return item->form == FL__FORM_LARGE && !fl__work_is_legacy(call->store);
 }
 
-static uint64_t cost_of_copying(const struct fl__item *item, const struct fl__element *element)
+static struct fl__extent extent_of_large(const struct fl__item *item)
 {
-    return fl__cost_build((struct fl__extent){item->type, FL__FORM_LARGE, fl__item_count(item), 0}, element);
+    return fl__extent_of(item->type, FL__FORM_LARGE, fl__item_count(item), NULL);
 }
 
 /* False: refused. */
@@ -154,12 +154,13 @@ static bool charge_copy(struct fl__call *call, const struct fl__item *item)
         return fl__store_spend(call, item->value_size) && fl__work_charge(call, 2 * (uint64_t)FL__COST_KEY);
     struct fl__meter meter = fl__meter_begin(call);
     struct fl__item_spot spot;
+    const struct fl__extent extent = extent_of_large(item);
     uint64_t memory = 0, cost = 2 * (uint64_t)FL__COST_KEY;
     bool found = fl__item_first(item, &spot);
     for (; found && memory <= FL__MEMORY_LIMIT && fl__meter_add(&meter, 2 * (uint64_t)FL__COST_NEXT);
          found = fl__item_next(&spot)) {
         memory += fl__element_memory(item->type, &spot.element);
-        cost += cost_of_copying(item, &spot.element);
+        cost += fl__cost_build(extent, &spot.element);
     }
     return fl__meter_flush(&meter) && fl__work_reserve(call, memory) && fl__work_charge(call, cost);
 }
@@ -170,11 +171,12 @@ static void copy_elements(struct fl__call *call, struct fl__bytes key, const str
     struct fl__trees *trees = &call->store->trees;
     struct fl__tree roots[FL__ROOTS_MAX];
     struct fl__item_spot spot;
+    const struct fl__extent extent = extent_of_large(item);
     const uint32_t count = fl__roots_begin(item->type, roots);
     int error = FL_OK;
     for (bool found = fl__item_first(item, &spot); found && error == FL_OK; found = fl__item_next(&spot)) {
         error = fl__roots_append(trees, item->type, roots, &spot.element);
-        fl__work_progress(call->store, cost_of_copying(item, &spot.element));
+        fl__work_progress(call->store, fl__cost_build(extent, &spot.element));
     }
     char *value = error == FL_OK ? fl__store_make(call->store, key, item->type, FL__FORM_LARGE,
                                                   count * sizeof *roots, deadline)

@@ -10,6 +10,7 @@
 
 #include <string.h>
 
+#define CALL_PROGRESS 500 /* Units between two calls: a transaction may have a million small ones. */
 #define NO_DATABASE UINT32_MAX
 #define ERROR_WORD "ERR "
 
@@ -166,7 +167,7 @@ static int run_calls(struct pass *pass)
         else
             fl__reply_error(pass->reply, "ERR the node that was asked has to answer this command");
         if (store->reader.left > 0)
-            fl__work_progress(store, 500); /* A transaction may have a million small commands. */
+            fl__work_progress(store, CALL_PROGRESS);
     }
     return FL_OK;
 }

@@ -13,7 +13,7 @@
  * (docs/decisions/010-messages-are-entries.md). */
 #include "server.h"
 
-#define WORK_MAX (64u << 20) /* Of the reads of one turn, as fl__store_spend() counts it. */
+#define WORK_MAX (64u << 20) /* Of the reads of one turn, as fl__store_work() counts it. */
 
 /* ------------------------------------------------------------------------------------------------- asking */
 
