@@ -22,4 +22,11 @@
 #define FL__WHILE_ON_LEVEL 9    /* A sender may have FL__SENDER_WHILE_ON: payload.h. */
 #define FL__NEWER_DUMPS_LEVEL 9 /* RESTORE takes the payloads of Redis 7.2 to 8 and of Valkey. */
 
+#define FL__STREAMS_LEVEL 10        /* Streams and consumer groups. */
+#define FL__EVICTION_LEVEL 10       /* Entries that evict keys, and the settings of eviction. */
+#define FL__DERIVED_TYPES_LEVEL 10  /* HyperLogLog, GEO commands and SORT. */
+#define FL__NEWER_COMMANDS_LEVEL 10 /* Commands and options that came after Redis 7.0. */
+#define FL__FIELD_EXPIRY_LEVEL 10   /* Fields of hashes can expire. */
+#define FL__FUNCTIONS_LEVEL 10      /* Libraries of Lua functions. */
+
 #endif
