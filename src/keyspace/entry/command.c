@@ -4,6 +4,7 @@
  * collisions among the names there are. */
 #include "keyspace/entry/command.h"
 
+#include "keyspace/entry/key_options.h"
 #include "keyspace/entry/key_specs.h"
 #include "resp/limits.h"
 #include "resp/reply.h"
@@ -91,26 +92,38 @@ bool fl__once_takes(const struct fl__command *command)
 
 bool fl__command_has_keys(const struct fl__command *command)
 {
-    return command->first_key != 0 || command->count_at != 0;
+    return command->first_key != 0 || command->count_at != 0 || command->key_option != FL__NO_KEY_OPTION;
+}
+
+/* Adds the keys whose positions depend on the arguments. Not inlined, because few commands have such keys. */
+__attribute__((noinline)) static void find_movable_keys(const struct fl__command *command,
+                                                        const struct fl__bytes *args, uint32_t arg_count,
+                                                        struct fl__keys *keys)
+{
+    int64_t count;
+    if (command->key_option != FL__NO_KEY_OPTION) {
+        const struct fl__option_keys found = fl__command_option_keys(command, args, arg_count);
+        keys->counted = found.first;
+        keys->counted_end = found.end;
+    } else if (command->count_at < arg_count && fl__number_parse(args[command->count_at], &count) &&
+               count > 0 && count < (int64_t)arg_count - command->count_at) {
+        keys->counted = command->count_at + 1u;
+        keys->counted_end = keys->counted + (uint32_t)count;
+    }
 }
 
 struct fl__keys fl__command_keys(const struct fl__command *command, const struct fl__bytes *args,
                                  uint32_t arg_count)
 {
     struct fl__keys keys = {0};
-    int64_t count;
     if (command->first_key != 0) {
         int64_t last = command->last_key < 0 ? (int64_t)arg_count + command->last_key : command->last_key;
         keys.next = (uint32_t)command->first_key;
         keys.end = last < (int64_t)arg_count ? (uint32_t)(last + 1) : arg_count;
         keys.step = (uint32_t)command->key_step;
     }
-    if (command->count_at != 0 && command->count_at < arg_count &&
-        fl__number_parse(args[command->count_at], &count) && count > 0 &&
-        count < (int64_t)arg_count - command->count_at) {
-        keys.counted = command->count_at + 1u;
-        keys.counted_end = keys.counted + (uint32_t)count;
-    }
+    if ((command->count_at | command->key_option) != 0)
+        find_movable_keys(command, args, arg_count, &keys);
     return keys;
 }
 

@@ -110,6 +110,7 @@ struct fl__command {
     uint8_t secret_from;                  /* Arguments from there on are not logged; 0: all may be. */
     int8_t first_key, last_key, key_step; /* Positions in args; last -1: to the end. first 0: none there. */
     uint8_t count_at;                     /* The argument that says how many keys follow it; 0: none does. */
+    uint8_t key_option;                   /* enum fl__key_option: more keys follow an option. */
     bool is_container;                    /* Rows "name|..." exist: its second argument chooses one. */
     enum fl__asks asks;                   /* READ: see fl__store_needs_tick(). */
     bool is_long;                         /* READ: takes much longer than its values are long. */

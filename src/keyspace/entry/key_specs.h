@@ -19,7 +19,8 @@ struct fl__command;
 #define FL__ERROR_KEY_SIZE "ERR a key has %zu bytes; a key may have %u" FL__TOO_BIG
 
 /* Goes through the keys: while (fl__keys_next(&keys, &k)) args[k] is one. First come those that have a place
- * of their own, then those that an argument counts (numkeys); if it does not count right, there are none. */
+ * of their own, then those that an argument counts (numkeys) or that follow an option (key_options.h).
+ * If numkeys is wrong, it counts none. */
 struct fl__keys {
     uint32_t next, end, step;
     uint32_t counted, counted_end;

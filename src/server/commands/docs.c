@@ -14,6 +14,7 @@
 #include "base/number.h"
 #include "keyspace/acl/acl_parse.h"
 #include "keyspace/entry/command.h"
+#include "keyspace/entry/key_options.h"
 #include "keyspace/entry/key_specs.h"
 #include "resp/limits.h"
 #include "resp/reply.h"
@@ -182,15 +183,14 @@ static bool is_once(const struct fl__command *command)
     return command != NULL && (command->marks & FL__WRAPS_CALL);
 }
 
-/* The keys of ONCE depend on the command in it. The type "unknown" sends clients to COMMAND GETKEYS. */
-static void put_unknown_keys(struct fl__reply *reply)
+/* The type "unknown" sends clients to COMMAND GETKEYS. */
+static void put_unknown_keys(struct fl__reply *reply, const char *notes, struct fl__bytes flags)
 {
     static const char *const steps[] = {"begin_search", "find_keys"};
-    fl__reply_set(reply, 1);
     fl__reply_map(reply, 4);
-    put_pair(reply, "notes", "The keys of the command that is done once");
+    put_pair(reply, "notes", notes);
     fl__reply_text(reply, "flags");
-    put_words(reply, fl__bytes_of("RW access update incomplete variable_flags"));
+    put_words(reply, flags);
     for (size_t k = 0; k < 2; k++) {
         fl__reply_text(reply, steps[k]);
         fl__reply_map(reply, 2);
@@ -200,10 +200,65 @@ static void put_unknown_keys(struct fl__reply *reply)
     }
 }
 
+/* The keys after a keyword, which clients search from args[from] on: one key, or half of the arguments. */
+static void put_keyword_keys(struct fl__reply *reply, const char *keyword, int32_t from, bool is_half,
+                             struct fl__bytes flags)
+{
+    fl__reply_map(reply, 3);
+    fl__reply_text(reply, "flags");
+    put_words(reply, flags);
+
+    fl__reply_text(reply, "begin_search");
+    fl__reply_map(reply, 2);
+    put_pair(reply, "type", "keyword");
+    fl__reply_text(reply, "spec");
+    fl__reply_map(reply, 2);
+    put_pair(reply, "keyword", keyword);
+    put_number(reply, "startfrom", from);
+
+    fl__reply_text(reply, "find_keys");
+    fl__reply_map(reply, 2);
+    put_pair(reply, "type", "range");
+    fl__reply_text(reply, "spec");
+    fl__reply_map(reply, 3);
+    put_number(reply, "lastkey", is_half ? -1 : 0);
+    put_number(reply, "keystep", 1);
+    put_number(reply, "limit", is_half ? 2 : 0);
+}
+
+/* The specifications of a command that has keys after an option. */
+static void put_option_keys(struct fl__reply *reply, const struct fl__command *command)
+{
+    const char *rest = command->key_flags;
+    const struct fl__bytes flags = take_piece(&rest, '|');
+    const int32_t required = -command->arity;
+    if (command->key_option == FL__KEYS_AFTER_STREAMS) {
+        fl__reply_set(reply, 1);
+        put_keyword_keys(reply, "STREAMS", required - 3, true, flags); /* The shortest call ends with 3. */
+        return;
+    }
+    fl__reply_set(reply, command->key_option == FL__KEYS_BY_SORT_PATTERNS ? 2 : 3);
+    put_key_specification(reply, command, 0, flags, true);
+    if (command->key_option == FL__KEY_AFTER_GEO_STORE) {
+        put_keyword_keys(reply, "STORE", required, false, fl__bytes_of(rest));
+        put_keyword_keys(reply, "STOREDIST", required, false, fl__bytes_of(rest));
+        return;
+    }
+    put_unknown_keys(reply, "The keys that the patterns of BY and GET make from the elements", flags);
+    if (command->key_option == FL__KEY_AFTER_SORT_STORE)
+        put_unknown_keys(reply, "The destination, which follows the last option STORE", fl__bytes_of(rest));
+}
+
 static void put_key_specifications(struct fl__reply *reply, const struct fl__command *command)
 {
     if (is_once(command)) {
-        put_unknown_keys(reply);
+        fl__reply_set(reply, 1);
+        put_unknown_keys(reply, "The keys of the command that is done once",
+                         fl__bytes_of("RW access update incomplete variable_flags"));
+        return;
+    }
+    if (command->key_option != FL__NO_KEY_OPTION) {
+        put_option_keys(reply, command);
         return;
     }
     const char *rest = fl__command_has_keys(command) ? command->key_flags : NULL;

@@ -15,6 +15,7 @@
  * forgotten. */
 #include "keyspace/commands/commands.h"
 #include "keyspace/entry/command.h"
+#include "keyspace/entry/key_options.h"
 #include "keyspace/entry/levels.h"
 #include "keyspace/entry/served_format.h"
 #include "keyspace/store/type.h"
