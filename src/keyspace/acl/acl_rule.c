@@ -9,7 +9,7 @@
 #include "base/text_list.h"
 #include "keyspace/acl/acl.h"
 #include "keyspace/acl/acl_parse.h"
-#include "keyspace/entry/command.h"
+#include "keyspace/entry/command_level.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -384,6 +384,9 @@ static void finish_selector(struct fl__selector *selector, const struct fl__comm
     selector->has_first_args = false;
     while (fl__text_list_next(&selector->rules, &at, &mark, &rule)) {
         const struct fl__command *command = fl__command_named(table, rule);
+        /* A version without the command sets this too, and the counted work of a check depends on it. */
+        if (command != NULL && fl__command_is_hidden(command, 0))
+            selector->has_first_args = true;
         if (command != NULL)
             allow_command(selector, table, command, mark == '+');
         else if (rule.data[0] != '@')

@@ -8,6 +8,7 @@
 #include "keyspace/apply/apply.h"
 #include "keyspace/commands/commands.h"
 #include "keyspace/entry/command.h"
+#include "keyspace/entry/command_level.h"
 #include "keyspace/entry/levels.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/keyspace.h"
@@ -40,19 +41,18 @@ struct pass {
 
 /* ----------------------------------------------------------------------------------------------- one call */
 
-/* What stands in an entry that came before its command: older versions know none of that name, and have to go
- * on to the same state, in which ONCE keeps replies. */
-static bool is_before_its_time(const struct fl__store *store, const struct fl__context *context,
-                               struct fl__reply *reply)
+/* The row of the call that the reader has read, as the versions of an older level find it. NULL: `reply` has
+ * their error. Entries from FL__TYPES_LEVEL on have always run the commands of levels up to 9. */
+static const struct fl__command *find_in_old_entry(const struct fl__store *store, uint32_t level,
+                                                   struct fl__reply *reply)
 {
     const struct fl__payload_reader *reader = &store->reader;
-    if (context->level >= FL__TYPES_LEVEL)
-        return false;
-    const struct fl__command *command = fl__command_look_up(store->table, reader->args, reader->arg_count);
-    if (command == NULL || command->level <= context->level)
-        return false;
+    const struct fl__command *command =
+        level < FL__TYPES_LEVEL ? fl__command_look_up(store->table, reader->args, reader->arg_count) : NULL;
+    if (command == NULL || command->level <= level || fl__command_is_hidden(command, level))
+        return fl__command_find_at(store->table, level, reader->args, reader->arg_count, reply);
     fl__command_complain_unknown(reader->args, reader->arg_count, reply);
-    return true;
+    return NULL;
 }
 
 static void tell_selected(struct pass *pass)
@@ -108,10 +108,10 @@ static void run_call(struct pass *pass)
     const struct fl__context *context = pass->context;
     const struct fl__payload_reader *reader = &store->reader;
     struct fl__reply *reply = pass->reply;
-    if (is_before_its_time(store, context, reply))
-        return;
     const struct fl__command *command =
-        fl__command_find(store->table, reader->args, reader->arg_count, reply);
+        context->level >= FL__COMMAND_LEVEL_MAX
+            ? fl__command_find(store->table, reader->args, reader->arg_count, reply)
+            : find_in_old_entry(store, context->level, reply);
     const size_t before = reply != NULL ? reply->size : 0;
     if (command == NULL)
         return;

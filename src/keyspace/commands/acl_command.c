@@ -8,6 +8,7 @@
 #include "keyspace/acl/acl_text.h"
 #include "keyspace/commands/commands.h"
 #include "keyspace/entry/command.h"
+#include "keyspace/entry/command_level.h"
 #include "keyspace/entry/levels.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/store/call.h"
@@ -269,11 +270,14 @@ void fl__acl_dryrun(struct fl__call *call)
                                call->args[2].data);
         return;
     }
-    if (fl__command_look_up(store->table, args, arg_count) == NULL) {
+    const uint32_t level = fl__store_command_level(store);
+    const struct fl__command *named = fl__command_look_up(store->table, args, arg_count);
+    if (named == NULL || fl__command_is_hidden(named, level)) {
         fl__reply_error_format(call->reply, "ERR Command '%.*s' not found", shown(args[0]), args[0].data);
         return;
     }
-    const struct fl__command *command = fl__command_find(store->table, args, arg_count, call->reply);
+    const struct fl__command *command =
+        fl__command_find_at(store->table, level, args, arg_count, call->reply);
     if (command == NULL)
         return;
     const struct fl__call tried = {.command = command, .args = args, .arg_count = arg_count};

@@ -176,8 +176,13 @@ void fl__command_complain_count(const struct fl__command_table *table, const str
                            shown_size(args[1], SHOWN_MAX), args[1].data, upper);
 }
 
-static void complain_unknown_sub(struct fl__reply *error, const struct fl__command *container,
-                                 struct fl__bytes name)
+void fl__command_complain_arity(const struct fl__command *command, struct fl__reply *error)
+{
+    fl__reply_error_format(error, "ERR wrong number of arguments for '%s' command", command->name);
+}
+
+void fl__command_complain_unknown_sub(const struct fl__command *container, struct fl__bytes name,
+                                      struct fl__reply *error)
 {
     char upper[UPPER_SIZE];
     upper_name(container, upper);
@@ -211,13 +216,13 @@ const struct fl__command *fl__command_find(const struct fl__command_table *table
     if (command->is_container && arg_count > 1) {
         const struct fl__command *sub = find_sub(table, command, args[1]);
         if (sub == NULL) {
-            complain_unknown_sub(error, command, args[1]);
+            fl__command_complain_unknown_sub(command, args[1], error);
             return NULL;
         }
         command = sub;
     }
     if (!fl__command_takes(command, arg_count)) {
-        fl__reply_error_format(error, "ERR wrong number of arguments for '%s' command", command->name);
+        fl__command_complain_arity(command, error);
         return NULL;
     }
     return are_keys_short(command, args, arg_count, error) ? command : NULL;

@@ -97,6 +97,15 @@ typedef void fl__store_fn(struct fl__call *call);
 typedef uint64_t fl__stretch_fn(const struct fl__call *call);
 /* What a call costs beyond the base cost, in the units of store/work.h. Charged before the call runs. */
 typedef uint64_t fl__cost_fn(const struct fl__call *call);
+/* Whether a call has an option that its command gained later. */
+typedef bool fl__option_fn(const struct fl__bytes *args, uint32_t arg_count);
+
+/* Arguments that a command gained after its own level: see command_level.h. */
+struct fl__extension {
+    uint8_t level;             /* 0: the command has no extension. */
+    uint8_t from;              /* A call that uses it has at least so many arguments, the name included. */
+    fl__option_fn *has_option; /* NULL: each such call uses it, and was an arity error before. */
+};
 
 /* A row of the command table. Code that treats some commands in a special way asks for a property in the row:
  * only a command's own file may recognise it by its function or its name (tools/check/rows). */
@@ -133,6 +142,7 @@ struct fl__command {
     /* LOCAL: the level from which scripts know its name. It has no `level`, because clients may use it during
      * an upgrade. But a script can store the error that it gets for the name. */
     uint8_t script_level;
+    struct fl__extension extension;
     enum fl__key_use key_use;
     fl__cost_fn *extra_cost;  /* Only in FL__COST_EXTRA_CATEGORIES; NULL: none. */
     const char *remedy;       /* Advice for a call that exceeds a limit; NULL: that of its category. */
@@ -169,6 +179,11 @@ bool fl__command_takes(const struct fl__command *command, uint32_t arg_count); /
 bool fl__once_takes(const struct fl__command *command);
 /* Says that there is no such command. */
 void fl__command_complain_unknown(const struct fl__bytes *args, uint32_t arg_count, struct fl__reply *error);
+/* Says that the container has no subcommand of that name. */
+void fl__command_complain_unknown_sub(const struct fl__command *container, struct fl__bytes name,
+                                      struct fl__reply *error);
+/* Says that the command does not take the call's number of arguments. */
+void fl__command_complain_arity(const struct fl__command *command, struct fl__reply *error);
 /* For a subcommand whose optional arguments are too many. */
 void fl__command_complain_count(const struct fl__command_table *table, const struct fl__bytes *args,
                                 struct fl__reply *error);

@@ -29,4 +29,9 @@
 #define FL__FIELD_EXPIRY_LEVEL 10   /* Fields of hashes can expire. */
 #define FL__FUNCTIONS_LEVEL 10      /* Libraries of Lua functions. */
 
+/* A command of this level or a later one is unknown in all entries below its level: command_level.h. */
+#define FL__HIDDEN_COMMANDS_LEVEL 10
+/* No row of the command table, and no extension of a row, has a higher level. */
+#define FL__COMMAND_LEVEL_MAX 10
+
 #endif

@@ -3,6 +3,7 @@
 
 #include "keyspace/acl/acl.h"
 #include "keyspace/acl/acl_check.h"
+#include "keyspace/entry/command_level.h"
 #include "keyspace/entry/key_specs.h"
 #include "keyspace/entry/levels.h"
 #include "keyspace/script/sandbox.h"
@@ -24,18 +25,14 @@
 
 /* ------------------------------------------------------------------------------- which commands there are */
 
-/* The first level at which every version has the command. */
-static uint32_t level_of(const struct fl__command *command)
-{
-    return command->script_level != 0 ? command->script_level : command->level;
-}
-
 /* A script that all nodes run knows the commands of that level. NULL: there is no such command. */
 static const struct fl__command *look_up(const struct fl__store *store, const struct fl__bytes *args,
                                          uint32_t arg_count, uint32_t level)
 {
     const struct fl__command *command = fl__command_look_up(store->table, args, arg_count);
-    return command != NULL && store->is_scripted && level_of(command) > level ? NULL : command;
+    if (command == NULL || fl__command_is_hidden(command, fl__store_command_level(store)))
+        return NULL;
+    return store->is_scripted && fl__command_level(command) > level ? NULL : command;
 }
 
 /* An entry that is older than databases knows number 0 alone. */
@@ -182,7 +179,7 @@ static bool try_call(struct fl__run *run, struct fl__call *call, struct fl__scri
         return reject(call, "ERR this node ran out of memory");
     if (call->command == NULL)
         return reject(call, ERROR_UNKNOWN);
-    if (!fl__command_takes(call->command, call->arg_count))
+    if (!fl__command_takes_at(call->command, fl__store_command_level(call->store), call->arg_count))
         return reject(call, "ERR Wrong number of args calling Redis command from script");
     if (is_legacy && answer_legacy(call))
         return true;

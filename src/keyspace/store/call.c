@@ -36,6 +36,11 @@ bool fl__call_positive(const struct fl__call *call, uint32_t k, int64_t *out)
     return false;
 }
 
+uint32_t fl__store_command_level(const struct fl__store *store)
+{
+    return store->is_applying ? store->level : UINT32_MAX;
+}
+
 void fl__call_fail(struct fl__call *call)
 {
     /* What all nodes run, a script's read for instance, may not have another result on one of them. */

@@ -52,6 +52,15 @@ FL_MUST_USE bool fl__call_positive(const struct fl__call *call, uint32_t k, int6
 FL_MUST_USE bool fl__call_find(const struct fl__call *call, uint32_t k, enum fl__type type,
                                const struct fl__item **item);
 
+/* The level whose commands and options exist: the running entry's, or the highest outside an entry. */
+uint32_t fl__store_command_level(const struct fl__store *store);
+
+/* Whether the options and formats of this level exist for the call: see entry/command_level.h. */
+static inline bool fl__call_knows(const struct fl__call *call, uint32_t level)
+{
+    return fl__store_command_level(call->store) >= level;
+}
+
 /* Memory ran out in the middle of a call. A read gets an error reply; a write breaks the store. */
 void fl__call_fail(struct fl__call *call);
 

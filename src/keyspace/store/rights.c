@@ -5,6 +5,7 @@
 #include "keyspace/acl/acl.h"
 #include "keyspace/acl/acl_rule.h"
 #include "keyspace/entry/command.h"
+#include "keyspace/entry/command_level.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/store/call.h"
 #include "keyspace/store/cost.h"
@@ -94,8 +95,9 @@ bool fl__acl_allows_all(struct fl__store *store, struct fl__reply *reply)
             return false;
         }
         const struct fl__command *command =
-            reader->arg_count > 0 ? fl__command_find(store->table, reader->args, reader->arg_count, NULL)
-                                  : NULL;
+            reader->arg_count > 0
+                ? fl__command_find_at(store->table, store->level, reader->args, reader->arg_count, NULL)
+                : NULL;
         uint32_t arg;
         const enum fl__denied denied = command == NULL
                                            ? FL__ALLOWED

@@ -9,6 +9,7 @@
 #include "keyspace/acl/acl_absent.h"
 #include "keyspace/acl/acl_parse.h"
 #include "keyspace/acl/acl_rule.h"
+#include "keyspace/entry/command_level.h"
 #include "keyspace/entry/levels.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/store/database.h"
@@ -338,7 +339,7 @@ bool fl__login_prepare_rules(struct fl_server *server, const struct fl__bytes *a
 {
     if (!fl__acl_prepare(&fl__commands, args, arg_count, out, error))
         return false;
-    if (fl__server_has_level(server, FL__ACL_ABSENT_LEVEL) || !fl__acl_names_absent(out))
+    if (fl__server_has_level(server, FL__ACL_ABSENT_LEVEL) || !fl__acl_names_absent(&fl__commands, out))
         return true;
     fl__text_list_release(out);
     fl__error(error, FL__CODE_NOT_BEFORE_UPGRADE,
@@ -347,9 +348,11 @@ bool fl__login_prepare_rules(struct fl_server *server, const struct fl__bytes *a
     return false;
 }
 
-uint32_t fl__call_level(const struct fl__command *command, const struct fl__bytes *args)
+uint32_t fl__call_level(const struct fl__command *command, const struct fl__bytes *args, uint32_t arg_count)
 {
     uint32_t database = 0;
+    if (fl__command_is_extended(command, args, arg_count))
+        return command->extension.level;
     const bool selects = command->selects_database && fl__database_read(args[1], &database) == NULL;
     return selects && database > 0 ? FL__DATABASES_LEVEL : command->level;
 }

@@ -115,6 +115,6 @@ FL_MUST_USE bool fl__login_prepare_rules(struct fl_server *server, const struct 
 void fl__login_tell_password(struct fl_server *server);
 
 /* The level that a call needs; 0: any. */
-uint32_t fl__call_level(const struct fl__command *command, const struct fl__bytes *args);
+uint32_t fl__call_level(const struct fl__command *command, const struct fl__bytes *args, uint32_t arg_count);
 
 #endif

@@ -117,7 +117,7 @@ static bool find_credentials(const struct call *call, struct fl__bytes *name, st
 
 static bool lacks_level(struct fl_server *server, const struct call *call)
 {
-    uint32_t level = fl__call_level(call->command, call->args);
+    uint32_t level = fl__call_level(call->command, call->args, call->arg_count);
     if (call->command->marks & FL__WRAPS_CALL)
         level = FL__ONCE_LEVEL;
     if (fl__login_is_changed_by(call->command))

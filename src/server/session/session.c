@@ -27,6 +27,7 @@
 
 #include "base/text_list.h"
 #include "keyspace/commands/blocking.h"
+#include "keyspace/entry/command_level.h"
 #include "keyspace/entry/once_format.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/store/database.h"
@@ -334,8 +335,9 @@ static void refuse_early(struct fl__client *client, const struct fl__command *co
 {
     const size_t before = reply->size;
     char what[64] = "databases other than 0 begin";
-    (void)args, (void)arg_count;
-    if (!command->selects_database)
+    if (fl__command_is_extended(command, args, arg_count))
+        snprintf(what, sizeof what, "this option of '%s' begins", command->name);
+    else if (!command->selects_database)
         snprintf(what, sizeof what, "'%s' begins", command->name);
     fl__error(
         reply, FL__CODE_NOT_BEFORE_UPGRADE,
@@ -361,7 +363,7 @@ static void start_write(struct fl__client *client, const struct fl__command *com
 static bool start(struct fl__client *client, const struct fl__command *command, const struct fl__bytes *args,
                   uint32_t arg_count)
 {
-    if (!fl__server_has_level(client->server, fl__call_level(command, args)))
+    if (!fl__server_has_level(client->server, fl__call_level(command, args, arg_count)))
         return run_now(client, refuse_early, command, args, arg_count);
     if (fl__role_redirects(client, command, args, arg_count))
         return run_now(client, fl__role_redirect, command, args, arg_count);

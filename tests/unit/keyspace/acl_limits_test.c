@@ -56,7 +56,7 @@ static const char *judge(const char *rule)
     struct fl__reply error;
     fl__reply_init(&error, 2, 1 << 16);
     if (fl__acl_prepare(&fl__commands, args, 4, &rules, &error))
-        fl__reply_raw(&error, fl__bytes_of(fl__acl_names_absent(&rules) ? "absent" : ""));
+        fl__reply_raw(&error, fl__bytes_of(fl__acl_names_absent(&fl__commands, &rules) ? "absent" : ""));
     (void)snprintf(answer, sizeof answer, "%.*s", (int)error.size, error.size > 0 ? error.data : "");
     fl__text_list_release(&rules);
     fl__reply_release(&error);
