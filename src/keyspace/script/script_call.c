@@ -185,7 +185,9 @@ static bool try_call(struct fl__run *run, struct fl__call *call, struct fl__scri
         return true;
     if (!may_run(run, call, is_legacy, report) || !are_keys_short(call) || !fl__work_charge_call(call))
         return false;
+    call->store->is_script_call = true;
     run_body(run, call);
+    call->store->is_script_call = false;
     return true;
 }
 

@@ -14,6 +14,7 @@
 
 #define STRETCH_MAX 4096        /* By which a value may become longer without attracting attention. */
 #define CLOCK_LAG_US_MAX 100000 /* How old the log's clock may be where an answer tells the time. */
+#define IDLE_LAG_US_MAX 10000   /* Likewise for idle times, which clients compare with short limits. */
 #define CALL_WEIGHT 64          /* Of a call, and of each of its keys, besides the values. */
 #define ELEMENT_WEIGHT 8        /* Of a byte of a value that is told by its elements. */
 #define WEIGHED_MAX 4096        /* Keys of a call, calls of a transaction: more of them are not looked at. */
@@ -43,6 +44,8 @@ bool fl__store_needs_tick(const struct fl__store *store, const struct fl__comman
     uint32_t k;
     if (time_us <= store->clock_us)
         return false;
+    if (command->asks == FL__ASKS_IDLE_TIME && time_us - store->clock_us > IDLE_LAG_US_MAX)
+        return true;
     if (command->asks == FL__ASKS_ANYTHING)
         return fl__store_due_ms(store) < (int64_t)(time_us / 1000) ||
                time_us - store->clock_us > CLOCK_LAG_US_MAX;

@@ -276,6 +276,10 @@ static int read_element(struct fl__store *store, const char *at)
         fl__order_check_next(&load->order, &store->trees, &roots[0], &element);
     int error = fl__roots_append(&store->trees, load->parser.key.type, roots, &element);
     memcpy(load->item->data + load->item->key_size, roots, count * sizeof *roots);
+    const struct fl__type_row *row = &fl__types[load->parser.key.type];
+    if (error == FL_OK && row->check_loaded != NULL &&
+        !row->check_loaded(&roots[0], load->parser.next == FL__PART_SECTION))
+        return FL_EDAMAGED;
     if (error == FL_OK && load->parser.next == FL__PART_SECTION && load->order.is_broken)
         error = add_sorted_copy(store, roots);
     return error;

@@ -111,6 +111,7 @@ struct fl__store {
     struct fl__sandbox *sandbox;    /* NULL: no script was run yet. */
     const struct fl__sender *asker; /* Of the read that runs; NULL: the entry says it. */
     bool is_scripted;               /* A script is running that all nodes run. */
+    bool is_script_call;            /* The current call comes from a script, also from a read-only one. */
     bool is_replicated_call; /* All nodes run the current call of an entry, and count its work alike. */
     bool is_unasked;         /* It is a read, and this node makes no reply for it. */
     struct fl__ready ready;
@@ -154,6 +155,8 @@ static inline uint64_t fl__database_revision(const struct fl__database *base, co
 uint64_t fl__store_hash_key(const struct fl__store *store, struct fl__bytes key);
 /* Stands for a key of the selected database in struct fl__ready. */
 uint64_t fl__store_ready_hash(const struct fl__store *store, struct fl__bytes key);
+/* A key of that type may have something new for blocked clients: tells the listener and the running entry. */
+void fl__store_tell_ready(struct fl__store *store, struct fl__bytes key, uint32_t type);
 struct fl__moment fl__store_moment(const struct fl__store *store);
 
 /* Changes the size of an item's value, for the entry being applied: it is the state's own then, and no

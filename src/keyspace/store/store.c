@@ -335,8 +335,7 @@ static void copy_to(char *out, struct fl__bytes bytes)
         memcpy(out, bytes.data, bytes.size);
 }
 
-/* A key that can wake blocked clients comes into being: tells the listener and the entry that runs. */
-static void tell_ready(struct fl__store *store, struct fl__bytes key, uint32_t type)
+void fl__store_tell_ready(struct fl__store *store, struct fl__bytes key, uint32_t type)
 {
     struct fl__ready *ready = &store->ready;
     if (!fl__types[type].wakes_blocked)
@@ -391,7 +390,7 @@ char *fl__store_make(struct fl__store *store, struct fl__bytes key, enum fl__typ
         return NULL;
     item->type = type;
     item->form = form;
-    tell_ready(store, key, type);
+    fl__store_tell_ready(store, key, type);
     return item->data + item->key_size;
 }
 
@@ -438,7 +437,7 @@ void fl__store_rename(struct fl__store *store, struct fl__bytes from, struct fl_
     fl__deadlines_moved(&store->base->deadlines, item);
     fl__store_set_deadline(store, item, deadline); /* Its place among equal deadlines is another one. */
     fl__store_notify(store, FL__EVENT_NEW, "new", to);
-    tell_ready(store, to, item->type);
+    fl__store_tell_ready(store, to, item->type);
 }
 
 void fl__store_move(struct fl__store *store, struct fl__bytes key, uint32_t database)
@@ -467,7 +466,7 @@ void fl__store_move(struct fl__store *store, struct fl__bytes key, uint32_t data
     store->change_count++;
     fl__store_set_deadline(store, item, deadline);
     fl__store_notify(store, FL__EVENT_NEW, "new", key);
-    tell_ready(store, key, item->type);
+    fl__store_tell_ready(store, key, item->type);
     (void)fl__store_select(store, from);
 }
 

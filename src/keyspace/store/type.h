@@ -43,8 +43,9 @@ enum fl__form {
 /* What the `value` of an element (pack.h) holds. */
 enum fl__element_value {
     FL__ELEMENT_NO_VALUE,
-    FL__ELEMENT_BYTES, /* Elements are pairs of a field and its value. */
-    FL__ELEMENT_SCORE, /* Elements are pairs of a member and its packed score (score.h). */
+    FL__ELEMENT_BYTES,  /* Elements are pairs of a field and its value. */
+    FL__ELEMENT_SCORE,  /* Elements are pairs of a member and its packed score (score.h). */
+    FL__ELEMENT_RECORD, /* Elements are the records of a stream, which only stream/ can interpret. */
 };
 
 #define FL__ROOTS_MAX 2
@@ -63,6 +64,9 @@ struct fl__type_row {
     uint8_t rdb_type;   /* The type's number in what DUMP writes. */
     uint32_t category;  /* The ACL category of the type's commands: enum fl__category. */
     bool wakes_blocked; /* Clients can block until a key of this type has an element. */
+    /* Checks the element that a snapshot has just appended to a tree, against those before it; and the whole
+     * value if `is_complete`. NULL: any elements make a usable value. */
+    bool (*check_loaded)(const struct fl__tree *tree, bool is_complete);
 };
 
 /* Indexed by enum fl__type; row 0 is empty. Defined in values/type_table.c. */
