@@ -225,6 +225,30 @@ void fl__reply_pair(struct fl__reply *reply)
         fl__reply_array(reply, 2);
 }
 
+void fl__reply_row(struct fl__reply *reply)
+{
+    if (reply != NULL && reply->marks_pairs)
+        fl__reply_raw(reply, fl__bytes_of("?\r\n"));
+    else if (reply != NULL && reply->protocol != 3)
+        fl__reply_array(reply, 2);
+}
+
+void fl__reply_rows_from(struct fl__reply *reply, size_t at, size_t count)
+{
+    if (reply != NULL && reply->marks_pairs)
+        put_header_at(reply, at, '?', count);
+    else if (reply != NULL)
+        put_header_at(reply, at, reply->protocol == 3 ? '%' : '*', count);
+}
+
+void fl__reply_marked_null_array(struct fl__reply *reply)
+{
+    if (reply != NULL && reply->marks_pairs)
+        fl__reply_raw(reply, fl__bytes_of("^\r\n"));
+    else
+        fl__reply_null_array(reply);
+}
+
 void fl__reply_map(struct fl__reply *reply, size_t count)
 {
     if (reply != NULL)

@@ -49,6 +49,13 @@ void fl__reply_set_from(struct fl__reply *reply, size_t at, size_t count);
  * before. */
 void fl__reply_pairs(struct fl__reply *reply, size_t count);
 void fl__reply_pair(struct fl__reply *reply);
+/* Rows of a name and a value, as XREAD answers: a map in RESP3, and an array of arrays of two in RESP2. Each
+ * row begins with fl__reply_row(). The header follows the rows, as with fl__reply_array_from(). */
+void fl__reply_row(struct fl__reply *reply);
+void fl__reply_rows_from(struct fl__reply *reply, size_t at, size_t count);
+/* A null array that ONCE keeps as such. Use it inside another reply, and wherever the `null_array_from` of
+ * the command's row cannot tell. */
+void fl__reply_marked_null_array(struct fl__reply *reply);
 /* What was not asked for: an array of its own kind in RESP3. */
 void fl__reply_push(struct fl__reply *reply, size_t count);
 /* kind: "txt" or "mkd". */

@@ -71,7 +71,8 @@ static bool may_see_reply(const struct fl__store *store, const struct fl__sender
 /* Whether the client's protocol has other words for a line of what is kept. */
 static bool is_told_otherwise(const struct fl__reply *reply, char kind)
 {
-    return kind == '&' || (reply->protocol != 3 && kind != '\0' && strchr("_%~,(#=", kind) != NULL);
+    return kind == '&' || kind == '?' || kind == '^' ||
+           (reply->protocol != 3 && kind != '\0' && strchr("_%~,(#=", kind) != NULL);
 }
 
 /* Writes these; `number` is what the line says. */
@@ -81,6 +82,12 @@ static void tell_line(struct fl__reply *reply, char kind, struct fl__bytes text,
         fl__reply_pair(reply);
     else if (kind == '&')
         fl__reply_pairs(reply, (size_t)number);
+    else if (kind == '?' && text.size == 0)
+        fl__reply_row(reply);
+    else if (kind == '?')
+        fl__reply_rows_from(reply, reply->size, (size_t)number);
+    else if (kind == '^')
+        fl__reply_null_array(reply);
     else if (kind == '_')
         fl__reply_null(reply);
     else if (kind == '%')
@@ -115,7 +122,8 @@ static struct line read_line(struct fl__bytes kept, size_t at)
     return line;
 }
 
-/* What is kept is RESP3, with marks where it has pairs (fl__reply_pairs()). */
+/* What is kept is RESP3, with marks where it has pairs (fl__reply_pairs()), rows (fl__reply_row()) or
+ * fl__reply_marked_null_array(). */
 static void translate(struct fl__reply *reply, struct fl__bytes kept)
 {
     size_t told = 0, at = 0;
@@ -142,9 +150,9 @@ static size_t skip_reply(struct fl__bytes kept, size_t at)
     uint64_t left = 1;
     for (; left > 0 && at < kept.size; left--) {
         const struct line line = read_line(kept, at);
-        if (line.kind == '*' || line.kind == '~' || line.kind == '%' || line.kind == '&')
+        if (line.kind == '*' || line.kind == '~' || line.kind == '%' || line.kind == '&' || line.kind == '?')
             left += (uint64_t)line.number * (line.kind == '%' ? 2 : 1);
-        if (line.kind == '&' && line.text.size == 0)
+        if ((line.kind == '&' || line.kind == '?') && line.text.size == 0)
             left += 2;
         at += line.whole;
     }
