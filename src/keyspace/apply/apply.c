@@ -14,6 +14,7 @@
 #include "keyspace/keyspace.h"
 #include "keyspace/script/sandbox.h"
 #include "keyspace/store/call.h"
+#include "keyspace/store/effects.h"
 #include "keyspace/store/keymap.h"
 #include "keyspace/store/once_tokens.h"
 #include "keyspace/store/record_buffer.h"
@@ -137,6 +138,8 @@ void fl__store_read(struct fl__store *store, const struct fl__command *command, 
 {
     fl_assert(command->class == FL__CLASS_READ);
     struct fl__call call = {store, command, args, arg_count, reply, seed};
+    if (store->is_observed)
+        fl__effects_read_keys(&call);
     if (refuse_if_incomplete(store, reply))
         fl__work_begin(store);
     else if (fl__work_begin_read(&call))

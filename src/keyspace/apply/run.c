@@ -79,6 +79,12 @@ static bool is_shared_read(const struct pass *pass, const struct fl__command *co
            !(command->categories & FL__OF_ADMIN);
 }
 
+static void run_read(struct fl__call *call)
+{
+    fl__effects_read_keys(call);
+    call->command->store(call);
+}
+
 /* Only the node that replies counts a hit or a miss, and sends the event of a miss. */
 static void run_shared_read(struct fl__call *call)
 {
@@ -86,7 +92,7 @@ static void run_shared_read(struct fl__call *call)
     if (call->command->asks == FL__ASKS_ALL_KEYS)
         fl__store_free_expired(store); /* Nodes differ in how many of them are still there. */
     store->is_unasked = call->reply == NULL;
-    call->command->store(call);
+    run_read(call);
     store->is_unasked = false;
 }
 
@@ -132,7 +138,7 @@ static void run_call(struct pass *pass)
     else if (is_shared)
         run_shared_read(&call);
     else if (command->class == FL__CLASS_READ && reply != NULL)
-        command->store(&call);
+        run_read(&call);
     else if (fl__cluster_settings_are_set_by(&call))
         fl__cluster_settings_set(&call);
     else if (command->class != FL__CLASS_READ)

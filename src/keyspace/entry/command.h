@@ -135,6 +135,7 @@ struct fl__command {
     bool differs_by_node;     /* READ: two nodes with the same state may reply differently. */
     bool publishes;           /* args[1] is a channel to which it sends. */
     bool takes_patterns;      /* SUBSCRIBE: its arguments are patterns, not channels. */
+    bool runs_behind;         /* LOCAL: may start while the client's reads and writes are in flight. */
     bool pops_last;           /* A blocking pop from the right, or of the highest score. */
     bool wakes_blocked;       /* WRITE: may bring elements to a key, although it lacks FL__DENYOOM. */
     uint8_t args_per_element; /* WRITE: so many arguments behind the key add one element; 0: not known. */

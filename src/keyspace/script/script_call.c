@@ -164,6 +164,7 @@ static void run_body(struct fl__run *run, struct fl__call *call)
     }
     if (store->is_scripted && call->command->asks == FL__ASKS_ALL_KEYS)
         fl__store_free_expired(store); /* Nodes differ in how many of them are still there. */
+    fl__effects_read_keys(call);
     call->seed = run->call->seed ^ ++run->call_count * CALL_SEED;
     if (store->is_scripted && call->command->differs_by_node)
         fl__script_memory_usage(call);
@@ -196,8 +197,10 @@ void fl__script_call(struct fl__run *run, const struct fl__bytes *args, uint32_t
 {
     struct fl__store *store = run->call->store;
     struct fl__call call = {store, look_up(store, args, arg_count, store->level), args, arg_count, reply, 0};
-    struct fl__script_report report = {.command = call.command, .reply = reply};
+    struct fl__script_report report = {
+        .command = call.command, .args = args, .arg_count = arg_count, .reply = reply};
     report.has_run = try_call(run, &call, &report);
+    report.database = store->database;
     if (store->listener.script_called != NULL)
         store->listener.script_called(store->listener.owner, &report);
 }

@@ -104,6 +104,7 @@ void fl__store_swap(struct fl__store *store, uint32_t one, uint32_t other)
     for (uint32_t k = 0; k < 2; k++) {
         const uint32_t before = fl__store_select(store, k == 0 ? one : other);
         fl__store_tell_deleted(store, (struct fl__bytes){0});
+        fl__effects_cleared(store);
         (void)fl__store_select(store, before);
         if (bases[k] != &store->none)
             bases[k]->swapped = fl__store_entry_revision(store);
@@ -241,6 +242,7 @@ void fl__store_clear(struct fl__store *store)
 {
     struct fl__database *all = store->base;
     fl__store_tell_deleted(store, (struct fl__bytes){0});
+    fl__effects_cleared(store);
     if (all->map.count == 0)
         return;
     fl__store_free_leftovers(store, CLEAR_BUCKETS);

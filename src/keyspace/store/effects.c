@@ -1,6 +1,9 @@
-/* effects.c - tells the store's listener what an entry does, at once or at the entry's end: see effects.h. */
+/* effects.c - tells the store's listener and observer what an entry does, at once or at its end. */
 #include "keyspace/store/effects.h"
 
+#include "keyspace/entry/command.h"
+#include "keyspace/entry/key_specs.h"
+#include "keyspace/store/call.h"
 #include "keyspace/store/record_buffer.h"
 #include "keyspace/store/state.h"
 #include "keyspace/store/work.h"
@@ -13,12 +16,13 @@
 #define NO_REPLY SIZE_MAX
 #define NO_RECEIVERS ":0\r\n" /* Stands in the reply until a queued message is delivered. */
 
-enum kind { KEYSPACE_EVENT, MESSAGE, SHARDED_MESSAGE, KEY_READY, KEY_DELETED };
+enum kind { KEYSPACE_EVENT, MESSAGE, SHARDED_MESSAGE, KEY_READY, KEY_DELETED, CHANGED, CLEARED, KEY_READ };
 
 struct effect {
     enum kind kind;
     uint32_t database;
     enum fl__key_event event;
+    uint8_t cause; /* Of a change: enum fl__change_cause. */
     bool has_key;
     const char *name; /* Of an event: a constant. */
     size_t reply_at;  /* Of a message: where NO_RECEIVERS stands in the entry's reply, or NO_REPLY. */
@@ -29,6 +33,12 @@ struct effect {
 void fl__store_listen(struct fl__store *store, const struct fl__store_listener *listener)
 {
     store->listener = *listener;
+}
+
+void fl__store_observe(struct fl__store *store, const struct fl__store_observer *observer)
+{
+    store->is_observed = observer != NULL;
+    store->observer = observer != NULL ? *observer : (struct fl__store_observer){0};
 }
 
 /* ----------------------------------------------------------------------------------------------- queueing */
@@ -42,6 +52,7 @@ static struct effect *queue(struct fl__store *store, enum kind kind, uint32_t da
         store->broken = true;
         return NULL;
     }
+    store->last_effect_at = (size_t)((char *)effect - store->effects.data);
     effect->kind = kind;
     effect->database = database;
     effect->has_key = key.data != NULL;
@@ -103,6 +114,67 @@ void fl__effects_deleted(struct fl__store *store, uint32_t database, struct fl__
         store->listener.deleted(store->listener.owner, database, key);
 }
 
+/* ------------------------------------------------------------------------------------------- the observer */
+
+static void report_change(const struct fl__store *store, uint32_t database, struct fl__bytes key,
+                          enum fl__change_cause cause)
+{
+    const bool is_by_call = cause == FL__CHANGE_WRITTEN || cause == FL__CHANGE_REMOVED;
+    const struct fl__key_change change = {database, key, cause,
+                                          is_by_call && store->is_applying && !store->ready.is_noted};
+    store->observer.changed(store->observer.owner, &change);
+}
+
+/* A command changes its key once for each element. The queue needs only the first of these changes. */
+static bool repeats_last_effect(const struct fl__store *store, struct fl__bytes key,
+                                enum fl__change_cause cause)
+{
+    if (store->effects.size == 0)
+        return false;
+    const struct effect *last = (const void *)(store->effects.data + store->last_effect_at);
+    return last->kind == CHANGED && last->cause == cause && last->database == store->database &&
+           fl__bytes_equal((struct fl__bytes){last->bytes, last->key_size}, key);
+}
+
+void fl__effects_changed(struct fl__store *store, struct fl__bytes key, enum fl__change_cause cause)
+{
+    if (!store->undo.is_active) {
+        report_change(store, store->database, key, cause);
+    } else if (!repeats_last_effect(store, key, cause)) {
+        struct effect *effect = queue(store, CHANGED, store->database, key, 0);
+        if (effect != NULL)
+            effect->cause = (uint8_t)cause;
+    }
+}
+
+void fl__effects_cleared(struct fl__store *store)
+{
+    if (store->is_observed && store->undo.is_active)
+        (void)queue(store, CLEARED, store->database, (struct fl__bytes){0}, 0);
+    else if (store->is_observed)
+        store->observer.cleared(store->observer.owner, store->database);
+}
+
+void fl__effects_read(struct fl__store *store, struct fl__bytes key)
+{
+    if (!store->is_observed || !store->observer.wants_reads(store->observer.owner))
+        return;
+    if (store->undo.is_active)
+        (void)queue(store, KEY_READ, store->database, key, 0);
+    else
+        store->observer.read(store->observer.owner, key);
+}
+
+void fl__effects_read_keys(const struct fl__call *call)
+{
+    const struct fl__command *command = call->command;
+    if (!call->store->is_observed || command->class != FL__CLASS_READ || (command->marks & FL__RUNS_LUA))
+        return;
+    struct fl__keys keys = fl__command_keys(command, call->args, call->arg_count);
+    for (uint32_t k; fl__keys_next(&keys, &k);)
+        fl__effects_read(call->store, call->args[k]);
+}
+
 /* --------------------------------------------------------------------------------------------- delivering */
 
 /* The end of a reply, which is written again with the numbers of receivers in it. */
@@ -138,9 +210,22 @@ static void put_receivers(struct rewrite *rewrite, size_t at, uint64_t receivers
     rewrite->done += strlen(NO_RECEIVERS);
 }
 
-static void deliver(const struct fl__store_listener *listener, const struct effect *effect,
-                    struct rewrite *rewrite)
+static void deliver_to_observer(const struct fl__store *store, const struct effect *effect)
 {
+    const struct fl__bytes key = {effect->bytes, effect->key_size};
+    if (!store->is_observed) /* The observer may have gone during a pause. */
+        return;
+    if (effect->kind == CHANGED)
+        report_change(store, effect->database, key, (enum fl__change_cause)effect->cause);
+    else if (effect->kind == CLEARED)
+        store->observer.cleared(store->observer.owner, effect->database);
+    else
+        store->observer.read(store->observer.owner, key);
+}
+
+static void deliver(const struct fl__store *store, const struct effect *effect, struct rewrite *rewrite)
+{
+    const struct fl__store_listener *listener = &store->listener;
     const struct fl__bytes key = {effect->has_key ? effect->bytes : NULL, effect->key_size};
     const struct fl__bytes message = {effect->bytes + effect->key_size, effect->message_size};
     uint64_t receivers;
@@ -161,6 +246,11 @@ static void deliver(const struct fl__store_listener *listener, const struct effe
     case KEY_DELETED:
         listener->deleted(listener->owner, effect->database, key);
         break;
+    case CHANGED:
+    case CLEARED:
+    case KEY_READ:
+        deliver_to_observer(store, effect);
+        break;
     }
 }
 
@@ -169,7 +259,7 @@ void fl__effects_deliver(struct fl__store *store, struct fl__reply *reply)
     struct rewrite rewrite = {.reply = reply};
     for (size_t at = 0; at < store->effects.size;) {
         const struct effect *effect = (const struct effect *)(const void *)(store->effects.data + at);
-        deliver(&store->listener, effect, &rewrite);
+        deliver(store, effect, &rewrite);
         at += fl__record_buffer_room(sizeof *effect + effect->key_size + effect->message_size);
         fl__work_progress(store, EFFECT_WORK + effect->message_size / 8);
     }

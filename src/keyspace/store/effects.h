@@ -1,4 +1,5 @@
-/* effects.h - what the store tells its listener: keyspace events, messages, and keys for blocked clients.
+/* effects.h - what the store tells its listener: keyspace events, messages, and keys for blocked clients;
+ * and what it tells its observer: each change of a key, and the keys that a client reads.
  *
  * These cannot be taken back. So while the undo log (undo.h) is active they are queued, and the entry's end
  * either delivers them in their order or drops them. */
@@ -29,10 +30,13 @@ enum fl__key_event {
  * LOG. A report changes neither the state nor the counted work. */
 struct fl__script_report {
     const struct fl__command *command; /* NULL: there is no such command. */
-    bool has_run;                      /* False: the call was rejected before it began. */
-    const struct fl__reply *reply;     /* Holds the reply to this call, and nothing else. */
-    enum fl__denied denied;            /* By the user's rights. */
-    struct fl__bytes object;           /* The key or channel that was denied. */
+    const struct fl__bytes *args;
+    uint32_t arg_count;
+    uint32_t database;             /* The one that is selected after the call. */
+    bool has_run;                  /* False: the call was rejected before it began. */
+    const struct fl__reply *reply; /* Holds the reply to this call, and nothing else. */
+    enum fl__denied denied;        /* By the user's rights. */
+    struct fl__bytes object;       /* The key or channel that was denied. */
 };
 
 /* The server's hooks for what is applied, on each node alike. They are called in the middle of an entry, and
@@ -50,6 +54,47 @@ struct fl__store_listener {
     void (*ready)(void *owner, uint32_t database, struct fl__bytes key);
     void (*deleted)(void *owner, uint32_t database, struct fl__bytes key); /* fl__store_tell_deleted() */
 };
+
+enum fl__change_cause {
+    FL__CHANGE_WRITTEN, /* The key was created, or got a new revision: its value or its deadline changed. */
+    FL__CHANGE_REMOVED, /* A command deleted, renamed or moved the key, or took its last element. */
+    FL__CHANGE_EXPIRED, /* The key's deadline had passed, and the store has freed it. */
+    FL__CHANGE_EVICTED,
+};
+
+struct fl__key_change {
+    uint32_t database;
+    struct fl__bytes key;
+    enum fl__change_cause cause;
+    /* The calls of the entry's sender certainly made the change. False for expiry, and for all changes of an
+     * entry that serves blocked clients. */
+    bool is_by_sender;
+};
+
+/* The server's hooks for client-side caching. Like the listener's, they may not use the store, and hear
+ * nothing of an entry that is rolled back. A change can be reported more than once. Loading a snapshot
+ * reports nothing. Either all four functions are set, or none. */
+struct fl__store_observer {
+    void *owner;
+    void (*changed)(void *owner, const struct fl__key_change *change);
+    void (*cleared)(void *owner, uint32_t database); /* FLUSHDB, FLUSHALL or SWAPDB changed all its keys. */
+    bool (*wants_reads)(void *owner);                /* Of the entry or the read that is running. */
+    /* A reply depends on this key, which need not exist. Reads and changes are reported in their order. */
+    void (*read)(void *owner, struct fl__bytes key);
+};
+
+/* NULL: nobody observes. It may also be called while an entry is paused. */
+void fl__store_observe(struct fl__store *store, const struct fl__store_observer *observer);
+
+/* The hook for changes. Every change of a key comes through fl__store_changed() in state.h, which calls the
+ * first function if somebody wants to know. Both concern the selected database. */
+void fl__effects_changed(struct fl__store *store, struct fl__bytes key, enum fl__change_cause cause);
+void fl__effects_cleared(struct fl__store *store);
+
+/* Reports the keys that a READ call names; a script's keys are reported by its own calls. */
+void fl__effects_read_keys(const struct fl__call *call);
+/* For a READ command's body: reports a key that the call does not name, as with SORT BY. */
+void fl__effects_read(struct fl__store *store, struct fl__bytes key);
 
 /* The listener's `ready` and `deleted`. key.data NULL: any key of the database. */
 void fl__effects_ready(struct fl__store *store, uint32_t database, struct fl__bytes key);

@@ -100,7 +100,10 @@ struct fl__store {
     struct fl__work_count work;
     struct fl__undo undo;
     struct fl__record_buffer effects; /* Queued for the listener: effects.h. */
+    size_t last_effect_at;            /* Where the newest of them begins, if there is one. */
     struct fl__store_listener listener;
+    struct fl__store_observer observer;
+    bool is_observed;
     struct fl__users users;
     char file_password[FL__SHA256_TEXT_SIZE]; /* Not of the state: see fl__store_set_file_password(). */
     size_t file_password_size;
@@ -123,6 +126,15 @@ struct fl__store {
 static inline uint64_t fl__store_entry_revision(const struct fl__store *store)
 {
     return store->index + store->revisions.offset;
+}
+
+/* Reports a change of a key of the selected database. Code that gives a key a new revision, or takes it out
+ * of the state, must call this; the functions of store.c do. */
+static inline void fl__store_changed(struct fl__store *store, struct fl__bytes key,
+                                     enum fl__change_cause cause)
+{
+    if (store->is_observed)
+        fl__effects_changed(store, key, cause);
 }
 
 /* --------------------------------------------------------------------------------------------- database.c */

@@ -14,7 +14,8 @@
  *       state is loaded.
  *   S4  While a state is loaded, nothing is applied.
  *   S5  Before an item changes or goes, the undo log is told (undo.h) if it is active, and then the walk is
- *       asked (snapshot_write.c) if there is one. */
+ *       asked (snapshot_write.c) if there is one.
+ *   S6  Each item that gets a new revision, or goes, is reported with fl__store_changed(). */
 #include "keyspace/store/store.h"
 
 #include "keyspace/entry/payload.h"
@@ -88,10 +89,19 @@ void fl__store_count_expired(struct fl__store *store, struct fl__bytes key)
     fl__store_notify(store, FL__EVENT_EXPIRED, "expired", key);
 }
 
-static void remove_item(struct fl__store *store, struct fl__item **link)
+static void report_expired(struct fl__store *store, struct fl__bytes key)
+{
+    fl__store_count_expired(store, key);
+    fl__store_changed(store, key, FL__CHANGE_EXPIRED);
+}
+
+/* `cause` counts only if the item has not expired. */
+static void remove_item(struct fl__store *store, struct fl__item **link, enum fl__change_cause cause)
 {
     if (is_expired(store, *link))
-        fl__store_count_expired(store, fl__item_key(*link));
+        report_expired(store, fl__item_key(*link));
+    else
+        fl__store_changed(store, fl__item_key(*link), cause);
     if (store->undo.is_active && fl__undo_take_item(store, link))
         return;
     if (store->walk != NULL && fl__snapshot_write_remove(store, link))
@@ -108,7 +118,7 @@ static bool maybe_free(struct fl__store *store, struct fl__item *item)
     bool found;
     struct fl__item **link = fl__map_find(&store->base->map, item->hash, fl__item_key(item), &found);
     fl_assert(found && *link == item);
-    remove_item(store, link);
+    remove_item(store, link, FL__CHANGE_EXPIRED);
     return true;
 }
 
@@ -286,6 +296,7 @@ static struct fl__item *resize_item(struct fl__store *store, struct fl__item **l
     }
     fl__deadlines_moved(&store->base->deadlines, item);
     item->revision = fl__store_entry_revision(store);
+    fl__store_changed(store, fl__item_key(item), FL__CHANGE_WRITTEN);
     return item;
 }
 
@@ -325,6 +336,7 @@ static struct fl__item *insert_item(struct fl__store *store, struct fl__item **l
     item->revision = fl__store_entry_revision(store);
     if (store->undo.is_active)
         fl__undo_note_created(store, item);
+    fl__store_changed(store, key, FL__CHANGE_WRITTEN);
     free_leftovers(store, INSERT_BUCKETS);
     return item;
 }
@@ -365,7 +377,7 @@ static struct fl__item *make_item(struct fl__store *store, struct fl__bytes key,
     bool was_expired = found && is_expired(store, *link);
     bool is_kept = found && !was_expired && deadline.time_ms == FL__KEEP_DEADLINE.time_ms;
     if (was_expired)
-        fl__store_count_expired(store, key);
+        report_expired(store, key);
     else if (found && (*link)->type != FL__TYPE_STRING)
         fl__store_tell_deleted(store, key);
     struct fl__item *item =
@@ -403,14 +415,14 @@ void fl__store_put(struct fl__store *store, struct fl__bytes key, struct fl__byt
 }
 
 /* True if there was such a key. */
-static bool drop(struct fl__store *store, struct fl__bytes key)
+static bool drop(struct fl__store *store, struct fl__bytes key, enum fl__change_cause cause)
 {
     bool found;
     struct fl__item **link = fl__map_find(&store->base->map, fl__store_hash_key(store, key), key, &found);
     if (!found)
         return false;
     bool was_live = !is_expired(store, *link);
-    remove_item(store, link);
+    remove_item(store, link, cause);
     return was_live;
 }
 
@@ -419,7 +431,9 @@ void fl__store_rename(struct fl__store *store, struct fl__bytes from, struct fl_
     bool found;
     fl__store_tell_deleted(store, from);
     fl__store_tell_deleted(store, to);
-    (void)drop(store, to); /* What is expired may still be there. */
+    (void)drop(store, to, FL__CHANGE_REMOVED); /* What is expired may still be there. */
+    fl__store_changed(store, from, FL__CHANGE_REMOVED);
+    fl__store_changed(store, to, FL__CHANGE_WRITTEN);
     struct fl__item **link = fl__map_find(&store->base->map, fl__store_hash_key(store, from), from, &found);
     fl_assert(found);
     struct fl__deadline deadline = fl__store_deadline(store, *link);
@@ -445,7 +459,7 @@ void fl__store_move(struct fl__store *store, struct fl__bytes key, uint32_t data
     bool found;
     fl__store_tell_deleted(store, key);
     const uint32_t from = fl__store_select(store, database);
-    (void)drop(store, key); /* What is expired may still be there. */
+    (void)drop(store, key, FL__CHANGE_REMOVED); /* What is expired may still be there. */
     const bool has_memory = fl__database_begin(store);
     (void)fl__store_select(store, from);
     struct fl__item **link = fl__map_find(&store->base->map, fl__store_hash_key(store, key), key, &found);
@@ -459,8 +473,10 @@ void fl__store_move(struct fl__store *store, struct fl__bytes key, uint32_t data
     if (store->walk != NULL)
         (void)fl__snapshot_write_replace(store, link, (*link)->value_size, false, true);
     fl__deadlines_clear(&store->base->deadlines, *link);
+    fl__store_changed(store, key, FL__CHANGE_REMOVED);
     struct fl__item *item = fl__map_take(&store->base->map, link);
     (void)fl__store_select(store, database);
+    fl__store_changed(store, key, FL__CHANGE_WRITTEN);
     fl__map_give(&store->base->map, item);
     item->revision = fl__store_entry_revision(store);
     store->change_count++;
@@ -544,13 +560,14 @@ void fl__store_expire(struct fl__store *store, struct fl__bytes key, struct fl__
     if (store->walk != NULL)
         (void)fl__snapshot_write_replace(store, link, (*link)->value_size, false, true);
     (*link)->revision = fl__store_entry_revision(store);
+    fl__store_changed(store, key, FL__CHANGE_WRITTEN);
     store->change_count++;
     fl__store_set_deadline(store, *link, deadline);
 }
 
 bool fl__store_remove_emptied(struct fl__store *store, struct fl__bytes key)
 {
-    bool was_live = drop(store, key);
+    bool was_live = drop(store, key, FL__CHANGE_REMOVED);
     store->change_count += was_live;
     return was_live;
 }
@@ -559,6 +576,14 @@ bool fl__store_remove(struct fl__store *store, struct fl__bytes key)
 {
     fl__store_tell_deleted(store, key);
     return fl__store_remove_emptied(store, key);
+}
+
+bool fl__store_evict(struct fl__store *store, struct fl__bytes key)
+{
+    fl__store_tell_deleted(store, key);
+    const bool was_live = drop(store, key, FL__CHANGE_EVICTED);
+    store->change_count += was_live;
+    return was_live;
 }
 
 /* ------------------------------------------------------------------------------------------------ looking */

@@ -93,6 +93,7 @@ void fl__store_expire(struct fl__store *store, struct fl__bytes key, struct fl__
 bool fl__store_remove(struct fl__store *store, struct fl__bytes key); /* False: no such key. */
 /* The same for a value that has lost its last element. That does not count as a deletion (deletions.h). */
 bool fl__store_remove_emptied(struct fl__store *store, struct fl__bytes key);
+bool fl__store_evict(struct fl__store *store, struct fl__bytes key); /* As fl__store_remove(), by eviction. */
 /* Counts and tells that a key expired: for a command that gave it a deadline in the past. */
 void fl__store_count_expired(struct fl__store *store, struct fl__bytes key);
 

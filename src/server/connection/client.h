@@ -18,7 +18,9 @@
 
 struct fl__multi;
 struct fl__pending;
+struct fl__pushes;
 struct fl__subscriber;
+struct fl__tracker;
 
 /* What may be on its way at the same time, so that a connection's calls work as if one came after the
  * other. */
@@ -88,10 +90,17 @@ struct fl__client {
     struct fl__multi *multi;           /* multi.c's; NULL outside of transactions. */
     struct fl__subscriber *subscriber; /* pubsub.c's; NULL: listens to nothing. */
     size_t subscriptions_size;         /* Their part of `memory`. */
+    struct fl__tracker *tracker;       /* tracking/tracker.h; NULL: CLIENT TRACKING is off. */
+    struct fl__pushes *pushes;         /* pushes.c's; NULL: no push message waits. */
     struct fl__watched watched;
     struct fl__once once; /* What ONCE says of the call that is being started. */
 
     uint32_t ops; /* I/O operations in flight. The client is not freed before they have ended. */
+
+    bool tracks_reads;       /* The keys that its next call reads are noted for client-side caching. */
+    bool is_redirect_target; /* It was named by CLIENT TRACKING ON REDIRECT. */
+    bool is_monitor;         /* It has called MONITOR. */
+    bool awaits_stop;        /* It has called SHUTDOWN: its connection stays open until the node is closed. */
 
     bool is_pinned, must_be_cut; /* By a paused task (task.h); it is cut off when that ends. */
     bool is_started;             /* It receives. */

@@ -44,7 +44,8 @@ struct fl__pending {
     const struct fl__command *command;
     enum fl__pending_kind kind;
     uint8_t protocol;
-    bool silent; /* CLIENT REPLY OFF or SKIP. */
+    bool tracks_reads; /* The client's flag, as it was when the call started. */
+    bool silent;       /* CLIENT REPLY OFF or SKIP. */
     bool answered, with_node;
     bool confirmed;  /* A read: the node said that now is the moment. */
     bool subscribes; /* It, or a command of the transaction, is of FL__CLASS_SUBSCRIBE. */

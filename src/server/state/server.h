@@ -48,6 +48,7 @@ struct fl__server_hooks {
     void (*unsubscribe)(struct fl__client *client);   /* The client's connection ends. */
     void (*unblock)(struct fl__pending *p);           /* A blocked call leaves its client's queue. */
     void (*on_client_gone)(struct fl_server *server); /* Goes on with closing, if that was the last one. */
+    void (*end_caches)(struct fl_server *server);     /* This node will miss changes of keys. */
     /* Whether the user may hear all that the client has subscribed to. */
     bool (*may_stay_subscribed)(const struct fl__client *client, const struct fl__user *user);
 };
@@ -58,8 +59,9 @@ struct fl_server {
     struct fl__store *store;       /* NULL while long work is paused in it. */
     const struct fl__users *users; /* The store's. They may be read during a pause. */
     const struct fl__server_hooks *hooks;
-    fl_time_us now;      /* As of the latest event. */
-    uint32_t level_seen; /* Of the log. */
+    fl_time_us now;          /* As of the latest event. */
+    uint32_t level_seen;     /* Of the log. */
+    uint32_t observer_count; /* Clients with CLIENT TRACKING ON, plus those with MONITOR. */
     bool stopping;
     bool kick_is_set;
     struct fl_io_op kick;
@@ -80,12 +82,14 @@ struct fl_server {
     struct fl__hour *history;                /* monitor/history.c; NULL: nothing was ever published. */
     struct fl__publisher *publisher;         /* monitor/publisher.h */
     struct fl__login_state *logins;          /* connection/login.h */
+    struct fl__monitors *monitors;           /* connection/monitors.c; NULL: no client has called MONITOR. */
     struct fl__waiters *waiters;             /* blocking/waiters.h */
     struct fl__tick *tick;                   /* replica/dispatch.h */
     struct fl__server_reads *reads;          /* replica/read.h */
     struct fl__saves *saves;                 /* replica/save.h */
     struct fl__pubsub *pubsub;               /* pubsub/pubsub.c */
     struct fl__server_notify *notify;        /* pubsub/notify.c */
+    struct fl__tracking *tracking;           /* tracking/tracker.h */
     struct fl__last_leader *leader;          /* discovery/places.c */
     struct fl__config *config;               /* config/setting.h */
     struct fl__drain *drain;                 /* admin/drain.c */

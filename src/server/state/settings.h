@@ -26,6 +26,9 @@ struct fl__server_settings {
     char password[FL__PASSWORD_SIZE_MAX + 1];
     size_t password_size; /* Bytes of any kind, zero among them; none: no password is asked for. */
 
+    char redis_version[32];   /* What INFO and HELLO say. */
+    int64_t tracked_keys_max; /* tracking-table-max-keys; 0: only the table's memory is limited. */
+
     uint32_t keep_alive_s;      /* Silence before a connection's other end is asked; 0: never. */
     fl_time_us idle_timeout_us; /* Clients that say nothing for longer are cut off; 0: none. */
     uint32_t notify;        /* The classes of keyspace events that are published: see fl__notify_parse(). */
