@@ -170,13 +170,14 @@ static void check_indexes(struct fl__store *store)
 {
     for (uint32_t k = 0; k < store->base_end; k++) {
         const struct fl__database *base = store->bases[k];
-        uint32_t with_deadline = 0;
+        uint32_t with_deadline = 0, expiring_count = 0;
         for (const struct fl__item *item = fl__map_seek(&base->map, 0); item != NULL;
              item = fl__map_after(&base->map, item)) {
             struct fl__tree roots[FL__ROOTS_MAX];
             struct fl__spot spot, member;
             with_deadline += item->deadline != 0;
-            if (fl__item_roots(item, roots) < 2)
+            expiring_count += fl__item_is_expiring_hash(item);
+            if (fl__item_roots(item, roots) != 2)
                 continue;
             fl_assert(fl__tree_count(&roots[0]) == fl__tree_count(&roots[1]));
             for (bool found = fl__tree_at(&roots[0], 0, &spot); found; found = fl__tree_next(&spot))
@@ -184,6 +185,7 @@ static void check_indexes(struct fl__store *store)
                           fl__bytes_equal(member.element.value, spot.element.value));
         }
         fl_assert(with_deadline == fl__deadlines_count(&base->deadlines));
+        fl_assert(expiring_count == fl__tree_count(&base->hash_schedule));
     }
 }
 

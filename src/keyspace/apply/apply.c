@@ -26,6 +26,7 @@
 #include "keyspace/store/state.h"
 #include "keyspace/store/store.h"
 #include "keyspace/store/work.h"
+#include "keyspace/values/field_expiry.h"
 #include "resp/reply.h"
 
 #include <stdlib.h>
@@ -112,6 +113,8 @@ int fl__store_apply(struct fl__store *store, const struct fl__context *context, 
         has_calls = false;
     }
     fl__store_free_some(store, has_calls);
+    if (store->may_have_expiring_hashes)
+        fl__field_expiry_run(store, has_calls);
     if (error != FL_OK)
         fl__reply_error(reply, "ERR the log entry is malformed; nothing was changed");
     store->is_applying = true;

@@ -19,6 +19,7 @@
 #include "keyspace/store/effects.h"
 #include "keyspace/store/rights.h"
 #include "keyspace/store/state.h"
+#include "keyspace/store/store.h"
 #include "keyspace/store/undo.h"
 #include "keyspace/store/work.h"
 #include "resp/limits.h"
@@ -152,6 +153,13 @@ static void run_call(struct pass *pass)
 
 /* ---------------------------------------------------------------------------------------------- all calls */
 
+/* Such a hash has changed for its readers, although it keeps its revision until the field is removed. */
+static bool has_overdue_field(const struct fl__store *store, struct fl__bytes key)
+{
+    const struct fl__item *item = store->may_have_expiring_hashes ? fl__store_find(store, key) : NULL;
+    return item != NULL && fl__item_first_field_deadline(item) < fl__store_time_ms(store, false);
+}
+
 /* Whether every key that a client watched is as it was then. */
 static bool conditions_hold(struct fl__store *store)
 {
@@ -165,7 +173,7 @@ static bool conditions_hold(struct fl__store *store)
         hold = note >> FL__CONDITION_BASE_AT < FL__DATABASE_COUNT;
         if (hold) {
             (void)fl__store_select(store, (uint32_t)(note >> FL__CONDITION_BASE_AT));
-            hold = fl__store_note(store, key) == note;
+            hold = fl__store_note(store, key) == note && !has_overdue_field(store, key);
         }
     }
     (void)fl__store_select(store, before);

@@ -15,6 +15,7 @@
 #include "keyspace/store/type.h"
 #include "keyspace/store/work.h"
 #include "keyspace/values/element_cost.h"
+#include "keyspace/values/field_expiry.h"
 #include "resp/reply.h"
 
 #include <string.h>
@@ -174,8 +175,30 @@ static bool charge_copy(struct fl__call *call, const struct fl__item *item)
          found = fl__item_next(&spot)) {
         memory += fl__element_memory(item->type, &spot.element);
         cost += fl__cost_build(extent, &spot.element);
+        if (fl__item_is_expiring_hash(item)) {
+            memory += fl__field_deadline_memory(spot.element.key);
+            cost += 2 * fl__cost_build(extent, &(struct fl__element){.key = spot.element.key});
+        }
     }
     return fl__meter_flush(&meter) && fl__work_reserve(call, memory) && fl__work_charge(call, cost);
+}
+
+/* Adds the deadlines of an expiring hash to the copy of its fields. */
+static int copy_deadlines(struct fl__store *store, const struct fl__item *item, struct fl__tree *copy)
+{
+    struct fl__tree roots[FL__ROOTS_MAX];
+    struct fl__spot spot;
+    int error = FL_OK;
+    (void)fl__item_roots(item, roots);
+    fl__field_deadlines_begin(copy);
+    for (uint32_t k = FL__ROOT_DEADLINES; k < FL__EXPIRING_ROOT_COUNT; k++) {
+        for (bool found = fl__tree_at(&roots[k], 0, &spot); found && error == FL_OK;
+             found = fl__tree_next(&spot)) {
+            error = fl__tree_insert(&store->trees, &copy[k], spot.rank, &spot.element);
+            fl__work_progress(store, fl__cost_build(extent_of_large(item), &spot.element));
+        }
+    }
+    return error;
 }
 
 static void copy_elements(struct fl__call *call, struct fl__bytes key, const struct fl__item *item,
@@ -185,17 +208,22 @@ static void copy_elements(struct fl__call *call, struct fl__bytes key, const str
     struct fl__tree roots[FL__ROOTS_MAX];
     struct fl__item_spot spot;
     const struct fl__extent extent = extent_of_large(item);
-    const uint32_t count = fl__roots_begin(item->type, roots);
+    uint32_t count = fl__roots_begin(item->type, roots);
     int error = FL_OK;
     for (bool found = fl__item_first(item, &spot); found && error == FL_OK; found = fl__item_next(&spot)) {
         error = fl__roots_append(trees, item->type, roots, &spot.element);
         fl__work_progress(call->store, fl__cost_build(extent, &spot.element));
+    }
+    if (error == FL_OK && fl__item_is_expiring_hash(item)) {
+        count = FL__EXPIRING_ROOT_COUNT;
+        error = copy_deadlines(call->store, item, roots);
     }
     char *value = error == FL_OK ? fl__store_make(call->store, key, item->type, FL__FORM_LARGE,
                                                   count * sizeof *roots, deadline)
                                  : NULL;
     if (value != NULL) {
         memcpy(value, roots, count * sizeof *roots);
+        fl__database_schedule(call->store, fl__store_find(call->store, key));
         return;
     }
     for (uint32_t k = 0; k < count; k++)

@@ -38,7 +38,9 @@ static uint64_t estimate(const struct fl__item *item)
         KEY_OVERHEAD + (uint64_t)item->key_size + (item->deadline != 0 ? DEADLINE_OVERHEAD : 0);
     if (fl__item_roots(item, roots) == 0)
         return size + item->value_size;
-    return size + estimate_tree(&roots[0]) * fl__types[item->type].tree_count;
+    const uint64_t deadlines =
+        fl__item_is_expiring_hash(item) ? 2 * estimate_tree(&roots[FL__ROOT_DEADLINES]) : 0;
+    return size + estimate_tree(&roots[0]) * fl__types[item->type].tree_count + deadlines;
 }
 
 void fl__script_memory_usage(struct fl__call *call)

@@ -39,6 +39,7 @@ struct fl__database *fl__database_create(struct fl__store *store)
         return NULL;
     }
     base->in_snapshot = FL__DATABASE_COUNT;
+    base->hash_schedule = FL__TREE_EMPTY(FL__BY_SCORE);
     return base;
 }
 
@@ -170,7 +171,36 @@ struct fl__item *fl__store_first_due(struct fl__store *store)
 
 int64_t fl__store_due_ms(const struct fl__store *store)
 {
-    return due_at(store, store->bases[find_due(store)]);
+    int64_t due_ms = due_at(store, store->bases[find_due(store)]);
+    for (uint32_t k = 0; store->may_have_expiring_hashes && k < store->base_end; k++) {
+        const uint64_t field_ms = fl__schedule_first(&store->bases[k]->hash_schedule);
+        if (field_ms != FL__NO_FIELD_DEADLINE && (int64_t)field_ms < due_ms)
+            due_ms = (int64_t)field_ms;
+    }
+    return due_ms;
+}
+
+void fl__database_reschedule(struct fl__store *store, const struct fl__item *item, uint64_t from_ms,
+                             uint64_t to_ms)
+{
+    if (from_ms == to_ms || store->broken)
+        return;
+    store->may_have_expiring_hashes = true;
+    if (fl__schedule_move(&store->trees, &store->base->hash_schedule, fl__item_key(item), from_ms, to_ms) !=
+        FL_OK)
+        store->broken = true;
+}
+
+void fl__database_schedule(struct fl__store *store, const struct fl__item *item)
+{
+    if (fl__item_is_expiring_hash(item))
+        fl__database_reschedule(store, item, FL__NO_FIELD_DEADLINE, fl__item_first_field_deadline(item));
+}
+
+void fl__database_unschedule(struct fl__store *store, const struct fl__item *item)
+{
+    if (fl__item_is_expiring_hash(item) && !store->broken)
+        fl__database_reschedule(store, item, fl__item_first_field_deadline(item), FL__NO_FIELD_DEADLINE);
 }
 
 /* --------------------------------------------------------------------------------------------- clearing */
@@ -178,6 +208,7 @@ int64_t fl__store_due_ms(const struct fl__store *store)
 void fl__store_leave(struct fl__store *store, struct fl__database *leftover)
 {
     fl__deadlines_release(&leftover->deadlines);
+    fl__tree_release(&store->trees, &leftover->hash_schedule);
     store->leftover_count += leftover->map.count;
     leftover->next = store->leftovers;
     store->leftovers = leftover;

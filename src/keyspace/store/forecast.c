@@ -26,15 +26,17 @@ static bool is_due(const struct fl__store *store, const struct fl__item *item, u
     return fl__store_translate(store, fl__store_deadline(store, item), false) < (int64_t)(time_us / 1000);
 }
 
-/* Whether a key that is live by the store's clocks is not at `time_us`, or its life is told by too old a
- * clock. */
+/* Whether a key that is live by the store's clocks has expired at `time_us` or has an overdue field then, or
+ * its life is told by too old a clock. */
 static bool changes_until(const struct fl__store *store, struct fl__bytes key, uint64_t time_us,
                           bool tells_time)
 {
     const struct fl__item *item = fl__store_find(store, key);
-    if (item == NULL || item->deadline == 0)
+    if (item == NULL || (item->deadline == 0 && !fl__item_is_expiring_hash(item)))
         return false;
-    return is_due(store, item, time_us) || (tells_time && time_us - store->clock_us > CLOCK_LAG_US_MAX);
+    return (item->deadline != 0 && is_due(store, item, time_us)) ||
+           fl__item_first_field_deadline(item) < time_us / 1000 ||
+           (tells_time && time_us - store->clock_us > CLOCK_LAG_US_MAX);
 }
 
 bool fl__store_needs_tick(const struct fl__store *store, const struct fl__command *command,
@@ -51,7 +53,8 @@ bool fl__store_needs_tick(const struct fl__store *store, const struct fl__comman
                time_us - store->clock_us > CLOCK_LAG_US_MAX;
     if (command->asks == FL__ASKS_ALL_KEYS) {
         const struct fl__item *item = fl__database_first_due(store);
-        return item != NULL && is_due(store, item, time_us);
+        return (item != NULL && is_due(store, item, time_us)) ||
+               fl__schedule_first(&store->base->hash_schedule) < time_us / 1000;
     }
     bool tells_time = command->asks == FL__ASKS_TIME;
     if (!fl__command_has_keys(command))

@@ -41,7 +41,7 @@ FL_MUST_USE int fl__reorder_copy(struct fl__trees *trees, const struct fl__tree 
 static inline bool fl__reorder_has_copy(const struct fl__item *item)
 {
     return item->form == FL__FORM_LARGE &&
-           item->value_size > fl__types[item->type].tree_count * sizeof(struct fl__tree);
+           item->value_size == (fl__types[item->type].tree_count + 1) * sizeof(struct fl__tree);
 }
 
 /* Change the sorted copy of an item that has one. False: no memory. */

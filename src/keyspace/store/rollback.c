@@ -94,6 +94,7 @@ static void remove_key(struct fl__store *store, struct fl__bytes key)
     if (!found)
         return;
     fl__deadlines_clear(&store->base->deadlines, *link);
+    fl__database_unschedule(store, *link);
     fl__map_remove(&store->base->map, link);
 }
 
@@ -104,6 +105,7 @@ static void restore_item(struct fl__store *store, const struct fl__undo_record *
     item->deadline = 0;
     fl__map_give(&store->base->map, item);
     fl__store_set_deadline(store, item, record->key.deadline);
+    fl__database_schedule(store, item);
 }
 
 static void restore_copy(struct fl__store *store, const struct fl__undo_record *record)
@@ -123,6 +125,7 @@ static void restore_copy(struct fl__store *store, const struct fl__undo_record *
     item->form = record->form;
     memcpy(item->data + item->key_size, data_of(record).data, record->data_size);
     fl__store_set_deadline(store, item, record->key.deadline);
+    fl__database_schedule(store, item);
 }
 
 /* --------------------------------------------------------------------------------------- changes of a key */
@@ -145,6 +148,7 @@ static void move_back(struct fl__store *store, const struct fl__undo_record *rec
     struct fl__item **link = find_changed(store, record), *item;
     const struct fl__deadline deadline = fl__store_deadline(store, *link);
     fl__deadlines_clear(&store->base->deadlines, *link);
+    fl__database_unschedule(store, *link);
     if (record->new_database == record->database) {
         item = fl__map_rename(&store->base->map, link, fl__store_hash_key(store, key), key);
     } else {
@@ -152,10 +156,12 @@ static void move_back(struct fl__store *store, const struct fl__undo_record *rec
         (void)fl__store_select(store, record->database);
         fl__map_give(&store->base->map, item);
     }
-    if (item != NULL)
-        fl__store_set_deadline(store, item, deadline);
-    else
+    if (item == NULL) {
         store->broken = true;
+        return;
+    }
+    fl__store_set_deadline(store, item, deadline);
+    fl__database_schedule(store, item);
 }
 
 static void restore_size(struct fl__store *store, const struct fl__undo_record *record)
@@ -199,9 +205,10 @@ static void restore_element(struct fl__store *store, const struct fl__undo_recor
     struct fl__item *item = *find_changed(store, record);
     struct fl__tree roots[FL__ROOTS_MAX];
     const uint32_t count = fl__item_roots(item, roots);
+    const uint32_t tree_count = fl__types[item->type].tree_count; /* Without those of fields' deadlines. */
     const int error = record->kind == FL__UNDO_INSERTED
-                          ? cut_element(&store->trees, roots, count, record->element.rank)
-                          : insert_element(&store->trees, roots, count, record);
+                          ? cut_element(&store->trees, roots, tree_count, record->element.rank)
+                          : insert_element(&store->trees, roots, tree_count, record);
     memcpy(item->data + item->key_size, roots, count * sizeof *roots);
     store->broken = error != FL_OK;
 }

@@ -21,6 +21,9 @@ static int read_key(const char *at, struct fl__snapshot_key *out)
 {
     uint64_t type = fl__take_number(&at, 1), form = fl__take_number(&at, 1), clock = fl__take_number(&at, 1);
     uint64_t database = fl__take_number(&at, 4);
+    out->is_expiring_hash = type == FL__TYPE_HASH && form == FL__SNAPSHOT_FORM_EXPIRING;
+    if (out->is_expiring_hash)
+        form = FL__FORM_LARGE;
     if (!fl__type_has_form(type, form) || clock > FL__CLOCK_WALL || database >= FL__DATABASE_COUNT)
         return FL_EVERSION;
     out->database = (uint32_t)database;
@@ -127,7 +130,8 @@ static void expect_rest(struct fl__snapshot_parser *parser, enum fl__snapshot_pa
 
 static int expect_element(struct fl__snapshot_parser *parser)
 {
-    const size_t size = parser->element.key_size + parser->element.value_size;
+    const size_t size = parser->element.key_size + parser->element.value_size +
+                        (parser->key.is_expiring_hash ? FL__SNAPSHOT_DEADLINE_SIZE : 0);
     if (parser->element.missing > 0) {
         expect(parser, FL__PART_SIZES, parser->element.missing);
         return FL_OK;

@@ -13,7 +13,9 @@
  *            0 it has none, 1 the log's, 2 the wall clock; u32 database; u64 revision; u32 size of the
  *            key; u32 size of the value, or of a large one the number of its elements; with a clock: u64
  *            deadline in milliseconds; the key; the value, or its elements in the order of its first tree
- *   element  u8 size of its key; u8 size of its value; for each that is 255: u32 the size; both
+ *   element  u8 size of its key; u8 size of its value; for each that is 255: u32 the size; both. A hash with
+ *            deadlines for fields has the form 4, and before each element's key a u64: its deadline in
+ *            milliseconds of the log's clock, or all ones. Overdue fields are not left out
  *   token    u8 3; u64 revision; u32 size of the token; u32 size of the value; the token; the value: see
  *            once_tokens.c. They come behind all keys
  *   user     u8 4; u32 size of the text; the text: see acl_text.c. Users come behind the tokens, in the order
@@ -45,6 +47,7 @@
 #define FL__SNAPSHOT_COUNT_AT 24 /* In the head: how many keys there are. */
 #define FL__SNAPSHOT_KEY_SIZE 24
 #define FL__SNAPSHOT_DEADLINE_SIZE 8
+#define FL__SNAPSHOT_FORM_EXPIRING 4
 #define FL__SNAPSHOT_LONG 255u /* An element's size from there on stands behind the other. */
 #define FL__SNAPSHOT_SIZES 2   /* Bytes that an element begins with. */
 #define FL__SNAPSHOT_DATE_SIZE 9
@@ -103,6 +106,7 @@ enum fl__snapshot_part {
 struct fl__snapshot_key {
     enum fl__type type;
     enum fl__form form;
+    bool is_expiring_hash; /* Its form is FL__FORM_LARGE, and FL__PART_ELEMENT begins with a deadline. */
     enum fl__snapshot_clock clock; /* Of its deadline. */
     uint32_t database;
     uint64_t revision;

@@ -226,7 +226,11 @@ static int read_name(struct fl__store *store, const struct fl__snapshot_key *hea
         return FL_EDAMAGED;
     struct fl__tree roots[FL__ROOTS_MAX];
     const bool is_large = head->form == FL__FORM_LARGE;
-    const size_t size = is_large ? fl__roots_begin(head->type, roots) * sizeof *roots : head->value_size;
+    size_t size = is_large ? fl__roots_begin(head->type, roots) * sizeof *roots : head->value_size;
+    if (head->is_expiring_hash) {
+        fl__field_deadlines_begin(roots);
+        size = FL__EXPIRING_ROOT_COUNT * sizeof *roots;
+    }
     load->item = fl__map_insert(&load->base->map, link, hash, key, (uint32_t)size);
     if (load->item == NULL)
         return FL_ENOMEM;
@@ -253,13 +257,13 @@ static int add_sorted_copy(struct fl__store *store, struct fl__tree roots[FL__RO
     if (fl__reorder_copy(&store->trees, &roots[0], &roots[1]) != FL_OK)
         return FL_ENOMEM;
     struct fl__item **link = fl__map_find(map, load->item->hash, fl__item_key(load->item), &found);
-    load->item = fl__map_resize(map, link, FL__ROOTS_MAX * sizeof *roots, false);
+    load->item = fl__map_resize(map, link, 2 * sizeof *roots, false);
     if (load->item == NULL) {
         fl__tree_release(&store->trees, &roots[1]);
         return FL_ENOMEM;
     }
     fl__deadlines_moved(&load->base->deadlines, load->item);
-    memcpy(load->item->data + load->item->key_size, roots, FL__ROOTS_MAX * sizeof *roots);
+    memcpy(load->item->data + load->item->key_size, roots, 2 * sizeof *roots);
     store->misordered_count++;
     return FL_OK;
 }
@@ -283,6 +287,27 @@ static int read_element(struct fl__store *store, const char *at)
     if (error == FL_OK && load->parser.next == FL__PART_SECTION && load->order.is_broken)
         error = add_sorted_copy(store, roots);
     return error;
+}
+
+/* An element of an expiring hash. The hash is scheduled after its last one. */
+static int read_field(struct fl__store *store, const char *at)
+{
+    struct fl__state_load *load = store->load;
+    const struct fl__snapshot_element *sizes = &load->parser.element;
+    const uint64_t time_ms = fl__take_number(&at, FL__SNAPSHOT_DEADLINE_SIZE);
+    const struct fl__element field = {{at, sizes->key_size}, {at + sizes->key_size, sizes->value_size}};
+    struct fl__tree roots[FL__EXPIRING_ROOT_COUNT];
+    (void)fl__item_roots(load->item, roots);
+    const int error = fl__field_deadlines_load(&store->trees, roots, &field, time_ms);
+    memcpy(load->item->data + load->item->key_size, roots, sizeof roots);
+    if (error != FL_OK || load->parser.next != FL__PART_SECTION)
+        return error;
+    if (fl__tree_count(&roots[FL__ROOT_SCHEDULE]) == 0)
+        return FL_EDAMAGED; /* Such a hash has the plain form: a state has one form. */
+    (void)fl__store_select(store, load->database);
+    fl__database_schedule(store, load->item);
+    (void)fl__store_select(store, 0);
+    return store->broken ? FL_ENOMEM : FL_OK;
 }
 
 static void read_value(struct fl__state_load *load, struct fl__bytes bytes)
@@ -347,7 +372,8 @@ static int read_part(struct fl__store *store, enum fl__snapshot_part part, struc
         read_value(load, bytes);
         return FL_OK;
     case FL__PART_ELEMENT:
-        return read_element(store, bytes.data);
+        return load->parser.key.is_expiring_hash ? read_field(store, bytes.data)
+                                                 : read_element(store, bytes.data);
     case FL__PART_TOKEN_DATA:
         return fl__once_tokens_load(store, &load->parser.token, bytes.data);
     case FL__PART_USER_TEXT:

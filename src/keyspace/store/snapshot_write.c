@@ -74,10 +74,12 @@ struct fl__state_walk {
     size_t written;           /* Bytes of all three. */
     bool has_elements;        /* The current key has more of them, */
     struct fl__spot spot;     /* from this one on. */
-    bool has_users;           /* The head, or what came before it, has all of them. */
-    bool is_ended;            /* The head is the end. */
-    int error;                /* Given up. */
-    struct fl__reply users;   /* Their sections, with deletions and settings, until written. */
+    bool has_deadlines;       /* The current key is an expiring hash. */
+    struct fl__deadline_walk deadlines;
+    bool has_users;         /* The head, or what came before it, has all of them. */
+    bool is_ended;          /* The head is the end. */
+    int error;              /* Given up. */
+    struct fl__reply users; /* Their sections, with deletions and settings, until written. */
     struct fl__scripts scripts;
     uint32_t scripts_written;
     XXH64_state_t sum;
@@ -266,6 +268,9 @@ static void add_key_data(struct fl__state_walk *walk)
     const bool is_large = fl__item_roots(item, roots) > 0;
     walk->data[0] = (struct fl__bytes){item->data, item->key_size + (is_large ? 0 : item->value_size)};
     walk->has_elements = is_large && fl__tree_at(&roots[0], 0, &walk->spot);
+    walk->has_deadlines = fl__item_is_expiring_hash(item);
+    if (walk->has_deadlines)
+        walk->deadlines = fl__item_field_deadlines(item);
 }
 
 static uint64_t size_to_tell(const struct fl__item *item)
@@ -282,7 +287,7 @@ static void add_key_head(struct fl__state_walk *walk, const struct fl__deadlines
     char *out = walk->room + walk->head_size;
     fl__put_number(&out, FL__SECTION_KEY, 1);
     fl__put_number(&out, item->type, 1);
-    fl__put_number(&out, item->form, 1);
+    fl__put_number(&out, fl__item_is_expiring_hash(item) ? FL__SNAPSHOT_FORM_EXPIRING : item->form, 1);
     fl__put_number(&out,
                    item->deadline == 0 ? FL__CLOCK_NONE
                    : deadline.is_date  ? FL__CLOCK_WALL
@@ -353,6 +358,9 @@ static void enter_element(struct fl__state_walk *walk, struct turn *turn)
         if (walk->data[k].size >= FL__SNAPSHOT_LONG)
             fl__put_number(&out, walk->data[k].size, 4);
     }
+    if (walk->has_deadlines)
+        fl__put_number(&out, fl__deadline_walk_next(&walk->deadlines, walk->data[0]),
+                       FL__SNAPSHOT_DEADLINE_SIZE);
     walk->head_size = (size_t)(out - walk->room);
     walk->has_elements = fl__tree_next(&walk->spot);
     turn->keys_left -= turn->keys_left > 0;

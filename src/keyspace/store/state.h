@@ -34,6 +34,7 @@ struct fl__token_walk;
 struct fl__database {
     struct fl__map map;
     struct fl__deadlines deadlines;
+    struct fl__tree hash_schedule; /* Its expiring hashes: collections/field_deadlines.h. */
     uint64_t swapped; /* The revision at which SWAPDB last gave it another number: all its keys changed. */
     uint32_t in_snapshot; /* Its number in the running snapshot; FL__DATABASE_COUNT: it has none. */
     uint64_t position;    /* Up to where a leftover has been freed. */
@@ -119,6 +120,7 @@ struct fl__store {
     bool is_unasked;         /* It is a read, and this node makes no reply for it. */
     struct fl__ready ready;
     bool broken;
+    bool may_have_expiring_hashes; /* False: no database ever had one. No part of the state. */
     struct fl__deletions deletions;
 };
 
@@ -154,8 +156,16 @@ void fl__store_free_leftovers(struct fl__store *store, uint64_t bucket_count);
 struct fl__item *fl__database_first_due(const struct fl__store *store);
 /* The item of all databases that expires first; selects that item's database. */
 struct fl__item *fl__store_first_due(struct fl__store *store);
-/* When the first key expires, in milliseconds of the log's clock; INT64_MAX: never. */
+/* When the first key or field expires, in milliseconds of the log's clock; INT64_MAX: never. */
 int64_t fl__store_due_ms(const struct fl__store *store);
+/* Keep the schedule of the selected database exact. An item is scheduled after it has entered the table with
+ * its value, and unscheduled before it leaves the table, or loses its name or its value. Both do nothing
+ * unless it is an expiring hash. */
+void fl__database_schedule(struct fl__store *store, const struct fl__item *item);
+void fl__database_unschedule(struct fl__store *store, const struct fl__item *item);
+/* The earliest deadline of a hash's fields has changed. Either may be FL__NO_FIELD_DEADLINE. */
+void fl__database_reschedule(struct fl__store *store, const struct fl__item *item, uint64_t from_ms,
+                             uint64_t to_ms);
 /* The revision of an item's last change. */
 static inline uint64_t fl__database_revision(const struct fl__database *base, const struct fl__item *item)
 {

@@ -49,9 +49,10 @@ static uint64_t hash_value(const struct fl__store *store, const struct fl__item 
     struct fl__tree roots[FL__ROOTS_MAX];
     if (!fl__item_has_elements(item)) /* As before there were others. */
         return XXH3_64bits(value.data, value.size);
-    if (fl__item_roots(item, roots) > 0)
-        return hash_elements(store, &roots[0], kind);
-    return XXH3_64bits_withSeed(value.data, value.size, kind);
+    if (fl__item_roots(item, roots) == 0)
+        return XXH3_64bits_withSeed(value.data, value.size, kind);
+    const uint64_t hash = hash_elements(store, &roots[0], kind);
+    return fl__item_is_expiring_hash(item) ? hash_elements(store, &roots[FL__ROOT_DEADLINES], hash) : hash;
 }
 
 /* Dates count as such once the clocks differ. Before, all is as in the first release, which had one clock:

@@ -102,6 +102,7 @@ static void remove_item(struct fl__store *store, struct fl__item **link, enum fl
         report_expired(store, fl__item_key(*link));
     else
         fl__store_changed(store, fl__item_key(*link), cause);
+    fl__database_unschedule(store, *link);
     if (store->undo.is_active && fl__undo_take_item(store, link))
         return;
     if (store->walk != NULL && fl__snapshot_write_remove(store, link))
@@ -378,8 +379,11 @@ static struct fl__item *make_item(struct fl__store *store, struct fl__bytes key,
     bool is_kept = found && !was_expired && deadline.time_ms == FL__KEEP_DEADLINE.time_ms;
     if (was_expired)
         report_expired(store, key);
-    else if (found && (*link)->type != FL__TYPE_STRING)
-        fl__store_tell_deleted(store, key);
+    if (found && (*link)->type != FL__TYPE_STRING) {
+        fl__database_unschedule(store, *link);
+        if (!was_expired)
+            fl__store_tell_deleted(store, key);
+    }
     struct fl__item *item =
         found ? fl__store_resize(store, link, size, false, false) : insert_item(store, link, hash, key, size);
     if (item == NULL)
@@ -441,6 +445,7 @@ void fl__store_rename(struct fl__store *store, struct fl__bytes from, struct fl_
         fl__undo_note_move(store, *link, store->database, to);
     if (store->walk != NULL)
         (void)fl__snapshot_write_replace(store, link, (*link)->value_size, false, true);
+    fl__database_unschedule(store, *link);
     struct fl__item *item = fl__map_rename(&store->base->map, link, fl__store_hash_key(store, to), to);
     if (item == NULL) {
         store->broken = true;
@@ -450,6 +455,7 @@ void fl__store_rename(struct fl__store *store, struct fl__bytes from, struct fl_
     store->change_count++;
     fl__deadlines_moved(&store->base->deadlines, item);
     fl__store_set_deadline(store, item, deadline); /* Its place among equal deadlines is another one. */
+    fl__database_schedule(store, item);
     fl__store_notify(store, FL__EVENT_NEW, "new", to);
     fl__store_tell_ready(store, to, item->type);
 }
@@ -474,10 +480,12 @@ void fl__store_move(struct fl__store *store, struct fl__bytes key, uint32_t data
         (void)fl__snapshot_write_replace(store, link, (*link)->value_size, false, true);
     fl__deadlines_clear(&store->base->deadlines, *link);
     fl__store_changed(store, key, FL__CHANGE_REMOVED);
+    fl__database_unschedule(store, *link);
     struct fl__item *item = fl__map_take(&store->base->map, link);
     (void)fl__store_select(store, database);
     fl__store_changed(store, key, FL__CHANGE_WRITTEN);
     fl__map_give(&store->base->map, item);
+    fl__database_schedule(store, item);
     item->revision = fl__store_entry_revision(store);
     store->change_count++;
     fl__store_set_deadline(store, item, deadline);

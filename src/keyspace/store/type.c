@@ -82,6 +82,23 @@ uint64_t fl__item_trees_memory(const struct fl__item *item)
     return size;
 }
 
+struct fl__deadline_walk fl__item_field_deadlines(const struct fl__item *item)
+{
+    struct fl__tree roots[FL__ROOTS_MAX];
+    struct fl__deadline_walk walk = {0};
+    if (fl__item_roots(item, roots) == FL__EXPIRING_ROOT_COUNT)
+        fl__deadline_walk_begin(&walk, roots);
+    return walk;
+}
+
+uint64_t fl__item_first_field_deadline(const struct fl__item *item)
+{
+    struct fl__tree roots[FL__ROOTS_MAX];
+    if (fl__item_roots(item, roots) != FL__EXPIRING_ROOT_COUNT)
+        return FL__NO_FIELD_DEADLINE;
+    return fl__schedule_first(&roots[FL__ROOT_SCHEDULE]);
+}
+
 /* ----------------------------------------------------------------------------------------------- elements */
 
 uint64_t fl__item_count(const struct fl__item *item)
@@ -136,7 +153,9 @@ void fl__item_copy(struct fl__store *store, struct fl__bytes key, const struct f
         return;
     if (value.size > 0)
         memcpy(copy, value.data, value.size);
-    fl__item_share(*fl__map_find(&store->base->map, fl__store_hash_key(store, key), key, &found));
+    struct fl__item *item = *fl__map_find(&store->base->map, fl__store_hash_key(store, key), key, &found);
+    fl__item_share(item);
+    fl__database_schedule(store, item);
 }
 
 /* ---------------------------------------------------------------------------------------------- encodings */

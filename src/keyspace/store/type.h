@@ -13,6 +13,7 @@
 #include <fairlead/raft.h>
 
 #include "base/number.h"
+#include "keyspace/collections/field_deadlines.h"
 #include "keyspace/collections/pack.h"
 #include "keyspace/collections/tree.h"
 #include "keyspace/store/deadline.h"
@@ -48,7 +49,7 @@ enum fl__element_value {
     FL__ELEMENT_RECORD, /* Elements are the records of a stream, which only stream/ can interpret. */
 };
 
-#define FL__ROOTS_MAX 2
+#define FL__ROOTS_MAX FL__EXPIRING_ROOT_COUNT
 
 struct fl__type_row {
     const char *name; /* The reply of TYPE. */
@@ -110,7 +111,7 @@ bool fl__item_next(struct fl__item_spot *spot);
 const struct fl__trees *fl__store_trees(const struct fl__store *store);
 
 /* Copies an item's roots out, and returns their number: 0 if the value is not large. A hash or a set that
- * awaits a repair has one root more than its row says (reorder.h). */
+ * awaits a repair has one root more than its row says (reorder.h), and an expiring hash has two more. */
 uint32_t fl__item_roots(const struct fl__item *item, struct fl__tree *roots);
 /* Makes the empty trees of a large value, and returns their number. */
 uint32_t fl__roots_begin(enum fl__type type, struct fl__tree *roots);
@@ -125,5 +126,17 @@ uint64_t fl__item_trees_memory(const struct fl__item *item);
 void fl__item_share(struct fl__item *item);
 /* Gives up an item's trees, in constant time: they are freed later. The value is empty then. */
 void fl__item_release(struct fl__trees *trees, struct fl__item *item);
+
+/* Whether an item is a hash with deadlines for some of its fields: collections/field_deadlines.h. */
+static inline bool fl__item_is_expiring_hash(const struct fl__item *item)
+{
+    return item->form == FL__FORM_LARGE &&
+           item->value_size == FL__EXPIRING_ROOT_COUNT * sizeof(struct fl__tree);
+}
+
+/* The deadlines of all fields in the order of fl__item_next(), and the earliest one. Any other item gives
+ * FL__NO_FIELD_DEADLINE. */
+struct fl__deadline_walk fl__item_field_deadlines(const struct fl__item *item);
+uint64_t fl__item_first_field_deadline(const struct fl__item *item);
 
 #endif

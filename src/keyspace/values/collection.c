@@ -16,7 +16,9 @@ static char *value_of(const struct fl__collection *collection)
 /* The bytes of a large value. */
 static size_t roots_size(const struct fl__collection *collection)
 {
-    return fl__types[collection->type].tree_count * sizeof *collection->roots;
+    const uint32_t count =
+        collection->is_expiring ? FL__EXPIRING_ROOT_COUNT : fl__types[collection->type].tree_count;
+    return count * sizeof *collection->roots;
 }
 
 static void release_roots(struct fl__collection *collection)
@@ -54,6 +56,8 @@ bool fl__collection_open(const struct fl__call *call, uint32_t k, enum fl__type 
     out->form = item->form;
     if (fl__item_roots(item, out->roots) == 0)
         out->pack = value_of(out);
+    else if (fl__item_is_expiring_hash(item))
+        out->is_expiring = true;
     else if (!call->store->is_applying && fl__reorder_has_copy(item))
         out->roots[0] = out->roots[1]; /* Reads outside of entries use the sorted copy: see reorder.h. */
     return true;
@@ -86,7 +90,9 @@ void fl__collection_store(struct fl__collection *collection, struct fl__bytes ke
     if (value != NULL)
         memcpy(value, is_large ? (const char *)collection->roots : collection->pack, size);
     if (value != NULL && is_large)
-        collection->roots[0].root = collection->roots[1].root = NULL; /* The key owns the trees now. */
+        memset(collection->roots, 0, sizeof collection->roots); /* The key owns the trees now. */
+    if (value != NULL && collection->is_expiring)
+        fl__database_schedule(collection->store, fl__store_find(collection->store, key));
     fl__collection_release(collection);
 }
 

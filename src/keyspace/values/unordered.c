@@ -13,6 +13,7 @@
 #include "keyspace/store/type.h"
 #include "keyspace/store/undo.h"
 #include "keyspace/values/collection.h"
+#include "keyspace/values/field_expiry.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -71,7 +72,8 @@ bool fl__unordered_find(const struct fl__collection *collection, struct fl__byte
     struct fl__spot spot;
     uint32_t place;
     if (collection->form == FL__FORM_LARGE) {
-        if (!fl__tree_find(&collection->store->trees, &collection->roots[0], &wanted, &spot))
+        if (!fl__tree_find(&collection->store->trees, &collection->roots[0], &wanted, &spot) ||
+            (collection->is_expiring && fl__field_is_overdue(collection, name)))
             return false;
         *value = spot.element.value;
         return true;
@@ -196,6 +198,8 @@ int fl__unordered_remove(struct fl__collection *collection, struct fl__bytes nam
     const struct fl__element wanted = {.key = name};
     struct fl__spot spot;
     uint32_t place;
+    if (collection->is_expiring && !fl__field_set_deadline(collection, name, FL__NO_FIELD_DEADLINE))
+        return FL_ENOMEM;
     if (has_copy(collection) && !fl__reorder_remove(&collection->store->trees, *collection->link, name))
         return fl__collection_fail(collection);
     bool found = collection->form == FL__FORM_LARGE

@@ -16,16 +16,16 @@ struct fl__call;
 struct fl__collection;
 struct fl__element;
 
-/* False: no element has that name. *value is valid until the next change. */
+/* False: no element has that name, or it is an overdue field (field_expiry.h). *value is valid until the next change. */
 bool fl__unordered_find(const struct fl__collection *collection, struct fl__bytes name,
                         struct fl__bytes *value);
 
 /* Adds an element, or replaces its value. 1: the name is new; 0: it was there; or FL_ENOMEM. The element must
- * not point into the collection. */
+ * not point into the collection. A field keeps its deadline, also one that is past. */
 FL_MUST_USE int fl__unordered_put(struct fl__collection *collection, const struct fl__element *element);
-/* 1: the name was there; 0: it was not; or FL_ENOMEM. */
+/* Also removes a field's deadline. 1: the name was there; 0: it was not; or FL_ENOMEM. */
 FL_MUST_USE int fl__unordered_remove(struct fl__collection *collection, struct fl__bytes name);
-/* Removes the element of that rank, which must exist. False: no memory. */
+/* Removes the element of that rank, which must exist and have no deadline. False: no memory. */
 FL_MUST_USE bool fl__unordered_remove_at(struct fl__collection *collection, uint64_t rank);
 
 /* The reply of SRANDMEMBER, HRANDFIELD and ZRANDMEMBER: `count` different elements at random. With a negative

@@ -1,0 +1,194 @@
+/* field_expiry.c - the deadlines of a hash's fields, and the removal of overdue fields: see field_expiry.h.
+ *
+ * Invariants:
+ *   E1  A hash has the trees of deadlines only while one of its fields has a deadline.
+ *   E2  The schedule of a database has exactly its expiring hashes, each with its earliest deadline. */
+#include "keyspace/values/field_expiry.h"
+
+#include "keyspace/store/cost.h"
+#include "keyspace/store/database.h"
+#include "keyspace/store/effects.h"
+#include "keyspace/store/keymap.h"
+#include "keyspace/store/state.h"
+#include "keyspace/store/store.h"
+#include "keyspace/values/element_cost.h"
+
+/* Fields that one entry removes. These numbers are part of what entries mean. */
+#define ENTRY_FIELDS 16
+#define TICK_FIELDS 1024
+
+#define DEADLINE_SIZE 6 /* Bytes of a deadline as a score, for some thousand years. */
+
+uint64_t fl__field_deadline_at(const struct fl__store *store, int64_t date_ms)
+{
+    const struct fl__deadline date = {date_ms > 0 ? (uint64_t)date_ms : 0, true};
+    const int64_t time_ms = fl__store_translate(store, date, false);
+    if (time_ms < 0)
+        return 0;
+    return (uint64_t)time_ms < FL__FIELD_DEADLINE_MAX ? (uint64_t)time_ms : FL__FIELD_DEADLINE_MAX;
+}
+
+int64_t fl__field_deadline_date(const struct fl__store *store, uint64_t time_ms)
+{
+    return fl__store_translate(store, (struct fl__deadline){time_ms, false}, true);
+}
+
+/* ------------------------------------------------------------------------------------------------ reading */
+
+static uint64_t first_deadline(const struct fl__collection *hash)
+{
+    return hash->is_expiring ? fl__schedule_first(&hash->roots[FL__ROOT_SCHEDULE]) : FL__NO_FIELD_DEADLINE;
+}
+
+uint64_t fl__field_deadline(const struct fl__collection *hash, struct fl__bytes field)
+{
+    if (!hash->is_expiring)
+        return FL__NO_FIELD_DEADLINE;
+    return fl__field_deadlines_find(&hash->store->trees, hash->roots, field);
+}
+
+bool fl__field_is_overdue(const struct fl__collection *hash, struct fl__bytes field)
+{
+    const uint64_t now_ms = fl__store_time_ms(hash->store, false);
+    return first_deadline(hash) < now_ms && fl__field_deadline(hash, field) < now_ms;
+}
+
+uint64_t fl__field_count_overdue(const struct fl__collection *hash)
+{
+    if (!hash->is_expiring)
+        return 0;
+    return fl__schedule_count_before(&hash->store->trees, &hash->roots[FL__ROOT_SCHEDULE],
+                                     fl__store_time_ms(hash->store, false));
+}
+
+/* ----------------------------------------------------------------------------------------------- changing */
+
+/* Makes the item the running entry's own, and gives it room for the trees of deadlines. The undo log saves it
+ * whole, because its records of single elements describe only the first tree. False: no memory. */
+static bool begin_change(struct fl__collection *hash)
+{
+    struct fl__store *store = hash->store;
+    if (!hash->is_detached &&
+        fl__store_resize(store, hash->link, (*hash->link)->value_size, false, true) == NULL)
+        return false;
+    if (hash->is_expiring)
+        return true;
+    /* This is a step of its own: a copy for a snapshot would share roots that do not exist yet. */
+    if (!hash->is_detached &&
+        fl__store_resize(store, hash->link, FL__EXPIRING_ROOT_COUNT * sizeof *hash->roots, false, true) ==
+            NULL)
+        return false;
+    fl__field_deadlines_begin(hash->roots);
+    hash->is_expiring = true;
+    return true;
+}
+
+/* Writes the roots back, and restores E1 and E2. `before_ms` was the earliest deadline. False: no memory. */
+static bool end_change(struct fl__collection *hash, uint64_t before_ms, int error)
+{
+    struct fl__store *store = hash->store;
+    if (fl__collection_end_change(hash, error) != FL_OK)
+        return false;
+    const uint64_t first_ms = first_deadline(hash);
+    hash->is_expiring = first_ms != FL__NO_FIELD_DEADLINE;
+    if (hash->is_detached)
+        return true;
+    fl__database_reschedule(store, *hash->link, before_ms, first_ms);
+    if (!hash->is_expiring)
+        (void)fl__store_resize(store, hash->link, sizeof *hash->roots, false, true);
+    return !store->broken;
+}
+
+bool fl__field_set_deadline(struct fl__collection *hash, struct fl__bytes field, uint64_t time_ms)
+{
+    if (time_ms == FL__NO_FIELD_DEADLINE && fl__field_deadline(hash, field) == FL__NO_FIELD_DEADLINE)
+        return true;
+    const uint64_t before_ms = first_deadline(hash);
+    if ((hash->form != FL__FORM_LARGE && !fl__collection_convert(hash)) || !begin_change(hash))
+        return fl__collection_fail(hash) == FL_OK;
+    return end_change(hash, before_ms,
+                      fl__field_deadlines_set(&hash->store->trees, hash->roots, field, time_ms));
+}
+
+/* A deadline changes the tree of deadlines once, the hash's schedule twice, and perhaps the database's. */
+uint64_t fl__cost_field_deadlines(const struct fl__collection *hash, uint64_t count)
+{
+    const uint64_t field_count = fl__collection_count(hash);
+    const uint64_t change =
+        fl__cost_change((struct fl__extent){hash->type, FL__FORM_LARGE, field_count + count, 0});
+    return (hash->form != FL__FORM_LARGE ? field_count * change : 0) + 4 * count * change;
+}
+
+uint64_t fl__field_deadline_memory(struct fl__bytes field)
+{
+    return 2 * fl__element_memory(FL__TYPE_HASH, &(struct fl__element){field, {NULL, DEADLINE_SIZE}});
+}
+
+/* ------------------------------------------------------------------------------------------------- expiry */
+
+/* Selects the database with the earliest deadline; of several, that with the lowest number. Returns the link
+ * to the hash with that deadline, or NULL if it is not past. */
+static struct fl__item **find_overdue(struct fl__store *store)
+{
+    uint64_t first_ms = fl__store_time_ms(store, false);
+    uint32_t database = FL__DATABASE_COUNT;
+    for (uint32_t k = 0; k < store->base_end; k++) {
+        const uint64_t time_ms = fl__schedule_first(&store->bases[k]->hash_schedule);
+        if (time_ms < first_ms) {
+            first_ms = time_ms;
+            database = k;
+        }
+    }
+    if (database == FL__DATABASE_COUNT)
+        return NULL;
+    (void)fl__store_select(store, database);
+    struct fl__spot spot;
+    bool found;
+    (void)fl__tree_at(&store->base->hash_schedule, 0, &spot);
+    const struct fl__bytes key = spot.element.key;
+    struct fl__item **link = fl__map_find(&store->base->map, fl__store_hash_key(store, key), key, &found);
+    fl_assert(found && fl__item_first_field_deadline(*link) == first_ms); /* E2 */
+    return link;
+}
+
+/* Removes up to `count_max` overdue fields of a live hash, and returns their number. */
+static uint64_t expire_fields(struct fl__store *store, struct fl__item **link, uint64_t count_max)
+{
+    struct fl__collection hash = fl__collection_create(store, FL__TYPE_HASH);
+    hash.form = FL__FORM_LARGE;
+    hash.link = link;
+    hash.is_detached = false;
+    hash.is_expiring = true;
+    (void)fl__item_roots(*link, hash.roots);
+    const uint64_t overdue_count = fl__field_count_overdue(&hash), before_ms = first_deadline(&hash);
+    const uint64_t count = overdue_count < count_max ? overdue_count : count_max;
+    if (!begin_change(&hash) ||
+        !end_change(&hash, before_ms, fl__field_deadlines_remove_first(&store->trees, hash.roots, count)))
+        return count;
+    /* The item has the entry's revision now, but the entry's undo log has not begun yet (U3 in undo.h). */
+    (*link)->is_saved = false;
+    store->change_count++;
+    const struct fl__bytes key = fl__item_key(*link);
+    fl__store_notify(store, FL__EVENT_HASH, "hexpired", key);
+    if (fl__collection_count(&hash) == 0) {
+        fl__store_notify(store, FL__EVENT_GENERIC, "del", key);
+        (void)fl__store_remove_emptied(store, key);
+    }
+    return count;
+}
+
+void fl__field_expiry_run(struct fl__store *store, bool has_calls)
+{
+    const uint32_t selected = store->database;
+    struct fl__item **link;
+    for (uint64_t left = has_calls ? ENTRY_FIELDS : TICK_FIELDS;
+         left > 0 && !store->broken && (link = find_overdue(store)) != NULL;) {
+        /* An expired key takes nothing from the budget: a node that has loaded a snapshot does not have it. */
+        if (fl__store_is_live(store, *link))
+            left -= expire_fields(store, link, left);
+        else
+            (void)fl__store_remove_emptied(store, fl__item_key(*link));
+        fl__work_progress(store, 6 * (uint64_t)FL__COST_KEY);
+    }
+    (void)fl__store_select(store, selected);
+}
