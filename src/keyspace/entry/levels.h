@@ -27,6 +27,7 @@
 #define FL__DERIVED_TYPES_LEVEL 10  /* HyperLogLog, GEO commands and SORT. */
 #define FL__NEWER_COMMANDS_LEVEL 10 /* Commands and options that came after Redis 7.0. */
 #define FL__FIELD_EXPIRY_LEVEL 10   /* Fields of hashes can expire. */
+#define FL__RDB_FILES_LEVEL 10      /* RESTORE takes rare encodings too: dump/rdb_encodings.c. */
 #define FL__FUNCTIONS_LEVEL 10      /* Libraries of Lua functions. */
 
 /* A command of this level or a later one is unknown in all entries below its level: command_level.h. */
