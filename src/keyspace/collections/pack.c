@@ -107,6 +107,26 @@ struct fl__element fl__pack_at(const char *pack, uint32_t place)
     return read_element(elements + start_at(pack, width, place), elements + end_at(pack, width, place));
 }
 
+bool fl__pack_is_valid(struct fl__bytes pack)
+{
+    if (pack.size < FL__PACK_HEAD_SIZE)
+        return false;
+    const uint32_t width = width_of(pack.data), count = fl__pack_count(pack.data);
+    const size_t from = elements_from(width, count);
+    if (from > pack.size || fl__pack_size(pack.data) != pack.size)
+        return false;
+    for (uint32_t k = 0; k < count; k++) {
+        const size_t start = from + start_at(pack.data, width, k), end = from + end_at(pack.data, width, k);
+        if (start >= end || end > pack.size)
+            return false;
+        const size_t first = (uint8_t)pack.data[start], size = end - start;
+        if (first == KEY_APART ||
+            (first == KEY_LONG ? size < 3 || read_16(pack.data + start + 1) > size - 3 : first >= size))
+            return false;
+    }
+    return true;
+}
+
 bool fl__pack_find(const char *pack, struct fl__bytes key, uint32_t *place)
 {
     uint32_t width = width_of(pack), count = fl__pack_count(pack);

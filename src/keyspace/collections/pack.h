@@ -35,6 +35,8 @@ static inline uint64_t fl__block_size(size_t size)
 uint32_t fl__pack_count(const char *pack);
 size_t fl__pack_size(const char *pack); /* In bytes, with the head. */
 struct fl__element fl__pack_at(const char *pack, uint32_t place);
+/* Whether bytes from outside are exactly one pack, with all its elements in it. */
+bool fl__pack_is_valid(struct fl__bytes pack);
 /* Looks at one element after the other. False: no element has this key. */
 bool fl__pack_find(const char *pack, struct fl__bytes key, uint32_t *place);
 
