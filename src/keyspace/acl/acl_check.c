@@ -178,6 +178,16 @@ static bool allows_keys(const struct fl__selector *selector, const struct fl__co
     return true;
 }
 
+enum fl__denied fl__user_check_read(const struct fl__user *user, struct fl__bytes key)
+{
+    struct fl__acl_steps steps = {.left = FL__GLOB_STEPS_MAX};
+    for (uint32_t k = 0; k < user->selector_count; k++) {
+        if (user->selectors[k].has_all_keys || allows_key(&user->selectors[k], key, FL__MAY_READ, &steps))
+            return FL__ALLOWED;
+    }
+    return is_exhausted(&steps) ? FL__DENIED_LIMIT : FL__DENIED_KEY;
+}
+
 /* ----------------------------------------------------------------------------------------------- channels */
 
 /* A pattern is only allowed as it stands in the rule: what else it matches cannot be told. */

@@ -54,6 +54,8 @@ struct fl__uses fl__command_uses(const struct fl__command *command, const struct
                                  uint32_t arg_count);
 bool fl__uses_next(struct fl__uses *uses, uint32_t *k);
 
+/* Whether a user's key patterns let it read a key: FL__ALLOWED, FL__DENIED_KEY or FL__DENIED_LIMIT. */
+enum fl__denied fl__user_check_read(const struct fl__user *user, struct fl__bytes key);
 /* Whether a user may listen to a channel, or to a pattern of some. */
 bool fl__user_may_hear(const struct fl__user *user, struct fl__bytes channel, bool is_pattern);
 /* The error reply; in a transaction, it had been allowed when it was queued. */

@@ -29,6 +29,7 @@
 #define FL__FIELD_EXPIRY_LEVEL 10   /* Fields of hashes can expire. */
 #define FL__RDB_FILES_LEVEL 10      /* RESTORE takes rare encodings too: dump/rdb_encodings.c. */
 #define FL__FUNCTIONS_LEVEL 10      /* Libraries of Lua functions. */
+#define FL__NODE_COMMANDS_LEVEL 10  /* Scripts know the names MONITOR, SHUTDOWN and MODULE. */
 
 /* A command of this level or a later one is unknown in all entries below its level: command_level.h. */
 #define FL__HIDDEN_COMMANDS_LEVEL 10

@@ -112,6 +112,7 @@ struct fl__client {
     size_t memory; /* As counted in clients_memory. */
 };
 
+struct fl__client *fl__client_by_id(struct fl_server *server, int64_t id); /* NULL: there is none. */
 void fl__client_touch(struct fl__client *client);       /* There is something to send: flush soon. */
 void fl__client_resume_soon(struct fl__client *client); /* Its next call may be able to start. */
 /* fl__client_resume_soon() for all clients whose call could not start. */

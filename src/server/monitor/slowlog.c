@@ -36,7 +36,7 @@ struct fl__slow {
 
 /* ------------------------------------------------------------------------------------------- what is kept */
 
-static bool is_secret(const struct fl__command *command, const struct fl__bytes *args, uint32_t k)
+bool fl__slowlog_is_secret(const struct fl__command *command, const struct fl__bytes *args, uint32_t k)
 {
     if (command->secret_from > 0 && k >= command->secret_from)
         return true;
@@ -63,7 +63,8 @@ static struct fl__slow *create(const struct fl__command *command, const struct f
     struct fl__bytes kept[ARGS_MAX];
     uint32_t count = arg_count < ARGS_MAX ? arg_count : ARGS_MAX;
     for (uint32_t k = 0; k < count; k++)
-        kept[k] = is_secret(command, args, k) ? fl__bytes_of("(redacted)") : shorten(args[k], rooms[k]);
+        kept[k] =
+            fl__slowlog_is_secret(command, args, k) ? fl__bytes_of("(redacted)") : shorten(args[k], rooms[k]);
     if (count < arg_count) {
         int size = snprintf(rooms[count - 1], sizeof rooms[0], "... (%u more arguments)",
                             (unsigned)(arg_count - count + 1));

@@ -23,6 +23,8 @@ struct fl__slowlog_client {
 struct fl__slowlog *fl__slowlog_create(void);          /* NULL: no memory. */
 void fl__slowlog_destroy(struct fl__slowlog *slowlog); /* NULL is allowed. */
 
+/* Whether args[k] may be a password, and must not be shown. */
+bool fl__slowlog_is_secret(const struct fl__command *command, const struct fl__bytes *args, uint32_t k);
 /* Whether a call that took so long is to be logged. */
 bool fl__slowlog_wants(const struct fl_server *server, fl_time_us duration);
 /* Without memory the call is not logged. */

@@ -35,6 +35,8 @@ struct fl__availability {
     fl_time_us drained_at; /* since then; */
     uint32_t clients_left; /* so many were still there in the last round. */
 
+    bool is_told_to_stop; /* By SHUTDOWN: commands/shutdown_command.c. */
+
     /* session/shutdown.c, while the server stops: */
     fl_time_us serve_until; /* Clients are served until then. */
     fl_time_us leave_until; /* The node closes by then at the latest. */

@@ -7,6 +7,8 @@
 
 #include <fairlead/server.h>
 
+#include "base/number.h"
+
 #define FL__PASSWORD_SIZE_MAX 512
 #define FL__PERCENTILES_MAX 16
 struct fl__percentiles {
@@ -37,5 +39,10 @@ struct fl__server_settings {
     bool is_tracked;        /* How long commands take is counted. */
     struct fl__percentiles percentiles; /* Of these times, in INFO. */
 };
+
+/* Sets announce-redis-version if `change`. Returns NULL, or what is wrong with the value. */
+const char *fl__settings_set_redis_version(struct fl_server *server, struct fl__bytes value, bool change);
+/* Redis' cluster-enabled, which follows announce-redis-mode. */
+void fl__settings_get_cluster_enabled(const struct fl_server *server, char *out, size_t out_size);
 
 #endif
