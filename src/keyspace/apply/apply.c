@@ -11,9 +11,12 @@
 #include "keyspace/entry/levels.h"
 #include "keyspace/entry/once_format.h"
 #include "keyspace/entry/payload.h"
+#include "keyspace/entry/upkeep_format.h"
+#include "keyspace/eviction/evict.h"
 #include "keyspace/keyspace.h"
 #include "keyspace/script/sandbox.h"
 #include "keyspace/store/call.h"
+#include "keyspace/store/cluster_settings.h"
 #include "keyspace/store/effects.h"
 #include "keyspace/store/keymap.h"
 #include "keyspace/store/once_tokens.h"
@@ -26,10 +29,13 @@
 #include "keyspace/store/state.h"
 #include "keyspace/store/store.h"
 #include "keyspace/store/work.h"
+#include "keyspace/usage/use_clock.h"
 #include "keyspace/values/field_expiry.h"
 #include "resp/reply.h"
 
 #include <stdlib.h>
+
+static const struct fl__lfu_settings default_lfu = {.log_factor = 10, .decay_minutes = 1};
 
 struct fl__store *fl__store_create(const struct fl__command_table *table, uint64_t hash_seed)
 {
@@ -38,6 +44,7 @@ struct fl__store *fl__store_create(const struct fl__command_table *table, uint64
         return NULL;
     store->table = table;
     store->work.script_time_ms = FL__SCRIPT_TIME_DEFAULT_MS;
+    store->use.lfu = &default_lfu;
     fl__store_set_seed(store, hash_seed);
     uint64_t position = 0;
     store->base = &store->none;
@@ -75,10 +82,38 @@ void fl__store_destroy(struct fl__store *store)
     fl__sandbox_destroy(store->sandbox);
     fl__record_buffer_release(&store->undo.records);
     fl__record_buffer_release(&store->effects);
+    fl__use_clock_release(&store->use.clock);
     free(store);
 }
 
 /* ----------------------------------------------------------------------------------------------- applying */
+
+/* An entry that a node has proposed by itself. It frees what has expired, as a tick does. False: the data is
+ * no such entry. */
+static bool apply_upkeep(struct fl__store *store, struct fl__bytes data)
+{
+    struct fl__eviction_entry eviction;
+    struct fl__bytes call;
+    bool are_options;
+    if (store->level < FL__EVICTION_LEVEL)
+        return false;
+    const bool evicts = fl__upkeep_read_eviction(data, &eviction);
+    if (!evicts && !(fl__upkeep_read_settings(data, &are_options, &call) && fl__payload_check(call) == FL_OK))
+        return false;
+    fl__store_free_some(store, false);
+    store->is_applying = true;
+    if (evicts) {
+        fl__evict_apply(store, &eviction);
+    } else {
+        fl__payload_open(&store->reader, call);
+        if (fl__payload_next(&store->reader) == FL_OK)
+            (void)fl__cluster_settings_take(store, store->reader.args, store->reader.arg_count, are_options);
+        else
+            store->broken = true;
+    }
+    store->is_applying = false;
+    return true;
+}
 
 int fl__store_apply(struct fl__store *store, const struct fl__context *context, struct fl__bytes data,
                     struct fl__reply *reply)
@@ -97,6 +132,8 @@ int fl__store_apply(struct fl__store *store, const struct fl__context *context, 
         fl__reorder_finish(store);
 
     int error = data.size == 0 ? FL_OK : fl__payload_check(data);
+    if (error != FL_OK && apply_upkeep(store, data))
+        return store->broken ? FL_ENOMEM : FL_OK;
     bool has_calls = data.size > 0 && error == FL_OK;
     if (has_calls) {
         fl__payload_open(&store->reader, data);

@@ -338,7 +338,7 @@ static bool read_operation(const struct fl__call *call, enum operation *operatio
 
 static struct fl__bytes source_value(const struct fl__call *call, uint32_t k)
 {
-    const struct fl__item *item = fl__store_find(call->store, call->args[k]);
+    const struct fl__item *item = fl__store_use(call->store, call->args[k]);
     return item == NULL || item->type != FL__TYPE_STRING ? (struct fl__bytes){0} : fl__item_value(item);
 }
 

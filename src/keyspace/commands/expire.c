@@ -134,7 +134,7 @@ void fl__expire_persist(struct fl__call *call)
  * of its life, or its end. */
 static void reply_life(struct fl__call *call, bool in_seconds, bool is_relative)
 {
-    const struct fl__item *item = fl__store_look_up(call->store, call->args[1]);
+    const struct fl__item *item = fl__store_peek(call->store, call->args[1]);
     if (item == NULL || item->deadline == 0) {
         fl__reply_integer(call->reply, item == NULL ? -2 : -1);
         return;

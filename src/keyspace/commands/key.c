@@ -3,7 +3,9 @@
 #include "base/number.h"
 #include "keyspace/collections/tree.h"
 #include "keyspace/commands/commands.h"
+#include "keyspace/eviction/key_use.h"
 #include "keyspace/store/call.h"
+#include "keyspace/store/cluster_settings.h"
 #include "keyspace/store/cost.h"
 #include "keyspace/store/database.h"
 #include "keyspace/store/deadline.h"
@@ -60,25 +62,32 @@ void fl__key_unlink(struct fl__call *call)
     fl__key_del(call);
 }
 
-void fl__key_exists(struct fl__call *call)
+static void count_keys(struct fl__call *call, bool is_use)
 {
     int64_t count = 0;
     for (uint32_t k = 1; k < call->arg_count; k++) {
-        count += fl__store_look_up(call->store, call->args[k]) != NULL;
+        count += (is_use ? fl__store_look_up : fl__store_peek)(call->store, call->args[k]) != NULL;
         fl__work_progress(call->store, FL__COST_KEY + fl__cost_read(call->args[k].size));
     }
     fl__reply_integer(call->reply, count);
 }
 
-/* When a key was last read is not part of the state: reads change nothing. */
+void fl__key_exists(struct fl__call *call)
+{
+    count_keys(call, false);
+}
+
+/* TOUCH counts as use on the node that executes it, in spite of CLIENT NO-TOUCH. */
 void fl__key_touch(struct fl__call *call)
 {
-    fl__key_exists(call);
+    const bool was_ignored = fl__key_use_ignore(call->store, false);
+    count_keys(call, true);
+    (void)fl__key_use_ignore(call->store, was_ignored);
 }
 
 void fl__key_type(struct fl__call *call)
 {
-    const struct fl__item *item = fl__store_look_up(call->store, call->args[1]);
+    const struct fl__item *item = fl__store_peek(call->store, call->args[1]);
     fl__reply_status(call->reply, item == NULL ? "none" : fl__types[item->type].name);
 }
 
@@ -269,7 +278,7 @@ void fl__key_copy(struct fl__call *call)
  * key: so the answer can always be compared. */
 void fl__key_revision(struct fl__call *call)
 {
-    const struct fl__item *item = fl__store_look_up(call->store, call->args[1]);
+    const struct fl__item *item = fl__store_peek(call->store, call->args[1]);
     fl__reply_integer(call->reply,
                       item == NULL ? 0 : (int64_t)fl__store_revision(call->store, call->args[1]));
 }
@@ -303,21 +312,29 @@ void fl__key_object_refcount(struct fl__call *call)
     fl__reply_integer(call->reply, is_shared ? INT32_MAX : 1);
 }
 
-/* Reads leave no trace, so how long a key has been idle is not known: each is told as just used. */
+#define POLICY_NOTE                                                                                          \
+    "Please note that when switching between policies at runtime LRU and LFU data will take some time to "   \
+    "adjust."
+
 void fl__key_object_idletime(struct fl__call *call)
 {
-    if (find_or_null(call) != NULL)
-        fl__reply_integer(call->reply, 0);
+    const struct fl__item *item = find_or_null(call);
+    if (item != NULL && fl__policy_is_lfu(fl__cluster_values(call->store)->policy))
+        fl__reply_error(call->reply,
+                        "ERR An LFU maxmemory policy is selected, idle time not tracked. " POLICY_NOTE);
+    else if (item != NULL)
+        fl__reply_integer(call->reply, (int64_t)fl__key_use_idle_s(call->store, item));
 }
 
 void fl__key_object_freq(struct fl__call *call)
 {
-    if (find_or_null(call) != NULL)
+    const struct fl__item *item = find_or_null(call);
+    if (item != NULL && !fl__policy_is_lfu(fl__cluster_values(call->store)->policy))
         fl__reply_error(
             call->reply,
-            "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note "
-            "that when switching between policies at runtime LRU and LFU data will take some time to "
-            "adjust.");
+            "ERR An LFU maxmemory policy is not selected, access frequency not tracked. " POLICY_NOTE);
+    else if (item != NULL)
+        fl__reply_integer(call->reply, fl__key_use_frequency(call->store, item));
 }
 
 /* NULL, or the complaint. What a value takes is known: how many samples to take makes no difference. */

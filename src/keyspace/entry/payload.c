@@ -3,7 +3,7 @@
  *     offset  size
  *     0       1     version: 1
  *     1       1     kind: 0 tick, 1 command, 2 transaction, 3 guarded transaction, 4 once, 5 of a user,
- *                   6 of little memory, 7 served, 8 of a database
+ *                   6 of little memory, 7 served, 8 of a database; 9 and 10: see upkeep_format.h
  *     2             tick: nothing; command: one call;
  *                   transaction: u32: how many calls; then these, one behind the other;
  *                   guarded: u32: how many calls; u32: how many conditions, at least one; then the
@@ -34,6 +34,7 @@
 
 #include "base/utf8.h"
 #include "keyspace/entry/command.h"
+#include "keyspace/entry/upkeep_format.h"
 #include "keyspace/keyspace.h"
 #include "resp/limits.h"
 
@@ -694,10 +695,32 @@ static void add_waiters(struct text *text, struct fl__bytes waiters, bool is_alo
     }
 }
 
+/* "(evict 12 keys)"; "(options of a node) CONFIG SET ...". False: the data is no entry of upkeep. */
+static bool describe_upkeep(struct text *text, struct fl__bytes data)
+{
+    struct fl__eviction_entry eviction;
+    struct fl__bytes call;
+    bool are_options;
+    if (fl__upkeep_read_eviction(data, &eviction)) {
+        char words[32];
+        snprintf(words, sizeof words, "(evict %u key%s)", eviction.count, eviction.count == 1 ? "" : "s");
+        add_text(text, words);
+        return true;
+    }
+    if (!fl__upkeep_read_settings(data, &are_options, &call) || fl__payload_check(call) != FL_OK ||
+        !take_bare(&call))
+        return false;
+    add_text(text, are_options ? "(options of a node) " : "(from a node) ");
+    add_call(text, &call);
+    return true;
+}
+
 static void describe(struct text *text, struct fl__bytes data)
 {
     struct header header;
     struct fl__served served;
+    if (describe_upkeep(text, data))
+        return;
     if (fl__payload_check(data) != FL_OK || !fl__served_take(&data, &served) ||
         !take_header(&data, &header)) {
         add_text(text, "(damaged)");

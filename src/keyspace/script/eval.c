@@ -179,7 +179,9 @@ static void run(struct fl__call *call, struct fl__sandbox *sandbox, struct fl__b
     store->is_scripted = fl__work_is_replicated(call);
     store->script_has_run = true;
     const uint32_t database = store->database;
+    store->is_in_script = true;
     fl__sandbox_run(sandbox, &script, call->reply);
+    store->is_in_script = false;
     (void)fl__store_select(store, database);
     store->is_scripted = false;
     if (is_read) /* So that a node that reads for long has its turns in between. */

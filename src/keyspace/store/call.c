@@ -10,7 +10,7 @@ bool fl__call_find(const struct fl__call *call, uint32_t k, enum fl__type type, 
 {
     bool is_read = call->command->class == FL__CLASS_READ;
     *item =
-        is_read ? fl__store_look_up(call->store, call->args[k]) : fl__store_find(call->store, call->args[k]);
+        is_read ? fl__store_look_up(call->store, call->args[k]) : fl__store_use(call->store, call->args[k]);
     if (*item == NULL || (*item)->type == type)
         return true;
     fl__reply_error(call->reply, FL__ERROR_TYPE);

@@ -11,31 +11,166 @@
 #include "resp/reply.h"
 
 #include <stddef.h>
+#include <stdio.h>
 #include <string.h>
 
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#define RANGE(low, high)                                                                                     \
-    .min = (low), .max = (high), .out_of_range = "argument must be between " #low " and " #high " inclusive"
+#define VALUE(member) offsetof(struct fl__store, cluster.member)
+#define SCRIPT_TIME_MAX_MS 600000
+#define ALL_DATABASES ((1u << FL__DATABASE_COUNT) - 1)
+#define LETTER_COUNT (sizeof FL__EVENT_LETTERS - 1)
+#define LETTERS_OF_A 0x3ffu
 
-/* Entries are judged by these ranges, so another range needs another level. */
+/* ------------------------------------------------------------------------------------------------- values */
+
+/* Each parser returns NULL, or why the text is no value. Entries are judged by the parsers, so one that
+ * accepts more needs another level. */
+
+static const char *parse_time_limit(struct fl__bytes text, uint32_t *out)
+{
+    int64_t number;
+    if (!fl__number_parse(text, &number))
+        return "argument couldn't be parsed into an integer";
+    if (number < 1 || number > SCRIPT_TIME_MAX_MS)
+        return "argument must be between 1 and 600000 inclusive";
+    *out = (uint32_t)number;
+    return NULL;
+}
+
+static void print_number(uint32_t value, char out[FL__CLUSTER_VALUE_SIZE])
+{
+    snprintf(out, FL__CLUSTER_VALUE_SIZE, "%u", (unsigned)value);
+}
+
+const char *fl__policy_name(uint32_t policy)
+{
+    static const char *const names[] = {"noeviction",   "volatile-lru", "volatile-lfu", "volatile-random",
+                                        "volatile-ttl", "allkeys-lru",  "allkeys-lfu",  "allkeys-random"};
+    return names[policy];
+}
+
+static const char *parse_policy(struct fl__bytes text, uint32_t *out)
+{
+    for (*out = FL__NOEVICTION; *out <= FL__ALLKEYS_RANDOM; ++*out)
+        if (fl__bytes_is(text, fl__policy_name(*out)))
+            return NULL;
+    return "argument(s) must be one of the following: volatile-lru, volatile-lfu, volatile-random, "
+           "volatile-ttl, allkeys-lru, allkeys-lfu, allkeys-random, noeviction";
+}
+
+static void print_policy(uint32_t value, char out[FL__CLUSTER_VALUE_SIZE])
+{
+    snprintf(out, FL__CLUSTER_VALUE_SIZE, "%s", fl__policy_name(value));
+}
+
+/* "all", or numbers with commas or blanks between them. The value has a bit for each database that is left
+ * out. */
+static const char *parse_databases(struct fl__bytes text, uint32_t *out)
+{
+    const char *why = "argument must be 'all', or numbers of databases from 0 to 15, such as '1,2'";
+    *out = 0;
+    if (fl__bytes_is(text, "all"))
+        return NULL;
+    *out = ALL_DATABASES;
+    for (size_t at = 0, end = 0; at < text.size; at = ++end) {
+        int64_t number;
+        while (end < text.size && text.data[end] != ',' && text.data[end] != ' ')
+            end++;
+        if (end == at)
+            continue;
+        if (!fl__number_parse((struct fl__bytes){text.data + at, end - at}, &number) || number < 0 ||
+            number >= FL__DATABASE_COUNT)
+            return why;
+        *out &= ~(1u << number);
+    }
+    return *out == ALL_DATABASES ? why : NULL;
+}
+
+static void print_databases(uint32_t value, char out[FL__CLUSTER_VALUE_SIZE])
+{
+    size_t size = 0;
+    snprintf(out, FL__CLUSTER_VALUE_SIZE, "all");
+    for (unsigned k = 0; k < FL__DATABASE_COUNT && value != 0; k++)
+        if (!(value >> k & 1))
+            size +=
+                (size_t)snprintf(out + size, FL__CLUSTER_VALUE_SIZE - size, "%s%u", size > 0 ? "," : "", k);
+}
+
+static const char *parse_events(struct fl__bytes text, uint32_t *out)
+{
+    static const char letters[] = FL__EVENT_LETTERS;
+    *out = 0;
+    for (size_t at = 0; at < text.size; at++) {
+        const char *letter = memchr(letters, text.data[at], LETTER_COUNT);
+        if (letter == NULL && text.data[at] != 'A')
+            return "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.";
+        *out |= letter != NULL ? 1u << (letter - letters) : LETTERS_OF_A;
+    }
+    return NULL;
+}
+
+static void print_events(uint32_t value, char out[FL__CLUSTER_VALUE_SIZE])
+{
+    for (size_t k = 0; k < LETTER_COUNT; k++)
+        if (value >> k & 1)
+            *out++ = FL__EVENT_LETTERS[k];
+    *out = '\0';
+}
+
+/* ---------------------------------------------------------------------------------------------- the table */
+
 static const struct row {
-    const char *name;
     size_t offset; /* Of the uint32_t in struct fl__store that holds the value. */
     uint32_t initial, min, max;
-    const char *out_of_range;
+    const char *name; /* NULL: no call sets it, and the members below are not used. */
+    uint32_t level;
+    const char *(*parse)(struct fl__bytes text, uint32_t *out);
+    void (*print)(uint32_t value, char out[FL__CLUSTER_VALUE_SIZE]);
+    enum fl__cluster_setting option; /* The setting that remembers the last option; 0: there is no option. */
 } rows[FL__CLUSTER_SETTING_COUNT] = {
-    [FL__SCRIPT_TIME_LIMIT] = {"script-time-limit", offsetof(struct fl__store, work.script_time_ms),
-                               FL__SCRIPT_TIME_DEFAULT_MS, RANGE(1, 600000)},
+    [FL__SCRIPT_TIME_LIMIT] = {offsetof(struct fl__store, work.script_time_ms), FL__SCRIPT_TIME_DEFAULT_MS, 1,
+                               SCRIPT_TIME_MAX_MS, "script-time-limit", FL__SETTINGS_LEVEL, parse_time_limit,
+                               print_number, 0},
+    [FL__MAXMEMORY_POLICY] = {VALUE(policy), 0, 0, FL__ALLKEYS_RANDOM, "maxmemory-policy", FL__EVICTION_LEVEL,
+                              parse_policy, print_policy, FL__POLICY_OPTION},
+    [FL__MAXMEMORY_DATABASES] = {VALUE(spared), 0, 0, ALL_DATABASES - 1, "maxmemory-databases",
+                                 FL__EVICTION_LEVEL, parse_databases, print_databases, FL__DATABASES_OPTION},
+    [FL__NOTIFY_KEYSPACE_EVENTS] = {VALUE(events), 0, 0, (1u << LETTER_COUNT) - 1, "notify-keyspace-events",
+                                    FL__EVICTION_LEVEL, parse_events, print_events, 0},
+    [FL__POLICY_OPTION] = {.offset = VALUE(policy_option), .max = FL__ALLKEYS_RANDOM},
+    [FL__DATABASES_OPTION] = {.offset = VALUE(spared_option), .max = ALL_DATABASES - 1},
 };
 
 enum fl__cluster_setting fl__cluster_settings_find(struct fl__bytes name)
 {
     enum fl__cluster_setting setting = 0;
-    while (setting < FL__CLUSTER_SETTING_COUNT && !fl__bytes_is(name, rows[setting].name))
+    while (setting < FL__CLUSTER_SETTING_COUNT &&
+           (rows[setting].name == NULL || !fl__bytes_is(name, rows[setting].name)))
         setting++;
     return setting;
+}
+
+const char *fl__cluster_settings_name(enum fl__cluster_setting setting)
+{
+    return rows[setting].name;
+}
+
+uint32_t fl__cluster_settings_level(enum fl__cluster_setting setting)
+{
+    return rows[setting].level;
+}
+
+void fl__cluster_settings_print(enum fl__cluster_setting setting, uint32_t value,
+                                char out[FL__CLUSTER_VALUE_SIZE])
+{
+    rows[setting].print(value, out);
+}
+
+const struct fl__cluster_values *fl__cluster_values(const struct fl__store *store)
+{
+    return &store->cluster;
 }
 
 uint32_t fl__cluster_settings_get(const struct fl__store *store, enum fl__cluster_setting setting)
@@ -57,6 +192,10 @@ void fl__cluster_settings_put(struct fl__store *store, const struct fl__cluster_
 {
     for (uint32_t k = 0; k < FL__CLUSTER_SETTING_COUNT; k++)
         memcpy((char *)store + rows[k].offset, &settings->values[k], sizeof settings->values[k]);
+    store->use.mode &= ~(uint32_t)FL__USE_COUNTED;
+    store->use.mode |= fl__policy_is_lfu(store->cluster.policy) ? FL__USE_COUNTED : 0;
+    if (store->listener.settings != NULL)
+        store->listener.settings(store->listener.owner);
 }
 
 struct fl__cluster_settings fl__cluster_settings_defaults(void)
@@ -69,21 +208,10 @@ struct fl__cluster_settings fl__cluster_settings_defaults(void)
 
 /* --------------------------------------------------------------------------------------------- CONFIG SET */
 
-static const char *parse(const struct row *row, struct fl__bytes text, uint32_t *out)
-{
-    int64_t number;
-    if (!fl__number_parse(text, &number))
-        return "argument couldn't be parsed into an integer";
-    if (number < row->min || number > row->max)
-        return row->out_of_range;
-    *out = (uint32_t)number;
-    return NULL;
-}
-
 const char *fl__cluster_settings_check(enum fl__cluster_setting setting, struct fl__bytes value)
 {
     uint32_t number;
-    return parse(&rows[setting], value, &number);
+    return rows[setting].parse(value, &number);
 }
 
 bool fl__cluster_settings_are_set_by(const struct fl__call *call)
@@ -93,22 +221,43 @@ bool fl__cluster_settings_are_set_by(const struct fl__call *call)
            store->reader.kind == FL__PAYLOAD_COMMAND && call->command->sets_config;
 }
 
+/* False: the entry's level has no such setting or value. */
+static bool take_pair(const struct fl__store *store, const struct fl__bytes pair[2], bool is_option,
+                      struct fl__cluster_settings *settings)
+{
+    const enum fl__cluster_setting setting = fl__cluster_settings_find(pair[0]);
+    uint32_t value;
+    if (setting == FL__CLUSTER_SETTING_COUNT)
+        return false;
+    const struct row *row = &rows[setting];
+    if (store->level < row->level || row->parse(pair[1], &value) != NULL || (is_option && row->option == 0))
+        return false;
+    if (!is_option || settings->values[row->option] != value)
+        settings->values[setting] = value;
+    if (is_option)
+        settings->values[row->option] = value;
+    return true;
+}
+
+bool fl__cluster_settings_take(struct fl__store *store, const struct fl__bytes *args, uint32_t arg_count,
+                               bool are_options)
+{
+    struct fl__cluster_settings settings = get_all(store);
+    bool is_valid = arg_count % 2 == 0;
+    for (uint32_t k = 2; k < arg_count && is_valid; k += 2)
+        is_valid = take_pair(store, args + k, are_options, &settings);
+    if (is_valid)
+        fl__cluster_settings_put(store, &settings);
+    return is_valid;
+}
+
 void fl__cluster_settings_set(struct fl__call *call)
 {
-    struct fl__cluster_settings settings = get_all(call->store);
-    /* The node that proposed the entry has checked this, and has told its client the details. */
-    bool is_valid = call->arg_count % 2 == 0;
-    for (uint32_t k = 2; k < call->arg_count && is_valid; k += 2) {
-        const enum fl__cluster_setting setting = fl__cluster_settings_find(call->args[k]);
-        is_valid = setting < FL__CLUSTER_SETTING_COUNT &&
-                   parse(&rows[setting], call->args[k + 1], &settings.values[setting]) == NULL;
-    }
-    if (!is_valid) {
+    /* The node that proposed the entry has checked the pairs, and has told its client the details. */
+    if (fl__cluster_settings_take(call->store, call->args, call->arg_count, false))
+        fl__reply_ok(call->reply);
+    else
         fl__reply_error(call->reply, "ERR the cluster has no such setting or value; nothing was changed");
-        return;
-    }
-    fl__cluster_settings_put(call->store, &settings);
-    fl__reply_ok(call->reply);
 }
 
 /* ---------------------------------------------------------------------------------------------- snapshots */

@@ -1,7 +1,7 @@
 /* cluster_settings.h - the settings of the cluster: part of the state, since they decide what entries do.
  *
- * An entry with the one command CONFIG SET changes them, from FL__SETTINGS_LEVEL on. No transaction and no
- * script does. Each setting that differs from its default is one section of a snapshot:
+ * An entry with the one command CONFIG SET changes them, from each setting's level on; so does an entry of
+ * upkeep (entry/upkeep_format.h). No transaction and no script does. Each setting that differs from its default is one section of a snapshot:
  *
  *   u8 kind; u16 the setting's number; u64 its value
  *
@@ -19,7 +19,67 @@ struct fl__store;
 
 #define FL__SETTING_SECTION_SIZE 11
 
-enum fl__cluster_setting { FL__SCRIPT_TIME_LIMIT, FL__CLUSTER_SETTING_COUNT };
+#define FL__CLUSTER_VALUE_SIZE 48 /* A value as text, terminated. */
+
+enum fl__cluster_setting {
+    FL__SCRIPT_TIME_LIMIT,
+    FL__MAXMEMORY_POLICY,
+    FL__MAXMEMORY_DATABASES,
+    FL__NOTIFY_KEYSPACE_EVENTS,
+    /* These have no name. They hold the value that a node's option last gave to a setting. An option takes
+     * effect only if it differs from that, so a restart does not undo CONFIG SET. */
+    FL__POLICY_OPTION,
+    FL__DATABASES_OPTION,
+    FL__CLUSTER_SETTING_COUNT
+};
+
+/* Snapshots contain these numbers. */
+enum fl__policy {
+    FL__NOEVICTION,
+    FL__VOLATILE_LRU,
+    FL__VOLATILE_LFU,
+    FL__VOLATILE_RANDOM,
+    FL__VOLATILE_TTL,
+    FL__ALLKEYS_LRU,
+    FL__ALLKEYS_LFU,
+    FL__ALLKEYS_RANDOM,
+};
+
+/* The values in the store, except that of script-time-limit. All zero at first. */
+struct fl__cluster_values {
+    uint32_t policy; /* enum fl__policy */
+    uint32_t spared; /* A bit for each database that maxmemory-databases leaves out. */
+    uint32_t events; /* A bit for each letter of FL__EVENT_LETTERS. */
+    uint32_t policy_option, spared_option;
+};
+
+/* The classes of notify-keyspace-events. The letter A stands for the first ten. */
+#define FL__EVENT_LETTERS "g$lshzxetdnKEm"
+
+static inline bool fl__policy_evicts(uint32_t policy)
+{
+    return policy != FL__NOEVICTION;
+}
+
+/* The policy evicts only keys that have a deadline. */
+static inline bool fl__policy_is_volatile(uint32_t policy)
+{
+    return policy >= FL__VOLATILE_LRU && policy <= FL__VOLATILE_TTL;
+}
+
+static inline bool fl__policy_is_lfu(uint32_t policy)
+{
+    return policy == FL__VOLATILE_LFU || policy == FL__ALLKEYS_LFU;
+}
+
+static inline bool fl__cluster_may_evict_in(const struct fl__cluster_values *values, uint32_t database)
+{
+    return fl__policy_evicts(values->policy) && !(values->spared >> database & 1);
+}
+
+const char *fl__policy_name(uint32_t policy);
+/* These lie in the store, and may be read while an entry is paused. */
+const struct fl__cluster_values *fl__cluster_values(const struct fl__store *store);
 
 struct fl__cluster_settings {
     uint32_t values[FL__CLUSTER_SETTING_COUNT];
@@ -28,6 +88,10 @@ struct fl__cluster_settings {
 /* The setting of that name, in any case; FL__CLUSTER_SETTING_COUNT: there is none. */
 enum fl__cluster_setting fl__cluster_settings_find(struct fl__bytes name);
 uint32_t fl__cluster_settings_get(const struct fl__store *store, enum fl__cluster_setting setting);
+void fl__cluster_settings_print(enum fl__cluster_setting setting, uint32_t value,
+                                char out[FL__CLUSTER_VALUE_SIZE]);
+const char *fl__cluster_settings_name(enum fl__cluster_setting setting);
+uint32_t fl__cluster_settings_level(enum fl__cluster_setting setting); /* From which entries may set it. */
 /* NULL, or why the setting cannot have that value. */
 const char *fl__cluster_settings_check(enum fl__cluster_setting setting, struct fl__bytes value);
 
@@ -35,6 +99,9 @@ const char *fl__cluster_settings_check(enum fl__cluster_setting setting, struct 
 bool fl__cluster_settings_are_set_by(const struct fl__call *call);
 /* Runs such a call: it sets all of its pairs or none. The caller has checked the rights. */
 void fl__cluster_settings_set(struct fl__call *call);
+/* Sets the pairs from args[2] on, for the entry that runs. False: one is not valid, and nothing changed. */
+bool fl__cluster_settings_take(struct fl__store *store, const struct fl__bytes *args, uint32_t arg_count,
+                               bool are_options);
 
 /* Appends the sections of the settings that differ from their defaults. */
 void fl__cluster_settings_save(const struct fl__store *store, struct fl__reply *out);

@@ -240,16 +240,23 @@ void fl__store_free_leftovers(struct fl__store *store, uint64_t bucket_count)
     free(leftover);
 }
 
+/* The bytes of the trees that belong to the state. */
+static uint64_t count_trees(const struct fl__store *store)
+{
+    const uint64_t gone = store->flushed_memory + store->snapshot_memory;
+    return store->trees.memory > gone ? store->trees.memory - gone : 0;
+}
+
 /* What the trees of one database take is not known: as much as its part of all keys. */
-static void expect_less(struct fl__store *store, const struct fl__database *base)
+static uint64_t estimate_trees(const struct fl__store *store, const struct fl__database *base)
 {
     uint64_t key_count = base->map.count;
     for (uint32_t k = 0; k < store->base_end; k++)
         key_count += store->bases[k]->map.count;
-    if (key_count == 0 || store->trees.memory <= store->flushed_memory)
-        return;
-    const uint64_t left = store->trees.memory - store->flushed_memory;
-    store->flushed_memory += base->map.count == key_count ? left : left / key_count * base->map.count;
+    const uint64_t left = count_trees(store);
+    if (base->map.count == key_count)
+        return left;
+    return left / key_count * base->map.count;
 }
 
 void fl__database_forget(struct fl__store *store)
@@ -264,8 +271,13 @@ void fl__database_forget(struct fl__store *store)
 
 void fl__database_discard(struct fl__store *store, struct fl__database *base)
 {
-    expect_less(store, base);
-    if (store->walk == NULL || !fl__snapshot_write_take_all(store, base))
+    const uint64_t size = estimate_trees(store, base);
+    const bool is_taken = store->walk != NULL && fl__snapshot_write_take_all(store, base);
+    if (is_taken && fl__policy_evicts(store->cluster.policy))
+        store->snapshot_memory += size;
+    else
+        store->flushed_memory += size;
+    if (!is_taken)
         fl__store_leave(store, base);
 }
 
@@ -300,8 +312,7 @@ void fl__store_clear_all(struct fl__store *store)
 
 uint64_t fl__store_memory(const struct fl__store *store)
 {
-    const uint64_t trees = store->trees.memory, flushed = store->flushed_memory;
-    uint64_t size = trees > flushed ? trees - flushed : 0;
+    uint64_t size = count_trees(store);
     for (uint32_t k = 0; k < store->base_end; k++) {
         const struct fl__database *base = store->bases[k];
         if (base != &store->none)
@@ -327,6 +338,7 @@ void fl__store_counts(const struct fl__store *store, struct fl__store_counts *ou
 {
     *out = (struct fl__store_counts){
         .expired = store->expired_count,
+        .evicted = store->evicted_count,
         .hits = store->hit_count,
         .misses = store->miss_count,
         .discarded = store->leftover_count,

@@ -187,6 +187,11 @@ struct fl__item *fl__deadlines_first(const struct fl__deadlines *deadlines, bool
     return heap->count == 0 ? NULL : place(heap, 0)->item;
 }
 
+const struct fl__item *fl__due_heap_at(const struct fl__due_heap *heap, uint32_t at)
+{
+    return place(heap, at)->item;
+}
+
 uint32_t fl__deadlines_count(const struct fl__deadlines *deadlines)
 {
     return deadlines->heaps[false].count + deadlines->heaps[true].count;

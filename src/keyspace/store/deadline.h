@@ -56,6 +56,8 @@ void fl__deadlines_moved(struct fl__deadlines *deadlines, struct fl__item *item)
 struct fl__deadline fl__deadlines_of(const struct fl__deadlines *deadlines, const struct fl__item *item);
 /* The item with the earliest date, or with the earliest deadline by the log's clock; NULL: there is none. */
 struct fl__item *fl__deadlines_first(const struct fl__deadlines *deadlines, bool is_date);
+/* The item at a place below the heap's count. Lower places tend to have earlier deadlines. */
+const struct fl__item *fl__due_heap_at(const struct fl__due_heap *heap, uint32_t at);
 uint32_t fl__deadlines_count(const struct fl__deadlines *deadlines);
 uint64_t fl__deadlines_memory(const struct fl__deadlines *deadlines);
 /* How many are past; takes time in proportion to the answer. */

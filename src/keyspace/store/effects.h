@@ -24,6 +24,7 @@ enum fl__key_event {
     FL__EVENT_HASH = 1 << 7,       /* h */
     FL__EVENT_SORTED_SET = 1 << 8, /* z */
     FL__EVENT_STREAM = 1 << 9,     /* t */
+    FL__EVENT_EVICTED = 1 << 12,   /* e */
 };
 
 /* One call that a script has made. The server counts these calls for INFO, and keeps the denied ones for ACL
@@ -53,6 +54,7 @@ struct fl__store_listener {
     /* A list or a sorted set comes into being; data NULL: perhaps any key of that database. */
     void (*ready)(void *owner, uint32_t database, struct fl__bytes key);
     void (*deleted)(void *owner, uint32_t database, struct fl__bytes key); /* fl__store_tell_deleted() */
+    void (*settings)(void *owner); /* An entry or a snapshot has set the cluster's settings. */
 };
 
 enum fl__change_cause {

@@ -10,14 +10,16 @@
 /* A key with its value: one allocation. */
 struct fl__item {
     struct fl__item *next;  /* In its bucket, in order. */
-    uint64_t hash;          /* Keys are ordered by (hash, key): see FL__HASH_BITS in tree.h. */
+    uint64_t stamp : 12;    /* Of its last use on this node; no part of the state: usage/use_clock.h. */
+    uint64_t hash : 52;     /* Keys are ordered by (hash, key): see FL__HASH_BITS in tree.h. */
     uint64_t revision;      /* Of the last change: revision.h. */
     uint32_t deadline : 31; /* Place in a heap of deadlines, from 1; 0: it has none. */
     uint32_t is_dated : 1;  /* That heap is the one of dates. */
-    uint32_t key_size : 23;
-    uint32_t is_saved : 1; /* In the undo log, if the running entry has changed it: undo.h. */
-    uint32_t type : 5;     /* enum fl__type */
-    uint32_t form : 3;     /* enum fl__form */
+    uint32_t key_size : 17;
+    uint32_t is_saved : 1;  /* In the undo log, if the running entry has changed it: undo.h. */
+    uint32_t type : 3;      /* enum fl__type */
+    uint32_t form : 3;      /* enum fl__form */
+    uint32_t frequency : 8; /* For LFU; no part of the state either. */
     uint32_t value_size;
     uint32_t capacity; /* Bytes of data: at least key_size + value_size. */
     char data[];       /* The key, then the value. */

@@ -20,6 +20,8 @@
 #include "keyspace/collections/tree.h"
 #include "keyspace/store/item.h"
 #include "keyspace/store/type.h"
+#include "keyspace/usage/use_clock.h"
+#include "resp/limits.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -32,6 +34,10 @@
 #define SPARE_MAX (1u << 20)             /* Largest room taken in advance for a value that grows. */
 #define SHRINK_SLACK 64                  /* Waste that is not worth a move. */
 #define EXPECTED_MAX ((uint64_t)1 << 32) /* Keys for which a table is made before they are there. */
+
+_Static_assert(FL__HASH_BITS == 52 && FL__STAMP_BITS == 12 && FL__KEY_SIZE_MAX < 1 << 17 &&
+                   FL__TYPE_END <= 1 << 3 && FL__FORM_END <= 1 << 3,
+               "the bit-fields of struct fl__item hold these");
 
 /* ------------------------------------------------------------------------------------------------ buckets */
 
@@ -330,7 +336,7 @@ struct fl__item *fl__map_seek(const struct fl__map *map, uint64_t position)
 
 struct fl__item *fl__map_after(const struct fl__map *map, const struct fl__item *item)
 {
-    return item->next != NULL ? item->next : fl__map_seek(map, item->hash + 1);
+    return item->next != NULL ? item->next : fl__map_seek(map, (uint64_t)item->hash + 1);
 }
 
 struct fl__item *fl__map_insert(struct fl__map *map, struct fl__item **link, uint64_t hash,
@@ -345,6 +351,7 @@ struct fl__item *fl__map_insert(struct fl__map *map, struct fl__item **link, uin
         .hash = hash,
         .key_size = (uint32_t)key.size,
         .type = FL__TYPE_STRING,
+        .frequency = FL__FREQUENCY_FIRST,
         .value_size = value_size,
         .capacity = (uint32_t)key.size + value_size,
     };

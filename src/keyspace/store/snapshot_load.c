@@ -237,6 +237,7 @@ static int read_name(struct fl__store *store, const struct fl__snapshot_key *hea
     load->item->type = head->type;
     load->item->form = head->form;
     load->item->revision = head->revision;
+    load->item->stamp = store->use.clock.stamp;
     if (is_large)
         memcpy(load->item->data + head->key_size, roots, size);
     if (has_deadline && fl__deadlines_set(&load->base->deadlines, load->item, deadline) != FL_OK)

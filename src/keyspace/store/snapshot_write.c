@@ -125,6 +125,7 @@ static void leave_all(struct fl__store *store)
             fl__store_leave(store, base->walked);
         *base = (struct walked_database){0};
     }
+    store->snapshot_memory = 0;
     walk->home = NULL;
     walk->current = walk->next_kept = NULL;
     walk->has_elements = false;
@@ -219,10 +220,18 @@ static void keep(struct fl__store *store, struct fl__item *item, struct fl__dead
         walk->next_kept = item;
 }
 
+/* An item's value leaves the state, and stays for the snapshot. A cache must not evict keys in its place. */
+static void discount_trees(struct fl__store *store, const struct fl__item *item)
+{
+    if (fl__policy_evicts(store->cluster.policy))
+        store->snapshot_memory += fl__item_trees_memory(item);
+}
+
 bool fl__snapshot_write_remove(struct fl__store *store, struct fl__item **link)
 {
     if (!is_needed(store, *link))
         return false;
+    discount_trees(store, *link);
     struct fl__deadline deadline = fl__store_deadline(store, *link);
     fl__deadlines_clear(&store->base->deadlines, *link);
     keep(store, fl__map_take(&store->base->map, link), deadline);
@@ -242,6 +251,8 @@ struct fl__item *fl__snapshot_write_replace(struct fl__store *store, struct fl__
     }
     fl__deadlines_moved(&store->base->deadlines, item);
     old->deadline = 0;
+    if (!keeps_value)
+        discount_trees(store, old);
     keep(store, old, fl__store_deadline(store, item));
     return item;
 }

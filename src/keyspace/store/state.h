@@ -14,6 +14,7 @@
 #include "keyspace/collections/tree.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/keyspace.h"
+#include "keyspace/store/cluster_settings.h"
 #include "keyspace/store/deadline.h"
 #include "keyspace/store/deletions.h"
 #include "keyspace/store/effects.h"
@@ -23,6 +24,7 @@
 #include "keyspace/store/revision.h"
 #include "keyspace/store/undo.h"
 #include "keyspace/store/work.h"
+#include "keyspace/usage/use_clock.h"
 
 struct fl__sandbox;
 struct fl__state_load;
@@ -74,6 +76,20 @@ struct fl__scripts {
     uint64_t brought_count, brought_size; /* By EVAL: how many, and bytes of their texts. */
 };
 
+enum fl__use_mode { FL__USE_IGNORED = 1 << 0, FL__USE_COUNTED = 1 << 1 /* The policy is LFU. */ };
+
+/* How this node notes the use of keys: eviction/key_use.h. No part of the state. */
+struct fl__use_state {
+    uint32_t mode; /* enum fl__use_mode; 0: a use only stamps the key. */
+    struct fl__use_clock clock;
+    const struct fl__lfu_settings *lfu;
+    uint64_t counted_hash;   /* An entry counts a key once: the key that was counted last, */
+    fl_index counted_at;     /* and by which entry. */
+    uint64_t change_count;   /* The store's, when changes last ended a step of the clock. */
+    uint32_t renew_database; /* Where the pass over all stamps goes on. */
+    uint64_t renew_position;
+};
+
 struct fl__store {
     const struct fl__command_table *table;
     struct fl__database *base;                      /* The database that is selected, */
@@ -88,6 +104,10 @@ struct fl__store {
     struct fl__database *leftovers;
     uint64_t leftover_count; /* Keys in there, not freed yet. */
     uint64_t flushed_memory; /* About what their trees take: see fl__store_memory(). */
+    /* In a cache: about what the trees take that have left the state, and stay for the running snapshot. */
+    uint64_t snapshot_memory;
+    struct fl__use_state use;
+    struct fl__cluster_values cluster;
     struct fl__payload_reader reader;
     uint64_t hash_seed;
     uint64_t clock_us;
@@ -97,7 +117,7 @@ struct fl__store {
     uint64_t misordered_count; /* Loaded values that have a sorted copy (reorder.h); 0: no value has one. */
     fl_index repaired_at;      /* The entry at which this store replaced such values; no part of the state. */
     bool is_applying;          /* An entry runs. */
-    uint64_t expired_count, hit_count, miss_count, change_count;
+    uint64_t expired_count, evicted_count, hit_count, miss_count, change_count;
     struct fl__work_count work;
     struct fl__undo undo;
     struct fl__record_buffer effects; /* Queued for the listener: effects.h. */
@@ -116,6 +136,7 @@ struct fl__store {
     const struct fl__sender *asker; /* Of the read that runs; NULL: the entry says it. */
     bool is_scripted;               /* A script is running that all nodes run. */
     bool is_script_call;            /* The current call comes from a script, also from a read-only one. */
+    bool is_in_script;              /* Any script is running. */
     bool is_replicated_call; /* All nodes run the current call of an entry, and count its work alike. */
     bool is_unasked;         /* It is a read, and this node makes no reply for it. */
     struct fl__ready ready;

@@ -215,11 +215,50 @@ bool fl__store_is_live(const struct fl__store *store, const struct fl__item *ite
     return !is_expired(store, item);
 }
 
-const struct fl__item *fl__store_find(const struct fl__store *store, struct fl__bytes key)
+static __attribute__((noinline)) void count_use(struct fl__store *store, struct fl__item *item)
+{
+    struct fl__use_state *use = &store->use;
+    if (use->mode & FL__USE_IGNORED)
+        return;
+    const bool is_counted =
+        store->is_applying && (item->revision == fl__store_entry_revision(store) ||
+                               (use->counted_at == store->index && use->counted_hash == item->hash));
+    if (!is_counted) {
+        const uint32_t left = fl__use_clock_decay(&use->clock, use->lfu, item->stamp, item->frequency);
+        item->frequency = fl__use_clock_count(&use->clock, use->lfu, left);
+    }
+    item->stamp = use->clock.stamp;
+    use->counted_hash = item->hash;
+    use->counted_at = store->is_applying ? store->index : 0;
+}
+
+/* Notes a use of the key. A change does so before it gives the item its new revision. */
+static inline void touch(struct fl__store *store, struct fl__item *item)
+{
+    if (store->use.mode == 0)
+        item->stamp = store->use.clock.stamp;
+    else
+        count_use(store, item);
+}
+
+static inline struct fl__item *find_live(const struct fl__store *store, struct fl__bytes key)
 {
     bool found;
     struct fl__item **link = fl__map_find(&store->base->map, fl__store_hash_key(store, key), key, &found);
     return found && !is_expired(store, *link) ? *link : NULL;
+}
+
+const struct fl__item *fl__store_find(const struct fl__store *store, struct fl__bytes key)
+{
+    return find_live(store, key);
+}
+
+const struct fl__item *fl__store_use(struct fl__store *store, struct fl__bytes key)
+{
+    struct fl__item *item = find_live(store, key);
+    if (item != NULL)
+        touch(store, item);
+    return item;
 }
 
 uint64_t fl__store_revision(const struct fl__store *store, struct fl__bytes key)
@@ -233,9 +272,9 @@ uint64_t fl__store_note(const struct fl__store *store, struct fl__bytes key)
     return fl__store_revision(store, key) | (uint64_t)store->database << FL__CONDITION_BASE_AT;
 }
 
-const struct fl__item *fl__store_look_up(struct fl__store *store, struct fl__bytes key)
+static inline const struct fl__item *count_lookup(struct fl__store *store, struct fl__bytes key,
+                                                  const struct fl__item *item)
 {
-    const struct fl__item *item = fl__store_find(store, key);
     if (store->is_unasked)
         return item;
     store->hit_count += item != NULL;
@@ -243,6 +282,16 @@ const struct fl__item *fl__store_look_up(struct fl__store *store, struct fl__byt
     if (item == NULL)
         fl__store_notify(store, FL__EVENT_MISS, "keymiss", key);
     return item;
+}
+
+const struct fl__item *fl__store_look_up(struct fl__store *store, struct fl__bytes key)
+{
+    return count_lookup(store, key, fl__store_use(store, key));
+}
+
+const struct fl__item *fl__store_peek(struct fl__store *store, struct fl__bytes key)
+{
+    return count_lookup(store, key, fl__store_find(store, key));
 }
 
 uint64_t fl__store_held(const struct fl__store *store)
@@ -296,6 +345,7 @@ static struct fl__item *resize_item(struct fl__store *store, struct fl__item **l
         return NULL;
     }
     fl__deadlines_moved(&store->base->deadlines, item);
+    touch(store, item);
     item->revision = fl__store_entry_revision(store);
     fl__store_changed(store, fl__item_key(item), FL__CHANGE_WRITTEN);
     return item;
@@ -334,6 +384,7 @@ static struct fl__item *insert_item(struct fl__store *store, struct fl__item **l
         store->broken = true;
         return NULL;
     }
+    item->stamp = store->use.clock.stamp;
     item->revision = fl__store_entry_revision(store);
     if (store->undo.is_active)
         fl__undo_note_created(store, item);
@@ -451,6 +502,7 @@ void fl__store_rename(struct fl__store *store, struct fl__bytes from, struct fl_
         store->broken = true;
         return;
     }
+    touch(store, item);
     item->revision = fl__store_entry_revision(store);
     store->change_count++;
     fl__deadlines_moved(&store->base->deadlines, item);
@@ -485,6 +537,7 @@ void fl__store_move(struct fl__store *store, struct fl__bytes key, uint32_t data
     (void)fl__store_select(store, database);
     fl__store_changed(store, key, FL__CHANGE_WRITTEN);
     fl__map_give(&store->base->map, item);
+    touch(store, item);
     fl__database_schedule(store, item);
     item->revision = fl__store_entry_revision(store);
     store->change_count++;
@@ -567,6 +620,7 @@ void fl__store_expire(struct fl__store *store, struct fl__bytes key, struct fl__
         fl__undo_note_deadline(store, *link);
     if (store->walk != NULL)
         (void)fl__snapshot_write_replace(store, link, (*link)->value_size, false, true);
+    touch(store, *link);
     (*link)->revision = fl__store_entry_revision(store);
     fl__store_changed(store, key, FL__CHANGE_WRITTEN);
     store->change_count++;

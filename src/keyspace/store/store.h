@@ -42,6 +42,7 @@ struct fl__store_counts {
     uint64_t keys;         /* Of all databases, live by the log's clock. */
     uint64_t expires;      /* Of these, keys with a deadline. */
     uint64_t expired;      /* Keys removed by their deadline since the store was created. */
+    uint64_t evicted;      /* Likewise, keys removed by eviction. */
     uint64_t hits, misses; /* Keys that this node's READ commands found, and did not find. */
     uint64_t discarded;    /* Keys that FLUSHALL or FLUSHDB removed, and that are not freed yet. */
     uint64_t changes;      /* Of keys, by commands, since the store was created. */
@@ -57,6 +58,10 @@ uint64_t fl__store_held(const struct fl__store *store); /* Keys, with those expi
  * told. */
 const struct fl__item *fl__store_find(const struct fl__store *store, struct fl__bytes key);
 const struct fl__item *fl__store_look_up(struct fl__store *store, struct fl__bytes key);
+/* look_up counts as a use of the key for eviction, and so does each change. peek is look_up without that, for
+ * commands such as EXISTS and TTL; use is find with it, for a write that may change nothing. */
+const struct fl__item *fl__store_peek(struct fl__store *store, struct fl__bytes key);
+const struct fl__item *fl__store_use(struct fl__store *store, struct fl__bytes key);
 struct fl__deadline fl__store_deadline(const struct fl__store *store, const struct fl__item *item);
 bool fl__store_is_past(const struct fl__store *store, struct fl__deadline deadline);
 /* When a deadline is by the log's clock, or its date, if the date stays as far ahead as it is now. It must be

@@ -392,7 +392,7 @@ static void refuse(struct fl__reply *reply, uint32_t setting, const char *why)
 
 static bool is_of_cluster(struct fl__bytes name)
 {
-    return fl__cluster_settings_find(name) < FL__CLUSTER_SETTING_COUNT;
+    return settings[fl__setting_find(name)].is_of_cluster;
 }
 
 /* NULL, or why the setting cannot get the value in a call that names `first` first. */

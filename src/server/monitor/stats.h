@@ -40,7 +40,7 @@ struct fl__errors {
 
 /* What counters that never go back were at the last CONFIG RESETSTAT. */
 struct fl__counted {
-    uint64_t commands, accepted, refused, expired, hits, misses, bytes_received, bytes_sent;
+    uint64_t commands, accepted, refused, expired, evicted, hits, misses, bytes_received, bytes_sent;
 };
 
 /* Commands of the latest second that is over. */

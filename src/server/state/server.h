@@ -45,6 +45,7 @@ struct fl__server_hooks {
     void (*on_kick)(struct fl_io_op *op);
     /* For the store's listener. */
     void (*on_script_call)(void *server, const struct fl__script_report *report);
+    void (*on_settings)(void *server);
     void (*unsubscribe)(struct fl__client *client);   /* The client's connection ends. */
     void (*unblock)(struct fl__pending *p);           /* A blocked call leaves its client's queue. */
     void (*on_client_gone)(struct fl_server *server); /* Goes on with closing, if that was the last one. */
@@ -54,10 +55,11 @@ struct fl__server_hooks {
 };
 
 struct fl_server {
-    struct fl_io *io, *network;    /* The second one has the clients. */
-    struct fl_node *node;          /* NULL before it is open and after it is closed. */
-    struct fl__store *store;       /* NULL while long work is paused in it. */
-    const struct fl__users *users; /* The store's. They may be read during a pause. */
+    struct fl_io *io, *network;               /* The second one has the clients. */
+    struct fl_node *node;                     /* NULL before it is open and after it is closed. */
+    struct fl__store *store;                  /* NULL while long work is paused in it. */
+    const struct fl__users *users;            /* The store's. They may be read during a pause. */
+    const struct fl__cluster_values *cluster; /* The store's settings; likewise. */
     const struct fl__server_hooks *hooks;
     fl_time_us now;          /* As of the latest event. */
     uint32_t level_seen;     /* Of the log. */
@@ -85,6 +87,7 @@ struct fl_server {
     struct fl__monitors *monitors;           /* connection/monitors.c; NULL: no client has called MONITOR. */
     struct fl__waiters *waiters;             /* blocking/waiters.h */
     struct fl__tick *tick;                   /* replica/dispatch.h */
+    struct fl__eviction *eviction;           /* replica/eviction.c */
     struct fl__server_reads *reads;          /* replica/read.h */
     struct fl__saves *saves;                 /* replica/save.h */
     struct fl__pubsub *pubsub;               /* pubsub/pubsub.c */

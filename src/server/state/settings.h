@@ -7,6 +7,8 @@
 
 #include <fairlead/server.h>
 
+#include "keyspace/usage/use_clock.h"
+
 #include "base/number.h"
 
 #define FL__PASSWORD_SIZE_MAX 512
@@ -34,9 +36,12 @@ struct fl__server_settings {
     uint32_t keep_alive_s;      /* Silence before a connection's other end is asked; 0: never. */
     fl_time_us idle_timeout_us; /* Clients that say nothing for longer are cut off; 0: none. */
     uint32_t notify;        /* The classes of keyspace events that are published: see fl__notify_parse(). */
-    uint32_t slow_max;      /* Entries of the slow log. */
-    int64_t slower_than_us; /* Negative: the slow log takes nothing. */
-    bool is_tracked;        /* How long commands take is counted. */
+    uint32_t notify_shared; /* Those that are published besides: config/shared_settings.h. */
+    uint32_t eviction_samples;
+    struct fl__lfu_settings lfu;
+    uint32_t slow_max;                  /* Entries of the slow log. */
+    int64_t slower_than_us;             /* Negative: the slow log takes nothing. */
+    bool is_tracked;                    /* How long commands take is counted. */
     struct fl__percentiles percentiles; /* Of these times, in INFO. */
 };
 
