@@ -9,6 +9,8 @@
  * and the one that most of them have becomes the backup.
  *
  * Where nobody leads, no new snapshot can be taken. Then the newest that a node has is better than none. */
+#include "cli/backup/backup.h"
+
 #include "cli/backup/backup_file.h"
 #include "cli/backup/backup_json.h"
 #include "cli/backup/restore.h"
@@ -38,6 +40,7 @@ struct saving {
     const char *target; /* Of the backup; NULL: stdout. */
     char *part;         /* What is written until it is whole. */
     int file;
+    const struct fl__state_reader *reader; /* Gets the state instead of a file; NULL: there is a file. */
     bool is_whole; /* The file was checked, and is not to be deleted whatever fails afterwards. */
     struct fl__backup_summary fetched;
     struct fl_server_contents contents;
@@ -220,7 +223,10 @@ static bool write_pieces(struct saving *saving)
         uint64_t left = saving->size - saving->done;
         if (piece->size != (left < PIECE ? left : PIECE))
             return true; /* It is asked for again, elsewhere. */
-        if (!write_all(saving, fl__part_text(answer, piece), piece->size))
+        const char *bytes = fl__part_text(answer, piece);
+        const struct fl__state_reader *reader = saving->reader;
+        if (reader != NULL ? !reader->take(reader->context, bytes, piece->size, saving->size)
+                           : !write_all(saving, bytes, piece->size))
             return false;
         saving->done += piece->size;
     }
@@ -459,6 +465,21 @@ static void release(struct saving *saving)
     free(saving->head);
     free(saving->part);
     free(saving->place.path);
+}
+
+int fl__backup_stream(struct fl__survey *survey, const struct fl__asker *asker, const char *program,
+                      const struct fl__state_reader *reader)
+{
+    struct saving saving = {.survey = survey, .asker = asker, .file = -1, .reader = reader};
+    int code = fl__snapshot_take(survey, asker, program);
+    if (code == FL__EXIT_OK && (!choose(&saving) || !copy_state(&saving)))
+        code = FL__EXIT_REFUSED;
+    if (code == FL__EXIT_OK) {
+        say_unlike(&saving);
+        code = is_disputed(&saving) ? FL__EXIT_DEGRADED : FL__EXIT_OK;
+    }
+    release(&saving);
+    return code;
 }
 
 static int act(struct fl__survey *survey, const struct fl__asker *asker, const struct fl__command_line *call)
