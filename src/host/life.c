@@ -97,20 +97,20 @@ static int create_identity(struct fl_node *node, const struct fl_node_options *o
         return fl__report(report, (int)result, "%s cannot be read: %s", node->directory,
                           fl_error_text((int)result));
     if (is_used)
-        return fl__report(
-            report, FL_EDAMAGED,
-            "%s holds a log, but the file that says whose it is (identity) is gone\n  do     put back a copy of "
-            "that file: only `fairlead recover` ever changes it",
-            node->directory);
+        return fl__report(report, FL_EDAMAGED,
+                          "%s holds a log, but its file \"identity\" is missing\n"
+                          "  do     put back a copy of that file: only `fairlead recover` ever changes it",
+                          node->directory);
     if (options->member_count == 0 && !options->join)
         return fl__report(
             report, FL_EINVAL,
-            "%s has never been used, and nothing says which cluster this node is to found\n  do     name "
-            "the founding members and the cluster's id, or the directory of a node that has run before",
+            "%s has never been used, and no cluster to bootstrap is given\n"
+            "  do     name the bootstrap members and the cluster's id, or the directory of a node that has "
+            "run before",
             node->directory);
     result = fl__directory_sync_parent(io, node->directory);
     if (result < 0)
-        return fl__report(report, (int)result, "the directory in which %s lies cannot be synced: %s",
+        return fl__report(report, (int)result, "the parent directory of %s cannot be synced: %s",
                           node->directory, fl_error_text((int)result));
     make_identity(node, options);
     node->owner = fl__owner_of(&node->identity);
@@ -156,10 +156,9 @@ static void on_log_space(void *context, bool is_full)
 {
     struct fl_node *node = context;
     if (is_full)
-        fl__tell(
-            node, FL_LOG_ERROR, &(struct fl_node_event){.kind = FL_NODE_DISK_FULL},
-            "finds that the disk of %s is full: soon writes are refused. They work again as soon as %llu MiB are free",
-            node->directory, (unsigned long long)((node->options.segment_size + MIB - 1) / MIB));
+        fl__tell(node, FL_LOG_ERROR, &(struct fl_node_event){.kind = FL_NODE_DISK_FULL},
+                 "finds that the disk of %s is full: soon writes are refused, until %llu MiB are free",
+                 node->directory, (unsigned long long)((node->options.segment_size + MIB - 1) / MIB));
     else
         fl__tell(node, FL_LOG_INFO, &(struct fl_node_event){.kind = FL_NODE_DISK_FREE},
                  "finds free space again on the disk of %s", node->directory);
@@ -198,8 +197,8 @@ static void tell_findings(struct fl_node *node)
         fl__tell(
             node, FL_LOG_INFO,
             &(struct fl_node_event){.kind = FL_NODE_TORN, .term = term, .index = found->last},
-            "removed %llu bytes from the end of its log: they are of a write that was not finished when the power "
-            "failed or the process ended. Nobody was told that it succeeded",
+            "truncated %llu bytes at the end of its log: a torn write, from a power failure or a crash. That "
+            "write was never acknowledged",
             (unsigned long long)found->torn_size);
     if (node->damaged > 0)
         fl__tell(node, FL_LOG_ERROR,
@@ -549,8 +548,8 @@ int fl_node_open(struct fl_node **out, struct fl_io *io, const struct fl_node_op
     *report = (struct fl_error_report){.error = FL_OK};
     int result = fl__options_check(options, report);
     if (result == FL_OK && !machine->apply)
-        result =
-            fl__report(report, FL_EINVAL, "the machine has no apply(), so nothing could become of the log");
+        result = fl__report(report, FL_EINVAL,
+                            "the state machine has no apply(), so the log could not be applied");
     if (result != FL_OK)
         return result;
     struct fl_node *node = create(io, options, machine);

@@ -10,7 +10,7 @@ async function removalWeakens(site) {
   const refusal = await site.expect(1, /FL2003[^]*1 may fail[^]*none may fail/, 'member', 'remove', 'n3');
   await site.paste(refusal, 'status');
   await site.paste(refusal, 'member remove n3 --force');
-  await site.finding(4027, /n3 runs, and is no member[^]*stop it/, [4017, 4030]);
+  await site.finding(4027, /n3 is running, but is no longer a member[^]*stop it/, [4017, 4030]);
   await site.stop('n3');
   site.asked = ['n1', 'n2'];
   assert.match(await site.paste(await site.finding(4013, /voters is even: 2/), 'help member'), /member add/);
@@ -31,12 +31,12 @@ async function removalWouldStopWrites(site) {
 
 async function lastVoter(site) {
   await site.found(['n1']);
-  await site.paste(await site.expect(1, /only node that votes/, 'leader', 'move'), 'help member add');
+  await site.paste(await site.expect(1, /only voter/, 'leader', 'move'), 'help member add');
   await site.paste(await site.expect(1, /nowhere to go/, 'drain', 'n1'), 'doctor');
   await site.paste(await site.expect(1, /FL2004/, 'member', 'remove', 'n1', '--force'), 'help member add');
   await site.join('n2');
   await site.expect(0, /2 of 2 up/, 'status');
-  await site.expect(0, /n1 is no member any more/, 'member', 'remove', 'n1', '--force');
+  await site.expect(0, /n1 is no longer a member/, 'member', 'remove', 'n1', '--force');
   site.asked = ['n2'];
   await site.healthy();
 }
@@ -65,7 +65,7 @@ async function wrongNodeAnswers(site) {
 async function removedNodeComesBack(site) {
   await site.found();
   await site.stop('n3');
-  await site.expect(0, /no member any more/, 'member', 'remove', 'n3');
+  await site.expect(0, /no longer a member/, 'member', 'remove', 'n3');
   site.asked = ['n1', 'n2'];
   site.start('n3');
   const refusal = await site.expect(1, /FL2011/, 'member', 'add', 'n3', site.peer('n3'));

@@ -27,7 +27,7 @@ async function noRoomForSnapshots(site) {
   await site.found();
   await fill(site, 'n1', () => true);
   await site.expect(0, /snapshot of entry/, 'snapshot');
-  await site.finding(4025, /n2 has no room for another snapshot[^]*free space/);
+  await site.finding(4025, /n2 has no space for another snapshot[^]*free space/);
   site.mend('n2', 'free');
   site.signal('n2', 'SIGHUP'); // Otherwise the node looks within ten seconds.
   await site.healthy(4025);
@@ -38,7 +38,7 @@ async function logIsNotCut(site) {
   site.fault('n1', 'unsaved');
   await site.found(['n1']);
   await fill(site, 'n1', (answer) => answer.includes('FL3005'));
-  const advice = await site.finding(4005, /the log of n1 has[^]*gave up snapshots/);
+  const advice = await site.finding(4005, /the log of n1 has[^]*its snapshots failed/);
   assert.match(await site.paste(advice, 'events'), /permission denied/);
   assert.match(await site.paste(await site.expect(1, /taken no snapshot/, 'snapshot'), 'events'), /permission denied/);
   site.mend('n1', 'unsaved');
@@ -52,7 +52,7 @@ async function slow(site) {
   for (let count = 0; count < 20; count++) await client.ask('incr', 'count');
   site.fault('n3', 'slow', 450);
   await client.ask('incr', 'count');
-  const advice = await site.finding(4016, /time-out of n3 is short[^]*one sync in a hundred/);
+  const advice = await site.finding(4016, /time-out of n3 is short[^]*99th percentile/);
   await site.finding(4006, /the disk of n3 is slow[^]*what else uses this disk/);
   site.mend('n3', 'slow');
   site.options = advice.split(': ').at(-1).split(' ');

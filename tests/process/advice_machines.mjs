@@ -108,7 +108,7 @@ async function longEntry(site) {
 async function changedPassword(site) {
   await site.found(['n1']);
   await site.cli('n1', 'acl', 'setuser', 'default', 'resetpass', '>new-secret');
-  await site.expect(4, /no node takes this password[^]*--password-file FILE/, 'status');
+  await site.expect(4, /no node accepts this password[^]*--password-file FILE/, 'status');
   writeFileSync(site.path('new'), 'new-secret\n');
   site.user = ['--password-file', site.path('new')];
   await site.expect(0, /the password of the user default is the one that ACL SETUSER or/, 'status');

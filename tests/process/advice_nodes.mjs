@@ -73,7 +73,7 @@ async function majorityIsLost(site) {
   assert.doesNotMatch((await site.run('doctor')).text, /--replace/);
   site.start('n2', site.founding); // As a service manager would.
   await site.finding(4022, /n2 has lost its data/, [4017]);
-  const advice = await site.finding(4002, /what n1 has, as a new cluster, stop all nodes/);
+  const advice = await site.finding(4002, /the data of n1, as a new cluster, stop all nodes/);
   assert.match(await site.paste(advice, 'help backup restore'), /Usage/);
   await Promise.all([site.stop('n1', 'SIGTERM'), site.loseDisk('n2')]);
   await site.paste(advice, 'recover', { answer: 'y' });
@@ -113,7 +113,7 @@ async function cutOff(site) {
   await site.finding(4003, /n3 is not ready[^]*network/);
   await site.finding(4010, /n3 and the leader[^]*network/);
   const leader = await site.leader();
-  await site.paste(await site.expect(1, /does not hand over/, 'leader', 'move', 'n3'), 'doctor', { code: 5 });
+  await site.paste(await site.expect(1, /cannot transfer/, 'leader', 'move', 'n3'), 'doctor', { code: 5 });
   for (const name of site.asked) site.mend(name, 'cut');
   await site.healthy(4003, 4010, 4017);
   await site.expect(0, /leads term/, 'leader', 'move', leader);
@@ -124,7 +124,7 @@ async function forgottenDrain(site) {
   await site.cli('n1', 'acl', 'setuser', "ops'", 'on', '>another', '~*', '&*', '+@all');
   writeFileSync(site.path('another'), 'another\n');
   site.user = ['--user', "ops'", '--password-file', site.path('another')];
-  const told = () => site.expect(0, /n2 takes no clients now/, 'drain', 'n2');
+  const told = () => site.expect(0, /n2 is drained/, 'drain', 'n2');
   const sources = [
     told,
     () => site.expect(0, /n2 is drained/, 'status'),
@@ -133,7 +133,7 @@ async function forgottenDrain(site) {
   ];
   for (const advise of sources) {
     await told();
-    assert.match(await site.paste(await advise(), 'drain n2 --undo'), /n2 takes clients/);
+    assert.match(await site.paste(await advise(), 'drain n2 --undo'), /n2 accepts clients/);
   }
   await site.healthy(4030);
 }
@@ -145,7 +145,7 @@ async function drainTakesLong(site) {
     await site.run('drain', 'n2', '--undo');
     await (await site.connect('n2')).ask('multi');
     const { text } = await site.run('drain', 'n2', '--timeout', '500ms');
-    assert.match(text, /n2 takes no new clients, but is not drained yet/);
+    assert.match(text, /n2 accepts no new clients, but is not drained yet/);
     return text;
   });
   await site.paste(await site.paste(refusal, 'drain n2'), 'drain n2 --undo');

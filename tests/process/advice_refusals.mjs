@@ -30,7 +30,7 @@ async function twoDisksAreLost(site) {
   for (const name of ['n1', 'n2']) site.start(name, site.founding);
   site.asked = ['n1'];
   await site.finding(4022, /n1 has lost its data/);
-  const advice = await site.finding(4002, /n3 runs and has the cluster's data[^]*what n3 has[^]*recover/, [4001]);
+  const advice = await site.finding(4002, /n3 runs and has the cluster's data[^]*the data of n3[^]*recover/, [4001]);
   await site.expect(3, /n3 refuses n\d: its data directory was emptied/, 'status');
   await expectNoFalseCause(site);
 
@@ -63,6 +63,8 @@ async function oldNodeMeetsRecoveredOne(site) {
   site.asked = ['n1'];
   const advice = await site.finding(4032, /different clusters[^]*keep its old one/, [4008]);
   assert.equal(optionsIn(advice)[1], site.address('n3'));
+  await eventually(async () =>
+    assert.match((await site.cli('n1', 'get', 'kept')).text, /n1 is refused by the other members.*FL3008/));
   assert.doesNotMatch(await site.finding(4002, /follow FL4032/), /recover/);
   await site.stop('n3'); // A refusal ends with the process that gave it.
   await site.finding(4001, /n3 does not answer/);
@@ -78,8 +80,8 @@ async function clientAuthIsMissing(site) {
   await site.found();
   await reissue(site, 'n2', 'serverAuth');
   await site.restart('n2');
-  await site.finding(4033, /n2 has a certificate with a fault[^]*lacks the extended key usage clientAuth/);
-  await site.paste(await site.expect(0, /n2 has a certificate with a fault/, 'status'), 'doctor', { code: 5 });
+  await site.finding(4033, /n2 has an invalid certificate[^]*lacks the extended key usage clientAuth/);
+  await site.paste(await site.expect(0, /n2 has an invalid certificate/, 'status'), 'doctor', { code: 5 });
   await reissue(site, 'n3', 'serverAuth');
   await site.restart('n3');
   await site.finding(4032, /handshake of n\d with n\d fails: .*clientAuth/, [4017]);
@@ -101,7 +103,7 @@ async function memberHasAnotherCa(site) {
   await execute(site.binary, ['tls', 'init', '--dir', site.path('other'), '--cluster-id', site.founding[1], 'n3']);
   const file = (name) => site.path('other', name);
   await site.restart('n3', ['--tls-cert', file('n3.crt'), '--tls-key', file('n3.key'), '--tls-ca', file('ca.crt')]);
-  await site.finding(4032, /between n3 and[^]*another authority has signed/, [4003, 4010, 4017]);
+  await site.finding(4032, /between n3 and[^]*another certificate authority has signed/, [4003, 4010, 4017]);
   await site.restart('n3');
   await site.healthy(4032);
 }
@@ -113,7 +115,7 @@ async function renewalLacksTheHost(site) {
   const crt = site.path('tls', 'n1.crt');
   await reissue(site, 'n1', 'serverAuth,clientAuth', 'IP:127.0.0.2');
   site.signal('n1', 'SIGHUP');
-  await eventually(() => assert.match(site.log('n1'), /uses the certificate files/));
+  await eventually(() => assert.match(site.log('n1'), /reloaded the certificate files/));
   const good = readFileSync(crt);
   await reissue(site, 'n1', 'serverAuth,clientAuth');
   site.signal('n1', 'SIGHUP');

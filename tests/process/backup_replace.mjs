@@ -82,7 +82,7 @@ async function emptyOrDamaged() {
   await expectKept(second, /the new backup has none/, 0);
   await send(second, 'SET', 'e', '5');
   writeFileSync(file, readFileSync(file).subarray(0, 1000));
-  await expectKept(second, /no backup, or a damaged one/, 1);
+  await expectKept(second, /not a backup, or it is damaged/, 1);
 }
 
 try {

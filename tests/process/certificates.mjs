@@ -127,7 +127,7 @@ async function shownAt(port, more = {}) {
 // Returns the line with which the node takes or refuses the files in that directory.
 async function reload(node, directory, name) {
   const before = node.log.length;
-  const verdict = new RegExp(`(uses the certificate files|new certificate files are not used).*${directory}.*\n`);
+  const verdict = new RegExp(`(reloaded the certificate files|rejected the new certificate files).*${directory}.*\n`);
   mount(directory, name);
   node.child.kill('SIGHUP');
   return until(`a verdict on ${name}`, async () => node.log.slice(before).match(verdict)?.[0]);

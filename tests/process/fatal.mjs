@@ -56,7 +56,7 @@ async function skipsEverywhere() {
   // The right that this entry would grant must not count when the nodes check who may skip it.
   await run('cli', '--timeout', '10s', 'acl', 'setuser', 'app', '+fairlead|skip', '&fatal-entry');
   const index = await supervise(cluster.names);
-  for (const name of cluster.names) assert.equal(count(name, `ended while it applied entry ${index}`), 2);
+  for (const name of cluster.names) assert.equal(count(name, `ended while applying entry ${index}`), 2);
   assert.equal(count('n1', `fairlead skip ${index}`), 1);
 
   await expect(3, new RegExp(`acl setuser app.*\n.*skip ${index} --dir`, 'i'), 'status');
@@ -70,7 +70,7 @@ async function skipsEverywhere() {
   assert.match(refusal.stdout + refusal.stderr, new RegExp(`skip ${index} --node \\S+ \\[FL3019\\]`));
 
   await expect(1, /no node has stopped at entry/, 'skip', String(index + 1), '--yes');
-  await expect(1, /no terminal/, 'skip', String(index));
+  await expect(1, /needs a terminal/, 'skip', String(index));
   await expect(1, /NOPERM/, 'skip', String(index), '--yes', '--user', 'app', '--password-file', secret('app'));
   await cluster.must('stop', 'n3', '--dir', directory);
   await expect(1, /applied on n3 \(down[^]*--force/, 'skip', String(index), '--yes');

@@ -122,7 +122,7 @@ async function aRequestThatNobodyWaitsForChangesNothing() {
   killed.kill('SIGKILL');
   await once(killed, 'close');
   await cluster.start('n3');
-  await awaitLine('n3', /ignored and removed a request to reset a password: the command that made it has ended/);
+  await awaitLine('n3', /ignored and removed a request to reset a password: the command that created it has exited/);
   assert.match(await askOnce(2, null, 'AUTH stale\r\nAUTH new-1'), /^-WRONGPASS.*\r\n\+OK/);
 }
 

@@ -76,9 +76,9 @@ for (const file of scenarioFiles()) {
 await test("a text that is not understood is refused with its line", async () => {
   await assert.rejects(
     PlaygroundSource.open("nodes A B\nat x explode A\n"),
-    /line 2: nothing that can happen: explode/,
+    /line 2: no such event: explode/,
   );
-  await assert.rejects(PlaygroundSource.open(""), /nobody takes part/);
+  await assert.rejects(PlaygroundSource.open(""), /there are no nodes/);
   await assert.rejects(PlaygroundSource.open("bogus line here\n"), /line 1: a line cannot begin with bogus/);
 });
 

@@ -27,7 +27,7 @@ static bool ask_node(const struct fl__asker *asker, const struct fl__view *node,
     bool is_taken = ask.answered && ask.problem[0] == '\0';
     if (!is_taken) {
         fl__say_error(FL__CODE_NODE_REFUSED, "%s %s", node->name,
-                      ends ? "does not take clients again" : "does not send its clients away");
+                      ends ? "does not accept clients again" : "cannot be drained");
         fl__say_fact("now", "%s", ask.problem);
     }
     fl__ask_release(&ask, 1);
@@ -62,11 +62,11 @@ static int await(struct fl__survey *survey, const struct fl__asker *asker, const
         node = place_of(survey, name);
     }
     if (node < survey->count && is_done(survey, node)) {
-        printf("%s takes no clients now, and has none; %s leads\n", name, survey->views[survey->leader].name);
-        printf("  to end that, restart the node, or use %s drain %s --undo%s\n", program, name, options);
+        printf("%s is drained, and has no clients; %s leads\n", name, survey->views[survey->leader].name);
+        printf("  to undo that, restart the node, or use %s drain %s --undo%s\n", program, name, options);
         return FL__EXIT_OK;
     }
-    fl__say_error(FL__CODE_NODE_REFUSED, "%s takes no new clients, but is not drained yet", name);
+    fl__say_error(FL__CODE_NODE_REFUSED, "%s accepts no new clients, but is not drained yet", name);
     if (node < survey->count && survey->leader == node)
         fl__say_fact("now", "it still leads: no other node has taken over");
     else if (node < survey->count)
@@ -98,7 +98,7 @@ static int drain(struct fl__survey *survey, const struct fl__asker *asker,
     }
     if (!ends)
         return await(survey, asker, name, call->program);
-    printf("%s takes clients\n", name);
+    printf("%s accepts clients\n", name);
     return FL__EXIT_OK;
 }
 
@@ -108,7 +108,7 @@ static int run_drain(const struct fl__command_line *call)
 }
 
 static const struct fl__option drain_options[] = {
-    {.name = "undo", .kind = FL__FLAG, .local = true, .help = "let it take clients again"},
+    {.name = "undo", .kind = FL__FLAG, .local = true, .help = "accept clients again"},
     ROW_NODE,
     ROW_CLUSTER_DIR,
     ROW_TIMEOUT("10s"),
@@ -122,13 +122,14 @@ const struct fl__verb fl__verb_drain = {
     .arguments = "NAME",
     .arguments_min = 1,
     .arguments_max = 1,
-    .summary = "send a node's clients to the others, before you work on it",
+    .summary = "move a node's clients to the other nodes, before maintenance",
     .options = drain_options,
     .run = run_drain,
     .notes =
-        "The node NAME hands over the leadership, if it has it, and takes no new clients. Clients that are connected\n"
-        "get the answers that they wait for, and are then disconnected, within some seconds. They find another node\n"
-        "as they do after a crash. The node stays a member of the cluster, and its log is kept up to date.\n\n"
-        "To end that, use --undo, or restart the node.\n\n"
-        "Exit: 0 done, 1 the clients have nowhere to go, or it took too long, 4 the node does not answer.",
+        "The node NAME transfers its leadership, if it leads, and accepts no new clients. Connected clients "
+        "get their pending replies, and are then disconnected within a few seconds. They find another node "
+        "as they do after a crash. The node stays a member of the cluster, and keeps replicating the log.\n\n"
+        "To end the drain, use --undo, or restart the node.\n\n"
+        "Exit: 0 done, 1 no other node accepts clients, or the drain timed out, 4 the node does not "
+        "answer.",
 };

@@ -47,7 +47,7 @@ static void advise(const struct fl__survey *survey, const char *program, const c
 static int say_no_leader(const struct fl__survey *survey, const struct fl__command_line *call)
 {
     (void)print_leader(NULL, call);
-    fl__say_error(FL__CODE_NO_LEADER, "no node leads the cluster now");
+    fl__say_error(FL__CODE_NO_LEADER, "the cluster has no leader");
     fl__say_fact("now", "%s", survey->verdict);
     advise(survey, call->program, "", "doctor");
     return FL__EXIT_NO_QUORUM;
@@ -61,7 +61,7 @@ static bool ask_to_move(const struct fl__asker *asker, const struct fl__view *le
     fl__ask_all(asker, &ask, 1);
     bool is_taken = ask.answered && ask.problem[0] == '\0';
     if (!is_taken) {
-        fl__say_error(FL__CODE_NODE_REFUSED, "%s does not hand over its leadership", leader->name);
+        fl__say_error(FL__CODE_NODE_REFUSED, "%s cannot transfer its leadership", leader->name);
         fl__say_fact("now", "%s", ask.problem);
     }
     fl__ask_release(&ask, 1);
@@ -95,8 +95,7 @@ static int move(struct fl__survey *survey, const struct fl__asker *asker, const 
             return print_leader(leader, call);
     }
     if (survey->voters < 2) {
-        fl__say_error(FL__CODE_NODE_REFUSED, "%s is the only node that votes, so no other one can lead",
-                      leader->name);
+        fl__say_error(FL__CODE_NODE_REFUSED, "%s is the only voter, so no other node can lead", leader->name);
         fl__say_fact("do", "add nodes first: %s help member add", call->program);
         return FL__EXIT_REFUSED;
     }
@@ -139,13 +138,13 @@ const struct fl__verb fl__verb_leader = {
     .name = "leader",
     .arguments = "[move [NAME]]",
     .arguments_max = 2,
-    .summary = "show the leader, or let another node lead",
+    .summary = "show the leader, or transfer the leadership",
     .options = leader_options,
     .run = run_leader,
     .notes =
-        "Prints the name, the address and the term of the leader. With `move` the leader hands over to the node NAME;\n"
-        "without NAME to the node that is best placed. This takes some milliseconds. Commands wait meanwhile, and\n"
-        "none is lost.\n\n"
-        "A node that is stopped hands over by itself.\n\n"
-        "Exit: 0 done, 1 the leader could not hand over, 3 there is no leader, 4 no node answers.",
+        "Prints the name, address and term of the leader. With `move`, the leader transfers its leadership "
+        "to the node NAME, or without NAME to the most suitable voter. This takes a few milliseconds. "
+        "Commands wait meanwhile, and none is lost.\n\n"
+        "A leader that is being stopped transfers its leadership automatically.\n\n"
+        "Exit: 0 done, 1 the transfer failed, 3 there is no leader, 4 no node answers.",
 };

@@ -31,13 +31,13 @@
 static const char *say_part(const struct fl__survey *survey, const struct fl__view *view)
 {
     if (fl__survey_is_gone(survey, view))
-        return "no member";
+        return "not a member";
     if (strcmp(view->kind, "learner") == 0)
         return view->wants_vote ? "votes once it has caught up" : "learner: never votes";
     if (strcmp(view->kind, "joining") == 0)
-        return "begins to vote";
+        return "becoming a voter";
     if (strcmp(view->kind, "leaving") == 0)
-        return "ceases to vote";
+        return "leaving the voters";
     return view->voter ? "votes" : "does not vote";
 }
 
@@ -104,7 +104,7 @@ static int list(struct fl__survey *survey, const struct fl__asker *asker, const 
         fl__status_state(survey, i, state, sizeof state);
         fl__table_add(&table, view->answers ? FL__PLAIN : FL__RED, "%s",
                       i == survey->leader                ? "leads"
-                      : fl__survey_is_gone(survey, view) ? "runs all the same"
+                      : fl__survey_is_gone(survey, view) ? "still running"
                                                          : without_part(state));
     }
     fl__table_print(&table, stdout, fl__colours(&call->settings), fl__terminal_width());
@@ -130,7 +130,7 @@ static int say_standstill(const struct fl__survey *survey, const struct fl__memb
                  view == NULL    ? "no node knows it"
                  : view->answers ? survey->verdict
                                  : view->problem);
-    fl__say_fact("do", "it goes on by itself. To see how it does: %s doctor%s", program, wish->options);
+    fl__say_fact("do", "it keeps trying. To see its progress: %s doctor%s", program, wish->options);
     return FL__EXIT_DEGRADED;
 }
 
@@ -145,13 +145,13 @@ static int change(struct fl__survey *survey, const struct fl__asker *asker,
     if (wish->name != NULL && !fl__member_wait(survey, asker, wish->name, NULL))
         return say_standstill(survey, wish, program);
     if (wish->name == NULL)
-        printf("%s is no member any more. Stop it; its data directory is of no use now.\n", wish->old);
+        printf("%s is no longer a member. Stop it; its data directory cannot be used again.\n", wish->old);
     else if (wish->is_learner)
         printf("%s is a member now, and has caught up. It does not vote.\n", wish->name);
     else if (wish->old != NULL && strcmp(wish->old, wish->name) == 0)
         printf("%s votes again. It has all data.\n", wish->name);
     else if (wish->old != NULL)
-        printf("%s votes now, in the place of %s.\n", wish->name, wish->old);
+        printf("%s votes now, in place of %s.\n", wish->name, wish->old);
     else
         printf("%s votes now.\n", wish->name);
     printf("%s\n", survey->verdict);
@@ -213,8 +213,8 @@ static bool arguments_are_good(const struct fl__command_line *call)
                              strcmp(host, "::") != 0
                        : fl__value_name(text))
             continue;
-        fl__say_error(FL__CODE_USAGE, "%s is no %s", text,
-                      is_address ? "address to connect to" : "name of a node");
+        fl__say_error(FL__CODE_USAGE, "%s is not a valid %s", text,
+                      is_address ? "address to connect to" : "node name");
         fl__say_fact("want", "%s",
                      is_address ? "HOST:PORT of the new node's peer port, such as 10.0.0.4:7601"
                                 : "letters, digits, '-', '_', '.'");
@@ -245,7 +245,8 @@ static int run_member_replace(const struct fl__command_line *call)
 
 #define ROW_FORCE                                                                                            \
     {                                                                                                        \
-        .name = "force", .kind = FL__FLAG, .local = true, .help = "even if fewer nodes may fail afterwards"  \
+        .name = "force", .kind = FL__FLAG, .local = true,                                                    \
+        .help = "even if the cluster then tolerates fewer failures"                                          \
     }
 
 static const struct fl__option member_options[] = {
@@ -255,15 +256,14 @@ static const struct fl__option member_options[] = {
 const struct fl__verb fl__verb_member_list = {
     .name = "member list",
     .arguments = "",
-    .summary = "who belongs to the cluster, and who votes",
+    .summary = "list the members, and show which are voters",
     .options = member_options,
     .run = run_member_list,
-    .notes =
-        "Lists the members with their ports, and the part that each has: a majority of those that vote is needed.",
+    .notes = "Lists the members with their ports and roles. A quorum is a majority of the voters.",
 };
 
 static const struct fl__option member_add_options[] = {
-    {.name = "learner", .kind = FL__FLAG, .local = true, .help = "it gets all data, but never votes"},
+    {.name = "learner", .kind = FL__FLAG, .local = true, .help = "it replicates all data, but never votes"},
     ROW_FORCE,
     ROW_NODE,
     ROW_CLUSTER_DIR,
@@ -278,16 +278,18 @@ const struct fl__verb fl__verb_member_add = {
     .arguments = "NAME H:P",
     .arguments_min = 2,
     .arguments_max = 2,
-    .summary = "take up a node that was started with serve --join",
+    .summary = "add a node that was started with serve --join",
     .options = member_add_options,
     .run = run_member_add,
     .notes =
-        "H:P is the peer port of the new node. Started with `serve --join`, a node asks for this by itself.\n\n"
-        "The node gets all data first, and votes once it has caught up. The command shows how far that is, and\n"
-        "returns when it is done. Ctrl-C ends only the waiting.\n\n"
-        "The cluster refuses a change after which fewer nodes may fail than now. --force does it all the same.\n\n"
-        "Exit: 0 done, 1 refused, 3 there is no leader, 4 no node answers, 5 the node does not catch up, 6 it is\n"
-        "not known whether it was done. You can always repeat the command.",
+        "H:P is the peer address of the new node. A node that is started with `serve --join` requests this "
+        "automatically.\n\n"
+        "The node joins as a learner, and becomes a voter once it has caught up. The command shows the "
+        "progress, and returns when the change is complete. Ctrl-C stops the waiting, not the change.\n\n"
+        "The cluster refuses a change after which it tolerates fewer failures than now, unless you give "
+        "--force.\n\n"
+        "Exit: 0 done, 1 refused, 3 there is no leader, 4 no node answers, 5 the node does not catch up, 6 "
+        "the outcome is unknown. It is always safe to repeat the command.",
 };
 
 static const struct fl__option member_remove_options[] = {
@@ -299,12 +301,13 @@ const struct fl__verb fl__verb_member_remove = {
     .arguments = "NAME",
     .arguments_min = 1,
     .arguments_max = 1,
-    .summary = "take a node out of the cluster",
+    .summary = "remove a node from the cluster",
     .options = member_remove_options,
     .run = run_member_remove,
     .notes =
-        "The node may run or not. If it leads, it hands over first. Afterwards, stop it; its data directory is of no\n"
-        "use any more. Exit: as for `member add`; 1 also if there is no such member.",
+        "The node may be running or down. If it leads, it transfers its leadership first. Afterwards, stop "
+        "it; its data directory cannot be used again. Exit: as for `member add`; 1 also if there is no such "
+        "member.",
 };
 
 const struct fl__verb fl__verb_member_replace = {
@@ -312,10 +315,11 @@ const struct fl__verb fl__verb_member_replace = {
     .arguments = "OLD NEW H:P",
     .arguments_min = 3,
     .arguments_max = 3,
-    .summary = "let a new node take the place of a member, such as one that is lost",
+    .summary = "replace a member, such as a lost one, with a new node",
     .options = member_add_options,
     .run = run_member_replace,
     .notes =
-        "H:P is the peer port of the new node. OLD and NEW may be the same name, after the loss of a disk. The\n"
-        "number of nodes that may fail does not become smaller meanwhile. Otherwise it is as `member add`.",
+        "H:P is the peer address of the new node. OLD and NEW may be the same name, after the loss of a "
+        "disk. The cluster tolerates as many failures during the change as before. In all other respects the "
+        "command works like `member add`.",
 };

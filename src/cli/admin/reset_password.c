@@ -70,7 +70,7 @@ static int make_request(struct job *job)
     const fl_time_us timeout_us = fl__settings_number(job->settings, "timeout");
     if (path == NULL) {
         fl__say_error(FL__CODE_USAGE, "`fairlead reset-password` needs the new password");
-        fl__say_fact("do", "name a file that has it in its first line: --password-file FILE");
+        fl__say_fact("do", "name a file with the password in its first line: --password-file FILE");
         return FL__EXIT_USAGE;
     }
     if (strlen(user) >= sizeof request->user) {
@@ -143,7 +143,7 @@ static bool await_node(struct job *job, int file)
     while (!is_taken(file)) {
         if (fl__now() >= job->deadline)
             return unlinkat(job->directory, FL__RESET_FILE, 0) != 0;
-        hint(job, "take the request");
+        hint(job, "accept the request");
         (void)usleep(STEP_US);
     }
     return true;
@@ -158,7 +158,7 @@ static int await_answer(struct job *job, int file)
         answer->why[sizeof answer->why - 1] = '\0';
         return answer->result;
     }
-    (void)snprintf(answer->why, sizeof answer->why, "the node took the request, and has not answered");
+    (void)snprintf(answer->why, sizeof answer->why, "the node accepted the request, and has not answered");
     return FL_PASSWORD_RESET_UNKNOWN;
 }
 
@@ -202,15 +202,16 @@ static void say_command(const struct job *job, const char *start, const char *us
 static int say_done(const struct job *job, int result)
 {
     const char *user = job->file.request.user;
-    (void)printf("The user %s now has the password in %s, on all nodes. Its earlier passwords are void.\n",
-                 user, fl__settings_text(job->settings, "password-file"));
+    (void)printf(
+        "The user %s now has the password in %s, on all nodes. Its earlier passwords no longer work.\n", user,
+        fl__settings_text(job->settings, "password-file"));
     if (result == FL_PASSWORD_RESET_IS_OFF)
-        say_command(job, "This user is off, so it cannot log in. To switch it on, with all rights:", user);
+        say_command(job, "This user is off, so it cannot log in. To enable it, with all permissions:", user);
     else if (result == FL_PASSWORD_RESET_IS_LIMITED)
-        say_command(job, "Its rights are limited, as before. To give it all rights:", user);
+        say_command(job, "Its permissions are limited, as before. To give it all permissions:", user);
     if (result != FL_PASSWORD_RESET_DONE)
-        (void)printf("Its certificates and open connections get these rights too. To avoid that, name a new "
-                     "user after --user.\n");
+        (void)printf("Its certificates and open connections get these permissions too. To avoid that, name a "
+                     "new user after --user.\n");
     return result == FL_PASSWORD_RESET_IS_OFF ? FL__EXIT_DEGRADED : FL__EXIT_OK;
 }
 
@@ -222,7 +223,7 @@ static int say_not_taken(const struct job *job)
                      (unsigned)job->identity.st_uid);
     else
         fl__say_fact("do",
-                     "start the nodes, which needs no login, and run this command again. The node in this "
+                     "start the nodes (that needs no login), and run this command again. The node in this "
                      "directory must run a version that has reset-password");
     return FL__EXIT_UNREACHABLE;
 }
@@ -248,17 +249,17 @@ static int say_result(const struct job *job, int result)
     case FL_PASSWORD_RESET_UNAVAILABLE:
         fl__say_error(FL__CODE_NO_LEADER, "the node in %s cannot write to the cluster; nothing was changed",
                       job->path);
-        fl__say_fact("now",
-                     "it reaches no majority, is loading or stopping, or is damaged; its log says which");
+        fl__say_fact(
+            "now", "it has no quorum, is loading or stopping, or is out of service; its log has the reason");
         fl__say_fact("do", "start a majority of the nodes, and run this command again");
-        fl__say_fact("", "if a majority is lost for good, first: fairlead help recover");
+        fl__say_fact("", "if a majority is permanently lost, first: fairlead help recover");
         return FL__EXIT_NO_QUORUM;
     case FL_PASSWORD_RESET_REFUSED:
         fl__say_error(FL__CODE_NODE_REFUSED, "the password was not changed: %s", job->answer.why);
         return FL__EXIT_REFUSED;
     default:
-        fl__say_error(FL__CODE_UNKNOWN, "the password may have been changed, or not: %s", job->answer.why);
-        fl__say_fact("do", "run this command again; that does no harm");
+        fl__say_error(FL__CODE_UNKNOWN, "the password may or may not have been changed: %s", job->answer.why);
+        fl__say_fact("do", "run this command again; that is safe");
         return FL__EXIT_UNKNOWN;
     }
 }
@@ -283,7 +284,11 @@ static const struct fl__option reset_password_options[] = {
      .initial = "./fairlead-data",
      .help = "data directory of a node"},
     {.name = "password-file", .kind = FL__PATH, .value = "FILE", .help = "file with the new password"},
-    {.name = "user", .kind = FL__PATH, .value = "NAME", .initial = "default", .help = "whose password it is"},
+    {.name = "user",
+     .kind = FL__PATH,
+     .value = "NAME",
+     .initial = "default",
+     .help = "ACL user of the password"},
     {.name = "all-rights",
      .kind = FL__FLAG,
      .local = true,
@@ -300,13 +305,14 @@ const struct fl__verb fl__verb_reset_password = {
     .options = reset_password_options,
     .run = run_reset_password,
     .notes =
-        "Passwords of ACL SETUSER are part of the cluster's data and of its backups, and count instead of the nodes'\n"
-        "--password-file. This command replaces them without a login. Run it on the machine of any one node, as the\n"
-        "user who owns its data directory, or as root. That node and a majority must run: start them if they are\n"
-        "stopped. The change goes through the log, so it holds on all nodes. Nothing is left that could repeat it.\n\n"
-        "The user keeps its rights. With --all-rights it is switched on and may do everything; so may its\n"
-        "certificates and open connections. To leave all users as they are, create a new one: --user NAME\n"
+        "Passwords that were set with ACL SETUSER are part of the cluster's data and of its backups, and "
+        "override the nodes' --password-file. This command replaces them without a login. Run it on the "
+        "machine of any one node, as the user who owns its data directory, or as root. That node and a "
+        "majority must be running: start them if they are stopped. The change is replicated through the log, "
+        "so it applies to all nodes. The request is removed afterwards, and cannot be replayed.\n\n"
+        "The user keeps its permissions. With --all-rights it is enabled and gets all permissions; so do its "
+        "certificates and open connections. To leave all users as they are, create a new one: --user NAME "
         "--all-rights.\n\n"
-        "Exit: 0 done, 1 refused, 3 there is no majority, 4 the node does not run, 5 done, but the user is off,\n"
-        "6 the outcome is unknown.",
+        "Exit: 0 done, 1 refused, 3 there is no quorum, 4 the node is not running, 5 done, but the user is "
+        "off, 6 the outcome is unknown.",
 };

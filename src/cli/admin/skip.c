@@ -105,7 +105,7 @@ static bool is_agreed(struct skipping *skipping, const char *question)
     if (fl__settings_flag(&skipping->call->settings, "yes"))
         return true;
     if (isatty(STDIN_FILENO) != 1) {
-        fl__say_error(FL__CODE_USAGE, "nothing was changed: there is no terminal to ask on");
+        fl__say_error(FL__CODE_USAGE, "nothing was changed: confirmation needs a terminal");
         fl__say_fact("do", "add --yes");
         return false;
     }
@@ -165,7 +165,7 @@ static bool say_still_applying(const struct skipping *skipping)
         is_said = true;
     }
     if (is_said)
-        fl__say_fact("do", "they go on by themselves. Look again: %s status%s", skipping->call->program,
+        fl__say_fact("do", "they continue automatically. Check again: %s status%s", skipping->call->program,
                      skipping->options);
     return is_said;
 }
@@ -175,8 +175,7 @@ static int say_outcome(struct skipping *skipping, const struct fl__view *lost)
     const struct fl__fatal_entry *entry = &skipping->entry;
     const fl_index next = fl__fatal_entry_next(skipping->survey);
     if (lost != NULL) {
-        fl__say_error(FL__CODE_NOT_SKIPPED, "%s does not answer any more: it may have died again",
-                      lost->name);
+        fl__say_error(FL__CODE_NOT_SKIPPED, "%s no longer answers: it may have crashed again", lost->name);
         fl__say_fact("do", "start it, then: %s doctor%s", skipping->call->program, skipping->options);
         return FL__EXIT_UNKNOWN;
     }
@@ -258,21 +257,22 @@ static void explain_skip(const struct skipping *skipping)
     const struct fl__fatal_entry *entry = &skipping->entry;
     const struct fl__view *leader = &skipping->survey->views[skipping->survey->leader];
     say_entry(skipping);
-    printf("  then   all nodes skip it, now and at every later start: its commands are never done\n");
+    printf("  then   all nodes skip it, now and at every later start: its commands are never executed\n");
     if (leader->last > entry->index)
-        printf("         the entries behind it, up to %" PRIu64 ", are applied as usual\n", leader->last);
-    if (leader->level < leader->level_known)
-        printf("         the cluster begins at least level 8: older versions are refused from then on\n");
+        printf("         the entries after it, up to %" PRIu64 ", are applied as usual\n", leader->last);
+    if (leader->level < FL__SKIP_LEVEL)
+        printf("         the cluster moves to level %d, and refuses version 0.1.0 from then on\n",
+               FL__SKIP_LEVEL);
     if (entry->had_applied[0] != '\0')
         printf("  risk   %s applied it before a restart\n", entry->had_applied);
     if (entry->away[0] != '\0')
-        printf("  risk   it may have been applied on %s (down or damaged)\n", entry->away);
+        printf("  risk   it may have been applied on %s (down or out of service)\n", entry->away);
     if (is_risky(entry))
         printf(
-            "         if its client was answered, that write is lost, and later ones may have other results\n");
+            "         if its client got a reply, that write is lost, and later ones may have other results\n");
     else
         printf("  risk   no node is known to have applied it%s\n",
-               entry->is_recorded ? "" : ". Versions before level 8 kept no record of that");
+               entry->is_recorded ? "" : ". Version 0.1.0 kept no record of that");
 }
 
 /* The leader may be new, or about to change. */
@@ -287,7 +287,8 @@ static int ask_leader(struct skipping *skipping)
         if (skipping->entry.stopped[0] == '\0')
             return FL__EXIT_OK;
         if (way != NULL && strcmp(skipping->entry.away, skipping->agreed.away) != 0) {
-            fl__say_error(FL__CODE_NOT_SKIPPED, "nothing was changed: other nodes answer than a moment ago");
+            fl__say_error(FL__CODE_NOT_SKIPPED,
+                          "nothing was changed: the set of nodes that answer has just changed");
             fl__say_fact("do", "run this command again");
             return FL__EXIT_REFUSED;
         }
@@ -298,7 +299,7 @@ static int ask_leader(struct skipping *skipping)
         if (leader != NULL && (strstr(problem, "TRYAGAIN") == NULL || fl__now() >= until))
             return say_refused(skipping, leader, problem);
         if (fl__now() >= until) {
-            fl__say_error(FL__CODE_NO_LEADER, "no node leads the cluster any more; nothing was changed");
+            fl__say_error(FL__CODE_NO_LEADER, "the cluster has lost its leader; nothing was changed");
             return FL__EXIT_NO_QUORUM;
         }
     }
@@ -316,13 +317,12 @@ static int refuse_skip(const struct skipping *skipping)
                       entry->coming);
         fl__say_fact("do", "wait, and run this command again. If such a node hangs, kill it first");
     } else if (entry->is_tick) {
-        fl__say_error(FL__CODE_NOT_SKIPPED, "entry %s holds no command that could be left out",
+        fl__say_error(FL__CODE_NOT_SKIPPED, "entry %s holds no command that could be skipped",
                       skipping->index);
         advise(skipping, "do", "give the nodes more memory, or a version with a fix; then: ", entry->index,
                " --retry");
     } else if (survey->leader == survey->count) {
-        fl__say_error(FL__CODE_NO_LEADER,
-                      "no node leads the cluster now, and the leader decides to skip an entry");
+        fl__say_error(FL__CODE_NO_LEADER, "the cluster has no leader, and only a leader can skip an entry");
         fl__say_fact("do", "start a majority of the nodes: %s status%s", skipping->call->program,
                      skipping->options);
         return FL__EXIT_NO_QUORUM;
@@ -431,9 +431,9 @@ static const struct fl__option skip_options[] = {
     {.name = "retry",
      .kind = FL__FLAG,
      .local = true,
-     .help = "skip nothing: the nodes try the entry once more"},
+     .help = "do not skip: the nodes try the entry once more"},
     {.name = "force", .kind = FL__FLAG, .local = true, .help = "even if an acknowledged write may be lost"},
-    {.name = "yes", .kind = FL__FLAG, .local = true, .help = "do not ask"},
+    {.name = "yes", .kind = FL__FLAG, .local = true, .help = "do not ask for confirmation"},
     ROW_NODE,
     ROW_CLUSTER_DIR,
     ROW_TIMEOUT("30s"),
@@ -451,13 +451,15 @@ const struct fl__verb fl__verb_skip = {
     .options = skip_options,
     .run = run_skip,
     .notes =
-        "A node that has died twice while it applied the same entry stops before that entry. A node that runs\n"
-        "out of memory within an entry stops at once. `fairlead status` and `fairlead doctor` name the entry.\n\n"
-        "If another node has applied the entry, the stopped nodes copy its state, and no write is lost. If none\n"
-        "has, all nodes skip the entry for good. The command says which it will do, and asks.\n\n"
-        "Skipping needs --force if a node does not answer, or had applied the entry before a restart: then its\n"
-        "client may have been told that it was done. Use --retry if the nodes were only killed, or have more\n"
-        "memory now.\n\n"
-        "Exit: 0 done, 1 refused, 3 there is no leader, 4 no node answers, 5 done, but a later entry cannot be\n"
-        "applied either, 6 begun, and not all nodes are past the entry yet.",
+        "A node that has crashed twice while applying the same entry stops before that entry. A node that "
+        "runs out of memory within an entry stops at once. `fairlead status` and `fairlead doctor` name the "
+        "entry.\n\n"
+        "If another node has applied the entry, the stopped nodes copy its state, and no write is lost. If "
+        "none has, all nodes skip the entry permanently. The command shows which it will do, and asks for "
+        "confirmation.\n\n"
+        "Skipping needs --force if a node does not answer, or had applied the entry before a restart: then "
+        "the write may have been acknowledged to its client. Use --retry if the nodes were only killed, or "
+        "have more memory now.\n\n"
+        "Exit: 0 done, 1 refused, 3 there is no leader, 4 no node answers, 5 done, but a later entry cannot "
+        "be applied either, 6 started, but not all nodes are past the entry yet.",
 };

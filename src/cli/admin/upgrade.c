@@ -30,7 +30,7 @@ static const struct fl__view *leader_of(const struct fl__survey *survey)
 static int say_no_leader(const struct fl__survey *survey, const char *program)
 {
     char options[FL__REMEDY_SIZE];
-    fl__say_error(FL__CODE_NO_LEADER, "no node leads the cluster now, and the leader decides about upgrades");
+    fl__say_error(FL__CODE_NO_LEADER, "the cluster has no leader, and only a leader can finish an upgrade");
     fl__say_fact("now", "%s", survey->verdict);
     fl__say_fact("do", "%s doctor%s", program, fl__remedy_options(survey, options));
     return FL__EXIT_NO_QUORUM;
@@ -75,7 +75,7 @@ static int say_old_members(const struct fl__survey *survey, const struct fl__com
     for (unsigned i = 0; i < survey->count; i++) {
         const struct fl__view *view = &survey->views[i];
         if (is_old(survey, view) && !view->answers && level_known(view) == 0)
-            fl__say_fact("", "%s does not answer, and nobody knows its version", view->name);
+            fl__say_fact("", "%s does not answer, so its version is unknown", view->name);
         else if (is_old(survey, view))
             fl__say_fact("", "%s runs an older version, which knows level %llu only", view->name,
                          (unsigned long long)level_known(view));
@@ -175,7 +175,7 @@ static int await_level(struct fl__survey *survey, const struct fl__asker *asker,
     }
     fprintf(out, "done: the cluster uses level %llu\n", (unsigned long long)used);
     if (late != NULL)
-        fprintf(out, "%s does so as soon as it has caught up\n", late->name);
+        fprintf(out, "%s switches to it as soon as it has caught up\n", late->name);
     return FL__EXIT_OK;
 }
 
@@ -195,7 +195,7 @@ static int check_or_finish(struct fl__survey *survey, const struct fl__asker *as
         return say_old_members(survey, call);
     int code = ask_leader(asker, leader, finishes ? "FINISH" : "CHECK", out);
     if (code == FL__EXIT_OK && !finishes && is_open)
-        fprintf(out, "  to begin it now, use %s upgrade finish%s\n", call->program,
+        fprintf(out, "  to switch to it now, use %s upgrade finish%s\n", call->program,
                 fl__remedy_options(survey, options));
     if (code != FL__EXIT_OK || !finishes || (!is_open && find_late(survey, level) == NULL))
         return code;
@@ -234,15 +234,16 @@ const struct fl__verb fl__verb_upgrade = {
     .arguments = "check|finish",
     .arguments_min = 1,
     .arguments_max = 1,
-    .summary = "how far the change to a newer version is",
+    .summary = "check or finish a rolling upgrade",
     .options = upgrade_options,
     .run = run_upgrade,
     .notes =
-        "To upgrade a cluster, start its nodes with the newer version, one after the other. When all have run it\n"
-        "for ten minutes, the cluster begins to use what only the newer version knows. Until then you can go back\n"
-        "to the older version in the same way. Afterwards that version is refused.\n\n"
-        "`upgrade check` says what is still missing. `upgrade finish` does not wait for the ten minutes, nor for\n"
-        "nodes that are down. With the setting `upgrade = manual` of the nodes, it is the only way.\n\n"
-        "Exit: 0 done, or nothing is missing, 1 a node runs an older version, 3 there is no leader, 4 no node\n"
-        "answers.",
+        "To upgrade a cluster, restart its nodes with the newer version, one at a time. When all have run it "
+        "for ten minutes, the cluster raises its level: the version of its formats and commands. Until then "
+        "you can downgrade in the same way. Afterwards the older version is refused.\n\n"
+        "`upgrade check` shows what is still missing. `upgrade finish` waits neither for the ten minutes nor "
+        "for nodes that are down. If the nodes have the setting `upgrade = manual`, only that command raises "
+        "the level.\n\n"
+        "Exit: 0 done, or nothing is missing, 1 a node runs an older version, 3 there is no leader, 4 no "
+        "node answers.",
 };

@@ -84,7 +84,7 @@ static bool get_head(struct saving *saving)
     if (!ask(saving, NULL))
         return false;
     if (!fl__part_holds(answer, 0, "$:$")) {
-        snprintf(saving->ask.problem, sizeof saving->ask.problem, "its answer cannot be understood");
+        snprintf(saving->ask.problem, sizeof saving->ask.problem, "its reply cannot be understood");
         return false;
     }
     if (saving->id[0] == '\0') /* Nobody had answered when it was to be chosen. */
@@ -108,7 +108,7 @@ static bool get_head(struct saving *saving)
 static bool find_source(struct saving *saving, unsigned *tried)
 {
     const struct fl__survey *survey = saving->survey;
-    char problem[FL__PROBLEM_SIZE] = "no node has it any more";
+    char problem[FL__PROBLEM_SIZE] = "no node still has it";
     while (*tried < survey->count) {
         if (*tried > 0)
             saving->source = (saving->source + 1) % survey->count;
@@ -162,7 +162,7 @@ static bool check_target(const char *target)
     if (stat(target, &about) != 0 || S_ISREG(about.st_mode))
         return true;
     fl__say_error(FL__CODE_FILE, "the backup cannot be written to %s: that is %s", target,
-                  S_ISDIR(about.st_mode) ? "a directory" : "no ordinary file");
+                  S_ISDIR(about.st_mode) ? "a directory" : "not a regular file");
     fl__say_fact("do", "name a new file, or one that is to be replaced");
     return false;
 }
@@ -307,7 +307,7 @@ static bool finish(struct saving *saving)
     if (saving->place.path != NULL && rename(saving->part, saving->place.path) == 0)
         return sync_directory(saving);
     (void)say_failed(saving, "renamed");
-    fl__say_fact("do", "%s is a good backup: move it away, or the next run writes over it", saving->part);
+    fl__say_fact("do", "%s is a valid backup: move it away, or the next run overwrites it", saving->part);
     return false;
 }
 
@@ -425,7 +425,7 @@ static void say_unlike(const struct saving *saving)
         if (saving->unlike >> k & 1)
             fprintf(stderr, "  %s and %s have different data. The backup has that of %s, %s\n", chosen,
                     survey->views[k].name, chosen,
-                    saving->is_judged ? "as most nodes do" : "and nobody knows which is right");
+                    saving->is_judged ? "like most nodes" : "and it is not known which is right");
     if (saving->unlike != 0)
         fprintf(stderr, "  to see which keys differ, use fairlead doctor\n");
     if (saving->is_alone)
@@ -443,9 +443,8 @@ static int save(struct saving *saving, bool has_leader)
         say_saved(saving);
     say_unlike(saving);
     if (!has_leader)
-        fprintf(
-            stderr,
-            "  no node leads, so no new snapshot could be taken: this is the newest one that there was\n");
+        fprintf(stderr,
+                "  there is no leader, so no new snapshot could be taken: this is the newest existing one\n");
     if (saving->place.is_unchanged)
         fprintf(stderr, "  %s held this snapshot already: the backup is not a new one\n", saving->target);
     if (saving->place.objection != NULL)
@@ -494,7 +493,7 @@ static int act(struct fl__survey *survey, const struct fl__asker *asker, const s
         return FL__EXIT_USAGE;
     }
     if (target == NULL && isatty(STDOUT_FILENO)) {
-        fl__say_error(FL__CODE_USAGE, "a backup is no text for a terminal");
+        fl__say_error(FL__CODE_USAGE, "a backup is binary, and is not written to a terminal");
         fl__say_fact("do", "name a file, or pipe it somewhere: %s backup save - | ...", call->program);
         return FL__EXIT_USAGE;
     }
@@ -528,11 +527,13 @@ const struct fl__verb fl__verb_backup_save = {
     .options = backup_save_options,
     .run = run_backup_save,
     .notes =
-        "Has the nodes take a snapshot, copies it to FILE over the Redis port, and checks it. Writes and reads go\n"
-        "on meanwhile. With - as FILE, the backup is written to stdout; check it with `fairlead backup verify` where\n"
-        "it arrives.\n\n"
-        "An older backup of the same cluster in FILE is replaced once the new one is complete. A newer backup, one\n"
-        "of another cluster, or any other file is kept, and the new backup is saved beside it.\n\n"
-        "Exit: 0 FILE is a new backup, 1 it failed, 4 no node answers, 5 saved, but beside FILE; or no node leads,\n"
-        "so it is an older snapshot; or nodes have different data, and nobody knows which is right.",
+        "Takes a snapshot on the nodes, copies it to FILE over the Redis port, and checks it. Writes and "
+        "reads continue meanwhile. With - as FILE, the backup is written to stdout; check it with `fairlead "
+        "backup verify` where it arrives.\n\n"
+        "An older backup of the same cluster in FILE is replaced once the new one is complete. A newer "
+        "backup, one of another cluster, or any other file is kept, and the new backup is saved beside "
+        "it.\n\n"
+        "Exit: 0 FILE is a new backup, 1 it failed, 4 no node answers, 5 saved, but beside FILE; or there is "
+        "no leader, so it is an older snapshot; or nodes have different data, and it is not known which is "
+        "right.",
 };

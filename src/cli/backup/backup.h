@@ -15,9 +15,9 @@ struct fl__state_reader {
     void *context;
 };
 
-/* Has the nodes take a snapshot, and passes its state to the reader, which must check it. Returns an fl__exit,
- * and has printed any error. FL__EXIT_DEGRADED: all was read, but the nodes have different states and no
- * majority. */
+/* Has the nodes take a snapshot, and passes its state to the reader, which must check it. Returns an
+ * fl__exit, and has printed any error. FL__EXIT_DEGRADED: all was read, but the nodes have different states
+ * and no majority. */
 int fl__backup_stream(struct fl__survey *survey, const struct fl__asker *asker, const char *program,
                       const struct fl__state_reader *reader);
 

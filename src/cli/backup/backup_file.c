@@ -103,12 +103,12 @@ static const char *examine(struct fl_io *io, const char *path, const struct fl__
     if (stat(path, &about) != 0)
         return errno == ENOENT ? NULL : "it cannot be read";
     if (!S_ISREG(about.st_mode))
-        return "it is no ordinary file";
+        return "it is not a regular file";
     if (about.st_size == 0) /* As mktemp(1) makes it. */
         return NULL;
     const int result = fl_server_backup(io, path, &how, &existing->head, &contents, &report);
     if (result == FL_EDAMAGED)
-        return "it is no backup, or a damaged one";
+        return "it is not a backup, or it is damaged";
     if (result != FL_OK)
         return result == FL_EVERSION ? "it is a backup of a newer version" : "it cannot be read";
     *is_backup = true;

@@ -84,7 +84,7 @@ static void compare(const struct fl__recover_choice *choice)
                  found->report.text);
     }
     tell(NULL,
-         "No log is more complete than that of %s: the term of the last entry counts first, then its number.",
+         "No log is more complete than that of %s: the term of the last entry counts first, then its index.",
          choice->list[choice->best].remains.name);
     putchar('\n');
 }
@@ -102,7 +102,7 @@ static void explain_entries(const struct fl_remains *remains)
     else if (open > 0)
         tell("", "the last %s are not known to be committed here; they are kept", fl__grouped(open, count));
     if (remains->damaged > 0)
-        tell("lost", "entry %s and all behind it: they are damaged here",
+        tell("lost", "entry %s and all after it: they are damaged here",
              fl__grouped(remains->damaged, count));
 }
 
@@ -116,15 +116,15 @@ static void explain(const struct recovering *recovering, const struct fl_remains
     tell(NULL, "%s holds node %s of cluster %s.", recovering->directory, remains->name, cluster);
     explain_entries(remains);
     if (others[0] != '\0') {
-        tell("lost", "what %s acknowledged and %s does not have: nobody can tell from here what that is",
+        tell("lost", "writes that %s acknowledged and %s does not have: they cannot be determined from here",
              others, remains->name);
-        tell("users",
-             "a password or right whose revocation is among what is lost works again: check ACL LIST");
+        tell("users", "a password or permission works again if its revocation is lost: check ACL LIST");
         tell("before",
-             "if the disk of another node can still be read, give its directory too, with another --dir: "
-             "the node with the most complete log goes on");
+             "if the disk of another node can still be read, give its directory too, with another --dir: the "
+             "node with the most complete log continues");
     }
-    tell("then", "%s goes on alone, as a new cluster. Nodes of the old one can never join it", remains->name);
+    tell("then", "%s continues alone, as a new cluster. Nodes of the old one can never join it",
+         remains->name);
     putchar('\n');
     fflush(stdout);
 }
@@ -137,10 +137,10 @@ static bool agrees(void *context, const struct fl_remains *remains)
     if (fl__settings_flag(&recovering->call->settings, "yes"))
         return true;
     recovering->is_asked = isatty(STDIN_FILENO) == 1;
-    if (recovering->is_asked && fl__question_ask("Let %s go on alone?", remains->name))
+    if (recovering->is_asked && fl__question_ask("Continue with %s alone?", remains->name))
         return true;
     if (!recovering->is_asked)
-        fl__say_error(FL__CODE_USAGE, "nothing was changed: there is no terminal to ask on");
+        fl__say_error(FL__CODE_USAGE, "nothing was changed: confirmation needs a terminal");
     return false;
 }
 
@@ -240,7 +240,7 @@ static int run_recover(const struct fl__command_line *call)
 {
     const char *directories = fl__settings_text(&call->settings, "dir");
     if (directories == NULL) {
-        fl__say_error(FL__CODE_USAGE, "`recover` needs the data directory of a node that is left");
+        fl__say_error(FL__CODE_USAGE, "`recover` needs the data directory of a remaining node");
         fl__say_fact("do", "add --dir PATH. First read what it does: fairlead recover --help");
         return FL__EXIT_USAGE;
     }
@@ -281,7 +281,7 @@ static const struct fl__option recover_options[] = {
      .local = true,
      .many = true,
      .help = "data directory of a node; may be given several times"},
-    {.name = "yes", .kind = FL__FLAG, .local = true, .help = "do not ask"},
+    {.name = "yes", .kind = FL__FLAG, .local = true, .help = "do not ask for confirmation"},
     ROW_HELP,
     OPTIONS_END,
 };
@@ -289,19 +289,20 @@ static const struct fl__option recover_options[] = {
 const struct fl__verb fl__verb_recover = {
     .name = "recover",
     .arguments = "",
-    .summary = "go on with one node when most are lost for good",
+    .summary = "continue with one node after a majority is permanently lost",
     .rest = "SERVE OPTIONS",
     .options = recover_options,
     .run = run_recover,
     .notes =
-        "A cluster works as long as a majority of its nodes does. Use this command only if so many disks are lost\n"
-        "that this will never be so again. Stop the nodes first. The command says what is left and what may be\n"
-        "lost, and asks. Then one node goes on alone, as a new cluster, with all entries of its log. Nodes of the\n"
-        "old cluster can never join it. The certificates of members and clients stay valid.\n\n"
-        "The command prints the commands that start the node and replace the lost ones. It takes their options from\n"
-        "the node's last start, or from what follows --.\n\n"
-        "If the disks of several nodes can be read, give --dir for each: the node with the most complete log goes\n"
-        "on. For a cluster of `fairlead up`, --dir ./fairlead-data names all its nodes. Afterwards, `fairlead up`\n"
-        "starts them all again: the others get the data from the one that went on.\n\n"
+        "A cluster works as long as a majority of its voters does. Use this command only if so many disks "
+        "are lost that the quorum cannot return. Stop the nodes first. The command shows what is left and "
+        "what may be lost, and asks for confirmation. Then one node continues alone, as a new cluster, with "
+        "all entries of its log. Nodes of the old cluster can never join it. The certificates of members and "
+        "clients stay valid.\n\n"
+        "The command prints the commands that start the node and replace the lost ones. It takes their "
+        "options from the node's last start, or from what follows --.\n\n"
+        "If the disks of several nodes can be read, give --dir for each: the node with the most complete log "
+        "is used. For a cluster of `fairlead up`, --dir ./fairlead-data names all its nodes. Afterwards, "
+        "`fairlead up` starts them all again: the others get the data from the recovered node.\n\n"
         "Exit: 0 done, 1 nothing was changed.",
 };

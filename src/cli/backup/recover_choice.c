@@ -116,7 +116,7 @@ static int choose(struct fl__recover_choice *choice)
             fl__say_error(FL__CODE_CONTRADICTION, "these directories are of different clusters");
             fl__say_fact("now", "%s: %s", best->directory, one);
             fl__say_fact("", "%s: %s", found->directory, other);
-            fl__say_fact("do", "name only directories of the cluster that is to go on");
+            fl__say_fact("do", "name only directories of the cluster to recover");
             return FL__EXIT_REFUSED;
         }
         if (best == NULL || is_better(&found->remains, &best->remains))
@@ -152,7 +152,7 @@ static int refuse_majority(const struct fl__recover_choice *choice, const char *
     fl__say_fact("do",
                  "start these nodes as usual. The others can then be replaced: %s member replace --help",
                  program);
-    fl__say_fact("", "to let one of them go on alone all the same, name only its directory");
+    fl__say_fact("", "to recover one of them alone anyway, name only its directory");
     return FL__EXIT_REFUSED;
 }
 

@@ -135,7 +135,7 @@ static int run_backup_verify(const struct fl__command_line *call)
     } else if (is_good) {
         char size[32], keys[32];
         fl__value_size_text(backup->file_size, size, sizeof size);
-        printf("%s is good: all %s are as they were saved, with %s key%s\n", call->arguments[0], size,
+        printf("%s is valid: all %s are as they were saved, with %s key%s\n", call->arguments[0], size,
                fl__grouped(contents.keys, keys), contents.keys == 1 ? "" : "s");
     }
     if (io != NULL)
@@ -244,7 +244,8 @@ static void say_restored(const struct restoring *restoring, const struct fl_back
     fl__date_text(backup->wall_us, date, sizeof date);
     printf("%s has %s key%s, as of %s. It is the first node of the new cluster\n%s.\n", restoring->name,
            fl__grouped(contents->keys, keys), contents->keys == 1 ? "" : "s", date, id);
-    printf("  users  are those of the backup: revoke again the passwords and rights that were revoked since\n"
+    printf("  users  are those of the backup: revoke again the passwords and permissions that were revoked "
+           "since\n"
            "         if the password of that time is lost, start this node, and before the others:\n"
            "         %s reset-password --dir %s --password-file FILE\n",
            restoring->start.program, fl__shell_word(restoring->start.directory, word, sizeof word));
@@ -431,7 +432,7 @@ const struct fl__verb fl__verb_backup_show = {
     .arguments = "FILE",
     .arguments_min = 1,
     .arguments_max = 1,
-    .summary = "what is in a backup, and of when",
+    .summary = "show the contents and date of a backup",
     .options = backup_file_options,
     .run = run_backup_show,
 };
@@ -441,14 +442,14 @@ const struct fl__verb fl__verb_backup_verify = {
     .arguments = "FILE",
     .arguments_min = 1,
     .arguments_max = 1,
-    .summary = "read a backup, and check all of it",
+    .summary = "read a whole backup, and verify its checksums",
     .options = backup_file_options,
     .run = run_backup_verify,
-    .notes = "Exit: 0 the backup is good, 1 it is damaged, or no backup.",
+    .notes = "Exit: 0 the backup is valid, 1 it is damaged, or not a backup.",
 };
 
 static const struct fl__option restore_options[] = {
-    {.name = "dir", .kind = FL__PATH, .value = "PATH", .local = true, .help = "data directory to make"},
+    {.name = "dir", .kind = FL__PATH, .value = "PATH", .local = true, .help = "data directory to create"},
     {.name = "name",
      .kind = FL__NAME,
      .value = "NAME",
@@ -471,17 +472,18 @@ const struct fl__verb fl__verb_backup_restore = {
     .arguments = "FILE",
     .arguments_min = 1,
     .arguments_max = 1,
-    .summary = "make a new cluster from a backup",
+    .summary = "create a new cluster from a backup",
     .rest = "SERVE OPTIONS",
     .options = restore_options,
     .run = run_backup_restore,
     .notes =
-        "Makes the data directory of the first node. The new cluster has an id of its own, so its nodes never talk\n"
-        "to nodes of the old one. The certificates of members and clients stay valid.\n\n"
-        "After --, give the options of `serve` that the first node needs, such as those for TLS and the password.\n"
-        "The command then prints the complete command that starts each node.\n\n"
-        "With several members in --bootstrap, --name says which one is in --dir. For each other one there is a\n"
-        "small directory member-NAME within it. Move that to the machine of the node, as its data directory, and\n"
-        "use it once. The node gets the data from the others.\n\n"
-        "Keys expire as if the cluster had worked all the time: what has expired since the backup is gone.",
+        "Creates the data directory of the first node. The new cluster has an id of its own, so its nodes "
+        "never connect to nodes of the old one. The certificates of members and clients stay valid.\n\n"
+        "After --, give the options of `serve` that the first node needs, such as those for TLS and the "
+        "password. The command then prints the complete command that starts each node.\n\n"
+        "With several members in --bootstrap, --name selects which one is in --dir. For each other one there "
+        "is a small directory member-NAME within it. Move that to the machine of the node, as its data "
+        "directory, and use it once. The node gets the data from the others.\n\n"
+        "Keys expire as if the cluster had been running all the time: what has expired since the backup is "
+        "gone.",
 };

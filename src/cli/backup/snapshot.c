@@ -61,7 +61,7 @@ static bool ask_to_take(struct waiting *waiting, const struct fl__view *leader)
     if (is_taken) {
         waiting->behind = (uint64_t)fl__number_at(&ask.talk.answer, 0);
     } else {
-        fl__say_error(FL__CODE_NODE_REFUSED, "%s has no snapshot taken", leader->name);
+        fl__say_error(FL__CODE_NODE_REFUSED, "%s could not start a snapshot", leader->name);
         fl__say_fact("now", "%s", ask.problem);
         if (strstr(ask.problem, "unknown subcommand") != NULL)
             fl__say_fact(
@@ -153,7 +153,7 @@ static int say_failure(const struct waiting *waiting)
         return FL__EXIT_OK;
     }
     fl__say_error(FL__CODE_NODE_REFUSED, "%s has taken no snapshot", name);
-    fl__say_fact("now", gave_up ? "it gave it up" : "nothing has moved there for a while");
+    fl__say_fact("now", gave_up ? "the snapshot failed" : "it has made no progress for a while");
     fl__say_fact("do", "see why: %s events %s%s", waiting->program, name, options);
     return FL__EXIT_REFUSED;
 }
@@ -170,8 +170,7 @@ static void say_success(const struct waiting *waiting, fl_time_us took)
     printf("\n");
     for (unsigned i = 0; i < waiting->survey->count; i++)
         if (!waiting->survey->views[i].answers)
-            printf("  %s does not answer: it gets what it lacks when it is back\n",
-                   waiting->survey->views[i].name);
+            printf("  %s does not answer: it catches up when it returns\n", waiting->survey->views[i].name);
 }
 
 static int take(struct waiting *waiting)
@@ -179,7 +178,8 @@ static int take(struct waiting *waiting)
     const struct fl__survey *survey = waiting->survey;
     char options[FL__REMEDY_SIZE];
     if (survey->leader == survey->count || survey->health == FL__UNAVAILABLE) { /* It leads nobody. */
-        fl__say_error(FL__CODE_NO_LEADER, "no node leads the cluster now, and the leader begins a snapshot");
+        fl__say_error(FL__CODE_NO_LEADER,
+                      "the cluster has no leader, and only a leader can start a snapshot");
         fl__say_fact("now", "%s", survey->verdict);
         fl__say_fact("do", "%s doctor%s", waiting->program, fl__remedy_options(survey, options));
         return FL__EXIT_NO_QUORUM;
@@ -231,13 +231,13 @@ static const struct fl__option snapshot_options[] = {
 const struct fl__verb fl__verb_snapshot = {
     .name = "snapshot",
     .arguments = "",
-    .summary = "have all nodes take a snapshot now",
+    .summary = "take a snapshot on all nodes now",
     .options = snapshot_options,
     .run = run_snapshot,
     .notes =
-        "A snapshot is a file with all keys and values after one entry of the log. It makes the start of a node\n"
-        "short, and entries before it can be removed from the log. The nodes take snapshots by themselves as the\n"
-        "log grows. This command waits until all nodes that answer have one, and prints its entry, its size, and\n"
-        "the time that it took. Writes and reads go on meanwhile.\n\n"
+        "A snapshot is a file with all keys and values after one entry of the log. It shortens the startup "
+        "of a node, and allows log compaction: the entries before it can be removed. The nodes take "
+        "snapshots automatically as the log grows. This command waits until all nodes that answer have one, "
+        "and prints its entry, its size, and the time that it took. Writes and reads continue meanwhile.\n\n"
         "Exit: 0 done, 1 a node has taken none, 3 there is no leader, 4 no node answers.",
 };

@@ -131,9 +131,9 @@ static int try_targets(const struct fl__bench *load)
     if (code != FL__EXIT_OK) {
         bool refused = code == FL__EXIT_REFUSED;
         fl__say_error(refused ? FL__CODE_NODE_REFUSED : FL__CODE_UNREACHABLE, "%s",
-                      refused ? "the node does not let us in" : "no node answers");
+                      refused ? "the node refuses the login" : "no node answers");
         fl__say_fact("now", "%s: %s", asks[which].address, asks[which].problem);
-        fl__say_fact("do", refused ? "--password-file FILE" : "name a node that runs: --node HOST:PORT");
+        fl__say_fact("do", refused ? "--password-file FILE" : "name a running node: --node HOST:PORT");
     }
     fl__ask_release(asks, load->target_count);
     return code;
@@ -154,7 +154,7 @@ static int take_targets(struct fl__bench *load, const struct fl__settings *setti
 
 static int say_no_leader(const struct fl__survey *survey)
 {
-    fl__say_error(FL__CODE_NO_LEADER, "no node leads: nothing can be written or read");
+    fl__say_error(FL__CODE_NO_LEADER, "there is no leader: nothing can be written or read");
     fl__say_fact("now", "%s", survey->verdict);
     fl__say_fact("do", "fairlead doctor%s%s", survey->directory == NULL ? "" : " --dir ",
                  survey->directory == NULL ? "" : survey->directory);
@@ -247,7 +247,7 @@ static void remove_keys(const struct bench *bench)
     fl__say_error(FL__CODE_KEYS_LEFT, "some keys of this run may still be there");
     fl__say_fact("now", "their names begin with %s",
                  bench->plan.counters ? FL__BENCH_COUNTERS : FL__BENCH_PREFIX);
-    fl__say_fact("do", "fairlead bench --count 1, with the same --keys, once the cluster is well");
+    fl__say_fact("do", "fairlead bench --count 1, with the same --keys, once the cluster is healthy");
 }
 
 static int measure(struct bench *bench)
@@ -291,7 +291,7 @@ static int run_bench(const struct fl__command_line *call)
         code = find_targets(load, &call->settings);
         if (code == FL__EXIT_OK && !fl__bench_init(load, &bench.plan)) {
             fl__say_error(FL__CODE_LOAD,
-                          "the load test could not begin: memory or file descriptors are short");
+                          "the load test could not start: not enough memory or file descriptors");
             code = FL__EXIT_REFUSED;
         } else if (code == FL__EXIT_OK) {
             say_plan(&bench);
@@ -370,7 +370,7 @@ static const struct fl__option bench_options[] = {
      .local = true,
      .min = 1,
      .max = 10000000,
-     .shown = "as fast as answers come",
+     .shown = "unlimited",
      .help = "commands per second"},
     {.name = "keep", .kind = FL__FLAG, .local = true, .help = "do not remove the keys at the end"},
     {.section = "Nodes",
@@ -379,7 +379,7 @@ static const struct fl__option bench_options[] = {
      .value = "leader|all|node",
      .initial = "leader",
      .local = true,
-     .help = "who gets the commands; node: the nodes that --node names"},
+     .help = "where commands go; node: to the nodes in --node"},
     ROW_NODE,
     ROW_CLUSTER_DIR,
     ROW_TIMEOUT("10s"),
@@ -402,14 +402,15 @@ const struct fl__verb fl__verb_bench = {
     .options = bench_options,
     .run = run_bench,
     .notes =
-        "Writes and reads only keys that begin with \"bench:\". If there will be reads, it first writes all keys. At\n"
-        "the end it removes them. Ctrl-C ends the test early and prints the results so far.\n\n"
-        "If the leader stops, the clients connect to the next one. The result shows the longest time without an\n"
-        "acknowledged command. To see this, run `fairlead stop n1` during the test. After an error, a client waits\n"
-        "for 10 ms.\n\n"
-        "Without --rate, each client sends its next command when the last one is answered, so a slow server gets\n"
-        "fewer commands. With --rate, commands are due at fixed times. Latency then counts from the time at which\n"
-        "a command was due, even if it was sent later. So the wait during a pause of the server is counted.\n\n"
-        "Exit: 0 every command was acknowledged, 1 some were refused, 3 some were refused because there was no\n"
-        "quorum, 4 no node answers, 6 it is not known whether some writes were done.",
+        "Writes and reads only keys that begin with \"bench:\". If there will be reads, it first writes all "
+        "keys. At the end it removes them. Ctrl-C ends the test early and prints the results so far.\n\n"
+        "If the leader stops, the clients connect to the next one. The result shows the longest time without "
+        "an acknowledged command. To see this, run `fairlead stop n1` during the test. After an error, a "
+        "client waits for 10 ms.\n\n"
+        "Without --rate, each client sends its next command when the last one is answered, so a slow server "
+        "gets fewer commands. With --rate, commands are due at fixed times. Latency then counts from the "
+        "time at which a command was due, even if it was sent later. So the wait during a pause of the "
+        "server is counted.\n\n"
+        "Exit: 0 every command was acknowledged, 1 some were refused, 3 some were refused because there was "
+        "no quorum, 4 no node answers, 6 it is not known whether some writes were executed.",
 };

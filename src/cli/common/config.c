@@ -80,8 +80,8 @@ static bool refuse_length(struct reader *reader, int most)
 {
     fl__say_error(FL__CODE_CONFIG_FILE, "%s, line %u: longer than %d characters", reader->path, reader->line,
                   most);
-    fl__say_fact("do", "a list of members may go on in the next line: end this one with a comma, begin that "
-                       "with a blank; any other value can be given as an option or in the environment");
+    fl__say_fact("do", "a list of members may continue on the next line: end this one with a comma, begin "
+                       "that with a space; any other value can be given as an option or in the environment");
     reader->failed = true;
     return false;
 }
@@ -124,7 +124,7 @@ static char *read_line(char *out, int size, void *context)
 static void say_no_line(const char *path, unsigned line)
 {
     fl__say_error(FL__CODE_CONFIG_FILE, "%s, line %u: this is not a line NAME = VALUE", path, line);
-    fl__say_fact("do", "write it so, such as listen = %s", FL__DEFAULT_ADDRESS);
+    fl__say_fact("do", "use that form, such as listen = %s", FL__DEFAULT_ADDRESS);
 }
 
 static bool refuse_name(const struct reader *reader, const char *name)
@@ -144,7 +144,7 @@ static bool refuse_name(const struct reader *reader, const char *name)
     fl__say_error(FL__CODE_CONFIG_FILE, "%s, line %u: there is no setting \"%s\"", reader->path, reader->line,
                   name);
     if (reader->is_indented)
-        fl__say_fact("do", "if the list of the line before is to go on here, end that line with a comma");
+        fl__say_fact("do", "to continue the list of the previous line, end that line with a comma");
     else if (near != NULL)
         fl__say_fact("do", "perhaps you meant %s", near);
     else
@@ -165,7 +165,7 @@ static const char *join(struct reader *reader, const struct fl__option *option, 
     }
     char *joined = realloc(*seen, size);
     if (joined == NULL) {
-        fl__say_error(FL__CODE_SYSTEM, "memory is short");
+        fl__say_error(FL__CODE_SYSTEM, "out of memory");
         return NULL;
     }
     memcpy(joined + before, text, size - before);
@@ -190,7 +190,7 @@ static bool take_redis(const struct reader *reader, const char *name, const char
     }
     struct fl_server_setting copy = {strdup(name), strdup(text)};
     if (copy.name == NULL || copy.value == NULL)
-        fl__say_error(FL__CODE_SYSTEM, "memory is short");
+        fl__say_error(FL__CODE_SYSTEM, "out of memory");
     settings->redis_lines[settings->redis_count] = reader->line;
     settings->redis[settings->redis_count++] = copy;
     return copy.name != NULL && copy.value != NULL;
@@ -201,15 +201,16 @@ static char *unquote(struct reader *reader, const char *text)
 {
     char *value = strdup(text), *out = value;
     if (value == NULL) {
-        fl__say_error(FL__CODE_SYSTEM, "memory is short");
+        fl__say_error(FL__CODE_SYSTEM, "out of memory");
         return NULL;
     }
     for (char *at = strchr(value, HIDDEN); at != NULL; at = strchr(at, HIDDEN))
         *at = ';';
     if (strncmp(value, NO_BREAK_SPACE, strlen(NO_BREAK_SPACE)) == 0) {
-        fl__say_error(FL__CODE_CONFIG_FILE, "%s, line %u: a no-break space stands before the value",
+        fl__say_error(FL__CODE_CONFIG_FILE, "%s, line %u: there is a no-break space before the value",
                       reader->path, reader->line);
-        fl__say_fact("do", "type a blank instead: web pages and word processors have the other one");
+        fl__say_fact("do", "type an ordinary space instead: web pages and word processors insert no-break "
+                           "spaces");
         free(value);
         return NULL;
     }

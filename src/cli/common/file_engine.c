@@ -8,6 +8,6 @@ struct fl_io *fl__file_engine_create(void)
 {
     struct fl_io *io = NULL;
     if (fl_io_uv_create(&io) != FL_OK)
-        fl__say_error(FL__CODE_SYSTEM, "files cannot be worked on: memory or file descriptors are short");
+        fl__say_error(FL__CODE_SYSTEM, "cannot access files: not enough memory or file descriptors");
     return io;
 }

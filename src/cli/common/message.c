@@ -68,9 +68,9 @@ void fl__say_cause(int error)
         const char *advice;
     } known[] = {
         {EACCES,
-         "give the user who runs this the permission (ls -l shows who has it), or run this as the owner"},
+         "give the user who runs this the permission (ls -l shows the permissions), or run this as the owner"},
         {EPERM, "run this as the owner, or change what forbids it (ls -l, lsattr)"},
-        {EROFS, "choose a place that can be written to, or mount this one for writing"},
+        {EROFS, "choose a writable location, or mount this one read-write"},
         {ENOENT, "check how the path is spelled"},
         {ENOTDIR, "check the path: a part of it is a file, not a directory"},
         {EISDIR, "name a file, not a directory"},

@@ -85,7 +85,8 @@ void fl__asker_release(struct fl__asker *asker)
 
 bool fl__asker_is_refused(const char *problem)
 {
-    static const char *const answers[] = {"it says: NOAUTH", "it says: WRONGPASS", "it says: NOPERM"};
+    static const char *const answers[] = {"it replied: NOAUTH", "it replied: WRONGPASS",
+                                          "it replied: NOPERM"};
     if (strstr(problem, "(its own data says ") != NULL) /* One of these, from a node without a quorum. */
         return true;
     for (size_t k = 0; k < sizeof answers / sizeof answers[0]; k++) {

@@ -99,7 +99,7 @@ bool fl__settings_put(struct fl__settings *settings, const struct fl__option *op
                      ? add_line(settings->values[place].text, text)
                      : fl__value_copy(option, text);
     if (copy == NULL) {
-        fl__say_error(FL__CODE_SYSTEM, "memory is short");
+        fl__say_error(FL__CODE_SYSTEM, "out of memory");
         return false;
     }
     free(settings->values[place].text);

@@ -24,12 +24,12 @@
 /* Where -h names a host. Without a value it asks for help there too: see arguments.c. */
 #define ROW_HELP_ALONE                                                                                       \
     {                                                                                                        \
-        .name = "help", .kind = FL__FLAG, .local = true, .help = "print this help; so does -h alone"         \
+        .name = "help", .kind = FL__FLAG, .local = true, .help = "print this help, as does -h alone"         \
     }
 
 #define ROW_NO_COLOR                                                                                         \
     {                                                                                                        \
-        .name = "no-color", .kind = FL__FLAG, .local = true, .help = "no colours; so does NO_COLOR=1"        \
+        .name = "no-color", .kind = FL__FLAG, .local = true, .help = "no colours, as with NO_COLOR=1"        \
     }
 
 #define ROW_QUIET                                                                                            \
@@ -45,7 +45,8 @@
 
 /* --output text|json, as the first row under a heading of the help. */
 #define ROW_JSON_UNDER(heading)                                                                              \
-    ROW_OUTPUT(.section = (heading), .value = "text|json", .initial = "text", .help = "json: for programs")
+    ROW_OUTPUT(.section = (heading), .value = "text|json", .initial = "text",                                \
+               .help = "output format; json is for programs")
 
 #define ROW_JSON ROW_JSON_UNDER(NULL)
 
@@ -58,13 +59,13 @@
 #define ROW_TIMEOUT(text)                                                                                    \
     {                                                                                                        \
         .name = "timeout", .kind = FL__SECONDS, .value = "SECONDS", .initial = text, .local = true,          \
-        .min = 10 * MS, .max = 3600 * SECOND, .help = "longest time to wait"                                 \
+        .min = 10 * MS, .max = 3600 * SECOND, .help = "maximum time to wait"                                 \
     }
 
 #define ROW_NODE                                                                                             \
     {                                                                                                        \
         .name = "node", .letter = 'n', .kind = FL__ADDRESSES, .value = "H:P[,...]",                          \
-        .shown = "the cluster in --dir, or " FL__DEFAULT_ADDRESS, .help = "nodes to ask; one is enough"      \
+        .shown = "the cluster in --dir, or " FL__DEFAULT_ADDRESS, .help = "nodes to contact; one is enough"  \
     }
 
 /* How a node lets somebody in: five rows. */
@@ -74,17 +75,17 @@
          .kind = FL__PATH,                                                                                   \
          .value = "NAME",                                                                                    \
          .shown = "default",                                                                                 \
-         .help = "whose password it is"},                                                                    \
+         .help = "ACL user of the password"},                                                                \
         {.name = "tls-ca",                                                                                   \
          .kind = FL__PATH,                                                                                   \
          .value = "FILE",                                                                                    \
-         .help = "encrypt; the nodes' CA, or \"system\""},                                                   \
+         .help = "use TLS with this certificate authority (CA), or \"system\""},                             \
         {.name = "tls-cert",                                                                                 \
          .kind = FL__PATH,                                                                                   \
          .value = "FILE",                                                                                    \
-         .help = "certificate, instead of a password"},                                                      \
+         .help = "client certificate, instead of a password"},                                               \
     {                                                                                                        \
-        .name = "tls-key", .kind = FL__PATH, .value = "FILE", .help = "the key of that certificate"          \
+        .name = "tls-key", .kind = FL__PATH, .value = "FILE", .help = "private key of that certificate"      \
     }
 
 #endif

@@ -102,7 +102,7 @@ static char *decode(const char *bytes, size_t size, enum fl__strays strays, char
         snprintf(why, why_size, "line %u is not in %s%s", line, encoding,
                  encoding[4] == '8' ? ": it seems to use an older encoding, such as Windows-1252" : "");
     } else if (memchr(text, '\0', (size_t)(end - text)) != NULL) {
-        snprintf(why, why_size, "it contains zero bytes, so it is not a text");
+        snprintf(why, why_size, "it contains zero bytes, so it is not a text file");
         end = NULL;
     }
     if (converter != (iconv_t)-1)

@@ -156,7 +156,7 @@ static bool ask(struct search *search, struct side *side, const char *word, uint
 static bool complain(struct search *search, const struct side *side)
 {
     snprintf(search->divergence->problem, sizeof search->divergence->problem,
-             "%s: its answer cannot be understood", side->name);
+             "%s: its reply cannot be understood", side->name);
     return false;
 }
 
@@ -197,7 +197,7 @@ static bool give_up(struct search *search, const struct side *side)
     divergence->has_more = true;
     if (divergence->key_count == 0)
         snprintf(divergence->problem, sizeof divergence->problem,
-                 "the search took too long; they are behind the first %llu MiB of the snapshots",
+                 "the search took too long; the differences lie after the first %llu MiB of the snapshots",
                  (ull)(side->from >> 20));
     return false;
 }
@@ -389,8 +389,8 @@ static void say_facts(struct search *search)
     }
     divergence->is_in_log = true;
     snprintf(divergence->problem, sizeof divergence->problem,
-             "all keys are the same, and their logs are not. What differs is %s",
-             differing[0] != '\0' ? differing : "what they know of the members or of the terms");
+             "all keys are the same, but their logs differ in %s",
+             differing[0] != '\0' ? differing : "their records of the members or of the terms");
 }
 
 void fl__divergence_find(const struct fl__asker *asker, const struct fl__survey *survey,

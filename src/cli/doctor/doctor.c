@@ -300,11 +300,11 @@ static const struct fl__option doctor_options[] = {
 const struct fl__verb fl__verb_doctor = {
     .name = "doctor",
     .arguments = "",
-    .summary = "find problems, and print the command that helps",
+    .summary = "find problems, and print the commands that fix them",
     .options = doctor_options,
     .run = run_doctor,
     .notes =
-        "Asks each node for its state and its events, and prints what is wrong or soon will be: the problem, the\n"
-        "facts, and what to do. Exit: 0 nothing is wrong (there may be hints), 5 there is a problem or a warning,\n"
-        "4 no node answers.",
+        "Reads the state and the events of each node, and prints current and imminent problems, each with "
+        "its facts and a remedy. Exit: 0 nothing is wrong (there may be hints), 5 there is a problem or a "
+        "warning, 4 no node answers.",
 };

@@ -10,7 +10,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define SKIP_LEVEL 8
 #define TEXT_COLUMNS 120
 
 static void add_name(char list[FL__NAMES_SIZE], const struct fl__view *view)
@@ -22,14 +21,14 @@ static void add_name(char list[FL__NAMES_SIZE], const struct fl__view *view)
 
 static void place(struct fl__fatal_entry *entry, const struct fl__view *view)
 {
-    if (view->answers && view->level_known < SKIP_LEVEL)
+    if (view->answers && view->level_known < FL__SKIP_LEVEL)
         add_name(entry->old, view);
     if (!view->answers || (view->damaged && view->fatal == 0)) {
         add_name(entry->away, view);
     } else if (view->fatal == entry->index) {
         add_name(entry->stopped, view);
         entry->is_tick |= view->fatal_is_tick;
-        entry->is_recorded |= view->applied_level >= SKIP_LEVEL;
+        entry->is_recorded |= view->applied_level >= FL__SKIP_LEVEL;
         if (view->fatal_was_applied)
             add_name(entry->had_applied, view);
     } else if (view->fatal > entry->index) {

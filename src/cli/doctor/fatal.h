@@ -15,6 +15,7 @@ struct fl__findings;
 struct fl__survey;
 
 #define FL__NAMES_SIZE ((size_t)FL_MEMBERS_MAX * (FL_NAME_MAX + 2))
+#define FL__SKIP_LEVEL 8 /* The level from which entries can be skipped; a skip raises a lower one to it. */
 
 /* The members as they stand towards one entry. Each is a list of names, "n1, n2"; empty: nobody. */
 struct fl__fatal_entry {

@@ -110,8 +110,8 @@ static void find_gone(const struct fl__exam *exam, struct fl__findings *out)
         if (!fl__survey_runs_removed(&exam->survey, i))
             continue;
         struct fl__finding *finding = fl__finding_add(
-            out, FL__HINT, FL__CODE_GONE, "%s runs, and is no member any more", fl__view_name(view));
-        fl__finding_say(finding, "do", "stop it; to take part again it needs an empty data directory");
+            out, FL__HINT, FL__CODE_GONE, "%s is running, but is no longer a member", fl__view_name(view));
+        fl__finding_say(finding, "do", "stop it; to rejoin, it needs an empty data directory");
     }
 }
 
@@ -126,7 +126,7 @@ static void find_damaged(const struct fl__exam *exam, struct fl__findings *out)
             fl__finding_add(out, FL__PROBLEM, FL__CODE_NODE_DAMAGED, "%s is damaged", fl__view_name(view));
         fl__finding_say(finding, "now", "%s", view->damage);
         fl__finding_say(finding, "do",
-                        "keep its data directory. Check its disk, and what the kernel says about that disk");
+                        "keep its data directory. Check its disk, and the kernel's messages about that disk");
         fl__finding_say(finding, "", "when the disk works again, restart the node");
         if (exam->survey.health != FL__UNAVAILABLE)
             fl__absence_say_rejoin(finding, exam, view, "", "if it stays damaged, ");
@@ -153,7 +153,7 @@ static void find_different_states(const struct fl__exam *exam, struct fl__findin
         struct fl__finding *finding = fl__finding_add(out, FL__PROBLEM, FL__CODE_DIFFERENT,
                                                       "%s and %s have different data", one, other);
         fl__finding_say(finding, "now",
-                        "both have applied the same entries up to %llu, and had different states then",
+                        "both have applied the same entries up to %llu, and their states differ there",
                         (ull)difference->index);
         if (difference->is_judged)
             fl__finding_say(finding, "", "%u other node%s the state of %s: so %s is probably wrong",
@@ -161,12 +161,12 @@ static void find_different_states(const struct fl__exam *exam, struct fl__findin
         else
             fl__finding_say(
                 finding, "",
-                "which of the two is wrong is not known: as far as they have compared, no state has more nodes");
+                "it is not known which is wrong: among the nodes compared, neither state is more common");
         say_keys(finding, difference);
         if (difference->is_in_log)
             fl__finding_say(finding, "", "to compare the logs: %s log --diff%s", exam->program,
                             exam->options);
-        fl__finding_say(finding, "then", "reads can get wrong data, from the node that is wrong");
+        fl__finding_say(finding, "then", "the node that is wrong can return wrong data");
         if (difference->is_in_log && !difference->is_judged) /* The address of either may be its own. */
             fl__finding_say(
                 finding, "do",
@@ -201,7 +201,7 @@ static void find_behind(const struct fl__exam *exam, struct fl__findings *out)
         fl__finding_say(finding, "now",
                         "it has applied %llu of %llu committed entries; %llu are not on its disk",
                         (ull)view->applied, (ull)survey->views[survey->leader].commit, (ull)behind);
-        fl__finding_say(finding, "do", "look again in a moment: after a start this passes by itself");
+        fl__finding_say(finding, "do", "check again in a moment: after a start this is normal");
         fl__finding_say(
             finding, "",
             "if the number does not fall, compare its disk and its network with those of the others");
@@ -230,8 +230,8 @@ static void find_disagreement(const struct fl__exam *exam, struct fl__findings *
         fl__finding_say(finding, "", "%s: term %llu, leader %s%s", fl__view_name(view), (ull)view->term,
                         view->leader[0] != '\0' ? view->leader : "unknown",
                         other_members ? ", and other members" : "");
-        fl__finding_say(finding, "do", "look again in a moment: after an election this passes by itself");
-        fl__finding_say(finding, "", "if it stays, check the network between the two");
+        fl__finding_say(finding, "do", "check again in a moment: after an election this is normal");
+        fl__finding_say(finding, "", "if it persists, check the network between the two");
     }
 }
 
@@ -286,10 +286,10 @@ static void say_what_clocks_do(struct fl__finding *finding, const struct fl__sur
     fl__finding_say(
         finding, "then",
         has_two
-            ? "keys with an expiry date expire by the clocks of a majority. Times to live do not depend on "
-              "clocks, and no data is lost"
+            ? "absolute expiry times follow the clocks of a majority. Relative TTLs do not depend on clocks, "
+              "and no data is lost"
             : "keys may expire too early or too late. No data is lost. Once the upgrade of the cluster is "
-              "complete, times to live no longer depend on clocks");
+              "complete, TTLs no longer depend on clocks");
 }
 
 static void find_clocks(const struct fl__exam *exam, struct fl__findings *out)
@@ -310,7 +310,7 @@ static void find_clocks(const struct fl__exam *exam, struct fl__findings *out)
     if (drift.leader != NULL) {
         fl__value_time_text(drift.log_us, apart, sizeof apart);
         struct fl__finding *finding = fl__finding_add(
-            out, FL__WARNING, FL__CODE_CLOCKS, "the cluster's date is %s %s the clock of the leader %s",
+            out, FL__WARNING, FL__CODE_CLOCKS, "the cluster's wall clock is %s %s the clock of the leader %s",
             apart, drift.is_log_ahead ? "ahead of" : "behind", fl__view_name(drift.leader));
         say_what_clocks_do(finding, &exam->survey);
         fl__finding_say(
@@ -330,11 +330,12 @@ static bool is_nearly(uint64_t used, uint64_t limit)
 static void say_failed_snapshots(struct fl__finding *finding, const struct fl__exam *exam,
                                  const struct fl__view *view)
 {
-    fl__finding_say(finding, "do", "see why it gave up snapshots: %s events %s%s", exam->program,
+    fl__finding_say(finding, "do", "see why its snapshots failed: %s events %s%s", exam->program,
                     fl__view_name(view), exam->options);
     fl__finding_say(
         finding, "",
-        "when the cause is gone, run this twice, because the log is cut behind the older of two snapshots: %s snapshot%s",
+        "when the cause is gone, run this twice, because the log is compacted only up to the older of two "
+        "snapshots: %s snapshot%s",
         exam->program, exam->options);
 }
 
@@ -354,20 +355,19 @@ static void find_full_log(const struct fl__exam *exam, struct fl__findings *out)
         fl__finding_say(finding, "now",
                         "%s of %s (--log-max). Its newest snapshot is of entry %llu; the last entry is %llu",
                         used, limit, (ull)view->snapshot, (ull)view->last);
-        fl__finding_say(
-            finding, "then",
-            is_full ? "writes are refused while this node leads, until the log is cut behind a snapshot"
-                    : "at the limit, writes are refused until the log is cut behind a snapshot");
+        fl__finding_say(finding, "then",
+                        is_full ? "writes are refused while this node leads, until the log is compacted"
+                                : "at the limit, writes are refused until the log is compacted");
         if (view->level < view->level_known)
             fl__finding_say(finding, "do",
-                            "end the upgrade, without which no log is cut: %s upgrade finish%s",
+                            "finish the upgrade, which log compaction needs: %s upgrade finish%s",
                             exam->program, exam->options);
         else if (has_failed)
             say_failed_snapshots(finding, exam, view);
         else
             fl__finding_say(
                 finding, "do",
-                "look again in a moment. If it stays, restart the nodes one at a time with a larger --log-max");
+                "check again in a moment. If it persists, restart the nodes one at a time with a larger --log-max");
     }
 }
 
@@ -447,11 +447,11 @@ static void find_slow_disks(const struct fl__exam *exam, struct fl__findings *ou
             fl__finding_add(out, FL__WARNING, FL__CODE_SLOW_DISK, "the disk of %s is slow%s",
                             fl__view_name(view), is_odd ? ", compared with the others" : "");
         fl__finding_say(finding, "now",
-                        "half of its syncs take up to %s; one sync in a hundred takes more than %s", half,
-                        most);
+                        "its fsync latency is up to %s at the median, and more than %s at the 99th "
+                        "percentile",
+                        half, most);
         if (vitals->slow_disks > 0)
-            fl__finding_say(finding, "",
-                            "because of this it gave up the lead %u times in the last five minutes",
+            fl__finding_say(finding, "", "because of this it stepped down %u times in the last five minutes",
                             vitals->slow_disks);
         fl__finding_say(finding, "then", "a write waits until a majority of the disks has stored it");
         fl__finding_say(finding, "do", "see what else uses this disk (iostat -x 1)");
@@ -510,7 +510,7 @@ static void find_short_timeouts(const struct fl__exam *exam, struct fl__findings
                             "it is %s; the longest round trip to another member took %s", timeout, trip);
         if (is_slow)
             fl__finding_say(finding, fl__finding_label(finding),
-                            "it is %s; one sync in a hundred takes more than %s", timeout, sync);
+                            "it is %s; the 99th percentile of fsync latency is more than %s", timeout, sync);
         fl__finding_say(finding, "then", "a leader that is only slow may be replaced");
         const uint64_t for_trips_us = longest * TIMEOUT_ROUND_TRIPS,
                        for_syncs_us = is_slow ? vitals->sync_p99_us : 0;
@@ -555,7 +555,7 @@ static void say_renewal(struct fl__finding *finding, const struct fl__exam *exam
     else
         fl__finding_say(finding, "do", "%s", fl__remedy_renew(&exam->survey, view->name, renew));
     fl__finding_say(finding, "",
-                    "copy the new .crt file over the old one on the node. The node reads it by itself");
+                    "copy the new .crt file over the old one on the node. The node reads it automatically");
 }
 
 static void find_certificates(const struct fl__exam *exam, struct fl__findings *out)
@@ -589,7 +589,8 @@ static void find_even(const struct fl__exam *exam, struct fl__findings *out)
         return;
     struct fl__finding *finding =
         fl__finding_add(out, FL__HINT, FL__CODE_EVEN, "the number of voters is even: %u", voters);
-    fl__finding_say(finding, "now", "%u of them may fail, as with %u voters", (voters - 1) / 2, voters - 1);
+    fl__finding_say(finding, "now", "the cluster tolerates the failure of %u, as with %u voters",
+                    (voters - 1) / 2, voters - 1);
     if (exam->is_local)
         fl__finding_say(finding, "do", "%s up %u%s", exam->program, voters + 1, exam->dir_option);
     else
@@ -608,7 +609,7 @@ static void find_single(const struct fl__exam *exam, struct fl__findings *out)
     if (exam->is_local)
         fl__finding_say(finding, "do", "%s up 3%s", exam->program, exam->dir_option);
     else
-        fl__finding_say(finding, "do", "for data that matters, start two more nodes with: --join %s",
+        fl__finding_say(finding, "do", "for important data, start two more nodes with: --join %s",
                         fl__remedy_contact(&exam->survey, NULL, contact));
 }
 
@@ -624,7 +625,7 @@ static void find_one_machine(const struct fl__exam *exam, struct fl__findings *o
             return;
     struct fl__finding *finding =
         fl__finding_add(out, FL__HINT, FL__CODE_ONE_MACHINE, "all nodes run on one machine, %s", first);
-    fl__finding_say(finding, "then", "if this machine fails, all nodes fail. To try things out that is fine");
+    fl__finding_say(finding, "then", "if this machine fails, all nodes fail. That is fine for testing");
 }
 
 void fl__rules_apply(const struct fl__exam *exam, struct fl__findings *out)

@@ -42,7 +42,7 @@ static void say_local_start(struct fl__finding *finding, const struct fl__exam *
 {
     const char *name = fl__view_name(view);
     if (hangs) {
-        fl__finding_say(finding, "", "its process runs, but does not react");
+        fl__finding_say(finding, "", "its process is running, but does not respond");
         fl__finding_say(finding, "do", "read its log, %s/%s/log; then restart the node:", exam->directory,
                         name);
         fl__finding_say(finding, "", "%s stop %s%s", exam->program, name, exam->dir_option);
@@ -61,7 +61,7 @@ static void say_start(struct fl__finding *finding, const struct fl__exam *exam, 
     fl__finding_say(finding, "do", "on its machine, read its log, and %s",
                     hangs ? "restart the node if its process hangs" : "start the node if it does not run");
     if (address[0] != '\0')
-        fl__finding_say(finding, "", "see whether a firewall or the network blocks the way to %s", address);
+        fl__finding_say(finding, "", "check whether a firewall or the network blocks %s", address);
     /* Only a leader can replace a member, and it refuses to replace one that works. */
     if (has_leader(&exam->survey) && !view->connected)
         fl__absence_say_rejoin(finding, exam, view, "", "if its disk or its machine is lost, ");
@@ -70,7 +70,7 @@ static void say_start(struct fl__finding *finding, const struct fl__exam *exam, 
 /* The node's process answered with an error, or the TLS handshake with it failed. */
 static bool refuses(const struct fl__view *view)
 {
-    return strncmp(view->problem, "it says", 7) == 0 || strstr(view->problem, "certificate") != NULL;
+    return strncmp(view->problem, "it replied", 10) == 0 || strstr(view->problem, "certificate") != NULL;
 }
 
 /* Whether the node was not asked, or is not of this cluster, and a refusal says more about it than its
@@ -240,11 +240,11 @@ void fl__absence_moved(const struct fl__exam *exam, struct fl__findings *out)
 
 /* ---------------------------------------------------------------------------------------------- no quorum */
 
-/* "n2, n3", or "nobody"; others than itself. */
+/* "n2, n3", or "no other node"; others than itself. */
 static void list_reached(const struct fl__survey *survey, unsigned node, char *out, size_t size)
 {
     size_t used = 0;
-    snprintf(out, size, "nobody");
+    snprintf(out, size, "no other node");
     for (unsigned k = 0; k < survey->count && used < size; k++) {
         bool is_reached = k != node && (survey->views[node].vitals.reaches >> k & 1);
         if (is_reached)
@@ -291,22 +291,23 @@ static void say_recover(struct fl__finding *finding, const struct fl__exam *exam
     char word[FL__WORD_SIZE];
     const char *directory = exam->is_local ? exam->directory : exam->survivor_directory;
     fl__finding_say(finding, "",
-                    "if too many disks are lost for good, no node can join: that needs a majority too");
+                    "if too many disks are permanently lost, no node can join: that needs a majority too");
     if (exam->is_local) {
-        fl__finding_say(finding, "", "to go on with what %s has, as a new cluster:", survivor->name);
+        fl__finding_say(finding, "", "to continue with the data of %s, as a new cluster:", survivor->name);
         fl__finding_say(finding, "", "%s down%s", exam->program, exam->dir_option);
     } else {
         fl__finding_say(
             finding, "",
-            "to go on with what %s has, as a new cluster, stop all nodes, and run on its machine%s:",
+            "to continue with the data of %s, as a new cluster, stop all nodes, and run on its machine%s:",
             survivor->name,
             directory[0] == '/' || directory[0] == '\0' ? "" : ", in the node's working directory");
     }
     fl__finding_say(finding, "", "%s recover --dir %s", exam->program,
                     directory[0] != '\0' ? fl__shell_word(directory, word, sizeof word) : "DIRECTORY");
     fl__finding_say(finding, "",
-                    "it says what may be lost, and asks. If other nodes have data too, add a --dir for each");
-    fl__finding_say(finding, "", "to go on with a backup instead: %s help backup restore", exam->program);
+                    "it shows what may be lost, and asks for confirmation. If other nodes have data too, add "
+                    "a --dir for each");
+    fl__finding_say(finding, "", "to continue with a backup instead: %s help backup restore", exam->program);
 }
 
 static bool is_nobody_connected(const struct fl__survey *survey)
@@ -381,7 +382,7 @@ void fl__absence_no_leader(const struct fl__exam *exam, struct fl__findings *out
     const bool is_explained = say_refusals(finding, survey);
     if (!is_explained && survey->is_new) {
         fl__finding_say(finding, "do", "start all members, each with the same --bootstrap and --cluster-id");
-        fl__finding_say(finding, "then", "after they have met once, %u of %u are enough", majority,
+        fl__finding_say(finding, "then", "after the bootstrap, %u of %u are enough", majority,
                         survey->voters);
     } else if (!is_explained) {
         say_outage(finding, exam);
@@ -401,7 +402,7 @@ void fl__absence_drained(const struct fl__exam *exam, struct fl__findings *out)
         struct fl__finding *finding =
             fl__finding_add(out, FL__WARNING, FL__CODE_LEFT_DRAINED, "%s is drained", view->name);
         fl__finding_say(finding, "now", "it votes, but refuses clients and does not lead");
-        fl__finding_say(finding, "do", "when the work on its machine is done: %s drain %s --undo%s",
+        fl__finding_say(finding, "do", "when the maintenance is finished: %s drain %s --undo%s",
                         exam->program, view->name, exam->options);
     }
 }

@@ -15,12 +15,12 @@ void fl__rules_disk_full(const struct fl__exam *exam, struct fl__findings *out)
             continue;
         struct fl__finding *finding = fl__finding_add(out, FL__PROBLEM, FL__CODE_DISK_FULL,
                                                       "the disk of %s is full", fl__view_name(view));
-        fl__finding_say(finding, "now", "there is no room for the next log file%s",
+        fl__finding_say(finding, "now", "there is no space for the next log file%s",
                         strcmp(view->role, "leader") == 0 ? " on this node, or on a majority of the nodes"
                                                           : "");
         fl__finding_say(finding, "then", "writes are refused while this node leads. Reads work");
         fl__finding_say(finding, "do",
-                        "free space on the disk of its data directory. The node notices by itself");
+                        "free space on the disk of its data directory. The node notices automatically");
         fl__finding_say(finding, "", "delete nothing in that directory");
     }
 }
@@ -43,7 +43,7 @@ static void say_damage(struct fl__finding *finding, const struct fl__vitals *vit
 {
     char ago[32];
     if (vitals->scrub_found > 0)
-        fl__finding_say(finding, "now", "%s ago it was read as a whole: %llu part%s had changed",
+        fl__finding_say(finding, "now", "%s ago it was scrubbed: %llu part%s had changed",
                         since(vitals, vitals->scrubbed_us, ago), (ull)vitals->scrub_found,
                         vitals->scrub_found == 1 ? "" : "s");
     if (vitals->damaged_us > vitals->scrubbed_us)
@@ -54,7 +54,7 @@ static void say_damage(struct fl__finding *finding, const struct fl__vitals *vit
         fl__finding_say(finding, "now", "it found damage in its snapshot when it started");
     if (vitals->unreadable > 0)
         fl__finding_say(finding, fl__finding_label(finding),
-                        "entry %llu cannot be read, and is asked for from the other members",
+                        "entry %llu cannot be read, and is requested from the other members",
                         (ull)vitals->unreadable);
 }
 
@@ -68,7 +68,7 @@ static void add_bad_snapshot(const struct fl__exam *exam, const struct fl__view 
                     "it could not load the snapshot of entry %llu, and got its state from older files",
                     (ull)view->snapshot);
     fl__finding_say(finding, "do", "take a new snapshot: %s snapshot%s", exam->program, exam->options);
-    fl__finding_say(finding, "", "see what the kernel and the disk say of it: dmesg, smartctl -a");
+    fl__finding_say(finding, "", "check the kernel's messages and the disk's counters: dmesg, smartctl -a");
 }
 
 /* What the weekly reading found, and what the node ran into. It is repaired from the other members' disks,
@@ -94,11 +94,11 @@ void fl__rules_disk_damaged(const struct fl__exam *exam, struct fl__findings *ou
         say_damage(finding, vitals);
         if (!is_whole)
             fl__finding_say(finding, "then",
-                            "the node repairs this with data of the others; but it may happen again");
+                            "the node repairs this from the other members; but it may happen again");
         if (is_open)
             fl__finding_say(finding, "do", "start all members: one of them may have what is missing");
         fl__finding_say(finding, is_open ? "" : "do",
-                        "see what the kernel and the disk say of it: dmesg, smartctl -a");
+                        "check the kernel's messages and the disk's counters: dmesg, smartctl -a");
     }
 }
 
@@ -134,7 +134,7 @@ void fl__rules_disk_lost(const struct fl__exam *exam, struct fl__findings *out)
         fl__absence_say_rejoin(finding, exam, view, "", "if that was done, ");
         fl__finding_say(
             finding, "",
-            "otherwise its disk loses what it reported as stored: turn off its write cache, or replace it");
+            "otherwise its disk loses writes after fsync: turn off its write cache, or replace it");
     }
 }
 
@@ -157,14 +157,15 @@ void fl__rules_disk_room(const struct fl__exam *exam, struct fl__findings *out)
         fl__value_size_text(view->snapshot_size, size, sizeof size);
         struct fl__finding *finding =
             fl__finding_add(out, FL__WARNING, FL__CODE_LITTLE_ROOM,
-                            "the disk of %s has no room for another snapshot", fl__view_name(view));
+                            "the disk of %s has no space for another snapshot", fl__view_name(view));
         fl__finding_say(finding, "now", "%s are free, and its newest snapshot has %s", room, size);
         fl__finding_say(
             finding, "then",
-            "without a new snapshot no log is cut: it grows up to --log-max, and then writes are refused");
+            "without a new snapshot the log is not compacted: it grows up to --log-max, and then writes are "
+            "refused");
         fl__finding_say(
             finding, "do",
-            "free space on the disk of its data directory, or give it a larger one. There must be room for "
+            "free space on the disk of its data directory, or give it a larger one. There must be space for "
             "three snapshots beside the log");
     }
 }
@@ -181,7 +182,7 @@ void fl__rules_disk_terms(const struct fl__exam *exam, struct fl__findings *out)
     struct fl__finding *finding =
         fl__finding_add(out, FL__WARNING, FL__CODE_MANY_TERMS, "the log has very many terms");
     fl__finding_say(finding, "now",
-                    "there were %llu leaderships. Each takes room in memory and in every snapshot",
+                    "there were %llu terms with a leader. Each takes space in memory and in every snapshot",
                     (ull)terms);
     fl__finding_say(finding, "do", "find out why leaders change so often: %s events --since 1h%s",
                     exam->program, exam->options);

@@ -81,9 +81,9 @@ static void say_other_cluster(struct fl__finding *finding, const struct fl__exam
     char host[FL_ADDRESS_MAX] = "HOST", address[FL_ADDRESS_MAX + 8], word[FL__WORD_SIZE],
          advertise[FL__REMEDY_SIZE];
     if (is_with_leader(&exam->survey, other)) {
-        fl__finding_say(finding, "do", "see which cluster's data the node at %s has, and keep its directory",
-                        view->peer);
-        fl__absence_say_rejoin(finding, exam, view, "", "if this cluster is to go on, ");
+        fl__finding_say(finding, "do",
+                        "check which cluster's data the node at %s has, and keep its directory", view->peer);
+        fl__absence_say_rejoin(finding, exam, view, "", "if this cluster is to continue, ");
         return;
     }
     (void)!fl_address_split(other->peer, host, NULL);
@@ -120,7 +120,7 @@ static void say_remedy(struct fl__finding *finding, const struct fl__exam *exam,
                         "start the older node with the version of the other one: docs/upgrades.md");
         break;
     case FL_REFUSAL_NO_MEMBER:
-        fl__finding_say(finding, "do", "stop %s; to take part it needs an empty data directory and --join",
+        fl__finding_say(finding, "do", "stop %s; to rejoin, it needs an empty data directory and --join",
                         name);
         break;
     case FL_REFUSAL_DIRECTORY:
@@ -183,7 +183,7 @@ const char *fl__certificate_trouble(const struct fl__view *view)
     if (is_too_early(view))
         return "has a certificate that clients reject";
     if (view->certificate_fault[0] != '\0')
-        return "has a certificate with a fault";
+        return "has an invalid certificate";
     return view->certificate_refused[0] != '\0' ? "has refused new certificate files" : NULL;
 }
 
@@ -205,8 +205,8 @@ void fl__rules_refusal_files(const struct fl__exam *exam, struct fl__findings *o
             fl__finding_say(finding, fl__finding_label(finding), "on its disk: %s",
                             view->certificate_refused);
             fl__finding_say(finding, "then",
-                            "it goes on with the old files, but its next start takes the new ones, or fails");
+                            "it keeps using the old files, but its next start loads the new ones, or fails");
         }
-        fl__finding_say(finding, "do", "put good files in their place. The node reads them by itself");
+        fl__finding_say(finding, "do", "replace them with valid files. The node reloads them automatically");
     }
 }

@@ -6,21 +6,21 @@
 
 /* clang-format off */
 static const struct fl_explanation pages[] = {
-    {FL__CODE_USAGE, "error", "the command line was not understood",
+    {FL__CODE_USAGE, "error", "invalid command line",
      "Nothing was done.",
      "A command or an option is misspelt, an option has no value, or the command takes more or fewer arguments.",
      "List the commands: fairlead help. List the options of one command: fairlead COMMAND --help."},
-    {FL__CODE_SETTING, "error", "a setting's value is not allowed",
-     "The message names the setting and where it was given: as an option, as an environment variable or in a line "
-     "of the file. It also says which values are allowed. Nothing was done.",
-     "A size needs a clear unit (64MiB or 64MB). An address needs a host and a port. A duration needs a number with "
-     "ms or s. Numbers have a smallest and a largest value.",
+    {FL__CODE_SETTING, "error", "invalid value of a setting",
+     "The message names the setting and where it was given: as an option, as an environment variable or in a "
+     "line of the file. It also lists the allowed values. Nothing was done.",
+     "A size needs an unambiguous unit (64MiB or 64MB). An address needs a host and a port. A duration needs "
+     "a number with ms or s. Numbers have a minimum and a maximum.",
      "Read all about one setting: fairlead config NAME."},
     {FL__CODE_CONFIG_FILE, "error", "the configuration file cannot be used",
-     "The file cannot be read, or a line in it is not NAME = VALUE. A node does not start with only a part of its "
+     "The file cannot be read, or a line in it is not NAME = VALUE. A node does not start with incomplete "
      "settings, so nothing was done.",
-     "The path is wrong, a name is misspelt or appears twice, the file has sections, or it has letters that are not "
-     "in UTF-8 or UTF-16.",
+     "The path is wrong, a name is misspelt or appears twice, the file has sections, or it is not encoded in "
+     "UTF-8 or UTF-16.",
      "Correct the line that the message names. Then test the file: fairlead serve --check --config FILE. The manual "
      "page fairlead.conf(5) describes the file."},
     {FL__CODE_CONTRADICTION, "error", "two settings contradict each other",
@@ -34,15 +34,15 @@ static const struct fl_explanation pages[] = {
      "The path is wrong, or the user who runs fairlead may not read the file.",
      "Check the path and the permissions. A password file must have the password in its first line."},
     {FL__CODE_SERVE, "error", "the node did not start",
-     "The message says what stopped it. The data in its directory was not changed. If the directory was new, it may "
-     "contain the node's identity now.",
-     "A port is in use. Or the data directory is used by another process, belongs to another cluster, or is empty "
-     "while no cluster was named to create. Or the node's log is damaged.",
-     "Do what the message says. To create a cluster, give each member the same --bootstrap and --cluster-id; on one "
-     "machine, fairlead up does this. If the log cannot be repaired, you can use a copy of the data directory, but "
-     "only one that was made after the node last ran. Never start an older copy: it does not know what the node has "
-     "promised since. Without such a copy, let the node begin anew: start it with an empty directory, --join and "
-     "--replace. docs/disks.md says more."},
+     "The message gives the cause. The data in its directory was not changed. If the directory was new, it "
+     "may contain the node's identity now.",
+     "A port is in use. Or the data directory is used by another process, belongs to another cluster, or is "
+     "empty and neither --bootstrap nor --join was given. Or the node's log is damaged.",
+     "Follow the message. To bootstrap a cluster, give each member the same --bootstrap and --cluster-id; on "
+     "one machine, fairlead up does this. If the log cannot be repaired, you can use a copy of the data "
+     "directory, but only one that was made after the node last ran. Never start an older copy: it lacks the "
+     "votes and entries that the node has acknowledged since. Without such a copy, replace the node: start "
+     "it with an empty directory, --join and --replace. See docs/disks.md."},
     {FL__CODE_NO_CLUSTER, "error", "there is no local cluster in the directory",
      "The command works on a cluster that `fairlead up` has created. It finds the cluster by its directory.",
      "The cluster is in another directory. The default is ./fairlead-data, so it depends on the directory in which "
@@ -57,19 +57,19 @@ static const struct fl_explanation pages[] = {
     {FL__CODE_STATE_FILE, "error", "the local cluster's state file cannot be used",
      "The file cluster.json in the cluster's directory is damaged, or another version of Fairlead wrote it. The data "
      "of the nodes, which is in the same directory, was not changed.",
-     "Somebody edited the file, or an older or newer fairlead wrote it.",
+     "The file was edited, or an older or newer version of fairlead wrote it.",
      "Use another --dir, or move the directory to another place. Each node in it can still be started alone: "
      "fairlead serve --dir PATH."},
-    {FL__CODE_BUSY, "error", "another command is working on this cluster",
+    {FL__CODE_BUSY, "error", "another command is changing this cluster",
      "Only one command at a time can change a local cluster. This one did nothing.",
      "An up, down, start or stop is still running for the same directory.",
      "Wait until it has ended, and try again."},
-    {FL__CODE_RUNNING, "error", "nodes are running that must be stopped first",
+    {FL__CODE_RUNNING, "error", "running nodes must be stopped first",
      "The command would delete or change data that running nodes use. Nothing was done.",
      "`fairlead up --fresh` or `fairlead recover` was used while nodes of that cluster run.",
      "Stop the nodes first: fairlead down --dir PATH, with the directory that the message names. Then repeat the "
      "command."},
-    {FL__CODE_OTHER_SHAPE, "error", "the local cluster has other ports, or data already",
+    {FL__CODE_OTHER_SHAPE, "error", "the local cluster has other ports, or already has data",
      "The cluster was created before, and keeps its ports and its data. Nothing was done.",
      "The --port that was given to `fairlead up` is not the one from the first time. Or --restore was given, which "
      "creates a cluster.",
@@ -82,260 +82,270 @@ static const struct fl_explanation pages[] = {
      "Use one of the names in the list. You also see them with fairlead status."},
     {FL__CODE_PORT_IN_USE, "error", "a port that a node needs is in use",
      "The node was not started.",
-     "Another program or another cluster listens on the port. The message says which one, if that is known.",
+     "Another program or another cluster listens on the port. The message names it, if that is known.",
      "Stop that program, or use other ports: fairlead up --port BASE --dir PATH."},
-    {FL__CODE_NODE_DIED, "error", "a node ended while it was starting",
+    {FL__CODE_NODE_DIED, "error", "a node exited during startup",
      "The message shows the last lines of the node's log. Other nodes of the cluster may run.",
-     "The log says why. Often the node does not know an option that was given after --, there is no room in its "
-     "directory, or its log is damaged.",
+     "The log gives the cause. Often the node does not know an option that was given after --, there is no "
+     "space in its directory, or its log is damaged.",
      "Correct what the log names, and start the node again. If its data is damaged, move its directory away first: then "
      "it gets all data from the others."},
     {FL__CODE_NOT_STOPPED, "error", "a node did not stop in time",
      "The node was asked to stop, but its process is still there.",
      "Its disk is slow, or does not respond.",
-     "Wait, or end the process with kill -9. Every write that it has acknowledged is safe on its disk."},
+     "Wait, or kill the process with kill -9. Every write that it has acknowledged is safe on its disk."},
     {FL__CODE_NOT_READY, "error", "the nodes run, but were not ready in time",
-     "Nothing is lost. The nodes go on, and may be ready later.",
+     "Nothing is lost. The nodes keep running, and may be ready later.",
      "The machine or its disk is slow, the log is long, or too few nodes run for a majority.",
-     "See how far they are: fairlead status. To wait longer, add --timeout SECONDS."},
-    {FL__CODE_SYSTEM, "error", "the operating system refused something",
-     "The message says what was refused, and why.",
+     "Check their progress: fairlead status. To wait longer, add --timeout SECONDS."},
+    {FL__CODE_SYSTEM, "error", "the operating system refused an operation",
+     "The message names the operation and the cause.",
      "There is not enough memory, there are too many open files, a permission is missing, or a directory cannot be "
      "created.",
      "Correct this, and try again."},
-    {FL__CODE_PAGE, "error", "the playground cannot be shown",
+    {FL__CODE_PAGE, "error", "the playground cannot be served",
      "No page is served.",
      "The port is in use, perhaps by another `fairlead learn`. Or the program was built without the part that runs "
      "in browsers: building that part needs clang and lld.",
      "Choose another port: fairlead learn --web HOST:PORT."},
     {FL__CODE_UNREACHABLE, "error", "no node answers",
-     "No node could be asked, so nothing is known about the cluster.",
+     "No node could be reached, so the state of the cluster is unknown.",
      "The nodes are down, the address is wrong, or the network does not work. Or the address is that of a node's web "
      "port or peer port. Or the nodes have a password that was not given, or none although one was given.",
-     "Do what the message says. To start a local cluster: fairlead up. To ask other nodes, name the Redis port of one "
-     "that runs: --node HOST:PORT, with --password-file FILE if it has a password."},
-    {FL__CODE_NODE_REFUSED, "error", "a node answered with an error",
-     "The node runs, but did not do what it was asked to do. The message shows its answer.",
-     "It may need a password, have another version, be busy, or be damaged.",
-     "Do what the answer says. If it ends with a code, look that code up too: fairlead explain CODE."},
+     "Follow the message. To start a local cluster: fairlead up. To ask other nodes, name the Redis port of "
+     "a running node: --node HOST:PORT, with --password-file FILE if it has a password."},
+    {FL__CODE_NODE_REFUSED, "error", "a node returned an error",
+     "The node is running, but refused the request. The message shows its reply.",
+     "It may need a password, have another version, be busy, or be out of service.",
+     "Follow the reply. If it ends with a code, look that code up too: fairlead explain CODE."},
     {FL__CODE_RANGE, "error", "the log has no such entries",
      "The command asked for entries after the end of that node's log.",
      "--first or --last is too large. A node that is behind has fewer entries than the leader.",
-     "The message says which entry is the last one: ask for entries up to it."},
+     "The message names the last entry: request entries up to that one."},
     {FL__CODE_STORY, "error", "a simulated cluster failed",
-     "An invariant of Raft was broken, clients saw something that must not happen, or a scenario did not go as it "
-     "expects. With `sim fuzz` it can also mean that the simulated clusters never reached a state that they are "
-     "meant to test.",
-     "If you did not change the program, it has a defect. The simulator is there to find such defects.",
-     "Replay the same run as often as you like: fairlead sim replay SEED. Make it shorter: fairlead sim shrink SEED. "
-     "Please report the seed together with the output of `fairlead version`."},
+     "An invariant of Raft was violated, clients saw a result that is not linearizable, or an expectation of "
+     "a scenario failed. With `sim fuzz` it can also mean that no simulation run reached a required coverage "
+     "point.",
+     "If you did not change the program, it has a bug. The simulator exists to find such bugs.",
+     "Replay the same run as often as you like: fairlead sim replay SEED. Minimize it: fairlead sim shrink "
+     "SEED. Please report the seed together with the output of `fairlead version`."},
     {FL__CODE_UNKNOWN, "error", "a command's outcome is unknown",
-     "The command was sent, but the connection broke or the time was up before an answer came. If it was a write, it "
-     "may have been done, may be done later, or may never be done. It was not sent again. For commands between MULTI "
-     "and EXEC, the message says that none of them was done.",
-     "The node was stopped, or the network failed, while the node worked on the command.",
+     "The command was sent, but the connection broke or timed out before a reply came. A write may have been "
+     "executed, may be executed later, or may never be. It was not sent again. For commands between MULTI "
+     "and EXEC, the message states that none of them was executed.",
+     "The node was stopped, or the network failed, while the node was processing the command.",
      "Read the keys that the command was to change. Repeat it if the change is not there."},
     {FL__CODE_NO_LEADER, "error", "there is no leader",
-     "Nodes answer, but none of them is the leader. So nothing can be written, and only reads that allow old data "
-     "work.",
-     "An election is going on, or fewer than a majority of the nodes run.",
-     "Wait a second. If it stays, see which node is missing: fairlead status."},
+     "Nodes answer, but none of them is the leader. So nothing can be written, and only stale reads work.",
+     "An election is in progress, or fewer than a majority of the voters are running.",
+     "Wait a second. If it persists, check which node is missing: fairlead status."},
     {FL__CODE_LOAD, "error", "the load test could not start",
      "Nothing was sent.",
      "There is not enough memory for so many clients and commands at the same time, or the limit of open files is "
      "lower than the number of clients.",
-     "Use a smaller --clients, --depth or --size, or raise the limit of open files (ulimit -n)."},
+     "Use a smaller --clients, --depth or --size, or raise the limit on open files (ulimit -n)."},
     {FL__CODE_KEYS_LEFT, "error", "keys of a load test were not removed",
      "The names of these keys begin with bench: or, if they are counters, with bench:n:. They use memory.",
      "The cluster could not write at the end of the test.",
      "Wait until the cluster is healthy. Then remove them: fairlead bench --count 1, with the same --keys (and "
      "--incr) as before."},
-    {FL__CODE_LINE, "error", "a line at the prompt was not understood",
+    {FL__CODE_LINE, "error", "invalid line at the prompt",
      "The line was not sent.",
-     "A quote is not closed, or there is no blank after a closing quote.",
-     "Put a value that contains blanks between \"...\" or '...'. Inside, write a quote as \\\" or \\'."},
+     "A quote is not closed, or there is no space after a closing quote.",
+     "Put a value that contains spaces between \"...\" or '...'. Inside, write a quote as \\\" or \\'."},
     {FL__CODE_PROTOCOL, "error", "the other side does not speak the Redis protocol",
-     "Something answered, but not in the Redis protocol. So it is not known what happened to the command.",
+     "The reply was not in the Redis protocol, so the outcome of the command is unknown.",
      "The address belongs to another program, or it is a node's peer port or web port.",
      "Name the node's Redis port: --node HOST:PORT. You see it with fairlead status."},
     {FL__CODE_MULTI_GONE, "error", "a transaction was lost with its connection",
-     "Commands between MULTI and EXEC wait on the node that received them. When the connection to it breaks, they "
-     "are forgotten. EXEC was not sent, so none of the commands was done.",
+     "Commands between MULTI and EXEC are queued on the node that received them, and are discarded when the "
+     "connection breaks. EXEC was not sent, so none of the commands was executed.",
      "The node stopped or failed, or the network to it failed.",
      "Start again with MULTI. If you used WATCH, repeat it too."},
     {FL__CODE_DATA_LOST, "error", "most nodes have lost their data",
-     "The directories of so many nodes of the local cluster are gone or empty that those that are left are no majority. "
-     "A node without data gets it from the others, but only a majority knows what was acknowledged. The nodes that the "
-     "command had started are stopped again.",
+     "So many data directories of the local cluster are missing or empty that the remaining nodes are not a "
+     "majority. A node without data gets it from the others, but only a majority is sure to have all "
+     "acknowledged writes. The nodes that the command had started were stopped again.",
      "Directories were deleted or moved, or a disk was replaced.",
-     "Put the directories back, if they still exist anywhere and their nodes have not run since. Otherwise let the "
-     "nodes that are left go on without them: fairlead recover --dir PATH says what may be lost, and asks. Then run "
-     "fairlead up again."},
-    {FL__CODE_NOT_LOST, "error", "a cluster that is not lost was to be recovered",
-     "`fairlead recover` lets one node go on alone, and gives up what only the others have. The directories that were "
-     "named are those of a majority, which together have everything. Nothing was changed.",
+     "Put the directories back, if they still exist anywhere and their nodes have not run since. Otherwise "
+     "continue with the remaining nodes: fairlead recover --dir PATH shows what may be lost, and asks for "
+     "confirmation. Then run fairlead up again."},
+    {FL__CODE_NOT_LOST, "error", "the cluster needs no recovery",
+     "`fairlead recover` makes one node a new cluster, and discards what only the others have. The given "
+     "directories are those of a majority, which together have all acknowledged writes. Nothing was "
+     "changed.",
      "Enough nodes are left, and they are only stopped.",
      "Start these nodes as usual. The members that are lost can then be replaced: fairlead member replace --help."},
     {FL__CODE_NOT_COPIED, "error", "not all keys were copied",
      "`fairlead import` has copied the keys that it counts. Others are not in the cluster, or are there with another "
      "value. The source was not changed.",
-     "The cluster had keys of the same names already, or cannot hold values of that kind or size. Or the command was "
-     "stopped, by you or because a side did not answer.",
-     "The message names the first keys for each reason. Run the command again with --replace, to write over the keys that "
-     "the cluster has already, also those that an earlier run has copied."},
-    {FL__CODE_SOURCE, "error", "the Redis to copy from cannot be read",
+     "The cluster had keys of the same names already, or cannot hold values of that kind or size. Or the "
+     "command was stopped, by you or because the source or the cluster did not answer.",
+     "The message names the first keys for each reason. Run the command again with --replace, to overwrite "
+     "existing keys, including those that an earlier run has copied."},
+    {FL__CODE_SOURCE, "error", "the source of an import cannot be read",
      "`fairlead import` reads keys from the Redis port of a server, and that server did not answer, or refused. What had "
      "been copied before is in the cluster.",
      "The address or the login is wrong, the server encrypts its connections, it was restarted meanwhile, it is loading or "
      "out of sync, or its Redis Cluster is being resharded. With --follow, keyspace events may be off.",
-     "Name the Redis port: fairlead import HOST:PORT. Its login is given with --from-user and --from-password-file, and "
-     "--from-tls-ca encrypts. The user needs the commands INFO, SELECT, SCAN, DUMP and PTTL."},
+     "Name the Redis port: fairlead import HOST:PORT. Its login is given with --from-user and "
+     "--from-password-file, and --from-tls-ca enables TLS. The user needs the commands INFO, SELECT, SCAN, "
+     "DUMP and PTTL."},
     {FL__CODE_BACKUP_KEPT, "error", "an existing file was not replaced by the new backup",
      "`fairlead backup save` has saved and checked a backup, but under another name, which the message gives. The file "
      "that you named is unchanged, because it may be the only copy of some data.",
-     "The file is a newer backup than the nodes that answer could give. Or it belongs to another cluster, such as the one "
-     "before a restore. Or it is no backup, or is damaged. Or the cluster has no keys now, or its nodes have different data.",
+     "The file is a newer backup than the nodes that answer could give. Or it belongs to another cluster, "
+     "such as the one before a restore. Or it is not a backup, or is damaged. Or the cluster has no keys "
+     "now, or its nodes have different data.",
      "Compare both files with `fairlead backup show`. If you still need the existing file, move it to another name. If not, "
      "move the new backup over it. After either step, the next run uses the name again."},
     {FL__CODE_COPY_UNSURE, "error", "the copy may differ from the source",
      "While `fairlead import` ran, something happened in the source that can change keys without keyspace events, or hide "
      "keys from SCAN. The cluster may lack keys, or have keys that the source no longer has.",
-     "The source was restarted or resharded, became a replica, lost its master, or loaded its data again. Or somebody "
-     "used FLUSHALL, FLUSHDB, SWAPDB, DEBUG, CONFIG RESETSTAT or, during --follow, CONFIG SET there.",
+     "The source was restarted or resharded, became a replica, lost its master, or loaded its data again. Or "
+     "a client used FLUSHALL, FLUSHDB, SWAPDB, DEBUG, CONFIG RESETSTAT or, during --follow, CONFIG SET "
+     "there.",
      "Remove the copied keys from the cluster, with FLUSHALL if it has no others. Then run the command again, and keep "
      "failovers and administration tools away from the source until it has ended."},
     /* Why members were not changed. */
     {FL__CODE_NOT_SKIPPED, "error", "the cluster is not past the entry",
-     "`fairlead skip` has changed nothing, or has begun and not all nodes are past the entry yet. The message says which.",
+     "`fairlead skip` has changed nothing, or has started and not all nodes are past the entry yet. The "
+     "message states which.",
      "An entry is skipped only if every node that answers has stopped at it, and runs a version that knows level 8. If a "
      "node does not answer, or had applied the entry, an acknowledged write may be lost, and --force is needed.",
-     "Start all nodes with this version, and follow what fairlead doctor says. Running the command again does no harm."},
-    {FL__CODE_CHANGE_BUSY, "error", "another change of the members is under way",
-     "The members change one step after the other. Nothing was changed by this command.",
-     "A node was added or replaced a short while ago, and is still catching up; or another command is at work.",
-     "See how far it is: fairlead member list. Then repeat the command. If the new node is lost, take it out: "
+     "Start all nodes with this version, and follow the advice of fairlead doctor. Running the command again "
+     "is safe."},
+    {FL__CODE_CHANGE_BUSY, "error", "another membership change is in progress",
+     "The cluster makes one membership change at a time. This command changed nothing.",
+     "A node was added or replaced a short while ago, and is still catching up; or another command is "
+     "running.",
+     "Check its progress: fairlead member list. Then repeat the command. If the new node is lost, remove it: "
      "fairlead member remove NAME."},
     {FL__CODE_CHANGE_NO_QUORUM, "error", "no majority of the voters is connected",
-     "The leader does not hear a majority of those that vote now, or of those that would vote afterwards. So the "
-     "change could not be completed, and might stop all writes. Nothing was changed.",
-     "Nodes are down, or cut off from the leader.",
+     "The leader is not connected to a majority of the current voters, or of the voters after the change. So "
+     "the change could not be completed, and might stop all writes. Nothing was changed.",
+     "Nodes are down, or partitioned from the leader.",
      "Start the nodes that are down: fairlead status names them."},
-    {FL__CODE_CHANGE_WEAKENS, "error", "fewer nodes could fail afterwards than now",
+    {FL__CODE_CHANGE_WEAKENS, "error", "the cluster would tolerate fewer failures",
      "The message counts the voters, those that are connected, and those that are needed, now and after the change. "
      "Nothing was changed.",
-     "A node that is added counts as a voter, and so does one that is down: with a fourth voter three are needed "
-     "instead of two. A node that is removed can no longer stand in for one that fails.",
-     "If a node is lost, let the new one take its place: fairlead member replace OLD NEW HOST:PORT. If the cluster is to "
-     "become smaller, use --force."},
-    {FL__CODE_CHANGE_NO_VOTER, "error", "nobody would be left who votes",
-     "A cluster needs a node that votes. Nothing was changed.",
-     "The command would remove the last one, or replace it by a learner.",
-     "To end a cluster, stop its nodes."},
-    {FL__CODE_CHANGE_IS_UP, "error", "the node that would be replaced works",
-     "The leader is connected to the node whose place is to be taken. Nothing was changed.",
+     "A node that is added counts as a voter, and so does one that is down: with a fourth voter three are "
+     "needed instead of two. A node that is removed can no longer make up for one that fails.",
+     "If a node is lost, replace it with the new one: fairlead member replace OLD NEW HOST:PORT. To shrink "
+     "the cluster, use --force."},
+    {FL__CODE_CHANGE_NO_VOTER, "error", "no voter would be left",
+     "A cluster needs at least one voter. Nothing was changed.",
+     "The command would remove the last voter, or replace it with a learner.",
+     "To shut a cluster down, stop its nodes."},
+    {FL__CODE_CHANGE_IS_UP, "error", "the node to be replaced is running",
+     "The leader is connected to the node that would be replaced. Nothing was changed.",
      "The name is another node's, or the node that was lost is back.",
-     "See which nodes are up: fairlead status. To replace a node that works, use --force."},
+     "See which nodes are up: fairlead status. To replace a running node, use --force."},
     {FL__CODE_CHANGE_NO_MEMBER, "error", "there is no such member",
      "The cluster has no member of that name. Nothing was changed.",
      "The name is misspelt, or the node was removed before.",
      "List the members: fairlead member list."},
     {FL__CODE_CHANGE_EXISTS, "error", "another member has this name or this address",
-     "Names and peer ports of members are different. Nothing was changed.",
-     "Often a node has lost its disk, and is new under its old name.",
-     "To let it take its own old place: fairlead member replace NAME NAME HOST:PORT, or start it with --join and "
+     "Each member needs a unique name and peer address. Nothing was changed.",
+     "Often a node has lost its disk, and returns under its old name.",
+     "To replace its old identity: fairlead member replace NAME NAME HOST:PORT, or start it with --join and "
      "--replace. Otherwise choose another name or port."},
-    {FL__CODE_CHANGE_TOO_MANY, "error", "a cluster has no room for more members",
+    {FL__CODE_CHANGE_TOO_MANY, "error", "the cluster has the maximum number of members",
      "A cluster has at most 16 members. Nothing was changed.",
      "Each write goes to every member, so more of them make a cluster slower, and hardly safer.",
      "Remove a member first: fairlead member remove NAME."},
-    {FL__CODE_CHANGE_UNREACHABLE, "error", "no node there waits to be taken up",
+    {FL__CODE_CHANGE_UNREACHABLE, "error", "no joining node was found at the address",
      "The leader found no new node at the address. Nothing was changed.",
      "The node does not run, the address is not that of its peer port, a firewall is between them, or the node was not "
      "started with --join.",
-     "Start it with an empty data directory: fairlead serve --name NAME --peer HOST:PORT --join HOST:PORT. Behind --join "
-     "stands the Redis port of a node of the cluster."},
-    {FL__CODE_CHANGE_OTHER, "error", "the node there is not the one that was meant",
+     "Start it with an empty data directory: fairlead serve --name NAME --peer HOST:PORT --join HOST:PORT. "
+     "The value of --join is the Redis address of any member."},
+    {FL__CODE_CHANGE_OTHER, "error", "another node answers at the address",
      "A node with another name, or of another cluster, answers at the address. Nothing was changed.",
      "The address is that of another node, or the new node was started with another --name or --join.",
      "Correct the name or the address. A node that belongs to another cluster needs an empty data directory."},
-    {FL__CODE_CHANGE_USED, "error", "the node there has a log already",
-     "Only a node without data can join: what it has could contradict the cluster's log. Nothing was changed.",
+    {FL__CODE_CHANGE_USED, "error", "the new node already has a log",
+     "Only a node without data can join: its entries could conflict with the cluster's log. Nothing was "
+     "changed.",
      "Its data directory was used before, perhaps as a member that was removed.",
      "Stop the node, and start it with an empty data directory and --join."},
-    {FL__CODE_CHANGE_VERSION, "error", "a node runs a version that cannot do this",
-     "All nodes must know how members are changed. Nothing was changed.",
+    {FL__CODE_CHANGE_VERSION, "error", "a node's version does not support this",
+     "All nodes must support membership changes. Nothing was changed.",
      "An upgrade is not complete, or the new node is older than the cluster.",
      "See what is missing: fairlead upgrade check."},
     /* What the doctor finds; the word is the one that such a finding begins with. */
     {FL__CODE_SILENT, "problem", "a node does not answer",
-     "The node is a member of the cluster, but its Redis port did not answer in time. The others work as long as a "
-     "majority of the voters is up. Fewer of them may fail now.",
+     "The node is a member of the cluster, but its Redis port did not answer in time. The others work as "
+     "long as a majority of the voters is up. The cluster tolerates fewer failures now.",
      "The node was stopped, its machine is down or does not respond, or the network between here and there does not "
      "work.",
-     "Start the node with its old data directory. It gets the entries that it missed by itself. If its disk is lost, "
-     "start it with an empty directory, --join HOST:PORT and --replace: then it gets all data from the others. That "
+     "Start the node with its old data directory. It catches up automatically. If its disk is lost, start it "
+     "with an empty directory, --join HOST:PORT and --replace: then it gets all data from the others. That "
      "needs a majority of the voters; without one, see FL4002."},
     {FL__CODE_UNAVAILABLE, "problem", "nothing can be written or read",
-     "Nodes answer, but no majority of the voters has a leader. No write that was acknowledged is lost. Clients are "
-     "told that their commands were not done.",
-     "Too many voters are down, or they do not reach each other: the facts say who reaches whom. Or the cluster is "
-     "new, and its members have not all met yet.",
-     "Start nodes or repair the network, until a majority of the voters reaches each other. A leader is elected "
-     "within seconds. A new cluster needs all its members once. If too many nodes are lost for good, one that is left "
-     "can go on alone: fairlead recover --help."},
+     "Nodes answer, but no majority of the voters has a leader. No write that was acknowledged is lost. "
+     "Clients get an error, and their commands are not executed.",
+     "Too many voters are down, or they do not reach each other: the finding lists the connections. Or the "
+     "cluster is new, and its bootstrap is waiting for a member.",
+     "Start nodes or repair the network, until a majority of the voters reaches each other. A leader is "
+     "elected within seconds. A new cluster needs all its members for its bootstrap. If too many nodes are "
+     "permanently lost, a remaining node can continue as a new cluster: fairlead recover --help."},
     {FL__CODE_BEHIND, "warning", "a node is far behind, or not ready",
-     "The node lacks 1,000 committed entries or more. Or it has not applied all entries yet that were committed when "
-     "it met its leader.",
+     "The node lacks 1,000 committed entries or more. Or it has not applied all entries yet that were "
+     "committed when it connected to its leader.",
      "It was started a moment ago. Or its disk or its network is slower than the clients write.",
-     "Look again: after a start this passes by itself. If the distance does not shrink, compare the disk and the "
+     "Check again: after a start this is normal. If the lag does not shrink, compare the disk and the "
      "network of the node with those of the others."},
     {FL__CODE_CLOCKS, "warning", "clocks differ",
-     "The clocks of two nodes differ by more than a second, or the clock of the leader differs by as much from the "
-     "cluster's date. Elections, replication and times to live (EX, EXPIRE) do not depend on clocks, and no data is "
-     "lost. But the cluster's date is what the clocks of a majority say, and keys with an expiry date (EXAT, EXPIREAT) "
-     "expire by it. If a majority is wrong, these keys expire too early or too late.",
+     "The clocks of two nodes differ by more than a second, or the leader's clock differs by as much from "
+     "the cluster's wall clock. Elections, replication and relative TTLs (EX, EXPIRE) do not depend on "
+     "clocks, and no data is lost. But the cluster's wall clock follows the clocks of a majority, and "
+     "absolute expiry times (EXAT, EXPIREAT) use it. If a majority is wrong, these keys expire too early or "
+     "too late.",
      "A machine uses no time server, or a different one. Or the upgrade from an older version is not complete: until "
      "then, all keys expire by the clock of the leader.",
-     "Let all machines use the same time server. Once a majority of the clocks is right, the cluster's date is right "
-     "within two seconds."},
+     "Let all machines use the same time server. Once a majority of the clocks is right, the cluster's wall "
+     "clock is right within two seconds."},
     {FL__CODE_LOG_NEARLY_FULL, "problem", "the log is near its limit",
      "The log on the disk uses more than 80 % of what --log-max allows. At the limit, a leader refuses writes "
      "(FL3005). Reads work.",
-     "The log is cut behind each snapshot. It comes near its limit if more is written than fits before the next "
-     "snapshot is done, if snapshots fail, or while an upgrade is not complete.",
+     "The log is compacted after each snapshot. It approaches its limit if writes fill it before the next "
+     "snapshot is complete, if snapshots fail, or while an upgrade is not complete.",
      "fairlead status shows whether a snapshot is being written, and fairlead events why one failed. Complete an "
      "upgrade with fairlead upgrade finish. If writes come too fast for the log, restart the nodes with a larger "
      "--log-max, one after the other."},
     {FL__CODE_SLOW_DISK, "warning", "a disk is slow",
-     "This node needs a long time to store entries safely on its disk, in general or compared with the others. A "
-     "write is acknowledged when a majority of the disks has stored it. So one slow disk of three does little harm "
+     "The fsync latency of this node is high, in absolute terms or compared with the others. A write is "
+     "acknowledged when a majority of the disks has stored it. So one slow disk of three does little harm "
      "while the other two work.",
-     "Another program uses the disk, the disk is of a slow kind, or it is about to fail. The times count since the "
-     "process started, and are rounded up to steps that double.",
+     "Another program uses the disk, the disk is of a slow kind, or it is about to fail. The times count "
+     "since the process started, and are rounded up to histogram buckets that double in size.",
      "See what else uses the disk. Replace the disk if it fails."},
     {FL__CODE_ELECTIONS, "warning", "there were many elections",
      "Together, the nodes started four elections or more in the last five minutes. During an election, nothing can be "
      "written for a short time.",
-     "The nodes do not hear their leader: machines or disks are blocked for a while, the network loses messages, or "
-     "the election time-out is too short for them. Elections after a node was stopped or started count too.",
+     "The nodes miss the leader's heartbeats: machines or disks are blocked for a while, the network loses "
+     "messages, or the election time-out is too short for them. Elections after a node was stopped or "
+     "started count too.",
      "See what happened before each election: fairlead events --since 10m."},
     {FL__CODE_NODE_DAMAGED, "problem", "a node is damaged",
-     "The disk of the node failed, or lost data that was stored safely before. Or the other members refuse the node. "
-     "The node still does what it can do safely. It gives no answer that depends on data it cannot read.",
-     "A disk failed, or a data directory was copied, replaced or restored. The facts say what happened, and where.",
-     "Keep the data directory of the node. Check its disk, and the kernel's messages about that disk. Use a copy of "
-     "the directory only if the node has not run since the copy was made. Otherwise let the node begin anew: start it "
-     "with an empty directory, --join and --replace (docs/disks.md)."},
+     "The disk of the node failed, or lost data after an fsync. The node still does what it can do safely. "
+     "It returns no reply that depends on data that it cannot read.",
+     "A disk failed, or a data directory was copied, replaced or restored. The finding shows what happened, "
+     "and where.",
+     "Keep the data directory of the node. Check its disk, and the kernel's messages about that disk. Use a "
+     "copy of the directory only if the node has not run since the copy was made. Otherwise replace the "
+     "node: start it with an empty directory, --join and --replace (docs/disks.md)."},
     {FL__CODE_VERSIONS, "warning", "versions differ",
      "The nodes run different versions of Fairlead.",
      "This is normal only during an upgrade.",
      "Upgrade the older nodes, one at a time. Before each, wait until all others have caught up. In the end, "
-     "`fairlead upgrade check` says whether the upgrade is complete."},
+     "`fairlead upgrade check` shows whether the upgrade is complete."},
     {FL__CODE_DISAGREEMENT, "warning", "a node and the leader see the cluster differently",
      "The node follows another leader, is in another term, or knows other members than the leader.",
-     "There was an election a moment ago: then this passes with the next heartbeat. Otherwise the leader's messages "
-     "do not reach the node.",
-     "Look again. If it stays, check the network between the two."},
+     "There was an election a moment ago: then this ends with the next heartbeat. Otherwise the leader's "
+     "messages do not reach the node.",
+     "Check again. If it persists, check the network between the two."},
     {FL__CODE_MEMORY_NEARLY_FULL, "warning", "memory is near maxmemory",
      "Keys and values use more than 80 % of maxmemory. Above maxmemory, commands that may add data are refused "
      "(FL3003). Reads and deletes work.",
@@ -351,84 +361,90 @@ static const struct fl_explanation pages[] = {
      "The cluster was created with this number.",
      "Add a node, or remove one: fairlead help member. In a cluster of `fairlead up`: fairlead up 3, or fairlead up 5."},
     {FL__CODE_SINGLE, "hint", "there is a single node",
-     "The node keeps its promises, but there is no copy of its data. While it is down, nothing answers.",
+     "The node stores writes durably, but its data has no replica. While it is down, the cluster is "
+     "unavailable.",
      "The cluster was created with one node.",
-     "For data that matters, start two more nodes on other machines with --join. In a cluster of `fairlead up`: fairlead "
-     "up 3."},
+     "For important data, start two more nodes on other machines with --join. In a cluster of `fairlead up`: "
+     "fairlead up 3."},
     {FL__CODE_ONE_MACHINE, "hint", "all nodes run on one machine",
      "The nodes share the power, the disk and the kernel of one machine. If the machine fails, the whole cluster "
      "fails.",
      "All nodes have the same host, as those of `fairlead up` do.",
-     "To try things out this is fine. Otherwise give each node its own machine."},
+     "This is fine for testing. Otherwise give each node its own machine."},
     {FL__CODE_SHORT_TIMEOUT, "warning", "the election time-out is short",
-     "A follower that hears nothing for the time of an election time-out starts an election. If the time-out is "
-     "shorter than ten round trips, or than a sync of the disk, this can happen while the leader is healthy.",
+     "A follower that gets no heartbeat for one election time-out starts an election. If the time-out is "
+     "shorter than ten round trips, or than an fsync, this can happen while the leader is healthy.",
      "The members are far from each other, or a disk is slow.",
      "On all nodes, set --election-timeout to at least ten times the longest round trip."},
     {FL__CODE_CUT_LINK, "warning", "two nodes do not reach each other",
-     "Both nodes answer here, but at least one of them has no connection to the peer port of the other. The cluster "
-     "works while the leader reaches a majority. But fewer nodes may fail than the status says.",
+     "Both nodes answer here, but at least one of them has no connection to the peer port of the other. The "
+     "cluster works while the leader reaches a majority. But it tolerates fewer failures than the status "
+     "shows.",
      "A firewall or a route blocks one direction, or both.",
      "Check the network between the two peer ports, in both directions."},
     {FL__CODE_DISK_FULL, "problem", "a disk is full",
-     "There is no room on the node's disk for the next file of its log. While this node leads, writes are refused, "
-     "and nothing of them is done. Reads work.",
+     "There is no space on the node's disk for the next file of its log. While this node leads, writes are "
+     "refused, and have no effect. Reads work.",
      "The log grew, or something else used the space.",
-     "Free space on the disk of the node's data directory. The node notices this by itself. Delete nothing in that "
-     "directory."},
+     "Free space on the disk of the node's data directory. The node notices this automatically. Delete "
+     "nothing in that directory."},
     {FL__CODE_UPGRADE, "hint", "an upgrade is not complete",
-     "The leader runs a version that knows new formats and new meanings of commands, but the cluster does not use "
-     "them yet. Until it does, you can go back to the older version.",
+     "The leader runs a version that knows new formats and new meanings of commands, but the cluster does "
+     "not use them yet. Until it does, you can downgrade to the older version.",
      "A node still runs the older version, or is down; all nodes have run the new version for less than ten minutes; "
      "or the nodes have the setting `upgrade = manual`, and wait for you.",
-     "`fairlead upgrade check` says what is missing. `fairlead upgrade finish` ends the wait."},
+     "`fairlead upgrade check` shows what is missing. `fairlead upgrade finish` ends the wait."},
     {FL__CODE_DIFFERENT, "problem", "nodes have different data",
-     "All nodes apply the same entries, and must have the same state after each of them. They compare their snapshots, "
-     "and these two were not the same. So at least one node has wrong data, and answers reads with it. All nodes go on "
-     "working. If most nodes have one of the two states, the node with the other one is probably wrong. This is not "
-     "certain: a node that got a snapshot from another one has its mistakes too. With two nodes, or if all states are "
-     "different, nobody can know which one is right. Commands such as INCR and APPEND make a new difference from an old "
-     "one.",
-     "The memory of a machine changed a bit, or the program has a defect. A bad disk is not the reason: damage to "
-     "files is found by checksums.",
-     "For each key that is named, read the value from a node that is right (GET, PTTL), and write it again with SET, or "
-     "delete the key. This replaces the key on all nodes. The nodes compare again with their next snapshot, and the "
-     "finding ends when the states are equal. If no key differs, but the logs do, start the node that is wrong with an "
-     "empty directory, --join and --replace. Test the memory of the machine. If it is good, please report the defect, "
-     "with a copy of both data directories."},
+     "All nodes apply the same entries, and must have the same state after each of them. They compare their "
+     "snapshots, and these two were not the same. So at least one node has wrong data, and returns it to "
+     "reads. All nodes keep working. If most nodes have one of the two states, the node with the other one "
+     "is probably wrong. This is not certain: a node that got a snapshot from another one has its errors "
+     "too. With two nodes, or if all states are different, it is impossible to determine which one is right. "
+     "Commands such as INCR and APPEND carry a difference forward.",
+     "The memory of a machine flipped a bit, or the program has a bug. A bad disk is not the reason: damage "
+     "to files is found by checksums.",
+     "For each key that is named, read the value from a node that is right (GET, PTTL), and write it again "
+     "with SET, or delete the key. This replaces the key on all nodes. The nodes compare again with their "
+     "next snapshot, and the finding ends when the states are equal. If no key differs, but the logs do, "
+     "start the node that is wrong with an empty directory, --join and --replace. Test the memory of the "
+     "machine. If it is good, please report the bug, with a copy of both data directories."},
     {FL__CODE_SCRUBBED, "warning", "a disk has damaged data",
-     "Parts of what the node has stored are not as they were written. It noticed this when it started, while it worked, "
-     "or when it read everything, as each node does once a week. The node gets such parts from the other members by "
-     "itself. No data is lost while another member has it. When all of it is repaired, the finding is only a hint.",
-     "The disk, its cable or its controller changes data or cannot read it any more.",
-     "Look at the disk's own counters (smartctl -a) and at the kernel's messages (dmesg). If this happens again, replace "
-     "the disk: docs/disks.md says how the node then gets its data. The finding ends when the node is restarted, or has "
-     "read everything again without damage."},
+     "Parts of what the node has stored are not as they were written. It noticed this when it started, while "
+     "it ran, or in its weekly scrub, which verifies all stored data. The node repairs such parts from the "
+     "other members automatically. No data is lost while another member has it. When all of it is repaired, "
+     "the finding is only a hint.",
+     "The disk, its cable or its controller changes data or can no longer read it.",
+     "Look at the disk's own counters (smartctl -a) and at the kernel's messages (dmesg). If this happens "
+     "again, replace the disk: docs/disks.md describes how the node then gets its data. The finding ends "
+     "when the node is restarted, or after a scrub that finds no damage."},
     {FL__CODE_EMPTY, "problem", "a node has lost its data",
-     "A node runs under the name of a member, but with an empty directory. It has forgotten what it had promised, so the "
-     "other members do not accept it. They work as long as a majority of the voters is up.",
+     "A node runs under the name of a member, but with an empty directory. It has lost its votes and the "
+     "entries that it had acknowledged, so the other members do not accept it. They work as long as a "
+     "majority of the voters is up.",
      "The disk was replaced or the directory was deleted, or --dir names another directory than before.",
-     "If the old directory still exists, start the node with it. Otherwise use the command that the finding shows: the "
-     "node gets all data from the others, and then takes its old place."},
+     "If the old directory still exists, start the node with it. Otherwise use the command that the finding "
+     "shows: the node gets all data from the others, and then replaces its old identity."},
     {FL__CODE_CERTIFICATE, "warning", "a certificate expires soon",
-     "The certificate with which the node shows who it is expires within 30 days, or has expired. Then the other members "
-     "refuse new connections with it. Connections that stand go on, so this is often noticed only after a restart.",
-     "Certificates of `fairlead tls init` are valid for a year, unless --days says otherwise.",
+     "The node's certificate expires within 30 days, or has expired. Then the other members refuse new "
+     "connections with it. Established connections continue, so this is often noticed only after a "
+     "restart.",
+     "Certificates of `fairlead tls init` are valid for a year, unless --days was given.",
      "Renew it with `fairlead tls init --renew`, where it was made, and copy the new .crt file over that of the node. "
      "The node uses it within ten seconds, without a restart."},
     {FL__CODE_LOST, "warning", "a node came back with an older state of its disk",
-     "A node reports an entry as stored only when its disk has confirmed that. This node had reported more entries than "
-     "it had after a restart, and found no damage itself. The leader noticed this, and sent it the missing entries. But "
-     "the node had also forgotten votes. If this happens while other nodes are down, acknowledged writes can be lost.",
+     "A node acknowledges an entry only after an fsync. This node had acknowledged more entries than it had "
+     "after a restart, and found no damage itself. The leader noticed this, and sent it the missing entries. "
+     "But the node may also have lost votes. If this happens while other nodes are down, acknowledged writes "
+     "can be lost.",
      "An older copy of its data directory was restored, or a snapshot of its virtual machine. Or its disk, or the layer "
      "below it, confirms writes that it has not stored, and the power failed.",
      "Never restore a copy of a data directory if the node has run since then: start the node with an empty directory, "
      "--join and --replace (docs/disks.md). If nothing was restored, turn off the disk's volatile write cache, or replace "
      "the disk. The finding ends after a week, or when the nodes that noticed it have been restarted."},
-    {FL__CODE_LITTLE_ROOM, "warning", "a disk has no room for another snapshot",
-     "A node keeps its last two snapshots while it writes the next one. The disk of this node has less room than three "
-     "snapshots of the present size need. Without a new snapshot its log is not cut. When the log reaches --log-max, "
-     "writes are refused while this node leads.",
+    {FL__CODE_LITTLE_ROOM, "warning", "a disk has no space for another snapshot",
+     "A node keeps its last two snapshots while it writes the next one. The disk of this node has less space "
+     "than three snapshots of the present size need. Without a new snapshot its log is not compacted. When "
+     "the log reaches --log-max, writes are refused while this node leads.",
      "There is more data than the disk was planned for, or something else uses the space.",
      "Free space on the disk of the data directory, or give the node a larger disk. Delete nothing in that directory."},
     {FL__CODE_MANY_TERMS, "warning", "the log has very many terms",
@@ -436,35 +452,38 @@ static const struct fl_explanation pages[] = {
      "terms, this takes 16 MB of memory on each node, and as much in every snapshot.",
      "Leaders have changed very often, for instance every minute for two years: the election time-out is too short, or "
      "the network or the machines have interruptions.",
-     "Find out why leaders change: fairlead events --since 1h. FL4007 and FL4016 say more about elections and "
+     "Find out why leaders change: fairlead events --since 1h. FL4007 and FL4016 explain elections and "
      "time-outs."},
-    {FL__CODE_GONE, "hint", "a node runs that is no member any more",
-     "The node was removed from the cluster, or another one took its place. The members refuse it, and it takes no "
-     "clients. The cluster does not miss it.",
+    {FL__CODE_GONE, "hint", "a removed node is still running",
+     "The node was removed from the cluster, or replaced. The members refuse it, and it accepts no clients. "
+     "The cluster does not need it.",
      "Removing a member does not stop its process.",
-     "Stop the node. Its data directory is of no use now. To take part again, the node needs an empty one: see "
+     "Stop the node. Its data directory cannot be used again. To rejoin, the node needs an empty one: see "
      "fairlead help member."},
     {FL__CODE_STOPPED_AT_ENTRY, "problem", "nodes have stopped at an entry of the log",
-     "These nodes do not apply the entry, nor any behind it. They vote and keep the log, but refuse reads and writes.",
-     "The process died twice while it applied this entry, or memory ran out within it. The cause is a bug, too little "
-     "memory, or somebody who killed the node twice during a long command.",
-     "Run fairlead skip with the index of the entry. It says what it will do, and asks. If the cause is gone, add --retry. "
-     "Another version of the program tries the entry again by itself."},
+     "These nodes do not apply the entry, nor any after it. They vote and keep the log, but refuse reads and "
+     "writes.",
+     "The process crashed twice while it applied this entry, or memory ran out within it. The cause is a "
+     "bug, too little memory, or a node that was killed twice during a long command.",
+     "Run fairlead skip with the index of the entry. It shows what it will do, and asks for confirmation. If "
+     "the cause is gone, add --retry. Another version of the program tries the entry again automatically."},
     {FL__CODE_LONG_ENTRY, "warning", "a node has been applying one entry for 5 seconds or more",
      "The node answers and votes, but its reads and writes wait until the entry ends. All nodes apply the same entries, "
      "so usually the whole cluster waits.",
-     "The entry is a command on very much data, or a script that runs for long under a high script-time-limit.",
-     "Wait: a script ends at script-time-limit, and an orderly stop waits for the entry too. To give the entry up, end "
-     "each node with kill -9 while it applies the entry, start it, and do that once more. Then run fairlead skip with "
-     "the index of the entry."},
+     "The entry is a command on a large amount of data, or a script that runs for long under a high "
+     "script-time-limit.",
+     "Wait: a script ends at script-time-limit, and an orderly stop waits for the entry too. To abandon the "
+     "entry, kill each node with kill -9 while it applies the entry, start it, and do that once more. Then "
+     "run fairlead skip with the index of the entry."},
     {FL__CODE_LEFT_DRAINED, "warning", "a node is drained",
      "The node votes and keeps the log, but it refuses clients and does not lead. The other nodes serve all clients.",
-     "Somebody ran fairlead drain before work on the node's machine, and has not ended the drain.",
-     "When the work is done, run fairlead drain NAME --undo, or restart the node."},
+     "An operator ran fairlead drain before maintenance, and has not ended the drain.",
+     "After the maintenance, run fairlead drain NAME --undo, or restart the node."},
     {FL__CODE_MOVED, "problem", "the members have new addresses",
-     "The nodes run with their data, but each node looks for the others at addresses that they have left. Without a "
+     "The nodes run with their data, but each node looks for the others at their old addresses. Without a "
      "majority no leader can record the new addresses.",
-     "Several nodes got new addresses at the same time: the network was changed, or their containers were made anew.",
+     "Several nodes got new addresses at the same time: the network was changed, or their containers were "
+     "recreated.",
      "Restart each node with its data directory, and add --new-addresses NAME=HOST:PORT,... with the new peer "
      "addresses of all members. No data is lost. Never do this with copies of data directories."},
     {FL__CODE_PEER_REFUSED, "problem", "nodes refuse each other",
@@ -473,12 +492,13 @@ static const struct fl_explanation pages[] = {
      "A node belongs to another cluster, as after a recovery or a restore. Or it has the wrong data directory, "
      "certificate, version or address.",
      "The finding names the reason and its remedy. The logs of both nodes have the reason too."},
-    {FL__CODE_BAD_CERTIFICATE, "warning", "a certificate has a fault",
-     "The node has started with certificate files that members or clients reject. Or it has refused newer files, and "
-     "goes on with the old ones: its next start would take the bad files, or fail.",
+    {FL__CODE_BAD_CERTIFICATE, "warning", "a certificate is invalid",
+     "The node has started with certificate files that members or clients reject. Or it has refused newer "
+     "files, and keeps using the old ones: its next start would load the bad files, or fail.",
      "The certificate lacks a key usage or a host name, is not valid yet, is for another member or cluster, or comes "
      "from another CA.",
-     "Replace the files, as the finding says. The node uses good files within ten seconds, without a restart."},
+     "Replace the files, as the finding describes. The node loads valid files within ten seconds, without a "
+     "restart."},
 };
 /* clang-format on */
 

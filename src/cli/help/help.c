@@ -16,14 +16,14 @@
 #define DEFAULT_COLUMN 34 /* Behind that one, of defaults. */
 
 const struct fl__exit_text fl__exit_texts[] = {
-    {FL__EXIT_OK, "ok", "The command was done, or the cluster is healthy."},
-    {FL__EXIT_REFUSED, "refused", "The command was not done. The message says why."},
+    {FL__EXIT_OK, "ok", "The command succeeded, or the cluster is healthy."},
+    {FL__EXIT_REFUSED, "refused", "The command was not executed. The message gives the cause."},
     {FL__EXIT_USAGE, "usage", "The command line or a setting was wrong. Nothing was done."},
     {FL__EXIT_NO_QUORUM, "no quorum", "The cluster has no majority or no leader, or was not ready in time."},
     {FL__EXIT_UNREACHABLE, "unreachable", "No node answers."},
     {FL__EXIT_DEGRADED, "degraded", "The cluster works, but not all of its voters are up."},
     {FL__EXIT_UNKNOWN, "outcome unknown",
-     "The command may have been done or not. Check before you repeat it."},
+     "The command may or may not have been executed. Check before you repeat it."},
     {.word = NULL},
 };
 
@@ -153,9 +153,10 @@ void fl__help_verb(const struct fl__verb *verb, FILE *out)
     if (has_config(verb)) {
         fputc('\n', out);
         print_paragraphs(
-            "You can also give each option as a line in the file of --config (listen = 0.0.0.0:7600) or as an "
-            "environment variable (FAIRLEAD_LISTEN). The command line comes before the environment, and the "
-            "environment before the file. A number without a unit means milliseconds for MS, and bytes for SIZE.",
+            "You can also give each option as a line in the file of --config (listen = 0.0.0.0:7600) or as "
+            "an environment variable (FAIRLEAD_LISTEN). The command line overrides the environment, and the "
+            "environment overrides the file. A number without a unit means milliseconds for MS, and bytes "
+            "for SIZE.",
             out);
     }
 }
@@ -191,7 +192,7 @@ int fl__refuse_verb(const char *first, const char *second)
         return FL__EXIT_OK;
     }
     if (is_group(first) && !has_second) {
-        fl__say_error(FL__CODE_USAGE, "`fairlead %s` needs a second word", first);
+        fl__say_error(FL__CODE_USAGE, "`fairlead %s` needs a subcommand", first);
         say_group(first);
         return FL__EXIT_USAGE;
     }
@@ -246,7 +247,7 @@ static const struct fl__option verb_options[] = {ROW_HELP, OPTIONS_END};
 const struct fl__verb fl__verb_version = {
     .name = "version",
     .arguments = "",
-    .summary = "the version of this program",
+    .summary = "print the version",
     .options = verb_options,
     .run = run_version,
 };
@@ -255,7 +256,7 @@ const struct fl__verb fl__verb_help = {
     .name = "help",
     .arguments = "[COMMAND]",
     .arguments_max = 2,
-    .summary = "this list, or the options of one command",
+    .summary = "print this list, or the options of one command",
     .options = verb_options,
     .run = run_help,
 };

@@ -220,10 +220,9 @@ static bool is_first_use(const struct fl__verb *verb, const struct fl__option *o
 static void add_environment(struct page *page)
 {
     section(page, "ENVIRONMENT");
-    text(
-        page,
-        "Each variable stands for the option of the same name. An option on the command line comes before the "
-        "variable, and the variable before the configuration file.");
+    text(page,
+         "Each variable corresponds to the option of the same name. An option on the command line overrides "
+         "the variable, and the variable overrides the configuration file.");
     for (const struct fl__verb *verb = fl__verb_first(); verb != NULL; verb = fl__verb_next(verb)) {
         for (const struct fl__option *option = verb->options; option->name != NULL; option++) {
             char name[64];
@@ -356,20 +355,20 @@ static void print_settings_page(struct page *page)
     section(page, "DESCRIPTION");
     text(
         page,
-        "`fairlead serve --config FILE` reads the settings of a node from a file. Without --config, no file is "
-        "read.\n\n"
-        "Each line is NAME = VALUE. The names are those of the long options of `fairlead serve`. A comment begins "
-        "with # or ;, at the start of a line or after a blank. A value that contains these characters must be in "
-        "single or double quotes. There are no sections. Each name may appear only once. A list may continue in "
-        "the next line if the line ends with a comma and the next one begins with a blank. The file is text in "
-        "UTF-8 or UTF-16, with line ends of any system. If there is a mistake in the file, the node does not "
-        "start, and the message names the line.\n\n"
-        "A line redis.NAME = VALUE, such as redis.slowlog-max-len = 1000, is a setting of Redis as CONFIG SET "
-        "takes it. CONFIG REWRITE saves in the file what CONFIG SET has changed, except a password. For this, the "
-        "user who runs the node must be allowed to write to the file.\n\n"
-        "The command line comes before the environment, and the environment before the file. `fairlead serve "
-        "--check --config FILE` prints every setting and where it comes from. `fairlead config NAME` explains one "
-        "setting.");
+        "`fairlead serve --config FILE` reads the settings of a node from a file. Without --config, no file "
+        "is read.\n\n"
+        "Each line is NAME = VALUE. The names are those of the long options of `fairlead serve`. A comment "
+        "begins with # or ;, at the start of a line or after a space. A value that contains these characters "
+        "must be in single or double quotes. There are no sections. Each name may appear only once. A list "
+        "may continue in the next line if the line ends with a comma and the next one begins with a space. "
+        "The file is text in UTF-8 or UTF-16, with line ends of any system. If there is a mistake in the "
+        "file, the node does not start, and the message names the line.\n\n"
+        "A line redis.NAME = VALUE, such as redis.slowlog-max-len = 1000, is a Redis setting, with a value "
+        "as for CONFIG SET. CONFIG REWRITE saves in the file what CONFIG SET has changed, except a password. "
+        "For this, the user who runs the node must be allowed to write to the file.\n\n"
+        "The command line overrides the environment, and the environment overrides the file. `fairlead serve "
+        "--check --config FILE` prints every setting and where it comes from. `fairlead config NAME` "
+        "explains one setting.");
     section(page, "SETTINGS");
     for (const struct fl__option *option = fl__options_serve; option->name != NULL; option++) {
         bool is_line = !option->local && !option->environment_only;
@@ -416,11 +415,11 @@ static void print_codes_page(struct page *page)
     section(page, "DESCRIPTION");
     text(
         page,
-        "Each error message of Fairlead ends with a code in brackets, such as [FL3001]. A code never changes its "
-        "meaning. `fairlead explain CODE` explains one code.\n\n"
-        "An error for a Redis client begins with a word that clients know. If the word is CLUSTERDOWN, TRYAGAIN or "
-        "LOADING, the command was certainly not done, and it is safe to repeat it. If the word is TIMEOUT, it is not "
-        "known whether the command was done.");
+        "Each error message of Fairlead ends with a code in brackets, such as [FL3001]. A code never changes "
+        "its meaning. `fairlead explain CODE` explains one code.\n\n"
+        "An error for a Redis client begins with a word that clients know. If the word is CLUSTERDOWN, "
+        "TRYAGAIN or LOADING, the command was certainly not executed, and it is safe to repeat it. If the "
+        "word is TIMEOUT, it is not known whether the command was executed.");
     for (const struct fl_explanation *code = fl__explanation_after(0); code != NULL;
          code = fl__explanation_after(code->code)) {
         if (strcmp(under, whose(code)) != 0)

@@ -50,7 +50,7 @@ static int refuse_directory(const char *shown, const char *what)
     fl__say_error(FL__CODE_SYSTEM, "the directory %s %s", shown, what);
     fl__say_fact("now", "%s", strerror(errno));
     fl__say_fact("do",
-                 "make room there, allow this user to write there, or choose another directory: --dir PATH");
+                 "free space there, allow this user to write there, or choose another directory: --dir PATH");
     return FL__EXIT_REFUSED;
 }
 
@@ -302,7 +302,7 @@ bool fl__cluster_save(const struct fl__cluster *cluster)
                 asprintf(&path, "%s/%s", cluster->directory, FL__STATE_FILE) > 0 &&
                 replace_file(path, text) && sync_directory(cluster->directory) == 0;
     if (!good)
-        refuse_directory(cluster->shown, "does not take the state file");
+        refuse_directory(cluster->shown, "cannot store the state file");
     cJSON_Delete(json);
     free(path);
     free(text);
@@ -314,7 +314,7 @@ bool fl__cluster_save(const struct fl__cluster *cluster)
 static int find_directory(struct fl__cluster *cluster, bool create)
 {
     if (create && make_directories(cluster->shown) != 0)
-        return refuse_directory(cluster->shown, "cannot be made");
+        return refuse_directory(cluster->shown, "cannot be created");
     cluster->directory = realpath(cluster->shown, NULL);
     return cluster->directory != NULL || errno == ENOENT ? FL__EXIT_OK
                                                          : refuse_directory(cluster->shown, "cannot be read");
@@ -332,7 +332,7 @@ int fl__cluster_open(struct fl__cluster *cluster, const char *directory, bool ch
     if (code == FL__EXIT_OK && cluster->directory != NULL)
         code = load_state(cluster);
     if (code == FL__EXIT_OK && create && !cluster->exists && !is_empty(cluster->directory)) {
-        fl__say_error(FL__CODE_NOT_A_CLUSTER, "%s contains something else than a local cluster", directory);
+        fl__say_error(FL__CODE_NOT_A_CLUSTER, "%s contains something other than a local cluster", directory);
         fl__say_fact("now", "it is not empty, and has no %s", FL__STATE_FILE);
         fl__say_fact("do", "choose another directory: fairlead up --dir PATH");
         code = FL__EXIT_REFUSED;
@@ -370,7 +370,7 @@ bool fl__cluster_shape(struct fl__cluster *cluster, unsigned count, unsigned por
 {
     fl_assert(count >= 1 && count <= FL__LOCAL_MAX);
     if (!fl__value_new_cluster_id(cluster->id)) {
-        fl__say_error(FL__CODE_SYSTEM, "the system gives no random numbers");
+        fl__say_error(FL__CODE_SYSTEM, "the system provides no random numbers");
         return false;
     }
     memset(cluster->nodes, 0, sizeof cluster->nodes);

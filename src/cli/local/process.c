@@ -372,7 +372,7 @@ static void say_how_to_replace(const struct fl__cluster *cluster, unsigned node)
     snprintf(path, sizeof path, "%s/%s", cluster->shown, name);
     fl__shell_word(path, from, sizeof from);
     snprintf(path, sizeof path, "%s/%s.damaged", cluster->shown, name);
-    fl__say_fact("do", "do what its log says. Or move its data away, and it gets all of it from the others:");
+    fl__say_fact("do", "follow its log. Or move its data away, so that it gets all data from the others:");
     fl__say_fact("", "mv %s %s", from, fl__shell_word(path, to, sizeof to));
     fl__say_fact("", "fairlead start %s --dir %s", name, cluster->word);
 }

@@ -70,9 +70,9 @@ static bool go_on(struct session *session, const char *why, fl_time_us until)
     fl__docs_forget(&session->docs);
     if (!fl__route_find(&session->route, until))
         return false;
-    const char *lost = had_state ? "; what HELLO, WATCH or MULTI had set is forgotten" : "";
+    const char *lost = had_state ? "; the state of HELLO, WATCH or MULTI is lost" : "";
     if (strcmp(before, name_of(session)) == 0)
-        note(session, "%s %s; it is asked over a new connection%s", before, why, lost);
+        note(session, "%s %s; reconnected to it%s", before, why, lost);
     else
         note(session, "%s %s; %s %s now%s", before, why, name_of(session),
              session->route.leads ? "leads and is asked" : "is asked", lost);
@@ -84,7 +84,7 @@ static int say_unreachable(const struct session *session)
     if (session->route.follows)
         fl__survey_say_unreachable(&session->route.survey);
     else
-        fl__say_error(FL__CODE_UNREACHABLE, "%s does not answer any more", session->route.address);
+        fl__say_error(FL__CODE_UNREACHABLE, "%s no longer answers", session->route.address);
     return FL__EXIT_UNREACHABLE;
 }
 
@@ -118,7 +118,7 @@ static int say_unknown(const struct session *session, const char *before, enum f
                   heard == FL__READ_SILENCE     ? "did not answer in time"
                   : heard == FL__READ_INTERRUPT ? "had not answered yet"
                                                 : "closed the connection before it answered");
-    fl__say_fact("now", "it may have been done, or may be done later; it was not sent again");
+    fl__say_fact("now", "it may have been executed, or may be executed later; it was not sent again");
     if (session->single || session->terminal)
         fl__say_fact("do", "read before you repeat it");
     return FL__EXIT_UNKNOWN;
@@ -142,7 +142,8 @@ static int settle(struct session *session, const struct fl__typed *words, enum f
         fputc('\n', stdout);
     bool there = go_on(session, heard == FL__READ_END ? "is gone" : "has not answered", until);
     if (queued) {
-        fl__say_error(FL__CODE_MULTI_GONE, "MULTI is gone with %s; nothing of it was done", before);
+        fl__say_error(FL__CODE_MULTI_GONE, "the transaction was lost with %s; none of it was executed",
+                      before);
         return FL__EXIT_REFUSED;
     }
     if (!there || !(is_done_once || only_reads(session, words, until)))
@@ -249,7 +250,7 @@ static int print_messages(struct session *session, const struct fl__typed *words
 {
     struct fl__talk *talk = &session->route.talk;
     if (session->terminal)
-        note(session, "messages follow; Ctrl-C ends");
+        note(session, "waiting for Pub/Sub messages; Ctrl-C ends");
     for (;;) {
         talk->is_for_reader = true;
         enum fl__read heard = fl__talk_hear(talk, UINT64_MAX);
@@ -266,7 +267,7 @@ static int print_messages(struct session *session, const struct fl__typed *words
             return FL__EXIT_OK;
         }
         fl_time_us until = fl__now() + session->route.asker.timeout;
-        if (!go_on(session, "is gone, and messages meanwhile are lost", until) ||
+        if (!go_on(session, "is gone, and messages published meanwhile are lost", until) ||
             fl__talk_send(talk, words->list, words->count, until) != FL__READ_WHOLE)
             return say_unreachable(session);
     }
@@ -296,7 +297,7 @@ static const char *refusal(const struct session *session)
     if (is_error(session, "MOVED") || is_error(session, "READONLY"))
         return "does not lead";
     return is_error(session, "CLUSTERDOWN") ? "has lost its leader"
-           : is_error(session, "LOADING")   ? "still reads its log"
+           : is_error(session, "LOADING")   ? "is still reading its log"
                                             : NULL;
 }
 
@@ -323,7 +324,8 @@ static int run_command(struct session *session, const struct fl__typed *words)
         if (!go_on(session, "is gone", until))
             return say_unreachable(session);
         if (queued) {
-            fl__say_error(FL__CODE_MULTI_GONE, "MULTI is gone with the connection; nothing of it was done");
+            fl__say_error(FL__CODE_MULTI_GONE,
+                          "the transaction was lost with the connection; none of it was executed");
             return FL__EXIT_REFUSED;
         }
     }
@@ -406,7 +408,7 @@ static void make_prompt(struct session *session, char *out, size_t size)
     if (session->route.follows && !session->queues && !fl__talk_is_there(&session->route.talk))
         go_on(session, "is gone", fl__now() + 3000000);
     else if (session->route.follows && fl__route_look(&session->route) && !session->stateful)
-        go_on(session, "does not lead any more", fl__now() + 1000000);
+        go_on(session, "no longer leads", fl__now() + 1000000);
     char database[16] = "";
     if (session->route.database > 0)
         snprintf(database, sizeof database, "[%u]", session->route.database);
@@ -433,7 +435,7 @@ static int run_lines(struct session *session)
     int worst = FL__EXIT_OK;
     struct fl__lines *lines = fl__lines_open(session->terminal, session->colours, &session->docs);
     if (lines == NULL) {
-        fl__say_error(FL__CODE_SYSTEM, "memory is short");
+        fl__say_error(FL__CODE_SYSTEM, "out of memory");
         return FL__EXIT_REFUSED;
     }
     for (bool over = false; !over;) {
@@ -506,9 +508,9 @@ static const struct fl__option cli_options[] = {
      .value = "leader|node",
      .initial = "leader",
      .local = true,
-     .help = "whom to ask; node: only the first one that --node names"},
+     .help = "where commands go; node: only to the first node in --node"},
     ROW_OUTPUT(.value = "text|raw|json", .shown = "text on a terminal, raw elsewhere",
-               .help = "form of the answers; in JSON, a byte XX that is not UTF-8 is \\udcXX"),
+               .help = "format of the replies; in JSON, a byte XX that is not UTF-8 is \\udcXX"),
     ROW_NODE,
     {.name = "database",
      .kind = FL__COUNT,
@@ -517,14 +519,14 @@ static const struct fl__option cli_options[] = {
      .local = true,
      .min = 0,
      .max = 15,
-     .help = "the database to begin in; also -n N, as in redis-cli"},
+     .help = "the database to select; also -n N, as in redis-cli"},
     {.name = "host",
      .letter = 'h',
      .kind = FL__HOST,
      .value = "HOST",
      .local = true,
      .shown = "127.0.0.1",
-     .help = "the node to ask, as in redis-cli"},
+     .help = "host of the node, as in redis-cli"},
     {.name = "port",
      .letter = 'p',
      .kind = FL__COUNT,
@@ -550,11 +552,11 @@ const struct fl__verb fl__verb_cli = {
     .options = cli_options,
     .run = run_cli,
     .notes =
-        "With a COMMAND, it sends this one command. Without, it reads commands line by line. If the node that it\n"
-        "asks stops or loses its leader, it finds another node. Then it repeats reads. It never repeats a write\n"
-        "whose answer was lost.\n\n"
-        "On a terminal, Tab completes, `help NAME` explains a command, and Ctrl-C ends SUBSCRIBE. Lines are saved\n"
-        "in $XDG_STATE_HOME/fairlead/history or ~/.fairlead_history, except lines with passwords.\n\n"
-        "Exit: 0 ok, 1 the answer was an error, 3 no quorum, 4 no node answers, 6 it is not known whether a write\n"
-        "was done. With several lines, the largest of these.",
+        "With a COMMAND, it sends this one command. Without, it reads commands line by line. If its node "
+        "stops or loses its leader, it finds another node. Then it repeats reads. It never repeats a write "
+        "whose reply was lost.\n\n"
+        "On a terminal, Tab completes, `help NAME` explains a command, and Ctrl-C ends SUBSCRIBE. Lines are "
+        "saved in $XDG_STATE_HOME/fairlead/history or ~/.fairlead_history, except lines with passwords.\n\n"
+        "Exit: 0 ok, 1 the reply was an error, 3 no quorum, 4 no node answers, 6 it is not known whether a "
+        "write was executed. With several lines, the largest of these.",
 };

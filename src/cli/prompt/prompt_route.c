@@ -87,8 +87,8 @@ static int open_node(struct fl__route *route, const struct fl__settings *setting
         fl__say_fact("do", "correct that, or name another node: --node HOST:PORT");
         return FL__EXIT_UNREACHABLE;
     }
-    fl__say_error(FL__CODE_UNREACHABLE, "%s does not answer, or not to us", route->address);
-    fl__say_fact("do", "name a node that runs: --node HOST:PORT, and --password-file FILE if it has one");
+    fl__say_error(FL__CODE_UNREACHABLE, "%s does not answer, or refuses the login", route->address);
+    fl__say_fact("do", "name a running node: --node HOST:PORT, and --password-file FILE if it has one");
     return FL__EXIT_UNREACHABLE;
 }
 

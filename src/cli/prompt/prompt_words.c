@@ -63,7 +63,7 @@ const char *fl__typed_split(struct fl__typed *words, const char *line)
     char *out = malloc(2 * size + 1);
     *words = (struct fl__typed){.bytes = out, .list = calloc(size / 2 + 1, sizeof *words->list)};
     if (out == NULL || words->list == NULL)
-        return "memory is short";
+        return "out of memory";
     for (;;) {
         while (isspace((unsigned char)*line))
             line++;
@@ -72,7 +72,7 @@ const char *fl__typed_split(struct fl__typed *words, const char *line)
         char *start = out;
         line = take_word(line, &out);
         if (line == NULL)
-            return "a quote is not closed, or no blank follows it";
+            return "a quote is not closed, or no space follows it";
         words->list[words->count++] = (struct fl__word){.text = start, .size = (size_t)(out - start)};
         *out++ = '\0';
     }

@@ -27,7 +27,7 @@ static bool read_entry(const struct fl__answer *answer, size_t place, struct fl_
 /* Appends the entries of an answer. */
 static bool take(struct fl__entries *entries, const struct fl__answer *answer, char problem[FL__PROBLEM_SIZE])
 {
-    snprintf(problem, FL__PROBLEM_SIZE, "its answer is not a log");
+    snprintf(problem, FL__PROBLEM_SIZE, "its reply is not a log");
     if (!fl__part_holds(answer, 0, ""))
         return false;
     struct fl__told_entry *list =

@@ -89,14 +89,14 @@ static void ask_once(const struct fl__survey *survey, const struct fl__asker *as
     const char *text = fl__ask_text(&ask);
     if (text == NULL || !read_outcome(text, outcome))
         snprintf(outcome->problem, sizeof outcome->problem, "%s",
-                 text != NULL ? "its answer cannot be read" : ask.problem);
+                 text != NULL ? "its reply cannot be read" : ask.problem);
     fl__ask_release(&ask, 1);
 }
 
 /* A leader of an older version does not know the command: then nothing was done. */
 static void judge_old(const struct fl__survey *survey, struct fl__outcome *outcome)
 {
-    if (strncmp(outcome->problem, "it says: ERR unknown subcommand", 31) != 0)
+    if (strncmp(outcome->problem, "it replied: ERR unknown subcommand", 34) != 0)
         return;
     snprintf(outcome->result, sizeof outcome->result, "refused");
     snprintf(outcome->why, sizeof outcome->why, "version");
@@ -107,7 +107,7 @@ bool fl__member_change_ask(struct fl__survey *survey, const struct fl__asker *as
                            const struct fl__membership_request *change, struct fl__outcome *outcome)
 {
     fl_time_us end = fl__now() + asker->timeout;
-    *outcome = (struct fl__outcome){.problem = "no node leads the cluster now"};
+    *outcome = (struct fl__outcome){.problem = "the cluster has no leader"};
     for (;;) {
         struct fl__asker once = *asker;
         fl_time_us now = fl__now();
@@ -119,7 +119,7 @@ bool fl__member_change_ask(struct fl__survey *survey, const struct fl__asker *as
         if (is_definite(outcome) || fl__now() >= end)
             return strcmp(outcome->result, "done") == 0;
         /* A node that does not know the command will not learn it. */
-        if (strncmp(outcome->problem, "it says: ERR", 12) == 0)
+        if (strncmp(outcome->problem, "it replied: ERR", 15) == 0)
             return false;
         fl__pause(PAUSE_US);
         (void)fl__survey_again(survey, asker);
@@ -133,19 +133,19 @@ static const struct refusal {
     enum fl__cli_code code;
     const char *reason;
 } refusals[] = {
-    {"busy", FL__CODE_CHANGE_BUSY, "another change of the members is under way"},
+    {"busy", FL__CODE_CHANGE_BUSY, "another membership change is in progress"},
     {"no-quorum", FL__CODE_CHANGE_NO_QUORUM, "no majority of the voters is connected"},
-    {"no-voter", FL__CODE_CHANGE_NO_VOTER, "nobody would be left who votes"},
-    {"weakens", FL__CODE_CHANGE_WEAKENS, "fewer nodes could fail afterwards than now"},
-    {"is-up", FL__CODE_CHANGE_IS_UP, "the node that would be replaced works"},
+    {"no-voter", FL__CODE_CHANGE_NO_VOTER, "no voter would be left"},
+    {"weakens", FL__CODE_CHANGE_WEAKENS, "the cluster would tolerate fewer failures"},
+    {"is-up", FL__CODE_CHANGE_IS_UP, "the node to be replaced is running"},
     {"no-member", FL__CODE_CHANGE_NO_MEMBER, "there is no such member"},
     {"exists", FL__CODE_CHANGE_EXISTS, "another member has this name or this address"},
-    {"too-many", FL__CODE_CHANGE_TOO_MANY, "a cluster has no room for more members"},
-    {"unreachable", FL__CODE_CHANGE_UNREACHABLE, "no node there waits to be taken up"},
+    {"too-many", FL__CODE_CHANGE_TOO_MANY, "the cluster has the maximum number of members"},
+    {"unreachable", FL__CODE_CHANGE_UNREACHABLE, "no joining node was found at the address"},
     {"other-name", FL__CODE_CHANGE_OTHER, "another node answers there"},
     {"other-cluster", FL__CODE_CHANGE_OTHER, "the node there belongs to another cluster"},
-    {"used", FL__CODE_CHANGE_USED, "the node there has a log already"},
-    {"version", FL__CODE_CHANGE_VERSION, "a node runs a version that cannot do this"},
+    {"used", FL__CODE_CHANGE_USED, "the new node already has a log"},
+    {"version", FL__CODE_CHANGE_VERSION, "a node's version does not support this"},
 };
 
 static const struct refusal *find_refusal(const struct fl__outcome *outcome)
@@ -227,7 +227,7 @@ static void say_forced(const char *label, const struct fl__membership_request *c
 {
     struct fl__membership_request forced = *change;
     forced.is_forced = true;
-    say_command(label, "to do it all the same", &forced, program);
+    say_command(label, "to do it anyway", &forced, program);
 }
 
 static void say_replacement(const char *text, const char *old, const struct fl__membership_request *change,
@@ -278,7 +278,7 @@ static void say_place(const struct fl__survey *survey, const struct fl__membersh
     if (strcmp(outcome->why, "other-name") == 0)
         fl__say_fact("now", "%s answers at %s", outcome->member, address);
     else
-        fl__say_fact("now", "asked at %s, which has to be the new node's peer port", address);
+        fl__say_fact("now", "tried %s, which has to be the new node's peer port", address);
     fl__say_fact(
         "do",
         "start the node there with an empty directory, TLS and password options like the members', and with:");
@@ -314,7 +314,7 @@ static void say_facts(const struct fl__survey *survey, const struct fl__membersh
         say_strength(survey, change, outcome, program);
         return;
     case FL__CODE_CHANGE_NO_VOTER:
-        fl__say_fact("do", "add a node that votes first: %s help member add", program);
+        fl__say_fact("do", "add a voter first: %s help member add", program);
         return;
     case FL__CODE_CHANGE_IS_UP:
         say_forced("do", change, program);

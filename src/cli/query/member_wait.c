@@ -132,7 +132,7 @@ static void show(struct waiting *waiting, const struct fl__view *view, const str
     else if (!view->answers)
         snprintf(text, sizeof text, "does not answer: %s", view->problem);
     else if (lag->behind == 0)
-        snprintf(text, sizeof text, "has the log, and gets ready");
+        snprintf(text, sizeof text, "has the log, and is applying it");
     else
         fl__member_progress(&waiting->lag, lag, passed, text, sizeof text);
     snprintf(before, sizeof before, "%s: ", waiting->name);

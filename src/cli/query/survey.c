@@ -503,14 +503,12 @@ static void judge_new(struct fl__survey *survey)
                  "unavailable: the nodes that answer have no data, and %s", fl__refusal_text(&refusal, text));
     else if (fl__survey_missing(survey, missing, sizeof missing) > 0)
         snprintf(survey->verdict, sizeof survey->verdict,
-                 "unavailable: the cluster starts when all %u members have met; missing: %s", survey->voters,
-                 missing);
+                 "unavailable: the bootstrap needs all %u members; missing: %s", survey->voters, missing);
     else if (survey->voters <= 1)
-        snprintf(survey->verdict, sizeof survey->verdict, "unavailable: the cluster is starting");
+        snprintf(survey->verdict, sizeof survey->verdict, "unavailable: the cluster is bootstrapping");
     else
         snprintf(survey->verdict, sizeof survey->verdict,
-                 "unavailable: the cluster starts when all %u members are connected to each other",
-                 survey->voters);
+                 "unavailable: the bootstrap needs all %u members connected to each other", survey->voters);
 }
 
 static const struct fl__view *find_answering(const struct fl__survey *survey)
@@ -576,8 +574,8 @@ void fl__survey_judge(struct fl__survey *survey)
     }
     if (answering == 0) {
         survey->health = FL__UNAVAILABLE;
-        snprintf(survey->verdict, sizeof survey->verdict, "unavailable: %s waits to be taken up by a cluster",
-                 guest->name);
+        snprintf(survey->verdict, sizeof survey->verdict,
+                 "unavailable: %s is waiting to be added to a cluster", guest->name);
         return;
     }
     survey->is_new = is_new(survey);
@@ -605,8 +603,8 @@ void fl__survey_judge(struct fl__survey *survey)
         snprintf(full, sizeof full, "the disk of %s or of a majority is full, writes are refused; ",
                  leader->name);
     else if (leader->full[0] != '\0')
-        snprintf(full, sizeof full, "%s's %s is full, writes are refused until it is cut; ", leader->name,
-                 leader->full);
+        snprintf(full, sizeof full, "%s's %s is full, writes are refused until it is compacted; ",
+                 leader->name, leader->full);
     else if (fl__survey_find_long_entry(survey) != NULL)
         snprintf(full, sizeof full, "reads and writes wait for a long entry; ");
     bool is_whole = survey->up == survey->voters && full[0] == '\0';

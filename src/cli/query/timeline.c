@@ -90,7 +90,7 @@ static void take_event(struct fl__storyteller *teller, const char *line, uint64_
     cJSON *json = cJSON_Parse(line);
     uint64_t sequence = number_in(json, "sequence"), wall_us = number_in(json, "wall_us");
     if (sequence > teller->next && teller->next > 0)
-        add_own(teller, "forgotten", "has forgotten %llu events: it keeps the last " ASKED_FOR,
+        add_own(teller, "forgotten", "has dropped %llu events: it keeps the last " ASKED_FOR,
                 (unsigned long long)(sequence - teller->next));
     if (sequence >= teller->next)
         teller->next = sequence + 1;
@@ -127,7 +127,7 @@ static void take_silence(struct fl__storyteller *teller, const struct fl__ask *a
         return;
     teller->is_silent = true;
     add_own(teller, "silent", "does not answer: %s",
-            ask->problem[0] != '\0' ? ask->problem : "it does not tell events");
+            ask->problem[0] != '\0' ? ask->problem : "it does not report events");
 }
 
 void fl__story_begin(struct fl__story *story, const struct fl__asker *asker)

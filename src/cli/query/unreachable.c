@@ -41,7 +41,7 @@ static bool say_port(const struct fl__view *view, const char *label, char listen
     case FL__PORT_OTHER:
         break;
     }
-    fl__say_fact(label, "%s is no Redis port: %s. It may be the peer port of a node", view->address,
+    fl__say_fact(label, "%s is not a Redis port: %s. It may be the peer port of a node", view->address,
                  view->problem);
     return false;
 }
@@ -73,7 +73,7 @@ static void say_how_to_reach(const struct fl__survey *survey)
     if (somebody_says(survey, "its certificate has expired") && !somebody_says(survey, "a CA certificate")) {
         fl__say_fact("do", "%s", fl__remedy_renew(survey, NULL, renew));
         fl__say_fact(
-            "", "copy the new .crt files over the old ones on the nodes. The nodes read them by themselves");
+            "", "copy the new .crt files over the old ones on the nodes. The nodes read them automatically");
         return;
     }
     if (somebody_says(survey, "its certificate has expired")) {
@@ -88,10 +88,10 @@ static void say_how_to_reach(const struct fl__survey *survey)
         return;
     }
     if (somebody_says(survey, "connect with TLS")) {
-        fl__say_fact("do", "name the certificate of who signs the nodes' certificates: --tls-ca FILE");
+        fl__say_fact("do", "give the certificate authority (CA) of the nodes' certificates: --tls-ca FILE");
         return;
     }
-    if (somebody_says(survey, "another authority")) {
+    if (somebody_says(survey, "another certificate authority")) {
         fl__say_fact("do", "name the ca.crt that was made for this cluster: --tls-ca FILE");
         fl__say_fact("", "for a public certificate: --tls-ca system");
         return;
@@ -102,13 +102,13 @@ static void say_how_to_reach(const struct fl__survey *survey)
         return;
     }
     if (survey->is_named) {
-        fl__say_fact("do", "start these nodes, or name a node that runs: %s HOST:PORT",
+        fl__say_fact("do", "start these nodes, or name a running node: %s HOST:PORT",
                      survey->is_joining ? "--join" : "--node");
         return;
     }
     fl__say_fact("do", "fairlead up%s%s", survey->directory == NULL ? "" : " --dir ",
                  survey->directory == NULL ? "" : fl__shell_word(survey->directory, word, sizeof word));
-    fl__say_fact("", "or name a node that runs: --node HOST:PORT");
+    fl__say_fact("", "or name a running node: --node HOST:PORT");
 }
 
 static void say_problems(const struct fl__survey *survey)
@@ -124,7 +124,7 @@ static bool say_user_is_refused(const struct fl__survey *survey)
 {
     char options[FL__REMEDY_SIZE];
     const bool is_revoked = somebody_says(survey, "The client certificate is for the user");
-    if (!is_revoked && !somebody_says(survey, "it says: NOPERM"))
+    if (!is_revoked && !somebody_says(survey, "it replied: NOPERM"))
         return false;
     fl__say_error(FL__CODE_UNREACHABLE, is_revoked ? "the user of this certificate does not exist or is off"
                                                    : "this user may not ask for the status of the nodes");
@@ -156,7 +156,7 @@ void fl__survey_say_unreachable(const struct fl__survey *survey)
             return;
         }
     }
-    fl__say_error(FL__CODE_UNREACHABLE, is_wrong      ? "no node takes this password"
+    fl__say_error(FL__CODE_UNREACHABLE, is_wrong      ? "no node accepts this password"
                                         : is_missing  ? "no node answers without its password"
                                         : is_needless ? "a password was given, but the nodes have none"
                                                       : "no node answers");

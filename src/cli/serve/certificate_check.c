@@ -150,9 +150,9 @@ static void explain_trust(const struct fl__certificate_use *use, const struct fl
             "put the whole chain into the file; for a new CA, add it to the system's trust store or restart "
             "the node");
     } else {
-        WHAT(
-            "the authority in %.300s has not signed the certificate %.300s, or an intermediate CA is missing",
-            use->files.authority, use->files.certificate);
+        WHAT("the certificate authority in %.300s has not signed the certificate %.300s, or an intermediate "
+             "CA is missing",
+             use->files.authority, use->files.certificate);
         ADVICE("put the whole chain into the certificate's file, and its CA into --tls-ca on all nodes");
     }
 }
@@ -190,7 +190,7 @@ void fl__certificate_explain(const struct fl__certificate_use *use, const struct
         WHAT("%s has expired, or is not valid yet", facts->usable_expiring);
         ADVICE("renew it, or correct this machine's clock");
     } else if (faults & FL__FAULT_NO_SERVER_AUTH) {
-        WHAT("%s, so nobody can connect to this node", facts->not_for_servers);
+        WHAT("%s, so no client or member can connect to this node", facts->not_for_servers);
         ADVICE("have it issued again, with serverAuth%s", use->is_clients_own ? "" : " and clientAuth");
     } else if (faults & FL__FAULT_NO_CLIENT_AUTH) {
         WHAT("%s, so this node cannot connect to other members", facts->not_for_clients);

@@ -97,8 +97,8 @@ bool fl__encryption_agrees(const struct fl__settings *settings)
     if (given == 3 || needs_no_member || (given == 0 && is_off(settings)))
         return true;
     return contradict(
-        "to encrypt connections, a node needs a certificate, its key, and the authority's certificate",
-        missing, "give --tls-cert, --tls-key and --tls-ca together; `fairlead tls init` makes these files");
+        "TLS needs a certificate, its key, and the certificate of the certificate authority (CA)", missing,
+        "give --tls-cert, --tls-key and --tls-ca together; `fairlead tls init` makes these files");
 }
 
 /* An address on all interfaces says nothing about the host that clients use. */
@@ -344,7 +344,7 @@ static void on_reload(void *context)
     __atomic_store_n(&files->is_refused, refusal[0] != '\0', __ATOMIC_RELAXED);
     if (refusal[0] == '\0') {
         install(reload->encryption, &reload->load);
-        snprintf(line, sizeof line, "uses the certificate files as they are now: %.300s",
+        snprintf(line, sizeof line, "reloaded the certificate files: %.300s",
                  files->use.files.certificate != NULL ? files->use.files.certificate
                                                       : files->use.files.authority);
         fl__serve_log_line(reload->encryption->log, FL_LOG_INFO, line);
@@ -352,7 +352,7 @@ static void on_reload(void *context)
     } else if (!reload->is_retry || strcmp(refusal, files->refusal) != 0) {
         memcpy(files->refusal, refusal, sizeof refusal);
         tell_faults(reload->encryption);
-        snprintf(line, sizeof line, "new certificate files are not used, the old ones still are: %s",
+        snprintf(line, sizeof line, "rejected the new certificate files, and keeps the old ones: %s",
                  refusal);
         fl__serve_log_line(reload->encryption->log, FL_LOG_ERROR, line);
     }

@@ -35,8 +35,7 @@ const char *fl__engine_open(struct fl_io **out, const struct fl__settings *setti
     }
     if (!must_be_uring) {
         if (may_be_uring) {
-            snprintf(line, sizeof line, "io_uring cannot be used, so writes take more processor time: %s",
-                     reason);
+            snprintf(line, sizeof line, "io_uring cannot be used, so writes take more CPU time: %s", reason);
             fl__serve_log_line(log, FL_LOG_INFO, line);
         }
         error = fl_io_uv_create(out);

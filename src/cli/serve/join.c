@@ -262,9 +262,9 @@ static void explain(const struct fl__joiner *joiner, const struct fl__outcome *o
             "address of this machine in their network, and with certificates or --insecure",
             address);
     else if (strcmp(outcome->why, "unreachable") == 0)
-        snprintf(out, size, "the leader does not reach its peer port, %s. It asks again", address);
+        snprintf(out, size, "the leader does not reach its peer port, %s. It keeps trying", address);
     else
-        snprintf(out, size, "%s. It asks again; fairlead member %s %s%s%s %s says more", reason,
+        snprintf(out, size, "%s. It keeps trying; fairlead member %s %s%s%s %s shows details", reason,
                  old[0] != '\0' ? "replace" : "add", old, old[0] != '\0' ? " " : "", name, address);
 }
 
@@ -277,7 +277,7 @@ static void say_reason(struct fl__joiner *joiner, const struct fl__outcome *outc
         return;
     snprintf(joiner->said, sizeof joiner->said, "%s", reason);
     explain(joiner, outcome, reason, text, sizeof text);
-    snprintf(line, sizeof line, "is not taken up by the cluster: %s", text);
+    snprintf(line, sizeof line, "was not added to the cluster: %s", text);
     say(joiner, FL_LOG_WARN, line);
 }
 
@@ -319,7 +319,7 @@ static void *ask_until_taken_up(void *context)
         is_done = fl__member_change_ask(&joiner->survey, &joiner->asker, &wish, &outcome);
         if (is_done) {
             if (joiner->was_empty)
-                say(joiner, FL_LOG_INFO, "is taken up by the cluster, and gets its data");
+                say(joiner, FL_LOG_INFO, "was added to the cluster, and is catching up");
         } else if (wish.old != NULL && strcmp(outcome.why, "no-member") == 0) {
             wish.old = NULL; /* It is new, after all. */
         } else {
@@ -391,7 +391,7 @@ struct fl__joiner *fl__join_start(struct fl_node *node, const struct fl_node_opt
         joiner->holders = 1;
         let_go(joiner);
         fl__serve_log_line(log, FL_LOG_ERROR,
-                           "cannot ask to be taken up: no thread; use fairlead member add");
+                           "cannot request to join: a thread could not be started; use fairlead member add");
         return NULL;
     }
     pthread_detach(thread);

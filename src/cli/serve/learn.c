@@ -172,7 +172,7 @@ static const struct fl__option learn_options[] = {
      .value = "H:P",
      .initial = "127.0.0.1:7609",
      .local = true,
-     .help = "address of the page"},
+     .help = "address of the web page"},
     {.name = "no-open", .kind = FL__FLAG, .local = true, .help = "do not open a browser"},
     ROW_QUIET,
     ROW_HELP,
@@ -187,7 +187,8 @@ const struct fl__verb fl__verb_learn = {
     .options = learn_options,
     .run = run_learn,
     .notes =
-        "Serves a page on which you can watch Raft, break it, and go back step by step. On a desktop it also opens\n"
-        "the browser. The page runs the same Raft code as this program. It needs no cluster, and changes none. LESSON is the lesson or\n"
-        "the scenario to begin with, such as figure-7. Ctrl-C ends it.",
+        "Serves a page on which you can watch Raft, break it, and step backwards. On a desktop it also opens "
+        "the browser. The page runs the same Raft code as this program. It needs no cluster, and changes "
+        "none. LESSON is the lesson or the scenario to begin with, such as figure-7. Ctrl-C stops the "
+        "server.",
 };

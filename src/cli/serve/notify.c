@@ -47,9 +47,9 @@ static int sd_notify(int unset_environment, const char *state)
 void fl__notify_status(const struct fl_node_status *status, char *out, size_t size)
 {
     if (status->damaged)
-        snprintf(out, size, "damaged: %s", status->damage);
+        snprintf(out, size, "out of service: %s", status->damage);
     else if (!status->founded)
-        snprintf(out, size, "waits until all members have met");
+        snprintf(out, size, "bootstrapping: waiting for all members");
     else if (!status->has_leader)
         snprintf(out, size, "no leader in term %" PRIu64, status->term);
     else if (!status->ready)
@@ -61,7 +61,7 @@ void fl__notify_status(const struct fl_node_status *status, char *out, size_t si
 
 void fl__notify_loading(void)
 {
-    sd_notify(0, "STATUS=reads its log");
+    sd_notify(0, "STATUS=reading its log");
 }
 
 static void on_look(struct fl_io_op *op);

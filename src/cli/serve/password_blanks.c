@@ -25,7 +25,7 @@ void fl__password_warn_of_blanks(const char *password, const struct fl__settings
     (void)snprintf(
         line, sizeof line,
         "the password in %.400s %s with a space or a tab, which is a part of the password: clients that "
-        "leave it out get WRONGPASS. If that is not meant, remove it on all nodes, and restart them",
+        "leave it out get WRONGPASS. If that is not intended, remove it on all nodes, and restart them",
         fl__settings_text(settings, "password-file"),
         !ends     ? "begins"
         : !begins ? "ends"

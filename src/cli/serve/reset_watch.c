@@ -61,8 +61,8 @@ static const char *read_request(int directory, int file, const struct stat *fact
         memcmp(out->magic, FL__RESET_MAGIC, sizeof out->magic) != 0)
         return "it has another format; use the same version of fairlead as the node";
     if (flock(file, LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK)
-        return "the command that made it has ended";
-    return fl__wall_us() / 1000000 > out->deadline_s ? "its time has passed" : NULL;
+        return "the command that created it has exited";
+    return fl__wall_us() / 1000000 > out->deadline_s ? "it has expired" : NULL;
 }
 
 static void ask_server(struct fl__reset_watch *watch, const struct fl_password_reset_request *request,

@@ -95,7 +95,7 @@ void fl__setting_table(const struct fl__settings *settings, bool explained)
         fl__table_add(&table, FL__PLAIN, "%s", settings->redis[i].value);
         fl__table_add(&table, FL__PLAIN, "%s, line %u", settings->file, settings->redis_lines[i]);
         if (explained)
-            fl__table_add(&table, FL__PLAIN, "as CONFIG SET takes it");
+            fl__table_add(&table, FL__PLAIN, "as for CONFIG SET");
     }
     table.wraps = true;
     fl__table_print(&table, stdout, false, isatty(STDOUT_FILENO) ? fl__terminal_width() : UINT16_MAX);
@@ -182,7 +182,7 @@ static const struct fl__option config_options[] = {
      .kind = FL__PATH,
      .value = "FILE",
      .local = true,
-     .shown = "what FAIRLEAD_CONFIG names",
+     .shown = "the value of FAIRLEAD_CONFIG",
      .help = "configuration file to read"},
     ROW_HELP,
     OPTIONS_END,
@@ -192,7 +192,7 @@ const struct fl__verb fl__verb_config = {
     .name = "config",
     .arguments = "[SETTING]",
     .arguments_max = 1,
-    .summary = "the settings of a node, and where they come from",
+    .summary = "show the settings of a node, and where they come from",
     .options = config_options,
     .run = run_config,
     .notes =

@@ -91,7 +91,7 @@ bool fl__start_init(struct fl__start *start, const struct fl__command_line *call
     if (!fl__call_read(&start->serve, fl__verb_find("serve"), (int)call->rest_count, call->rest))
         return false;
     if (start->serve.help)
-        fl__say_error(FL__CODE_USAGE, "--help is no option of a node; see: fairlead serve --help");
+        fl__say_error(FL__CODE_USAGE, "--help is not an option of a node; see: fairlead serve --help");
     return !start->serve.help;
 }
 

@@ -102,7 +102,7 @@ _Noreturn static void run_child(volatile struct probe *probe)
     (void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0); /* No core dump if the filter kills. */
     make_calls(probe);
     if (probe->call == NULL) { /* A filter may also depend on the arguments. */
-        probe->call = "a call of io_uring";
+        probe->call = "an io_uring system call";
         if (fl_io_uring_create(&io) == FL_OK)
             fl_io_uv_destroy(io);
         probe->call = NULL;

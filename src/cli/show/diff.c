@@ -200,7 +200,7 @@ static bool fetch_terms(struct fl__picture *picture, const struct fl__asker *ask
             continue;
         }
         if (!is_shown) {
-            fl__say_error(FL__CODE_NODE_REFUSED, "%s does not show its log", strip->name);
+            fl__say_error(FL__CODE_NODE_REFUSED, "%s does not return its log", strip->name);
             fl__say_fact("now", "%s", problem);
             return false;
         }
@@ -225,7 +225,7 @@ static void print_text(const struct fl__picture *picture, const struct fl__surve
         printf("%s\n", sentence);
     }
     for (unsigned i = picture->count; i < picture->count + picture->hidden_count; i++)
-        printf("%s: does not show its log (%s)\n", picture->strips[i].name, picture->strips[i].problem);
+        printf("%s: does not return its log (%s)\n", picture->strips[i].name, picture->strips[i].problem);
     for (unsigned i = 0; i < survey->count; i++) {
         if (!survey->views[i].answers)
             printf("%s: does not answer (%s)\n", survey->views[i].name, survey->views[i].problem);

@@ -175,7 +175,7 @@ static const struct fl__option events_options[] = {
      .value = "SECONDS",
      .local = true,
      .min = 1,
-     .shown = "all that the nodes remember",
+     .shown = "all that the nodes keep",
      .help = "only newer events: 30s, 10m, 2h"},
     {.name = "count",
      .kind = FL__COUNT,
@@ -198,13 +198,13 @@ const struct fl__verb fl__verb_events = {
     .name = "events",
     .arguments = "[NODE...]",
     .arguments_max = FL_MEMBERS_MAX,
-    .summary = "elections, conflicts, repairs, connections; -f follows",
+    .summary = "show elections, conflicts, repairs, connections; -f follows",
     .options = events_options,
     .run = run_events,
     .notes =
-        "Shows what happened on the nodes, as one story. Each node keeps its last 1,024 events in memory. The\n"
-        "events of one node are in the order in which they happened. The events of different nodes are ordered by\n"
-        "the clocks of their machines, which may differ.\n\n"
-        "The file events.md lists all events, and the fields of the JSON form. It is in docs, or in\n"
+        "Shows the events of all nodes in one timeline. Each node keeps its last 1,024 events in memory. The "
+        "events of one node are in the order in which they happened. The events of different nodes are "
+        "ordered by the clocks of their machines, which may differ.\n\n"
+        "The file events.md lists all events, and the fields of the JSON form. It is in docs, or in "
         "share/doc/fairlead if Fairlead is installed.",
 };

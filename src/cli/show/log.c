@@ -47,13 +47,13 @@ static const char *state_of(const struct fl__told_entry *entry)
 static const char *text_of(const struct fl__told_entry *entry)
 {
     if (strcmp(entry->kind, "noop") == 0 && strcmp(entry->text, "snapshot") == 0)
-        return "(all nodes take a snapshot here)";
+        return "(snapshot marker)";
     if (strcmp(entry->kind, "noop") == 0 && strcmp(entry->text, "date") == 0)
-        return "(the date that the log's time stands for)";
+        return "(sets the cluster's wall clock)";
     if (strcmp(entry->kind, "noop") == 0)
-        return "(a new leader's first entry)";
+        return "(no-op of a new leader)";
     if (strcmp(entry->kind, "configuration") == 0 && entry->text[0] == '\0')
-        return "(the members)";
+        return "(membership configuration)";
     if (strcmp(entry->kind, "configuration") == 0 && strcmp(entry->text, "skip") == 0)
         return "(the decision to skip an entry)";
     return entry->text;
@@ -109,7 +109,7 @@ static int print_text(const struct listing *listing)
         fl_index from = first <= view->compacted ? view->compacted + 1 : first;
         last = listing->last < from + PIECE ? listing->last : from + PIECE - 1;
         if (!fl__entries_get(&listing->asker, view->address, first, last, &entries, problem)) {
-            fl__say_error(FL__CODE_NODE_REFUSED, "%s does not show its log", view->name);
+            fl__say_error(FL__CODE_NODE_REFUSED, "%s does not return its log", view->name);
             fl__say_fact("now", "%s", problem);
             return FL__EXIT_UNREACHABLE;
         }
@@ -141,7 +141,7 @@ static int print_json(const struct listing *listing)
     struct fl__entries entries;
     char problem[FL__PROBLEM_SIZE];
     if (!fl__entries_get(&listing->asker, view->address, listing->first, listing->last, &entries, problem)) {
-        fl__say_error(FL__CODE_NODE_REFUSED, "%s does not show its log", view->name);
+        fl__say_error(FL__CODE_NODE_REFUSED, "%s does not return its log", view->name);
         fl__say_fact("now", "%s", problem);
         return FL__EXIT_UNREACHABLE;
     }
@@ -263,11 +263,11 @@ const struct fl__verb fl__verb_log = {
     .name = "log",
     .arguments = "[NODE]",
     .arguments_max = 1,
-    .summary = "log entries; --diff shows where the nodes differ",
+    .summary = "show log entries; --diff shows where the nodes differ",
     .options = log_options,
     .run = run_log,
     .notes =
-        "Prints the entries of one node's log, whether committed or not. Without NODE it is the leader's log. With\n"
-        "--diff it shows the logs of all nodes side by side, from where they differ, with the leader's log first.\n"
-        "It also says how they differ.",
+        "Prints the entries of one node's log, whether committed or not. Without NODE it is the leader's "
+        "log. With --diff it shows the logs of all nodes side by side, from where they differ, with the "
+        "leader's log first. It also describes how they differ.",
 };

@@ -173,7 +173,7 @@ void fl__diff_sentence(const struct fl__strip *first, const struct fl__strip *st
         size_t used = strlen(out);
         snprintf(
             out + used, size - used,
-            "\n  THIS MUST NEVER HAPPEN: both say that entry %llu is committed; stop both and keep their data",
+            "\n  THIS MUST NEVER HAPPEN: both report that entry %llu is committed; stop both and keep their data",
             next);
     }
 }

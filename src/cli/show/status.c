@@ -211,7 +211,7 @@ void fl__status_state(const struct fl__survey *survey, unsigned node, char *out,
                  : only_refuses(survey, view) ? "not connected"
                                               : "no answer");
     else if (fl__survey_is_gone(survey, view))
-        snprintf(out, size, "no member");
+        snprintf(out, size, "not a member");
     else if (view->fatal != 0)
         snprintf(out, size, "stopped at %llu", (unsigned long long)view->fatal);
     else if (fl__refusal_excludes(survey, view))
@@ -221,11 +221,11 @@ void fl__status_state(const struct fl__survey *survey, unsigned node, char *out,
     else if (survey->is_new && fl__survey_missing(survey, missing, sizeof missing) == 1)
         snprintf(out, size, "waits for %s", missing);
     else if (!view->founded && view->connected) /* To the leader, who sends it. */
-        snprintf(out, size, "gets the data");
+        snprintf(out, size, "receiving data");
     else if (!view->founded)
         snprintf(out, size, "waits for others");
     else if (view->drained || view->certificate_problem[0] != '\0')
-        snprintf(out, size, "takes no clients");
+        snprintf(out, size, "drained");
     else if (node == survey->leader)
         out[0] = '\0';
     else if (behind > 0)
@@ -307,7 +307,7 @@ static void print_reasons(const struct fl__survey *survey, FILE *out)
             fprintf(out, "  %s: %s%s\n", view->name, view->problem,
                     view->connected ? " (but the leader is connected to it)" : "");
         else if (fl__survey_is_gone(survey, view))
-            fprintf(out, "  %s is no member any more: stop it\n", view->name);
+            fprintf(out, "  %s is no longer a member: stop it\n", view->name);
         else if (view->fatal != 0)
             fprintf(out, "  %s: %.*s\n", view->name, (int)strcspn(view->damage, ";"), view->damage);
         else if (view->damaged)
@@ -338,8 +338,8 @@ static void print_scrubs(const struct fl__survey *survey, FILE *out)
         if (!view->answers || vitals->scrub_found == 0 || vitals->wall_us < vitals->scrubbed_us)
             continue;
         fl__value_time_text(vitals->wall_us - vitals->scrubbed_us, ago, sizeof ago);
-        fprintf(out, "  disks: %s read all that it stores %s ago, and found %llu damaged parts\n", view->name,
-                ago, (unsigned long long)vitals->scrub_found);
+        fprintf(out, "  disks: %s scrubbed its data %s ago, and found %llu damaged parts\n", view->name, ago,
+                (unsigned long long)vitals->scrub_found);
     }
 }
 
@@ -355,7 +355,7 @@ static void print_drains(const struct fl__survey *survey, const char *program, c
 {
     for (unsigned i = 0; i < survey->count; i++)
         if (fl__remedy_is_drained(survey, &survey->views[i]))
-            fprintf(out, "  %s is drained: to end that, use %s drain %s --undo%s\n", survey->views[i].name,
+            fprintf(out, "  %s is drained: to undo that, use %s drain %s --undo%s\n", survey->views[i].name,
                     program, survey->views[i].name, options);
 }
 
@@ -396,14 +396,14 @@ static void print_drift(const struct fl__survey *survey, FILE *out)
     }
     if (drift.leader != NULL) {
         fl__value_time_text(drift.log_us, apart, sizeof apart);
-        fprintf(out, "  clocks: the cluster's date is %s %s %s\n", apart,
+        fprintf(out, "  clocks: the cluster's wall clock is %s %s %s\n", apart,
                 drift.is_log_ahead ? "ahead of" : "behind", drift.leader->name);
     }
     if (drift.ahead != NULL || drift.leader != NULL)
         fprintf(
             out,
-            "  keys with an expiry date may expire too early or too late: let all machines use the same time "
-            "server\n");
+            "  keys with an absolute expiry time may expire too early or too late: let all machines use the "
+            "same time server\n");
 }
 
 /* Some nodes know more than the cluster uses. */
@@ -589,7 +589,8 @@ static int run_status(const struct fl__command_line *call)
 static const struct fl__option status_options[] = {
     ROW_NODE,
     ROW_CLUSTER_DIR,
-    ROW_OUTPUT(.value = "text|wide|json", .initial = "text", .help = "wide: more; json: for programs"),
+    ROW_OUTPUT(.value = "text|wide|json", .initial = "text",
+               .help = "wide: more columns; json: for programs"),
     ROW_TIMEOUT("2s"),
     ROW_PASSWORD,
     ROW_NO_COLOR,
@@ -600,10 +601,9 @@ static const struct fl__option status_options[] = {
 const struct fl__verb fl__verb_status = {
     .name = "status",
     .arguments = "",
-    .summary = "one line per node: role, term, lag; and the cluster's health",
+    .summary = "show the cluster's health, and each node's role, term and lag",
     .options = status_options,
     .run = run_status,
-    .notes =
-        "Asks each node. The exit code tells the health: 0 healthy, 3 unavailable (no quorum or no leader), 4 no\n"
-        "node answers, 5 degraded.",
+    .notes = "Queries each node. The exit code reports the health: 0 healthy, 3 unavailable (no quorum or no "
+             "leader), 4 no node answers, 5 degraded.",
 };

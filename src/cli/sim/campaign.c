@@ -130,7 +130,8 @@ static void show(struct campaign *campaign, FILE *out)
     fl_time_us spent = fl__now() - campaign->begun_at + 1;
     unsigned all, reached = count_marks(campaign->marks, &all);
     fprintf(out,
-            "%s lives, %s events, %s s of their time in %.1f s: %.0f lives/s, %s events/s; %u of %u marks",
+            "%s runs, %s events, %s s of simulated time in %.1f s: %.0f runs/s, %s events/s; %u of %u "
+            "coverage points",
             fl__grouped(campaign->lives, lives), fl__grouped(campaign->events, events),
             fl__grouped(campaign->lived_us / 1000000, lived), (double)spent / 1e6,
             (double)campaign->lives * 1e6 / (double)spent,
@@ -229,8 +230,7 @@ static int judge_marks(const struct campaign *campaign)
         if (campaign->marks >> mark & 1)
             continue;
         if (!has_missed)
-            fl__say_error(FL__CODE_STORY,
-                          "these simulated clusters never reached a state that they must test");
+            fl__say_error(FL__CODE_STORY, "no simulation run reached a required coverage point");
         fl__say_fact("never", "%s", fl_sim_mark_name(mark));
         has_missed = true;
     }
@@ -319,8 +319,8 @@ static const struct fl__option sim_fuzz_options[] = {
      .value = "SECONDS",
      .local = true,
      .min = SECOND,
-     .help = "go on with more seeds for this time"},
-    ROW_JOBS("simulations at the same time"),
+     .help = "continue with more seeds for this duration"},
+    ROW_JOBS("number of parallel simulations"),
     ROW_WHAT,
     ROW_WITHOUT,
     ROW_QUIET,
@@ -335,8 +335,10 @@ const struct fl__verb fl__verb_sim_fuzz = {
     .options = sim_fuzz_options,
     .run = run_sim_fuzz,
     .notes =
-        "Each seed is the whole life of a simulated cluster. The seed decides how its network, disks and nodes\n"
-        "fail. Four of five seeds test the Raft core alone, the fifth tests whole servers with their clients.\n\n"
-        "The command ends with 1 and names the seed if an invariant is broken, if clients saw results that are not\n"
-        "linearizable, or if a majority that works again does not agree and answer.",
+        "Each seed determines one simulation run of a cluster, with all faults of its network, disks and "
+        "nodes. Four of five seeds test the Raft core alone; the fifth tests whole servers with their "
+        "clients. A checker verifies the invariants after every event.\n\n"
+        "The command exits with 1 and names the seed if an invariant is violated, if clients saw results "
+        "that are not linearizable, or if a majority does not converge and answer after its faults have "
+        "healed.",
 };

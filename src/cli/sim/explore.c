@@ -114,7 +114,7 @@ static int sum_up(const struct dig *dig, const struct fl_sim_bounds *bounds,
     else
         printf("Every state up to %" PRIu32
                " moves was tested, and some others, until %s. No invariant was broken.\n",
-               result->depth, is_late(dig) ? "the time was up" : "there was no room for more");
+               result->depth, is_late(dig) ? "the time was up" : "the limit on states was reached");
     return FL__EXIT_OK;
 }
 
@@ -210,7 +210,7 @@ static const struct fl__option sim_explore_options[] = {
      .local = true,
      .min = 0,
      .max = 64,
-     .help = "times that a node replaces entries by a snapshot"},
+     .help = "number of log compactions"},
     {.name = "changes",
      .kind = FL__COUNT,
      .value = "N",
@@ -218,7 +218,7 @@ static const struct fl__option sim_explore_options[] = {
      .local = true,
      .min = 0,
      .max = 64,
-     .help = "configurations that change the voters"},
+     .help = "number of membership changes"},
     {.name = "others",
      .kind = FL__COUNT,
      .value = "N",
@@ -241,8 +241,8 @@ static const struct fl__option sim_explore_options[] = {
      .value = "N",
      .local = true,
      .min = 1,
-     .shown = "all there are",
-     .help = "most moves from the start"},
+     .shown = "no limit",
+     .help = "maximum number of moves from the start"},
     {.name = "states",
      .kind = FL__COUNT,
      .value = "N",
@@ -250,7 +250,7 @@ static const struct fl__option sim_explore_options[] = {
      .local = true,
      .min = 1000,
      .max = 4000000000,
-     .help = "most states to visit; each needs 24 to 40 bytes of memory"},
+     .help = "maximum number of states; each needs 24 to 40 bytes of memory"},
     {.name = "for",
      .kind = FL__SECONDS,
      .value = "SECONDS",
@@ -276,7 +276,8 @@ const struct fl__verb fl__verb_sim_explore = {
     .options = sim_explore_options,
     .run = run_sim_explore,
     .notes =
-        "Tests the real Raft core: messages arrive in any order, twice or never, timers end, disks complete their\n"
-        "writes, and nodes crash and restart. While it works, a line shows the number of moves from the start, of\n"
-        "different states, and of all moves. A failure is written as the shortest scenario file that shows it.",
+        "Tests the real Raft core: messages arrive in any order, twice or never, timers fire, disks complete "
+        "their writes, and nodes crash and restart. While it works, a line shows the number of moves from "
+        "the start, of different states, and of all moves. A failure is written as the shortest scenario "
+        "file that shows it.",
 };

@@ -195,7 +195,7 @@ static int run_sim_replay(const struct fl__command_line *call)
         return result.failed ? FL__EXIT_REFUSED : FL__EXIT_OK;
     printf("\n%s\n", result.failed
                          ? result.text
-                         : "No invariant was broken. At the end a majority worked again, and agreed.");
+                         : "No invariant was broken. After the faults had healed, a majority converged.");
     printf("%" PRIu64 " events in %" PRIu64 ".%03" PRIu64 " s; hash %016" PRIx64 "\n", result.events,
            result.time_us / 1000000, result.time_us / 1000 % 1000, result.trace_hash);
     return result.failed ? FL__EXIT_REFUSED : FL__EXIT_OK;
@@ -212,7 +212,7 @@ static int sum_up_play(int error, const struct fl_sim_play_result *result, bool 
     fl__say_error(error == FL_EINVAL ? FL__CODE_USAGE : FL__CODE_STORY, "line %u: %s", result->line,
                   result->text[0] ? result->text : "the scenario cannot continue");
     if (error == FL_EINVAL)
-        fl__say_fact("do", "see how such a file is written: scenarios.md, in docs or share/doc/fairlead");
+        fl__say_fact("do", "the format is described in scenarios.md, in docs or share/doc/fairlead");
     else
         fl__say_fact("now", "%u failed, of %u expectations and all invariants", result->failures,
                      result->expectations);
@@ -353,15 +353,15 @@ static const struct fl__option sim_replay_options[] = {
      .value = "N,...",
      .local = true,
      .shown = "all",
-     .help = "of the faults that happen at one moment, only these (or none)"},
+     .help = "of the instantaneous faults, inject only these (or none)"},
     {.name = "clients",
      .kind = FL__COUNT,
      .value = "N",
      .local = true,
      .min = 1,
      .max = 1000,
-     .shown = "as the seed draws",
-     .help = "most clients, if servers are simulated"},
+     .shown = "chosen by the seed",
+     .help = "maximum number of clients, if servers are simulated"},
     {.name = "events",
      .kind = FL__COUNT,
      .value = "N",
@@ -369,7 +369,7 @@ static const struct fl__option sim_replay_options[] = {
      .local = true,
      .min = 1,
      .max = 1000000000,
-     .help = "length of the life; at the latest after half of it, no new faults come"},
+     .help = "length of the run; no new faults start in its second half"},
     ROW_NO_COLOR,
     ROW_HELP,
     OPTIONS_END,
@@ -380,11 +380,11 @@ const struct fl__verb fl__verb_sim_replay = {
     .arguments = "SEED",
     .arguments_min = 1,
     .arguments_max = 1,
-    .summary = "show one simulated life, with a column for each node",
+    .summary = "show one simulation run, with a column for each node",
     .options = sim_replay_options,
     .run = run_sim_replay,
     .notes =
-        "The same seed gives the same life on every machine. The last line is a hash of everything that happened.",
+        "The same seed gives the same run on every machine. The last line is a hash of everything that happened.",
 };
 
 static const struct fl__option sim_run_options[] = {ROW_STORY_TRACE, ROW_STORY_JSON, ROW_NO_COLOR,
@@ -395,7 +395,7 @@ const struct fl__verb fl__verb_sim_run = {
     .arguments = "FILE",
     .arguments_min = 1,
     .arguments_max = 1,
-    .summary = "play a scenario file, and check what it expects",
+    .summary = "run a scenario file, and check its expectations",
     .options = sim_run_options,
     .run = run_sim_run,
     .notes =
@@ -421,10 +421,11 @@ const struct fl__verb fl__verb_sim_shrink = {
     .arguments = "SEED",
     .arguments_min = 1,
     .arguments_max = 1,
-    .summary = "make a life that fails as short as possible",
+    .summary = "minimize a failing simulation run",
     .options = sim_shrink_options,
     .run = run_sim_shrink,
     .notes =
-        "Removes everything that the failure does not need. If the life was of Raft cores, the rest is written as a\n"
-        "scenario file for `fairlead sim run`. If it was of whole servers, the command says how to replay the rest.",
+        "Removes everything that the failure does not need. If the run simulated Raft cores, the rest is "
+        "written as a scenario file for `fairlead sim run`. If it simulated whole servers, the command shows "
+        "how to replay the rest.",
 };

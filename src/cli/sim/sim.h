@@ -25,7 +25,7 @@ unsigned fl__processors(void); /* At most 256. */
 #define ROW_WITHOUT                                                                                          \
     {                                                                                                        \
         .name = "without", .kind = FL__FAULTS, .value = "FAULT,...", .local = true,                          \
-        .help = "leave out these faults; all else stays the same"                                            \
+        .help = "leave out these faults; everything else stays the same"                                     \
     }
 
 #define ROW_WHAT                                                                                             \
@@ -36,7 +36,7 @@ unsigned fl__processors(void); /* At most 256. */
 
 #define ROW_JOBS(HELP)                                                                                       \
     {                                                                                                        \
-        .name = "jobs", .letter = 'j', .kind = FL__COUNT, .value = "N", .shown = "one a processor",          \
+        .name = "jobs", .letter = 'j', .kind = FL__COUNT, .value = "N", .shown = "one per CPU",              \
         .local = true, .min = 1, .max = 256, .help = (HELP)                                                  \
     }
 

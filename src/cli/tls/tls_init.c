@@ -81,7 +81,7 @@ static int read_member(const char *word, struct owner *out)
     if (!fl__value_name(out->name))
         return refuse_word(word, "NAME or NAME=HOST,...; a name has letters, digits, '-', '_', '.'");
     if (strcmp(out->name, "ca") == 0)
-        return refuse_word("ca", "another name: these files are the authority's");
+        return refuse_word("ca", "another name: these files belong to the certificate authority");
     if (hosts == NULL)
         return FL__EXIT_OK;
     snprintf(out->hosts_text, sizeof out->hosts_text, "%s", hosts + 1);
@@ -121,7 +121,7 @@ static int write_pair(const struct making *making, const char *name, const struc
     char certificate[PATH_MAX], key[PATH_MAX], problem[FL__TLS_PROBLEM_SIZE];
     paths_of(making, name, certificate, key);
     if (pair == NULL)
-        return refuse_file("OpenSSL makes no certificate with these names");
+        return refuse_file("OpenSSL cannot create a certificate with these names");
     return fl__tls_pair_write(pair, certificate, key, problem) == FL_OK ? FL__EXIT_OK : refuse_file(problem);
 }
 
@@ -132,7 +132,7 @@ static int make_authority(struct making *making, const char *id)
     const struct fl__tls_life life = life_of(AUTHORITY_DAYS);
     char made[33];
     if (id == NULL && !fl__value_new_cluster_id(made)) {
-        fl__say_error(FL__CODE_SYSTEM, "the system gives no random numbers");
+        fl__say_error(FL__CODE_SYSTEM, "the system provides no random numbers");
         return FL__EXIT_REFUSED;
     }
     (void)fl__value_cluster_id(id != NULL ? id : made, making->cluster_id);
@@ -154,10 +154,9 @@ static int read_authority(struct making *making, const char *id)
     }
     if (id == NULL || (fl__value_cluster_id(id, wanted) && memcmp(wanted, making->cluster_id, 16) == 0))
         return FL__EXIT_OK;
-    fl__say_error(
-        FL__CODE_FILE,
-        "the certificates were not all made: %.400s is that of another cluster than --cluster-id says",
-        certificate);
+    fl__say_error(FL__CODE_FILE,
+                  "the certificates were not all made: %.400s belongs to another cluster than --cluster-id",
+                  certificate);
     fl__say_fact("do",
                  "if the cluster was restored or recovered from that one, leave out --cluster-id: it accepts "
                  "the certificates that are made here");
@@ -252,11 +251,11 @@ static int renew(struct making *making, const struct owner *owner)
                              &life);
     fl__tls_pair_release(old);
     if (!is_ours)
-        return refuse_renewal(owner->name, "the authority in this directory has not signed it",
+        return refuse_renewal(owner->name, "the certificate authority in this directory has not signed it",
                               "renew it where it was made; or move its files away, and make new ones");
     bool is_done = pair != NULL && fl__tls_pair_replace(pair, certificate, problem) == FL_OK;
     if (pair == NULL)
-        snprintf(problem, sizeof problem, "OpenSSL makes no certificate with these names");
+        snprintf(problem, sizeof problem, "OpenSSL cannot create a certificate with these names");
     fl__tls_pair_release(pair);
     if (!is_done)
         return refuse_renewal(owner->name, problem, "correct that; the old one is still there");
@@ -291,7 +290,7 @@ static int renew_all(struct making *making)
     }
     free(entries);
     if (count == 0)
-        printf("There is no certificate in %s but the authority's: nothing to renew.\n", making->directory);
+        printf("There is no certificate in %s but the CA's: nothing to renew.\n", making->directory);
     return code;
 }
 
@@ -300,21 +299,25 @@ static int renew_all(struct making *making)
 static void say_next(const struct making *making)
 {
     if (making->members > 0) {
-        printf(
-            "\nFor each member: copy its two files and ca.crt to its machine. Nobody else may read the key.\n"
-            "Start the node with:\n  --tls-cert NAME.crt --tls-key NAME.key --tls-ca ca.crt\n"
-            "with this, to encrypt the Redis port and the web page too:\n  --tls-clients required\n"
-            "and the members of a new cluster also with:\n  --cluster-id ");
+        printf("\n"
+               "For each member: copy its two files and ca.crt to its machine. Keep the key private.\n"
+               "Start the node with:\n"
+               "  --tls-cert NAME.crt --tls-key NAME.key --tls-ca ca.crt\n"
+               "with this, to encrypt the Redis port and the web page too:\n"
+               "  --tls-clients required\n"
+               "and the members of a new cluster also with:\n"
+               "  --cluster-id ");
         for (int k = 0; k < 16; k++)
             printf("%02x", making->cluster_id[k]);
         printf("\n");
     }
     if (making->clients > making->users)
-        printf(
-            "\nFor each client: give it its two files and ca.crt. They stand for the password where the Redis "
-            "port is\nencrypted (serve --tls-clients). For example:\n"
-            "  redis-cli --tls --cacert ca.crt --cert NAME.crt --key NAME.key\n"
-            "  fairlead status --tls-ca ca.crt --tls-cert NAME.crt --tls-key NAME.key --node HOST:PORT\n");
+        printf("\n"
+               "For each client: give it its two files and ca.crt. They replace the password where the Redis "
+               "port is\n"
+               "encrypted (serve --tls-clients). For example:\n"
+               "  redis-cli --tls --cacert ca.crt --cert NAME.crt --key NAME.key\n"
+               "  fairlead status --tls-ca ca.crt --tls-cert NAME.crt --tls-key NAME.key --node HOST:PORT\n");
     if (making->users > 0)
         printf(
             "\nFor each user: give its client the two files and ca.crt. The certificate of a user works while an ACL\n"
@@ -327,7 +330,9 @@ static void say_next(const struct making *making)
             "\nCopy each .crt file over the old one on its machine. A node uses it within ten seconds, without a "
             "restart.\n");
     if (making->is_new)
-        printf("\nKeep %s/ca.key in a safe place: who has it can make members.\n", making->directory);
+        printf("\n"
+               "Keep %s/ca.key in a safe place: it can issue certificates for members.\n",
+               making->directory);
 }
 
 /* The names after --client, or after --user. */
@@ -342,7 +347,7 @@ static int for_each_client(const struct fl__command_line *call, bool is_user, st
         struct owner owner = {.is_user = is_user};
         snprintf(owner.name, sizeof owner.name, "%.*s", (int)size, client);
         if (strcmp(owner.name, "ca") == 0)
-            return refuse_word("ca", "another name: these files are the authority's");
+            return refuse_word("ca", "another name: these files belong to the certificate authority");
         if (act != NULL)
             code = act(making, &owner);
         client += size + (client[size] == '\n');
@@ -461,12 +466,12 @@ static const struct fl__option tls_init_options[] = {
      .value = "PATH",
      .initial = "./fairlead-tls",
      .local = true,
-     .help = "where the files are"},
+     .help = "directory of the certificates"},
     {.name = "cluster-id",
      .kind = FL__CLUSTER_ID,
      .value = "ID",
      .local = true,
-     .help = "of a cluster that exists; without it, a new one"},
+     .help = "id of an existing cluster; without it, a new id"},
     {.name = "days",
      .kind = FL__COUNT,
      .value = "DAYS",
@@ -474,7 +479,7 @@ static const struct fl__option tls_init_options[] = {
      .min = 1,
      .max = 3650,
      .local = true,
-     .help = "so long new certificates are valid"},
+     .help = "validity of new certificates"},
     {.name = "client",
      .kind = FL__NAME,
      .value = "NAME",
@@ -499,16 +504,18 @@ const struct fl__verb fl__verb_tls_init = {
     .name = "tls init",
     .arguments = "[NAME[=HOST,...]...]",
     .arguments_max = 16,
-    .summary = "make certificates, to encrypt with",
+    .summary = "create a certificate authority and TLS certificates",
     .options = tls_init_options,
     .run = run_tls_init,
     .notes =
-        "Makes an authority for a cluster, and for each member NAME a certificate and its key. With these files, the\n"
-        "nodes encrypt what they tell each other, and let nobody else in. Names after = are those under which clients\n"
-        "find the machine of the member. With --client NAME, it makes such files for a client, which then needs no\n"
-        "password. With --user NAME, the client has only the rights of that ACL user, and ACL DELUSER revokes it.\n\n"
-        "Called again with the same --dir, it makes certificates for more members and clients. What exists stays as it\n"
-        "is. To renew certificates, use --renew, with names or without. A renewed certificate has the same key as\n"
-        "before, so only the .crt file changes. A node that runs notices the new file by itself.\n\n"
+        "Creates a certificate authority (CA) for a cluster, and for each member NAME a certificate and its "
+        "key. With these files, the members encrypt their traffic and authenticate each other. The names "
+        "after = are the host names under which clients reach the member. With --client NAME, it creates "
+        "such files for a client, which then needs no password. With --user NAME, the client has only the "
+        "permissions of that ACL user, and ACL DELUSER revokes it.\n\n"
+        "Run again with the same --dir, it creates certificates for more members and clients. Existing files "
+        "are kept. To renew certificates, use --renew, with or without names. A renewed certificate has the "
+        "same key as before, so only the .crt file changes. A running node reloads the file "
+        "automatically.\n\n"
         "Exit: 0 done, 1 a file cannot be read or written.",
 };

@@ -173,14 +173,14 @@ static const struct fl__option top_options[] = {
      .local = true,
      .min = 100 * MS,
      .max = 3600 * SECOND,
-     .help = "time between two looks; + and - change it"},
+     .help = "refresh interval; + and - change it"},
     {.name = "count",
      .kind = FL__COUNT,
      .value = "N",
-     .shown = "until q; 1 where the output is no terminal",
+     .shown = "until q; 1 if the output is not a terminal",
      .local = true,
      .min = 1,
-     .help = "end after N looks"},
+     .help = "exit after N refreshes"},
     ROW_NODE,
     ROW_CLUSTER_DIR,
     ROW_TIMEOUT("2s"),
@@ -193,16 +193,16 @@ static const struct fl__option top_options[] = {
 const struct fl__verb fl__verb_top = {
     .name = "top",
     .arguments = "",
-    .summary = "the cluster in the terminal, live: load, lag, long work, events",
+    .summary = "live view in the terminal: load, lag, jobs, events",
     .options = top_options,
     .run = run_top,
     .notes =
-        "Shows the health of the cluster, the writes and reads in the last second with their latency (99 of 100\n"
-        "were as fast on every node), a line for each node, long work, problems, and the newest events. It uses\n"
-        "as much room as the terminal has. It goes on when nodes stop or the leader changes.\n\n"
-        "Keys: q ends it. The arrow keys, Page Up, Page Down, Home and End move through the events. Space pauses.\n"
-        "+ and - change the time between two looks.\n\n"
-        "If the output is no terminal, it prints the same once, as text, after one interval. With --count N it\n"
-        "prints it N times.\n\n"
+        "Shows the health of the cluster, the writes and reads in the last second with their latency (the "
+        "99th percentile of the slowest node), a line for each node, running jobs, problems, and the newest "
+        "events. It uses the whole terminal. It keeps running when nodes stop or the leader changes.\n\n"
+        "Keys: q quits. The arrow keys, Page Up, Page Down, Home and End move through the events. Space "
+        "pauses. + and - change the refresh interval.\n\n"
+        "If the output is not a terminal, it prints the same once, as text, after one interval. With --count "
+        "N it prints it N times.\n\n"
         "Exit: 0 ok, 4 no node answers.",
 };

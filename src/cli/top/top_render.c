@@ -270,7 +270,7 @@ static void print_keys(FILE *out, const struct fl__look *look)
     if (look->back > 0)
         snprintf(newer, sizeof newer, " (%llu newer)", (unsigned long long)look->back);
     fprintf(out, "%sq quit  ↑ ↓ events%s  space %s  + - every %s%s\n", fl__colour(look->colours, FL__DIM),
-            newer, look->is_paused ? "go on" : "pause", interval, fl__colour(look->colours, FL__PLAIN));
+            newer, look->is_paused ? "resume" : "pause", interval, fl__colour(look->colours, FL__PLAIN));
 }
 
 /* ---------------------------------------------------------------------------------------------- the frame */

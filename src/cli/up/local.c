@@ -29,7 +29,7 @@ static int say_not_stopped(const struct fl__cluster *cluster, unsigned node, fl_
 {
     char time[32];
     fl__value_duration_text(timeout, time, sizeof time);
-    fl__say_error(FL__CODE_NOT_STOPPED, "%s has not ended within %s", cluster->nodes[node].name, time);
+    fl__say_error(FL__CODE_NOT_STOPPED, "%s has not exited within %s", cluster->nodes[node].name, time);
     fl__say_fact("now", "it was asked to stop, but its process %d still runs", (int)cluster->nodes[node].pid);
     fl__say_fact("do", "wait, or run kill -9 %d. What the node acknowledged is safe on its disk",
                  (int)cluster->nodes[node].pid);
@@ -209,7 +209,7 @@ static int say_start_failed(struct one *one, const struct fl__view *view)
     fl__value_duration_text(one->timeout, time, sizeof time);
     fl__say_error(FL__CODE_NOT_READY, "%s runs, but has not caught up within %s", view->name, time);
     fl__say_fact("now", "%s", view->answers ? one->survey.verdict : view->problem);
-    fl__say_fact("do", "it goes on catching up. Look again: fairlead status --dir %s", one->cluster.word);
+    fl__say_fact("do", "it is still catching up. Check again: fairlead status --dir %s", one->cluster.word);
     return FL__EXIT_NO_QUORUM;
 }
 
@@ -220,8 +220,7 @@ static int wait_for_node(struct one *one)
     const struct fl__view *view = &one->survey.views[one->node];
     for (;;) {
         if (!fl__process_runs(&one->cluster, one->node)) {
-            fl__say_error(FL__CODE_NODE_DIED, "%s ended while it was starting",
-                          one->cluster.nodes[one->node].name);
+            fl__say_error(FL__CODE_NODE_DIED, "%s exited during startup", one->cluster.nodes[one->node].name);
             fl__process_say_log(&one->cluster, one->node);
             return FL__EXIT_REFUSED;
         }
@@ -244,7 +243,8 @@ static bool can_be_given(struct one *one)
 
 static int say_nobody_gives(const struct one *one, const char *name)
 {
-    fl__say_error(FL__CODE_DATA_LOST, "the data of %s is gone, and too few other nodes run to give it", name);
+    fl__say_error(FL__CODE_DATA_LOST,
+                  "the data of %s is gone, and too few other nodes are running to restore it", name);
     fl__say_fact("do", "put its directory back, if it still exists; or start all nodes:");
     fl__say_fact("", "%s up --dir %s", one->call->program, one->cluster.word);
     return FL__EXIT_REFUSED;
@@ -269,7 +269,7 @@ static int start_one(struct one *one)
         return code;
     const struct fl__view *view = &one->survey.views[one->node];
     printf("%s runs at %s%s.%s\n", name, view->address, view->ready ? ", caught up" : "",
-           was_lost && view->ready ? " Its data was gone; it has got all of it from the others." : "");
+           was_lost && view->ready ? " Its data was gone, and was restored from the others." : "");
     print_verdict(one);
     return FL__EXIT_OK;
 }
@@ -292,7 +292,7 @@ static const struct fl__option verb_options[] = {ROW_CLUSTER_DIR, ROW_TIMEOUT("3
 const struct fl__verb fl__verb_down = {
     .name = "down",
     .arguments = "",
-    .summary = "stop them; their data is kept",
+    .summary = "stop the local nodes; their data is kept",
     .options = verb_options,
     .run = run_down,
     .notes = "Stops all local nodes. Their data is kept. To start them again: fairlead up.",
@@ -303,7 +303,7 @@ const struct fl__verb fl__verb_stop = {
     .arguments = "NAME",
     .arguments_min = 1,
     .arguments_max = 1,
-    .summary = "stop one of them, to see what happens",
+    .summary = "stop one local node, to see what happens",
     .options = verb_options,
     .run = run_stop,
     .notes =
@@ -315,7 +315,7 @@ const struct fl__verb fl__verb_start = {
     .arguments = "NAME",
     .arguments_min = 1,
     .arguments_max = 1,
-    .summary = "start it again",
+    .summary = "start a stopped local node",
     .options = verb_options,
     .run = run_start,
     .notes =

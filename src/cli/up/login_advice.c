@@ -50,8 +50,9 @@ bool fl__login_advice_for_joining(const struct fl__command_line *call, const str
     const char *name = survey->views[survey->leader].name;
     const bool has_file = find_password_file(cluster, file);
     fl__say_error(FL__CODE_NODE_REFUSED, "%s refuses the login with which the other nodes join", name);
-    fl__say_fact(
-        "now", "in its data the user default has another password, or fewer rights. %s keeps running", name);
+    fl__say_fact("now",
+                 "in its data the user default has another password, or fewer permissions. %s keeps running",
+                 name);
     fl__say_fact("do", "write that password to %s. If it is lost, write a new one there, and set it:", file);
     fl__say_fact("", "%s reset-password --dir %s/%s --password-file %s", call->program, cluster->word, name,
                  file);

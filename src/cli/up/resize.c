@@ -69,9 +69,9 @@ static bool stop_node(struct fl__cluster *cluster, unsigned node)
     fl__process_stop(cluster, node);
     if (fl__process_wait(cluster, node, STOP_TIMEOUT_US))
         return true;
-    fl__say_error(FL__CODE_NOT_STOPPED, "%s is no member any more, but its process does not end",
+    fl__say_error(FL__CODE_NOT_STOPPED, "%s is no longer a member, but its process does not exit",
                   cluster->nodes[node].name);
-    fl__say_fact("do", "repeat the command when it has ended");
+    fl__say_fact("do", "repeat the command when it has exited");
     return false;
 }
 

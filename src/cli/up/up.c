@@ -229,7 +229,7 @@ static bool read_asker(struct fl__asker *asker, const struct fl__cluster *cluste
 
 static int say_died(const struct fl__cluster *cluster, unsigned node)
 {
-    fl__say_error(FL__CODE_NODE_DIED, "%s ended while it was starting", cluster->nodes[node].name);
+    fl__say_error(FL__CODE_NODE_DIED, "%s exited during startup", cluster->nodes[node].name);
     fl__process_say_log(cluster, node);
     return FL__EXIT_REFUSED;
 }
@@ -282,10 +282,10 @@ static int say_not_ready(struct up *up, const char *what)
     for (unsigned i = 0; i < up->survey.count; i++) {
         const struct fl__view *view = &up->survey.views[i];
         fl__say_fact("", "%s: %s%s%s", view->name, view->answers ? view->role : view->problem,
-                     view->answers && !view->founded ? ", not founded" : "",
+                     view->answers && !view->founded ? ", not bootstrapped" : "",
                      view->answers && !view->ready ? ", not ready" : "");
     }
-    fl__say_fact("do", "they keep running. Look again: fairlead status --dir %s", up->cluster.word);
+    fl__say_fact("do", "they keep running. Check again: fairlead status --dir %s", up->cluster.word);
     fl__say_fact("", "or stop them: fairlead down --dir %s", up->cluster.word);
     fl__up_print_entry_advice(up, stderr);
     return FL__EXIT_NO_QUORUM;
@@ -360,7 +360,7 @@ static int say_all_lost(const struct up *up)
     name_nodes(up, true, lost, sizeof lost);
     fl__say_error(FL__CODE_DATA_LOST, "the data of %s is gone, and no node of %s has any left", lost,
                   up->cluster.shown);
-    fl__say_fact("do", "if the old directories still exist, put them back. Otherwise begin anew:");
+    fl__say_fact("do", "if the old directories still exist, put them back. Otherwise start afresh:");
     char fresh[FRESH_SIZE];
     fl__say_fact("", "%s", fresh_command(up, fresh));
     fl__say_fact("", "with the data of a backup: add --restore FILE");
@@ -372,11 +372,11 @@ static int say_lost(const struct up *up)
     char lost[FL__LOCAL_MAX * (FL_NAME_MAX + 8)], left[sizeof lost];
     name_nodes(up, true, lost, sizeof lost);
     name_nodes(up, false, left, sizeof left);
-    fl__say_error(FL__CODE_DATA_LOST, "the data of %s is gone, and %s alone %s no majority", lost, left,
+    fl__say_error(FL__CODE_DATA_LOST, "the data of %s is gone, and %s alone %s not a majority", lost, left,
                   strchr(left, ' ') == NULL ? "is" : "are");
     fl__say_fact("do", "if the directories of %s still exist, put them back into %s", lost,
                  up->cluster.shown);
-    fl__say_fact("", "otherwise go on with what is left, which may lack the last writes:");
+    fl__say_fact("", "otherwise continue with what is left, which may lack the last writes:");
     fl__say_fact("", "%s recover --dir %s", up->call->program, up->cluster.word);
     return FL__EXIT_NO_QUORUM;
 }
@@ -517,7 +517,7 @@ static bool is_full(const struct up *up)
 {
     const struct fl__survey *survey = &up->survey;
     bool leader_is_full = survey->leader < survey->count && survey->views[survey->leader].full[0] != '\0';
-    return leader_is_full || strncmp(up->refusal, "it says: OOM", 12) == 0;
+    return leader_is_full || strncmp(up->refusal, "it replied: OOM", 15) == 0;
 }
 
 static int say_full(const struct up *up)
@@ -637,7 +637,10 @@ static const struct fl__option up_options[] = {
      .min = 1024,
      .max = 65443,
      .help = "port of n1; n2 has BASE+10, ..."},
-    {.name = "tls", .kind = FL__FLAG, .local = true, .help = "a new cluster encrypts all connections"},
+    {.name = "tls",
+     .kind = FL__FLAG,
+     .local = true,
+     .help = "with a new cluster: use TLS on all connections"},
     ROW_CLUSTER_DIR,
     ROW_TIMEOUT("30s"),
     ROW_QUIET,
@@ -650,19 +653,19 @@ const struct fl__verb fl__verb_up = {
     .arguments = "[N]",
     .arguments_max = 1,
     .rest = "SERVE OPTIONS",
-    .summary = "run N nodes (3) on this machine",
+    .summary = "run N local nodes (default 3)",
     .options = up_options,
     .run = run_up,
     .notes =
-        "Runs N nodes (1 to 9; without N it is 3) on this machine. Each node is a process of its own, and its data is in\n"
-        "./fairlead-data. The command returns when a test write is committed on all nodes. If the cluster runs\n"
-        "already, nothing is changed. If some of its nodes are stopped, they are started.\n\n"
-        "If the cluster has another number of nodes than N, nodes are added while it runs, or the last ones are\n"
-        "removed. The directory of a removed node is kept, as n5.removed, until the next time. A node whose data is\n"
-        "gone gets it from the others.\n\n"
+        "Runs N nodes (1 to 9; without N it is 3) on this machine. Each node is a separate process, and its "
+        "data is in ./fairlead-data. The command returns when a test write is committed on all nodes. If the "
+        "cluster runs already, nothing is changed. If some of its nodes are stopped, they are started.\n\n"
+        "If the cluster has another number of nodes than N, nodes are added while it runs, or the last ones "
+        "are removed. The directory of a removed node is kept, as n5.removed, until the next time. A node "
+        "whose data is gone gets it from the others.\n\n"
         "The options after -- are given to each node: fairlead up -- --election-timeout 200\n\n"
         "The cluster keeps these options until others are given; `fairlead up --` alone removes them.\n\n"
-        "The nodes share the memory of the machine. Together they may fill 80 % of it, so each of three nodes\n"
-        "gets --maxmemory 26%. (`fairlead config` shows 80 %, which is for a node alone.) Another limit for\n"
-        "each node: FAIRLEAD_MAXMEMORY, or -- --maxmemory SIZE.",
+        "The nodes share the memory of the machine. Together they may use 80 % of it, so each of three nodes "
+        "gets --maxmemory 26%. (`fairlead config` shows 80 %, which is for a single node.) To set another "
+        "limit for each node: FAIRLEAD_MAXMEMORY, or -- --maxmemory SIZE.",
 };

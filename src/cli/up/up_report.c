@@ -70,7 +70,8 @@ static void print_encryption(const struct up *up)
     if (!up->cluster.is_encrypted)
         return;
     if (up->asker.keys == NULL) {
-        printf("  tls    between the nodes. Clients connect in clear; to change that, stop all nodes, then:\n"
+        printf("  tls    between the nodes. Clients connect unencrypted; to change that, stop all nodes, "
+               "then:\n"
                "         %s up --dir %s --",
                up->call->program, up->cluster.word);
         print_other_options(&up->cluster, "--tls-clients");
@@ -119,7 +120,8 @@ static void print_login(const struct up *up)
 {
     char dir[FL__WORD_SIZE] = "";
     fl__advice_option(&up->call->settings, "dir", dir, sizeof dir);
-    printf("  note   there was no test write: the user default has another password now, or fewer rights.\n"
+    printf("  note   there was no test write: the user default has another password now, or fewer "
+           "permissions.\n"
            "         To log in: %s cli%s --user NAME --password-file FILE\n"
            "         If the password is lost: %s reset-password%s --password-file FILE\n",
            up->call->program, dir, up->call->program, dir);

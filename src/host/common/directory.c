@@ -36,11 +36,10 @@ int fl__directory_lock(struct fl_io *io, const char *directory, struct fl_io_fil
     char path[FL__PATH_MAX];
     int64_t result = make_directory(io, directory);
     if (result < 0)
-        return fl__report(
-            report, (int)result,
-            "the data directory %s cannot be made: %s\n  do     make sure that its parent exists and "
-            "can be written to",
-            directory, fl_error_text((int)result));
+        return fl__report(report, (int)result,
+                          "the data directory %s cannot be created: %s\n"
+                          "  do     make sure that its parent exists and can be written to",
+                          directory, fl_error_text((int)result));
     (void)snprintf(path, sizeof path, "%s/lock", directory);
     io->vtable->lock(io, &op, path);
     result = io->vtable->wait(io, &op);

@@ -65,8 +65,8 @@ static int check_times(const struct fl_node_options *options, struct fl_error_re
                           "the heartbeat must be at least 1 ms and the election time-out at most 10 min");
     if (options->election_timeout_us < 2 * options->heartbeat_us)
         return fl__report(report, FL_EINVAL,
-                          "the election time-out must be at least two heartbeats (ten are wise)\n"
-                          "  do     raise the election time-out, or let heartbeats come more often");
+                          "the election time-out must be at least two heartbeats (ten is usual)\n"
+                          "  do     raise the election time-out, or shorten the heartbeat interval");
     if (options->request_timeout_us == 0)
         return fl__report(report, FL_EINVAL, "the request time-out must not be zero");
     return FL_OK;
@@ -77,7 +77,7 @@ static int check_sizes(const struct fl_node_options *options, struct fl_error_re
     if (options->segment_size < SEGMENT_MIN || options->segment_size > SEGMENT_MAX)
         return fl__report(report, FL_EINVAL, "the segment size must be between 4 KiB and 1 GiB");
     if (options->log_size_max < options->segment_size)
-        return fl__report(report, FL_EINVAL, "the largest size of the log must be at least one segment");
+        return fl__report(report, FL_EINVAL, "the maximum size of the log must be at least one segment");
     if (options->pending_size_max == 0)
         return fl__report(report, FL_EINVAL, "the size of pending commands must not be zero");
     return FL_OK;
@@ -98,10 +98,9 @@ static int check_limits(const struct fl_node_limits *limits, struct fl_error_rep
                           "16 MiB",
                           (unsigned)FL__FRAME_ENTRIES_MAX, (unsigned)WINDOW_MESSAGES_MAX);
     if (limits->part_size != 0 && (limits->part_size < PART_SIZE_MIN || limits->part_size > WINDOW_SIZE_MAX))
-        return fl__report(report, FL_EINVAL, "a part must have between 64 bytes and 16 MiB");
+        return fl__report(report, FL_EINVAL, "a snapshot part must have between 64 bytes and 16 MiB");
     if (limits->terms < TERMS_MIN)
-        return fl__report(report, FL_EINVAL, "at least %u terms must have room in memory",
-                          (unsigned)TERMS_MIN);
+        return fl__report(report, FL_EINVAL, "at least %u terms must fit into memory", (unsigned)TERMS_MIN);
     return FL_OK;
 }
 
@@ -119,24 +118,24 @@ static int check_members(const struct fl_node_options *options, struct fl_error_
     if (options->member_count == 0)
         return FL_OK;
     if (options->member_count > FL_MEMBERS_MAX)
-        return fl__report(report, FL_EINVAL, "%u members are named; %d are the most",
+        return fl__report(report, FL_EINVAL, "%u members are named; the maximum is %d",
                           (unsigned)options->member_count, FL_MEMBERS_MAX);
     if (!options->cluster_id)
-        return fl__report(report, FL_EINVAL, "founding members are named without a cluster id");
+        return fl__report(report, FL_EINVAL, "bootstrap members are named without a cluster id");
     for (uint32_t k = 0; k < options->member_count; k++) {
         const struct fl_node_member *member = &options->members[k];
         if (!fl__options_is_name(member->name))
             return fl__report(report, FL_EINVAL,
-                              "member %u has no good name: letters, digits, '-', '_' and '.', at most %d",
+                              "member %u has an invalid name: letters, digits, '-', '_' and '.', at most %d",
                               (unsigned)k + 1, FL_NAME_MAX - 1);
         if (fl_address_split(member->address, NULL, NULL) == 0)
-            return fl__report(report, FL_EINVAL, "member %s has no good address: host:port", member->name);
+            return fl__report(report, FL_EINVAL, "member %s has an invalid address: host:port", member->name);
         if (find_member(options->members, k, member->name))
             return fl__report(report, FL_EINVAL, "two members are named %s", member->name);
     }
     if (!find_member(options->members, options->member_count, options->name))
         return fl__report(report, FL_EINVAL,
-                          "%s is not among the members that are to found the cluster\n"
+                          "%s is not among the bootstrap members\n"
                           "  do     name this node too, or correct its name",
                           options->name);
     return FL_OK;
@@ -150,17 +149,17 @@ static int check_join(const struct fl_node_options *options, struct fl_error_rep
     if (options->member_count > 0)
         return fl__report(
             report, FL_EINVAL,
-            "%s cannot both found a cluster and join one\n"
-            "  do     name the founding members for a new cluster, or a member of one that runs",
+            "%s cannot both bootstrap a cluster and join one\n"
+            "  do     name the bootstrap members for a new cluster, or a member of a running one",
             options->name);
     if (!options->cluster_id || join->contact_count == 0 || join->contact_count > FL_MEMBERS_MAX)
         return fl__report(report, FL_EINVAL,
-                          "%s is to join a cluster, and its id is missing, or members of it: 1 to %d",
+                          "to join a cluster, %s needs the cluster's id and 1 to %d of its members",
                           options->name, FL_MEMBERS_MAX);
     if (join->ancestry && join->ancestry->count > FL_ANCESTORS_MAX)
         return fl__report(report, FL_EINVAL, "a cluster has at most %d ancestors", FL_ANCESTORS_MAX);
     if (join->replaces && !fl__options_is_name(join->replaces))
-        return fl__report(report, FL_EINVAL, "%s is to take the place of a member that has no good name",
+        return fl__report(report, FL_EINVAL, "%s is to replace a member whose name is invalid",
                           options->name);
     return FL_OK;
 }
@@ -184,7 +183,7 @@ int fl__options_check(const struct fl_node_options *options, struct fl_error_rep
         return fl__report(
             report, FL_EINVAL,
             "the peer port %s is open to others, and nothing is encrypted\n"
-            "  why    whoever reaches this port can read and change everything\n"
+            "  why    any host that reaches this port can read and change everything\n"
             "  do     use a loopback address, or the option insecure on a network that you trust",
             options->listen);
     int result = check_times(options, report);
@@ -222,20 +221,22 @@ int fl__options_agree(const struct fl_node_options *options, const struct fl__id
         print_id(options->cluster_id, asked);
         return contradict(
             report, options->directory, "cluster", is, asked,
-            "if it was recovered or made from a backup, name no cluster id and no founders (bootstrap)");
+            "if it was recovered or restored from a backup, name no cluster id and no bootstrap members");
     }
     if (identity->is_joiner) /* Who founded the cluster before it came does not matter. */
         return FL_OK;
     for (uint32_t k = 0; k < options->member_count; k++)
         if (!find_member(identity->founders, identity->founder_count, options->members[k].name))
             return fl__report(report, FL_EINVAL,
-                              "%s was made for a cluster whose founders did not include %s\n"
-                              "  do     name the founders as before, or none: the directory knows them",
+                              "%s was created for a cluster whose bootstrap members did not include %s\n"
+                              "  do     name the same bootstrap members as before, or none: the directory "
+                              "records them",
                               options->directory, options->members[k].name);
     if (options->member_count > 0 && options->member_count != identity->founder_count)
         return fl__report(report, FL_EINVAL,
-                          "%s was made for a cluster of %u founders, not %u\n"
-                          "  do     name the founders as before, or none: the directory knows them",
+                          "%s was created for a cluster of %u bootstrap members, not %u\n"
+                          "  do     name the same bootstrap members as before, or none: the directory "
+                          "records them",
                           options->directory, (unsigned)identity->founder_count,
                           (unsigned)options->member_count);
     return FL_OK;

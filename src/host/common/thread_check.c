@@ -15,7 +15,7 @@ void fl__thread_check(struct fl_io *io, const char *function)
     snprintf(
         text, sizeof text,
         "%s() was called from another thread than the one that runs the engine, which would lose commands: "
-        "let fl_io_uv_post() have it called there (see fairlead/io.h)",
+        "call it there through fl_io_uv_post() (see fairlead/io.h)",
         function);
     fl_panic(__FILE__, __LINE__, text);
 }

@@ -61,7 +61,7 @@ static void on_changed(void *context, const struct fl_change_outcome *outcome)
 {
     struct fl_node *node = context;
     if (outcome->result != FL_OK)
-        fl__say(&node->log, FL_LOG_DEBUG, "did not write down another address of %s: %s", outcome->member,
+        fl__say(&node->log, FL_LOG_DEBUG, "did not record the new address of %s: %s", outcome->member,
                 fl_error_text(outcome->result));
 }
 
@@ -74,7 +74,7 @@ static void write_down(struct fl_node *node, const struct fl_node_member *member
                                           .id = member->id,
                                           .address = told_address(node, member->id, &looked_at)};
     if (change.address[0] != '\0' && fl_node_change(node, &change, on_changed, node) != FL_OK)
-        fl__say(&node->log, FL_LOG_DEBUG, "cannot write down another address of %s now", member->name);
+        fl__say(&node->log, FL_LOG_DEBUG, "cannot record the new address of %s now", member->name);
 }
 
 /* A member that listens on all addresses also answers at a loopback address or at 0.0.0.0, but only to its

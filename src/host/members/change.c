@@ -74,15 +74,15 @@ bool fl__change_is_under_way(const struct fl__roster *roster)
 void fl__change_hand_over(struct fl_node *node)
 {
     if (fl_node_transfer(node, NULL) != FL_OK)
-        fl__say(&node->log, FL_LOG_DEBUG, "is to go, and finds nobody yet who can lead instead");
+        fl__say(&node->log, FL_LOG_DEBUG,
+                "is being removed, and has found no member yet that can take over the leadership");
 }
 
 static void append(struct fl_node *node, struct fl__roster *next)
 {
     int result = fl__level_append(node, next, next->level);
     if (result != FL_OK)
-        fl__say(&node->log, FL_LOG_DEBUG, "tries again soon to go on with a change of members: %s",
-                fl_error_text(result));
+        fl__say(&node->log, FL_LOG_DEBUG, "retries the membership change soon: %s", fl_error_text(result));
 }
 
 static struct fl__roster *copy_roster(struct fl_node *node)

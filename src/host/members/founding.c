@@ -196,7 +196,9 @@ static void create_core(struct fl_node *node)
     int result = fl_raft_create(&node->raft, &config, &start, &allocator, node->now);
     if (result != FL_OK) {
         fl__node_fail(
-            node, "its log and its term contradict each other (%s); the files under %s are not of one time",
+            node,
+            "its log and its term contradict each other (%s); the files under %s are from different "
+            "points in time",
             fl_error_text(result), node->directory);
         return;
     }
@@ -254,15 +256,15 @@ static void found(struct fl_node *node)
     struct fl__roster *roster = &node->decoded[0]; /* Large, and unused now. */
     if (is_accepted_by_founded(node)) {
         fl__tell(node, FL_LOG_INFO, &(struct fl_node_event){.kind = FL_NODE_JOINING},
-                 "joins the cluster, which the others have founded already");
+                 "joins the cluster, which the other members have already bootstrapped");
         create_core(node);
         return;
     }
     if (node->identity.is_joiner || !gather_founders(node, roster))
         return;
-    char text[64] = "starts a cluster of one node";
+    char text[64] = "bootstraps a cluster of one node";
     if (roster->count > 1)
-        snprintf(text, sizeof text, "has met all %u members, and starts the cluster",
+        snprintf(text, sizeof text, "is connected to all %u members, and bootstraps the cluster",
                  (unsigned)roster->count);
     fl__configuration_bootstrap(node, roster);
     fl__tell(node, FL_LOG_INFO,
@@ -270,7 +272,7 @@ static void found(struct fl_node *node)
     create_core(node);
     if (node->raft && !node->is_failed && node->options.campaign_first) {
         if (fl_raft_campaign(node->raft, node->now) != FL_OK)
-            fl__say(&node->log, FL_LOG_DEBUG, "may not campaign first; waits its time like the others");
+            fl__say(&node->log, FL_LOG_DEBUG, "may not campaign first; waits for its election time-out");
         fl__core_status_update(node);
     }
 }

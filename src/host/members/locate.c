@@ -23,7 +23,7 @@ static void locate(struct fl_node *node, struct fl__slot *slot, const char *addr
         return;
     slot->hint.is_logged = false;
     (void)snprintf(slot->hint.address, sizeof slot->hint.address, "%s", address);
-    fl__say(&node->log, FL_LOG_INFO, "looks for %s at %s, as it was told; its data directory has %s",
+    fl__say(&node->log, FL_LOG_INFO, "looks for %s at %s, as configured; its data directory has %s",
             slot->member.name, address, slot->member.address);
     fl__peer_dial_soon(slot);
     fl__node_wake(node);
@@ -90,7 +90,7 @@ static void say_advice(struct fl_node *node, const char *cause)
     }
     fl__say(
         &node->log, FL_LOG_WARN,
-        "%s. If the members have new addresses, and these directories are no copies, restart each with the "
+        "%s. If the members have new addresses, and these directories are not copies, restart each with the "
         "peer addresses of all: --new-addresses %s",
         cause, list);
 }

@@ -86,7 +86,7 @@ void fl__address_hints_refused_as_copy(struct fl__slot *slot, const struct fl__c
     if (!transport->is_copy && slot->hint.address[0] != '\0')
         fl__say(
             &transport->log, FL_LOG_WARN,
-            "ignores --new-addresses: %s still runs at %s, and takes this data directory for a copy. To make "
+            "ignores --new-addresses: %s still runs at %s, and considers this data directory a copy. To make "
             "a second cluster with the same data, restore a backup",
             slot->member.name, slot->member.address);
     transport->is_copy = true;

@@ -80,24 +80,24 @@ static const char *why_we_refuse(enum fl__refusal why)
         return "its data directory is not the one that this cluster knows for that name: it was emptied or replaced; "
                "start the node with its old directory, or if that is lost, with an empty one, --join and --replace";
     case FL__REFUSED_DUPLICATE:
-        return "another process with the same identity is connected; if the data directory was copied, stop one of the "
-               "two processes for ever";
+        return "another process with the same identity is connected; if the data directory was copied, stop "
+               "one of the two processes permanently";
     case FL__REFUSED_SELF:
         return "the connection leads back to this node itself; check the members' addresses";
     case FL__REFUSED_WRONG_NAME:
-        return "another member than expected answers at the address; check the members' addresses";
+        return "an unexpected member answers at the address; check the members' addresses";
     case FL__REFUSED_ROLLBACK:
-        return "its data directory holds older data than before: its term is older than one that it has promised; it "
-               "must not vote again with this directory";
+        return "its data directory holds older data than before: its term is older than one that it had "
+               "reached; it must not vote again with this directory";
     case FL__REFUSED_LEVEL:
         return "its version is too old: the cluster has changed to formats that it cannot read; start that node with a "
                "newer version";
     case FL__REFUSED_REMOVED:
-        return "it is no member any more: it was removed or replaced; stop it";
+        return "it is no longer a member: it was removed or replaced; stop it";
     case FL__REFUSED_OTHER:
         return "it looks for another member of the same name";
     case FL__REFUSED_NO_MEMBERS_CERTIFICATE:
-        return "its certificate is not that of a member, but a client's or of other use; give it a member's";
+        return "its certificate is not a member's certificate; give it one";
     case FL__REFUSED_CLUSTERS_CERTIFICATE:
         return "its certificate is for another cluster; give it one with the id of this cluster";
     case FL__REFUSED_OTHERS_CERTIFICATE:
@@ -118,32 +118,31 @@ static const char *why_it_refuses(enum fl__refusal why)
         return "it belongs to another cluster; check the cluster id and the members' addresses. If the cluster was "
                "restored or recovered, start this node with an empty directory and --join";
     case FL__REFUSED_NOT_MEMBER:
-        return "it knows no member with the name of this node; this node takes no part";
+        return "it knows no member with the name of this node; this node is excluded";
     case FL__REFUSED_INCARNATION:
-        return "this data directory is not the one that the cluster knows for this node's name: it was emptied or "
-               "replaced; the node takes no part: start it with its old directory, or if that is lost, with an empty one, "
-               "--join and --replace";
+        return "this data directory is not the one that the cluster knows for this node's name: it was "
+               "emptied or replaced; the node is excluded: start it with its old directory, or if that is "
+               "lost, with an empty one, --join and --replace";
     case FL__REFUSED_DUPLICATE:
-        return "another process with the identity of this node is connected to it; if the data directory was copied, stop "
-               "one of the two processes for ever";
+        return "another process with the identity of this node is connected to it; if the data directory was "
+               "copied, stop one of the two processes permanently";
     case FL__REFUSED_SELF:
         return "its address leads back to this node; check the members' addresses";
     case FL__REFUSED_WRONG_NAME:
         return "another member answers at its address; check the members' addresses";
     case FL__REFUSED_ROLLBACK:
-        return "this data directory holds older data than before: this node has promised more; it must not vote again with "
-               "this directory";
+        return "this data directory holds older data than before: this node had reached a higher term; it "
+               "must not vote again with this directory";
     case FL__REFUSED_LEVEL:
         return "this version is too old: the cluster has changed to formats that it cannot read; start this node with a "
                "newer version";
     case FL__REFUSED_REMOVED:
-        return "this node is no member any more: it was removed or replaced; stop it. To take part again it needs an "
+        return "this node is no longer a member: it was removed or replaced; stop it. To rejoin, it needs an "
                "empty data directory";
     case FL__REFUSED_OTHER:
         return "another member of the same name is there now";
     case FL__REFUSED_NO_MEMBERS_CERTIFICATE:
-        return "the certificate of this node is not that of a member, but a client's or of other use; give this node a "
-               "member's";
+        return "the certificate of this node is not a member's certificate; give this node one";
     case FL__REFUSED_CLUSTERS_CERTIFICATE:
         return "the certificate of this node is for another cluster; give this node one with the id of that cluster";
     case FL__REFUSED_OTHERS_CERTIFICATE:
@@ -316,7 +315,7 @@ static bool on_duplicate(struct fl__transport *transport, struct fl__slot *slot,
     if (heard_since && slot->logged_refusal != FL__REFUSED_DUPLICATE) {
         slot->logged_refusal = FL__REFUSED_DUPLICATE;
         fl__transport_news(transport, FL_NODE_REFUSED, slot->member.name, FL_LOG_ERROR,
-                           "hears two processes that claim to be %s: %s", slot->member.name,
+                           "is contacted by two processes that claim to be %s: %s", slot->member.name,
                            why_we_refuse(FL__REFUSED_DUPLICATE));
     }
     if (slot->duplicate_boot != boot) {

@@ -31,9 +31,8 @@ static int listen_patiently(struct fl_io *io, struct fl_io_listener **out,
     int result = listen_now(io, out, options);
     if (result != FL_ENAME)
         return result;
-    fl__say(&logger, FL_LOG_WARN,
-            "%s waits for its name: nobody knows an address for %s yet; trying for %u s", options->what,
-            options->address, (unsigned)(PATIENCE_US / 1000000));
+    fl__say(&logger, FL_LOG_WARN, "%s is waiting for name resolution: %s has no address yet; trying for %u s",
+            options->what, options->address, (unsigned)(PATIENCE_US / 1000000));
     fl_time_us until = io->vtable->now(io) + PATIENCE_US;
     while (result == FL_ENAME && io->vtable->now(io) < until) {
         struct fl_io_op pause = {.done = NULL};
@@ -53,7 +52,7 @@ static const char *advice(int error)
     case FL_ENOTHERE:
         return "\n  do     choose an address of this machine, or 0.0.0.0 for all of them";
     case FL_ENAME:
-        return "\n  do     correct the name, let it be known before the node starts, or give an address";
+        return "\n  do     correct the name, make it resolvable before the node starts, or give an address";
     case FL_EMFILE:
         return "\n  do     raise ulimit -n (LimitNOFILE=)";
     case FL_EACCES:
@@ -69,8 +68,8 @@ int fl_listen(struct fl_io *io, struct fl_io_listener **out, const struct fl_lis
     fl__thread_check(io, __func__);
     *out = NULL;
     if (fl_address_split(options->address, NULL, NULL) == 0)
-        return fl__report(report, FL_EADDR, "%s: %.*s is no address, H:P", options->what, FL_ADDRESS_MAX,
-                          options->address ? options->address : "");
+        return fl__report(report, FL_EADDR, "%s: %.*s is not an address of the form HOST:PORT", options->what,
+                          FL_ADDRESS_MAX, options->address ? options->address : "");
     int result = listen_patiently(io, out, options);
     if (result == FL_OK)
         return FL_OK;

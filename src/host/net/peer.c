@@ -165,7 +165,7 @@ void fl__peer_send_ahead(struct fl__slot *slot, const struct fl_message *message
 {
     struct fl__buffer *control = slot->channel ? fl__channel_control(slot->channel) : NULL;
     if (control && fl__frame_put_message(control, message, NULL, 0) != FL_OK)
-        fl__say(&slot->transport->log, FL_LOG_DEBUG, "memory is short; a message to %s is lost",
+        fl__say(&slot->transport->log, FL_LOG_DEBUG, "out of memory; a message to %s is dropped",
                 slot->member.name);
 }
 

@@ -189,8 +189,8 @@ static void tell_conflict(struct fl_node *node, const struct fl_note *note)
     }
     fl__tell(
         node, FL_LOG_INFO, &event,
-        "finds that the log of %s differs after entry %llu, as it refused what follows entry %llu; sends it the "
-        "entries from there on",
+        "finds that the log of %s diverges after entry %llu (it rejected the append after entry %llu); sends "
+        "it the entries from there on",
         peer, (ull)note->other, (ull)note->index);
 }
 
@@ -204,9 +204,9 @@ static void tell_repair(struct fl_node *node, const struct fl__slot *slot, const
         .entries = peer->entries_sent - slot->replica->repair_sent,
         .round_trips = (uint32_t)(peer->rejections - slot->replica->repair_rejections),
     };
-    char found[64] = "and knew at once where the logs differ";
+    char found[64] = "and found the conflict at once";
     if (event.round_trips > 0)
-        (void)snprintf(found, sizeof found, "after %u round trip%s to find where the logs differ",
+        (void)snprintf(found, sizeof found, "after %u round trip%s to find the conflict",
                        (unsigned)event.round_trips, event.round_trips == 1 ? "" : "s");
     fl__tell(node, FL_LOG_INFO, &event, "repaired the log of %s from entry %llu on: sent it %llu entr%s, %s",
              event.peer, (ull)event.index, (ull)event.entries, event.entries == 1 ? "y" : "ies", found);
@@ -259,7 +259,7 @@ static void tell_leading(struct fl_node *node, const struct fl_status *now)
                                         .votes = count_votes(node),
                                         .voters = fl__roster_voters(&node->roster)};
     fl__tell(node, FL_LOG_INFO, &event,
-             "became leader of term %llu with %u of %u votes, its log at entry %llu", (ull)now->term,
+             "became leader of term %llu with %u of %u votes, with its log at entry %llu", (ull)now->term,
              (unsigned)event.votes, (unsigned)event.voters, (ull)now->last);
 }
 
@@ -270,17 +270,17 @@ static void tell_standing(struct fl_node *node, const struct fl_status *now, con
                                   .index = now->last,
                                   .voters = fl__roster_voters(&node->roster)};
     if (now->role == FL_CANDIDATE) {
-        fl__tell(node, FL_LOG_INFO, &event, "stands for election in term %llu", (ull)now->term);
+        fl__tell(node, FL_LOG_INFO, &event, "starts an election for term %llu", (ull)now->term);
         return;
     }
     event.kind = FL_NODE_PRECANDIDATE;
     event.peer = lost;
     if (lost)
         fl__tell(node, FL_LOG_INFO, &event,
-                 "does not hear its leader %s; asks the others whether it could win term %llu", lost,
+                 "gets no heartbeat from its leader %s; requests pre-votes for term %llu", lost,
                  (ull)now->term + 1);
     else
-        fl__tell(node, FL_LOG_INFO, &event, "hears no leader; asks the others whether it could win term %llu",
+        fl__tell(node, FL_LOG_INFO, &event, "has no leader; requests pre-votes for term %llu",
                  (ull)now->term + 1);
 }
 
@@ -346,8 +346,8 @@ static void tell_truncation(struct fl_node *node, const struct fl_note *note)
     };
     fl__tell(
         node, FL_LOG_INFO, &event,
-        "removed its entries %llu to %llu (from term %llu on): they were never committed, and the leader does not "
-        "have them",
+        "truncated its entries %llu to %llu (from term %llu on): they were never committed, and the leader "
+        "does not have them",
         (ull)note->index, (ull)note->other, (ull)note->term);
 }
 
@@ -358,7 +358,7 @@ static void tell_fetch(struct fl_node *node, const struct fl_note *note)
                                         .index = note->index,
                                         .other = note->other,
                                         .entries = note->other - note->index};
-    fl__tell(node, FL_LOG_INFO, &event, "took the entries %llu to %llu from %s, to stand for election again",
+    fl__tell(node, FL_LOG_INFO, &event, "fetched the entries %llu to %llu from %s, to campaign again",
              (ull)note->index + 1, (ull)note->other, event.peer);
 }
 
@@ -387,7 +387,7 @@ static void tell_ignored(struct fl_node *node, const struct fl_note *note)
                                         .leader = now.has_leader ? name_of(node, now.leader) : NULL};
     char why[FL_NAME_MAX + 64] = "it leads";
     if (now.role != FL_LEADER)
-        (void)snprintf(why, sizeof why, "it has just heard its leader%s%s", event.leader ? ", " : "",
+        (void)snprintf(why, sizeof why, "it has just heard from its leader%s%s", event.leader ? ", " : "",
                        event.leader ? event.leader : "");
     fl__tell(node, FL_LOG_INFO, &event,
              is_prevote ? "refuses %s a pre-vote for term %llu: %s"
@@ -407,8 +407,8 @@ static void tell_contradiction(struct fl_node *node, const struct fl_note *note)
         .kind = FL_NODE_CONTRADICTION, .peer = name_of(node, note->peer), .index = note->index};
     fl__tell(
         node, FL_LOG_ERROR, &event,
-        "finds that %s has another entry %llu than the one that is committed, and no longer works with %s: that "
-        "node's disk is damaged, or holds old data; replace it",
+        "finds that %s has an entry %llu that differs from the committed one, and no longer replicates to "
+        "%s: that node's disk is damaged, or holds old data; replace it",
         event.peer, (ull)note->index, event.peer);
 }
 
@@ -435,9 +435,9 @@ static void tell_transfer(struct fl_node *node, enum fl_node_event_kind kind, co
 {
     const struct fl_node_event event = {.kind = kind, .peer = name_of(node, note->peer), .term = note->term};
     if (kind == FL_NODE_TRANSFER)
-        fl__tell(node, FL_LOG_INFO, &event, "hands the leadership to %s", event.peer);
+        fl__tell(node, FL_LOG_INFO, &event, "transfers the leadership to %s", event.peer);
     else
-        fl__tell(node, FL_LOG_WARN, &event, "did not get %s to take over the leadership in time", event.peer);
+        fl__tell(node, FL_LOG_WARN, &event, "could not transfer the leadership to %s in time", event.peer);
 }
 
 void fl__events_note(struct fl_node *node, const struct fl_note *note)
@@ -477,7 +477,7 @@ void fl__events_note(struct fl_node *node, const struct fl_note *note)
         break;
     case FL_NOTE_QUORUM_LOST:
         fl__tell(node, FL_LOG_WARN, &(struct fl_node_event){.kind = FL_NODE_QUORUM_LOST, .term = note->term},
-                 "steps down: it does not hear a majority of the members");
+                 "steps down: it has lost contact with a majority of the voters");
         break;
     case FL_NOTE_CONFIGURATION: /* After the turn; see tell_members(). */
         break;
@@ -498,8 +498,8 @@ void fl__events_log_full(struct fl_node *node)
     node->events->teller.is_log_full = true;
     fl__tell(node, FL_LOG_ERROR,
              &(struct fl_node_event){.kind = FL_NODE_LOG_FULL, .index = node->status.last},
-             "has reached the size limit of its log, %llu bytes: writes are refused until it is cut behind "
-             "a snapshot. Reads work. If that happens often, start the nodes with a larger --log-max",
+             "has reached the size limit of its log, %llu bytes: writes are refused until it is compacted "
+             "after a snapshot. Reads work. If that happens often, start the nodes with a larger --log-max",
              (ull)node->options.log_size_max);
 }
 
@@ -516,7 +516,7 @@ static void tell_founding(struct fl_node *node)
                  &(struct fl_node_event){.kind = FL_NODE_FOUNDED,
                                          .index = node->roster.index,
                                          .voters = fl__roster_voters(&node->roster)},
-                 "knows that the cluster is founded: entry %llu of the log lists its %u member%s",
+                 "has completed the bootstrap: entry %llu of the log lists the cluster's %u member%s",
                  (ull)node->roster.index, (unsigned)node->roster.count, node->roster.count == 1 ? "" : "s");
 }
 
@@ -524,7 +524,7 @@ static void tell_founding(struct fl_node *node)
 static void list_members(const struct fl__roster *roster, char *out, size_t size)
 {
     static const char *const parts[] = {[FL_LEARNER] = " (does not vote)",
-                                        [FL_JOINING] = " (begins to vote)",
+                                        [FL_JOINING] = " (becoming a voter)",
                                         [FL_LEAVING] = " (is leaving)"};
     size_t used = 0;
     out[0] = '\0';
@@ -546,7 +546,7 @@ static void tell_members(struct fl_node *node)
     node->events->teller.members = index;
     list_members(&node->roster, list, sizeof list);
     fl__tell(node, FL_LOG_INFO, &(struct fl_node_event){.kind = FL_NODE_MEMBERS, .index = index},
-             "works with these members, by entry %llu: %s", (ull)index, list);
+             "has a new membership (entry %llu): %s", (ull)index, list);
 }
 
 static void tell_readiness(struct fl_node *node, bool is_ready)
@@ -560,7 +560,7 @@ static void tell_readiness(struct fl_node *node, bool is_ready)
     fl__tell(node, FL_LOG_INFO,
              &(struct fl_node_event){.kind = FL_NODE_READY, .index = node->applier.applied},
              "%s: it has applied all committed entries, up to entry %llu",
-             node->transport.state.is_drained ? "has caught up, but is not offered to clients" : "is ready",
+             node->transport.state.is_drained ? "has caught up, but does not accept clients" : "is ready",
              (ull)node->applier.applied);
 }
 

@@ -57,7 +57,8 @@ void fl__internal_entry_date(struct fl_node *node, int64_t ahead_us)
         return;
     fl__clock_sync_corrected(node);
     if (fl__wall_take(&node->wall, node->status.last, FL_ENTRY_NOOP, data, sizeof data) != FL_OK)
-        fl__node_fail(node, "memory ran out for the log's dates; give it more, then start the node again");
+        fl__node_fail(node, "memory ran out for the log's wall-clock records; give it more, then start the "
+                            "node again");
 }
 
 uint32_t fl__internal_entry_kind_of(const struct fl__entry *entry)

@@ -95,8 +95,10 @@ int fl__level_check(const struct fl_node *node, struct fl_error_report *report)
         return FL_OK;
     if (level <= FL__LEVEL_MAX) /* The machine is why. */
         return fl__report(report, FL_EVERSION,
-                          "the cluster of %s uses level %u, for which a state machine must know snapshots\n"
-                          "  do     give it the functions of struct fl_snapshots, as the other members have",
+                          "the cluster of %s uses level %u, for which a state machine must support "
+                          "snapshots\n"
+                          "  do     give it the functions of struct fl_snapshots, as the other members "
+                          "have",
                           node->directory, level);
     return fl__report(
         report, FL_EVERSION,
@@ -163,8 +165,8 @@ int fl__level_append(struct fl_node *node, struct fl__roster *next, uint32_t lev
     };
     struct fl__entry *entry = fl__roster_to_entry(next, &model);
     if (!entry || fl__cache_put(node->cache, entry) != FL_OK)
-        fl__node_fail(node,
-                      "memory ran out while the cluster changed; give it more, then start the node again");
+        fl__node_fail(
+            node, "memory ran out during a configuration change; give it more, then start the node again");
     fl__entry_release(entry);
     fl__core_status_update(node);
     return FL_OK;
@@ -196,8 +198,8 @@ static void tell(struct fl_node *node)
         return;
     fl__tell(node, FL_LOG_INFO,
              &(struct fl_node_event){.kind = FL_NODE_LEVEL, .index = node->roster.began[level]},
-             "works at level %u, like the whole cluster, since entry %" PRIu64
-             "; versions that do not know it are refused",
+             "is at level %u, like the whole cluster, since entry %" PRIu64 "; versions that do not know it "
+             "are refused",
              (unsigned)level, node->roster.began[level]);
     node->level->told = level;
 }
@@ -234,14 +236,14 @@ static void describe_next(const struct fl_node *node, const struct outlook *ahea
                           struct fl_error_report *report)
 {
     fl_time_us due = due_at(node, ahead), left = due > node->now ? (due - node->now) / SECOND_US : 0;
-    char when[160] = "when somebody asks for it";
+    char when[160] = "on request";
     if (node->level->wanted_in == node->status.term)
         (void)snprintf(when, sizeof when, "now");
     else if (ahead->away && node->options.upgrade == FL_UPGRADE_AUTO)
-        (void)snprintf(when, sizeof when,
-                       "some time after %s is connected again, or when somebody asks for it", ahead->away);
+        (void)snprintf(when, sizeof when, "some time after %s is connected again, or on request",
+                       ahead->away);
     else if (due != UINT64_MAX)
-        (void)snprintf(when, sizeof when, "in %" PRIu64 " seconds, or when somebody asks for it", left);
+        (void)snprintf(when, sizeof when, "in %" PRIu64 " seconds, or on request", left);
     (void)fl__report(report, FL_OK, "the cluster uses level %u, and all members know level %u: it begins %s",
                      (unsigned)node->roster.level, (unsigned)ahead->next, when);
 }
@@ -256,7 +258,7 @@ static int describe(struct fl_node *node, const struct outlook *ahead, struct fl
                          node->identity.name);
     else if (ahead->next == 0)
         return fl__report(report, FL_EREFUSED,
-                          "%s has not been connected since %s started, so nobody knows its version; start it",
+                          "%s has not been connected since %s started, so its version is unknown; start it",
                           ahead->oldest, node->identity.name);
     else
         return fl__report(

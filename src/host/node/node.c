@@ -145,7 +145,7 @@ void fl__node_fail(struct fl_node *node, const char *format, ...)
     (void)vsnprintf(node->damage, sizeof node->damage, format, arguments);
     va_end(arguments);
     node->is_failed = true;
-    fl__tell(node, FL_LOG_ERROR, &(struct fl_node_event){.kind = FL_NODE_FAILED},
-             "takes no part any more: %s", node->damage);
+    fl__tell(node, FL_LOG_ERROR, &(struct fl_node_event){.kind = FL_NODE_FAILED}, "is out of service: %s",
+             node->damage);
     fl__node_wake(node);
 }

@@ -122,7 +122,7 @@ static void on_noted(void *context, int result)
     struct fl__snapshot_state *snapshots = &node->snapshots;
     snapshots->is_noting = false;
     if (result != FL_OK && !node->is_closing)
-        fl__say(&node->log, FL_LOG_WARN, "a snapshot could not be noted, and is not used: %s",
+        fl__say(&node->log, FL_LOG_WARN, "a snapshot could not be recorded, and is not used: %s",
                 fl_error_text(result));
     if (!node->is_closing) {
         sweep(node);
@@ -175,7 +175,8 @@ static void follow(struct fl_node *node, const struct fl__snapshot_id *snapshot,
     fl__cache_truncate(node->cache, 1);
     fl__wall_cut(&node->wall, 1);
     if (fl__wall_begin(&node->wall, head->index, head->wall_ahead_us) != FL_OK)
-        fl__node_fail(node, "memory ran out for the log's dates; give it more, then start the node again");
+        fl__node_fail(node, "memory ran out for the log's wall-clock records; give it more, then start the "
+                            "node again");
     fl__clock_restore(&node->clock, head->time_us);
     node->damaged = 0;
 }
@@ -186,7 +187,8 @@ static void learn(struct fl_node *node, const struct fl__snapshot_head *head, co
     fl__configuration_learn(node, roster);
     fl__snapshot_files_keep(node, head->configuration);
     if (fl__wall_learn(&node->wall, head->index, head->wall_ahead_us) != FL_OK)
-        fl__node_fail(node, "memory ran out for the log's dates; give it more, then start the node again");
+        fl__node_fail(node, "memory ran out for the log's wall-clock records; give it more, then start the "
+                            "node again");
 }
 
 bool fl__snapshot_files_awaits_file(const struct fl_node *node)
@@ -230,7 +232,7 @@ void fl__snapshot_files_install(struct fl_node *node, const struct fl__snapshot_
         fl__snapshot_files_add(node, snapshot);
     }
     if (result != FL_OK && result != FL_ESTALE)
-        fl__say(&node->log, FL_LOG_WARN, "does not use the snapshot of entry %llu that it got: %s",
+        fl__say(&node->log, FL_LOG_WARN, "does not use the snapshot of entry %llu that it received: %s",
                 (unsigned long long)head->index, fl_error_text(result));
     node->snapshots.installs += result == FL_OK;
     if (result == FL_OK && node->snapshots.reload_at != 0)

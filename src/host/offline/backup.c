@@ -17,7 +17,7 @@
 
 static int refuse(struct fl_error_report *report, int error, const char *path)
 {
-    const char *why = error == FL_EDAMAGED ? "it is no backup, or a part of it is missing or damaged"
+    const char *why = error == FL_EDAMAGED ? "it is not a backup, or a part of it is missing or damaged"
                       : error == FL_EVERSION
                           ? "it was made by a newer version of this program; use that one, or a newer one"
                           : fl_error_text(error);
@@ -106,10 +106,9 @@ int64_t fl__backup_piece(struct fl__backup *backup, const char *path, uint64_t o
                    fl__snapshot_checksum(out, size) == backup->head.checksums[offset / FL__CHUNK_SIZE];
     if (is_good)
         return read;
-    return fl__report(
-        report, read < 0 ? (int)read : FL_EDAMAGED,
-        "the backup %s is damaged: its %zu bytes behind byte %llu are not those that were saved", path, size,
-        (unsigned long long)offset);
+    return fl__report(report, read < 0 ? (int)read : FL_EDAMAGED,
+                      "the backup %s is damaged: its %zu bytes after byte %llu are not those that were saved",
+                      path, size, (unsigned long long)offset);
 }
 
 /* --------------------------------------------------------------------------------------------- for people */

@@ -52,8 +52,7 @@ static int look(struct recovering *recovering, struct fl__log_files *files)
     if (!found->configuration)
         return fl__report(
             recovering->report, FL_ENOENT,
-            "%s holds a node that has never been in a cluster that worked, so there is nothing to "
-            "recover",
+            "%s holds a node that never completed a bootstrap or a join, so there is nothing to recover",
             recovering->directory);
     int result = fl__roster_from_entry(found->configuration, &recovering->roster);
     if (result != FL_OK)
@@ -145,7 +144,8 @@ static int become_alone(struct recovering *recovering)
     const struct fl_node_member *self = fl__roster_named(roster, identity->name);
     if (!self)
         return fl__report(recovering->report, FL_EINVAL,
-                          "%s was no member of its cluster any more\n  do     recover a node that was",
+                          "%s had been removed from its cluster\n"
+                          "  do     recover a node that was still a member",
                           identity->name);
     const struct fl_node_member alone = *self;
     fl__new_cluster_inherit(io, roster, identity->cluster_id, recovering->remains.commit);

@@ -156,11 +156,11 @@ static int write_snapshot(struct restoring *restoring, const char *part)
     io->vtable->open(io, &op, part, FL_IO_WRITE | FL_IO_CREATE);
     int64_t result = io->vtable->wait(io, &op);
     if (result < 0)
-        return refuse(restoring, result, "no file can be made in it");
+        return refuse(restoring, result, "no file can be created in it");
     struct fl_io_file *file = op.file;
     io->vtable->truncate(io, &op, file, 0);
     result = io->vtable->wait(io, &op);
-    int written = result < 0 ? refuse(restoring, result, "a file cannot be emptied") : FL_OK;
+    int written = result < 0 ? refuse(restoring, result, "a file cannot be truncated") : FL_OK;
     if (written == FL_OK)
         written = copy_state(restoring, file);
     if (written == FL_OK)
@@ -191,7 +191,7 @@ static int make_snapshot(struct restoring *restoring)
         io->vtable->sync_directory(io, &op, directory);
         renamed = io->vtable->wait(io, &op);
     }
-    return renamed < 0 ? refuse(restoring, renamed, "the snapshot cannot get its name") : FL_OK;
+    return renamed < 0 ? refuse(restoring, renamed, "the snapshot cannot be renamed") : FL_OK;
 }
 
 /* ------------------------------------------------------------------------------------------------ the log */
@@ -209,7 +209,7 @@ static int make_log(struct restoring *restoring)
     if (result == FL_OK) {
         result = fl__wal_install(files.wal, &restoring->id, head->runs, head->run_count);
         if (result != FL_OK)
-            (void)refuse(restoring, result, "its log cannot be made");
+            (void)refuse(restoring, result, "its log cannot be created");
     }
     if (result == FL_OK) {
         fl__wal_ticket(files.wal, 1);
@@ -275,7 +275,7 @@ static int make_other(struct restoring *restoring, const struct fl_node_member *
     io->vtable->make_directory(io, &op, path);
     int64_t made = io->vtable->wait(io, &op);
     if (made < 0 && made != FL_EEXIST)
-        return refuse(restoring, made, "a directory for another member cannot be made in it");
+        return refuse(restoring, made, "a directory for another member cannot be created in it");
     int result =
         fl__vote_open(&files.vote, io, path, other.cluster_id, other.incarnation, true, restoring->report);
     fl__log_files_close(&files);
@@ -304,7 +304,7 @@ static int restore(struct restoring *restoring)
     if (result != FL_OK)
         return result;
     int64_t synced = fl__directory_sync_parent(restoring->io, directory);
-    result = synced < 0 ? refuse(restoring, synced, "the directory in which it lies cannot be synced")
+    result = synced < 0 ? refuse(restoring, synced, "its parent directory cannot be synced")
                         : check_unused(restoring);
     if (result == FL_OK)
         result = make_snapshot(restoring);

@@ -119,8 +119,8 @@ static void compare_state(struct fl_node *node)
     if (term != applier->resumed_term)
         fl__node_fail(
             node,
-            "its state holds entry %llu of term %llu, and the log %s: the state is another "
-            "cluster's, or the log an older copy; empty the state, and it is made anew from the log",
+            "its state holds entry %llu of term %llu, and the log %s: the state is another cluster's, or the "
+            "log an older copy; empty the state, and it is rebuilt from the log",
             (unsigned long long)applier->resumed, (unsigned long long)applier->resumed_term,
             term == 0 ? "ends before it" : "has another one there");
     else if (is_committed && !fl__snapshot_files_untold(node, applier->resumed)) {

@@ -80,7 +80,7 @@ void fl__crashes_open(struct fl_node *node)
         crashes->avoids_prefetch = 1;
     } else if (mark != 0) {
         fl__crashes_add(crashes, mark);
-        fl__say(&node->log, FL_LOG_WARN, "its last process ended while it applied entry %llu",
+        fl__say(&node->log, FL_LOG_WARN, "its previous process ended while applying entry %llu",
                 (unsigned long long)(mark & ~FL__MARK_SKIPPED));
     }
 }

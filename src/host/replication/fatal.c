@@ -89,7 +89,7 @@ enum fl__entry_admission fl__fatal_admit(struct fl_node *node, const struct fl__
         return FL__ADMIT_NOT;
     if (fl__crashes_count(node->fatal.crashes, entry->index + (skip ? FL__MARK_SKIPPED : 0)) < FL__DEATHS_MAX)
         return skip ? FL__ADMIT_SKIP : FL__ADMIT_APPLY;
-    halt(node, entry, skip != NULL, "the process has died twice while it applied this entry");
+    halt(node, entry, skip != NULL, "the process has crashed twice while applying this entry");
     return FL__ADMIT_NOT;
 }
 
@@ -133,8 +133,8 @@ static void report(struct fl_node *node, const struct fl__skip *skip)
     crashes->skips_seen = skip->decided;
     if (crashes->reached >= skip->index || has_it)
         fl__tell(node, FL_LOG_ERROR, &event,
-                 "skips entry %" PRIu64 ", which it had applied: a client may have been told that this write "
-                 "was done, and the commands up to entry %" PRIu64 " may now have other results",
+                 "skips entry %" PRIu64 ", which it had applied: this write may have been acknowledged to a "
+                 "client, and the commands up to entry %" PRIu64 " may now have other results",
                  skip->index, skip->decided);
     else if (node->applier.applied < skip->decided)
         fl__tell(node, FL_LOG_WARN, &event, "skips entry %" PRIu64 ", as all members do", skip->index);

@@ -68,8 +68,8 @@ static void tell_difference(struct fl_node *node, const struct fl__slot *slot, f
     const char *peer = slot->member.name;
     fl__tell(
         node, FL_LOG_ERROR, &(struct fl_node_event){.kind = FL_NODE_DIVERGED, .peer = peer, .index = index},
-        "has another state after entry %llu than %s, though both applied the same entries: one of the two "
-        "is wrong",
+        "has a different state after entry %llu than %s, though both applied the same entries: one of the "
+        "two is wrong",
         (unsigned long long)index, peer);
 }
 

@@ -190,8 +190,10 @@ static void open_next(struct fl_node *node)
     loading->candidates[1].index = 0;
     if (loading->id.index == 0) {
         if (hand_over(node, NULL, 0) != FL_OK) /* It may have got part of one. */
-            fl__node_fail(node, "its state cannot be made anew; see what the program says of it, mend that, "
-                                "then start the node again");
+            fl__node_fail(
+                node,
+                "its state cannot be rebuilt; fix the cause that the program has logged, then start the node "
+                "again");
         fl__apply_restart(node, 0, 0);
         node->snapshots.must_load = false;
         return;
@@ -283,14 +285,15 @@ static void finish(struct fl_node *node)
     node->snapshots.configuration = fl__entry_hold(head->configuration);
     fl__forward_skipped(node, head->term);
     fl__tell(node, FL_LOG_INFO, &(struct fl_node_event){.kind = FL_NODE_LOADED, .index = head->index},
-             "has the state after entry %llu from a snapshot%s: %llu bytes in %llu ms",
+             "restored the state after entry %llu from a snapshot%s: %llu bytes in %llu ms",
              (unsigned long long)head->index, has_skipped ? ", without the entries that it lacked" : "",
              (unsigned long long)head->size,
              (unsigned long long)((fl__node_now(node) - loading->began_at) / 1000));
     fl__missing_terms_learn(node, head);
     if (node->snapshots.repair.started_without &&
         fl__wall_learn(&node->wall, head->index, head->wall_ahead_us) != FL_OK)
-        fl__node_fail(node, "memory ran out for the log's dates; give it more, then start the node again");
+        fl__node_fail(node, "memory ran out for the log's wall-clock records; give it more, then start the "
+                            "node again");
     node->snapshots.must_load = node->snapshots.repair.started_without = false;
     node->snapshots.reload_at = 0;
     node->snapshots.resync = (struct fl__resync){0};

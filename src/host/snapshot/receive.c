@@ -126,7 +126,7 @@ static void fail(struct fl_node *node, int error)
         fl__tell(
             node, FL_LOG_WARN,
             &(struct fl_node_event){.kind = FL_NODE_SNAPSHOT_FAILED, .index = receiver->offer.snapshot.index},
-            "could not store the snapshot of entry %llu that it gets: %s; tries again soon",
+            "could not store the snapshot of entry %llu that it is receiving: %s; tries again soon",
             (unsigned long long)receiver->offer.snapshot.index, fl_error_text(error));
     if (error == FL_ENOSPC)
         fl__wal_give_way(node->wal);

@@ -232,7 +232,8 @@ static void learn(struct fl_node *node, struct fl__entry *entry)
         return;
     fl__clock_restore(&node->clock, entry->time_us);
     if (entry->kind == FL_ENTRY_NOOP && fl__wall_put(&node->wall, entry->index, data, size) != FL_OK)
-        fl__node_fail(node, "memory ran out for the log's dates; give it more, then start the node again");
+        fl__node_fail(node, "memory ran out for the log's wall-clock records; give it more, then start the "
+                            "node again");
     if (entry->kind != FL_ENTRY_CONFIGURATION || fl__roster_from_entry(entry, roster) != FL_OK)
         return;
     const struct fl_members members = fl__roster_members(roster, list);
@@ -424,14 +425,14 @@ static void tell(struct fl_node *node, const struct fl__log_hole *hole)
     struct fl__repair *repair = node->snapshot_tasks->repair;
     if (hole && repair->first == 0 && node->damaged == 0)
         fl__tell(node, FL_LOG_WARN, &(struct fl_node_event){.kind = FL_NODE_DAMAGED, .index = hole->index},
-                 "finds damage in its log: entry %llu of term %llu cannot be read; gets it again by itself",
+                 "finds damage in its log: entry %llu of term %llu cannot be read; fetches it from another "
+                 "member",
                  (unsigned long long)hole->index, (unsigned long long)hole->term);
     if (!hole && repair->first != 0) {
         fl__tell(node, FL_LOG_INFO,
                  &(struct fl_node_event){
                      .kind = FL_NODE_MENDED, .index = repair->first, .entries = repair->returned},
-                 "its log is whole again; entries that came back: %llu",
-                 (unsigned long long)repair->returned);
+                 "has repaired its log; entries fetched: %llu", (unsigned long long)repair->returned);
         repair->returned = 0;
     }
 }
@@ -445,7 +446,7 @@ static void find_lacking(struct fl_node *node)
     if (hole) {
         node->damaged = hole->index;
         (void)snprintf(node->damage, sizeof node->damage,
-                       "entry %llu of term %llu cannot be read; it is asked for from the other members",
+                       "entry %llu of term %llu cannot be read; it is requested from the other members",
                        (unsigned long long)hole->index, (unsigned long long)hole->term);
     } else if (node->snapshot_tasks->repair->first != 0) {
         node->damaged = 0;

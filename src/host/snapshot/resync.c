@@ -42,7 +42,7 @@ bool fl__resync_pauses_at_marker(struct fl_node *node)
     resync->step = FL__RESYNC_PAUSED;
     resync->marker = node->applier.applied;
     fl__say(&node->log, FL_LOG_WARN,
-            "replaces its state by the leader's after entry %llu, and answers no client until then",
+            "replaces its state with the leader's after entry %llu, and answers no client until then",
             (unsigned long long)resync->marker);
     return true;
 }
@@ -75,7 +75,7 @@ static void maybe_get(struct fl_node *node)
 static void give_up(struct fl_node *node, fl_time_us rest_us)
 {
     if (node->snapshots.resync.step == FL__RESYNC_PAUSED)
-        fl__say(&node->log, FL_LOG_WARN, "goes on with its own state: %s",
+        fl__say(&node->log, FL_LOG_WARN, "keeps its own state: %s",
                 rest_us > 0 ? "the leader has sent no snapshot" : "the leader has changed");
     node->snapshots.resync = (struct fl__resync){.next_at = node->now + rest_us};
     fl__node_wake(node);

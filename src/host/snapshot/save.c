@@ -103,7 +103,7 @@ static void give_up(struct fl_node *node, int error)
     if (!node->is_closing)
         fl__tell(node, FL_LOG_WARN,
                  &(struct fl_node_event){.kind = FL_NODE_SNAPSHOT_FAILED, .index = saver->head.index},
-                 "gives up the snapshot of entry %llu: %s; the next one is tried as usual",
+                 "abandons the snapshot of entry %llu: %s; the next one is tried as usual",
                  (unsigned long long)saver->head.index, fl_error_text(error));
     if (error == FL_ENOSPC)
         fl__wal_give_way(node->wal);
@@ -241,7 +241,7 @@ static void end(struct fl_node *node)
     fl_time_us took = fl__node_now(node) - saver->began_at;
     node->snapshots.taken++;
     fl__tell(node, FL_LOG_INFO, &(struct fl_node_event){.kind = FL_NODE_SNAPSHOT, .index = id.index},
-             "saved its state after entry %llu: %llu bytes in %llu ms", (unsigned long long)id.index,
+             "saved a snapshot of entry %llu: %llu bytes in %llu ms", (unsigned long long)id.index,
              (unsigned long long)id.size, (unsigned long long)(took / 1000));
     become_idle(node);
     fl__snapshot_files_add(node, &id);

@@ -329,7 +329,8 @@ static void finish(struct fl_node *node)
     scrubber->found_last = scrubber->found;
     fl__tell(node, scrubber->found > 0 ? FL_LOG_WARN : FL_LOG_INFO,
              &(struct fl_node_event){.kind = FL_NODE_SCRUBBED, .entries = scrubber->found},
-             "has read all that it has stored: %llu parts were damaged", (unsigned long long)scrubber->found);
+             "has scrubbed all its stored data: %llu parts were damaged",
+             (unsigned long long)scrubber->found);
 }
 
 static void start(struct fl__scrubber *scrubber)

@@ -94,7 +94,7 @@ static int copy(struct fl_node *node, struct fl_error_report *report)
         fatal->copies_from = newest >= fatal->halt.index ? newest + 1 : fatal->halt.index;
         fatal->attempts = 0;
         fatal->next_at = fatal->request_at = 0;
-        fl__say(&node->log, FL_LOG_WARN, "takes the state of a member that has applied entry %" PRIu64,
+        fl__say(&node->log, FL_LOG_WARN, "copies the state of a member that has applied entry %" PRIu64,
                 fatal->halt.index);
     }
     return FL_OK;
@@ -165,12 +165,12 @@ static int judge(struct fl_node *node, fl_index index, bool is_forced, struct fl
                           index);
     if (census.applied && !is_forced)
         return fl__report(report, FL_EREFUSED,
-                          "%s had applied entry %" PRIu64 " before, so its client may have been answered",
+                          "%s had applied entry %" PRIu64 " before, so its client may have got a reply",
                           census.applied, index);
     if (census.away && !is_forced)
         return fl__report(report, FL_EREFUSED,
-                          "%s is damaged or not connected, and may have applied entry %" PRIu64, census.away,
-                          index);
+                          "%s is out of service or not connected, and may have applied entry %" PRIu64,
+                          census.away, index);
     if (node->roster.skip_count == FL__SKIPS_MAX)
         return fl__report(report, FL_EFULL, "the cluster has skipped %u entries, and can skip no more",
                           FL__SKIPS_MAX);
@@ -192,7 +192,8 @@ static int skip(struct fl_node *node, fl_index index, bool is_forced, struct fl_
     *next = node->roster;
     next->skips[next->skip_count++] = (struct fl__skip){.index = index, .decided = node->status.last + 1};
     if (fl__level_append(node, next, FL__LEVEL_SKIPS) != FL_OK)
-        return fl__report(report, FL_EBUSY, "%s has only just begun to lead, or the members are changing",
+        return fl__report(report, FL_EBUSY,
+                          "%s has only just become leader, or a membership change is in progress",
                           node->identity.name);
     return FL_OK;
 }

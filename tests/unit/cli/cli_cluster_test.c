@@ -224,7 +224,7 @@ static void test_up_returns_when_a_write_is_on_all_nodes_and_down_keeps_the_data
     assert_false(is_running(pid));
     assert_runs(place, 4, "status", "--timeout", PATIENCE);
     assert_said(place, "fairlead up\n");
-    assert_said(place, "or name a node that runs: --node HOST:PORT\n");
+    assert_said(place, "or name a running node: --node HOST:PORT\n");
     assert_runs(place, 4, "status", "--dir", "./fairlead-data", "--timeout", PATIENCE);
     assert_said(place, "fairlead up --dir ./fairlead-data\n");
     assert_runs(place, 0, "down");
@@ -317,7 +317,7 @@ static void test_when_most_data_is_lost_the_most_complete_node_goes_on_and_the_o
     assert_said(place, "this cluster is not lost");
     remove_data(place, "n3 n1/log-* n1/identity");
     assert_runs(place, 1, "start", "n1");
-    assert_said(place, "the data of n1 is gone, and too few other nodes run to give it [FL1057]");
+    assert_said(place, "the data of n1 is gone, and too few other nodes are running to restore it [FL1057]");
     assert_runs(place, 3, "up", "--timeout", PATIENCE);
     assert_said(place, "the data of n1 and n3 is gone, and n2 alone is no majority [FL1057]");
     assert_runs(place, 0, "recover", "--dir", "./fairlead-data", "--yes");
@@ -340,7 +340,7 @@ static void test_one_damaged_node_keeps_no_cluster_down_and_gets_its_data_from_t
     snprintf(command, sizeof command, "cd %s/fairlead-data && echo nonsense >n2/identity", place->directory);
     assert_int_equal(system(command), 0);
     assert_runs(place, 5, "up", "--timeout", PATIENCE);
-    assert_said(place, "n2 ended while it was starting [FL1018]");
+    assert_said(place, "n2 exited during startup [FL1018]");
     assert_said(place, "mv ./fairlead-data/n2 ./fairlead-data/n2.damaged\n");
     assert_said(place, "a test write is committed on the others");
     snprintf(command, sizeof command, "cd %s && mv ./fairlead-data/n2 ./fairlead-data/n2.damaged",
@@ -546,9 +546,9 @@ static void test_a_node_that_could_not_be_found_again_is_not_started(void **stat
     snprintf(path, sizeof path, "%s/fairlead-data/" FL__STATE_FILE ".new", place->directory);
     assert_int_equal(mkdir(path, 0777), 0); /* Where it is written before it takes its name. */
     assert_runs(place, 1, "start", "n1", "--timeout", PATIENCE);
-    assert_said(place, "does not take the state file");
+    assert_said(place, "cannot store the state file");
     assert_said(place, "Is a directory");
-    assert_said(place, "do     make room there");
+    assert_said(place, "do     free space there");
     assert_runs(place, 4, "status", "--node", address, "--timeout", PATIENCE);
     assert_int_equal(rmdir(path), 0);
     assert_runs(place, 0, "start", "n1", "--timeout", PATIENCE);
@@ -577,7 +577,7 @@ static void test_a_password_that_is_missing_or_wrong_is_told_as_that(void **stat
     assert_runs(place, 4, "status", "--node", address, "--timeout", PATIENCE);
     assert_said(place, "no node answers without its password [FL1030]");
     assert_runs(place, 4, "status", "--node", address, "--password-file", "wrong", "--timeout", PATIENCE);
-    assert_said(place, "no node takes this password [FL1030]");
+    assert_said(place, "no node accepts this password [FL1030]");
     assert_said(place, "--password-file FILE");
     assert_runs(place, 0, "status", "--node", address, "--password-file", "right", "--timeout", PATIENCE);
 }
@@ -601,7 +601,7 @@ static void test_who_made_a_cluster_starts_and_sees_it_whoever_its_users_are(voi
     assert_said(place, "without its password [FL1030]");
     write_line(place, "wrong", "words");
     assert_runs(place, 4, "status", "--user", "boss", "--password-file", "wrong", "--timeout", PATIENCE);
-    assert_said(place, "no node takes this password");
+    assert_said(place, "no node accepts this password");
     write_line(place, "password", "word");
     assert_runs(place, 4, "status", "--password-file", "password", "--timeout", PATIENCE);
     assert_said(place, "name the user whose password it is: --user NAME");

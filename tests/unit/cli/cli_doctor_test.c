@@ -64,7 +64,7 @@ static void test_who_was_removed_is_not_called_damaged(void **state)
     exam->survey.views[3].damaged = true;
     exam->survey.voters = 3;
     ASSERT_FOUND(exam, 4027);
-    assert_says("n4 runs, and is no member any more");
+    assert_says("n4 is running, but is no longer a member");
 }
 
 static void test_damage_that_the_weekly_reading_found_is_told_with_its_age(void **state)
@@ -76,7 +76,7 @@ static void test_damage_that_the_weekly_reading_found_is_told_with_its_age(void 
     exam->survey.views[1].vitals.scrub_found = 3;
     ASSERT_FOUND(exam, 4021);
     assert_says("the disk of n2 has damaged data");
-    assert_says("2.0 h ago it was read as a whole: 3 parts had changed");
+    assert_says("2.0 h ago it was scrubbed: 3 parts had changed");
 }
 
 static void test_damage_is_a_hint_once_it_is_repaired_and_a_warning_before(void **state)
@@ -135,7 +135,7 @@ static void test_room_for_fewer_than_three_snapshots_is_told(void **state)
     exam->survey.views[1].vitals.snapshots_size = (uint64_t)18 << 30;
     exam->survey.views[1].vitals.disk_free = (uint64_t)11 << 30;
     ASSERT_FOUND(exam, 4025);
-    assert_says("the disk of n2 has no room for another snapshot");
+    assert_says("the disk of n2 has no space for another snapshot");
     assert_says("11 GiB are free, and its newest snapshot has 10 GiB");
     exam = make_exam(3); /* It does not tell. */
     exam->survey.views[1].snapshot_size = (uint64_t)10 << 30;
@@ -231,15 +231,15 @@ static void test_a_date_that_is_not_the_leaders_is_told(void **state)
     exam = make_exam(3);
     exam->survey.views[0].vitals.log_us = NOW + 720 * 60 * MINUTE;
     ASSERT_FOUND(exam, 4004);
-    assert_says("the cluster's date is 30.0 days ahead of the clock of the leader n1");
+    assert_says("the cluster's wall clock is 30.0 days ahead of the clock of the leader n1");
     assert_says("keys may expire too early or too late"); /* It is an older cluster. */
     exam = make_exam(3);
     exam->survey.views[0].vitals.log_us = NOW - 5 * MINUTE;
     for (unsigned k = 0; k < 3; k++)
         exam->survey.views[k].level = exam->survey.views[k].level_known = 2;
     ASSERT_FOUND(exam, 4004);
-    assert_says("the cluster's date is 5.0 min behind the clock of the leader n1");
-    assert_says("keys with an expiry date expire by the clocks of a majority");
+    assert_says("the cluster's wall clock is 5.0 min behind the clock of the leader n1");
+    assert_says("absolute expiry times follow the clocks of a majority");
 }
 
 static void test_what_is_nearly_full_is_told(void **state)
@@ -250,14 +250,14 @@ static void test_what_is_nearly_full_is_told(void **state)
     vitals->log_used = (uint64_t)13 << 30;
     ASSERT_FOUND(exam, 4005);
     assert_says("13 GiB of 16 GiB");
-    assert_says("look again in a moment");
+    assert_says("check again in a moment");
     assert_int_equal(findings.list[0].gravity, FL__WARNING);
     exam = make_exam(3);
     snprintf(exam->survey.views[0].full, sizeof exam->survey.views[0].full, "log");
     exam->survey.views[0].snapshots_failed = 2;
     ASSERT_FOUND(exam, 4005);
-    assert_says("until the log is cut behind a snapshot");
-    assert_says("see why it gave up snapshots: ");
+    assert_says("until the log is compacted");
+    assert_says("see why its snapshots failed: ");
     assert_int_equal(findings.list[0].gravity, FL__PROBLEM);
     exam = make_exam(3);
     vitals = &exam->survey.views[1].vitals;
@@ -352,7 +352,7 @@ static void test_shapes_are_hints(void **state)
 {
     (void)state;
     ASSERT_FOUND(make_exam(4), 4013);
-    assert_says("1 of them may fail, as with 3 voters");
+    assert_says("tolerates the failure of 1, as with 3 voters");
     assert_int_equal(findings.list[0].gravity, FL__HINT);
     ASSERT_FOUND(make_exam(1), 4014);
     struct fl__exam *exam = make_exam(3);
@@ -375,7 +375,7 @@ static void test_an_election_time_out_below_ten_round_trips_is_short(void **stat
     exam->survey.views[0].vitals.election_timeout_us = 10000;
     exam->survey.views[0].vitals.sync_p99_us = 20480;
     ASSERT_FOUND(exam, 4016);
-    assert_says("one sync in a hundred takes more than 20 ms");
+    assert_says("the 99th percentile of fsync latency is more than 20 ms");
 }
 
 static void test_a_link_that_is_cut_is_told_once(void **state)
@@ -517,7 +517,7 @@ static void test_different_states_are_a_problem_that_names_keys(void **state)
     exam = make_exam(3);
     exam->differences = &differences;
     ASSERT_FOUND(exam, 4020);
-    assert_says("which of the two is wrong is not known");
+    assert_says("it is not known which is wrong");
     differences.list[0].is_in_log = true;
     exam = make_exam(3);
     exam->differences = &differences;

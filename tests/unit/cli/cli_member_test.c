@@ -48,12 +48,12 @@ static void test_the_leader_is_asked_and_a_member_that_votes_is_not_waited_for(v
     char *text = RUN("member replace", nodes[1].port, &code, "n3", "n2", "10.0.0.4:7601", "--force");
     assert_int_equal(code, FL__EXIT_OK);
     assert_string_equal(nodes[0].asked, "REPLACE n3 n2 10.0.0.4:7601 FORCE");
-    assert_says(text, "n2 votes now, in the place of n3.\n");
+    assert_says(text, "n2 votes now, in place of n3.\n");
     free(text);
     text = RUN("member remove", nodes[1].port, &code, "n3");
     assert_int_equal(code, FL__EXIT_OK);
     assert_string_equal(nodes[0].asked, "REMOVE n3");
-    assert_says(text, "n3 is no member any more.");
+    assert_says(text, "n3 is no longer a member.");
     free(text);
     text = RUN("member add", nodes[1].port, &code, "n2", "10.0.0.4:7601", "--learner");
     assert_string_equal(nodes[0].asked, "ADD n2 10.0.0.4:7601 LEARNER");
@@ -108,7 +108,7 @@ static void test_each_refusal_has_its_code_and_says_what_to_do(void **state)
         const char *member, *parts[4];
     } cases[] = {
         {REFUSED("weakens", ""),
-         {"error: n4 was not added: fewer nodes could fail afterwards than now [FL2003]\n",
+         {"error: n4 was not added: the cluster would tolerate fewer failures [FL2003]\n",
           "now    3 voters, 2 up, 2 needed: none may fail\n",
           "then   4 voters, 3 up, 3 needed: none may fail\n",
           "member replace n3 n4 10.0.0.4:7601 --node 127.0.0.1:"}},
@@ -142,7 +142,7 @@ static void test_a_leader_that_is_too_old_has_surely_added_nobody(void **state)
     static const char *const words[] = {"n4", "10.0.0.4:7601"};
     struct ear ear;
     assert_int_equal(refuse(PLAYED_TOO_OLD, &ear, "member add", 2, words), FL__EXIT_REFUSED);
-    assert_says(ear.heard, "n4 was not added: a node runs a version that cannot do this [FL2012]\n");
+    assert_says(ear.heard, "n4 was not added: a node's version does not support this [FL2012]\n");
     assert_says(ear.heard, "now    n1\n");
     assert_says(ear.heard, "upgrade check");
 }
@@ -177,7 +177,7 @@ static void test_names_and_addresses_are_checked_before_anybody_is_asked(void **
     assert_int_equal(refuse(DONE, &ear, "member add", 2, address), FL__EXIT_USAGE);
     assert_says(ear.heard, "7601 is no address");
     assert_int_equal(refuse(DONE, &ear, "member add", 2, name), FL__EXIT_USAGE);
-    assert_says(ear.heard, "n 4 is no name of a node");
+    assert_says(ear.heard, "n 4 is not a valid node name");
 }
 
 static bool join(struct fl__joining *joining, struct fl_node_options *node, unsigned port, struct ear *ear)

@@ -20,7 +20,7 @@ static void test_the_status_says_what_a_node_waits_for(void **state)
     struct fl_node_status status = {.term = 7, .applied = 3, .commit = 9};
     char text[320];
     fl__notify_status(&status, text, sizeof text);
-    assert_string_equal(text, "waits until all members have met");
+    assert_string_equal(text, "bootstrapping: waiting for all members");
     status.founded = true;
     fl__notify_status(&status, text, sizeof text);
     assert_string_equal(text, "no leader in term 7");
@@ -36,7 +36,7 @@ static void test_the_status_says_what_a_node_waits_for(void **state)
     status.damaged = true;
     snprintf(status.damage, sizeof status.damage, "entry 4 in 00000001.log");
     fl__notify_status(&status, text, sizeof text);
-    assert_string_equal(text, "damaged: entry 4 in 00000001.log");
+    assert_string_equal(text, "out of service: entry 4 in 00000001.log");
 }
 
 /* A node alone, and the socket on which its manager listens. */

@@ -254,10 +254,10 @@ static void test_config_says_all_about_a_setting_and_who_set_it(void **state)
     char *text = output_of("config", "heartbeat", "--file", path, &code);
     assert_int_equal(code, FL__EXIT_OK);
     expect("config", text,
-           "heartbeat: time between two heartbeats\n\n  option       --heartbeat MS\n"
+           "heartbeat: interval between the leader's heartbeats\n\n  option       --heartbeat MS\n"
            "  environment  FAIRLEAD_HEARTBEAT\n  file         heartbeat = MS\n"
            "  allowed      a duration from 1 ms to 60 s");
-    expect("config", text, "  default      a tenth of it\n");
+    expect("config", text, "  default      --election-timeout / 10\n");
     expect_format("config", text, "  now          20, from: %s, line 2\n", path);
     free(text);
     unlink(path);

@@ -111,7 +111,7 @@ static void test_members_that_have_not_all_met_are_told_as_what_they_are(void **
     assert_int_equal(code, FL__EXIT_NO_QUORUM);
     assert_says(text, "  waits for n3\n");
     assert_says(text, "  connected\n");
-    assert_says(text, "unavailable: the cluster starts when all 3 members have met; missing: n3\n");
+    assert_says(text, "unavailable: the bootstrap needs all 3 members; missing: n3\n");
     assert_says(text, "n2: n1 is connected to it, but does not know its Redis address yet\n");
     assert_says(text, "n3: n1 does not reach its peer port, 10.0.0.3:7601\n");
     free(text);
@@ -119,7 +119,7 @@ static void test_members_that_have_not_all_met_are_told_as_what_they_are(void **
     assert_int_equal(code, FL__EXIT_DEGRADED);
     assert_says(text, "problem: n3 does not answer [FL4001]\n"
                       "  now    n1 does not reach its peer port, 10.0.0.3:7601\n");
-    assert_says(text, "blocks the way to 10.0.0.3:7601\n");
+    assert_says(text, "blocks 10.0.0.3:7601\n");
     assert_says(text, "each with the same --bootstrap and --cluster-id\n");
     assert_null(strstr(text, "n2 does not answer"));
     free(text);
@@ -238,7 +238,7 @@ static void test_clocks_that_are_apart_are_told_beside_the_verdict(void **state)
     assert_int_equal(code, FL__EXIT_OK);
     assert_says(text, "clocks: n2 is ");
     assert_says(text, " ahead of n1\n");
-    assert_says(text, "the cluster's date is 40.0 s ahead of n1\n");
+    assert_says(text, "the cluster's wall clock is 40.0 s ahead of n1\n");
     assert_says(text, "the same time server");
     free(text);
     text = RUN("status", nodes[1].port, &code, "-o", "json");
@@ -280,9 +280,11 @@ static void test_the_verdict_counts_what_may_still_fail(void **state)
         {"Lff..", "degraded: 3 of 5 up, tolerates 0 more", FL__EXIT_DEGRADED},
         {"Lfc", "degraded: 3 of 3 up, 1 catching up, tolerates 0 more", FL__EXIT_DEGRADED},
         {"Lfd", "degraded: 3 of 3 up, 1 damaged, tolerates 0 more", FL__EXIT_DEGRADED},
-        {"F", "degraded: n1's log is full, writes are refused until it is cut; 1 of 1 up, tolerates 0 more",
+        {"F",
+         "degraded: n1's log is full, writes are refused until it is compacted; 1 of 1 up, tolerates 0 more",
          FL__EXIT_DEGRADED},
-        {"fFf", "degraded: n2's log is full, writes are refused until it is cut; 3 of 3 up, tolerates 1 more",
+        {"fFf",
+         "degraded: n2's log is full, writes are refused until it is compacted; 3 of 3 up, tolerates 1 more",
          FL__EXIT_DEGRADED},
         {"Ld.", "unavailable: 2 of 3 up, 1 damaged, no quorum", FL__EXIT_NO_QUORUM},
         {"c..", "unavailable: 1 of 3 up, no quorum", FL__EXIT_NO_QUORUM},
@@ -509,7 +511,7 @@ static void test_two_committed_entries_that_differ_raise_the_alarm(void **state)
     struct fl__strip other = {.name = "n2", .last = 9, .commit = 7, .agrees = 5};
     char sentence[512];
     fl__diff_sentence(&first, &other, sentence, sizeof sentence);
-    assert_says(sentence, "THIS MUST NEVER HAPPEN: both say that entry 6 is committed");
+    assert_says(sentence, "THIS MUST NEVER HAPPEN: both report that entry 6 is committed");
     other.commit = 5;
     fl__diff_sentence(&first, &other, sentence, sizeof sentence);
     assert_null(strstr(sentence, "NEVER"));
@@ -624,11 +626,11 @@ static void test_snapshot_and_drain_say_when_they_are_done(void **state)
     free(text);
     text = RUN("drain", nodes[0].port, &code, "b", "--timeout", "1s");
     assert_int_equal(code, FL__EXIT_OK);
-    assert_says(text, "b takes no clients now, and has none; a leads\n");
+    assert_says(text, "b is drained, and has no clients; a leads\n");
     free(text);
     text = RUN("drain", nodes[0].port, &code, "b", "--undo");
     assert_int_equal(code, FL__EXIT_OK);
-    assert_says(text, "b takes clients\n");
+    assert_says(text, "b accepts clients\n");
     free(text);
     played_stop(nodes, 3);
 }

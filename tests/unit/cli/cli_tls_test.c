@@ -150,7 +150,7 @@ static void test_only_what_the_authority_has_signed_is_renewed(void **state)
     expect(place, 1, run(place, "fairlead tls init --renew db3"), "No such file");
     expect(place, 0, run(place, "cp other/db3.* fairlead-tls && cp other/db3.key fairlead-tls/db2.key"), "");
     expect(place, 1, run(place, "fairlead tls init --renew db3"),
-           "the authority in this directory has not signed");
+           "the certificate authority in this directory has not signed");
     expect(place, 1, run(place, "fairlead tls init --renew db2"), "not the key of the certificate beside it");
     expect(place, 1, run(place, "fairlead tls init --renew"),
            "db1.crt: renewed"); /* The others are no reason. */
@@ -198,7 +198,7 @@ static void test_a_local_cluster_encrypts_everything(void **state)
     expect(place, 0, run(place, "fairlead tls init n1"), "n1.crt");
     expect(place, 4,
            run(place, "fairlead status --node 127.0.0.1:%u --tls-ca fairlead-tls/ca.crt", place->port),
-           "another authority has signed its certificate");
+           "another certificate authority has signed its certificate");
 }
 
 static void test_a_local_cluster_of_before_goes_on_in_clear(void **state)
@@ -207,7 +207,7 @@ static void test_a_local_cluster_of_before_goes_on_in_clear(void **state)
     expect(place, 0, run(place, "fairlead up 1 --tls --port %u", place->port), "Ready in");
     expect(place, 0, run(place, "fairlead down && sed -i /tls_clients/d fairlead-data/cluster.json"),
            "Stopped");
-    expect(place, 0, run(place, "fairlead up"), "Clients connect in clear");
+    expect(place, 0, run(place, "fairlead up"), "Clients connect unencrypted");
     expect(place, 0, run(place, "fairlead status --node 127.0.0.1:%u", place->port), "healthy: 1 of 1 up");
     expect(place, 0, run(place, "fairlead down && fairlead up -- --tls-clients required"), "and for clients");
     expect(place, 4, run(place, "fairlead status --node 127.0.0.1:%u", place->port), "--tls-ca FILE");
@@ -294,15 +294,16 @@ static void test_new_certificate_files_are_used_without_a_restart(void **state)
     int pid = (int)strtol(strstr(place->output, "\"pid\":") + 6, NULL, 10);
     assert_true(pid > 1);
     assert_int_equal(kill(pid, SIGHUP), 0);
-    for (int k = 0; k < 600 && run(place, "grep 'uses the certificate files' fairlead-data/n1/log") != 0; k++)
+    for (int k = 0; k < 600 && run(place, "grep 'reloaded the certificate files' fairlead-data/n1/log") != 0;
+         k++)
         fl__pause(100000);
-    expect(place, 0, run(place, "cat fairlead-data/n1/log"), "uses the certificate files as they are now");
+    expect(place, 0, run(place, "cat fairlead-data/n1/log"), "reloaded the certificate files");
     /* What cannot be used changes nothing. */
     expect(place, 0, run(place, "echo nonsense >fairlead-data/tls/n1.crt"), "");
     assert_int_equal(kill(pid, SIGHUP), 0);
     for (int k = 0; k < 600 && run(place, "grep 'are not used' fairlead-data/n1/log") != 0; k++)
         fl__pause(100000);
-    expect(place, 0, run(place, "cat fairlead-data/n1/log"), "new certificate files are not used");
+    expect(place, 0, run(place, "cat fairlead-data/n1/log"), "rejected the new certificate files");
     expect(place, 0, run(place, "fairlead status"), "healthy: 1 of 1 up");
 }
 

@@ -267,8 +267,8 @@ static void test_the_doctor_names_the_keys_that_differ_until_they_are_written_ag
     order(*state, "late", 2);
     take_snapshot();
     await("doctor", "1 other node has the state of n1: so n2 is probably wrong", true, said, sizeof said);
-    assert_says(said, "all keys are the same, and their logs are not");
-    assert_says(said, "What differs is the log's clock (by ");
+    assert_says(said, "all keys are the same, but their logs differ");
+    assert_says(said, "differ in the log's clock (by ");
     assert_says(said, "start n2 with an empty directory");
     assert_says(said, "--replace\n");
     assert_null(strstr(said, "--join 127.0.0.1:8410")); /* The address of n2 itself. */
@@ -295,14 +295,14 @@ static void test_a_backup_has_what_most_nodes_have(void **state)
     await("status", "healthy: 3 of 3 up", true, said, sizeof said);
     order(*state, "spoil", 1);
     assert_int_equal(backup(save, said, sizeof said), 0);
-    assert_says(said, "n2 and n1 have different data. The backup has that of n2, as most nodes do");
+    assert_says(said, "n2 and n1 have different data. The backup has that of n2, like most nodes");
     assert_int_equal(backup(show, said, sizeof said), 0);
     assert_says(said, "keys     12,001");
     order(*state, "small", 2);
     assert_int_equal(backup(save, said, sizeof said), 5);
     assert_says(said, "n2 has taken no snapshot, others have. See why: ");
-    assert_says(said,
-                "n1 and n3 have different data. The backup has that of n1, and nobody knows which is right");
+    assert_says(
+        said, "n1 and n3 have different data. The backup has that of n1, and it is not known which is right");
     assert_says(said, "a.backup was not replaced: the nodes have different data");
     order(*state, "small", 3);
     assert_int_equal(backup(save, said, sizeof said), 0);

@@ -243,7 +243,7 @@ static void test_a_member_that_is_removed_takes_no_part_any_more(void **state)
     assert_int_equal(voters(&nodes, leader), 2);
     nodes_run(&nodes, 5 * NODES_SECOND);
     assert_true(nodes_status(&nodes, n).damaged);
-    assert_non_null(strstr(nodes_status(&nodes, n).damage, "no member any more"));
+    assert_non_null(strstr(nodes_status(&nodes, n).damage, "no longer a member"));
     assert_int_equal(nodes_await_leader(&nodes), leader);
     outcome = drop(&nodes, name, false); /* It is gone already. */
     assert_int_equal(outcome.result, FL_OK);

@@ -225,7 +225,7 @@ static void test_whose_pre_votes_are_refused_for_a_leader_is_told_of_once(void *
     assert_int_equal(told->event.term, nodes_status(&nodes, other).term + 1);
     char expected[128];
     snprintf(expected, sizeof expected,
-             "refuses n%u a pre-vote for term %u: it has just heard its leader, n%u", deaf,
+             "refuses n%u a pre-vote for term %u: it has just heard from its leader, n%u", deaf,
              (unsigned)told->event.term, leader);
     assert_string_equal(told->text, expected);
     assert_string_equal(only(&nodes, leader, FL_NODE_IGNORED)->text +

@@ -287,7 +287,7 @@ static void test_a_configuration_of_a_later_version_says_that_it_is_one(void **s
     fl__level_limit(node, 1);
     node->roster.level = 2;
     assert_int_equal(fl__level_check(node, &report), FL_EVERSION);
-    assert_non_null(strstr(report.text, "must know snapshots"));
+    assert_non_null(strstr(report.text, "must support snapshots"));
     fl__level_limit(node, 2);
     assert_int_equal(fl__roster_decode(later, sizeof later, 5, &node->roster), FL_EVERSION);
     assert_int_equal(fl__level_check(node, &report), FL_EVERSION);

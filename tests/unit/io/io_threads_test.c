@@ -427,7 +427,7 @@ static void test_an_engine_on_io_uring_stays_with_its_thread(void **state)
     if (!engines_is_uring())
         skip();
     last_words(run_there, words, sizeof words);
-    assert_non_null(strstr(words, "on another thread than the one that created it"));
+    assert_non_null(strstr(words, "on the thread that created it"));
     assert_non_null(strstr(words, "fl_io_uv_create()"));
 }
 

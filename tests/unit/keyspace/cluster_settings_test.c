@@ -201,7 +201,7 @@ static void test_a_refused_config_set_proposes_nothing(void **state)
     expect_part(client, "CONFIG SET " LIMIT " 5 requirepass secret", "cannot be set together");
     expect_part(client, "CONFIG SET hz 20 " LIMIT " 5", "cannot be set together");
     expect_part(client, "MULTI\r\nCONFIG SET " LIMIT " 5\r\nEXEC", "cannot be set in a transaction");
-    expect_part(client, "ONCE t CONFIG SET " LIMIT " 5", "cannot be done ONCE");
+    expect_part(client, "ONCE t CONFIG SET " LIMIT " 5", "cannot be used with ONCE");
     assert_int_equal(world->node->proposed, proposed);
     expect(client, "CONFIG GET hz", "*2\r\n$2\r\nhz\r\n$2\r\n10\r\n");
     world_destroy(world);

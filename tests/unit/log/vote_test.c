@@ -314,7 +314,7 @@ static void test_two_damaged_copies_are_refused(void **unused)
 static void test_what_is_gone_is_not_made_anew(void **unused)
 {
     (void)unused;
-    static const char *const lost[][3] = {{"data/vote-1", "data/vote-2", "both are gone"},
+    static const char *const lost[][3] = {{"data/vote-1", "data/vote-2", "both are missing"},
                                           {"data/identity", NULL, "put back a copy of that file"}};
     for (size_t k = 0; k < 2; k++) {
         for (int saves = 0; saves <= SAVES; saves += SAVES) {

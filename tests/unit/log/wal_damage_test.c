@@ -446,7 +446,7 @@ static void test_a_log_that_term_and_vote_do_not_know_is_refused(void **unused)
     boot_and_close(disk, STEPS); /* One of them is the later one. */
     put_file(disk, early, "data/vote-1");
     put_file(disk, early, "data/vote-2");
-    check_loss(disk, "copies of an earlier day", 0, 0);
+    check_loss(disk, "older copies", 0, 0);
     fl__disk_destroy(early);
 }
 

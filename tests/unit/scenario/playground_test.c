@@ -51,7 +51,7 @@ static void test_what_is_not_understood_opens_no_session(void **state)
     assert_int_equal(fl_session_open(&session, &start, &result), FL_EINVAL);
     assert_null(session);
     assert_int_equal(result.line, 3);
-    assert_string_equal(result.text, "nothing that can happen: explode");
+    assert_string_equal(result.text, "no such event: explode");
     start.size = 0;
     assert_int_equal(fl_session_open(&session, &start, &result), FL_EINVAL);
 }
@@ -212,7 +212,7 @@ static double compacted(struct fl_session *session, uint32_t k, int node)
 static void test_a_snapshot_is_told_and_the_view_says_which_entries_are_gone(void **state)
 {
     static const char *const told[] = {
-        "has a snapshot up to 4, and gives up its entries up to 3",
+        "has a snapshot up to 4, and compacts its log up to 3",
         "to B (term 1): offers a snapshot up to 4: entries that are due are gone",
         "from A (term 1): offers a snapshot up to 4: entries that are due are gone",
         "installs the snapshot up to 4",
@@ -467,7 +467,7 @@ static void test_a_refusal_speaks_of_what_was_refused(void **state)
     (void)state;
     struct fl_session *session = open_text("nodes A B C\nat x settle\nexpect some leader\n");
     assert_int_equal(fl_session_act(session, fl_session_count(session), "explode", 7, &result), FL_EINVAL);
-    assert_string_equal(result.text, "nothing that can happen: explode");
+    assert_string_equal(result.text, "no such event: explode");
     assert_int_equal(result.line, 4);
     fl_session_close(session);
 }

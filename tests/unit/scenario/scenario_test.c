@@ -205,7 +205,7 @@ static void test_an_event_that_cannot_happen_fails_the_scenario(void **state)
     assert_int_equal(story_play("nodes A B C\nat x write A w\n", NULL, &result), FL_OK);
     assert_int_equal(result.failures, 1);
     assert_int_equal(result.line, 2);
-    assert_string_equal(result.text, "A takes no writes");
+    assert_string_equal(result.text, "A accepts no writes");
 }
 
 static void test_an_expectation_that_does_not_hold_fails_and_says_what_is(void **state)

@@ -54,7 +54,7 @@ static void test_an_answer_to_an_older_term_is_told_as_a_refusal(void **state)
     const char *refused = "nodes A B C\noption pre-vote off\nat x elect A term 1 with B C; settle\n"
                           "at y campaign B; clock 100ms; tick A; deliver append to B\n";
     check_told_once(refused, "\"sent\",\"node\":\"B\"", "\"rejected\":false,\"stale\":true",
-                    "to A (term 2): refuses what is of an older term");
+                    "to A (term 2): rejects a message of an older term");
     const char *taken = "nodes A B C\nat x elect A term 1 with B C; settle\n";
     assert_true(count_told(taken, "\"append-reply\"", "holds all up to 1", NULL) > 0);
     assert_int_equal(count_told(taken, "\"stale\"", NULL, NULL), 0);
@@ -108,7 +108,7 @@ static void test_an_expectation_is_told_in_its_own_words(void **state)
                        "expect  last 1  on A # as it is\nexpect at z leader B\nat z settle\n";
     check_told_once(text, "\"event\":\"held\",\"words\":\"last 1  on A\",\"line\":3", NULL, NULL);
     check_told_once(text, "\"event\":\"not-held\",\"words\":\"write  B w\",\"line\":2",
-                    "NOT AS EXPECTED: B takes no writes", NULL);
+                    "NOT AS EXPECTED: B accepts no writes", NULL);
     check_told_once(text, "\"event\":\"not-held\",\"words\":\"leader B\"", NULL, NULL);
 }
 
@@ -120,7 +120,7 @@ static void test_who_hears_a_leader_is_seen_to_ignore_a_candidate(void **state)
                        "at x elect A term 1 with B C; settle; campaign B; deliver vote\n";
     assert_int_equal(count_told(text, "\"event\":\"ignored\"", NULL, NULL), 2);
     check_told_once(text, "\"event\":\"ignored\",\"node\":\"C\",\"peer\":\"B\",\"message\":\"vote\"",
-                    "\"term\":2,\"leader\":\"A\"", "it has just heard its leader, A");
+                    "\"term\":2,\"leader\":\"A\"", "it has just heard from its leader, A");
     check_told_once(text, "\"event\":\"ignored\",\"node\":\"A\"", "\"leader\":\"A\"", "it leads");
     assert_int_equal(count_told("nodes A B C\noption pre-vote off\noption check-quorum off\n"
                                 "at x elect A term 1 with B C; settle; campaign B; deliver vote\n",

@@ -583,7 +583,7 @@ static void test_in_a_transaction_nothing_waits_and_once_takes_it_only_there(voi
     expect(client, "ONCE t EXEC", "*2\r\n:1\r\n" ONE("q", "b"));
     expect(
         client, "ONCE u BLPOP q 0",
-        "-ERR 'blpop' cannot be done ONCE, because it waits: use a command that does not, such as LMOVE or "
+        "-ERR 'blpop' cannot be used with ONCE, because it is a blocking command: use a non-blocking one, such as LMOVE or "
         "LPOP\r\n");
     world_destroy(world);
 }

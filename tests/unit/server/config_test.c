@@ -486,7 +486,7 @@ static void test_a_file_in_utf_16_is_left_alone(void **state)
     memcpy(disk.content[0], "\xff\xfen\0", 5);
     disk.size = 4;
     expect(client, "CONFIG SET hz 20", OK);
-    expect_part(client, "CONFIG REWRITE", "it is in UTF-16, or no text; save it as UTF-8");
+    expect_part(client, "CONFIG REWRITE", "it is in UTF-16, or not text; save it as UTF-8");
     assert_memory_equal(disk.content[0], "\xff\xfen\0", 5);
     world_destroy(world);
 }
@@ -523,7 +523,7 @@ static void test_a_file_that_may_not_be_written_to_is_told_with_the_reason(void 
     expect(client, "CONFIG SET hz 20", OK);
     expect_part(
         client, "CONFIG REWRITE",
-        "etc/f.conf cannot be rewritten: read-only file system; let the user of this node write to it");
+        "etc/f.conf cannot be rewritten: read-only file system; make it writable for the user of this node");
     assert_string_equal(disk.content[0], "name = n1\n");
     world_destroy(world);
 }

@@ -312,8 +312,9 @@ static void test_a_leader_that_stopped_taking_part_is_master_no_more(void **stat
     expect(client, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", "*2\r\n$8\r\n10.0.0.2\r\n$4\r\n7600\r\n");
     expect_part(client, "SENTINEL MASTERS", "$2\r\nip\r\n$8\r\n10.0.0.2\r\n");
     expect_part(client, "SENTINEL MASTERS", "$26\r\ns_down,master,disconnected\r\n");
-    expect(client, "SENTINEL MASTER mymaster",
-           "-CLUSTERDOWN n1 is damaged, and reaches nobody; ask another Sentinel [FL3008]\r\n");
+    expect(
+        client, "SENTINEL MASTER mymaster",
+        "-CLUSTERDOWN n1 is out of service, and reaches no other member; ask another Sentinel [FL3008]\r\n");
     expect_part(client, "SENTINEL REPLICAS mymaster",
                 "$14\r\n127.0.0.1:7600\r\n$2\r\nip\r\n$9\r\n127.0.0.1\r\n$4\r\nport\r\n$4\r\n7600\r\n"
                 "$5\r\nrunid\r\n$40\r\n" ID_1 "\r\n$5\r\nflags\r\n$25\r\ns_down,slave,disconnected\r\n");
@@ -417,7 +418,7 @@ static void test_clients_of_a_node_that_stops_taking_part_are_sent_away_once(voi
     assert_false(client->was_shutdown); /* It has not had its answer. */
     node_answer(world->node, ASK_READ, FL_EDAMAGED);
     world_run(world);
-    expect_text(client, "-CLUSTERDOWN n1 is damaged, other nodes work; not read [FL3008]\r\n");
+    expect_text(client, "-CLUSTERDOWN n1 is out of service, other nodes work; not read [FL3008]\r\n");
     assert_true(client->was_shutdown);
     client = client_connect(world); /* Who comes now wants to look, or will hear where to go. */
     world_wait(world, 3000000);
@@ -433,7 +434,8 @@ static void test_who_stopped_taking_part_sends_nobody_to_a_leader_that_it_guesse
     expect(client, "CONFIG SET follower moved", "+OK\r\n");
     let_fail(world);
     world->node->refuse_propose = FL_EDAMAGED;
-    expect(client, "SET foo 1", "-CLUSTERDOWN n1 is damaged, other nodes work; not written [FL3008]\r\n");
+    expect(client, "SET foo 1",
+           "-CLUSTERDOWN n1 is out of service, other nodes work; not written [FL3008]\r\n");
     world_destroy(world);
 }
 

@@ -64,7 +64,7 @@ static void test_a_definite_failure_of_a_write_says_that_it_was_not_written(void
                          "-TRYAGAIN too many commands are waiting for an answer; not written, safe to retry "
                          "[FL3007]\r\n");
     expect_write_outcome(FL_EDAMAGED,
-                         "-CLUSTERDOWN n1 is damaged, other nodes work; not written [FL3008]\r\n");
+                         "-CLUSTERDOWN n1 is out of service, other nodes work; not written [FL3008]\r\n");
     expect_write_outcome(
         FL_EREFUSED, "-CLUSTERDOWN a change of leader replaced it; not written, safe to retry [FL3009]\r\n");
     expect_write_outcome(FL_ENOMEM, "-OOM memory could not be allocated; not written [FL3010]\r\n");
@@ -246,8 +246,9 @@ static void test_who_is_out_of_service_refuses_at_once_stale_reads_too(void **st
         world->node->automatic = false;
         world->node->status.damaged = true; /* The others refuse it, or its log has a hole. */
         world_wait(world, 200000);
-        expect(client, "GET a", "-CLUSTERDOWN n1 is damaged, other nodes work; not read [FL3008]\r\n");
-        expect(client, "SET a 2", "-CLUSTERDOWN n1 is damaged, other nodes work; not written [FL3008]\r\n");
+        expect(client, "GET a", "-CLUSTERDOWN n1 is out of service, other nodes work; not read [FL3008]\r\n");
+        expect(client, "SET a 2",
+               "-CLUSTERDOWN n1 is out of service, other nodes work; not written [FL3008]\r\n");
         world->node->status.damaged = false;
         world->node->automatic = true;
         world_wait(world, 200000);
@@ -480,7 +481,7 @@ static void test_a_wait_that_ends_without_a_quorum_says_what_is_certain(void **s
     client_send(client, "WAIT 3 1000\r\n");
     node_answer(world->node, ASK_WAIT, FL_EDAMAGED);
     world_run(world);
-    expect_text(client, "-CLUSTERDOWN n1 is damaged, other nodes work; not read [FL3008]\r\n");
+    expect_text(client, "-CLUSTERDOWN n1 is out of service, other nodes work; not read [FL3008]\r\n");
     world_destroy(world);
 }
 

@@ -4,7 +4,7 @@
 #include "support/places_world.h"
 
 #define REFUSED                                                                                              \
-    "-CLUSTERDOWN n1 takes no clients now: use 10.0.0.2:7600; not done, safe to retry [FL3017]\r\n"
+    "-CLUSTERDOWN n1 accepts no clients now: use 10.0.0.2:7600; not done, safe to retry [FL3017]\r\n"
 
 static void drain(struct world *world, struct fl_io_stream *operator_)
 {
@@ -212,7 +212,8 @@ static void test_another_member_that_is_drained_is_no_place_for_clients(void **s
     expect(client, "CLUSTER SLOTS", "*1\r\n*4\r\n" SLOTS NODE_1 NODE_3);
     expect_part(client, "CLUSTER NODES", "10.0.0.2:7600@7611 slave,fail ");
     world->node->status.peers[2].is_drained = true;
-    expect(client, "FAIRLEAD DRAIN", "-ERR no other member takes clients: they would have nowhere to go\r\n");
+    expect(client, "FAIRLEAD DRAIN",
+           "-ERR no other member accepts clients: they would have nowhere to go\r\n");
     assert_false(world->node->is_drained);
     world_destroy(world);
 }
@@ -236,7 +237,7 @@ static void test_undo_ends_it(void **state)
     struct fl_io_stream *operator_ = client_connect(world);
     drain(world, operator_);
     expect(operator_, "FAIRLEAD DRAIN", "+OK\r\n"); /* Once more changes nothing. */
-    expect(operator_, "FAIRLEAD DRAIN NOW", "-ERR FAIRLEAD DRAIN takes nothing, or UNDO\r\n");
+    expect(operator_, "FAIRLEAD DRAIN NOW", "-ERR FAIRLEAD DRAIN takes no argument, or UNDO\r\n");
     expect(operator_, "FAIRLEAD DRAIN UNDO", "+OK\r\n");
     assert_false(world->node->is_drained);
     struct fl_io_stream *client = client_connect(world);

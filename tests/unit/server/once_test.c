@@ -49,7 +49,7 @@ static void test_after_an_unknown_outcome_the_repetition_tells_what_became_of_it
     world_run(world);
     expect_text(client,
                 "-TIMEOUT outcome unknown: it was sent to the log, and not confirmed; send it again with "
-                "its token, and it is done once [FL3004]\r\n");
+                "its token, and it is executed exactly once [FL3004]\r\n");
     world->node->automatic = true;
     expect(client, "ONCE t INCR a", ":1\r\n");
     expect(client, "GET a", "$1\r\n1\r\n");
@@ -218,7 +218,7 @@ static void test_what_may_not_be_in_it_is_refused_and_changes_nothing(void **sta
     assert_int_equal(world->node->proposed, 0);
     /* Between MULTI and EXEC it ends the transaction, as any error does. */
     client_send(client, "MULTI\r\nONCE t INCR a\r\nSET b 1\r\nONCE t EXEC\r\n");
-    expect_text(client, OK "-ERR ONCE stands before MULTI's EXEC, not before a command in between\r\n" QUEUED
+    expect_text(client, OK "-ERR ONCE belongs before EXEC, not before a command within MULTI\r\n" QUEUED
                            "-EXECABORT Transaction discarded because of previous errors.\r\n");
     static const char *const others[] = {"PING\r\n", "DBSIZE\r\n", "MEMORY USAGE a\r\n"};
     for (size_t k = 0; k < sizeof others / sizeof others[0]; k++) {

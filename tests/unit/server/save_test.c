@@ -35,7 +35,7 @@ static void test_save_answers_once_the_snapshot_is_there(void **state)
     expect(other, "SAVE", "-ERR Background save already in progress\r\n");
     let_end(world, FL_NODE_SNAPSHOT, 7); /* One that had begun before. */
     world->node->status.snapshot_is_due = true;
-    expect_text(client, "-ERR n1 has taken no snapshot; fairlead events says why\r\n+PONG\r\n");
+    expect_text(client, "-ERR n1 has taken no snapshot; fairlead events shows why\r\n+PONG\r\n");
     client_send(client, "SAVE\r\nPING\r\n");
     expect_text(client, "-ERR Background save already in progress\r\n+PONG\r\n");
     world->node->status.snapshot_is_due = false;
@@ -52,7 +52,7 @@ static void test_a_snapshot_that_is_given_up_is_an_error(void **state)
     struct fl_io_stream *client = client_connect(world);
     client_send(client, "SAVE\r\n");
     let_end(world, FL_NODE_SNAPSHOT_FAILED, 9);
-    expect_text(client, "-ERR n1 has taken no snapshot; fairlead events says why\r\n");
+    expect_text(client, "-ERR n1 has taken no snapshot; fairlead events shows why\r\n");
     expect_part(client, "INFO persistence", "rdb_last_bgsave_status:err\r\n");
     world->node->refuse_snapshot = FL_EVERSION;
     expect_part(client, "SAVE", "-ERR a member runs a version that takes no snapshots");

@@ -40,11 +40,11 @@ static void test_what_is_in_the_way_is_an_error(void **state)
 }
 
 #define NOT_YET                                                                                              \
-    " begins when all nodes have this version, and the upgrade is complete: fairlead upgrade finish; not "   \
-    "done [FL3042]\r\n"
+    " is available when all nodes have this version, and the upgrade is complete: "                          \
+    "fairlead upgrade finish; not done [FL3042]\r\n"
 #define NOT_YET_OF_MANY                                                                                      \
-    " begin when all nodes have this version, and the upgrade is complete: fairlead upgrade finish; not "    \
-    "done [FL3042]\r\n"
+    " are available when all nodes have this version, and the upgrade is complete: "                         \
+    "fairlead upgrade finish; not done [FL3042]\r\n"
 
 static void test_what_some_nodes_may_not_know_begins_with_its_level(void **state)
 {

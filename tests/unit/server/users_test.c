@@ -201,9 +201,10 @@ static void test_users_begin_with_the_level_that_all_members_know(void **state)
     struct world *world = begin();
     struct fl_io_stream *admin = client_connect(world);
     world->node->status.level = FL__ACL_LEVEL - 1;
-    expect(admin, "ACL SETUSER ann on",
-           "-ERR users begin when all nodes have this version, and the upgrade is complete: fairlead upgrade "
-           "finish; not done [FL3042]\r\n");
+    expect(
+        admin, "ACL SETUSER ann on",
+        "-ERR ACL users are available when all nodes have this version, and the upgrade is complete: fairlead upgrade "
+        "finish; not done [FL3042]\r\n");
     expect(admin, "ACL USERS", "*1\r\n$7\r\ndefault\r\n");
     world_destroy(world);
 }

@@ -101,23 +101,23 @@ static void test_an_append_done_twice_is_seen(void **state)
 {
     (void)state;
     append(1, 10, UINT64_MAX, 0);
-    assert_broken("1;1;", "an append was done twice (element 1, place 4, asked at 10 us)");
+    assert_broken("1;1;", "an append was executed twice (element 1, place 4, asked at 10 us)");
 }
 
 static void test_a_refused_append_that_was_done_is_seen(void **state)
 {
     (void)state;
     refused(1, 10);
-    assert_broken("1;", "refused, and done");
+    assert_broken("1;", "refused, but executed");
 }
 
 static void test_what_nobody_wrote_is_seen(void **state)
 {
     (void)state;
     append(1, 10, 20, 2);
-    assert_broken("1;7;", "nobody wrote, at place 4");
-    assert_broken("1;x", "nobody wrote, at place 3");
-    assert_broken("1;;", "nobody wrote, at place 3");
+    assert_broken("1;7;", "no client wrote, at place 4");
+    assert_broken("1;x", "no client wrote, at place 3");
+    assert_broken("1;;", "no client wrote, at place 3");
 }
 
 static void test_what_was_written_elsewhere_is_seen(void **state)
@@ -127,7 +127,7 @@ static void test_what_was_written_elsewhere_is_seen(void **state)
     append(2, 11, UINT64_MAX, 0);
     history.deeds[1].list = 1;
     assert_true(holds("1;"));
-    assert_broken("1;2;", "nobody wrote");
+    assert_broken("1;2;", "no client wrote");
 }
 
 static void test_an_append_elsewhere_than_it_was_told_is_seen(void **state)
@@ -135,7 +135,7 @@ static void test_an_append_elsewhere_than_it_was_told_is_seen(void **state)
     (void)state;
     append(1, 10, 20, 2);
     append(2, 11, 21, 2);
-    assert_broken("1;2;", "not where its answer said");
+    assert_broken("1;2;", "not at the position in its reply");
 }
 
 static void test_a_read_of_what_never_was_is_seen(void **state)
@@ -169,7 +169,7 @@ static void test_an_append_done_before_it_was_asked_for_is_seen(void **state)
     (void)state;
     append(1, 10, 20, 4);
     append(2, 30, 40, 2);
-    assert_broken("2;1;", "before it was asked");
+    assert_broken("2;1;", "before it was requested");
 }
 
 /* An unknown one too: what was answered before it was asked stands before it. */
@@ -178,7 +178,7 @@ static void test_an_unknown_append_among_older_ones_is_seen(void **state)
     (void)state;
     append(1, 10, 20, 4);
     append(2, 30, UINT64_MAX, 0);
-    assert_broken("2;1;", "before it was asked");
+    assert_broken("2;1;", "before it was requested");
 }
 
 /* The deeds from `first` on were asked on one connection, in their order. */

@@ -64,8 +64,9 @@ static void test_an_intermediate_is_trusted_without_its_siblings(void **state)
     const struct issued *uncle = ISSUE(MEMBER, .signer = root);
     assert_says(call(PEM(member), KEY(member), PEM(ours), NULL), "accepted");
     assert_says(call(PEM(member, ours, root), KEY(member), PEM(ours), NULL), "accepted");
-    assert_says(call(PEM(cousin, sibling, root), KEY(cousin), PEM(ours), NULL), "another authority");
-    assert_says(call(PEM(uncle, root), KEY(uncle), PEM(ours), NULL), "another authority");
+    assert_says(call(PEM(cousin, sibling, root), KEY(cousin), PEM(ours), NULL),
+                "another certificate authority");
+    assert_says(call(PEM(uncle, root), KEY(uncle), PEM(ours), NULL), "another certificate authority");
     assert_says(call(PEM(cousin, sibling), KEY(cousin), PEM(root), NULL), "accepted");
     assert_says(call(PEM(member), KEY(member), PEM(root), NULL), "an intermediate CA is missing");
 }
@@ -163,12 +164,13 @@ static void test_with_the_system_store_only_the_host_name_counts(void **state)
     struct issuer *issuer = *state;
     const struct issued *root = ISSUE("root"), *member = ISSUE(MEMBER, .signer = root);
     const struct issued *site = ISSUE("site", root, .names = "DNS:*.db.example", .usages = "serverAuth");
-    assert_says(call(PEM(site), KEY(site), FL__TLS_SYSTEM, "n1.db.example"), "another authority");
+    assert_says(call(PEM(site), KEY(site), FL__TLS_SYSTEM, "n1.db.example"), "another certificate authority");
     assert_int_equal(setenv("SSL_CERT_FILE", PEM(root), 1), 0);
     assert_says(call(PEM(site), KEY(site), FL__TLS_SYSTEM, "n1.db.example"), "accepted");
     assert_says(call(PEM(site), KEY(site), FL__TLS_SYSTEM, "db.example"), "for another name");
     assert_says(call(PEM(member), KEY(member), FL__TLS_SYSTEM, "n1.db.example"), "for another name");
-    assert_says(call(PEM(site), KEY(site), PEM(ISSUE("own")), "n1.db.example"), "another authority");
+    assert_says(call(PEM(site), KEY(site), PEM(ISSUE("own")), "n1.db.example"),
+                "another certificate authority");
     assert_int_equal(unsetenv("SSL_CERT_FILE"), 0);
 }
 

@@ -156,15 +156,15 @@ static void expect_refusal(enum third third, const char *here, const char *there
 static void test_another_authoritys_certificate_is_refused(void **state)
 {
     (void)state;
-    expect_refusal(THIRD_OTHER_AUTHORITY, "another authority has signed its certificate",
-                   "it says that another authority has signed the certificate of this side");
+    expect_refusal(THIRD_OTHER_AUTHORITY, "another certificate authority has signed its certificate",
+                   "it reports that another certificate authority has signed the certificate of this side");
 }
 
 static void test_an_expired_certificate_is_refused(void **state)
 {
     (void)state;
     expect_refusal(THIRD_EXPIRED, "its certificate has expired",
-                   "it says that the certificate of this side has expired");
+                   "it reports that the certificate of this side has expired");
 }
 
 static void test_a_certificate_for_another_cluster_is_refused(void **state)
@@ -213,8 +213,8 @@ static void test_only_the_member_that_was_dialled_gets_a_pass(void **state)
 static void test_a_forged_certificate_with_the_right_name_is_refused(void **state)
 {
     (void)state;
-    expect_refusal(THIRD_FORGED, "another authority has signed its certificate",
-                   "it says that another authority has signed the certificate of this side");
+    expect_refusal(THIRD_FORGED, "another certificate authority has signed its certificate",
+                   "it reports that another certificate authority has signed the certificate of this side");
 }
 
 static void test_a_peer_that_speaks_in_clear_is_refused(void **state)

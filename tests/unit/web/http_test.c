@@ -73,7 +73,7 @@ static void test_readyz_says_why_not(void **state)
     status->has_leader = status->ready = false;
     site.world->node->machine.notice(site.world->node->machine.state, site.world->node);
     world_run(site.world); /* A notice is published at once, not at the next round. */
-    expect_page(&site, "/readyz", 503, "not ready; /readyz?verbose says why\n");
+    expect_page(&site, "/readyz", 503, "not ready; /readyz?verbose shows why\n");
     expect_page(&site, "/readyz?verbose", 503,
                 "[-] leader: none is known; see fairlead status\n[-] caught up: applied ");
     status->has_leader = status->ready = status->damaged = true;
@@ -216,7 +216,7 @@ static void test_a_port_in_use_and_no_address_are_reported(void **state)
     assert_int_equal(
         fl_web_start(&web, site.world->server, &(struct fl_web_options){.address = "nonsense"}, &report),
         FL_EADDR);
-    assert_non_null(strstr(report.text, "is no address, H:P"));
+    assert_non_null(strstr(report.text, "is not an address of the form HOST:PORT"));
     fl_web_stop(NULL);
     close_site(&site);
 }

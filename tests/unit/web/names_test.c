@@ -70,7 +70,7 @@ static void test_only_so_many_names_are_looked_up_at_once(void **state)
             assert_true(fl__names_file(&names, k) >= 0);
         }
         assert_int_equal(fl__names_find(&names, "one.too.many.hangs", 1, found), FL__NAME_LOST);
-        assert_non_null(strstr(found, "too much is under way"));
+        assert_non_null(strstr(found, "too many lookups are pending"));
         assert_int_equal(fl__names_find(&names, "::1", 1, found), FL__NAME_FOUND);
         assert_string_equal(found, "::1");
         await_waiting(FL__NAMES_MAX); /* One thread for each, and no more in the second round. */
@@ -83,7 +83,7 @@ static void test_only_so_many_names_are_looked_up_at_once(void **state)
         assert_int_equal(poll(&one, 1, BROWSER_PATIENCE_MS), 1);
         snprintf(host, sizeof host, "n%u.hangs", k);
         assert_int_equal(fl__names_find(&names, host, 1, found), FL__NAME_LOST);
-        assert_non_null(strstr(found, "its name means nothing: "));
+        assert_non_null(strstr(found, "its name cannot be resolved: "));
         assert_int_equal(fl__names_file(&names, k), -1);
     }
     /* What was found out holds for a moment, and then makes room. */
@@ -142,7 +142,7 @@ static void test_the_web_port_waits_for_its_name(void **state)
     assert_int_equal(
         fl_web_start(&web, world->server, &(struct fl_web_options){.address = "later.known:0"}, &report),
         FL_ENAME);
-    assert_non_null(strstr(report.text, "nobody knows"));
+    assert_non_null(strstr(report.text, "cannot be resolved"));
     world_destroy(world);
 }
 

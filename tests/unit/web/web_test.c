@@ -263,14 +263,14 @@ static void test_a_member_that_says_too_much_or_nonsense_is_down_and_the_others_
     peer = &site.world->node->status.peers[1];
     snprintf(peer->member.client, sizeof peer->member.client, "127.0.0.1:%u", (unsigned)second.port);
     world_wait(site.world, 200000);
-    check_bad_answer(&site, &second, say_long_view, "its answer is too long");
-    check_bad_answer(&site, &second, say_endless_events, "its answer is too long");
-    check_bad_answer(&site, &second, say_a_huge_number_of_events, "its answer is too long");
-    check_bad_answer(&site, &second, say_a_huge_set, "its answer is too long");
-    check_bad_answer(&site, &second, say_arrays_in_arrays, "its answer is too long");
-    check_bad_answer(&site, &second, say_other_things_too, "it says more than it was asked");
+    check_bad_answer(&site, &second, say_long_view, "its reply is too long");
+    check_bad_answer(&site, &second, say_endless_events, "its reply is too long");
+    check_bad_answer(&site, &second, say_a_huge_number_of_events, "its reply is too long");
+    check_bad_answer(&site, &second, say_a_huge_set, "its reply is too long");
+    check_bad_answer(&site, &second, say_arrays_in_arrays, "its reply is too long");
+    check_bad_answer(&site, &second, say_other_things_too, "it sent more replies than expected");
     check_bad_answer(&site, &second, say_nonsense, "it does not speak the Redis protocol");
-    check_bad_answer(&site, &second, say_another_view, "its answer is no view");
+    check_bad_answer(&site, &second, say_another_view, "its reply is not a view");
     check_bad_answer(&site, &second, say_an_error, "NOAUTH \\\"please\\\" ??");
     close_site(&site);
     stop_member(&second);
@@ -356,7 +356,7 @@ static void test_only_so_many_may_watch(void **state)
         *text = '\0';
         assert_true(browser_await(fds[k], text, TEXT_SIZE, "event: view", BROWSER_PATIENCE_MS));
     }
-    expect_answer(browser_get(site.port, "/live"), 503, "As many watch as may");
+    expect_answer(browser_get(site.port, "/live"), 503, "Too many pages are watching this node");
     expect_answer(browser_get(site.port, "/live"), 503, "Retry-After: ");
     expect_answer(browser_get(site.port, "/livez"), 200, "ok\n");
     browser_reset(fds[31]); /* Its place is free at once, though there is nothing to tell. */
@@ -392,7 +392,7 @@ static void test_the_stream_passes_proxies_and_is_for_no_other_page(void **state
     close(fd);
     for (int k = 0; k < 2; k++) {
         snprintf(header, sizeof header, "Sec-Fetch-Site: %s\r\n", others[k]);
-        expect_answer(browser_ask(site.port, "GET", "/live", header, NULL), 403, "another site's page");
+        expect_answer(browser_ask(site.port, "GET", "/live", header, NULL), 403, "Cross-site requests");
         expect_answer(browser_ask(site.port, "GET", "/", header, NULL), 200, ""); /* A link may lead here. */
         snprintf(header, sizeof header, "Sec-Fetch-Site: %s\r\n", own[k]);
         expect_answer(browser_ask(site.port, "HEAD", "/live", header, NULL), 200,
@@ -551,7 +551,7 @@ static void test_what_another_page_sends_is_refused(void **state)
     for (size_t k = 0; k < sizeof others / sizeof others[0]; k++)
         expect_answer(
             browser_ask(site.port, "POST", "/admin/write", others[k], "{\"key\":\"a\",\"value\":\"1\"}"), 403,
-            "for the page of this node alone");
+            "Only this node's own page may use");
     snprintf(own, sizeof own, "%sOrigin: http://127.0.0.1:%u\r\nSec-Fetch-Site: same-origin\r\n", ITSELF,
              (unsigned)site.port);
     expect_answer(browser_ask(site.port, "POST", "/admin/write", own, "{\"key\":\"a\",\"value\":\"1\"}"), 200,
