@@ -66,7 +66,7 @@ def watch_start(cluster: Cluster) -> None:
 
     start = [cluster.program, "start", node["name"], "--dir", cluster.directory]
     with subprocess.Popen(start, stdout=subprocess.DEVNULL):
-        wait_until(is_there, f"{node['name']} takes clients")
+        wait_until(is_there, f"{node['name']} accepts clients")
         clients[0].ask("PING")  # The first one waits for a moment, because most nodes are ready soon.
         watch("start", clients[0], lambda: is_ready(node), ("PING",))
 

@@ -171,7 +171,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}'s log has reached {{ $value | humanizePercentage }} of its size limit."
           description: >-
-            The log is cut behind each snapshot. At the limit, writes are refused with the error FL3005 until then. If the disk has
+            The log is compacted after each snapshot. At the limit, writes are refused with the error FL3005 until then. If the disk has
             space, raise --log-max on each node, and restart the nodes one after the other. `fairlead doctor` shows when all nodes are back.
 
       - alert: FairleadMemoryNearlyFull

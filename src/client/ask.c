@@ -60,13 +60,13 @@ static enum fl__read take_answers(struct fl__ask *ask)
         if (ask->due > 0 && (!is_error || ask->is_guest))
             continue;
         if (ask->due == 0 && answer->begin + answer->at < answer->size) {
-            fl__ask_give_up(ask, "it says more than it was asked");
+            fl__ask_give_up(ask, "it sent more replies than expected");
             return FL__READ_WHOLE;
         }
         ask->answered = true;
         ask->heard_us = fl__wall_us();
         if (is_error)
-            snprintf(ask->problem, sizeof ask->problem, "it says: %s", fl__text_at(answer, 0));
+            snprintf(ask->problem, sizeof ask->problem, "it replied: %s", fl__text_at(answer, 0));
         if (is_error || !ask->keep)
             fl__talk_hang_up(&ask->talk);
         return FL__READ_WHOLE;
@@ -91,7 +91,7 @@ void fl__ask_advance(struct fl__ask *ask)
     else if (read == FL__READ_BAD)
         fl__ask_give_up(ask, "it does not speak the Redis protocol");
     else if (read == FL__READ_LONG)
-        fl__ask_give_up(ask, "its answer is too long");
+        fl__ask_give_up(ask, "its reply is too long");
 }
 
 /* -------------------------------------------------------------------------------------- to many at a time */

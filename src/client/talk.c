@@ -66,7 +66,7 @@ bool fl__talk_dial(struct fl__talk *talk, const char *address)
         setsockopt(talk->socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     if (talk->is_open && talk->keys != NULL && !encrypt(talk, host)) {
         fl__talk_hang_up(talk);
-        talk->problem = "memory is short";
+        talk->problem = "out of memory";
     }
     return talk->is_open;
 }
@@ -136,7 +136,7 @@ enum fl__read fl__talk_push(struct fl__talk *talk)
     int error = 0;
     socklen_t size = sizeof error;
     if (talk->draft.failed)
-        return end(talk, "memory is short");
+        return end(talk, "out of memory");
     if (!talk->is_connected &&
         (getsockopt(talk->socket, SOL_SOCKET, SO_ERROR, &error, &size) != 0 || error != 0))
         return end(talk, error == ECONNREFUSED ? "nothing listens there" : strerror(error));

@@ -271,7 +271,7 @@ void fl__world_run(struct fl__world *world)
         if (!is_due(world))
             return;
         if (round == ROUNDS_MAX)
-            fl_panic(__FILE__, __LINE__, "somebody does the same again and again, and no time passes");
+            fl_panic(__FILE__, __LINE__, "a callback repeats endlessly, and no simulated time passes");
         uint64_t last = world->sequence;
         while (is_due(world) && world->queue.timers[1]->sequence <= last)
             happen_next(world);
@@ -385,7 +385,7 @@ static int64_t wait_for(struct fl_io *io, struct fl_io_op *op)
     while (op->engine) {
         flush_all(world);
         if (world->queue.count == 0)
-            fl_panic(__FILE__, __LINE__, "waits for what will never happen");
+            fl_panic(__FILE__, __LINE__, "waits for an event that can never happen");
         happen_next(world);
     }
     return op->result;

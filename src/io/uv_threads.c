@@ -28,14 +28,14 @@ bool fl__thread_enter(struct engine *engine)
     if (__atomic_exchange_n(&engine->is_running, true, __ATOMIC_ACQUIRE))
         fl_panic(__FILE__, __LINE__,
                  fl__thread_is_home(&engine->io)
-                     ? "the engine was to wait within one of its own callbacks: do there what need not wait, "
-                       "and open nodes outside of fl_io_uv_run()"
-                     : "the engine was to run or wait on two threads at once: hand the call over to the one "
-                       "that runs it, with fl_io_uv_post()");
+                     ? "the engine cannot wait within one of its own callbacks: use calls that do not block "
+                       "there, and open nodes outside of fl_io_uv_run()"
+                     : "the engine cannot run or wait on two threads at once: pass the call to its thread "
+                       "with fl_io_uv_post()");
     if (engine->bypass && !engine->bypass->is_at_home(engine))
         fl_panic(__FILE__, __LINE__,
-                 "an engine on io_uring was to run or wait on another thread than the one that created it: "
-                 "create it there, or use fl_io_uv_create()");
+                 "an io_uring engine must run and wait on the thread that created it: create it there, or "
+                 "use fl_io_uv_create()");
     bool was_home = engine->home == this_thread();
     __atomic_store_n(&engine->home, this_thread(), __ATOMIC_RELAXED);
     return was_home;

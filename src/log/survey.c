@@ -68,7 +68,7 @@ int fl__survey_files(struct fl__scan *scan)
                 scan, FL_EDAMAGED,
                 scan->number == scan->newest.number
                     ? "the newest part of the log is missing"
-                    : "this part of the log is missing; any copy of this file that is whole will do");
+                    : "this part of the log is missing; any intact copy of this file will do");
     }
     return FL_OK;
 }
@@ -93,7 +93,7 @@ int fl__scan_load(struct fl__scan *scan, uint64_t k, size_t most, struct fl_io_f
     if (whole < 0)
         return fl__scan_refuse(scan, (int)whole, "this part of the log cannot be opened");
     if (fl__loader_read(&scan->in, *file, *size < most ? (size_t)*size : most) != FL_OK)
-        return fl__scan_refuse(scan, FL_ENOMEM, "memory is short for reading it");
+        return fl__scan_refuse(scan, FL_ENOMEM, "out of memory while reading it");
     return check_size(scan, *size);
 }
 
@@ -110,7 +110,7 @@ int fl__scan_header(struct fl__scan *scan)
     scan->is_header_there = wrong <= 1;
     switch (fl__segment_check_header(scan->in.data, expected)) {
     case FL_ECLUSTER:
-        return fl__scan_refuse(scan, FL_ECLUSTER, "it belongs to another node or cluster; take it away");
+        return fl__scan_refuse(scan, FL_ECLUSTER, "it belongs to another node or cluster; remove it");
     case FL_EVERSION:
         return fl__scan_refuse(scan, FL_EVERSION, "it was written by another version of this program");
     default:
@@ -154,13 +154,13 @@ static int look_for_more(struct fl__scan *scan, struct fl_io_file *file, uint64_
         fl__zeros_first(scan->in.data + FL__SEGMENT_HEADER, behind) == behind)
         return FL_OK;
     if (fl__loader_read(&scan->in, file, (size_t)size) != FL_OK)
-        return fl__scan_refuse(scan, FL_ENOMEM, "memory is short for reading it");
+        return fl__scan_refuse(scan, FL_ENOMEM, "out of memory while reading it");
     fl__scan_marks(scan);
     return fl__is_below(last, scan->durable)
                ? fl__scan_refuse(
                      scan, FL_EDAMAGED,
-                     "it is part of the log, and vote-1 and vote-2 know nothing of it: they are copies of "
-                     "an earlier day, and what this node promised since is lost")
+                     "it is part of the log, but vote-1 and vote-2 do not record it: they are older copies, "
+                     "and this node's later terms and votes are lost")
                : FL_OK;
 }
 
@@ -179,7 +179,7 @@ static int survey_segment(struct fl__scan *scan, struct fl_io_file *file, uint64
         record.kind == FL__RECORD_MARK)
         *end = (struct fl__scan_end){.is_told = true, .checksum = record.previous};
     else if (scan->number == scan->newest.number && !scan->is_header_there)
-        return fl__scan_refuse(scan, FL_EDAMAGED, "the beginning of it is damaged, or it is something else");
+        return fl__scan_refuse(scan, FL_EDAMAGED, "its header is damaged, or it is not a segment of the log");
     return FL_OK;
 }
 

@@ -349,8 +349,8 @@ static int recover(struct fl__vote *vote, const char *directory, struct fl_error
         int other = results[0] == FL_ECLUSTER ? results[1] : results[0];
         bool are_both = other == FL_ECLUSTER;
         report->error = FL_ECLUSTER;
-        snprintf(report->text, sizeof report->text,
-                 "%s/%s to another node or cluster\n  do     take %s away%s", directory,
+        snprintf(report->text, sizeof report->text, "%s/%s to another node or cluster\n  do     remove %s%s",
+                 directory,
                  are_both                    ? "vote-1 and vote-2: they belong"
                  : results[0] == FL_ECLUSTER ? "vote-1: it belongs"
                                              : "vote-2: it belongs",
@@ -361,8 +361,8 @@ static int recover(struct fl__vote *vote, const char *directory, struct fl_error
     if (results[0] != FL_OK && results[1] != FL_OK)
         return refuse(report, FL_EDAMAGED, directory,
                       copies.sizes[0] == 0 && copies.sizes[1] == 0
-                          ? "both are gone, so what this node promised is not known" FL__BEYOND_REPAIR
-                          : "both are damaged, so what this node promised is not known" FL__BEYOND_REPAIR);
+                          ? "both are missing, so this node's term and vote are unknown" FL__BEYOND_REPAIR
+                          : "both are damaged, so this node's term and vote are unknown" FL__BEYOND_REPAIR);
     const struct content *contents = copies.contents;
     int best = results[1] == FL_OK && (results[0] != FL_OK || is_later(&contents[1], &contents[0])) ? 1 : 0;
     vote->content = contents[best];
@@ -390,10 +390,9 @@ static int create(struct fl__vote *vote, const char *directory, struct fl_error_
     for (int k = 0; k < 2; k++)
         is_lost |= is_promise(&copies.contents[k]);
     if (is_lost)
-        return refuse(
-            report, FL_EDAMAGED, directory,
-            "there are promises, but the file that says whose they are (identity) is gone\n  do     "
-            "put back a copy of that file: only `fairlead recover` ever changes it");
+        return refuse(report, FL_EDAMAGED, directory,
+                      "they exist, but the file \"identity\" is missing\n"
+                      "  do     put back a copy of that file: only `fairlead recover` ever changes it");
     encode(vote);
     return write_both(vote, directory, 0, report);
 }
@@ -417,7 +416,7 @@ int fl__vote_open(struct fl__vote **out, struct fl_io *io, const char *directory
     *out = NULL;
     struct fl__vote *vote = calloc(1, sizeof *vote);
     if (!vote)
-        return refuse(report, FL_ENOMEM, directory, "memory is short");
+        return refuse(report, FL_ENOMEM, directory, "out of memory");
     vote->io = io;
     vote->incarnation = incarnation;
     memcpy(vote->cluster_id, cluster_id, 16);

@@ -39,7 +39,7 @@ static void fail(struct fl__wal *wal, int64_t error, const char *what)
         return;
     char text[512];
     wal->is_failed = wal->noter.is_stopped = true;
-    snprintf(text, sizeof text, "the log in %s is beyond use: %s: %s; %sstart the node again", wal->directory,
+    snprintf(text, sizeof text, "the log in %s is unusable: %s: %s; %sstart the node again", wal->directory,
              what, fl_error_text((int)error), error == FL_EFBIG ? "then " : "check the disk, then ");
     wal->options.on_failed(wal->options.context, (int)error, text);
 }
@@ -54,7 +54,7 @@ static void on_prepared(void *context, int error)
         start_batch(wal);
         fl__wal_fill_some(wal);
     } else if (error != FL_ENOSPC || is_needed) /* Without space it ends only when the log is closed. */
-        fail(wal, error, "its next file could not be made");
+        fail(wal, error, "its next segment could not be created");
     advance_close(wal);
 }
 
@@ -63,7 +63,7 @@ static void on_noted(void *context, int error)
     struct fl__wal *wal = context;
     wal->is_noting = false;
     if (error != FL_OK)
-        fail(wal, error, "that it goes on in another file could not be noted");
+        fail(wal, error, "the switch to its next segment could not be recorded");
     start_batch(wal);
     advance_close(wal);
 }
@@ -72,7 +72,7 @@ static void on_end_noted(void *context, int error)
 {
     struct fl__wal *wal = context;
     if (error != FL_OK)
-        fail(wal, error, "how far it goes could not be noted");
+        fail(wal, error, "its end could not be recorded");
     advance_close(wal);
 }
 
@@ -256,7 +256,7 @@ static void on_written(struct fl_io_op *op)
         note_batch(wal);
     release_written(wal);
     if (op->result < 0)
-        fail(wal, op->result, "a write or its sync failed");
+        fail(wal, op->result, "a write or its fsync failed");
     if (wal->is_failed) { /* Or its next file could not be made meanwhile. */
         advance_close(wal);
         return;
@@ -339,7 +339,7 @@ static void on_kept(void *context, int error)
     struct fl__wal *wal = context;
     if (error != FL_OK) {
         wal->is_installing = false;
-        fail(wal, error, "which snapshots it stands on could not be noted");
+        fail(wal, error, "its snapshots could not be recorded");
     } else if (wal->is_installing && !wal->keeper.is_noting) {
         finish_install(wal);
     }

@@ -330,7 +330,7 @@ int fl_session_act(struct fl_session *session, uint32_t k, const char *event, si
     const struct fl__recording *head = session->head;
     struct fl_word words = {.start = event, .length = size};
     if (!is_one_line(event, size))
-        return refuse("what happens is said in one line", result);
+        return refuse("an event must be on one line", result);
     uint32_t line = fl_session_line(session, k);
     if (line > head->setup_line && k < head->count && head->list[k].line == line)
         return play_anew(session, add_within(session, k, words), result);
@@ -370,7 +370,7 @@ int fl_session_option(struct fl_session *session, const char *option, size_t siz
                       struct fl_scenario_result *result)
 {
     if (!is_one_line(option, size))
-        return refuse("an option is said in one line", result);
+        return refuse("an option must be on one line", result);
     struct fl__edited edited = fl__edit_option(&session->allocator, session->text, session->size,
                                                (struct fl_word){.start = option, .length = size});
     edited.branch = session->branch;

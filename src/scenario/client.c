@@ -176,7 +176,7 @@ void fl__client_on_read(struct fl_world *world, uint32_t n, const struct fl_read
     }
     skip_settled(world);
     if (answered == 0)
-        fl__judge_trip(world, "V10", "{node} answers reads that nobody waits for, ticket {index}.",
+        fl__judge_trip(world, "V10", "{node} answers reads that no client is waiting for, ticket {index}.",
                        (struct fl__facts){.node = n, .index = answer->ticket});
     fl__world_emit(world,
                    (struct fl_event){

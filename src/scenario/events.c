@@ -29,7 +29,7 @@ static bool play_elect(struct fl_player *player, struct fl__words words)
     if (!fl__player_nodes(player, rest(words, 5), &voters))
         return false;
     if (!fl__drive_elect(player->world, candidate, term, voters) && player->world->error == FL_OK)
-        fl__player_fail(player, "{node} does not come to lead term {term}",
+        fl__player_fail(player, "{node} does not become leader of term {term}",
                         (struct fl__facts){.node = candidate, .term = term});
     return true;
 }
@@ -50,7 +50,7 @@ static bool play_replicate(struct fl_player *player, struct fl__words words)
     for (uint32_t n = 0; n < player->world->count; n++)
         if ((followers >> n & 1) && !fl__drive_replicate(player->world, leader, n, index) &&
             player->world->error == FL_OK)
-            fl__player_fail(player, "{peer} does not come to hold {node}'s entry {index}",
+            fl__player_fail(player, "{peer} does not receive {node}'s entry {index}",
                             (struct fl__facts){.node = leader, .peer = n, .index = index});
     return true;
 }
@@ -64,7 +64,8 @@ static void refuse(struct fl_player *player, enum fl_event_type type, uint32_t n
     if (is_answer && player->world->error == FL_OK)
         fl__world_emit(player->world, (struct fl_event){.type = type, .node = node, .outcome = why});
     if (!is_answer || !fl_word_is(player->line.words[1], FL_STEP_BY_HAND))
-        fl__player_fail(player, type == FL_EVENT_READ ? "{node} takes no reads" : "{node} takes no writes",
+        fl__player_fail(player,
+                        type == FL_EVENT_READ ? "{node} accepts no reads" : "{node} accepts no writes",
                         (struct fl__facts){.node = node});
 }
 
@@ -243,7 +244,7 @@ static bool play_time(struct fl_player *player, struct fl__words words)
     if (!fl__events_count_words(player, words, 2, 2))
         return false;
     if (!fl_word_duration(words.list[1], &duration))
-        return fl__player_misunderstand(player, "{word} is no duration, such as 150ms", words.list[1]);
+        return fl__player_misunderstand(player, "{word} is not a duration, such as 150ms", words.list[1]);
     if (fl_word_is(words.list[0], "run"))
         fl_world_run(player->world, duration);
     else if (fl_word_is(words.list[0], "clock"))
@@ -261,7 +262,7 @@ static bool play_flow(struct fl_player *player, struct fl__words words)
         return fl__player_misunderstand(player, "flow DURATION [latency DURATION]", words.list[0]);
     for (uint32_t k = 1; k < words.count; k += 2)
         if (!fl_word_duration(words.list[k], k == 1 ? &duration : &latency))
-            return fl__player_misunderstand(player, "{word} is no duration, such as 150ms", words.list[k]);
+            return fl__player_misunderstand(player, "{word} is not a duration, such as 150ms", words.list[k]);
     player->latency_us = latency;
     fl_world_flow(player->world, duration, latency);
     return true;
@@ -328,7 +329,7 @@ static bool play_transfer(struct fl_player *player, struct fl__words words)
         !fl__player_node(player, words.list[3], &to))
         return false;
     if (!fl_word_is(words.list[2], "to"))
-        return fl__player_misunderstand(player, "a leader transfers to somebody, not {word}", words.list[2]);
+        return fl__player_misunderstand(player, "a leader transfers to a node, not {word}", words.list[2]);
     fl_world_transfer(player->world, node, to);
     return true;
 }
@@ -442,5 +443,5 @@ bool fl__events_play(struct fl_player *player, struct fl__words words)
     for (size_t k = 0; k < sizeof verbs / sizeof *verbs; k++)
         if (fl_word_is(words.list[0], verbs[k].name))
             return (verbs[k].is_one && !fl__world_begin(player->world)) || verbs[k].play(player, words);
-    return fl__player_misunderstand(player, "nothing that can happen: {word}", words.list[0]);
+    return fl__player_misunderstand(player, "no such event: {word}", words.list[0]);
 }

@@ -94,7 +94,7 @@ static bool expect_logs(struct fl_player *player, struct fl__words words)
         first = first < 0 ? (int)n : first;
         fl_index fork = fl_world_fork(player->world, (uint32_t)first, n);
         if (fork != player->world->nodes[first].log.last || fork != player->world->nodes[n].log.last) {
-            fl__player_fail(player, "the logs of {node} and {peer} part after {index}",
+            fl__player_fail(player, "the logs of {node} and {peer} diverge after {index}",
                             (struct fl__facts){.node = (uint32_t)first, .peer = n, .index = fork});
             return true;
         }
@@ -378,7 +378,7 @@ static bool expect_refusal(struct fl_player *player, struct fl__words words, uin
     uint64_t becomes;
     if (words.count == 3 && fl_word_is(words.list[2], "writes")) {
         if (fl_world_propose(player->world, node, 1) >= 0)
-            fl__player_fail(player, "{node} takes writes", facts);
+            fl__player_fail(player, "{node} accepts writes", facts);
         return true;
     }
     if (words.count < 3 || !fl_word_is(words.list[2], "change"))

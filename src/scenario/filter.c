@@ -42,7 +42,7 @@ bool fl__filter_read(struct fl_player *player, struct fl__words words, struct fl
         uint32_t node;
         if (*words.list[k].start == '#') {
             if (!read_packet_number(words.list[k], &filter->number))
-                return fl__player_misunderstand(player, "{word} is no message's number", words.list[k]);
+                return fl__player_misunderstand(player, "{word} is not a message number", words.list[k]);
             continue;
         }
         if (fl_word_is(words.list[k], "nth")) {

@@ -149,17 +149,18 @@ static void check_reliance(struct fl_world *world, uint32_t n, fl_index from)
     const struct fl_world_node *node = &world->nodes[n];
     struct fl__facts facts = {.node = n, .term = fl_world_status(world, n).term, .index = from};
     fl__judge_check(world, facts.term > node->told_term, "R15",
-                    "{node} cuts its log at {index}, after it told others in term {term} what that holds.",
+                    "{node} truncates its log at {index}, after it reported those entries to others in term "
+                    "{term}.",
                     facts);
     fl__judge_check(world, node->seen_role != FL_CANDIDATE || facts.term > node->seen_term, "R15",
-                    "{node} cuts its log at {index}, while it stands for election in term {term}.", facts);
+                    "{node} truncates its log at {index}, while it is a candidate in term {term}.", facts);
 }
 
 void fl__judge_cutting(struct fl_world *world, uint32_t n, fl_index from)
 {
     const struct fl_world_log *log = &world->nodes[n].log;
     fl__judge_check(world, !is_needed(world, n, from, fl__chain_at(log, from)), "R12",
-                    "{node} cuts its log at {index}, although a majority needs that committed entry.",
+                    "{node} truncates its log at {index}, although a majority needs that committed entry.",
                     (struct fl__facts){.node = n, .index = from});
 }
 
@@ -172,7 +173,8 @@ void fl__judge_truncating(struct fl_world *world, uint32_t n, fl_index from, con
     bool conflict =
         carried && packet->entries[from - packet->message.prev - 1].term != fl__chain_term(log, from);
     fl__judge_check(world, conflict, "R12",
-                    "{node} cuts its log at {index} without having received another entry for it.", facts);
+                    "{node} truncates its log at {index} without having received another entry for it.",
+                    facts);
     if (packet->message.type != FL_MSG_APPEND)
         check_reliance(world, n, from);
 }
@@ -247,7 +249,7 @@ static uint32_t check_counting(struct fl_world *world, uint32_t n, fl_index inde
     struct fl__facts facts = {
         .node = n, .term = status.term, .index = index, .other = fl__chain_term(log, index)};
     if (!fl__judge_check(world, status.role == FL_LEADER, "R6",
-                         "{node} takes entry {index} for committed, which no leader has committed.", facts))
+                         "{node} considers entry {index} committed, which no leader has committed.", facts))
         return roster;
     fl__judge_check(
         world, fl__chain_term(log, index) == status.term, "R6",
@@ -256,7 +258,7 @@ static uint32_t check_counting(struct fl_world *world, uint32_t n, fl_index inde
         facts);
     fl__judge_check(
         world, is_held(world, roster, index, fl__chain_at(log, index), NOBODY), "R6",
-        "{node}, leader of term {term}, commits entry {index}, which the disks of no majority hold.", facts);
+        "{node}, leader of term {term}, commits entry {index}, which is not durable on a majority.", facts);
     return roster;
 }
 
@@ -284,9 +286,10 @@ void fl__judge_given_commit(struct fl_world *world, uint32_t n, fl_index commit)
     const struct fl_world_log *log = &world->nodes[n].disk.log;
     const struct fl_judge *judge = &world->judge;
     fl_index common = fl__lower(commit, judge->committed);
-    fl__judge_check(world, common == 0 || fl__chain_at(log, common) == judge->commits[common - 1].chain, "R5",
-                    "{node} is said to have committed entry {index}, but another entry was committed there.",
-                    (struct fl__facts){.node = n, .index = common});
+    fl__judge_check(
+        world, common == 0 || fl__chain_at(log, common) == judge->commits[common - 1].chain, "R5",
+        "{node} is reported to have committed entry {index}, but another entry was committed there.",
+        (struct fl__facts){.node = n, .index = common});
     if (commit > judge->committed && commit <= log->last)
         fl__ghost_commit(world, log, commit, fl__chain_term(log, commit), 0);
 }
@@ -330,7 +333,8 @@ void fl__judge_writing(struct fl_world *world, uint32_t n, const struct fl_world
     if (from > 0)
         fl__judge_check(
             world, !is_needed(world, n, from, fl__chain_at(&disk->log, from)), "R12",
-            "{node}'s disk cuts its log at {index}, although a majority needs that committed entry.", facts);
+            "{node}'s disk truncates its log at {index}, although a majority needs that committed entry.",
+            facts);
     facts.index = persist->first;
     fl__judge_check(world, persist->first == 0 || persist->first == last + 1, "R16",
                     "{node}'s disk gets entry {index} after entry {other}.", facts);
@@ -362,7 +366,7 @@ void fl__judge_installed(struct fl_world *world, uint32_t n, fl_index index, int
     const struct fl_status after = fl_world_status(world, n);
     struct fl__facts facts = {.node = n, .index = index, .term = before->term};
     fl__judge_check(world, result == FL_OK || result == FL_ESTALE, "X1",
-                    "{node} calls the snapshot up to {index} impossible.", facts);
+                    "{node} rejects the snapshot up to {index} as impossible.", facts);
     fl__judge_check(world, after.commit >= fl__higher(before->commit, index), "R19",
                     "{node} installs a snapshot up to {index}, and knows less than that to be committed.",
                     facts);
@@ -383,7 +387,7 @@ void fl__judge_answered(struct fl_world *world, uint32_t n, const struct fl_answ
         struct fl__facts facts = {.node = n, .index = index, .term = answer->term};
         if (answer->outcome == FL_OK) {
             fl__judge_check(world, committed, "L3",
-                            "{node} says that its write at {index} of term {term} is done; it is not.",
+                            "{node} reports that its write at {index} of term {term} is done; it is not.",
                             facts);
             continue;
         }
@@ -400,7 +404,7 @@ void fl__judge_read(struct fl_world *world, const struct fl_world_read *read)
     struct fl__facts facts = {.node = read->node, .index = read->index, .other = read->floor};
     fl__judge_check(
         world, read->index >= read->floor, "R17",
-        "{node} serves a read from index {index}, although a client had been told of {other} when it was asked.",
+        "{node} serves a read from index {index}, although {other} had been acknowledged to a client before the read.",
         facts);
     fl__judge_check(world, read->index <= world->judge.committed, "R17",
                     "{node} serves a read from what is not committed.", facts);

@@ -30,7 +30,8 @@ static void check_outline(struct fl_world *world, uint32_t n, const struct fl_me
                     "{node} sends {peer} an outline that is not its log's.", facts);
     bool held = fl__chain_at(&node->disk.log, durable) == fl__chain_at(&node->log, durable);
     fl__judge_check(world, held && (node->kept.damaged == 0 || durable < node->kept.damaged), "R11",
-                    "{node} says that it holds all up to {index} durably; its disk does not.", facts);
+                    "{node} reports all entries up to {index} as durable; its disk does not hold them.",
+                    facts);
 }
 
 static void check_vote_request(struct fl_world *world, uint32_t n, const struct fl_message *message)
@@ -68,7 +69,7 @@ static void check_acknowledgement(struct fl_world *world, uint32_t n, const stru
                     "{node} acknowledges {index}, at or above an entry that it cannot read.", facts);
     facts.index = message->held;
     fl__judge_check(world, is_leaders(world, &node->log, message->held, message->term), "R11",
-                    "{node} says that its log is that of term {term}'s leader up to {index}; it is not.",
+                    "{node} reports that its log is that of term {term}'s leader up to {index}; it is not.",
                     facts);
 }
 
@@ -78,13 +79,13 @@ static void check_append(struct fl_world *world, uint32_t n, const struct fl_mes
     const struct fl_ghost_leader *leader = fl__ghost_leader(world, message->term);
     struct fl__facts facts = {.node = n, .term = message->term, .index = message->prev};
     fl__judge_check(world, leader && leader->node == n && leader->boot == node->boot, "R1",
-                    "{node} speaks as the leader of term {term}, which it is not.", facts);
+                    "{node} acts as the leader of term {term}, which it is not.", facts);
     fl__judge_check(world,
                     message->prev <= node->log.last &&
                         message->prev_term == fl__chain_term(&node->log, message->prev),
                     "R11", "{node} sends entries after {index}, of which it has the term wrong.", facts);
     fl__judge_check(world, message->commit <= fl_world_status(world, n).commit, "R7",
-                    "{node} tells a commit index that it has not.", facts);
+                    "{node} sends a commit index that it has not reached.", facts);
 }
 
 static void check_payloads(struct fl_world *world, uint32_t n, const struct fl_message *message)
@@ -94,7 +95,7 @@ static void check_payloads(struct fl_world *world, uint32_t n, const struct fl_m
         .node = n, .peer = (uint32_t)message->to, .index = message->prev + 1, .other = message->last};
     if (message->type == FL_MSG_SNAPSHOT)
         fl__judge_check(world, message->last > 0 && message->last <= kept->snapshot, "R20",
-                        "{node} offers {peer} a snapshot up to {other}, which it has not.", facts);
+                        "{node} offers {peer} a snapshot up to {other}, which it does not have.", facts);
     else if (message->last > message->prev)
         fl__judge_check(world, message->prev >= kept->compacted, "R20",
                         "{node} is to send {peer} entry {index}, whose payload is gone.", facts);
@@ -115,7 +116,7 @@ void fl__judge_sending(struct fl_world *world, uint32_t n, const struct fl_messa
         message->type == FL_MSG_PREVOTE || (message->type == FL_MSG_PREVOTE_REPLY && message->granted);
     if (!hypothetical)
         fl__judge_check(world, disk->term >= message->term, "R8",
-                        "{node} speaks for term {term} before it is on its disk.", facts);
+                        "{node} sends a message of term {term} before it is on its disk.", facts);
     if (message->outline.present)
         check_outline(world, n, message);
     if (tells_of_log(message))
@@ -185,7 +186,7 @@ static void check_commit(struct fl_world *world, uint32_t n, const struct fl_pac
     if (proved && result == FL_OK) /* Of more terms than it has room for, a node takes the first ones. */
         expected = fl__higher(expected, fl__lower(message->commit, fl__lower(message->last, after->last)));
     fl__judge_check(world, after->commit == expected, "R13",
-                    "{node} takes {index} for committed after an append that proves {other}.",
+                    "{node} considers {index} committed after an append that proves {other}.",
                     (struct fl__facts){.node = n, .index = after->commit, .other = expected});
 }
 
@@ -195,7 +196,7 @@ void fl__judge_after(struct fl_world *world, uint32_t n, const struct fl_packet 
     struct fl_status after = fl_world_status(world, n);
     struct fl__facts facts = {.node = n, .peer = packet->from, .term = packet->message.term};
     fl__judge_check(world, result == FL_OK || result == FL_EFULL, "X1",
-                    "{node} calls a message of {peer} in term {term} impossible.", facts);
+                    "{node} rejects a message of {peer} in term {term} as impossible.", facts);
     fl__judge_check(world, after.term >= before->status.term, "R8", "{node}'s term fell.", facts);
     check_up_to_date(world, n, packet, before, &after);
     check_commit(world, n, packet, result, before, &after);

@@ -91,7 +91,7 @@ static bool start_world(struct fl_player *player)
     if (player->world->started)
         return true;
     if (player->world->count == 0)
-        return fl__player_misunderstand(player, "nobody takes part: a line such as `nodes A B C` is missing",
+        return fl__player_misunderstand(player, "there are no nodes: a line such as `nodes A B C` is missing",
                                         (struct fl_word){0});
     if (!apply_own_options(player))
         return false;

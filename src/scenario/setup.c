@@ -25,7 +25,7 @@ static bool set_up_log(struct fl_player *player)
     for (uint32_t k = 2; k < player->line.count; k++) {
         uint64_t term, count;
         if (!fl__word_terms(player->line.words[k], &term, &count))
-            return fl__player_misunderstand(player, "{word} is no term", player->line.words[k]);
+            return fl__player_misunderstand(player, "{word} is not a term", player->line.words[k]);
         for (; count > 0 && world->error == FL_OK; count--)
             fl__chain_append(world, &disk->log, term, FL_ENTRY_COMMAND, 0);
         disk->term = fl__higher(disk->term, term);

@@ -59,7 +59,7 @@ static bool is_stale(const struct fl_message *message)
 static const char *describe_append_reply(const struct fl_message *message, struct fl__facts *facts)
 {
     if (is_stale(message))
-        return "refuses what is of an older term";
+        return "rejects a message of an older term";
     facts->index = message->rejected ? message->prev : message->last;
     facts->other = message->outline.run_count;
     if (!message->rejected)
@@ -152,8 +152,8 @@ static bool tell_role(const struct telling *telling)
         const char *type, *sentence;
     } roles[] = {
         [FL_FOLLOWER] = {"follower", "follower in term {term}"},
-        [FL_PRECANDIDATE] = {"precandidate", "hears no leader: asks for pre-votes for term {other}"},
-        [FL_CANDIDATE] = {"candidate", "stands for election in term {term}"},
+        [FL_PRECANDIDATE] = {"precandidate", "has no leader: requests pre-votes for term {other}"},
+        [FL_CANDIDATE] = {"candidate", "starts an election for term {term}"},
         [FL_LEADER] = {"leader", "LEADS term {term}"},
     };
     const struct fl_event *event = telling->event;
@@ -177,7 +177,7 @@ static bool tell_log(const struct telling *telling)
     telling->out->other = event->other;
     telling->out->term = fl_world_term(telling->world, event->node, event->index);
     say(telling,
-        is_cut ? "cuts {word} (term {term}): the leader's log has another entry there"
+        is_cut ? "truncates {word} (term {term}): the leader's log has another entry there"
                : "appends {word} (term {term})",
         (struct fl__facts){.term = telling->out->term,
                            .word = write_range(range, event->index, event->other)});
@@ -199,9 +199,9 @@ static bool tell_commit(const struct telling *telling)
 static void tell_ignored(const struct telling *telling)
 {
     static const char *const sentences[2][2] = {
-        {"ignores that {peer} asks for its vote in term {term}: it has just heard its leader, {word}",
+        {"ignores that {peer} asks for its vote in term {term}: it has just heard from its leader, {word}",
          "ignores that {peer} asks for its vote in term {term}: it leads"},
-        {"refuses {peer} a pre-vote for term {term}: it has just heard its leader, {word}",
+        {"refuses {peer} a pre-vote for term {term}: it has just heard from its leader, {word}",
          "refuses {peer} a pre-vote for term {term}: it leads"},
     };
     const struct fl_note *note = telling->event->note;
@@ -224,13 +224,14 @@ static bool tell_note(const struct telling *telling)
         const char *type, *sentence;
         bool has_peer;
     } notes[] = {
-        [FL_NOTE_CONFLICT] = {"conflict", "learns that {peer}'s log parts from its own after {other}", true},
+        [FL_NOTE_CONFLICT] = {"conflict", "learns that {peer}'s log diverges from its own after {other}",
+                              true},
         [FL_NOTE_CONTRADICTION] = {"contradiction", "finds that {peer} contradicts committed entry {index}",
                                    true},
         [FL_NOTE_DATA_LOSS] = {"data-loss", "hears that {peer} lost entries it had acknowledged", true},
         [FL_NOTE_SLOW_DISK] = {"slow-disk", "steps down: its disk has stalled", false},
-        [FL_NOTE_QUORUM_LOST] = {"quorum-lost", "steps down: it hears no majority", false},
-        [FL_NOTE_FETCHED] = {"fetched", "takes the entries up to {other} that it lacked from {peer}", true},
+        [FL_NOTE_QUORUM_LOST] = {"quorum-lost", "steps down: it has lost contact with a majority", false},
+        [FL_NOTE_FETCHED] = {"fetched", "fetches the entries up to {other} that it lacked from {peer}", true},
     };
     const struct fl_note *note = telling->event->note;
     if (note->kind == FL_NOTE_IGNORED) {
@@ -346,7 +347,7 @@ static bool tell_snapshot(const struct telling *telling)
     telling->out->other = event->other;
     say(telling,
         is_installed ? "installs the snapshot up to {index}"
-                     : "has a snapshot up to {other}, and gives up its entries up to {index}",
+                     : "has a snapshot up to {other}, and compacts its log up to {index}",
         (struct fl__facts){.index = event->index, .other = event->other});
     return true;
 }
@@ -355,8 +356,7 @@ static bool tell_pause(const struct telling *telling)
 {
     bool is_paused = telling->event->type == FL_EVENT_PAUSED;
     telling->out->type = is_paused ? "paused" : "resumed";
-    say(telling, is_paused ? "stops: it hears nothing, and messages to it wait" : "goes on",
-        (struct fl__facts){0});
+    say(telling, is_paused ? "pauses: messages to it are queued" : "resumes", (struct fl__facts){0});
     return true;
 }
 

@@ -294,7 +294,7 @@ static int check_options(const struct fl_server_options *options, struct fl_erro
     if (!has_password && !fl_address_is_loopback(options->listen))
         return fail(report, FL_EINVAL,
                     "listen %s is not loopback, and there is no password\n"
-                    "  now    everybody who reaches this address could read and write everything\n"
+                    "  now    any client that reaches this address could read and write everything\n"
                     "  do     --password-file FILE, or --listen 127.0.0.1:PORT",
                     options->listen);
     if (has_password && strlen(options->password) > FL__PASSWORD_SIZE_MAX)
@@ -306,7 +306,7 @@ static int check_options(const struct fl_server_options *options, struct fl_erro
     struct fl__bytes sentinel_name = fl__bytes_of(or_empty(options->sentinel_name));
     if (sentinel_name.size < 1 || sentinel_name.size >= FL_NAME_MAX ||
         !fl__client_name_is_valid(sentinel_name))
-        return fail(report, FL_EINVAL, "sentinel-name: 1 to %d letters, digits or signs are needed",
+        return fail(report, FL_EINVAL, "sentinel-name: 1 to %d letters, digits or symbols are needed",
                     FL_NAME_MAX - 1);
     return FL_OK;
 }

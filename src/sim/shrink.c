@@ -152,7 +152,7 @@ static char *write_script(const struct fl_sim_options *options, const struct fl_
     FILE *out = open_memstream(&script, &size);
     if (!out)
         fl_panic(__FILE__, __LINE__, "out of memory");
-    fprintf(out, "# Seed %" PRIu64 " of the simulator, made short. It broke this:\n# %s\n", options->seed,
+    fprintf(out, "# Seed %" PRIu64 " of the simulator, minimized. It broke this:\n# %s\n", options->seed,
             result->text);
     fprintf(out, "title Seed %" PRIu64 ": %s\n", options->seed, result->rule);
     fl__acts_write(acts, plan, out);

@@ -216,7 +216,7 @@ static int load_authority(struct fl__tls_keys *keys, const char *path, char prob
     STACK_OF(X509_NAME) *names = SSL_load_client_CA_file(path);
     if (!names || SSL_CTX_load_verify_file(keys->context, path) != 1) {
         sk_X509_NAME_pop_free(names, X509_NAME_free);
-        return refuse(problem, "the authority's certificate", path, fl__tls_look(path, false),
+        return refuse(problem, "the CA certificate", path, fl__tls_look(path, false),
                       "name a file with certificates in PEM, that this user can read");
     }
     SSL_CTX_set_client_CA_list(keys->context, names);

@@ -14,7 +14,8 @@ struct words {
 };
 
 #define OTHER_AUTHORITY                                                                                      \
-    "another authority has signed its certificate, or an intermediate CA is missing; compare --tls-ca of both"
+    "another certificate authority has signed its certificate, or an intermediate CA is missing; compare "   \
+    "--tls-ca of both"
 
 /* What is wrong with its certificate. */
 static const struct words verdicts[] = {
@@ -22,21 +23,21 @@ static const struct words verdicts[] = {
     {X509_V_ERR_CERT_NOT_YET_VALID,
      "its certificate is not valid yet; compare the clocks of the two machines"},
     {X509_V_ERR_CERT_SIGNATURE_FAILURE,
-     "the key of the authority has not signed its certificate, though it says so"},
+     "its certificate names the certificate authority, but was not signed with that CA's key"},
 };
 
 /* What went wrong otherwise; alerts are what the other side says. */
 static const struct words reasons[] = {
     {SSL_R_TLSV1_ALERT_UNKNOWN_CA,
-     "it says that another authority has signed the certificate of this side; let one "
-     "authority sign the certificates of both"},
+     "it reports that another certificate authority has signed the certificate of this side; let "
+     "one CA sign the certificates of both"},
     {SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED,
-     "it says that the certificate of this side has expired or is not valid yet; give this side a new one, or "
+     "it reports that the certificate of this side has expired or is not valid yet; give this side a new one, or "
      "compare the clocks of the two machines"},
-    {SSL_R_SSLV3_ALERT_BAD_CERTIFICATE, "it says that the certificate of this side is not valid"},
-    {SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN, "it says that the certificate of this side is not acceptable"},
+    {SSL_R_SSLV3_ALERT_BAD_CERTIFICATE, "it reports that the certificate of this side is not valid"},
+    {SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN, "it reports that the certificate of this side is not acceptable"},
     {SSL_R_TLSV1_ALERT_DECRYPT_ERROR,
-     "it says that the key and the certificate of this side, or its authority's signature, do not fit together"},
+     "it reports that the key and the certificate of this side, or its CA's signature, do not fit together"},
     {SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED, "it wants a certificate, and this side has shown none"},
     {SSL_R_TLSV1_ALERT_PROTOCOL_VERSION, "the two sides have no version of TLS in common"},
     {SSL_R_UNSUPPORTED_PROTOCOL, "the two sides have no version of TLS in common"},
@@ -95,8 +96,8 @@ const char *fl__tls_why(const SSL *ssl)
         return NULL;
     if (ERR_GET_REASON(error) == SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE)
         return SSL_is_server(ssl)
-                   ? "it says that the certificate of this side lacks the key usage serverAuth"
-                   : "it says that the certificate of this side lacks the key usage clientAuth";
+                   ? "it reports that the certificate of this side lacks the key usage serverAuth"
+                   : "it reports that the certificate of this side lacks the key usage clientAuth";
     const char *text = find(reasons, sizeof reasons / sizeof *reasons, ERR_GET_REASON(error));
     if (!text)
         text = ERR_reason_error_string(error);

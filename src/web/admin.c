@@ -89,7 +89,7 @@ static void run(struct post *post, struct fl__poller *poller)
     MHD_suspend_connection(post->connection);
     if (fl__poller_run(poller, &post->errand))
         return;
-    snprintf(post->errand.text, sizeof post->errand.text, "too much is under way; not done");
+    snprintf(post->errand.text, sizeof post->errand.text, "too many requests are pending; not done");
     on_done(&post->errand);
 }
 
@@ -108,9 +108,10 @@ static bool refuse(struct MHD_Connection *connection, const char *path, struct f
 {
     if (!fl__origin_is_own(connection))
         fl__page_say(page, FL__HTTP_FORBIDDEN,
-                     "This is for the page of this node alone; docs/web.md says what it sends.\n");
+                     "Only this node's own page may use this endpoint; docs/web.md describes its "
+                     "requests.\n");
     else if (strcmp(path, "/admin/write") != 0 && strcmp(path, "/admin/campaign") != 0)
-        fl__page_say(page, FL__HTTP_NOT_FOUND, "There are /admin/write and /admin/campaign.\n");
+        fl__page_say(page, FL__HTTP_NOT_FOUND, "The endpoints are /admin/write and /admin/campaign.\n");
     else
         return false;
     return true;

@@ -38,7 +38,7 @@
 #define CONTENT_SECURITY_POLICY "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'"
 #define REBOUND                                                                                              \
     "This node listens on loopback, and answers there to an address or to localhost, not to another name.\n" \
-    "  now    whoever owns a name can let it mean this machine, and have a page of his read what is here\n"  \
+    "  now    with DNS rebinding, another site could point its name at this machine and read this data\n"    \
     "  do     ask for http://127.0.0.1:PORT or http://localhost:PORT; let a proxy send that as Host\n"
 #define NAME_PAUSE_US ((fl_time_us)250000)
 #define NAME_PAUSES 120u
@@ -180,7 +180,8 @@ static enum MHD_Result answer_live(struct fl_web *web, struct MHD_Connection *co
         is_head ? MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, 1, read_nothing, NULL, NULL)
                 : fl__event_stream_open(web->stream, connection, rights);
     if (response == NULL) {
-        fl__page_say(page, MHD_HTTP_SERVICE_UNAVAILABLE, "As many watch as may; close another page.\n");
+        fl__page_say(page, MHD_HTTP_SERVICE_UNAVAILABLE,
+                     "Too many pages are watching this node; close one of them.\n");
         return queue_page(connection, page);
     }
     if (!is_head)
@@ -208,7 +209,7 @@ static enum MHD_Result answer(struct fl_web *web, struct MHD_Connection *connect
     if (strcmp(path, "/mode.json") == 0)
         show_mode(web, page);
     else if (web->published == NULL)
-        fl__page_say(page, MHD_HTTP_NOT_FOUND, "There is no such page here; / is what there is.\n");
+        fl__page_say(page, MHD_HTTP_NOT_FOUND, "There is no such page here; the only page is /.\n");
     else if (!fl__page_show(web->published, path, verbose, page))
         fl__page_say(page, MHD_HTTP_NOT_FOUND, "There is no such page here; /help lists them.\n");
     return queue_page(connection, page);
@@ -241,7 +242,7 @@ static enum MHD_Result queue_https(struct MHD_Connection *connection, const char
     const char *host = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_HOST);
     char place[512];
     snprintf(place, sizeof place, "https://%s%s", host != NULL ? host : "", path);
-    fl__page_say(page, MHD_HTTP_PERMANENT_REDIRECT, "This is sent encrypted only: ");
+    fl__page_say(page, MHD_HTTP_PERMANENT_REDIRECT, "This is served over HTTPS only: ");
     fl__page_say(page, page->status, place);
     fl__page_say(page, page->status, "\n");
     struct MHD_Response *response =
@@ -271,7 +272,7 @@ static enum MHD_Result answer_private(struct fl_web *web, struct MHD_Connection 
     uint64_t rights;
     if (strcmp(path, "/live") == 0 && fl__origin_is_foreign(connection)) {
         fl__page_say(page, MHD_HTTP_FORBIDDEN,
-                     "This is for the page of this node, and another site's page asks for it.\n");
+                     "Cross-site requests are refused: only this node's own page may request this.\n");
         return queue_page(connection, page);
     }
     switch (fl__login_admit(&visiting, state, &rights, page)) {
@@ -295,7 +296,8 @@ static enum MHD_Result answer_post(const struct fl_web *web, struct MHD_Connecti
     if (strncmp(path, "/admin/", 7) != 0)
         fl__page_say(page, MHD_HTTP_METHOD_NOT_ALLOWED, "GET and HEAD only\n");
     else if (!web->may_act)
-        fl__page_say(page, MHD_HTTP_FORBIDDEN, "This page only shows: the node runs without --web-admin.\n");
+        fl__page_say(page, MHD_HTTP_FORBIDDEN,
+                     "This page is read-only: the node runs without --web-admin.\n");
     else if (!fl__admin_post(web->poller, connection, path, data, size, state, page))
         return MHD_YES;
     return queue_page(connection, page);
@@ -406,7 +408,7 @@ static struct addrinfo *resolve(const struct fl_server *server, const char *addr
     int error = look_up(address, &found);
     if (error != 0 && error != EAI_SERVICE && server != NULL)
         fl__server_log(server, FL_LOG_WARN,
-                       "the web port waits for its name: nobody knows an address for %s yet; trying for %u s",
+                       "the web port is waiting for name resolution: %s has no address yet; trying for %u s",
                        address, (unsigned)(NAME_PAUSES * NAME_PAUSE_US / 1000000));
     for (unsigned k = 0; error != 0 && error != EAI_SERVICE && server != NULL && k < NAME_PAUSES; k++) {
         if (!wait_a_moment(server->io))
@@ -414,11 +416,11 @@ static struct addrinfo *resolve(const struct fl_server *server, const char *addr
         error = look_up(address, &found);
     }
     if (error == EAI_SERVICE)
-        fail(report, FL_EADDR, address, "is no address, H:P");
+        fail(report, FL_EADDR, address, "is not an address of the form HOST:PORT");
     else if (error != 0)
         fail(report, FL_ENAME, address,
-             "nobody knows an address for this name\n"
-             "  do     correct the name, let it be known before the node starts, or give an address");
+             "this name cannot be resolved\n"
+             "  do     correct the name, make it resolvable before the node starts, or give an address");
     return error == 0 ? found : NULL;
 }
 
@@ -497,12 +499,12 @@ static void warn_of_openness(const struct fl_server *server, const struct fl_web
     if (fl__login_all_may_look(server))
         fl__server_log(
             server, FL_LOG_WARN,
-            "the web port %s asks for no password: whoever reaches it may read keys and values there; "
-            "--web 127.0.0.1:%u keeps it to this machine, --web off closes it",
+            "the web port %s asks for no password: any client that reaches it may read keys and values "
+            "there; --web 127.0.0.1:%u keeps it to this machine, --web off closes it",
             address, port);
     else if (web->door == NULL)
         fl__server_log(server, FL_LOG_WARN,
-                       "the web port %s does not encrypt: passwords are sent to it in clear; --tls-web "
+                       "the web port %s does not encrypt: passwords are sent to it in clear text; --tls-web "
                        "required, with a certificate, changes that; --web 127.0.0.1:%u keeps the port to "
                        "this machine",
                        address, port);
@@ -524,8 +526,8 @@ int fl_web_start(struct fl_web **out, struct fl_server *server, const struct fl_
     if (options->admin == FL_WEB_ADMIN_LOOPBACK && !is_loopback) {
         freeaddrinfo(resolved);
         return fail(report, FL_EINVAL, address,
-                    "is not loopback, and --web-admin would let everybody who reaches it write\n"
-                    "  do     leave one of the two out, or say --web-admin anywhere");
+                    "is not loopback, and --web-admin would let any client that reaches it write\n"
+                    "  do     leave one of the two out, or give --web-admin anywhere");
     }
     errno = 0;
     struct fl_web *web = calloc(1, sizeof *web);

@@ -108,7 +108,8 @@ void fl__login_ask(struct fl__page *page, const char *why)
         page, page->status,
         "\n"
         "  do     log in with the name and the password of a user of this cluster, in the browser or with\n"
-        "         curl -u NAME:PASSWORD. To see the cluster, a user needs the right to use FAIRLEAD VIEW:\n"
+        "         curl -u NAME:PASSWORD. To see the cluster, a user needs the permission to use FAIRLEAD "
+        "VIEW:\n"
         "         ACL SETUSER NAME +fairlead|view\n");
 }
 
@@ -144,7 +145,7 @@ static void ask(struct visit *visit, struct fl__poller *poller)
     MHD_suspend_connection(visit->connection);
     if (fl__poller_run(poller, &visit->errand))
         return;
-    snprintf(visit->errand.text, sizeof visit->errand.text, "too many log in at the same time; try again");
+    snprintf(visit->errand.text, sizeof visit->errand.text, "too many logins are in progress; try again");
     on_done(&visit->errand);
 }
 
@@ -157,7 +158,7 @@ static enum fl__admission judge(const struct visit *visit, struct fl__page *page
         fl__login_ask(page, errand->text);
         return FL__NOT_ADMITTED;
     }
-    fl__page_say(page, FL__HTTP_UNAVAILABLE, "This node cannot say now who you are: ");
+    fl__page_say(page, FL__HTTP_UNAVAILABLE, "This node cannot verify your login now: ");
     fl__page_say(page, page->status, errand->text);
     fl__page_say(page, page->status, "\n");
     return FL__NOT_ADMITTED;
@@ -188,7 +189,7 @@ enum fl__admission fl__login_admit(const struct fl__visiting *visiting, struct f
     visit->errand.claim = has_claim ? &visit->claim : NULL;
     if (!has_claim && !is_open) {
         free(visit);
-        fl__login_ask(page, "This node shows the cluster to its users.");
+        fl__login_ask(page, "This node shows the cluster only to users who are logged in.");
         return FL__NOT_ADMITTED;
     }
     *state = &visit->state;

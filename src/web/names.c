@@ -55,7 +55,7 @@ static void find(const char *host, struct finding *out)
     }
     out->is_found = error == 0;
     if (error != 0)
-        snprintf(out->text, sizeof out->text, "its name means nothing: %s", gai_strerror(error));
+        snprintf(out->text, sizeof out->text, "its name cannot be resolved: %s", gai_strerror(error));
 }
 
 static void *look_up(void *context)
@@ -159,7 +159,7 @@ enum fl__name_state fl__names_find(struct fl__names *names, const char *host, do
     if (name != NULL)
         look_at(name, now_s);
     if (name == NULL || (!name->is_sought && now_s >= name->until_s && !begin(name))) {
-        snprintf(out, FL__FOUND_SIZE, "its name cannot be looked up: too much is under way");
+        snprintf(out, FL__FOUND_SIZE, "its name cannot be looked up: too many lookups are pending");
         return FL__NAME_LOST;
     }
     if (name->is_sought)

@@ -32,7 +32,7 @@ static void show_livez(const struct fl__publication *latest, bool verbose, struc
         return;
     }
     page->status = FL__HTTP_UNAVAILABLE;
-    fl__reply_print(&page->text, "stuck: the server's thread has not moved for %.0f s\n", age);
+    fl__reply_print(&page->text, "stuck: the server's thread has made no progress for %.0f s\n", age);
 }
 
 static void add_check(struct fl__page *page, bool verbose, bool is_fine, const char *name, const char *why)
@@ -52,21 +52,21 @@ static void show_readyz(const struct fl__publication *latest, bool verbose, stru
     snprintf(behind, sizeof behind, "applied %llu of %llu committed", (unsigned long long)node->applied,
              (unsigned long long)node->commit);
     add_check(page, verbose, fl__web_now_s() - latest->moved_s < STUCK_S, "alive",
-              "the server's thread does not move");
+              "the server's thread makes no progress");
     add_check(page, verbose, latest->overview.loading[0] == '\0', "loaded", latest->overview.loading);
-    add_check(page, verbose, node->founded, "founded", "not all founding members have met yet");
+    add_check(page, verbose, node->founded, "founded", "the bootstrap is waiting for members");
     add_check(page, verbose, node->has_leader, "leader", "none is known; see fairlead status");
     add_check(page, verbose, node->ready, "caught up",
               latest->overview.behind[0] != '\0' ? latest->overview.behind : behind);
-    add_check(page, verbose, !latest->overview.is_drained, "takes clients",
-              "it was told not to; fairlead drain --undo ends that");
+    add_check(page, verbose, !latest->overview.is_drained, "accepts clients",
+              "it is drained; fairlead drain --undo ends that");
     add_check(page, verbose, latest->overview.certificate_problem[0] == '\0', "certificate",
               latest->overview.certificate_problem);
     add_check(page, verbose, !node->damaged, "undamaged", node->damage);
     if (page->status == FL__HTTP_OK)
         add(page, verbose ? "ready\n" : "ok\n");
     else
-        add(page, verbose ? "not ready\n" : "not ready; /readyz?verbose says why\n");
+        add(page, verbose ? "not ready\n" : "not ready; /readyz?verbose shows why\n");
 }
 
 static void show_metrics(const struct fl__publication *latest, bool verbose, struct fl__page *page)
@@ -95,12 +95,12 @@ static void show_help(const struct fl__publication *latest, bool verbose, struct
     (void)latest;
     (void)verbose;
     add(page, "This is a node of a Fairlead cluster. It shows:\n"
-              "  /             the cluster, live, for people\n"
-              "  /learn        the same page as a playground: Raft to look at and to break\n"
+              "  /             a live view of the cluster\n"
+              "  /learn        the same page as a playground, with a simulated cluster\n"
               "  /status.json  the cluster as this node sees it\n"
-              "  /metrics      the same and more as numbers, for Prometheus\n"
-              "  /readyz       200 if the node serves, else 503; ?verbose says why\n"
-              "  /livez        200 if its loop turns, else 503\n");
+              "  /metrics      metrics for Prometheus\n"
+              "  /readyz       200 if the node serves, else 503; ?verbose shows why\n"
+              "  /livez        200 if its event loop makes progress, else 503\n");
 }
 
 static const struct {

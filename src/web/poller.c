@@ -142,7 +142,7 @@ static void ask(struct fl__poller *poller, struct member *member, double now)
     if (member->query.is_open)
         return;
     if (!locate(poller->latest, member->name, &place)) {
-        fl__cluster_view_lost(poller->cluster, member->name, "it has told no address for clients yet");
+        fl__cluster_view_lost(poller->cluster, member->name, "it has not announced a client address yet");
         return;
     }
     member->tells_history = false;
@@ -263,7 +263,7 @@ static void take_answer(struct fl__poller *poller, struct member *member, double
         fl__cluster_view_lost(poller->cluster, member->name, member->query.problem);
     else if (!read_answer(member->query.answer, events, &seen) ||
              !fl__cluster_view_take(poller->cluster, member->name, &seen))
-        fl__cluster_view_lost(poller->cluster, member->name, "its answer is no view");
+        fl__cluster_view_lost(poller->cluster, member->name, "its reply is not a view");
 }
 
 static void advance_member(struct fl__poller *poller, struct member *member, short events, double now)

@@ -17,13 +17,12 @@ void fl__process_write(struct fl__reply *out)
     fl__process_cpu(&times);
     fl__process_look(&process);
     add(out, "process_cpu_seconds_total", "counter",
-        (double)(times.process.system_us + times.process.user_us) / 1e6,
-        "Processor time used, by user and system.");
-    add(out, "process_open_fds", "gauge", (double)process.open_files, "File descriptors that are open.");
+        (double)(times.process.system_us + times.process.user_us) / 1e6, "User and system CPU time.");
+    add(out, "process_open_fds", "gauge", (double)process.open_files, "Open file descriptors.");
     add(out, "process_max_fds", "gauge", (double)process.open_files_max,
-        "File descriptors that may be open.");
+        "Maximum number of open file descriptors.");
     add(out, "process_start_time_seconds", "gauge", process.started_s,
-        "When the process started, in seconds since 1970.");
+        "Start time of the process, as Unix time.");
     add(out, "process_virtual_memory_bytes", "gauge", (double)process.virtual_size, "Virtual memory.");
     add(out, "process_resident_memory_bytes", "gauge", (double)process.resident_size, "Resident memory.");
 }

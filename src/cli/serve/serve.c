@@ -105,7 +105,7 @@ static bool joining_agrees(const struct fl__settings *settings)
                                "join", "leave out one of the two");
     if (fl__settings_text(settings, "cluster-id") != NULL)
         return contradict_pair(settings, "--cluster-id is only for a new cluster", "cluster-id", "join",
-                               "leave out --cluster-id: the cluster to join tells its own");
+                               "leave out --cluster-id: a joining node gets the id from the cluster");
     bool is_anywhere = strncmp(peer, "0.0.0.0:", 8) == 0 || strncmp(peer, "[::]:", 5) == 0;
     return !is_anywhere || fl__settings_text(settings, "advertise") != NULL ||
            contradict_pair(settings, "the members would not know how to reach this node", "peer", "advertise",
@@ -162,22 +162,22 @@ static bool openness_is_meant(const struct fl__settings *settings)
         fl__settings_text(settings, "password-file") == NULL)
         return contradict_pair(
             settings,
-            "the Redis port is open to other machines, and without a password everybody could read and write everything",
+            "the Redis port is open to other machines, and without a password any client could read and write everything",
             "listen", "password-file", "--password-file FILE, or --listen 127.0.0.1:PORT");
     if (!fl_address_is_loopback(fl__settings_text(settings, "peer")) &&
         !fl__settings_flag(settings, "insecure") && !fl__encryption_is_required(settings))
         return contradict_pair(
             settings,
-            "the peer port is open to other machines, and not all connections are encrypted: whoever reaches it "
-            "can read and change everything",
+            "the peer port is open to other machines, and not all connections are encrypted: any host that "
+            "reaches it can read and change everything",
             "peer", "insecure",
-            "--tls-cert, --tls-key and --tls-ca, with files of `fairlead tls init`; or --peer 127.0.0.1:PORT; or "
-            "--insecure on a network that nobody else can reach");
+            "--tls-cert, --tls-key and --tls-ca, with files of `fairlead tls init`; or --peer "
+            "127.0.0.1:PORT; or --insecure on a trusted network");
     if (strcmp(fl__settings_text(settings, "web-admin"), "loopback") == 0 &&
         strcmp(fl__settings_text(settings, "web"), "off") != 0 &&
         !fl_address_is_loopback(fl__settings_text(settings, "web")))
         return contradict_pair(
-            settings, "the web port is open to other machines, and everybody who reaches it could write",
+            settings, "the web port is open to other machines, and any client that reaches it could write",
             "web", "web-admin", "leave out one of the two, or give --web-admin anywhere");
     return true;
 }
@@ -189,10 +189,11 @@ bool fl__serve_agrees(const struct fl__settings *settings)
         !openness_is_meant(settings))
         return false;
     if (fl__serve_heartbeat(settings) * 2 > fl__settings_number(settings, "election-timeout"))
-        return contradict_pair(settings, "heartbeats are too rare", "heartbeat", "election-timeout",
-                               "set --heartbeat to at most half of --election-timeout; usual is one tenth");
+        return contradict_pair(settings, "the heartbeat interval is too long", "heartbeat",
+                               "election-timeout",
+                               "set --heartbeat to at most half of --election-timeout; one tenth is usual");
     if (fl__settings_number(settings, "segment-size") > fl__settings_number(settings, "log-max"))
-        return contradict_pair(settings, "one file of the log would be larger than the whole log may be",
+        return contradict_pair(settings, "one segment would be larger than the maximum size of the log",
                                "segment-size", "log-max", "make --segment-size smaller");
     return true;
 }
@@ -382,7 +383,7 @@ static bool directory_is_known(struct serving *serving)
         fl__say_fact("do", "for a cluster on this machine: fairlead up");
         fl__say_fact("", "for a cluster on several machines, give each node the same --bootstrap "
                          "NAME=HOST:PORT,... and --cluster-id");
-        fl__say_fact("", "to add a node to a cluster that runs: --join HOST:PORT");
+        fl__say_fact("", "to add a node to a running cluster: --join HOST:PORT");
     }
     return known;
 }
@@ -426,7 +427,7 @@ static void *wait_for_signals(void *context)
         if (asked > 0)
             _exit(FL__EXIT_REFUSED);
         if (__atomic_load_n(&serving->loading, __ATOMIC_ACQUIRE)) {
-            fl__serve_log_line(&serving->log, FL_LOG_INFO, "stopped while it read its log");
+            fl__serve_log_line(&serving->log, FL_LOG_INFO, "stopped while reading its log");
             fl__log_writer_close(serving->log.writer);
             _exit(FL__EXIT_OK); /* As if power had failed: reading changes nothing that this could harm. */
         }
@@ -502,7 +503,7 @@ static void say_system(const struct fl__settings *settings, int error, const cha
         if (of_system[k] == error && strstr(text, fl_error_text(error)) == NULL)
             fl__say_fact("now", "%s", fl_error_text(error));
     if (error == FL_EACCES && strstr(text, "\n  do ") == NULL)
-        fl__say_fact("do", "let all files in %s belong to the user who runs the node: chown -R USER",
+        fl__say_fact("do", "make the user who runs the node the owner of all files in %s: chown -R USER",
                      fl__settings_text(settings, "dir"));
 }
 
@@ -562,7 +563,7 @@ static int load(struct serving *serving, struct fl_error_report *report)
     if (result == FL_OK && !fl__crash_file_create(&serving->options.node)) {
         char line[256];
         snprintf(line, sizeof line,
-                 "cannot use the file \"crashes\", so it would not notice an entry that kills it: %s",
+                 "cannot use the file \"crashes\", so it would not detect an entry that crashes it: %s",
                  strerror(errno));
         fl__serve_log_line(&serving->log, FL_LOG_WARN, line);
     }
@@ -621,7 +622,7 @@ static int serve(struct serving *serving)
     serving->encryption.server = &serving->server;
     serving->encryption.web = &serving->web;
     if (!start_waiter(serving)) {
-        fl__say_error(FL__CODE_SYSTEM, "signals cannot be waited for: %s", strerror(errno));
+        fl__say_error(FL__CODE_SYSTEM, "cannot wait for signals: %s", strerror(errno));
         fl__encryption_close(&serving->encryption);
         fl_io_uv_destroy(serving->io);
         return FL__EXIT_REFUSED;
@@ -687,13 +688,13 @@ static int run_serve(const struct fl__command_line *call)
 const struct fl__verb fl__verb_serve = {
     .name = "serve",
     .arguments = "",
-    .summary = "run one node, as a service does",
+    .summary = "run one node, for example as a service",
     .options = fl__options_serve,
     .run = run_serve,
     .notes =
-        "At its first start a node needs --bootstrap and --cluster-id, to create a cluster, or --join, to become\n"
-        "a member of one that runs. Later it needs only its data directory, which holds its identity. If an option\n"
+        "At its first start a node needs --bootstrap and --cluster-id, to create a cluster, or --join, to "
+        "join a running one. Later it needs only its data directory, which holds its identity. If an option "
         "contradicts that identity, the node does not start, and the message names the option.\n\n"
-        "In the configuration file, a line \"redis.NAME = VALUE\" is a setting as CONFIG SET takes it. CONFIG\n"
-        "REWRITE saves such lines.",
+        "In the configuration file, a line \"redis.NAME = VALUE\" is a Redis setting, as for CONFIG SET. "
+        "CONFIG REWRITE saves such lines.",
 };

@@ -76,7 +76,7 @@ void fl__drain_complain(struct fl__client *client)
     fl__server_kick(client->server);
     fl__places_take(client->server, &places);
     const struct fl__place *leader = fl__places_leader(&places);
-    fl__error(&client->out, FL__CODE_DRAINED, "%s takes no clients now: use %s:%u; not done, safe to retry",
+    fl__error(&client->out, FL__CODE_DRAINED, "%s accepts no clients now: use %s:%u; not done, safe to retry",
               client->server->settings.name, leader->host, (unsigned)leader->port);
 }
 
@@ -179,7 +179,7 @@ static bool is_last(const struct fl_server *server)
 static void begin(struct fl_server *server, struct fl__reply *reply)
 {
     if (is_last(server)) {
-        fl__reply_error_format(reply, "ERR no other member takes clients: they would have nowhere to go");
+        fl__reply_error_format(reply, "ERR no other member accepts clients: they would have nowhere to go");
         return;
     }
     int result = fl_node_transfer(server->node, NULL);
@@ -198,7 +198,8 @@ static void begin(struct fl_server *server, struct fl__reply *reply)
     server->availability.drained_at = server->now;
     server->availability.clients_left = count_left(server);
     server->publisher->is_due = true;
-    fl__server_log(server, FL_LOG_INFO, "takes no clients any more, until it is told to or restarted");
+    fl__server_log(server, FL_LOG_INFO,
+                   "is drained: it accepts no clients until the drain is undone or it is restarted");
     fl__reply_ok(reply);
 }
 
@@ -210,7 +211,7 @@ static void end(struct fl_server *server, struct fl__reply *reply)
         return;
     }
     if (server->availability.is_drained)
-        fl__server_log(server, FL_LOG_INFO, "takes clients again");
+        fl__server_log(server, FL_LOG_INFO, "accepts clients again");
     server->availability.is_drained = false;
     server->availability.clients_left = 0;
     server->publisher->is_due = true;
@@ -223,7 +224,7 @@ void fl__local_fairlead_drain(struct fl__client *client, struct fl__reply *reply
     struct fl_server *server = client->server;
     bool ends = arg_count == 3 && fl__bytes_is(args[2], "undo");
     if (arg_count > 2 && !ends)
-        fl__reply_error(reply, "ERR FAIRLEAD DRAIN takes nothing, or UNDO");
+        fl__reply_error(reply, "ERR FAIRLEAD DRAIN takes no argument, or UNDO");
     else if (client->in_exec)
         fl__error(reply, FL__CODE_NOT_IN_TRANSACTION, "FAIRLEAD DRAIN cannot be part of a transaction");
     else if (server->stopping)

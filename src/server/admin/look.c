@@ -93,7 +93,7 @@ void fl__local_fairlead_hash(struct fl__client *client, struct fl__reply *reply,
     }
     struct fl__pending *p = fl__pending_begin(client, FL__PENDING_LOG, client->last_command);
     if (p == NULL) {
-        fl__error(reply, FL__CODE_BUSY, "too many commands are on their way; try again later");
+        fl__error(reply, FL__CODE_BUSY, "too many commands are pending; try again later");
         return;
     }
     client->deferred = true;
@@ -113,7 +113,7 @@ void fl__local_fairlead_probe(struct fl__client *client, struct fl__reply *reply
     }
     struct fl__pending *p = fl__pending_begin(client, FL__PENDING_PROBE, NULL);
     if (p == NULL) {
-        fl__error(reply, FL__CODE_BUSY, "too many commands are on their way; not done, safe to retry");
+        fl__error(reply, FL__CODE_BUSY, "too many commands are pending; not done, safe to retry");
         return;
     }
     client->deferred = true;
@@ -136,9 +136,11 @@ void fl__local_fairlead_campaign(struct fl__client *client, struct fl__reply *re
     else if (result == FL_EINVAL)
         fl__reply_error_format(reply, "ERR %s leads already", server->settings.name);
     else if (result == FL_EREFUSED)
-        fl__reply_error_format(reply,
-                               "ERR %s may not stand for election: no voter, not founded, or slow to write",
-                               server->settings.name);
+        fl__reply_error_format(
+            reply,
+            "ERR %s cannot start an election: it is not a voter, is not bootstrapped, or its disk is "
+            "slow",
+            server->settings.name);
     else
         fl__error_outcome(reply, server, result, false);
 }
@@ -319,7 +321,7 @@ void fl__local_fairlead_log(struct fl__client *client, struct fl__reply *reply, 
     }
     struct fl__pending *p = fl__pending_begin(client, FL__PENDING_LOG, NULL);
     if (p == NULL) {
-        fl__error(reply, FL__CODE_BUSY, "too many commands are on their way; try again later");
+        fl__error(reply, FL__CODE_BUSY, "too many commands are pending; try again later");
         return;
     }
     client->deferred = true;

@@ -181,7 +181,7 @@ static void begin(struct fl__client *client, struct fl__reply *reply, const stru
 {
     struct fl__pending *p = fl__pending_begin(client, FL__PENDING_LOG, NULL);
     if (p == NULL) {
-        fl__error(reply, FL__CODE_BUSY, "too many commands are on their way; try again later");
+        fl__error(reply, FL__CODE_BUSY, "too many commands are pending; try again later");
         return;
     }
     client->deferred = true;
@@ -189,7 +189,7 @@ static void begin(struct fl__client *client, struct fl__reply *reply, const stru
     int result = fl_node_change(client->server->node, change, on_done, p);
     if (result == FL_EINVAL) {
         p->with_node = false;
-        fl__reply_error(fl__pending_reply(p), "ERR no member can have this name, or this address");
+        fl__reply_error(fl__pending_reply(p), "ERR invalid member name or address");
         fl__pending_end(p);
     } else if (result < 0) {
         on_done(p, &(struct fl_change_outcome){.result = result});

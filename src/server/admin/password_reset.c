@@ -143,10 +143,11 @@ static void begin(struct fl_server *server, const struct fl_password_reset_reque
         args[count++] = fl__bytes_of(all_rights[k]);
     const struct fl__user *sender = find_sender(server->users, args, count);
     if (!fl__login_may_change(server))
-        answer(server, FL_PASSWORD_RESET_REFUSED,
-               "the cluster has no users before its upgrade is complete; each node's --password-file counts");
+        answer(
+            server, FL_PASSWORD_RESET_REFUSED,
+            "the cluster has no users before its upgrade is complete; each node's --password-file applies");
     else if (!is_valid(args, count))
-        answer(server, FL_PASSWORD_RESET_REFUSED, "no user can have this name, or the hash is none");
+        answer(server, FL_PASSWORD_RESET_REFUSED, "the user name or the password hash is invalid");
     else if (!request->gives_all_rights && fl__users_find(server->users, args[2]) == NULL)
         answer(server, FL_PASSWORD_RESET_NO_USER, "");
     else if (sender == NULL)

@@ -76,9 +76,10 @@ static void complain(struct fl__pending *p, int error)
     struct fl__reply *reply = fl__pending_reply(p);
     unsigned long long index = look_of(p)->index;
     if (error == FL_ENOENT)
-        fl__reply_error_format(reply, "ERR this node has no snapshot of entry %llu, or not any more", index);
+        fl__reply_error_format(reply, "ERR this node has no snapshot of entry %llu, or no longer has it",
+                               index);
     else if (error == FL_EFULL)
-        fl__error(reply, FL__CODE_BUSY, "too many snapshots are being looked at; try again later");
+        fl__error(reply, FL__CODE_BUSY, "too many snapshots are being read; try again later");
     else if (error == FL_ESTOPPED)
         fl__error_outcome(reply, p->server, error, false);
     else
@@ -126,7 +127,7 @@ static void start(struct fl__client *client, struct fl__reply *reply, const stru
     }
     struct fl__pending *p = fl__pending_begin(client, FL__PENDING_LOG, NULL);
     if (p == NULL) {
-        fl__error(reply, FL__CODE_BUSY, "too many commands are on their way; try again later");
+        fl__error(reply, FL__CODE_BUSY, "too many commands are pending; try again later");
         return;
     }
     client->deferred = true;

@@ -242,7 +242,7 @@ static void start_view(struct fl__client *client, const struct fl__events_range 
 {
     struct fl__pending *p = fl__pending_begin(client, FL__PENDING_LOG, NULL);
     if (p == NULL) {
-        fl__error(reply, FL__CODE_BUSY, "too many commands are on their way; try again later");
+        fl__error(reply, FL__CODE_BUSY, "too many commands are pending; try again later");
         return;
     }
     client->deferred = true;

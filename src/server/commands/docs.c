@@ -315,7 +315,7 @@ static bool are_few(struct fl__reply *reply, uint32_t name_count)
 {
     if (name_count > NAMES_MAX)
         fl__reply_error_format(
-            reply, "ERR COMMAND takes %u names at a time; without names it tells all commands" FL__TOO_BIG,
+            reply, "ERR COMMAND takes %u names at a time; without names it returns all commands" FL__TOO_BIG,
             NAMES_MAX);
     return name_count <= NAMES_MAX;
 }

@@ -15,9 +15,10 @@ void fl__local_latency_doctor(struct fl__client *client, struct fl__reply *reply
     (void)client;
     (void)args;
     (void)arg_count;
-    fl__reply_verbatim(reply, "txt",
-                       fl__bytes_of("There are no latency events in Fairlead. LATENCY HISTOGRAM tells how "
-                                    "long each command took, SLOWLOG GET which calls took longest.\n"));
+    fl__reply_verbatim(
+        reply, "txt",
+        fl__bytes_of("There are no latency events in Fairlead. LATENCY HISTOGRAM shows how long each command "
+                     "took, SLOWLOG GET which calls took longest.\n"));
 }
 
 void fl__local_latency_graph(struct fl__client *client, struct fl__reply *reply, const struct fl__bytes *args,
@@ -111,7 +112,7 @@ void fl__local_latency_histogram(struct fl__client *client, struct fl__reply *re
     if (arg_count - 2 > NAMES_MAX) {
         fl__reply_error_format(
             reply,
-            "ERR LATENCY HISTOGRAM takes %u names at a time; without names it tells all commands" FL__TOO_BIG,
+            "ERR LATENCY HISTOGRAM takes %u names at a time; without names it returns all commands" FL__TOO_BIG,
             NAMES_MAX);
         return;
     }

@@ -29,8 +29,8 @@ static bool read_options(const struct fl__bytes *args, uint32_t arg_count, struc
     bool has_px = fl__bytes_is(args[2], "px");
     *at = has_px ? 4 : 2;
     if (args[1].size == 0 || args[1].size > FL__TOKEN_SIZE_MAX)
-        fl__reply_error_format(error, "ERR a token has 1 to %u bytes, and this one %zu", FL__TOKEN_SIZE_MAX,
-                               args[1].size);
+        fl__reply_error_format(error, "ERR a token must have 1 to %u bytes, and this one has %zu",
+                               FL__TOKEN_SIZE_MAX, args[1].size);
     else if (arg_count <= *at)
         fl__reply_error(error, "ERR wrong number of arguments for 'once' command");
     else if (has_px && !fl__number_parse(args[3], &lasts_ms))
@@ -55,18 +55,19 @@ static bool may_be_once(const struct fl__client *client, const struct fl__comman
                         "EXECABORT Transaction discarded because of: ONCE takes commands that name their "
                         "keys, and no LCS or MEMORY USAGE");
     else if (!is_exec && multi != NULL)
-        fl__reply_error(error, "ERR ONCE stands before MULTI's EXEC, not before a command in between");
+        fl__reply_error(error, "ERR ONCE belongs before EXEC, not before a command within MULTI");
     else if (!is_exec && !fl__once_takes(command))
         fl__reply_error_format(
             error,
-            "ERR '%s' cannot be done ONCE: it takes EXEC and commands that name their keys, "
-            "and no LCS or MEMORY USAGE",
+            "ERR '%s' cannot be used with ONCE, which takes EXEC and commands that name their keys, and no "
+            "LCS or MEMORY USAGE",
             command->name);
     else if (!is_exec && fl__command_waits(command))
-        fl__reply_error_format(error,
-                               "ERR '%s' cannot be done ONCE, because it waits: use a command that does not, "
-                               "such as LMOVE or LPOP",
-                               command->name);
+        fl__reply_error_format(
+            error,
+            "ERR '%s' cannot be used with ONCE, because it is a blocking command: use a non-blocking "
+            "one, such as LMOVE or LPOP",
+            command->name);
     else
         return true;
     return false;
@@ -85,8 +86,8 @@ static const struct fl__command *look_into(struct fl__client *client, const stru
     if (fl__server_has_level(client->server, FL__ONCE_LEVEL))
         return command;
     fl__error(error, FL__CODE_NOT_BEFORE_UPGRADE,
-              "ONCE begins when all nodes have this version, and the upgrade is complete: fairlead upgrade "
-              "finish; not done");
+              "ONCE is available when all nodes have this version, and the upgrade is complete: fairlead "
+              "upgrade finish; not done");
     return NULL;
 }
 

@@ -204,7 +204,7 @@ static void send_off(struct fl__client *client, struct fl__reply *reply)
     struct fl__pending *p =
         fl__pending_begin(client, has_write ? FL__PENDING_WRITE : FL__PENDING_READ_TRANSACTION, exec);
     if (p == NULL) {
-        fl__error(reply, FL__CODE_BUSY, "too many commands are on their way; not done, safe to retry");
+        fl__error(reply, FL__CODE_BUSY, "too many commands are pending; not done, safe to retry");
         return;
     }
     if (has_write)

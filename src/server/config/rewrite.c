@@ -361,11 +361,11 @@ static void explain(const struct fl__rewrite *rewrite, char *out, size_t size)
 {
     const char *text = fl_error_text(rewrite->result);
     if (rewrite->is_no_text)
-        snprintf(out, size, "it is in UTF-16, or no text; save it as UTF-8");
+        snprintf(out, size, "it is in UTF-16, or not text; save it as UTF-8");
     else if (rewrite->result == FL_ETOOBIG)
         snprintf(out, size, "it, or one of its lines, would be too long");
     else if (is_forbidden(rewrite->result))
-        snprintf(out, size, "%s; let the user of this node write to it, or change it by hand", text);
+        snprintf(out, size, "%s; make it writable for the user of this node, or change it by hand", text);
     else
         snprintf(out, size, "%s", text);
 }
@@ -382,7 +382,7 @@ static void finish(struct fl__rewrite *rewrite)
         if (server->config->is_set[fl__setting_find(fl__bytes_of("requirepass"))])
             fl__server_log(server, FL_LOG_WARN,
                            "CONFIG REWRITE does not save the password: put it into the password file, or the "
-                           "old one holds again after a restart");
+                           "old one applies again after a restart");
     } else {
         char why[160];
         explain(rewrite, why, sizeof why);

@@ -343,8 +343,8 @@ bool fl__login_prepare_rules(struct fl_server *server, const struct fl__bytes *a
         return true;
     fl__text_list_release(out);
     fl__error(error, FL__CODE_NOT_BEFORE_UPGRADE,
-              "rules about commands that Fairlead lacks begin when all nodes have this version, and the "
-              "upgrade is complete: fairlead upgrade finish; not done");
+              "rules about commands that Fairlead lacks are available when all nodes have this version, and "
+              "the upgrade is complete: fairlead upgrade finish; not done");
     return false;
 }
 

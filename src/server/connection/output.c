@@ -85,7 +85,8 @@ void fl__client_flush(struct fl__client *client)
     if (client->is_pinned)
         return;
     if (client->out.failed)
-        fl__client_cut(client, "it did not read its messages, or its patterns take too long to match");
+        fl__client_cut(client,
+                       "it did not read its Pub/Sub messages, or its patterns take too long to match");
     if (client->is_closed || client->is_sending)
         return;
     if (client->out.size > 0) {
@@ -267,7 +268,7 @@ void fl__client_account(struct fl__client *client)
     if (server->clients.memory <= FL__CLIENTS_MEMORY_MAX || client->memory <= MEMORY_FAIR || client->closing)
         return;
     fl__server_log(
-        server, FL_LOG_WARN, "client %llu is cut off: its buffers take %zu bytes, all clients' %llu",
+        server, FL_LOG_WARN, "client %llu is disconnected: its buffers take %zu bytes, all clients' %llu",
         (unsigned long long)client->id, client->memory, (unsigned long long)server->clients.memory);
     client->stalled = false;
     fl__client_drop_query(client);

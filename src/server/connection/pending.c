@@ -215,7 +215,7 @@ void fl__pending_fail(struct fl__pending *p, int outcome)
     if (is_once(p) && fl__outcome_is_unknown(outcome))
         fl__error(reply, FL__CODE_UNKNOWN,
                   "outcome unknown: it was sent to the log, and not confirmed; send it again with its token, "
-                  "and it is done once");
+                  "and it is executed exactly once");
     else
         fl__error_outcome(reply, p->server, outcome, is_write);
     if (p->kind == FL__PENDING_WATCH && p->client != NULL)
@@ -230,9 +230,9 @@ struct fl__pending *fl__pending_begin_call(struct fl__client *client, enum fl__p
     if (p != NULL)
         return p;
     if (client->depth > 0) {
-        fl__client_cut(client, "memory is short");
+        fl__client_cut(client, "out of memory");
     } else {
-        fl__error(&client->out, FL__CODE_BUSY, "too many commands are on their way; not done, safe to retry");
+        fl__error(&client->out, FL__CODE_BUSY, "too many commands are pending; not done, safe to retry");
         fl__client_touch(client);
     }
     return NULL;

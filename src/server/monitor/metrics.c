@@ -110,14 +110,15 @@ static const struct {
     {"peer_up", "gauge", up_of, false, "Whether this node is connected to the peer."},
     {"raft_next_index", "gauge", next_of, true, "Next log index to send to the peer."},
     {"raft_match_index", "gauge", match_of, true, "Highest log index known to be replicated on the peer."},
-    {"raft_peer_lag_entries", "gauge", lag_of, true, "Entries that the peer's log is behind."},
+    {"raft_peer_lag_entries", "gauge", lag_of, true, "Entries by which the peer's log lags."},
     {"raft_conflicts_total", "counter", conflicts_of, false,
-     "Logs of the peer found to differ from this leader's."},
+     "Times that the peer's log conflicted with this leader's."},
     {"raft_repair_round_trips", "gauge", rejections_of, true,
-     "Rejections it took to repair the peer's log in this leadership."},
-    {"peer_round_trip_seconds", "gauge", round_trip_of, false, "Latest heartbeat's round trip to the peer."},
+     "Rejected appends that it took to repair the peer's log in this term."},
+    {"peer_round_trip_seconds", "gauge", round_trip_of, false,
+     "Round-trip time of the latest heartbeat to the peer."},
     {"peer_diverged", "gauge", diverged_of, false,
-     "Whether the peer had another state than this node after the same entry."},
+     "Whether the peer's state differed from this node's after the same entry."},
 };
 
 static void add_peers(struct fl__reply *out, const struct fl_node_status *node)
@@ -144,45 +145,44 @@ static void add_raft(struct fl__reply *out, const struct fl_node_status *node)
     add_gauge(out, "raft_term", node->term, "Current term.");
     add_counter(out, "raft_leader_changes_total", node->leader_changes,
                 "Changes of leader that this node saw.");
-    add_head(out, "raft_elections_total", "counter",
-             "Elections that this node stood for, by how they ended.");
+    add_head(out, "raft_elections_total", "counter", "Elections that this node started, by result.");
     fl__reply_print(out, "fairlead_raft_elections_total{result=\"won\"} %" PRIu64 "\n", node->elections_won);
     fl__reply_print(out, "fairlead_raft_elections_total{result=\"lost\"} %" PRIu64 "\n", lost);
     add_gauge(out, "raft_last_index", node->last, "Last index of the log.");
-    add_gauge(out, "raft_durable_index", node->durable, "Last index of the log that is on disk for sure.");
+    add_gauge(out, "raft_durable_index", node->durable,
+              "Last index of the log that is durable (covered by an fsync).");
     add_gauge(out, "raft_commit_index", node->commit, "Highest index known to be committed.");
     add_gauge(out, "raft_applied_index", node->applied, "Highest index applied to the keyspace.");
     add_gauge(out, "raft_level", node->level, "Level of formats and commands that the cluster uses.");
     add_gauge(out, "raft_level_known", node->level_known, "Highest level that this node's version knows.");
     add_counter(out, "raft_truncated_entries_total", node->truncated_entries,
-                "Uncommitted entries that a leader's log replaced.");
-    add_histogram(out, "wal_fsync_duration_seconds", &node->sync_time, "Time to make a batch durable.");
-    add_histogram(out, "commit_duration_seconds", &node->commit_time,
-                  "Time from a proposal to its commitment.");
+                "Uncommitted entries truncated because they conflicted with a leader's log.");
+    add_histogram(out, "wal_fsync_duration_seconds", &node->sync_time, "Time to write and fsync a batch.");
+    add_histogram(out, "commit_duration_seconds", &node->commit_time, "Time from a proposal to its commit.");
     add_histogram(out, "apply_duration_seconds", &node->apply_time, "Time to apply a batch of entries.");
 }
 
 static void add_snapshots(struct fl__reply *out, const struct fl_node_status *node)
 {
     add_gauge(out, "raft_compacted_index", node->compacted,
-              "Last index that is in no log of this node, but in its snapshots.");
+              "Last index removed from this node's log by compaction.");
     add_gauge(out, "raft_snapshot_index", node->snapshot,
               "Last index of the newest snapshot; 0: there is none.");
     add_gauge(out, "snapshot_bytes", node->snapshot_size, "Size of the newest snapshot.");
     add_counter(out, "snapshots_taken_total", node->snapshots_taken, "Snapshots that this node took.");
     add_counter(out, "snapshots_installed_total", node->snapshots_installed,
-                "Snapshots of other members that replaced entries of the log.");
+                "Snapshots installed from other members.");
     add_counter(out, "snapshot_send_bytes_total", node->snapshot_sent, "Bytes of snapshots sent to members.");
     add_counter(out, "snapshot_receive_bytes_total", node->snapshot_received,
                 "Bytes of snapshots received from members.");
     add_gauge(out, "scrub_end_timestamp_seconds", node->scrubbed_us / 1000000,
-              "When all that is stored had last been read, since 1970; 0: not since the start.");
-    add_gauge(out, "scrub_damaged_parts", node->scrub_found, "How much of it was damaged then.");
+              "Unix time of the last complete scrub; 0: none since the start.");
+    add_gauge(out, "scrub_damaged_parts", node->scrub_found, "Damaged parts that the last scrub found.");
     add_counter(out, "mended_parts_total", node->mended,
-                "Entries, and parts of snapshots, that came back from other members.");
+                "Entries and parts of snapshots repaired from other members.");
     if (node->jobs[0].kind == FL_JOB_NONE)
         return;
-    add_head(out, "job_progress_ratio", "gauge", "What is done of long work, from 0 to 1.");
+    add_head(out, "job_progress_ratio", "gauge", "Progress of a running job, from 0 to 1.");
     for (uint32_t k = 0; k < FL_JOBS_MAX && node->jobs[k].kind != FL_JOB_NONE; k++)
         fl__reply_print(out, "fairlead_job_progress_ratio{job=\"%s\",peer=\"%s\"} %.4f\n",
                         fl__job_name(node->jobs[k].kind), node->jobs[k].peer, fl__job_ratio(&node->jobs[k]));
@@ -195,38 +195,40 @@ static void add_proposals(struct fl__reply *out, const struct fl__overview *over
                 "Commands of this node's clients that committed.");
     add_counter(
         out, "proposals_applied_total", overview->applied_commands,
-        "Commands applied to this node's keyspace, whoever sent them; a restart replays those after the snapshot.");
+        "Commands applied to this node's keyspace, from the clients of all nodes; a restart replays those "
+        "after the snapshot.");
     add_counter(out, "proposals_failed_total", node->refused + node->unknown,
                 "Commands of this node's clients that were refused, or whose outcome is unknown.");
     add_counter(out, "proposals_unknown_total", node->unknown,
-                "Of those, the ones whose outcome is unknown.");
-    add_gauge(out, "proposals_pending", node->pending, "Commands and reads that wait for an answer.");
+                "Commands of this node's clients whose outcome is unknown.");
+    add_gauge(out, "proposals_pending", node->pending, "Commands and reads that are waiting for a reply.");
 }
 
 static void add_clients(struct fl__reply *out, const struct fl__overview *overview)
 {
     add_gauge(out, "clients", overview->counts.clients, "Clients connected.");
-    add_counter(out, "clients_accepted_total", overview->clients_accepted, "Clients that connected.");
+    add_counter(out, "clients_accepted_total", overview->clients_accepted, "Client connections accepted.");
     add_counter(out, "clients_refused_total", overview->clients_refused,
-                "Clients turned away because there were as many as there may be.");
-    add_gauge(out, "clients_memory_bytes", overview->clients_memory, "Buffers of all clients.");
-    add_counter(out, "clients_received_bytes_total", overview->bytes_received, "Bytes that clients sent.");
+                "Client connections rejected because maxclients was reached.");
+    add_gauge(out, "clients_memory_bytes", overview->clients_memory, "Memory in the buffers of all clients.");
+    add_counter(out, "clients_received_bytes_total", overview->bytes_received,
+                "Bytes received from clients.");
     add_counter(out, "clients_sent_bytes_total", overview->bytes_sent, "Bytes sent to clients.");
 }
 
 static void add_keyspace(struct fl__reply *out, const struct fl__overview *overview)
 {
     add_gauge(out, "keys", overview->counts.keys, "Keys in the keyspace.");
-    add_head(out, "database_keys", "gauge", "Keys by database; of number 0, and of each that has some.");
+    add_head(out, "database_keys", "gauge", "Keys by database: database 0, and each that is not empty.");
     for (uint32_t k = 0; k < FL__DATABASE_COUNT; k++)
         if (k == 0 || overview->databases[k].keys > 0)
             fl__reply_print(out, "fairlead_database_keys{database=\"%u\"} %" PRIu64 "\n", (unsigned)k,
                             overview->databases[k].keys);
-    add_gauge(out, "keys_with_deadline", overview->expires, "Keys that have a time to live.");
-    add_counter(out, "keys_expired_total", overview->expired, "Keys removed because their time had come.");
+    add_gauge(out, "keys_with_deadline", overview->expires, "Keys that have a TTL.");
+    add_counter(out, "keys_expired_total", overview->expired, "Keys removed because they expired.");
     add_counter(out, "keyspace_hits_total", overview->hits, "Lookups of reads that found their key.");
     add_counter(out, "keyspace_misses_total", overview->misses, "Lookups of reads that found no key.");
-    add_gauge(out, "memory_bytes", overview->counts.memory, "Memory that keys and values take.");
+    add_gauge(out, "memory_bytes", overview->counts.memory, "Memory used by keys and values.");
     add_gauge(out, "memory_max_bytes", overview->memory_max, "The limit, maxmemory; 0 if there is none.");
 }
 
@@ -240,23 +242,25 @@ static void add_server(struct fl__reply *out, const struct fl__overview *overvie
     add_gauge(out, "ready",
               overview->node.ready && !overview->node.damaged && !overview->is_drained &&
                   overview->certificate_problem[0] == '\0',
-              "Whether /readyz says yes.");
-    add_gauge(out, "drained", overview->is_drained, "Whether the node was told to take no clients.");
-    add_gauge(out, "damaged", overview->node.damaged, "Whether the node takes no part until somebody acts.");
+              "Whether /readyz reports ready.");
+    add_gauge(out, "drained", overview->is_drained, "Whether the node is drained.");
+    add_gauge(out, "damaged", overview->node.damaged,
+              "Whether the node is out of service: damaged, stopped at an entry, or refused by the other "
+              "members.");
     add_gauge(out, "fatal_entry", overview->node.fatal,
               "The entry at which the node has stopped, for fairlead skip; 0: none.");
     add_gauge(out, "skipped_entries", overview->node.skipped, "How many entries the cluster has skipped.");
     add_gauge(out, "disk_bytes", overview->node.log_size, "Size of the log on disk.");
     add_gauge(out, "disk_max_bytes", overview->log_max,
-              "The limit, log-max: the log is cut before it reaches it.");
-    add_gauge(out, "uptime_seconds", overview->uptime_us / 1000000, "Since the server started.");
+              "The limit, log-max: the log is compacted before it reaches this size.");
+    add_gauge(out, "uptime_seconds", overview->uptime_us / 1000000, "Time since the server started.");
     add_gauge(out, "certificate_end_timestamp_seconds", overview->certificate_expires_s,
-              "The earliest expiry in the node's certificate chains, since 1970; 0: it has none.");
+              "The earliest expiry in the node's certificate chains, as Unix time; 0: it has none.");
 }
 
 static void add_events(struct fl__reply *out, const uint64_t counts[FL_NODE_EVENT_KINDS])
 {
-    add_head(out, "events_total", "counter", "What happened on this node, by kind; see docs/events.md.");
+    add_head(out, "events_total", "counter", "Events on this node, by kind; see docs/events.md.");
     for (int kind = 0; kind < FL_NODE_EVENT_KINDS; kind++)
         fl__reply_print(out, "fairlead_events_total{event=\"%s\"} %" PRIu64 "\n",
                         fl__events_name((enum fl_node_event_kind)kind), counts[kind]);

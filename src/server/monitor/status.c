@@ -152,7 +152,7 @@ void fl__overview_health(const struct fl__overview *overview, char *out, size_t 
         snprintf(out, out_size, "degraded: the disk of %s or of a majority is full, writes are refused",
                  overview->node.name);
     else if (overview->node.role == FL_LEADER && overview->node.log_room != FL_OK)
-        snprintf(out, out_size, "degraded: %s's log is full, writes are refused until it is cut",
+        snprintf(out, out_size, "degraded: %s's log is full, writes are refused until it is compacted",
                  overview->node.name);
     else if (up == voters)
         copy_text(out, out_size, "healthy");

@@ -192,8 +192,8 @@ static void break_server(struct fl_server *server, fl_index index)
     server->publisher->is_due = true;
     fl__server_log(
         server, FL_LOG_ERROR,
-        "memory ran out while entry %llu was applied: this node takes no more commands; restart it with more "
-        "memory (it still votes and keeps the log)",
+        "memory ran out while entry %llu was applied: this node accepts no more commands; restart it with "
+        "more memory (it still votes and keeps the log)",
         (unsigned long long)index);
     fl_node_abandon(server->node, "memory ran out while it was applied");
 }
@@ -270,7 +270,7 @@ static void apply_entry(struct fl_server *server, const struct fl_entry *entry, 
         reply->size = before;
         reply->failed = false;
         fl__error(reply, FL__CODE_ANSWER_LOST,
-                  "written, but its answer is lost: memory ran out; read from another node");
+                  "written, but its reply is lost: memory ran out; read from another node");
     }
 }
 

@@ -66,7 +66,8 @@ static bool settle(struct fl__pending *p, bool is_busy)
         fl__pending_fail(p, FL_ESTOPPED);
         return true;
     } else if (!is_busy || saves->ended > p->index) {
-        fl__reply_error_format(fl__pending_reply(p), "ERR %s has taken no snapshot; fairlead events says why",
+        fl__reply_error_format(fl__pending_reply(p),
+                               "ERR %s has taken no snapshot; fairlead events shows why",
                                server->settings.name);
     } else {
         return false;
@@ -109,7 +110,7 @@ static bool ask(struct fl__client *client, struct fl__reply *reply, fl_index *be
     if (result == FL_EVERSION)
         fl__reply_error(reply,
                         "ERR a member runs a version that takes no snapshots, or did a short while ago; "
-                        "fairlead upgrade check says more");
+                        "fairlead upgrade check shows details");
     else
         fl__error_outcome(reply, server, result, false);
     return false;
@@ -154,8 +155,7 @@ void fl__local_save(struct fl__client *client, struct fl__reply *reply, const st
         return;
     struct fl__pending *p = fl__pending_begin(client, FL__PENDING_SAVE, NULL);
     if (p == NULL) {
-        fl__error(reply, FL__CODE_BUSY,
-                  "too many commands are on their way; the snapshot is taken all the same");
+        fl__error(reply, FL__CODE_BUSY, "too many commands are pending; the snapshot is taken anyway");
         return;
     }
     client->deferred = true;

@@ -33,7 +33,7 @@ void fl__script_log_line(void *context, int level, struct fl__bytes line)
     size_t size = line.size < sizeof text ? line.size : sizeof text;
     for (size_t k = 0; k < size; k++)
         text[k] = (char)((unsigned char)line.data[k] < ' ' || line.data[k] == 0x7f ? ' ' : line.data[k]);
-    fl__server_log(context, levels[level], "a script says: %.*s", (int)size, text);
+    fl__server_log(context, levels[level], "script log: %.*s", (int)size, text);
 }
 
 void fl__local_script_kill(struct fl__client *client, struct fl__reply *reply, const struct fl__bytes *args,

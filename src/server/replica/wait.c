@@ -84,7 +84,7 @@ void fl__local_wait(struct fl__client *client, struct fl__reply *reply, const st
     if (server->clients.wait_count < FL__WAITS_MAX)
         p = fl__pending_begin(client, FL__PENDING_WAIT, NULL);
     if (p == NULL) {
-        fl__error(reply, FL__CODE_BUSY, "too many commands wait; try again later");
+        fl__error(reply, FL__CODE_BUSY, "too many commands are blocked; try again later");
         return;
     }
     client->deferred = true;

@@ -100,7 +100,7 @@ static void refuse_bytes(struct fl__client *client)
 {
     struct fl__pending *p = fl__pending_begin(client, FL__PENDING_TEXT, NULL);
     if (p == NULL) {
-        fl__client_cut(client, "it sent what is not the protocol");
+        fl__client_cut(client, "it violated the protocol");
         return;
     }
     fl__reply_error(fl__pending_reply(p), client->parser.error);
@@ -170,7 +170,7 @@ static void handle_query(struct fl__client *client)
 static void keep_bytes(struct fl__client *client, char *data, size_t size)
 {
     if (!reserve_query(client, size + client->credit)) {
-        fl__client_cut(client, "memory is short");
+        fl__client_cut(client, "out of memory");
         return;
     }
     char *to = client->query + client->query_start + client->query_size;
@@ -191,7 +191,7 @@ static void take_bytes(struct fl__client *client, const void *data, size_t size)
         return;
     }
     if (!reserve_query(client, size)) {
-        fl__client_cut(client, "memory is short");
+        fl__client_cut(client, "out of memory");
         return;
     }
     memcpy(client->query + client->query_start + client->query_size, data, size);
@@ -329,7 +329,7 @@ static void miss_client(struct fl_server *server)
         return;
     server->input->missed_told_at = server->now;
     fl__server_log(server, FL_LOG_WARN,
-                   "closes connections of clients at once: %s; raise ulimit -n (LimitNOFILE=)",
+                   "closes new client connections at once: %s; raise ulimit -n (LimitNOFILE=)",
                    fl_error_text(FL_EMFILE));
 }
 

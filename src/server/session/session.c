@@ -334,7 +334,7 @@ static void refuse_early(struct fl__client *client, const struct fl__command *co
                          const struct fl__bytes *args, uint32_t arg_count, struct fl__reply *reply)
 {
     const size_t before = reply->size;
-    char what[64] = "databases other than 0 begin";
+    char what[64] = "databases other than 0 are available";
     if (fl__command_is_extended(command, args, arg_count))
         snprintf(what, sizeof what, "this option of '%s' begins", command->name);
     else if (!command->selects_database)
@@ -409,8 +409,8 @@ static void refuse_change(struct fl__client *client, const struct fl__command *c
     size_t before = reply->size;
     if (!fl__login_may_change(client->server))
         fl__error(reply, FL__CODE_NOT_BEFORE_UPGRADE,
-                  "users begin when all nodes have this version, and the upgrade is complete: fairlead "
-                  "upgrade finish; not done");
+                  "ACL users are available when all nodes have this version, and the upgrade is complete: "
+                  "fairlead upgrade finish; not done");
     else if (fl__login_prepare_rules(client->server, args, arg_count, &rules, reply))
         fl__text_list_release(&rules);
     fl__client_count_rejected(client, command, fl__reply_since(reply, before));
@@ -439,7 +439,7 @@ static bool start_change(struct fl__client *client, const struct fl__command *co
             count++;
         is_started = start(client, command, words, count);
     } else {
-        fl__client_cut(client, "memory is short");
+        fl__client_cut(client, "out of memory");
     }
     free(words);
     fl__text_list_release(&rules);

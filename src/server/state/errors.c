@@ -15,78 +15,82 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 /* clang-format off */
 static const struct fl_explanation explanations[] = {
     {FL__CODE_NO_QUORUM, "CLUSTERDOWN", "no quorum, or no leader",
      "The node waited for a leader, and found none in time. The command is in no log: nothing was written, and you can "
      "safely send it again.",
-     "One of these: fewer than a majority of the voters are up and connected; they are, but are still electing a "
-     "leader, which takes about an election time-out; or the disks of a majority do not respond.",
-     "See which nodes are down: fairlead status. Start them, or mend the network between them. Writes work "
+     "Fewer than a majority of the voters are up and connected. Or they are still electing a leader, which "
+     "takes about an election time-out. Or the disks of a majority do not respond.",
+     "See which nodes are down: fairlead status. Start them, or repair the network between them. Writes work "
      "again as soon as a majority is up and connected."},
     {FL__CODE_STOPPING, "CLUSTERDOWN", "the node is stopping",
-     "The node is being stopped, and takes no more commands. The command was not done.",
-     "Somebody stopped the process, or the service manager did.",
-     "Send the command to another node; clients that know several addresses do so by themselves."},
+     "The node is being stopped, and accepts no more commands. The command was not executed.",
+     "An operator or the service manager stopped the process.",
+     "Send the command to another node; clients that know several addresses do so automatically."},
     {FL__CODE_MEMORY_MAX, "OOM", "maxmemory is reached",
-     "Keys and values on this node take more memory than maxmemory allows, so commands that may add to "
-     "them are refused. Reading and deleting work. The command did not happen.",
+     "Keys and values on this node take more memory than maxmemory allows, so commands that may add to them "
+     "are refused. Reading and deleting work. The command was not executed.",
      "More was written than was deleted or expired, or the limit is smaller than what the data needs; by "
      "default it is a share of the machine's memory. Nothing is ever evicted.",
      "Delete keys, let them expire, or raise the limit, on every node: CONFIG SET maxmemory 2gb, and "
      "--maxmemory for the next start."},
     {FL__CODE_UNKNOWN, "TIMEOUT", "the outcome is unknown",
-     "The command was sent to the leader, but not confirmed in time. It may be done now, later, or never.",
+     "The command was sent to the leader, but not confirmed in time. It may be executed now, later, or "
+     "never.",
      "The leader or the connection to it was lost at the wrong moment, or the disks of a majority are very "
      "slow.",
-     "Read the data before you repeat the command. You can repeat it at once if that does no harm, as with SET to the "
-     "same value. If this happens often: fairlead status, and the sync times in /metrics."},
+     "Read the data before you repeat the command. You can repeat it at once if it is idempotent, as with "
+     "SET to the same value. If this happens often: fairlead status, and the fsync latency in /metrics."},
     {FL__CODE_LOG_FULL, "OOM", "the log is full",
      "The leader's log has reached its size limit (--log-max), or its disk or those of a majority are full. Nothing was written; "
      "reading works.",
-     "The log is cut behind each snapshot. So it is full if more is written than fits before the next snapshot is done, or if "
-     "snapshots fail, or while an upgrade is not complete.",
-     "Send the command again after some seconds. If it happens often, raise --log-max, and restart the nodes one after the other; "
-     "fairlead doctor says if snapshots fail. If a disk is full, free 64 MiB at least: writes are taken again by themselves. "
-     "Delete nothing in the data directory."},
+     "The log is compacted after each snapshot. It becomes full if writes fill it before the next snapshot "
+     "is complete, if snapshots fail, or while an upgrade is not complete.",
+     "Send the command again after some seconds. If it happens often, raise --log-max, and restart the nodes "
+     "one after the other; fairlead doctor reports if snapshots fail. If a disk is full, free 64 MiB at "
+     "least: writes then resume automatically. Delete nothing in the data directory."},
     {FL__CODE_TOO_BIG, "ERR", "too big",
-     "Something in the command is larger than Fairlead allows. Nothing was done. The limits are: 64 KiB for a key "
-     "or the name of a channel, 64 MiB for a value, 65 MiB and 1,048,576 arguments for one command, 64 KiB for a "
-     "command typed as a line. For LCS, the sizes of the two values may give about 16,000,000 when multiplied. One "
-     "command, transaction or script may do 10 seconds of counted work (or script-time-limit, if that is higher), and may "
-     "create 512 MiB of data beyond what it sends. Matching a pattern against one name may take 67 million steps. "
-     "Scripts have script-time-limit, by default 2 seconds, and 256 MiB of memory. The error names the limit that was hit.",
+     "Something in the command is larger than Fairlead allows. Nothing was done. The limits are: 64 KiB for "
+     "a key or the name of a channel, 64 MiB for a value, 65 MiB and 1,048,576 arguments for one command, 64 "
+     "KiB for a command typed as a line. For LCS, the product of the two sizes may be about 16,000,000. One "
+     "command, transaction or script may do 10 seconds of counted work (or script-time-limit, if that is "
+     "higher), and may create 512 MiB of data beyond what it sends. Matching a pattern against one name may "
+     "take 67 million steps. Scripts have script-time-limit, by default 2 seconds, and 256 MiB of memory. "
+     "The error names the limit that was hit.",
      "One command becomes one entry of the log. Every node holds the whole entry in memory, and does nothing else "
      "while it applies it.",
      "Split the value over several keys, or the command or transaction into several. Read large values with SCAN, HSCAN, "
      "SSCAN, ZSCAN or smaller ranges. Give scripts more time with CONFIG SET script-time-limit MS."},
-    {FL__CODE_BUSY, "TRYAGAIN", "too many commands on their way",
+    {FL__CODE_BUSY, "TRYAGAIN", "too many pending commands",
      "The node has reached its limit of unanswered commands. Nothing was done, and you can safely send the command "
      "again a little later.",
      "Often the cluster lost its quorum a moment ago and clients pile up; or clients send more than the "
      "disks can take.",
-     "Send again after a pause that grows. See whether the cluster is well: fairlead status."},
-    {FL__CODE_DAMAGED, "CLUSTERDOWN", "this node is damaged",
-     "This node cannot use its log or its state, and takes no commands. Nothing was done; other nodes "
-     "work.",
-     "Its disk failed, or returned other data than was written; or the other members refuse it.",
-     "Use another node. fairlead status says what is damaged; the node's log has it in full."},
+     "Retry with exponential backoff. Check the health of the cluster: fairlead status."},
+    {FL__CODE_DAMAGED, "CLUSTERDOWN", "this node is out of service",
+     "This node cannot use its log or its state, or the other members refuse it. It accepts no commands. "
+     "Nothing was done; other nodes work.",
+     "Its disk failed, or returned other data than was written, or its memory ran out. Or the other members "
+     "refuse it: it was removed, or has the wrong data directory, version or certificate.",
+     "Use another node. fairlead status names the cause; fairlead doctor gives the remedy."},
     {FL__CODE_REFUSED, "CLUSTERDOWN", "the command was refused",
-     "Another leader's log replaced the command before it was committed. It did not happen and never will; "
-     "sending it again is safe.",
-     "The leader changed while the command was on its way.",
+     "Another leader's log replaced the command before it was committed. It was not executed, and never will "
+     "be; sending it again is safe.",
+     "The leader changed while the command was pending.",
      "Send it again. If it happens often, leaders change often: fairlead status, and "
      "fairlead_raft_leader_changes_total in /metrics."},
     {FL__CODE_NO_MEMORY, "OOM", "memory could not be allocated",
-     "The operating system gave this process no more memory. The command did not happen.",
+     "The operating system gave this process no more memory. The command was not executed.",
      "The machine, or the control group that the process is in, is out of memory.",
-     "Give it more, or set --maxmemory so that the limit of Fairlead's own comes first."},
-    {FL__CODE_ANSWER_LOST, "TIMEOUT", "written, but its answer is lost",
-     "The command is in the log, but this node ran out of memory and cannot say what it answered. It is done unless no "
-     "node can apply it, and the operator has it skipped.",
+     "Give it more, or lower --maxmemory so that this limit is reached first."},
+    {FL__CODE_ANSWER_LOST, "TIMEOUT", "written, but its reply is lost",
+     "The command is in the log, but this node ran out of memory and cannot return its reply. It is "
+     "executed, unless no node can apply it and the operator skips it.",
      "Memory ran out while the entry was applied. Since then the keys of this node differ from those of the cluster.",
-     "Read from another node. Restart this one with more memory, or see what fairlead doctor says."},
+     "Read from another node. Restart this one with more memory, or follow fairlead doctor."},
     {FL__CODE_TRANSACTION_TOO_BIG, "ERR", "the transaction is too big",
      "The commands between MULTI and EXEC go to the log as one entry, of at most 64 MiB and 1,048,576 "
      "commands. The transaction is discarded by its EXEC; nothing was done.",
@@ -95,11 +99,11 @@ static const struct fl_explanation explanations[] = {
      "Use several smaller transactions, and watch fewer keys."},
     {FL__CODE_NOT_IN_TRANSACTION, "ERR", "not within a transaction",
      "This command cannot be part of a transaction, and was not queued.",
-     "It waits for something outside of the transaction, and a transaction is one moment.",
+     "It waits for something outside of the transaction, and a transaction is atomic.",
      "Send it before MULTI or after EXEC."},
     {FL__CODE_CLIENT_MEMORY, "ERR", "clients' buffers take too much memory",
-     "Commands sent but not complete and replies not read fill a gibibyte, and this client holds much of "
-     "it: it was cut off.",
+     "Incomplete commands and unread replies fill 1 GiB, and this client holds much of it, so it was "
+     "disconnected.",
      "The client sends faster than it reads, or leaves large commands unfinished.",
      "Read replies while sending, and use fewer commands at a time."},
     {FL__CODE_IO, "ERR", "an internal operation failed",
@@ -107,47 +111,56 @@ static const struct fl_explanation explanations[] = {
      "The operating system refused something that a node needs.",
      "Look at the last lines of the node's log."},
     {FL__CODE_LOADING, "LOADING", "this node is starting",
-     "The node reads its log, or applies it, and cannot answer this yet. Nothing was done.",
+     "The node is reading or applying its log, and cannot execute this command yet. Nothing was done.",
      "It was started a moment ago, and its log is long.",
-     "Try again, or ask another node. The reply says how far it is; so do fairlead status and /readyz?verbose."},
-    {FL__CODE_DRAINED, "CLUSTERDOWN", "this node takes no clients now",
-     "The node sends its clients to the other members, which work. The command was not done, and you can safely send it to one "
-     "of them.",
-     "Somebody called `fairlead drain`, mostly to work on the machine; or the node is being removed from the cluster.",
-     "Use the address that the message names. To have a drained node take clients again: fairlead drain NAME --undo, or a "
-     "restart of the node."},
+     "Try again, or ask another node. The reply shows the progress; so do fairlead status and "
+     "/readyz?verbose."},
+    {FL__CODE_DRAINED, "CLUSTERDOWN", "this node accepts no clients now",
+     "The node sends its clients to the other members, which work. The command was not executed, and you can "
+     "safely send it to one of them.",
+     "An operator ran `fairlead drain`, usually for maintenance; or the node is being removed from the "
+     "cluster.",
+     "Use the address that the message names. To end a drain: fairlead drain NAME --undo, or a restart of "
+     "the node."},
     {FL__CODE_UNCONFIRMED, "CLUSTERDOWN", "this node cannot confirm its users",
-     "The node cannot check with a majority that its users, rights and level are current, and the command depends on that. "
-     "Nothing was done. Unless the command was about keys, the connection is closed.",
+     "The node cannot check with a majority that its users, permissions and level are current, and the "
+     "command depends on that. Nothing was done. Unless the command was about keys, the connection is "
+     "closed.",
      "The node has no quorum, or is far behind its leader. If the reply names WRONGPASS, NOAUTH or NOPERM, the node's own data "
      "does not allow the command.",
      "Ask another node. On a node without a quorum, log in with the newest password that this node has received."},
     {FL__CODE_FATAL_ENTRY, "CLUSTERDOWN", "this node has stopped at an entry of the log",
-     "The node cannot apply the entry that the message names, and takes no commands. Nothing was done.",
-     "Its process died twice while it applied this entry, or memory ran out within it. Usually that happens on all nodes.",
-     "Try another node. The operator runs fairlead skip with the index of the entry; it says what it will do, and asks."},
+     "The node cannot apply the entry that the message names, and accepts no commands. Nothing was done.",
+     "Its process crashed twice while it applied this entry, or memory ran out within it. Usually that "
+     "happens on all nodes.",
+     "Try another node. The operator runs fairlead skip with the index of the entry; it shows what it will "
+     "do, and asks for confirmation."},
     {FL__CODE_SUBSCRIPTIONS, "ERR", "too many subscriptions",
-     "The client does not listen to this channel or pattern; what was confirmed before it holds.",
+     "The client was not subscribed to this channel or pattern. Its earlier subscriptions remain.",
      "A name may have 64 KiB, a client 131,072 subscriptions that take 32 MiB, and all clients' buffers and "
-     "subscriptions together a gibibyte.",
+     "subscriptions together 1 GiB.",
      "Subscribe to a pattern instead of many channels, or spread them over several connections."},
-    {FL__CODE_NOT_HERE, "ERR", "not done this way here", "Nothing was done.",
-     "The command changes a Redis cluster, or what Sentinels watch, by hand. Here the members elect their leader by "
-     "themselves, one shard has all slots, and each member watches the others.",
-     "The message says what to use instead."},
+    {FL__CODE_NOT_HERE, "ERR", "not applicable to a Raft cluster", "Nothing was done.",
+     "The command reconfigures a Redis Cluster or a Sentinel by hand. In Fairlead the members elect their "
+     "leader automatically, one shard has all slots, and each member monitors the others.",
+     "The message names the alternative."},
     {FL__CODE_TOKEN_USED, "TOKENUSED", "the token belongs to another command",
-     "ONCE came with a token under which another command was done. That one was done once; this one was not done.",
+     "The token of this ONCE was already used for another command. That command was executed once; this one "
+     "was not executed.",
      "Two commands have the same token, or one command was sent again with other arguments.",
-     "Use a new token for each command, such as a random UUID, and the same one only to repeat it word for word."},
-    {FL__CODE_REPLY_NOT_KEPT, "DONE", "done before, and its reply is not kept",
-     "The command was done when it came first, and was not done again. Its reply had more than 64 KiB and is not kept, or it is that of another user's script.",
-     "Replies are kept in the memory of all nodes until the token ends. The reply of a script is repeated only to the user "
-     "who ran it, because it may hold data that other users may not read.",
-     "Read what you need with a command of its own. For the reply of a script, repeat the command as the user who ran it."},
+     "Use a new token for each command, such as a random UUID, and the same one only to repeat it "
+     "unchanged."},
+    {FL__CODE_REPLY_NOT_KEPT, "DONE", "already executed, and its reply was not kept",
+     "The command was executed when it first arrived, and was not executed again. Its reply had more than 64 "
+     "KiB and is not kept, or it is that of another user's script.",
+     "Replies are kept in the memory of all nodes until the token expires. The reply of a script is repeated "
+     "only to the user who ran it, because it may hold data that other users may not read.",
+     "Read what you need with a separate command. For the reply of a script, repeat the command as the user "
+     "who ran it."},
     {FL__CODE_NOT_BEFORE_UPGRADE, "ERR", "not before the upgrade is complete",
      "The command needs something that older versions do not know. Nothing was done.",
      "Some nodes run an older version, or all were replaced less than ten minutes ago.",
-     "fairlead upgrade check says what is missing. fairlead upgrade finish completes the upgrade."},
+     "fairlead upgrade check shows what is missing. fairlead upgrade finish completes the upgrade."},
 };
 /* clang-format on */
 
@@ -182,14 +195,21 @@ void fl__error(struct fl__reply *reply, enum fl__code code, const char *format, 
     fl__reply_error_format(reply, "%s %s [FL%d]", fl_explain(code)->word, text, (int)code);
 }
 
+/* The status has no flag for a refusal. All versions begin the reason with these words. */
+static bool is_refused(const struct fl_node_status *status)
+{
+    static const char start[] = "the other members refuse it: ";
+    return status->damaged && strncmp(status->damage, start, sizeof start - 1) == 0;
+}
+
 static void explain_damage(struct fl__reply *reply, struct fl_server *server, const char *what)
 {
     struct fl_node_status status = {0};
     if (server->node != NULL)
         fl_node_status(server->node, &status);
     if (status.fatal == 0) {
-        fl__error(reply, FL__CODE_DAMAGED, "%s is damaged, other nodes work; %s", server->settings.name,
-                  what);
+        fl__error(reply, FL__CODE_DAMAGED, "%s is %s, other nodes work; %s", server->settings.name,
+                  is_refused(&status) ? "refused by the other members" : "out of service", what);
         return;
     }
     char command[FL__SKIP_COMMAND_SIZE];
@@ -217,7 +237,8 @@ static void explain_no_quorum(struct fl__reply *reply, struct fl_server *server,
     uint32_t needed = voters / 2 + 1;
     if (!status.founded && voters > 0) {
         fl__error(reply, FL__CODE_NO_QUORUM,
-                  "not founded yet: all %u members have to meet once, and %s reaches %u; %s, safe to retry",
+                  "not bootstrapped yet: all %u members must be connected once, and %s reaches %u; %s, safe "
+                  "to retry",
                   (unsigned)voters, server->settings.name, (unsigned)up, what);
         return;
     }

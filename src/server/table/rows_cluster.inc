@@ -100,7 +100,7 @@
     {COMMAND("cluster|replicate", 3, LOCAL), .local = fl__local_not_here, .marks = FL__NEEDS_LOG | FL__PUBLIC,
      .flags = FL__ADMIN | FL__STALE, .categories = FL__OF_ADMIN | FL__OF_SLOW | FL__OF_DANGEROUS,
      ABOUT("cluster", "3.0.0",
-           "CLUSTER REPLICATE is not needed: every member has all keys, and follows who leads", "O(1)")},
+           "CLUSTER REPLICATE is not needed: every member has all keys, and follows the elected leader", "O(1)")},
     {COMMAND("cluster|reset", -2, LOCAL), .local = fl__local_not_here, .marks = FL__NEEDS_LOG | FL__PUBLIC,
      .flags = FL__ADMIN | FL__NOSCRIPT | FL__STALE,
      .categories = FL__OF_ADMIN | FL__OF_SLOW | FL__OF_DANGEROUS,

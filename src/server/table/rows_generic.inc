@@ -161,8 +161,8 @@
     {COMMAND("revision", 2, READ), .store = fl__key_revision,
      .flags = FL__READONLY | FL__FAST, .categories = FL__OF_KEYSPACE | FL__OF_READ | FL__OF_FAST,
      KEYS(1, 1, 1, "RO"),
-     ABOUT("generic", "0.1.0", "Get the revision of a key's last change, which only rises: a fencing token; 0 if "
-                               "there is no such key",
+     ABOUT("generic", "0.1.0", "Return the revision of a key, which increases with each change and can serve as "
+                               "a fencing token; 0 if there is no such key",
            "O(1)"),
      .arguments = "key:key"},
     {COMMAND("scan", -2, READ), .store = fl__scan_scan, .asks = FL__ASKS_ALL_KEYS,

@@ -62,7 +62,7 @@
     {COMMAND("sentinel|reset", 3, LOCAL), .local = fl__local_not_here, .marks = FL__NEEDS_LOG | FL__PUBLIC,
      .flags = FL__ADMIN, .categories = FL__OF_ADMIN | FL__OF_SLOW | FL__OF_DANGEROUS,
      ABOUT("sentinel", "2.8.4",
-           "SENTINEL RESET is not needed: what is told is always what is the case now", "O(1)")},
+           "SENTINEL RESET is not needed: replies always show the current state", "O(1)")},
     {COMMAND("sentinel|sentinels", 3, LOCAL), .local = fl__local_sentinel_sentinels,
      .marks = FL__NEEDS_LOG | FL__PUBLIC,
      .flags = FL__ADMIN, .categories = FL__OF_ADMIN | FL__OF_SLOW | FL__OF_DANGEROUS,

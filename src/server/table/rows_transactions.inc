@@ -16,7 +16,7 @@
     {COMMAND("once", -3, TRANSACTION), .local = fl__local_once, .marks = FL__NEEDS_LOG | FL__WRAPS_CALL,
      .flags = FL__WRITE | FL__DENYOOM | FL__NOSCRIPT | FL__NO_MANDATORY_KEYS | FL__MOVABLE_KEYS,
      .categories = FL__OF_WRITE | FL__OF_SLOW | FL__OF_TRANSACTION,
-     ABOUT("transactions", "0.1.0", "Do a command, or what MULTI queued, once, however often it is sent with its token; its keys are those of the command",
+     ABOUT("transactions", "0.1.0", "Execute a command or a transaction exactly once, however often it is sent with the same token; its keys are those of the command",
            "That of the command"),
      .arguments = "token:string milliseconds:integer=PX? command:string argument:string?*"},
     {COMMAND("unwatch", 1, LOCAL), .local = fl__local_unwatch,

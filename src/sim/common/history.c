@@ -77,7 +77,8 @@ static bool refute(const struct list *list, const char *what, const struct fl__d
 static bool refute_bytes(const struct list *list, uint64_t place)
 {
     snprintf(list->text, list->text_size,
-             "L1: list %" PRIu32 ": it holds what nobody wrote, at place %" PRIu64, list->number, place);
+             "L1: list %" PRIu32 ": it holds an element that no client wrote, at place %" PRIu64,
+             list->number, place);
     return false;
 }
 
@@ -107,7 +108,7 @@ static bool read_elements(struct list *list, const char *bytes)
         if (list->ends[number] > 0) {
             struct fl__deed again = *list->appends[number];
             again.place = k + 1;
-            return refute(list, "an append was done twice", &again);
+            return refute(list, "an append was executed twice", &again);
         }
         list->ends[number] = k + 1;
         XXH3_64bits_update(list->hashing, bytes + hashed, k + 1 - hashed);
@@ -125,11 +126,12 @@ static bool place_deed(const struct list *list, struct fl__deed *deed)
     if (deed->element > 0) {
         uint64_t end = list->ends[deed->element];
         if (deed->is_refused)
-            return end == 0 || refute(list, "an append was refused, and done", deed);
+            return end == 0 || refute(list, "an append was refused, but executed", deed);
         if (is_answered && end != deed->place)
-            return refute(
-                list, end == 0 ? "an acknowledged append is lost" : "an append is not where its answer said",
-                deed);
+            return refute(list,
+                          end == 0 ? "an acknowledged append is lost"
+                                   : "an append is not at the position in its reply",
+                          deed);
         deed->place = end;
         return true;
     }
@@ -178,7 +180,7 @@ static bool check_real_time(const struct list *list, const struct fl__deed *deed
         if (!moments[k].is_answer) {
             floors[moments[k].deed] = told;
             if (is_append && deed->place > 0 && deed->place <= told)
-                holds = refute(list, "an append was done before it was asked for", deed);
+                holds = refute(list, "an append was executed before it was requested", deed);
             continue;
         }
         if (deed->place < floors[moments[k].deed])

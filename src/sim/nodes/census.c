@@ -91,7 +91,7 @@ static void compare_state(struct fl__life_node *node)
     if (census->list[place].state == held.state)
         return;
     char text[160];
-    snprintf(text, sizeof text, "R21: %s has another state after entry %" PRIu64 " than was there before",
+    snprintf(text, sizeof text, "R21: %s has a different state after entry %" PRIu64 " than was there before",
              node->name, held.applied);
     fl__life_fail(life, "R21", text);
 }

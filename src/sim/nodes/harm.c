@@ -70,7 +70,7 @@ static void strike_running(struct fl_sim_life *life, struct fl__life_node *node,
     switch (fault) {
     case FL_SIM_PAUSE:
         fl__memory_pause(node->io, fl__life_after(life, 2 * life->plan.election_timeout_us));
-        fl__life_tell(node, "paused", false, "stops for a while");
+        fl__life_tell(node, "paused", false, "pauses for a while");
         break;
     case FL_SIM_RESET:
     case FL_SIM_CONNECTION:
@@ -100,11 +100,11 @@ static void strike(struct fl_sim_life *life, enum fl_sim_fault fault)
         break;
     case FL_SIM_ISOLATE:
         isolate(life, n);
-        fl__life_tell(node, "cut", false, "is cut off");
+        fl__life_tell(node, "cut", false, "is isolated");
         break;
     case FL_SIM_PARTITION:
         cut_into_two(life);
-        fl__life_tell(node, "cut", false, "the cluster falls into two parts");
+        fl__life_tell(node, "cut", false, "the cluster is split into two partitions");
         break;
     case FL_SIM_CRASH:
         if (node->power != FL__POWER_DYING && !node->is_halted)

@@ -95,7 +95,7 @@ static void transfer(struct fl_sim_life *life)
     for (uint32_t n = 0; n < life->plan.count; n++) {
         struct fl__life_node *node = &life->nodes[n];
         if (node->power == FL__POWER_ON && node->node && fl_node_transfer(node->node, NULL) == FL_OK)
-            fl__life_tell(node, "transfer", false, "is asked to hand over");
+            fl__life_tell(node, "transfer", false, "is asked to transfer its leadership");
     }
 }
 
@@ -106,7 +106,7 @@ static void save(struct fl_sim_life *life)
     for (uint32_t n = 0; n < life->plan.count; n++) {
         struct fl__life_node *node = &life->nodes[n];
         if (node->power == FL__POWER_ON && node->node && fl_node_snapshot(node->node) == FL_OK)
-            fl__life_tell(node, "snapshot", true, "has all members take a snapshot");
+            fl__life_tell(node, "snapshot", true, "starts a snapshot on all members");
     }
 }
 
@@ -239,7 +239,7 @@ static void heal(struct fl_sim_life *life, uint32_t nodes)
             fl__memory_hang(node->io, 0);
         }
         node->start_at = node->power == FL__POWER_OFF ? fl__life_now(life) : node->start_at;
-        fl__life_tell(node, "healed", false, "is whole again");
+        fl__life_tell(node, "healed", false, "is healed");
     }
 }
 
@@ -322,7 +322,7 @@ static void come_to_verdict(struct fl_sim_life *life)
     if (is_settled)
         life->tenant->judge(life);
     else
-        fl__life_fail(life, "V1", "V1: a majority is whole, and does not answer everything in a minute");
+        fl__life_fail(life, "V1", "V1: a majority is healed, and does not answer everything in a minute");
 }
 
 /* Who leads the highest term, of those that run; -1: nobody. */

@@ -60,7 +60,7 @@ static void begin_anew(struct fl__life_node *node)
  * it. */
 static bool is_superfluous(const struct fl_node_status *status)
 {
-    return status->damaged && (strstr(status->damage, "no member any more") ||
+    return status->damaged && (strstr(status->damage, "no longer a member") ||
                                (status->last == 0 && strstr(status->damage, "members refuse it")));
 }
 

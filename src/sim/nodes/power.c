@@ -25,11 +25,11 @@ static void on_line(void *context, int level, const char *line)
         fl__mark(marks, FL__MARK_FLIPPED);
     if (strstr(line, "finds that the disk of") && strstr(line, "is full: soon"))
         fl__mark(marks, FL__MARK_FULL);
-    if (level == FL_LOG_ERROR && strstr(line, "takes no part any more") && !fl__memory_is_crashed(node->io))
+    if (level == FL_LOG_ERROR && strstr(line, "is out of service") && !fl__memory_is_crashed(node->io))
         fl__mark(marks, FL__MARK_DISK_FAILED);
     if (strstr(line, "emptied or replaced"))
         fl__mark(marks, FL__MARK_WIPED);
-    if (strstr(line, "has the state after entry") && strstr(line, "from a snapshot"))
+    if (strstr(line, "restored the state after entry") && strstr(line, "from a snapshot"))
         fl__mark(marks, FL__MARK_LOADED);
     fl__life_tell(node, "log", level > FL_LOG_INFO, line);
 }

@@ -164,8 +164,8 @@ static void judge_message(struct fl__life_node *node, const struct fl_message *m
         return;
     struct fl__vote_state sure = read_vote(node->disk);
     if (sure.term < message->term) {
-        snprintf(text, sizeof text, "R8: %s speaks for term %llu, and its disk holds term %llu", node->name,
-                 (unsigned long long)message->term, (unsigned long long)sure.term);
+        snprintf(text, sizeof text, "R8: %s sends a message of term %llu, and its disk holds term %llu",
+                 node->name, (unsigned long long)message->term, (unsigned long long)sure.term);
         fl__life_fail(node->life, "R8", text);
     } else if (grants && sure.term == message->term && !(sure.has_vote && sure.vote == message->to)) {
         snprintf(text, sizeof text, "R9: %s grants its vote of term %llu, and its disk holds no such vote",
@@ -191,7 +191,7 @@ void fl__promises_recall(struct fl__life_node *node)
     }
     if (term >= node->spoken_term)
         return;
-    snprintf(text, sizeof text, "R8: %s spoke for term %llu, and remembers term %llu", node->name,
+    snprintf(text, sizeof text, "R8: %s sent a message of term %llu, and remembers term %llu", node->name,
              (unsigned long long)node->spoken_term, (unsigned long long)term);
     fl__life_fail(node->life, "R8", text);
 }

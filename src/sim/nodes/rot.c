@@ -76,7 +76,7 @@ static bool damage(struct fl__life_node *node, struct fl__chance *dice, const ch
         what = "a page CANNOT BE READ";
         fl__disk_set_unreadable(node->disk, choice.path, offset / PAGE * PAGE, PAGE);
     } else if (how == 8) {
-        what = "the end is CUT OFF";
+        what = "the end is TRUNCATED";
         fl__disk_cut(node->disk, choice.path, offset);
     } else {
         what = "it is GONE";
@@ -193,8 +193,9 @@ static bool damage_end(struct fl__life_node *node)
     fl__disk_overwrite(node->disk, path, end.offset - length, bytes, length);
     if (!finding.goes_on)
         node->lost = (struct fl_run){.term = end.last_term, .first = end.last};
-    snprintf(text, sizeof text, "%s: %llu bytes before byte %llu, where the log was noted to end, are OTHERS",
-             path, (unsigned long long)length, (unsigned long long)end.offset);
+    snprintf(text, sizeof text,
+             "%s: %llu bytes before byte %llu, where the log was recorded to end, are CHANGED", path,
+             (unsigned long long)length, (unsigned long long)end.offset);
     fl__life_tell(node, "damaged", false, text);
     return true;
 }
@@ -289,7 +290,8 @@ void fl__rot_fill(struct fl__life_node *node)
     bool is_full = fl__chance_is(dice, 500);
     fl__disk_set_capacity(node->disk,
                           is_full ? fl__disk_used(node->disk) + fl__chance_below(dice, 8192) : UINT64_MAX);
-    fl__life_tell(node, "disk", false, is_full ? "has hardly any room left on its disk" : "has room again");
+    fl__life_tell(node, "disk", false,
+                  is_full ? "has almost no space left on its disk" : "has disk space again");
 }
 
 void fl__rot_hang(struct fl__life_node *node)

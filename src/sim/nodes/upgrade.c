@@ -122,6 +122,6 @@ void fl__upgrade_judge_error(struct fl_sim_life *life, const char *error, fl_tim
     char text[320];
     if (asked_at < life->upgrade.done_at || !strstr(error, "[FL3042]"))
         return;
-    snprintf(text, sizeof text, "V15: the highest level is in force, and a client is told: %.200s", error);
+    snprintf(text, sizeof text, "V15: the highest level is in force, and a client gets: %.200s", error);
     fl__life_fail(life, "V15", text);
 }

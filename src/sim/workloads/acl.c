@@ -106,7 +106,7 @@ static void on_count(void *context, uint32_t list, const char *bytes, size_t siz
     if (in->parts[1].kind == '-')
         fl__mark(&life->result->marks, FL__MARK_DENIED);
     else if (!workload->is_unsure && workload->taken_at < writer->asked_at)
-        fl__life_fail(life, "L10", "L10: a user did what it had lost the right to");
+        fl__life_fail(life, "L10", "L10: a user ran a command after losing the permission for it");
 }
 
 /* A connection is a user's once it has said so. */

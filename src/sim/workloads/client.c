@@ -460,8 +460,7 @@ static void judge_who_leads(struct fl__sim_client *client, const struct fl__answ
         fl__mark(&life->result->marks, FL__MARK_SENT_ON);
     if (is_address && !(is_self && knows_another(&status)))
         return;
-    snprintf(text, sizeof text, "V11: %s serves nobody, and tells a client that the leader is %s", node->name,
-             told);
+    snprintf(text, sizeof text, "V11: %s accepts no clients, and names as the leader %s", node->name, told);
     fl__life_fail(life, "V11", text);
 }
 
@@ -535,7 +534,7 @@ static void on_data(void *context, const void *data, size_t size)
             answer(client, in);
     }
     if (read == FL__READ_BAD || (!client->first && in->begin + in->at < in->size))
-        fl__life_fail(client->redis->life, "V10", "V10: a reply came that nobody had asked for");
+        fl__life_fail(client->redis->life, "V10", "V10: a reply came without a request");
     think_soon(client);
 }
 

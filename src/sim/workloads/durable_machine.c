@@ -222,7 +222,7 @@ static void opened(void *context, struct fl_sim_life *life, uint32_t n, struct f
     int error = fl_node_resume(node, page->index, page->term, page->time_us);
     if (error == FL_OK)
         return;
-    snprintf(text, sizeof text, "L4: %s cannot go on behind entry %" PRIu64 " of term %" PRIu64 ": %s",
+    snprintf(text, sizeof text, "L4: %s cannot resume after entry %" PRIu64 " of term %" PRIu64 ": %s",
              life->nodes[n].name, page->index, page->term, fl_error_text(error));
     fl_sim_tell(life, n, text);
     if (!life->is_hurt || n != life->plan.victim)

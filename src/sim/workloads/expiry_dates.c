@@ -88,8 +88,8 @@ static void fail(const struct expiry_dates *workload, const char *what, uint64_t
 {
     char text[200];
     snprintf(text, sizeof text,
-             "L8: a key that ends at %" PRIu64 " ms is %s, and by the clocks of a majority it is %" PRIu64
-             " ms",
+             "L8: a key that expires at %" PRIu64 " ms is %s, and by the clocks of a majority it is "
+             "%" PRIu64 " ms",
              workload->date_ms, what, wall_us / 1000);
     fl__life_fail(workload->redis->life, "L8", text);
 }

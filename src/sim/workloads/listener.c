@@ -120,7 +120,7 @@ static void on_data(void *context, const void *data, size_t size)
         is_fine = take(listener);
         if (!is_fine && in->parts[0].kind != '-')
             fl__life_fail(listener->redis->life, "V10",
-                          "V10: a listener heard what is neither message nor answer");
+                          "V10: a subscriber received something that is neither a message nor a reply");
     }
     if (!is_fine) /* The end, or a refusal. */
         hang_up(listener);
@@ -300,8 +300,8 @@ static void fail(const struct fl__sim_listener *listener, const struct fl__heari
 {
     char text[200];
     snprintf(text, sizeof text,
-             "L5: who listened to list %" PRIu32 " on n%" PRIu32 " from %" PRIu64 " us %s (element %" PRIu64
-             ")",
+             "L5: the subscriber of list %" PRIu32 " on n%" PRIu32 " from %" PRIu64 " us %s (element "
+             "%" PRIu64 ")",
              list, hearing->node + 1, hearing->asked, what, element);
     fl__life_fail(listener->redis->life, "L5", text);
 }
@@ -318,15 +318,15 @@ static uint64_t check_stretch(const struct fl__sim_listener *listener, const str
         if (hearing->heard[k].list != list)
             continue;
         if (element > listener->redis->history.elements || !order->published[element]) {
-            fail(listener, hearing, list, element, "heard what nobody published");
+            fail(listener, hearing, list, element, "received a message that was not published");
             return 0;
         }
         uint64_t place = order->places[element];
         if (before > 0 && place > 0 && place != before + 1)
             fail(listener, hearing, list, element,
-                 place > before ? "missed something" : "heard something twice, or late");
+                 place > before ? "missed a message" : "received a message twice, or late");
         if (is_behind && place > 0)
-            fail(listener, hearing, list, element, "heard what is not in the list");
+            fail(listener, hearing, list, element, "received an element that is not in the list");
         is_behind = place == 0;
         before = place;
         first = first == 0 ? place : first;
@@ -344,9 +344,10 @@ static void check_beginning(const struct fl__sim_listener *listener, const struc
             continue;
         uint64_t place = order->places[deed->element];
         if (deed->answered < hearing->asked && place >= first)
-            fail(listener, hearing, list, deed->element, "heard what was acknowledged before");
+            fail(listener, hearing, list, deed->element, "received a message that was acknowledged before");
         if (hearing->confirmed != FL__NEVER && deed->asked > hearing->confirmed && place < first)
-            fail(listener, hearing, list, deed->element, "did not hear what was published after that");
+            fail(listener, hearing, list, deed->element,
+                 "did not receive a message that was published after that");
     }
 }
 

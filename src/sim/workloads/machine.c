@@ -103,9 +103,9 @@ static void judge_state(struct lodging *lodging)
         *remember(home) = now;
     const struct applied *known = &home->list[index - 1];
     if (known->entry != now.entry)
-        fail(lodging, "R5", "applies another entry %" PRIu64 " than was applied before", index);
+        fail(lodging, "R5", "applies a different entry %" PRIu64 " than was applied before", index);
     else if (known->state != now.state)
-        fail(lodging, "R21", "has another state after entry %" PRIu64 " than was there before", index);
+        fail(lodging, "R21", "has a different state after entry %" PRIu64 " than was there before", index);
     home->checks++;
 }
 
@@ -126,9 +126,9 @@ static void judge_loaded(struct lodging *lodging, fl_index index)
     if (fl__node_status_of(lodging->node).snapshots_installed > 0)
         fl__mark(&home->life->result->marks, FL__MARK_INSTALLED);
     if (index > home->count)
-        fail(lodging, "R18", "has a snapshot of entry %" PRIu64 ", which nobody has applied", index);
+        fail(lodging, "R18", "has a snapshot of entry %" PRIu64 ", which no node has applied", index);
     else if (home->user->hash && home->list[index - 1].state != home->user->hash(lodging->machine.state))
-        fail(lodging, "R21", "loads another state after entry %" PRIu64 " than was there before", index);
+        fail(lodging, "R21", "loads a different state after entry %" PRIu64 " than was there before", index);
 }
 
 static void apply(void *state, const struct fl_entry *entry, struct fl_request *request)
@@ -286,15 +286,15 @@ static void resume(struct lodging *lodging)
     if (status.applied > last)
         fl__mark(marks, FL__MARK_AHEAD);
     if (status.applied > home->count) {
-        fail(lodging, "R7", "goes on behind entry %" PRIu64 ", which nobody has applied", status.applied);
+        fail(lodging, "R7", "resumes after entry %" PRIu64 ", which no node has applied", status.applied);
         return;
     }
     const struct applied *known = &home->list[status.applied - 1];
     if (home->user->hash && known->state != home->user->hash(lodging->machine.state))
-        fail(lodging, "R21", "goes on with another state after entry %" PRIu64 " than was there before",
+        fail(lodging, "R21", "resumes with a different state after entry %" PRIu64 " than was there before",
              status.applied);
     else if (known->time_us != status.time_us)
-        fail(lodging, "R21", "goes on behind entry %" PRIu64 " with another time than that had",
+        fail(lodging, "R21", "resumes after entry %" PRIu64 " with a different time than that entry had",
              status.applied);
 }
 

@@ -94,7 +94,7 @@ static void judge_lost(const struct queues *queues)
         last = k + 1;
     }
     if (missing > lost)
-        fail(queues, "L13", last, "is lost, and more than answers that never came");
+        fail(queues, "L13", last, "is lost, and more jobs are lost than replies");
 }
 
 /* ---------------------------------------------------------------------------------------------- answers */
@@ -132,7 +132,7 @@ static void on_push(void *context, uint32_t list, const char *bytes, size_t size
         job->is_pushed = in->part_count > 0 && !is_error;
         job->is_refused = is_error && strncmp(fl__text_at(in, 0), "TIMEOUT", 7) != 0;
         if (job->is_refused && job->is_taken)
-            fail(queues, "L12", pusher->first + k, "was given to somebody, although it was refused");
+            fail(queues, "L12", pusher->first + k, "was given to a client, although it was refused");
     }
     if (pusher->first == queues->last && queues->jobs[queues->last - 1].is_pushed)
         queues->pushed_at = now_of(queues);
@@ -323,7 +323,7 @@ static void judge_sleep(struct queues *queues)
         return;
     queues->is_over = true;
     if (queues->lost == 0)
-        fail(queues, "L14", queues->last, "is there, and nobody gets it of those who wait");
+        fail(queues, "L14", queues->last, "is there, and no blocked client gets it");
 }
 
 static bool is_over(void *state)

@@ -267,7 +267,7 @@ static void on_written(void *context, uint32_t list, const char *bytes, size_t s
     (void)list, (void)size;
     redis->calm_term = 0;
     snprintf(text, sizeof text,
-             "V12: all servers are whole and follow one leader, and %s does not do a write",
+             "V12: all servers are healed and follow one leader, and %s does not execute a write",
              redis->life->nodes[redis->calm_writes++].name);
     if (!bytes && find_calm(redis->life) == term)
         fl__life_fail(redis->life, "V12", text);
