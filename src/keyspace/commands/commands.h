@@ -31,13 +31,15 @@ fl__store_fn fl__database_dbsize, fl__database_flushall, fl__database_flushdb, f
     fl__database_select, fl__database_swapdb;
 fl__cost_fn fl__database_cost_flushall, fl__database_cost_flushdb, fl__database_cost_move;
 
-/* Strings: string.c, lcs.c */
+/* Strings: string.c, string_condition.c, lcs.c */
 fl__store_fn fl__string_append, fl__string_decr, fl__string_decrby, fl__string_get, fl__string_getdel,
     fl__string_getex, fl__string_getrange, fl__string_getset, fl__string_incr, fl__string_incrby,
     fl__string_incrbyfloat, fl__string_lcs, fl__string_mget, fl__string_mset, fl__string_msetnx,
     fl__string_psetex, fl__string_set, fl__string_setex, fl__string_setnx, fl__string_setrange,
     fl__string_strlen;
+fl__store_fn fl__string_delex, fl__string_delifeq, fl__string_digest, fl__string_msetex;
 fl__stretch_fn fl__string_stretch_setrange;
+fl__option_fn fl__string_set_compares;
 
 /* Bitmaps: bit.c, bitfield.c */
 fl__store_fn fl__bit_bitcount, fl__bit_bitfield, fl__bit_bitop, fl__bit_bitpos, fl__bit_getbit,
@@ -48,10 +50,14 @@ fl__stretch_fn fl__bit_stretch_bitfield, fl__bit_stretch_bitop, fl__bit_stretch_
 FL_MUST_USE bool fl__bit_read_offset(const struct fl__call *call, uint32_t k, uint32_t width,
                                      uint64_t *offset);
 
-/* Hashes: hash.c */
+/* Hashes: hash.c, hash_expire.c */
 fl__store_fn fl__hash_hdel, fl__hash_hexists, fl__hash_hget, fl__hash_hgetall, fl__hash_hincrby,
     fl__hash_hincrbyfloat, fl__hash_hkeys, fl__hash_hlen, fl__hash_hmget, fl__hash_hmset, fl__hash_hrandfield,
     fl__hash_hscan, fl__hash_hset, fl__hash_hsetnx, fl__hash_hstrlen, fl__hash_hvals;
+fl__store_fn fl__hash_hexpire, fl__hash_hexpireat, fl__hash_hexpiretime, fl__hash_hgetdel, fl__hash_hgetex,
+    fl__hash_hpersist, fl__hash_hpexpire, fl__hash_hpexpireat, fl__hash_hpexpiretime, fl__hash_hpttl,
+    fl__hash_hsetex, fl__hash_httl;
+fl__option_fn fl__hash_hscan_omits_values;
 
 /* Lists: list.c */
 fl__store_fn fl__list_lindex, fl__list_linsert, fl__list_llen, fl__list_lmove, fl__list_lmpop, fl__list_lpop,
@@ -73,6 +79,7 @@ fl__store_fn fl__zset_zadd, fl__zset_zcard, fl__zset_zcount, fl__zset_zdiff, fl_
     fl__zset_zrevrange, fl__zset_zrevrangebylex, fl__zset_zrevrangebyscore, fl__zset_zrevrank, fl__zset_zscan,
     fl__zset_zscore, fl__zset_zunion, fl__zset_zunionstore;
 fl__stretch_fn fl__sources_stretch;
+fl__option_fn fl__zset_zscan_omits_scores;
 
 /* Blocking commands: blocking.c */
 fl__store_fn fl__blocking_lmove, fl__blocking_mpop, fl__blocking_pop, fl__blocking_rpoplpush;

@@ -1,4 +1,6 @@
-/* hash.c - command bodies: hashes. Replies and complaints are Redis 7.0's, word for word. */
+/* hash.c - command bodies: hashes. Replies and complaints are Redis 7.0's, word for word.
+ *
+ * Overdue fields (values/field_expiry.h) are invisible to all of these commands but HLEN. */
 #include "base/decimal.h"
 #include "base/number.h"
 #include "keyspace/collections/pack.h"
@@ -7,10 +9,12 @@
 #include "keyspace/store/call.h"
 #include "keyspace/store/cost.h"
 #include "keyspace/store/effects.h"
+#include "keyspace/store/store.h"
 #include "keyspace/store/type.h"
 #include "keyspace/store/work.h"
 #include "keyspace/values/collection.h"
 #include "keyspace/values/element_cost.h"
+#include "keyspace/values/field_expiry.h"
 #include "keyspace/values/unordered.h"
 #include "resp/reply.h"
 
@@ -20,17 +24,30 @@ static bool open_hash(const struct fl__call *call, struct fl__collection *hash)
     return fl__collection_open(call, 1, FL__TYPE_HASH, hash);
 }
 
-/* The same, for a call that looks for `count` fields. */
+/* What changing `count` fields costs more because they may have deadlines. */
+static uint64_t cost_of_deadlines(const struct fl__collection *hash, uint64_t count)
+{
+    return hash->is_expiring ? fl__cost_field_deadlines(hash, count) : 0;
+}
+
+/* Finding a field, and in an expiring hash perhaps its deadline too. */
+static uint64_t cost_of_finding(const struct fl__collection *hash)
+{
+    return (hash->is_expiring ? 2 : 1) * fl__cost_find(fl__collection_extent(hash));
+}
+
+/* Opens the hash for a call that looks for `count` fields. */
 static bool open_to_find(const struct fl__call *call, uint32_t count, struct fl__collection *hash)
 {
-    return open_hash(call, hash) && fl__work_charge(call, count * fl__cost_find(fl__collection_extent(hash)));
+    return open_hash(call, hash) && fl__work_charge(call, count * cost_of_finding(hash));
 }
 
 /* The same, for a call that looks for one field and then sets it. */
 static bool open_to_update(const struct fl__call *call, struct fl__collection *hash)
 {
     return open_to_find(call, 1, hash) &&
-           fl__work_charge(call, fl__cost_additions(call, fl__collection_extent(hash), 1));
+           fl__work_charge(call, fl__cost_additions(call, fl__collection_extent(hash), 1) +
+                                     cost_of_deadlines(hash, 1));
 }
 
 /* ----------------------------------------------------------------------------------------------- changing */
@@ -41,7 +58,7 @@ static int64_t set_fields(struct fl__call *call, struct fl__collection *hash)
     int64_t count = 0;
     for (uint32_t k = 2; k < call->arg_count; k += 2) {
         const struct fl__element field = {call->args[k], call->args[k + 1]};
-        int result = fl__unordered_put(hash, &field);
+        int result = fl__field_put(hash, &field, FL__NO_FIELD_DEADLINE);
         if (result < 0)
             return result;
         count += result;
@@ -61,9 +78,10 @@ static void set_all(struct fl__call *call, bool tells_count)
                                call->command->name);
         return;
     }
+    const uint32_t field_count = call->arg_count / 2 - 1;
     if (!open_hash(call, &hash) ||
-        !fl__work_charge(call,
-                         fl__cost_additions(call, fl__collection_extent(&hash), call->arg_count / 2 - 1)))
+        !fl__work_charge(call, fl__cost_additions(call, fl__collection_extent(&hash), field_count) +
+                                   cost_of_deadlines(&hash, field_count)))
         return;
     const int64_t count = set_fields(call, &hash);
     if (tells_count && count >= 0)
@@ -100,11 +118,13 @@ void fl__hash_hdel(struct fl__call *call)
     int64_t count = 0;
     if (!open_hash(call, &hash))
         return;
-    const uint64_t cost = fl__cost_change(fl__collection_extent(&hash));
+    const uint64_t cost = fl__cost_change(fl__collection_extent(&hash)) + cost_of_deadlines(&hash, 1);
     if (!fl__work_charge(call, (call->arg_count - 2) * cost))
         return;
     for (uint32_t k = 2; k < call->arg_count && fl__collection_count(&hash) > 0; k++) {
         fl__progress_of_arg(call, cost, k);
+        if (hash.is_expiring && fl__field_is_overdue(&hash, call->args[k]))
+            continue;
         int result = fl__unordered_remove(&hash, call->args[k]);
         if (result < 0)
             return;
@@ -115,12 +135,12 @@ void fl__hash_hdel(struct fl__call *call)
     fl__reply_integer(call->reply, count);
 }
 
-/* Gives the field args[2] another value, and tells it. False: no memory. */
+/* Gives the field args[2] another value, keeps its deadline, and tells it. False: no memory. */
 static bool put_number(struct fl__call *call, struct fl__collection *hash, struct fl__bytes printed,
                        const char *event)
 {
     const struct fl__element field = {call->args[2], printed};
-    if (fl__unordered_put(hash, &field) < 0)
+    if (fl__field_put(hash, &field, FL__KEEP_FIELD_DEADLINE) < 0)
         return false;
     fl__collection_notify(hash, FL__EVENT_HASH, event);
     return true;
@@ -203,7 +223,7 @@ void fl__hash_hmget(struct fl__call *call)
     if (!open_hash(call, &hash))
         return;
     struct fl__meter meter = fl__meter_begin(call);
-    const uint64_t cost = fl__cost_find(fl__collection_extent(&hash));
+    const uint64_t cost = cost_of_finding(&hash);
     fl__reply_array(call->reply, call->arg_count - 2);
     for (uint32_t k = 2;
          k < call->arg_count && fl__meter_add(&meter, cost + fl__cost_read(call->args[k].size)); k++) {
@@ -247,11 +267,21 @@ static void put_all(struct fl__call *call, bool has_names, bool has_values)
     if (!open_hash(call, &hash))
         return;
     struct fl__meter meter = fl__meter_begin(call);
+    struct fl__deadline_walk deadlines = {0};
+    const uint64_t overdue_count = fl__field_count_overdue(&hash),
+                   now_ms = fl__store_time_ms(call->store, false);
+    if (overdue_count > 0)
+        fl__deadline_walk_begin(&deadlines, hash.roots);
     if (has_names && has_values)
-        fl__reply_map(call->reply, fl__collection_count(&hash));
+        fl__reply_map(call->reply, fl__collection_count(&hash) - overdue_count);
     else
-        fl__reply_array(call->reply, fl__collection_count(&hash));
+        fl__reply_array(call->reply, fl__collection_count(&hash) - overdue_count);
     for (bool found = fl__collection_at(&hash, 0, &spot); found; found = fl__collection_next(&spot)) {
+        if (overdue_count > 0 &&
+            !fl__meter_add(&meter, 4 * (uint64_t)FL__COST_NEXT + fl__cost_read(spot.element.key.size)))
+            return;
+        if (overdue_count > 0 && fl__deadline_walk_next(&deadlines, spot.element.key) < now_ms)
+            continue;
         if (!fl__meter_add(&meter, FL__COST_NEXT + (has_names ? fl__cost_bulk(spot.element.key) : 0) +
                                        (has_values ? fl__cost_bulk(spot.element.value) : 0)))
             return;
@@ -284,17 +314,38 @@ static void put_field(struct fl__reply *reply, const struct fl__element *element
     fl__reply_bulk(reply, element->value);
 }
 
+bool fl__hash_hscan_omits_values(const struct fl__bytes *args, uint32_t arg_count)
+{
+    return fl__scan_has_option(args, arg_count, "novalues");
+}
+
 void fl__hash_hscan(struct fl__call *call)
 {
     struct fl__collection hash;
     uint64_t cursor;
     if (!fl__scan_cursor(call, &cursor) || !open_hash(call, &hash))
         return;
-    const struct fl__element_scan scan = fl__scan_of(&hash, 2, put_field);
+    struct fl__element_scan scan = fl__scan_of(&hash, 2, put_field);
+    scan.names_only_option = "novalues";
     fl__scan_elements(call, cursor, fl__collection_count(&hash) > 0 ? &scan : NULL);
 }
 
 /* ---------------------------------------------------------------------------------------------- by chance */
+
+/* Draws from the fields that are not overdue. */
+static void reply_random_live(struct fl__call *call, const struct fl__collection *hash, int64_t count,
+                              bool has_values)
+{
+    struct fl__collection live;
+    if (!fl__work_charge(call,
+                         2 * fl__field_count_overdue(hash) * fl__cost_change(fl__collection_extent(hash))))
+        return;
+    if (fl__field_view_live(hash, &live))
+        fl__unordered_reply_random(call, &live, count, has_values);
+    else
+        fl__call_fail(call);
+    fl__collection_release(&live);
+}
 
 /* HRANDFIELD key [count [WITHVALUES]] */
 void fl__hash_hrandfield(struct fl__call *call)
@@ -312,6 +363,10 @@ void fl__hash_hrandfield(struct fl__call *call)
         fl__reply_error(call->reply, "ERR value is out of range");
         return;
     }
-    if (open_hash(call, &hash))
+    if (!open_hash(call, &hash))
+        return;
+    if (fl__field_count_overdue(&hash) > 0)
+        reply_random_live(call, &hash, count, has_values);
+    else
         fl__unordered_reply_random(call, &hash, count, has_values);
 }

@@ -15,6 +15,28 @@
      KEYS(1, 1, 1, "RW access update"),
      ABOUT("string", "1.0.0", "Subtract an integer from the one in a string and return the result", "O(1)"),
      .arguments = "key:key decrement:integer"},
+    {COMMAND("delex", -2, WRITE), .store = fl__string_delex, .level = FL__NEWER_COMMANDS_LEVEL,
+     .flags = FL__WRITE | FL__FAST, .categories = FL__OF_WRITE | FL__OF_STRING | FL__OF_FAST,
+     KEYS(1, 1, 1, "RW delete variable_flags"),
+     ABOUT("string", "8.4.0",
+           "Remove a key, optionally only if its string or its digest passes a comparison",
+           "O(N) for N bytes with a condition, otherwise O(1)"),
+     .arguments = "key:key condition:oneof?(ifeq-value:string=IFEQ ifne-value:string=IFNE "
+                  "ifdeq-digest:string=IFDEQ ifdne-digest:string=IFDNE)"},
+    {COMMAND("delifeq", 3, WRITE), .store = fl__string_delifeq, .level = FL__NEWER_COMMANDS_LEVEL,
+     .flags = FL__WRITE | FL__FAST, .categories = FL__OF_WRITE | FL__OF_STRING | FL__OF_FAST,
+     KEYS(1, 1, 1, "RM delete"),
+     ABOUT("string", "9.0.0",
+           "Remove a key if its string equals the given one",
+           "O(N) for N bytes"),
+     .arguments = "key:key value:string"},
+    {COMMAND("digest", 2, READ), .store = fl__string_digest, .level = FL__NEWER_COMMANDS_LEVEL,
+     .flags = FL__READONLY | FL__FAST, .categories = FL__OF_READ | FL__OF_STRING | FL__OF_FAST,
+     KEYS(1, 1, 1, "RO access"),
+     ABOUT("string", "8.4.0",
+           "Return the XXH3 checksum of a string, as 16 hexadecimal digits",
+           "O(N) for N bytes"),
+     .arguments = "key:key"},
     {COMMAND("get", 2, READ), .store = fl__string_get,
      .flags = FL__READONLY | FL__FAST, .categories = FL__OF_READ | FL__OF_STRING | FL__OF_FAST,
      KEYS(1, 1, 1, "RO access"),
@@ -85,6 +107,19 @@
      ABOUT("string", "1.0.1", "Write several strings in one atomic step",
            "O(K + N) for K keys and N bytes in all"),
      .arguments = "key_value:block*(key:key value:string)"},
+    {COMMAND("msetex", -4, WRITE), .store = fl__string_msetex, .level = FL__NEWER_COMMANDS_LEVEL,
+     .flags = FL__WRITE | FL__DENYOOM | FL__MOVABLE_KEYS,
+     .categories = FL__OF_WRITE | FL__OF_STRING | FL__OF_SLOW,
+     KEYS(0, 0, 2, "OW update"), .count_at = 1,
+     .tips = "request_policy:multi_shard response_policy:all_succeeded",
+     ABOUT("string", "8.4.0",
+           "Write several strings with one expiry, in one atomic step",
+           "O(K log E + N) for K keys, N bytes in all, and E keys with an expiry"),
+     .arguments = "numkeys:integer data:block*(key:key value:string) "
+                  "condition:oneof?(nx:pure-token=NX xx:pure-token=XX) "
+                  "expiration:oneof?(seconds:integer=EX milliseconds:integer=PX "
+                  "unix-time-seconds:unix-time=EXAT unix-time-milliseconds:unix-time=PXAT "
+                  "keepttl:pure-token=KEEPTTL)"},
     {COMMAND("msetnx", -3, WRITE), .store = fl__string_msetnx,
      .flags = FL__WRITE | FL__DENYOOM, .categories = FL__OF_WRITE | FL__OF_STRING | FL__OF_SLOW,
      KEYS(1, -1, 2, "OW insert"),
@@ -99,17 +134,21 @@
            "O(N + log E) for N bytes and E keys with an expiry"),
      .arguments = "key:key milliseconds:integer value:string"},
     {COMMAND("set", -3, WRITE), .store = fl__string_set, .key_use = FL__KEY_READ_WITH_GET,
+     .extension = {FL__NEWER_COMMANDS_LEVEL, 5, fl__string_set_compares},
      .flags = FL__WRITE | FL__DENYOOM, .categories = FL__OF_WRITE | FL__OF_STRING | FL__OF_SLOW,
      KEYS(1, 1, 1, "RW access update variable_flags"),
      .key_notes = "With GET, the call also reads the old value",
      ABOUT("string", "1.0.0",
-           "Write a string, optionally with an expiry or a condition on whether the key exists",
+           "Write a string, optionally with an expiry or a condition on the key's present value",
            "O(N) for N bytes, plus O(log E) with an expiry, for E keys that have one"),
      .history = "2.6.12:`NX`, `XX`, `EX` and `PX` are available.\n"
                 "6.0.0:`KEEPTTL` is available.\n"
                 "6.2.0:`EXAT`, `PXAT` and `GET` are available.\n"
-                "7.0.0:`GET` can be combined with `NX`.",
-     .arguments = "key:key value:string condition:oneof@2.6.12?(nx:pure-token=NX xx:pure-token=XX) "
+                "7.0.0:`GET` can be combined with `NX`.\n"
+                "8.4.0:`IFEQ`, `IFNE`, `IFDEQ` and `IFDNE` are available.",
+     .arguments = "key:key value:string condition:oneof@2.6.12?(nx:pure-token=NX xx:pure-token=XX "
+                  "ifeq-value:string=IFEQ@8.4.0 ifne-value:string=IFNE@8.4.0 "
+                  "ifdeq-digest:string=IFDEQ@8.4.0 ifdne-digest:string=IFDNE@8.4.0) "
                   "get:pure-token=GET@6.2.0? expiration:oneof?(seconds:integer=EX@2.6.12 "
                   "milliseconds:integer=PX@2.6.12 unix-time-seconds:unix-time=EXAT@6.2.0 "
                   "unix-time-milliseconds:unix-time=PXAT@6.2.0 keepttl:pure-token=KEEPTTL@6.0.0)"},

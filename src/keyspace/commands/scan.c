@@ -10,12 +10,15 @@
 #include "keyspace/collections/score.h"
 #include "keyspace/commands/commands.h"
 #include "keyspace/entry/command.h"
+#include "keyspace/entry/levels.h"
 #include "keyspace/store/cost.h"
 #include "keyspace/store/item.h"
 #include "keyspace/store/store.h"
 #include "keyspace/store/type.h"
 #include "keyspace/store/work.h"
 #include "keyspace/values/collection.h"
+#include "keyspace/values/element_cost.h"
+#include "keyspace/values/field_expiry.h"
 #include "resp/limits.h"
 #include "resp/reply.h"
 
@@ -104,7 +107,9 @@ static bool end_search(struct search *search, const char *legacy_error)
 struct scan_options {
     int64_t count;
     struct fl__bytes pattern;
-    struct fl__bytes type; /* The name of one; data NULL: any. */
+    struct fl__bytes type;         /* The name of one; data NULL: any. */
+    const char *names_only_option; /* NULL: the command has none. */
+    bool has_names_only;
 };
 
 /* As strtoul() reads it for Redis: nothing is 0, a sign is allowed, and a negative cursor is behind every
@@ -134,6 +139,11 @@ static const char *read_options(const struct fl__call *call, uint32_t k, struct 
 {
     const bool is_about_keys = k == 2;
     for (; k < call->arg_count; k += 2) {
+        if (options->names_only_option != NULL && fl__bytes_is(call->args[k], options->names_only_option)) {
+            options->has_names_only = true;
+            k--;
+            continue;
+        }
         if (k + 1 == call->arg_count)
             return ERROR_SYNTAX;
         struct fl__bytes value = call->args[k + 1];
@@ -231,6 +241,17 @@ static void put_if_match(const struct fl__element_scan *scan, struct step *step,
     if (!name_matches(&step->search, element->key,
                       2 * (uint64_t)FL__COST_NEXT + fl__cost_read(element->key.size)))
         return;
+    const struct fl__collection *hash = scan->expiring_hash;
+    if (hash != NULL && (!fl__meter_add(&step->search.meter, fl__cost_find(fl__collection_extent(hash)) +
+                                                                 fl__cost_read(element->key.size)) ||
+                         fl__field_is_overdue(hash, element->key)))
+        return;
+    if (step->options.has_names_only) {
+        if (fl__meter_add(&step->search.meter, 2 * fl__cost_bulk(element->key)))
+            fl__reply_bulk(step->out, element->key);
+        step->count++;
+        return;
+    }
     uint64_t cost = 2 * (fl__cost_bulk(element->key) + fl__cost_copy(element->value.size));
     if (call->command->categories & FL__OF_SORTED_SET)
         cost += fl__cost_print_score(fl__score_unpack(element->value));
@@ -262,6 +283,15 @@ static void put_all(const struct fl__element_scan *scan, struct step *step)
     }
 }
 
+bool fl__scan_has_option(const struct fl__bytes *args, uint32_t arg_count, const char *option)
+{
+    for (uint32_t k = 3; k < arg_count; k += 2) {
+        if (fl__bytes_is(args[k], option))
+            return true;
+    }
+    return false;
+}
+
 bool fl__scan_cursor(const struct fl__call *call, uint64_t *cursor)
 {
     if (!fl__work_charge(call, cost_of_step(call->args[2])))
@@ -275,6 +305,8 @@ bool fl__scan_cursor(const struct fl__call *call, uint64_t *cursor)
 void fl__scan_elements(struct fl__call *call, uint64_t cursor, const struct fl__element_scan *scan)
 {
     struct step step = {.options = {.count = SCAN_COUNT, .pattern = {"*", 1}}, .cursor = FL__HASH_END};
+    if (scan != NULL && fl__call_knows(call, FL__NEWER_COMMANDS_LEVEL))
+        step.options.names_only_option = scan->names_only_option;
     const char *error = scan == NULL ? NULL : read_options(call, 3, &step.options);
     if (error != NULL) {
         fl__reply_error(call->reply, error);
@@ -396,5 +428,6 @@ struct fl__element_scan fl__scan_of(const struct fl__collection *collection, uin
         .trees = fl__store_trees(collection->store),
         .parts = parts,
         .put = put,
+        .expiring_hash = fl__field_count_overdue(collection) > 0 ? collection : NULL,
     };
 }

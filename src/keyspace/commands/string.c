@@ -1,8 +1,10 @@
 /* string.c - command bodies: strings as a whole, their parts, and numbers. Replies and complaints are Redis
- * 7.0's, word for word. */
+ * 7.0's, word for word; those of MSETEX and of SET's comparisons are Redis 8.8's. */
 #include "base/decimal.h"
 #include "base/number.h"
 #include "keyspace/commands/commands.h"
+#include "keyspace/commands/string_condition.h"
+#include "keyspace/entry/levels.h"
 #include "keyspace/store/call.h"
 #include "keyspace/store/cost.h"
 #include "keyspace/store/deadline.h"
@@ -74,6 +76,9 @@ enum expiry {
 
 struct options {
     bool if_absent, if_present, get;
+    bool may_compare;
+    enum fl__comparison comparison;
+    uint32_t operand_at; /* The argument that the string is compared with. */
     enum expiry expiry;
     struct fl__bytes time; /* With EX, PX, EXAT, PXAT. */
 };
@@ -127,6 +132,23 @@ static bool take_getex_option(struct options *options, struct fl__bytes option)
     return fl__bytes_is(option, "persist") && take_expiry(options, EXPIRY_PERSIST);
 }
 
+static bool take_msetex_option(struct options *options, struct fl__bytes option)
+{
+    return !fl__bytes_is(option, "get") && take_set_option(options, option);
+}
+
+/* Takes args[k] as a comparison, whose operand follows. False: it is none, or contradicts another one. */
+static bool take_comparison(const struct fl__call *call, uint32_t k, struct options *options)
+{
+    const enum fl__comparison comparison = fl__comparison_named(call->args[k]), before = options->comparison;
+    if (!options->may_compare || !fl__call_knows(call, FL__NEWER_COMMANDS_LEVEL) ||
+        k + 1 == call->arg_count || comparison == FL__COMPARE_NOTHING)
+        return false;
+    options->comparison = comparison;
+    options->operand_at = k + 1;
+    return before == FL__COMPARE_NOTHING || before == comparison;
+}
+
 /* Reads the options from args[first] on. False: complained. */
 static bool read_options(const struct fl__call *call, uint32_t first, take_option_fn *take_option,
                          struct options *options)
@@ -135,7 +157,8 @@ static bool read_options(const struct fl__call *call, uint32_t first, take_optio
     for (uint32_t k = first; k < call->arg_count && is_valid; k++) {
         enum expiry expiry = timed_expiry(call->args[k]);
         if (expiry == EXPIRY_NONE) {
-            is_valid = take_option(options, call->args[k]);
+            is_valid = take_option(options, call->args[k]) || take_comparison(call, k++, options);
+            is_valid = is_valid && (options->operand_at == 0 || !(options->if_absent || options->if_present));
             continue;
         }
         is_valid = k + 1 < call->arg_count && take_expiry(options, expiry);
@@ -173,30 +196,55 @@ static bool read_deadline(const struct fl__call *call, const struct options *opt
     return true;
 }
 
-/* Sets the key named first, and tells it. With a deadline that is past it was there for no time at all, and
+/* Sets a key, and tells it. With a deadline that is past it was there for no time at all, and
  * all of that is told, as by Redis. */
+static inline void put_key(struct fl__call *call, uint32_t k, struct fl__bytes value,
+                           struct fl__deadline deadline)
+{
+    fl__store_put(call->store, call->args[k], value, deadline);
+    fl__store_notify(call->store, FL__EVENT_STRING, "set", call->args[k]);
+    if (fl__deadline_is_set(deadline))
+        fl__store_notify(call->store, FL__EVENT_GENERIC, "expire", call->args[k]);
+    if (fl__store_is_past(call->store, deadline))
+        fl__store_count_expired(call->store, call->args[k]);
+}
+
 static void put(struct fl__call *call, struct fl__bytes value, struct fl__deadline deadline)
 {
-    fl__store_put(call->store, call->args[1], value, deadline);
-    fl__store_notify(call->store, FL__EVENT_STRING, "set", call->args[1]);
-    if (fl__deadline_is_set(deadline))
-        fl__store_notify(call->store, FL__EVENT_GENERIC, "expire", call->args[1]);
-    if (fl__store_is_past(call->store, deadline))
-        fl__store_count_expired(call->store, call->args[1]);
+    put_key(call, 1, value, deadline);
+}
+
+bool fl__string_set_compares(const struct fl__bytes *args, uint32_t arg_count)
+{
+    for (uint32_t k = 3; k + 1 < arg_count; k += timed_expiry(args[k]) != EXPIRY_NONE ? 2 : 1) {
+        if (fl__comparison_named(args[k]) != FL__COMPARE_NOTHING)
+            return true;
+    }
+    return false;
 }
 
 void fl__string_set(struct fl__call *call)
 {
-    struct options options = {0};
+    if (call->arg_count == 3) { /* The most common call of all needs none of the rest. */
+        fl__reply_ok(call->reply);
+        put(call, call->args[2], FL__NO_DEADLINE);
+        return;
+    }
+    struct options options = {.may_compare = true};
     struct fl__deadline deadline;
     if (!read_options(call, 3, take_set_option, &options) || !read_deadline(call, &options, &deadline))
         return;
 
     bool is_conditional = options.get || options.if_absent || options.if_present;
     const struct fl__item *item = is_conditional ? fl__store_find(call->store, call->args[1]) : NULL;
-    if (options.get && !find_string(call, &item))
+    const bool compares = options.comparison != FL__COMPARE_NOTHING;
+    bool holds = true;
+    if ((options.get || compares) && !find_string(call, &item))
         return;
-    bool is_refused = (options.if_absent && item != NULL) || (options.if_present && item == NULL);
+    if (compares &&
+        !fl__comparison_test(call, options.comparison, call->args[options.operand_at], item, &holds))
+        return;
+    bool is_refused = !holds || (options.if_absent && item != NULL) || (options.if_present && item == NULL);
     if (options.get) {
         if (!reply_value(call, item))
             return;
@@ -293,7 +341,7 @@ void fl__string_getex(struct fl__call *call)
     }
 }
 
-/* ------------------------------------------------------------------------------------------- MSET, MSETNX */
+/* ----------------------------------------------------------------------------------- MSET, MSETNX, MSETEX */
 
 /* Keys and values in turn. False: complained. */
 static bool has_pairs(const struct fl__call *call)
@@ -336,6 +384,42 @@ void fl__string_msetnx(struct fl__call *call)
     }
     put_pairs(call);
     fl__reply_integer(call->reply, 1);
+}
+
+/* Whether NX or XX holds for all keys before args[end]. */
+static bool may_set_all(const struct fl__call *call, uint32_t end, const struct options *options)
+{
+    for (uint32_t k = 2; k < end && (options->if_absent || options->if_present); k += 2) {
+        fl__work_progress(call->store, FL__COST_KEY + fl__cost_read(call->args[k].size));
+        if ((fl__store_find(call->store, call->args[k]) != NULL) != options->if_present)
+            return false;
+    }
+    return true;
+}
+
+void fl__string_msetex(struct fl__call *call)
+{
+    struct options options = {0};
+    struct fl__deadline deadline;
+    int64_t count;
+    if (!fl__number_parse(call->args[1], &count) || count < 1 || count > INT32_MAX) {
+        fl__reply_error(call->reply, "ERR invalid numkeys value");
+        return;
+    }
+    if (count > (call->arg_count - 2) / 2) {
+        fl__reply_error(call->reply, "ERR wrong number of key-value pairs");
+        return;
+    }
+    const uint32_t end = 2 + 2 * (uint32_t)count;
+    if (!read_options(call, end, take_msetex_option, &options) || !read_deadline(call, &options, &deadline))
+        return;
+    const bool is_set = may_set_all(call, end, &options);
+    for (uint32_t k = 2; is_set && k < end; k += 2) {
+        put_key(call, k, call->args[k + 1], deadline);
+        fl__work_progress(call->store, 2 * (uint64_t)FL__COST_KEY +
+                                           fl__cost_copy(call->args[k].size + call->args[k + 1].size));
+    }
+    fl__reply_integer(call->reply, is_set);
 }
 
 /* -------------------------------------------------------------------------------------------------- parts */

@@ -207,15 +207,30 @@ static void tell_rank(struct fl__call *call, bool is_reverse)
 {
     struct fl__collection set;
     double score;
+    const bool has_score = call->arg_count == 4;
+    if (call->arg_count > 4) {
+        fl__command_complain_arity(call->command, call->reply);
+        return;
+    }
+    if (has_score && !fl__bytes_is(call->args[3], "withscore")) {
+        fl__reply_error(call->reply, FL__ERROR_SYNTAX);
+        return;
+    }
     if (!fl__zset_index_open(call, 1, &set) ||
         !fl__work_charge(call, 2 * fl__cost_find(fl__collection_extent(&set))))
         return;
     if (!fl__zset_index_find(&set, call->args[2], &score)) {
-        fl__reply_null(call->reply);
+        (has_score ? fl__reply_null_array : fl__reply_null)(call->reply);
         return;
     }
+    if (has_score && !fl__work_charge(call, fl__cost_print_score(score)))
+        return;
     const uint64_t rank = fl__zset_index_place(&set, call->args[2], score);
+    if (has_score)
+        fl__reply_array(call->reply, 2);
     fl__reply_integer(call->reply, (int64_t)(is_reverse ? fl__collection_count(&set) - 1 - rank : rank));
+    if (has_score)
+        fl__reply_score(call->reply, score);
 }
 
 void fl__zset_zrank(struct fl__call *call)
@@ -280,6 +295,11 @@ static void put_scanned_few(struct fl__reply *reply, const struct fl__element *e
     fl__reply_bulk(reply, (struct fl__bytes){text, fl__number_print((int64_t)score, text)});
 }
 
+bool fl__zset_zscan_omits_scores(const struct fl__bytes *args, uint32_t arg_count)
+{
+    return fl__scan_has_option(args, arg_count, "noscores");
+}
+
 void fl__zset_zscan(struct fl__call *call)
 {
     struct fl__collection set;
@@ -287,8 +307,9 @@ void fl__zset_zscan(struct fl__call *call)
     if (!fl__scan_cursor(call, &cursor) || !fl__zset_index_open(call, 1, &set))
         return;
     const struct fl__collection members = fl__zset_index_by_name(&set);
-    const struct fl__element_scan scan =
+    struct fl__element_scan scan =
         fl__scan_of(&members, 2, set.form == FL__FORM_LARGE ? put_scanned : put_scanned_few);
+    scan.names_only_option = "noscores";
     fl__scan_elements(call, cursor, fl__collection_count(&set) > 0 ? &scan : NULL);
 }
 

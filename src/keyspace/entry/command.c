@@ -105,6 +105,13 @@ __attribute__((noinline)) static void find_movable_keys(const struct fl__command
         const struct fl__option_keys found = fl__command_option_keys(command, args, arg_count);
         keys->counted = found.first;
         keys->counted_end = found.end;
+    } else if (command->key_step > 1) { /* MSETEX: each counted key has a value. */
+        if (command->count_at < arg_count && fl__number_parse(args[command->count_at], &count) && count > 0 &&
+            count <= (arg_count - command->count_at - 1) / (uint32_t)command->key_step) {
+            keys->next = command->count_at + 1u;
+            keys->step = (uint32_t)command->key_step;
+            keys->end = keys->next + (uint32_t)count * keys->step;
+        }
     } else if (command->count_at < arg_count && fl__number_parse(args[command->count_at], &count) &&
                count > 0 && count < (int64_t)arg_count - command->count_at) {
         keys->counted = command->count_at + 1u;

@@ -12,6 +12,7 @@
 #include "keyspace/store/state.h"
 #include "keyspace/store/store.h"
 #include "keyspace/values/element_cost.h"
+#include "keyspace/values/unordered.h"
 
 /* Fields that one entry removes. These numbers are part of what entries mean. */
 #define ENTRY_FIELDS 16
@@ -108,6 +109,38 @@ bool fl__field_set_deadline(struct fl__collection *hash, struct fl__bytes field,
         return fl__collection_fail(hash) == FL_OK;
     return end_change(hash, before_ms,
                       fl__field_deadlines_set(&hash->store->trees, hash->roots, field, time_ms));
+}
+
+int fl__field_put(struct fl__collection *hash, const struct fl__element *field, uint64_t time_ms)
+{
+    if (!hash->is_expiring && time_ms > FL__FIELD_DEADLINE_MAX)
+        return fl__unordered_put(hash, field);
+    const bool was_overdue = fl__field_is_overdue(hash, field->key);
+    if (was_overdue)
+        fl__store_notify(hash->store, FL__EVENT_HASH, "hexpired", hash->key);
+    if (was_overdue && time_ms == FL__KEEP_FIELD_DEADLINE)
+        time_ms = FL__NO_FIELD_DEADLINE;
+    const int result = fl__unordered_put(hash, field);
+    if (result < 0 ||
+        (time_ms != FL__KEEP_FIELD_DEADLINE && !fl__field_set_deadline(hash, field->key, time_ms)))
+        return FL_ENOMEM;
+    return was_overdue ? 1 : result;
+}
+
+bool fl__field_view_live(const struct fl__collection *hash, struct fl__collection *out)
+{
+    const uint64_t count = fl__field_count_overdue(hash);
+    struct fl__spot spot;
+    *out = fl__collection_create(hash->store, hash->type);
+    out->form = FL__FORM_LARGE;
+    out->roots[FL__ROOT_VALUES] = fl__tree_share(&hash->roots[FL__ROOT_VALUES]);
+    for (bool found = fl__tree_at(&hash->roots[FL__ROOT_SCHEDULE], 0, &spot); found && spot.rank < count;
+         found = fl__tree_next(&spot)) {
+        if (fl__tree_remove(&hash->store->trees, &out->roots[FL__ROOT_VALUES], &spot.element) < 0)
+            return false;
+        fl__work_progress(hash->store, 4 * (uint64_t)FL__COST_KEY + fl__cost_read(spot.element.key.size));
+    }
+    return true;
 }
 
 /* A deadline changes the tree of deadlines once, the hash's schedule twice, and perhaps the database's. */

@@ -17,6 +17,8 @@
 #include "keyspace/collections/field_deadlines.h"
 #include "keyspace/values/collection.h"
 
+#define FL__KEEP_FIELD_DEADLINE (FL__NO_FIELD_DEADLINE - 1)
+
 /* The deadline for a date in milliseconds since 1970. A date out of range gives the nearest deadline. */
 uint64_t fl__field_deadline_at(const struct fl__store *store, int64_t date_ms);
 /* The date of a deadline, if the wall clock stays as far ahead of the log's clock as it is now. */
@@ -31,7 +33,14 @@ uint64_t fl__field_count_overdue(const struct fl__collection *hash);
  * trees. The name must not point into the trees of deadlines, or into a pack. False: no memory. */
 FL_MUST_USE bool fl__field_set_deadline(struct fl__collection *hash, struct fl__bytes field,
                                         uint64_t time_ms);
-/* The work of `count` such calls, with the conversion, and the bytes that one deadline takes. */
+/* As fl__unordered_put(), for the hash of a key. The field gets that deadline, none, or keeps its own. An
+ * overdue field is reported as expired, and then counts as new. */
+FL_MUST_USE int fl__field_put(struct fl__collection *hash, const struct fl__element *field, uint64_t time_ms);
+/* Makes a detached hash of the fields that are not overdue, which shares the trees. The caller releases it,
+ * also after false: no memory. */
+FL_MUST_USE bool fl__field_view_live(const struct fl__collection *hash, struct fl__collection *out);
+
+/* The work of changing `count` deadlines, with the conversion, and the bytes that one deadline takes. */
 uint64_t fl__cost_field_deadlines(const struct fl__collection *hash, uint64_t count);
 uint64_t fl__field_deadline_memory(struct fl__bytes field);
 

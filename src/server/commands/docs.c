@@ -134,14 +134,14 @@ static void put_number(struct fl__reply *reply, const char *key, int64_t value)
 }
 
 /* The keys that an argument counts: where it stands, and how far behind it they begin. */
-static void put_counted_keys(struct fl__reply *reply)
+static void put_counted_keys(struct fl__reply *reply, const struct fl__command *command)
 {
     put_pair(reply, "type", "keynum");
     fl__reply_text(reply, "spec");
     fl__reply_map(reply, 3);
     put_number(reply, "keynumidx", 0);
     put_number(reply, "firstkey", 1);
-    put_number(reply, "keystep", 1);
+    put_number(reply, "keystep", command->key_step > 1 ? command->key_step : 1);
 }
 
 /* The k-th specification of keys, from 0: each but the last is about one key. */
@@ -167,7 +167,7 @@ static void put_key_specification(struct fl__reply *reply, const struct fl__comm
     fl__reply_text(reply, "find_keys");
     fl__reply_map(reply, 2);
     if (is_counted) {
-        put_counted_keys(reply);
+        put_counted_keys(reply, command);
         return;
     }
     put_pair(reply, "type", "range");
@@ -277,7 +277,7 @@ static void put_info(struct fl__reply *reply, const struct fl__command *command)
     put_flags(reply, command->flags);
     fl__reply_integer(reply, command->first_key);
     fl__reply_integer(reply, command->last_key);
-    fl__reply_integer(reply, command->key_step);
+    fl__reply_integer(reply, command->first_key != 0 ? command->key_step : 0);
     put_categories(reply, command->categories);
     put_tips(reply, command->tips);
     put_key_specifications(reply, command);

@@ -62,6 +62,7 @@ struct fl__pending {
     uint64_t weight;           /* See pipelined_reads.c; 0 before it was weighed. */
     fl_index index;            /* WAIT: the client's last write. */
     uint32_t count;            /* WAIT: how many voters are to hold it. LOG: lines so far. */
+    bool is_waitaof;           /* WAIT: the reply has the form of WAITAOF. */
     fl_time_us until;          /* WAIT: 0 is for ever. */
     struct fl__waiter *waiter; /* BLOCKED. */
     uint64_t doubt;            /* WAKE: fl__waiters.doubts when it was proposed. */

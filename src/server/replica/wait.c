@@ -1,8 +1,11 @@
-/* wait.c - WAIT: until enough voters hold the client's last write.
+/* wait.c - WAIT and WAITAOF: until enough voters hold the client's last write.
  *
  * In Redis a replica may lack what was acknowledged, and WAIT tells how many have it. Here every acknowledged
  * write is durable on a majority of the voters already; WAIT can wait for all. It counts as Redis does, which
  * leaves out the master: of three voters that hold a write, two are counted.
+ *
+ * A voter holds a write only once it has synced it. So WAITAOF counts the same voters, and reports the one
+ * that WAIT leaves out as the local copy.
  *
  * A request stays with the node until its answer, and the client may be gone by then; so the node is asked
  * for a minute at a time, again and again for a client that waits longer. */
@@ -37,6 +40,15 @@ static int64_t count_replicas(uint32_t holders)
     return holders > 0 ? (int64_t)holders - 1 : 0;
 }
 
+static void reply_count(struct fl__reply *reply, bool is_waitaof, int64_t count)
+{
+    if (is_waitaof) {
+        fl__reply_array(reply, 2);
+        fl__reply_integer(reply, 1);
+    }
+    fl__reply_integer(reply, count);
+}
+
 static void ask(struct fl__pending *p)
 {
     struct fl_server *server = p->server;
@@ -64,16 +76,16 @@ static bool parse_args(const struct fl__bytes *args, struct fl__reply *reply, in
     return false;
 }
 
-void fl__local_wait(struct fl__client *client, struct fl__reply *reply, const struct fl__bytes *args,
-                    uint32_t arg_count)
+/* The number of replicas is args[1], and the time-out args[2]. */
+static void start_wait(struct fl__client *client, struct fl__reply *reply, const struct fl__bytes *args,
+                       bool is_waitaof)
 {
     struct fl_server *server = client->server;
     int64_t count, timeout_ms;
-    (void)arg_count;
     if (!parse_args(args, reply, &count, &timeout_ms))
         return;
     if (client->in_exec) {
-        fl__reply_integer(reply, count_certain(client));
+        reply_count(reply, is_waitaof, count_certain(client));
         return;
     }
     if (client->ended) { /* It disconnected while this call had not started, and the call may never end. */
@@ -88,10 +100,33 @@ void fl__local_wait(struct fl__client *client, struct fl__reply *reply, const st
         return;
     }
     client->deferred = true;
+    p->is_waitaof = is_waitaof;
     p->index = client->last_write;
     p->count = count <= 0 ? 0 : count > FL_MEMBERS_MAX ? FL_MEMBERS_MAX + 1 : (uint32_t)count + 1;
     p->until = timeout_ms == 0 ? 0 : server->now + (uint64_t)timeout_ms * 1000;
     ask(p);
+}
+
+void fl__local_wait(struct fl__client *client, struct fl__reply *reply, const struct fl__bytes *args,
+                    uint32_t arg_count)
+{
+    (void)arg_count;
+    start_wait(client, reply, args, false);
+}
+
+void fl__local_waitaof(struct fl__client *client, struct fl__reply *reply, const struct fl__bytes *args,
+                       uint32_t arg_count)
+{
+    int64_t local_count, replica_count;
+    (void)arg_count;
+    if (!fl__number_parse(args[1], &local_count))
+        fl__reply_error(reply, "ERR value is not an integer or out of range");
+    else if (local_count < 0 || local_count > 1)
+        fl__reply_error(reply, "ERR value is out of range, value must between 0 and 1");
+    else if (!fl__number_parse(args[2], &replica_count) || replica_count < 0)
+        fl__reply_error(reply, "ERR value is out of range, must be positive");
+    else
+        start_wait(client, reply, args + 1, true);
 }
 
 void fl__wait_answered(struct fl__pending *p, int outcome)
@@ -102,14 +137,14 @@ void fl__wait_answered(struct fl__pending *p, int outcome)
         /* While nothing is known of the disks, more may be certain than was counted. */
         int64_t certain = p->client != NULL ? count_certain(p->client) : 0;
         int64_t counted = count_replicas(p->request.holders);
-        fl__reply_integer(fl__pending_reply(p), counted > certain ? counted : certain);
+        reply_count(fl__pending_reply(p), p->is_waitaof, counted > certain ? counted : certain);
         fl__pending_end(p);
     } else if (outcome == FL_OK) {
         fl__client_resume_soon(p->client);
     } else if (outcome != FL_EUNAVAILABLE || p->client == NULL) {
         fl__pending_fail(p, outcome);
     } else if (is_over) {
-        fl__reply_integer(fl__pending_reply(p), count_certain(p->client));
+        reply_count(fl__pending_reply(p), p->is_waitaof, count_certain(p->client));
         fl__pending_end(p);
     } else {
         /* Nobody knows, for now; a client that wants to wait does not mind. The next round asks again. */
@@ -127,7 +162,7 @@ void fl__wait_resume(struct fl__client *client)
         ask(p);
         return;
     }
-    fl__reply_integer(fl__pending_reply(p), count_certain(client));
+    reply_count(fl__pending_reply(p), p->is_waitaof, count_certain(client));
     fl__pending_end(p);
 }
 
@@ -141,7 +176,7 @@ bool fl__wait_unblock(struct fl__client *client, bool is_error)
     if (is_error)
         fl__reply_error(reply, "UNBLOCKED client unblocked via CLIENT UNBLOCK");
     else
-        fl__reply_integer(reply, count_certain(client));
+        reply_count(reply, p->is_waitaof, count_certain(client));
     fl__pending_end(p);
     return true;
 }
