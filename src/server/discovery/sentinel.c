@@ -238,11 +238,11 @@ void fl__local_sentinel_master(struct fl__client *client, struct fl__reply *repl
         return;
     fl__places_take(client->server, &places);
     if (places.is_blind)
-        fl__error(reply, FL__CODE_DAMAGED, "%s %s, and reaches nobody; ask another Sentinel",
+        fl__error(reply, FL__CODE_DAMAGED, "%s %s, and reaches no other member; ask another Sentinel",
                   client->server->settings.name,
                   client->server->availability.is_drained || client->server->availability.validity.steps_aside
-                      ? "takes no clients"
-                      : "is damaged");
+                      ? "accepts no clients"
+                      : "is out of service");
     else
         put_master(reply, client->server, &places);
 }
