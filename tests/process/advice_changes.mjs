@@ -118,7 +118,7 @@ async function tooManyMembers(site) {
   await site.join('n17', '--learner');
   const refusal = await site.expect(1, /FL2008[^]*remove a/, 'member', 'add', 'n17', site.peer('n17'), '--learner');
   await site.paste(refusal, 'member list');
-  await site.expect(0, /no member any more/, 'member', 'remove', 'n16');
+  await site.expect(0, /no longer a member/, 'member', 'remove', 'n16');
   await awaitMember('n17');
   await site.healthy();
 }

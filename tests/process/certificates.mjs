@@ -223,7 +223,7 @@ async function aNodeStartsWithAnEarlyCertificate(node) {
   const again = await restartWith(node, issueSite('early', { begins: DAY_S }));
   const finding = /problem: e has a certificate that clients reject \[FL4033\]\n.*not valid yet/;
   await until('doctor names it', async () => finding.test(await command('doctor', again, 'team.crt')));
-  assert.match(await command('status', again, 'team.crt'), /takes no clients[^]*clients reject/);
+  assert.match(await command('status', again, 'team.crt'), /accepts no clients[^]*clients reject/);
   assert.doesNotMatch(again.log, /is not ready[^]*is ready/);
 }
 

@@ -267,7 +267,7 @@ await check('with --web-admin one writes and times a node out', async () => {
   await press(tab, 'Events', 'tab');
   const told = () => tab.$eval('[role=tabpanel]:not([hidden])', (panel) => panel.innerText);
   // Its leader lives, so the others refuse their pre-votes; but it has asked.
-  await until(async () => new RegExp(`${follower} .*could win`).test(await told()), 'its campaign', WAIT_MS);
+  await until(async () => new RegExp(`${follower} .*requests pre-votes`).test(await told()), 'its campaign', WAIT_MS);
   assert.equal(await complaint(tab), '');
 });
 

@@ -225,7 +225,7 @@ void fl__status_state(const struct fl__survey *survey, unsigned node, char *out,
     else if (!view->founded)
         snprintf(out, size, "waits for others");
     else if (view->drained || view->certificate_problem[0] != '\0')
-        snprintf(out, size, "drained");
+        snprintf(out, size, "accepts no clients");
     else if (node == survey->leader)
         out[0] = '\0';
     else if (behind > 0)

@@ -546,7 +546,7 @@ static void tell_members(struct fl_node *node)
     node->events->teller.members = index;
     list_members(&node->roster, list, sizeof list);
     fl__tell(node, FL_LOG_INFO, &(struct fl_node_event){.kind = FL_NODE_MEMBERS, .index = index},
-             "has a new membership (entry %llu): %s", (ull)index, list);
+             "now has these members (entry %llu): %s", (ull)index, list);
 }
 
 static void tell_readiness(struct fl_node *node, bool is_ready)

@@ -154,7 +154,7 @@ static void test_a_million_terms_are_told_once(void **state)
     for (unsigned k = 0; k < 3; k++)
         exam->survey.views[k].vitals.terms = 1000000;
     ASSERT_FOUND(exam, 4026);
-    assert_says("there were 1000000 leaderships");
+    assert_says("there were 1000000 terms with a leader");
 }
 
 static void test_without_a_quorum_it_says_who_reaches_whom(void **state)

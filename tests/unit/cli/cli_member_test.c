@@ -175,7 +175,7 @@ static void test_names_and_addresses_are_checked_before_anybody_is_asked(void **
     static const char *const address[] = {"n4", "7601"}, *const name[] = {"n 4", "10.0.0.4:7601"};
     struct ear ear;
     assert_int_equal(refuse(DONE, &ear, "member add", 2, address), FL__EXIT_USAGE);
-    assert_says(ear.heard, "7601 is no address");
+    assert_says(ear.heard, "7601 is not a valid address");
     assert_int_equal(refuse(DONE, &ear, "member add", 2, name), FL__EXIT_USAGE);
     assert_says(ear.heard, "n 4 is not a valid node name");
 }

@@ -571,7 +571,7 @@ static void test_long_work_and_who_takes_no_clients_stand_in_status(void **state
     played_start(nodes, 3);
     char *text = RUN("status", nodes[0].port, &code, "-o", "text");
     assert_int_equal(code, FL__EXIT_OK);
-    assert_says(text, "  takes no clients\n");
+    assert_says(text, "  accepts no clients\n");
     assert_says(text, "  b: takes a snapshot  2 KiB  2 KiB/s\n");
     assert_says(text, "  c: snapshot ← a  ██▌          25 %  1 MiB of 4 MiB  1 MiB/s  3.0 s left\n");
     assert_null(strstr(text, "→"));

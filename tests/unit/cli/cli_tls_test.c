@@ -106,7 +106,7 @@ static void test_certificates_are_made_for_members_and_for_those_who_come_later(
     expect(place, 1, run(place, "fairlead tls init --cluster-id 000102030405060708090a0b0c0d0e0f db4"),
            "another cluster");
     expect(place, 2, run(place, "fairlead tls init 'a b'"), "does not understand \"a b\"");
-    expect(place, 2, run(place, "fairlead tls init ca"), "the authority's");
+    expect(place, 2, run(place, "fairlead tls init ca"), "belong to the certificate authority");
     expect(place, 1, run(place, "fairlead tls init --client db1"), "File exists"); /* It is a member. */
     expect(place, 2, run(place, "fairlead tls init 10.0.0.1"), "as in db1=10.0.0.1");
     expect(place, 2, run(place, "fairlead tls init db5=10.0.0.5:7601"), "without ports");

@@ -68,7 +68,7 @@ static void test_files_that_are_missing_or_something_else_are_named(void **state
     assert_non_null(strstr(problem, "/nowhere/a.crt cannot be used: No such file"));
     const struct fl__tls_files other = {one.files.certificate, one.files.key, one.files.key};
     assert_null(load(&other, problem));
-    assert_non_null(strstr(problem, "the authority's certificate"));
+    assert_non_null(strstr(problem, "the CA certificate"));
     certificates_end(&certificates);
 }
 
