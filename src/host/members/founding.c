@@ -264,7 +264,7 @@ static void found(struct fl_node *node)
         return;
     char text[64] = "bootstraps a cluster of one node";
     if (roster->count > 1)
-        snprintf(text, sizeof text, "is connected to all %u members, and bootstraps the cluster",
+        snprintf(text, sizeof text, "reaches all %u members, and bootstraps the cluster",
                  (unsigned)roster->count);
     fl__configuration_bootstrap(node, roster);
     fl__tell(node, FL_LOG_INFO,
