@@ -1,5 +1,5 @@
-/* clients.h - the parts of CLIENT that other commands need too: finding a client, naming it, and describing
- * it as CLIENT LIST does.
+/* clients.h - the parts of CLIENT that other commands need too: naming a client, and describing it
+ * as CLIENT LIST does.
  *
  * All of it concerns the clients of this node only. */
 #ifndef FL_SERVER_COMMANDS_CLIENTS_H
@@ -10,10 +10,8 @@
 #include "base/number.h"
 
 struct fl__client;
-struct fl_server;
 
 FL_MUST_USE bool fl__client_set_text(char **slot, struct fl__bytes text); /* Empty: NULL. False: no memory. */
-struct fl__client *fl__client_by_id(struct fl_server *server, int64_t id); /* NULL: there is none. */
 /* One of Redis' types of clients: false, it is none. */
 FL_MUST_USE bool fl__client_type_parse(struct fl__bytes name, bool *listening, bool *normal);
 /* As CLIENT LIST tells of it, without the end of the line; returns the size. */
