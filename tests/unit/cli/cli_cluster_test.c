@@ -319,7 +319,7 @@ static void test_when_most_data_is_lost_the_most_complete_node_goes_on_and_the_o
     assert_runs(place, 1, "start", "n1");
     assert_said(place, "the data of n1 is gone, and too few other nodes are running to restore it [FL1057]");
     assert_runs(place, 3, "up", "--timeout", PATIENCE);
-    assert_said(place, "the data of n1 and n3 is gone, and n2 alone is no majority [FL1057]");
+    assert_said(place, "the data of n1 and n3 is gone, and n2 alone is not a majority [FL1057]");
     assert_runs(place, 0, "recover", "--dir", "./fairlead-data", "--yes");
     assert_said(place, "n2 is the only node of the new cluster");
     assert_said(place, "the old directory of n1, as ./fairlead-data/n1.");
