@@ -336,9 +336,9 @@ static void refuse_early(struct fl__client *client, const struct fl__command *co
     const size_t before = reply->size;
     char what[64] = "databases other than 0 are available";
     if (fl__command_is_extended(command, args, arg_count))
-        snprintf(what, sizeof what, "this option of '%s' begins", command->name);
+        snprintf(what, sizeof what, "this option of '%s' is available", command->name);
     else if (!command->selects_database)
-        snprintf(what, sizeof what, "'%s' begins", command->name);
+        snprintf(what, sizeof what, "'%s' is available", command->name);
     fl__error(
         reply, FL__CODE_NOT_BEFORE_UPGRADE,
         "%s when all nodes have this version, and the upgrade is complete: fairlead upgrade finish; not done",
