@@ -11,6 +11,7 @@
 #include "keyspace/entry/levels.h"
 #include "keyspace/entry/once_format.h"
 #include "keyspace/entry/payload.h"
+#include "keyspace/entry/read_form.h"
 #include "keyspace/entry/upkeep_format.h"
 #include "keyspace/eviction/evict.h"
 #include "keyspace/keyspace.h"
@@ -176,7 +177,10 @@ static bool refuse_if_incomplete(const struct fl__store *store, struct fl__reply
 void fl__store_read(struct fl__store *store, const struct fl__command *command, const struct fl__bytes *args,
                     uint32_t arg_count, uint64_t seed, struct fl__reply *reply)
 {
-    fl_assert(command->class == FL__CLASS_READ);
+    if (command->class != FL__CLASS_READ) {
+        fl_assert(fl__command_only_reads(command, args, arg_count));
+        command = fl__command_named(store->table, fl__bytes_of(command->read_form));
+    }
     struct fl__call call = {store, command, args, arg_count, reply, seed};
     if (store->is_observed)
         fl__effects_read_keys(&call);

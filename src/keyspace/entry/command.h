@@ -74,11 +74,12 @@ enum fl__category {
 
 /* What a READ command's answer depends on besides the values of its keys. */
 enum fl__asks {
-    FL__ASKS_ITS_KEYS = 0,  /* Whether they have expired. */
-    FL__ASKS_ALL_KEYS = 1,  /* Which keys there are. */
-    FL__ASKS_TIME = 2,      /* What time it is, or how long its keys have to live. */
-    FL__ASKS_ANYTHING = 3,  /* All of this. */
-    FL__ASKS_IDLE_TIME = 4, /* How long ago something happened, as XPENDING tells. */
+    FL__ASKS_ITS_KEYS = 0,   /* Whether they have expired. */
+    FL__ASKS_ALL_KEYS = 1,   /* Which keys there are. */
+    FL__ASKS_TIME = 2,       /* What time it is, or how long its keys have to live. */
+    FL__ASKS_ANYTHING = 3,   /* All of this. */
+    FL__ASKS_OTHER_KEYS = 4, /* The values of keys that the call does not name. */
+    FL__ASKS_IDLE_TIME = 4,  /* How long ago something happened, as XPENDING tells. */
 };
 
 /* What a call does with its key, where the arguments decide that. */
@@ -147,6 +148,7 @@ struct fl__command {
     struct fl__extension extension;
     enum fl__key_use key_use;
     fl__cost_fn *extra_cost;  /* Only in FL__COST_EXTRA_CATEGORIES; NULL: none. */
+    const char *read_form;    /* WRITE: the READ command that runs its calls without STORE: read_form.h. */
     const char *remedy;       /* Advice for a call that exceeds a limit; NULL: that of its category. */
     const char *audit_unless; /* FL__AUDITED: with this word as args[2], the call changes nothing. */
     /* What COMMAND tells. NULL where there is nothing to tell. */

@@ -51,7 +51,7 @@ bool fl__store_needs_tick(const struct fl__store *store, const struct fl__comman
     if (command->asks == FL__ASKS_ANYTHING)
         return fl__store_due_ms(store) < (int64_t)(time_us / 1000) ||
                time_us - store->clock_us > CLOCK_LAG_US_MAX;
-    if (command->asks == FL__ASKS_ALL_KEYS) {
+    if (command->asks == FL__ASKS_ALL_KEYS || command->asks == FL__ASKS_OTHER_KEYS) {
         const struct fl__item *item = fl__database_first_due(store);
         return (item != NULL && is_due(store, item, time_us)) ||
                fl__schedule_first(&store->base->hash_schedule) < time_us / 1000;
@@ -119,8 +119,8 @@ uint64_t fl__store_weight(const struct fl__store *store, const struct fl__comman
                           const struct fl__bytes *args, uint32_t arg_count)
 {
     uint32_t k;
-    if (command->asks == FL__ASKS_ALL_KEYS || command->asks == FL__ASKS_ANYTHING || command->is_long ||
-        arg_count > WEIGHED_MAX)
+    if (command->asks == FL__ASKS_ALL_KEYS || command->asks == FL__ASKS_ANYTHING ||
+        command->asks == FL__ASKS_OTHER_KEYS || command->is_long || arg_count > WEIGHED_MAX)
         return FL__WORK_MAX;
     uint64_t weight = CALL_WEIGHT;
     struct fl__keys keys = fl__command_keys(command, args, arg_count);

@@ -5,7 +5,8 @@
  *     arguments  argument, argument ... separated by a blank each
  *     argument   name:type, then in this order what applies: =TOKEN, @since, !deprecated since, ? (optional),
  *                * (multiple; **: with its token each time), (arguments). A name may hold colons, a type
- *                does not.
+ *                does not. #N after the type gives the number of the argument's key specification, if that
+ *                does not follow from the order of the keys.
  *
  * for instance "key:key condition:oneof@2.6.12?(nx:pure-token=NX xx:pure-token=XX)". Since a reply announces
  * how many parts follow, and not where they end, writing it is one pass over the text: a closing bracket
@@ -344,7 +345,7 @@ void fl__local_command_info(struct fl__client *client, struct fl__reply *reply, 
 
 /* One argument of the notation. */
 struct argument {
-    struct fl__bytes name, type, token, since, deprecated;
+    struct fl__bytes name, type, specification, token, since, deprecated;
     bool is_optional, is_multiple, repeats_token, has_children;
 };
 
@@ -361,7 +362,7 @@ static size_t count_arguments(const char *text)
 
 static struct fl__bytes take_field(const char **text)
 {
-    size_t size = strcspn(*text, ":=@!?*( )");
+    size_t size = strcspn(*text, ":#=@!?*( )");
     struct fl__bytes field = {*text, size};
     *text += size;
     return field;
@@ -383,6 +384,8 @@ static struct argument take_argument(const char **text)
         argument.name.size += 1 + argument.type.size;
         argument.type = take_field(text);
     }
+    if (take_mark(text, '#'))
+        argument.specification = take_field(text);
     if (take_mark(text, '='))
         argument.token = take_field(text);
     if (take_mark(text, '@'))
@@ -407,7 +410,9 @@ static void put_field(struct fl__reply *reply, const char *key, struct fl__bytes
 /* key_index: the specification that it belongs to, if it is a key. */
 static void put_argument(struct fl__reply *reply, const struct argument *argument, size_t key_index)
 {
-    bool is_key = fl__bytes_is(argument->type, "key");
+    bool is_key = fl__bytes_is(argument->type, "key") || argument->specification.size > 0;
+    if (argument->specification.size > 0)
+        key_index = (size_t)(argument->specification.data[0] - '0');
     bool has_flags = argument->is_optional || argument->is_multiple;
     fl__reply_map(reply, 2 + (size_t)is_key + (argument->token.size > 0) + (argument->since.size > 0) +
                              (argument->deprecated.size > 0) + has_flags + argument->has_children);

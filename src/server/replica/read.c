@@ -70,7 +70,7 @@ static bool read_keys(struct fl__client *client, enum fl__pending_kind kind,
 void fl__read_begin(struct fl__client *client, const struct fl__command *command,
                     const struct fl__bytes *args, uint32_t arg_count)
 {
-    bool is_keys = command->class == FL__CLASS_READ;
+    bool is_keys = command->class != FL__CLASS_SUBSCRIBE;
     (void)read_keys(client, is_keys ? FL__PENDING_READ : FL__PENDING_SUBSCRIBE, command, args, arg_count);
 }
 

@@ -13,6 +13,7 @@
 #include "keyspace/acl/acl.h"
 #include "keyspace/entry/levels.h"
 #include "keyspace/entry/once_format.h"
+#include "keyspace/entry/read_form.h"
 #include "server/admin/drain.h"
 #include "server/commands/acl.h"
 #include "server/connection/client.h"
@@ -84,10 +85,13 @@ static enum scope scope_of_exec(const struct fl__client *client)
     return scope != SCOPE_KEYS && has_administrative_hole(multi) ? SCOPE_NODE : scope;
 }
 
-static enum scope scope_of(const struct fl__client *client, const struct fl__command *command)
+static enum scope scope_of(const struct fl__client *client, const struct call *call)
 {
+    const struct fl__command *command = call->command;
     if (client->multi != NULL) /* Other commands are only queued. */
         return command->marks & FL__RUNS_QUEUE ? scope_of_exec(client) : SCOPE_PUBLIC;
+    if (fl__command_only_reads(command, call->args, call->arg_count) && !fl__once_is_set(&client->once))
+        return scope_of_read(client);
     if (command->class == FL__CLASS_WRITE || command->class == FL__CLASS_SUBSCRIBE ||
         fl__once_is_set(&client->once) || (command->marks & FL__WRAPS_CALL))
         return SCOPE_KEYS;
@@ -378,7 +382,7 @@ enum fl__confirmation fl__confirm_call(struct fl__client *client, const struct f
         return FL__CONFIRM_PROCEED;
     if (!login->is_confirmed)
         check_login(client);
-    const enum scope scope = scope_of(client, call->command);
+    const enum scope scope = scope_of(client, call);
     const bool needs_own_barrier = scope == SCOPE_NODE || find_refusal(client, call) != REFUSAL_NONE ||
                                    (is_login(call->command) && find_credentials(call, &name, &password));
     if (login->is_confirmed && !needs_own_barrier)
@@ -448,7 +452,7 @@ void fl__confirm_complain(struct fl__client *client, const struct fl__command *c
     struct fl__bytes name, password;
     if (is_late(client))
         client->login.timed_out_at = server->now;
-    if (scope_of(client, command) == SCOPE_KEYS) {
+    if (scope_of(client, &call) == SCOPE_KEYS) {
         complain_of_keys(client, command);
         return;
     }

@@ -30,6 +30,7 @@
 #include "keyspace/entry/command_level.h"
 #include "keyspace/entry/once_format.h"
 #include "keyspace/entry/payload.h"
+#include "keyspace/entry/read_form.h"
 #include "keyspace/store/database.h"
 #include "keyspace/store/forecast.h"
 #include "server/admin/drain.h"
@@ -369,8 +370,9 @@ static bool start(struct fl__client *client, const struct fl__command *command, 
         return run_now(client, fl__role_redirect, command, args, arg_count);
     if (client->multi != NULL && command->class != FL__CLASS_TRANSACTION)
         return run_now(client, fl__transaction_queue, command, args, arg_count);
-    bool is_once = fl__once_is_set(&client->once);
-    switch (is_once && command->class == FL__CLASS_READ ? FL__CLASS_WRITE : command->class) {
+    const enum fl__class class =
+        fl__command_only_reads(command, args, arg_count) ? FL__CLASS_READ : command->class;
+    switch (class == FL__CLASS_READ && fl__once_is_set(&client->once) ? FL__CLASS_WRITE : class) {
     case FL__CLASS_READ:
         if (!may_start(client, FL__FLIGHT_KEYS))
             return false;
