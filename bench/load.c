@@ -1,7 +1,7 @@
 /* load.c - a load generator for servers that speak the Redis protocol.
  *
  * load --port PORT --mode set|get|mix [--clients N] [--depth D] [--seconds S] [--size BYTES] [--keys K]
- *      [--rate R] [--name NAME] [--tls-ca FILE] [--pid PID]
+ *      [--rate R] [--name NAME] [--tls-ca FILE] [--pid PID] [--first CALL]
  *
  * N connections on one thread; each keeps D commands in flight, sent together, and sends the next D when all
  * have been answered. With mix, SET and GET take turns. One second of warming up is not counted. Prints
@@ -14,7 +14,7 @@
  * wait. All that are sent are waited for.
  *
  * With --call "HSET user:# visits %", that is sent instead of SET and GET (call.h): # is a random number
- * below K, and % one below 2 to the power of 31.
+ * below K, and % one below 2 to the power of 31. Each connection begins with the call of --first.
  *
  * With the process of the server, also "NAME.cpu X us": its processor time for each command. With an
  * authority, the connections are encrypted. */
@@ -34,7 +34,8 @@ struct options {
     int rate;         /* Commands a second; 0: as many as the server answers. */
     fl_time_us start; /* Counted is what begins a second later. */
     bool sets, gets;
-    struct call call; /* Without words: SET or GET. */
+    struct call call;  /* Without words: SET or GET. */
+    struct call first; /* Without words: none. */
     const char *name;
     clockid_t processor; /* The server's. */
     struct fl__tls_keys *tls;
@@ -129,6 +130,10 @@ static void open_connection(const struct options *options, struct connection *co
     connection->talk.keys = options->tls;
     if (!fl__talk_open(&connection->talk, address, NULL, UINT64_MAX))
         die("connect");
+    if (options->first.count == 0)
+        return;
+    call_draft(&options->first, &connection->talk.draft, 0, 0);
+    connection->waiting++;
 }
 
 /* ---------------------------------------------------------------------------------------------------- run */
@@ -220,19 +225,13 @@ static struct fl__tls_keys *load_keys(const char *authority)
 static bool read_options(int count, char **arguments, struct options *options)
 {
     static const struct option known[] = {
-        {"port", required_argument, NULL, 'p'},
-        {"mode", required_argument, NULL, 'm'},
-        {"call", required_argument, NULL, 'l'},
-        {"clients", required_argument, NULL, 'c'},
-        {"depth", required_argument, NULL, 'd'},
-        {"seconds", required_argument, NULL, 't'},
-        {"size", required_argument, NULL, 's'},
-        {"keys", required_argument, NULL, 'k'},
-        {"rate", required_argument, NULL, 'r'},
-        {"name", required_argument, NULL, 'n'},
-        {"tls-ca", required_argument, NULL, 'a'},
-        {"pid", required_argument, NULL, 'i'},
-        {NULL, 0, NULL, 0},
+        {"port", required_argument, NULL, 'p'},   {"mode", required_argument, NULL, 'm'},
+        {"call", required_argument, NULL, 'l'},   {"clients", required_argument, NULL, 'c'},
+        {"depth", required_argument, NULL, 'd'},  {"seconds", required_argument, NULL, 't'},
+        {"size", required_argument, NULL, 's'},   {"keys", required_argument, NULL, 'k'},
+        {"rate", required_argument, NULL, 'r'},   {"name", required_argument, NULL, 'n'},
+        {"tls-ca", required_argument, NULL, 'a'}, {"pid", required_argument, NULL, 'i'},
+        {"first", required_argument, NULL, 'f'},  {NULL, 0, NULL, 0},
     };
     int found;
     while ((found = getopt_long(count, arguments, "", known, NULL)) != -1) {
@@ -246,7 +245,8 @@ static bool read_options(int count, char **arguments, struct options *options)
             options->gets = strcmp(optarg, "set") != 0;
             break;
         case 'l':
-            if (!call_read(&options->call, optarg))
+        case 'f':
+            if (!call_read(found == 'l' ? &options->call : &options->first, optarg))
                 return false;
             break;
         case 'c':

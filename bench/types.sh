@@ -120,6 +120,12 @@ for part in $parts; do
         weigh_all redis "$redis_port"
         stop
         ;;
+    tracking)
+        . "$bench/types_tracking.sh"
+        start_both
+        measure_tracking
+        stop
+        ;;
     pauses) python3 "$bench/pauses.py" "$fairlead" "$work/fill" "$work/cluster" "$port" "$elements" ;;
     *)
         echo "error: BENCH_PARTS has $part; there are speed, memory and pauses" >&2

@@ -24,6 +24,7 @@
 #include "server/config/setting.h"
 #include "server/connection/client.h"
 #include "server/connection/login.h"
+#include "server/connection/monitors.h"
 #include "server/connection/output.h"
 #include "server/discovery/places.h"
 #include "server/discovery/sentinel.h"
@@ -49,6 +50,7 @@
 #include "server/state/hash_seed.h"
 #include "server/state/loading.h"
 #include "server/state/server.h"
+#include "server/tracking/tracking.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -68,6 +70,7 @@ struct fl__server_life {
     struct fl_io_op round;
     bool round_is_set;
     uint32_t rounds;
+    uint64_t id_seed;        /* For the ids of clients. */
     bool listens;            /* The node was told that clients wait for what others write. */
     fl_time_us send_away_at; /* The clients, because it serves nobody any more; 0: they may stay. */
     struct fl__sentinel sentinel;
@@ -206,6 +209,8 @@ static void on_round(struct fl_io_op *op)
     fl__blocking_round(server);
     fl__loading_look(server);
     fl__confirm_round(server);
+    fl__tracking_round(server);
+    fl__tracking_check_freshness(server);
     fl__password_reset_round(server);
     if (!server->task.is_paused)
         tend_store(server);
@@ -225,10 +230,10 @@ static void on_round(struct fl_io_op *op)
     set_round(server);
 }
 
-/* Those who wait for an element, or listen to channels, wait for what comes through other nodes, too. */
+/* Blocked clients, subscribers, trackers and monitors also wait for writes through other nodes. */
 static void tell_who_waits(struct fl_server *server)
 {
-    bool listens = server->waiters->count > 0 || fl__pubsub_clients(server) > 0;
+    bool listens = server->waiters->count > 0 || fl__pubsub_clients(server) > 0 || server->observer_count > 0;
     if (server->node == NULL || listens == server->life->listens)
         return;
     server->life->listens = listens;
@@ -303,6 +308,11 @@ static int check_options(const struct fl_server_options *options, struct fl_erro
         return fail(report, FL_EINVAL, "clients_max must be at least 1, client_output_max at least 1 MiB");
     if (!fl__notify_parse(fl__bytes_of(or_empty(options->notify_keyspace_events)), &classes))
         return fail(report, FL_EINVAL, "notify-keyspace-events: letters of Ag$lshzxeKEtmdn are needed");
+    const char *why = options->redis_version == NULL
+                          ? NULL
+                          : fl__settings_set_redis_version(NULL, fl__bytes_of(options->redis_version), false);
+    if (why != NULL)
+        return fail(report, FL_EINVAL, "announce-redis-version: %s", why);
     struct fl__bytes sentinel_name = fl__bytes_of(or_empty(options->sentinel_name));
     if (sentinel_name.size < 1 || sentinel_name.size >= FL_NAME_MAX ||
         !fl__client_name_is_valid(sentinel_name))
@@ -330,6 +340,9 @@ static void copy_options(struct fl_server *server, const struct fl_server_option
     copy_text(server->settings.directory, sizeof server->settings.directory, options->node.directory);
     copy_text(server->settings.password, sizeof server->settings.password, options->password);
     server->settings.password_size = strlen(server->settings.password);
+    copy_text(server->settings.redis_version, sizeof server->settings.redis_version,
+              options->redis_version != NULL ? options->redis_version : FL__REDIS_VERSION);
+    server->options.redis_version = server->settings.redis_version;
     server->options.listen = server->settings.listen;
     server->options.web = server->settings.web;
     server->options.sentinel_name = server->settings.sentinel_name;
@@ -360,6 +373,8 @@ static void make_run_id(struct fl_server *server)
     uint8_t random[20];
     server->io->vtable->random(server->io, random, sizeof random);
     memcpy(&server->reads->seed, random, sizeof server->reads->seed); /* Nothing secret depends on it. */
+    memcpy(&server->life->id_seed, random + sizeof server->reads->seed, sizeof server->life->id_seed);
+    server->life->id_seed ^= server->reads->seed; /* An engine that repeats one byte gives ids from 1 on. */
     for (size_t k = 0; k < sizeof random; k++)
         snprintf(server->settings.run_id + 2 * k, 3, "%02x", random[k]);
 }
@@ -370,6 +385,7 @@ static void use_store(struct fl_server *server, struct fl__store *store)
     fl__task_set_interval(server, FL__PAUSE_INTERVAL);
     server->users = fl__store_users(store);
     fl__login_tell_password(server);
+    fl__tracking_observe(server);
 }
 
 static void on_client_gone(struct fl_server *server)
@@ -380,13 +396,32 @@ static void on_client_gone(struct fl_server *server)
         server->io->vtable->cancel(server->io, &server->life->round);
 }
 
+static void on_script_call(void *server, const struct fl__script_report *report)
+{
+    fl__acl_on_script_call(server, report);
+    fl__monitors_show_script_call(server, report);
+}
+
+static void unsubscribe(struct fl__client *client)
+{
+    fl__pubsub_leave(client);
+    fl__monitors_leave(client);
+    fl__tracking_leave(client);
+}
+
+static bool may_stay_subscribed(const struct fl__client *client, const struct fl__user *user)
+{
+    return fl__pubsub_may_stay(client, user) && fl__monitors_may_stay(client, user);
+}
+
 static const struct fl__server_hooks hooks = {
     .on_kick = on_kick,
-    .on_script_call = fl__acl_on_script_call,
-    .unsubscribe = fl__pubsub_leave,
+    .on_script_call = on_script_call,
+    .unsubscribe = unsubscribe,
     .unblock = fl__waiters_leave,
     .on_client_gone = on_client_gone,
-    .may_stay_subscribed = fl__pubsub_may_stay,
+    .end_caches = fl__tracking_end_caches,
+    .may_stay_subscribed = may_stay_subscribed,
 };
 
 /* The modules whose state is all zero at first. False: no memory. */
@@ -409,13 +444,14 @@ static bool create_modules(struct fl_server *server)
     const uint64_t seed = XXH3_64bits(server->settings.run_id, sizeof server->settings.run_id);
     return (server->task.fiber = fl__fiber_create(false)) != NULL &&
            (server->stats = fl__stats_create(server->now)) != NULL &&
-           (server->input = fl__input_create()) != NULL &&
+           (server->input = fl__input_create(server->life->id_seed)) != NULL &&
            (server->memory = fl__footprint_create(server)) != NULL &&
            (server->figures = fl__figures_create()) != NULL &&
            (server->slowlog = fl__slowlog_create()) != NULL &&
            (server->events = fl__events_create()) != NULL &&
            (server->logins = fl__login_state_create(server->options.node.pass)) != NULL &&
            (server->waiters = fl__waiters_create(seed)) != NULL &&
+           (server->tracking = fl__tracking_create(seed)) != NULL &&
            (server->pubsub = fl__pubsub_create(seed)) != NULL &&
            (server->notify = fl__notify_create()) != NULL && (server->leader = fl__places_create()) != NULL &&
            (server->drain = fl__drain_create()) != NULL &&
@@ -477,6 +513,8 @@ static void free_server(struct fl_server *server)
     fl__login_state_destroy(server->logins);
     fl__waiters_destroy(server->waiters);
     fl__pubsub_destroy(server->pubsub);
+    fl__tracking_destroy(server->tracking);
+    fl__monitors_destroy(server->monitors);
     fl__config_destroy(server->config);
     fl__denials_destroy(server->denials);
     fl__footprint_destroy(server->memory);

@@ -5,8 +5,11 @@
  *   model    gets a tick in place of each entry that exceeded a limit, and runs transactions without the undo
  *            log. So it shows what the others must hold after a rollback, and tell after a commit.
  *
+ * The changes that `asked` reports to its observer are checked too: see change_check.h.
+ *
  * tests/unit/keyspace/rollback_random_test.c runs the same with seeded inputs. FL_FUZZ_TRACE=1 prints each
  * entry. */
+#include "change_check.h"
 #include "command_choice.h"
 #include "keyspace/acl/acl_check.h"
 #include "keyspace/apply/apply.h"
@@ -216,7 +219,9 @@ static void apply(struct cluster *cluster, struct fl__bytes entry)
     context->seed = ++context->index;
     fl__reply_init(&reply, 2 + context->index % 2, 1 << 24);
     fl__reply_init(&model_reply, reply.protocol, reply.size_max);
+    struct change_check *check = change_check_begin(cluster->asked.store);
     apply_to(&cluster->asked, context, entry, &reply);
+    change_check_end(check);
     apply_to(&cluster->silent, context, entry, NULL);
 
     const bool is_refused =

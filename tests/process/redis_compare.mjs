@@ -19,6 +19,7 @@ import { scriptCases } from './script_cases.mjs';
 import { databaseCases, randomDatabaseCommand } from './redis_databases.mjs';
 import { elementCases, elementNames, randomElementCommand, unordered as unorderedElements } from './redis_elements.mjs';
 import { randomRankedCommand, rankedCases, rankedNames, unorderedRanked } from './redis_ranked.mjs';
+import { compareTracking, trackingCases, trackingNames } from './redis_tracking.mjs';
 import { compareWaiting, waitingCases, waitingNames } from './redis_waiting.mjs';
 
 const unordered = [...unorderedElements, ...unorderedRanked];
@@ -974,7 +975,7 @@ async function compareTable(comparison, addresses, protocol) {
   const pair = await openPair(addresses, protocol);
   await comparison.run(
     pair,
-    [...tableNames, ...discoveryNames].flatMap((name) => [
+    [...tableNames, ...discoveryNames, ...trackingNames].flatMap((name) => [
       ['command', 'info', name],
       ['command', 'docs', name],
     ]),
@@ -1208,6 +1209,8 @@ export async function compare(
     await compareWaiting(comparison, () => openPair(addresses, protocol), encode, random, count / 100);
     if (!onlyKeys) await compareCases(comparison, addresses, protocol, connectionCases());
     if (!onlyKeys) await compareMessages(comparison, addresses, protocol);
+    if (!onlyKeys) await compareCases(comparison, addresses, protocol, trackingCases());
+    if (!onlyKeys) await compareTracking(comparison, (n) => openPair(addresses, n), protocol, encode, random, count);
     if (clusters.length === 2) await compareCases(comparison, clusters, protocol, clusterCases());
     await compareTable(comparison, addresses, protocol);
     const pair = await openPair(addresses, protocol);

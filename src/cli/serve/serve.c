@@ -1,4 +1,4 @@
-/* serve.c - `serve`: one node in this process, until SIGTERM or SIGINT.
+/* serve.c - `serve`: one node in this process, until SIGTERM, SIGINT or SHUTDOWN.
  *
  * Settings become options of fairlead/server.h; the libuv engine runs the rest. Signals are taken by a thread
  * that does nothing else: it asks the engine to stop, and on a second signal ends the process at once. So no
@@ -299,6 +299,13 @@ static void set_node(struct serving *serving)
     set_advertise(serving);
 }
 
+/* The node stops as on SIGTERM, with exit status 0. So systemd's Restart=on-failure leaves it stopped. */
+static void on_shutdown(void *context)
+{
+    const struct serving *serving = context;
+    fl_io_uv_stop(serving->io);
+}
+
 static bool set_options(struct serving *serving)
 {
     const struct fl__settings *settings = serving->settings;
@@ -314,6 +321,10 @@ static bool set_options(struct serving *serving)
     options->follower = strcmp(fl__settings_text(settings, "follower"), "moved") == 0 ? FL_FOLLOWER_MOVED
                                                                                       : FL_FOLLOWER_FORWARD;
     options->sentinel_name = fl__settings_text(settings, "sentinel-name");
+    options->is_standalone = strcmp(fl__settings_text(settings, "announce-redis-mode"), "standalone") == 0;
+    options->redis_version = fl__settings_text(settings, "announce-redis-version");
+    options->shutdown = on_shutdown;
+    options->shutdown_context = serving;
     options->memory_max = fl__serve_memory_max(settings);
     options->notify_keyspace_events = fl__settings_text(settings, "notify-keyspace-events");
     options->machine_memory = fl__limits_memory();

@@ -22,7 +22,8 @@ struct effect {
     enum kind kind;
     uint32_t database;
     enum fl__key_event event;
-    uint8_t cause; /* Of a change: enum fl__change_cause. */
+    uint8_t cause;     /* Of a change: enum fl__change_cause. */
+    bool is_by_script; /* Of a change. */
     bool has_key;
     const char *name; /* Of an event: a constant. */
     size_t reply_at;  /* Of a message: where NO_RECEIVERS stands in the entry's reply, or NO_REPLY. */
@@ -117,11 +118,11 @@ void fl__effects_deleted(struct fl__store *store, uint32_t database, struct fl__
 /* ------------------------------------------------------------------------------------------- the observer */
 
 static void report_change(const struct fl__store *store, uint32_t database, struct fl__bytes key,
-                          enum fl__change_cause cause)
+                          enum fl__change_cause cause, bool is_by_script)
 {
     const bool is_by_call = cause == FL__CHANGE_WRITTEN || cause == FL__CHANGE_REMOVED;
-    const struct fl__key_change change = {database, key, cause,
-                                          is_by_call && store->is_applying && !store->ready.is_noted};
+    const struct fl__key_change change = {
+        database, key, cause, is_by_call && store->is_applying && !store->ready.is_noted, is_by_script};
     store->observer.changed(store->observer.owner, &change);
 }
 
@@ -132,18 +133,21 @@ static bool repeats_last_effect(const struct fl__store *store, struct fl__bytes 
     if (store->effects.size == 0)
         return false;
     const struct effect *last = (const void *)(store->effects.data + store->last_effect_at);
-    return last->kind == CHANGED && last->cause == cause && last->database == store->database &&
+    return last->kind == CHANGED && last->cause == cause && last->is_by_script == store->is_scripted &&
+           last->database == store->database &&
            fl__bytes_equal((struct fl__bytes){last->bytes, last->key_size}, key);
 }
 
 void fl__effects_changed(struct fl__store *store, struct fl__bytes key, enum fl__change_cause cause)
 {
     if (!store->undo.is_active) {
-        report_change(store, store->database, key, cause);
+        report_change(store, store->database, key, cause, store->is_scripted);
     } else if (!repeats_last_effect(store, key, cause)) {
         struct effect *effect = queue(store, CHANGED, store->database, key, 0);
-        if (effect != NULL)
-            effect->cause = (uint8_t)cause;
+        if (effect == NULL)
+            return;
+        effect->cause = (uint8_t)cause;
+        effect->is_by_script = store->is_scripted;
     }
 }
 
@@ -216,7 +220,8 @@ static void deliver_to_observer(const struct fl__store *store, const struct effe
     if (!store->is_observed) /* The observer may have gone during a pause. */
         return;
     if (effect->kind == CHANGED)
-        report_change(store, effect->database, key, (enum fl__change_cause)effect->cause);
+        report_change(store, effect->database, key, (enum fl__change_cause)effect->cause,
+                      effect->is_by_script);
     else if (effect->kind == CLEARED)
         store->observer.cleared(store->observer.owner, effect->database);
     else

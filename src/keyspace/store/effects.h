@@ -71,6 +71,7 @@ struct fl__key_change {
     /* The calls of the entry's sender certainly made the change. False for expiry, and for all changes of an
      * entry that serves blocked clients. */
     bool is_by_sender;
+    bool is_by_script;
 };
 
 /* The server's hooks for client-side caching. Like the listener's, they may not use the store, and hear

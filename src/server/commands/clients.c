@@ -8,12 +8,14 @@
 #include "server/connection/pending.h"
 #include "server/pubsub/pubsub.h"
 #include "server/state/server.h"
+#include "server/tracking/tracking.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define NAME_SIZE_MAX 1024
+#define FLAGS_SIZE 16
 #define IDS_MAX 4096 /* Of CLIENT LIST ID: each is looked for among all clients. */
 
 static void reply_no_memory(struct fl__reply *reply)
@@ -150,15 +152,19 @@ static const char *or_empty(const char *text)
     return text != NULL ? text : "";
 }
 
-static void print_flags(const struct fl__client *client, char out[8])
+static void print_flags(const struct fl__client *client, char out[FLAGS_SIZE])
 {
     size_t size = 0;
+    if (client->is_monitor)
+        out[size++] = 'O';
     if (client->subscriber != NULL)
         out[size++] = 'P';
     if (client->multi != NULL)
         out[size++] = 'x';
     if (client->first != NULL && (client->first->kind == FL__PENDING_WAIT || fl__waiters_has(client)))
         out[size++] = 'b';
+    for (const char *flag = fl__tracking_flags(client); *flag != '\0'; flag++)
+        out[size++] = *flag;
     if (client->closing)
         out[size++] = 'c';
     if (client->readonly)
@@ -178,7 +184,7 @@ size_t fl__client_print(const struct fl__client *client, char out[FL__CLIENT_LIN
     const size_t out_size = FL__CLIENT_LINE_SIZE;
     const struct fl__bytes user = fl__login_name(client);
     const struct fl_server *server = client->server;
-    char address[FL_ADDRESS_MAX], flags[8];
+    char address[FL_ADDRESS_MAX], flags[FLAGS_SIZE];
     server->network->vtable->peer_address(server->network, client->stream, address, sizeof address);
     print_flags(client, flags);
     size_t output = client->out.size + client->sending_size;
@@ -186,7 +192,7 @@ size_t fl__client_print(const struct fl__client *client, char out[FL__CLIENT_LIN
         out, out_size,
         "id=%llu addr=%s laddr=%s fd=-1 name=%s age=%llu idle=%llu flags=%s db=%u sub=%u psub=%u ssub=%u multi=%d "
         "qbuf=%zu qbuf-free=%zu argv-mem=0 multi-mem=%zu rbs=%zu rbp=%zu obl=%zu oll=0 omem=%zu tot-mem=%zu "
-        "events=%s cmd=%s user=%.*s redir=-1 resp=%u lib-name=%s lib-ver=%s",
+        "events=%s cmd=%s user=%.*s redir=%lld resp=%u lib-name=%s lib-ver=%s",
         (unsigned long long)client->id, address, server->settings.listen, or_empty(client->name),
         (unsigned long long)((server->now - client->created) / 1000000),
         (unsigned long long)((server->now - client->active) / 1000000), flags,
@@ -196,8 +202,8 @@ size_t fl__client_print(const struct fl__client *client, char out[FL__CLIENT_LIN
         client->query_size, client->query_capacity - client->query_size, fl__transaction_memory(client),
         client->out.capacity, client->out.capacity, client->out.size, output, client->memory + sizeof *client,
         client->is_sending ? "rw" : "r", client->last_command != NULL ? client->last_command->name : "NULL",
-        (int)user.size, user.data, (unsigned)client->protocol, or_empty(client->library),
-        or_empty(client->library_version));
+        (int)user.size, user.data, (long long)fl__tracking_redirect(client), (unsigned)client->protocol,
+        or_empty(client->library), or_empty(client->library_version));
     return size < 0 ? 0 : (size_t)size < out_size ? (size_t)size : out_size - 1;
 }
 
@@ -228,16 +234,6 @@ void fl__local_client_info(struct fl__client *client, struct fl__reply *reply, c
     fl__reply_init(&lines, 2, FL__CLIENT_LINE_SIZE + 1);
     add_client(&lines, client);
     reply_lines(reply, &lines);
-}
-
-struct fl__client *fl__client_by_id(struct fl_server *server, int64_t id)
-{
-    for (struct fl__link *link = server->clients.all.next; link != &server->clients.all; link = link->next) {
-        struct fl__client *client = fl__container(link, struct fl__client, all);
-        if (id > 0 && client->id == (uint64_t)id && !client->is_closed)
-            return client;
-    }
-    return NULL;
 }
 
 static void list_by_id(struct fl_server *server, struct fl__reply *reply, const struct fl__bytes *ids,
@@ -312,57 +308,4 @@ void fl__local_client_list(struct fl__client *client, struct fl__reply *reply, c
         list_by_id(client->server, reply, args + 3, arg_count - 3);
     else
         fl__reply_error(reply, "ERR syntax error");
-}
-
-/* ------------------------------------------------------------------------------------- caching by clients */
-
-/* Nobody is told of keys that change, and a client that believed it would keep old values for ever; so it
- * cannot be switched on. */
-void fl__local_client_tracking(struct fl__client *client, struct fl__reply *reply,
-                               const struct fl__bytes *args, uint32_t arg_count)
-{
-    (void)client;
-    (void)arg_count;
-    if (fl__bytes_is(args[2], "off"))
-        fl__reply_ok(reply);
-    else if (fl__bytes_is(args[2], "on"))
-        fl__reply_error(reply, "ERR client-side caching is not supported: this server sends no invalidation "
-                               "messages");
-    else
-        fl__reply_error(reply, "ERR syntax error");
-}
-
-void fl__local_client_caching(struct fl__client *client, struct fl__reply *reply,
-                              const struct fl__bytes *args, uint32_t arg_count)
-{
-    (void)client;
-    (void)args;
-    (void)arg_count;
-    fl__reply_error(reply, "ERR CLIENT CACHING can be called only when the client is in tracking mode with "
-                           "OPTIN or OPTOUT mode enabled");
-}
-
-void fl__local_client_getredir(struct fl__client *client, struct fl__reply *reply,
-                               const struct fl__bytes *args, uint32_t arg_count)
-{
-    (void)client;
-    (void)args;
-    (void)arg_count;
-    fl__reply_integer(reply, -1);
-}
-
-void fl__local_client_trackinginfo(struct fl__client *client, struct fl__reply *reply,
-                                   const struct fl__bytes *args, uint32_t arg_count)
-{
-    (void)client;
-    (void)args;
-    (void)arg_count;
-    fl__reply_map(reply, 3);
-    fl__reply_text(reply, "flags");
-    fl__reply_set(reply, 1);
-    fl__reply_text(reply, "off");
-    fl__reply_text(reply, "redirect");
-    fl__reply_integer(reply, -1);
-    fl__reply_text(reply, "prefixes");
-    fl__reply_array(reply, 0);
 }

@@ -479,12 +479,13 @@ static void put_docs(struct fl__reply *reply, const struct fl__command *command)
 {
     size_t sub_count = count_subs(command);
     fl__reply_text(reply, command->name);
-    fl__reply_map(reply, 4 + (command->deprecated != NULL ? 3 : 0) + (command->history != NULL) +
-                             (command->arguments != NULL) + (sub_count > 0));
+    fl__reply_map(reply, 3 + (command->complexity != NULL) + (command->deprecated != NULL ? 3 : 0) +
+                             (command->history != NULL) + (command->arguments != NULL) + (sub_count > 0));
     put_pair(reply, "summary", command->summary);
     put_pair(reply, "since", command->since);
     put_pair(reply, "group", command->group);
-    put_pair(reply, "complexity", command->complexity);
+    if (command->complexity != NULL)
+        put_pair(reply, "complexity", command->complexity);
     if (command->deprecated != NULL)
         put_deprecation(reply, command->deprecated);
     if (command->history != NULL)

@@ -23,6 +23,7 @@
 #include "server/state/jobs.h"
 #include "server/state/loading.h"
 #include "server/state/server.h"
+#include "server/tracking/tracking.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -32,6 +33,7 @@
 struct info {
     struct fl_server *server;
     struct fl__overview overview;
+    struct fl__tracking_counts tracking;
     struct fl__reply text;
 };
 
@@ -70,9 +72,9 @@ static void add_server(struct info *info)
     const struct fl_server *server = info->server;
     uint16_t port = 0;
     (void)fl_address_split(server->settings.listen, NULL, &port);
-    add(info, "redis_version:%s", FL__REDIS_VERSION);
+    add(info, "redis_version:%s", server->settings.redis_version);
     add(info, "fairlead_version:%s", server->settings.version);
-    add(info, "redis_mode:cluster");
+    add(info, "redis_mode:%s", server->options.is_standalone ? "standalone" : "cluster");
     add(info, "arch_bits:%d", (int)sizeof(void *) * 8);
     add(info, "process_id:%" PRIu64, info->overview.process_id);
     add(info, "run_id:%s", server->settings.run_id);
@@ -101,7 +103,7 @@ static void add_clients(struct info *info)
     add(info, "cluster_connections:0");
     add(info, "maxclients:%u", (unsigned)info->server->options.clients_max);
     add(info, "blocked_clients:%u", (unsigned)count_blocked(info->server));
-    add(info, "tracking_clients:0");
+    add(info, "tracking_clients:%" PRIu64, info->tracking.clients);
     add(info, "pubsub_clients:%u", (unsigned)fl__pubsub_clients(info->server));
     add(info, "clients_buffers:%" PRIu64, info->overview.clients_memory);
     add(info, "paused_actions:%s",
@@ -196,6 +198,9 @@ static void add_stats(struct info *info)
     add(info, "evicted_keys:0");
     add(info, "keyspace_hits:%" PRIu64, overview->hits - from->hits);
     add(info, "keyspace_misses:%" PRIu64, overview->misses - from->misses);
+    add(info, "tracking_total_keys:%" PRIu64, info->tracking.keys);
+    add(info, "tracking_total_items:%" PRIu64, info->tracking.items);
+    add(info, "tracking_total_prefixes:%" PRIu64, info->tracking.prefixes);
     add(info, "total_error_replies:%" PRIu64, info->server->stats->errors.total);
     add(info, "once_tokens:%" PRIu64, fl__figures_tokens(info->server));
     add(info, "pubsub_channels:%u", (unsigned)fl__pubsub_topics(info->server, FL__TOPIC_CHANNEL));
@@ -242,6 +247,8 @@ static void add_replication(struct info *info)
     for (int k = 0; k < 20; k++) /* One history, that of the cluster; its identity is shorter than Redis'. */
         snprintf(replication_id + 2 * k, 3, "%02x", k < 16 ? overview->node.cluster_id[k] : 0);
     fl__places_of(info->server, &overview->node, &places);
+    if (info->server->options.is_standalone)
+        fl__places_keep_self(&places);
     if (places.leads)
         add_master(info, &places);
     else
@@ -389,7 +396,7 @@ static void add_settings(struct info *info)
 
 static void add_cluster(struct info *info)
 {
-    add(info, "cluster_enabled:1");
+    add(info, "cluster_enabled:%d", !info->server->options.is_standalone);
 }
 
 static void add_keyspace(struct info *info)
@@ -445,6 +452,7 @@ void fl__local_info(struct fl__client *client, struct fl__reply *reply, const st
 {
     struct info info = {.server = client->server};
     fl__overview_take(client->server, &info.overview);
+    fl__tracking_counts(client->server, &info.tracking);
     fl__reply_init(&info.text, 2, FL__CLIENT_OUTPUT_MIN);
     for (size_t k = 0; k < sizeof sections / sizeof sections[0]; k++) {
         if (!is_wanted(k, args + 1, arg_count - 1))

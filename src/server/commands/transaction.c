@@ -12,6 +12,7 @@
 #include "keyspace/keyspace.h"
 #include "keyspace/store/database.h"
 #include "server/blocking/piggyback.h"
+#include "server/connection/monitors.h"
 #include "server/connection/multi.h"
 #include "server/connection/output.h"
 #include "server/connection/pending.h"
@@ -235,6 +236,8 @@ void fl__local_exec(struct fl__client *client, struct fl__reply *reply, const st
         fl__reply_error(reply, "ERR EXEC without MULTI");
         return;
     }
+    if (client->server->observer_count > 0 && !is_refused(client) && !is_refused_by_memory(client))
+        fl__monitors_show_queue(client);
     if (is_refused(client))
         fl__reply_error(reply, "EXECABORT Transaction discarded because of previous errors.");
     else if (is_refused_by_memory(client))

@@ -15,12 +15,14 @@
  * fl__setting_init() calls .set with the first value before most modules of the server exist.
  *
  * FIXED: has one value. ALIAS: another name of the setting that is named. */
+    ROW("announce-redis-mode", CHOICE("cluster, standalone"), NULL, IN(options.is_standalone), OPTION),
+    ROW("announce-redis-version", TEXT, NULL, IN(settings.redis_version), .set = fl__settings_set_redis_version, OPTION),
     ROW("appendfsync", FIXED, "always", .why = SYNCED),
     ROW("appendonly", FIXED, "yes", .why = SYNCED),
     ROW("bind", TEXT, NULL, .get = get_bind, SHOWN),
     ROW("catch-up-rate", MEMORY(0), NULL, IN(options.node.catch_up_rate), .applied = apply_catch_up_rate, OPTION),
     ROW("client-output-max", MEMORY(1048576), NULL, IN(options.client_output_max), .why = TOO_LITTLE_OUTPUT),
-    ROW("cluster-enabled", FIXED, "yes"),
+    ROW("cluster-enabled", FIXED, "yes", .get = fl__settings_get_cluster_enabled),
     ROW("databases", FIXED, "16"),
     ROW("dir", TEXT, "", IN(settings.directory), SHOWN),
     ROW("election-timeout", NUMBER(0, 0), NULL, IN(options.node.election_timeout_us), .unit = 1000, SHOWN),
@@ -55,6 +57,7 @@
     ROW("tls-cluster", FIXED, "no", .why = NO_TLS),
     ROW("tls-port", FIXED, "0", .why = NO_TLS),
     ROW("tls-replication", FIXED, "no", .why = NO_TLS),
+    ROW("tracking-table-max-keys", NUMBER(0, 9223372036854775807), "1000000", IN(settings.tracked_keys_max)),
     ROW("upgrade", CHOICE("auto, manual"), NULL, IN(options.node.upgrade), SHOWN),
     ROW("web", TEXT, "off", IN(settings.web), SHOWN),
 
@@ -222,7 +225,6 @@
     ROW("tls-session-cache-size", NUMBER(0, 2147483647), "20480"),
     ROW("tls-session-cache-timeout", NUMBER(0, 2147483647), "300"),
     ROW("tls-session-caching", FLAG, "yes"),
-    ROW("tracking-table-max-keys", NUMBER(0, 9223372036854775807), "1000000"),
     ROW("unixsocket", FIXED, ""),
     ROW("unixsocketperm", FIXED, "0"),
     ROW("use-exit-on-panic", FLAG, "no", HIDDEN),

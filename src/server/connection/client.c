@@ -39,6 +39,16 @@ void fl__client_resume_stalled(struct fl_server *server)
     }
 }
 
+struct fl__client *fl__client_by_id(struct fl_server *server, int64_t id)
+{
+    for (struct fl__link *link = server->clients.all.next; link != &server->clients.all; link = link->next) {
+        struct fl__client *client = fl__container(link, struct fl__client, all);
+        if (id > 0 && client->id == (uint64_t)id && !client->is_closed)
+            return client;
+    }
+    return NULL;
+}
+
 void fl__client_leave_line(struct fl__client *client)
 {
     struct fl__link *crowded = &client->server->clients.crowded;

@@ -14,6 +14,7 @@
 #include "server/connection/disconnect.h"
 #include "server/connection/login.h"
 #include "server/connection/multi.h"
+#include "server/connection/pushes.h"
 #include "server/monitor/stats.h"
 #include "server/state/server.h"
 
@@ -72,10 +73,16 @@ static void shut_down(struct fl__client *client)
     io->vtable->shutdown(io, &client->shutdown, client->stream);
 }
 
+static bool awaits_stop(const struct fl__client *client)
+{
+    return client->awaits_stop && client->server->node != NULL;
+}
+
 static bool is_done(const struct fl__client *client)
 {
     return client->depth == 0 && client->out.size == 0 && !client->is_sending &&
-           (client->closing || (client->ended && !client->stalled && fl__link_is_alone(&client->resume)));
+           (client->closing || (client->ended && !client->stalled && fl__link_is_alone(&client->resume))) &&
+           !awaits_stop(client);
 }
 
 void fl__client_flush(struct fl__client *client)
@@ -84,14 +91,16 @@ void fl__client_flush(struct fl__client *client)
     fl__link_remove(&client->dirty);
     if (client->is_pinned)
         return;
+    if (client->pushes != NULL)
+        fl__pushes_deliver(client);
     if (client->out.failed)
         fl__client_cut(client,
                        "it did not read its Pub/Sub messages, or its patterns take too long to match");
     if (client->is_closed || client->is_sending)
         return;
     if (client->out.size > 0) {
-        bool is_last =
-            fl__disconnect_is_due(client) || (client->closing && client->depth == 0 && !client->is_shutdown);
+        bool is_last = fl__disconnect_is_due(client) || (client->closing && client->depth == 0 &&
+                                                         !client->is_shutdown && !awaits_stop(client));
         start_send(client);
         if (is_last) {
             fl__client_finish(client);
@@ -241,6 +250,7 @@ static void release_memory(struct fl__client *client)
     fl__link_remove(&client->login.waiting);
     fl__parser_release(&client->parser);
     fl__reply_release(&client->out);
+    fl__pushes_drop(client);
     free(client->query);
     free(client->sending);
     free(client->name);
@@ -284,7 +294,8 @@ static bool is_idle(const struct fl__client *client)
 {
     const struct fl_server *server = client->server;
     return server->settings.idle_timeout_us > 0 && client->depth == 0 && !client->stalled &&
-           client->subscriber == NULL && server->now - client->progress > server->settings.idle_timeout_us;
+           client->subscriber == NULL && !client->is_monitor &&
+           server->now - client->progress > server->settings.idle_timeout_us;
 }
 
 static const char *find_exceeded(const struct fl__client *client)
@@ -304,7 +315,7 @@ static const char *find_exceeded(const struct fl__client *client)
 void fl__client_check(struct fl__client *client)
 {
     fl_time_us now = client->server->now;
-    if (client->is_closed || client->is_pinned)
+    if (client->is_closed || client->is_pinned || awaits_stop(client))
         return;
     if (client->depth > 0 && client->server->task.blocks_reads) /* Its replies wait for long work. */
         fl__client_extend(client);

@@ -15,6 +15,7 @@
 #include "server/connection/audit.h"
 #include "server/connection/client.h"
 #include "server/connection/output.h"
+#include "server/connection/pushes.h"
 #include "server/connection/watch.h"
 #include "server/monitor/slowlog.h"
 #include "server/monitor/stats.h"
@@ -70,6 +71,7 @@ struct fl__pending *fl__pending_begin(struct fl__client *client, enum fl__pendin
     p->audit = client->login.audit;
     client->login.audit = NULL;
     p->protocol = client->protocol;
+    p->tracks_reads = client->tracks_reads;
     p->subscribes = kind == FL__PENDING_SUBSCRIBE;
     p->silent = (client->reply_off || client->reply_skip) && !p->subscribes;
     p->started = server->now;
@@ -111,16 +113,26 @@ void fl__pending_adopt(struct fl__pending *p, char *data, size_t size)
     p->server->clients.memory += size;
 }
 
+/* Invalidations of earlier changes go before this reply. */
+static void maybe_deliver_pushes(struct fl__client *client, const struct fl__pending *p)
+{
+    if (client->pushes != NULL && p == client->first && !client->is_pinned)
+        fl__pushes_deliver(client);
+}
+
 struct fl__reply *fl__pending_reply(struct fl__pending *p)
 {
     struct fl__client *client = p->client;
     if (p->audit != NULL) { /* The log tells the outcome, even if nobody reads the answer. */
+        if (client != NULL)
+            maybe_deliver_pushes(client, p);
         fl__reply_init(&p->reply, p->protocol, p->server->options.client_output_max);
         return &p->reply;
     }
     /* A transaction's local commands do what they do even if nobody reads the answer. */
     if (client == NULL || (p->silent && p->holes == NULL))
         return NULL;
+    maybe_deliver_pushes(client, p);
     bool is_disturbed = client->subscriber != NULL || p->holes != NULL;
     if (p == client->first && !p->silent && !is_disturbed) {
         client->out.protocol = p->protocol;

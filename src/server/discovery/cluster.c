@@ -11,10 +11,12 @@
 #include "keyspace/commands/slot.h"
 #include "server/connection/client.h"
 #include "server/discovery/places.h"
+#include "server/discovery/role.h"
 #include "server/state/server.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 /* The text becomes the reply. */
 static void put_text(struct fl__reply *reply, struct fl__reply *text)
@@ -54,6 +56,8 @@ void fl__local_cluster_slots(struct fl__client *client, struct fl__reply *reply,
 {
     struct fl__places places;
     (void)args, (void)arg_count;
+    if (fl__role_refuses_cluster(client, reply))
+        return;
     fl__places_take(client->server, &places);
     fl__reply_array(reply, 1);
     fl__reply_array(reply, 3 + fl__places_replicas(&places));
@@ -83,6 +87,8 @@ void fl__local_cluster_shards(struct fl__client *client, struct fl__reply *reply
 {
     struct fl__places places;
     (void)args, (void)arg_count;
+    if (fl__role_refuses_cluster(client, reply))
+        return;
     fl__places_take(client->server, &places);
     fl__reply_array(reply, 1);
     fl__reply_map(reply, 2);
@@ -119,6 +125,8 @@ void fl__local_cluster_nodes(struct fl__client *client, struct fl__reply *reply,
     struct fl__places places;
     struct fl__reply text;
     (void)args, (void)arg_count;
+    if (fl__role_refuses_cluster(client, reply))
+        return;
     fl__places_take(client->server, &places);
     fl__reply_init(&text, 2, FL__CLIENT_OUTPUT_MIN);
     for (uint32_t k = 0; k < places.count; k++) {
@@ -143,6 +151,8 @@ void fl__local_cluster_replicas(struct fl__client *client, struct fl__reply *rep
     struct fl__places places;
     uint32_t found = 0;
     (void)arg_count;
+    if (fl__role_refuses_cluster(client, reply))
+        return;
     fl__places_take(client->server, &places);
     while (found < places.count && !fl__bytes_equal(args[2], fl__bytes_of(places.list[found].id)))
         found++;
@@ -179,6 +189,8 @@ void fl__local_cluster_info(struct fl__client *client, struct fl__reply *reply, 
     struct fl__places places;
     struct fl__reply text;
     (void)args, (void)arg_count;
+    if (fl__role_refuses_cluster(client, reply))
+        return;
     fl__places_take(client->server, &places);
     fl__reply_init(&text, 2, FL__CLIENT_OUTPUT_MIN);
     fl__reply_print(&text, "cluster_state:%s\r\n", is_failed(client->server) ? "fail" : "ok");
@@ -198,6 +210,8 @@ void fl__local_cluster_myid(struct fl__client *client, struct fl__reply *reply, 
 {
     struct fl__places places;
     (void)args, (void)arg_count;
+    if (fl__role_refuses_cluster(client, reply))
+        return;
     fl__places_take(client->server, &places);
     fl__reply_text(reply, places.list[places.self].id);
 }
@@ -205,7 +219,9 @@ void fl__local_cluster_myid(struct fl__client *client, struct fl__reply *reply, 
 void fl__local_cluster_keyslot(struct fl__client *client, struct fl__reply *reply,
                                const struct fl__bytes *args, uint32_t arg_count)
 {
-    (void)client, (void)arg_count;
+    (void)arg_count;
+    if (fl__role_refuses_cluster(client, reply))
+        return;
     fl__reply_integer(reply, fl__slot_of(args[2]));
 }
 
@@ -216,6 +232,8 @@ void fl__local_cluster_links(struct fl__client *client, struct fl__reply *reply,
     struct fl__places places;
     uint32_t count = 0;
     (void)args, (void)arg_count;
+    if (fl__role_refuses_cluster(client, reply))
+        return;
     fl__places_take(client->server, &places);
     for (uint32_t k = 0; k < places.count; k++)
         count += places.list[k].up && !places.list[k].self;
@@ -239,6 +257,6 @@ void fl__local_not_here(struct fl__client *client, struct fl__reply *reply, cons
                         uint32_t arg_count)
 {
     const struct fl__command *command = fl__command_find(&fl__commands, args, arg_count, NULL);
-    (void)client;
-    fl__error(reply, FL__CODE_NOT_HERE, "%s", command->summary);
+    if (strcmp(command->group, "cluster") != 0 || !fl__role_refuses_cluster(client, reply))
+        fl__error(reply, FL__CODE_NOT_HERE, "%s", command->summary);
 }

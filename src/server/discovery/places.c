@@ -202,6 +202,14 @@ bool fl__places_has_known_leader(const struct fl_server *server)
     return server->leader->has_led;
 }
 
+void fl__places_keep_self(struct fl__places *places)
+{
+    places->list[0] = places->list[places->self];
+    places->count = 1;
+    places->self = places->leader = 0;
+    places->leads = places->has_leader = true;
+}
+
 bool fl__places_hold(const struct fl__client *client, const struct fl__command *command)
 {
     struct fl_server *server = client->server;

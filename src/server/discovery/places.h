@@ -56,5 +56,7 @@ bool fl__places_has_known_leader(const struct fl_server *server); /* At any time
 bool fl__places_hold(const struct fl__client *client, const struct fl__command *command);
 /* Resumes the calls that fl__places_hold() has held, if the leader is known or the wait is over. */
 void fl__places_release(struct fl_server *server, const struct fl__places *places);
+/* Leaves this node alone in the list, as its leader: for announce-redis-mode standalone. */
+void fl__places_keep_self(struct fl__places *places);
 
 #endif

@@ -8,6 +8,8 @@
  * its calls are done where they arrive, too. Who said READONLY has its reads done here: they see every write
  * that was acknowledged, as always.
  *
+ * With announce-redis-mode standalone, each node is a master without replicas, and redirects no call.
+ *
  * ASKING is for slots that move from one shard to another. There is one shard, so it changes nothing. */
 #include "server/discovery/role.h"
 
@@ -21,10 +23,19 @@
 #include "server/monitor/stats.h"
 #include "server/state/server.h"
 
+bool fl__role_refuses_cluster(const struct fl__client *client, struct fl__reply *reply)
+{
+    if (client->server->options.is_standalone)
+        fl__reply_error(reply, "ERR This instance has cluster support disabled");
+    return client->server->options.is_standalone;
+}
+
 void fl__local_readonly(struct fl__client *client, struct fl__reply *reply, const struct fl__bytes *args,
                         uint32_t arg_count)
 {
     (void)args, (void)arg_count;
+    if (fl__role_refuses_cluster(client, reply))
+        return;
     client->readonly = true;
     fl__reply_ok(reply);
 }
@@ -33,6 +44,8 @@ void fl__local_readwrite(struct fl__client *client, struct fl__reply *reply, con
                          uint32_t arg_count)
 {
     (void)args, (void)arg_count;
+    if (fl__role_refuses_cluster(client, reply))
+        return;
     client->readonly = false;
     fl__reply_ok(reply);
 }
@@ -40,8 +53,9 @@ void fl__local_readwrite(struct fl__client *client, struct fl__reply *reply, con
 void fl__local_asking(struct fl__client *client, struct fl__reply *reply, const struct fl__bytes *args,
                       uint32_t arg_count)
 {
-    (void)client, (void)args, (void)arg_count;
-    fl__reply_ok(reply);
+    (void)args, (void)arg_count;
+    if (!fl__role_refuses_cluster(client, reply))
+        fl__reply_ok(reply);
 }
 
 /* -------------------------------------------------------------------------------------------------- MOVED */
@@ -61,7 +75,7 @@ bool fl__role_redirects(const struct fl__client *client, const struct fl__comman
     const struct fl_server *server = client->server;
     if (server->options.follower != FL_FOLLOWER_MOVED || !server->availability.is_led_elsewhere)
         return false;
-    if (client->login.sender.database > 0)
+    if (client->login.sender.database > 0 || server->options.is_standalone)
         return false;
     if (!find_first_key(command, args, arg_count, &k))
         return false;
@@ -133,6 +147,8 @@ void fl__local_role(struct fl__client *client, struct fl__reply *reply, const st
     struct fl__places places;
     (void)args, (void)arg_count;
     fl__places_take(client->server, &places);
+    if (client->server->options.is_standalone)
+        fl__places_keep_self(&places);
     if (places.leads)
         put_master(reply, &places);
     else

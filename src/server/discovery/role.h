@@ -18,5 +18,7 @@ bool fl__role_redirects(const struct fl__client *client, const struct fl__comman
                         const struct fl__bytes *args, uint32_t arg_count);
 void fl__role_redirect(struct fl__client *client, const struct fl__command *command,
                        const struct fl__bytes *args, uint32_t arg_count, struct fl__reply *reply);
+/* For commands of Redis Cluster. True: this node appears as a plain Redis, and has replied that. */
+bool fl__role_refuses_cluster(const struct fl__client *client, struct fl__reply *reply);
 
 #endif

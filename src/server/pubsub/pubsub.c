@@ -19,6 +19,7 @@
 #include "keyspace/acl/acl_check.h"
 #include "resp/limits.h"
 #include "server/connection/client.h"
+#include "server/connection/pushes.h"
 #include "server/state/hash_table.h"
 #include "server/state/server.h"
 
@@ -289,28 +290,21 @@ void fl__pubsub_leave(struct fl__client *client)
 
 /* --------------------------------------------------------------------------------------------- delivering */
 
-/* Whether a client may have so much more to read; and whether all of them may. */
-static bool has_room_for(const struct fl__client *client, size_t size)
-{
-    const struct fl_server *server = client->server;
-    size_t unread = client->out.size + client->sending_size;
-    size_t unread_max =
-        client->out.size_max < FL__MESSAGES_SIZE_MAX ? client->out.size_max : FL__MESSAGES_SIZE_MAX;
-    bool must_grow = client->out.capacity - client->out.size < size;
-    return size <= unread_max && unread <= unread_max - size &&
-           (!must_grow || server->clients.memory <= FL__CLIENTS_MEMORY_MAX);
-}
-
 #define PART_OVERHEAD 32 /* What a part takes besides its bytes, at most. */
 
-/* The output holds whole replies only, so this may stand at its end. */
+/* The output holds whole replies only, so this may stand at its end. But it must not overtake an
+ * invalidation: a client that hears of a change may look into its cache. */
 static void push(struct fl__client *client, const struct fl__bytes *parts, uint32_t part_count)
 {
     struct fl__reply *out = &client->out;
     size_t capacity = out->capacity, size = PART_OVERHEAD;
+    if (client->pushes != NULL) {
+        fl__pushes_add_parts(client, parts, part_count);
+        return;
+    }
     for (uint32_t k = 0; k < part_count; k++)
         size += PART_OVERHEAD + parts[k].size;
-    out->failed = out->failed || !has_room_for(client, size);
+    out->failed = out->failed || !fl__pushes_fit(client, size);
     out->protocol = client->protocol;
     fl__reply_push(out, part_count);
     for (uint32_t k = 0; k < part_count; k++)

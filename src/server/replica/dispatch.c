@@ -19,6 +19,7 @@
 #include "server/connection/audit.h"
 #include "server/connection/client.h"
 #include "server/connection/login.h"
+#include "server/connection/monitors.h"
 #include "server/connection/multi.h"
 #include "server/connection/output.h"
 #include "server/connection/pending.h"
@@ -203,8 +204,8 @@ static void dismiss_clients(struct fl_server *server)
     server->logins->users_seen = server->users->changes;
     for (struct fl__link *link = server->clients.all.next; link != &server->clients.all; link = link->next) {
         struct fl__client *client = fl__container(link, struct fl__client, all);
-        if (!client->login.is_confirmed && client->subscriber == NULL) /* confirm.c checks it again. */
-            continue;
+        if (!client->login.is_confirmed && client->subscriber == NULL && !client->is_monitor)
+            continue; /* confirm.c checks it again. */
         const struct fl__user *user = fl__login_of(client);
         if (user == NULL && client->login.proof.is_certificate_user && client->depth > 0)
             fl__client_cut(client, NULL); /* A revoked certificate gets no reply, not even to a BLPOP. */
@@ -296,6 +297,8 @@ static void run_entry(void *context)
     server->stats->applied_commands += entry->data != NULL;
     if (task->request == NULL || task->request == &server->tick->request) {
         task->client = NULL;
+        if (server->observer_count > 0)
+            fl__monitors_show_entry(server, (struct fl__bytes){entry->data, entry->size});
         apply_entry(server, entry, NULL, NULL);
         return;
     }

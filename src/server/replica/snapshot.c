@@ -80,9 +80,10 @@ void fl__snapshot_catch_up(struct fl_server *server)
  * what it hears next for all there was. It connects again, and looks. */
 static void send_listeners_away(struct fl_server *server)
 {
+    server->hooks->end_caches(server);
     for (struct fl__link *link = server->clients.all.next; link != &server->clients.all; link = link->next) {
         struct fl__client *client = fl__container(link, struct fl__client, all);
-        if (client->subscriber != NULL)
+        if (client->subscriber != NULL || client->is_monitor)
             fl__client_finish(client);
     }
 }

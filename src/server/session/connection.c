@@ -164,6 +164,7 @@ static bool apply_hello(struct fl__client *client, const struct hello *hello, st
 void fl__local_hello(struct fl__client *client, struct fl__reply *reply, const struct fl__bytes *args,
                      uint32_t arg_count)
 {
+    const bool is_standalone = client->server->options.is_standalone;
     struct hello hello = {.protocol = client->protocol};
     if (!parse_hello(args, arg_count, reply, &hello) || !apply_hello(client, &hello, reply))
         return;
@@ -172,15 +173,15 @@ void fl__local_hello(struct fl__client *client, struct fl__reply *reply, const s
     fl__reply_text(reply, "server");
     fl__reply_text(reply, "redis");
     fl__reply_text(reply, "version");
-    fl__reply_text(reply, FL__REDIS_VERSION);
+    fl__reply_text(reply, client->server->settings.redis_version);
     fl__reply_text(reply, "proto");
     fl__reply_integer(reply, hello.protocol);
     fl__reply_text(reply, "id");
     fl__reply_integer(reply, (int64_t)client->id);
     fl__reply_text(reply, "mode");
-    fl__reply_text(reply, "cluster");
+    fl__reply_text(reply, is_standalone ? "standalone" : "cluster");
     fl__reply_text(reply, "role");
-    fl__reply_text(reply, client->server->availability.is_leader ? "master" : "replica");
+    fl__reply_text(reply, is_standalone || client->server->availability.is_leader ? "master" : "replica");
     fl__reply_text(reply, "modules");
     fl__reply_array(reply, 0);
 }

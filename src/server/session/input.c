@@ -25,6 +25,7 @@
 #define REFUSED_MAX 128       /* Refused clients that are being told so at the same time. */
 #define CREDIT_MAX (1u << 20) /* Given at once for a call that is known to be large. */
 #define ARGS_KEPT_MAX 1024    /* A parser that had to hold more is emptied. */
+#define FIRST_ID_BITS 52      /* Ids stay below 2^53, so that a double holds them. */
 #define MISSED_US 10000000u   /* Between lines about clients for whom there was no descriptor. */
 
 struct fl__input {
@@ -34,9 +35,14 @@ struct fl__input {
     char scratch[FL__CREDIT];  /* What was received is parsed here if nothing is left over from before. */
 };
 
-struct fl__input *fl__input_create(void)
+/* Ids begin at a random number, so that an id of another node, or of this node before a restart, names no
+ * client here. Otherwise CLIENT TRACKING REDIRECT could send invalidations to a stranger. */
+struct fl__input *fl__input_create(uint64_t seed)
 {
-    return calloc(1, sizeof(struct fl__input));
+    struct fl__input *input = calloc(1, sizeof *input);
+    if (input != NULL)
+        input->next_client_id = seed >> (64 - FIRST_ID_BITS);
+    return input;
 }
 
 bool fl__input_is_closing(const struct fl__input *input)

@@ -6,12 +6,13 @@
 #define FL_SERVER_SESSION_INPUT_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct fl__client;
 struct fl__input;
 struct fl_io_stream;
 
-struct fl__input *fl__input_create(void); /* NULL: no memory. Freed with free(). */
+struct fl__input *fl__input_create(uint64_t seed); /* NULL: no memory. Freed with free(). */
 /* Whether a stream without a client is being closed. If so, the server must not be freed yet. */
 bool fl__input_is_closing(const struct fl__input *input);
 

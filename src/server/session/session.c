@@ -19,6 +19,7 @@
  *     EXEC                         as a write, or as a read if its commands all read; nothing, if one of
  *                                  them may make a value longer; but never beside the WATCH on whose
  *                                  answer it depends
+ *     CLIENT CACHING               as a read; it concerns only the calls after it
  *     all others, and errors       nothing
  *
  * A call that may not start stalls its client: it is asked again when something was answered. So does a call
@@ -43,9 +44,11 @@
 #include "server/connection/client.h"
 #include "server/connection/client_certificate.h"
 #include "server/connection/login.h"
+#include "server/connection/monitors.h"
 #include "server/connection/multi.h"
 #include "server/connection/output.h"
 #include "server/connection/pending.h"
+#include "server/connection/pushes.h"
 #include "server/connection/watch.h"
 #include "server/discovery/places.h"
 #include "server/discovery/role.h"
@@ -59,6 +62,7 @@
 #include "server/session/confirm.h"
 #include "server/state/loading.h"
 #include "server/state/server.h"
+#include "server/tracking/tracking.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -73,6 +77,9 @@ void fl__session_reset(struct fl__client *client)
 {
     fl__transaction_drop(client);
     fl__pubsub_leave(client);
+    fl__tracking_stop(client);
+    fl__monitors_leave(client);
+    fl__pushes_drop(client);
     client->protocol = 2;
     if (client->authenticated)
         client->anonymous_since = client->server->now;
@@ -210,6 +217,7 @@ static bool refuse_call(struct fl__client *client, const struct fl__bytes *args,
         fl__transaction_abort(client);
     if (arg_count > 1 && (marks & FL__NOTES_KEYS))
         fl__watch_failed(client);
+    fl__tracking_call_ends(client, args[0]);
     if (client->login.proof.is_revoked) /* Its AUTH was answered with OK: it logs in anew elsewhere. */
         fl__client_finish(client);
     after_reply(client);
@@ -399,7 +407,8 @@ static bool start(struct fl__client *client, const struct fl__command *command, 
         return start_transaction_command(client, command, args, arg_count);
     case FL__CLASS_LOCAL:
     case FL__CLASS_WAIT:
-        return client->depth == 0 && run_now(client, run_local, command, args, arg_count);
+        return (client->depth == 0 || (command->runs_behind && client->flight == FL__FLIGHT_KEYS)) &&
+               run_now(client, run_local, command, args, arg_count);
     }
     return false;
 }
@@ -448,6 +457,41 @@ static bool start_change(struct fl__client *client, const struct fl__command *co
     return is_started;
 }
 
+static bool start_allowed(struct fl__client *client, const struct fl__command *command,
+                          const struct fl__bytes *args, uint32_t arg_count)
+{
+    return fl__login_is_changed_by(command) ? start_change(client, command, args, arg_count)
+                                            : start(client, command, args, arg_count);
+}
+
+/* Redis counts a monitor as a replica, hence the words. */
+static void refuse_monitor(struct fl__client *client, const struct fl__command *command,
+                           const struct fl__bytes *args, uint32_t arg_count, struct fl__reply *reply)
+{
+    const size_t before = reply->size;
+    (void)args, (void)arg_count;
+    fl__reply_error(reply, "ERR Replica can't interact with the keyspace");
+    fl__client_count_rejected(client, command, fl__reply_since(reply, before));
+    fl__transaction_abort(client);
+}
+
+/* As start_allowed(), on a node where a client tracks keys or is a monitor. */
+static bool start_observed(struct fl__client *client, const struct fl__command *command,
+                           const struct fl__bytes *args, uint32_t arg_count)
+{
+    fl__tracking_check_freshness(client->server);
+    if (client->pushes != NULL && !client->is_pinned)
+        fl__pushes_deliver(client);
+    if (client->is_monitor && (command->class == FL__CLASS_WRITE || (command->flags & FL__READONLY)))
+        return run_now(client, refuse_monitor, command, args, arg_count);
+    fl__monitors_call_begins(client, command, args, arg_count);
+    const bool is_started = start_allowed(client, command, args, arg_count);
+    fl__monitors_call_ends(client->server, is_started && !client->is_rejected);
+    if (is_started)
+        fl__tracking_call_ends(client, args[0]);
+    return is_started;
+}
+
 static bool try_call(struct fl__client *client, const struct fl__bytes *args, uint32_t arg_count)
 {
     struct fl_server *server = client->server;
@@ -474,11 +518,10 @@ static bool try_call(struct fl__client *client, const struct fl__bytes *args, ui
     if (may_run)
         client->last_command = command;
     client->is_rejected = false;
-    typedef bool start_fn(struct fl__client *, const struct fl__command *, const struct fl__bytes *,
-                          uint32_t);
-    start_fn *begin = may_run && fl__login_is_changed_by(command) ? start_change : start;
-    if (may_run ? !begin(client, command, args, arg_count)
-                : !refuse_call(client, args, arg_count, is_unconfirmed))
+    const bool is_started = !may_run ? refuse_call(client, args, arg_count, is_unconfirmed)
+                            : server->observer_count > 0 ? start_observed(client, command, args, arg_count)
+                                                         : start_allowed(client, command, args, arg_count);
+    if (!is_started)
         return false;
     fl__client_leave_line(client); /* A write that waited for room may have been refused meanwhile. */
     if (may_run && !client->is_rejected)

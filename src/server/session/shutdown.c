@@ -22,8 +22,14 @@ static void on_node_closed(void *context)
 {
     struct fl_server *server = context;
     server->node = NULL;
-    for (struct fl__link *link = server->clients.all.next; link != &server->clients.all; link = link->next)
-        fl__client_finish(fl__container(link, struct fl__client, all));
+    for (struct fl__link *link = server->clients.all.next; link != &server->clients.all; link = link->next) {
+        struct fl__client *client = fl__container(link, struct fl__client, all);
+        fl__client_finish(client);
+        if (client->awaits_stop) {
+            fl__client_extend(client);
+            fl__client_touch(client);
+        }
+    }
     server->hooks->on_client_gone(server);
 }
 

@@ -41,6 +41,7 @@ enum fl__stream {
     FL__STREAM_PAUSES,
     FL__STREAM_OVERRUN,
     FL__STREAM_POISON,
+    FL__STREAM_CACHING,
 };
 
 /* Choices made by somebody else, a fuzzer: bytes that stand for numbers, the next one first. */

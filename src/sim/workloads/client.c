@@ -526,14 +526,21 @@ static void on_data(void *context, const void *data, size_t size)
         read_login_replies(client);
         return;
     }
-    while (client->first && (read = fl__answer_next(in)) == FL__READ_WHOLE) {
+    while ((client->first || client->pushed) && (read = fl__answer_next(in)) == FL__READ_WHOLE) {
+        if (client->pushed && in->parts[0].kind == '>') {
+            client->pushed(client->push_context);
+            continue;
+        }
+        if (!client->first)
+            break;
         client->asked_at = now_of(client);
         if (is_error(in))
             fl__upgrade_judge_error(client->redis->life, fl__text_at(in, 0), client->first->at);
         if (--client->first->replies == 0)
             answer(client, in);
     }
-    if (read == FL__READ_BAD || (!client->first && in->begin + in->at < in->size))
+    const bool has_more = client->pushed ? read == FL__READ_WHOLE : in->begin + in->at < in->size;
+    if (read == FL__READ_BAD || (!client->first && has_more))
         fl__life_fail(client->redis->life, "V10", "V10: a reply came without a request");
     think_soon(client);
 }

@@ -47,6 +47,8 @@ struct fl__sim_client {
     struct fl__draft out;
     char *flight;
     struct fl__answer in;
+    void (*pushed)(void *context); /* A push of RESP3 is in `in`. NULL: none may come. */
+    void *push_context;
 };
 
 /* Begins to connect, and to ask. */

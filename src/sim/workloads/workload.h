@@ -29,6 +29,7 @@ struct fl__workload {
 };
 
 extern const struct fl__workload fl__acl_workload;
+extern const struct fl__workload fl__caching_workload;
 extern const struct fl__workload fl__collections_workload;
 extern const struct fl__workload fl__expiry_dates_workload;
 extern const struct fl__workload fl__inventory_workload;

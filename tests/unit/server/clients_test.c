@@ -417,9 +417,8 @@ static void test_there_are_no_latency_events_and_no_functions(void **state)
     expect(client, "FUNCTION FLUSH", OK);
     expect(client, "FUNCTION LIST", "*0\r\n");
     expect(client, "FUNCTION LOAD x", "-ERR unknown subcommand 'LOAD'. Try FUNCTION HELP.\r\n");
-    expect(client, "CLIENT TRACKING OFF", OK);
-    expect(client, "CLIENT TRACKING ON",
-           "-ERR client-side caching is not supported: this server sends no invalidation messages\r\n");
+    expect(client, "MODULE LIST", "*0\r\n");
+    expect_part(client, "MODULE LOAD /x.so", "-ERR Fairlead has no modules: ");
     world_destroy(world);
 }
 

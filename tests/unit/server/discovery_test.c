@@ -564,6 +564,52 @@ static void test_a_moved_call_spoils_its_transaction_and_keeps_its_place_in_the_
     world_destroy(world);
 }
 
+static void test_a_follower_can_appear_as_one_plain_redis(void **state)
+{
+    static const char *const refused[] = {"CLUSTER SLOTS",     "CLUSTER SHARDS",     "CLUSTER NODES",
+                                          "CLUSTER INFO",      "CLUSTER MYID",       "CLUSTER LINKS",
+                                          "CLUSTER KEYSLOT a", "CLUSTER REPLICAS a", "CLUSTER RESET",
+                                          "READONLY",          "READWRITE",          "ASKING"};
+    struct world *world = create_world();
+    struct fl_io_stream *client = client_connect(world);
+    (void)state;
+    let_lead(world, 2);
+    expect(client, "CONFIG SET follower moved", "+OK\r\n");
+    expect_part(client, "GET a", "-MOVED");
+    expect(client, "CONFIG SET announce-redis-mode standalone", "+OK\r\n");
+    expect(client, "GET a", "$-1\r\n");
+    expect(client, "ROLE", "*3\r\n$6\r\nmaster\r\n:0\r\n*0\r\n");
+    expect_part(client, "HELLO", "standalone\r\n$4\r\nrole\r\n$6\r\nmaster\r\n");
+    expect_part(client, "INFO server", "redis_mode:standalone\r\n");
+    expect_part(client, "INFO replication", "role:master\r\nconnected_slaves:0\r\nmaster_failover");
+    expect_part(client, "INFO cluster", "cluster_enabled:0\r\n");
+    expect_part(client, "CONFIG GET cluster-enabled", "\r\nno\r\n");
+    for (size_t k = 0; k < sizeof refused / sizeof *refused; k++)
+        expect_part(client, refused[k], "-ERR This instance has cluster support disabled\r\n");
+    expect_part(client, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", "10.0.0.2");
+    expect_part(client, "SENTINEL FLUSHCONFIG", "[FL");
+    world_destroy(world);
+}
+
+static void test_the_announced_version_is_a_setting(void **state)
+{
+    static const char *const wrong[] = {"7",       "7.2",       "7.2.",           "7..2",
+                                        "7.2.4.1", "7.2.12345", "7.2.4\\r\\nx:1", ""};
+    struct world *world = world_create();
+    struct fl_io_stream *client = client_connect(world);
+    char line[80];
+    (void)state;
+    for (size_t k = 0; k < sizeof wrong / sizeof *wrong; k++) {
+        (void)snprintf(line, sizeof line, "CONFIG SET announce-redis-version \"%s\"", wrong[k]);
+        expect_part(client, line, "three numbers");
+    }
+    expect_part(client, "INFO server", "redis_version:7.0.15\r\n");
+    expect(client, "CONFIG SET announce-redis-version 8.10.0", "+OK\r\n");
+    expect_part(client, "INFO server", "redis_version:8.10.0\r\n");
+    expect_part(client, "HELLO", "version\r\n$6\r\n8.10.0\r\n");
+    world_destroy(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -597,6 +643,8 @@ int main(void)
         cmocka_unit_test(test_nobody_is_moved_to_a_leader_whose_address_is_not_known),
         cmocka_unit_test(test_who_wants_to_read_here_does),
         cmocka_unit_test(test_a_moved_call_spoils_its_transaction_and_keeps_its_place_in_the_order),
+        cmocka_unit_test(test_a_follower_can_appear_as_one_plain_redis),
+        cmocka_unit_test(test_the_announced_version_is_a_setting),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

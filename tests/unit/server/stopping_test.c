@@ -140,6 +140,43 @@ static void test_half_a_command_is_not_waited_for_without_end(void **state)
     world_free(world);
 }
 
+static void count_shutdown(void *count)
+{
+    ++*(int *)count;
+}
+
+static void test_shutdown_asks_the_program_once_and_ends_its_connection_with_the_node(void **state)
+{
+    struct fl_server_options options;
+    int count = 0;
+    (void)state;
+    world_options(&options);
+    options.shutdown = count_shutdown;
+    options.shutdown_context = &count;
+    struct world *world = world_create_with(&options);
+    struct fl_io_stream *first = client_connect(world), *second = client_connect(world);
+    expect(first, "SHUTDOWN SAVE NOSAVE", "-ERR syntax error\r\n");
+    expect(first, "SHUTDOWN ABORT", "-ERR No shutdown in progress.\r\n");
+    assert_int_equal(count, 0);
+    expect(first, "PING\r\nSHUTDOWN NOSAVE NOW FORCE\r\nPING", "+PONG\r\n");
+    expect_part(second, "SHUTDOWN ABORT", "cannot be aborted");
+    expect(second, "SHUTDOWN", "");
+    world_wait(world, 20000000);
+    assert_int_equal(count, 1);
+    assert_false(first->was_shutdown || first->closed);
+    world_destroy(world);
+}
+
+static void test_shutdown_is_refused_unless_the_program_takes_it(void **state)
+{
+    struct world *world = world_create();
+    struct fl_io_stream *client = client_connect(world);
+    (void)state;
+    expect_part(client, "SHUTDOWN", "-ERR SHUTDOWN is not enabled by the program");
+    expect(client, "PING", "+PONG\r\n");
+    world_destroy(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -149,6 +186,8 @@ int main(void)
         cmocka_unit_test(test_a_command_on_its_way_is_heard_and_refused),
         cmocka_unit_test(test_a_pipeline_is_refused_to_its_end),
         cmocka_unit_test(test_half_a_command_is_not_waited_for_without_end),
+        cmocka_unit_test(test_shutdown_asks_the_program_once_and_ends_its_connection_with_the_node),
+        cmocka_unit_test(test_shutdown_is_refused_unless_the_program_takes_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

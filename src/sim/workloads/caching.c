@@ -1,0 +1,285 @@
+/* caching.c - a client with a cache, which CLIENT TRACKING keeps current.
+ *
+ * A writer increments a few counters through any node. The reader caches them from pipelines that also have
+ * writes of its own, in default, OPTIN or BCAST mode. It empties its cache when its connection ends.
+ *
+ *   K1  When a read is answered, no cached counter is below a value that was acknowledged before the read.
+ *   K2  When a PING is answered, no cached counter is below a value that was acknowledged more than a second
+ *       and two election time-outs before the PING. */
+#include "sim/common/chance.h"
+#include "sim/common/sim.h"
+#include "sim/nodes/life.h"
+#include "sim/workloads/client.h"
+#include "sim/workloads/redis.h"
+#include "sim/workloads/workload.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define CACHING_CHANCE 300
+#define KEY_COUNT 3
+#define PIPELINE_MAX 4
+#define ROUND_US (FL__SECOND / 8)
+#define PEACE_US (2 * FL__SECOND) /* So long the rounds go on after the faults. */
+#define HISTORY_SIZE 64           /* Rounds; they span more than the bound of K2. */
+#define NOT_CACHED (-1)
+
+enum mode { MODE_DEFAULT, MODE_OPTIN, MODE_BCAST, MODE_COUNT };
+
+struct caching;
+
+struct counter {
+    struct caching *caching;
+    char name[16];
+    int64_t acknowledged; /* The highest value that any client was told. */
+    int64_t cached;
+    int64_t due; /* K1: `acknowledged` when the reader's pipeline was asked. */
+};
+
+/* What had been acknowledged at one round. */
+struct moment {
+    fl_time_us at;
+    int64_t values[KEY_COUNT];
+};
+
+struct caching {
+    struct fl__redis *redis; /* NULL: it was not opened. */
+    struct fl__chance chance;
+    struct fl_io_op timer;
+    fl_time_us until, asked_at;
+    struct fl__sim_client writer, reader;
+    enum mode mode;
+    uint32_t tracked_session; /* The reader's connection on which tracking was turned on; 0: none. */
+    struct counter counters[KEY_COUNT];
+    struct moment history[HISTORY_SIZE];
+    uint64_t round_count;
+};
+
+static struct fl_sim_life *life_of(const struct caching *caching)
+{
+    return caching->redis->life;
+}
+
+static void empty_cache(struct caching *caching)
+{
+    for (uint32_t k = 0; k < KEY_COUNT; k++)
+        caching->counters[k].cached = NOT_CACHED;
+}
+
+static void check(const struct counter *counter, int64_t least, const char *rule)
+{
+    struct fl_sim_life *life = life_of(counter->caching);
+    char text[200];
+    if (counter->cached == NOT_CACHED || counter->cached >= least)
+        return;
+    (void)snprintf(
+        text, sizeof text,
+        "%s: a client of %s has %s = %" PRId64 " in its cache, though %" PRId64 " was acknowledged", rule,
+        life->nodes[counter->caching->reader.node].name, counter->name, counter->cached, least);
+    fl__life_fail(life, rule, text);
+}
+
+/* ------------------------------------------------------------------------------------------------ replies */
+
+static bool is_status(const struct fl__sim_client *client)
+{
+    return client->in.part_count > 0 && client->in.parts[0].kind == '+';
+}
+
+static void on_push(void *context)
+{
+    struct caching *caching = context;
+    const struct fl__answer *in = &caching->reader.in;
+    if (in->part_count < 3 || in->parts[2].kind == '_')
+        empty_cache(caching);
+    for (size_t place = 3; place < in->part_count; place++)
+        for (uint32_t k = 0; k < KEY_COUNT; k++)
+            if (fl__part_is(in, place, caching->counters[k].name))
+                caching->counters[k].cached = NOT_CACHED;
+}
+
+static void on_tracking(void *context, uint32_t list, const char *bytes, size_t size)
+{
+    struct caching *caching = context;
+    (void)list, (void)bytes, (void)size;
+    if (is_status(&caching->reader))
+        caching->tracked_session = caching->reader.session;
+}
+
+static void on_hello(void *context, uint32_t list, const char *bytes, size_t size)
+{
+    static const char *const commands[MODE_COUNT] = {"CLIENT TRACKING ON", "CLIENT TRACKING ON OPTIN",
+                                                     "CLIENT TRACKING ON BCAST PREFIX cached:"};
+    struct caching *caching = context;
+    (void)list, (void)bytes, (void)size;
+    if (caching->reader.in.part_count > 0 && caching->reader.in.parts[0].kind == '%')
+        fl__client_ask(&caching->reader, commands[caching->mode], on_tracking, caching);
+}
+
+/* A refused CLIENT CACHING leaves the read after it untracked. */
+static void on_caching(void *context, uint32_t list, const char *bytes, size_t size)
+{
+    struct caching *caching = context;
+    (void)list, (void)bytes, (void)size;
+    if (is_status(&caching->reader))
+        return;
+    caching->tracked_session = 0;
+    empty_cache(caching);
+}
+
+static void on_incremented(void *context, uint32_t list, const char *bytes, size_t size)
+{
+    struct counter *counter = context;
+    const int64_t value = bytes != NULL ? strtoll(bytes, NULL, 10) : 0;
+    (void)list, (void)size;
+    if (value > counter->acknowledged)
+        counter->acknowledged = value;
+}
+
+static void on_read(void *context, uint32_t list, const char *bytes, size_t size)
+{
+    struct counter *counter = context;
+    struct caching *caching = counter->caching;
+    (void)list;
+    if (bytes == NULL || caching->tracked_session == 0)
+        return;
+    for (uint32_t k = 0; k < KEY_COUNT; k++)
+        check(&caching->counters[k], caching->counters[k].due, "K1");
+    counter->cached = size > 0 ? strtoll(bytes, NULL, 10) : 0;
+}
+
+static void on_pong(void *context, uint32_t list, const char *bytes, size_t size)
+{
+    struct caching *caching = context;
+    const fl_time_us bound_us = FL__SECOND + 2 * life_of(caching)->plan.election_timeout_us;
+    (void)list, (void)bytes, (void)size;
+    for (uint32_t k = 0; k < HISTORY_SIZE && is_status(&caching->reader); k++) {
+        const struct moment *moment = &caching->history[k];
+        const bool is_old = moment->at + bound_us + bound_us / 8 < caching->asked_at; /* Clocks drift. */
+        for (uint32_t key = 0; key < KEY_COUNT && is_old; key++)
+            check(&caching->counters[key], moment->values[key], "K2");
+    }
+}
+
+/* ------------------------------------------------------------------------------------------------- asking */
+
+static void ask_about(struct fl__sim_client *client, struct counter *counter, bool increments)
+{
+    char command[32];
+    (void)snprintf(command, sizeof command, "%s %s", increments ? "INCR" : "GET", counter->name);
+    fl__client_ask(client, command, increments ? on_incremented : on_read, counter);
+}
+
+static struct counter *draw_counter(struct caching *caching)
+{
+    return &caching->counters[fl__chance_below(&caching->chance, KEY_COUNT)];
+}
+
+static void ask_pipeline(struct caching *caching)
+{
+    for (uint32_t k = 0; k < KEY_COUNT; k++)
+        caching->counters[k].due = caching->counters[k].acknowledged;
+    for (uint64_t left = fl__chance_from(&caching->chance, 1, PIPELINE_MAX); left > 0; left--) {
+        const bool increments = fl__chance_is(&caching->chance, 250);
+        if (!increments && caching->mode == MODE_OPTIN)
+            fl__client_ask(&caching->reader, "CLIENT CACHING YES", on_caching, caching);
+        ask_about(&caching->reader, draw_counter(caching), increments);
+    }
+}
+
+static void read_next(struct caching *caching)
+{
+    struct fl__sim_client *reader = &caching->reader;
+    if (reader->stream == NULL || reader->is_closing || !fl__client_is_idle(reader))
+        return;
+    caching->asked_at = fl__life_now(life_of(caching));
+    if (caching->tracked_session != reader->session) {
+        empty_cache(caching);
+        fl__client_ask(reader, "HELLO 3", on_hello, caching);
+    } else if (fl__chance_is(&caching->chance,
+                             150)) { /* Rarely, for a read hangs on a node that is cut off. */
+        ask_pipeline(caching);
+    } else {
+        fl__client_ask(reader, "PING", on_pong, caching);
+    }
+}
+
+static void maybe_move(struct caching *caching, struct fl__sim_client *client, uint32_t chance)
+{
+    if (fl__chance_is(&caching->chance, chance))
+        fl__client_move(client, (uint32_t)fl__chance_below(&caching->chance, life_of(caching)->plan.count));
+}
+
+static void do_round(struct fl_io_op *op)
+{
+    struct caching *caching = op->owner;
+    struct fl_io *io = caching->redis->io;
+    struct moment *moment = &caching->history[caching->round_count++ % HISTORY_SIZE];
+    moment->at = fl__life_now(life_of(caching));
+    for (uint32_t k = 0; k < KEY_COUNT; k++)
+        moment->values[k] = caching->counters[k].acknowledged;
+    if (moment->at >= caching->until)
+        return;
+    maybe_move(caching, &caching->writer, 100);
+    maybe_move(caching, &caching->reader, 10);
+    if (fl__client_is_idle(&caching->writer) && fl__chance_is(&caching->chance, 400))
+        ask_about(&caching->writer, draw_counter(caching), true);
+    read_next(caching);
+    fl__client_send(&caching->writer);
+    fl__client_send(&caching->reader);
+    caching->timer = (struct fl_io_op){.done = do_round, .owner = caching};
+    io->vtable->timer(io, &caching->timer, moment->at + ROUND_US);
+}
+
+static void open_client(struct caching *caching, struct fl__sim_client *client)
+{
+    client->redis = caching->redis;
+    client->node = (uint32_t)fl__chance_below(&caching->chance, life_of(caching)->plan.count);
+    client->is_bound = client->is_stopped = true;
+    fl__client_open(client);
+}
+
+static void open_workload(void *state, struct fl__redis *redis)
+{
+    struct caching *caching = state;
+    struct fl__chance chance = fl__chance_begin(redis->life->plan.seed, FL__STREAM_CACHING);
+    if (!fl__chance_is(&chance, CACHING_CHANCE))
+        return;
+    *caching = (struct caching){.redis = redis,
+                                .chance = chance,
+                                .until = FL__NEVER,
+                                .reader = {.pushed = on_push, .push_context = caching}};
+    caching->mode = (enum mode)fl__chance_below(&caching->chance, MODE_COUNT);
+    for (uint32_t k = 0; k < KEY_COUNT; k++) {
+        caching->counters[k] = (struct counter){.caching = caching, .cached = NOT_CACHED};
+        (void)snprintf(caching->counters[k].name, sizeof caching->counters[k].name, "cached:%u", (unsigned)k);
+    }
+    open_client(caching, &caching->writer);
+    open_client(caching, &caching->reader);
+    caching->timer = (struct fl_io_op){.done = do_round, .owner = caching};
+    redis->io->vtable->timer(redis->io, &caching->timer, fl__life_now(redis->life) + ROUND_US);
+}
+
+static void rest(void *state)
+{
+    struct caching *caching = state;
+    if (caching->redis)
+        caching->until = fl__life_now(life_of(caching)) + PEACE_US;
+}
+
+static void release(void *state)
+{
+    struct caching *caching = state;
+    fl__client_release(&caching->writer);
+    fl__client_release(&caching->reader);
+}
+
+const struct fl__workload fl__caching_workload = {
+    .begins = FL__IN_FIRST_CLUSTER,
+    .state_size = sizeof(struct caching),
+    .open = open_workload,
+    .rest = rest,
+    .release = release,
+};

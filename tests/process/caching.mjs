@@ -1,0 +1,138 @@
+// The client-side cache of `redis` for Node.js, through a follower that is then cut off from the other nodes; and
+// SHUTDOWN.
+//
+//   node caching.mjs BINARY --port N
+//
+// All connections between the nodes go through proxies of this test. Exit: 0 as it should be, 1 not, 2 usage.
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { BasicClientSideCache, createClient } from 'redis';
+
+const [binary, option, value] = process.argv.slice(2);
+if (!binary || option !== '--port') {
+  console.error('usage: node caching.mjs BINARY --port N');
+  process.exit(2);
+}
+const directory = mkdtempSync(join(tmpdir(), 'fairlead-caching-'));
+const nodes = ['first-node', 'second-node', 'third-node'].map((name, k) => ({ name, port: Number(value) + 10 * k }));
+const clients = [];
+let isolated = null; // The node whose packets get lost.
+
+// The first bytes of a connection name the nodes at both its ends. A lost connection stays open and silent.
+function startProxy(node) {
+  return createServer({ noDelay: true }, (near) => {
+    const far = connect({ host: '127.0.0.1', port: node.port + 1, noDelay: true });
+    let greeting = '';
+    let isLost = false;
+    near.on('data', (bytes) => (greeting += greeting.length < 200 ? bytes.toString('latin1', 0, 200) : ''));
+    for (const [from, to] of [[near, far], [far, near]]) {
+      from.on('data', (bytes) => (isLost ||= isolated !== null && greeting.includes(isolated.name)) || to.write(bytes));
+      from.on('error', () => {}).on('close', () => isLost || to.destroy());
+    }
+  }).listen(node.port + 2, '127.0.0.1');
+}
+
+function startNode(node) {
+  const members = nodes.map(({ name, port }) => `${name}=127.0.0.1:${port + 2}`).join(',');
+  node.process = spawn(binary, ['serve', '--dir', join(directory, node.name), '--name', node.name, '--web', 'off',
+    '--listen', `127.0.0.1:${node.port}`, '--peer', `127.0.0.1:${node.port + 1}`, '--bootstrap', members,
+    '--cluster-id', '0123456789abcdef0123456789abcdef', '--log', 'text'], { stdio: ['ignore', 'ignore', 'pipe'] });
+  node.log = '';
+  node.process.stderr.on('data', (text) => (node.log += text));
+  node.ended = once(node.process, 'close');
+}
+
+async function open(node, options = {}) {
+  const socket = { host: '127.0.0.1', port: node.port, reconnectStrategy: 100 };
+  const client = createClient({ socket, ...options }).on('error', () => {});
+  clients.push(client);
+  return client.connect();
+}
+
+// Repeats until the check is true. Errors count as false: the cluster may be between two leaders.
+async function until(what, check) {
+  for (const end = Date.now() + 120000; !(await check().catch(() => false)); await sleep(20))
+    assert.ok(Date.now() < end, `it did not happen that ${what}`);
+}
+
+async function find(role) {
+  let found;
+  await until(`a node is ${role}`, async () => {
+    for (const node of nodes) if ((await node.client.role()).role === role) found = node;
+    return found !== undefined;
+  });
+  return found;
+}
+
+async function caches() {
+  const follower = await find('slave');
+  const writer = nodes.find((node) => node !== follower).client;
+  const set = (text) => until('a write is acknowledged', async () => (await writer.set('price', text)) === 'OK');
+  const cache = new BasicClientSideCache({ recordStats: true });
+  const reader = await open(follower, { RESP: 3, clientSideCache: cache });
+
+  await set('0');
+  await until('the cache has a hit', async () => (await reader.get('price')) === '0' && cache.stats().hitCount > 0);
+
+  // TIME is a linearizable read that is never cached. So the invalidation has come when it is answered.
+  for (let price = 1; price <= 100; price++) {
+    await set(String(price));
+    await until('a read is answered', () => reader.time());
+    assert.equal(await reader.get('price'), String(price));
+  }
+  assert.equal(cache.size(), 1);
+
+  isolated = follower;
+  const cutAt = Date.now();
+  await until('the cache is emptied', async () => cache.size() === 0);
+  console.log(`the cache was empty ${Date.now() - cutAt} ms after its node was cut off`);
+  await set('new');
+  assert.notEqual(await Promise.race([reader.get('price').catch(String), sleep(500)]), '100');
+  assert.match(follower.log, /disconnects the clients that cache keys/);
+
+  isolated = null;
+  await until('the new value is read', async () => (await reader.get('price')) === 'new');
+  await set('newer');
+  await until('the cache is invalidated again', async () => (await reader.get('price')) === 'newer');
+}
+
+async function shutsDown() {
+  const leader = await find('master');
+  const socket = connect(leader.port, '127.0.0.1').setEncoding('latin1');
+  let reply = '';
+  socket.on('data', (text) => (reply += text)).write('SHUTDOWN NOSAVE\r\n');
+  await once(socket, 'close');
+  assert.equal(reply, '');
+  assert.deepEqual(await leader.ended, [0, null]);
+  assert.match(leader.log, /audit: outcome=done user="default" .* command="SHUTDOWN NOSAVE"[^]*stopped/);
+  const other = nodes.find((node) => node !== leader).client;
+  await until('the other nodes serve', async () => (await other.get('price')) === 'newer');
+}
+
+const stopNodes = () => nodes.forEach((node) => node.process?.kill('SIGKILL'));
+process.on('exit', stopNodes);
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(1));
+try {
+  nodes.forEach(startProxy);
+  nodes.forEach(startNode);
+  for (const node of nodes) node.client = await open(node);
+  await until('the cluster takes writes', () => nodes[0].client.set('ready', '1'));
+  await caches();
+  await shutsDown();
+  console.log('the cache never outlived its node, and SHUTDOWN stopped the leader in order');
+} catch (error) {
+  console.error(error, ...nodes.map((node) => `\n${node.log}`));
+  process.exitCode = 1;
+} finally {
+  for (const client of clients) client.destroy();
+  stopNodes();
+  await Promise.all(nodes.map((node) => node.ended));
+  rmSync(directory, { recursive: true, force: true });
+  process.exit();
+}
