@@ -52,11 +52,12 @@ static int say_source(const struct fl__import *import)
     if (source->advice != NULL)
         fl__say_fact("do", "%s", source->advice);
     else if (fl__source_said(source, "NOPERM"))
-        fl__say_fact("do", "give the source's user this right, or name another one with --from-user NAME");
+        fl__say_fact("do",
+                     "give the source's user this permission, or name another one with --from-user NAME");
     else if (fl__asker_is_refused(problem))
         fl__say_fact("do", "--from-password-file FILE, and --from-user NAME if it is not the default user's");
     else if (strstr(problem, "another name") != NULL)
-        fl__say_fact("do", "say whom it is for: --from-tls-name HOST");
+        fl__say_fact("do", "give the host name in its certificate: --from-tls-name HOST");
     else if (!has_refused && !source->is_known && is_master)
         fl__say_fact(
             "do",
@@ -66,8 +67,7 @@ static int say_source(const struct fl__import *import)
                      "name the Redis port of a server that runs; if it encrypts, as rediss://HOST:PORT or "
                      "with --from-tls-ca FILE");
     else if (!has_refused && !source->is_known)
-        fl__say_fact("do",
-                     "name the TLS port of a server that runs, and its authority with --from-tls-ca FILE");
+        fl__say_fact("do", "name the TLS port of a running server, and its CA with --from-tls-ca FILE");
     return has_refused || source->is_known ? FL__EXIT_REFUSED : FL__EXIT_UNREACHABLE;
 }
 
@@ -530,7 +530,7 @@ static int run_import(const struct fl__command_line *call)
     const char *problem = fl__source_url_parse(call->arguments[0], &url);
     if (problem == NULL)
         return fl__survey_act(call, act);
-    fl__say_error(FL__CODE_USAGE, "the source is no address of a Redis: %s", problem);
+    fl__say_error(FL__CODE_USAGE, "the source is not a Redis address: %s", problem);
     fl__say_fact("want",
                  "HOST:PORT, such as 127.0.0.1:6379, or redis[s]://[USER:PASSWORD@]HOST[:PORT][/DATABASE]");
     return FL__EXIT_USAGE;
@@ -542,7 +542,7 @@ static const struct fl__option import_options[] = {
     {.name = "replace",
      .kind = FL__FLAG,
      .local = true,
-     .help = "write over keys that the cluster has already"},
+     .help = "overwrite keys that already exist in the cluster"},
     {.name = "follow",
      .kind = FL__FLAG,
      .local = true,
@@ -558,18 +558,18 @@ static const struct fl__option import_options[] = {
      .value = "NAME",
      .local = true,
      .shown = "default",
-     .help = "whose password it is"},
+     .help = "ACL user of the password"},
     {.name = "from-tls-ca",
      .kind = FL__PATH,
      .value = "FILE",
      .local = true,
-     .help = "encrypt; who signs the source's certificate"},
+     .help = "use TLS with this CA of the source's certificate"},
     {.name = "from-tls-name",
      .kind = FL__HOST,
      .value = "HOST",
      .local = true,
      .shown = "its host",
-     .help = "whom the source's certificate is for"},
+     .help = "host name in the source's certificate"},
     {.name = "from-tls-cert",
      .kind = FL__PATH,
      .value = "FILE",
@@ -579,14 +579,14 @@ static const struct fl__option import_options[] = {
      .kind = FL__PATH,
      .value = "FILE",
      .local = true,
-     .help = "the key of that certificate"},
+     .help = "private key of that certificate"},
     {.section = "Cluster",
      .name = "node",
      .letter = 'n',
      .kind = FL__ADDRESSES,
      .value = "H:P[,...]",
      .shown = "the cluster in --dir, or " FL__DEFAULT_ADDRESS,
-     .help = "nodes to ask; one is enough"},
+     .help = "nodes to contact; one is enough"},
     ROW_CLUSTER_DIR,
     ROW_TIMEOUT("10s"),
     ROW_PASSWORD,

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SAYS "it says: "
+#define SAYS "it replied: "
 #define RETRY_MIN_US 5000u
 #define RETRY_MAX_US 200000u
 #define FIRST_ATTEMPTS_MAX 8 /* At a server that has never answered: it may be no Redis, or want TLS. */

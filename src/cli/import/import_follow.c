@@ -81,7 +81,7 @@ static bool take_message(struct fl__followed *followed)
     const struct fl__answer *answer = &followed->connection.talk.answer;
     if (answer->parts[0].kind == '-')
         return fl__is_passing_error(fl__text_at(answer, 0)) ||
-               fl__source_fail(followed->source, "it says: %s", fl__text_at(answer, 0));
+               fl__source_fail(followed->source, "it replied: %s", fl__text_at(answer, 0));
     if (fl__part_holds(answer, 0, "$$") && fl__part_is(answer, 1, "pong"))
         followed->pongs = (uint64_t)fl__number_at(answer, 2);
     if (!fl__part_holds(answer, 0, "$$$$") || !fl__part_is(answer, 1, "pmessage"))

@@ -189,7 +189,7 @@ static bool take_names(struct fl__source *source)
 {
     const struct fl__answer *answer = &source->talk.answer;
     if (answer->parts[0].kind == '-')
-        return fl__source_fail(source, "it says: %s", fl__text_at(answer, 0));
+        return fl__source_fail(source, "it replied: %s", fl__text_at(answer, 0));
     if (!fl__part_holds(answer, 0, "$*") || answer->parts[1].size >= sizeof source->cursor)
         return fl__source_fail(source, "its answer to SCAN cannot be understood");
     snprintf(source->cursor, sizeof source->cursor, "%s", fl__text_at(answer, 1));
@@ -301,10 +301,10 @@ static bool take_answer(struct fl__source *source)
 {
     const struct fl__answer *answer = &source->talk.answer;
     if (source->asked == 0)
-        return fl__source_fail(source, "it says more than it was asked");
+        return fl__source_fail(source, "it sent more replies than expected");
     const struct fl__wanted_key *key = &source->queue[source->first];
     if (answer->parts[0].kind == '-' && fl__is_passing_error(fl__text_at(answer, 0))) {
-        (void)fl__source_fail(source, "it says: %s", fl__text_at(answer, 0));
+        (void)fl__source_fail(source, "it replied: %s", fl__text_at(answer, 0));
         return ask_again(source);
     }
     if (key->text == NULL)

@@ -186,7 +186,7 @@ static enum fl__source_outcome await_events(struct fl__source_watch *watch)
         return outcome;
     const char *missing = watch->event_check == FL__EVENTS_BY_PROBE ? fl__probe_missing(followed) : NULL;
     if (missing != NULL)
-        (void)fl__source_fail(watch->source, "it does not tell of all changes: a test caused no \"%s\" event",
+        (void)fl__source_fail(watch->source, "it does not report all changes: a test caused no \"%s\" event",
                               missing);
     else if (watch->event_check == FL__EVENTS_UNCHECKED && watch->has_writes && !followed->has_events)
         (void)fail(watch, "its keys change, and it sends no keyspace events");
@@ -209,7 +209,7 @@ static bool begin_event_checks(struct fl__source_watch *watch)
         if (has_all_events(&source->talk.answer))
             return await_events(watch) != FL__FAILED;
         source->advice = DO_EVENTS;
-        return fail(watch, "it does not tell of all changes: CONFIG SET notify-keyspace-events EA");
+        return fail(watch, "it does not report all changes: CONFIG SET notify-keyspace-events EA");
     }
     if (outcome != FL__FAILED)
         outcome = fl__probe_send(watch->followed, source);
@@ -285,7 +285,7 @@ static enum fl__source_outcome check_setting(struct fl__source_watch *watch)
     if (outcome != FL__ANSWERED || has_all_events(&own->talk.answer))
         return outcome;
     (void)fail_changed(watch, "notify-keyspace-events was changed there meanwhile, and changes may not "
-                              "have been told: CONFIG SET notify-keyspace-events EA");
+                              "have been reported: CONFIG SET notify-keyspace-events EA");
     return FL__FAILED;
 }
 

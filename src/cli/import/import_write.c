@@ -271,7 +271,7 @@ static void settle_parcel(struct fl__destination *to, struct fl__lane *lane)
     }
     if (error != NULL && (begins(error, "NOPERM ") || begins(error, "NOAUTH "))) {
         stop(to, FL__EXIT_REFUSED, "use a user who may write all keys, with ONCE, MULTI and RESTORE",
-             "it says: %s", error);
+             "it replied: %s", error);
         return;
     }
     to->number = part->kind == ':' ? fl__number_at(answer, 0) : 0;
