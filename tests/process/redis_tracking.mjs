@@ -113,9 +113,9 @@ async function compareInvalidations(comparison, openPair, protocol, encode, rand
 
 const MONITORED = [['set', 'a', '1'], ['GET', 'a'], ['echo', Buffer.from([...Array(256).keys()])], ['select', '3'],
   ['nosuch'], ['get'], ['config', 'get', 'port'], ['auth', 'u', 'p'], ['hello', '2', 'auth', 'u', 'p'],
-  ['client', 'getname'], ['eval', "redis.call('set', 'b', 2) redis.pcall('nosuch') return redis.call('get',
-  'b')", '0'], ['multi'], ['incr', 'c'], ['ping'], ['lpush', 'l', ''], ['exec'], ['blpop', 'l',
-  '1'], ['multi'], ['del', 'a'], ['discard'], ['publish', 'n', 'm']];
+  ['eval', "redis.call('set', 'b', 2) redis.pcall('nosuch') return redis.call('get', 'b')", '0'], ['client', 'getname'],
+  ['multi'], ['incr', 'c'], ['ping'], ['lpush', 'l', ''], ['exec'], ['blpop', 'l', '1'], ['multi'], ['del', 'a'],
+  ['discard'], ['publish', 'n', 'm']];
 
 async function compareMonitor(comparison, openPair, protocol, encode) {
   const [monitors, clients] = [await openPair(protocol), await openPair(2)];

@@ -7,9 +7,8 @@
  * Invariants:
  *   C1  The store has an observer if and only if there is a tracker.
  *   C2  If a reply to a tracker depends on a key, and the client asked for it to be tracked, then the key is
- *       in the table under the client's id, or its invalidation follows that reply. NOLOOP is the one
- * exception.   C3  A tracker stays until its connection is closed, because a closing connection still gets
- * replies. */
+ *       in the table under the client's id, or its invalidation follows that reply. Only NOLOOP breaks this.
+ *   C3  A tracker stays until its connection is closed: a closing connection still gets replies. */
 #ifndef FL_SERVER_TRACKING_TRACKER_H
 #define FL_SERVER_TRACKING_TRACKER_H
 
