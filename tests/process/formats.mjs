@@ -12,13 +12,14 @@ import { isDeepStrictEqual } from 'node:util';
 
 import { Cluster, runLines } from './cluster.mjs';
 import { connect, readAll } from './contents.mjs';
+import { attempt } from './later_calls.mjs';
 
 const formats = fileURLToPath(new URL('../formats/', import.meta.url));
 
 async function ask(port, asked) {
   const client = await connect(port);
   for (const [words, answer] of asked) {
-    const found = await client.sendCommand(words);
+    const found = await attempt(client, words);
     if (!isDeepStrictEqual(found, answer)) throw new Error(`${words.join(' ')}: ${JSON.stringify(found)}`);
   }
   await client.close();
@@ -89,6 +90,16 @@ const ways = {
   },
 };
 
+// For the logs with calls that were errors when they were written: see later_calls.mjs.
+async function replayAndUpgrade(cluster, expected) {
+  const files = await readdir(join(cluster.directory, 'n1'));
+  if (files.some((file) => file.startsWith('snapshot'))) throw new Error('a snapshot would hide the calls');
+  await cluster.must('up', '--dir', cluster.directory);
+  await compare(cluster, { ...expected, asked: [] }, 3);
+  await cluster.must('upgrade', 'finish', '--dir', cluster.directory);
+  await compare(cluster, expected, 3);
+}
+
 async function check(format, way, directory) {
   const load = async (name) => JSON.parse(await readFile(join(formats, format, name), 'utf8'));
   const suffix = way === 'its backup' ? '-backup.json' : '.json';
@@ -98,7 +109,7 @@ async function check(format, way, directory) {
   const data = join(directory, 'fairlead-data');
   const cluster = new Cluster({ binary: process.argv[2], directory: data, size: 3, port: 0 });
   try {
-    await ways[way](cluster, expected);
+    await (ways[way] ?? replayAndUpgrade)(cluster, expected);
     console.log(`ok: format ${format}, ${way}: ${Object.keys(expected.keys).length} keys on each node`);
   } finally {
     await cluster.down();
@@ -106,7 +117,7 @@ async function check(format, way, directory) {
 }
 
 for (const format of await readdir(formats)) {
-  for (const way of Object.keys(ways)) {
+  for (const way of format.endsWith('-later-calls') ? ['replayed and upgraded'] : Object.keys(ways)) {
     const directory = await mkdtemp(join(tmpdir(), 'fairlead-format-'));
     try {
       await check(format, way, directory);

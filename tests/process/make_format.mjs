@@ -1,5 +1,6 @@
 // make_format.mjs BINARY NAME - makes tests/formats/NAME: what nodes of this version leave on their disks, with all
 // kinds of data in their logs and snapshots. Each release adds one, which formats.mjs opens from then on.
+// If NAME ends with -later-calls, the log holds the calls of later_calls.mjs instead, and there is no snapshot.
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 
 import { Cluster, runLines } from './cluster.mjs';
 import { connect, readAll } from './contents.mjs';
+import { writeLaterCalls } from './later_calls.mjs';
 
 const [binary, name] = process.argv.slice(2);
 const FAR = '4102444800000'; // 2100-01-01
@@ -58,14 +60,10 @@ async function write(cluster, prefix, database) {
   await client.close();
 }
 
-const directory = await mkdtemp(join(tmpdir(), 'fairlead-format-'));
-const cluster = new Cluster({ binary, directory: join(directory, 'fairlead-data'), size: 3, port: 21300 });
-const dir = ['--dir', cluster.directory];
-try {
-  await cluster.must('up', '3', ...dir, '--port', '21300', '--', '--segment-size', '256KiB');
+async function writeAllKinds(cluster, client) {
+  const dir = ['--dir', cluster.directory];
   await write(cluster, 'before', 0);
   await write(cluster, 'before', 3);
-  const client = await connect(21300);
   for (const words of others) await client.sendCommand(words);
   await cluster.must('snapshot', ...dir);
   await cluster.must('leader', 'move', ...dir);
@@ -73,7 +71,17 @@ try {
   await write(cluster, 'behind', 15);
   for (const words of [['DEL', 'before:list'], ['LPOP', 'before:list:large', '1500'], ['ACL', 'SETUSER', 'bob', 'on']])
     await client.sendCommand(words);
-  const [keys, asked] = [await readAll(21300), await answers(client)];
+  return answers(client);
+}
+
+const directory = await mkdtemp(join(tmpdir(), 'fairlead-format-'));
+const cluster = new Cluster({ binary, directory: join(directory, 'fairlead-data'), size: 3, port: 21300 });
+const dir = ['--dir', cluster.directory];
+try {
+  await cluster.must('up', '3', ...dir, '--port', '21300', '--', '--segment-size', '256KiB');
+  const client = await connect(21300);
+  const asked = name.endsWith('-later-calls') ? await writeLaterCalls(client) : await writeAllKinds(cluster, client);
+  const keys = await readAll(21300);
   await client.close();
   await cluster.settle();
   await cluster.must('down', ...dir);
