@@ -11,6 +11,7 @@
 # BENCH_PARTS (speed memory pauses); BENCH_ELEMENTS (1,000,000): of the sorted set, and of what is weighed.
 . "$(dirname "$0")/common.sh"
 . "$bench/peers.sh"
+. "$bench/types_field_expiry.sh"
 parts=${BENCH_PARTS:-speed memory pauses}
 elements=${BENCH_ELEMENTS:-1000000}
 build load
@@ -126,9 +127,10 @@ for part in $parts; do
         measure_tracking
         stop
         ;;
+    field_expiry) measure_field_expiry ;;
     pauses) python3 "$bench/pauses.py" "$fairlead" "$work/fill" "$work/cluster" "$port" "$elements" ;;
     *)
-        echo "error: BENCH_PARTS has $part; there are speed, memory and pauses" >&2
+        echo "error: BENCH_PARTS has $part; there are speed, memory, pauses and field_expiry" >&2
         exit 2
         ;;
     esac

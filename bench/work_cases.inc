@@ -43,6 +43,17 @@
 "hscan hash 0", "hscan hash 0 count 1000000", "hrandfield hash", "hrandfield hash 2",
 "hrandfield hash %h withvalues", "hrandfield hash -%c withvalues",
 
+/* Fields that expire, and other commands that came after Redis 7.0. */
+"hexpire hash 100 fields %r { %m }", "hexpire expiring 200 gt fields %r { %m }", "hpexpire expiring 0 fields %r { %m }",
+"hexpireat hash 9999999999 fields 1 %m", "hpexpireat expiring 9999999999999 fields %r { %m }",
+"hpersist expiring fields %r { %m }", "httl expiring fields %r { %m }", "hpttl hash fields %r { %m }",
+"hexpiretime expiring fields %r { %n }", "hpexpiretime expiring fields 1 %m", "hgetex expiring ex 5 fields %r { %m }",
+"hgetex hash fields 1 %m { persist }", "hgetdel hash fields %r { %m }", "hgetdel expiring fields %r { %m }",
+"hsetex expiring ex 5 fields %r { %n %v }", "hsetex %j fnx px 5 fields %r { %n %v }", "hset expiring { %m %v }",
+"hdel expiring { %m }", "hmget expiring { %m }", "copy expiring %j", "hscan hash 0 count 1000000 novalues",
+"digest string", "set string %v ifdne 0000000000000000", "set string %v { ifne %v }", "delex string ifne %v",
+"delifeq string %v", "msetex %r { %j %v } ex 100", "zrank zset %m withscore",
+
 /* Sets. */
 "sadd set { %n }", "sadd set { %m }", "sadd set x", "sadd numbers { %i }", "sadd numbers x", "sadd %j { %i }",
 "srem set { %m }", "srem numbers { %i }", "sismember set %n", "sismember set x", "sismember numbers 77",

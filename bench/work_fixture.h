@@ -4,7 +4,7 @@
  * The keys hash, set, zset, lex (all scores 0) and list have `count` elements of `size` bytes; set2 has half
  * of the same. string and zeros have as many bytes as one of these. There are `count` more keys. The others:
  * numbers (a set of integers), equal (a list of "x"), extreme (huge and tiny scores), counter, digits, text
- * and text2.
+ * and text2. The hash `expiring` is like `hash`, but all its fields have a deadline.
  *
  * In a case, { ... } is repeated, and each repetition takes other elements. The word LIMITED makes the call
  * as a user with patterns. Placeholders:
@@ -210,7 +210,9 @@ static inline void fixture_say(struct fixture *fixture, const char *text, uint32
     struct words words = make_words(fixture, text, first_turn, repetitions);
     size_t size;
     char *data = make_entry(fixture, &words, &size);
-    fixture_apply(fixture, FL__LIMITS_LEVEL - 1, (struct fl__bytes){data, size}, reply);
+    const uint32_t level = words_command(&words)->level;
+    fixture_apply(fixture, level >= FL__LIMITS_LEVEL ? level : FL__LIMITS_LEVEL - 1,
+                  (struct fl__bytes){data, size}, reply);
     free(data);
     words_release(&words);
 }
@@ -222,9 +224,9 @@ static inline void fixture_fill(struct fixture *fixture, const char *text, uint3
         fixture_say(fixture, text, done, count - done < batch ? count - done : batch, NULL);
 }
 
-static const char *const fixture_keys[] = {"string", "zeros", "counter", "digits", "text",
-                                           "text2",  "hash",  "set",     "set2",   "numbers",
-                                           "zset",   "lex",   "extreme", "list",   "equal"};
+static const char *const fixture_keys[] = {"string",  "zeros", "counter", "digits",  "text", "text2",
+                                           "hash",    "set",   "set2",    "numbers", "zset", "lex",
+                                           "extreme", "list",  "equal",   "expiring"};
 
 /* Undoes what a case has changed. */
 static inline void fixture_reset(struct fixture *fixture)
@@ -267,6 +269,7 @@ static inline void fixture_begin(struct fixture *fixture, struct shape shape)
     *fixture = (struct fixture){.shape = shape, .store = fl__store_create(&fl__commands, 1)};
     fl_assert(fixture->store != NULL);
     fixture_fill(fixture, "hset hash { %m %v }", count);
+    fixture_fill(fixture, "hsetex expiring ex 100 fields %r { %m %v }", count);
     fixture_fill(fixture, "sadd set { %m }", count);
     fixture_fill(fixture, "sadd set2 { %m }", count / 2);
     fixture_fill(fixture, "sadd set2 { %n }", count / 2);

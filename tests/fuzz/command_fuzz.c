@@ -2,8 +2,8 @@
  *
  *   asked    replies, and writes a snapshot in small pieces between the entries.
  *   silent   makes no reply, and is loaded afresh from a snapshot now and then.
- *   model    gets a tick in place of each entry that exceeded a limit, and runs transactions without the undo
- *            log. So it shows what the others must hold after a rollback, and tell after a commit.
+ *   model    gets an idle entry in place of each entry that exceeded a limit, and runs transactions without
+ *            the undo log. So it shows what the others must hold after a rollback, and tell after a commit.
  *
  * The changes that `asked` reports to its observer are checked too: see change_check.h.
  *
@@ -212,6 +212,15 @@ static void print_entry(struct fl__bytes entry, const struct fl__reply *reply)
     fprintf(stderr, "%s\n  %.*s\n", text, (int)(reply->size < 200 ? reply->size : 200), reply->data);
 }
 
+/* A call that changes nothing. A tick would not do: it removes more overdue fields than other entries. */
+static struct fl__bytes idle_entry(void)
+{
+    static char data[64];
+    const struct fl__bytes args[] = {fl__bytes_of("persist"), fl__bytes_of("no such key")};
+    fl__payload_command_write(data, args, 2);
+    return (struct fl__bytes){data, fl__payload_command_size(args, 2)};
+}
+
 static void apply(struct cluster *cluster, struct fl__bytes entry)
 {
     struct fl__context *context = &cluster->context;
@@ -228,7 +237,7 @@ static void apply(struct cluster *cluster, struct fl__bytes entry)
         reply.size > 0 && reply.data[0] == '-' && fl__work_is_refused(cluster->asked.store);
     struct fl__context direct = *context;
     direct.hole = on_hole;
-    apply_to(&cluster->model, &direct, is_refused ? fl__payload_tick() : entry, &model_reply);
+    apply_to(&cluster->model, &direct, is_refused ? idle_entry() : entry, &model_reply);
     rollback_count += is_refused;
 
     if (getenv("FL_FUZZ_TRACE") != NULL)
@@ -344,7 +353,7 @@ static void run_step(struct cluster *cluster, struct input *input)
 /* ---------------------------------------------------------------------------------------- the first state */
 
 static const struct fl__context first_context = {
-    .time_us = 1700000000000000, .level = FL__LIMITS_LEVEL, .index = 1};
+    .time_us = 1700000000000000, .level = FL__FIELD_EXPIRY_LEVEL, .index = 1};
 
 /* Each type as a small and as a large value, some with deadlines, in two databases. */
 static struct fl__reply make_first_state(void)
@@ -355,6 +364,7 @@ static struct fl__reply make_first_state(void)
         "  for i = 1, 150 - 130 * db do "
         "    redis.call('hset', 'H', i, i == 1 and long or i) redis.call('rpush', 'L', i, 'element') "
         "    redis.call('sadd', 'E', i == 1 and long or i) redis.call('zadd', 'Z', i % 50, i == 1 and long or i) "
+        "    if i % 3 == 0 then redis.call('hpexpire', 'H', 100 + i % 2 * 300, 'fields', 1, i) end "
         "  end "
         "  redis.call('hset', 'h', 1, 2, 3, 4) redis.call('rpush', 'l', 1, 2, 3) redis.call('sadd', 'e', 1, 2, 3) "
         "  redis.call('zadd', 'z', 1, 1, 2, 2) redis.call('pexpire', 'Z', 2000) redis.call('pexpire', 'l', 900) "

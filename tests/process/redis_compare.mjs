@@ -971,18 +971,22 @@ async function checkOwnSummaries(comparison, pair) {
   faults.forEach((fault) => comparison.log(fault));
 }
 
+// These commands have more arguments than in Redis 7.0: see redis_newer.mjs.
+const withNewerArity = ['zrank', 'zrevrank'];
+const withNewerOptions = ['hscan', 'set', 'zscan'];
+
 async function compareTable(comparison, addresses, protocol) {
   const pair = await openPair(addresses, protocol);
   await comparison.run(
     pair,
     [...tableNames, ...discoveryNames, ...trackingNames].flatMap((name) => [
-      ['command', 'info', name],
-      ['command', 'docs', name],
+      ...(withNewerArity.includes(name) ? [] : [['command', 'info', name]]),
+      ...([...withNewerArity, ...withNewerOptions].includes(name) ? [] : [['command', 'docs', name]]),
     ]),
   );
   await comparison.run(pair, [
     ['command', 'info', 'nosuch', 'GET'],
-    ['command', 'docs', 'set', 'nosuch', 'get', 'client|id'],
+    ['command', 'docs', 'setnx', 'nosuch', 'get', 'client|id'],
   ]);
   await checkOwnSummaries(comparison, pair);
   pair.forEach((connection) => connection.close());

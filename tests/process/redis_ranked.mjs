@@ -39,7 +39,7 @@ export const rankedCases = () => [
     'zadd z gt lt 1 a', 'zadd z gt nx 1 a', 'zadd nokey xx 1 a', 'exists nokey', 'zincrby z 0.1 a', 'zincrby z x a',
     'zincrby z inf a', 'zincrby z -inf a', 'zincrby z 1e400 b', 'zrange z 0 -1 withscores', 'type z', 'zcard z',
     'zcard nokey', 'zscore z a', 'zscore z none', 'zscore nokey a', 'zmscore z a none b', 'zmscore nokey a b',
-    'zrank z a', 'zrank z none', 'zrevrank z a', 'zrank nokey a', 'zrank z a withscore', 'zrem z a none b',
+    'zrank z a', 'zrank z none', 'zrevrank z a', 'zrank nokey a', 'zrem z a none b',
     'zrem nokey a', 'zrem z c d e g', 'exists z', 'zadd z 0x10 a +5 b 1e2 c 3.0 d 0.1 e 12345678901234567 f',
     'zrange z 0 -1 withscores', 'zscan z 0'],
   ['zadd z 1 a 2 b 3 c 4 d 5 e', 'zrange z 1 2', 'zrange z -2 -1 rev withscores', 'zrange z 2 4 byscore',

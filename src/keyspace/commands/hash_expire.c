@@ -62,7 +62,7 @@ static bool charge_changes(const struct fl__call *call, const struct fl__collect
     return fl__work_charge(call, cost) && fl__work_reserve(call, memory);
 }
 
-/* ------------------------------------------------------------------------------------ HEXPIRE and HPERSIST */
+/* ----------------------------------------------------------------------------------- HEXPIRE and HPERSIST */
 
 /* No deadline counts as an infinite one, which FL__NO_FIELD_DEADLINE is. */
 static bool is_allowed(uint32_t flags, uint64_t old_ms, uint64_t new_ms)
@@ -148,7 +148,7 @@ void fl__hash_hpersist(struct fl__call *call)
         change_deadlines(call, &hash, &options);
 }
 
-/* ---------------------------------------------------------------------------------------- HTTL and its like */
+/* -------------------------------------------------------------------------------------- HTTL and its like */
 
 /* Seconds are rounded up. */
 static int64_t time_to_tell(const struct fl__store *store, uint64_t time_ms, bool is_date, bool in_seconds)
@@ -200,7 +200,7 @@ void fl__hash_hpexpiretime(struct fl__call *call)
     reply_times(call, true, false);
 }
 
-/* --------------------------------------------------------------------------------------- HGETEX and HGETDEL */
+/* ------------------------------------------------------------------------------------- HGETEX and HGETDEL */
 
 /* Charges for the values in the reply, before any field changes. False: refused. */
 static bool charge_values(const struct fl__call *call, const struct fl__collection *hash,

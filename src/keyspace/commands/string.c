@@ -77,7 +77,7 @@ enum expiry {
 struct options {
     bool if_absent, if_present, get;
     bool may_compare;
-    enum fl__comparison comparison;
+    enum fl__string_test comparison;
     uint32_t operand_at; /* The argument that the string is compared with. */
     enum expiry expiry;
     struct fl__bytes time; /* With EX, PX, EXAT, PXAT. */
@@ -140,7 +140,8 @@ static bool take_msetex_option(struct options *options, struct fl__bytes option)
 /* Takes args[k] as a comparison, whose operand follows. False: it is none, or contradicts another one. */
 static bool take_comparison(const struct fl__call *call, uint32_t k, struct options *options)
 {
-    const enum fl__comparison comparison = fl__comparison_named(call->args[k]), before = options->comparison;
+    const enum fl__string_test comparison = fl__string_test_named(call->args[k]),
+                               before = options->comparison;
     if (!options->may_compare || !fl__call_knows(call, FL__NEWER_COMMANDS_LEVEL) ||
         k + 1 == call->arg_count || comparison == FL__COMPARE_NOTHING)
         return false;
@@ -217,7 +218,7 @@ static void put(struct fl__call *call, struct fl__bytes value, struct fl__deadli
 bool fl__string_set_compares(const struct fl__bytes *args, uint32_t arg_count)
 {
     for (uint32_t k = 3; k + 1 < arg_count; k += timed_expiry(args[k]) != EXPIRY_NONE ? 2 : 1) {
-        if (fl__comparison_named(args[k]) != FL__COMPARE_NOTHING)
+        if (fl__string_test_named(args[k]) != FL__COMPARE_NOTHING)
             return true;
     }
     return false;
@@ -242,7 +243,7 @@ void fl__string_set(struct fl__call *call)
     if ((options.get || compares) && !find_string(call, &item))
         return;
     if (compares &&
-        !fl__comparison_test(call, options.comparison, call->args[options.operand_at], item, &holds))
+        !fl__string_test_run(call, options.comparison, call->args[options.operand_at], item, &holds))
         return;
     bool is_refused = !holds || (options.if_absent && item != NULL) || (options.if_present && item == NULL);
     if (options.get) {

@@ -29,7 +29,7 @@ static bool make_digest(const struct fl__call *call, struct fl__bytes value, cha
     return true;
 }
 
-enum fl__comparison fl__comparison_named(struct fl__bytes option)
+enum fl__string_test fl__string_test_named(struct fl__bytes option)
 {
     if (fl__bytes_is(option, "ifeq"))
         return FL__IF_EQUAL;
@@ -40,7 +40,7 @@ enum fl__comparison fl__comparison_named(struct fl__bytes option)
     return fl__bytes_is(option, "ifdne") ? FL__IF_DIGEST_DIFFERENT : FL__COMPARE_NOTHING;
 }
 
-bool fl__comparison_test(const struct fl__call *call, enum fl__comparison comparison,
+bool fl__string_test_run(const struct fl__call *call, enum fl__string_test comparison,
                          struct fl__bytes operand, const struct fl__item *item, bool *holds)
 {
     const bool wants_equal = comparison == FL__IF_EQUAL || comparison == FL__IF_DIGEST_EQUAL;
@@ -84,8 +84,8 @@ static void remove_if(struct fl__call *call, bool condition)
 void fl__string_delex(struct fl__call *call)
 {
     const struct fl__item *item = fl__store_find(call->store, call->args[1]);
-    const enum fl__comparison comparison =
-        call->arg_count == 4 ? fl__comparison_named(call->args[2]) : FL__COMPARE_NOTHING;
+    const enum fl__string_test comparison =
+        call->arg_count == 4 ? fl__string_test_named(call->args[2]) : FL__COMPARE_NOTHING;
     bool holds;
     if (call->arg_count != 2 && call->arg_count != 4)
         fl__command_complain_arity(call->command, call->reply);
@@ -95,7 +95,7 @@ void fl__string_delex(struct fl__call *call)
         fl__reply_error(call->reply, "ERR Key should be of string type if conditions are specified");
     else if (comparison == FL__COMPARE_NOTHING)
         fl__reply_error(call->reply, "ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
-    else if (fl__comparison_test(call, comparison, call->args[3], item, &holds))
+    else if (fl__string_test_run(call, comparison, call->args[3], item, &holds))
         remove_if(call, holds);
 }
 
@@ -104,6 +104,6 @@ void fl__string_delifeq(struct fl__call *call)
     const struct fl__item *item;
     bool holds;
     if (fl__call_find(call, 1, FL__TYPE_STRING, &item) &&
-        fl__comparison_test(call, FL__IF_EQUAL, call->args[2], item, &holds))
+        fl__string_test_run(call, FL__IF_EQUAL, call->args[2], item, &holds))
         remove_if(call, holds);
 }

@@ -10,7 +10,7 @@
 struct fl__call;
 struct fl__item;
 
-enum fl__comparison {
+enum fl__string_test {
     FL__COMPARE_NOTHING,
     FL__IF_EQUAL,
     FL__IF_DIFFERENT,
@@ -19,10 +19,10 @@ enum fl__comparison {
 };
 
 /* The comparison that an option names, or FL__COMPARE_NOTHING. */
-enum fl__comparison fl__comparison_named(struct fl__bytes option);
-/* Compares a string with `operand`. A key that does not exist, `item` NULL, differs from everything. False: the
- * call got an error reply. */
-FL_MUST_USE bool fl__comparison_test(const struct fl__call *call, enum fl__comparison comparison,
+enum fl__string_test fl__string_test_named(struct fl__bytes option);
+/* Compares a string with `operand`. A key that does not exist, `item` NULL, differs from everything. False:
+ * the call got an error reply. */
+FL_MUST_USE bool fl__string_test_run(const struct fl__call *call, enum fl__string_test comparison,
                                      struct fl__bytes operand, const struct fl__item *item, bool *holds);
 
 #endif

@@ -216,7 +216,7 @@ void fl__field_expiry_run(struct fl__store *store, bool has_calls)
     struct fl__item **link;
     for (uint64_t left = has_calls ? ENTRY_FIELDS : TICK_FIELDS;
          left > 0 && !store->broken && (link = find_overdue(store)) != NULL;) {
-        /* An expired key takes nothing from the budget: a node that has loaded a snapshot does not have it. */
+        /* An expired key does not count: a node that has loaded a snapshot does not have it. */
         if (fl__store_is_live(store, *link))
             left -= expire_fields(store, link, left);
         else

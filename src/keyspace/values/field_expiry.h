@@ -5,9 +5,9 @@
  * it, and the count of the hash includes it. So all nodes remove it at the same entry, also those that have
  * loaded a snapshot meanwhile. See docs/decisions/082-fields-expire-through-the-log.md.
  *
- * To list a hash with its deadlines, use fl__item_field_deadlines() (store/type.h) beside its elements. To build
- * one, call fl__unordered_put() and then fl__field_set_deadline() for each field of a detached collection,
- * and end with fl__collection_store(). collection.h says what holds after FL_ENOMEM. */
+ * To list a hash with its deadlines, use fl__item_field_deadlines() (store/type.h) beside its elements. To
+ * build one, call fl__unordered_put() and then fl__field_set_deadline() for each field of a detached
+ * collection, and end with fl__collection_store(). collection.h says what holds after FL_ENOMEM. */
 #ifndef FL_KEYSPACE_VALUES_FIELD_EXPIRY_H
 #define FL_KEYSPACE_VALUES_FIELD_EXPIRY_H
 

@@ -16,7 +16,8 @@ struct fl__call;
 struct fl__collection;
 struct fl__element;
 
-/* False: no element has that name, or it is an overdue field (field_expiry.h). *value is valid until the next change. */
+/* False: no element has that name, or it is an overdue field (field_expiry.h). *value is valid until the
+ * next change. */
 bool fl__unordered_find(const struct fl__collection *collection, struct fl__bytes name,
                         struct fl__bytes *value);
 

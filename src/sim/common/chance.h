@@ -42,6 +42,7 @@ enum fl__stream {
     FL__STREAM_OVERRUN,
     FL__STREAM_POISON,
     FL__STREAM_CACHING,
+    FL__STREAM_FIELD_EXPIRY,
 };
 
 /* Choices made by somebody else, a fuzzer: bytes that stand for numbers, the next one first. */

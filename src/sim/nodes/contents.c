@@ -89,10 +89,27 @@ static uint64_t look_up_all(struct fl__store *store, const char *command, struct
     return sum;
 }
 
+/* HKEYS does not list overdue fields, and may list none at all. */
+static uint64_t hash_expiring(const struct fl__item *item)
+{
+    struct fl__deadline_walk deadlines = fl__item_field_deadlines(item);
+    struct fl__item_spot spot;
+    uint64_t sum = 0;
+    for (bool found = fl__item_first(item, &spot); found; found = fl__item_next(&spot)) {
+        const struct fl__bytes field = spot.element.key, value = spot.element.value;
+        const uint64_t seed =
+            XXH3_64bits_withSeed(field.data, field.size, fl__deadline_walk_next(&deadlines, field));
+        sum += XXH3_64bits_withSeed(value.data, value.size, seed);
+    }
+    return sum;
+}
+
 static uint64_t hash_value(struct fl__store *store, const struct fl__item *item, struct fl__sim_contents *out)
 {
     if (item->type == FL__TYPE_STRING)
         return XXH3_64bits(fl__item_value(item).data, item->value_size);
+    if (fl__item_is_expiring_hash(item))
+        return hash_expiring(item);
     fl_assert(item->type < sizeof readers / sizeof *readers); /* A new type needs a reader. */
     const struct reader *reader = &readers[item->type];
     const struct fl__bytes key = fl__item_key(item);
