@@ -92,6 +92,9 @@ void fl__consumer_remove(struct fl__stream *stream, const struct fl__group *grou
 
 uint64_t fl__pending_entry_count(const struct fl__stream *stream, const struct fl__group *group,
                                  uint64_t owner);
+/* How many of the group's pending entries have an ID from `first` to `last`, which is not below it. */
+uint64_t fl__pending_entry_count_between(const struct fl__stream *stream, const struct fl__group *group,
+                                         struct fl__stream_id first, struct fl__stream_id last);
 /* Each returns whether there is such a pending entry: the one with this ID; the first one from this ID on;
  * the next one after *entry, even if that was changed or removed since; and the group's last one. */
 bool fl__pending_entry_find(const struct fl__stream *stream, const struct fl__group *group,

@@ -1,0 +1,115 @@
+/* xrange.c - XLEN, XRANGE, XREVRANGE and XREAD: the commands that read entries and change nothing. */
+#include "keyspace/stream/read_options.h"
+#include "keyspace/stream/stream_call.h"
+#include "keyspace/stream/stream_commands.h"
+#include "keyspace/stream/stream_cost.h"
+#include "resp/reply.h"
+
+void fl__stream_xlen(struct fl__call *call)
+{
+    struct fl__stream stream;
+    if (fl__stream_open(call, 1, &stream) && fl__work_charge(call, fl__stream_cost_find(&stream)))
+        fl__reply_integer(call->reply, (int64_t)stream.length);
+}
+
+/* False: the call got an error reply. */
+static bool parse_count(const struct fl__call *call, uint64_t *out)
+{
+    int64_t count = INT64_MAX;
+    for (uint32_t k = 4; k < call->arg_count; k += 2) {
+        if (!fl__bytes_is(call->args[k], "count") || k + 1 == call->arg_count) {
+            fl__reply_error(call->reply, FL__ERROR_SYNTAX);
+            return false;
+        }
+        if (!fl__call_integer(call, k + 1, &count))
+            return false;
+    }
+    *out = count > 0 ? (uint64_t)count : 0;
+    return true;
+}
+
+static void reply_range(const struct fl__call *call, bool is_reversed)
+{
+    struct fl__stream_id first_id, last_id;
+    struct fl__stream stream;
+    uint64_t count;
+    if (!fl__stream_call_range(call, is_reversed ? 3 : 2, is_reversed ? 2 : 3, &first_id, &last_id) ||
+        !parse_count(call, &count) || !fl__stream_open(call, 1, &stream) ||
+        !fl__stream_call_charge(call, &stream, 0))
+        return;
+    if (stream.exists && count == 0) {
+        fl__reply_marked_null_array(call->reply);
+        return;
+    }
+    const uint64_t start = fl__stream_count_before(&stream, first_id);
+    const uint64_t end = stream.length - fl__stream_count_after(&stream, last_id);
+    struct fl__meter meter = fl__meter_begin(call);
+    if (fl__stream_reply_entries(&meter, &stream, is_reversed ? end - 1 : start,
+                                 end > start ? fl__at_most(end - start, count) : 0, is_reversed))
+        (void)fl__meter_flush(&meter);
+}
+
+void fl__stream_xrange(struct fl__call *call)
+{
+    reply_range(call, false);
+}
+
+void fl__stream_xrevrange(struct fl__call *call)
+{
+    reply_range(call, true);
+}
+
+/* Replies with the row of one stream of XREAD, if it has entries. False: the call got an error reply, in the
+ * place of all rows. */
+static bool read_stream(struct fl__meter *meter, const struct fl__xread_options *options, uint32_t k,
+                        size_t *row_count)
+{
+    const struct fl__call *call = meter->call;
+    struct fl__call silent = *call;
+    struct fl__stream stream;
+    struct fl__stream_id after;
+    silent.reply = NULL;
+    const enum fl__xread_from from = fl__xread_from_parse(call->args[k + options->key_count], &after);
+    const char *error = !fl__stream_open(&silent, k, &stream) ? FL__ERROR_TYPE
+                        : from == FL__XREAD_INVALID           ? FL__ERROR_STREAM_ID
+                        : from == FL__XREAD_UNDELIVERED
+                            ? "ERR The > ID can be specified only when calling XREADGROUP using the GROUP "
+                              "<group> <consumer> option."
+                            : NULL;
+    if (error != NULL) {
+        if (fl__meter_flush(meter)) {
+            fl__meter_abandon(meter);
+            fl__reply_error(call->reply, error);
+        }
+        return false;
+    }
+    if (!fl__meter_add(meter, 2 * (uint64_t)FL__COST_KEY + 2 * fl__stream_cost_find(&stream)))
+        return false;
+    const uint64_t count = from == FL__XREAD_AFTER_ID ? fl__stream_count_after(&stream, after) : 0;
+    if (count == 0)
+        return true;
+    ++*row_count;
+    fl__reply_row(call->reply);
+    fl__reply_bulk(call->reply, stream.key);
+    return fl__stream_reply_entries(meter, &stream, stream.length - count,
+                                    options->count > 0 ? fl__at_most(count, options->count) : count, false);
+}
+
+void fl__stream_xread(struct fl__call *call)
+{
+    struct fl__xread_options options;
+    struct fl__meter meter = fl__meter_begin(call);
+    size_t row_count = 0;
+    if (!fl__xread_options_parse(call, &options))
+        return;
+    for (uint32_t k = 0; k < options.key_count; k++) {
+        if (!read_stream(&meter, &options, options.first_key + k, &row_count))
+            return;
+    }
+    if (!fl__meter_flush(&meter))
+        return;
+    if (row_count > 0)
+        fl__reply_rows_from(call->reply, meter.reply_start, row_count);
+    else
+        fl__reply_null_array(call->reply);
+}
