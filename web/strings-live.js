@@ -3,7 +3,7 @@
 
 export const en = {
   'badge.silent': 'NO NEWS',
-  'badge.silent.why': 'The node that serves this page keeps its connection, and says nothing: it hangs, or the way to it is lost.',
+  'badge.silent.why': 'The node that serves this page keeps its connection, but sends nothing: it hangs, or the network to it has failed.',
   'badge.waking': 'ASKING',
   'badge.waking.why': 'The page was hidden, and asks its node again.',
 

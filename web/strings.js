@@ -15,13 +15,13 @@ const en = {
   'title.playground': 'Playground',
 
   'waiting.live': 'Asking the node what it sees…',
-  'waiting.again': 'The node does not tell what it sees: it is not up, or all places to watch from are taken. Trying again…',
+  'waiting.again': 'The node does not send its view: it is not up, or too many pages are watching it. Trying again…',
   'waiting.core': 'Starting the core…',
 
   'badge.live': 'LIVE',
   'badge.live.why': 'A cluster that runs, seen from the node that serves this page.',
   'badge.lost': 'NOT CONNECTED',
-  'badge.lost.why': 'The node that serves this page does not answer. What is shown is what it told last.',
+  'badge.lost.why': 'The node that serves this page does not answer. What is shown is what it reported last.',
   'badge.simulation': 'SIMULATION',
   'badge.simulation.why': "The server's own Raft core, run in this browser. Nothing you do here touches a cluster.",
 
@@ -69,7 +69,7 @@ const en = {
 
   'ring.title': 'Nodes and messages',
   'ring.describe': 'The nodes on a circle, with the messages between them',
-  'ring.sampled': 'sampled: a mark says that something was sent',
+  'ring.sampled': 'sampled: a dot shows that something was sent',
   'ring.parted': 'Parted: {0}',
   'ring.timer': '{0} · {1} s',
   'ring.node': 'term {0}, {1} entries, committed up to {2}',
@@ -127,7 +127,7 @@ const en = {
   'cell.undurable': 'not yet on the disk',
   'cell.missing': 'Entry {0}: missing',
   'cell.folded': 'Entry {0}: committed, older than what is shown',
-  'cell.saved': 'Entry {0}: in a snapshot, and not in the log any more',
+  'cell.saved': 'Entry {0}: in a snapshot, and no longer in the log',
   'cell.unseen': 'Entry {0}: not known here',
   'kind.c': 'command',
   'kind.n': "a leader's empty entry",
@@ -184,7 +184,7 @@ const en = {
   'mark.commit': 'commit',
 
   'actions.title': 'Act',
-  'actions.note': 'At the step that is shown. Nodes, links and messages of the picture can be clicked.',
+  'actions.note': 'At the step that is shown. Nodes, links and messages of the diagram can be clicked.',
   'actions.live': 'On the real cluster.',
   'actions.read-only': 'This page only looks. It may write and time nodes out where the node was started with --web-admin loopback: fairlead up 3 -- --web-admin loopback.',
   'actions.answered.write': 'The node answers: {0}',
@@ -207,7 +207,7 @@ const en = {
   'actions.write.what': 'key=value to write',
   'actions.write.form': 'A write is key=value, such as x=1, without spaces, # and ;',
   'actions.write.form-live': 'A write is key=value, such as x=1',
-  'actions.write.down': '{0} does not run, so nobody can write through it. Choose another node.',
+  'actions.write.down': '{0} does not run, so it accepts no writes. Choose another node.',
   'actions.write.on': 'Write on {0}',
   'actions.read': 'Read',
   'actions.read.on': 'Read on {0}',
@@ -275,8 +275,8 @@ const en = {
   'option.repair.term': 'a term at a time',
   'option.repair.one': "the paper's: an entry at a time",
   'share.link': 'The link',
-  'share.copied': 'Copied. Whoever opens this link sees the whole story, at step {0}.',
-  'share.copy': 'Copy this link. Whoever opens it sees the whole story, at step {0}.',
+  'share.copied': 'Copied. This link shows the whole story, at step {0}.',
+  'share.copy': 'Copy this link. It shows the whole story, at step {0}.',
 
   'story.title': "The story's text",
   'story.words':
@@ -322,12 +322,12 @@ const en = {
 
   'error.core':
     'The playground could not be started: {0}. Reload the page; if that does not help, this server was built without core.wasm.',
-  'error.live': 'What the node tells could not be shown: {0}. Reload the page; if that does not help, it is a fault of the page.',
+  'error.live': 'The node’s view could not be shown: {0}. Reload the page; if that does not help, it is a fault of the page.',
   'error.connection': 'The node does not answer. Whether it was done is not known; look before you do it again.',
   'error.link': 'The link is damaged: its story cannot be read. Ask for it again, whole, or choose a scenario.',
   'error.scenario': 'There is no scenario named {0} here. Choose one from the list.',
   'error.name': 'There is no lesson and no scenario named {0} here. These are the lessons; the scenarios are in the list above.',
-  'error.step': 'The story has no step named {0} any more. Choose the scenario again to have it back.',
+  'error.step': 'The story no longer has a step named {0}. Choose the scenario again to have it back.',
   'error.lesson': 'The lesson {0} could not be loaded ({1}). Is the server still there?',
   'error.too-long': 'That file is larger than a megabyte: no scenario is.',
 };
