@@ -1,6 +1,6 @@
 /* xreadgroup.c - XREADGROUP: delivers new entries to a consumer, or its pending entries again.
  *
- * A first pass checks all streams and charges the most that the call can do, so that a second pass changes
+ * A first pass checks all streams and charges all work of the call, so that a second pass changes
  * them without a refusal. As in Redis 7.0, a call that finds no new entry changes nothing: it neither creates
  * the consumer nor notes that it was seen. So idle workers cause no writes. */
 #include "keyspace/store/store.h"
@@ -19,7 +19,8 @@ struct delivery {
     const struct fl__call *call;
     struct fl__xread_options options;
     struct fl__bytes consumer_name;
-    uint64_t count, size; /* Of the entries so far, of all streams. */
+    uint64_t count, size; /* Of the entries so far in this pass, of all streams. */
+    uint64_t count_max;
     /* The stream that is being read. */
     struct fl__stream stream;
     struct fl__group group;
@@ -48,44 +49,83 @@ static bool open_stream(struct delivery *delivery, uint32_t k)
     return false;
 }
 
+static bool is_full(const struct delivery *delivery)
+{
+    return delivery->count >= delivery->count_max || delivery->size >= FL__DELIVERY_SIZE_MAX;
+}
+
+/* Whether the open stream gets one more entry after `count`. A consumer's first pending entry is delivered
+ * even if the reply is full: an empty list would say that none is pending. */
+static bool wants_more(const struct delivery *delivery, uint64_t count)
+{
+    return count < delivery->options.count &&
+           (!is_full(delivery) || (count == 0 && delivery->from == FL__XREAD_AFTER_ID));
+}
+
 /* ----------------------------------------------------------------------------------------- the first pass */
 
-/* Charges for the open stream. *budget is what earlier streams have left of FL__DELIVERY_COUNT_MAX. */
-static bool charge_stream(const struct delivery *delivery, uint64_t *budget)
+/* Each of these counts work for the open stream. False: the call was refused. */
+
+static bool plan_new(struct delivery *delivery, struct fl__meter *meter, uint64_t undelivered)
+{
+    const struct fl__stream *stream = &delivery->stream;
+    const bool adds_pending = !delivery->options.has_noack;
+    const uint64_t cost = fl__stream_cost_find(stream) + (adds_pending ? fl__stream_cost_pending(stream) : 0);
+    struct fl__stream_entry entry;
+    uint64_t count = 0;
+    bool found = fl__stream_at(stream, stream->length - undelivered, &entry);
+    for (; found && wants_more(delivery, count);
+         found = fl__stream_next(&entry), count++, delivery->count++) {
+        delivery->size += fl__stream_reply_size(&entry);
+        if (!fl__meter_add(meter, cost + fl__stream_cost_reply(&entry)))
+            return false;
+    }
+    return fl__meter_reserve(meter, adds_pending ? count * FL__PENDING_ENTRY_MEMORY : 0);
+}
+
+static bool plan_pending(struct delivery *delivery, struct fl__meter *meter, uint64_t consumer)
+{
+    const struct fl__stream *stream = &delivery->stream;
+    const uint64_t cost = 6 * fl__stream_cost_find(stream) + fl__stream_cost_change(stream);
+    struct fl__pending_entry pending = {.id = delivery->after};
+    struct fl__stream_entry entry;
+    for (uint64_t count = 0;
+         wants_more(delivery, count) && fl__pending_entry_next(stream, &delivery->group, consumer, &pending);
+         count++, delivery->count++) {
+        const bool exists = fl__stream_find(stream, pending.id, &entry);
+        delivery->size += exists ? fl__stream_reply_size(&entry) : 0;
+        if (!fl__meter_add(meter, cost + (exists ? fl__stream_cost_reply(&entry) : 0)))
+            return false;
+    }
+    return true;
+}
+
+static bool plan_stream(struct delivery *delivery, struct fl__meter *meter)
 {
     const struct fl__stream *stream = &delivery->stream;
     const bool is_new = delivery->from == FL__XREAD_UNDELIVERED;
-    const uint64_t change = fl__stream_cost_change(stream);
+    const uint64_t undelivered = is_new ? fl__stream_count_after(stream, delivery->group.last_id) : 0;
     struct fl__consumer consumer;
+    if (!fl__meter_add(meter,
+                       4 * (uint64_t)FL__COST_KEY + 6 * fl__stream_cost_find(stream) +
+                           2 * fl__cost_copy(delivery->group.name.size + delivery->consumer_name.size)))
+        return false;
+    if (is_new && undelivered == 0)
+        return true;
     const bool has_consumer = fl__consumer_find(stream, &delivery->group, delivery->consumer_name, &consumer);
-    uint64_t count = is_new         ? fl__stream_count_after(stream, delivery->group.last_id)
-                     : has_consumer ? fl__pending_entry_count(stream, &delivery->group, consumer.number)
-                                    : 0;
-    uint64_t cost = 4 * (uint64_t)FL__COST_KEY + 3 * fl__stream_cost_find(stream) +
-                    2 * fl__cost_copy(delivery->group.name.size + delivery->consumer_name.size);
-    if (is_new && count == 0)
-        return fl__stream_call_charge(delivery->call, stream, cost);
-    count = fl__at_most(fl__at_most(count, delivery->options.count), *budget);
-    *budget -= count;
-    const bool adds_pending = is_new && !delivery->options.has_noack;
-    cost += (has_consumer ? 3 : 6) * change + count * (adds_pending || !is_new ? 2 * change + 200 : 200);
-    return fl__stream_call_charge(delivery->call, stream, cost) &&
-           fl__work_reserve(delivery->call,
-                            (has_consumer ? 0 : fl__stream_name_memory(delivery->consumer_name)) +
-                                (adds_pending ? count * FL__PENDING_ENTRY_MEMORY : 0));
+    if (!fl__meter_add(meter, (has_consumer ? 3 : 6) * fl__stream_cost_change(stream)) ||
+        !fl__meter_reserve(meter, has_consumer ? 0 : fl__stream_name_memory(delivery->consumer_name)))
+        return false;
+    return is_new ? plan_new(delivery, meter, undelivered)
+                  : !has_consumer || plan_pending(delivery, meter, consumer.number);
 }
 
 /* ---------------------------------------------------------------------------------------- the second pass */
 
-static bool is_full(const struct delivery *delivery)
-{
-    return delivery->count >= FL__DELIVERY_COUNT_MAX || delivery->size >= FL__DELIVERY_SIZE_MAX;
-}
-
 static void deliver(struct delivery *delivery, const struct fl__stream_entry *entry)
 {
     delivery->size += fl__stream_reply_size(entry);
-    fl__work_add(delivery->call, fl__stream_cost_reply(entry));
+    fl__work_progress(delivery->call->store, fl__stream_cost_reply(entry));
     fl__stream_reply_entry(delivery->call->reply, entry);
 }
 
@@ -105,8 +145,7 @@ static uint64_t deliver_new(struct delivery *delivery, uint64_t position, struct
     struct fl__stream *stream = &delivery->stream;
     struct fl__stream_entry entry;
     uint64_t count = 0;
-    for (; count < delivery->options.count && !is_full(delivery) &&
-           fl__stream_at(stream, position + count, &entry);
+    for (; wants_more(delivery, count) && fl__stream_at(stream, position + count, &entry);
          count++, delivery->count++) {
         deliver(delivery, &entry);
         advance_group(stream, &delivery->group, entry.id);
@@ -119,7 +158,6 @@ static uint64_t deliver_new(struct delivery *delivery, uint64_t position, struct
     return count;
 }
 
-/* The first entry is delivered even if the reply is full: an empty list would say that none is pending. */
 static uint64_t deliver_pending(struct delivery *delivery, struct fl__pending_entry pending)
 {
     struct fl__stream *stream = &delivery->stream;
@@ -128,7 +166,7 @@ static uint64_t deliver_pending(struct delivery *delivery, struct fl__pending_en
     struct fl__stream_entry entry;
     uint64_t count = 0;
     pending.id = delivery->after;
-    for (; count < delivery->options.count && (count == 0 || !is_full(delivery)) &&
+    for (; wants_more(delivery, count) &&
            fl__pending_entry_next(stream, &delivery->group, pending.consumer, &pending);
          count++, delivery->count++) {
         fl__work_progress(stream->store, fl__stream_cost_pending(stream));
@@ -172,26 +210,29 @@ static bool read_stream(struct delivery *delivery)
 
 void fl__stream_xreadgroup(struct fl__call *call)
 {
-    struct delivery delivery = {.call = call};
+    struct delivery delivery = {.call = call, .count_max = FL__DELIVERY_COUNT_MAX};
     struct fl__xread_options *options = &delivery.options;
-    const size_t start = call->reply != NULL ? call->reply->size : 0;
-    uint64_t budget = FL__DELIVERY_COUNT_MAX;
+    struct fl__meter meter = fl__meter_begin(call);
     size_t row_count = 0;
     if (!fl__xread_options_parse(call, options) || !fl__stream_call_check_name(call, options->group_at + 1))
         return;
     delivery.consumer_name = call->args[options->group_at + 1];
     options->count = options->count > 0 ? options->count : UINT64_MAX;
     for (uint32_t k = 0; k < options->key_count; k++) {
-        if (!open_stream(&delivery, options->first_key + k) || !charge_stream(&delivery, &budget))
+        if (!open_stream(&delivery, options->first_key + k) || !plan_stream(&delivery, &meter) ||
+            !fl__meter_flush(&meter))
             return;
     }
+    /* A stream that is named twice gives other entries than were planned, but not more of them. */
+    delivery.count_max = delivery.count;
+    delivery.count = delivery.size = 0;
     for (uint32_t k = 0; k < options->key_count && !delivery.stream.has_failed; k++) {
         if (options->key_count == 1 || open_stream(&delivery, options->first_key + k))
             row_count += read_stream(&delivery);
         fl__work_progress(call->store, fl__stream_cost_pending(&delivery.stream));
     }
     if (row_count > 0)
-        fl__reply_rows_from(call->reply, start, row_count);
+        fl__reply_rows_from(call->reply, meter.reply_start, row_count);
     else
         fl__reply_null_array(call->reply);
 }
