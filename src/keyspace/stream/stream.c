@@ -91,7 +91,7 @@ bool fl__stream_open_key(struct fl__store *store, struct fl__bytes key, struct f
     return true;
 }
 
-struct fl__stream fl__stream_create(struct fl__store *store)
+struct fl__stream fl__stream_detached(struct fl__store *store)
 {
     const char key = FL__RECORD_NAMES;
     struct fl__stream stream = {
@@ -101,7 +101,7 @@ struct fl__stream fl__stream_create(struct fl__store *store)
     return stream;
 }
 
-void fl__stream_release(struct fl__stream *stream)
+void fl__stream_discard(struct fl__stream *stream)
 {
     fl_assert(stream->link == NULL);
     fl__tree_release(&stream->store->trees, &stream->tree);
@@ -116,13 +116,13 @@ void fl__stream_store(struct fl__stream *stream, struct fl__bytes key, struct fl
         memcpy(value, &stream->tree, sizeof stream->tree);
         stream->tree.root = NULL; /* The key owns the tree now. */
     }
-    fl__stream_release(stream);
+    fl__stream_discard(stream);
 }
 
 void fl__stream_create_key(struct fl__stream *stream)
 {
     struct fl__store *store = stream->store;
-    struct fl__stream empty = fl__stream_create(store);
+    struct fl__stream empty = fl__stream_detached(store);
     fl_assert(!stream->exists);
     if (empty.has_failed)
         store->broken = true;

@@ -52,12 +52,12 @@ struct fl__stream fl__stream_view(const struct fl__item *item);
 void fl__stream_create_key(struct fl__stream *stream);
 
 /* An empty, detached stream. To build a stream from its parts: append the entries, set the counters, and add
- * the groups, consumers and pending entries (group.h). Then store or release the handle. */
-struct fl__stream fl__stream_create(struct fl__store *store);
+ * the groups, consumers and pending entries (group.h). Then store or discard it. */
+struct fl__stream fl__stream_detached(struct fl__store *store);
 /* Makes a detached stream that has not failed the value of a key, in the place of whatever the key had, and
- * releases the handle. */
+ * ends the handle. */
 void fl__stream_store(struct fl__stream *stream, struct fl__bytes key, struct fl__deadline deadline);
-void fl__stream_release(struct fl__stream *stream);
+void fl__stream_discard(struct fl__stream *stream);
 
 /* ------------------------------------------------------------------------------------------------ reading */
 
