@@ -6,7 +6,7 @@ import { number, size } from './numbers.js';
 import { tableOf } from './values.js';
 
 const ROWS_MAX = 40;
-const PAIRS = new Set(['hash', 'zset']);
+const PAIRS = new Set(['hash', 'zset', 'stream']);
 
 // "name: Ann, age: 31, …"
 function elementsOf({ type, count, value }) {
@@ -27,11 +27,11 @@ function contentOf(page, value) {
 
 function typeOf(page, value) {
   if (!value || value.type === 'none' || !page.view.live) return null;
-  const { type, count, value: [text] } = value;
+  const { type, count, groups = 0, value: [text] } = value;
   const isCut = type === 'string' && text.endsWith('…');
   const words = isCut
     ? page.t('keys.type.string-cut', size(page, count))
-    : page.t(`keys.type.${type}`, number(page, count));
+    : page.t(`keys.type.${type}`, number(page, count), number(page, groups));
   return h('small', null, words);
 }
 

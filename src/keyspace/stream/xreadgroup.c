@@ -21,6 +21,7 @@ struct delivery {
     struct fl__bytes consumer_name;
     uint64_t count, size; /* Of the entries so far in this pass, of all streams. */
     uint64_t count_max;
+    uint64_t added_count; /* Pending entries that the first pass has planned to add. */
     /* The stream that is being read. */
     struct fl__stream stream;
     struct fl__group group;
@@ -80,24 +81,33 @@ static bool plan_new(struct delivery *delivery, struct fl__meter *meter, uint64_
         if (!fl__meter_add(meter, cost + fl__stream_cost_reply(&entry)))
             return false;
     }
-    return fl__meter_reserve(meter, adds_pending ? count * FL__PENDING_ENTRY_MEMORY : 0);
+    count = adds_pending ? count : 0;
+    delivery->added_count += count;
+    return fl__meter_reserve(meter, count * FL__PENDING_ENTRY_MEMORY);
 }
 
-static bool plan_pending(struct delivery *delivery, struct fl__meter *meter, uint64_t consumer)
+/* `consumer` is NULL if there is none yet. */
+static bool plan_pending(struct delivery *delivery, struct fl__meter *meter,
+                         const struct fl__consumer *consumer)
 {
     const struct fl__stream *stream = &delivery->stream;
     const uint64_t cost = 6 * fl__stream_cost_find(stream) + fl__stream_cost_change(stream);
     struct fl__pending_entry pending = {.id = delivery->after};
     struct fl__stream_entry entry;
-    for (uint64_t count = 0;
-         wants_more(delivery, count) && fl__pending_entry_next(stream, &delivery->group, consumer, &pending);
+    uint64_t count = 0;
+    for (; consumer != NULL && wants_more(delivery, count) &&
+           fl__pending_entry_next(stream, &delivery->group, consumer->number, &pending);
          count++, delivery->count++) {
         const bool exists = fl__stream_find(stream, pending.id, &entry);
         delivery->size += exists ? fl__stream_reply_size(&entry) : 0;
         if (!fl__meter_add(meter, cost + (exists ? fl__stream_cost_reply(&entry) : 0)))
             return false;
     }
-    return true;
+    /* If the call has named this stream before, what it delivers there is pending here. */
+    const uint64_t added = fl__at_most(delivery->added_count, delivery->options.count - count);
+    const uint64_t extra = is_full(delivery) ? 0 : fl__at_most(added, delivery->count_max - delivery->count);
+    delivery->count += extra;
+    return fl__meter_add(meter, extra * cost);
 }
 
 static bool plan_stream(struct delivery *delivery, struct fl__meter *meter)
@@ -117,7 +127,7 @@ static bool plan_stream(struct delivery *delivery, struct fl__meter *meter)
         !fl__meter_reserve(meter, has_consumer ? 0 : fl__stream_name_memory(delivery->consumer_name)))
         return false;
     return is_new ? plan_new(delivery, meter, undelivered)
-                  : !has_consumer || plan_pending(delivery, meter, consumer.number);
+                  : plan_pending(delivery, meter, has_consumer ? &consumer : NULL);
 }
 
 /* ---------------------------------------------------------------------------------------- the second pass */

@@ -1,0 +1,116 @@
+// Compares streams with a real Redis in the ways that redis_compare.mjs does not: on a node that is restarted from a
+// snapshot again and again, with keyspace events, and through ONCE, which keeps replies and converts them.
+//
+//   [FL_IMPORT_SERVERS=PROGRAM:PROGRAM...] node stream_compare.mjs BINARY [--port N]
+//
+// XDELEX, XACKDEL, DELREF and ACKED are compared if FL_IMPORT_SERVERS names a Redis 8.2 or later.
+import assert from 'node:assert/strict';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Cluster } from './cluster.mjs';
+import { Connection, encode } from './redis_compare.mjs';
+import { looseStreamReplies, newerStreamCases, streamCommandMaker } from './redis_streams.mjs';
+
+const isLong = process.env.FL_TEST_LONG === '1';
+const [ROUNDS, COMMANDS_PER_ROUND] = isLong ? [400, 50] : [6, 200];
+const [binary, , portText = '21920'] = process.argv.slice(2);
+const port = Number(portText);
+const redisPort = port + 5;
+const directory = mkdtempSync(join(tmpdir(), 'fairlead-streams-'));
+const cluster = new Cluster({ binary, directory: join(directory, 'cluster'), size: 1, port });
+let state = 1;
+let tokenCount = 0;
+
+function random(below) {
+  state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
+  return (state >>> 8) % below;
+}
+
+const show = (text) => String(text).replaceAll('\r\n', ' ').replace(/(.)\1{20,}/g, '$1...');
+
+// Sends commands as one pipeline, and returns their replies.
+async function ask(connection, ...commands) {
+  connection.send(Buffer.concat(commands.map(encode)));
+  const replies = [];
+  while (replies.length < commands.length) replies.push(await connection.receive());
+  return replies;
+}
+
+// A client of one server, and a subscriber of its stream events.
+async function connect(at, protocol) {
+  const open = () => Connection.open(`127.0.0.1:${at}`);
+  const [client, subscriber] = [await open(), await open()];
+  await ask(client, ['hello', protocol], ['config', 'set', 'notify-keyspace-events', 'Kt']);
+  await ask(subscriber, ['psubscribe', '*']);
+  return { client, subscriber };
+}
+
+async function takeEvents({ client, subscriber }) {
+  const events = [];
+  await ask(client, ['publish', 'end', 'of events']);
+  while (!events.at(-1)?.includes('of events')) events.push(String(await subscriber.receive() ?? 'closed: of events'));
+  client.close();
+  subscriber.close();
+  return events;
+}
+
+async function compare(commands, protocol, keepsEvent) {
+  const [redis, fairlead] = [await connect(redisPort, protocol), await connect(port, protocol)];
+  const maybeOnce = (words) => (words[0][0] === 'x' && random(3) === 0 ? ['once', tokenCount++, ...words] : words);
+  const sent = commands.map(maybeOnce);
+  const [theirs, ours] = await Promise.all([ask(redis.client, ...commands), ask(fairlead.client, ...sent)]);
+  commands.forEach(([name], k) => {
+    if (!looseStreamReplies[name]?.(theirs[k], ours[k]) && !theirs[k].equals(ours[k]))
+      assert.fail(`${show(sent[k].join(' '))}\n  redis     ${show(theirs[k])}\n  fairlead  ${show(ours[k])}`);
+  });
+  assert.deepEqual((await takeEvents(fairlead)).filter(keepsEvent), (await takeEvents(redis)).filter(keepsEvent));
+}
+
+async function restartFromSnapshot() {
+  const client = await Connection.open(`127.0.0.1:${port}`);
+  assert.equal(String((await ask(client, ['save']))[0]), '+OK\r\n');
+  client.close();
+  await cluster.down();
+  await cluster.up();
+}
+
+async function compareWith(program, isNewer) {
+  const child = spawn(program, ['--port', redisPort, '--bind', '127.0.0.1', '--save', '', '--dir', directory],
+    { stdio: 'ignore' });
+  const ended = once(child, 'exit');
+  const make = streamCommandMaker(isNewer);
+  const keepsEvent = (event) => !(isNewer && event.includes('consumer'));
+  try {
+    while (child.exitCode === null && spawnSync('redis-cli', ['-p', redisPort, 'ping']).status !== 0) await sleep(20);
+    for (const lines of isNewer ? newerStreamCases() : [[]])
+      await compare([['flushall'], ...lines.map((line) => (Array.isArray(line) ? line : line.split(' ')))], 2, keepsEvent);
+    for (let round = 0; round < ROUNDS; round++) {
+      await compare(Array.from({ length: COMMANDS_PER_ROUND }, () => make(random)), 2 + (round % 2), keepsEvent);
+      await restartFromSnapshot();
+    }
+    console.log(`streams: ${ROUNDS * COMMANDS_PER_ROUND} commands and ${ROUNDS} restarts agree with ${program}`);
+  } finally {
+    child.kill('SIGKILL');
+    await ended;
+  }
+}
+
+function isRedis82(program) {
+  const [, major, minor] = /^Redis server v=(\d+)\.(\d+)/.exec(spawnSync(program, ['--version']).stdout) ?? [];
+  return major * 100 + Number(minor) >= 802;
+}
+
+try {
+  await cluster.up();
+  await compareWith('redis-server', false);
+  const newer = (process.env.FL_IMPORT_SERVERS ?? '').split(':').filter(Boolean).find(isRedis82);
+  if (newer) await compareWith(newer, true);
+  else console.log('skipped: XDELEX, XACKDEL, DELREF and ACKED: FL_IMPORT_SERVERS names no Redis 8.2 or later');
+} finally {
+  await cluster.down();
+  rmSync(directory, { recursive: true, force: true });
+}
