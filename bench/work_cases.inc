@@ -63,6 +63,23 @@
 "sinter set set2", "sinter numbers numbers", "sdiff set set2", "sdiff set { nothing }", "sintercard 2 set set2",
 "sunionstore %j set set2", "sunionstore %j numbers set", "sinterstore %j set set2", "sdiffstore %j set set2",
 
+/* Streams. */
+"xadd stream * f %v", "xadd stream * { %n %v }", "xadd %j * f %v", "xadd stream maxlen ~ 1 limit 0 * f %v",
+"xadd stream delref maxlen %h * f %v", "xadd stream { nomkstream } * f %v", "xtrim stream maxlen 1",
+"xtrim stream minid %h", "xtrim stream acked maxlen 0", "xtrim stream delref maxlen 0", "xsetid stream %c",
+"xlen stream", "xrange stream - +", "xrevrange stream + - count 1", "xread streams stream 0",
+"xread count 1 streams { stream } { %i }", "xdel stream { %i-1 }", "xdelex stream delref ids %r { %i-1 }",
+"xdelex stream acked ids %r { %i-1 }", "xack stream busy { %i-1 }", "xackdel stream busy ids %r { %i-1 }",
+"xreadgroup group idle c streams stream >", "xreadgroup group idle c noack streams stream >",
+"xreadgroup group idle c count 1 streams stream >", "xreadgroup group busy c streams stream 0",
+"xreadgroup group busy c streams { stream } { > }", "xclaim stream busy d 0 { %i-1 }",
+"xclaim stream idle d 0 { %i-1 } force justid", "xautoclaim stream busy d 0 0 count %c",
+"xautoclaim stream busy d 1000 0 count %c", "xpending stream busy", "xpending stream busy - + %c c",
+"xpending stream busy idle 1000 - + 1", "xgroup create stream %l 0", "xgroup create %j g 0 mkstream",
+"xgroup setid stream busy 0", "xgroup createconsumer stream busy %l", "xgroup delconsumer stream busy c",
+"xgroup destroy stream busy", "xinfo stream stream", "xinfo stream stream full count 0", "xinfo groups stream",
+"xinfo consumers stream busy", "copy stream %j",
+
 /* Lists. */
 "lpush list { %n }", "rpush list { %n }", "rpush %j { x }", "lpushx list %n", "rpushx list %n", "lpop list",
 "rpop list", "lpop list %h", "rpop list %c", "lmpop %r { nothing } left", "lmpop 1 list right count %h",

@@ -5,6 +5,7 @@
  * of the same. string and zeros have as many bytes as one of these. There are `count` more keys. The others:
  * numbers (a set of integers), equal (a list of "x"), extreme (huge and tiny scores), counter, digits, text
  * and text2. The hash `expiring` is like `hash`, but all its fields have a deadline.
+ * The key stream has `count` entries, 0-1, 1-1 and so on. All are pending in its group busy, and none in idle.
  *
  * In a case, { ... } is repeated, and each repetition takes other elements. The word LIMITED makes the call
  * as a user with patterns. Placeholders:
@@ -224,9 +225,9 @@ static inline void fixture_fill(struct fixture *fixture, const char *text, uint3
         fixture_say(fixture, text, done, count - done < batch ? count - done : batch, NULL);
 }
 
-static const char *const fixture_keys[] = {"string",  "zeros", "counter", "digits",  "text", "text2",
-                                           "hash",    "set",   "set2",    "numbers", "zset", "lex",
-                                           "extreme", "list",  "equal",   "expiring"};
+static const char *const fixture_keys[] = {"stream", "string",  "zeros", "counter", "digits",  "text",
+                                           "text2",  "hash",    "set",   "set2",    "numbers", "zset",
+                                           "lex",    "extreme", "list",  "equal",   "expiring"};
 
 /* Undoes what a case has changed. */
 static inline void fixture_reset(struct fixture *fixture)
@@ -279,6 +280,12 @@ static inline void fixture_begin(struct fixture *fixture, struct shape shape)
     fixture_fill(fixture, "zadd extreme 1.7e308 x { 1.%ie300 a%i 1.%ie-300 b%i }", 20);
     fixture_fill(fixture, "rpush list { %m }", count);
     fixture_fill(fixture, "rpush equal { x }", count);
+    for (uint32_t k = 0; k < count; k++)
+        fixture_say(fixture, "xadd stream %i-1 f %v", k, 1, NULL);
+    fixture_say(fixture, "xgroup create stream idle 0", 0, 1, NULL);
+    fixture_say(fixture, "xgroup create stream busy 0", 0, 1, NULL);
+    for (uint32_t done = 0; done < count; done += 50)
+        fixture_say(fixture, "xreadgroup group busy c count 50 streams stream >", 0, 1, NULL);
     for (int k = 0; k < 2; k++) {
         snprintf(text, sizeof text, "setrange %s %u x", k == 0 ? "string" : "zeros", count * shape.size);
         fixture_say(fixture, text, 0, 1, NULL);

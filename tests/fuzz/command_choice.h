@@ -31,7 +31,7 @@ static uint8_t take_byte(struct input *input)
     return *input->data++;
 }
 
-/* A capital letter stands for a key of a type (String, Hash, List, sEt, Zset, or any Key), a Number, a Value,
+/* A capital letter stands for a key of a type (String, Hash, List, sEt, Zset, X for a stream, or any Key), a Number, a Value,
  * a Database, or any Word. */
 static const char *const patterns[] = {
     "set K V",
@@ -105,6 +105,28 @@ static const char *const patterns[] = {
     "zinterstore K 2 Z Z",
     "zdiffstore Z 2 Z Z",
     "zrangestore K Z N N",
+    "xadd X * V V",
+    "xadd X maxlen N * f V",
+    "xadd X delref minid N * f N",
+    "xtrim X maxlen ~ N",
+    "xtrim X acked maxlen N",
+    "xdel X N N",
+    "xdelex X delref ids 2 N N",
+    "xsetid X N entriesadded N",
+    "xgroup create X N N mkstream",
+    "xgroup setid X g N",
+    "xgroup destroy X g",
+    "xgroup delconsumer X g N",
+    "xreadgroup group g N count N streams X >",
+    "xreadgroup group g N streams X X N >",
+    "xack X g N N",
+    "xackdel X g acked ids 2 N N",
+    "xclaim X g V 0 N N force",
+    "xautoclaim X g N N N",
+    "xrevrange X + N",
+    "xread streams X X N N",
+    "xpending X g - + N",
+    "xinfo stream X full",
     "flushdb",
     "flushall",
     "swapdb D D",
@@ -143,9 +165,9 @@ static const char *const patterns[] = {
 };
 
 /* The keys of the first state: see command_fuzz.c. For each type a small value, a large one, and none. */
-static const char *const keys[] = {"s",  "S", "s2", "h",  "H", "h2", "l", "L",
-                                   "l2", "e", "E",  "e2", "z", "Z",  "z2"};
-static const char key_letters[] = "SHLEZ";
+static const char *const keys[] = {"s", "S", "s2", "h", "H", "h2", "l", "L", "l2",
+                                   "e", "E", "e2", "z", "Z", "z2", "x", "X", "x2"};
+static const char key_letters[] = "SHLEZX";
 
 static const char *const numbers[] = {"0",   "1",    "2",    "3",  "7",  "17", "40",
                                       "150", "2999", "9000", "-1", "-2", "-30"};

@@ -365,14 +365,18 @@ static struct fl__reply make_first_state(void)
         "    redis.call('hset', 'H', i, i == 1 and long or i) redis.call('rpush', 'L', i, 'element') "
         "    redis.call('sadd', 'E', i == 1 and long or i) redis.call('zadd', 'Z', i % 50, i == 1 and long or i) "
         "    if i % 3 == 0 then redis.call('hpexpire', 'H', 100 + i % 2 * 300, 'fields', 1, i) end "
+        "    redis.call('xadd', 'X', i, 'f', i == 7 and string.rep(long, 70) or i) "
         "  end "
+        "  redis.call('xadd', 'x', 1, 'f', 1) "
+        "  for _, key in ipairs({'x', 'X'}) do redis.call('xgroup', 'create', key, 'g', 0) "
+        "    redis.call('xreadgroup', 'group', 'g', 1, 'count', 30, 'streams', key, '>') end "
         "  redis.call('hset', 'h', 1, 2, 3, 4) redis.call('rpush', 'l', 1, 2, 3) redis.call('sadd', 'e', 1, 2, 3) "
         "  redis.call('zadd', 'z', 1, 1, 2, 2) redis.call('pexpire', 'Z', 2000) redis.call('pexpire', 'l', 900) "
         "end";
     const struct fl__bytes args[] = {fl__bytes_of("eval"), fl__bytes_of(script), fl__bytes_of("0")};
     const struct fl__bytes entry = make_entry(args, 3, &(struct fl__once){0}, &(struct fl__sender){0});
     struct fl__store *store = fl__store_create(&fl__commands, HASH_SEED);
-    fl_assert(fl__store_apply(store, &first_context, entry, NULL) == FL_OK && fl__store_held(store) == 10);
+    fl_assert(fl__store_apply(store, &first_context, entry, NULL) == FL_OK && fl__store_held(store) == 12);
     store->work.script_time_ms = 1;
     struct fl__reply snapshot = take_snapshot(store);
     fl__store_destroy(store);

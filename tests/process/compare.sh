@@ -34,5 +34,6 @@ redis-cli -p $((port + 1)) cluster addslotsrange 0 16383 >/dev/null
 until redis-cli -p $((port + 1)) cluster info | grep -q cluster_state:ok; do sleep 0.1; done
 node "$here/rights.mjs" "127.0.0.1:$port" "127.0.0.1:$((port + 50))"
 node "$here/redis_newer.mjs" "127.0.0.1:$((port + 50))" $((port + 3)) $((2 * count))
+node "$here/stream_compare.mjs" "$binary" --port $((port + 20))
 node "$here/redis_compare.mjs" "127.0.0.1:$port" "127.0.0.1:$((port + 50))" \
     --cluster "127.0.0.1:$((port + 1)),127.0.0.1:$((port + 10))" --count $count

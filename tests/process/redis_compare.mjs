@@ -20,6 +20,7 @@ import { databaseCases, randomDatabaseCommand } from './redis_databases.mjs';
 import { elementCases, elementNames, randomElementCommand, unordered as unorderedElements } from './redis_elements.mjs';
 import { randomRankedCommand, rankedCases, rankedNames, unorderedRanked } from './redis_ranked.mjs';
 import { compareTracking, trackingCases, trackingNames } from './redis_tracking.mjs';
+import { looseStreamReplies, streamCases, streamCommandMaker, streamNames } from './redis_streams.mjs';
 import { compareWaiting, waitingCases, waitingNames } from './redis_waiting.mjs';
 
 const unordered = [...unorderedElements, ...unorderedRanked];
@@ -141,6 +142,7 @@ const loosely = {
   pexpiretime: near(1000),
   keys: hasSameLines,
   ...Object.fromEntries(unordered.map((name) => [name, hasSameLines])),
+  ...looseStreamReplies,
   'memory usage': (a, b) => Number(a.toString().slice(1)) > 0 && Number(b.toString().slice(1)) > 0,
   ttl: near(1, 1000),
   pttl: near(1000),
@@ -592,7 +594,7 @@ const tableNames = (`command|getkeys command|getkeysandflags copy dump expiretim
   incrbyfloat info lcs mget mset msetnx multi persist pexpire pexpireat ping psetex pttl quit psubscribe publish
   pubsub|channels pubsub|help pubsub|numpat pubsub|numsub pubsub|shardchannels pubsub|shardnumsub punsubscribe
   spublish ssubscribe subscribe sunsubscribe unsubscribe reset scan select set setbit setex setnx setrange strlen
-  substr time ttl type unlink wait`).split(/\s+/).concat(elementNames, rankedNames, waitingNames);
+  substr time ttl type unlink wait`).split(/\s+/).concat(streamNames, elementNames, rankedNames, waitingNames);
 
 // Bytes that are no request, each on a connection of its own; what follows the complaint is the end.
 const wrongBytes = [
@@ -930,7 +932,8 @@ function randomCommands(random, count, makeOne = randomCommand) {
   return commands.filter(([name]) => {
     if (name === 'multi') queued = true;
     if (name === 'exec' || name === 'discard') queued = false;
-    return !(queued && ['ttl', 'dbsize', 'keys', 'expiretime', 'pexpiretime', ...unordered].includes(name));
+    return !(queued && ['ttl', 'dbsize', 'keys', 'expiretime', 'pexpiretime', ...unordered].includes(name))
+      && !(queued && name in looseStreamReplies);
   });
 }
 
@@ -1209,6 +1212,7 @@ export async function compare(
   for (const protocol of [2, 3]) {
     const cases = [...keyCases(), ...databaseCases(), ...elementCases(), ...rankedCases()];
     await compareCases(comparison, addresses, protocol, cases);
+    await compareCases(comparison, addresses, protocol, streamCases());
     await compareCases(comparison, addresses, protocol, waitingCases());
     await compareWaiting(comparison, () => openPair(addresses, protocol), encode, random, count / 100);
     if (!onlyKeys) await compareCases(comparison, addresses, protocol, connectionCases());
@@ -1221,6 +1225,7 @@ export async function compare(
     await comparison.run(pair, [['flushall'], ...randomCommands(random, count / 2)]);
     await comparison.run(pair, [['flushall'], ...randomCommands(random, count / 2, randomElementCommand)]);
     await comparison.run(pair, [['flushall'], ...randomCommands(random, count / 2, randomRankedCommand)]);
+    await comparison.run(pair, [['flushall'], ...randomCommands(random, count, streamCommandMaker())]);
     pair.forEach((connection) => connection.close());
   }
   await compareScan(comparison, addresses, random);

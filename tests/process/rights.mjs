@@ -14,6 +14,8 @@ const users = [
   { name: 'writer', rules: '%W~k', passes: '<write> <name>' },
   { name: 'stranger', rules: '', passes: '' },
 ];
+// Redis lets a read-only user change a consumer group with this command; Fairlead does not.
+const STRICTER = ['xreadgroup'];
 const isMark = (word) => word.startsWith('<');
 const problems = [];
 let checks = 0;
@@ -85,7 +87,8 @@ for (const line of table.split('\n').filter((text) => /^[^#]/.test(text))) {
   const words = line.replace(/^! /, '').split(' ');
   const name = fairlead.commands.has(`${words[0]}|${words[1]}`) ? `${words[0]}|${words[1]}` : words[0];
   listed.add(name).add(words[0]);
-  await checkRow(redis.commands.has(name) ? [redis, fairlead] : [fairlead], words, line.startsWith('!'));
+  const isShared = redis.commands.has(name) && !STRICTER.includes(name);
+  await checkRow(isShared ? [redis, fairlead] : [fairlead], words, line.startsWith('!'));
 }
 for (const name of fairlead.commands) {
   if (!listed.has(name)) problems.push(`add a call of ${name} to tests/rights/commands.txt`);

@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import Redis from 'ioredis';
+import { streamType } from './state_streams.mjs';
 
 const DATE_MS = 4102444800000; // 2100-01-01
 const TTL_MS = 2e12;
@@ -97,6 +98,7 @@ export const TYPES = {
       return changed.filter(([field]) => field !== removed);
     },
   },
+  stream: streamType(expectAll, LARGE),
 };
 
 // What a snapshot holds besides keys, by the names in enum fl__snapshot_section, and what checks it here.

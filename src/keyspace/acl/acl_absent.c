@@ -15,10 +15,6 @@ static const char *const names[] = {
     "georadiusbymember_ro", "geosearch", "geosearchstore", "lolwut", "migrate",
     "pfadd", "pfcount", "pfdebug", "pfmerge", "pfselftest", "psync", "replconf", "replicaof",
     "restore-asking", "slaveof", "sort", "sort_ro", "sync",
-    "xack", "xadd", "xautoclaim", "xclaim", "xdel", "xgroup", "xgroup|create", "xgroup|createconsumer",
-    "xgroup|delconsumer", "xgroup|destroy", "xgroup|help", "xgroup|setid", "xinfo", "xinfo|consumers",
-    "xinfo|groups", "xinfo|help", "xinfo|stream", "xlen", "xpending", "xrange", "xread", "xreadgroup",
-    "xrevrange", "xsetid", "xtrim",
 };
 /* clang-format on */
 

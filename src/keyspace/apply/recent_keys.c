@@ -23,6 +23,8 @@
 #include "keyspace/store/state.h"
 #include "keyspace/store/store.h"
 #include "keyspace/store/type.h"
+#include "keyspace/stream/group.h"
+#include "keyspace/stream/stream.h"
 #include "resp/reply.h"
 
 #include <inttypes.h>
@@ -221,6 +223,44 @@ static void write_elements(struct fl__reply *out, const struct fl__item *item)
     }
 }
 
+/* An entry's fields as one text, "name value name value". */
+static void write_fields(struct fl__reply *out, struct fl__stream_fields fields, size_t *room)
+{
+    char text[ELEMENT_SHOWN + 1];
+    struct fl__bytes pair[2];
+    size_t size = 0;
+    for (bool is_first = true; size < sizeof text && fl__stream_next_field(&fields, &pair[0], &pair[1]);) {
+        for (int k = 0; k < 2 && size < sizeof text; k++, is_first = false) {
+            if (!is_first)
+                text[size++] = ' ';
+            const size_t part = fl__smaller_size(pair[k].size, sizeof text - size);
+            memcpy(text + size, pair[k].data, part);
+            size += part;
+        }
+    }
+    write_text(out, (struct fl__bytes){text, size}, ELEMENT_SHOWN);
+    *room += room_of((struct fl__bytes){text, size});
+}
+
+/* The count and the newest entries of a stream, newest first: for each its ID and its fields. */
+static void write_stream(struct fl__reply *out, const struct fl__item *item)
+{
+    const struct fl__stream stream = fl__stream_view(item);
+    struct fl__stream_entry entry;
+    size_t room = 0;
+    fl__reply_print(out, ",\"groups\":%" PRIu64 ",\"count\":%" PRIu64 ",\"value\":[",
+                    fl__group_count(&stream), stream.length);
+    for (bool found = fl__stream_at(&stream, stream.length - 1, &entry); found && room < ELEMENTS_SHOWN;
+         found = fl__stream_previous(&entry)) {
+        char text[FL__STREAM_ID_TEXT_SIZE];
+        const struct fl__bytes id = {text, fl__stream_id_print(entry.id, text)};
+        fl__reply_print(out, "%s\"%.*s\",", room > 0 ? "," : "", (int)id.size, id.data);
+        room += room_of(id);
+        write_fields(out, entry.fields, &room);
+    }
+    fl__reply_raw(out, fl__bytes_of("]}"));
+}
+
 static void write_key(struct fl__reply *out, uint32_t database, struct fl__bytes key, fl_index index,
                       const struct fl__item *item)
 {
@@ -234,6 +274,10 @@ static void write_key(struct fl__reply *out, uint32_t database, struct fl__bytes
         fl__reply_print(out, ",\"id\":%" PRIu64, XXH3_64bits(key.data, key.size) >> (64 - ID_BITS));
     fl__reply_print(out, ",\"index\":%" PRIu64 ",\"type\":\"%s\"", index,
                     item != NULL ? fl__types[item->type].name : "none");
+    if (item != NULL && fl__types[item->type].element_value == FL__ELEMENT_RECORD) {
+        write_stream(out, item);
+        return;
+    }
     fl__reply_print(out, ",\"count\":%" PRIu64 ",\"value\":[",
                     item == NULL ? 0
                     : is_string  ? (uint64_t)item->value_size

@@ -5,6 +5,7 @@
 #include "keyspace/collections/tree.h"
 #include "keyspace/entry/command.h"
 #include "keyspace/store/type.h"
+#include "keyspace/stream/layout.h"
 
 const struct fl__type_row fl__types[FL__TYPE_END] = {
     [FL__TYPE_STRING] =
@@ -64,6 +65,16 @@ const struct fl__type_row fl__types[FL__TYPE_END] = {
             .rdb_type = 4,
             .category = FL__OF_HASH,
         },
-    /* The number is reserved. Without a form, no key can have this type. */
-    [FL__TYPE_STREAM] = {.name = "stream"},
+    [FL__TYPE_STREAM] =
+        {
+            .name = "stream",
+            .encodings = {[FL__FORM_LARGE] = "stream"},
+            .first_form = FL__FORM_LARGE,
+            .tree_count = 1,
+            .orders = {FL__BY_BYTES},
+            .element_value = FL__ELEMENT_RECORD,
+            .rdb_type = 19,
+            .category = FL__OF_STREAM,
+            .check_loaded = fl__stream_check_loaded,
+        },
 };

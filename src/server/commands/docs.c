@@ -375,6 +375,13 @@ static bool take_mark(const char **text, char mark)
     return is_there;
 }
 
+/* The first character of a token may be a mark, as in XADD's * and =. */
+static struct fl__bytes take_token(const char **text)
+{
+    const char *start = (*text)++;
+    return (struct fl__bytes){start, 1 + take_field(text).size};
+}
+
 static struct argument take_argument(const char **text)
 {
     struct argument argument = {.name = take_field(text)};
@@ -387,7 +394,7 @@ static struct argument take_argument(const char **text)
     if (take_mark(text, '#'))
         argument.specification = take_field(text);
     if (take_mark(text, '='))
-        argument.token = take_field(text);
+        argument.token = take_token(text);
     if (take_mark(text, '@'))
         argument.since = take_field(text);
     if (take_mark(text, '!'))

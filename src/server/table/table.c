@@ -19,6 +19,7 @@
 #include "keyspace/entry/levels.h"
 #include "keyspace/entry/served_format.h"
 #include "keyspace/store/type.h"
+#include "keyspace/stream/stream_commands.h"
 #include "server/state/command_table.h"
 
 /* clang-format off */
@@ -44,6 +45,7 @@ static const struct fl__command rows[] = {
 #include "server/table/rows_server.inc"
 #include "keyspace/commands/rows_set.inc"
 #include "keyspace/commands/rows_sorted_set.inc"
+#include "keyspace/stream/rows_stream.inc"
 #include "keyspace/commands/rows_string.inc"
 #include "server/table/rows_transactions.inc"
 };

@@ -186,7 +186,7 @@ static void check_same_as_legacy(struct fixture *fixture, const char *text)
     const struct fl__command *command = words_command(&words);
     const bool is_newer = command->level > LEGACY ||
                           fl__command_is_extended(command, words.args, words.count) ||
-                          strstr(text, "expiring") != NULL;
+                          strstr(text, "expiring") != NULL || strstr(text, "stream") != NULL;
     words_release(&words);
     legacy.level = is_newer ? plain.level : LEGACY;
     legacy = run(fixture, text, legacy);
@@ -250,6 +250,7 @@ static void test_legacy_entries_keep_their_counts(void **state)
         struct trial trial = plain;
         trial.level = LEGACY;
         (void)fl__store_remove(fixture.store, fl__bytes_of("expiring")); /* That version had no such key. */
+        (void)fl__store_remove(fixture.store, fl__bytes_of("stream"));
         trial = run(&fixture, cases[k].text, trial);
         if (trial.units != cases[k].count || trial.memory != 0)
             fail_msg("%s counts %llu", cases[k].text, (unsigned long long)trial.units);

@@ -38,7 +38,7 @@ static bool begins_with(const char *text, const char *start)
 static struct scene begin(void)
 {
     struct scene scene = {.world = world_create()};
-    scene.world->node->status.level = FL__DATABASES_LEVEL;
+    scene.world->node->status.level = FL__COMMAND_LEVEL_MAX;
     world_wait(scene.world, 200000);
     scene.admin = client_connect(scene.world);
     return scene;
