@@ -121,6 +121,12 @@ for part in $parts; do
         weigh_all redis "$redis_port"
         stop
         ;;
+    derived)
+        . "$bench/types_derived.sh"
+        start_both
+        measure_derived
+        stop
+        ;;
     tracking)
         . "$bench/types_tracking.sh"
         start_both

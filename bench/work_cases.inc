@@ -35,6 +35,18 @@
 "eval return(1) 0 { %v }", "eval_ro return(1) 0", "evalsha %x 0", "evalsha_ro %x 0", "script load return(%i)",
 "script exists { %x }", "script flush",
 
+/* HyperLogLog, geospatial commands and SORT. */
+"pfadd %j { %n }", "pfadd sparse %n", "pfadd sparse { %n }", "pfadd dense %n", "pfadd dense { %v }", "pfcount sparse",
+"pfcount dense", "pfcount { dense sparse }", "pfmerge %j sparse", "pfmerge sparse dense", "pfmerge dense { dense }",
+"geoadd zset { 13.5 52.25 %n }", "geoadd zset { 13.5 52.25 %m }", "geoadd %j { 1 1 %n }", "geodist zset %m %m",
+"geohash zset { %m }", "geopos zset { %m }", "geosearch zset frommember %m byradius 9000 km",
+"geosearch zset frommember %m bybox 900 900 km desc withcoord withdist withhash",
+"geosearch lex frommember %m byradius 1 m count 1", "geosearchstore %j zset frommember %m byradius 900 km storedist",
+"georadius zset -180 -85 900 km store %j", "georadius_ro zset -179 -84 30000 km asc",
+"georadiusbymember zset %m 900 km", "georadiusbymember_ro zset %m 900 km count 1 any",
+"sort numbers", "sort list alpha store %j", "sort equal by nosort { get # } limit 0 9", "sort_ro set alpha desc",
+"sort_ro zset by key:*->field get *", "sort list by nosort limit 0 1 get key:* store %j",
+
 /* Hashes. */
 "hset hash { %n %v }", "hset hash { %m %v }", "hset %j { %n %v }", "hset hash long %l", "hmset hash { %n %v }",
 "hsetnx hash %n %v", "hdel hash { %m }", "hdel hash { %n }", "hget hash %m", "hget hash x", "hmget hash { %m }",

@@ -6,6 +6,7 @@
  * numbers (a set of integers), equal (a list of "x"), extreme (huge and tiny scores), counter, digits, text
  * and text2. The hash `expiring` is like `hash`, but all its fields have a deadline.
  * The key stream has `count` entries, 0-1, 1-1 and so on. All are pending in its group busy, and none in idle.
+ * The keys sparse and dense are HyperLogLogs.
  *
  * In a case, { ... } is repeated, and each repetition takes other elements. The word LIMITED makes the call
  * as a user with patterns. Placeholders:
@@ -225,9 +226,9 @@ static inline void fixture_fill(struct fixture *fixture, const char *text, uint3
         fixture_say(fixture, text, done, count - done < batch ? count - done : batch, NULL);
 }
 
-static const char *const fixture_keys[] = {"stream", "string",  "zeros", "counter", "digits",  "text",
-                                           "text2",  "hash",    "set",   "set2",    "numbers", "zset",
-                                           "lex",    "extreme", "list",  "equal",   "expiring"};
+static const char *const fixture_keys[] = {
+    "stream",  "string", "zeros", "counter", "digits", "text",  "text2",    "hash",   "set",  "set2",
+    "numbers", "zset",   "lex",   "extreme", "list",   "equal", "expiring", "sparse", "dense"};
 
 /* Undoes what a case has changed. */
 static inline void fixture_reset(struct fixture *fixture)
@@ -278,6 +279,8 @@ static inline void fixture_begin(struct fixture *fixture, struct shape shape)
     fixture_fill(fixture, "zadd zset { %s %m }", count);
     fixture_fill(fixture, "zadd lex { 0 %m }", count);
     fixture_fill(fixture, "zadd extreme 1.7e308 x { 1.%ie300 a%i 1.%ie-300 b%i }", 20);
+    fixture_fill(fixture, "pfadd sparse { %i }", 1000);
+    fixture_fill(fixture, "pfadd dense { %i }", 2000);
     fixture_fill(fixture, "rpush list { %m }", count);
     fixture_fill(fixture, "rpush equal { x }", count);
     for (uint32_t k = 0; k < count; k++)

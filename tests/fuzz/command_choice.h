@@ -127,6 +127,15 @@ static const char *const patterns[] = {
     "xread streams X X N N",
     "xpending X g - + N",
     "xinfo stream X full",
+    "pfadd S N V",
+    "pfmerge S S",
+    "pfcount S S",
+    "geoadd Z N N N",
+    "geosearchstore K Z frommember N byradius N km storedist",
+    "georadiusbymember Z N N km count N desc store K",
+    "sort L alpha limit N N store K",
+    "sort Z by nosort get # get S store K",
+    "sort_ro E by * get *->1",
     "flushdb",
     "flushall",
     "swapdb D D",
@@ -304,7 +313,7 @@ static uint32_t choose_any_row(struct input *input, struct fl__bytes *args)
 static uint32_t choose_call(struct input *input, struct fl__bytes *args)
 {
     const uint8_t choice = take_byte(input);
-    if (choice >= 2 * COUNT_OF(patterns))
+    if (take_byte(input) % 6 == 5)
         return choose_any_row(input, args);
     return follow_pattern(input, patterns[choice % COUNT_OF(patterns)], args);
 }

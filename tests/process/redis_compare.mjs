@@ -17,6 +17,7 @@ import { pathToFileURL } from 'node:url';
 import { scriptCases } from './script_cases.mjs';
 
 import { databaseCases, randomDatabaseCommand } from './redis_databases.mjs';
+import { derivedCases, derivedNames, randomDerivedCommand } from './redis_derived.mjs';
 import { elementCases, elementNames, randomElementCommand, unordered as unorderedElements } from './redis_elements.mjs';
 import { randomRankedCommand, rankedCases, rankedNames, unorderedRanked } from './redis_ranked.mjs';
 import { compareTracking, trackingCases, trackingNames } from './redis_tracking.mjs';
@@ -594,7 +595,8 @@ const tableNames = (`command|getkeys command|getkeysandflags copy dump expiretim
   incrbyfloat info lcs mget mset msetnx multi persist pexpire pexpireat ping psetex pttl quit psubscribe publish
   pubsub|channels pubsub|help pubsub|numpat pubsub|numsub pubsub|shardchannels pubsub|shardnumsub punsubscribe
   spublish ssubscribe subscribe sunsubscribe unsubscribe reset scan select set setbit setex setnx setrange strlen
-  substr time ttl type unlink wait`).split(/\s+/).concat(streamNames, elementNames, rankedNames, waitingNames);
+  substr time ttl type unlink wait`).split(/\s+/)
+  .concat(streamNames, derivedNames, elementNames, rankedNames, waitingNames);
 
 // Bytes that are no request, each on a connection of its own; what follows the complaint is the end.
 const wrongBytes = [
@@ -1213,6 +1215,7 @@ export async function compare(
     const cases = [...keyCases(), ...databaseCases(), ...elementCases(), ...rankedCases()];
     await compareCases(comparison, addresses, protocol, cases);
     await compareCases(comparison, addresses, protocol, streamCases());
+    await compareCases(comparison, addresses, protocol, derivedCases());
     await compareCases(comparison, addresses, protocol, waitingCases());
     await compareWaiting(comparison, () => openPair(addresses, protocol), encode, random, count / 100);
     if (!onlyKeys) await compareCases(comparison, addresses, protocol, connectionCases());
@@ -1224,6 +1227,7 @@ export async function compare(
     const pair = await openPair(addresses, protocol);
     await comparison.run(pair, [['flushall'], ...randomCommands(random, count / 2)]);
     await comparison.run(pair, [['flushall'], ...randomCommands(random, count / 2, randomElementCommand)]);
+    await comparison.run(pair, [['flushall'], ...randomCommands(random, count, randomDerivedCommand)]);
     await comparison.run(pair, [['flushall'], ...randomCommands(random, count / 2, randomRankedCommand)]);
     await comparison.run(pair, [['flushall'], ...randomCommands(random, count, streamCommandMaker())]);
     pair.forEach((connection) => connection.close());

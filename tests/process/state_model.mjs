@@ -19,6 +19,9 @@ const LARGE = 600;
 const SCRIPT = "local f = redis.call('hkeys', KEYS[1])[2] redis.call('hdel', KEYS[1], f) return f";
 const SCRIPT_SHA = createHash('sha1').update(SCRIPT).digest('hex');
 
+// 1 if a HyperLogLog's estimate is within 3 % of a count.
+const ESTIMATE_SCRIPT = "return math.abs(redis.call('pfcount', KEYS[1]) / ARGV[1] - 1) < 0.03";
+
 const range = (count) => Array.from({ length: count }, (_, k) => k);
 const word = (k) => `w${k}:${'x'.repeat(k % 20)}`;
 
@@ -99,6 +102,31 @@ export const TYPES = {
     },
   },
   stream: streamType(expectAll, LARGE),
+  // `storedAs` is the reply of TYPE. The value of a HyperLogLog is the number of its elements.
+  hyperloglog: {
+    storedAs: 'string',
+    groups: ['hyperloglog'],
+    forms: { 'plain sparse': 20, 'plain dense': 2500 },
+    create: (key, count) => ['PFADD', key, ...range(count)],
+    lookups: (key, count) => [[['EVAL_RO', ESTIMATE_SCRIPT, 1, key, count], 1]],
+    async change(client, key, count) {
+      await expectAll(client, [[['PFADD', key, ...range(count)], 0], [['PFADD', key, ...range(count + 50)], 1]]);
+      return count + 50;
+    },
+  },
+  geo: {
+    storedAs: 'zset',
+    groups: ['geo'],
+    forms: { packed: 20, large: 150 },
+    create: (key, count) => ['GEOADD', key, ...range(count).flatMap((k) => [k / 8, 0, word(k)])],
+    lookups: (key, count) => [
+      [['GEOSEARCH', key, 'FROMLONLAT', 0, 0, 'BYRADIUS', 9000, 'km', 'ASC'], range(count).map(word)],
+    ],
+    async change(client, key, count) {
+      await expectAll(client, [[['GEOADD', key, count / 8, 0, word(count)], 1]]);
+      return count + 1;
+    },
+  },
 };
 
 // What a snapshot holds besides keys, by the names in enum fl__snapshot_section, and what checks it here.
@@ -188,7 +216,7 @@ export async function write(port, model, { takesAnyReply = false } = {}) {
 }
 
 async function checkKey(client, { name, type, expiry, value, ends }) {
-  await expectAll(client, [[['TYPE', name], type], ...TYPES[type].lookups(name, value)]);
+  await expectAll(client, [[['TYPE', name], TYPES[type].storedAs ?? type], ...TYPES[type].lookups(name, value)]);
   const found = await client.pexpiretime(name);
   // A time to live counts by the log's clock, so its date may move a little.
   assert.ok(Math.abs(found - ends) <= (expiry === 'ttl' ? HOUR_MS : 0), `${name} expires at ${found}, not ${ends}`);

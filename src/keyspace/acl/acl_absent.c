@@ -11,10 +11,9 @@
 static const char *const names[] = {
     "bgrewriteaof", "cluster|count-failure-reports", "debug", "failover", "fcall", "fcall_ro",
     "function|delete", "function|dump", "function|kill", "function|load", "function|restore",
-    "geoadd", "geodist", "geohash", "geopos", "georadius", "georadius_ro", "georadiusbymember",
-    "georadiusbymember_ro", "geosearch", "geosearchstore", "lolwut", "migrate",
-    "pfadd", "pfcount", "pfdebug", "pfmerge", "pfselftest", "psync", "replconf", "replicaof",
-    "restore-asking", "slaveof", "sort", "sort_ro", "sync",
+    "lolwut", "migrate",
+    "pfdebug", "pfselftest", "psync", "replconf", "replicaof",
+    "restore-asking", "slaveof", "sync",
 };
 /* clang-format on */
 

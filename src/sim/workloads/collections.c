@@ -1,5 +1,5 @@
 /* collections.c - a client that alone writes to two sets, a hash, a list and a sorted set, and compares each
- * reply with its own model.
+ * reply with its own model. At the highest level it also uses HyperLogLogs, geospatial commands and SORT.
  *
  * It knows what they hold. Each of its commands stands behind ONCE, and is sent again, through any node,
  * until somebody answers; the next one is drawn then. So there is one rule:
@@ -35,8 +35,9 @@ struct collections {
     int64_t fields[ELEMENTS]; /* and the values of the hash; 0: it has no such field. */
     int64_t scores[ELEMENTS]; /* Of the sorted set; 0: it has no such member. */
     uint32_t list[ELEMENTS], list_count;
-    uint32_t padding; /* Long names make values large. */
-    uint64_t number;  /* Of the command that is asked. */
+    uint64_t counted, placed; /* The elements of the HyperLogLog, and the members of the geospatial index. */
+    uint32_t padding;         /* Long names make values large. */
+    uint64_t number;          /* Of the command that is asked. */
     bool is_answered;
     char line[512], expected[256];
     struct connection {
@@ -182,12 +183,50 @@ static void draw_list_command(struct collections *workload, uint32_t k)
         workload->list_count--;
 }
 
+/* Member k lies on the equator, k degrees or about k * 111 km from the centre of all searches. */
+static void draw_derived_command(struct collections *workload, unsigned k)
+{
+    const uint64_t bit = (uint64_t)1 << k;
+    const int width = (int)workload->padding,
+              near_count = __builtin_popcountll(workload->placed & (2 * bit - 1));
+    switch (fl__chance_below(&workload->chance, 8)) {
+    case 0:
+        say(workload, !(workload->counted & bit), "PFADD kept-p e%u", k);
+        workload->counted |= bit;
+        break;
+    case 1:
+        say(workload, 0, "PFMERGE kept-q kept-p");
+        snprintf(workload->expected, sizeof workload->expected, "OK");
+        break;
+    case 2:
+        say(workload, __builtin_popcountll(workload->counted), "PFCOUNT kept-p kept-q");
+        break;
+    case 3:
+    case 4:
+        say(workload, !(workload->placed & bit), "GEOADD kept-g %u 0 m%0*u", k, width, k);
+        workload->placed |= bit;
+        break;
+    case 5:
+        say(workload, near_count, "GEOSEARCHSTORE kept-n kept-g FROMLONLAT 0 0 BYRADIUS %u km STOREDIST",
+            111 * k + 50);
+        break;
+    case 6:
+        say(workload, near_count, "GEORADIUS kept-g 0 0 %u km STORE kept-n", 111 * k + 50);
+        break;
+    default:
+        say(workload, 2 * (int64_t)workload->list_count, "SORT kept-l DESC GET # GET kept-* STORE kept-s");
+        break;
+    }
+}
+
 static void draw_command(struct collections *workload)
 {
     const uint32_t k = (uint32_t)fl__chance_below(&workload->chance, ELEMENTS);
     workload->number++;
     workload->is_answered = false;
-    if (fl__chance_is(&workload->chance, 250))
+    if (workload->redis->life->upgrade.done_at != FL__NEVER && fl__chance_is(&workload->chance, 250))
+        draw_derived_command(workload, k);
+    else if (fl__chance_is(&workload->chance, 250))
         draw_score_command(workload, k);
     else if (fl__chance_is(&workload->chance, 330))
         draw_list_command(workload, k);

@@ -250,6 +250,8 @@ static void test_legacy_entries_keep_their_counts(void **state)
         struct trial trial = plain;
         trial.level = LEGACY;
         (void)fl__store_remove(fixture.store, fl__bytes_of("expiring")); /* That version had no such key. */
+        (void)fl__store_remove(fixture.store, fl__bytes_of("sparse"));
+        (void)fl__store_remove(fixture.store, fl__bytes_of("dense"));
         (void)fl__store_remove(fixture.store, fl__bytes_of("stream"));
         trial = run(&fixture, cases[k].text, trial);
         if (trial.units != cases[k].count || trial.memory != 0)
