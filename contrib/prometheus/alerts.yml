@@ -175,7 +175,7 @@ groups:
             space, raise --log-max on each node, and restart the nodes one after the other. `fairlead doctor` shows when all nodes are back.
 
       - alert: FairleadMemoryNearlyFull
-        expr: fairlead_memory_bytes / (fairlead_memory_max_bytes > 0) > 0.9
+        expr: fairlead_memory_bytes / (fairlead_memory_max_bytes > 0) > 0.9 unless fairlead_keys_evictable > 0
         for: 5m
         labels: {severity: warning}
         annotations:

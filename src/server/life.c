@@ -9,6 +9,8 @@
  * gathered; the kick, which does what the node's answers made possible; and the round, ten times a second,
  * for everything that has a time limit. */
 #include "keyspace/apply/apply.h"
+#include "keyspace/eviction/key_use.h"
+#include "keyspace/store/cluster_settings.h"
 #include "keyspace/store/rights.h"
 #include "keyspace/store/store.h"
 #include "server/admin/drain.h"
@@ -36,6 +38,7 @@
 #include "server/pubsub/notify.h"
 #include "server/pubsub/pubsub.h"
 #include "server/replica/dispatch.h"
+#include "server/replica/eviction.h"
 #include "server/replica/read.h"
 #include "server/replica/resync.h"
 #include "server/replica/save.h"
@@ -127,6 +130,8 @@ static void on_kick(struct fl_io_op *op)
     resume_all(server);
     if (server->tick->is_wanted)
         fl__dispatch_tick(server);
+    fl__shared_settings_kick(server);
+    fl__eviction_kick(server, server->pause->until != 0);
     fl__barrier_go_on(server);
     fl__blocking_go(server);
     fl__saves_round(server);
@@ -214,6 +219,8 @@ static void on_round(struct fl_io_op *op)
     fl__password_reset_round(server);
     if (!server->task.is_paused)
         tend_store(server);
+    fl__shared_settings_round(server);
+    fl__eviction_round(server, server->pause->until != 0);
     if (server->node != NULL)
         fl__sentinel_round(&server->life->sentinel, server);
     else if (server->now - server->stats->started > FL__LOADING_PATIENCE_US)
@@ -384,6 +391,8 @@ static void use_store(struct fl_server *server, struct fl__store *store)
     server->store = server->task.store = store;
     fl__task_set_interval(server, FL__PAUSE_INTERVAL);
     server->users = fl__store_users(store);
+    server->cluster = fl__cluster_values(store);
+    fl__key_use_configure(store, &server->settings.lfu);
     fl__login_tell_password(server);
     fl__tracking_observe(server);
 }
@@ -418,6 +427,7 @@ static const struct fl__server_hooks hooks = {
     .on_kick = on_kick,
     .on_script_call = on_script_call,
     .unsubscribe = unsubscribe,
+    .on_settings = fl__setting_on_cluster_change,
     .unblock = fl__waiters_leave,
     .on_client_gone = on_client_gone,
     .end_caches = fl__tracking_end_caches,
@@ -452,6 +462,7 @@ static bool create_modules(struct fl_server *server)
            (server->logins = fl__login_state_create(server->options.node.pass)) != NULL &&
            (server->waiters = fl__waiters_create(seed)) != NULL &&
            (server->tracking = fl__tracking_create(seed)) != NULL &&
+           (server->eviction = fl__eviction_create(seed)) != NULL &&
            (server->pubsub = fl__pubsub_create(seed)) != NULL &&
            (server->notify = fl__notify_create()) != NULL && (server->leader = fl__places_create()) != NULL &&
            (server->drain = fl__drain_create()) != NULL &&
@@ -523,6 +534,7 @@ static void free_server(struct fl_server *server)
     free(server->figures);
     free(server->publisher);
     free(server->tick);
+    free(server->eviction);
     free(server->reads);
     free(server->saves);
     free(server->notify);

@@ -19,6 +19,7 @@ import { scriptCases } from './script_cases.mjs';
 import { databaseCases, randomDatabaseCommand } from './redis_databases.mjs';
 import { derivedCases, derivedNames, randomDerivedCommand } from './redis_derived.mjs';
 import { elementCases, elementNames, randomElementCommand, unordered as unorderedElements } from './redis_elements.mjs';
+import { evictionCases, frequencyCommands } from './redis_eviction.mjs';
 import { randomRankedCommand, rankedCases, rankedNames, unorderedRanked } from './redis_ranked.mjs';
 import { compareTracking, trackingCases, trackingNames } from './redis_tracking.mjs';
 import { looseStreamReplies, streamCases, streamCommandMaker, streamNames } from './redis_streams.mjs';
@@ -1219,6 +1220,7 @@ export async function compare(
     await compareCases(comparison, addresses, protocol, waitingCases());
     await compareWaiting(comparison, () => openPair(addresses, protocol), encode, random, count / 100);
     if (!onlyKeys) await compareCases(comparison, addresses, protocol, connectionCases());
+    if (!onlyKeys) await compareCases(comparison, addresses, protocol, evictionCases());
     if (!onlyKeys) await compareMessages(comparison, addresses, protocol);
     if (!onlyKeys) await compareCases(comparison, addresses, protocol, trackingCases());
     if (!onlyKeys) await compareTracking(comparison, (n) => openPair(addresses, n), protocol, encode, random, count);
@@ -1230,6 +1232,7 @@ export async function compare(
     await comparison.run(pair, [['flushall'], ...randomCommands(random, count, randomDerivedCommand)]);
     await comparison.run(pair, [['flushall'], ...randomCommands(random, count / 2, randomRankedCommand)]);
     await comparison.run(pair, [['flushall'], ...randomCommands(random, count, streamCommandMaker())]);
+    if (!onlyKeys) await comparison.run(pair, frequencyCommands(generator(seed + protocol), 500));
     pair.forEach((connection) => connection.close());
   }
   await compareScan(comparison, addresses, random);

@@ -133,7 +133,7 @@ export const TYPES = {
 export const SECTIONS = {
   key: 'TYPES', date: 'expiry dates', base: 'DATABASES', token: 'ONCE', user: 'logins', script: 'EVALSHA',
   revisions: 'REVISION', deletion: 'the key "deleted", and the comparison of snapshots', end: 'every load',
-  setting: 'CONFIG GET script-time-limit',
+  setting: 'CONFIG GET script-time-limit, maxmemory-policy and maxmemory-databases',
 };
 
 export function connect(port, options = {}) {
@@ -206,6 +206,10 @@ export async function write(port, model, { takesAnyReply = false } = {}) {
     const setting = await client.config('SET', 'script-time-limit', 3000 + round).catch((error) => error.message);
     if (setting === 'OK') model.scriptTimeLimit = 3000 + round;
     else assert.ok(model.isOfOlderLevel || setting.includes('Unknown option'), setting);
+    const cache = ['maxmemory-databases', `${round % 16}`, 'maxmemory-policy', 'volatile-lfu'];
+    const cached = await client.config('SET', ...cache).catch((error) => error.message);
+    if (cached === 'OK') model.cache = cache;
+    else assert.ok(model.isOfOlderLevel || cached.includes('Unknown option'), cached);
     const once = ['ONCE', `token${round}`, 'PX', TTL_MS, 'INCR', 'counter'];
     model.tokens.push([once, await client.call(...once)]);
     for (const key of model.keys) {
@@ -242,6 +246,7 @@ export async function check(port, model) {
     await expectAll(client, [[['SCRIPT', 'EXISTS', SCRIPT_SHA], [1]], ...model.tokens]);
     const limit = ['script-time-limit', `${model.scriptTimeLimit ?? 2000}`];
     assert.deepEqual(await client.config('GET', limit[0]), limit);
+    if (model.cache) assert.deepEqual(await client.config('GET', model.cache[0], model.cache[2]), model.cache);
     await checkUser(client, model.round);
   });
 }

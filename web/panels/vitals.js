@@ -57,11 +57,12 @@ function ratePart(page, kind) {
 // ---- nodes
 
 // How full something is: its size, and a bar if it has a limit. Of a node that was never heard nothing is known.
-function fullness(page, used, max, isKnown) {
+// A cache is meant to be full, so its bar gives no warning.
+function fullness(page, used, max, isKnown, isCache = false) {
   if (!isKnown) return '–';
   if (!max) return [h('span', {}, size(page, used))];
   const part = Math.min(1, used / max);
-  const level = part < NEARLY_FULL ? 'vitals-used' : 'vitals-full';
+  const level = part < NEARLY_FULL || isCache ? 'vitals-used' : 'vitals-full';
   const bar = svg(
     'svg',
     { class: 'vitals-bar', viewBox: `0 0 ${BAR} 4`, preserveAspectRatio: 'none', 'aria-hidden': 'true' },
@@ -100,7 +101,7 @@ function fillRow(page, row, node) {
     row,
     h('th', { scope: 'row' }, node.name, ' ', h('small', {}, about)),
     h('td', {}, entries),
-    h('td', {}, fullness(page, counters.memory, vitals.memory_max, isKnown)),
+    h('td', {}, fullness(page, counters.memory, vitals.memory_max, isKnown, vitals.evicts === true)),
     h('td', {}, fullness(page, counters.disk, vitals.disk_max, isKnown)),
   );
 }

@@ -43,6 +43,8 @@ struct fl__trees {
     uint64_t memory;
     struct fl__node *released; /* To be freed. */
     uint64_t made;             /* Nodes, since some of these were last freed. */
+    /* Bytes that changed trees have left to the trees with which they shared them. The owner may reset it. */
+    uint64_t unshared;
 };
 
 struct fl__tree {

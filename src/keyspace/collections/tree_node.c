@@ -80,6 +80,13 @@ void fl__apart_drop(struct fl__trees *trees, struct fl__apart *apart)
     free(apart);
 }
 
+void fl__apart_remove(struct fl__trees *trees, struct fl__apart *apart)
+{
+    if (apart != NULL && apart->refs > 1)
+        trees->unshared += apart_memory(apart);
+    fl__apart_drop(trees, apart);
+}
+
 /* A branch that nobody refers to waits to be freed. */
 void fl__tree_node_drop(struct fl__trees *trees, struct fl__node *node)
 {
@@ -127,6 +134,7 @@ bool fl__tree_node_own(struct fl__trees *trees, struct fl__node **link)
     memcpy(copy, node, size);
     copy->refs = 1;
     trees->memory += fl__tree_node_own_memory(copy);
+    trees->unshared += fl__tree_node_own_memory(copy);
     trees->made++;
     for (uint32_t k = 0; node->level > 0 && k < fl__branch_of(node)->count; k++)
         fl__branch_of(node)->children[k]->refs++;

@@ -8,6 +8,7 @@
 #include "base/random.h"
 #include "keyspace/store/database.h"
 #include "keyspace/store/keymap.h"
+#include "keyspace/store/snapshot_write.h"
 #include "keyspace/store/state.h"
 #include "keyspace/store/store.h"
 
@@ -69,6 +70,7 @@ bool fl__victims_exist(const struct fl__store *store)
 
 bool fl__victims_free_first(struct fl__store *store)
 {
+    fl__snapshot_write_discount(store);
     if (has_trees_to_free(store))
         fl__store_tidy(store);
     return has_trees_to_free(store);

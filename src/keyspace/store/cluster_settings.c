@@ -214,6 +214,13 @@ const char *fl__cluster_settings_check(enum fl__cluster_setting setting, struct 
     return rows[setting].parse(value, &number);
 }
 
+uint32_t fl__cluster_settings_parse(enum fl__cluster_setting setting, struct fl__bytes value)
+{
+    uint32_t number = 0;
+    (void)rows[setting].parse(value, &number);
+    return number;
+}
+
 bool fl__cluster_settings_are_set_by(const struct fl__call *call)
 {
     const struct fl__store *store = call->store;

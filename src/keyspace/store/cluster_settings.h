@@ -94,6 +94,8 @@ const char *fl__cluster_settings_name(enum fl__cluster_setting setting);
 uint32_t fl__cluster_settings_level(enum fl__cluster_setting setting); /* From which entries may set it. */
 /* NULL, or why the setting cannot have that value. */
 const char *fl__cluster_settings_check(enum fl__cluster_setting setting, struct fl__bytes value);
+uint32_t fl__cluster_settings_parse(enum fl__cluster_setting setting,
+                                    struct fl__bytes value); /* A valid one. */
 
 /* Whether the call is the CONFIG SET of an entry that may change settings. */
 bool fl__cluster_settings_are_set_by(const struct fl__call *call);

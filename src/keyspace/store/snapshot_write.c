@@ -227,6 +227,15 @@ static void discount_trees(struct fl__store *store, const struct fl__item *item)
         store->snapshot_memory += fl__item_trees_memory(item);
 }
 
+void fl__snapshot_write_discount(struct fl__store *store)
+{
+    const uint64_t size = store->snapshot_memory + store->trees.unshared;
+    store->trees.unshared = 0;
+    /* The undo log shares trees too. But the snapshot cannot hold more than there was at its beginning. */
+    if (store->walk != NULL && store->walk->error == FL_OK && fl__policy_evicts(store->cluster.policy))
+        store->snapshot_memory = size < store->walk->trees_before ? size : store->walk->trees_before;
+}
+
 bool fl__snapshot_write_remove(struct fl__store *store, struct fl__item **link)
 {
     if (!is_needed(store, *link))
@@ -603,6 +612,7 @@ int fl__snapshot_write_begin(struct fl__store *store)
     walk->trees_before = store->trees.memory;
     walk->moment = fl__store_moment(store);
     XXH64_reset(&walk->sum, 0);
+    store->trees.unshared = 0;
     store->walk = walk;
     take_bases(store);
     begin_head(store, walk->left);

@@ -56,6 +56,8 @@ void fl__vitals_write(const struct fl_server *server, const struct fl__overview 
     fl__reply_print(out, ",\"https\":%s", overview->web_has_https ? "true" : "false");
     fl__reply_print(out, ",\"uptime_us\":%" PRIu64 ",\"vitals\":{\"memory_max\":%" PRIu64,
                     overview->uptime_us, overview->memory_max);
+    if (overview->evictable > 0)
+        fl__reply_print(out, ",\"evicts\":true");
     fl__reply_print(out, ",\"disk_max\":%" PRIu64, overview->log_max);
     if (server->history != NULL) {
         fl__history_last(server->history, &writes, &reads);

@@ -5,6 +5,7 @@
  * Raft. */
 #include "io/process.h"
 #include "keyspace/keyspace.h"
+#include "keyspace/store/cluster_settings.h"
 #include "keyspace/store/database.h"
 #include "keyspace/store/store.h"
 #include "server/blocking/waiters.h"
@@ -128,7 +129,10 @@ static void add_memory_section(struct info *info)
     add(info, "mem_fragmentation_ratio:%.2f",
         allocated == 0 ? 0 : (double)memory.resident / (double)allocated);
     add_memory(info, "maxmemory", info->overview.memory_max);
-    add(info, "maxmemory_policy:noeviction");
+    char databases[FL__CLUSTER_VALUE_SIZE];
+    fl__cluster_settings_print(FL__MAXMEMORY_DATABASES, info->server->cluster->spared, databases);
+    add(info, "maxmemory_policy:%s", fl__policy_name(info->overview.eviction_policy));
+    add(info, "maxmemory_databases:%s", databases);
     add(info, "mem_clients_normal:%" PRIu64, info->overview.clients_memory);
     struct fl__store_counts counts;
     fl__figures_counts(info->server, &counts);
@@ -195,7 +199,7 @@ static void add_stats(struct info *info)
     add(info, "total_net_output_bytes:%" PRIu64, overview->bytes_sent - from->bytes_sent);
     add(info, "rejected_connections:%" PRIu64, overview->clients_refused - from->refused);
     add(info, "expired_keys:%" PRIu64, overview->expired - from->expired);
-    add(info, "evicted_keys:0");
+    add(info, "evicted_keys:%" PRIu64, overview->evicted - from->evicted);
     add(info, "keyspace_hits:%" PRIu64, overview->hits - from->hits);
     add(info, "keyspace_misses:%" PRIu64, overview->misses - from->misses);
     add(info, "tracking_total_keys:%" PRIu64, info->tracking.keys);

@@ -9,6 +9,7 @@
 
 #include "io/process.h"
 #include "keyspace/keyspace.h"
+#include "keyspace/store/cluster_settings.h"
 #include "keyspace/store/database.h"
 #include "server/connection/client.h"
 #include "server/monitor/reclaim.h"
@@ -222,6 +223,11 @@ void fl__local_memory_doctor(struct fl__client *client, struct fl__reply *reply,
                      "Keys take %" PRIu64 " bytes, and maxmemory sets no limit: set one below this machine's "
                      "memory.\n",
                      memory);
+    else if (fl__policy_evicts(server->cluster->policy))
+        size = snprintf(text, sizeof text,
+                        "Keys take %" PRIu64 " bytes of the %" PRIu64 " that maxmemory allows: at the limit, "
+                        "keys are evicted by the policy %s.\n",
+                        memory, memory_max, fl__policy_name(server->cluster->policy));
     else
         size = snprintf(
             text, sizeof text, "Keys take %" PRIu64 " bytes of the %" PRIu64 " that maxmemory allows: %s\n",

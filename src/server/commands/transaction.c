@@ -48,6 +48,7 @@ void fl__transaction_queue(struct fl__client *client, const struct fl__command *
     const bool selects =
         command->selects_database && fl__server_has_level(client->server, FL__DATABASES_LEVEL);
     multi->selects |= selects;
+    multi->runs_lua |= (command->marks & FL__RUNS_LUA) != 0;
     multi->sets_users |= fl__login_is_changed_by(command);
     if (multi->aborted)
         result = FL_OK; /* Nobody will need it. */

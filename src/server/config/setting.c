@@ -5,17 +5,21 @@
  * nobody reads it without a password), or what Redis does not let anybody change either. The rest is kept and
  * has no effect, and INFO says so. settings.inc has a row for each.
  *
- * A setting of the cluster is set by an entry of the log. CONFIG SET is all or nothing, so one call cannot
- * mix such settings with the node's own. CONFIG GET tells the value that this node has applied. */
+ * A setting of the cluster is set by an entry of the log. If the same call names settings of the node, these
+ * change when the entry is applied, so the call is all or nothing. CONFIG GET tells the value that this node has
+ * applied. Some values reach the cluster after the reply: see shared_settings.h. */
 #include "server/config/setting.h"
 
 #include "base/glob.h"
 #include "keyspace/entry/key_specs.h"
 #include "keyspace/entry/levels.h"
 #include "keyspace/store/cluster_settings.h"
+#include "resp/resp.h"
 #include "server/config/setting_values.h"
 #include "server/connection/client.h"
 #include "server/connection/login.h"
+#include "server/connection/multi.h"
+#include "server/connection/pending.h"
 #include "server/monitor/slowlog.h"
 #include "server/monitor/stats.h"
 #include "server/pubsub/notify.h"
@@ -201,6 +205,12 @@ bool fl__setting_is_option(uint32_t setting)
     return settings[setting].is_option;
 }
 
+/* The cluster's setting of the same name; FL__CLUSTER_SETTING_COUNT: there is none. */
+static enum fl__cluster_setting shared_of(uint32_t setting)
+{
+    return fl__cluster_settings_find(fl__bytes_of(settings[setting].name));
+}
+
 /* --------------------------------------------------------------------------------------- getting, setting */
 
 /* The member that holds a number: a flag, an enum or 32 bits without a sign, or 64 bits. */
@@ -233,9 +243,8 @@ struct fl__bytes fl__setting_get(const struct fl_server *server, uint32_t settin
     if (row->set == set_password) /* A zero byte in it does not end it. */
         return (struct fl__bytes){server->settings.password, server->settings.password_size};
     if (row->is_of_cluster) {
-        const uint32_t value =
-            fl__cluster_settings_get(server->store, fl__cluster_settings_find(fl__bytes_of(row->name)));
-        snprintf(out, FL__SETTING_SIZE, "%u", (unsigned)value);
+        const enum fl__cluster_setting shared = shared_of(setting);
+        fl__cluster_settings_print(shared, fl__cluster_settings_get(server->store, shared), out);
         return fl__bytes_of(out);
     }
     if (row->get != NULL) {
@@ -295,6 +304,17 @@ static const char *keep(struct fl_server *server, uint32_t setting, struct fl__b
     return NULL;
 }
 
+/* A setting of the cluster among the values with which the node starts. */
+static const char *set_option(struct fl_server *server, uint32_t setting, struct fl__bytes value, bool change)
+{
+    if (!settings[setting].is_option)
+        return "it is a setting of the whole cluster, kept in its log: use CONFIG SET on any running node";
+    const char *why = fl__cluster_settings_check(shared_of(setting), value);
+    if (why == NULL && change)
+        fl__shared_settings_option(server, shared_of(setting), value);
+    return why;
+}
+
 const char *fl__setting_set(struct fl_server *server, uint32_t setting, struct fl__bytes value, bool change)
 {
     const struct setting *row = &settings[setting];
@@ -302,10 +322,10 @@ const char *fl__setting_set(struct fl_server *server, uint32_t setting, struct f
     bool is_fixed = row->rule.kind == FL__SETTING_FIXED;
     if (is_fixed && fl__bytes_is(value, row->initial)) /* What is so already may be wished for. */
         return NULL;
+    if (row->is_of_cluster)
+        return set_option(server, setting, value, change);
     if (is_fixed || row->is_shown)
         why = "can't set immutable config";
-    else if (row->is_of_cluster)
-        why = "it is a setting of the whole cluster, kept in its log: use CONFIG SET on any running node";
     else if (row->set != NULL)
         why = row->set(server, value, change);
     else if (row->size > 0)
@@ -358,6 +378,16 @@ static const struct fl__bytes *find_pattern(uint32_t setting, const struct fl__b
     return NULL;
 }
 
+/* The events in force include the cluster's, which CONFIG REWRITE must not save as the node's. */
+static struct fl__bytes get_in_force(const struct fl_server *server, uint32_t setting,
+                                     char out[FL__SETTING_SIZE])
+{
+    if (settings[setting].get != get_notify)
+        return fl__setting_get(server, setting, out);
+    fl__notify_print(fl__notify_classes(server), out);
+    return fl__bytes_of(out);
+}
+
 void fl__local_config_get(struct fl__client *client, struct fl__reply *reply, const struct fl__bytes *args,
                           uint32_t arg_count)
 {
@@ -380,7 +410,7 @@ void fl__local_config_get(struct fl__client *client, struct fl__reply *reply, co
             continue;
         /* Who wrote the whole name finds it as it was written. */
         fl__reply_bulk(reply, fl__bytes_is(*chosen[k], name) ? *chosen[k] : fl__bytes_of(name));
-        fl__reply_bulk(reply, fl__setting_get(client->server, k, value));
+        fl__reply_bulk(reply, get_in_force(client->server, k, value));
     }
 }
 
@@ -390,91 +420,170 @@ static void refuse(struct fl__reply *reply, uint32_t setting, const char *why)
                            settings[setting].name, why);
 }
 
-static bool is_of_cluster(struct fl__bytes name)
+/* A call of CONFIG SET, in two parts. Each begins with the two words of the command. */
+struct parts {
+    struct fl__bytes own[2 + 2 * FL__SETTINGS_MAX], logged[2 + 2 * FL__CLUSTER_SETTING_COUNT];
+    uint32_t own_count, logged_count;
+    uint32_t level; /* That the log needs for the second part. */
+};
+
+/* Versions before level 10 accept noeviction anywhere and at once. So does this one, while it is in force. */
+static bool needs_entry(const struct fl_server *server, uint32_t setting, struct fl__bytes value)
 {
-    return settings[fl__setting_find(name)].is_of_cluster;
+    return settings[setting].is_of_cluster &&
+           !(shared_of(setting) == FL__MAXMEMORY_POLICY && !fl__policy_evicts(server->cluster->policy) &&
+             fl__bytes_is(value, fl__policy_name(FL__NOEVICTION)));
 }
 
-/* NULL, or why the setting cannot get the value in a call that names `first` first. */
-static const char *check_value(struct fl__client *client, uint32_t setting, struct fl__bytes value,
-                               struct fl__bytes first)
+/* NULL, or why the setting cannot get the value. */
+static const char *check_value(struct fl__client *client, uint32_t setting, struct fl__bytes value)
 {
     const struct setting *row = &settings[setting];
-    if (row->is_of_cluster != is_of_cluster(first))
-        return "settings of the cluster and of one node cannot be set together; use one call for each kind";
-    if (!row->is_of_cluster)
-        return fl__setting_set(client->server, setting, value, false);
-    if (client->in_exec)
+    if (row->at == offsetof(struct fl_server, options.memory_max) && !client->login.is_confirmed &&
+        fl__policy_evicts(client->server->cluster->policy))
+        return "this limit evicts keys on all nodes, and this node cannot confirm your login with the "
+               "cluster; try again when it has a quorum";
+    const char *why = row->is_of_cluster ? fl__cluster_settings_check(shared_of(setting), value)
+                                         : fl__setting_set(client->server, setting, value, false);
+    if (why == NULL && client->in_exec && needs_entry(client->server, setting, value))
         return "a setting of the cluster cannot be set in a transaction; send the call by itself";
-    return fl__cluster_settings_check(fl__cluster_settings_find(fl__bytes_of(row->name)), value);
+    return why;
+}
+
+static void add_pair(const struct fl_server *server, uint32_t setting, const struct fl__bytes pair[2],
+                     struct parts *parts)
+{
+    const bool is_logged = needs_entry(server, setting, pair[1]);
+    uint32_t *count = is_logged ? &parts->logged_count : &parts->own_count;
+    memcpy((is_logged ? parts->logged : parts->own) + *count, pair, 2 * sizeof *pair);
+    *count += 2;
+    if (is_logged && fl__cluster_settings_level(shared_of(setting)) > parts->level)
+        parts->level = fl__cluster_settings_level(shared_of(setting));
 }
 
 /* Replies and returns false unless all pairs are fine. */
-static bool check_pairs(struct fl__client *client, const struct fl__bytes *pairs, uint32_t pair_count,
-                        struct fl__reply *reply)
+static bool split_pairs(struct fl__client *client, const struct fl__bytes *args, uint32_t arg_count,
+                        struct parts *parts, struct fl__reply *reply)
 {
     bool found[FL__SETTINGS_MAX] = {false};
-    for (uint32_t k = 0; k < pair_count; k++) {
-        struct fl__bytes name = pairs[2 * k];
+    memcpy(parts->own, args, 2 * sizeof *args);
+    memcpy(parts->logged, args, 2 * sizeof *args);
+    parts->own_count = parts->logged_count = 2;
+    parts->level = 0;
+    for (uint32_t k = 2; k < arg_count; k += 2) {
+        struct fl__bytes name = args[k];
         uint32_t setting = fl__setting_find(name);
         if (setting == SETTING_COUNT) {
             fl__reply_error_format(reply, "ERR Unknown option or number of arguments for CONFIG SET - '%.*s'",
                                    (int)(name.size < 128 ? name.size : 128), name.data);
             return false;
         }
-        const char *why =
-            found[setting] ? "duplicate parameter" : check_value(client, setting, pairs[2 * k + 1], pairs[0]);
+        const char *why = found[setting] ? "duplicate parameter" : check_value(client, setting, args[k + 1]);
         if (why != NULL) {
             refuse(reply, setting, why);
             return false;
         }
         found[setting] = true;
+        add_pair(client->server, setting, args + k, parts);
     }
     return true;
 }
 
+/* Sets the checked pairs that need no entry. A login that is not confirmed changes nothing on other nodes.
+ * False: memory is short, and only the pairs before that one are set. */
+static bool set_own(struct fl_server *server, const struct fl__bytes *args, uint32_t arg_count,
+                    bool is_confirmed, struct fl__reply *reply)
+{
+    for (uint32_t k = 2; k < arg_count; k += 2) {
+        const uint32_t setting = fl__setting_find(args[k]);
+        const enum fl__cluster_setting shared = shared_of(setting);
+        const char *why =
+            settings[setting].is_of_cluster ? NULL : fl__setting_set(server, setting, args[k + 1], true);
+        if (why != NULL) {
+            refuse(reply, setting, why);
+            return false;
+        }
+        if (shared == FL__NOTIFY_KEYSPACE_EVENTS)
+            fl__shared_settings_hide_events(server);
+        if (shared < FL__CLUSTER_SETTING_COUNT && is_confirmed)
+            fl__shared_settings_request(server, shared, args[k + 1]);
+        else if (shared < FL__CLUSTER_SETTING_COUNT)
+            fl__shared_settings_withdraw(server, shared);
+    }
+    return true;
+}
+
+void fl__setting_on_cluster_change(void *context)
+{
+    struct fl_server *server = context;
+    const struct fl__task *task = &server->task;
+    const struct fl__pending *p = task->is_running && task->request != NULL ? task->request->owner : NULL;
+    fl__shared_settings_changed(server);
+    if (p != NULL && p->holes != NULL)
+        (void)set_own(server, p->holes->args, p->holes->arg_count, true, NULL);
+}
+
+/* The node's own pairs stay out of the log: one may be a password. They wait with the call, as the local
+ * commands of a transaction do. */
+static void send_entry(struct fl__client *client, struct fl__reply *reply, const struct parts *parts)
+{
+    const struct fl__command *command = fl__command_look_up(&fl__commands, parts->own, parts->own_count);
+    struct fl__hole *own = malloc(sizeof *own + fl__args_size(parts->own, parts->own_count));
+    if (own == NULL) {
+        fl__error_outcome(reply, client->server, FL_ENOMEM, true);
+        return;
+    }
+    *own = (struct fl__hole){.command = command, .arg_count = parts->own_count};
+    fl__args_pack(own->args, parts->own, parts->own_count);
+    for (uint32_t k = 2; k < parts->logged_count; k += 2)
+        fl__shared_settings_withdraw(client->server, fl__cluster_settings_find(parts->logged[k]));
+    client->deferred = true;
+    fl__dispatch_write(client, command, parts->logged, parts->logged_count);
+    if (client->last == NULL || client->last->answered) {
+        free(own);
+        return;
+    }
+    client->last->holes = own;
+    client->flight = FL__FLIGHT_ALONE;
+}
+
 /* Sends the call through the log. Each node checks the user's rights where the entry stands. */
-static void propose(struct fl__client *client, struct fl__reply *reply, const struct fl__bytes *args,
-                    uint32_t arg_count)
+static void propose(struct fl__client *client, struct fl__reply *reply, const struct parts *parts)
 {
     struct fl_server *server = client->server;
     const int obstacle = fl__server_obstacle(server);
     if (obstacle != FL_OK || !client->login.is_confirmed) {
         /* Without a quorum, a login that cannot be confirmed is good for this node's own settings only. */
         fl__error_outcome(reply, server, obstacle != FL_OK ? obstacle : FL_EUNAVAILABLE, true);
-    } else if (!fl__server_has_level(server, FL__SETTINGS_LEVEL)) {
-        fl__error(reply, FL__CODE_NOT_BEFORE_UPGRADE,
-                  "settings of the cluster begin when all nodes have this version, and the upgrade is "
-                  "complete: fairlead upgrade finish; not done");
+    } else if (!fl__server_has_level(server, parts->level)) {
+        fl__error(
+            reply, FL__CODE_NOT_BEFORE_UPGRADE,
+            "%s when all nodes have this version, and the upgrade is complete: fairlead upgrade finish; "
+            "not done",
+            parts->level == FL__EVICTION_LEVEL ? "eviction begins" : "settings of the cluster begin");
     } else {
-        client->deferred = true;
-        fl__dispatch_write(client, fl__command_look_up(&fl__commands, args, arg_count), args, arg_count);
+        send_entry(client, reply, parts);
     }
 }
 
 void fl__local_config_set(struct fl__client *client, struct fl__reply *reply, const struct fl__bytes *args,
                           uint32_t arg_count)
 {
-    uint32_t pair_count = (arg_count - 2) / 2;
+    struct parts parts;
     if (arg_count % 2 != 0) {
         fl__reply_error(reply, "ERR syntax error");
         return;
     }
-    if (!check_pairs(client, args + 2, pair_count, reply))
+    if (!split_pairs(client, args, arg_count, &parts, reply))
         return;
-    if (is_of_cluster(args[2])) {
-        propose(client, reply, args, arg_count);
+    if (parts.logged_count > 2) {
+        propose(client, reply, &parts);
         return;
     }
-    for (uint32_t k = 0; k < pair_count; k++) {
-        uint32_t setting = fl__setting_find(args[2 + 2 * k]);
-        const char *why = fl__setting_set(client->server, setting, args[3 + 2 * k], true);
-        if (why != NULL) { /* Memory is short; what stands before it is set. */
-            refuse(reply, setting, why);
-            return;
-        }
-    }
-    fl__reply_ok(reply);
+    if (set_own(client->server, parts.own, parts.own_count, client->login.is_confirmed, reply))
+        fl__reply_ok(reply);
+    if (!client->in_exec) /* So that a request stands in the log before the client's next write. */
+        fl__shared_settings_kick(client->server);
 }
 
 void fl__local_config_resetstat(struct fl__client *client, struct fl__reply *reply,

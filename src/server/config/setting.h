@@ -7,6 +7,7 @@
 #define FL_SERVER_CONFIG_SETTING_H
 
 #include "base/number.h"
+#include "server/config/shared_settings.h"
 
 struct fl__rewrite;
 struct fl_server;
@@ -19,6 +20,7 @@ struct fl__config {
     char *stored[FL__SETTINGS_MAX]; /* Of settings that are only kept; NULL: as at first. */
     bool is_set[FL__SETTINGS_MAX];  /* By CONFIG SET or a line "redis.NAME": to be saved. */
     struct fl__rewrite *rewrite;    /* CONFIG REWRITE in progress; NULL: none is. */
+    struct fl__shared_settings shared;
 };
 
 /* Settings have numbers, from 0. */
@@ -32,6 +34,7 @@ struct fl__bytes fl__setting_get(const struct fl_server *server, uint32_t settin
                                  char out[FL__SETTING_SIZE]); /* The value, there or the server's own. */
 /* NULL: done, or could be if not `change`. Else why not, and nothing changed. */
 const char *fl__setting_set(struct fl_server *server, uint32_t setting, struct fl__bytes value, bool change);
+void fl__setting_on_cluster_change(void *server);   /* As `settings` in struct fl__store_listener. */
 void fl__setting_init(struct fl_server *server);    /* First values, where no option gives them. */
 void fl__config_destroy(struct fl__config *config); /* NULL is allowed. */
 

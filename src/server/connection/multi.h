@@ -33,6 +33,7 @@ struct fl__multi {
     bool subscribes; /* A hole is of FL__CLASS_SUBSCRIBE, and waits for a moment as a read does. */
     bool sets_users; /* It changes who may do what, also for the commands behind it. */
     bool selects;    /* It changes the database for the commands behind it. */
+    bool runs_lua;   /* It has a script, which may add data. */
     bool aborted;    /* A command was refused: EXEC will be, too. */
 };
 

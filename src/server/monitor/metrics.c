@@ -226,6 +226,8 @@ static void add_keyspace(struct fl__reply *out, const struct fl__overview *overv
                             overview->databases[k].keys);
     add_gauge(out, "keys_with_deadline", overview->expires, "Keys that have a TTL.");
     add_counter(out, "keys_expired_total", overview->expired, "Keys removed because they expired.");
+    add_gauge(out, "keys_evictable", overview->evictable, "Keys that maxmemory-policy allows to evict.");
+    add_counter(out, "keys_evicted_total", overview->evicted, "Keys removed by maxmemory-policy.");
     add_counter(out, "keyspace_hits_total", overview->hits, "Lookups of reads that found their key.");
     add_counter(out, "keyspace_misses_total", overview->misses, "Lookups of reads that found no key.");
     add_gauge(out, "memory_bytes", overview->counts.memory, "Memory used by keys and values.");

@@ -217,6 +217,7 @@ void fl__stats_reset(struct fl_server *server)
         .accepted = server->stats->clients_accepted,
         .refused = server->stats->clients_refused,
         .expired = counts.expired,
+        .evicted = counts.evicted,
         .hits = counts.hits,
         .misses = counts.misses,
         .bytes_received = server->stats->bytes_received,

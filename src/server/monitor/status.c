@@ -5,6 +5,7 @@
 
 #include "keyspace/acl/acl.h"
 #include "keyspace/keyspace.h"
+#include "keyspace/store/cluster_settings.h"
 #include "keyspace/store/store.h"
 #include "server/monitor/events.h"
 #include "server/monitor/stats.h"
@@ -64,6 +65,19 @@ static void describe_damage(struct fl_server *server, struct fl__overview *out)
     }
 }
 
+static uint64_t count_evictable(const struct fl_server *server)
+{
+    uint64_t count = 0;
+    for (uint32_t k = 0; k < FL__DATABASE_COUNT; k++) {
+        struct fl__database_counts counts;
+        if (!fl__cluster_may_evict_in(server->cluster, k))
+            continue;
+        fl__figures_count_base(server, k, &counts);
+        count += fl__policy_is_volatile(server->cluster->policy) ? counts.expires : counts.keys;
+    }
+    return count;
+}
+
 void fl__overview_take(struct fl_server *server, struct fl__overview *out)
 {
     struct fl__store_counts counts;
@@ -78,6 +92,9 @@ void fl__overview_take(struct fl_server *server, struct fl__overview *out)
         fl__figures_count_base(server, k, &out->databases[k]);
     out->expires = counts.expires;
     out->expired = counts.expired;
+    out->evicted = counts.evicted;
+    out->eviction_policy = server->cluster->policy;
+    out->evictable = count_evictable(server);
     out->hits = counts.hits;
     out->misses = counts.misses;
     out->clients_memory = server->clients.memory;
@@ -408,6 +425,10 @@ static void add_vitals(cJSON *root, const struct fl__overview *overview)
     add_number(root, "log_max", overview->log_max);
     cJSON_AddStringToObject(root, "full", full_text(overview->node.log_room));
     add_number(root, "memory_max", overview->memory_max);
+    cJSON_AddStringToObject(root, "maxmemory_policy", fl__policy_name(overview->eviction_policy));
+    cJSON_AddBoolToObject(root, "evicts", fl__policy_evicts(overview->eviction_policy));
+    add_number(root, "evicted", overview->evicted);
+    add_number(root, "evictable", overview->evictable);
     add_number(root, "clients_max", overview->clients_max);
     add_number(root, "clients_refused", overview->clients_refused);
     add_number(root, "election_timeout_us", overview->election_timeout_us);

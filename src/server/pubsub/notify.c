@@ -1,8 +1,7 @@
 /* notify.c - keyspace notifications: what happens to keys, published to whom it concerns on each node.
  *
- * Events come from what is applied, so each node tells the same ones in the same order; whether it does is a
- * setting of its own, in Redis' letters. Those of what does not happen here (eviction, modules) are kept, and
- * nothing comes of them. */
+ * Events come from what is applied, so each node tells the same ones in the same order; which classes it tells is
+ * up to its own setting and the cluster's, in Redis' letters. The letter for modules is kept, and has no effect. */
 #include "server/pubsub/notify.h"
 
 #include "keyspace/store/effects.h"
@@ -36,10 +35,10 @@ static const struct {
     char letter;
     uint32_t class;
 } letters[] = {
-    {'g', FL__EVENT_GENERIC}, {'$', FL__EVENT_STRING}, {'l', FL__EVENT_LIST},
-    {'s', FL__EVENT_SET},     {'h', FL__EVENT_HASH},   {'z', FL__EVENT_SORTED_SET},
-    {'x', FL__EVENT_EXPIRED}, {'e', 1u << 12},         {'t', FL__EVENT_STREAM},
-    {'d', 1u << 13},          {'n', FL__EVENT_NEW},    {'K', NOTIFY_KEYSPACE},
+    {'g', FL__EVENT_GENERIC}, {'$', FL__EVENT_STRING},  {'l', FL__EVENT_LIST},
+    {'s', FL__EVENT_SET},     {'h', FL__EVENT_HASH},    {'z', FL__EVENT_SORTED_SET},
+    {'x', FL__EVENT_EXPIRED}, {'e', FL__EVENT_EVICTED}, {'t', FL__EVENT_STREAM},
+    {'d', 1u << 13},          {'n', FL__EVENT_NEW},     {'K', NOTIFY_KEYSPACE},
     {'E', NOTIFY_KEYEVENT},   {'m', FL__EVENT_MISS},
 };
 #define LETTER_COUNT (sizeof letters / sizeof letters[0])
@@ -81,6 +80,11 @@ void fl__notify_print(uint32_t classes, char out[FL__NOTIFY_SIZE])
     out[size] = '\0';
 }
 
+uint32_t fl__notify_classes(const struct fl_server *server)
+{
+    return server->settings.notify | server->settings.notify_shared;
+}
+
 static void tell(struct fl_server *server, const char *prefix, struct fl__bytes channel,
                  struct fl__bytes message)
 {
@@ -98,13 +102,14 @@ static void tell_event(void *owner, uint32_t database, enum fl__key_event event,
 {
     char prefix[PREFIX_MAX + 1];
     struct fl_server *server = owner;
-    if (!(server->settings.notify & (uint32_t)event) || fl__pubsub_clients(server) == 0)
+    const uint32_t classes = fl__notify_classes(server);
+    if (!(classes & (uint32_t)event) || fl__pubsub_clients(server) == 0)
         return;
-    if (server->settings.notify & NOTIFY_KEYSPACE) {
+    if (classes & NOTIFY_KEYSPACE) {
         snprintf(prefix, sizeof prefix, "__keyspace@%u__:", (unsigned)database);
         tell(server, prefix, key, fl__bytes_of(name));
     }
-    if (server->settings.notify & NOTIFY_KEYEVENT) {
+    if (classes & NOTIFY_KEYEVENT) {
         snprintf(prefix, sizeof prefix, "__keyevent@%u__:", (unsigned)database);
         tell(server, prefix, fl__bytes_of(name), key);
     }
@@ -118,7 +123,8 @@ void fl__notify_listen(struct fl_server *server)
                                           .script_called = server->hooks->on_script_call,
                                           .ready = fl__waiters_ready,
                                           .deleted = fl__requeue_forget};
-    if (server->settings.notify != 0)
+    listener.settings = server->hooks->on_settings;
+    if (fl__notify_classes(server) != 0)
         listener.event = tell_event;
-    fl__store_listen(server->store, &listener);
+    fl__store_listen(server->task.store, &listener);
 }

@@ -137,6 +137,31 @@ void fl__dispatch_write(struct fl__client *client, const struct fl__command *com
     fl__dispatch_propose(p, p->data, p->size);
 }
 
+/* ------------------------------------------------------------------------------------------------- upkeep */
+
+bool fl__dispatch_may_keep_up(struct fl_server *server, const struct fl__upkeep *upkeep, size_t size)
+{
+    return !upkeep->is_open && !upkeep->has_failed && fl__server_obstacle(server) == FL_OK &&
+           fl_node_has_room(server->node, size);
+}
+
+void fl__dispatch_keep_up(struct fl_server *server, struct fl__upkeep *upkeep, const void *data, size_t size)
+{
+    upkeep->is_open = fl_node_propose(server->node, &upkeep->request, data, size) == FL_OK;
+    upkeep->has_failed = !upkeep->is_open;
+    upkeep->was_applied = false;
+}
+
+static void end_upkeep(struct fl_server *server, struct fl_request *request, bool is_applied)
+{
+    struct fl__upkeep *upkeep = fl__container(request, struct fl__upkeep, request);
+    upkeep->is_open = false;
+    upkeep->was_applied = is_applied;
+    upkeep->has_failed = !is_applied;
+    if (is_applied)
+        fl__server_kick(server);
+}
+
 /* -------------------------------------------------------------------------------------------------- ticks */
 
 void fl__dispatch_tick(struct fl_server *server)
@@ -148,6 +173,18 @@ void fl__dispatch_tick(struct fl_server *server)
     /* A refusal is made good by the next round, which asks again while somebody waits. */
     server->tick->is_open =
         fl_node_propose(server->node, &server->tick->request, data.data, data.size) == FL_OK;
+}
+
+/* A tick frees a limited number of expired keys. While more are overdue, the leader's next tick follows at
+ * once. A read may have paused, and then the next round sees to that. */
+static void maybe_tick_again(struct fl_server *server)
+{
+    const struct fl__store *store = server->store;
+    if (store == NULL || !(server->availability.is_leader || server->availability.is_drained) ||
+        fl__store_deadline_us(store) > fl__store_time_us(store))
+        return;
+    server->tick->is_wanted = true;
+    fl__server_kick(server);
 }
 
 /* The log's clock moved: looks again at the reads that waited for that. */
@@ -295,11 +332,13 @@ static void run_entry(void *context)
     const struct fl_entry *entry = task->entry;
     review_users(server); /* This entry may publish what the one before has forbidden to hear. */
     server->stats->applied_commands += entry->data != NULL;
-    if (task->request == NULL || task->request == &server->tick->request) {
+    if (task->request == NULL || task->request->owner == NULL) {
         task->client = NULL;
         if (server->observer_count > 0)
             fl__monitors_show_entry(server, (struct fl__bytes){entry->data, entry->size});
         apply_entry(server, entry, NULL, NULL);
+        if (task->request != NULL && task->request != &server->tick->request)
+            end_upkeep(server, task->request, true);
         return;
     }
     struct fl__pending *p = task->request->owner;
@@ -330,6 +369,7 @@ static void advance_reads(struct fl_server *server)
     if (server->task.request == &server->tick->request) {
         server->tick->is_open = false;
         advance_all(server);
+        maybe_tick_again(server);
     } else if (server->task.client != NULL && server->task.client->first != NULL) {
         fl__read_advance(server->task.client);
     }
@@ -386,6 +426,10 @@ void fl__dispatch_answer(void *context, struct fl_request *request, int outcome)
     }
     if (request == &server->reads->barrier.request) {
         fl__barrier_answered(server, outcome);
+        return;
+    }
+    if (request->owner == NULL) {
+        end_upkeep(server, request, false);
         return;
     }
     struct fl__pending *p = request->owner;

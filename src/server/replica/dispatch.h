@@ -25,6 +25,20 @@ struct fl__tick {
     bool is_wanted; /* The next kick is to propose one. */
 };
 
+/* An entry that the server proposes by itself (keyspace/entry/upkeep_format.h). All zero at first. The kick
+ * runs when it has been applied. */
+struct fl__upkeep {
+    struct fl_request request; /* It has no owner, like a tick's. */
+    bool is_open;              /* The node has the request. */
+    bool was_applied;          /* The last entry was applied here. */
+    bool has_failed;           /* No entry is proposed until the caller clears this, at its next round. */
+};
+
+/* Whether an entry of that size can be proposed now. */
+bool fl__dispatch_may_keep_up(struct fl_server *server, const struct fl__upkeep *upkeep, size_t size);
+/* Proposes it. `data` must stay as it is while upkeep->is_open. */
+void fl__dispatch_keep_up(struct fl_server *server, struct fl__upkeep *upkeep, const void *data, size_t size);
+
 /* Proposes a write of the client, whose reply comes when its entry is applied. */
 void fl__dispatch_write(struct fl__client *client, const struct fl__command *command,
                         const struct fl__bytes *args, uint32_t arg_count);

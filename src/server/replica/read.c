@@ -14,6 +14,7 @@
 #include "server/replica/read.h"
 
 #include "keyspace/apply/apply.h"
+#include "keyspace/eviction/key_use.h"
 #include "keyspace/store/database.h"
 #include "keyspace/store/forecast.h"
 #include "keyspace/store/store.h"
@@ -120,6 +121,9 @@ void fl__read_execute(void *pending)
         fl__pending_end(p);
         return;
     }
+    const bool is_no_use = p->client != NULL && p->client->no_touch;
+    if (is_no_use)
+        (void)fl__key_use_ignore(store, true);
     server->task.read = p;
     if (p->kind == FL__PENDING_READ) {
         fl__store_set_asker(store, p->client != NULL ? &p->client->login.sender : NULL);
@@ -139,6 +143,8 @@ void fl__read_execute(void *pending)
         fl__store_read_transaction(store, &context, (struct fl__bytes){p->data, p->size}, reply);
     }
     server->task.read = NULL;
+    if (is_no_use)
+        (void)fl__key_use_ignore(store, false);
     server->reads->work += fl__store_work(store);
     fl__pending_end(p);
 }

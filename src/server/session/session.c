@@ -23,7 +23,8 @@
  *     all others, and errors       nothing
  *
  * A call that may not start stalls its client: it is asked again when something was answered. So does a call
- * that CLIENT PAUSE holds back, until the pause ends, and a write for which the node has no room. */
+ * that CLIENT PAUSE holds back, until the pause ends, and a write for which the node has no room or has
+ * to evict keys first. */
 #include "server/session/session.h"
 
 #include "base/text_list.h"
@@ -32,6 +33,7 @@
 #include "keyspace/entry/once_format.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/entry/read_form.h"
+#include "keyspace/store/cluster_settings.h"
 #include "keyspace/store/database.h"
 #include "keyspace/store/forecast.h"
 #include "server/admin/drain.h"
@@ -56,6 +58,7 @@
 #include "server/monitor/stats.h"
 #include "server/pubsub/pubsub.h"
 #include "server/replica/dispatch.h"
+#include "server/replica/eviction.h"
 #include "server/replica/pipelined_reads.h"
 #include "server/replica/read.h"
 #include "server/session/admit.h"
@@ -376,6 +379,8 @@ static bool start(struct fl__client *client, const struct fl__command *command, 
         return run_now(client, refuse_early, command, args, arg_count);
     if (fl__role_redirects(client, command, args, arg_count))
         return run_now(client, fl__role_redirect, command, args, arg_count);
+    if (fl__policy_evicts(client->server->cluster->policy) && fl__eviction_holds(client, command))
+        return false;
     if (client->multi != NULL && command->class != FL__CLASS_TRANSACTION)
         return run_now(client, fl__transaction_queue, command, args, arg_count);
     const enum fl__class class =

@@ -34,9 +34,11 @@ static const struct fl_explanation explanations[] = {
      "Keys and values on this node take more memory than maxmemory allows, so commands that may add to them "
      "are refused. Reading and deleting work. The command was not executed.",
      "More was written than was deleted or expired, or the limit is smaller than what the data needs; by "
-     "default it is a share of the machine's memory. Nothing is ever evicted.",
+     "default it is a share of the machine's memory. Keys are evicted only if maxmemory-policy says "
+     "so. Under such a policy, this error means that no key may be evicted (see maxmemory-databases), or that "
+     "eviction has not made room within the time-out of a request.",
      "Delete keys, let them expire, or raise the limit, on every node: CONFIG SET maxmemory 2gb, and "
-     "--maxmemory for the next start."},
+     "--maxmemory for the next start. For a cache: CONFIG SET maxmemory-policy allkeys-lru."},
     {FL__CODE_UNKNOWN, "TIMEOUT", "the outcome is unknown",
      "The command was sent to the leader, but not confirmed in time. It may be executed now, later, or "
      "never.",

@@ -43,6 +43,7 @@ enum fl__stream {
     FL__STREAM_POISON,
     FL__STREAM_CACHING,
     FL__STREAM_FIELD_EXPIRY,
+    FL__STREAM_EVICTION,
 };
 
 /* Choices made by somebody else, a fuzzer: bytes that stand for numbers, the next one first. */

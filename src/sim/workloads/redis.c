@@ -20,7 +20,7 @@
 static const struct fl__workload *const workloads[] = {
     &fl__locks_workload,        &fl__inventory_workload, &fl__queue_deletion_workload, &fl__overrun_workload,
     &fl__once_workload,         &fl__acl_workload,       &fl__collections_workload,    &fl__queues_workload,
-    &fl__expiry_dates_workload, &fl__caching_workload,   &fl__field_expiry_workload,
+    &fl__expiry_dates_workload, &fl__caching_workload,   &fl__field_expiry_workload,   &fl__eviction_workload,
 };
 #define WORKLOAD_COUNT (sizeof workloads / sizeof workloads[0])
 

@@ -690,10 +690,10 @@ static void test_check_refuses_in_redis_words_what_serve_refuses(void **state)
     snprintf(path, sizeof path, "%s/redis.conf", place->directory);
     FILE *file = fopen(path, "w");
     assert_non_null(file);
-    fputs("redis.hz = 20\nredis.requirepass =\nredis.maxmemory-policy = allkeys-lru\n", file);
+    fputs("redis.hz = 20\nredis.requirepass =\nredis.maxmemory-policy = lru\n", file);
     fclose(file);
     assert_runs(place, 1, "serve", "--check", "--config", "redis.conf");
-    assert_said(place, "redis.maxmemory-policy cannot be \"allkeys-lru\"");
+    assert_said(place, "redis.maxmemory-policy cannot be \"lru\"");
     assert_said(place, "redis.conf, line 3");
 }
 

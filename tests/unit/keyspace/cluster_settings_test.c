@@ -198,8 +198,7 @@ static void test_a_refused_config_set_proposes_nothing(void **state)
     expect_part(client, "CONFIG SET " LIMIT " 0", "between 1 and 600000 inclusive");
     expect_part(client, "CONFIG SET " LIMIT " 5s", "couldn't be parsed into an integer");
     expect_part(client, "CONFIG SET " LIMIT " 5 " LIMIT " 6", "duplicate parameter");
-    expect_part(client, "CONFIG SET " LIMIT " 5 requirepass secret", "cannot be set together");
-    expect_part(client, "CONFIG SET hz 20 " LIMIT " 5", "cannot be set together");
+    expect_part(client, "CONFIG SET " LIMIT " 5 hz often", "couldn't be parsed into an integer");
     expect_part(client, "MULTI\r\nCONFIG SET " LIMIT " 5\r\nEXEC", "cannot be set in a transaction");
     expect_part(client, "ONCE t CONFIG SET " LIMIT " 5", "cannot be used with ONCE");
     assert_int_equal(world->node->proposed, proposed);

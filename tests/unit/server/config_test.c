@@ -18,8 +18,6 @@ static void test_settings_that_would_weaken_a_promise_are_refused_with_a_reason(
         {"CONFIG SET save \"3600 1\"\r\n", FAILED("save") "every write is in a log already"},
         {"CONFIG SET min-slaves-to-write 2\r\n",
          FAILED("min-replicas-to-write") "a write is acknowledged once"},
-        {"CONFIG SET maxmemory-policy allkeys-lru\r\n",
-         FAILED("maxmemory-policy") "evicting keys would lose"},
         {"CONFIG SET protected-mode no\r\n", FAILED("protected-mode") "off loopback there is always"},
         {"CONFIG SET tls-port 6380\r\n", FAILED("tls-port") "connections are not encrypted here"},
         {"CONFIG SET dir /tmp\r\n", FAILED("dir") "can't set immutable config"},
