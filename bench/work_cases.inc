@@ -62,7 +62,7 @@
 "hexpiretime expiring fields %r { %n }", "hpexpiretime expiring fields 1 %m", "hgetex expiring ex 5 fields %r { %m }",
 "hgetex hash fields 1 %m { persist }", "hgetdel hash fields %r { %m }", "hgetdel expiring fields %r { %m }",
 "hsetex expiring ex 5 fields %r { %n %v }", "hsetex %j fnx px 5 fields %r { %n %v }", "hset expiring { %m %v }",
-"hdel expiring { %m }", "hmget expiring { %m }", "copy expiring %j", "hscan hash 0 count 1000000 novalues",
+"hget expiring %m", "hdel expiring { %m }", "hmget expiring { %m }", "copy expiring %j", "hscan hash 0 count 1000000 novalues",
 "digest string", "set string %v ifdne 0000000000000000", "set string %v { ifne %v }", "delex string ifne %v",
 "delifeq string %v", "msetex %r { %j %v } ex 100", "zrank zset %m withscore",
 
