@@ -4,11 +4,15 @@
  * and pop are one step, as in Redis. After the calls of the entry, the clients of the keys that it created
  * are served first, in the order in which these keys were created. Then come the clients whose key has an
  * element anyway. That repeats while a client is served, because one client may move an element to the list
- * of another. Each client is served once, with the rights that its user has at this entry. */
+ * of another. Each client is served once, with the rights that its user has at this entry.
+ *
+ * A pop is served from one of its keys. XREADGROUP runs as it was sent, and so reads all of its streams. */
 #include "base/number.h"
 #include "keyspace/apply/apply.h"
 #include "keyspace/commands/blocking.h"
+#include "keyspace/commands/blocking_streams.h"
 #include "keyspace/entry/command.h"
+#include "keyspace/entry/command_level.h"
 #include "keyspace/entry/once_format.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/entry/served_format.h"
@@ -50,10 +54,12 @@ static bool read_waiter(struct serving *serving, uint32_t i, struct fl__call *ca
         store->broken = true;
         return false;
     }
-    const struct fl__command *command = fl__command_find(store->table, reader->args, reader->arg_count, NULL);
+    const struct fl__command *command =
+        fl__command_find_at(store->table, store->level, reader->args, reader->arg_count, NULL);
     *call = (struct fl__call){
         store, command, reader->args, reader->arg_count, NULL, serving->context->seed ^ (i + 1) * SEED};
-    return command != NULL && fl__command_waits(command) && fl__aim_read(call, aim);
+    return command != NULL && command->class == FL__CLASS_WRITE && fl__command_waits(command) &&
+           fl__aim_read(call, aim);
 }
 
 /* The same call, for one of its keys alone: so it is served from there. */
@@ -94,8 +100,10 @@ static void serve_one(struct serving *serving, uint32_t i, struct fl__call *call
     call->reply = serving->is_own ? listener->begin(listener->owner, number) : NULL;
     serving->is_served[i] = true;
     if (fl__acl_allows(store, call->command, call->args, call->arg_count, call->reply)) {
-        call->arg_count = narrow(call, aim, k, args);
-        call->args = args;
+        if (aim->group == 0) {
+            call->arg_count = narrow(call, aim, k, args);
+            call->args = args;
+        }
         call->command->store(call);
     }
     serving->work += store->work.written;
@@ -106,13 +114,19 @@ static void serve_one(struct serving *serving, uint32_t i, struct fl__call *call
 /* Serves a client from the key with that hash if `is_one`, or else from any of its keys. */
 static bool try_one(struct serving *serving, uint32_t i, bool is_one, uint64_t hash)
 {
+    struct fl__store *store = serving->store;
     struct fl__call call;
     struct fl__aim aim;
+    uint32_t failed;
     if (serving->is_served[i] || serving->work > WORK_MAX || !read_waiter(serving, i, &call, &aim))
         return false;
     for (uint32_t k = aim.first; k < aim.end; k++) {
-        if ((is_one && fl__store_ready_hash(serving->store, call.args[k]) != hash) ||
-            fl__store_count_elements(serving->store, serving->store->database, call.args[k], aim.type) == 0)
+        if (is_one && fl__store_ready_hash(store, call.args[k]) != hash)
+            continue;
+        if (aim.group != 0 &&
+            fl__stream_aim_look(store, store->database, &aim, call.args, &failed) != FL__STREAM_HAS_ENTRIES)
+            return false;
+        if (aim.group == 0 && fl__store_count_elements(store, store->database, call.args[k], aim.type) == 0)
             continue;
         serve_one(serving, i, &call, &aim, k);
         return true;

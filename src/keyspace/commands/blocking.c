@@ -7,6 +7,7 @@
 
 #include "base/decimal.h"
 #include "keyspace/collections/score.h"
+#include "keyspace/commands/blocking_streams.h"
 #include "keyspace/commands/commands.h"
 #include "keyspace/commands/multi_pop.h"
 #include "keyspace/store/call.h"
@@ -96,11 +97,20 @@ static bool read_sides(const struct fl__call *call)
     return true;
 }
 
+bool fl__call_waits(const struct fl__command *command, const struct fl__bytes *args, uint32_t arg_count)
+{
+    const struct fl__call call = {.command = command, .args = args, .arg_count = arg_count};
+    struct fl__aim aim;
+    return !(command->categories & FL__OF_STREAM) || fl__stream_aim_read(&call, &aim);
+}
+
 bool fl__aim_read(const struct fl__call *call, struct fl__aim *out)
 {
     const struct fl__command *command = call->command;
+    if (command->categories & FL__OF_STREAM)
+        return fl__stream_aim_read(call, out);
     *out = (struct fl__aim){
-        .type = fl__type_blocked_on(command->categories), .first = 1, .end = call->arg_count - 1};
+        .type = fl__type_blocked_on(command->categories), .first = 1, .end = call->arg_count - 1, .count = 1};
     if (command->store == fl__blocking_mpop) {
         const bool is_list = out->type == FL__TYPE_LIST;
         const struct fl__call inner = without_timeout(call);
@@ -146,7 +156,9 @@ uint32_t fl__command_brings(const struct fl__command *command, uint32_t arg_coun
     if (command->args_per_element != 0)
         return (arg_count - 2) / command->args_per_element;
     const bool may_bring = (command->flags & FL__DENYOOM) || command->wakes_blocked;
-    return command->class == FL__CLASS_WRITE && may_bring ? SOME : 0;
+    if (command->class != FL__CLASS_WRITE || !may_bring)
+        return 0;
+    return (command->categories & FL__OF_STREAM) ? 1 : SOME;
 }
 
 /* ------------------------------------------------------------------------------------------------- bodies */

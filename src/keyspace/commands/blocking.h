@@ -2,7 +2,7 @@
  *
  * A client blocks on its own node (src/server/blocking), and not in the log. The body of the command never
  * blocks: it takes an element, or replies that there is none. The functions here tell the server which keys a
- * blocked client waits for, and whether it can be served now. */
+ * blocked client waits for, and whether it can be served now. blocking_streams.h adds XREAD and XREADGROUP. */
 #ifndef FL_KEYSPACE_COMMANDS_BLOCKING_H
 #define FL_KEYSPACE_COMMANDS_BLOCKING_H
 
@@ -17,19 +17,24 @@ struct fl__aim {
     enum fl__type type;
     uint32_t first, end;
     uint32_t target;     /* The argument that names the destination; 0: there is none. */
+    uint32_t group;      /* XREADGROUP: the argument that names the group; else 0. */
+    uint64_t count;      /* How many elements the call is expected to take from one key. */
     uint64_t timeout_ms; /* 0: none. */
 };
 
-/* Whether a command is a blocking command. */
+/* Whether a command is a blocking command: some of its calls may wait. */
 static inline bool fl__command_waits(const struct fl__command *command)
 {
-    return command->class == FL__CLASS_WRITE && (command->flags & FL__BLOCKING) != 0;
+    return (command->flags & FL__BLOCKING) != 0;
 }
 
-/* Reads the arguments of a blocking call. The call needs no store. False: the call got an error reply. */
+/* Whether this call of a blocking command may wait. Only XREAD and XREADGROUP have calls that may not. */
+bool fl__call_waits(const struct fl__command *command, const struct fl__bytes *args, uint32_t arg_count);
+
+/* Reads the arguments of a call that may wait. The call needs no store. False: the call got an error reply. */
 FL_MUST_USE bool fl__aim_read(const struct fl__call *call, struct fl__aim *out);
 
-/* What a blocking call would find now, at the first of its keys that exists. */
+/* What a blocking pop would find now, at the first of its keys that exists. */
 enum fl__prospect {
     FL__PROSPECT_NONE,
     FL__PROSPECT_ELEMENT,
@@ -37,7 +42,7 @@ enum fl__prospect {
 };
 enum fl__prospect fl__aim_look(struct fl__store *store, uint32_t database, const struct fl__aim *aim,
                                const struct fl__bytes *args);
-/* How many elements a key of that type has; 0: it has another type, or there is none. */
+/* How many elements a list or sorted set has; 0: it has another type, or there is none. */
 uint64_t fl__store_count_elements(struct fl__store *store, uint32_t database, struct fl__bytes key,
                                   enum fl__type type);
 /* About how many elements a WRITE command brings to each of its keys, at most; 0: it brings none. */

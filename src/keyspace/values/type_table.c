@@ -75,6 +75,7 @@ const struct fl__type_row fl__types[FL__TYPE_END] = {
             .element_value = FL__ELEMENT_RECORD,
             .rdb_type = 19,
             .category = FL__OF_STREAM,
+            .wakes_blocked = true,
             .check_loaded = fl__stream_check_loaded,
         },
 };

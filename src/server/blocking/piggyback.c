@@ -13,15 +13,18 @@
 
 #include "keyspace/apply/apply.h"
 #include "keyspace/commands/blocking.h"
+#include "keyspace/commands/blocking_streams.h"
 #include "keyspace/entry/key_specs.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/store/call.h"
 #include "keyspace/store/database.h"
 #include "server/blocking/requeue.h"
+#include "server/blocking/stream_waiters.h"
 #include "server/blocking/waiters.h"
 #include "server/connection/client.h"
 #include "server/connection/output.h"
 #include "server/connection/pending.h"
+#include "server/state/figures.h"
 #include "server/state/server.h"
 
 #include <string.h>
@@ -37,13 +40,11 @@ static bool has_room(const struct fl__piggyback *batch, size_t size)
     return batch->size + size <= BATCH_SIZE_MAX || (batch->may_be_large && batch->count == 0);
 }
 
-static void add_first(struct fl_server *server, struct fl__piggyback *batch, uint32_t database,
-                      struct fl__bytes key, enum fl__type type, uint64_t count)
+/* Takes waiters from the front of a list of places, until they would have taken `count` elements. */
+static void add_places(struct fl__piggyback *batch, struct fl__link *places, enum fl__type type,
+                       uint64_t count)
 {
-    struct fl__wait_queue *queue = fl__waiters_of(server->waiters, database, key);
-    if (queue == NULL)
-        return;
-    for (struct fl__link *link = queue->places.next; link != &queue->places && count > 0; link = link->next) {
+    for (struct fl__link *link = places->next; link != places && count > 0; link = link->next) {
         struct fl__waiter *waiter = fl__container(link, struct fl__queue_place, of_queue)->waiter;
         if (waiter->is_taken || (type != 0 && waiter->aim.type != type))
             continue;
@@ -54,12 +55,28 @@ static void add_first(struct fl_server *server, struct fl__piggyback *batch, uin
         waiter->is_taken = true;
         batch->size += waiter->data.size;
         batch->list[batch->count++] = waiter;
-        count--;
+        count -= waiter->aim.count < count ? waiter->aim.count : count;
     }
 }
 
-void fl__piggyback_add(struct fl_server *server, struct fl__piggyback *batch, uint32_t database,
-                       struct fl__bytes key, enum fl__type type, uint64_t count)
+/* Each consumer group gets each entry of a stream. */
+static void add_first(struct fl_server *server, struct fl__piggyback *batch, uint32_t database,
+                      struct fl__bytes key, enum fl__type type, uint64_t count)
+{
+    struct fl__wait_queue *queue = fl__waiters_of(server->waiters, database, key);
+    if (queue == NULL)
+        return;
+    add_places(batch, &queue->places, type, count);
+    for (struct fl__link *link = queue->groups.next; link != &queue->groups; link = link->next) {
+        struct fl__wait_group *group = fl__container(link, struct fl__wait_group, of_queue);
+        if (group->has_name)
+            add_places(batch, &group->places, type, count);
+    }
+}
+
+/* Also takes the waiters of the keys to which these waiters move elements. `type` 0: any type. */
+static void add(struct fl_server *server, struct fl__piggyback *batch, uint32_t database,
+                struct fl__bytes key, enum fl__type type, uint64_t count)
 {
     uint32_t at = batch->count;
     add_first(server, batch, database, key, type, count);
@@ -68,6 +85,28 @@ void fl__piggyback_add(struct fl_server *server, struct fl__piggyback *batch, ui
         if (waiter->aim.target != 0)
             add_first(server, batch, database, waiter->pending->args[waiter->aim.target], waiter->aim.type,
                       1);
+    }
+}
+
+void fl__piggyback_of_queue(struct fl_server *server, struct fl__piggyback *batch,
+                            struct fl__wait_queue *queue)
+{
+    const struct fl__bytes key = fl__wait_queue_key(queue);
+    uint64_t count;
+    for (enum fl__type type = FL__TYPE_STRING; type < FL__TYPE_END; type++) {
+        if (!fl__types[type].wakes_blocked || type == FL__TYPE_STREAM || fl__link_is_alone(&queue->places))
+            continue;
+        count = fl__store_count_elements(server->store, queue->database, key, type);
+        add(server, batch, queue->database, key, type, count);
+    }
+    if (!fl__stream_waiters_can_look(server))
+        return;
+    for (struct fl__link *link = queue->groups.next; link != &queue->groups; link = link->next) {
+        struct fl__wait_group *group = fl__container(link, struct fl__wait_group, of_queue);
+        if (group->has_name &&
+            fl__stream_group_look(server->store, queue->database, key, fl__wait_group_name(group), &count) ==
+                FL__STREAM_HAS_ENTRIES)
+            add_places(batch, &group->places, FL__TYPE_STREAM, count);
     }
 }
 
@@ -81,7 +120,7 @@ void fl__piggyback_of(struct fl_server *server, struct fl__piggyback *batch, uin
     struct fl__keys keys = fl__command_keys(command, args, arg_count);
     uint32_t k;
     while (fl__keys_next(&keys, &k))
-        fl__piggyback_add(server, batch, database, args[k], type, count);
+        add(server, batch, database, args[k], type, count);
 }
 
 void fl__piggyback_of_all(struct fl_server *server, struct fl__piggyback *batch, struct fl__bytes transaction)
@@ -166,9 +205,12 @@ void fl__waiter_look(struct fl_server *server, struct fl__waiter *waiter)
 {
     const struct fl__aim *aim = &waiter->aim;
     const struct fl__bytes *args = waiter->pending->args;
-    if (waiter->is_taken)
+    const bool is_stream = aim->type == FL__TYPE_STREAM;
+    if (fl__waiter_is_busy(waiter))
         return;
-    if (waiter->ending != FL__WAITS_ON || server->now >= waiter->until) {
+    if (is_stream && !server->task.is_paused && !fl__stream_waiter_look(waiter))
+        return;
+    if (waiter->ending != FL__WAITS_ON || (server->now >= waiter->until && waiter->may_time_out)) {
         answer(waiter, waiter->ending == FL__ENDS_IN_ERROR ? UNBLOCKED : NULL);
         return;
     }
@@ -176,7 +218,7 @@ void fl__waiter_look(struct fl_server *server, struct fl__waiter *waiter)
         server->waiters->is_unchecked = true;
         return;
     }
-    for (uint32_t k = aim->first; k < aim->end; k++) {
+    for (uint32_t k = aim->first; k < aim->end && !is_stream; k++) {
         struct fl__wait_queue *queue = fl__waiters_of(server->waiters, waiter->database, args[k]);
         if (queue == NULL ||
             fl__store_count_elements(server->store, waiter->database, args[k], aim->type) == 0)
@@ -193,7 +235,7 @@ static void look_first(struct fl_server *server, struct fl__waiter *waiter)
         waiter->is_answered = server->waiters->is_unchecked = true;
         return;
     }
-    const bool was_new = waiter->is_new;
+    const bool was_new = waiter->is_new && waiter->aim.type != FL__TYPE_STREAM;
     waiter->is_new = false;
     if (was_new && fl__aim_look(server->store, waiter->database, &waiter->aim, waiter->pending->args) ==
                        FL__PROSPECT_ERROR)
@@ -250,7 +292,9 @@ bool fl__piggyback_unblock(struct fl__client *client, bool is_error)
 void fl__piggyback_forget(struct fl_server *server)
 {
     struct fl__waiters *waiters = server->waiters;
+    const fl_index index = fl__figures_index(server);
     waiters->is_stale = true;
+    waiters->replaced = index > waiters->replaced ? index : waiters->replaced;
     fl__requeue_skip(server);
     for (struct fl__link *link = waiters->all.next, *next; link != &waiters->all; link = next) {
         const struct fl__waiter *waiter = fl__container(link, struct fl__waiter, all);
@@ -308,7 +352,8 @@ void fl__piggyback_applied(struct fl_server *server, struct fl__bytes data)
 {
     struct fl__served served;
     struct fl__served_client one;
-    if (!fl__served_take(&data, &served) || served.boot != server->waiters->boot)
+    if (server->waiters->count == 0 || !fl__served_take(&data, &served) ||
+        served.boot != server->waiters->boot)
         return;
     while (fl__served_next(&served.waiters, &one)) {
         struct fl__waiter *waiter = fl__waiter_of(server->waiters, one.number);

@@ -10,11 +10,11 @@
 
 #include "base/number.h"
 #include "keyspace/entry/served_format.h"
-#include "keyspace/store/type.h"
 
 struct fl__client;
 struct fl__command;
 struct fl__pending;
+struct fl__wait_queue;
 struct fl__waiter;
 struct fl_server;
 
@@ -35,10 +35,9 @@ static inline void fl__piggyback_begin(struct fl__piggyback *batch, bool may_be_
     batch->has_left_out = false;
 }
 
-/* Takes the first `count` waiters of a key that wait for this type (0: for any), and the waiters of the keys
- * to which these move elements. */
-void fl__piggyback_add(struct fl_server *server, struct fl__piggyback *batch, uint32_t database,
-                       struct fl__bytes key, enum fl__type type, uint64_t count);
+/* Takes as many of a queue's first waiters as its key can serve now. */
+void fl__piggyback_of_queue(struct fl_server *server, struct fl__piggyback *batch,
+                            struct fl__wait_queue *queue);
 /* Takes the waiters of all keys to which a command may add elements. */
 void fl__piggyback_of(struct fl_server *server, struct fl__piggyback *batch, uint32_t database,
                       const struct fl__command *command, const struct fl__bytes *args, uint32_t arg_count);
@@ -67,7 +66,7 @@ void fl__piggyback_catch_up(struct fl_server *server); /* Looks at the waiters, 
 /* A snapshot is about to replace the state: disconnects the clients of taken waiters. */
 void fl__piggyback_forget(struct fl_server *server);
 /* Ends the waiter if its time is over, or marks its queues if they have elements. No effect while it is
- * taken. */
+ * busy. */
 void fl__waiter_look(struct fl_server *server, struct fl__waiter *waiter);
 /* CLIENT UNBLOCK. False: the client has no waiter. */
 bool fl__piggyback_unblock(struct fl__client *client, bool is_error);

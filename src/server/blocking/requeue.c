@@ -299,6 +299,7 @@ void fl__requeue_forget(void *context, uint32_t database, struct fl__bytes key)
 {
     struct fl_server *server = context;
     struct fl__requeue **link = &server->waiters->requeued;
+    fl__waiters_deleted(server, database, key);
     while (*link != NULL) {
         uint32_t its_database;
         const struct fl__bytes its_key = find_key(*link, &its_database);

@@ -22,7 +22,7 @@ bool fl__requeue_next(struct fl_server *server, struct fl__pending *p);
 /* An entry of the server's own was applied just now, or has failed. No effect unless it returns elements. */
 void fl__requeue_ended(struct fl__pending *p, bool is_applied);
 void fl__requeue_skip(struct fl_server *server); /* A snapshot is about to replace entries. */
-/* Drops the elements for a key that was deleted. For the store's listener. */
+/* The store's listener for deletions: drops the elements for the key, and tells its waiters. */
 void fl__requeue_forget(void *server, uint32_t database, struct fl__bytes key);
 /* Drops all elements that are still waiting. */
 void fl__requeue_release(struct fl_server *server);

@@ -3,7 +3,7 @@
  *
  * A *waiter* is one blocked call. It has a place in the queue of each key that it names. None of this is in
  * the log: a worker that polls an empty list writes nothing, and a node that dies takes no element with it.
- * piggyback.h says how waiters are served. */
+ * piggyback.h says how waiters are served, and stream_waiters.h what differs for streams. */
 #ifndef FL_SERVER_BLOCKING_WAITERS_H
 #define FL_SERVER_BLOCKING_WAITERS_H
 
@@ -17,21 +17,35 @@
 
 struct fl__pending;
 struct fl__requeue;
+struct fl_server;
 
 /* The waiters of one key. It is never empty. */
 struct fl__wait_queue {
     struct fl__hashed node;
     uint32_t database;
-    struct fl__link places; /* In the order of arrival. */
-    struct fl__link ready;  /* In fl__waiters.ready, if the key may have elements. */
+    struct fl__link places;  /* Of the waiters for lists and sorted sets, in the order of arrival. */
+    struct fl__link groups;  /* The waiters for streams, by their consumer group. */
+    struct fl__link ready;   /* In fl__waiters.ready, if the key may have elements. */
+    struct fl__link changed; /* In fl__waiters.changed. */
     size_t key_size;
     char key[];
 };
 
+/* The waiters of one consumer group of one key, or the key's XREAD calls. It is never empty. An XADD finds the
+ * first waiter of each group without passing the others. */
+struct fl__wait_group {
+    struct fl__link of_queue;
+    struct fl__link places; /* In the order of arrival. */
+    bool has_name;          /* False: XREAD. */
+    size_t name_size;
+    char name[];
+};
+
 /* The place of one waiter in one queue. */
 struct fl__queue_place {
-    struct fl__link of_queue;
+    struct fl__link of_queue; /* In the places of the group, or without one in those of the queue. */
     struct fl__wait_queue *queue;
+    struct fl__wait_group *group;
     struct fl__waiter *waiter;
 };
 
@@ -40,15 +54,17 @@ enum fl__wait_end { FL__WAITS_ON, FL__ENDS_IN_NOTHING, FL__ENDS_IN_ERROR };
 struct fl__waiter {
     struct fl__hashed node;
     struct fl__link all;
-    uint64_t number; /* Rises, and is never 0. */
+    struct fl__link woken; /* In fl__waiters.woken. */
+    uint64_t number;       /* Rises, and is never 0. */
     struct fl__pending *pending;
     uint32_t database;
     struct fl__aim aim;       /* Of pending's arguments. */
-    struct fl__bytes data;    /* As an entry has it. */
+    struct fl__bytes data;    /* As an entry has it; empty for XREAD. */
     fl_time_us until;         /* UINT64_MAX: for ever. */
     enum fl__wait_end ending; /* What CLIENT UNBLOCK wants. */
     bool is_new;              /* The types of its keys have not been checked yet. */
     bool is_answered;         /* That check is due as soon as it is not taken. */
+    bool may_time_out;        /* For streams only once it has found nothing: W1 of stream_waiters.h. */
     bool is_taken;            /* An entry in flight carries it. */
     uint64_t doubt;           /* Not 0: that entry's outcome is unknown; see `doubts`. */
     bool is_served;           /* Its reply is there. */
@@ -64,6 +80,12 @@ struct fl__waiters {
     uint32_t count;
     uint64_t numbers;      /* The latest waiter's. */
     struct fl__link ready; /* The queues whose keys may have elements. */
+
+    /* stream_waiters.c: */
+    struct fl__link changed; /* The queues with groups whose keys have got entries, or were deleted. */
+    struct fl__link woken;   /* The waiters that such a change concerns. */
+    fl_index replaced;       /* The highest index of a state that a snapshot has replaced. */
+    uint64_t expired;        /* How many keys had expired when the groups were last checked for that. */
 
     /* piggyback.c and commands/blocking.c: */
     /* How many entries had an unknown outcome, and how many of these can no longer be applied. */
@@ -93,6 +115,8 @@ FL_MUST_USE bool fl__waiters_join(struct fl__pending *p, const struct fl__aim *a
 void fl__waiters_leave(struct fl__pending *p); /* No effect if the call has no waiter. */
 /* Whether the client is blocked, and its keys have been checked. */
 bool fl__waiters_has(const struct fl__client *client);
+/* Whether an entry carries the waiter, or its read is about to be executed. Nothing else may end it then. */
+bool fl__waiter_is_busy(const struct fl__waiter *waiter);
 /* NULL: no client is blocked on that key. */
 struct fl__wait_queue *fl__waiters_of(const struct fl__waiters *waiters, uint32_t database,
                                       struct fl__bytes key);
@@ -102,6 +126,13 @@ struct fl__waiter *fl__waiter_of(const struct fl__waiters *waiters, uint64_t num
 void fl__waiters_mark(struct fl__waiters *waiters, struct fl__wait_queue *queue);
 /* Marks the queue of a key, or all queues of the database if key.data is NULL. For the store's listener. */
 void fl__waiters_ready(void *server, uint32_t database, struct fl__bytes key);
+/* The same for a deletion, which only the waiters for streams need to know. */
+void fl__waiters_deleted(struct fl_server *server, uint32_t database, struct fl__bytes key);
+
+static inline struct fl__bytes fl__wait_group_name(const struct fl__wait_group *group)
+{
+    return (struct fl__bytes){group->name, group->name_size};
+}
 
 static inline struct fl__bytes fl__wait_queue_key(const struct fl__wait_queue *queue)
 {

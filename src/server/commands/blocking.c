@@ -2,7 +2,7 @@
  *
  * A call joins its queues at once. If its keys are empty as far as this node knows, it asks for a moment as a
  * read does: a key may have another type, and a node without a quorum says so. After that, waiting costs no
- * messages.
+ * messages. XREAD BLOCK is a read altogether: see blocking/stream_waiters.h.
  *
  * A write of another node may bring elements for a client here. This node then proposes an entry that carries
  * only waiters. Nodes compete that way; a waiter that comes too late gets nothing, and keeps its place.
@@ -13,12 +13,15 @@
 #include "server/commands/blocking.h"
 
 #include "keyspace/commands/blocking.h"
+#include "keyspace/commands/blocking_streams.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/store/call.h"
+#include "keyspace/store/store.h"
 #include "keyspace/store/type.h"
 #include "resp/resp.h"
 #include "server/blocking/piggyback.h"
 #include "server/blocking/requeue.h"
+#include "server/blocking/stream_waiters.h"
 #include "server/blocking/waiters.h"
 #include "server/commands/control.h"
 #include "server/connection/client.h"
@@ -146,13 +149,7 @@ static void gather(struct fl_server *server, struct fl__piggyback *batch)
     fl__piggyback_begin(batch, true);
     while (!fl__link_is_alone(ready) && !batch->has_left_out) {
         struct fl__wait_queue *queue = fl__container(ready->next, struct fl__wait_queue, ready);
-        for (enum fl__type type = FL__TYPE_STRING; type < FL__TYPE_END; type++) {
-            if (!fl__types[type].wakes_blocked)
-                continue;
-            const uint64_t count =
-                fl__store_count_elements(server->store, queue->database, fl__wait_queue_key(queue), type);
-            fl__piggyback_add(server, batch, queue->database, fl__wait_queue_key(queue), type, count);
-        }
+        fl__piggyback_of_queue(server, batch, queue);
         if (!batch->has_left_out)
             fl__link_remove(&queue->ready);
     }
@@ -173,6 +170,7 @@ void fl__blocking_go(struct fl_server *server)
 {
     struct fl__waiters *waiters = server->waiters;
     struct fl__piggyback batch;
+    fl__read_wake(server);
     if (server->pause->until != 0 || fl__server_obstacle(server) != FL_OK || is_behind(server) ||
         server->task.is_paused)
         return;
@@ -198,8 +196,9 @@ static bool block(struct fl__pending *p, const struct fl__bytes *args, uint32_t 
         fl__pending_end(p);
         return false;
     }
+    const size_t ids_size = p->kind == FL__PENDING_READ ? fl__stream_aim_resolve_size(&aim, args) : 0;
     int result = fl__server_obstacle(server);
-    if (result == FL_OK && !fl__pending_reserve(p, fl__args_size(args, arg_count)))
+    if (result == FL_OK && !fl__pending_reserve(p, fl__args_size(args, arg_count) + ids_size))
         result = FL_ENOMEM;
     if (result == FL_OK) {
         p->args = fl__args_pack(p->data, args, arg_count);
@@ -228,6 +227,18 @@ static void ask_for_moment(struct fl__pending *p)
     fl__piggyback_answered(p, result);
 }
 
+/* As far as this node knows. */
+static bool has_element(const struct fl__waiter *waiter)
+{
+    const struct fl__pending *p = waiter->pending;
+    struct fl__store *store = p->server->store;
+    uint32_t k;
+    if (waiter->aim.type != FL__TYPE_STREAM)
+        return fl__aim_look(store, waiter->database, &waiter->aim, p->args) == FL__PROSPECT_ELEMENT;
+    return fl__stream_waiters_can_look(p->server) &&
+           fl__stream_aim_look(store, waiter->database, &waiter->aim, p->args, &k) == FL__STREAM_HAS_ENTRIES;
+}
+
 bool fl__blocking_begin(struct fl__client *client, const struct fl__command *command,
                         const struct fl__bytes *args, uint32_t arg_count)
 {
@@ -240,12 +251,19 @@ bool fl__blocking_begin(struct fl__client *client, const struct fl__command *com
     }
     if (fl__dispatch_refuses_growth(client, command))
         return true;
-    struct fl__pending *p = fl__pending_begin_call(client, FL__PENDING_BLOCKED, command);
+    const bool is_read = command->class == FL__CLASS_READ;
+    struct fl__pending *p =
+        fl__pending_begin_call(client, is_read ? FL__PENDING_READ : FL__PENDING_BLOCKED, command);
     if (p == NULL || !block(p, args, arg_count))
         return true;
     const uint64_t number = p->waiter->number;
     set_alarm(server, p->waiter->until);
-    if (fl__aim_look(server->store, p->waiter->database, &p->waiter->aim, p->args) == FL__PROSPECT_ELEMENT) {
+    if (is_read) {
+        client->flight = FL__FLIGHT_ALONE;
+        fl__read_ask(p);
+        return true;
+    }
+    if (has_element(p->waiter)) {
         fl__waiter_look(server, p->waiter);
         fl__blocking_go(server);
     }
@@ -278,17 +296,31 @@ static bool is_better_elsewhere(const struct fl__waiter *waiter)
             now - waiter->pending->started > patience);
 }
 
+/* Whether keys have expired since the last round. The store does not report those as deletions. */
+static bool notice_expiries(struct fl_server *server)
+{
+    struct fl__store_counts counts;
+    const uint64_t before = server->waiters->expired;
+    fl__figures_counts(server, &counts);
+    server->waiters->expired = counts.expired;
+    return counts.expired != before;
+}
+
 void fl__blocking_round(struct fl_server *server)
 {
     struct fl__waiters *waiters = server->waiters;
-    const bool was_stale = waiters->is_stale && fl__figures_index(server) > 0;
-    waiters->is_stale = waiters->is_stale && !was_stale;
+    const fl_index index = waiters->is_stale ? fl__figures_index(server) : 0;
+    const bool has_expiries = waiters->count > 0 && notice_expiries(server);
+    if (index > 0 && index >= waiters->replaced && !server->task.is_paused)
+        waiters->is_stale = false;
     for (struct fl__link *link = waiters->all.next, *next; link != &waiters->all; link = next) {
         struct fl__waiter *waiter = fl__container(link, struct fl__waiter, all);
         next = link->next;
-        if (!waiter->is_taken && is_better_elsewhere(waiter))
+        /* A consumer that others have left without an entry may have passed its time-out unnoticed. */
+        const bool is_due = waiter->aim.group != 0 && (has_expiries || server->now >= waiter->until);
+        if (!fl__waiter_is_busy(waiter) && is_better_elsewhere(waiter))
             fl__client_cut(waiter->pending->client, NULL);
-        else if (was_stale)
+        else if (index > 0 || is_due)
             fl__waiter_look(server, waiter);
     }
     if (waiters->doubts > waiters->doubts_settled && !waiters->is_settling &&

@@ -46,7 +46,7 @@ static bool read_options(const struct fl__bytes *args, uint32_t arg_count, struc
 
 /* Whether the command may be in it; false: complained. */
 static bool may_be_once(const struct fl__client *client, const struct fl__command *command,
-                        struct fl__reply *error)
+                        const struct fl__bytes *args, uint32_t arg_count, struct fl__reply *error)
 {
     const struct fl__multi *multi = client->multi;
     bool is_exec = command->marks & FL__RUNS_QUEUE;
@@ -62,12 +62,11 @@ static bool may_be_once(const struct fl__client *client, const struct fl__comman
             "ERR '%s' cannot be used with ONCE, which takes EXEC and commands that name their keys, and no "
             "LCS or MEMORY USAGE",
             command->name);
-    else if (!is_exec && fl__command_waits(command))
+    else if (!is_exec && fl__command_waits(command) && fl__call_waits(command, args, arg_count))
         fl__reply_error_format(
-            error,
-            "ERR '%s' cannot be used with ONCE, because it is a blocking command: use a non-blocking "
-            "one, such as LMOVE or LPOP",
-            command->name);
+            error, "ERR '%s' cannot be used with ONCE, because it is a blocking command: %s", command->name,
+            (command->categories & FL__OF_STREAM) ? "leave out BLOCK"
+                                                  : "use a non-blocking one, such as LMOVE or LPOP");
     else
         return true;
     return false;
@@ -81,7 +80,7 @@ static const struct fl__command *look_into(struct fl__client *client, const stru
     if (!read_options(args, arg_count, once, at, error))
         return NULL;
     const struct fl__command *command = fl__command_find(&fl__commands, args + *at, arg_count - *at, error);
-    if (command == NULL || !may_be_once(client, command, error))
+    if (command == NULL || !may_be_once(client, command, args + *at, arg_count - *at, error))
         return NULL;
     if (fl__server_has_level(client->server, FL__ONCE_LEVEL))
         return command;

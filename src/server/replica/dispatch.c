@@ -16,6 +16,7 @@
 #include "keyspace/store/once_tokens.h"
 #include "keyspace/store/store.h"
 #include "server/blocking/piggyback.h"
+#include "server/blocking/waiters.h"
 #include "server/connection/audit.h"
 #include "server/connection/client.h"
 #include "server/connection/login.h"
@@ -373,6 +374,8 @@ static void advance_reads(struct fl_server *server)
     } else if (server->task.client != NULL && server->task.client->first != NULL) {
         fl__read_advance(server->task.client);
     }
+    if (!fl__link_is_alone(&server->waiters->changed)) /* Now, because the next entry may trim the stream. */
+        fl__read_wake(server);
 }
 
 static void hold(struct fl_server *server, const struct fl_entry *entry, enum fl__held held)

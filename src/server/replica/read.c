@@ -20,6 +20,9 @@
 #include "keyspace/store/store.h"
 #include "keyspace/store/work.h"
 #include "resp/resp.h"
+#include "server/blocking/piggyback.h"
+#include "server/blocking/stream_waiters.h"
+#include "server/blocking/waiters.h"
 #include "server/connection/client.h"
 #include "server/connection/login.h"
 #include "server/connection/multi.h"
@@ -163,6 +166,15 @@ static bool is_quick(const struct fl__pending *p)
     return (p->command->flags & FL__FAST) && p->command->first_key > 0 && p->size <= sizeof p->room;
 }
 
+/* Whether the read is an XREAD BLOCK that has nothing to reply. If its time is over, it ends here. */
+static bool sleeps(struct fl__pending *p)
+{
+    if (p->waiter == NULL || !fl__stream_reader_sleeps(p))
+        return false;
+    fl__waiter_look(p->server, p->waiter);
+    return true;
+}
+
 void fl__read_advance(struct fl__client *client)
 {
     if (client == NULL)
@@ -187,8 +199,21 @@ void fl__read_advance(struct fl__client *client)
         task->client = client;
         if (is_quick(p))
             fl__read_execute(p);
-        else if (!fl__task_run(task, fl__read_execute, p))
+        else if (sleeps(p) || !fl__task_run(task, fl__read_execute, p))
             return;
+    }
+}
+
+void fl__read_wake(struct fl_server *server)
+{
+    for (struct fl__waiter *waiter; (waiter = fl__stream_waiters_next(server)) != NULL;) {
+        struct fl__pending *p = waiter->pending;
+        if (p->kind == FL__PENDING_READ) {
+            p->confirmed = true;
+            fl__read_advance(p->client);
+        } else {
+            fl__waiter_look(server, waiter);
+        }
     }
 }
 

@@ -42,6 +42,9 @@ void fl__read_ask(struct fl__pending *p); /* Asks for its moment. */
 void fl__read_execute(void *pending);     /* Its moment is now, and then it is no more. */
 /* Executes a client's reads, as far as their moment has come. NULL is allowed. */
 void fl__read_advance(struct fl__client *client);
+/* Executes the XREAD BLOCK calls whose streams have got entries, and ends the XREADGROUP BLOCK calls whose
+ * groups are gone. */
+void fl__read_wake(struct fl_server *server);
 /* For a client that has waited a round for the log's clock: its read waits on, or fails. */
 void fl__read_retry(struct fl__client *client);
 

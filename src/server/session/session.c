@@ -387,12 +387,14 @@ static bool start(struct fl__client *client, const struct fl__command *command, 
         fl__command_only_reads(command, args, arg_count) ? FL__CLASS_READ : command->class;
     switch (class == FL__CLASS_READ && fl__once_is_set(&client->once) ? FL__CLASS_WRITE : class) {
     case FL__CLASS_READ:
+        if (fl__command_waits(command) && fl__call_waits(command, args, arg_count))
+            return fl__blocking_begin(client, command, args, arg_count);
         if (!may_start(client, FL__FLIGHT_KEYS))
             return false;
         fl__read_begin(client, command, args, arg_count);
         return true;
     case FL__CLASS_WRITE:
-        if (fl__command_waits(command))
+        if (fl__command_waits(command) && fl__call_waits(command, args, arg_count))
             return fl__blocking_begin(client, command, args, arg_count);
         if (!may_start(client, FL__FLIGHT_KEYS) || !fl__pipelined_reads_allows(client) ||
             has_to_wait(client, command, args, arg_count) ||
