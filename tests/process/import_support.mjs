@@ -5,8 +5,11 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import Redis from 'ioredis';
 import { Cluster } from './cluster.mjs';
+
+export const FIXTURES = fileURLToPath(new URL('../fuzz/corpus/dump', import.meta.url));
 
 export async function until(condition) {
   while (!(await condition())) await new Promise((resolve) => setTimeout(resolve, 10));
@@ -66,6 +69,7 @@ class Bench {
     const client = this.clientOf(port);
     this.children.push(child);
     assert.equal(await Promise.race([client.ping(), ended]), 'PONG', `${program} ${words.join(' ')}`);
+    client.saveFile = () => client.save().then(() => join(all.dir, 'dump.rdb'));
     client.stop = async () => {
       client.disconnect();
       child.kill('SIGKILL');

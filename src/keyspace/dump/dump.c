@@ -10,7 +10,8 @@
  *                  11000001 2 bytes              the same, little-endian
  *                  11000010 4 bytes              the same
  *                  11000011 length length bytes  compressed: size of the bytes, size of the value, bytes
- *     version    2 bytes, little-endian: of the form. DUMP writes 10. RESTORE reads up to 10, and from
+ *     version    2 bytes, little-endian: of the form. DUMP writes 10, or 12 for a hash whose fields have
+ *                deadlines. RESTORE reads up to 10, and from
  *                FL__NEWER_DUMPS_LEVEL on also 11 to 14 (Redis 7.2 to 8.8, Valkey 8) and 80 (Valkey 9)
  *     checksum   8 bytes, little-endian: fl__crc64() of all before it
  *
@@ -26,6 +27,7 @@
 #include "base/crc64.h"
 #include "keyspace/commands/commands.h"
 #include "keyspace/dump/rdb_encodings.h"
+#include "keyspace/dump/rdb_value.h"
 #include "keyspace/entry/levels.h"
 #include "keyspace/store/call.h"
 #include "keyspace/store/cost.h"
@@ -38,41 +40,26 @@
 #include "resp/limits.h"
 #include "resp/reply.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define ERROR_SYNTAX "ERR syntax error"
 #define ERROR_NUMBER "ERR value is not an integer or out of range"
 #define ERROR_CHECKSUM "ERR DUMP payload version or checksum are wrong"
 
-#define VERSION 10
-#define REDIS_VERSION_MAX 14
-#define VALKEY_VERSION 80
 #define CHECKSUM_SIZE 8
 #define FOOTER_SIZE FL__DUMP_FOOTER_SIZE
 #define TYPE_STRING 0
-#define TYPE_MAX_OF_VERSION_10 19
-#define TYPE_MAX_SHARED 21             /* Redis and Valkey give different meanings to higher types. */
 #define HEAD_SIZE_MAX 10               /* Type and length. */
 #define PIECE_SIZE (256u << 10)        /* Bytes between two reports of progress. */
 #define FORECAST_SIZE_MAX (256u << 10) /* A larger serialized value is not read in advance. */
 
 /* ------------------------------------------------------------------------------------------------ reading */
 
-/* Takes bytes from the front of others. False: there are not so many. */
-static bool take(struct fl__bytes *from, uint64_t size, struct fl__bytes *taken)
-{
-    if (from->size < size)
-        return false;
-    *taken = (struct fl__bytes){from->data, size};
-    from->data += size;
-    from->size -= size;
-    return true;
-}
-
 static bool take_byte(struct fl__bytes *from, uint8_t *byte)
 {
     struct fl__bytes taken;
-    if (!take(from, 1, &taken))
+    if (!fl__dump_take(from, 1, &taken))
         return false;
     *byte = (uint8_t)taken.data[0];
     return true;
@@ -81,7 +68,7 @@ static bool take_byte(struct fl__bytes *from, uint8_t *byte)
 static bool take_big_endian(struct fl__bytes *from, size_t size, uint64_t *number)
 {
     struct fl__bytes taken;
-    if (!take(from, size, &taken))
+    if (!fl__dump_take(from, size, &taken))
         return false;
     for (size_t k = 0; k < size; k++)
         *number = *number << 8 | (uint8_t)taken.data[k];
@@ -115,7 +102,7 @@ static bool read_number(struct fl__bytes *from, size_t size, struct fl__dump *du
 {
     struct fl__bytes taken;
     char text[FL__NUMBER_SIZE];
-    if (!take(from, size, &taken))
+    if (!fl__dump_take(from, size, &taken))
         return false;
     uint64_t sign = UINT64_C(1) << (8 * size - 1);
     dump->form = FL__DUMP_NUMBER;
@@ -134,7 +121,7 @@ static bool decompress(struct fl__bytes from, char *out, uint64_t size)
         size_t count = control >> 5, back = control & 0x1f;
         if (count == 0) {
             count = back + 1;
-            if (count > size - done || !take(&from, count, &taken))
+            if (count > size - done || !fl__dump_take(&from, count, &taken))
                 return false;
             if (out != NULL)
                 memcpy(out + done, taken.data, count);
@@ -166,7 +153,7 @@ static bool read_compressed(struct fl__bytes *from, struct fl__dump *dump)
         return false;
     if (!take_length(from, &dump->size, &is_special) || is_special)
         return false;
-    return take(from, packed_size, &dump->bytes) && decompress(dump->bytes, NULL, dump->size);
+    return fl__dump_take(from, packed_size, &dump->bytes) && decompress(dump->bytes, NULL, dump->size);
 }
 
 bool fl__dump_take_length(struct fl__bytes *from, uint64_t *length)
@@ -187,14 +174,14 @@ bool fl__dump_take_string(struct fl__bytes *from, struct fl__dump *dump)
         return length < 3 && read_number(from, (size_t)1 << length, dump);
     dump->form = FL__DUMP_PLAIN;
     dump->size = length;
-    return take(from, length, &dump->bytes);
+    return fl__dump_take(from, length, &dump->bytes);
 }
 
 /* As fl__crc64(); reports its progress, unless the store is NULL. */
 static uint64_t checksum_of(struct fl__store *store, uint64_t crc, struct fl__bytes bytes)
 {
     struct fl__bytes piece;
-    while (store != NULL && take(&bytes, PIECE_SIZE, &piece)) {
+    while (store != NULL && fl__dump_take(&bytes, PIECE_SIZE, &piece)) {
         crc = fl__crc64(crc, piece);
         fl__work_progress(store, (uint64_t)PIECE_SIZE * FL__COST_CHECKSUM);
     }
@@ -203,17 +190,8 @@ static uint64_t checksum_of(struct fl__store *store, uint64_t crc, struct fl__by
 
 static bool is_known_version(uint64_t version, uint32_t level)
 {
-    return version <= VERSION ||
-           (level >= FL__NEWER_DUMPS_LEVEL && (version <= REDIS_VERSION_MAX || version == VALKEY_VERSION));
-}
-
-/* Whether the type of a payload with a checked footer has the meaning of rdb_encodings.c in the payload's
- * version. Older levels take no version above 10, and so none of the newer types. */
-static bool has_known_type(struct fl__bytes serialized)
-{
-    const struct fl__bytes version = {serialized.data + serialized.size - FOOTER_SIZE, 2};
-    return (uint8_t)serialized.data[0] <=
-           (little_endian(version) <= VERSION ? TYPE_MAX_OF_VERSION_10 : TYPE_MAX_SHARED);
+    return version <= FL__RDB_VERSION ||
+           (level >= FL__NEWER_DUMPS_LEVEL && fl__rdb_is_known_version(version));
 }
 
 /* Checks version and checksum; *body is what stands before them. NULL, or the complaint. */
@@ -223,8 +201,8 @@ static const char *check_footer(struct fl__store *store, uint32_t level, struct 
     if (serialized.size < FOOTER_SIZE)
         return ERROR_CHECKSUM;
     struct fl__bytes rest = serialized, version, checksum, summed;
-    bool has_footer = take(&rest, serialized.size - FOOTER_SIZE, body) && take(&rest, 2, &version) &&
-                      take(&rest, CHECKSUM_SIZE, &checksum);
+    bool has_footer = fl__dump_take(&rest, serialized.size - FOOTER_SIZE, body) &&
+                      fl__dump_take(&rest, 2, &version) && fl__dump_take(&rest, CHECKSUM_SIZE, &checksum);
     fl_assert(has_footer);
     summed = (struct fl__bytes){serialized.data, serialized.size - CHECKSUM_SIZE};
     if (!is_known_version(little_endian(version), level) ||
@@ -262,6 +240,26 @@ void fl__dump_unpack(const struct fl__dump *dump, char *out)
         memcpy(out, dump->bytes.data, dump->size);
 }
 
+bool fl__dump_text_set(struct fl__dump_text *text, const struct fl__dump *string)
+{
+    fl__dump_text_release(text);
+    text->bytes = string->bytes;
+    if (string->form == FL__DUMP_PLAIN)
+        return true;
+    text->room = malloc((size_t)string->size + 1);
+    if (text->room == NULL)
+        return false;
+    fl__dump_unpack(string, text->room);
+    text->bytes = (struct fl__bytes){text->room, (size_t)string->size};
+    return true;
+}
+
+void fl__dump_text_release(struct fl__dump_text *text)
+{
+    free(text->room);
+    text->room = NULL;
+}
+
 /* --------------------------------------------------------------------------------------------------- DUMP */
 
 /* Writes a number or length of up to four bytes; the order of the two differs. */
@@ -272,14 +270,16 @@ static size_t write_bytes(char *out, uint32_t number, size_t size, bool is_big_e
     return size;
 }
 
-size_t fl__dump_write_length(char *out, size_t length)
+size_t fl__dump_write_length(char *out, uint64_t length)
 {
     if (length < 1 << 6)
         return write_bytes(out, (uint32_t)length, 1, true);
     if (length < 1 << 14)
         return write_bytes(out, (uint32_t)length | 1 << 14, 2, true);
-    out[0] = (char)0x80;
-    return 1 + write_bytes(out + 1, (uint32_t)length, 4, true);
+    out[0] = (char)(length <= UINT32_MAX ? 0x80 : 0x81);
+    const size_t size =
+        length <= UINT32_MAX ? 1 : 1 + write_bytes(out + 1, (uint32_t)(length >> 32), 4, true);
+    return size + write_bytes(out + size, (uint32_t)length, 4, true);
 }
 
 /* Whether a value is better told as a number; then it is written. */
@@ -294,11 +294,11 @@ static bool write_number(struct fl__bytes value, char *out, size_t *size)
     return true;
 }
 
-void fl__dump_write_footer(struct fl__store *store, char out[FL__DUMP_FOOTER_SIZE],
+void fl__dump_write_footer(struct fl__store *store, uint32_t version, char out[FL__DUMP_FOOTER_SIZE],
                            const struct fl__bytes *pieces, uint32_t count)
 {
     uint64_t crc = 0;
-    write_bytes(out, VERSION, 2, false);
+    write_bytes(out, version, 2, false);
     for (uint32_t k = 0; k < count; k++)
         crc = checksum_of(store, crc, pieces[k]);
     crc = fl__crc64(crc, (struct fl__bytes){out, 2});
@@ -331,7 +331,7 @@ void fl__dump_dump(struct fl__call *call)
         head_size = fl__dump_write_length(head + 1, value.size);
 
     const struct fl__bytes pieces[] = {{head, 1 + head_size}, value, {footer, FOOTER_SIZE}};
-    fl__dump_write_footer(call->store, footer, pieces, 2);
+    fl__dump_write_footer(call->store, FL__RDB_VERSION, footer, pieces, 2);
     fl__reply_pieces(call->reply, pieces, 3);
 }
 
@@ -433,16 +433,27 @@ static bool is_compressed(struct fl__bytes body)
     return body.size > 1 && (uint8_t)body.data[1] == 0xc3;
 }
 
+/* The bytes of a value's elements, about. 0: it is malformed. */
+static uint64_t forecast_size(struct fl__rdb_value value)
+{
+    struct fl__bytes body = value.body;
+    struct fl__rdb_extent extent;
+    if (fl__rdb_kind_of(&value) != FL__RDB_KIND_STREAM)
+        return fl__rdb_size(NULL, &value, FL__RDB_FILES_LEVEL, 2 * (uint64_t)FORECAST_SIZE_MAX);
+    return fl__rdb_take_value(&body, &value, &extent) ? extent.size : 0;
+}
+
 uint64_t fl__dump_stretch_restore(const struct fl__call *call)
 {
     struct fl__dump dump = {0};
     struct fl__bytes body;
+    struct fl__rdb_value value;
     if (call->args[3].size > FORECAST_SIZE_MAX)
         return call->args[3].size;
     if (check_footer(NULL, FL__NEWER_DUMPS_LEVEL, call->args[3], &body) != NULL)
         return 0;
-    if (!is_string(body))
-        dump.size = fl__rdb_size(NULL, body, 2 * (uint64_t)FORECAST_SIZE_MAX);
+    if (!is_string(body) && fl__rdb_value_of(call->args[3], &value))
+        dump.size = forecast_size(value);
     else if (read_string_body(body, &dump) != NULL || dump.size > FL__VALUE_SIZE_MAX)
         return 0;
     return growth_of(call, &dump);
@@ -453,6 +464,7 @@ void fl__dump_restore(struct fl__call *call)
     struct restore_options options = {0};
     struct fl__dump dump;
     struct fl__bytes body = {0};
+    struct fl__rdb_value value;
     struct fl__deadline deadline;
     const char *error = read_options(call, &options);
     if (error == NULL && !options.replace && fl__store_find(call->store, call->args[1]) != NULL)
@@ -463,8 +475,11 @@ void fl__dump_restore(struct fl__call *call)
         return;
     if (error == NULL)
         error = check_footer(call->store, call->store->level, call->args[3], &body);
-    if (error == NULL && !is_string(body)) {
-        fl__restore_elements(call, body, has_known_type(call->args[3]), options.replace, deadline);
+    if (error == NULL && !is_string(body) && fl__rdb_value_of(call->args[3], &value)) {
+        if (fl__rdb_kind_of(&value) == FL__RDB_KIND_STREAM && fl__call_knows(call, FL__STREAMS_LEVEL))
+            fl__restore_stream(call, &value, options.replace, deadline);
+        else
+            fl__restore_elements(call, &value, options.replace, deadline);
         return;
     }
     if (error == NULL && is_compressed(body) && !fl__work_charge(call, 2 * body.size * FL__COST_UNPACK))

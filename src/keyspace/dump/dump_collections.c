@@ -1,39 +1,37 @@
-/* dump_collections.c - DUMP of a list, a set, a sorted set or a hash.
- *
- * Of the RDB encodings that rdb_encodings.c describes, it writes the plainest: a count, and each element in
- * turn. */
+/* dump_collections.c - DUMP of a value with elements: counts its work, and replies with what rdb_write.h
+ * writes. */
 #include "base/number.h"
-#include "keyspace/collections/score.h"
 #include "keyspace/dump/dump.h"
+#include "keyspace/dump/rdb_value.h"
+#include "keyspace/dump/rdb_write.h"
 #include "keyspace/store/cost.h"
+#include "keyspace/store/state.h"
+#include "keyspace/store/store.h"
 #include "keyspace/store/type.h"
 #include "keyspace/store/work.h"
+#include "keyspace/stream/stream.h"
+#include "keyspace/stream/stream_cost.h"
 #include "resp/reply.h"
-
-#include <string.h>
 
 #define ELEMENT_OVERHEAD 10 /* Bytes of its lengths or its score, about. */
 
-static void put_string(struct fl__reply *out, struct fl__bytes bytes)
+/* Adds what a stream takes beyond its records: names that entries share are written out, and each record of a
+ * group is looked up. False: refused. */
+static bool measure_stream(struct fl__meter *meter, const struct fl__item *item, uint64_t *size,
+                           uint64_t *cost)
 {
-    char length[8];
-    fl__reply_raw(out, (struct fl__bytes){length, fl__dump_write_length(length, bytes.size)});
-    fl__reply_raw(out, bytes);
-}
-
-static void put_element(struct fl__reply *out, enum fl__type type, const struct fl__element *element)
-{
-    put_string(out, element->key);
-    if (fl__types[type].element_value == FL__ELEMENT_BYTES)
-        put_string(out, element->value);
-    if (fl__types[type].element_value == FL__ELEMENT_SCORE) {
-        const double score = fl__score_unpack(element->value);
-        uint64_t bits;
-        char bytes[sizeof bits], *at = bytes;
-        memcpy(&bits, &score, sizeof bits);
-        fl__put_number(&at, bits, sizeof bits);
-        fl__reply_raw(out, (struct fl__bytes){bytes, sizeof bytes});
+    const struct fl__stream stream = fl__stream_view(item);
+    struct fl__stream_entry entry;
+    const uint64_t group_records = fl__tree_count(&stream.tree) - stream.length;
+    *cost += 2 * group_records * fl__stream_cost_find(&stream);
+    *size += group_records * ELEMENT_OVERHEAD;
+    for (bool found = fl__stream_at(&stream, 0, &entry); found; found = fl__stream_next(&entry)) {
+        if (!fl__meter_add(meter, 2 * FL__COST_NEXT))
+            return false;
+        *size += entry.fields.shared_names.size + entry.fields.count * ELEMENT_OVERHEAD;
+        *cost += (4 + 2 * entry.fields.count) * FL__COST_DUMP_ELEMENT;
     }
+    return true;
 }
 
 /* Charges for writing the body, its checksum, and the reply. False: refused. */
@@ -50,6 +48,10 @@ static bool charge_dump(const struct fl__call *call, const struct fl__item *item
         *size += spot.element.key.size + spot.element.value.size + ELEMENT_OVERHEAD;
         cost += FL__COST_DUMP_ELEMENT;
     }
+    if (fl__item_is_expiring_hash(item))
+        cost *= 3; /* Two passes, over fields and deadlines. */
+    if (item->type == FL__TYPE_STREAM && !meter.is_refused && !measure_stream(&meter, item, size, &cost))
+        return false;
     return fl__meter_flush(&meter) &&
            fl__work_charge(call, cost + *size * FL__COST_CHECKSUM + 2 * fl__cost_copy(*size)) &&
            fl__work_reserve(call, *size);
@@ -57,21 +59,21 @@ static bool charge_dump(const struct fl__call *call, const struct fl__item *item
 
 static void reply_dump(struct fl__call *call, const struct fl__item *item)
 {
-    const enum fl__type type = item->type;
-    struct fl__item_spot spot;
     struct fl__reply body;
-    char head[16] = {(char)fl__types[type].rdb_type}, footer[FL__DUMP_FOOTER_SIZE];
+    char footer[FL__DUMP_FOOTER_SIZE];
+    struct fl__rdb_writer writer = {.out = &body,
+                                    .store = call->store,
+                                    .time_ms = fl__store_time_ms(call->store, false),
+                                    .wall_ahead_ms = call->store->wall_ahead_ms};
     fl__reply_init(&body, 2, call->reply->size_max);
-    fl__reply_raw(
-        &body, (struct fl__bytes){head, 1 + fl__dump_write_length(head + 1, (size_t)fl__item_count(item))});
-    for (bool found = fl__item_first(item, &spot); found && !body.failed; found = fl__item_next(&spot)) {
-        put_element(&body, type, &spot.element);
-        fl__work_progress(call->store, FL__COST_DUMP_ELEMENT +
-                                           fl__cost_copy(spot.element.key.size + spot.element.value.size));
+    if (fl__rdb_write_value(&writer, item)) {
+        const struct fl__bytes pieces[] = {
+            {(const char *)&writer.type, 1}, {body.data, body.size}, {footer, sizeof footer}};
+        fl__dump_write_footer(call->store, writer.version, footer, pieces, 2);
+        fl__reply_pieces(call->reply, pieces, 3);
+    } else {
+        fl__reply_null(call->reply);
     }
-    const struct fl__bytes pieces[] = {{body.data, body.size}, {footer, sizeof footer}};
-    fl__dump_write_footer(call->store, footer, pieces, 1);
-    fl__reply_pieces(call->reply, pieces, 2);
     if (body.failed)
         call->reply->failed = true;
     fl__reply_release(&body);

@@ -18,6 +18,15 @@
  *     18 a list               a length, and so many pieces, each behind a length: 1, the piece is a string,
  *                             which is one element; 2, it is a listpack
  *
+ * Hashes whose fields have deadlines, which are dates in milliseconds:
+ *     24 of Redis             i64 the earliest one; a length, and so many times a length, a field and a value.
+ *                             That length is 0 for none, or else 1 more than the time since the earliest one
+ *     25 of Redis             i64 the earliest one; a listpack of fields, values and deadlines; 0 is none
+ *     22 of Valkey            a length, and so many times a field, a value and an i64; -1 is none
+ *
+ * Below FL__RDB_FILES_LEVEL, two rare cases are refused: an intset that holds INT64_MIN, and the shorter end
+ * of a listpack entry for which fl__listpack_is_disputed().
+ *
  * An entry of a ziplist: the size of the one before it in a byte, or 254 and u32; then one of these:
  *     00nnnnnn                 n bytes               11000000 2 bytes   a number with a sign
  *     01nnnnnn n               the same              11010000 4 bytes   the same
@@ -34,12 +43,14 @@
 #include "keyspace/dump/rdb_encodings.h"
 
 #include "keyspace/dump/dump.h"
+#include "keyspace/dump/rdb_value.h"
 #include "keyspace/store/cost.h"
 #include "keyspace/store/work.h"
 #include "resp/limits.h"
 
 #include <stdlib.h>
 
+#define LISTPACK_HEAD_SIZE 6
 #define END_MARK 255
 #define LONG_BEFORE 254
 #define ONE_ELEMENT 1 /* A piece of a list, */
@@ -47,20 +58,10 @@
 
 /* ------------------------------------------------------------------------------------------------- pieces */
 
-static bool take(struct fl__bytes *from, uint64_t size, struct fl__bytes *taken)
-{
-    if (from->size < size)
-        return false;
-    *taken = (struct fl__bytes){from->data, (size_t)size};
-    from->data += size;
-    from->size -= (size_t)size;
-    return true;
-}
-
 static bool take_byte(struct fl__bytes *from, uint8_t *byte)
 {
     struct fl__bytes taken;
-    if (!take(from, 1, &taken))
+    if (!fl__dump_take(from, 1, &taken))
         return false;
     *byte = (uint8_t)taken.data[0];
     return true;
@@ -71,7 +72,7 @@ static bool take_number(struct fl__bytes *from, uint32_t size, bool has_sign, in
     struct fl__bytes taken;
     uint64_t number = 0;
     fl_assert(size > 0);
-    if (!take(from, size, &taken))
+    if (!fl__dump_take(from, size, &taken))
         return false;
     for (uint32_t k = size; k > 0; k--)
         number = number << 8 | (uint8_t)taken.data[k - 1];
@@ -91,7 +92,7 @@ static bool put_number(struct fl__dump *out, int64_t number)
 static bool put_bytes(struct fl__dump *out, struct fl__bytes *from, uint64_t size)
 {
     *out = (struct fl__dump){.form = FL__DUMP_PLAIN, .size = size};
-    return take(from, size, &out->bytes);
+    return fl__dump_take(from, size, &out->bytes);
 }
 
 /* ------------------------------------------------------------------------------------------------ entries */
@@ -101,7 +102,7 @@ static bool read_ziplist_entry(struct fl__bytes *from, struct fl__dump *out)
     uint8_t byte, more;
     int64_t number;
     struct fl__bytes skipped, size;
-    if (!take_byte(from, &byte) || (byte == LONG_BEFORE && !take(from, 4, &skipped)) ||
+    if (!take_byte(from, &byte) || (byte == LONG_BEFORE && !fl__dump_take(from, 4, &skipped)) ||
         !take_byte(from, &byte))
         return false;
     if (byte >> 6 == 0)
@@ -110,7 +111,7 @@ static bool read_ziplist_entry(struct fl__bytes *from, struct fl__dump *out)
         return take_byte(from, &more) && put_bytes(out, from, (uint64_t)(byte & 0x3f) << 8 | more);
     if (byte >> 6 == 2) {
         uint64_t length = 0;
-        if (!take(from, 4, &size))
+        if (!fl__dump_take(from, 4, &size))
             return false;
         for (uint32_t k = 0; k < 4; k++)
             length = length << 8 | (uint8_t)size.data[k];
@@ -152,27 +153,45 @@ static bool read_listpack_value(struct fl__bytes *from, struct fl__dump *out)
            put_number(out, number);
 }
 
-static bool read_listpack_entry(struct fl__bytes *from, struct fl__dump *out)
+size_t fl__listpack_end_size(size_t size)
+{
+    return size <= 127 ? 1 : size < 16383 ? 2 : size < 2097151 ? 3 : size < 268435455 ? 4 : 5;
+}
+
+/* The longer one of the two disputed ends begins with a zero, and the shorter one does not. */
+static bool read_listpack_entry(struct fl__bytes *from, bool reads_rare, struct fl__dump *out)
 {
     const size_t before = from->size;
     struct fl__bytes skipped;
     if (!read_listpack_value(from, out))
         return false;
     const size_t size = before - from->size;
-    return take(from,
-                size <= 127        ? 1
-                : size < 16383     ? 2
-                : size < 2097151   ? 3
-                : size < 268435455 ? 4
-                                   : 5,
-                &skipped);
+    const bool is_short =
+        reads_rare && fl__listpack_is_disputed(size) && from->size > 0 && from->data[0] != 0;
+    return fl__dump_take(from, fl__listpack_end_size(size) - is_short, &skipped);
+}
+
+bool fl__listpack_take(struct fl__bytes *entries, struct fl__dump *out)
+{
+    return read_listpack_entry(entries, true, out);
+}
+
+bool fl__listpack_entries(struct fl__bytes listpack, struct fl__bytes *entries)
+{
+    if (listpack.size <= LISTPACK_HEAD_SIZE || fl__load_number(listpack.data, 4) != listpack.size ||
+        (uint8_t)listpack.data[listpack.size - 1] != END_MARK)
+        return false;
+    *entries = (struct fl__bytes){listpack.data + LISTPACK_HEAD_SIZE, listpack.size - LISTPACK_HEAD_SIZE - 1};
+    return true;
 }
 
 static bool read_ordered_number(struct fl__rdb *rdb, struct fl__dump *out)
 {
     int64_t number;
-    if (!take_number(&rdb->rest, rdb->number_size, true, &number) || number <= rdb->latest)
+    if (!take_number(&rdb->rest, rdb->number_size, true, &number) ||
+        (number <= rdb->latest && !(rdb->is_first && rdb->reads_rare)))
         return false;
+    rdb->is_first = false;
     rdb->latest = number;
     return put_number(out, number);
 }
@@ -206,7 +225,37 @@ static bool read_string(struct fl__rdb *rdb, struct fl__dump *out)
     case FL__RDB_LISTPACK:
         break;
     }
-    return read_listpack_entry(&rdb->rest, out);
+    return read_listpack_entry(&rdb->rest, rdb->reads_rare, out);
+}
+
+static bool read_date_before(struct fl__rdb *rdb)
+{
+    uint64_t since;
+    rdb->date_ms = FL__RDB_NO_DATE;
+    return fl__dump_take_length(&rdb->rest, &since) &&
+           (since == 0 ||
+            (rdb->earliest_ms >= 0 && !__builtin_add_overflow(rdb->earliest_ms, since - 1, &rdb->date_ms)));
+}
+
+static bool read_date_after(struct fl__rdb *rdb)
+{
+    struct fl__dump entry;
+    if (rdb->form == FL__RDB_STRINGS)
+        return take_number(&rdb->rest, 8, true, &rdb->date_ms) && rdb->date_ms >= FL__RDB_NO_DATE;
+    if (!fl__listpack_take(&rdb->rest, &entry) || entry.form != FL__DUMP_NUMBER || entry.number < 0)
+        return false;
+    rdb->date_ms = entry.number == 0 ? FL__RDB_NO_DATE : entry.number;
+    return true;
+}
+
+/* A field or a value of a hash with deadlines. */
+static bool read_expiring(struct fl__rdb *rdb, struct fl__dump *out)
+{
+    const bool is_value = rdb->is_at_value;
+    rdb->is_at_value = !is_value;
+    return (is_value || rdb->deadlines != FL__RDB_BEFORE_FIELD || read_date_before(rdb)) &&
+           read_string(rdb, out) &&
+           (!is_value || rdb->deadlines != FL__RDB_AFTER_VALUE || read_date_after(rdb));
 }
 
 /* ------------------------------------------------------------------------------------------------- pieces */
@@ -235,7 +284,7 @@ static bool open_piece(struct fl__rdb *rdb, struct fl__bytes *from)
         return false;
     if (rdb->form != FL__RDB_NUMBERS)
         return (uint64_t)size == piece.size &&
-               take(&rdb->rest, rdb->form == FL__RDB_ZIPLIST ? 6 : 2, &skipped);
+               fl__dump_take(&rdb->rest, rdb->form == FL__RDB_ZIPLIST ? 6 : 2, &skipped);
     rdb->number_size = (uint32_t)size;
     rdb->latest = INT64_MIN;
     if ((size != 2 && size != 4 && size != 8) || !take_number(&rdb->rest, 4, false, &count))
@@ -283,7 +332,9 @@ enum fl__rdb_next fl__rdb_next(struct fl__rdb *rdb, struct fl__dump *out)
             return FL__RDB_STRING;
     }
     rdb->left -= rdb->left > 0;
-    return read_string(rdb, out) ? FL__RDB_STRING : FL__RDB_BAD;
+    const bool is_read =
+        rdb->deadlines == FL__RDB_NO_DEADLINES ? read_string(rdb, out) : read_expiring(rdb, out);
+    return is_read ? FL__RDB_STRING : FL__RDB_BAD;
 }
 
 /* ---------------------------------------------------------------------------------------------- beginning */
@@ -292,22 +343,32 @@ enum fl__rdb_next fl__rdb_next(struct fl__rdb *rdb, struct fl__dump *out)
 static const struct known {
     enum fl__type type; /* 0: there is none. */
     enum fl__rdb_form form;
-    bool has_pieces, has_kinds;
+    bool has_pieces, has_kinds, has_earliest;
+    enum fl__rdb_deadlines deadlines;
 } known[] = {
-    [1] = {FL__TYPE_LIST, FL__RDB_STRINGS, false, false},
-    [2] = {FL__TYPE_SET, FL__RDB_STRINGS, false, false},
-    [3] = {FL__TYPE_SORTED_SET, FL__RDB_TEXT_SCORES, false, false},
-    [4] = {FL__TYPE_HASH, FL__RDB_STRINGS, false, false},
-    [5] = {FL__TYPE_SORTED_SET, FL__RDB_SCORES, false, false},
-    [10] = {FL__TYPE_LIST, FL__RDB_ZIPLIST, false, false},
-    [11] = {FL__TYPE_SET, FL__RDB_NUMBERS, false, false},
-    [12] = {FL__TYPE_SORTED_SET, FL__RDB_ZIPLIST, false, false},
-    [13] = {FL__TYPE_HASH, FL__RDB_ZIPLIST, false, false},
-    [14] = {FL__TYPE_LIST, FL__RDB_ZIPLIST, true, false},
-    [16] = {FL__TYPE_HASH, FL__RDB_LISTPACK, false, false},
-    [17] = {FL__TYPE_SORTED_SET, FL__RDB_LISTPACK, false, false},
-    [18] = {FL__TYPE_LIST, FL__RDB_LISTPACK, true, true},
-    [20] = {FL__TYPE_SET, FL__RDB_LISTPACK, false, false},
+    [1] = {.type = FL__TYPE_LIST, .form = FL__RDB_STRINGS},
+    [2] = {.type = FL__TYPE_SET, .form = FL__RDB_STRINGS},
+    [3] = {.type = FL__TYPE_SORTED_SET, .form = FL__RDB_TEXT_SCORES},
+    [4] = {.type = FL__TYPE_HASH, .form = FL__RDB_STRINGS},
+    [5] = {.type = FL__TYPE_SORTED_SET, .form = FL__RDB_SCORES},
+    [10] = {.type = FL__TYPE_LIST, .form = FL__RDB_ZIPLIST},
+    [11] = {.type = FL__TYPE_SET, .form = FL__RDB_NUMBERS},
+    [12] = {.type = FL__TYPE_SORTED_SET, .form = FL__RDB_ZIPLIST},
+    [13] = {.type = FL__TYPE_HASH, .form = FL__RDB_ZIPLIST},
+    [14] = {.type = FL__TYPE_LIST, .form = FL__RDB_ZIPLIST, .has_pieces = true},
+    [16] = {.type = FL__TYPE_HASH, .form = FL__RDB_LISTPACK},
+    [17] = {.type = FL__TYPE_SORTED_SET, .form = FL__RDB_LISTPACK},
+    [18] = {.type = FL__TYPE_LIST, .form = FL__RDB_LISTPACK, .has_pieces = true, .has_kinds = true},
+    [20] = {.type = FL__TYPE_SET, .form = FL__RDB_LISTPACK},
+    [22] = {.type = FL__TYPE_HASH, .form = FL__RDB_STRINGS, .deadlines = FL__RDB_AFTER_VALUE},
+    [24] = {.type = FL__TYPE_HASH,
+            .form = FL__RDB_STRINGS,
+            .has_earliest = true,
+            .deadlines = FL__RDB_BEFORE_FIELD},
+    [25] = {.type = FL__TYPE_HASH,
+            .form = FL__RDB_LISTPACK,
+            .has_earliest = true,
+            .deadlines = FL__RDB_AFTER_VALUE},
 };
 
 static bool open_body(struct fl__rdb *rdb, struct fl__bytes body, const struct known *one)
@@ -316,6 +377,9 @@ static bool open_body(struct fl__rdb *rdb, struct fl__bytes body, const struct k
     rdb->type = one->type;
     rdb->form = one->form;
     rdb->has_kinds = one->has_kinds;
+    rdb->deadlines = one->deadlines;
+    if (one->has_earliest && !take_number(&body, 8, true, &rdb->earliest_ms))
+        return false;
     if (one->has_pieces) {
         if (!fl__dump_take_length(&body, &rdb->pieces_left) || rdb->pieces_left == 0)
             return false;
@@ -332,13 +396,14 @@ static bool open_body(struct fl__rdb *rdb, struct fl__bytes body, const struct k
     return true;
 }
 
-bool fl__rdb_open(struct fl__rdb *rdb, struct fl__bytes body, bool *no_memory)
+bool fl__rdb_open(struct fl__rdb *rdb, const struct fl__rdb_value *value, uint32_t level)
 {
-    uint8_t type;
-    *rdb = (struct fl__rdb){0};
-    const bool is_open = take_byte(&body, &type) && type < sizeof known / sizeof *known &&
-                         known[type].type != 0 && open_body(rdb, body, &known[type]);
-    *no_memory = rdb->no_memory;
+    const enum fl__rdb_kind kind = fl__rdb_kind_of(value);
+    const bool is_known = (kind >= FL__RDB_KIND_LIST && kind <= FL__RDB_KIND_HASH) ||
+                          (kind == FL__RDB_KIND_EXPIRING_HASH && level >= FL__FIELD_EXPIRY_LEVEL);
+    *rdb = (struct fl__rdb){
+        .date_ms = FL__RDB_NO_DATE, .is_first = true, .reads_rare = level >= FL__RDB_FILES_LEVEL};
+    const bool is_open = is_known && open_body(rdb, value->body, &known[value->type]);
     if (!is_open)
         fl__rdb_close(rdb);
     return is_open;
@@ -350,13 +415,13 @@ void fl__rdb_close(struct fl__rdb *rdb)
     rdb->unpacked = NULL;
 }
 
-uint64_t fl__rdb_size(struct fl__store *store, struct fl__bytes body, uint64_t size_max)
+uint64_t fl__rdb_size(struct fl__store *store, const struct fl__rdb_value *value, uint32_t level,
+                      uint64_t size_max)
 {
     struct fl__rdb rdb;
     struct fl__dump string;
     uint64_t size = 0;
-    bool no_memory;
-    if (!fl__rdb_open(&rdb, body, &no_memory))
+    if (!fl__rdb_open(&rdb, value, level))
         return 0;
     while (size <= size_max && fl__rdb_next(&rdb, &string) == FL__RDB_STRING) {
         size += string.size;

@@ -8,6 +8,7 @@
 #include "keyspace/collections/tree.h"
 #include "keyspace/dump/dump.h"
 #include "keyspace/dump/rdb_encodings.h"
+#include "keyspace/dump/rdb_value.h"
 #include "keyspace/entry/levels.h"
 #include "keyspace/keyspace.h"
 #include "keyspace/store/call.h"
@@ -18,6 +19,7 @@
 #include "keyspace/store/work.h"
 #include "keyspace/values/collection.h"
 #include "keyspace/values/element_cost.h"
+#include "keyspace/values/field_expiry.h"
 #include "keyspace/values/ranked.h"
 #include "keyspace/values/unordered.h"
 #include "keyspace/values/zset_index.h"
@@ -25,30 +27,7 @@
 #include "resp/reply.h"
 
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
-
-/* A string as bytes. */
-struct text {
-    struct fl__bytes bytes;
-    char *room; /* For those that do not stand there as they are. */
-};
-
-/* False: no memory. */
-static bool unpack(const struct fl__dump *string, struct text *text)
-{
-    free(text->room);
-    text->room = NULL;
-    text->bytes = string->bytes;
-    if (string->form == FL__DUMP_PLAIN)
-        return true;
-    text->room = malloc((size_t)string->size + 1);
-    if (text->room == NULL)
-        return false;
-    fl__dump_unpack(string, text->room);
-    text->bytes = (struct fl__bytes){text->room, (size_t)string->size};
-    return true;
-}
 
 /* The detached value that is being built. */
 struct made {
@@ -65,7 +44,7 @@ static void release(struct made *made)
 
 /* Reads the strings of the next element. END: there is none. BAD also after a refusal. */
 static enum fl__rdb_next read_element(struct fl__call *call, struct fl__meter *meter, struct fl__rdb *rdb,
-                                      struct text texts[2])
+                                      struct fl__dump_text texts[2])
 {
     const uint32_t count = fl__types[rdb->type].element_value != FL__ELEMENT_NO_VALUE ? 2 : 1;
     struct fl__dump string;
@@ -82,7 +61,7 @@ static enum fl__rdb_next read_element(struct fl__call *call, struct fl__meter *m
                                       ? 0
                                       : FL__COST_DUMP_ELEMENT + string.size * FL__COST_UNPACK))
             return FL__RDB_BAD;
-        if (!unpack(&string, &texts[k])) {
+        if (!fl__dump_text_set(&texts[k], &string)) {
             fl__call_fail(call);
             return FL__RDB_BAD;
         }
@@ -121,13 +100,34 @@ static int put_member(struct fl__collection *set, struct fl__bytes member, struc
     return error == FL_OK ? 1 : error;
 }
 
+/* A field of a hash with deadlines; the result is as for put(). One that is overdue is stored all the same,
+ * and expires like any other. */
+static int put_field(struct made *made, const struct fl__element *field, int64_t date_ms)
+{
+    struct fl__collection *hash = &made->collection;
+    const uint64_t count = fl__collection_count(hash), memory = fl__field_deadline_memory(field->key);
+    const int result = fl__unordered_put(hash, field);
+    if (result < 0 || fl__collection_count(hash) == count)
+        return result < 0 ? result : 0;
+    if (date_ms == FL__RDB_NO_DATE)
+        return 1;
+    if (!fl__meter_add(&made->meter, fl__cost_field_deadlines(hash, 1) + fl__cost_copy(memory)) ||
+        !fl__meter_reserve(&made->meter, memory))
+        return 0;
+    made->memory += memory;
+    return fl__field_set_deadline(hash, field->key, fl__field_deadline_at(hash->store, date_ms)) ? 1
+                                                                                                 : FL_ENOMEM;
+}
+
 /* 1: it is in there; 0: it may not be, or the call was refused; or FL_ENOMEM. */
-static int put(struct made *made, const struct fl__rdb *rdb, const struct text texts[2])
+static int put(struct made *made, const struct fl__rdb *rdb, const struct fl__dump_text texts[2])
 {
     const struct fl__element element = {texts[0].bytes, texts[1].bytes};
     const enum fl__tree_order order = fl__types[rdb->type].orders[0];
     if (!charge_element(made, rdb, &element))
         return 0;
+    if (rdb->deadlines != FL__RDB_NO_DEADLINES)
+        return put_field(made, &element, rdb->date_ms);
     if (order == FL__BY_HASH)
         return fl__unordered_put(&made->collection, &element);
     if (order == FL__BY_SCORE)
@@ -139,26 +139,25 @@ static int put(struct made *made, const struct fl__rdb *rdb, const struct text t
 /* All elements; but for a list's, each must be new. */
 static bool fill(struct fl__call *call, struct fl__rdb *rdb, struct made *made)
 {
-    struct text texts[2] = {{.room = NULL}, {.room = NULL}};
+    struct fl__dump_text texts[2] = {{.room = NULL}, {.room = NULL}};
     enum fl__rdb_next next;
     int result = 1;
     while (result == 1 && (next = read_element(call, &made->meter, rdb, texts)) == FL__RDB_STRING)
         result = put(made, rdb, texts);
     if (result < 0 || rdb->no_memory)
         fl__call_fail(call);
-    free(texts[0].room);
-    free(texts[1].room);
+    fl__dump_text_release(&texts[0]);
+    fl__dump_text_release(&texts[1]);
     return fl__meter_flush(&made->meter) && result == 1 && next == FL__RDB_END &&
            fl__collection_count(&made->collection) > 0;
 }
 
 /* A value made of a body. False: it is none, and there is nothing to release. */
-static bool make(struct fl__call *call, struct fl__bytes body, struct made *made)
+static bool make(struct fl__call *call, const struct fl__rdb_value *value, struct made *made)
 {
     struct fl__rdb rdb;
-    bool no_memory;
-    if (!fl__rdb_open(&rdb, body, &no_memory)) {
-        if (no_memory)
+    if (!fl__rdb_open(&rdb, value, call->store->level)) {
+        if (rdb.no_memory)
             fl__call_fail(call);
         fl__work_add(call, rdb.unpacked_size * FL__COST_UNPACK);
         return false;
@@ -171,20 +170,21 @@ static bool make(struct fl__call *call, struct fl__bytes body, struct made *made
     return is_whole;
 }
 
-void fl__restore_elements(struct fl__call *call, struct fl__bytes body, bool has_known_type, bool replace,
+void fl__restore_elements(struct fl__call *call, const struct fl__rdb_value *value, bool replace,
                           struct fl__deadline deadline)
 {
     struct made made = {.meter = fl__meter_begin(call)};
-    const bool is_known = has_known_type && call->store->level >= FL__TYPES_LEVEL;
+    const uint64_t body_size = 1 + value->body.size; /* With the type. */
+    const bool is_known = call->store->level >= FL__TYPES_LEVEL;
     if (is_known && fl__work_is_legacy(call->store)) {
-        const uint64_t size = fl__rdb_size(call->store, body, body.size + FL__WORK_MAX);
-        if (size > body.size && !fl__work_charge_legacy(call, size - body.size))
+        const uint64_t size = fl__rdb_size(call->store, value, call->store->level, body_size + FL__WORK_MAX);
+        if (size > body_size && !fl__work_charge_legacy(call, size - body_size))
             return;
     }
     /* Compressed parts are checked before it is known what they hold, and pieces may be empty. */
-    if (!fl__work_charge(call, 2 * body.size * FL__COST_UNPACK))
+    if (!fl__work_charge(call, 2 * body_size * FL__COST_UNPACK))
         return;
-    if (!is_known || !make(call, body, &made)) {
+    if (!is_known || !make(call, value, &made)) {
         if (!made.meter.is_refused)
             fl__reply_error(call->reply, FL__ERROR_FORMAT);
         return;
