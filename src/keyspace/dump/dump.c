@@ -29,6 +29,7 @@
 #include "keyspace/dump/rdb_encodings.h"
 #include "keyspace/dump/rdb_value.h"
 #include "keyspace/entry/levels.h"
+#include "keyspace/eviction/key_use.h"
 #include "keyspace/store/call.h"
 #include "keyspace/store/cost.h"
 #include "keyspace/store/effects.h"
@@ -339,15 +340,23 @@ void fl__dump_dump(struct fl__call *call)
 
 struct restore_options {
     bool replace, is_absolute, has_idle_time, has_frequency;
+    int64_t use; /* The value of IDLETIME or FREQ. */
 };
 
-/* IDLETIME and FREQ say something that is not kept here; what is wrong with them is still said. */
-static const char *check_number(struct fl__bytes text, int64_t number_max, const char *error)
+/* NULL, or the complaint. */
+static const char *read_use(struct fl__bytes text, int64_t use_max, const char *error, int64_t *use)
 {
-    int64_t number;
-    if (!fl__number_parse(text, &number))
+    if (!fl__number_parse(text, use))
         return ERROR_NUMBER;
-    return number < 0 || number > number_max ? error : NULL;
+    return *use < 0 || *use > use_max ? error : NULL;
+}
+
+/* IDLETIME and FREQ are no part of the state: they only guide eviction. */
+static void restore_use(const struct fl__call *call, const struct restore_options *options)
+{
+    if (options->has_idle_time || options->has_frequency)
+        fl__key_use_restore(call->store, call->args[1], options->has_idle_time ? options->use : -1,
+                            options->has_frequency ? options->use : -1);
 }
 
 /* NULL, or the complaint. */
@@ -363,10 +372,12 @@ static const char *read_options(const struct fl__call *call, struct restore_opti
             options->is_absolute = true;
         } else if (fl__bytes_is(option, "idletime") && has_value && !options->has_frequency) {
             options->has_idle_time = true;
-            error = check_number(call->args[++k], INT64_MAX, "ERR Invalid IDLETIME value, must be >= 0");
+            error = read_use(call->args[++k], INT64_MAX, "ERR Invalid IDLETIME value, must be >= 0",
+                             &options->use);
         } else if (fl__bytes_is(option, "freq") && has_value && !options->has_idle_time) {
             options->has_frequency = true;
-            error = check_number(call->args[++k], 255, "ERR Invalid FREQ value, must be >= 0 and <= 255");
+            error = read_use(call->args[++k], 255, "ERR Invalid FREQ value, must be >= 0 and <= 255",
+                             &options->use);
         } else {
             error = ERROR_SYNTAX;
         }
@@ -480,6 +491,7 @@ void fl__dump_restore(struct fl__call *call)
             fl__restore_stream(call, &value, options.replace, deadline);
         else
             fl__restore_elements(call, &value, options.replace, deadline);
+        restore_use(call, &options);
         return;
     }
     if (error == NULL && is_compressed(body) && !fl__work_charge(call, 2 * body.size * FL__COST_UNPACK))
@@ -498,5 +510,6 @@ void fl__dump_restore(struct fl__call *call)
         !fl__work_charge(call, dump.form == FL__DUMP_COMPRESSED ? dump.size * FL__COST_UNPACK : 0))
         return;
     restore(call, &dump, options.replace, deadline);
+    restore_use(call, &options);
     fl__reply_ok(call->reply);
 }

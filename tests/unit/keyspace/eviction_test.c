@@ -197,6 +197,32 @@ static void test_frequency_rises_ever_more_slowly_and_falls_each_minute(void **s
     log_end(&cache.log);
 }
 
+static void test_restore_sets_the_idle_time_or_the_frequency(void **state)
+{
+    static const char *const cases[][4] = {{"allkeys-lru", "idletime", "100000", "object idletime b"},
+                                           {"allkeys-lfu", "freq", "100", "object freq b"}};
+    (void)state;
+    for (size_t k = 0; k < 4; k++) {
+        struct cache cache;
+        char dump[64];
+        cache_begin(&cache, cases[k % 2][0]);
+        DO(&cache, k < 2 ? "set" : "sadd", "a", "1");
+        read_state(&cache.log, "dump a");
+        const size_t size = strtoul(cache.log.reply.data + 1, NULL, 10);
+        assert_in_range(size, 10, sizeof dump);
+        memcpy(dump, cache.log.reply.data + cache.log.reply.size - size - 2, size);
+        const struct fl__bytes args[] = {fl__bytes_of("restore"),
+                                         fl__bytes_of("b"),
+                                         fl__bytes_of("0"),
+                                         {dump, size},
+                                         fl__bytes_of(cases[k % 2][1]),
+                                         fl__bytes_of(cases[k % 2][2])};
+        apply_args(&cache.log, args, 6);
+        assert_int_equal(read_number(&cache, cases[k % 2][3]), strtol(cases[k % 2][2], NULL, 10));
+        log_end(&cache.log);
+    }
+}
+
 static void test_the_use_of_a_key_reaches_no_entry_and_no_script(void **state)
 {
     static const char *const cases[][3] = {{"allkeys-lru", "idletime", ":0\r\n"},
@@ -533,6 +559,7 @@ int main(void)
         cmocka_unit_test(test_a_clock_without_free_stamps_stands_still),
         cmocka_unit_test(test_idle_time_counts_from_the_last_use_for_hours),
         cmocka_unit_test(test_frequency_rises_ever_more_slowly_and_falls_each_minute),
+        cmocka_unit_test(test_restore_sets_the_idle_time_or_the_frequency),
         cmocka_unit_test(test_the_use_of_a_key_reaches_no_entry_and_no_script),
         cmocka_unit_test(test_each_policy_evicts_its_kind_of_keys),
         cmocka_unit_test(test_expired_keys_go_before_any_victim),
