@@ -84,7 +84,7 @@ async function anotherChangeIsUnderWay(site) {
   const unknown = await site.expect(6, /FL1050/, 'member', 'remove', first, '--force', '--timeout', '300ms');
   const refusal = await site.expect(1, /FL2001/, 'member', 'remove', second, '--force');
   for (const name of [first, second]) site.mend(name, 'stuck');
-  const isOut = new RegExp(`^${first} .*no member`, 'm');
+  const isOut = new RegExp(`^${first} .*not a member`, 'm');
   await eventually(async () => assert.match(await site.paste(refusal, 'member list'), isOut));
   assert.match(unknown, /if it was done, it finds no such member/);
   assert.match(await site.paste(unknown, 'member remove', { code: 1 }), /no such member/);
@@ -162,7 +162,7 @@ async function mistypedCommands(site) {
   const { name, listen, peer, term } = await site.json('leader', 'move', 'n3');
   assert.deepEqual([name, listen, peer, term > 1], ['n3', site.address('n3'), site.peer('n3'), true]);
   const anywhere = await execute(site.binary, ['member', 'add', 'n4', `0.0.0.0:${site.port}`]);
-  assert.deepEqual([anywhere.code, /no address to connect to/.test(anywhere.text)], [2, true]);
+  assert.deepEqual([anywhere.code, /not a valid address to connect to/.test(anywhere.text)], [2, true]);
 }
 
 export const situations = [

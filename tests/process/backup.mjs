@@ -85,7 +85,7 @@ async function refuseBadFiles() {
   await refuses(['backup', 'verify', directory], /is a directory/);
   await refuses(['backup', 'save', directory, '--node', `127.0.0.1:${port}`], /is a directory/);
   await refuses(['backup', 'restore', file, '--dir', join(directory, 'old', 'n1')], /in use by another process/);
-  assert.match(await cluster.must('backup', 'verify', file), /is good/);
+  assert.match(await cluster.must('backup', 'verify', file), /is valid/);
 }
 
 async function restore(counted) {

@@ -173,11 +173,11 @@ async function eachSideGetsTheCertificateThatItTrusts(node) {
 
 async function badFilesOfOneKindDoNotHoldUpTheOther(node) {
   const directory = `${node.name}-member`;
-  assert.match(await reload(node, directory, issueMember(node.name, 'f'.repeat(32))), /not used.*another cluster/);
-  assert.match(await reload(node, `${node.name}-site`, issueSite('renewed')), /uses/);
+  assert.match(await reload(node, directory, issueMember(node.name, 'f'.repeat(32))), /rejected.*another cluster/);
+  assert.match(await reload(node, `${node.name}-site`, issueSite('renewed')), /reloaded/);
   assert.equal(await shownAt(node.port), 'renewed');
   await until('the web port has it', async () => (await shownAt(node.port + 2)) === 'renewed');
-  assert.match(await reload(node, directory, issueMember(node.name)), /uses/);
+  assert.match(await reload(node, directory, issueMember(node.name)), /reloaded/);
 }
 
 // On a slow machine the moment may pass before the node has looked. Then the next try leaves more time.
@@ -196,14 +196,14 @@ async function anExpiredLeaderStepsAside(leader, other) {
   };
   await until('it leads', leadsAgain);
   for (let seconds = 3; ; seconds *= 2) {
-    if (/uses/.test(await reload(leader, directory, issueSite('short', { expires: seconds })))) break;
+    if (/reloaded/.test(await reload(leader, directory, issueSite('short', { expires: seconds })))) break;
   }
   await awaitPage(leader, '/readyz?verbose', /\[-\] certificate: the certificate for clients \S+ has expired/);
   await awaitPage(leader, '/metrics', /^fairlead_ready 0/m);
   await until('the other one is named', async () => (await named()).includes(other.port));
   assert.match(await command('status', other, 'system'), /expired/);
   assert.match(await command('doctor', other, 'team.crt', '--timeout', '10s'), /for clients/);
-  assert.match(await reload(leader, directory, issueSite('site')), /uses/);
+  assert.match(await reload(leader, directory, issueSite('site')), /reloaded/);
   await awaitPage(leader, '/readyz', /^ok/);
   await until('it leads again', leadsAgain);
 }
