@@ -22,8 +22,9 @@
 #define KEY_COUNT 3
 #define PIPELINE_MAX 4
 #define ROUND_US (FL__SECOND / 8)
-#define PEACE_US (2 * FL__SECOND) /* So long the rounds go on after the faults. */
-#define HISTORY_SIZE 64           /* Rounds; they span more than the bound of K2. */
+#define PEACE_US                                                                                             \
+    (4 * FL__SECOND)    /* So long the rounds go on after the faults: a minority may stay cut off. */
+#define HISTORY_SIZE 64 /* Rounds; they span more than the bound of K2. */
 #define NOT_CACHED (-1)
 
 enum mode { MODE_DEFAULT, MODE_OPTIN, MODE_BCAST, MODE_COUNT };
@@ -35,7 +36,7 @@ struct counter {
     char name[16];
     int64_t acknowledged; /* The highest value that any client was told. */
     int64_t cached;
-    int64_t due; /* K1: `acknowledged` when the reader's pipeline was asked. */
+    int64_t due; /* K1: `acknowledged` when the pipeline was asked, or a later write of that pipeline. */
 };
 
 /* What had been acknowledged at one round. */
@@ -138,6 +139,14 @@ static void on_incremented(void *context, uint32_t list, const char *bytes, size
         counter->acknowledged = value;
 }
 
+static void on_own_increment(void *context, uint32_t list, const char *bytes, size_t size)
+{
+    struct counter *counter = context;
+    on_incremented(counter, list, bytes, size);
+    if (bytes != NULL)
+        counter->due = strtoll(bytes, NULL, 10);
+}
+
 static void on_read(void *context, uint32_t list, const char *bytes, size_t size)
 {
     struct counter *counter = context;
@@ -169,7 +178,12 @@ static void ask_about(struct fl__sim_client *client, struct counter *counter, bo
 {
     char command[32];
     (void)snprintf(command, sizeof command, "%s %s", increments ? "INCR" : "GET", counter->name);
-    fl__client_ask(client, command, increments ? on_incremented : on_read, counter);
+    const bool is_own = client == &counter->caching->reader;
+    fl__client_ask(client, command,
+                   !increments ? on_read
+                   : is_own    ? on_own_increment
+                               : on_incremented,
+                   counter);
 }
 
 static struct counter *draw_counter(struct caching *caching)
@@ -189,6 +203,15 @@ static void ask_pipeline(struct caching *caching)
     }
 }
 
+static bool has_miss(const struct caching *caching)
+{
+    for (uint32_t k = 0; k < KEY_COUNT; k++)
+        if (caching->counters[k].cached == NOT_CACHED)
+            return true;
+    return false;
+}
+
+/* With a full cache it only sends PING. A read would hang on a node that is cut off, and hide it from K2. */
 static void read_next(struct caching *caching)
 {
     struct fl__sim_client *reader = &caching->reader;
@@ -198,8 +221,7 @@ static void read_next(struct caching *caching)
     if (caching->tracked_session != reader->session) {
         empty_cache(caching);
         fl__client_ask(reader, "HELLO 3", on_hello, caching);
-    } else if (fl__chance_is(&caching->chance,
-                             150)) { /* Rarely, for a read hangs on a node that is cut off. */
+    } else if (has_miss(caching)) {
         ask_pipeline(caching);
     } else {
         fl__client_ask(reader, "PING", on_pong, caching);
@@ -222,9 +244,9 @@ static void do_round(struct fl_io_op *op)
         moment->values[k] = caching->counters[k].acknowledged;
     if (moment->at >= caching->until)
         return;
-    maybe_move(caching, &caching->writer, 100);
-    maybe_move(caching, &caching->reader, 10);
-    if (fl__client_is_idle(&caching->writer) && fl__chance_is(&caching->chance, 400))
+    maybe_move(caching, &caching->writer, fl__client_is_idle(&caching->writer) ? 50 : 300);
+    maybe_move(caching, &caching->reader, has_miss(caching) ? 50 : 0);
+    if (fl__client_is_idle(&caching->writer) && fl__chance_is(&caching->chance, 200))
         ask_about(&caching->writer, draw_counter(caching), true);
     read_next(caching);
     fl__client_send(&caching->writer);
