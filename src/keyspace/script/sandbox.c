@@ -26,14 +26,16 @@
 #define UNLIMITED (INT64_MAX / 2)
 #define NAME "@user_script"
 #define SCRIPT "script" /* A legacy script's name in Lua's registry. */
-#define IMAGES 32
+#define IMAGES 128      /* BullMQ alone has more than 60 scripts. */
 #define IMAGE_SIZE_MAX (4u << 20)
+#define IMAGES_SIZE_MAX ((size_t)128 << 20) /* Of all images of scripts. */
 #define PAID_MAX 8
 #define RUN_UNITS 300
 #define IMAGE_PER_UNIT 32 /* Bytes that are put back. */
 
 _Static_assert(sizeof(struct fl__block) <= FL__SANDBOX_HEADER_SIZE, "the header must end before Lua's state");
 _Static_assert(IMAGE_SIZE_MAX <= FL__SANDBOX_OPEN_SIZE, "an image must fit into what is always writable");
+_Static_assert((2 * PAID_MAX + 1) * (size_t)IMAGE_SIZE_MAX <= IMAGES_SIZE_MAX, "paid images must leave room");
 _Static_assert(FL__SANDBOX_SIZE <= FL__SANDBOX_SPAN, "the memory of a script must end before the replies");
 
 struct image {
@@ -202,16 +204,42 @@ static struct image *find_image(struct fl__sandbox *sandbox, const uint8_t *hash
     return NULL;
 }
 
-/* Keeps the block as the image of a script, in the place of the one that was used longest ago. */
-static void keep_script(struct fl__sandbox *sandbox, const uint8_t *hash)
+/* The image that was used longest ago, of those that may go. An empty slot counts only if `may_be_empty`. */
+static struct image *find_oldest(struct fl__sandbox *sandbox, bool may_be_empty)
 {
     struct image *oldest = NULL;
     for (struct image *image = sandbox->images; image < sandbox->images + IMAGES; image++) {
-        if ((oldest == NULL || image->used < oldest->used) &&
-            (image->is_legacy || image->data == NULL ||
-             !(is_paid(&sandbox->paid[0], image->hash) || is_paid(&sandbox->paid[1], image->hash))))
+        if (oldest != NULL && image->used >= oldest->used)
+            continue;
+        if (image->data == NULL ? may_be_empty
+                                : image->is_legacy || !(is_paid(&sandbox->paid[0], image->hash) ||
+                                                        is_paid(&sandbox->paid[1], image->hash)))
             oldest = image;
     }
+    return oldest;
+}
+
+struct fl__sandbox_images fl__sandbox_count_images(const struct fl__sandbox *sandbox)
+{
+    struct fl__sandbox_images images = {0};
+    for (const struct image *image = sandbox->images; image < sandbox->images + IMAGES; image++) {
+        images.count += image->data != NULL;
+        images.size += image->size;
+    }
+    return images;
+}
+
+/* Keeps the block as the image of a script. The images that were used longest ago make room for it. */
+static void keep_script(struct fl__sandbox *sandbox, const uint8_t *hash)
+{
+    const size_t size = sandbox->block->top;
+    struct image *oldest;
+    while (size <= IMAGE_SIZE_MAX && fl__sandbox_count_images(sandbox).size + size > IMAGES_SIZE_MAX &&
+           (oldest = find_oldest(sandbox, false)) != NULL) {
+        free(oldest->data);
+        *oldest = (struct image){0};
+    }
+    oldest = find_oldest(sandbox, true);
     if (oldest == NULL || !keep(sandbox, oldest))
         return;
     oldest->used = ++sandbox->used;

@@ -54,6 +54,12 @@ struct fl__run {
 /* Reserves the address space of the block; memory is taken only as it is used. NULL: no memory. */
 struct fl__sandbox *fl__sandbox_create(void);
 void fl__sandbox_destroy(struct fl__sandbox *sandbox); /* NULL is allowed. */
+/* The compiled scripts that this node keeps: at most 128, with 128 MiB in all. */
+struct fl__sandbox_images {
+    uint32_t count;
+    size_t size;
+};
+struct fl__sandbox_images fl__sandbox_count_images(const struct fl__sandbox *sandbox);
 /* Runs a script and writes its reply: that of the run's call, which may be NULL. What it does depends on the
  * run, on the keyspace, and on nothing else. A limit of the sandbox is reported with fl__work_refuse(). */
 void fl__sandbox_run(struct fl__sandbox *sandbox, struct fl__run *run, struct fl__reply *reply);

@@ -1,6 +1,7 @@
 /* script_cost_test.c - the benchmark of Lua's counted work (bench/lua.sh) is complete, and its cases run. */
 #include "../../../bench/lua_cases.h"
 #include "keyspace/entry/levels.h"
+#include "keyspace/script/sandbox.h"
 #include "support/script_entries.h"
 
 static bool has_case(const char *function)
@@ -58,11 +59,38 @@ static void test_each_case_runs_and_counts_what_it_always_did(void **state)
     log_end(&log);
 }
 
+static void test_128_compiled_scripts_are_kept_within_a_limit_of_bytes(void **state)
+{
+    const struct script_entry entry = {.level = FL__LIMITS_LEVEL};
+    const size_t size = 900000, limit = (size_t)128 << 20;
+    char *text = calloc(1, size + 1);
+    struct log log;
+    (void)state;
+    log_begin(&log);
+    for (uint32_t k = 1; k <= 130; k++) {
+        (void)snprintf(text, size, "return %u", (unsigned)k);
+        (void)apply_script(&log, entry, text);
+        assert_int_equal(fl__sandbox_count_images(log.store->sandbox).count, k < 128 ? k : 128);
+    }
+    memset(text, 'x', size); /* Lua's compiler keeps a long string, and the buffer in which it has read it. */
+    memcpy(text, "return #'", 9);
+    text[size - 1] = '\'';
+    for (uint32_t k = 0; fl__sandbox_count_images(log.store->sandbox).count == 128; k++) {
+        assert_true(k < 128);
+        text[10 + k] = 'y';
+        assert_string_equal(apply_script(&log, entry, text), ":899990\r\n");
+    }
+    assert_in_range(fl__sandbox_count_images(log.store->sandbox).size, limit - (4u << 20), limit);
+    free(text);
+    log_end(&log);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_each_function_that_scripts_can_reach_has_a_case),
         cmocka_unit_test(test_each_case_runs_and_counts_what_it_always_did),
+        cmocka_unit_test(test_128_compiled_scripts_are_kept_within_a_limit_of_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
