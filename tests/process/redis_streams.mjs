@@ -130,7 +130,9 @@ export function streamCommandMaker(isNewer = false) {
     const value = () => pick(['', '7', 'text', 'v'.repeat(random(300)), 'w'.repeat(random(1200))]);
     const fields = () => pick([['a', value(), 'b', value()], ['a', value()], some(() => [value(), value()]).flat()]);
     const references = () => (isNewer ? maybe([pick(['keepref', 'delref', 'acked', 'ACKED'])], 1 + random(2)) : []);
-    const goal = () => [...references(), ...pick([['maxlen', String(random(40))], ['MINID', '=', id()]])];
+    // With ACKED, Redis may stop above MAXLEN at the end of one of its nodes.
+    const goal = () => pick([[...(isNewer ? maybe(['delref']) : []), 'maxlen', String(random(40))],
+      [...references(), 'MINID', '=', id()]]);
     const counted = (ids) => ['ids', String(ids.length), ...ids];
     const add = () => ['xadd', key(), ...maybe(['nomkstream'], 20), ...maybe(goal(), 12),
       `${(top += random(3))}${pick(['', '-*', '-*', '-1'])}`, ...fields()];
