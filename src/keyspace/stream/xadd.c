@@ -210,8 +210,8 @@ void fl__stream_xtrim(struct fl__call *call)
         return;
     }
     struct fl__meter meter = fl__meter_begin(call);
-    if (!fl__stream_open(call, 1, &stream) || !fl__trim_count_work(&meter, &stream, &options.trim, 0) ||
-        !fl__meter_flush(&meter))
+    if (!fl__stream_open(call, 1, &stream) || !fl__meter_add(&meter, 2 * fl__stream_cost_find(&stream)) ||
+        !fl__trim_count_work(&meter, &stream, &options.trim, 0) || !fl__meter_flush(&meter))
         return;
     const uint64_t count = fl__trim_apply(&stream, &options.trim);
     fl__stream_notify(&stream, "xtrim", count);
