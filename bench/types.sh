@@ -127,6 +127,19 @@ for part in $parts; do
         measure_derived
         stop
         ;;
+    streams)
+        . "$bench/types_streams.sh"
+        start_both
+        measure_streams
+        stop
+        ;;
+    stream_memory)
+        . "$bench/types_streams.sh"
+        start_both
+        weigh_streams fairlead "$leader"
+        weigh_streams redis "$redis_port"
+        stop
+        ;;
     tracking)
         . "$bench/types_tracking.sh"
         start_both
@@ -136,7 +149,7 @@ for part in $parts; do
     field_expiry) measure_field_expiry ;;
     pauses) python3 "$bench/pauses.py" "$fairlead" "$work/fill" "$work/cluster" "$port" "$elements" ;;
     *)
-        echo "error: BENCH_PARTS has $part; there are speed, memory, pauses and field_expiry" >&2
+        echo "error: BENCH_PARTS has $part; there are speed, memory, pauses, streams, stream_memory and field_expiry" >&2
         exit 2
         ;;
     esac

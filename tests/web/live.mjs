@@ -77,6 +77,8 @@ await check('who only looks cannot act', async () => {
 
 await check('the keys that clients changed are listed with what they hold', async () => {
   const write = (...words) => run(binary, ['cli', '--dir', directory, ...words], { timeout: 60000 });
+  await write('XGROUP', 'CREATE', 'orders', 'billing', '0', 'MKSTREAM');
+  for (const item of '123') await write('XADD', 'orders', `176722560000${item}-0`, 'item', item, 'paid', 'yes');
   await write('HSET', 'user:1', 'name', 'Ann', 'age', '31');
   await write('-n', '3', 'ZADD', 'board', '2.5', 'bob', '7', 'ann');
   await write('EVAL', "return redis.call('RPUSH', KEYS[1], ARGV[1], ARGV[1])", '1', 'queue', 'job');
@@ -85,13 +87,15 @@ await check('the keys that clients changed are listed with what they hold', asyn
   await press(tab, 'Keys', 'tab');
   const rows = () =>
     tab.$$eval('[role=tabpanel]:not([hidden]) tbody tr', (all) =>
-      all.slice(0, 4).map(({ cells }) => [...cells].map((cell) => `${cell.textContent.trim()} (${cell.colSpan})`)),
+      all.slice(0, 5).map(({ cells }) => [...cells].map((cell) => `${cell.textContent.trim()} (${cell.colSpan})`)),
     );
   const expected = [
     ['lock (1)', 'no such key now (3)'],
     ['queue (1)', 'job, job list, elements: 2 (3)'],
     ['database 3 board (1)', 'bob: 2.5, ann: 7 sorted set, members: 2 (3)'],
     ['user:1 (1)', 'name: Ann, age: 31 hash, fields: 2 (3)'],
+    ['orders (1)', '1767225600003-0: item 3 paid yes, 1767225600002-0: item 2 paid yes, 1767225600001-0: item 1 paid yes'
+      + ' stream (newest first), entries: 3, groups: 1 (3)'],
   ];
   let now = [];
   const isThere = async () => JSON.stringify((now = await rows())) === JSON.stringify(expected);

@@ -175,9 +175,13 @@ uint64_t fl__trees_hash(const struct fl__trees *trees, struct fl__bytes key)
 
 static uint64_t first_bytes(struct fl__bytes key)
 {
+    const uint8_t *at = (const uint8_t *)key.data;
     uint64_t lead = 0;
+    if (key.size >= sizeof lead) /* Compilers make one load of this. */
+        return (uint64_t)at[0] << 56 | (uint64_t)at[1] << 48 | (uint64_t)at[2] << 40 | (uint64_t)at[3] << 32 |
+               (uint64_t)at[4] << 24 | (uint64_t)at[5] << 16 | (uint64_t)at[6] << 8 | at[7];
     for (size_t k = 0; k < sizeof lead; k++)
-        lead = lead << 8 | (k < key.size ? (uint8_t)key.data[k] : 0);
+        lead = lead << 8 | (k < key.size ? at[k] : 0);
     return lead;
 }
 

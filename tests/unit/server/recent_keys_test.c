@@ -90,6 +90,25 @@ static void test_each_type_is_told_by_its_first_elements_and_their_number(void *
     world_destroy(world);
 }
 
+static void test_a_stream_is_told_by_its_newest_entries_and_its_groups(void **state)
+{
+    (void)state;
+    struct world *world = begin();
+    world->node->status.level = FL__STREAMS_LEVEL;
+    struct fl_io_stream *client = client_connect(world);
+    run(client, "XGROUP CREATE empty g 0 MKSTREAM");
+    run(client, "XADD x 1 old entry");
+    run(client, "XADD x 2 text abcdefghijklmnopqrstuvwxyz0123456789 more fields");
+    run(client, "XADD x 3 item \"\\\"\" count 2");
+    expect_keys(client,
+                "[{\"database\":0,\"key\":\"x\",\"index\":4,\"type\":\"stream\",\"groups\":0,\"count\":3,"
+                "\"value\":[\"3-0\",\"item \\\" count 2\",\"2-0\","
+                "\"text abcdefghijklmnopqrstuvwxyz0\xe2\x80\xa6\",\"1-0\",\"old entry\"]},"
+                "{\"database\":0,\"key\":\"empty\",\"index\":1,\"type\":\"stream\",\"groups\":1,"
+                "\"count\":0,\"value\":[]}]");
+    world_destroy(world);
+}
+
 static void test_what_is_long_is_cut_between_characters_and_has_its_number(void **state)
 {
     (void)state;
@@ -285,6 +304,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_each_type_is_told_by_its_first_elements_and_their_number),
+        cmocka_unit_test(test_a_stream_is_told_by_its_newest_entries_and_its_groups),
         cmocka_unit_test(test_what_is_long_is_cut_between_characters_and_has_its_number),
         cmocka_unit_test(test_keys_that_look_the_same_have_numbers_of_their_own),
         cmocka_unit_test(test_an_argument_that_is_no_key_is_none),
