@@ -23,6 +23,15 @@ async function memory(site) {
   await site.healthy(4011);
 }
 
+async function limitsDiffer(site) {
+  site.options = ['--maxmemory', '100mb'];
+  await site.found();
+  await site.cli('n2', 'config', 'set', 'maxmemory', '10mb', 'maxmemory-policy', 'allkeys-lru');
+  for (let others = 2; others > 0; others--)
+    await site.paste(await site.finding(4034, /n2: 10[^]*evicts keys on all nodes/), 'cli');
+  await site.healthy(4034);
+}
+
 async function clients(site) {
   await site.found();
   await site.cli('n2', 'config', 'set', 'maxclients', '5');
@@ -141,6 +150,7 @@ async function localCluster(site) {
 export const situations = [
   { name: 'a clock is wrong', codes: [4004], run: clocks },
   { name: 'maxmemory is reached', codes: [4011], run: memory },
+  { name: 'the nodes of a cache have different limits', codes: [4034], run: limitsDiffer },
   { name: 'maxclients is reached', codes: [4001, 4012], run: clients },
   { name: 'leaders change often', codes: [4007, 4026], run: elections },
   { name: 'all nodes share a machine', codes: [4015], run: oneMachine },

@@ -128,6 +128,7 @@ enum fl__cli_code {
     FL__CODE_MOVED = 4031,              /* Members are looked for at addresses that they have left. */
     FL__CODE_PEER_REFUSED = 4032,       /* Two nodes reach each other, and one refuses the other. */
     FL__CODE_BAD_CERTIFICATE = 4033,    /* Certificate files, in use or on the disk, have a fault. */
+    FL__CODE_LIMITS_DIFFER = 4034,      /* Keys are evicted, and the nodes' maxmemory differs. */
 };
 
 #endif

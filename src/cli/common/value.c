@@ -5,6 +5,7 @@
  * a bare "64M", which programs read in both ways, is refused. But what Redis has under the same name means
  * the same as there: maxmemory. */
 #include "cli/common/value.h"
+#include "keyspace/store/cluster_settings.h"
 
 #include <fairlead/sim.h>
 
@@ -382,6 +383,14 @@ bool fl__value_check(const struct fl__option *option, const char *text, char *al
     case FL__LETTERS:
         snprintf(allowed, size, "any of the letters Ag$lshzxeKEtmdn, such as KEA");
         return text[strspn(text, "Ag$lshzxeKEtmdn")] == '\0';
+    case FL__POLICY:
+        snprintf(allowed, size,
+                 "noeviction, allkeys-lru, allkeys-lfu, allkeys-random, volatile-lru, volatile-lfu, "
+                 "volatile-random or volatile-ttl");
+        return fl__cluster_settings_check(FL__MAXMEMORY_POLICY, fl__bytes_of(text)) == NULL;
+    case FL__DATABASES:
+        snprintf(allowed, size, "all, or numbers of databases from 0 to 15, such as 1,2");
+        return fl__cluster_settings_check(FL__MAXMEMORY_DATABASES, fl__bytes_of(text)) == NULL;
     case FL__MEMBERS:
         if (fl__value_members(text, members, allowed, size) != 0)
             return true;

@@ -19,6 +19,8 @@ enum fl__kind {
     FL__ADDRESSES, /* HOST:PORT,... */
     FL__HOST,      /* Without a port. */
     FL__LETTERS,   /* Redis' classes of keyspace notifications. */
+    FL__POLICY,    /* A value of maxmemory-policy. */
+    FL__DATABASES, /* A value of maxmemory-databases. */
     FL__MEMBERS,   /* NAME=HOST:PORT,... */
     FL__CLUSTER_ID,
     FL__COUNT,           /* A whole number. */

@@ -97,6 +97,10 @@ bool fl__rules_refusal_blames(const struct fl__survey *survey, const struct fl__
 /* What FL4033 says about the node, as words that follow its name; NULL: nothing. */
 const char *fl__certificate_trouble(const struct fl__view *view);
 
+/* -------------------------------------------------------------------------------- memory (rules_memory.c) */
+
+void fl__rules_memory_limits(const struct fl__exam *exam, struct fl__findings *out);
+
 /* ----------------------------------------------------------------------------------- disks (rules_disk.c) */
 
 void fl__rules_disk_full(const struct fl__exam *exam, struct fl__findings *out);

@@ -378,6 +378,8 @@ static void find_full_memory(const struct fl__exam *exam, struct fl__findings *o
         char used[32], limit[32], options[FL__REMEDY_SIZE];
         if (!view->answers || !is_nearly(view->vitals.memory, view->vitals.memory_max))
             continue;
+        if (view->vitals.evictable > 0) /* A cache is meant to be full. */
+            continue;
         fl__value_size_text(view->vitals.memory, used, sizeof used);
         fl__value_size_text(view->vitals.memory_max, limit, sizeof limit);
         struct fl__finding *finding =
@@ -664,6 +666,7 @@ void fl__rules_apply(const struct fl__exam *exam, struct fl__findings *out)
         fl__absence_moved,
         fl__rules_refusal_peers,
         fl__rules_refusal_files,
+        fl__rules_memory_limits,
     };
     out->count = 0;
     out->is_cut = false;

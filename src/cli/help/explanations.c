@@ -349,7 +349,7 @@ static const struct fl_explanation pages[] = {
     {FL__CODE_MEMORY_NEARLY_FULL, "warning", "memory is near maxmemory",
      "Keys and values use more than 80 % of maxmemory. Above maxmemory, commands that may add data are refused "
      "(FL3003). Reads and deletes work.",
-     "Clients store more than was planned. Fairlead never deletes keys to make room.",
+     "Clients store more than was planned. There is no key that maxmemory-policy allows to evict.",
      "Delete keys, let them expire, or raise maxmemory on each node."},
     {FL__CODE_MANY_CLIENTS, "warning", "there are too many clients",
      "The number of connections to a node is limited. The node has refused connections, or will soon.",
@@ -499,6 +499,12 @@ static const struct fl_explanation pages[] = {
      "from another CA.",
      "Replace the files, as the finding describes. The node loads valid files within ten seconds, without a "
      "restart."},
+    {FL__CODE_LIMITS_DIFFER, "warning", "the nodes of a cache have different limits",
+     "The cluster's maxmemory-policy evicts keys, and maxmemory is at least 10 % lower on one node than on another. "
+     "All nodes hold the same keys, so the node with the lowest limit evicts for all.",
+     "CONFIG SET maxmemory changes only the node that receives it. Or the limit is a share of the memory, and the "
+     "machines differ.",
+     "Give all nodes the same maxmemory, with CONFIG SET on each node and in their options."},
 };
 /* clang-format on */
 

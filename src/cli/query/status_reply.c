@@ -120,6 +120,8 @@ static void read_vitals(const cJSON *json, struct fl__vitals *vitals)
         .log_max = read_number(json, "log_max"),
         .memory = read_number(json, "memory"),
         .memory_max = read_number(json, "memory_max"),
+        .evicts = read_bool(json, "evicts"),
+        .evictable = read_number(json, "evictable"),
         .keys = read_number(json, "keys"),
         .writes = read_number(json, "writes"),
         .writes_p99_us = read_number(json, "writes_p99_us"),

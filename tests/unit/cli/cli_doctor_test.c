@@ -274,6 +274,32 @@ static void test_what_is_nearly_full_is_told(void **state)
     assert_says("the disk of n3 is full");
 }
 
+static struct fl__exam *make_full_cache(uint64_t limit_of_n2)
+{
+    struct fl__exam *exam = make_exam(3);
+    for (unsigned k = 0; k < 3; k++) {
+        struct fl__vitals *vitals = &exam->survey.views[k].vitals;
+        vitals->memory = vitals->memory_max - 1000;
+        vitals->evicts = true;
+        vitals->evictable = 7;
+    }
+    exam->survey.views[1].vitals.memory_max = limit_of_n2;
+    return exam;
+}
+
+static void test_a_full_cache_is_fine_unless_its_limits_differ(void **state)
+{
+    (void)state;
+    ASSERT_FOUND(make_full_cache(1100 << 20), 0);
+    ASSERT_FOUND(make_full_cache(100 << 20), 4034);
+    assert_says("n2 evicts keys on all nodes");
+    ASSERT_FOUND(make_full_cache(0), 4034);
+    assert_says("config set maxmemory 1073741824");
+    struct fl__exam *exam = make_full_cache(1 << 30);
+    exam->survey.views[2].vitals.evictable = 0;
+    ASSERT_FOUND(exam, 4011);
+}
+
 static void test_refused_clients_are_a_hint_and_too_many_a_warning(void **state)
 {
     (void)state;
@@ -653,6 +679,7 @@ int main(void)
         cmocka_unit_test(test_what_the_asking_may_explain_is_no_difference_of_clocks),
         cmocka_unit_test(test_a_date_that_is_not_the_leaders_is_told),
         cmocka_unit_test(test_what_is_nearly_full_is_told),
+        cmocka_unit_test(test_a_full_cache_is_fine_unless_its_limits_differ),
         cmocka_unit_test(test_refused_clients_are_a_hint_and_too_many_a_warning),
         cmocka_unit_test(test_a_slow_disk_is_told_by_itself_and_beside_the_others),
         cmocka_unit_test(test_many_elections_of_all_together_are_told),
