@@ -80,6 +80,8 @@ enum fl__cli_code {
     FL__CODE_BACKUP_KEPT = 1061,   /* A new backup did not replace an existing file. */
     FL__CODE_COPY_UNSURE = 1062,   /* The source of an import changed in a way that cannot be followed. */
     FL__CODE_NOT_SKIPPED = 1063,   /* The cluster was not brought past a fatal entry. */
+    FL__CODE_RDB_FILE = 1064,      /* The file to import is not a complete RDB file. */
+    FL__CODE_NOT_EXPORTED = 1065,  /* The keys could not be converted for an export. */
     /* Why members were not changed. */
     FL__CODE_CHANGE_BUSY = 2001,        /* Another change is under way. */
     FL__CODE_CHANGE_NO_QUORUM = 2002,   /* No majority is connected. */

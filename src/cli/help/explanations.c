@@ -215,6 +215,19 @@ static const struct fl_explanation pages[] = {
      "node does not answer, or had applied the entry, an acknowledged write may be lost, and --force is needed.",
      "Start all nodes with this version, and follow the advice of fairlead doctor. Running the command again "
      "is safe."},
+    {FL__CODE_RDB_FILE, "error", "the file to import is not a complete RDB file",
+     "`fairlead import` checks the whole file before it writes the first key. This file failed the check, so the cluster "
+     "is unchanged. Only a file that is shortened during the import leaves some of its keys there.",
+     "A download or copy stopped early, or a disk damaged the file. Or it is another kind of file: compressed, an "
+     "append-only file (AOF), a backup of Fairlead, or one of a newer server than this program knows.",
+     "Copy the file again, unpack it, or save a new one with `redis-cli --rdb FILE`. If a Redis can load the file, "
+     "import from that server instead."},
+    {FL__CODE_NOT_EXPORTED, "error", "the keys could not be exported",
+     "`fairlead export` has stopped, and has written no file. If it wrote to stdout, that output is incomplete. The "
+     "cluster is unchanged.",
+     "A value has no RDB encoding that all servers read, such as a hash whose fields expire. Or the data comes from a "
+     "newer version, the snapshot is damaged, or the largest value does not fit in memory.",
+     "With --resp, the command writes commands for `redis-cli --pipe`, which can express every value."},
     {FL__CODE_CHANGE_BUSY, "error", "another membership change is in progress",
      "The cluster makes one membership change at a time. This command changed nothing.",
      "A node was added or replaced a short while ago, and is still catching up; or another command is "
