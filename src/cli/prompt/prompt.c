@@ -314,8 +314,20 @@ static int stop_waiting(struct session *session)
     return FL__EXIT_UNKNOWN;
 }
 
+/* SHUTDOWN would stop the leader, whichever node the user has named. */
+static int refuse_shutdown(void)
+{
+    fl__say_error(FL__CODE_USAGE,
+                  "SHUTDOWN was not sent: this prompt follows the leader, and would stop that node");
+    fl__say_fact("do", "name the node to stop: fairlead cli --to node --node HOST:PORT shutdown");
+    return FL__EXIT_USAGE;
+}
+
 static int run_command(struct session *session, const struct fl__typed *words)
 {
+    const bool stops_node = fl__typed_have(words, 0, "shutdown") && !session->queues;
+    if (stops_node && session->route.follows)
+        return refuse_shutdown();
     fl_time_us until = fl__now() + session->route.asker.timeout;
     /* In a transaction no command waits. */
     const fl_time_us wait = session->queues ? 0 : fl__typed_wait(words);
@@ -347,6 +359,8 @@ static int run_command(struct session *session, const struct fl__typed *words)
         }
         if (heard == FL__READ_WHOLE)
             break;
+        if (stops_node && heard == FL__READ_END) /* SHUTDOWN has no reply. */
+            return FL__EXIT_OK;
         int code = settle(session, words, heard, until);
         if (code != FL__EXIT_OK)
             return code;
