@@ -90,14 +90,11 @@ async function fill() {
 async function copiesAllKinds(target) {
   await fill();
   const keys = await source.keysBuffer('*');
-  await source.xadd('stream', '*', 'field', 'value');
   await target.set('list', 'mine');
   const first = await run();
   assert.equal(first.code, 5, first.stderr);
   assert.match(first.stderr, /1 \(list\): the cluster has such keys already/);
-  assert.match(first.stderr, /1 \(stream\): the cluster cannot hold streams/);
   assert.equal(await target.get('list'), 'mine');
-  await source.del('stream');
   const second = await run('--replace');
   assert.equal(second.code, 0, second.stderr);
   assert.match(second.stdout, /copied from .*: \d strings, 3 lists, 3 sets, 3 sorted sets, 3 hashes\n$/);

@@ -165,11 +165,8 @@ await runImportTest('import_breaks.mjs', async (bench, program) => {
 
   await source.del('large:list', 'large:set', 'large:zset');
   await bench.target.flushall();
-  await throughSourceProxy(withFieldExpiry(5000), () =>
-    bench.startImport(`127.0.0.1:${port}`).expect(5, /\(large:hash\): .* hashes with field expiry/),
-  );
-  assert.deepEqual((await bench.target.keys('*')).sort(), ['a', 'b']);
   expected = await contentsOf(source);
+  await throughSourceProxy(withFieldExpiry(5000)); // The hash is then read with DUMP.
   delete expected['large:hash'][0][7]; // It has expired between HSCAN and HPTTL.
   await throughSourceProxy(withFieldExpiry(-2));
 

@@ -3,11 +3,11 @@
 //   [FL_IMPORT_SERVERS=PROGRAM:PROGRAM...] node import_sources.mjs BINARY [--port N]
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { contentsOf, LARGE_VALUES, runImportTest, until } from './import_support.mjs';
+import { DATE_MS, describe, knows, LIBRARY, runAll, streamCommands } from './import_values.mjs';
 
 const OLD_BUS_OFFSET = 10000; // Redis 6 has no setting for its cluster bus.
 const COMPLETE = /the cluster has all that the source has/;
@@ -30,30 +30,38 @@ async function copiesValues(bench, source, address) {
   assert.deepEqual(await contentsOf(target), await contentsOf(source));
 }
 
-// With --follow, the copy that was made before must not stay as a permanent hash.
-async function leavesFieldExpiry(bench, source, address) {
-  if ((await source.command('INFO', 'hexpire'))[0] === null) return;
+// Hashes that get deadlines while they are followed. The large one is then read with DUMP.
+async function copiesFieldExpiry(bench, source, address) {
+  if (!(await knows(source, 'hexpire'))) return;
   const hashes = [['hash:3', 'w-5'], ['hash:600', 'w-5'], ['large:hash', 299]];
-  const expire = () => Promise.all(hashes.map(([key, field]) => source.call('HEXPIRE', key, 3600, 'FIELDS', 1, field)));
-  const reason = /3 \(.*\): the cluster cannot hold hashes with field expiry/;
-  await bench.startImport(address, ['--follow']).endAfter(expire, 5, reason);
-  assert.deepEqual(await bench.target.keys('*hash*'), []);
-  await bench.startImport(address, ['--replace']).expect(5, reason);
-  assert.deepEqual([await bench.target.keys('*hash*'), await bench.target.keys('fairlead:*')], [[], []]);
+  const expire = () => runAll(source, hashes.map(([key, field]) => ['HPEXPIREAT', key, DATE_MS, 'FIELDS', 1, field]));
+  await source.del('string:3', 'string:600');
+  await bench.target.flushall();
+  await bench.startImport(address, ['--follow']).endAfter(expire, 0, COMPLETE);
+  assert.deepEqual(await describe(bench.target), await describe(source));
 }
 
-async function leavesStreams(bench, source, address) {
-  await source.flushall();
-  await source.mset('small', 1, 'large', 1);
-  const replace = async () => {
-    await source.del('small', 'large');
-    await source.xadd('small', '*', 'field', 1);
-    await source.xadd('large', '*', 'field', randomBytes(3000000));
-    await source.pipeline().select(1500).set('high', 1).select(0).exec();
-  };
-  const reasons = [/2 \(.*\): the cluster cannot hold streams/, /high \(database 1500\)\): the cluster has no such/];
-  await bench.startImport(address, ['--follow']).endAfter(replace, 5, ...reasons);
-  assert.equal(await bench.target.exists('small', 'large'), 0);
+// XREADGROUP, XACK and FUNCTION LOAD cause no keyspace event.
+async function copiesStreams(bench, source, address, isOld) {
+  const keys = ['small', 'large'];
+  await runAll(bench.target, [['FLUSHALL'], ['FUNCTION', 'FLUSH']]);
+  await runAll(source, [['FLUSHALL'], ...streamCommands('small', 20, 5), ...streamCommands('large', 700, 4000)]);
+  const work = () => runAll(source, [...(isOld ? [] : [['FUNCTION', 'LOAD', LIBRARY]]),
+    ...keys.flatMap((key) => [['XACK', key, 'a', '1001-0'], ['XREADGROUP', 'GROUP', 'a', 'idle', 'NOACK', 'STREAMS', key, '>']])]);
+  await bench.startImport(address, ['--follow']).endAfter(work, 0, /2 streams/, /2 changes copied since/);
+  assert.deepEqual(await describe(bench.target, !isOld), await describe(source, !isOld));
+  if (!isOld) assert.equal(await bench.target.fcall('greet', 0), 'hello');
+  if (!isOld) await source.function('FLUSH');
+}
+
+// The copy that was made before must not stay.
+async function leavesWhatItCannotHold(bench, source, address) {
+  const huge = () => runAll(source, [['DEL', 'small'], ['SETRANGE', 'small', 64 << 20, 'x'], ['SELECT', 1500],
+    ['SET', 'high', 1], ['SELECT', 0]]);
+  const reasons = [/1 \(small\): /, /high \(database 1500\)\): the cluster has no such/];
+  await source.del('large');
+  await bench.startImport(address, ['--follow']).endAfter(huge, 5, ...reasons);
+  assert.equal(await bench.target.exists('small'), 0);
 }
 
 async function readsUrls(bench, source, port) {
@@ -76,7 +84,7 @@ async function readsUrls(bench, source, port) {
   const url = 'redis://:hunter2@127.0.0.1:1';
   await run(url, [], 4, /nothing listens there/);
   for (const bad of ['redis://:hunter2', 'redis://:hunter2/x@h', ':hunter2@h:1', 'redis://h?password=hunter2'])
-    await run(bad, [], 2, /no address of a Redis/);
+    await run(bad, [], 2, /not a Redis address/);
   for (const words of [[`--from=${url}`], ['-n', url], ['--node', url], ['--from-tls-name', url], [url]])
     await run(url, words, 2, /error/);
   for (const words of [[url], ['backup', url]])
@@ -194,8 +202,9 @@ await runImportTest('import_sources.mjs', async (bench, program) => {
   const source = await bench.startRedis(program, port, { databases: 2000, 'notify-keyspace-events': 'EA' });
   const isOld = /redis_version:[56]\./.test(await source.info());
   await copiesValues(bench, source, address);
-  await leavesFieldExpiry(bench, source, address);
-  await leavesStreams(bench, source, address);
+  await copiesFieldExpiry(bench, source, address);
+  await copiesStreams(bench, source, address, isOld);
+  await leavesWhatItCannotHold(bench, source, address);
   await readsUrls(bench, source, port);
   await source.stop();
   await encrypts(bench, program, port);

@@ -1,4 +1,4 @@
-/* import.c - `import`: copies all keys of a Redis into the cluster.
+/* import.c - `import`: copies all keys of a Redis, or of an RDB file, into the cluster.
  *
  * One thread, which waits for both sides at once. What was read and not taken yet is limited: then the source
  * is not read from. The masters of a Redis Cluster follow each other, and so do the databases of each: the
@@ -15,6 +15,7 @@
 #include "cli/common/shared_options.h"
 #include "cli/common/value.h"
 #include "cli/common/verb.h"
+#include "cli/import/import_file.h"
 #include "cli/import/import_probe.h"
 #include "cli/query/remedy.h"
 
@@ -128,7 +129,7 @@ static void tell(struct fl__import *import)
 {
     const struct fl__tally_sheet *sheet = &import->sheet;
     struct fl__job job = {.kind = "import",
-                          .done = fl__sheet_copied(sheet) + fl__sheet_left(sheet),
+                          .done = fl__sheet_copied(sheet) + fl__sheet_left(sheet) + sheet->expired,
                           .size = import->total,
                           .time_us = fl__now() - import->began_at};
     if (import->is_quiet || fl__now() - import->told_at < TELL_US)
@@ -259,6 +260,41 @@ bool fl__import_carry(struct fl__import *import)
     return goes_on(import);
 }
 
+bool fl__import_drain(struct fl__import *import, size_t size)
+{
+    for (;;) {
+        fl__destination_send(&import->to);
+        tell(import);
+        if (!goes_on(import) || import->pile.size <= size)
+            return goes_on(import);
+        wait_and_serve(import);
+    }
+}
+
+bool fl__import_piece(struct fl__import *import, struct fl__parcel *parcel)
+{
+    if (parcel == NULL || parcel->draft.failed) {
+        fl__parcel_release(parcel);
+        snprintf(import->to.refusal, sizeof import->to.refusal, FL__NO_MEMORY);
+        return goes_on(import);
+    }
+    parcel->is_piece = true;
+    fl__pile_add(&import->pile, parcel);
+    return fl__import_carry(import);
+}
+
+bool fl__import_command(struct fl__import *import, struct fl__draft *command)
+{
+    struct fl__parcel *parcel = fl__parcel_create(import->to.base);
+    if (parcel != NULL) {
+        parcel->draft = *command;
+        parcel->keys[parcel->count++].size = command->size;
+    } else {
+        fl__draft_release(command);
+    }
+    return fl__import_piece(import, parcel);
+}
+
 /* Whether the cluster has such a database. If it has not, the keys are counted as left behind. */
 static bool begin_base(struct fl__import *import, struct fl__import_server *server, unsigned base,
                        uint64_t keys)
@@ -308,13 +344,35 @@ static void copy_changes(struct fl__import *import, struct fl__import_server *se
         fl__source_forget(source);
 }
 
+/* The masters of a Redis Cluster have the same libraries. */
+static void copy_libraries(struct fl__import *import)
+{
+    import->source = &import->servers[0].source;
+    if (goes_on(import) && fl__destination_begin(&import->to, 0))
+        fl__import_libraries(import);
+}
+
+/* Once nothing writes to the source any more: catches up with the changes that cause no event. */
+static void copy_unannounced(struct fl__import *import)
+{
+    copy_libraries(import);
+    for (unsigned k = 0; k < import->server_count; k++) {
+        if (!fl__followed_add_groups(&import->servers[k].followed))
+            fl__import_fail(import, &import->servers[k].source);
+    }
+}
+
 /* Until the user says that no more changes will come, and a look after the last read has brought none. */
 static void follow(struct fl__import *import)
 {
     import->sheet.is_first_over = true;
     import->first_over_at = fl__now();
-    while (goes_on(import)) {
-        if (import->is_ending && count_behind(import) == 0 && watch_servers(import, true) &&
+    for (bool is_last_round = false; goes_on(import);) {
+        if (import->is_ending && !is_last_round) {
+            is_last_round = true;
+            copy_unannounced(import);
+        }
+        if (is_last_round && count_behind(import) == 0 && watch_servers(import, true) &&
             count_behind(import) == 0)
             return;
         tell(import);
@@ -338,7 +396,13 @@ static void say_copied(const struct fl__import *import)
     if (import->is_quiet)
         return;
     printf("%s key%s copied from %s in %s%s%s\n", fl__grouped(copied, keys), copied == 1 ? "" : "s",
-           import->url.address, time, copied > 0 ? ": " : "", kinds);
+           import->named.address, time, copied > 0 ? ": " : "", kinds);
+    if (import->sheet.libraries > 0)
+        printf("  and %s librar%s of functions\n", fl__grouped(import->sheet.libraries, keys),
+               import->sheet.libraries == 1 ? "y" : "ies");
+    if (import->sheet.expired > 0)
+        printf("  %s key%s had expired, and %s left out\n", fl__grouped(import->sheet.expired, keys),
+               import->sheet.expired == 1 ? "" : "s", import->sheet.expired == 1 ? "was" : "were");
     if (import->named.is_part)
         printf("  the source is a Redis Cluster with %u master%s\n", import->server_count,
                import->server_count == 1 ? "" : "s");
@@ -417,7 +481,7 @@ static int finish(struct fl__import *import)
     }
     if (doubt_of(import) != NULL)
         return say_doubt(doubt_of(import));
-    if (fl__sheet_left(&import->sheet) > 0)
+    if (fl__sheet_left(&import->sheet) > 0 || import->sheet.libraries_left.count > 0)
         return FL__EXIT_DEGRADED;
     say_followed(import);
     return FL__EXIT_OK;
@@ -463,14 +527,38 @@ static void say_notes(const struct fl__import *import)
             "*\n");
 }
 
-static int copy_all(struct fl__import *import)
+static bool begin(struct fl__import *import)
 {
     import->interrupts = open_interrupts();
     import->began_at = fl__now();
     if (import->interrupts < 0 || !fl__value_new_cluster_id(import->to.run)) {
         fl__say_error(FL__CODE_SYSTEM, "the system has no file descriptor, or no random number");
-        return FL__EXIT_REFUSED;
+        return false;
     }
+    return true;
+}
+
+static int copy_file(struct fl__import *import, const char *path)
+{
+    struct pollfd polls[2 + FL__LANES];
+    import->named.address = path;
+    import->named.is_known = true;
+    import->source = &import->named;
+    if (!fl__import_file_open(import) || !begin(import))
+        return FL__EXIT_REFUSED;
+    import->polls = polls;
+    fl__import_file_copy(import);
+    import->polls = NULL;
+    fl__progress_end(&import->progress);
+    say_copied(import);
+    const int code = finish(import);
+    return fl__import_file_say_if_partial(import) && code == FL__EXIT_OK ? FL__EXIT_DEGRADED : code;
+}
+
+static int copy_all(struct fl__import *import)
+{
+    if (!begin(import))
+        return FL__EXIT_REFUSED;
     say_notes(import);
     for (unsigned k = 0; k < import->server_count; k++) {
         struct fl__source *source = &import->servers[k].source;
@@ -481,6 +569,7 @@ static int copy_all(struct fl__import *import)
     }
     for (unsigned k = 0; k < import->server_count; k++)
         copy_server(import, &import->servers[k]);
+    copy_libraries(import);
     while (!import->follows && goes_on(import) && !watch_servers(import, true))
         wait_and_serve(import);
     fl__progress_end(&import->progress);
@@ -497,8 +586,8 @@ static void release(struct fl__import *import)
     fl__import_close(import);
     fl__key_set_release(&import->sheet.told);
     fl__destination_close(&import->to);
-    for (struct fl__parcel *parcel; (parcel = fl__pile_take(&import->pile)) != NULL;)
-        fl__parcel_release(parcel);
+    fl__pile_release(&import->pile);
+    fl__import_file_close(import->file);
     free(import);
 }
 
@@ -517,22 +606,40 @@ static int act(struct fl__survey *survey, const struct fl__asker *asker, const s
     import->to.pile = &import->pile;
     import->to.survey = survey;
     import->to.asker = asker;
-    code = fl__import_read_login(import, call);
-    if (code == FL__EXIT_OK)
+    if (fl__import_is_file(call->arguments[0]))
+        code = copy_file(import, call->arguments[0]);
+    else if ((code = fl__import_read_login(import, call)) == FL__EXIT_OK)
         code = fl__import_open(import, survey) ? copy_all(import) : say_source(import);
     release(import);
     return code;
 }
 
+static int run_for_file(const struct fl__command_line *call)
+{
+    static const char *const names[] = {"from-password-file", "from-user",     "from-tls-ca",
+                                        "from-tls-name",      "from-tls-cert", "from-tls-key"};
+    const char *option = fl__settings_flag(&call->settings, "follow") ? "follow" : NULL;
+    for (size_t k = 0; k < sizeof names / sizeof *names && option == NULL; k++)
+        option = fl__settings_text(&call->settings, names[k]) != NULL ? names[k] : NULL;
+    if (option == NULL)
+        return fl__survey_act(call, act);
+    fl__say_error(FL__CODE_USAGE, "--%s is for a running server, and the source is a file", option);
+    fl__say_fact("do", "leave the option out, or name the server as HOST:PORT");
+    return FL__EXIT_USAGE;
+}
+
 static int run_import(const struct fl__command_line *call)
 {
     struct fl__source_url url;
+    if (fl__import_is_file(call->arguments[0]))
+        return run_for_file(call);
     const char *problem = fl__source_url_parse(call->arguments[0], &url);
     if (problem == NULL)
         return fl__survey_act(call, act);
     fl__say_error(FL__CODE_USAGE, "the source is not a Redis address: %s", problem);
     fl__say_fact("want",
                  "HOST:PORT, such as 127.0.0.1:6379, or redis[s]://[USER:PASSWORD@]HOST[:PORT][/DATABASE]");
+    fl__say_fact("or", "an RDB file, such as ./dump.rdb");
     return FL__EXIT_USAGE;
 }
 
@@ -602,17 +709,19 @@ static const struct fl__option import_options[] = {
 
 const struct fl__verb fl__verb_import = {
     .name = "import",
-    .arguments = "HOST:PORT|URL",
+    .arguments = "HOST:PORT|URL|FILE",
     .arguments_min = 1,
     .arguments_max = 1,
     .takes_url = true,
-    .summary = "copy all keys of a Redis into the cluster",
+    .summary = "copy all keys of a Redis or an RDB file",
     .options = import_options,
     .run = run_import,
     .notes =
         "The source is a running Redis 5 to 8 or Valkey 8 or 9, any node of a Redis Cluster, or a node of another Fairlead\n"
         "cluster. A URL is redis://[USER:PASSWORD@]HOST[:PORT][/DATABASE], or rediss:// for TLS. All databases are copied,\n"
         "unless the URL names one, with the times to live of their keys. The source's data are not changed.\n\n"
+        "The source can also be an RDB file of these servers, such as dump.rdb. The whole file is checked before the\n"
+        "first key is written. Keys that have expired are left out.\n\n"
         "Keys that the cluster has already stay as they are, and the command names the first of them. With --replace\n"
         "they are written over. You can stop the command (Ctrl-C) and run it again with --replace.\n\n"
         "What applications write to the source meanwhile may be missing in the cluster. To lose nothing, stop them,\n"

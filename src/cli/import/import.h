@@ -22,6 +22,9 @@
 
 #include <poll.h>
 
+struct fl__import_file;
+struct fl__rdb_record;
+
 /* The source, or one master of a Redis Cluster. */
 struct fl__import_server {
     char address[FL_ADDRESS_MAX], host[FL_ADDRESS_MAX];
@@ -32,10 +35,11 @@ struct fl__import_server {
 
 /* Both sides, and what is between them. */
 struct fl__import {
+    struct fl__import_file *file; /* NULL: the source is a server. */
     struct fl__source_url url;
     struct fl__asker login;
-    const char *tls_name;              /* Of --from-tls-name; NULL: none. */
-    struct fl__source named;           /* The server that the user has named. */
+    const char *tls_name;    /* Of --from-tls-name; NULL: none. */
+    struct fl__source named; /* The server that the user has named; for a file, only its name and problem. */
     struct fl__import_server *servers; /* The ones that have the keys. */
     unsigned server_count;
     struct fl__source *source; /* The one that is being read. */
@@ -67,7 +71,20 @@ void fl__import_close(struct fl__import *import);
 void fl__import_fail(struct fl__import *import, struct fl__source *source);
 /* Copies all keys that are queued in the source. False: the import has failed or was stopped. */
 bool fl__import_carry(struct fl__import *import);
-/* Copies the values that the source has put aside. False: the import has failed or was stopped. */
+/* Sends parcels until at most `size` bytes of them wait. False: as above. */
+bool fl__import_drain(struct fl__import *import, size_t size);
+/* Has the cluster run a parcel, or one command, once and after nothing else of its kind. Both take over their
+ * argument, and leave the reply in to.number or to.refusal. False: as above. */
+bool fl__import_piece(struct fl__import *import, struct fl__parcel *parcel);
+bool fl__import_command(struct fl__import *import, struct fl__draft *command);
+
+/* import_large.c: copy the values that the source has put aside, and one of a file. False: as above. */
 bool fl__import_large(struct fl__import *import);
+bool fl__import_large_record(struct fl__import *import, struct fl__word key,
+                             const struct fl__rdb_record *record);
+
+/* import_functions.c: copy one library of functions, and all that the current source has. */
+bool fl__import_library(struct fl__import *import, struct fl__word code);
+void fl__import_libraries(struct fl__import *import);
 
 #endif

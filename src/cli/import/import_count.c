@@ -9,32 +9,35 @@
 
 /* ---------------------------------------------------------------------------------------------- of a kind */
 
-#define FOOTER_SIZE 10 /* Version and checksum. */
-#define VALKEY_VERSION_MIN 80
-#define VALKEY_TYPE_MAX 22
 #define ERROR_TYPE "ERR Bad data format"
 #define ERROR_VERSION "ERR DUMP payload version"
 
-/* By the first byte of what DUMP writes. Redis and Valkey number their newer types independently. */
-enum fl__goods fl__goods_of(const char *dump, size_t size)
+enum fl__goods fl__goods_of_kind(enum fl__rdb_kind kind)
 {
     static const unsigned char kinds[] = {
-        [0] = FL__GOODS_STRING,         [1] = FL__GOODS_LIST,           [2] = FL__GOODS_SET,
-        [3] = FL__GOODS_SORTED_SET,     [4] = FL__GOODS_HASH,           [5] = FL__GOODS_SORTED_SET,
-        [6] = FL__GOODS_MODULE,         [7] = FL__GOODS_MODULE,         [8] = FL__GOODS_OTHER,
-        [9] = FL__GOODS_HASH,           [10] = FL__GOODS_LIST,          [11] = FL__GOODS_SET,
-        [12] = FL__GOODS_SORTED_SET,    [13] = FL__GOODS_HASH,          [14] = FL__GOODS_LIST,
-        [15] = FL__GOODS_STREAM,        [16] = FL__GOODS_HASH,          [17] = FL__GOODS_SORTED_SET,
-        [18] = FL__GOODS_LIST,          [19] = FL__GOODS_STREAM,        [20] = FL__GOODS_SET,
-        [21] = FL__GOODS_STREAM,        [22] = FL__GOODS_EXPIRING_HASH, [23] = FL__GOODS_EXPIRING_HASH,
-        [24] = FL__GOODS_EXPIRING_HASH, [25] = FL__GOODS_EXPIRING_HASH, [26] = FL__GOODS_STREAM,
-        [27] = FL__GOODS_STREAM,
+        [FL__RDB_KIND_UNKNOWN] = FL__GOODS_OTHER,
+        [FL__RDB_KIND_STRING] = FL__GOODS_STRING,
+        [FL__RDB_KIND_LIST] = FL__GOODS_LIST,
+        [FL__RDB_KIND_SET] = FL__GOODS_SET,
+        [FL__RDB_KIND_SORTED_SET] = FL__GOODS_SORTED_SET,
+        [FL__RDB_KIND_HASH] = FL__GOODS_HASH,
+        [FL__RDB_KIND_EXPIRING_HASH] = FL__GOODS_EXPIRING_HASH,
+        [FL__RDB_KIND_STREAM] = FL__GOODS_STREAM,
+        [FL__RDB_KIND_MODULE] = FL__GOODS_MODULE,
+        [FL__RDB_KIND_ARRAY] = FL__GOODS_ARRAY,
+        [FL__RDB_KIND_ZIPMAP] = FL__GOODS_OTHER,
     };
-    const bool is_of_valkey =
-        size > FOOTER_SIZE && (unsigned char)dump[size - FOOTER_SIZE] >= VALKEY_VERSION_MIN;
-    if (size == 0 || (unsigned char)dump[0] >= (is_of_valkey ? VALKEY_TYPE_MAX + 1 : sizeof kinds))
+    return (enum fl__goods)kinds[kind];
+}
+
+enum fl__goods fl__goods_of(const char *dump, size_t size)
+{
+    struct fl__rdb_value value;
+    if (size == 0)
         return FL__GOODS_OTHER;
-    return (enum fl__goods)kinds[(unsigned char)dump[0]];
+    if (!fl__rdb_value_of((struct fl__bytes){dump, size}, &value)) /* It is too short to have a version. */
+        value = (struct fl__rdb_value){.type = (uint8_t)dump[0], .version = FL__RDB_REDIS_VERSION_MAX};
+    return fl__goods_of_kind(fl__rdb_kind_of(&value));
 }
 
 static const char *word_of(enum fl__goods kind, bool is_one)
@@ -48,6 +51,7 @@ static const char *word_of(enum fl__goods kind, bool is_one)
         [FL__GOODS_EXPIRING_HASH] = {"hashes with field expiry", "hash with field expiry"},
         [FL__GOODS_STREAM] = {"streams", "stream"},
         [FL__GOODS_MODULE] = {"values of modules", "value of a module"},
+        [FL__GOODS_ARRAY] = {"arrays", "array"},
         [FL__GOODS_OTHER] = {"values of an unknown kind", "value of an unknown kind"},
     };
     return words[kind][is_one];
@@ -84,8 +88,7 @@ void fl__sheet_kinds(const struct fl__tally_sheet *sheet, char *out, size_t size
 
 /* -------------------------------------------------------------------------------------------- left behind */
 
-/* A key as it is printed: bytes that would mean something to a terminal as \xNN. */
-static void show_name(struct fl__word key, unsigned base, char out[FL__NAME_SHOWN_SIZE])
+void fl__show_key(struct fl__word key, unsigned base, char out[FL__NAME_SHOWN_SIZE])
 {
     char behind[24] = "";
     size_t used = 0, at = 0;
@@ -103,7 +106,7 @@ static void show_name(struct fl__word key, unsigned base, char out[FL__NAME_SHOW
 static void add(struct fl__left_behind *left, unsigned base, struct fl__word key)
 {
     if (left->count < FL__NAMES_SHOWN)
-        show_name(key, base, left->names[left->count]);
+        fl__show_key(key, base, left->names[left->count]);
     left->count++;
 }
 
@@ -149,7 +152,7 @@ void fl__sheet_leave(struct fl__tally_sheet *sheet, unsigned base, struct fl__wo
         return;
     const bool is_unknown = text == NULL || strncmp(text, ERROR_TYPE, strlen(ERROR_TYPE)) == 0;
     if (!is_unknown && fl__is_unknown_format(text))
-        text = "the source writes values in a newer format than this cluster reads: upgrade the cluster";
+        text = FL__NEWER_FORMAT;
     if (is_unknown)
         snprintf(reason, sizeof reason, "the cluster cannot hold %s", word_of(kind, false));
     add(row_of(sheet, is_unknown ? reason : text), base, key);
@@ -160,6 +163,13 @@ void fl__sheet_leave_base(struct fl__tally_sheet *sheet, unsigned base, uint64_t
     char reason[FL__REASON_SIZE];
     snprintf(reason, sizeof reason, "database %u: %s", base, text);
     row_of(sheet, reason)->count += keys;
+}
+
+void fl__sheet_leave_library(struct fl__tally_sheet *sheet, struct fl__word name, const char *text)
+{
+    if (sheet->libraries_left.count == 0)
+        snprintf(sheet->libraries_left.text, sizeof sheet->libraries_left.text, "%s", text);
+    add(&sheet->libraries_left, 0, name);
 }
 
 uint64_t fl__sheet_left(const struct fl__tally_sheet *sheet)
@@ -183,7 +193,7 @@ static void say_row(const char *label, const struct fl__left_behind *left, const
     fl__say_fact(label, "%s%s: %s", fl__grouped(left->count, number), names, text);
 }
 
-void fl__sheet_complain(const struct fl__tally_sheet *sheet)
+static void complain_of_keys(const struct fl__tally_sheet *sheet)
 {
     const uint64_t left = fl__sheet_left(sheet);
     const char *label = "now";
@@ -200,5 +210,21 @@ void fl__sheet_complain(const struct fl__tally_sheet *sheet)
     for (unsigned k = 0; k < FL__REASONS_MAX && sheet->reasons[k].count > 0; k++, label = "")
         say_row(label, &sheet->reasons[k], sheet->reasons[k].text);
     if (sheet->there.count > 0)
+        fl__say_fact("do", "to write over what the cluster has: --replace");
+    for (unsigned k = 0; k < FL__REASONS_MAX; k++) {
+        if (strcmp(sheet->reasons[k].text, FL__NO_SUCH_BASE) == 0)
+            fl__say_fact("do", "in Redis, move those keys to the databases 0 to 15 with SWAPDB or MOVE");
+    }
+}
+
+void fl__sheet_complain(const struct fl__tally_sheet *sheet)
+{
+    const struct fl__left_behind *libraries = &sheet->libraries_left;
+    complain_of_keys(sheet);
+    if (libraries->count == 0)
+        return;
+    fl__say_error(FL__CODE_NOT_COPIED, "not all libraries of functions were copied");
+    say_row("now", libraries, libraries->text);
+    if (strstr(libraries->text, "already exists") != NULL)
         fl__say_fact("do", "to write over what the cluster has: --replace");
 }

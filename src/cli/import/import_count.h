@@ -5,6 +5,7 @@
 
 #include "cli/import/import_key_set.h"
 #include "client/client.h"
+#include "keyspace/dump/rdb_value.h"
 
 enum fl__goods {
     FL__GOODS_STRING,
@@ -15,6 +16,7 @@ enum fl__goods {
     FL__GOODS_EXPIRING_HASH, /* With times to live of single fields. */
     FL__GOODS_STREAM,
     FL__GOODS_MODULE,
+    FL__GOODS_ARRAY,
     FL__GOODS_OTHER,
     FL__GOODS_KINDS
 };
@@ -23,6 +25,9 @@ enum fl__goods {
 #define FL__REASON_SIZE 200
 #define FL__NAMES_SHOWN 5
 #define FL__NAME_SHOWN_SIZE 72
+#define FL__NO_SUCH_BASE "the cluster has no such database"
+#define FL__NEWER_FORMAT                                                                                     \
+    "the source writes values in a newer format than this cluster reads: upgrade the cluster"
 
 /* Keys that stay where they are, for one reason. */
 struct fl__left_behind {
@@ -35,6 +40,9 @@ struct fl__tally_sheet {
     uint64_t copied[FL__GOODS_KINDS];
     struct fl__left_behind there;                    /* Keys that the cluster has already. */
     struct fl__left_behind reasons[FL__REASONS_MAX]; /* The last one takes what has no room. */
+    uint64_t expired;                                /* Keys of a file whose dates had passed. */
+    uint64_t libraries;                              /* Of functions, that were copied, */
+    struct fl__left_behind libraries_left; /* and that were not; the reason is that of the first one. */
     /* Where the source is followed, keys come again and again. */
     bool is_followed;
     bool is_first_over;      /* All keys were read once; what comes now are changes: */
@@ -44,6 +52,9 @@ struct fl__tally_sheet {
 
 /* The type of a value, from its DUMP payload. */
 enum fl__goods fl__goods_of(const char *dump, size_t size);
+enum fl__goods fl__goods_of_kind(enum fl__rdb_kind kind);
+/* A key as it is printed: bytes that would mean something to a terminal become \xNN. */
+void fl__show_key(struct fl__word key, unsigned base, char out[FL__NAME_SHOWN_SIZE]);
 /* Whether an error of RESTORE says that the cluster does not know the value's type or version. */
 bool fl__is_unknown_format(const char *error);
 /* Counts a key that was not copied. The text is the reason, such as a server's error; NULL: the cluster
@@ -54,6 +65,7 @@ void fl__sheet_leave(struct fl__tally_sheet *sheet, unsigned base, struct fl__wo
 void fl__sheet_leave_there(struct fl__tally_sheet *sheet, unsigned base, struct fl__word key);
 /* Counts the keys of a database that is not read at all. */
 void fl__sheet_leave_base(struct fl__tally_sheet *sheet, unsigned base, uint64_t keys, const char *text);
+void fl__sheet_leave_library(struct fl__tally_sheet *sheet, struct fl__word name, const char *text);
 /* Counts a key of this type that was written or removed. */
 void fl__sheet_copy(struct fl__tally_sheet *sheet, enum fl__goods kind);
 uint64_t fl__sheet_copied(const struct fl__tally_sheet *sheet);

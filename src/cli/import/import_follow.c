@@ -65,7 +65,8 @@ static bool take_change(struct fl__followed *followed, const char *channel, stru
         (source->has_only_base && base != source->only_base))
         return true;
     /* The copy expires by itself, and a source in which keys keep expiring would never come to an end. */
-    if (followed->is_ending && strcmp(channel + event_at, "expired") == 0)
+    if (followed->is_ending &&
+        (strcmp(channel + event_at, "expired") == 0 || strcmp(channel + event_at, "hexpired") == 0))
         return true;
     if (base >= FL__SOURCE_BASES)
         fl__sheet_leave(source->sheet, base, key, FL__GOODS_OTHER, FL__NO_SUCH_BASE);
@@ -125,6 +126,22 @@ enum fl__source_outcome fl__followed_catch_up(struct fl__followed *followed)
     if (!take_messages(followed, read == FL__READ_WHOLE || read == FL__READ_SILENCE ? FL__READ_MORE : read))
         return FL__FAILED;
     return read == FL__READ_WHOLE ? FL__ANSWERED : FL__BROKEN;
+}
+
+bool fl__followed_add_groups(struct fl__followed *followed)
+{
+    bool is_good = true;
+    unsigned base;
+    size_t size;
+    for (char *text; is_good && (text = fl__key_set_take(&followed->source->grouped, &size)) != NULL;
+         free(text)) {
+        memcpy(&base, text, sizeof base);
+        const int added = fl__key_set_add(&followed->changed[base],
+                                          (struct fl__word){text + sizeof base, size - sizeof base});
+        followed->behind += added > 0;
+        is_good = added >= 0 || fail(followed, FL__NO_MEMORY);
+    }
+    return is_good;
 }
 
 bool fl__followed_take(struct fl__followed *followed, unsigned *base)

@@ -34,6 +34,8 @@ bool fl__followed_hear(struct fl__followed *followed); /* Handles the events tha
 /* Gives the keys that have changed in one database to the source, which is to ask for them. False: there are
  * none, or there is a problem. */
 bool fl__followed_take(struct fl__followed *followed, unsigned *base);
+/* Counts all streams with consumer groups as changed, because XREADGROUP, XACK and XCLAIM cause no event. */
+bool fl__followed_add_groups(struct fl__followed *followed);
 /* Waits until all events have come that the source has sent so far. FL__BROKEN: ask again later. */
 enum fl__source_outcome fl__followed_catch_up(struct fl__followed *followed);
 

@@ -8,7 +8,10 @@
  * change, and the value is copied once more.
  *
  * COUNT is only a hint: a page of HSCAN, SSCAN or ZSCAN may be empty, repeat elements, or hold the whole
- * value. So each page is cut into pieces here. Only HPTTL shows whether fields have a time to live. */
+ * value. So each page is cut into pieces here. Only HPTTL shows whether fields have a time to live.
+ *
+ * Such a hash, and a stream, are read with one DUMP instead, which has all their deadlines and groups. Its
+ * payload, like a value in a file, is converted into commands (rdb_commands.h). */
 #include "cli/import/import.h"
 #include "cli/import/import_count.h"
 #include "cli/import/import_key_set.h"
@@ -16,6 +19,9 @@
 #include "cli/import/import_source.h"
 #include "cli/query/survey.h"
 #include "client/client.h"
+#include "keyspace/dump/rdb_commands.h"
+#include "keyspace/dump/rdb_file.h"
+#include "resp/limits.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -24,20 +30,23 @@
 #define COUNT_MAX 8192u
 #define GROWTH_MAX 8u
 #define GONE (-2)       /* What PTTL and HPTTL answer for a key or field that does not exist. */
+#define ONCE_SIZE 128   /* Bytes that ONCE and its token add to a command. */
 #define LASTS "3600000" /* Milliseconds. */
 
 struct form {
-    const char *type, *read, *write, *count, *words;
+    const char *type, *read, *write, *count;
     enum fl__goods kind;
 };
 
 struct large {
     struct fl__import *import;
     struct fl__word key;
-    const struct form *form;
-    char name[64];  /* For the time being. */
-    char place[32]; /* SCAN's cursor; of a list, the index of the next element. */
-    uint64_t count; /* Of the next piece. */
+    enum fl__goods kind;
+    const struct form *form;  /* NULL: it is not read in pages. */
+    struct fl__parcel *batch; /* Commands that are not sent yet. */
+    char name[64];            /* For the time being. */
+    char place[32];           /* SCAN's cursor; of a list, the index of the next element. */
+    uint64_t count;           /* Of the next piece. */
     bool is_read;
     bool is_begun;                 /* The temporary key exists, and expires. */
     bool may_have_expiry;          /* It is a hash, and the source may know HPTTL. */
@@ -59,22 +68,16 @@ static bool refuse(struct large *large, const char *reason)
     return false;
 }
 
-/* The command is done, once. False, here and below: the import is over, or the value is left behind. */
+/* False, here and below: the import is over, or the value is left behind. */
+static bool is_taken(struct large *large, bool goes_on)
+{
+    const char *refusal = large->import->to.refusal;
+    return goes_on && (refusal[0] == '\0' || refuse(large, refusal));
+}
+
 static bool send(struct large *large, struct fl__draft *command)
 {
-    struct fl__import *import = large->import;
-    struct fl__parcel *parcel = fl__parcel_create(import->to.base);
-    if (parcel == NULL || command->failed) {
-        fl__parcel_release(parcel);
-        fl__draft_release(command);
-        return refuse(large, FL__NO_MEMORY);
-    }
-    parcel->draft = *command;
-    parcel->keys[0].size = command->size;
-    parcel->count = 1;
-    parcel->is_piece = true;
-    fl__pile_add(&import->pile, parcel);
-    return fl__import_carry(import) && (import->to.refusal[0] == '\0' || refuse(large, import->to.refusal));
+    return is_taken(large, fl__import_command(large->import, command));
 }
 
 static bool send_words(struct large *large, const char *first, struct fl__word second, struct fl__word third)
@@ -85,15 +88,87 @@ static bool send_words(struct large *large, const char *first, struct fl__word s
     return send(large, &draft);
 }
 
+/* Follows each command that adds elements. After the first one, the temporary key exists. */
+static bool note_written(struct large *large)
+{
+    const bool is_first = !large->is_begun;
+    large->is_begun = true;
+    return !is_first || send_words(large, "PEXPIRE", word_of(large->name), word_of(LASTS));
+}
+
+/* From now on progress is that of this value. Size 0: it is unknown. */
+static void tell_of_value(struct large *large, uint64_t size)
+{
+    static const char *const words[FL__GOODS_KINDS] = {
+        [FL__GOODS_STRING] = "a large string", [FL__GOODS_LIST] = "a large list",
+        [FL__GOODS_SET] = "a large set",       [FL__GOODS_SORTED_SET] = "a large sorted set",
+        [FL__GOODS_HASH] = "a large hash",     [FL__GOODS_EXPIRING_HASH] = "a large hash",
+        [FL__GOODS_STREAM] = "a large stream"};
+    struct fl__import *import = large->import;
+    import->value = (struct fl__job){.kind = "value", .size = size};
+    snprintf(import->value.peer, sizeof import->value.peer, "%s", words[large->kind]);
+    import->value_began_at = fl__now();
+    import->told_at = 0;
+}
+
+/* --------------------------------------------------------------------------------- from the RDB format */
+
+static bool send_batch(struct large *large)
+{
+    struct fl__parcel *batch = large->batch;
+    large->batch = NULL;
+    return batch == NULL || is_taken(large, fl__import_piece(large->import, batch));
+}
+
+static bool take_command(void *context, const struct fl__rdb_command *command)
+{
+    struct large *large = context;
+    const struct fl__parcel *full = large->batch;
+    if (command->bytes.size > FL__CALL_SIZE_MAX - ONCE_SIZE || command->word_count > FL__ARGS_MAX - 2)
+        return refuse(large, FL__TOO_LARGE);
+    if (full != NULL &&
+        (full->count == FL__PARCEL_KEYS || full->draft.size + command->bytes.size > FL__PARCEL_SIZE) &&
+        !send_batch(large))
+        return false;
+    if (large->batch == NULL)
+        large->batch = fl__parcel_create(large->import->to.base);
+    if (large->batch == NULL)
+        return refuse(large, FL__NO_MEMORY);
+    struct fl__parcel *batch = large->batch;
+    batch->keys[batch->count++] = (struct fl__packed){.at = batch->draft.size, .size = command->bytes.size};
+    fl__draft_append(&batch->draft, command->bytes.data, command->bytes.size);
+    large->import->value.done += command->element_count;
+    return large->is_begun || (send_batch(large) && note_written(large));
+}
+
+/* Builds the value under the temporary name. Afterwards it `is_begun`, unless all its fields have expired. */
+static bool write_value(struct large *large, const struct fl__rdb_value *value)
+{
+    const struct fl__rdb_command_sink sink = {.key = fl__bytes_of(large->name),
+                                              .date_ms = (int64_t)(fl__wall_us() / 1000),
+                                              .take = take_command,
+                                              .context = large};
+    tell_of_value(large, 0);
+    if (!send_words(large, "DEL", word_of(large->name), (struct fl__word){0}))
+        return false;
+    large->is_begun = false;
+    const int error = fl__rdb_to_commands(value, &sink);
+    if (error == FL_OK)
+        return send_batch(large);
+    fl__parcel_release(large->batch);
+    large->batch = NULL;
+    return error != FL_ECANCELED &&
+           refuse(large, error == FL_ENOMEM ? FL__NO_MEMORY : "their data is malformed");
+}
+
 /* ------------------------------------------------------------------------------------------------ reading */
 
 static const struct form *form_of(const char *type)
 {
-    static const struct form forms[] = {
-        {"list", "LRANGE", "RPUSH", "LLEN", "a large list", FL__GOODS_LIST},
-        {"set", "SSCAN", "SADD", "SCARD", "a large set", FL__GOODS_SET},
-        {"zset", "ZSCAN", "ZADD", "ZCARD", "a large sorted set", FL__GOODS_SORTED_SET},
-        {"hash", "HSCAN", "HSET", "HLEN", "a large hash", FL__GOODS_HASH}};
+    static const struct form forms[] = {{"list", "LRANGE", "RPUSH", "LLEN", FL__GOODS_LIST},
+                                        {"set", "SSCAN", "SADD", "SCARD", FL__GOODS_SET},
+                                        {"zset", "ZSCAN", "ZADD", "ZCARD", FL__GOODS_SORTED_SET},
+                                        {"hash", "HSCAN", "HSET", "HLEN", FL__GOODS_HASH}};
     for (size_t k = 0; k < sizeof forms / sizeof forms[0]; k++) {
         if (strcmp(type, forms[k].type) == 0)
             return &forms[k];
@@ -120,18 +195,13 @@ static bool ask(struct large *large, const struct fl__word *words, size_t count)
     return is_answered(large, fl__source_call(large->import->source, words, count));
 }
 
-/* From now on progress is that of this value. If the user may not ask the source for its size, nobody knows
- * how much it will be. */
+/* The user may lack the right to ask the source for the size. */
 static bool begin_to_tell(struct large *large)
 {
     struct fl__import *import = large->import;
     const struct fl__word words[] = {word_of(large->form->count), large->key};
     const enum fl__source_outcome outcome = fl__source_call(import->source, words, 2);
-    import->value = (struct fl__job){
-        .kind = "value", .size = outcome == FL__ANSWERED ? (uint64_t)fl__number_at(answer_of(large), 0) : 0};
-    snprintf(import->value.peer, sizeof import->value.peer, "%s", large->form->words);
-    import->value_began_at = fl__now();
-    import->told_at = 0;
+    tell_of_value(large, outcome == FL__ANSWERED ? (uint64_t)fl__number_at(answer_of(large), 0) : 0);
     return outcome == FL__REFUSED || is_answered(large, outcome);
 }
 
@@ -142,7 +212,7 @@ static bool read_page(struct large *large)
     const uint64_t first = strtoull(large->place, NULL, 10);
     snprintf(last, sizeof last, "%llu", (unsigned long long)(first + large->count - 1));
     snprintf(count, sizeof count, "%llu", (unsigned long long)large->count);
-    const bool is_list = large->form->kind == FL__GOODS_LIST;
+    const bool is_list = large->kind == FL__GOODS_LIST;
     const struct fl__word words[] = {word_of(large->form->read), large->key, word_of(large->place),
                                      word_of(is_list ? last : "COUNT"), word_of(count)};
     return ask(large, words, is_list ? 4 : 5);
@@ -151,7 +221,7 @@ static bool read_page(struct large *large)
 /* The parts of an answer that make one element: a field and its value, or a member and its score, are two. */
 static size_t width_of(const struct large *large)
 {
-    return large->form->kind == FL__GOODS_HASH || large->form->kind == FL__GOODS_SORTED_SET ? 2 : 1;
+    return large->kind == FL__GOODS_HASH || large->kind == FL__GOODS_SORTED_SET ? 2 : 1;
 }
 
 static struct fl__word word_at(const struct fl__answer *page, size_t place)
@@ -163,7 +233,7 @@ static struct fl__word word_at(const struct fl__answer *page, size_t place)
  * first element. */
 static bool take_place(struct large *large, const struct fl__answer *page, size_t *first)
 {
-    const bool is_list = large->form->kind == FL__GOODS_LIST;
+    const bool is_list = large->kind == FL__GOODS_LIST;
     *first = is_list ? 1 : 3;
     if (!fl__part_holds(page, 0, is_list ? "" : "$*") ||
         (!is_list && page->parts[1].size >= sizeof large->place) ||
@@ -209,7 +279,9 @@ static bool read_expiry(struct large *large, struct piece *piece)
     }
     const enum fl__source_outcome outcome = fl__source_request(source, &draft, 1);
     fl__draft_release(&draft);
-    large->may_have_expiry = outcome != FL__REFUSED || !fl__source_said(source, "unknown command");
+    large->may_have_expiry =
+        outcome != FL__REFUSED || !(fl__source_said(source, "unknown command") ||
+                                    fl__source_said(source, "when all nodes have this version"));
     if (!large->may_have_expiry || !is_answered(large, outcome))
         return !large->may_have_expiry;
     if (times->part_count != 1 + piece->count)
@@ -227,7 +299,7 @@ static bool write_piece(struct large *large, const struct piece *piece)
 {
     struct fl__draft draft = {.size = 0};
     const size_t width = width_of(large);
-    const size_t swap = large->form->kind == FL__GOODS_SORTED_SET; /* ZADD wants the score first. */
+    const size_t swap = large->kind == FL__GOODS_SORTED_SET; /* ZADD wants the score first. */
     large->import->value.done += piece->count;
     if (piece->gone_count == piece->count)
         return true;
@@ -239,10 +311,7 @@ static bool write_piece(struct large *large, const struct piece *piece)
         if (!piece->is_gone[k / width])
             fl__draft_word(&draft, word.text, word.size);
     }
-    const bool is_first = !large->is_begun;
-    large->is_begun = true;
-    return send(large, &draft) &&
-           (!is_first || send_words(large, "PEXPIRE", word_of(large->name), word_of(LASTS)));
+    return send(large, &draft) && note_written(large);
 }
 
 /* Copies elements from *place on, and moves *place behind them. */
@@ -289,53 +358,97 @@ static bool persist(struct large *large)
             refuse(large, "its unfinished copy was deleted in the cluster, or took more than an hour"));
 }
 
-/* Its own name, and its time to live. */
-static bool give_name(struct large *large)
+/* Gives the value its own name. `command` is PEXPIRE or PEXPIREAT, or NULL if it does not expire. */
+static bool give_name(struct large *large, const char *command, int64_t time_ms)
 {
     struct fl__import *import = large->import;
-    struct fl__source *source = import->source;
-    const struct fl__word name = word_of(large->name), words[] = {{"PTTL", 4}, large->key};
-    char time[32];
-    if (!ask(large, words, 2))
+    const bool replaces = import->source->replaces;
+    const struct fl__word name = word_of(large->name);
+    char text[FL__NUMBER_SIZE];
+    const struct fl__word time = {text, fl__number_print(time_ms, text)};
+    if (!persist(large) || (command != NULL && !send_words(large, command, name, time)) ||
+        !send_words(large, replaces ? "RENAME" : "RENAMENX", name, large->key))
         return false;
-    const int64_t left = fl__number_at(&source->talk.answer, 0);
-    snprintf(time, sizeof time, "%lld", left > 0 ? (long long)left : 1);
-    if (left == GONE)
-        return send_words(large, "DEL", name, (struct fl__word){0});
-    if (!persist(large) || (left >= 0 && !send_words(large, "PEXPIRE", name, word_of(time))) ||
-        !send_words(large, source->replaces ? "RENAME" : "RENAMENX", name, large->key))
-        return false;
-    if (source->replaces || import->to.number == 1) {
-        fl__sheet_copy(&import->sheet, large->form->kind);
+    if (replaces || import->to.number == 1) {
+        fl__sheet_copy(&import->sheet, large->kind);
         return true;
     }
-    fl__sheet_leave_there(&import->sheet, source->base, large->key);
+    fl__sheet_leave_there(&import->sheet, import->to.base, large->key);
     return send_words(large, "DEL", name, (struct fl__word){0});
 }
 
-static bool copy_elements(struct large *large)
+/* False: the key may not be written, and is counted; or the import is over. */
+static bool is_free(struct large *large)
 {
     struct fl__import *import = large->import;
-    const struct fl__source *source = import->source;
-    if (!source->replaces && !send_words(large, "EXISTS", large->key, (struct fl__word){0}))
-        return false;
-    if (!source->replaces && import->to.number == 1) {
-        fl__sheet_leave_there(&import->sheet, source->base, large->key);
+    if (import->source->replaces)
         return true;
-    }
-    large->may_have_expiry = large->form->kind == FL__GOODS_HASH && !source->is_fairlead;
+    if (!send_words(large, "EXISTS", large->key, (struct fl__word){0}))
+        return false;
+    if (import->to.number == 1)
+        fl__sheet_leave_there(&import->sheet, import->to.base, large->key);
+    return import->to.number != 1;
+}
+
+static bool copy_pages(struct large *large)
+{
+    large->may_have_expiry = large->kind == FL__GOODS_HASH;
     bool is_good =
         begin_to_tell(large) && send_words(large, "DEL", word_of(large->name), (struct fl__word){0});
     while (is_good && !large->is_read)
         is_good = copy_page(large);
-    return is_good && give_name(large);
+    return is_good;
+}
+
+static bool write_dump(struct large *large, struct fl__word dump)
+{
+    struct fl__import *import = large->import;
+    struct fl__rdb_value value;
+    if (!fl__rdb_value_of((struct fl__bytes){dump.text, dump.size}, &value))
+        return refuse(large, "the source's answer to DUMP cannot be understood");
+    if (!fl__rdb_is_known_version(value.version) || !fl__rdb_is_held(fl__rdb_kind_of(&value)))
+        return refuse(large, FL__NEWER_FORMAT);
+    if (!fl__source_note_groups(import->source, large->key, dump)) {
+        fl__import_fail(import, import->source);
+        return false;
+    }
+    large->kind = fl__goods_of(dump.text, dump.size);
+    return write_value(large, &value);
+}
+
+static bool copy_dump(struct large *large)
+{
+    if (!ask(large, (struct fl__word[]){{"DUMP", 4}, large->key}, 2))
+        return false;
+    struct fl__answer dump = *answer_of(large); /* It is taken from the connection, which may be made anew. */
+    large->import->source->talk.answer = (struct fl__answer){.size = 0};
+    const bool is_gone = dump.parts[0].kind != '$';
+    const bool is_good = is_gone || write_dump(large, word_at(&dump, 0));
+    large->is_begun = large->is_begun && !is_gone;
+    fl__answer_release(&dump);
+    return is_good;
+}
+
+static bool copy_elements(struct large *large)
+{
+    if (!is_free(large))
+        return false;
+    const bool is_read = large->form != NULL && copy_pages(large);
+    if (!is_read && ((large->form != NULL && !large->has_expiry) || !copy_dump(large)))
+        return false;
+    if (!ask(large, (struct fl__word[]){{"PTTL", 4}, large->key}, 2))
+        return false;
+    const int64_t left = fl__number_at(answer_of(large), 0);
+    if (left == GONE || !large->is_begun)
+        return send_words(large, "DEL", word_of(large->name), (struct fl__word){0});
+    return give_name(large, left >= 0 ? "PEXPIRE" : NULL, left > 0 ? left : 1);
 }
 
 /* Counts the value, and removes what the cluster has of it. `reason` is as for fl__sheet_leave(). */
 static void leave(struct large *large, enum fl__goods kind, const char *reason)
 {
     struct fl__import *import = large->import;
-    const unsigned base = import->source->base;
+    const unsigned base = import->to.base;
     /* A key that has got another type meanwhile is copied again for its event. */
     if (!import->follows || reason == NULL || strncmp(reason, "WRONGTYPE ", 10) != 0)
         fl__sheet_leave(&import->sheet, base, large->key, kind, reason);
@@ -348,21 +461,33 @@ static void leave(struct large *large, enum fl__goods kind, const char *reason)
 
 static void copy(struct large *large)
 {
-    const struct fl__word words[] = {{"TYPE", 4}, large->key};
-    if (ask(large, words, 2)) {
-        const char *type = fl__text_at(answer_of(large), 0);
-        large->form = form_of(type);
-        if (large->form != NULL)
-            (void)copy_elements(large);
-        else if (strcmp(type, "string") == 0)
-            (void)refuse(large, FL__TOO_LARGE);
-        else if (strcmp(type, "none") != 0) /* If it was deleted meanwhile, an event tells of that. */
-            leave(large, strcmp(type, "stream") == 0 ? FL__GOODS_STREAM : FL__GOODS_OTHER, NULL);
-    }
-    if (large->has_expiry)
-        leave(large, FL__GOODS_EXPIRING_HASH, NULL);
-    else if (large->refusal[0] != '\0')
-        leave(large, large->form != NULL ? large->form->kind : FL__GOODS_OTHER, large->refusal);
+    if (!ask(large, (struct fl__word[]){{"TYPE", 4}, large->key}, 2))
+        return;
+    const char *type = fl__text_at(answer_of(large), 0);
+    const bool is_stream = strcmp(type, "stream") == 0;
+    large->form = form_of(type);
+    large->kind = large->form != NULL ? large->form->kind : is_stream ? FL__GOODS_STREAM : FL__GOODS_OTHER;
+    if (large->kind != FL__GOODS_OTHER)
+        (void)copy_elements(large);
+    else if (strcmp(type, "string") == 0)
+        (void)refuse(large, FL__TOO_LARGE);
+    else if (strcmp(type, "none") != 0) /* If it was deleted meanwhile, an event tells of that. */
+        leave(large, FL__GOODS_OTHER, NULL);
+}
+
+static struct large begin_large(struct fl__import *import, struct fl__word key)
+{
+    struct large large = {.import = import, .key = key, .kind = FL__GOODS_OTHER, .place = "0", .count = 1};
+    snprintf(large.name, sizeof large.name, "fairlead:import:%s", import->to.run);
+    return large;
+}
+
+static bool end_large(struct large *large)
+{
+    if (large->refusal[0] != '\0')
+        leave(large, large->kind, large->refusal);
+    large->import->value.kind[0] = '\0';
+    return fl__import_carry(large->import);
 }
 
 bool fl__import_large(struct fl__import *import)
@@ -370,11 +495,23 @@ bool fl__import_large(struct fl__import *import)
     size_t size;
     bool goes_on = true;
     for (char *key; goes_on && (key = fl__key_set_take(&import->source->large, &size)) != NULL; free(key)) {
-        struct large large = {.import = import, .key = {key, size}, .place = "0", .count = 1};
-        snprintf(large.name, sizeof large.name, "fairlead:import:%s", import->to.run);
+        struct large large = begin_large(import, (struct fl__word){key, size});
         copy(&large);
-        import->value.kind[0] = '\0';
-        goes_on = fl__import_carry(import);
+        goes_on = end_large(&large);
     }
     return goes_on;
+}
+
+bool fl__import_large_record(struct fl__import *import, struct fl__word key,
+                             const struct fl__rdb_record *record)
+{
+    struct large large = begin_large(import, key);
+    large.kind = fl__goods_of_kind(fl__rdb_kind_of(&record->value));
+    if (is_free(&large) && write_value(&large, &record->value)) {
+        if (large.is_begun && (!record->has_date || record->date_ms > (int64_t)(fl__wall_us() / 1000)))
+            (void)give_name(&large, record->has_date ? "PEXPIREAT" : NULL, record->date_ms);
+        else if (send_words(&large, "DEL", word_of(large.name), (struct fl__word){0}))
+            import->sheet.expired++;
+    }
+    return end_large(&large);
 }

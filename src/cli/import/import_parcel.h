@@ -37,12 +37,28 @@ struct fl__word fl__parcel_key(const struct fl__parcel *parcel, unsigned place);
 /* A queue of parcels, which it owns. */
 struct fl__pile {
     struct fl__parcel *first, *last;
-    size_t size; /* Of all drafts, in bytes. */
+    size_t size;             /* Of all drafts, in bytes. */
+    struct fl__parcel *open; /* Is being filled, and not in the queue yet. */
 };
 
 void fl__pile_add(struct fl__pile *pile, struct fl__parcel *parcel);
 void fl__pile_add_first(struct fl__pile *pile, struct fl__parcel *parcel);
 struct fl__parcel *fl__pile_take(struct fl__pile *pile); /* NULL: it is empty. */
+void fl__pile_release(struct fl__pile *pile);
+
+/* A command about one key. */
+struct fl__restore {
+    struct fl__word key;
+    size_t payload_size; /* 0: the key is deleted. */
+    enum fl__goods kind;
+    int64_t time_ms; /* Its time to live, or its date; 0: none. */
+    bool is_date, replaces;
+};
+
+/* Adds RESTORE or DEL to the open parcel; a full one is queued before. The caller writes the payload to
+ * *payload at once. False: there is no memory. */
+bool fl__pile_pack(struct fl__pile *pile, unsigned base, const struct fl__restore *restore, char **payload);
+void fl__pile_close(struct fl__pile *pile); /* Queues the open parcel, if there is one. */
 /* Has the cluster delete its earlier copy of a key that is left behind now. False: there is no memory. */
 bool fl__pile_add_removal(struct fl__pile *pile, unsigned base, struct fl__word key);
 

@@ -55,7 +55,7 @@ void fl__source_close(struct fl__source *source)
     free(source->queue);
     fl__key_set_release(&source->large);
     fl__seen_keys_release(&source->seen);
-    fl__parcel_release(source->parcel);
+    fl__key_set_release(&source->grouped);
     fl__talk_close(&source->talk);
 }
 
@@ -206,58 +206,41 @@ static bool take_names(struct fl__source *source)
     return true;
 }
 
-static void close_parcel(struct fl__source *source)
-{
-    if (source->parcel != NULL && source->parcel->count > 0) {
-        fl__pile_add(source->pile, source->parcel);
-        source->parcel = NULL;
-    }
-}
-
-/* The parcel with room for so much more; NULL, and a problem: there is no memory. */
-static struct fl__parcel *open_parcel(struct fl__source *source, size_t size)
-{
-    const struct fl__parcel *parcel = source->parcel;
-    if (parcel != NULL && (parcel->count == FL__PARCEL_KEYS || parcel->draft.size + size > FL__PARCEL_SIZE))
-        close_parcel(source);
-    if (source->parcel == NULL)
-        source->parcel = fl__parcel_create(source->base);
-    if (source->parcel == NULL)
-        (void)fl__source_fail(source, FL__NO_MEMORY);
-    return source->parcel;
-}
-
 /* RESTORE, or without a value DEL. */
 static bool pack(struct fl__source *source, const struct fl__wanted_key *key, const struct fl__word *dump)
 {
-    char time[24];
-    struct fl__parcel *parcel = open_parcel(source, key->size + (dump != NULL ? dump->size : 0));
-    if (parcel == NULL)
-        return false;
-    struct fl__draft *draft = &parcel->draft;
-    const size_t at = draft->size;
-    fl__draft_begin(draft, dump == NULL ? 2 : source->replaces ? 5 : 4);
-    fl__draft_word(draft, dump == NULL ? "DEL" : "RESTORE", dump == NULL ? 3 : 7);
-    fl__draft_word(draft, key->text, key->size);
-    const size_t key_end = draft->size - 2;
+    struct fl__restore restore = {
+        .key = {key->text, key->size}, .kind = FL__GOODS_OTHER, .replaces = source->replaces};
+    char *payload;
     if (dump != NULL) { /* 0 would be for ever, and stands for less than a millisecond here. */
-        const long long left = source->time_ms < 0    ? 0
-                               : source->time_ms == 0 ? 1
-                                                      : (long long)source->time_ms;
-        fl__draft_word(draft, time, (size_t)snprintf(time, sizeof time, "%lld", left));
-        fl__draft_word(draft, dump->text, dump->size);
+        restore.time_ms = source->time_ms < 0 ? 0 : source->time_ms == 0 ? 1 : source->time_ms;
+        restore.payload_size = dump->size;
+        restore.kind = fl__goods_of(dump->text, dump->size);
     }
-    if (dump != NULL && source->replaces)
-        fl__draft_word(draft, "REPLACE", 7);
-    if (draft->failed)
+    if (!fl__pile_pack(source->pile, source->base, &restore, &payload))
         return fl__source_fail(source, FL__NO_MEMORY);
-    parcel->keys[parcel->count++] =
-        (struct fl__packed){.at = at,
-                            .size = draft->size - at,
-                            .key_at = key_end - key->size,
-                            .key_size = key->size,
-                            .kind = dump == NULL ? FL__GOODS_OTHER : fl__goods_of(dump->text, dump->size)};
-    return true;
+    if (dump != NULL)
+        memcpy(payload, dump->text, dump->size);
+    return dump == NULL || fl__source_note_groups(source, restore.key, *dump);
+}
+
+bool fl__source_note_groups(struct fl__source *source, struct fl__word key, struct fl__word dump)
+{
+    struct fl__rdb_value value;
+    struct fl__rdb_extent extent;
+    struct fl__draft name = {.size = 0};
+    if (!source->sheet->is_followed || !fl__rdb_value_of((struct fl__bytes){dump.text, dump.size}, &value) ||
+        fl__rdb_kind_of(&value) != FL__RDB_KIND_STREAM)
+        return true;
+    struct fl__bytes body = value.body;
+    if (fl__rdb_take_value(&body, &value, &extent) && !extent.has_groups)
+        return true;
+    fl__draft_append(&name, &source->base, sizeof source->base);
+    fl__draft_append(&name, key.text, key.size);
+    const bool is_noted =
+        !name.failed && fl__key_set_add(&source->grouped, (struct fl__word){name.bytes, name.size}) >= 0;
+    fl__draft_release(&name);
+    return is_noted || fl__source_fail(source, FL__NO_MEMORY);
 }
 
 /* The source has answered with an error instead of a key's value or time to live. */
@@ -278,7 +261,7 @@ static bool take_value(struct fl__source *source, const struct fl__wanted_key *k
     bool is_good = true;
     if (part->kind == '-' || source->refusal[0] != '\0')
         is_good = leave(source, name, source->refusal[0] != '\0' ? source->refusal : dump.text);
-    else if (part->kind != '$' && part->kind != '_')
+    else if (part->kind == '$' ? dump.size == 0 : part->kind != '_')
         is_good = fl__source_fail(source, "its answer to DUMP cannot be understood");
     else if (part->kind == '$' && source->time_ms != GONE && is_large(dump))
         is_good = put_aside(source, key);
@@ -340,7 +323,7 @@ bool fl__source_hear(struct fl__source *source)
         read = FL__READ_MORE;
     }
     if (source->count == 0)
-        close_parcel(source);
+        fl__pile_close(source->pile);
     return read == FL__READ_MORE || lose(source, read);
 }
 

@@ -15,14 +15,12 @@
 
 #include <stdio.h>
 
-struct fl__parcel;
 struct fl__pile;
 
 #define FL__DUMP_SIZE_MAX (64u << 20) /* The most that a cluster takes at once. */
 #define FL__WHOLE_MAX (2u << 20)      /* Of a value with elements: above, these are copied in pieces. */
 #define FL__TOO_LARGE "larger than 64 MiB, the most that the cluster takes at once"
 #define FL__SOURCE_BASES 1024 /* Keys of higher databases are only counted: no cluster has those. */
-#define FL__NO_SUCH_BASE "the cluster has no such database"
 #define FL__NO_MEMORY "memory is short here"
 
 /* A key that was named by SCAN; or, without text, a SCAN that is to go on there. */
@@ -70,9 +68,9 @@ struct fl__source {
     size_t window_max; /* Keys in the pipeline, after connections that broke early; 0: no such limit. */
     struct fl__seen_keys seen;
     fl_time_us heard_at;
-    struct fl__parcel *parcel; /* Being filled. */
-    struct fl__pile *pile;     /* Where full ones go. */
-    struct fl__key_set large;  /* Keys whose values are too large for that. */
+    struct fl__pile *pile;      /* Where the values go. */
+    struct fl__key_set grouped; /* With --follow: streams that had groups, each after its database. */
+    struct fl__key_set large;   /* Keys whose values are too large for that. */
 };
 
 /* ------------------------------------------------------------------------------------------- reading keys */
@@ -87,6 +85,8 @@ bool fl__source_begin(struct fl__source *source, unsigned base);
 bool fl__source_want(struct fl__source *source, struct fl__word key);
 void fl__source_forget(struct fl__source *source);        /* Empties the queue. */
 bool fl__source_is_done(const struct fl__source *source); /* All keys are in parcels, or were left. */
+/* Remembers a key of the selected database in `grouped`, if its payload is a stream with groups. */
+bool fl__source_note_groups(struct fl__source *source, struct fl__word key, struct fl__word dump);
 /* Sends as many requests as the window and the socket take. */
 bool fl__source_ask(struct fl__source *source);
 /* Handles the replies that have arrived. */

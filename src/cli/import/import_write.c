@@ -239,9 +239,12 @@ static void settle(struct fl__destination *to, const struct fl__parcel *parcel, 
     const struct fl__word name = fl__parcel_key(parcel, place);
     if (parcel->is_removal)
         return;
+    const bool is_done = error == NULL || begins(error, "DONE ");
+    if (parcel->is_piece && (place == 0 || to->refusal[0] == '\0'))
+        snprintf(to->refusal, sizeof to->refusal, "%s", is_done ? "" : error);
     if (parcel->is_piece)
-        snprintf(to->refusal, sizeof to->refusal, "%s", error != NULL ? error : "");
-    else if (error == NULL || begins(error, "DONE "))
+        return;
+    if (is_done)
         fl__sheet_copy(to->sheet, key->kind);
     else if (begins(error, "BUSYKEY "))
         fl__sheet_leave_there(to->sheet, parcel->base, name);
@@ -276,9 +279,13 @@ static void settle_parcel(struct fl__destination *to, struct fl__lane *lane)
     }
     to->number = part->kind == ':' ? fl__number_at(answer, 0) : 0;
     const bool is_list = part->kind == '*' && part->count == parcel->count;
+    size_t place = is_list ? 1 : 0;
     for (unsigned k = 0; k < parcel->count; k++) {
-        const struct fl__part *own = is_list ? &answer->parts[1 + k] : part;
-        settle(to, parcel, k, own->kind != '-' ? NULL : is_list ? fl__text_at(answer, 1 + k) : error);
+        settle(to, parcel, k,
+               answer->parts[place].kind != '-' ? NULL
+               : is_list                        ? fl__text_at(answer, place)
+                                                : error);
+        place = is_list ? fl__part_after(answer, place) : 0;
     }
     lane->parcel = NULL;
     fl__parcel_release(parcel);
