@@ -147,9 +147,15 @@ for part in $parts; do
         stop
         ;;
     field_expiry) measure_field_expiry ;;
+    rdb)
+        . "$bench/types_rdb.sh"
+        start_both
+        measure_rdb
+        stop
+        ;;
     pauses) python3 "$bench/pauses.py" "$fairlead" "$work/fill" "$work/cluster" "$port" "$elements" ;;
     *)
-        echo "error: BENCH_PARTS has $part; there are speed, memory, pauses, streams, stream_memory and field_expiry" >&2
+        echo "error: BENCH_PARTS has $part; there are speed, memory, rdb, pauses, streams, stream_memory and field_expiry" >&2
         exit 2
         ;;
     esac

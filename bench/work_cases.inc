@@ -25,7 +25,7 @@
 "scan 0 match *x count 1000000 type hash", "scan 0 { count 1 }", "randomkey", "cluster countkeysinslot 5",
 "cluster getkeysinslot 5 10", "dump string", "dump hash", "dump set", "dump zset", "dump list",
 "restore %j 0 %dstring", "restore %j 0 %dhash", "restore %j 0 %dset", "restore %j 0 %dzset",
-"restore %j 0 %dlist",
+"restore %j 0 %dlist", "dump stream", "restore %j 0 %dstream", "dump expiring", "restore %j 0 %dexpiring",
 
 /* Databases, messages, users and scripts. */
 "dbsize", "flushdb", "flushall", "swapdb 0 2", "time", "publish channel %v", "spublish channel %v",

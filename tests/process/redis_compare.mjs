@@ -693,7 +693,7 @@ const dumpedValues = [
   'b'.repeat(16384),
 ];
 
-// Each restores what the other one dumped; other types are Redis' alone.
+// Each restores what the other one dumped.
 async function compareDumps(comparison, addresses) {
   const pair = await openPair(addresses, 2);
   const ask = async (connection, words) => {
@@ -733,27 +733,19 @@ async function compareDumps(comparison, addresses) {
     [['rpush', 'from', ...Array.from({ length: 3000 }, (_, k) => `element ${k}`)], ['lrange']],
     [['zadd', 'from', '1', 'a', '0.5', 'b', '-inf', 'c'], ['zrange']],
     [['zadd', 'from', ...Array.from({ length: 400 }, (_, k) => `${k}`)], ['zrange']],
+    [['xadd', 'from', '5-70000', 'f', '-3', 'g', 'x'.repeat(5000)], ['xrange']],
   ];
   for (const [write, read] of dumped) {
+    const range = read[0] === 'xrange' ? ['-', '+'] : read[0].endsWith('range') ? ['0', '-1'] : [];
     await comparison.run(pair, [['del', 'from'], write]);
     const dumps = await Promise.all(pair.map((connection) => ask(connection, ['dump', 'from'])));
     const [ours, theirs] = dumps.map((reply) => reply.subarray(reply.indexOf('\r\n') + 2, reply.length - 2));
     await comparison.run(pair, [
       ['restore', 'ours', '0', ours, 'replace'],
       ['restore', 'theirs', '0', theirs, 'replace'],
-      [...read, 'ours', ...(read[0].endsWith('range') ? ['0', '-1'] : [])],
-      [...read, 'theirs', ...(read[0].endsWith('range') ? ['0', '-1'] : [])],
+      [...read, 'ours', ...range],
+      [...read, 'theirs', ...range],
     ]);
-  }
-  for (const words of [['xadd', 'x', '1-1', 'f', 'v']]) {
-    await ask(pair[0], words);
-    const reply = await ask(pair[0], ['dump', words[1]]);
-    const body = reply.subarray(reply.indexOf('\r\n') + 2, reply.length - 2);
-    comparison.check(
-      ['restore', `(of ${words[0]})`],
-      Buffer.from('-ERR Bad data format\r\n'),
-      await ask(pair[1], ['restore', 'o', '0', body]),
-    );
   }
   pair.forEach((connection) => connection.close());
 }

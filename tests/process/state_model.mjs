@@ -159,6 +159,7 @@ export async function addAllButKeys(port, model) {
   ]));
   model.tokens = [];
   model.scriptTimeLimit = undefined;
+  model.cache = undefined;
   model.revision = 0;
 }
 

@@ -137,6 +137,14 @@ const PATHS = {
       for (const key of model.keys) key.expiry = key.expiry === 'date' ? 'ttl' : key.expiry; // As Redis 5 tells them.
     },
   },
+  'export and import of a file': {
+    verbs: ['export'],
+    async take() {
+      const file = join(directory, 'state.rdb');
+      await fairlead('export', file, '--node', addressOf('e'), '--timeout', '60s');
+      await copyKeys('d', () => fairlead('import', file, '--node', addressOf('d')));
+    },
+  },
   'start on the data of the last release': { verbs: [], take: () => upgradeFrom('2.tar.xz') },
   upgrade: { verbs: ['upgrade'], take: finishUpgrade },
   'upgrade of a cluster that the last release has restored': {

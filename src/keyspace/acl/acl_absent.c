@@ -12,8 +12,8 @@ static const char *const names[] = {
     "bgrewriteaof", "cluster|count-failure-reports", "debug", "failover", "fcall", "fcall_ro",
     "function|delete", "function|dump", "function|kill", "function|load", "function|restore",
     "lolwut", "migrate",
-    "pfdebug", "pfselftest", "psync", "replconf", "replicaof",
-    "restore-asking", "slaveof", "sync",
+    "pfdebug", "pfselftest", "replconf", "replicaof",
+    "restore-asking", "slaveof",
 };
 /* clang-format on */
 

@@ -21,6 +21,7 @@
 #include "keyspace/entry/served_format.h"
 #include "keyspace/store/type.h"
 #include "keyspace/stream/stream_commands.h"
+#include "server/commands/replication.h"
 #include "server/state/command_table.h"
 
 /* clang-format off */
