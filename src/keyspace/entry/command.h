@@ -74,12 +74,12 @@ enum fl__category {
 
 /* What a READ command's answer depends on besides the values of its keys. */
 enum fl__asks {
-    FL__ASKS_ITS_KEYS = 0,   /* Whether they have expired. */
-    FL__ASKS_ALL_KEYS = 1,   /* Which keys there are. */
-    FL__ASKS_TIME = 2,       /* What time it is, or how long its keys have to live. */
-    FL__ASKS_ANYTHING = 3,   /* All of this. */
-    FL__ASKS_OTHER_KEYS = 4, /* The values of keys that the call does not name. */
-    FL__ASKS_IDLE_TIME = 4,  /* How long ago something happened, as XPENDING tells. */
+    FL__ASKS_ITS_KEYS = 0, /* Whether they have expired. */
+    FL__ASKS_ALL_KEYS,     /* Which keys there are. */
+    FL__ASKS_TIME,         /* What time it is, or how long its keys have to live. */
+    FL__ASKS_ANYTHING,     /* All of this. */
+    FL__ASKS_OTHER_KEYS,   /* The values of keys that the call does not name. */
+    FL__ASKS_IDLE_TIME,    /* How long ago something happened, as XPENDING tells. */
 };
 
 /* What a call does with its key, where the arguments decide that. */
