@@ -2,7 +2,6 @@
  * of FIELDS. Replies, errors and events are those of Redis 8.8. Options that only Valkey has work too. */
 #include "base/number.h"
 #include "keyspace/commands/commands.h"
-#include "keyspace/commands/hash_options.h"
 #include "keyspace/store/call.h"
 #include "keyspace/store/cost.h"
 #include "keyspace/store/effects.h"
@@ -11,6 +10,7 @@
 #include "keyspace/values/collection.h"
 #include "keyspace/values/element_cost.h"
 #include "keyspace/values/field_expiry.h"
+#include "keyspace/values/field_options.h"
 #include "keyspace/values/unordered.h"
 #include "resp/reply.h"
 

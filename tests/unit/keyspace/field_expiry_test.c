@@ -389,8 +389,8 @@ static void change_keys(struct calls nodes[2], struct model *model, uint64_t *ra
     static const char *const scripts[] = {
         "redis.call('copy',KEYS[1],KEYS[2])",
         "redis.pcall('rename',KEYS[1],KEYS[2])",
-        "redis.call('move',KEYS[1],1)redis.call('swapdb',0,1)redis.call('copy',KEYS[1],KEYS[2],'db',1)"
-        "redis.call('flushdb')redis.call('swapdb',0,1)",
+        ("redis.call('move',KEYS[1],1)redis.call('swapdb',0,1)redis.call('copy',KEYS[1],KEYS[2],'db',1)"
+         "redis.call('flushdb')redis.call('swapdb',0,1)"),
         "redis.call('set',KEYS[1],1)redis.call('del',KEYS[1])",
     };
     char line[300];

@@ -1,9 +1,9 @@
-/* hash_options.h - reads the arguments of the hash commands that take FIELDS numfields field ...
+/* field_options.h - reads the arguments of the hash commands that take FIELDS numfields field ...
  *
  * As in Redis 8.8, options may stand before or after the list of fields. Each function returns false if the
  * call got an error reply. */
-#ifndef FL_KEYSPACE_COMMANDS_HASH_OPTIONS_H
-#define FL_KEYSPACE_COMMANDS_HASH_OPTIONS_H
+#ifndef FL_KEYSPACE_VALUES_FIELD_OPTIONS_H
+#define FL_KEYSPACE_VALUES_FIELD_OPTIONS_H
 
 #include <fairlead/raft.h>
 

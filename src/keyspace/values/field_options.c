@@ -1,8 +1,8 @@
-/* hash_options.c - reads the arguments of the hash commands that take FIELDS: see hash_options.h.
+/* field_options.c - reads the arguments of the hash commands that take FIELDS: see field_options.h.
  *
  * The errors are those of Redis 8.8. Valkey accepts more, and so does this file: XX together with GT or LT,
  * an option that is repeated, and NX or XX for HSETEX. */
-#include "keyspace/commands/hash_options.h"
+#include "keyspace/values/field_options.h"
 
 #include "base/number.h"
 #include "keyspace/entry/command.h"
