@@ -22,6 +22,10 @@ const SCRIPT_SHA = createHash('sha1').update(SCRIPT).digest('hex');
 // 1 if a HyperLogLog's estimate is within 3 % of a count.
 const ESTIMATE_SCRIPT = "return math.abs(redis.call('pfcount', KEYS[1]) / ARGV[1] - 1) < 0.03";
 
+// For each field 1 if it has about TTL_MS to live, and -1 if it has no expiry.
+const EXPIRING_SCRIPT = `local left = redis.call('hpttl', KEYS[1], 'fields', #ARGV, unpack(ARGV))
+  for k, ms in ipairs(left) do if math.abs(ms - ${TTL_MS}) < ${HOUR_MS} then left[k] = 1 end end return left`;
+
 const range = (count) => Array.from({ length: count }, (_, k) => k);
 const word = (k) => `w${k}:${'x'.repeat(k % 20)}`;
 
@@ -88,15 +92,29 @@ export const TYPES = {
   },
   hash: {
     groups: ['hash'],
-    forms: { packed: range(20).map((k) => [word(k), 'v']), large: range(LARGE).map((k) => [word(k), 'v']) },
-    create: (key, value) => ['HSET', key, ...value.flat()],
+    // A third element says that the field has a time to live.
+    forms: {
+      packed: range(20).map((k) => [word(k), 'v']),
+      large: range(LARGE).map((k) => [word(k), 'v']),
+      'large expiring': range(20).map((k) => [word(k), 'v', true]),
+    },
+    create: (key, value) => (value[0][2]
+      ? ['HSETEX', key, 'PX', TTL_MS, 'FIELDS', value.length, ...value.flatMap(([field, text]) => [field, text])]
+      : ['HSET', key, ...value.flat()]),
     lookups: (key, value) => [
       [['HLEN', key], value.length],
       [['HMGET', key, ...value.map(([field]) => field)], value.map(([, text]) => text)],
+      ...(value.some(([, , expires]) => expires)
+        ? [[['EVAL_RO', EXPIRING_SCRIPT, 1, key, ...value.map(([field]) => field)],
+          value.map(([, , expires]) => (expires ? 1 : -1))]]
+        : []),
     ],
     async change(client, key, value, round) {
-      const changed = [...value.map(([field]) => [field, `v${round}`]), [`new${round}`, 'v']];
-      await expectAll(client, [[['HSET', key, ...changed.flat()], 1]]);
+      const changed = [...value.map(([field, , expires]) => [field, `v${round}`, expires]), [`new${round}`, 'v']];
+      const pairs = changed.flatMap(([field, text]) => [field, text]);
+      const isExpiring = value.some(([, , expires]) => expires);
+      const start = isExpiring ? ['HSETEX', key, 'KEEPTTL', 'FIELDS', changed.length] : ['HSET', key];
+      await expectAll(client, [[[...start, ...pairs], 1]]);
       const removed = await client.evalsha(SCRIPT_SHA, 1, key);
       return changed.filter(([field]) => field !== removed);
     },
