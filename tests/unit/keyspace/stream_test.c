@@ -151,6 +151,9 @@ static void test_ids_follow_the_date_and_idle_times_the_logs_clock(void **state)
     assert_string_equal(say_with_date(&calls, 5000, "xadd x * f v"), "1700000005000-0");
     assert_string_equal(say_with_date(&calls, 5000, "xadd x * f v"), "1700000005000-1");
     assert_string_equal(say_with_date(&calls, -9000, "xadd x * f v"), "1700000005000-2");
+    assert_string_equal(say_with_date(&calls, 0, "copy x y"), "1");
+    assert_string_equal(say_with_date(&calls, 0, "xtrim y maxlen 0"), "3");
+    assert_string_equal(say_with_date(&calls, 0, "xadd y * f v"), "1700000005000-3");
     assert_string_equal(say_with_date(&calls, 0, "xgroup create x g 0"), "+OK");
     (void)say_with_date(&calls, 0, "xreadgroup group g c count 1 streams x >");
     calls.time_us += 70 * MS;
@@ -436,28 +439,37 @@ static void test_a_damaged_stream_is_refused_or_works(void **state)
     calls_end(&calls);
 }
 
-/* No change of one byte does this. */
-static void test_a_stream_that_lacks_a_record_of_a_consumer_is_refused(void **state)
+/* Whether the loader accepts a copy of a stream in which the record of one rank is replaced by that of another
+ * rank, or is left out if `instead` is UINT64_MAX. */
+static bool accepts_copy(struct fl__trees *trees, const struct fl__tree *whole, uint64_t rank,
+                         uint64_t instead)
+{
+    struct fl__tree tree = FL__TREE_EMPTY(FL__BY_BYTES);
+    struct fl__spot spot;
+    bool is_valid = true;
+    for (uint64_t k = 0; k < fl__tree_count(whole) && is_valid; k++) {
+        if (!fl__tree_at(whole, k == rank ? instead : k, &spot))
+            continue;
+        assert_int_equal(fl__roots_append(trees, FL__TYPE_STREAM, &tree, &spot.element), FL_OK);
+        is_valid = fl__stream_check_loaded(&tree, k + 1 == fl__tree_count(whole));
+    }
+    fl__tree_release(trees, &tree);
+    return is_valid;
+}
+
+static void test_a_stream_with_a_missing_or_misplaced_record_is_refused(void **state)
 {
     struct calls calls;
-    struct fl__spot spot;
     (void)state;
     begin_with_two_groups(&calls);
+    struct fl__trees *trees = &calls.store->trees;
     const struct fl__tree whole = view(&calls).tree;
-    const uint64_t first = fl__record_rank_of_kind(&whole, FL__RECORD_CONSUMER);
-    const uint64_t end = fl__record_rank_of_kind(&whole, FL__RECORD_ENTRY);
-    for (uint64_t missing = first; missing <= end; missing++) {
-        struct fl__tree tree = FL__TREE_EMPTY(FL__BY_BYTES);
-        bool is_valid = true;
-        for (bool found = fl__tree_at(&whole, 0, &spot); found && is_valid; found = fl__tree_next(&spot)) {
-            if (spot.rank == missing)
-                continue;
-            assert_int_equal(fl__roots_append(&calls.store->trees, FL__TYPE_STREAM, &tree, &spot.element),
-                             FL_OK);
-            is_valid = fl__stream_check_loaded(&tree, spot.rank + 1 == fl__tree_count(&whole));
-        }
-        assert_int_equal(is_valid, missing == end); /* An entry may be missing. */
-        fl__tree_release(&calls.store->trees, &tree);
+    const uint64_t entries = fl__record_rank_of_kind(&whole, FL__RECORD_ENTRY);
+    for (uint64_t rank = fl__record_rank_of_kind(&whole, FL__RECORD_CONSUMER); rank <= entries; rank++)
+        assert_int_equal(accepts_copy(trees, &whole, rank, UINT64_MAX), rank == entries);
+    for (uint64_t rank = 0; rank < fl__tree_count(&whole); rank++) {
+        for (uint64_t instead = 0; instead < fl__tree_count(&whole); instead++)
+            assert_int_equal(accepts_copy(trees, &whole, rank, instead), rank == instead);
     }
     calls_end(&calls);
 }
@@ -560,7 +572,7 @@ int main(void)
         cmocka_unit_test(test_acked_spares_what_a_group_needs_and_delref_removes_it_there),
         cmocka_unit_test(test_a_store_that_keeps_loading_its_snapshot_agrees_with_one_that_does_not),
         cmocka_unit_test(test_a_damaged_stream_is_refused_or_works),
-        cmocka_unit_test(test_a_stream_that_lacks_a_record_of_a_consumer_is_refused),
+        cmocka_unit_test(test_a_stream_with_a_missing_or_misplaced_record_is_refused),
         cmocka_unit_test(test_a_name_above_the_limit_is_refused),
         cmocka_unit_test(test_the_largest_entry_can_be_loaded_and_ends_a_delivery),
         cmocka_unit_test(test_entries_and_pending_entries_take_little_memory),
