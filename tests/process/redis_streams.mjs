@@ -107,7 +107,8 @@ export const newerStreamCases = () => [
   [fill('x', 350), 'xgroup create x g 0', 'xreadgroup group g c count 320 streams x >',
     ['eval', "for i = 6, 300 do redis.call('xack', 'x', 'g', i) end", '0'],
     ...['acked', 'delref'].flatMap((references) => ['maxlen 300', 'maxlen ~ 200', 'minid ~ 150', 'maxlen 0']
-      .flatMap((goal) => ['copy x y replace', `xtrim y ${references} ${goal}`, 'xrange y - + count 7', 'xpending y g']))],
+      .flatMap((goal) => ['copy x y replace', `xtrim y ${references} ${goal}`,
+        'xrange y - + count 7', 'xpending y g']))],
 ];
 
 // Returns a function that makes the next random command; random(n) is a number below n. IDs rise slowly, so most

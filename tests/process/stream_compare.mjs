@@ -30,6 +30,7 @@ function random(below) {
   return (state >>> 8) % below;
 }
 
+const wordsOf = (line) => (Array.isArray(line) ? line : line.split(' '));
 const show = (text) => String(text).replaceAll('\r\n', ' ').replace(/(.)\1{20,}/g, '$1...');
 
 // Sends commands as one pipeline, and returns their replies.
@@ -87,7 +88,7 @@ async function compareWith(program, isNewer) {
   try {
     while (child.exitCode === null && spawnSync('redis-cli', ['-p', redisPort, 'ping']).status !== 0) await sleep(20);
     for (const lines of isNewer ? newerStreamCases() : [[]])
-      await compare([['flushall'], ...lines.map((line) => (Array.isArray(line) ? line : line.split(' ')))], 2, keepsEvent);
+      await compare([['flushall'], ...lines.map(wordsOf)], 2, keepsEvent);
     for (let round = 0; round < ROUNDS; round++) {
       await compare(Array.from({ length: COMMANDS_PER_ROUND }, () => make(random)), 2 + (round % 2), keepsEvent);
       await restartFromSnapshot();

@@ -63,7 +63,7 @@ static struct fl__bytes group_key(char out[NAMED_KEY_SIZE], struct fl__bytes nam
 }
 
 /* What the keys of one kind begin with: those of a group, or of one of its consumers. */
-static struct fl__bytes prefix(char *out, enum fl__record_kind kind, uint64_t group, uint64_t consumer)
+static struct fl__bytes prefix(char *out, enum fl__stream_record kind, uint64_t group, uint64_t consumer)
 {
     char *end = out;
     *end++ = (char)kind;
@@ -96,7 +96,7 @@ struct span {
 };
 
 /* The records whose keys have a prefix(). */
-static struct span find_span(const struct fl__stream *stream, enum fl__record_kind kind, uint64_t group,
+static struct span find_span(const struct fl__stream *stream, enum fl__stream_record kind, uint64_t group,
                              uint64_t consumer)
 {
     char key[FL__RECORD_NUMBERS_SIZE];
@@ -191,7 +191,7 @@ void fl__group_remove(struct fl__stream *stream, const struct fl__group *group)
 {
     char key[NAMED_KEY_SIZE];
     remove_record(stream, group_key(key, group->name));
-    for (enum fl__record_kind kind = FL__RECORD_CONSUMER; kind <= FL__RECORD_OWNED; kind++) {
+    for (enum fl__stream_record kind = FL__RECORD_CONSUMER; kind <= FL__RECORD_OWNED; kind++) {
         const struct span span = find_span(stream, kind, group->number, FL__ANY_CONSUMER);
         fl__records_cut(stream, span.rank, span.count);
     }

@@ -110,7 +110,7 @@ uint64_t fl__record_rank(const struct fl__tree *tree, struct fl__bytes key)
     return spot.rank;
 }
 
-uint64_t fl__record_rank_of_kind(const struct fl__tree *tree, enum fl__record_kind kind)
+uint64_t fl__record_rank_of_kind(const struct fl__tree *tree, enum fl__stream_record kind)
 {
     const char key = (char)kind;
     return fl__record_rank(tree, (struct fl__bytes){&key, 1});

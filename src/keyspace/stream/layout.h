@@ -29,7 +29,7 @@
 #include "keyspace/collections/tree.h"
 #include "keyspace/stream/id.h"
 
-enum fl__record_kind {
+enum fl__stream_record {
     FL__RECORD_HEAD = 0,
     FL__RECORD_NAMES = 1,
     FL__RECORD_GROUP = 2,
@@ -95,7 +95,7 @@ bool fl__record_find(const struct fl__tree *tree, struct fl__bytes key, struct f
 /* How many records have a lower key. */
 uint64_t fl__record_rank(const struct fl__tree *tree, struct fl__bytes key);
 /* How many records are of an earlier kind. */
-uint64_t fl__record_rank_of_kind(const struct fl__tree *tree, enum fl__record_kind kind);
+uint64_t fl__record_rank_of_kind(const struct fl__tree *tree, enum fl__stream_record kind);
 
 /* The `check_loaded` of the type's row (store/type.h), in load_check.c. All other code of this folder relies
  * on what it checks. */

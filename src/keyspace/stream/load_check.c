@@ -75,7 +75,7 @@ static bool check_pending(struct fl__bytes key, struct fl__bytes value)
 }
 
 /* Whether there is a record of this kind, group and rest of the key, whose value begins with `consumer`. */
-static bool has_record_of(const struct fl__tree *tree, enum fl__record_kind kind, uint64_t group,
+static bool has_record_of(const struct fl__tree *tree, enum fl__stream_record kind, uint64_t group,
                           struct fl__bytes rest, uint64_t consumer)
 {
     char key[FL__RECORD_NUMBERS_SIZE + FL__GROUP_NAME_SIZE_MAX], *end = key;

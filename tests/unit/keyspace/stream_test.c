@@ -221,7 +221,7 @@ static void test_once_repeats_rows_and_null_arrays_in_either_protocol(void **sta
 
 /* ----------------------------------------------------------------------------------- options of Redis 8.2 */
 
-/* Of the entries 1 to 8, g has 2 and 3 pending and has read up to 6. h has 3 pending, and has read up to 7. */
+/* Of the entries 1 to 8, g has read up to 6, with 2 and 3 pending. h has read up to 7, with 3 pending. */
 static void begin_with_two_groups(struct calls *calls)
 {
     begin(calls);
@@ -439,8 +439,8 @@ static void test_a_damaged_stream_is_refused_or_works(void **state)
     calls_end(&calls);
 }
 
-/* Whether the loader accepts a copy of a stream in which the record of one rank is replaced by that of another
- * rank, or is left out if `instead` is UINT64_MAX. */
+/* Whether the loader accepts a copy of a stream in which the record of one rank is replaced by that of
+ * another rank, or is left out if `instead` is UINT64_MAX. */
 static bool accepts_copy(struct fl__trees *trees, const struct fl__tree *whole, uint64_t rank,
                          uint64_t instead)
 {
