@@ -9,7 +9,7 @@ uint64_t fl__mix64(uint64_t value)
     return fl__memory_random(&state);
 }
 
-struct fl__chance fl__chance_begin(uint64_t seed, enum fl__stream stream)
+struct fl__chance fl__chance_begin(uint64_t seed, enum fl__chance_stream stream)
 {
     return (struct fl__chance){.state = fl__mix64(fl__mix64(seed + 0x9e3779b97f4a7c15u) + (uint64_t)stream)};
 }

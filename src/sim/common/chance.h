@@ -7,7 +7,7 @@
 
 /* What a number is drawn for. Each stream is independent of the others: drawing more from one changes none
  * of the others. */
-enum fl__stream {
+enum fl__chance_stream {
     FL__STREAM_PLAN = 1,
     FL__STREAM_NETWORK,
     FL__STREAM_DISK,
@@ -57,7 +57,7 @@ struct fl__chance {
     struct fl__tape *tape; /* Where numbers come from until it is used up; NULL: none. */
 };
 
-struct fl__chance fl__chance_begin(uint64_t seed, enum fl__stream stream);
+struct fl__chance fl__chance_begin(uint64_t seed, enum fl__chance_stream stream);
 /* Goes on as the seed and the number say. */
 void fl__chance_restart(struct fl__chance *chance, uint64_t seed, uint32_t number);
 /* Whether the fault with this number is to happen. With NULL, all are. */
