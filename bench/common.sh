@@ -27,7 +27,7 @@ trap 'exit 130' INT TERM
 # build NAME: the C program bench/NAME.c into the work folder; it asks servers as the program itself does.
 build() {
     source=$bench/../src
-    ${CC:-cc} -O2 -std=c11 -D_GNU_SOURCE -I"$source/client" -I"$source/../include" -o "$work/$1" "$bench/$1.c" \
+    ${CC:-cc} -O2 -std=c11 -D_GNU_SOURCE -I"$source" -I"$source/../include" -o "$work/$1" "$bench/$1.c" \
         "$source"/client/*.c "$source"/tls/*.c "$source/io/address.c" "$source/io/panic.c" -lssl -lcrypto
 }
 
