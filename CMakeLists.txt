@@ -3,13 +3,14 @@
 # One static library per floor (see ARCHITECTURE.md): a floor is a folder of src/, and its sources are the *.c in it and
 # below it. Each tests/unit/<floor>/<name>_test.c is a program of its own and a test of ctest; what tests share is in tests/support.
 #
-# It may be part of another project (add_subdirectory, FetchContent): that one links fairlead::fairlead, fairlead::fairlead-static
-# or fairlead::sim, builds and installs nothing else, and needs libuv and xxHash; for fairlead::sim all that the program needs.
+# It may be part of another project (add_subdirectory, FetchContent): that one builds only the libraries that it links, and
+# installs only the shared ones among them. It needs libuv and xxHash; for fairlead::tls OpenSSL; for fairlead::sim all that the
+# program needs.
 cmake_minimum_required(VERSION 3.25)
 # CMake's own default adds NDEBUG; here no check ever goes away.
 set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g" CACHE STRING "Flags of a RelWithDebInfo build")
-project(fairlead VERSION 0.1.0 DESCRIPTION "Consensus you can see, embed and trust" LANGUAGES C)
-set(FL_DATE 2026-11-28) # Of this version, for the manual's pages.
+project(fairlead VERSION 0.2.0 DESCRIPTION "Consensus you can see, embed and trust" LANGUAGES C)
+set(FL_DATE 2026-12-26) # Of this version, for the manual's pages.
 set(FL_ABI 1) # The soname's number: rises when programs that are linked already can no longer run (decision 026).
 
 include(GNUInstallDirs)
@@ -184,7 +185,7 @@ if(TARGET fl_web)
     list(APPEND fl_floors fl_page) # See below.
 endif()
 
-# The floors refer to each other in both directions (the core calls fl_panic, which the host defines).
+# The floors refer to each other in both directions (the core calls fl_panic, which src/io/panic.c defines).
 list(JOIN fl_floors "," fl_rescan)
 set(fl_everything "$<LINK_GROUP:RESCAN,${fl_rescan}>")
 find_package(Threads REQUIRED)
@@ -311,7 +312,7 @@ if(TARGET fl_host AND NOT FL_SANITIZE AND NOT FL_FUZZ AND NOT FL_COVERAGE)
     # The prefix is found from where the file lies, so the installed tree may be moved.
     file(RELATIVE_PATH pc_prefix /root/${CMAKE_INSTALL_LIBDIR}/pkgconfig /root)
     string(REGEX REPLACE "/$" "" pc_prefix "${pc_prefix}")
-    foreach(package fairlead fairlead-sim)
+    foreach(package fairlead fairlead-tls fairlead-sim)
         configure_file(tools/${package}.pc.in ${package}.pc @ONLY)
         install(FILES ${PROJECT_BINARY_DIR}/${package}.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
     endforeach()
@@ -324,6 +325,45 @@ if(TARGET fl_host AND NOT FL_SANITIZE AND NOT FL_FUZZ AND NOT FL_COVERAGE)
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS examples/words.c)
     configure_file(docs/man/libfairlead.3.in libfairlead.3 @ONLY)
     install(FILES ${PROJECT_BINARY_DIR}/libfairlead.3 DESTINATION ${CMAKE_INSTALL_MANDIR}/man3)
+endif()
+
+# libfairlead-tls is the encrypting engine, without what only the program uses: making certificates, and the client's connections.
+if(TARGET fl_tls AND TARGET fairlead_static)
+    set(tls_objects "$<FILTER:$<TARGET_OBJECTS:fl_tls>,EXCLUDE,/(make|line)[^/]*$>")
+    add_library(fairlead_tls_static STATIC ${tls_objects})
+    add_library(fairlead_tls_shared SHARED ${tls_objects})
+    foreach(kind static shared)
+        set_target_properties(fairlead_tls_${kind} PROPERTIES OUTPUT_NAME fairlead-tls LINKER_LANGUAGE C)
+        target_link_libraries(fairlead_tls_${kind} PUBLIC fairlead_${kind} PRIVATE PkgConfig::openssl)
+    endforeach()
+    set_target_properties(fairlead_tls_static PROPERTIES EXPORT_NAME tls-static)
+    set_target_properties(fairlead_tls_shared PROPERTIES EXPORT_NAME tls SOVERSION ${FL_ABI} BUILD_RPATH_USE_ORIGIN ON
+                          LINK_DEPENDS ${PROJECT_SOURCE_DIR}/tools/libfairlead.map)
+    target_link_options(fairlead_tls_shared PRIVATE -Wl,--version-script=${PROJECT_SOURCE_DIR}/tools/libfairlead.map
+                        -Wl,-z,defs)
+    add_library(fairlead::tls ALIAS fairlead_tls_shared)
+    add_library(fairlead::tls-static ALIAS fairlead_tls_static)
+    install(TARGETS fairlead_tls_shared EXPORT fairlead-tls)
+    install(TARGETS fairlead_tls_static EXPORT fairlead-tls-static)
+    install(FILES include/fairlead/tls.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/fairlead)
+endif()
+
+# Another project's programs need the shared libraries after that project is installed. CMake ignores the install rules of an
+# excluded directory, so these go into the top one. OPTIONAL skips a library that nothing has linked, and so was not built.
+if(NOT PROJECT_IS_TOP_LEVEL AND TARGET fairlead_shared)
+    foreach(library fairlead_shared fairlead_tls_shared)
+        if(TARGET ${library})
+            cmake_language(EVAL CODE "cmake_language(DEFER DIRECTORY [[${CMAKE_SOURCE_DIR}]] CALL install
+                FILES $<TARGET_FILE:${library}> DESTINATION [[${CMAKE_INSTALL_LIBDIR}]] OPTIONAL)")
+        endif()
+    endforeach()
+    # The programs find them relative to their own place. The linker reads the option from a file, because generators
+    # disagree on how to escape a dollar sign.
+    if(NOT CMAKE_SKIP_RPATH AND NOT CMAKE_SKIP_INSTALL_RPATH)
+        file(RELATIVE_PATH libraries ${CMAKE_INSTALL_FULL_BINDIR} ${CMAKE_INSTALL_FULL_LIBDIR})
+        file(CONFIGURE OUTPUT rpath-option CONTENT "-rpath=$ORIGIN/@libraries@\n" @ONLY)
+        target_link_options(fairlead_shared INTERFACE "LINKER:@${PROJECT_BINARY_DIR}/rpath-option")
+    endif()
 endif()
 
 # libfairlead-sim is for tests of embedders: the simulator and all that lives in it, the library too.
@@ -343,13 +383,13 @@ if(TARGET fl_sim AND TARGET fl_server AND TARGET fairlead_static)
     install(FILES include/fairlead/event.h include/fairlead/sim.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/fairlead)
 endif()
 
-# find_package(fairlead): fairlead::fairlead, fairlead::fairlead-static, fairlead::sim.
-if(TARGET fairlead_sim)
+# find_package(fairlead): tools/fairlead-config.cmake lists the targets.
+if(TARGET fairlead_sim AND TARGET fairlead_tls_shared)
     include(CMakePackageConfigHelpers)
     set(package_directory ${CMAKE_INSTALL_LIBDIR}/cmake/fairlead)
     write_basic_package_version_file(${PROJECT_BINARY_DIR}/fairlead-config-version.cmake
-                                     COMPATIBILITY SameMinorVersion)
-    foreach(export fairlead fairlead-static fairlead-sim)
+                                     COMPATIBILITY SameMajorVersion)
+    foreach(export fairlead fairlead-static fairlead-tls fairlead-tls-static fairlead-sim)
         install(EXPORT ${export} NAMESPACE fairlead:: FILE ${export}-targets.cmake DESTINATION ${package_directory})
     endforeach()
     install(FILES tools/fairlead-config.cmake ${PROJECT_BINARY_DIR}/fairlead-config-version.cmake
@@ -539,6 +579,8 @@ if(TARGET fairlead_static)
         target_compile_definitions(example_${example} PRIVATE _GNU_SOURCE)
         if(example MATCHES "_sim$")
             target_link_libraries(example_${example} PRIVATE fairlead_sim)
+        elseif(example STREQUAL counter_node)
+            target_link_libraries(example_${example} PRIVATE fairlead_tls_static)
         else()
             target_link_libraries(example_${example} PRIVATE fairlead_static)
         endif()
@@ -598,7 +640,8 @@ endif()
 
 # What is installed works for a project elsewhere, from wherever it was moved to.
 if(TARGET fairlead_sim AND TARGET printed)
-    add_dependencies(unit-tests fairlead fairlead_static fairlead_shared fairlead_sim printed)
+    add_dependencies(unit-tests fairlead fairlead_static fairlead_shared fairlead_tls_static fairlead_tls_shared
+                     fairlead_sim printed)
     add_test(NAME package_serves_others COMMAND sh ${PROJECT_SOURCE_DIR}/tests/package/run.sh ${PROJECT_BINARY_DIR})
     add_test(NAME source_is_part_of_others COMMAND sh ${PROJECT_SOURCE_DIR}/tests/package/part.sh)
     add_test(NAME programs_go_on_running COMMAND sh ${PROJECT_SOURCE_DIR}/tests/package/abi.sh ${PROJECT_BINARY_DIR} ${FL_ABI})

@@ -38,7 +38,7 @@ struct options {
     struct call first; /* Without words: none. */
     const char *name;
     clockid_t processor; /* The server's. */
-    struct fl__tls_keys *tls;
+    struct fl_tls_keys *tls;
 };
 
 struct connection {
@@ -212,13 +212,13 @@ static void run_schedule(struct options *options, struct connection *connections
     counts->processor_us += processor_us(options);
 }
 
-static struct fl__tls_keys *load_keys(const char *authority)
+static struct fl_tls_keys *load_keys(const char *authority)
 {
-    char problem[FL__TLS_PROBLEM_SIZE];
-    struct fl__tls_keys *keys;
-    if (fl__tls_keys_load(&keys, &(struct fl__tls_files){.authority = authority}, problem) == FL_OK)
+    struct fl_error_report report;
+    struct fl_tls_keys *keys;
+    if (fl_tls_keys_load(&keys, &(struct fl_tls_files){.ca = authority}, &report) == FL_OK)
         return keys;
-    fprintf(stderr, "load: %s\n", problem);
+    fprintf(stderr, "load: %s\n", report.text);
     exit(1);
 }
 

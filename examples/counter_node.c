@@ -1,21 +1,25 @@
 /* counter_node.c - one node of a replicated counter, for one process on each machine. docs/library.md
  * explains it piece by piece.
  *
- *     counter_node DIRECTORY NUMBER ADDRESS...
+ *     counter_node [--tls CERTIFICATES] DIRECTORY NUMBER ADDRESS...
  *
  * runs the member with this NUMBER, from 1, of the members at the ADDRESSes. Once a second it adds 1, reads
- * the counter and prints it, until SIGINT or SIGTERM. */
+ * the counter and prints it, until SIGINT or SIGTERM. With --tls it encrypts its connections. The directory
+ * CERTIFICATES has ca.crt, node-NUMBER.crt and node-NUMBER.key, as `fairlead tls init` makes them. */
 #include <fairlead/node.h>
+#include <fairlead/tls.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 struct counter {
     uint64_t value;         /* The replicated state. All else is local to this process. */
     uint64_t saved;         /* The value in the snapshot that is being written. */
     size_t written, loaded; /* Bytes of a snapshot. */
-    struct fl_io *io;
+    uint8_t cluster_id[16];
+    struct fl_io *io, *tls;
     struct fl_node *node;
     struct fl_io_op timer;
     struct fl_request add, read;
@@ -96,9 +100,41 @@ static int load(void *state, const void *data, size_t size)
     return FL_OK;
 }
 
+static void print_line(void *context, const char *line)
+{
+    (void)context;
+    fprintf(stderr, "%s\n", line);
+}
+
+static bool start_tls(struct counter *counter, const char *certificates, long number)
+{
+    char certificate[4096], key[4096], ca[4096];
+    snprintf(certificate, sizeof certificate, "%s/node-%ld.crt", certificates, number);
+    snprintf(key, sizeof key, "%s/node-%ld.key", certificates, number);
+    snprintf(ca, sizeof ca, "%s/ca.crt", certificates);
+    const struct fl_tls_files files = {.certificate = certificate, .key = key, .ca = ca};
+    const struct fl_tls_options options = {.on_refused = print_line};
+    struct fl_error_report report;
+    struct fl_tls_keys *keys;
+    if (fl_tls_keys_load(&keys, &files, &report) != FL_OK) {
+        fprintf(stderr, "%s\n", report.text);
+        return false;
+    }
+    memcpy(counter->cluster_id, fl_tls_keys_identity(keys)->cluster_id, sizeof counter->cluster_id);
+    if (fl_tls_create(&counter->tls, counter->io, keys, &options) == FL_OK)
+        return true;
+    fl_tls_keys_release(keys);
+    return false;
+}
+
+static void on_log(void *context, int level, const char *line)
+{
+    if (level <= FL_LOG_WARN)
+        print_line(context, line);
+}
+
 static bool open_node(struct counter *counter, const char *directory, long self, char **addresses, int count)
 {
-    static const uint8_t cluster_id[16] = "counter example"; /* Use 16 random bytes for each cluster. */
     const struct fl_machine machine = {.state = counter, .apply = apply, .answer = answer};
     const struct fl_snapshots snapshots = {.take = take, .read = read_view, .release = release, .load = load};
     struct fl_node_member members[FL_MEMBERS_MAX] = {0};
@@ -114,7 +150,9 @@ static bool open_node(struct counter *counter, const char *directory, long self,
     options.listen = members[self].address;
     options.members = members;
     options.member_count = (uint32_t)count;
-    options.cluster_id = cluster_id;
+    options.cluster_id = counter->cluster_id;
+    options.network = counter->tls; /* NULL: plain TCP. */
+    options.log = on_log;
     options.campaign_first = self == 0;
     options.segment_size = 1 << 20; /* Small log files; the default is 64 MiB. */
     if (fl_node_open(&counter->node, counter->io, &options, &machine, &report) != FL_OK) {
@@ -150,20 +188,30 @@ static void each_second(struct fl_io_op *timer)
 
 int main(int argc, char **argv)
 {
-    struct counter counter = {.timer = {.done = each_second, .owner = &counter}};
+    struct counter counter = {.cluster_id = "counter example", /* Use 16 random bytes for each cluster. */
+                              .timer = {.done = each_second, .owner = &counter}};
+    const char *certificates = NULL;
+    if (argc > 2 && strcmp(argv[1], "--tls") == 0) {
+        certificates = argv[2];
+        argc -= 2;
+        argv += 2;
+    }
     int count = argc - 3;
     long number = count > 0 ? strtol(argv[2], NULL, 10) : 0;
     if (number < 1 || number > count || count > FL_MEMBERS_MAX) {
-        fprintf(stderr, "usage: counter_node DIRECTORY NUMBER ADDRESS...\n");
+        fprintf(stderr, "usage: counter_node [--tls CERTIFICATES] DIRECTORY NUMBER ADDRESS...\n");
         return 2;
     }
     setvbuf(stdout, NULL, _IOLBF, 0);
     signal(SIGINT, on_signal);
     signal(SIGTERM, on_signal);
-    if (fl_io_uv_create(&counter.io) != FL_OK || !open_node(&counter, argv[1], number - 1, argv + 3, count))
+    if (fl_io_uv_create(&counter.io) != FL_OK || (certificates && !start_tls(&counter, certificates, number)))
+        return 1;
+    if (!open_node(&counter, argv[1], number - 1, argv + 3, count))
         return 1;
     each_second(&counter.timer);
     fl_io_uv_run(counter.io);
+    fl_tls_destroy(counter.tls);
     fl_io_uv_destroy(counter.io);
     return 0;
 }

@@ -1,6 +1,11 @@
-# find_package(fairlead): fairlead::fairlead, the shared library, which needs nothing else to be installed. Where pkg-config finds
-# what they are linked with, also fairlead::fairlead-static (libuv, xxHash), and fairlead::sim, the simulator with the library in
-# it (xxHash, cJSON). With COMPONENTS static or sim, fairlead is not found where these are not.
+# find_package(fairlead) defines those of these targets whose files are installed, and whose dependencies pkg-config finds:
+#
+#   target                     component   needs
+#   fairlead::fairlead         shared
+#   fairlead::fairlead-static  static      libuv, libxxhash
+#   fairlead::tls              tls
+#   fairlead::tls-static       tls-static  libuv, libxxhash, openssl
+#   fairlead::sim              sim         libxxhash, libcjson
 include(${CMAKE_CURRENT_LIST_DIR}/fairlead-targets.cmake)
 set(fairlead_shared_FOUND TRUE)
 
@@ -10,12 +15,21 @@ if(PkgConfig_FOUND)
     pkg_check_modules(libuv QUIET IMPORTED_TARGET libuv)
     pkg_check_modules(xxhash QUIET IMPORTED_TARGET libxxhash)
     pkg_check_modules(cjson QUIET IMPORTED_TARGET libcjson)
+    pkg_check_modules(openssl QUIET IMPORTED_TARGET openssl>=3)
 endif()
 if(TARGET Threads::Threads AND TARGET PkgConfig::libuv AND TARGET PkgConfig::xxhash)
     include(${CMAKE_CURRENT_LIST_DIR}/fairlead-static-targets.cmake)
     set(fairlead_static_FOUND TRUE)
 endif()
-# Distributions have the simulator in a package of its own.
+# Distributions have TLS and the simulator in packages of their own.
+if(EXISTS ${CMAKE_CURRENT_LIST_DIR}/fairlead-tls-targets.cmake)
+    include(${CMAKE_CURRENT_LIST_DIR}/fairlead-tls-targets.cmake)
+    set(fairlead_tls_FOUND TRUE)
+endif()
+if(fairlead_tls_FOUND AND fairlead_static_FOUND AND TARGET PkgConfig::openssl)
+    include(${CMAKE_CURRENT_LIST_DIR}/fairlead-tls-static-targets.cmake)
+    set(fairlead_tls-static_FOUND TRUE)
+endif()
 if(TARGET Threads::Threads AND TARGET PkgConfig::xxhash AND TARGET PkgConfig::cjson
    AND EXISTS ${CMAKE_CURRENT_LIST_DIR}/fairlead-sim-targets.cmake)
     include(${CMAKE_CURRENT_LIST_DIR}/fairlead-sim-targets.cmake)
@@ -25,7 +39,7 @@ endif()
 foreach(component IN LISTS fairlead_FIND_COMPONENTS)
     if(fairlead_FIND_REQUIRED_${component} AND NOT fairlead_${component}_FOUND)
         set(fairlead_FOUND FALSE)
-        set(fairlead_NOT_FOUND_MESSAGE "its component ${component} does not exist, or pkg-config does not find what that needs: \
-libuv and libxxhash for static, libxxhash and libcjson for sim")
+        set(fairlead_NOT_FOUND_MESSAGE "its component ${component} is not installed, or pkg-config does not find what that needs: \
+libuv and libxxhash for static, these and openssl for tls-static, libxxhash and libcjson for sim")
     endif()
 endforeach()

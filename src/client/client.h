@@ -103,12 +103,12 @@ void fl__draft_release(struct fl__draft *draft);
 
 struct fl__talk {
     bool is_open, is_connected;
-    int socket;                      /* Valid while it is open. */
-    const struct fl__tls_keys *keys; /* Borrowed. NULL: it speaks in clear. */
-    struct fl__tls_line *line;       /* While it is open, with keys. */
-    const char *server;              /* With keys: the name of one that need not be a member. Borrowed. */
-    struct fl__draft draft;          /* Commands to send, */
-    size_t sent;                     /* and so many bytes of them are. */
+    int socket;                     /* Valid while it is open. */
+    const struct fl_tls_keys *keys; /* Borrowed. NULL: it speaks in clear. */
+    struct fl__tls_line *line;      /* While it is open, with keys. */
+    const char *server;             /* With keys: the name of one that need not be a member. Borrowed. */
+    struct fl__draft draft;         /* Commands to send, */
+    size_t sent;                    /* and so many bytes of them are. */
     struct fl__answer answer;
     const char *problem; /* Why the connection is gone; static, or the system's. */
 
@@ -134,10 +134,10 @@ void fl__talk_close(struct fl__talk *talk);
 /* How to ask. */
 struct fl__asker {
     fl_time_us timeout;
-    const char *user;          /* NULL: the default user. */
-    char *password;            /* NULL: none. Owned. */
-    struct fl__tls_keys *keys; /* NULL: in clear. Owned. */
-    bool is_onlooker;          /* What the web ports of a local cluster tell everybody is enough. */
+    const char *user;         /* NULL: the default user. */
+    char *password;           /* NULL: none. Owned. */
+    struct fl_tls_keys *keys; /* NULL: in clear. Owned. */
+    bool is_onlooker;         /* What the web ports of a local cluster tell everybody is enough. */
 };
 
 /* The command that logs in; returns how many words it has. 0: none is needed. */

@@ -115,8 +115,8 @@ static void copy_common_name(const X509 *certificate, char *out, size_t size)
 }
 
 struct inspection {
-    const struct fl__tls_keys *keys;
-    const struct fl__tls_files *files;
+    const struct fl_tls_keys *keys;
+    const struct fl_tls_files *files;
     STACK_OF(X509) * sent, *authorities; /* Borrowed, and owned. */
     STACK_OF(X509) * chain;
 };
@@ -131,7 +131,7 @@ static void describe(const struct inspection *inspection, int depth, char out[FL
                        inspection->files->certificate);
         return;
     }
-    const char *place = contains(inspection->authorities, certificate) ? inspection->files->authority
+    const char *place = contains(inspection->authorities, certificate) ? inspection->files->ca
                         : contains(inspection->sent, certificate)      ? inspection->files->certificate
                                                                        : "the system's trust store";
     copy_common_name(certificate, name, sizeof name);
@@ -181,7 +181,7 @@ static void find_misuse(const struct inspection *inspection, bool is_server, cha
 }
 
 /* Returns an X509_V code. Dates do not count. The certificates that were found are added to `found`. */
-static int verify(const struct fl__tls_keys *keys, X509_STORE *store, STACK_OF(X509) * found)
+static int verify(const struct fl_tls_keys *keys, X509_STORE *store, STACK_OF(X509) * found)
 {
     STACK_OF(X509) *sent = NULL;
     X509_STORE_CTX *check = X509_STORE_CTX_new();
@@ -199,12 +199,12 @@ static int verify(const struct fl__tls_keys *keys, X509_STORE *store, STACK_OF(X
     return verdict;
 }
 
-bool fl__tls_keys_fit(const struct fl__tls_keys *keys)
+bool fl__tls_keys_fit(const struct fl_tls_keys *keys)
 {
     return !keys->chain || verify(keys, SSL_CTX_get_cert_store(keys->context), NULL) == X509_V_OK;
 }
 
-static void find_trust(const struct fl__tls_keys *keys, bool asks_system, STACK_OF(X509) * found,
+static void find_trust(const struct fl_tls_keys *keys, bool asks_system, STACK_OF(X509) * found,
                        struct fl__tls_facts *out)
 {
     int verdict = verify(keys, SSL_CTX_get_cert_store(keys->context), NULL);
@@ -253,7 +253,7 @@ static void read_chain(const struct inspection *inspection, const char *host, st
     out->root_hash = X509_NAME_hash_ex(X509_get_issuer_name(top), NULL, NULL, NULL);
 }
 
-int fl__tls_keys_inspect(const struct fl__tls_keys *keys, const struct fl__tls_files *files, const char *host,
+int fl__tls_keys_inspect(const struct fl_tls_keys *keys, const struct fl_tls_files *files, const char *host,
                          bool asks_system, struct fl__tls_facts *out)
 {
     struct inspection inspection = {.keys = keys, .files = files};

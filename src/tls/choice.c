@@ -35,7 +35,7 @@ bool fl__tls_choice_prepare(SSL_CTX *context)
                                   on_extension, NULL) == 1;
 }
 
-static bool accepts_member(SSL *ssl, const struct fl__tls_keys *member)
+static bool accepts_member(SSL *ssl, const struct fl_tls_keys *member)
 {
     const STACK_OF(X509_NAME) *names = SSL_get0_peer_CA_list(ssl);
     if (!SSL_get_app_data(ssl) || !member->identity.is_member)

@@ -228,7 +228,7 @@ void fl__tls_say(struct fl_io_stream *stream, const char *why)
         return;
     (void)snprintf(line, sizeof line,
                    stream->is_dialled ? "%s: no connection to %s: %s" : "%s refuses %s: %s",
-                   tls->options.what, address, why);
+                   tls->options.port_name, address, why);
     tls->options.on_refused(tls->options.context, line);
 }
 
@@ -368,6 +368,11 @@ static bool identify_user(struct fl_io *io, struct fl_io_stream *stream, struct 
     return stream->is_identified && fl__tls_user_name(SSL_get0_peer_certificate(stream->ssl), out);
 }
 
+static bool requires_certificates(struct fl_io *io)
+{
+    return !tls_of(io)->options.is_for_clients && !tls_of(io)->options.is_optional;
+}
+
 /* ----------------------------------------------------------------------------- what the engine below does */
 
 static fl_time_us now(struct fl_io *io)
@@ -458,13 +463,22 @@ static const struct fl_io_vtable vtable = {
     .is_home = is_home,
     .identify = identify,
     .identify_user = identify_user,
+    .requires_certificates = requires_certificates,
 };
 
-int fl__tls_create(struct fl_io **out, struct fl_io *below, struct fl__tls_keys *keys,
-                   const struct fl__tls_options *options)
+/* Any public CA could issue a certificate with a member's URI, so the system's CAs admit nobody. */
+static bool are_usable(const struct fl_tls_keys *keys, const struct fl_tls_options *options)
 {
-    struct tls *tls = calloc(1, sizeof *tls);
+    return !keys->trusts_system && (options->is_for_clients || (keys->chain && keys->has_authority));
+}
+
+int fl_tls_create(struct fl_io **out, struct fl_io *below, struct fl_tls_keys *keys,
+                  const struct fl_tls_options *options)
+{
     *out = NULL;
+    if (!are_usable(keys, options))
+        return FL_EINVAL;
+    struct tls *tls = calloc(1, sizeof *tls);
     if (!tls)
         return FL_ENOMEM;
     tls->method = fl__tls_bytes_method();
@@ -476,24 +490,31 @@ int fl__tls_create(struct fl_io **out, struct fl_io *below, struct fl__tls_keys 
     tls->below = below;
     tls->keys = keys;
     tls->options = *options;
+    if (!options->port_name)
+        tls->options.port_name = "the peer port";
     *out = &tls->io;
     return FL_OK;
 }
 
-void fl__tls_use(struct fl_io *io, struct fl__tls_keys *keys)
+int fl_tls_replace_keys(struct fl_io *io, struct fl_tls_keys *keys)
 {
-    fl__tls_keys_release(tls_of(io)->keys);
+    if (!are_usable(keys, &tls_of(io)->options))
+        return FL_EINVAL;
+    fl_tls_keys_release(tls_of(io)->keys);
     tls_of(io)->keys = keys;
+    return FL_OK;
 }
 
-void fl__tls_show(struct fl_io *io, struct fl__tls_keys *keys)
+void fl__tls_show(struct fl_io *io, struct fl_tls_keys *keys)
 {
-    fl__tls_keys_release(tls_of(io)->shown);
+    fl_tls_keys_release(tls_of(io)->shown);
     tls_of(io)->shown = keys;
 }
 
-void fl__tls_destroy(struct fl_io *io)
+void fl_tls_destroy(struct fl_io *io)
 {
+    if (!io)
+        return;
     struct tls *tls = tls_of(io);
     const struct fl_io_vtable *below = tls->below->vtable;
     fl_assert(tls->stream_count == 0 && tls->listener_count == 0 && !tls->dials);
@@ -504,8 +525,8 @@ void fl__tls_destroy(struct fl_io *io)
         below->timer(tls->below, &pause, below->now(tls->below) + PAUSE_US);
         (void)below->wait(tls->below, &pause);
     }
-    fl__tls_keys_release(tls->keys);
-    fl__tls_keys_release(tls->shown);
+    fl_tls_keys_release(tls->keys);
+    fl_tls_keys_release(tls->shown);
     BIO_meth_free(tls->method);
     free(tls);
 }

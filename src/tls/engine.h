@@ -17,7 +17,7 @@ enum {
     FL__TLS_SAID_MAX = 16,         /* Refusals that are remembered, to say each once in a while. */
 };
 
-struct fl__tls_keys {
+struct fl_tls_keys {
     SSL_CTX *context;
     struct fl_io_identity identity;
     STACK_OF(X509) * chain; /* The own certificate and its issuers, as far as the files have them; or NULL. */
@@ -114,9 +114,9 @@ struct fl__tls_dial {
 struct tls {
     struct fl_io io; /* First: an fl_io is an engine. */
     struct fl_io *below;
-    struct fl__tls_keys *keys;
-    struct fl__tls_keys *shown; /* fl__tls_show(); or NULL. */
-    struct fl__tls_options options;
+    struct fl_tls_keys *keys;
+    struct fl_tls_keys *shown; /* fl__tls_show(); or NULL. */
+    struct fl_tls_options options;
     BIO_METHOD *method;
     uint32_t stream_count, listener_count;
     struct fl__tls_dial *dials;

@@ -156,7 +156,7 @@ static X509 *find_leaf(const STACK_OF(X509) * certificates, const EVP_PKEY *key)
 
 /* Sends the leaf's issuers in order, as strict clients demand, and then the rest, such as
  * cross-signatures. */
-static bool use_certificates(struct fl__tls_keys *keys, X509 *leaf, EVP_PKEY *key, STACK_OF(X509) * all)
+static bool use_certificates(struct fl_tls_keys *keys, X509 *leaf, EVP_PKEY *key, STACK_OF(X509) * all)
 {
     const int flags = X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_NO_DUP;
     STACK_OF(X509) *sent = fl__tls_chain_build(leaf, all);
@@ -174,7 +174,7 @@ static bool use_certificates(struct fl__tls_keys *keys, X509 *leaf, EVP_PKEY *ke
     return is_used;
 }
 
-static int load_own(struct fl__tls_keys *keys, const struct fl__tls_files *files,
+static int load_own(struct fl_tls_keys *keys, const struct fl_tls_files *files,
                     char problem[FL__TLS_PROBLEM_SIZE])
 {
     STACK_OF(X509) *all = read_certificates(files->certificate);
@@ -204,13 +204,13 @@ bool fl__tls_is_system(const char *authority)
     return authority && strcmp(authority, FL__TLS_SYSTEM) == 0 && access(authority, F_OK) != 0;
 }
 
-int fl__tls_keys_trust_system(struct fl__tls_keys *keys)
+int fl__tls_keys_trust_system(struct fl_tls_keys *keys)
 {
     keys->trusts_system = true;
     return SSL_CTX_set_default_verify_paths(keys->context) == 1 ? FL_OK : FL_ENOMEM;
 }
 
-static int load_authority(struct fl__tls_keys *keys, const char *path, char problem[FL__TLS_PROBLEM_SIZE])
+static int load_authority(struct fl_tls_keys *keys, const char *path, char problem[FL__TLS_PROBLEM_SIZE])
 {
     X509_STORE *store = SSL_CTX_get_cert_store(keys->context);
     STACK_OF(X509_NAME) *names = SSL_load_client_CA_file(path);
@@ -230,12 +230,12 @@ static int load_authority(struct fl__tls_keys *keys, const char *path, char prob
     return FL_OK;
 }
 
-static int load_files(struct fl__tls_keys *keys, const struct fl__tls_files *files,
+static int load_files(struct fl_tls_keys *keys, const struct fl_tls_files *files,
                       char problem[FL__TLS_PROBLEM_SIZE])
 {
-    const bool is_system = fl__tls_is_system(files->authority);
+    const bool is_system = fl__tls_is_system(files->ca);
     ERR_clear_error();
-    int result = files->authority && !is_system ? load_authority(keys, files->authority, problem) : FL_OK;
+    int result = files->ca && !is_system ? load_authority(keys, files->ca, problem) : FL_OK;
     if (result == FL_OK && files->certificate)
         result = load_own(keys, files, problem);
     if (result != FL_OK)
@@ -249,12 +249,11 @@ static int load_files(struct fl__tls_keys *keys, const struct fl__tls_files *fil
 /* Sessions of this program are taken up by no other that has the same certificate. */
 static const uint8_t context_name[] = "fairlead";
 
-int fl__tls_keys_load(struct fl__tls_keys **out, const struct fl__tls_files *files,
-                      char problem[FL__TLS_PROBLEM_SIZE])
+static int load_keys(struct fl_tls_keys **out, const struct fl_tls_files *files,
+                     char problem[FL__TLS_PROBLEM_SIZE])
 {
-    struct fl__tls_keys *keys = calloc(1, sizeof *keys);
+    struct fl_tls_keys *keys = calloc(1, sizeof *keys);
     SSL_CTX *context = SSL_CTX_new(TLS_method());
-    *out = NULL;
     if (!keys || !context) {
         free(keys);
         SSL_CTX_free(context);
@@ -272,14 +271,27 @@ int fl__tls_keys_load(struct fl__tls_keys **out, const struct fl__tls_files *fil
     SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
     int result = load_files(keys, files, problem);
     if (result != FL_OK) {
-        fl__tls_keys_release(keys);
+        fl_tls_keys_release(keys);
         return result;
     }
     *out = keys;
     return FL_OK;
 }
 
-void fl__tls_keys_release(struct fl__tls_keys *keys)
+int fl_tls_keys_load(struct fl_tls_keys **out, const struct fl_tls_files *files,
+                     struct fl_error_report *report)
+{
+    *out = NULL;
+    *report = (struct fl_error_report){0};
+    if (files->certificate && !files->key)
+        report->error =
+            refuse(report->text, "the certificate", files->certificate, "no key is given", KEY_ADVICE);
+    else
+        report->error = load_keys(out, files, report->text);
+    return report->error;
+}
+
+void fl_tls_keys_release(struct fl_tls_keys *keys)
 {
     if (!keys)
         return;
@@ -288,12 +300,12 @@ void fl__tls_keys_release(struct fl__tls_keys *keys)
     free(keys);
 }
 
-const struct fl_io_identity *fl__tls_keys_identity(const struct fl__tls_keys *keys)
+const struct fl_io_identity *fl_tls_keys_identity(const struct fl_tls_keys *keys)
 {
     return &keys->identity;
 }
 
-uint64_t fl__tls_keys_expire(const struct fl__tls_keys *keys)
+uint64_t fl_tls_keys_expiry(const struct fl_tls_keys *keys)
 {
     return keys->chain ? fl__tls_expiry_of(sk_X509_value(keys->chain, 0)) : UINT64_MAX;
 }

@@ -60,7 +60,7 @@ static bool open_door(struct fl__tls_line *line)
 
 /* --------------------------------------------------------------------------------------------------- line */
 
-static struct fl__tls_line *make_line(const struct fl__tls_keys *keys, int socket, bool is_dialled)
+static struct fl__tls_line *make_line(const struct fl_tls_keys *keys, int socket, bool is_dialled)
 {
     struct fl__tls_line *line = calloc(1, sizeof *line);
     if (!line)
@@ -82,12 +82,12 @@ static struct fl__tls_line *make_line(const struct fl__tls_keys *keys, int socke
     return line;
 }
 
-struct fl__tls_line *fl__tls_line_open(const struct fl__tls_keys *keys, int socket)
+struct fl__tls_line *fl__tls_line_open(const struct fl_tls_keys *keys, int socket)
 {
     return make_line(keys, socket, true);
 }
 
-struct fl__tls_line *fl__tls_line_accept(const struct fl__tls_keys *keys, int socket)
+struct fl__tls_line *fl__tls_line_accept(const struct fl_tls_keys *keys, int socket)
 {
     return make_line(keys, socket, false);
 }

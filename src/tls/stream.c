@@ -257,7 +257,7 @@ static void refuse(struct fl_io_stream *stream)
     ERR_clear_error();
     if (why)
         fl__tls_say(stream, why);
-    const struct fl__tls_options *options = &stream->tls->options;
+    const struct fl_tls_options *options = &stream->tls->options;
     if (why && stream->dialled_address && options->on_dial_rejected)
         options->on_dial_rejected(options->context, stream->dialled_address, why);
     if (is_told) {
@@ -265,7 +265,7 @@ static void refuse(struct fl_io_stream *stream)
         return;
     }
     if (why && strcmp(why, FL__TLS_NOT_SPOKEN) == 0 && !stream->is_dialled &&
-        !stream->tls->options.is_for_peers)
+        stream->tls->options.is_for_clients)
         answer_in_clear(stream);
     stream->stage = FL__TLS_REFUSED;
     fl__tls_bytes_empty(&stream->in);
@@ -349,7 +349,7 @@ static bool begin_greeting(struct fl_io_stream *stream)
     BIO_set_data(door, stream);
     SSL_set_bio(ssl, door, door);
     SSL_set_read_ahead(ssl, 1);
-    bool is_for_peers = stream->tls->options.is_for_peers;
+    bool is_for_peers = !stream->tls->options.is_for_clients;
     if (is_for_peers) {
         SSL_clear_mode(ssl, SSL_MODE_RELEASE_BUFFERS); /* They are few, and never idle for long. */
         SSL_set_min_proto_version(ssl, TLS1_3_VERSION);

@@ -1,4 +1,4 @@
-/* tls.h - encrypted streams, over those of any engine.
+/* tls.h - encrypted streams, over those of any engine: what the program uses beyond fairlead/tls.h.
  *
  * An engine of this kind stands on another one, and has streams only: files are NULL. Whoever uses it need
  * not know: bytes go in and come out as they do below, and `identify` says who is at the other end. Nothing
@@ -19,7 +19,7 @@
 #ifndef FAIRLEAD_TLS_TLS_H
 #define FAIRLEAD_TLS_TLS_H
 
-#include <fairlead/io.h>
+#include <fairlead/tls.h>
 
 #define FL__TLS_PROBLEM_SIZE 512
 
@@ -27,31 +27,13 @@
 #define FL__TLS_HOSTS_MAX 100
 #define FL__TLS_SYSTEM "system" /* As the authority: the system's trust store, unless a file has this name. */
 
-/* Names of PEM files. */
-struct fl__tls_files {
-    const char *certificate; /* And those between it and the authority. NULL: none, for who only connects. */
-    const char *key;
-    const char
-        *authority; /* Root or intermediate CAs. NULL: none, and no client is asked for a certificate. */
-};
 bool fl__tls_is_system(const char *authority); /* NULL is allowed. */
 
-/* What files said when they were loaded. */
-struct fl__tls_keys;
-
-/* Any thread may load, which waits for the disk. Errors: FL_EINVAL, FL_ENOMEM; `problem` says what is wrong
- * and what to do, in lines as those of struct fl_error_report. */
-FL_MUST_USE int fl__tls_keys_load(struct fl__tls_keys **out, const struct fl__tls_files *files,
-                                  char problem[FL__TLS_PROBLEM_SIZE]);
 /* Servers may also have a certificate from the system's trust store. Only for keys that dial, before their
  * first use. Errors: FL_ENOMEM. */
-FL_MUST_USE int fl__tls_keys_trust_system(struct fl__tls_keys *keys);
-void fl__tls_keys_release(struct fl__tls_keys *keys); /* NULL is allowed. */
-/* Of the own certificate. */
-const struct fl_io_identity *fl__tls_keys_identity(const struct fl__tls_keys *keys);
-uint64_t fl__tls_keys_expire(const struct fl__tls_keys *keys); /* Seconds since 1970. */
+FL_MUST_USE int fl__tls_keys_trust_system(struct fl_tls_keys *keys);
 /* Whether the authority, or one of several, has signed the own certificate; not whether it is valid now. */
-bool fl__tls_keys_fit(const struct fl__tls_keys *keys);
+bool fl__tls_keys_fit(const struct fl_tls_keys *keys);
 
 /* What is known about the own certificate and the chain above it. All zero: there is no certificate. */
 struct fl__tls_facts {
@@ -76,39 +58,21 @@ struct fl__tls_facts {
 
 /* `files` are those that the keys were loaded from. `host` may be NULL. With `asks_system` the system's trust
  * store counts besides the authority, and the call waits for the disk. Errors: FL_ENOMEM. */
-FL_MUST_USE int fl__tls_keys_inspect(const struct fl__tls_keys *keys, const struct fl__tls_files *files,
+FL_MUST_USE int fl__tls_keys_inspect(const struct fl_tls_keys *keys, const struct fl_tls_files *files,
                                      const char *host, bool asks_system, struct fl__tls_facts *out);
 
-struct fl__tls_options {
-    const char *what;  /* "the peer port", in lines of the log. */
-    bool is_for_peers; /* Both ends show a certificate. Else whoever connects may do without. */
-    bool is_optional;  /* Whoever connects may speak in clear; and so does this side where it connects. */
-    void (*on_refused)(void *context, const char *line); /* Who, and why; for people. NULL: nobody listens. */
-    /* Each time that one side rejects a handshake which this side began. `address` is as it was dialled. May
-     * be NULL. */
-    void (*on_dial_rejected)(void *context, const char *address, const char *why);
-    void *context;
-};
-
-/* The keys become the engine's. Errors: FL_ENOMEM, and they stay the caller's. */
-FL_MUST_USE int fl__tls_create(struct fl_io **out, struct fl_io *below, struct fl__tls_keys *keys,
-                               const struct fl__tls_options *options);
-/* Other keys, for all who connect from now on; connections that stand stay. */
-void fl__tls_use(struct fl_io *io, struct fl__tls_keys *keys);
 /* From now on clients are shown the certificate of these keys, which become the engine's. The other keys
  * still verify clients, and their certificate is shown to members: see choice.c. */
-void fl__tls_show(struct fl_io *io, struct fl__tls_keys *keys);
-/* All streams and listeners must be closed. Runs the engine below for a moment; not inside callbacks. */
-void fl__tls_destroy(struct fl_io *io);
+void fl__tls_show(struct fl_io *io, struct fl_tls_keys *keys);
 
 /* ------------------------------------------------------------------------------------------------- line.c */
 
 /* An encrypted connection over a socket that does not block. The keys may be shared by threads, and must stay
  * until it is closed; the socket stays the caller's. NULL: there is no memory. */
 struct fl__tls_line;
-struct fl__tls_line *fl__tls_line_open(const struct fl__tls_keys *keys, int socket);
+struct fl__tls_line *fl__tls_line_open(const struct fl_tls_keys *keys, int socket);
 /* The same for whoever has connected to this side, and need not say who it is. */
-struct fl__tls_line *fl__tls_line_accept(const struct fl__tls_keys *keys, int socket);
+struct fl__tls_line *fl__tls_line_accept(const struct fl_tls_keys *keys, int socket);
 /* Whoever was dialled may also be a server whose certificate is for this name or address, which is copied;
  * else it must be a member of a cluster. With the system's trust store only the name counts. False: there is
  * no memory. */

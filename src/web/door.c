@@ -60,8 +60,8 @@ struct guest {
 struct fl__door {
     bool takes_clear;
     struct MHD_Daemon *daemon;
-    const struct fl__tls_keys *keys;
-    struct fl__tls_keys *own_keys,
+    const struct fl_tls_keys *keys;
+    struct fl_tls_keys *own_keys,
         *next_keys; /* `keys` may be the first; the second is for the thread to take. */
     int listener, wake[2];
     pthread_t thread;
@@ -288,10 +288,10 @@ static int pause_ms(const struct fl__door *door, double now)
 
 static void take_keys(struct fl__door *door)
 {
-    struct fl__tls_keys *next = __atomic_exchange_n(&door->next_keys, NULL, __ATOMIC_ACQ_REL);
+    struct fl_tls_keys *next = __atomic_exchange_n(&door->next_keys, NULL, __ATOMIC_ACQ_REL);
     if (next == NULL)
         return;
-    fl__tls_keys_release(door->own_keys);
+    fl_tls_keys_release(door->own_keys);
     door->keys = door->own_keys = next;
 }
 
@@ -352,7 +352,7 @@ static int listen_at(const struct addrinfo *address)
     return -1;
 }
 
-struct fl__door *fl__door_open(const struct addrinfo *address, const struct fl__tls_keys *keys,
+struct fl__door *fl__door_open(const struct addrinfo *address, const struct fl_tls_keys *keys,
                                bool takes_clear)
 {
     struct fl__door *door = calloc(1, sizeof *door);
@@ -384,9 +384,9 @@ static void wake(const struct fl__door *door)
         return; /* A full pipe wakes as well. */
 }
 
-void fl__door_use(struct fl__door *door, struct fl__tls_keys *keys)
+void fl__door_use(struct fl__door *door, struct fl_tls_keys *keys)
 {
-    fl__tls_keys_release(__atomic_exchange_n(&door->next_keys, keys, __ATOMIC_ACQ_REL));
+    fl_tls_keys_release(__atomic_exchange_n(&door->next_keys, keys, __ATOMIC_ACQ_REL));
     wake(door);
 }
 
@@ -416,8 +416,8 @@ void fl__door_close(struct fl__door *door)
     for (size_t k = 0; k < sizeof files / sizeof *files; k++)
         if (files[k] >= 0)
             close(files[k]);
-    fl__tls_keys_release(door->own_keys);
-    fl__tls_keys_release(door->next_keys);
+    fl_tls_keys_release(door->own_keys);
+    fl_tls_keys_release(door->next_keys);
     free(door);
 }
 

@@ -569,16 +569,16 @@ uint16_t fl_web_port(const struct fl_web *web)
     return info != NULL ? info->port : 0;
 }
 
-void fl_web_use(struct fl_web *web, struct fl__tls_keys *keys, struct fl__tls_keys *https_keys)
+void fl_web_use(struct fl_web *web, struct fl_tls_keys *keys, struct fl_tls_keys *https_keys)
 {
     if (web->poller != NULL && keys != NULL)
         fl__poller_use(web->poller, keys);
     else
-        fl__tls_keys_release(keys);
+        fl_tls_keys_release(keys);
     if (web->door != NULL && https_keys != NULL)
         fl__door_use(web->door, https_keys);
     else
-        fl__tls_keys_release(https_keys);
+        fl_tls_keys_release(https_keys);
 }
 
 void fl_web_stop(struct fl_web *web)

@@ -47,8 +47,8 @@ struct member {
 struct fl__poller {
     struct fl__published *published;
     struct fl__event_stream *stream;
-    const struct fl__tls_keys *keys;
-    struct fl__tls_keys *own_keys,
+    const struct fl_tls_keys *keys;
+    struct fl_tls_keys *own_keys,
         *next_keys; /* `keys` may be the first; the second is for the thread to take. */
     pthread_t thread;
     pthread_mutex_t mutex;
@@ -533,7 +533,7 @@ static bool is_stopping(struct fl__poller *poller)
 /* A connection that stands needs its keys no more. */
 static void take_keys(struct fl__poller *poller)
 {
-    struct fl__tls_keys *next = __atomic_exchange_n(&poller->next_keys, NULL, __ATOMIC_ACQ_REL);
+    struct fl_tls_keys *next = __atomic_exchange_n(&poller->next_keys, NULL, __ATOMIC_ACQ_REL);
     if (next == NULL)
         return;
     poller->keys = next;
@@ -541,13 +541,13 @@ static void take_keys(struct fl__poller *poller)
         poller->members[k].query.ask.talk.keys = next;
     for (struct fl__errand *errand = poller->begun; errand != NULL; errand = errand->next)
         errand->query.ask.talk.keys = next;
-    fl__tls_keys_release(poller->own_keys);
+    fl_tls_keys_release(poller->own_keys);
     poller->own_keys = next;
 }
 
-void fl__poller_use(struct fl__poller *poller, struct fl__tls_keys *keys)
+void fl__poller_use(struct fl__poller *poller, struct fl_tls_keys *keys)
 {
-    fl__tls_keys_release(__atomic_exchange_n(&poller->next_keys, keys, __ATOMIC_ACQ_REL));
+    fl_tls_keys_release(__atomic_exchange_n(&poller->next_keys, keys, __ATOMIC_ACQ_REL));
     fl__event_stream_wake(poller->stream);
 }
 
@@ -577,7 +577,7 @@ static void *run(void *context)
 }
 
 struct fl__poller *fl__poller_start(struct fl__published *published, struct fl__event_stream *stream,
-                                    const struct fl__tls_keys *keys)
+                                    const struct fl_tls_keys *keys)
 {
     struct fl__poller *poller = calloc(1, sizeof *poller);
     if (poller == NULL)
@@ -609,7 +609,7 @@ void fl__poller_destroy(struct fl__poller *poller)
     if (poller == NULL)
         return;
     pthread_mutex_destroy(&poller->mutex);
-    fl__tls_keys_release(poller->own_keys);
-    fl__tls_keys_release(poller->next_keys);
+    fl_tls_keys_release(poller->own_keys);
+    fl_tls_keys_release(poller->next_keys);
     free(poller);
 }

@@ -126,11 +126,11 @@ void fl__connections_served(struct fl__connections *connections, struct MHD_Conn
 
 struct MHD_Daemon;
 /* Listens. takes_clear: also to who does not encrypt. The keys outlive it. NULL: errno says why. */
-struct fl__door *fl__door_open(const struct addrinfo *address, const struct fl__tls_keys *keys,
+struct fl__door *fl__door_open(const struct addrinfo *address, const struct fl_tls_keys *keys,
                                bool takes_clear);
 bool fl__door_start(struct fl__door *door, struct MHD_Daemon *daemon); /* False: there is no thread. */
 /* Other keys for who comes from now on; they become its own. */
-void fl__door_use(struct fl__door *door, struct fl__tls_keys *keys);
+void fl__door_use(struct fl__door *door, struct fl_tls_keys *keys);
 uint16_t fl__door_port(const struct fl__door *door);
 void fl__door_close(struct fl__door *door); /* Before the daemon. NULL is allowed. */
 /* Whether a connection of the daemon's came through a door, encrypted. */
@@ -288,9 +288,9 @@ struct fl__errand {
 
 /* With keys, connections to members are encrypted. NULL: it cannot. */
 struct fl__poller *fl__poller_start(struct fl__published *published, struct fl__event_stream *stream,
-                                    const struct fl__tls_keys *keys);
+                                    const struct fl_tls_keys *keys);
 /* Encrypts with others from now on; they become its own. */
-void fl__poller_use(struct fl__poller *poller, struct fl__tls_keys *keys);
+void fl__poller_use(struct fl__poller *poller, struct fl_tls_keys *keys);
 /* Ends all errands, and takes no more. Both: NULL is allowed. */
 void fl__poller_stop(struct fl__poller *poller);
 void fl__poller_destroy(struct fl__poller *poller); /* Once nobody can bring errands any more. */

@@ -149,15 +149,16 @@ static void listen_at(struct stage *stage, struct fl_io *io, const char *address
     fl_assert(io->vtable->listen(io, &listener, address, false, on_accept, port) == FL_OK);
 }
 
-static struct fl__tls_keys *load_keys(const char *directory)
+static struct fl_tls_keys *load_keys(const char *directory)
 {
-    char certificate[128], key[128], authority[128], problem[FL__TLS_PROBLEM_SIZE];
+    char certificate[128], key[128], authority[128];
+    struct fl_error_report report;
     (void)snprintf(certificate, sizeof certificate, "%s/n1.crt", directory);
     (void)snprintf(key, sizeof key, "%s/n1.key", directory);
     (void)snprintf(authority, sizeof authority, "%s/ca.crt", directory);
-    const struct fl__tls_files files = {certificate, key, authority};
-    struct fl__tls_keys *keys;
-    fl_assert(fl__tls_keys_load(&keys, &files, problem) == FL_OK);
+    const struct fl_tls_files files = {certificate, key, authority};
+    struct fl_tls_keys *keys;
+    fl_assert(fl_tls_keys_load(&keys, &files, &report) == FL_OK);
     return keys;
 }
 
@@ -204,13 +205,13 @@ static struct stage *make_stage(void)
     stage->disk = fl__disk_create();
     stage->machine = fl__memory_create(stage->world, stage->disk);
     for (int k = 0; k < PORTS; k++) {
-        const struct fl__tls_options options = {.what = "", .is_for_peers = k == 0, .is_optional = k == 2};
+        const struct fl_tls_options options = {.is_for_clients = k != 0, .is_optional = k == 2};
         (void)snprintf(address, sizeof address, "127.0.0.1:%d", 7000 + k);
-        fl_assert(fl__tls_create(&stage->ports[k], stage->machine, load_keys(directory), &options) == FL_OK);
+        fl_assert(fl_tls_create(&stage->ports[k], stage->machine, load_keys(directory), &options) == FL_OK);
         listen_at(stage, stage->ports[k], address);
     }
-    const struct fl__tls_options options = {.what = "", .is_for_peers = true};
-    fl_assert(fl__tls_create(&stage->client, stage->machine, load_keys(directory), &options) == FL_OK);
+    const struct fl_tls_options options = {0};
+    fl_assert(fl_tls_create(&stage->client, stage->machine, load_keys(directory), &options) == FL_OK);
     listen_at(stage, stage->machine, RELAY);
     remove_files(directory);
     return stage;

@@ -22,7 +22,7 @@ cd "$scratch"
 # These may grow: the library allocates them and lends them for a call, or they lie in the union of fl_work, which has room.
 lent="fl_entry fl_node_event fl_log_line fl_snapshot_view fl_remains fl_persist fl_send fl_answer fl_read fl_note"
 
-echo '#include <fairlead/backup.h>' >all.h
+printf '#include <fairlead/backup.h>\n#include <fairlead/tls.h>\n' >all.h
 clang -E -P -I"$include" -x c all.h >all.c
 {
     # Each struct is used once, for its layout to be told.
@@ -45,7 +45,7 @@ tr '\n' ' ' <all.c | grep -oE 'enum [a-z_]+ *\{[^}]*\}' | sed 's/.*{//; s/}//' |
 } >constants.c
 clang -I"$include" constants.c -o print_constants
 ./print_constants >>now
-nm -D --defined-only "$build/libfairlead.so" | awk '{ print "function", $3 }' >>now
+nm -D --defined-only "$build/libfairlead.so" "$build/libfairlead-tls.so" | awk 'NF == 3 { print "function", $3 }' >>now
 LC_ALL=C sort -u now -o now
 
 if [ "${3:-}" = --write ]; then

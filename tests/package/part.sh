@@ -1,6 +1,6 @@
 #!/bin/sh
 # Fairlead's source as part of another project: as a folder of it, and fetched from a git repository. On a machine that has the
-# development files of libuv and xxHash, and of nothing else that the program needs.
+# development files of libuv and xxHash, and of nothing else that the program needs; for the fetched source, also of OpenSSL.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 source=$(cd "$here/../.." && pwd)
@@ -28,9 +28,11 @@ git -C "$repository" -c user.name=test -c user.email=test@localhost commit -q -m
 for module in libuv libxxhash; do
     cp "$(pkg-config --variable=pcfiledir $module)/$module.pc" "$scratch/pkgconfig"
 done
+openssl_modules=$(pkg-config --variable=pcfiledir openssl)
 export PKG_CONFIG_LIBDIR="$scratch/pkgconfig"
 
 wanted="the outcome is unknown, 1000 ms"
+files="libfairlead.so.1 shared static"
 for way in "FOLDER=$repository" "REPOSITORY=file://$repository"; do
     build=$scratch/${way%%=*}
     cmake -S "$here/part" -B "$build" -D"$way" -DCMAKE_BUILD_TYPE=Debug >"$scratch/log" 2>&1 &&
@@ -42,7 +44,17 @@ for way in "FOLDER=$repository" "REPOSITORY=file://$repository"; do
     # Nothing is built, installed or tested that nobody asked for.
     [ -z "$(find "$build" -name 'libfl_server.a' -o -name 'libfl_sim.a' -o -name 'core.wasm')" ] || fail "$way: it builds more than the library"
     cmake --install "$build" --prefix "$scratch/installed" >"$scratch/log" || fail "$way: $(cat "$scratch/log")"
-    [ "$(cd "$scratch/installed" && find . -type f)" = ./bin/static ] || fail "$way: it installs $(find "$scratch/installed" -type f)"
+    installed=$(find "$scratch/installed" -type f -printf '%f\n' | LC_ALL=C sort | xargs)
+    [ "$installed" = "$files" ] || fail "$way: it installs $installed"
     ctest --test-dir "$build" 2>&1 | grep -q "No tests were found" || fail "$way: its tests became the project's"
+    # The installed programs start without the build tree, also from another place.
+    rm -rf "$build" "$scratch/moved"
+    mv "$scratch/installed" "$scratch/moved"
+    [ "$("$scratch/moved/bin/shared")" = "$wanted" ] || fail "$way: the installed program does not start"
+    for module in openssl libssl libcrypto; do
+        cp "$openssl_modules/$module.pc" "$scratch/pkgconfig"
+    done
+    files="counter libfairlead-tls.so.1 $files"
 done
+"$scratch/moved/bin/counter" 2>&1 | grep -q '^usage' || fail "the installed program with TLS does not start"
 echo "the source is part of others"

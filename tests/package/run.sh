@@ -24,7 +24,7 @@ expect() { # WANTED COMMAND...
 cmake --install "$build" --prefix "$scratch/first" >"$scratch/log" || fail "$(cat "$scratch/log")"
 mv "$scratch/first" "$scratch/moved"
 prefix=$scratch/moved
-for file in bin/fairlead include/fairlead/raft.h include/fairlead/io.h include/fairlead/node.h include/fairlead/backup.h include/fairlead/event.h include/fairlead/sim.h \
+for file in bin/fairlead include/fairlead/raft.h include/fairlead/io.h include/fairlead/node.h include/fairlead/backup.h include/fairlead/tls.h include/fairlead/event.h include/fairlead/sim.h \
     share/man/man1/fairlead.1 share/man/man3/libfairlead.3 share/man/man5/fairlead.conf.5 \
     share/man/man7/fairlead-errors.7 share/doc/fairlead/NOTICE share/doc/fairlead/events.md share/doc/fairlead/scenarios.md \
     share/doc/fairlead/examples/counter.c share/doc/fairlead/examples/counter_sim.c share/doc/fairlead/examples/lease_sim.c share/doc/fairlead/examples/words.c \
@@ -77,6 +77,12 @@ expect "$wanted" env LD_LIBRARY_PATH="$(pkg-config --variable=libdir fairlead)" 
 for example in counter words threads own_loop; do
     cc -o "$scratch/$example" "$prefix/share/doc/fairlead/examples/$example.c" $(pkg-config --cflags --libs fairlead)
 done
+cc -o "$scratch/counter_node" "$prefix/share/doc/fairlead/examples/counter_node.c" $(pkg-config --cflags --libs fairlead-tls)
+LD_LIBRARY_PATH="$(pkg-config --variable=libdir fairlead)" sh "$here/counter.sh" "$prefix/bin/fairlead" \
+    "$scratch/counter_node" "$scratch/project/counter_tls" "$scratch/project/counter_tls-static" || fail "see above"
+if objdump -p "$(pkg-config --variable=libdir fairlead)/libfairlead.so" | grep -E 'NEEDED.*lib(ssl|crypto)'; then
+    fail "libfairlead needs OpenSSL"
+fi
 if pkg-config --exists sqlite3; then
     cc -o "$scratch/queue" "$prefix/share/doc/fairlead/examples/queue.c" $(pkg-config --cflags --libs fairlead sqlite3)
 fi

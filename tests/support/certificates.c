@@ -63,14 +63,14 @@ void certificates_add(struct certificates *certificates, struct certificate *out
     snprintf(out->key, sizeof out->key, "%s/%u.key", certificates->directory, number);
     write_pair(pair, out->certificate, out->key);
     fl__tls_pair_release(pair);
-    out->files = (struct fl__tls_files){out->certificate, out->key, certificates->authority_file};
+    out->files = (struct fl_tls_files){out->certificate, out->key, certificates->authority_file};
 }
 
-struct fl__tls_keys *certificates_load(const struct certificate *certificate)
+struct fl_tls_keys *certificates_load(const struct certificate *certificate)
 {
-    char problem[FL__TLS_PROBLEM_SIZE] = "";
-    struct fl__tls_keys *keys;
-    if (fl__tls_keys_load(&keys, &certificate->files, problem) != FL_OK)
-        fail_msg("%s", problem);
+    struct fl_error_report report;
+    struct fl_tls_keys *keys;
+    if (fl_tls_keys_load(&keys, &certificate->files, &report) != FL_OK)
+        fail_msg("%s", report.text);
     return keys;
 }

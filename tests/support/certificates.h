@@ -16,7 +16,7 @@ struct certificates {
 /* The three files of somebody. */
 struct certificate {
     char certificate[192], key[192];
-    struct fl__tls_files files;
+    struct fl_tls_files files;
 };
 
 enum { A_DAY = 86400 };
@@ -28,6 +28,6 @@ void certificates_end(struct certificates *certificates);
 /* Signed by the authority; `days` from now it ends: in the past, if negative. */
 void certificates_add(struct certificates *certificates, struct certificate *out, const char *name,
                       bool is_member, const uint8_t cluster_id[16], int days);
-struct fl__tls_keys *certificates_load(const struct certificate *certificate);
+struct fl_tls_keys *certificates_load(const struct certificate *certificate);
 
 #endif

@@ -10,8 +10,9 @@ for example in examples/*.c; do
     for compiler in gcc clang; do
         # The warnings of gcc depend on its optimizer. Those of clang do not, so clang need not generate code.
         mode=-S
-        [ $compiler = gcc ] || mode=-fsyntax-only
-        for level in -O0 -O1 -O2 -O3 -Os -Og; do
+        levels="-O0 -O1 -O2 -O3 -Os -Og"
+        [ $compiler = gcc ] || mode=-fsyntax-only levels=-O2
+        for level in $levels; do
             $compiler -Wall -Werror $level -Iinclude $mode "$example" -o /dev/null || {
                 echo "FAILED: $compiler -Wall $level $example"
                 status=1

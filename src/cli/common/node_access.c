@@ -34,24 +34,24 @@ void fl__say_tls_problem(const char *problem)
         fprintf(stderr, "%s\n", problem + first + 1);
 }
 
-bool fl__read_tls_keys(struct fl__tls_keys **out, const struct fl__tls_files *files)
+bool fl__read_tls_keys(struct fl_tls_keys **out, const struct fl_tls_files *files)
 {
-    char problem[FL__TLS_PROBLEM_SIZE];
-    if (fl__tls_keys_load(out, files, problem) == FL_OK)
+    struct fl_error_report report;
+    if (fl_tls_keys_load(out, files, &report) == FL_OK)
         return true;
-    fl__say_tls_problem(problem);
+    fl__say_tls_problem(report.text);
     return false;
 }
 
 /* A certificate is shown where nodes encrypt, and these are known by who signs them. */
 static bool read_keys(struct fl__asker *asker, const struct fl__settings *settings)
 {
-    const struct fl__tls_files files = {fl__settings_text(settings, "tls-cert"),
-                                        fl__settings_text(settings, "tls-key"),
-                                        fl__settings_text(settings, "tls-ca")};
-    if (files.authority == NULL && files.certificate == NULL && files.key == NULL)
+    const struct fl_tls_files files = {fl__settings_text(settings, "tls-cert"),
+                                       fl__settings_text(settings, "tls-key"),
+                                       fl__settings_text(settings, "tls-ca")};
+    if (files.ca == NULL && files.certificate == NULL && files.key == NULL)
         return true;
-    if (files.authority != NULL && (files.certificate == NULL) == (files.key == NULL))
+    if (files.ca != NULL && (files.certificate == NULL) == (files.key == NULL))
         return fl__read_tls_keys(&asker->keys, &files);
     fl__say_error(FL__CODE_CONTRADICTION, "--tls-cert and --tls-key go together, and need --tls-ca");
     fl__say_fact("do",
@@ -79,7 +79,7 @@ void fl__asker_release(struct fl__asker *asker)
 {
     free(asker->password);
     asker->password = NULL;
-    fl__tls_keys_release(asker->keys);
+    fl_tls_keys_release(asker->keys);
     asker->keys = NULL;
 }
 

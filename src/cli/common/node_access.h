@@ -7,8 +7,8 @@
 
 struct fl__asker;
 struct fl__settings;
-struct fl__tls_files;
-struct fl__tls_keys;
+struct fl_tls_files;
+struct fl_tls_keys;
 
 /* Reads --timeout, --user, --password-file and the --tls options. Says what is wrong and returns false. */
 bool fl__asker_init(struct fl__asker *asker, const struct fl__settings *settings);
@@ -20,7 +20,7 @@ int fl__interrupts(void);
 char *fl__read_password(const char *path);
 
 /* Loads a certificate, its key and a CA. False: the error was printed. */
-bool fl__read_tls_keys(struct fl__tls_keys **out, const struct fl__tls_files *files);
+bool fl__read_tls_keys(struct fl_tls_keys **out, const struct fl_tls_files *files);
 /* Prints a problem that src/tls has reported, as an error about a file. */
 void fl__say_tls_problem(const char *problem);
 /* Whether a node's answer, as the problem of a question or a view, says that another login is needed. */

@@ -24,20 +24,20 @@
 
 static bool read_encryption(struct fl__import *import, const struct fl__settings *settings)
 {
-    struct fl__tls_files files = {.certificate = fl__settings_text(settings, "from-tls-cert"),
-                                  .key = fl__settings_text(settings, "from-tls-key"),
-                                  .authority = fl__settings_text(settings, "from-tls-ca")};
+    struct fl_tls_files files = {.certificate = fl__settings_text(settings, "from-tls-cert"),
+                                 .key = fl__settings_text(settings, "from-tls-key"),
+                                 .ca = fl__settings_text(settings, "from-tls-ca")};
     import->tls_name = fl__settings_text(settings, "from-tls-name");
-    if (files.authority == NULL && import->url.is_encrypted)
-        files.authority = FL__TLS_SYSTEM;
+    if (files.ca == NULL && import->url.is_encrypted)
+        files.ca = FL__TLS_SYSTEM;
     if ((files.certificate == NULL) != (files.key == NULL) ||
-        (files.authority == NULL && (files.certificate != NULL || import->tls_name != NULL))) {
+        (files.ca == NULL && (files.certificate != NULL || import->tls_name != NULL))) {
         fl__say_error(FL__CODE_CONTRADICTION,
                       "--from-tls-cert and --from-tls-key go together, and need --from-tls-ca");
         fl__say_fact("do", "give all three; or --from-tls-ca alone");
         return false;
     }
-    return files.authority == NULL || fl__read_tls_keys(&import->login.keys, &files);
+    return files.ca == NULL || fl__read_tls_keys(&import->login.keys, &files);
 }
 
 static bool read_user(struct fl__import *import, const struct fl__settings *settings)

@@ -465,10 +465,10 @@ static bool read_own_keys(const struct fl__cluster *cluster, struct fl__asker *a
     bool good = asprintf(&made[0], "%s/tls/ca.crt", cluster->directory) > 0 &&
                 asprintf(&made[1], "%s/tls/%s.crt", cluster->directory, cluster->nodes[0].name) > 0 &&
                 asprintf(&made[2], "%s/tls/%s.key", cluster->directory, cluster->nodes[0].name) > 0;
-    const struct fl__tls_files own = {made[1], made[2], made[0]}, authority = {.authority = made[0]};
-    char problem[FL__TLS_PROBLEM_SIZE];
+    const struct fl_tls_files own = {made[1], made[2], made[0]}, authority = {.ca = made[0]};
+    struct fl_error_report report;
     if (good && access(made[0], F_OK) == 0) /* Otherwise its first node will make it. */
-        good = fl__tls_keys_load(&asker->keys, &own, problem) == FL_OK ||
+        good = fl_tls_keys_load(&asker->keys, &own, &report) == FL_OK ||
                fl__read_tls_keys(&asker->keys, &authority);
     for (size_t k = 0; k < 3; k++)
         free(made[k]);
@@ -479,13 +479,13 @@ static bool read_own_keys(const struct fl__cluster *cluster, struct fl__asker *a
 static bool read_keys(const struct fl__cluster *cluster, const struct fl__settings *serve,
                       struct fl__asker *asker)
 {
-    const struct fl__tls_files given = {.authority = fl__settings_text(serve, "tls-ca")};
+    const struct fl_tls_files given = {.ca = fl__settings_text(serve, "tls-ca")};
     bool is_required = fl__settings_given(serve, "tls-clients")
                            ? strcmp(fl__settings_text(serve, "tls-clients"), "required") == 0
                            : cluster->serves_tls;
     if (asker->keys != NULL || !is_required)
         return true;
-    return given.authority != NULL ? fl__read_tls_keys(&asker->keys, &given) : read_own_keys(cluster, asker);
+    return given.ca != NULL ? fl__read_tls_keys(&asker->keys, &given) : read_own_keys(cluster, asker);
 }
 
 bool fl__cluster_asker(const struct fl__cluster *cluster, struct fl__asker *asker)
@@ -500,7 +500,7 @@ bool fl__cluster_asker(const struct fl__cluster *cluster, struct fl__asker *aske
     }
     good = good && (serve.help || read_keys(cluster, &serve.settings, asker));
     if (good && !is_known && asker->user == NULL && asker->keys != NULL &&
-        fl__tls_keys_identity(asker->keys)->is_member) {
+        fl_tls_keys_identity(asker->keys)->is_member) {
         free(asker->password); /* Another one may count by now, and none is needed. */
         asker->password = NULL;
     }

@@ -23,7 +23,7 @@ static void hear(struct fl__talk *talk, fl_time_us end)
     }
 }
 
-char *fl__http_get(const char *address, const char *path, const struct fl__tls_keys *keys, fl_time_us end)
+char *fl__http_get(const char *address, const char *path, const struct fl_tls_keys *keys, fl_time_us end)
 {
     struct fl__talk talk = {.interrupts = -1, .keys = keys};
     char *request, *response = NULL;
@@ -39,8 +39,7 @@ char *fl__http_get(const char *address, const char *path, const struct fl__tls_k
     return response;
 }
 
-char *fl__http_get_body(const char *address, const char *path, const struct fl__tls_keys *keys,
-                        fl_time_us end)
+char *fl__http_get_body(const char *address, const char *path, const struct fl_tls_keys *keys, fl_time_us end)
 {
     char *response = fl__http_get(address, path, keys, end);
     const char *status =

@@ -152,7 +152,7 @@ static void explain_trust(const struct fl__certificate_use *use, const struct fl
     } else {
         WHAT("the certificate authority in %.300s has not signed the certificate %.300s, or an intermediate "
              "CA is missing",
-             use->files.authority, use->files.certificate);
+             use->files.ca, use->files.certificate);
         ADVICE("put the whole chain into the certificate's file, and its CA into --tls-ca on all nodes");
     }
 }

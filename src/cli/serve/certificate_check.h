@@ -27,7 +27,7 @@ enum fl__certificate_fault {
 
 /* What the node does with a certificate. */
 struct fl__certificate_use {
-    struct fl__tls_files files;
+    struct fl_tls_files files;
     const char *name;    /* The node's. */
     const char *host;    /* The host that clients are told. NULL: it is not known. */
     bool is_clients_own; /* It is the one of --tls-clients-cert. */

@@ -8,9 +8,9 @@ enum { TRIES_MAX = 3 };
 
 /* Changes when one of the files does. stat() follows links, so it also notices that Kubernetes has pointed
  * its link "..data" at another directory. */
-static uint64_t fingerprint(const struct fl__tls_files *files)
+static uint64_t fingerprint(const struct fl_tls_files *files)
 {
-    const char *const paths[] = {files->certificate, files->key, files->authority};
+    const char *const paths[] = {files->certificate, files->key, files->ca};
     uint64_t sum = 0;
     for (size_t k = 0; k < 3; k++) {
         struct stat status = {0};
@@ -33,31 +33,31 @@ bool fl__certificate_files_have_changed(const struct fl__certificate_files *file
 void fl__certificate_load_release(struct fl__certificate_load *load)
 {
     for (unsigned slot = 0; slot < FL__KEYS_SLOTS; slot++) {
-        fl__tls_keys_release(load->keys[slot]);
+        fl_tls_keys_release(load->keys[slot]);
         load->keys[slot] = NULL;
     }
 }
 
 static int inspect(const struct fl__certificate_use *use, struct fl__certificate_load *out)
 {
-    struct fl__tls_keys *keys;
-    int result = fl__tls_keys_load(&keys, &use->files, out->problem);
+    struct fl_tls_keys *keys;
+    int result = fl_tls_keys_load(&keys, &use->files, &out->report);
     if (result != FL_OK)
         return result;
-    const bool may_be_public = use->is_clients_own || !fl__tls_keys_identity(keys)->is_member;
+    const bool may_be_public = use->is_clients_own || !fl_tls_keys_identity(keys)->is_member;
     result = fl__tls_keys_inspect(keys, &use->files, use->host, may_be_public, &out->certificate.facts);
-    fl__tls_keys_release(keys);
+    fl_tls_keys_release(keys);
     return result;
 }
 
 /* A node without a member's certificate shows none, and knows the others as any client does: by host name. */
 static int load_asking(const struct fl__certificate_use *use, struct fl__certificate_load *out)
 {
-    struct fl__tls_keys **keys = &out->keys[FL__KEYS_ASKING];
-    const struct fl__tls_files anonymous = {.authority = use->files.authority};
+    struct fl_tls_keys **keys = &out->keys[FL__KEYS_ASKING];
+    const struct fl_tls_files anonymous = {.ca = use->files.ca};
     if (out->certificate.facts.identity.is_member)
-        return fl__tls_keys_load(keys, &use->files, out->problem);
-    const int result = fl__tls_keys_load(keys, &anonymous, out->problem);
+        return fl_tls_keys_load(keys, &use->files, &out->report);
+    const int result = fl_tls_keys_load(keys, &anonymous, &out->report);
     return result == FL_OK ? fl__tls_keys_trust_system(*keys) : result;
 }
 
@@ -69,7 +69,7 @@ static int load_once(const struct fl__certificate_files *files, struct fl__certi
             continue;
         result = slot == FL__KEYS_ASKING
                      ? load_asking(&files->use, out)
-                     : fl__tls_keys_load(&out->keys[slot], &files->use.files, out->problem);
+                     : fl_tls_keys_load(&out->keys[slot], &files->use.files, &out->report);
     }
     return result;
 }
@@ -79,7 +79,7 @@ static int load_once(const struct fl__certificate_files *files, struct fl__certi
 void fl__certificate_files_load(struct fl__certificate_files *files, struct fl__certificate_load *out)
 {
     for (unsigned tries = 0; tries < TRIES_MAX; tries++) {
-        *out = (struct fl__certificate_load){.problem = ""};
+        *out = (struct fl__certificate_load){0};
         files->seen = fingerprint(&files->use.files);
         const int result = load_once(files, out);
         const bool is_stable = !fl__certificate_files_have_changed(files);
@@ -87,9 +87,10 @@ void fl__certificate_files_load(struct fl__certificate_files *files, struct fl__
             return;
         fl__certificate_load_release(out);
         if (result == FL_ENOMEM)
-            (void)snprintf(out->problem, sizeof out->problem, "memory could not be allocated");
+            (void)snprintf(out->report.text, sizeof out->report.text, "memory could not be allocated");
         if (is_stable)
             return;
     }
-    (void)snprintf(out->problem, sizeof out->problem, "the certificate files change while they are read");
+    (void)snprintf(out->report.text, sizeof out->report.text,
+                   "the certificate files change while they are read");
 }

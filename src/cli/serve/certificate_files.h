@@ -33,9 +33,9 @@ struct fl__certificate_files {
 
 /* The files of one moment. */
 struct fl__certificate_load {
-    struct fl__tls_keys *keys[FL__KEYS_SLOTS]; /* A user takes them out, and leaves NULL. */
+    struct fl_tls_keys *keys[FL__KEYS_SLOTS]; /* A user takes them out, and leaves NULL. */
     struct fl__certificate certificate;
-    char problem[FL__TLS_PROBLEM_SIZE]; /* Not empty: the files cannot be read, and there are no keys. */
+    struct fl_error_report report; /* With a text: the files cannot be read, and there are no keys. */
 };
 
 bool fl__certificate_files_have_changed(const struct fl__certificate_files *files);

@@ -288,9 +288,9 @@ static void adopt(struct fl__encryption *encryption, struct fl__certificate_file
     warn_of_expiry(encryption, files);
 }
 
-static struct fl__tls_keys *take(struct fl__certificate_load *load, enum fl__keys_slot slot)
+static struct fl_tls_keys *take(struct fl__certificate_load *load, enum fl__keys_slot slot)
 {
-    struct fl__tls_keys *keys = load->keys[slot];
+    struct fl_tls_keys *keys = load->keys[slot];
     load->keys[slot] = NULL;
     return keys;
 }
@@ -305,13 +305,17 @@ struct reload {
     bool is_retry; /* Nothing has changed, and nobody has asked. */
 };
 
+static void replace_keys(struct fl_io *port, struct fl__certificate_load *load, enum fl__keys_slot slot)
+{
+    if (port != NULL && load->keys[slot] != NULL && fl_tls_replace_keys(port, load->keys[slot]) == FL_OK)
+        load->keys[slot] = NULL;
+}
+
 /* A port that is being closed takes no keys. */
 static void install(struct fl__encryption *encryption, struct fl__certificate_load *load)
 {
-    if (encryption->peers != NULL && load->keys[FL__KEYS_PEERS] != NULL)
-        fl__tls_use(encryption->peers, take(load, FL__KEYS_PEERS));
-    if (encryption->clients != NULL && load->keys[FL__KEYS_REDIS] != NULL)
-        fl__tls_use(encryption->clients, take(load, FL__KEYS_REDIS));
+    replace_keys(encryption->peers, load, FL__KEYS_PEERS);
+    replace_keys(encryption->clients, load, FL__KEYS_REDIS);
     if (encryption->clients != NULL && load->keys[FL__KEYS_SHOWN] != NULL)
         fl__tls_show(encryption->clients, take(load, FL__KEYS_SHOWN));
     if (encryption->web != NULL && *encryption->web != NULL)
@@ -324,7 +328,7 @@ static void find_refusal(struct reload *reload, char *out, size_t size)
     struct fl__certificate_files *files = reload->files;
     struct fl__certificate *next = &reload->load.certificate;
     struct fl__certificate_words words;
-    snprintf(out, size, "%.*s", (int)strcspn(reload->load.problem, "\n"), reload->load.problem);
+    snprintf(out, size, "%.*s", (int)strcspn(reload->load.report.text, "\n"), reload->load.report.text);
     if (out[0] != '\0')
         return;
     next->is_for_other_cluster = !is_for_cluster(reload->encryption, next->facts.identity.cluster_id);
@@ -345,8 +349,7 @@ static void on_reload(void *context)
     if (refusal[0] == '\0') {
         install(reload->encryption, &reload->load);
         snprintf(line, sizeof line, "reloaded the certificate files: %.300s",
-                 files->use.files.certificate != NULL ? files->use.files.certificate
-                                                      : files->use.files.authority);
+                 files->use.files.certificate != NULL ? files->use.files.certificate : files->use.files.ca);
         fl__serve_log_line(reload->encryption->log, FL_LOG_INFO, line);
         adopt(reload->encryption, files, &reload->load.certificate);
     } else if (!reload->is_retry || strcmp(refusal, files->refusal) != 0) {
@@ -363,7 +366,7 @@ static void on_reload(void *context)
 static void maybe_reload(struct fl__encryption *encryption, struct fl__certificate_files *files,
                          bool is_asked)
 {
-    if (files->slots == 0 || (files->use.files.certificate == NULL && files->use.files.authority == NULL))
+    if (files->slots == 0 || (files->use.files.certificate == NULL && files->use.files.ca == NULL))
         return;
     const bool is_news = is_asked || fl__certificate_files_have_changed(files);
     if (!is_news && !__atomic_load_n(&files->is_refused, __ATOMIC_RELAXED))
@@ -408,12 +411,12 @@ void fl__encryption_look(struct fl__encryption *encryption, bool is_asked)
 static bool load_first(struct fl__certificate_files *files, struct fl__certificate_load *load)
 {
     fl__certificate_files_load(files, load);
-    if (load->problem[0] != '\0')
-        fl__say_tls_problem(load->problem);
-    return load->problem[0] == '\0';
+    if (load->report.text[0] != '\0')
+        fl__say_tls_problem(load->report.text);
+    return load->report.text[0] == '\0';
 }
 
-bool fl__encryption_ask(const struct fl__settings *settings, struct fl__tls_keys **out)
+bool fl__encryption_ask(const struct fl__settings *settings, struct fl_tls_keys **out)
 {
     struct fl__encryption planned = {0};
     struct fl__certificate_load load;
@@ -431,16 +434,16 @@ static bool open_engine(struct fl__encryption *encryption, const char *mode,
                         struct fl__certificate_load *load, enum fl__keys_slot slot)
 {
     const bool is_for_peers = slot == FL__KEYS_PEERS;
-    const struct fl__tls_options options = {.what = is_for_peers ? "the peer port" : "the Redis port",
-                                            .is_for_peers = is_for_peers,
-                                            .is_optional = strcmp(mode, "optional") == 0,
-                                            .on_refused = is_for_peers ? on_peer_refused : on_client_refused,
-                                            .on_dial_rejected = is_for_peers ? on_dial_rejected : NULL,
-                                            .context = encryption};
+    const struct fl_tls_options options = {.port_name = is_for_peers ? "the peer port" : "the Redis port",
+                                           .is_for_clients = !is_for_peers,
+                                           .is_optional = strcmp(mode, "optional") == 0,
+                                           .on_refused = is_for_peers ? on_peer_refused : on_client_refused,
+                                           .on_dial_rejected = is_for_peers ? on_dial_rejected : NULL,
+                                           .context = encryption};
     struct fl_io **out = is_for_peers ? &encryption->peers : &encryption->clients;
     if (load->keys[slot] == NULL)
         return true;
-    if (fl__tls_create(out, encryption->engine, load->keys[slot], &options) != FL_OK) {
+    if (fl_tls_create(out, encryption->engine, load->keys[slot], &options) != FL_OK) {
         fl__say_error(FL__CODE_SYSTEM, "memory could not be allocated");
         return false;
     }
@@ -538,15 +541,14 @@ static void close_engine(struct fl_io **slot)
 {
     struct fl_io *io = *slot;
     *slot = NULL;
-    if (io != NULL)
-        fl__tls_destroy(io);
+    fl_tls_destroy(io);
 }
 
 void fl__encryption_close(struct fl__encryption *encryption)
 {
     close_engine(&encryption->peers);
     close_engine(&encryption->clients);
-    fl__tls_keys_release(encryption->authority);
-    fl__tls_keys_release(encryption->https);
+    fl_tls_keys_release(encryption->authority);
+    fl_tls_keys_release(encryption->https);
     encryption->authority = encryption->https = NULL;
 }

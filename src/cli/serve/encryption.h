@@ -23,11 +23,11 @@ struct fl__encryption {
     struct fl__certificate_files member, clients_own; /* --tls-cert, and --tls-clients-cert. */
     char host[FL_ADDRESS_MAX];                        /* The host that clients are told. */
     bool clients_need_tls;
-    struct fl_io *engine;           /* The engine without TLS. */
-    struct fl_io *peers;            /* The engine for members; NULL: in clear. */
-    struct fl_io *clients;          /* The engine for clients; NULL: in clear. */
-    struct fl__tls_keys *authority; /* With which members are asked over their Redis ports; NULL: in clear. */
-    struct fl__tls_keys *https;     /* Of the web port; NULL: it speaks http alone. */
+    struct fl_io *engine;          /* The engine without TLS. */
+    struct fl_io *peers;           /* The engine for members; NULL: in clear. */
+    struct fl_io *clients;         /* The engine for clients; NULL: in clear. */
+    struct fl_tls_keys *authority; /* With which members are asked over their Redis ports; NULL: in clear. */
+    struct fl_tls_keys *https;     /* Of the web port; NULL: it speaks http alone. */
     struct fl__serve_log *log;
     /* Either may be NULL, or point to NULL. */
     struct fl_web **web;       /* Gets new keys when the files change. */
@@ -43,7 +43,7 @@ bool fl__encryption_has_http(const struct fl__settings *settings);
 /* Whether the files are given together; if not, says why. Not part of fl__serve_agrees(): `up` adds them. */
 bool fl__encryption_agrees(const struct fl__settings *settings);
 /* The keys with which a node with these settings connects to the others' Redis ports. *out NULL: in clear. */
-bool fl__encryption_ask(const struct fl__settings *settings, struct fl__tls_keys **out);
+bool fl__encryption_ask(const struct fl__settings *settings, struct fl_tls_keys **out);
 /* Loads the files, and unless the engine is NULL, encrypts with them. False: said why. */
 bool fl__encryption_open(struct fl__encryption *encryption, const struct fl__settings *settings,
                          const char *name, struct fl_io *engine, struct fl__serve_log *log);

@@ -111,7 +111,7 @@ static bool make_asker(struct fl__asker *asker, const struct fl__settings *setti
     *asker = (struct fl__asker){.timeout = TIMEOUT_US};
     if (!fl__encryption_ask(settings, &asker->keys))
         return false;
-    if (password == NULL || (asker->keys != NULL && fl__tls_keys_identity(asker->keys)->is_member))
+    if (password == NULL || (asker->keys != NULL && fl_tls_keys_identity(asker->keys)->is_member))
         return true;
     asker->password = strdup(password);
     return asker->password != NULL;
@@ -121,17 +121,17 @@ static bool make_asker(struct fl__asker *asker, const struct fl__settings *setti
  * which the start says later. */
 static bool read_identity(const struct fl__settings *settings, struct fl_io_identity *out)
 {
-    char problem[FL__TLS_PROBLEM_SIZE];
-    struct fl__tls_keys *keys;
+    struct fl_error_report report;
+    struct fl_tls_keys *keys;
     const char *peers = fl__settings_text(settings, "tls-peers");
-    const struct fl__tls_files files = {.certificate = fl__settings_text(settings, "tls-cert"),
-                                        .key = fl__settings_text(settings, "tls-key"),
-                                        .authority = fl__settings_text(settings, "tls-ca")};
+    const struct fl_tls_files files = {.certificate = fl__settings_text(settings, "tls-cert"),
+                                       .key = fl__settings_text(settings, "tls-key"),
+                                       .ca = fl__settings_text(settings, "tls-ca")};
     if (files.certificate == NULL || (peers != NULL && strcmp(peers, "required") != 0) ||
-        fl__tls_keys_load(&keys, &files, problem) != FL_OK)
+        fl_tls_keys_load(&keys, &files, &report) != FL_OK)
         return false;
-    *out = *fl__tls_keys_identity(keys);
-    fl__tls_keys_release(keys);
+    *out = *fl_tls_keys_identity(keys);
+    fl_tls_keys_release(keys);
     return true;
 }
 
@@ -173,7 +173,7 @@ static bool is_certified(const struct fl__joining *joining, const struct fl__set
  * count there. */
 static bool is_certificate_refused(const struct fl__survey *survey, const struct fl__asker *asker)
 {
-    const bool shows_one = asker->keys != NULL && fl__tls_keys_identity(asker->keys)->is_member;
+    const bool shows_one = asker->keys != NULL && fl_tls_keys_identity(asker->keys)->is_member;
     for (unsigned k = 0; shows_one && k < survey->count; k++)
         if (strstr(survey->views[k].problem, "NOAUTH") != NULL)
             return true;

@@ -282,7 +282,7 @@ static void set_node(struct serving *serving)
     node->directory = fl__settings_text(settings, "dir");
     node->name = serving->name;
     node->listen = fl__settings_text(settings, "peer");
-    node->insecure = fl__settings_flag(settings, "insecure") || fl__encryption_is_required(settings);
+    node->insecure = fl__settings_flag(settings, "insecure");
     node->election_timeout_us = fl__settings_number(settings, "election-timeout");
     node->heartbeat_us = fl__serve_heartbeat(settings);
     node->log_size_max = fl__settings_number(settings, "log-max");

@@ -164,6 +164,13 @@ static int check_join(const struct fl_node_options *options, struct fl_error_rep
     return FL_OK;
 }
 
+static bool is_encrypted(const struct fl_node_options *options)
+{
+    struct fl_io *network = options->network;
+    return network && network->vtable->requires_certificates &&
+           network->vtable->requires_certificates(network);
+}
+
 int fl__options_check(const struct fl_node_options *options, struct fl_error_report *report)
 {
     if (!options->directory || options->directory[0] == '\0')
@@ -179,12 +186,13 @@ int fl__options_check(const struct fl_node_options *options, struct fl_error_rep
     if ((options->advertise && fl_address_split(options->advertise, NULL, NULL) == 0) ||
         (options->client && fl_address_split(options->client, NULL, NULL) == 0))
         return fl__report(report, FL_EINVAL, "an advertised address must be host:port");
-    if (!options->insecure && !fl_address_is_loopback(options->listen))
+    if (!options->insecure && !is_encrypted(options) && !fl_address_is_loopback(options->listen))
         return fl__report(
             report, FL_EINVAL,
             "the peer port %s is open to others, and nothing is encrypted\n"
             "  why    any host that reaches this port can read and change everything\n"
-            "  do     use a loopback address, or the option insecure on a network that you trust",
+            "  do     set the option network to an engine of fl_tls_create(); or use a loopback address; or "
+            "set the option insecure, on a network that you trust",
             options->listen);
     int result = check_times(options, report);
     if (result == FL_OK)

@@ -321,7 +321,7 @@ static void test_another_machine_is_sent_to_https_before_it_is_asked_for_a_passw
     (void)state;
     certificates_begin(&certificates, certificates_cluster);
     certificates_add(&certificates, &member, "n1", true, certificates_cluster, 1);
-    struct fl__tls_keys *keys = certificates_load(&member);
+    struct fl_tls_keys *keys = certificates_load(&member);
     const struct site site = open_site(
         "secret",
         (struct fl_web_options){.admin = FL_WEB_ADMIN_LOOPBACK, .https_keys = keys, .takes_clear = true});
@@ -332,7 +332,7 @@ static void test_another_machine_is_sent_to_https_before_it_is_asked_for_a_passw
     assert_int_equal(status_of(&site, "GET", "/livez", ""), 200);
     is_remote = false;
     close_site(&site);
-    fl__tls_keys_release(keys);
+    fl_tls_keys_release(keys);
     certificates_end(&certificates);
 }
 

@@ -34,7 +34,7 @@ static int make_owners(void **state)
     certificates_add(&owners->authority, &owners->client, "app", false, certificates_cluster, 1);
     certificates_add(&owners->authority, &owners->expired, "n2", true, certificates_cluster, -1);
     certificates_add(&owners->forger, &owners->forged, "n2", true, certificates_cluster, 1);
-    owners->forged.files.authority = owners->authority.authority_file;
+    owners->forged.files.ca = owners->authority.authority_file;
     *state = owners;
     return 0;
 }
@@ -149,17 +149,17 @@ static void send_request(struct visit *visit, const struct certificate *shown, i
 static enum admission visit_port(const struct owners *owners, bool is_for_peers,
                                  const struct certificate *shown, int version)
 {
-    const struct fl__tls_options options = {.what = "the port", .is_for_peers = is_for_peers};
+    const struct fl_tls_options options = {.port_name = "the port", .is_for_clients = !is_for_peers};
     struct visit visit = {.world = fl__world_create(1), .admission = REFUSED};
     struct fl__disk *disk = fl__disk_create();
     struct fl_io_listener *listener;
     visit.below = fl__memory_create(visit.world, disk);
-    assert_int_equal(fl__tls_create(&visit.io, visit.below, certificates_load(&owners->server), &options),
+    assert_int_equal(fl_tls_create(&visit.io, visit.below, certificates_load(&owners->server), &options),
                      FL_OK);
     assert_int_equal(visit.io->vtable->listen(visit.io, &listener, ADDRESS, false, on_accept, &visit), FL_OK);
     send_request(&visit, shown, version);
     visit.io->vtable->close_listener(visit.io, listener);
-    fl__tls_destroy(visit.io);
+    fl_tls_destroy(visit.io);
     fl__memory_destroy(visit.below);
     fl__world_destroy(visit.world);
     fl__disk_destroy(disk);
@@ -195,7 +195,7 @@ static void test_the_client_port_takes_no_certificate_or_a_valid_one(void **stat
 /* Whether the command line's client sends data to a server that shows this certificate. */
 static bool is_trusted(const struct owners *owners, const struct certificate *shown)
 {
-    struct fl__tls_keys *server_keys = certificates_load(shown), *keys = certificates_load(&owners->client);
+    struct fl_tls_keys *server_keys = certificates_load(shown), *keys = certificates_load(&owners->client);
     int sockets[2];
     int64_t result = FL_EBUSY;
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, sockets), 0);
@@ -209,8 +209,8 @@ static bool is_trusted(const struct owners *owners, const struct certificate *sh
     fl__tls_line_close(server);
     close(sockets[0]);
     close(sockets[1]);
-    fl__tls_keys_release(keys);
-    fl__tls_keys_release(server_keys);
+    fl_tls_keys_release(keys);
+    fl_tls_keys_release(server_keys);
     return result > 0;
 }
 
@@ -290,12 +290,12 @@ static void test_a_certificate_has_one_signer_and_one_owner(void **state)
 static void test_an_issued_certificate_cannot_sign_others(void **state)
 {
     const struct owners *owners = *state;
-    struct fl__tls_keys *keys = certificates_load(&owners->client);
+    struct fl_tls_keys *keys = certificates_load(&owners->client);
     X509 *certificate = SSL_CTX_get0_certificate(keys->context);
     assert_false(X509_get_extension_flags(certificate) & EXFLAG_CA);
     assert_false(X509_get_key_usage(certificate) & KU_KEY_CERT_SIGN);
     assert_int_equal(X509_get_extended_key_usage(certificate), XKU_SSL_CLIENT);
-    fl__tls_keys_release(keys);
+    fl_tls_keys_release(keys);
 }
 
 int main(void)

@@ -23,20 +23,20 @@
             fail_msg("\"%s\" is not in \"%s\"", part, said);                                                 \
     } while (0)
 
-static struct fl__tls_keys *load(const char *certificate, const char *key, const char *authority)
+static struct fl_tls_keys *load(const char *certificate, const char *key, const char *authority)
 {
-    const struct fl__tls_files files = {certificate, key, authority};
-    char problem[FL__TLS_PROBLEM_SIZE];
-    struct fl__tls_keys *keys;
-    if (fl__tls_keys_load(&keys, &files, problem) != FL_OK)
-        fail_msg("%s", problem);
+    const struct fl_tls_files files = {certificate, key, authority};
+    struct fl_error_report report;
+    struct fl_tls_keys *keys;
+    if (fl_tls_keys_load(&keys, &files, &report) != FL_OK)
+        fail_msg("%s", report.text);
     return keys;
 }
 
 /* What a client with this authority says of a server with this certificate: "accepted", or why not. */
 static const char *call(const char *certificate, const char *key, const char *authority, const char *host)
 {
-    struct fl__tls_keys *shown = load(certificate, key, NULL), *trusted = load(NULL, NULL, authority);
+    struct fl_tls_keys *shown = load(certificate, key, NULL), *trusted = load(NULL, NULL, authority);
     int files[2], result = FL_EBUSY;
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, files), 0);
     struct fl__tls_line *server = fl__tls_line_accept(shown, files[0]);
@@ -51,8 +51,8 @@ static const char *call(const char *certificate, const char *key, const char *au
     fl__tls_line_close(server);
     close(files[0]);
     close(files[1]);
-    fl__tls_keys_release(shown);
-    fl__tls_keys_release(trusted);
+    fl_tls_keys_release(shown);
+    fl_tls_keys_release(trusted);
     return verdict;
 }
 
@@ -91,13 +91,13 @@ static void test_a_chain_in_any_order_is_sent_in_order(void **state)
     for (unsigned order = 0; order < 6; order++) {
         const unsigned first = order / 2, second = (first + 1 + order % 2) % 3;
         const char *file = PEM(all[first], all[second], all[3 - first - second]);
-        struct fl__tls_keys *keys = load(file, KEY(all[0]), NULL);
+        struct fl_tls_keys *keys = load(file, KEY(all[0]), NULL);
         STACK_OF(X509) *sent = NULL;
         (void)SSL_CTX_get0_chain_certs(keys->context, &sent);
         assert_int_equal(sk_X509_num(sent), 2);
         assert_int_equal(X509_cmp(sk_X509_value(sent, 0), lower->certificate), 0);
         assert_says(call(file, KEY(all[0]), PEM(root), NULL), "accepted");
-        fl__tls_keys_release(keys);
+        fl_tls_keys_release(keys);
     }
 }
 
@@ -117,9 +117,11 @@ static const char *write_key(struct issuer *issuer, const struct issued *owner, 
 static const char *refusal(const char *certificate, const char *key, const char *authority,
                            char problem[FL__TLS_PROBLEM_SIZE])
 {
-    const struct fl__tls_files files = {certificate, key, authority};
-    struct fl__tls_keys *keys;
-    assert_int_equal(fl__tls_keys_load(&keys, &files, problem), FL_EINVAL);
+    const struct fl_tls_files files = {certificate, key, authority};
+    struct fl_tls_keys *keys;
+    struct fl_error_report report;
+    assert_int_equal(fl_tls_keys_load(&keys, &files, &report), FL_EINVAL);
+    snprintf(problem, FL__TLS_PROBLEM_SIZE, "%.*s", FL__TLS_PROBLEM_SIZE - 1, report.text);
     return problem;
 }
 
@@ -214,16 +216,16 @@ static void test_only_fairlead_with_the_ca_of_the_cluster_is_shown_the_certifica
     struct tls port = {.keys = load(PEM(member, ours), KEY(member), PEM(root)),
                        .shown = load(PEM(site), KEY(site), NULL)};
     for (size_t k = 0; k < 3; k++) {
-        struct fl__tls_keys *fairlead = load(NULL, NULL, PEM(authorities[k]));
+        struct fl_tls_keys *fairlead = load(NULL, NULL, PEM(authorities[k]));
         SSL_CTX *other = SSL_CTX_new(TLS_client_method());
         assert_int_equal(SSL_CTX_add1_to_CA_list(other, authorities[k]->certificate), 1);
         assert_true(is_shown(&port, fairlead->context, authorities[k] == public_ca ? site : member));
         assert_true(is_shown(&port, other, site));
         SSL_CTX_free(other);
-        fl__tls_keys_release(fairlead);
+        fl_tls_keys_release(fairlead);
     }
-    fl__tls_keys_release(port.keys);
-    fl__tls_keys_release(port.shown);
+    fl_tls_keys_release(port.keys);
+    fl_tls_keys_release(port.shown);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, issuer_begin, issuer_end)

@@ -65,14 +65,15 @@ static void on_refused(void *context, const char *line)
 static int set_up(void **state)
 {
     struct port *port = calloc(1, sizeof *port);
-    const struct fl__tls_options options = {.what = "the port", .on_refused = on_refused, .context = port};
+    const struct fl_tls_options options = {
+        .port_name = "the port", .is_for_clients = true, .on_refused = on_refused, .context = port};
     struct certificate own;
     port->world = fl__world_create(1);
     port->disk = fl__disk_create();
     port->below = fl__memory_create(port->world, port->disk);
     certificates_begin(&port->certificates, certificates_cluster);
     certificates_add(&port->certificates, &own, "n1", true, certificates_cluster, 10);
-    assert_int_equal(fl__tls_create(&port->io, port->below, certificates_load(&own), &options), FL_OK);
+    assert_int_equal(fl_tls_create(&port->io, port->below, certificates_load(&own), &options), FL_OK);
     assert_int_equal(
         port->io->vtable->listen(port->io, &port->listener, "127.0.0.1:7000", false, on_accept, port), FL_OK);
     port->below->vtable->add_flush(port->below, on_flush, port);
@@ -94,7 +95,7 @@ static int tear_down(void **state)
     port->io->vtable->close_listener(port->io, port->listener);
     for (uint32_t k = 0; k < port->count; k++)
         close_stream(port->io, port->streams[k]);
-    fl__tls_destroy(port->io);
+    fl_tls_destroy(port->io);
     fl__memory_destroy(port->below);
     fl__world_destroy(port->world);
     fl__disk_destroy(port->disk);

@@ -1,5 +1,6 @@
 /* tls_keys_test.c - files with certificates: what is made can be used, and what cannot be used is refused
  * with a reason. */
+#include "host/common/options.h"
 #include "support/certificates.h"
 
 #include <setjmp.h>
@@ -10,10 +11,13 @@
 
 #include <cmocka.h>
 
-static struct fl__tls_keys *load(const struct fl__tls_files *files, char problem[FL__TLS_PROBLEM_SIZE])
+static struct fl_tls_keys *load(const struct fl_tls_files *files, char problem[FL__TLS_PROBLEM_SIZE])
 {
-    struct fl__tls_keys *keys;
-    int result = fl__tls_keys_load(&keys, files, problem);
+    struct fl_tls_keys *keys;
+    struct fl_error_report report;
+    int result = fl_tls_keys_load(&keys, files, &report);
+    assert_int_equal(report.error, result);
+    snprintf(problem, FL__TLS_PROBLEM_SIZE, "%.*s", FL__TLS_PROBLEM_SIZE - 1, report.text);
     assert_int_equal(result, keys ? FL_OK : FL_EINVAL);
     return keys;
 }
@@ -26,16 +30,16 @@ static void test_a_certificate_says_whose_it_is_and_until_when(void **state)
     certificates_begin(&certificates, certificates_cluster);
     certificates_add(&certificates, &member, "db1", true, certificates_cluster, 10);
     certificates_add(&certificates, &client, "app", false, certificates_cluster, 20);
-    struct fl__tls_keys *one = certificates_load(&member), *other = certificates_load(&client);
-    const struct fl_io_identity *identity = fl__tls_keys_identity(one);
+    struct fl_tls_keys *one = certificates_load(&member), *other = certificates_load(&client);
+    const struct fl_io_identity *identity = fl_tls_keys_identity(one);
     assert_true(identity->is_member);
     assert_string_equal(identity->name, "db1");
     assert_memory_equal(identity->cluster_id, certificates_cluster, 16);
-    assert_false(fl__tls_keys_identity(other)->is_member);
-    assert_string_equal(fl__tls_keys_identity(other)->name, "app");
-    assert_in_range(fl__tls_keys_expire(other) - fl__tls_keys_expire(one), 10 * A_DAY - 60, 10 * A_DAY + 60);
-    fl__tls_keys_release(one);
-    fl__tls_keys_release(other);
+    assert_false(fl_tls_keys_identity(other)->is_member);
+    assert_string_equal(fl_tls_keys_identity(other)->name, "app");
+    assert_in_range(fl_tls_keys_expiry(other) - fl_tls_keys_expiry(one), 10 * A_DAY - 60, 10 * A_DAY + 60);
+    fl_tls_keys_release(one);
+    fl_tls_keys_release(other);
     certificates_end(&certificates);
 }
 
@@ -63,10 +67,10 @@ static void test_files_that_are_missing_or_something_else_are_named(void **state
     char problem[FL__TLS_PROBLEM_SIZE] = "";
     certificates_begin(&certificates, certificates_cluster);
     certificates_add(&certificates, &one, "n1", true, certificates_cluster, 10);
-    const struct fl__tls_files missing = {"/nowhere/a.crt", one.files.key, one.files.authority};
+    const struct fl_tls_files missing = {"/nowhere/a.crt", one.files.key, one.files.ca};
     assert_null(load(&missing, problem));
     assert_non_null(strstr(problem, "/nowhere/a.crt cannot be used: No such file"));
-    const struct fl__tls_files other = {one.files.certificate, one.files.key, one.files.key};
+    const struct fl_tls_files other = {one.files.certificate, one.files.key, one.files.key};
     assert_null(load(&other, problem));
     assert_non_null(strstr(problem, "the CA certificate"));
     certificates_end(&certificates);
@@ -103,9 +107,9 @@ static void test_files_of_the_wrong_kind_say_which_it_is(void **state)
     certificates_add(&certificates, &one, "n1", true, certificates_cluster, 10);
     snprintf(path, sizeof path, "%s/wrong", certificates.directory);
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
-        const struct fl__tls_files as[] = {{path, one.files.key, one.files.authority},
-                                           {one.files.certificate, one.files.key, path},
-                                           {one.files.certificate, path, one.files.authority}};
+        const struct fl_tls_files as[] = {{path, one.files.key, one.files.ca},
+                                          {one.files.certificate, one.files.key, path},
+                                          {one.files.certificate, path, one.files.ca}};
         write_file(path, cases[k].bytes, cases[k].size);
         for (size_t role = 0; role < 3; role++) {
             assert_null(load(&as[role], problem));
@@ -127,7 +131,7 @@ static void test_files_may_have_other_line_ends_and_more_in_them(void **state)
     certificates_begin(&certificates, certificates_cluster);
     certificates_add(&certificates, &one, "n1", true, certificates_cluster, 10);
     snprintf(path, sizeof path, "%s/all", certificates.directory);
-    const char *const parts[] = {one.files.certificate, one.files.key, one.files.authority};
+    const char *const parts[] = {one.files.certificate, one.files.key, one.files.ca};
     size_t size = (size_t)snprintf(text, sizeof text, "\xef\xbb\xbfNotes before it\r\n");
     for (size_t part = 0; part < 3; part++) {
         FILE *file = fopen(parts[part], "re");
@@ -139,11 +143,11 @@ static void test_files_may_have_other_line_ends_and_more_in_them(void **state)
         fclose(file);
     }
     write_file(path, text, size);
-    one.files = (struct fl__tls_files){path, path, one.files.authority};
-    struct fl__tls_keys *keys = certificates_load(&one);
-    assert_string_equal(fl__tls_keys_identity(keys)->name, "n1");
+    one.files = (struct fl_tls_files){path, path, one.files.ca};
+    struct fl_tls_keys *keys = certificates_load(&one);
+    assert_string_equal(fl_tls_keys_identity(keys)->name, "n1");
     assert_true(fl__tls_keys_fit(keys));
-    fl__tls_keys_release(keys);
+    fl_tls_keys_release(keys);
     certificates_end(&certificates);
 }
 
@@ -157,12 +161,12 @@ static void test_a_certificate_of_another_authority_does_not_fit(void **state)
     certificates_add(&certificates, &one, "n1", true, certificates_cluster, 10);
     certificates_add(&certificates, &late, "n1", true, certificates_cluster, -1);
     certificates_add(&others, &other, "n1", true, certificates_cluster, 10);
-    other.files.authority = one.files.authority;
+    other.files.ca = one.files.ca;
     const struct certificate *const all[] = {&one, &late, &other};
     for (size_t k = 0; k < 3; k++) {
-        struct fl__tls_keys *keys = certificates_load(all[k]);
+        struct fl_tls_keys *keys = certificates_load(all[k]);
         assert_int_equal(fl__tls_keys_fit(keys), all[k] != &other);
-        fl__tls_keys_release(keys);
+        fl_tls_keys_release(keys);
     }
     certificates_end(&certificates);
     certificates_end(&others);
@@ -195,6 +199,78 @@ static void test_files_are_new_and_keys_are_private(void **state)
     certificates_end(&certificates);
 }
 
+/* The result of fl_tls_create() with these files; fl_tls_replace_keys() must agree with it. */
+static int try_engine(const struct certificate *good, struct fl_tls_files files, bool is_for_clients)
+{
+    const struct fl_tls_options options = {.is_for_clients = is_for_clients};
+    char problem[FL__TLS_PROBLEM_SIZE];
+    struct fl_io *below, *engine;
+    assert_int_equal(fl_io_uv_create(&below), FL_OK);
+    struct fl_tls_keys *keys = load(&files, problem);
+    const int result = fl_tls_create(&engine, below, keys, &options);
+    fl_tls_destroy(engine);
+    if (result == FL_OK)
+        keys = load(&files, problem);
+    assert_int_equal(fl_tls_create(&engine, below, certificates_load(good), &options), FL_OK);
+    assert_int_equal(fl_tls_replace_keys(engine, keys), result);
+    if (result != FL_OK)
+        fl_tls_keys_release(keys);
+    fl_tls_destroy(engine);
+    fl_io_uv_destroy(below);
+    return result;
+}
+
+static void test_an_engine_refuses_keys_that_cannot_authenticate_members(void **state)
+{
+    (void)state;
+    struct certificates certificates;
+    struct certificate good;
+    char problem[FL__TLS_PROBLEM_SIZE];
+    certificates_begin(&certificates, certificates_cluster);
+    certificates_add(&certificates, &good, "db1", true, certificates_cluster, 10);
+    const struct fl_tls_files no_ca = {good.certificate, good.key, NULL},
+                              public_cas = {good.certificate, good.key, FL__TLS_SYSTEM};
+    assert_int_equal(try_engine(&good, good.files, false), FL_OK);
+    assert_int_equal(try_engine(&good, no_ca, false), FL_EINVAL);
+    assert_int_equal(try_engine(&good, no_ca, true), FL_OK);
+    assert_int_equal(try_engine(&good, (struct fl_tls_files){.ca = good.files.ca}, false), FL_EINVAL);
+    assert_int_equal(try_engine(&good, public_cas, false), FL_EINVAL);
+    assert_int_equal(try_engine(&good, public_cas, true), FL_EINVAL);
+    assert_null(load(&(struct fl_tls_files){.certificate = good.certificate}, problem));
+    assert_non_null(strstr(problem, "no key is given"));
+    certificates_end(&certificates);
+}
+
+static int check_open_port(const struct certificate *certificate, struct fl_tls_options tls)
+{
+    struct fl_node_options options;
+    struct fl_error_report report;
+    struct fl_io *below;
+    fl_node_options_init(&options);
+    options.directory = "data";
+    options.name = "db1";
+    options.listen = "192.0.2.1:7601";
+    assert_int_equal(fl_io_uv_create(&below), FL_OK);
+    assert_int_equal(fl_tls_create(&options.network, below, certificates_load(certificate), &tls), FL_OK);
+    const int result = fl__options_check(&options, &report);
+    fl_tls_destroy(options.network);
+    fl_io_uv_destroy(below);
+    return result;
+}
+
+static void test_a_node_leaves_loopback_only_if_its_peers_need_certificates(void **state)
+{
+    (void)state;
+    struct certificates certificates;
+    struct certificate good;
+    certificates_begin(&certificates, certificates_cluster);
+    certificates_add(&certificates, &good, "db1", true, certificates_cluster, 10);
+    assert_int_equal(check_open_port(&good, (struct fl_tls_options){0}), FL_OK);
+    assert_int_equal(check_open_port(&good, (struct fl_tls_options){.is_optional = true}), FL_EINVAL);
+    assert_int_equal(check_open_port(&good, (struct fl_tls_options){.is_for_clients = true}), FL_EINVAL);
+    certificates_end(&certificates);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -205,6 +281,8 @@ int main(void)
         cmocka_unit_test(test_files_may_have_other_line_ends_and_more_in_them),
         cmocka_unit_test(test_a_certificate_of_another_authority_does_not_fit),
         cmocka_unit_test(test_files_are_new_and_keys_are_private),
+        cmocka_unit_test(test_an_engine_refuses_keys_that_cannot_authenticate_members),
+        cmocka_unit_test(test_a_node_leaves_loopback_only_if_its_peers_need_certificates),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,11 +14,11 @@
 #include <cmocka.h>
 
 /* A certificate that signs itself, as many servers have, in a file with its key behind it. */
-static struct fl__tls_keys *make_server(const char *path, const char *names)
+static struct fl_tls_keys *make_server(const char *path, const char *names)
 {
-    const struct fl__tls_files files = {path, path, path};
-    char problem[FL__TLS_PROBLEM_SIZE];
-    struct fl__tls_keys *keys;
+    const struct fl_tls_files files = {path, path, path};
+    struct fl_error_report report;
+    struct fl_tls_keys *keys;
     EVP_PKEY *key = EVP_EC_gen("P-256");
     X509 *certificate = X509_new();
     X509_EXTENSION *extension = X509V3_EXT_conf_nid(NULL, NULL, NID_subject_alt_name, names);
@@ -33,7 +33,7 @@ static struct fl__tls_keys *make_server(const char *path, const char *names)
     assert_true(PEM_write_X509(file, certificate) == 1);
     assert_true(PEM_write_PrivateKey(file, key, NULL, NULL, 0, NULL, NULL) == 1);
     fclose(file);
-    assert_int_equal(fl__tls_keys_load(&keys, &files, problem), FL_OK);
+    assert_int_equal(fl_tls_keys_load(&keys, &files, &report), FL_OK);
     X509_EXTENSION_free(extension);
     X509_free(certificate);
     EVP_PKEY_free(key);
@@ -41,7 +41,7 @@ static struct fl__tls_keys *make_server(const char *path, const char *names)
 }
 
 /* NULL: they talk; else why not. */
-static const char *call(const struct fl__tls_keys *keys, const char *name)
+static const char *call(const struct fl_tls_keys *keys, const char *name)
 {
     int files[2], result = FL_EBUSY;
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, files), 0);
@@ -65,13 +65,13 @@ static void test_another_server_must_have_the_name_by_which_it_was_called(void *
     (void)state;
     char path[] = "/tmp/fairlead-name-XXXXXX";
     close(mkstemp(path));
-    struct fl__tls_keys *keys = make_server(path, "DNS:redis.example,IP:10.0.0.9");
+    struct fl_tls_keys *keys = make_server(path, "DNS:redis.example,IP:10.0.0.9");
     assert_null(call(keys, "redis.example"));
     assert_null(call(keys, "10.0.0.9"));
     assert_string_equal(call(keys, "other.example"), "its certificate is for another name");
     assert_string_equal(call(keys, "10.0.0.8"), "its certificate is for another name");
     assert_string_equal(call(keys, NULL), "its certificate is not that of a member of a Fairlead cluster");
-    fl__tls_keys_release(keys);
+    fl_tls_keys_release(keys);
     unlink(path);
 }
 
@@ -82,10 +82,10 @@ static void test_a_member_needs_no_such_name(void **state)
     struct certificate member;
     certificates_begin(&certificates, certificates_cluster);
     certificates_add(&certificates, &member, "n1", true, certificates_cluster, 1);
-    struct fl__tls_keys *keys = certificates_load(&member);
+    struct fl_tls_keys *keys = certificates_load(&member);
     assert_null(call(keys, "other.example"));
     assert_null(call(keys, NULL));
-    fl__tls_keys_release(keys);
+    fl_tls_keys_release(keys);
     certificates_end(&certificates);
 }
 

@@ -50,7 +50,7 @@ static void make_certificate(struct scene *scene, uint32_t n, struct certificate
                      third != THIRD_CLIENT,
                      third == THIRD_OTHER_CLUSTER ? other_cluster : certificates_cluster,
                      third == THIRD_EXPIRED ? -1 : 10);
-    out->files.authority = scene->certificates.authority_file; /* It trusts the others in any case. */
+    out->files.ca = scene->certificates.authority_file; /* It trusts the others in any case. */
 }
 
 static void secure(struct nodes_host *host, bool begins)
@@ -58,19 +58,16 @@ static void secure(struct nodes_host *host, bool begins)
     struct scene *scene = host->nodes->certificates;
     uint32_t n = (uint32_t)(host - host->nodes->hosts);
     struct certificate certificate;
-    const struct fl__tls_options options = {.what = "the peer port",
-                                            .is_for_peers = true,
-                                            .is_optional = scene->is_optional,
-                                            .on_refused = on_refused,
-                                            .context = scene->said[n]};
+    const struct fl_tls_options options = {
+        .is_optional = scene->is_optional, .on_refused = on_refused, .context = scene->said[n]};
     if (n == 2 && scene->third == THIRD_CLEAR)
         return;
     if (begins) {
         make_certificate(scene, n, &certificate);
-        assert_int_equal(fl__tls_create(&host->network, host->io, certificates_load(&certificate), &options),
+        assert_int_equal(fl_tls_create(&host->network, host->io, certificates_load(&certificate), &options),
                          FL_OK);
     } else {
-        fl__tls_destroy(host->network);
+        fl_tls_destroy(host->network);
         host->network = NULL;
     }
 }

@@ -63,7 +63,7 @@ static int keep_session(SSL *ssl, SSL_SESSION *session)
 static int set_up_port(void **state, bool is_for_peers)
 {
     struct place *place = calloc(1, sizeof *place);
-    const struct fl__tls_options options = {.what = "the port", .is_for_peers = is_for_peers};
+    const struct fl_tls_options options = {.port_name = "the port", .is_for_clients = !is_for_peers};
     struct certificate own;
     place->world = fl__world_create(1);
     place->disk = fl__disk_create();
@@ -71,9 +71,9 @@ static int set_up_port(void **state, bool is_for_peers)
     certificates_begin(&place->certificates, certificates_cluster);
     certificates_add(&place->certificates, &own, "n1", true, certificates_cluster, 10);
     certificates_add(&place->certificates, &place->app, "app", false, certificates_cluster, 10);
-    struct fl__tls_keys *keys = certificates_load(&own);
+    struct fl_tls_keys *keys = certificates_load(&own);
     place->port = keys->context;
-    assert_int_equal(fl__tls_create(&place->io, place->below, keys, &options), FL_OK);
+    assert_int_equal(fl_tls_create(&place->io, place->below, keys, &options), FL_OK);
     assert_int_equal(
         place->io->vtable->listen(place->io, &place->listener, "127.0.0.1:7000", false, on_accept, place),
         FL_OK);
@@ -100,7 +100,7 @@ static int tear_down(void **state)
 {
     struct place *place = *state;
     place->io->vtable->close_listener(place->io, place->listener);
-    fl__tls_destroy(place->io);
+    fl_tls_destroy(place->io);
     fl__memory_destroy(place->below);
     fl__world_destroy(place->world);
     fl__disk_destroy(place->disk);
@@ -192,7 +192,7 @@ static void test_no_session_outlives_the_ports_certificate_files(void **state)
     struct certificate other;
     assert_false(visit(place, TLS1_3_VERSION));
     certificates_add(&place->certificates, &other, "n1", true, certificates_cluster, 10);
-    fl__tls_use(place->io, certificates_load(&other));
+    assert_int_equal(fl_tls_replace_keys(place->io, certificates_load(&other)), FL_OK);
     assert_false(visit(place, TLS1_3_VERSION));
     assert_string_equal(place->seen.name, "app");
 }
@@ -209,9 +209,9 @@ static void use_certificates(struct place *place, int port_days, int client_days
     struct certificate own;
     certificates_add(&place->certificates, &own, "n1", true, certificates_cluster, port_days);
     certificates_add(&place->certificates, &place->app, "app", false, certificates_cluster, client_days);
-    struct fl__tls_keys *keys = certificates_load(&own);
+    struct fl_tls_keys *keys = certificates_load(&own);
     place->port = keys->context;
-    fl__tls_use(place->io, keys);
+    assert_int_equal(fl_tls_replace_keys(place->io, keys), FL_OK);
     assert_int_equal(SSL_CTX_use_certificate_chain_file(place->client, place->app.certificate), 1);
     assert_int_equal(SSL_CTX_use_PrivateKey_file(place->client, place->app.key, SSL_FILETYPE_PEM), 1);
 }
@@ -265,7 +265,7 @@ static void test_no_session_outlives_an_authority_that_was_taken_out(void **stat
     assert_true(visit(place, TLS1_3_VERSION));
     certificates_begin(&others, certificates_cluster);
     certificates_add(&others, &own, "n1", true, certificates_cluster, 10);
-    fl__tls_use(place->io, certificates_load(&own));
+    assert_int_equal(fl_tls_replace_keys(place->io, certificates_load(&own)), FL_OK);
     place->may_fail = true;
     assert_false(visit(place, TLS1_3_VERSION));
     assert_string_equal(place->seen.name, "");

@@ -18,14 +18,13 @@ struct contract {
 
 static int set_up_over(void **state, struct contract *contract, bool is_optional)
 {
-    const struct fl__tls_options options = {
-        .what = "the test", .is_for_peers = true, .is_optional = is_optional};
+    const struct fl_tls_options options = {.port_name = "the test", .is_optional = is_optional};
     struct certificate member;
     certificates_begin(&contract->certificates, certificates_cluster);
     certificates_add(&contract->certificates, &member, "n1", true, certificates_cluster, 10);
     contract->world.engine = contract;
     *state = &contract->world;
-    return fl__tls_create(&contract->world.io, contract->below, certificates_load(&member), &options);
+    return fl_tls_create(&contract->world.io, contract->below, certificates_load(&member), &options);
 }
 
 static int set_up(void **state)
@@ -63,7 +62,7 @@ static int set_up_slow(void **state)
 static int tear_down(void **state)
 {
     struct contract *contract = ((struct io_world *)*state)->engine;
-    fl__tls_destroy(contract->world.io);
+    fl_tls_destroy(contract->world.io);
     if (contract->memory) {
         fl__memory_destroy(contract->below);
         fl__world_destroy(contract->memory);

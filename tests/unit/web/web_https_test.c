@@ -16,7 +16,7 @@
 struct site {
     struct certificates certificates;
     struct certificate member, client;
-    struct fl__tls_keys *keys, *client_keys;
+    struct fl_tls_keys *keys, *client_keys;
     struct world *world;
     struct fl_web *web;
     uint16_t port;
@@ -42,8 +42,8 @@ static void close_site(struct site *site)
 {
     fl_web_stop(site->web);
     world_destroy(site->world);
-    fl__tls_keys_release(site->keys);
-    fl__tls_keys_release(site->client_keys);
+    fl_tls_keys_release(site->keys);
+    fl_tls_keys_release(site->client_keys);
     certificates_end(&site->certificates);
 }
 
