@@ -13,6 +13,7 @@ PROGRAM = "build fairlead"
 UNIT_TESTS = "build the tests"
 EVERYDAY_SEEDS = "1..300"
 UNSEEN_SEEDS = 1000
+TURNS = 3
 MUTANTS = ["commit-older-term-by-counting", "forwarded-twice"]
 FUZZ_S = 120 if IS_LONG else 4
 # A command of tests/process/run.sh: the script, the programs in quotes, the options.
@@ -30,6 +31,10 @@ def output_of(*command: str, **variables: str) -> str:
     if ended.returncode != 0:
         raise PlanError(f"{ended.stdout}{ended.stderr}`{' '.join(command)}` ended with status {ended.returncode}")
     return ended.stdout
+
+
+def commit_number() -> int:
+    return int(output_of("git", "rev-parse", "HEAD")[:8], 16)
 
 
 @dataclass
@@ -181,6 +186,13 @@ class Plan:
                 jobs.append(job)
         return jobs + self._sanitized_clusters(tree, build)
 
+    def asan_in_turns(self) -> list[Job]:
+        """As `asan`, but with only a third of the tests that are marked for this. The commit decides which third."""
+        jobs = self.asan()
+        marked = [job.name for job in jobs if self.marks.has(job.name.removesuffix(" (asan)"), "asan in turns")]
+        chosen = sorted(marked)[commit_number() % TURNS::TURNS]
+        return [job for job in jobs if job.name not in marked or job.name in chosen]
+
     def tsan(self) -> list[Job]:
         tree = sanitized("tsan", TSAN_OPTIONS="halt_on_error=1:second_deadlock_stack=1")
         # With much address-space randomization the thread sanitizer of Debian 12 cannot place its shadow memory.
@@ -216,7 +228,7 @@ class Plan:
                    if path.is_file() and os.access(path, os.X_OK) and path.name != "all"]
         jobs = [Job(f"check/{path.name}", [str(path)], variables={"FL_BUILT_BY_TESTS": "1"},
                     needs={UNIT_TESTS, self._install("tools/lint")}, cost=2 * SCRIPT_COST) for path in scripts]
-        first = int(output_of("git", "rev-parse", "HEAD")[:8], 16)
+        first = commit_number()
         return [*jobs, self._seeds(f"{first}..{first + UNSEEN_SEEDS - 1}"),
                 Job("two mutants", ["tools/mutants", "--in-place", *MUTANTS], Kind.COUNTING, needs={UNIT_TESTS})]
 

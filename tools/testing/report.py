@@ -87,7 +87,7 @@ class Report:
         if len(tests) > 1:
             self.say("\n== the slowest tests")
             for result in sorted(tests, key=lambda result: -result.seconds)[:10]:
-                self.say(f"{result.seconds:5.0f} s  {result.name}")
+                self.say(f"{result.seconds:5.0f} s, {result.cpu_seconds:3.0f} s of CPU  {result.name}")
         if failures := [result for result in self.results if result.failed]:
             self.say("\n== what failed")
             for result in failures:

@@ -18,6 +18,7 @@ class Result:
     skipped: int
     seconds: float
     output: str
+    cpu_seconds: float = 0  # Without daemons, such as the nodes of `fairlead up`.
 
 
 def cmocka_count(word: str, output: str) -> int:

@@ -46,13 +46,15 @@ class Running:
 
     def poll(self) -> Result | None:
         seconds = time.monotonic() - self.begun
-        status = self.process.poll()
-        if status is None:
+        ended, status, usage = os.wait4(self.process.pid, os.WNOHANG)
+        if not ended:
             if seconds > LIMIT_S:
                 self.stop()
             return None
         self.send(signal.SIGKILL)  # For processes that the job left behind.
-        result = judge(self.job, status, self.job.log.read_text(errors="replace"), seconds)
+        self.process.returncode = os.waitstatus_to_exitcode(status)
+        result = judge(self.job, self.process.returncode, self.job.log.read_text(errors="replace"), seconds)
+        result.cpu_seconds = usage.ru_utime + usage.ru_stime
         if self.stopped_at is not None:
             result.failed = result.failed or 1
             result.output += f"\nFAILED: the job did not end within {LIMIT_S:.0f} s"
