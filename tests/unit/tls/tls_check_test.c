@@ -24,7 +24,7 @@ static struct checked check(const struct fl__certificate_use *use)
     struct fl__certificate_files files = {.use = *use};
     struct fl__certificate_load load;
     fl__certificate_files_load(&files, &load);
-    assert_string_equal(load.problem, "");
+    assert_string_equal(load.report.text, "");
     return (struct checked){*use, load.certificate};
 }
 
