@@ -5,13 +5,14 @@
 //
 // All connections between the nodes go through proxies of this test. Exit: 0 as it should be, 1 not, 2 usage.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { BasicClientSideCache, createClient } from 'redis';
 
 const [binary, option, value] = process.argv.slice(2);
@@ -104,11 +105,10 @@ async function caches() {
 
 async function shutsDown() {
   const leader = await find('master');
-  const socket = connect(leader.port, '127.0.0.1').setEncoding('latin1');
-  let reply = '';
-  socket.on('data', (text) => (reply += text)).write('SHUTDOWN NOSAVE\r\n');
-  await once(socket, 'close');
-  assert.equal(reply, '');
+  const cli = (...options) => promisify(execFile)(binary,
+    ['cli', '--node', `127.0.0.1:${leader.port}`, '--timeout', '60s', ...options, 'SHUTDOWN', 'NOSAVE']);
+  await assert.rejects(cli(), /SHUTDOWN was not sent[^]*--to node/);
+  assert.deepEqual(await cli('--to', 'node'), { stdout: '', stderr: '' });
   assert.deepEqual(await leader.ended, [0, null]);
   assert.match(leader.log, /audit: outcome=done user="default" .* command="SHUTDOWN NOSAVE"[^]*stopped/);
   const other = nodes.find((node) => node !== leader).client;

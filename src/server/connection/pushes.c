@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #define PART_OVERHEAD 32 /* What the protocol adds to one string of a message, at most. */
-#define INVALIDATION_OVERHEAD (3 * PART_OVERHEAD)
+#define INVALIDATION_OVERHEAD ((size_t)3 * PART_OVERHEAD)
 
 struct fl__pushes {
     struct fl__reply messages; /* Whole messages. `failed`: one has exceeded a limit. */

@@ -234,8 +234,9 @@ void fl__key_table_clear(struct fl__key_table *table)
 
 void fl__key_table_tidy(struct fl__key_table *table, uint64_t count)
 {
-    for (; count > 0 && table->discarded_memory > 0; count--) {
-        struct fl__tracked_key *key = key_at(table->discarded.next);
+    for (struct fl__link *link = table->discarded.next; count > 0 && link != &table->discarded; count--) {
+        struct fl__tracked_key *key = key_at(link);
+        link = link->next;
         table->discarded_memory -= memory_of(key);
         free_key(table, key);
     }

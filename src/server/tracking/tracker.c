@@ -83,6 +83,12 @@ static void invalidate_cache(struct fl__tracker *tracker)
         fl__pushes_invalidate_all(receiver);
 }
 
+/* Whether NOLOOP hides the change. */
+static bool is_own_change(const struct fl__tracker *tracker, const struct fl__client *writer)
+{
+    return writer != NULL && tracker->is_noloop && tracker->client == writer;
+}
+
 /* Invalidates a key for its readers, and forgets it. `writer` has changed the key; NULL: no client has. */
 static void invalidate_readers(struct fl__tracking *tracking, struct fl__tracked_key *key,
                                const struct fl__client *writer)
@@ -91,8 +97,7 @@ static void invalidate_readers(struct fl__tracking *tracking, struct fl__tracked
     const uint32_t count = fl__tracked_key_readers(key, &ids);
     for (uint32_t k = 0; k < count; k++) {
         struct fl__tracker *tracker = find_tracker(tracking, ids[k]);
-        if (tracker != NULL && tracker->mode != FL__TRACKS_BCAST &&
-            !(tracker->is_noloop && tracker->client == writer))
+        if (tracker != NULL && tracker->mode != FL__TRACKS_BCAST && !is_own_change(tracker, writer))
             invalidate_key(tracker, fl__tracked_key_name(key), NULL);
     }
     fl__key_table_remove(&tracking->keys, key);
@@ -165,7 +170,7 @@ static void on_changed(void *owner, const struct fl__key_change *change)
     struct fl__prefix_search search = {change->key, tracking->prefixes.count};
     for (const struct fl__prefix *prefix;
          (prefix = fl__prefix_table_next(&tracking->prefixes, &search)) != NULL;)
-        if (!(prefix->tracker->is_noloop && prefix->tracker->client == writer) || change->is_by_script)
+        if (!is_own_change(prefix->tracker, writer) || change->is_by_script)
             broadcast(prefix, change->key);
     struct fl__tracked_key *key = fl__key_table_find(&tracking->keys, change->key);
     if (key == NULL)

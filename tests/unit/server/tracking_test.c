@@ -118,6 +118,11 @@ static void test_client_caching_applies_to_its_own_read_of_a_pipeline(void **sta
     expect(s.other, "MSET a 1 b 1 c 1", OK);
     expect_text(s.cache, INVALID("a") INVALID("c"));
 
+    expect(s.cache, "CLIENT CACHING YES\r\nMULTI\r\nPTTL d\r\nGET d\r\nEXEC\r\nGET e",
+           OK OK QUEUED QUEUED "*2\r\n:-2\r\n" NIL NIL);
+    expect(s.other, "MSET d 1 e 1", OK);
+    expect_text(s.cache, INVALID("d"));
+
     /* A refused command uses the flag up; else the client would cache a key that is not tracked. */
     expect(s.cache, "CLIENT TRACKING OFF\r\nCLIENT TRACKING ON OPTOUT\r\nCLIENT CACHING NO", OK OK OK);
     expect_part(s.cache, "GET", "wrong number");
@@ -138,6 +143,37 @@ static void test_scripts_track_the_keys_that_they_read(void **state)
     expect(s.other, "EVAL \"return redis.call('get', 'd')\" 0", "$-1\r\n");
     expect(s.other, "MSET a 1 b 1 c 1 d 1", OK);
     expect_text(s.cache, INVALID("a") INVALID("c"));
+    world_destroy(s.world);
+}
+
+static void test_sort_and_streams_track_the_keys_that_their_replies_depend_on(void **state)
+{
+    const struct scene s = begin("");
+    (void)state;
+    expect(s.other, "RPUSH l a", ":1\r\n");
+    expect(s.cache, "SORT_RO l BY nosort GET *", "*1\r\n" NIL);
+    expect(s.other, "SET a 1", OK);
+    expect_text(s.cache, INVALID("a"));
+    expect(s.cache, "XREAD BLOCK 0 STREAMS s $", "");
+    expect(s.other, "XADD s 1-1 f v", "$3\r\n1-1\r\n");
+    assert_non_null(strstr(client_take(s.cache), "1-1"));
+    expect(s.other, "XADD s 1-2 f v", "$3\r\n1-2\r\n");
+    expect_text(s.cache, INVALID("s"));
+    world_destroy(s.world);
+}
+
+static void test_keys_and_fields_that_expire_are_invalidated_although_nobody_asks(void **state)
+{
+    const struct scene s = begin("NOLOOP");
+    (void)state;
+    expect(s.other, "SET a 1 PX 5\r\nHSET h f 1 g 1\r\nHPEXPIRE h 20 FIELDS 1 f", OK ":2\r\n*1\r\n:1\r\n");
+    expect(s.cache, "GET a\r\nHGET h f", ONE ONE);
+    s.world->node->clock_us += 10000;
+    world_wait(s.world, 200000);
+    expect_text(s.cache, INVALID("a"));
+    s.world->node->clock_us += 20000;
+    world_wait(s.world, 200000);
+    expect_text(s.cache, INVALID("h"));
     world_destroy(s.world);
 }
 
@@ -475,6 +511,8 @@ int main(void)
         cmocka_unit_test(test_a_message_does_not_overtake_an_invalidation),
         cmocka_unit_test(test_client_caching_applies_to_its_own_read_of_a_pipeline),
         cmocka_unit_test(test_scripts_track_the_keys_that_they_read),
+        cmocka_unit_test(test_sort_and_streams_track_the_keys_that_their_replies_depend_on),
+        cmocka_unit_test(test_keys_and_fields_that_expire_are_invalidated_although_nobody_asks),
         cmocka_unit_test(test_an_entry_that_is_rolled_back_invalidates_nothing),
         cmocka_unit_test(test_noloop_hides_only_the_clients_own_changes),
         cmocka_unit_test(test_bcast_names_only_keys_that_the_user_may_read),
