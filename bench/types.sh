@@ -140,6 +140,12 @@ for part in $parts; do
         weigh_streams redis "$redis_port"
         stop
         ;;
+    bullmq)
+        . "$bench/types_bullmq.sh"
+        start_both
+        measure_bullmq
+        stop
+        ;;
     tracking)
         . "$bench/types_tracking.sh"
         start_both
@@ -155,7 +161,7 @@ for part in $parts; do
         ;;
     pauses) python3 "$bench/pauses.py" "$fairlead" "$work/fill" "$work/cluster" "$port" "$elements" ;;
     *)
-        echo "error: BENCH_PARTS has $part; there are speed, memory, rdb, pauses, streams, stream_memory and field_expiry" >&2
+        echo "error: BENCH_PARTS has $part; there are speed, memory, rdb, pauses, streams, stream_memory, field_expiry, derived, tracking and bullmq" >&2
         exit 2
         ;;
     esac

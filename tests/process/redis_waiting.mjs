@@ -1,10 +1,12 @@
 // redis_waiting.mjs - commands that wait, for redis_compare.mjs: what can be wrong with them, scenes of several
 // connections that are written down, and random ones.
+import { randomStreamScene, streamScenes, streamWaitingCases } from './redis_stream_waiting.mjs';
 
 export const waitingNames = 'blmove blmpop blpop brpop brpoplpush bzmpop bzpopmax bzpopmin'.split(' ');
 
 // Lines as in redis_compare.mjs. None of them waits for long.
 export const waitingCases = () => [
+  ...streamWaitingCases,
   ['blpop q', 'blpop q x', 'blpop q -1', 'blpop q 1e400', 'blpop q 1e5000', 'blpop q inf', 'blpop q -inf',
     'blpop q nan',
     "blpop q ''", 'blpop q 9223372036854776', 'blpop q 0,5', 'blpop q 0.001', 'blpop q 1e-3', 'blpop q .001',
@@ -162,6 +164,7 @@ async function play(comparison, open, encode, steps) {
 
 // open() gives a connection to each server.
 export async function compareWaiting(comparison, open, encode, random, count) {
-  for (const steps of scenes) await play(comparison, open, encode, steps);
+  for (const steps of [...scenes, ...streamScenes]) await play(comparison, open, encode, steps);
   for (let k = 0; k < count; k++) await play(comparison, open, encode, randomScene(random));
+  for (let k = 0; k < count / 2; k++) await play(comparison, open, encode, randomStreamScene(random));
 }

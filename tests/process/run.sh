@@ -58,6 +58,7 @@ commands() {
         on_ports 'node "$here/import_breaks.mjs" "$binary"'
         on_ports 'node "$here/applications.mjs" "$binary"'
         on_ports 'node "$here/caching.mjs" "$binary"'
+        on_ports 'node "$here/stream_applications.mjs" "$binary"'
         on_ports 'node "$here/alerts.mjs" "$binary"'
         echo 'node --test "$here/linearizable_test.mjs"'
     fi

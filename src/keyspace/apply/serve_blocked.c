@@ -9,8 +9,8 @@
  * A pop is served from one of its keys. XREADGROUP runs as it was sent, and so reads all of its streams. */
 #include "base/number.h"
 #include "keyspace/apply/apply.h"
+#include "keyspace/blocking/blocking_streams.h"
 #include "keyspace/commands/blocking.h"
-#include "keyspace/commands/blocking_streams.h"
 #include "keyspace/entry/command.h"
 #include "keyspace/entry/command_level.h"
 #include "keyspace/entry/once_format.h"

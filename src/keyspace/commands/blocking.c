@@ -6,8 +6,8 @@
 #include "keyspace/commands/blocking.h"
 
 #include "base/decimal.h"
+#include "keyspace/blocking/blocking_streams.h"
 #include "keyspace/collections/score.h"
-#include "keyspace/commands/blocking_streams.h"
 #include "keyspace/commands/commands.h"
 #include "keyspace/commands/multi_pop.h"
 #include "keyspace/store/call.h"

@@ -2,25 +2,16 @@
  *
  * A client blocks on its own node (src/server/blocking), and not in the log. The body of the command never
  * blocks: it takes an element, or replies that there is none. The functions here tell the server which keys a
- * blocked client waits for, and whether it can be served now. blocking_streams.h adds XREAD and XREADGROUP. */
+ * blocked client waits for, and whether it can be served now. */
 #ifndef FL_KEYSPACE_COMMANDS_BLOCKING_H
 #define FL_KEYSPACE_COMMANDS_BLOCKING_H
 
 #include <fairlead/raft.h>
 
 #include "base/number.h"
+#include "keyspace/blocking/aim.h"
 #include "keyspace/entry/command.h"
 #include "keyspace/store/type.h"
-
-/* What a call waits for: an element of one of the keys args[first, end). */
-struct fl__aim {
-    enum fl__type type;
-    uint32_t first, end;
-    uint32_t target;     /* The argument that names the destination; 0: there is none. */
-    uint32_t group;      /* XREADGROUP: the argument that names the group; else 0. */
-    uint64_t count;      /* How many elements the call is expected to take from one key. */
-    uint64_t timeout_ms; /* 0: none. */
-};
 
 /* Whether a command is a blocking command: some of its calls may wait. */
 static inline bool fl__command_waits(const struct fl__command *command)
@@ -31,7 +22,7 @@ static inline bool fl__command_waits(const struct fl__command *command)
 /* Whether this call of a blocking command may wait. Only XREAD and XREADGROUP have calls that may not. */
 bool fl__call_waits(const struct fl__command *command, const struct fl__bytes *args, uint32_t arg_count);
 
-/* Reads the arguments of a call that may wait. The call needs no store. False: the call got an error reply. */
+/* Reads the arguments of a call that may wait. It needs no store. False: the call got an error reply. */
 FL_MUST_USE bool fl__aim_read(const struct fl__call *call, struct fl__aim *out);
 
 /* What a blocking pop would find now, at the first of its keys that exists. */

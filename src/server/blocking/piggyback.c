@@ -12,8 +12,8 @@
 #include "server/blocking/piggyback.h"
 
 #include "keyspace/apply/apply.h"
+#include "keyspace/blocking/blocking_streams.h"
 #include "keyspace/commands/blocking.h"
-#include "keyspace/commands/blocking_streams.h"
 #include "keyspace/entry/key_specs.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/store/call.h"

@@ -1,7 +1,7 @@
 /* stream_waiters.c - the waiters of XREAD BLOCK and XREADGROUP BLOCK: see stream_waiters.h. */
 #include "server/blocking/stream_waiters.h"
 
-#include "keyspace/commands/blocking_streams.h"
+#include "keyspace/blocking/blocking_streams.h"
 #include "keyspace/keyspace.h"
 #include "keyspace/store/call.h"
 #include "keyspace/store/store.h"

@@ -31,8 +31,8 @@ struct fl__wait_queue {
     char key[];
 };
 
-/* The waiters of one consumer group of one key, or the key's XREAD calls. It is never empty. An XADD finds the
- * first waiter of each group without passing the others. */
+/* The waiters of one consumer group of one key, or the key's XREAD calls. It is never empty. An XADD finds
+ * the first waiter of each group without passing the others. */
 struct fl__wait_group {
     struct fl__link of_queue;
     struct fl__link places; /* In the order of arrival. */

@@ -12,8 +12,8 @@
  * first. */
 #include "server/commands/blocking.h"
 
+#include "keyspace/blocking/blocking_streams.h"
 #include "keyspace/commands/blocking.h"
-#include "keyspace/commands/blocking_streams.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/store/call.h"
 #include "keyspace/store/store.h"

@@ -18,7 +18,7 @@
 #define STREAMS_PER_MEMBER 2 /* One in use, one that is dialled. */
 /* Who reads lists, waits for dates, repeats; two who quarrel about rights; three at a queue; and the four of
  * queue_deletion.c, inventory.c and logins.c. */
-#define OTHER_CLIENTS 12
+#define OTHER_CLIENTS 16
 
 /* A state that some node had. */
 struct held {

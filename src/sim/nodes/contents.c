@@ -19,6 +19,8 @@
 #include "keyspace/store/state.h"
 #include "keyspace/store/store.h"
 #include "keyspace/store/type.h"
+#include "keyspace/stream/group.h"
+#include "keyspace/stream/stream.h"
 #include "resp/reply.h"
 #include "server/state/command_table.h"
 #include "server/state/server.h"
@@ -104,12 +106,61 @@ static uint64_t hash_expiring(const struct fl__item *item)
     return sum;
 }
 
+static uint64_t hash_bytes(struct fl__bytes bytes, uint64_t seed)
+{
+    return XXH3_64bits_withSeed(bytes.data, bytes.size, seed);
+}
+
+static uint64_t hash_group(const struct fl__stream *stream, const struct fl__group *group, uint64_t hash)
+{
+    const uint64_t head[] = {group->last_id.ms, group->last_id.seq, (uint64_t)group->entries_read,
+                             fl__pending_entry_count(stream, group, FL__ANY_CONSUMER)};
+    struct fl__consumer consumer;
+    struct fl__pending_entry entry;
+    hash = XXH3_64bits_withSeed(head, sizeof head, hash_bytes(group->name, hash));
+    for (uint64_t k = 0; fl__consumer_at(stream, group, k, &consumer); k++) {
+        hash = hash_bytes(consumer.name, hash + (uint64_t)consumer.seen_ms);
+        for (bool has = fl__pending_entry_seek(stream, group, consumer.number, FL__STREAM_ID_MIN, &entry);
+             has; has = fl__pending_entry_next(stream, group, consumer.number, &entry)) {
+            const uint64_t parts[] = {entry.id.ms, entry.id.seq, (uint64_t)entry.delivered_ms,
+                                      entry.delivery_count};
+            hash = XXH3_64bits_withSeed(parts, sizeof parts, hash);
+        }
+    }
+    return hash;
+}
+
+/* A stream is read through its handle, because XINFO turns its times into dates, which change. */
+static uint64_t hash_stream(const struct fl__item *item, struct fl__sim_contents *out)
+{
+    const struct fl__stream stream = fl__stream_view(item);
+    const uint64_t head[] = {stream.length,      stream.entries_added,     stream.last_id.ms,
+                             stream.last_id.seq, stream.max_deleted_id.ms, stream.max_deleted_id.seq};
+    uint64_t hash = XXH3_64bits(head, sizeof head);
+    struct fl__stream_entry entry, found;
+    struct fl__group group;
+    for (bool has = fl__stream_at(&stream, 0, &entry); has; has = fl__stream_next(&entry)) {
+        if (!fl__stream_find(&stream, entry.id, &found)) {
+            snprintf(out->broken_key, sizeof out->broken_key, "%.*s", (int)item->key_size, item->data);
+            continue;
+        }
+        hash = XXH3_64bits_withSeed(&entry.id, sizeof entry.id, hash);
+        for (struct fl__bytes name, value; fl__stream_next_field(&found.fields, &name, &value);)
+            hash = hash_bytes(value, hash_bytes(name, hash));
+    }
+    for (uint64_t k = 0; fl__group_at(&stream, k, &group); k++)
+        hash = hash_group(&stream, &group, hash);
+    return hash;
+}
+
 static uint64_t hash_value(struct fl__store *store, const struct fl__item *item, struct fl__sim_contents *out)
 {
     if (item->type == FL__TYPE_STRING)
         return XXH3_64bits(fl__item_value(item).data, item->value_size);
     if (fl__item_is_expiring_hash(item))
         return hash_expiring(item);
+    if (item->type == FL__TYPE_STREAM)
+        return hash_stream(item, out);
     fl_assert(item->type < sizeof readers / sizeof *readers); /* A new type needs a reader. */
     const struct reader *reader = &readers[item->type];
     const struct fl__bytes key = fl__item_key(item);

@@ -1,5 +1,6 @@
 /* collections.c - a client that alone writes to two sets, a hash, a list and a sorted set, and compares each
- * reply with its own model. At the highest level it also uses HyperLogLogs, geospatial commands and SORT.
+ * reply with its own model. At the highest level it also uses a stream, HyperLogLogs, geospatial commands and
+ * SORT.
  *
  * It knows what they hold. Each of its commands stands behind ONCE, and is sent again, through any node,
  * until somebody answers; the next one is drawn then. So there is one rule:
@@ -35,6 +36,10 @@ struct collections {
     int64_t fields[ELEMENTS]; /* and the values of the hash; 0: it has no such field. */
     int64_t scores[ELEMENTS]; /* Of the sorted set; 0: it has no such member. */
     uint32_t list[ELEMENTS], list_count;
+    /* The stream's entries and its group's pending entries, by the milliseconds of their IDs. */
+    uint32_t entries[ELEMENTS], entry_count, pending[ELEMENTS], pending_count;
+    uint32_t last_id, delivered_id;
+    bool has_group;
     uint64_t counted, placed; /* The elements of the HyperLogLog, and the members of the geospatial index. */
     uint32_t padding;         /* Long names make values large. */
     uint64_t number;          /* Of the command that is asked. */
@@ -219,12 +224,78 @@ static void draw_derived_command(struct collections *workload, unsigned k)
     }
 }
 
+/* Removes a number from an array, and returns whether it was there. */
+static bool take_out(uint32_t *numbers, uint32_t *count, uint32_t number)
+{
+    uint32_t kept = 0;
+    for (uint32_t k = 0; k < *count; k++)
+        if (numbers[k] != number)
+            numbers[kept++] = numbers[k];
+    const bool was_there = kept < *count;
+    *count = kept;
+    return was_there;
+}
+
+/* Scripts turn the replies of XGROUP CREATE and XREADGROUP into one text. */
+static void draw_group_command(struct collections *workload, uint32_t k)
+{
+    uint32_t next = 0;
+    while (next < workload->entry_count && workload->entries[next] <= workload->delivered_id)
+        next++;
+    if (!workload->has_group) {
+        workload->has_group = true;
+        workload->delivered_id = workload->pending_count = 0;
+        say(workload, 2, "EVAL return(#redis.call('XGROUP','CREATE',KEYS[1],'g',0,'MKSTREAM').ok) 1 kept-x");
+    } else if (k == 0) {
+        workload->has_group = false;
+        say(workload, 1, "XGROUP DESTROY kept-x g");
+    } else if (k == 1) {
+        say(workload, workload->pending_count, "XGROUP DELCONSUMER kept-x g c");
+        workload->pending_count = 0;
+    } else if (k < 8 && next < workload->entry_count && workload->pending_count < ELEMENTS) {
+        workload->delivered_id = workload->pending[workload->pending_count++] = workload->entries[next];
+        say(workload, workload->delivered_id,
+            "EVAL return(0+redis.call('XREADGROUP','GROUP','g','c','COUNT',1,'STREAMS',KEYS[1],'>')"
+            "[1][2][1][2][2]) 1 kept-x");
+    } else {
+        const uint32_t id = workload->delivered_id > k % 4 ? workload->delivered_id - k % 4 : 1;
+        say(workload, take_out(workload->pending, &workload->pending_count, id), "XACK kept-x g %" PRIu32,
+            id);
+    }
+}
+
+static void draw_stream_command(struct collections *workload, uint32_t k)
+{
+    const uint64_t kind = fl__chance_below(&workload->chance, 12);
+    if (kind < 4 && workload->entry_count < ELEMENTS) {
+        const uint32_t id = workload->entries[workload->entry_count++] = ++workload->last_id;
+        say(workload, 0, "XADD kept-x %" PRIu32 "-0 f%" PRIu32 " %0240" PRIu32, id, k % 2, id);
+        snprintf(workload->expected, sizeof workload->expected, "%" PRIu32 "-0", id);
+    } else if (kind < 5) {
+        const uint32_t excess = workload->entry_count > k ? workload->entry_count - k : 0;
+        workload->entry_count -= excess;
+        memmove(workload->entries, workload->entries + excess, workload->entry_count * sizeof(uint32_t));
+        say(workload, excess, "XTRIM kept-x MAXLEN %" PRIu32, k);
+    } else if (kind < 6) {
+        const uint32_t id = workload->last_id > k ? workload->last_id - k : 1;
+        say(workload, take_out(workload->entries, &workload->entry_count, id), "XDEL kept-x %" PRIu32, id);
+    } else if (kind < 7) {
+        say(workload, workload->entry_count, "XLEN kept-x");
+    } else {
+        draw_group_command(workload, k);
+    }
+}
+
 static void draw_command(struct collections *workload)
 {
     const uint32_t k = (uint32_t)fl__chance_below(&workload->chance, ELEMENTS);
     workload->number++;
     workload->is_answered = false;
-    if (workload->redis->life->upgrade.done_at != FL__NEVER && fl__chance_is(&workload->chance, 250))
+    /* Before the upgrade, a newer command would be refused and repeated, and hold up all others. */
+    const bool is_upgraded = workload->redis->life->upgrade.done_at != FL__NEVER;
+    if (is_upgraded && fl__chance_is(&workload->chance, 250))
+        draw_stream_command(workload, k);
+    else if (is_upgraded && fl__chance_is(&workload->chance, 250))
         draw_derived_command(workload, k);
     else if (fl__chance_is(&workload->chance, 250))
         draw_score_command(workload, k);

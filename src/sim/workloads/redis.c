@@ -18,9 +18,11 @@
 
 /* Workloads open in this order, which decides the run of each seed. */
 static const struct fl__workload *const workloads[] = {
-    &fl__locks_workload,        &fl__inventory_workload, &fl__queue_deletion_workload, &fl__overrun_workload,
-    &fl__once_workload,         &fl__acl_workload,       &fl__collections_workload,    &fl__queues_workload,
-    &fl__expiry_dates_workload, &fl__caching_workload,   &fl__field_expiry_workload,   &fl__eviction_workload,
+    &fl__locks_workload,           &fl__inventory_workload,    &fl__queue_deletion_workload,
+    &fl__overrun_workload,         &fl__once_workload,         &fl__acl_workload,
+    &fl__collections_workload,     &fl__queues_workload,       &fl__expiry_dates_workload,
+    &fl__caching_workload,         &fl__field_expiry_workload, &fl__eviction_workload,
+    &fl__consumer_groups_workload,
 };
 #define WORKLOAD_COUNT (sizeof workloads / sizeof workloads[0])
 

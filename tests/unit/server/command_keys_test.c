@@ -1,4 +1,7 @@
-/* command_keys_test.c - COMMAND tells the keys of ONCE; COMMAND and CONFIG GET bound their work. */
+/* command_keys_test.c - the keys of ONCE and those after an option; COMMAND and CONFIG GET bound their work. */
+#include "base/number.h"
+#include "keyspace/entry/command.h"
+#include "keyspace/entry/key_options.h"
 #include "support/server_world.h"
 
 #define KEY(name) "$1\r\n" name "\r\n"
@@ -23,6 +26,52 @@ static void test_the_keys_of_once_are_those_of_its_command(void **state)
     expect_part(client, "COMMAND INFO once", "+movablekeys\r\n");
     expect_part(client, "COMMAND INFO once", "begin_search\r\n*4\r\n$4\r\ntype\r\n$7\r\nunknown\r\n");
     world_destroy(world);
+}
+
+static void test_the_keys_after_streams_are_found_whatever_the_group_is_named(void **state)
+{
+    (void)state;
+    struct world *world = world_create();
+    struct fl_io_stream *client = client_connect(world);
+    expect(client, "COMMAND GETKEYS XREAD COUNT 1 BLOCK 0 STREAMS a b 0 0", "*2\r\n" KEY("a") KEY("b"));
+    expect(client, "COMMAND GETKEYS XREAD STREAMS streams a 0 0", "*2\r\n$7\r\nstreams\r\n" KEY("a"));
+    expect(client, "COMMAND GETKEYS XREADGROUP GROUP streams streams STREAMS a >", "*1\r\n" KEY("a"));
+    expect(client, "COMMAND GETKEYS XREADGROUP NOACK COUNT 1 GROUP g streams STREAMS a >", "*1\r\n" KEY("a"));
+    expect(client, "COMMAND GETKEYSANDFLAGS XREAD STREAMS a 0",
+           "*1\r\n*2\r\n" KEY("a") "*2\r\n+RO\r\n+access\r\n");
+    expect_part(client, "COMMAND GETKEYS XREAD COUNT 1 STREAMS", "Invalid arguments specified");
+    expect_part(client, "COMMAND INFO xreadgroup", "STREAMS\r\n$9\r\nstartfrom\r\n:4\r\n");
+    world_destroy(world);
+}
+
+/* The position of the destination in a call of words that are separated by blanks. */
+static uint32_t find_destination(enum fl__key_option option, int8_t arity, const char *line)
+{
+    const struct fl__command command = {.arity = arity, .key_option = (uint8_t)option};
+    struct fl__bytes args[16];
+    uint32_t count = 0;
+    for (size_t size; *line != '\0'; line += size + (line[size] == ' ')) {
+        size = strcspn(line, " ");
+        args[count++] = (struct fl__bytes){line, size};
+    }
+    const struct fl__option_keys keys = fl__command_option_keys(&command, args, count);
+    assert_int_equal(keys.end, keys.first + (keys.first > 0));
+    return keys.first;
+}
+
+static void test_the_destination_follows_the_last_store_that_is_an_option(void **state)
+{
+    (void)state;
+    assert_int_equal(find_destination(FL__KEY_AFTER_SORT_STORE, -2, "SORT store a"), 0);
+    assert_int_equal(find_destination(FL__KEY_AFTER_SORT_STORE, -2, "SORT a STORE"), 0);
+    assert_int_equal(find_destination(FL__KEY_AFTER_SORT_STORE, -2, "SORT a BY store GET store DESC"), 0);
+    assert_int_equal(find_destination(FL__KEY_AFTER_SORT_STORE, -2, "SORT a STORE b LIMIT 0 1 STORE c"), 8);
+    assert_int_equal(find_destination(FL__KEY_AFTER_SORT_STORE, -2, "SORT a STORE store ALPHA"), 3);
+    assert_int_equal(find_destination(FL__KEY_AFTER_SORT_STORE, -2, "SORT a STORE get STORE b"), 5);
+    assert_int_equal(find_destination(FL__KEY_AFTER_GEO_STORE, -5, "GEORADIUSBYMEMBER a store 1 m"), 0);
+    assert_int_equal(find_destination(FL__KEY_AFTER_GEO_STORE, -6, "GEORADIUS a 1 1 1 m STORE b STOREDIST c"),
+                     9);
+    assert_int_equal(find_destination(FL__KEY_AFTER_GEO_STORE, -6, "GEORADIUS a 1 1 1 m STORE store ASC"), 7);
 }
 
 /* "START" + `count` times "PART" + "END" */
@@ -59,6 +108,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_keys_of_once_are_those_of_its_command),
+        cmocka_unit_test(test_the_keys_after_streams_are_found_whatever_the_group_is_named),
+        cmocka_unit_test(test_the_destination_follows_the_last_store_that_is_an_option),
         cmocka_unit_test(test_questions_about_names_have_limits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

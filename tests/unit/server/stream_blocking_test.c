@@ -309,7 +309,7 @@ static void test_an_entry_below_the_level_of_streams_serves_no_consumer(void **s
     world_destroy(s.world);
 }
 
-/* ---------------------------------------------------------------------------------------------------- both */
+/* --------------------------------------------------------------------------------------------------- both */
 
 static void test_time_outs_and_unblock_end_the_waiting(void **state)
 {

@@ -2,8 +2,8 @@
  *
  * XREAD waits for an entry after an ID. XREADGROUP waits for an entry that its group has not delivered yet.
  * These functions only look at the store: they charge no work, and count neither hits nor misses. */
-#ifndef FL_KEYSPACE_COMMANDS_BLOCKING_STREAMS_H
-#define FL_KEYSPACE_COMMANDS_BLOCKING_STREAMS_H
+#ifndef FL_KEYSPACE_BLOCKING_BLOCKING_STREAMS_H
+#define FL_KEYSPACE_BLOCKING_BLOCKING_STREAMS_H
 
 #include <fairlead/raft.h>
 

@@ -1,7 +1,7 @@
 /* blocking_streams.c - what XREAD BLOCK and XREADGROUP BLOCK wait for: see blocking_streams.h. */
-#include "keyspace/commands/blocking_streams.h"
+#include "keyspace/blocking/blocking_streams.h"
 
-#include "keyspace/commands/blocking.h"
+#include "keyspace/blocking/aim.h"
 #include "keyspace/store/call.h"
 #include "keyspace/store/database.h"
 #include "keyspace/store/store.h"
