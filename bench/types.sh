@@ -159,9 +159,15 @@ for part in $parts; do
         measure_rdb
         stop
         ;;
+    eviction | hits)
+        . "$bench/types_eviction.sh"
+        start_both
+        "measure_$part"
+        stop
+        ;;
     pauses) python3 "$bench/pauses.py" "$fairlead" "$work/fill" "$work/cluster" "$port" "$elements" ;;
     *)
-        echo "error: BENCH_PARTS has $part; there are speed, memory, rdb, pauses, streams, stream_memory, field_expiry, derived, tracking and bullmq" >&2
+        echo "error: BENCH_PARTS has $part; there are speed, memory, eviction, hits, rdb, pauses, streams, stream_memory, field_expiry, derived, tracking and bullmq" >&2
         exit 2
         ;;
     esac

@@ -60,6 +60,7 @@ commands() {
         on_ports 'node "$here/caching.mjs" "$binary"'
         on_ports 'node "$here/stream_applications.mjs" "$binary"'
         on_ports 'node "$here/alerts.mjs" "$binary"'
+        on_ports 'node "$here/eviction.mjs" "$binary"'
         echo 'node --test "$here/linearizable_test.mjs"'
     fi
 }

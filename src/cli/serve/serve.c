@@ -43,6 +43,7 @@ struct serving {
     const struct fl__settings *settings;
     struct fl_server_options options;
     struct fl_node_member members[FL_MEMBERS_MAX];
+    struct fl_server_setting redis[FL__REDIS_SETTINGS_MAX + 2]; /* See set_redis_settings(). */
     uint8_t cluster_id[16];
     char name[FL_NAME_MAX];
     char advertise[FL_ADDRESS_MAX];
@@ -306,6 +307,22 @@ static void on_shutdown(void *context)
     fl_io_uv_stop(serving->io);
 }
 
+/* The lines "redis.NAME" of the file, and then the options that the server takes in the same form. */
+static void set_redis_settings(struct serving *serving)
+{
+    static const char *const names[] = {"maxmemory-policy", "maxmemory-databases"};
+    const struct fl__settings *settings = serving->settings;
+    uint32_t count = settings->redis_count;
+    memcpy(serving->redis, settings->redis, count * sizeof *settings->redis);
+    for (size_t k = 0; k < sizeof names / sizeof names[0]; k++) {
+        const char *value = fl__settings_text(settings, names[k]);
+        if (value != NULL)
+            serving->redis[count++] = (struct fl_server_setting){names[k], value};
+    }
+    serving->options.settings = serving->redis;
+    serving->options.setting_count = count;
+}
+
 static bool set_options(struct serving *serving)
 {
     const struct fl__settings *settings = serving->settings;
@@ -336,8 +353,7 @@ static bool set_options(struct serving *serving)
     if (settings->file != NULL)
         serving->config_file = realpath(settings->file, NULL);
     options->config_file = serving->config_file != NULL ? serving->config_file : settings->file;
-    options->settings = settings->redis;
-    options->setting_count = settings->redis_count;
+    set_redis_settings(serving);
     if (file != NULL && (serving->password = fl__read_password(file)) == NULL)
         return false;
     options->password = serving->password;

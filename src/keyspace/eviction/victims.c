@@ -16,6 +16,7 @@
 
 #define SAMPLE_MIN 64  /* Keys that are looked at even for one victim. */
 #define SAMPLES_MAX 16 /* For each victim. */
+#define RUN_MAX 256    /* Keys that are listed at once. */
 #define FREQUENCY_AT 53
 
 struct candidate {
@@ -118,13 +119,15 @@ static void sample_table(struct sample *sample, uint32_t database)
 {
     const struct fl__map *map = &sample->store->bases[database]->map;
     uint64_t *position = &sample->sampler->positions[database];
-    const struct fl__item *item = fl__map_seek(map, *position);
-    for (uint64_t left = share_of(sample, map->count); left > 0; left--) {
-        item = item != NULL ? item : fl__map_seek(map, 0);
-        add(sample, database, item);
-        item = fl__map_after(map, item);
+    for (uint64_t left = share_of(sample, map->count); left > 0;) {
+        const struct fl__item *items[RUN_MAX];
+        if (*position == FL__HASH_END)
+            *position = 0;
+        const uint32_t count = fl__map_list(map, position, items, left < RUN_MAX ? (uint32_t)left : RUN_MAX);
+        for (uint32_t k = 0; k < count; k++)
+            add(sample, database, items[k]);
+        left -= count;
     }
-    *position = item != NULL ? item->hash : 0;
 }
 
 /* The first places of a heap have about the earliest deadlines. Other policies need places from all over. */

@@ -1,7 +1,8 @@
 /* cluster_settings.h - the settings of the cluster: part of the state, since they decide what entries do.
  *
  * An entry with the one command CONFIG SET changes them, from each setting's level on; so does an entry of
- * upkeep (entry/upkeep_format.h). No transaction and no script does. Each setting that differs from its default is one section of a snapshot:
+ * upkeep (entry/upkeep_format.h). No transaction and no script does. Each setting that differs from its
+ * default is one section of a snapshot:
  *
  *   u8 kind; u16 the setting's number; u64 its value
  *

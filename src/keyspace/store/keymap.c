@@ -339,6 +339,35 @@ struct fl__item *fl__map_after(const struct fl__map *map, const struct fl__item 
     return item->next != NULL ? item->next : fl__map_seek(map, (uint64_t)item->hash + 1);
 }
 
+uint32_t fl__map_list(const struct fl__map *map, uint64_t *position, const struct fl__item **out,
+                      uint32_t count)
+{
+    uint32_t listed = 0;
+    while (listed < count && *position < FL__HASH_END) {
+        const struct fl__buckets *buckets = table_of(map, *position);
+        const uint64_t from = *position, first = bucket_of(buckets, from);
+        const uint64_t table_end = bucket_of(buckets, buckets == &map->main ? map->frontier : FL__HASH_END);
+        const uint64_t segment_end = (first | (((uint64_t)1 << segment_bits(buckets)) - 1)) + 1;
+        const uint64_t length = (table_end < segment_end ? table_end : segment_end) - first;
+        struct fl__item *const *heads = bucket_at(buckets, first);
+        for (uint64_t k = 0; k < length; k++) {
+            if (k + AHEAD_BUCKETS < length)
+                __builtin_prefetch(heads[k + AHEAD_BUCKETS]);
+            for (const struct fl__item *item = heads[k]; item != NULL; item = item->next) {
+                if (item->hash < from)
+                    continue;
+                if (listed == count) {
+                    *position = item->hash;
+                    return listed;
+                }
+                out[listed++] = item;
+            }
+        }
+        *position = bucket_start(buckets, first + length);
+    }
+    return listed;
+}
+
 struct fl__item *fl__map_insert(struct fl__map *map, struct fl__item **link, uint64_t hash,
                                 struct fl__bytes key, uint32_t value_size)
 {

@@ -38,6 +38,10 @@ struct fl__item **fl__map_find(const struct fl__map *map, uint64_t hash, struct 
 /* The first item at or behind a position, and the next one behind an item; NULL: there is none. */
 struct fl__item *fl__map_seek(const struct fl__map *map, uint64_t position);
 struct fl__item *fl__map_after(const struct fl__map *map, const struct fl__item *item);
+/* Lists up to `count` items from *position on, and moves that behind them; to FL__HASH_END if there are no
+ * more. Returns how many there were. Much quicker than fl__map_after() for each. */
+uint32_t fl__map_list(const struct fl__map *map, uint64_t *position, const struct fl__item **out,
+                      uint32_t count);
 /* Inserts an item where its key would be, with a value for the caller to fill in. NULL: no memory. */
 struct fl__item *fl__map_insert(struct fl__map *map, struct fl__item **link, uint64_t hash,
                                 struct fl__bytes key, uint32_t value_size);

@@ -157,7 +157,8 @@ uint32_t fl__use_clock_decay(const struct fl__use_clock *clock, const struct fl_
     if (lfu->decay_minutes == 0 || stamp == clock->stamp || clock->steps == NULL)
         return frequency;
     /* Periods begin at fixed times, so that a key which is used in each period decays too. The stamp tells
-     * only the step of the last use; take the beginning of that, or a key in constant use would miss each period. */
+     * only the step of the last use; take the beginning of that, or a key in constant use would miss each
+     * period. */
     const uint64_t period_us = (uint64_t)MINUTE_US * lfu->decay_minutes;
     const uint64_t began_us = 2 * FL__AGE_MAX_US + (uint64_t)clock->began_us;
     const uint64_t periods = began_us / period_us - (began_us - began_before_us(clock, stamp)) / period_us;

@@ -6,8 +6,8 @@
  * has no effect, and INFO says so. settings.inc has a row for each.
  *
  * A setting of the cluster is set by an entry of the log. If the same call names settings of the node, these
- * change when the entry is applied, so the call is all or nothing. CONFIG GET tells the value that this node has
- * applied. Some values reach the cluster after the reply: see shared_settings.h. */
+ * change when the entry is applied, so the call is all or nothing. CONFIG GET tells the value that this node
+ * has applied. Some values reach the cluster after the reply: see shared_settings.h. */
 #include "server/config/setting.h"
 
 #include "base/glob.h"

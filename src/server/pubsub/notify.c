@@ -1,7 +1,8 @@
 /* notify.c - keyspace notifications: what happens to keys, published to whom it concerns on each node.
  *
- * Events come from what is applied, so each node tells the same ones in the same order; which classes it tells is
- * up to its own setting and the cluster's, in Redis' letters. The letter for modules is kept, and has no effect. */
+ * Events come from what is applied, so each node tells the same ones in the same order; which classes it
+ * tells is up to its own setting and the cluster's, in Redis' letters. The letter for modules is kept, and
+ * has no effect. */
 #include "server/pubsub/notify.h"
 
 #include "keyspace/store/effects.h"

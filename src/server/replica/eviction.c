@@ -11,6 +11,7 @@
 #include "keyspace/eviction/key_use.h"
 #include "keyspace/eviction/victims.h"
 #include "keyspace/store/cluster_settings.h"
+#include "keyspace/store/store.h"
 #include "server/connection/client.h"
 #include "server/connection/multi.h"
 #include "server/replica/dispatch.h"
@@ -153,11 +154,16 @@ static bool needs_entry(struct fl_server *server)
     return server->eviction->is_wanted;
 }
 
+/* No work is paused in the store, and it loads neither the log nor a snapshot. */
+static bool has_whole_state(const struct fl_server *server)
+{
+    return server->store != NULL && fl__store_index(server->store) != 0 && !server->loading->is_loading;
+}
+
 static void maybe_propose(struct fl_server *server)
 {
     struct fl__eviction *eviction = server->eviction;
-    if (!eviction->is_wanted || server->store == NULL || !needs_entry(server) ||
-        server->loading->is_loading ||
+    if (!eviction->is_wanted || !has_whole_state(server) || !needs_entry(server) ||
         !fl__dispatch_may_keep_up(server, &eviction->upkeep, sizeof eviction->data))
         return;
     if (fl__victims_free_first(server->store)) {

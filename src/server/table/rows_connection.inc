@@ -71,7 +71,7 @@
     {COMMAND("client|no-touch", 3, LOCAL), .local = fl__local_client_no_touch,
      .flags = FL__NOSCRIPT | FL__LOADING | FL__STALE, .categories = FL__OF_SLOW | FL__OF_CONNECTION,
      ABOUT("connection", "7.2.0",
-           "Set a flag that CLIENT LIST shows, with no other effect: reads of keys are not tracked", "O(1)"),
+           "Keep this connection's reads from counting as use of a key, for LRU and LFU eviction", "O(1)"),
      .arguments = "enabled:oneof(on:pure-token=ON off:pure-token=OFF)"},
     {COMMAND("client|pause", -3, LOCAL), .local = fl__local_client_pause,
      .flags = FL__ADMIN | FL__NOSCRIPT | FL__LOADING | FL__STALE,

@@ -78,7 +78,7 @@
      .flags = FL__ADMIN | FL__NOSCRIPT | FL__LOADING | FL__STALE,
      .categories = FL__OF_ADMIN | FL__OF_SLOW | FL__OF_DANGEROUS,
      .tips = "request_policy:all_nodes response_policy:all_succeeded",
-     ABOUT("server", "2.0.0", "Change settings of this node, or script-time-limit for the whole cluster",
+     ABOUT("server", "2.0.0", "Change settings of this node; some, such as maxmemory-policy, for all nodes",
            "O(M * N) to find M of N settings"),
      .history = "7.0.0:One call can change several settings.",
      .arguments = "parameter_value:block*(parameter:string value:string)"},

@@ -305,6 +305,28 @@ static void test_each_policy_evicts_its_kind_of_keys(void **state)
     }
 }
 
+/* The table is resized several times meanwhile, and has more than one segment. */
+static void test_listing_finds_each_key_once_in_any_state_of_the_table(void **state)
+{
+    struct cache cache;
+    (void)state;
+    cache_begin(&cache, "allkeys-lru");
+    for (uint32_t k = 0; k < 10000; k++) {
+        DO(&cache, "set", text_of("k", k), "1");
+        if (k % 199 != 0)
+            continue;
+        const struct fl__map *map = &cache.log.store->base->map;
+        const struct fl__item *items[37], *expected = fl__map_seek(map, 0);
+        for (uint64_t position = 0; position < FL__HASH_END;) {
+            const uint32_t count = fl__map_list(map, &position, items, 1 + k % 37);
+            for (uint32_t at = 0; at < count; at++, expected = fl__map_after(map, expected))
+                assert_ptr_equal(items[at], expected);
+        }
+        assert_null(expected);
+    }
+    log_end(&cache.log);
+}
+
 static void test_expired_keys_go_before_any_victim(void **state)
 {
     struct cache cache;
@@ -562,6 +584,7 @@ int main(void)
         cmocka_unit_test(test_restore_sets_the_idle_time_or_the_frequency),
         cmocka_unit_test(test_the_use_of_a_key_reaches_no_entry_and_no_script),
         cmocka_unit_test(test_each_policy_evicts_its_kind_of_keys),
+        cmocka_unit_test(test_listing_finds_each_key_once_in_any_state_of_the_table),
         cmocka_unit_test(test_expired_keys_go_before_any_victim),
         cmocka_unit_test(test_an_entry_evicts_only_keys_that_are_as_the_node_saw_them),
         cmocka_unit_test(test_an_entry_obeys_the_settings_and_the_databases_at_its_place),

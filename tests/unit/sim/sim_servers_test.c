@@ -7,6 +7,7 @@
 
 #include "sim/common/marks.h"
 #include "sim/workloads/durable_machine.h"
+#include "sim/workloads/eviction.h"
 #include "sim/workloads/pauses.h"
 
 #include <inttypes.h>
@@ -74,13 +75,14 @@ static void count_told(void *context, const struct fl_sim_event *event)
     uint32_t *counts = context;
     counts[0] += strcmp(event->text, FL__TOLD_PAUSES) == 0;
     counts[1] += strcmp(event->text, FL__TOLD_ROLLBACK) == 0;
+    counts[2] += strcmp(event->text, FL__TOLD_EVICTION) == 0;
 }
 
-static void test_some_runs_have_pauses_and_rollbacks(void **state)
+static void test_some_runs_have_pauses_rollbacks_and_evictions(void **state)
 {
     (void)state;
-    uint32_t counts[2] = {0};
-    for (uint64_t seed = 1; seed <= 100 && (counts[0] == 0 || counts[1] == 0); seed++) {
+    uint32_t counts[3] = {0};
+    for (uint64_t seed = 1; seed <= 100 && (counts[0] == 0 || counts[1] == 0 || counts[2] == 0); seed++) {
         struct fl_sim_options options;
         struct fl_sim_result result;
         fl_sim_options_init(&options);
@@ -90,7 +92,7 @@ static void test_some_runs_have_pauses_and_rollbacks(void **state)
         options.tell_context = counts;
         fl_sim_run(&options, &result);
     }
-    assert_true(counts[0] > 0 && counts[1] > 0);
+    assert_true(counts[0] > 0 && counts[1] > 0 && counts[2] > 0);
 }
 
 static void test_a_servers_life_follows_from_its_seed(void **state)
@@ -105,7 +107,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_servers_lose_nothing_and_answer_when_a_majority_heals),
-        cmocka_unit_test(test_some_runs_have_pauses_and_rollbacks),
+        cmocka_unit_test(test_some_runs_have_pauses_rollbacks_and_evictions),
         cmocka_unit_test(test_a_servers_life_follows_from_its_seed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
