@@ -1,5 +1,5 @@
-// Has each server write an RDB file with the values of import_values.mjs. import_files.mjs and the unit tests read these
-// files, and the fuzzer begins with them.
+// Has each server write an RDB file with the values of import_values.mjs. import_files.mjs and the unit tests read
+// these files, and the fuzzer begins with them.
 //
 //   FL_IMPORT_SERVERS=PROGRAM:PROGRAM... node import_fixtures.mjs BINARY [--port N]
 import { copyFileSync, mkdirSync } from 'node:fs';

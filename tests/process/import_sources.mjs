@@ -47,7 +47,8 @@ async function copiesStreams(bench, source, address, isOld) {
   await runAll(bench.target, [['FLUSHALL'], ['FUNCTION', 'FLUSH']]);
   await runAll(source, [['FLUSHALL'], ...streamCommands('small', 20, 5), ...streamCommands('large', 700, 4000)]);
   const work = () => runAll(source, [...(isOld ? [] : [['FUNCTION', 'LOAD', LIBRARY]]),
-    ...keys.flatMap((key) => [['XACK', key, 'a', '1001-0'], ['XREADGROUP', 'GROUP', 'a', 'idle', 'NOACK', 'STREAMS', key, '>']])]);
+    ...keys.map((key) => ['XACK', key, 'a', '1001-0']),
+    ...keys.map((key) => ['XREADGROUP', 'GROUP', 'a', 'idle', 'NOACK', 'STREAMS', key, '>'])]);
   await bench.startImport(address, ['--follow']).endAfter(work, 0, /2 streams/, /2 changes copied since/);
   assert.deepEqual(await describe(bench.target, !isOld), await describe(source, !isOld));
   if (!isOld) assert.equal(await bench.target.fcall('greet', 0), 'hello');

@@ -101,7 +101,7 @@ export async function describe(client, hasCounters = true) {
   for (let database = 15; database >= 0; database--) {
     await client.select(database);
     await Promise.all((await client.keysBuffer('*')).map(async (key) => {
-      const ask = async (name, before = [], after = []) => text(await client.callBuffer(name, ...before, key, ...after));
+      const ask = (name, before = [], after = []) => client.callBuffer(name, ...before, key, ...after).then(text);
       const readers = {
         string: () => ask('GET'),
         list: () => ask('LRANGE', [], [0, -1]),

@@ -3,7 +3,8 @@
  * The state of one snapshot is converted while it is read (keyspace/dump/rdb_export.h), so the result is
  * consistent. It is written to FILE.part, and renamed once it is complete and on the disk.
  *
- * Invariant: the name FILE never has a partial export, and an existing file is replaced only with --replace. */
+ * Invariant: the name FILE never has a partial export, and an existing file is replaced only with
+ * --replace. */
 #include "cli/backup/backup.h"
 #include "cli/backup/backup_file.h"
 #include "cli/backup/restore.h"

@@ -1,7 +1,7 @@
 /* import_file.c - checks an RDB file, and packs its keys into parcels.
  *
- * The file is mapped into memory, so a value of any size needs no buffer. Redis replaces its file by a rename,
- * which does not disturb the mapping. A file that is changed in place is reported.
+ * The file is mapped into memory, so a value of any size needs no buffer. Redis replaces its file by a
+ * rename, which does not disturb the mapping. A file that is changed in place is reported.
  *
  * Invariant: each key of the file is in one parcel, or counted in the tally. */
 #include "cli/import/import_file.h"

@@ -1,9 +1,9 @@
 /* dump.h - what the files of DUMP and RESTORE share.
  *
  * A payload is one value in Redis's RDB format: a *body*, and a footer with version and checksum. dump.c
- * describes that format, and has the commands and the strings. dump_collections.c,
- * restore_collections.c and restore_stream.c have the other types. A payload comes from a client, so it is checked to its last byte before anything
- * changes. */
+ * describes that format, and has the commands and the strings. dump_collections.c, restore_collections.c and
+ * restore_stream.c have the other types. A payload comes from a client, so it is checked to its last byte
+ * before anything changes. */
 #ifndef FL_KEYSPACE_DUMP_DUMP_H
 #define FL_KEYSPACE_DUMP_DUMP_H
 

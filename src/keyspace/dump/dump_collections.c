@@ -26,7 +26,7 @@ static bool measure_stream(struct fl__meter *meter, const struct fl__item *item,
     *cost += 2 * group_records * fl__stream_cost_find(&stream);
     *size += group_records * ELEMENT_OVERHEAD;
     for (bool found = fl__stream_at(&stream, 0, &entry); found; found = fl__stream_next(&entry)) {
-        if (!fl__meter_add(meter, 2 * FL__COST_NEXT))
+        if (!fl__meter_add(meter, 2 * (uint64_t)FL__COST_NEXT))
             return false;
         *size += entry.fields.shared_names.size + entry.fields.count * ELEMENT_OVERHEAD;
         *cost += (4 + 2 * entry.fields.count) * FL__COST_DUMP_ELEMENT;

@@ -2,8 +2,8 @@
  *
  * A hash gets all its fields before the first deadline, so that it cannot vanish half-way.
  *
- * XCLAIM makes only those IDs pending whose entries exist. A pending ID whose entry was deleted therefore gets
- * a placeholder entry, which is removed again at the end. */
+ * XCLAIM makes only those IDs pending whose entries exist. A pending ID whose entry was deleted therefore
+ * gets a placeholder entry, which is removed again at the end. */
 #include "keyspace/dump/rdb_commands.h"
 
 #include "keyspace/collections/score.h"

@@ -19,8 +19,8 @@
  *                             which is one element; 2, it is a listpack
  *
  * Hashes whose fields have deadlines, which are dates in milliseconds:
- *     24 of Redis             i64 the earliest one; a length, and so many times a length, a field and a value.
- *                             That length is 0 for none, or else 1 more than the time since the earliest one
+ *     24 of Redis             i64 the earliest one; a count, and so many times a length, a field and a value.
+ *                             That length is the time since the earliest one plus 1; 0 is none
  *     25 of Redis             i64 the earliest one; a listpack of fields, values and deadlines; 0 is none
  *     22 of Valkey            a length, and so many times a field, a value and an i64; -1 is none
  *

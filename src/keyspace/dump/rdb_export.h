@@ -1,8 +1,8 @@
 /* rdb_export.h - converts the state in a snapshot into an RDB file, or into commands for `redis-cli --pipe`.
  *
- * The state comes in pieces of any size, and is converted key by key, so memory is needed only for the largest
- * value. Times to live become dates. Users, scripts, tokens and settings are left out. The output is complete
- * only when fl__rdb_export_finish() has verified the state's checksum. */
+ * The state comes in pieces of any size, and is converted key by key, so memory is needed only for the
+ * largest value. Times to live become dates. Users, scripts, tokens and settings are left out. The output is
+ * complete only when fl__rdb_export_finish() has verified the state's checksum. */
 #ifndef FL_KEYSPACE_DUMP_RDB_EXPORT_H
 #define FL_KEYSPACE_DUMP_RDB_EXPORT_H
 

@@ -259,7 +259,7 @@ static bool read_owned(struct fl__rdb_stream *stream)
     struct fl__bytes count = {count_at, (size_t)(stream->rest.data - count_at)};
     found->is_owned = true;
     stream->unowned_count--;
-    stream->effort += 4 * FL__COST_DUMP_ELEMENT;
+    stream->effort += 4 * (uint64_t)FL__COST_DUMP_ELEMENT;
     stream->date_ms = (int64_t)fl__load_number(found->at + ID_SIZE, DATE_SIZE);
     return fl__dump_take_length(&count, &stream->count);
 }

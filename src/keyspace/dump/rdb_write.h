@@ -1,7 +1,8 @@
 /* rdb_write.h - writes a value in the RDB format, for DUMP and for export.
  *
  * It writes the plainest encodings, and never compresses. Redis 7.0 and all later servers read them. The
- * exception is a hash whose fields have deadlines: it gets the type of Redis 7.4, which Valkey does not read. */
+ * exception is a hash whose fields have deadlines: it gets the type of Redis 7.4, which Valkey does not
+ * read. */
 #ifndef FL_KEYSPACE_DUMP_RDB_WRITE_H
 #define FL_KEYSPACE_DUMP_RDB_WRITE_H
 

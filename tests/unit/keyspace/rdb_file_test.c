@@ -1,5 +1,5 @@
-/* rdb_file_test.c - RDB files and their values: cut and damaged files, streams and expiring hashes in DUMP and
- * RESTORE, and the export of a snapshot. tests/process/import_fixtures.mjs has made the files. */
+/* rdb_file_test.c - RDB files and their values: cut and damaged files, streams and expiring hashes in DUMP
+ * and RESTORE, and the export of a snapshot. tests/process/import_fixtures.mjs has made the files. */
 #include "base/crc64.h"
 #include "keyspace/dump/rdb_export.h"
 #include "keyspace/dump/rdb_file.h"
@@ -76,7 +76,7 @@ static void test_a_cut_or_changed_file_is_refused(void **state)
     guard_destroy(&guard);
 }
 
-#define TEXT(text) text, sizeof text - 1
+#define TEXT(text) (text), sizeof(text) - 1
 #define NO_SUM "\xff\0\0\0\0\0\0\0\0"
 
 static void test_each_fault_of_a_file_has_its_name(void **state)
@@ -250,6 +250,33 @@ static void test_a_stream_that_contradicts_itself_is_refused(void **state)
     log_end(&log);
 }
 
+static void use_up_work(void *owner)
+{
+    struct fl__store *store = owner;
+    store->work.written = FL__WORK_LIMIT;
+}
+
+/* The entry's work is used up in the middle of the stream. */
+static void test_a_stream_that_exceeds_the_limit_leaves_the_old_value(void **state)
+{
+    static char bytes[FILE_SIZE_MAX];
+    struct log log;
+    (void)state;
+    log_begin(&log);
+    for (unsigned k = 0; k < 1000; k++)
+        run(&log, "xadd k * f v");
+    const struct fl__rdb_value value = dump(&log, bytes);
+    const struct fl__bytes payload = {bytes, value.body.size + FL__RDB_PAYLOAD_EXTRA};
+    run(&log, "set k old");
+    fl__work_set_pause(log.store, use_up_work, log.store, 500000);
+    apply_at(&log, 10, (struct fl__bytes[]){{"restore", 7}, {"k", 1}, {"0", 1}, payload, {"replace", 7}}, 5);
+    fl__work_set_pause(log.store, NULL, NULL, 0);
+    assert_memory_equal(log.reply.data + log.reply.size - 10, "[FL3006]\r\n", 10);
+    read_state(&log, "get k");
+    check_reply(&log, "$3\r\nold\r\n");
+    log_end(&log);
+}
+
 static void test_rare_encodings_are_restored_from_level_10_on(void **state)
 {
     const struct fl__rdb_value lowest = {11, 10, {TEXT("\x10\x08\0\0\0\1\0\0\0\0\0\0\0\0\0\0\x80")}};
@@ -357,6 +384,7 @@ int main(void)
         cmocka_unit_test(test_each_fault_of_a_file_has_its_name),
         cmocka_unit_test(test_streams_and_expiring_hashes_are_restored_from_level_10_on),
         cmocka_unit_test(test_a_stream_that_contradicts_itself_is_refused),
+        cmocka_unit_test(test_a_stream_that_exceeds_the_limit_leaves_the_old_value),
         cmocka_unit_test(test_rare_encodings_are_restored_from_level_10_on),
         cmocka_unit_test(test_overdue_fields_are_not_written),
         cmocka_unit_test(test_export_gives_dates_and_refuses_a_damaged_snapshot),
