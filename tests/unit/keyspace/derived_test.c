@@ -111,8 +111,12 @@ static void test_a_script_that_is_rolled_back_leaves_a_dense_string_as_it_was(vo
     static char dense[FL__HLL_DENSE_SIZE] = "HYLL";
     struct calls *calls = *state;
     set_bytes(calls, "h", (struct fl__bytes){dense, sizeof dense});
-    const char *reply =
-        calls_say(calls, "eval redis.call('pfadd','h',1,2,3,4,5,6,7,8);redis.call('setrange','s',1e8,1) 0");
+    const struct fl__bytes args[] = {
+        fl__bytes_of("eval"),
+        fl__bytes_of(
+            "for k = 1, 60 do redis.call('pfadd', 'h', k, -k) end redis.call('setrange', 's', 1e8, 1)"),
+        fl__bytes_of("0")};
+    const char *reply = calls_apply(calls, args, 3);
     assert_non_null(strstr(reply, "nothing was changed"));
     assert_memory_equal(calls_value(calls, "h").data, dense, sizeof dense);
 }
