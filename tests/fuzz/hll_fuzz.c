@@ -1,8 +1,9 @@
-/* hll_fuzz.c - strings that claim to be HyperLogLogs. The first byte chooses how the rest is completed, so that
- * many inputs are valid.
+/* hll_fuzz.c - strings that claim to be HyperLogLogs. The first byte chooses how the rest is completed, so
+ * that many inputs are valid.
  *
- * A valid string stays valid through all changes, and has the registers that a plain array has. No string makes
- * a function read or write outside it. tests/unit/keyspace/derived_test.c runs the same with seeded inputs. */
+ * A valid string stays valid through all changes, and has the registers that a plain array has. No string
+ * makes a function read or write outside it. tests/unit/keyspace/derived_test.c runs the same with seeded
+ * inputs. */
 #include "base/number.h"
 #include "base/random.h"
 #include "keyspace/derived/hll.h"

@@ -1,7 +1,7 @@
 /* geo_math.h - the three functions that distances on a sphere need, with the same bits on all nodes.
  *
  * The C library's results differ between its versions and between processors. Those of script/portable_math.h
- * do not, but are too slow for a search. These are wrong by at most two units in the last place. */
+ * do not, but are too slow for a search. These are wrong by a few units in the last place. */
 #ifndef FL_KEYSPACE_DERIVED_GEO_MATH_H
 #define FL_KEYSPACE_DERIVED_GEO_MATH_H
 

@@ -28,7 +28,7 @@ static bool complain(const struct reading *reading, const char *error)
     return false;
 }
 
-/* ------------------------------------------------------------------------------------------------ the area */
+/* ----------------------------------------------------------------------------------------------- the area */
 
 /* If the key does not exist, the result is empty whatever the member is. */
 static bool read_member(struct reading *reading, uint32_t k)

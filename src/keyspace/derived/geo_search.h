@@ -1,4 +1,4 @@
-/* geo_search.h - finds the members of a sorted set that lie in an area, and replies with them or stores them. */
+/* geo_search.h - finds the members of a sorted set that lie in an area, and returns or stores them. */
 #ifndef FL_KEYSPACE_DERIVED_GEO_SEARCH_H
 #define FL_KEYSPACE_DERIVED_GEO_SEARCH_H
 

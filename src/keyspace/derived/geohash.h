@@ -1,9 +1,9 @@
 /* geohash.h - points on the earth: their scores in a sorted set, their distances, and their texts.
  *
- * Longitude and latitude are each divided into 2^26 steps. A score interleaves the bits of the two step numbers,
- * with the longitude's in the odd places. So the points of a cell, which share the first bits of both numbers,
- * have one range of scores. A point exactly at 180 degrees or at the northern limit has the number 2^26, as in
- * Redis, and so a score of FL__GEO_EDGE_SCORE or more. */
+ * Longitude and latitude are each divided into 2^26 steps. A score interleaves the bits of the two step
+ * numbers, with the longitude's in the odd places. So the points of a cell, which share the first bits of
+ * both numbers, have one range of scores. A point exactly at 180 degrees or at the northern limit has the
+ * number 2^26, as in Redis, and so a score of FL__GEO_EDGE_SCORE or more. */
 #ifndef FL_KEYSPACE_DERIVED_GEOHASH_H
 #define FL_KEYSPACE_DERIVED_GEOHASH_H
 

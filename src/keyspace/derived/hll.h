@@ -1,7 +1,7 @@
 /* hll.h - a HyperLogLog, in the bytes of a string that Redis can read and write too.
  *
- * It has 16,384 registers. An element's hash chooses one, and gives a rank from 1 to 51; the register keeps the
- * highest rank. The string begins with a header of 16 bytes:
+ * It has 16,384 registers. An element's hash chooses one, and gives a rank from 1 to 51; the register
+ * keeps the highest rank. The string begins with a header of 16 bytes:
  *
  *   "HYLL"; u8 encoding (0 dense, 1 sparse); 3 unused bytes; u64 cached count, stale if its top bit is set
  *
@@ -48,7 +48,7 @@ FL_MUST_USE bool fl__hll_merge(uint8_t registers[FL__HLL_REGISTERS], struct fl__
 /* The estimated number of different elements. No register may be above 63. */
 int64_t fl__hll_estimate(const uint8_t registers[FL__HLL_REGISTERS]);
 
-/* ------------------------------------------------------------------------- changing a dense string in place */
+/* ----------------------------------------------------------------------- changing a dense string in place */
 
 uint8_t fl__hll_dense_get(const char *string, uint32_t index);
 void fl__hll_dense_set(char *string, struct fl__hll_update update);

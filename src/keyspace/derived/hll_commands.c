@@ -100,7 +100,7 @@ static void add_to_copy(struct fl__call *call, struct fl__bytes string)
     free(draft);
 }
 
-/* For a dense string. Announces each byte, so that the undo log of a transaction need not copy the whole string. */
+/* For a dense string. Announces each byte, so that the undo log need not copy the whole string. */
 static void add_in_place(struct fl__call *call, const char *string)
 {
     const struct fl__bytes key = call->args[1];

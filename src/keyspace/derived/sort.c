@@ -1,7 +1,8 @@
 /* sort.c - command body: SORT and SORT_RO.
  *
- * ALPHA compares bytes, because a locale differs between nodes. Elements with equal numbers are in the order of
- * their bytes; those with equal texts under BY keep the order of their collection, which all nodes share. */
+ * ALPHA compares bytes, because a locale differs between nodes. Elements with equal numbers are in the
+ * order of their bytes; those with equal texts under BY keep the order of their collection, which all
+ * nodes share. */
 #include "keyspace/collections/score.h"
 #include "keyspace/derived/derived_commands.h"
 #include "keyspace/derived/merge_sort.h"
@@ -181,7 +182,9 @@ static bool parse_number(struct fl__bytes text, double *number)
 /* A missing value is first. Other texts get their first bytes, so that most comparisons read no others. */
 static uint64_t rank_of_text(struct fl__bytes text)
 {
-    uint64_t rank = text.data != NULL;
+    uint64_t rank = 1;
+    if (text.data == NULL)
+        return 0;
     for (size_t k = 0; k < 7; k++)
         rank = rank << 8 | (k < text.size ? (uint8_t)text.data[k] : 0);
     return rank;

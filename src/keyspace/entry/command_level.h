@@ -3,8 +3,8 @@
  * ONCE and scripts can store an error in the state. So an entry must get the error that the versions of its
  * level gave, byte for byte. A row says in three ways what is new:
  *
- *   - A new command, container or subcommand has a `level`; a LOCAL one has a `script_level`. Below that level
- *     it is unknown. Its body needs no check.
+ *   - A new command, container or subcommand has a `level`; a LOCAL one has a `script_level`. Below that
+ *     level it is unknown. Its body needs no check.
  *   - A higher number of arguments: `.extension = {LEVEL, 4}`. Below that level, a call with 4 arguments or
  *     more is an arity error. The body needs no check.
  *   - A new option: `.extension = {LEVEL, 5, has_option}`. Only the body knows which of a call's errors came
