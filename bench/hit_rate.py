@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """hit_rate.py NAME POLICY KEYS PORT...: the share of reads that a cache answers, under a Zipf load of exponent 1.
 
-The cache gets room for a tenth of the keys: its maxmemory is what that many take. A client reads keys in batches, from the ports in
-turn, and writes those that are missing. It asks for three times as many keys as there are; the first third only warms the cache.
-Prints "name value unit" lines. With the policy "exact", no server is asked: the result is that of a perfect LRU list.
+The cache gets room for a tenth of the keys: its maxmemory is what that many take. A client reads keys in batches, from
+the ports in turn, and writes those that are missing. It asks for three times as many keys as there are; the first third
+only warms the cache. Prints "name value unit" lines. With the policy "exact", no server is asked: the result is that of
+a perfect LRU list.
 """
 import collections
 import itertools
