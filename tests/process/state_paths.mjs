@@ -5,6 +5,7 @@
 // A new type, form, snapshot section or command line verb fails this test until it has its place in the tables.
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
+import { createConnection } from 'node:net';
 import { join } from 'node:path';
 
 import {
@@ -31,6 +32,15 @@ async function copyKeys(to, copy) {
   await copy();
   await lose([...running.keys()].filter((name) => name !== to));
   await addAllButKeys(portOf(to), model);
+}
+
+// As `redis-cli --pipe` does.
+async function pipe(commands, port) {
+  const socket = createConnection(port, '127.0.0.1').setEncoding('latin1');
+  let replies = '';
+  socket.write(Buffer.concat([commands, Buffer.from('QUIT\r\n')]));
+  for await (const part of socket) replies += part;
+  assert.doesNotMatch(replies, /^-/m);
 }
 
 // What the last release left behind: make_state.mjs.
@@ -137,12 +147,24 @@ const PATHS = {
       for (const key of model.keys) key.expiry = key.expiry === 'date' ? 'ttl' : key.expiry; // As Redis 5 tells them.
     },
   },
-  'export and import of a file': {
+  'export as commands': {
     verbs: ['export'],
     async take() {
+      const file = join(directory, 'state.resp');
+      await fairlead('export', file, '--resp', '--node', addressOf('e'), '--timeout', '60s');
+      await copyKeys('d', () => pipe(readFileSync(file), portOf('d')));
+    },
+  },
+  'export and import of an RDB file': {
+    verbs: [],
+    async take() {
       const file = join(directory, 'state.rdb');
-      await fairlead('export', file, '--node', addressOf('e'), '--timeout', '60s');
-      await copyKeys('d', () => fairlead('import', file, '--node', addressOf('d')));
+      const needsCommands = (key) => key.name.includes('expiring'); // RDB version 10 has no deadlines of fields.
+      for (const { name, database } of model.keys.filter(needsCommands))
+        await call('d', 'EVAL', "redis.call('SELECT', ARGV[1]) redis.call('DEL', KEYS[1])", 1, name, database);
+      model.keys = model.keys.filter((key) => !needsCommands(key));
+      await fairlead('export', file, '--node', addressOf('d'), '--timeout', '60s');
+      await copyKeys('e', () => fairlead('import', file, '--node', addressOf('e')));
     },
   },
   'start on the data of the last release': { verbs: [], take: () => upgradeFrom('2.tar.xz') },
