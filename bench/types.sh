@@ -41,6 +41,8 @@ prepare() { # PORT
     fill "$1" 100000 "HSET session:# $session"
     fill "$1" "$elements" "ZADD scores % member#"
     sha=$(redis-cli -p "$1" script load "$limiter")
+    redis-cli -p "$1" function load replace "#!lua name=limits
+redis.register_function('limit', function(KEYS, ARGV) $limiter end)" >/dev/null
 }
 
 # Every load once.
@@ -58,6 +60,7 @@ measure() {
     load zadd "$elements" "ZADD scores % member#"
     load zrange 1 "ZRANGE scores % +inf BYSCORE LIMIT 0 10"
     load evalsha 10000 "EVALSHA $sha 1 limit:# 60000"
+    load fcall 10000 "FCALL limit 1 limit:# 60000"
 }
 
 used_memory() { # PORT

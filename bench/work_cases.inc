@@ -34,6 +34,8 @@
 "acl dryrun limited mget { %k }", "LIMITED mget { %k }", "LIMITED set %k %v", "LIMITED publish %k x",
 "eval return(1) 0 { %v }", "eval_ro return(1) 0", "evalsha %x 0", "evalsha_ro %x 0", "script load return(%i)",
 "script exists { %x }", "script flush",
+"fcall f 0 { %v }", "fcall_ro f 0", "function list withcode", "function list libraryname %l", "function stats",
+"function dump", "function delete lib", "function flush", "function load replace %y", "function restore %v",
 
 /* HyperLogLog, geospatial commands and SORT. */
 "pfadd %j { %n }", "pfadd sparse %n", "pfadd sparse { %n }", "pfadd dense %n", "pfadd dense { %v }", "pfcount sparse",

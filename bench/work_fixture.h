@@ -12,7 +12,8 @@
  * as a user with patterns. Placeholders:
  *   %m an element    %n a new one     %k a key     %j a new one   %v a value      %l a value of 100 bytes
  *   %i an integer    %s a score       %f a score of 1000 digits   %c the count    %h half of it
- *   %r repetitions   %x a script's hash            %dKEY what DUMP gives for KEY */
+ *   %r repetitions   %x a script's hash            %dKEY what DUMP gives for KEY
+ *   %y a library of functions */
 #ifndef FAIRLEAD_BENCH_WORK_FIXTURE_H
 #define FAIRLEAD_BENCH_WORK_FIXTURE_H
 
@@ -120,6 +121,11 @@ static inline void put_placeholder(const struct fixture *fixture, char kind, uin
         put_padded(out, kind == 'l' ? 'l' : '1', turn, kind == 'l' ? 100 : 1000);
     else if (kind == 's')
         fl__reply_print(out, "%u.1", (uint32_t)((uint64_t)turn * 104729 % count));
+    else if (kind == 'y')
+        fl__reply_print(out,
+                        "#!lua name=lib\nredis.register_function{function_name='f', flags={'no-writes'}, "
+                        "callback=function() return %u end}",
+                        turn);
     else if (kind == 'x')
         fl__reply_print(out, "%s", fixture->script_hash);
     else
@@ -254,6 +260,7 @@ static inline void fixture_reset(struct fixture *fixture)
     if (fl__store_held(fixture->store) < named_count + fixture->shape.count)
         fixture_fill(fixture, "mset { %k x }", fixture->shape.count);
     fixture_say(fixture, "acl deluser other", 0, 1, NULL);
+    fixture_say(fixture, "function load replace %y", 0, 1, NULL);
     fixture_say(fixture, "script load return(0)", 0, 1, &reply);
     snprintf(text, sizeof text, "%.40s", reply.data + strlen("$40\r\n"));
     memcpy(fixture->script_hash, text, sizeof fixture->script_hash);

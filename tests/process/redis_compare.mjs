@@ -20,6 +20,7 @@ import { databaseCases, randomDatabaseCommand } from './redis_databases.mjs';
 import { derivedCases, derivedNames, randomDerivedCommand } from './redis_derived.mjs';
 import { elementCases, elementNames, randomElementCommand, unordered as unorderedElements } from './redis_elements.mjs';
 import { evictionCases, frequencyCommands } from './redis_eviction.mjs';
+import { compareFunctionDumps, functionCases, functionNames, randomFunctionCommand } from './redis_functions.mjs';
 import { randomRankedCommand, rankedCases, rankedNames, unorderedRanked } from './redis_ranked.mjs';
 import { compareTracking, trackingCases, trackingNames } from './redis_tracking.mjs';
 import { looseStreamReplies, streamCases, streamCommandMaker, streamNames } from './redis_streams.mjs';
@@ -145,6 +146,7 @@ const loosely = {
   keys: hasSameLines,
   ...Object.fromEntries(unordered.map((name) => [name, hasSameLines])),
   ...looseStreamReplies,
+  'function list': hasSameLines,
   'memory usage': (a, b) => Number(a.toString().slice(1)) > 0 && Number(b.toString().slice(1)) > 0,
   ttl: near(1, 1000),
   pttl: near(1000),
@@ -597,7 +599,7 @@ const tableNames = (`command|getkeys command|getkeysandflags copy dump expiretim
   pubsub|channels pubsub|help pubsub|numpat pubsub|numsub pubsub|shardchannels pubsub|shardnumsub punsubscribe
   spublish ssubscribe subscribe sunsubscribe unsubscribe reset scan select set setbit setex setnx setrange strlen
   substr time ttl type unlink wait`).split(/\s+/)
-  .concat(streamNames, derivedNames, elementNames, rankedNames, waitingNames);
+  .concat(streamNames, functionNames, derivedNames, elementNames, rankedNames, waitingNames);
 
 // Bytes that are no request, each on a connection of its own; what follows the complaint is the end.
 const wrongBytes = [
@@ -953,6 +955,16 @@ async function compareCases(comparison, addresses, protocol, lists) {
   }
 }
 
+async function compareFunctions(comparison, addresses, random, count) {
+  for (const protocol of [2, 3]) {
+    await compareCases(comparison, addresses, protocol, functionCases());
+    const pair = await openPair(addresses, protocol);
+    await comparison.run(pair, [['flushall'], ...randomCommands(random, count, randomFunctionCommand)]);
+    await compareFunctionDumps(comparison, pair, encode);
+    pair.forEach((connection) => connection.close());
+  }
+}
+
 // No command or subcommand of Fairlead has a summary that Redis has for any of its own.
 async function checkOwnSummaries(comparison, pair) {
   const [theirs, ours] = await Promise.all(pair.map(async (connection) => {
@@ -1202,6 +1214,7 @@ export async function compare(
   const addresses = [redis, fairlead];
   const comparison = new Comparison(log);
   for (const protocol of [2, 3]) await compareCases(comparison, addresses, protocol, scriptCases());
+  await compareFunctions(comparison, addresses, generator(seed), count / 10);
   if (onlyScripts) return { compared: comparison.compared, differences: comparison.differences };
   const random = generator(seed);
   for (const protocol of [2, 3]) {

@@ -20,6 +20,8 @@ const SCRIPT = "local f = redis.call('hkeys', KEYS[1])[2] redis.call('hdel', KEY
 const SCRIPT_SHA = createHash('sha1').update(SCRIPT).digest('hex');
 
 // 1 if a HyperLogLog's estimate is within 3 % of a count.
+const libraryOf = (round) => `#!lua name=rounds
+redis.register_function{function_name='round', flags={'no-writes'}, callback=function() return ${round} end}`;
 const ESTIMATE_SCRIPT = "return math.abs(redis.call('pfcount', KEYS[1]) / ARGV[1] - 1) < 0.03";
 
 // For each field 1 if it has about TTL_MS to live, and -1 if it has no expiry.
@@ -151,6 +153,7 @@ export const TYPES = {
 export const SECTIONS = {
   key: 'TYPES', date: 'expiry dates', base: 'DATABASES', token: 'ONCE', user: 'logins', script: 'EVALSHA',
   revisions: 'REVISION', deletion: 'the key "deleted", and the comparison of snapshots', end: 'every load',
+  libraries: 'FCALL and FCALL_RO',
   setting: 'CONFIG GET script-time-limit, maxmemory-policy and maxmemory-databases',
 };
 
@@ -178,6 +181,7 @@ export async function addAllButKeys(port, model) {
   model.tokens = [];
   model.scriptTimeLimit = undefined;
   model.cache = undefined;
+  model.libraryRound = undefined;
   model.revision = 0;
 }
 
@@ -214,6 +218,15 @@ export async function takeFencingToken(port, model) {
   });
 }
 
+// Below level 10 a library is refused, and the subcommands that older versions have work, also in a transaction.
+async function checkWithoutFunctions(client, model, refusal) {
+  assert.ok(model.isOfOlderLevel || refusal.includes('unknown subcommand'), refusal);
+  await expectAll(client, [[['FUNCTION', 'FLUSH'], 'OK'], [['FUNCTION', 'LIST'], []]]);
+  const replies = await client.multi().function('FLUSH').del('deleted').function('LIST').function('STATS').exec();
+  assert.deepEqual(replies.map(([error, reply]) => error ?? reply).slice(0, 3), ['OK', 0, []]);
+  assert.equal(replies[3][1][0], 'running_script');
+}
+
 // `takesAnyReply` is for an older version that is known to answer wrongly; the model says what it was asked to do.
 export async function write(port, model, { takesAnyReply = false } = {}) {
   const round = ++model.round;
@@ -229,6 +242,9 @@ export async function write(port, model, { takesAnyReply = false } = {}) {
     const cached = await client.config('SET', ...cache).catch((error) => error.message);
     if (cached === 'OK') model.cache = cache;
     else assert.ok(model.isOfOlderLevel || cached.includes('Unknown option'), cached);
+    const loaded = await client.call('FUNCTION', 'LOAD', 'REPLACE', libraryOf(round)).catch((error) => error.message);
+    if (loaded === 'rounds') model.libraryRound = round;
+    else await checkWithoutFunctions(client, model, loaded);
     const once = ['ONCE', `token${round}`, 'PX', TTL_MS, 'INCR', 'counter'];
     model.tokens.push([once, await client.call(...once)]);
     for (const key of model.keys) {
@@ -266,6 +282,8 @@ export async function check(port, model) {
     const limit = ['script-time-limit', `${model.scriptTimeLimit ?? 2000}`];
     assert.deepEqual(await client.config('GET', limit[0]), limit);
     if (model.cache) assert.deepEqual(await client.config('GET', model.cache[0], model.cache[2]), model.cache);
+    if (model.libraryRound)
+      await expectAll(client, ['FCALL', 'FCALL_RO'].map((verb) => [[verb, 'round', 0], model.libraryRound]));
     await checkUser(client, model.round);
   });
 }

@@ -9,9 +9,7 @@
 
 /* clang-format off */
 static const char *const names[] = {
-    "bgrewriteaof", "cluster|count-failure-reports", "debug", "failover", "fcall", "fcall_ro",
-    "function|delete", "function|dump", "function|kill", "function|load", "function|restore",
-    "lolwut", "migrate",
+    "bgrewriteaof", "cluster|count-failure-reports", "debug", "failover", "lolwut", "migrate",
     "pfdebug", "pfselftest", "replconf", "replicaof",
     "restore-asking", "slaveof",
 };

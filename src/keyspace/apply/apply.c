@@ -15,6 +15,7 @@
 #include "keyspace/entry/upkeep_format.h"
 #include "keyspace/eviction/evict.h"
 #include "keyspace/keyspace.h"
+#include "keyspace/library/libraries.h"
 #include "keyspace/script/sandbox.h"
 #include "keyspace/store/call.h"
 #include "keyspace/store/cluster_settings.h"
@@ -80,6 +81,7 @@ void fl__store_destroy(struct fl__store *store)
     fl__payload_release(&store->reader);
     fl__users_release(&store->users);
     fl__script_cache_release(&store->scripts);
+    fl__libraries_release(store->libraries);
     fl__sandbox_destroy(store->sandbox);
     fl__record_buffer_release(&store->undo.records);
     fl__record_buffer_release(&store->effects);

@@ -11,6 +11,7 @@
 #include "keyspace/dump/rdb_file.h"
 #include "keyspace/dump/rdb_write.h"
 #include "keyspace/keyspace.h"
+#include "keyspace/library/libraries.h"
 #include "keyspace/store/snapshot_format.h"
 #include "keyspace/store/type.h"
 #include "keyspace/stream/layout.h"
@@ -266,6 +267,31 @@ static int end_item(struct fl__rdb_export *export)
     return error;
 }
 
+static int put_library(struct fl__rdb_export *export, struct fl__bytes code)
+{
+    if (export->as_commands) {
+        begin_command(&export->out, "FUNCTION", 4);
+        fl__reply_text(&export->out, "LOAD");
+        fl__reply_text(&export->out, "REPLACE");
+        fl__reply_bulk(&export->out, code);
+    } else {
+        fl__rdb_put_fixed(&export->out, FL__RDB_LIBRARY, 1);
+        fl__rdb_put_string(&export->out, code);
+    }
+    export->report.library_count++;
+    return flush(export);
+}
+
+static int read_libraries(struct fl__rdb_export *export, struct fl__bytes records)
+{
+    struct fl__libraries *libraries;
+    int error = fl__libraries_load(records, &libraries);
+    for (uint32_t k = 0; error == FL_OK && k < fl__libraries_count(libraries); k++)
+        error = put_library(export, libraries->list[k].code);
+    fl__libraries_release(libraries);
+    return error;
+}
+
 static int read_part(struct fl__rdb_export *export, enum fl__snapshot_part part, struct fl__bytes bytes)
 {
     switch (part) {
@@ -289,6 +315,8 @@ static int read_part(struct fl__rdb_export *export, enum fl__snapshot_part part,
     case FL__PART_USER:
         export->report.user_count++;
         return FL_OK;
+    case FL__PART_LIBRARY_RECORDS:
+        return read_libraries(export, bytes);
     case FL__PART_SUM:
         return fl__load_number(bytes.data, FL__SNAPSHOT_SUM_SIZE) == XXH64_digest(&export->sum) ? FL_OK
                                                                                                 : FL_EDAMAGED;

@@ -1,4 +1,4 @@
-/* eval.c - command bodies: EVAL, EVALSHA and their like, and SCRIPT.
+/* eval.c - command bodies: EVAL, EVALSHA, FCALL and their like, and SCRIPT.
  *
  * A script that may write is an entry of the log, and each node runs it, whether somebody asked there or
  * not. So what it is told must be the same on each node: calls that read are made everywhere, count as work
@@ -8,6 +8,9 @@
 #include "base/sha1.h"
 #include "keyspace/commands/commands.h"
 #include "keyspace/entry/command.h"
+#include "keyspace/library/libraries.h"
+#include "keyspace/library/library_header.h"
+#include "keyspace/script/function.h"
 #include "keyspace/script/sandbox.h"
 #include "keyspace/store/call.h"
 #include "keyspace/store/cost.h"
@@ -25,7 +28,8 @@
 #define SHEBANG "#!lua"
 #define NO_SCRIPT "NOSCRIPT No matching script. Please use EVAL."
 #define SHOWN_MAX 128
-#define STEP_WORK 8 /* A step takes as long as so many bytes of values: see fl__store_work(). */
+#define HEADER_PER_UNIT 8 /* Bytes of a library's first line, whose end each call searches. */
+#define STEP_WORK 8       /* A step takes as long as so many bytes of values: see fl__store_work(). */
 
 /* What the first line of a text says. */
 struct header {
@@ -105,20 +109,6 @@ static bool read_header(struct fl__bytes text, struct header *header, struct fl_
 /* --------------------------------------------------------------------------------------------------
  * running */
 
-/* NULL: there is no memory for the sandbox, and the call got an error reply. */
-static struct fl__sandbox *find_sandbox(struct fl__call *call)
-{
-    struct fl__store *store = call->store;
-    if (store->sandbox == NULL)
-        store->sandbox = fl__sandbox_create();
-    if (store->sandbox != NULL)
-        return store->sandbox;
-    if (fl__work_is_replicated(call))
-        store->broken = true;
-    fl__reply_error(call->reply, "ERR this node has no memory for scripts");
-    return NULL;
-}
-
 /* How many keys there are, behind that number. False: the call got an error reply. */
 static bool read_key_count(const struct fl__call *call, uint32_t *key_count)
 {
@@ -153,29 +143,24 @@ static bool may_run(const struct fl__call *call, const struct header *header, bo
     return false;
 }
 
-static void run(struct fl__call *call, struct fl__sandbox *sandbox, struct fl__bytes text,
-                const uint8_t *hash, uint32_t key_count)
+/* `script` has its text, hash, function and key_count. */
+static void run_with(struct fl__call *call, struct fl__sandbox *sandbox, const struct header *header,
+                     struct fl__run script)
 {
     struct fl__store *store = call->store;
-    struct header header;
     bool is_read = call->command->class == FL__CLASS_READ,
          is_scarce = !is_read && store->reader.sender.is_scarce;
     int64_t *steps_left = is_read ? &store->work.steps_left_reading : &store->work.steps_left;
-    if (!read_header(text, &header, call->reply) || !may_run(call, &header, is_scarce))
+    if (!may_run(call, header, is_scarce))
         return;
-    struct fl__run script = {
-        .call = call,
-        .text = {text.data + header.size, text.size - header.size},
-        .hash = hash,
-        .keys = call->args + 3,
-        .args = call->args + 3 + key_count,
-        .key_count = key_count,
-        .arg_count = call->arg_count - 3 - key_count,
-        .steps_left = *steps_left,
-        .may_not_write = is_read || header.may_not_write,
-        .may_not_grow = is_scarce && !header.may_grow,
-        .protocol = 2,
-    };
+    script.call = call;
+    script.keys = call->args + 3;
+    script.args = script.keys + script.key_count;
+    script.arg_count = call->arg_count - 3 - script.key_count;
+    script.steps_left = *steps_left;
+    script.may_not_write = is_read || header->may_not_write;
+    script.may_not_grow = is_scarce && !header->may_grow;
+    script.protocol = 2;
     store->is_scripted = fl__work_is_replicated(call);
     store->script_has_run = true;
     const uint32_t database = store->database;
@@ -187,6 +172,16 @@ static void run(struct fl__call *call, struct fl__sandbox *sandbox, struct fl__b
     if (is_read) /* So that a node that reads for long has its turns in between. */
         store->work.read += (uint64_t)(*steps_left - script.steps_left) * STEP_WORK;
     *steps_left = script.steps_left;
+}
+
+static void run(struct fl__call *call, struct fl__sandbox *sandbox, struct fl__bytes text,
+                const uint8_t *hash, uint32_t key_count)
+{
+    struct header header;
+    if (!read_header(text, &header, call->reply))
+        return;
+    const struct fl__bytes body = {text.data + header.size, text.size - header.size};
+    run_with(call, sandbox, &header, (struct fl__run){.text = body, .hash = hash, .key_count = key_count});
 }
 
 /* Keeps a text that is new. False: it is not valid, and the call got an error reply. */
@@ -237,7 +232,7 @@ void fl__script_eval(struct fl__call *call)
     struct fl__sandbox *sandbox = NULL;
     if (is_for_nobody(call))
         return;
-    if (!read_key_count(call, &key_count) || (sandbox = find_sandbox(call)) == NULL)
+    if (!read_key_count(call, &key_count) || (sandbox = fl__sandbox_for(call)) == NULL)
         return;
     if (!hash_text(call, call->args[1], hash))
         return;
@@ -264,8 +259,39 @@ void fl__script_evalsha(struct fl__call *call)
     script = fl__script_cache_find(&call->store->scripts, hash);
     if (script == NULL)
         fl__reply_error(call->reply, NO_SCRIPT);
-    else if ((sandbox = find_sandbox(call)) != NULL)
+    else if ((sandbox = fl__sandbox_for(call)) != NULL)
         run(call, sandbox, fl__script_text(script), hash, key_count);
+}
+
+/* A function's flags count as those in the first line of a script. */
+static void run_function(struct fl__call *call, struct fl__sandbox *sandbox,
+                         const struct fl__function *function, uint32_t key_count)
+{
+    const struct fl__library *library = function->library;
+    const struct fl__bytes body = fl__library_body(library->code);
+    const struct header header = {.size = library->code.size - body.size,
+                                  .may_not_write = function->flags & FL__FUNCTION_NO_WRITES,
+                                  .may_grow = function->flags & FL__FUNCTION_ALLOW_OOM};
+    if (fl__work_charge(call, header.size / HEADER_PER_UNIT))
+        run_with(call, sandbox, &header,
+                 (struct fl__run){
+                     .text = body, .hash = library->digest, .function = function, .key_count = key_count});
+}
+
+void fl__function_call(struct fl__call *call)
+{
+    const struct fl__function *function = fl__libraries_find_function(call->store->libraries, call->args[1]);
+    struct fl__sandbox *sandbox;
+    uint32_t key_count;
+    int64_t number;
+    if (is_for_nobody(call))
+        return;
+    if (function == NULL)
+        fl__reply_error(call->reply, "ERR Function not found");
+    else if (!fl__number_parse(call->args[2], &number))
+        fl__reply_error(call->reply, "ERR Bad number of keys provided");
+    else if (read_key_count(call, &key_count) && (sandbox = fl__sandbox_for(call)) != NULL)
+        run_function(call, sandbox, function, key_count);
 }
 
 /* ---------------------------------------------------------------------------------------------------
@@ -280,7 +306,7 @@ void fl__script_load(struct fl__call *call)
         fl__reply_error(call->reply, FL__SCRIPT_ERROR_MEMORY);
         return;
     }
-    if ((sandbox = find_sandbox(call)) == NULL)
+    if ((sandbox = fl__sandbox_for(call)) == NULL)
         return;
     if (!hash_text(call, call->args[2], hash))
         return;

@@ -421,7 +421,7 @@ static int redis_log(lua_State *lua)
     line.data = lua_tolstring(lua, -1, &line.size);
     fl__sandbox_spend(lua, LEGACY_LOG_STEPS + line.size);
     fl__sandbox_charge(lua, LOG_UNITS + line.size);
-    fl__script_log(fl__block_of(lua)->run, level, line);
+    fl__script_log(fl__block_of(lua)->store, level, line);
     return 0;
 }
 

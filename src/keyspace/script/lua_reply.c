@@ -5,6 +5,8 @@
  * write a reply or not. No code of the script runs meanwhile. */
 #include "base/number.h"
 #include "base/sha1.h"
+#include "keyspace/library/libraries.h"
+#include "keyspace/library/library_header.h"
 #include "keyspace/script/lua_hooks.h"
 #include "keyspace/script/lua_internals.h"
 #include "keyspace/script/sandbox.h"
@@ -253,10 +255,13 @@ void fl__sandbox_reply_error(lua_State *lua, struct fl__reply *reply)
     push_field(lua, -3, "line");
     const char *error = lua_isstring(lua, -3) ? lua_tostring(lua, -3) : "ERR unknown error";
     fl__sandbox_charge(lua, 2 * strlen(error));
-    fl__sha1_print(fl__block_of(lua)->run->hash, hash);
+    const struct fl__run *run = fl__block_of(lua)->run;
+    const struct fl__bytes name =
+        run->function != NULL ? run->function->name : (struct fl__bytes){hash, sizeof hash};
+    fl__sha1_print(run->hash, hash);
     if (lua_isstring(lua, -2))
-        fl__reply_error_format(reply, "%s script: %.*s, on %s:%d.", error, FL__SHA1_TEXT_SIZE, hash,
-                               lua_tostring(lua, -2), (int)lua_tointeger(lua, -1));
+        fl__reply_error_format(reply, "%s script: %.*s, on %s:%d.", error, fl__library_shown_size(name),
+                               name.data, lua_tostring(lua, -2), (int)lua_tointeger(lua, -1));
     else
         fl__reply_error(reply, error);
 }

@@ -2,7 +2,8 @@
  *
  * A script must not meet anything that differs between nodes: no address, no clock, nothing left by an
  * earlier script. So the block is made in the same way on each node. A script is compiled into it, and the
- * result is kept as an image. Before each run, the block is restored from that image.
+ * result is kept as an image. Before each run, the block is restored from that image. The image of a library
+ * of functions is the block after its top level has run: lua_library.c.
  *
  * Invariants:
  *   W1  All that the block holds depends on the script, its arguments, and what its calls were answered.
@@ -11,6 +12,7 @@
  *   W3  The units of a run depend neither on the images that this node has, nor on whether it replies. */
 #include "keyspace/script/sandbox.h"
 
+#include "keyspace/library/libraries.h"
 #include "keyspace/store/state.h"
 #include "keyspace/store/work.h"
 #include "resp/limits.h"
@@ -38,12 +40,14 @@ _Static_assert(IMAGE_SIZE_MAX <= FL__SANDBOX_OPEN_SIZE, "an image must fit into 
 _Static_assert((2 * PAID_MAX + 1) * (size_t)IMAGE_SIZE_MAX <= IMAGES_SIZE_MAX, "paid images must leave room");
 _Static_assert(FL__SANDBOX_SIZE <= FL__SANDBOX_SPAN, "the memory of a script must end before the replies");
 
+enum kind { SCRIPT_KIND, LEGACY_KIND, LIBRARY_KIND };
+
 struct image {
     char *data; /* NULL: there is none. */
     size_t size;
     uint64_t used; /* Rises. */
     int64_t units; /* That compiling took. */
-    bool is_legacy;
+    enum kind kind;
     uint8_t hash[FL__SHA1_SIZE];
 };
 
@@ -62,7 +66,8 @@ struct fl__sandbox {
     struct paid paid[2]; /* By reads, and by the entry. */
     size_t top_max;      /* Of all runs. */
     lua_State *coroutines[FL__SANDBOX_COROUTINES_MAX];
-    char error[256]; /* Of a text that cannot be compiled. */
+    char error[256];         /* Of a text that cannot be compiled, */
+    const char *failed_step; /* and the words before it in the reply. */
 };
 
 /* ------------------------------------------------------------------------------------------------- images */
@@ -173,6 +178,19 @@ struct fl__sandbox *fl__sandbox_create(void)
     return sandbox;
 }
 
+struct fl__sandbox *fl__sandbox_for(const struct fl__call *call)
+{
+    struct fl__store *store = call->store;
+    if (store->sandbox == NULL)
+        store->sandbox = fl__sandbox_create();
+    if (store->sandbox != NULL)
+        return store->sandbox;
+    if (fl__work_is_replicated(call))
+        store->broken = true;
+    fl__reply_error(call->reply, "ERR this node has no memory for scripts");
+    return NULL;
+}
+
 void fl__sandbox_destroy(struct fl__sandbox *sandbox)
 {
     if (sandbox == NULL)
@@ -194,11 +212,10 @@ static bool is_paid(const struct paid *paid, const uint8_t *hash)
     return false;
 }
 
-static struct image *find_image(struct fl__sandbox *sandbox, const uint8_t *hash, bool is_legacy)
+static struct image *find_image(struct fl__sandbox *sandbox, const uint8_t *hash, enum kind kind)
 {
     for (struct image *image = sandbox->images; image < sandbox->images + IMAGES; image++) {
-        if (image->data != NULL && image->is_legacy == is_legacy &&
-            memcmp(image->hash, hash, FL__SHA1_SIZE) == 0)
+        if (image->data != NULL && image->kind == kind && memcmp(image->hash, hash, FL__SHA1_SIZE) == 0)
             return image;
     }
     return NULL;
@@ -212,8 +229,8 @@ static struct image *find_oldest(struct fl__sandbox *sandbox, bool may_be_empty)
         if (oldest != NULL && image->used >= oldest->used)
             continue;
         if (image->data == NULL ? may_be_empty
-                                : image->is_legacy || !(is_paid(&sandbox->paid[0], image->hash) ||
-                                                        is_paid(&sandbox->paid[1], image->hash)))
+                                : image->kind == LEGACY_KIND || !(is_paid(&sandbox->paid[0], image->hash) ||
+                                                                  is_paid(&sandbox->paid[1], image->hash)))
             oldest = image;
     }
     return oldest;
@@ -230,7 +247,7 @@ struct fl__sandbox_images fl__sandbox_count_images(const struct fl__sandbox *san
 }
 
 /* Keeps the block as the image of a script. The images that were used longest ago make room for it. */
-static void keep_script(struct fl__sandbox *sandbox, const uint8_t *hash)
+static void keep_script(struct fl__sandbox *sandbox, const uint8_t *hash, enum kind kind)
 {
     const size_t size = sandbox->block->top;
     struct image *oldest;
@@ -244,20 +261,19 @@ static void keep_script(struct fl__sandbox *sandbox, const uint8_t *hash)
         return;
     oldest->used = ++sandbox->used;
     oldest->units = fl__sandbox_units(sandbox->block);
-    oldest->is_legacy = sandbox->block->is_legacy;
+    oldest->kind = kind;
     memcpy(oldest->hash, hash, FL__SHA1_SIZE);
 }
 
 /* ---------------------------------------------------------------------------------------------- compiling */
 
-static void set_list(lua_State *lua, const char *name, const struct fl__bytes *list, uint32_t count)
+static void push_list(lua_State *lua, const struct fl__bytes *list, uint32_t count)
 {
     lua_createtable(lua, (int)count, 0);
     for (uint32_t k = 0; k < count; k++) {
         lua_pushlstring(lua, list[k].size > 0 ? list[k].data : "", list[k].size);
         lua_rawseti(lua, -2, (int)k + 1);
     }
-    lua_setglobal(lua, name);
 }
 
 static void set_arguments(lua_State *lua, const struct fl__run *run)
@@ -265,8 +281,10 @@ static void set_arguments(lua_State *lua, const struct fl__run *run)
     struct fl__block *block = fl__block_of(lua);
     const size_t sealed = block->sealed;
     block->sealed = 0;
-    set_list(lua, "KEYS", run->keys, run->key_count);
-    set_list(lua, "ARGV", run->args, run->arg_count);
+    push_list(lua, run->keys, run->key_count);
+    lua_setglobal(lua, "KEYS");
+    push_list(lua, run->args, run->arg_count);
+    lua_setglobal(lua, "ARGV");
     block->sealed = sealed;
 }
 
@@ -304,11 +322,22 @@ static void compile(lua_State *lua, void *context)
     fl__sandbox_charge(lua, fl__block_of(lua)->top / IMAGE_PER_UNIT);
 }
 
+static void compile_library(lua_State *lua, void *text)
+{
+    fl__sandbox_plan_collection(lua);
+    fl__sandbox_run_top_level(lua, *(const struct fl__bytes *)text);
+    fl__sandbox_plan_collection(lua);
+    fl__sandbox_charge(lua, fl__block_of(lua)->top / IMAGE_PER_UNIT);
+}
+
 /* Leaves the block with the compiled script. False: sandbox->error, or the block's limit, says what is
  * wrong. */
 static bool make_image(struct fl__sandbox *sandbox, struct fl__store *store, struct fl__bytes text,
-                       const uint8_t *hash, bool is_legacy, int64_t units_max)
+                       const uint8_t *hash, enum kind kind, int64_t units_max)
 {
+    static void (*const compilers[])(lua_State *, void *) = {
+        [SCRIPT_KIND] = compile, [LEGACY_KIND] = compile_legacy, [LIBRARY_KIND] = compile_library};
+    const bool is_legacy = kind == LEGACY_KIND;
     struct fl__block *block = sandbox->block;
     put_back(sandbox, &sandbox->bare);
     block->store = store;
@@ -317,10 +346,14 @@ static bool make_image(struct fl__sandbox *sandbox, struct fl__store *store, str
         block->size = FL__SANDBOX_SIZE;
         block->reply.capacity = block->reply.size_max = FL__SANDBOX_REPLY_SIZE_MAX;
     }
-    if (fl__sandbox_protect(block, is_legacy ? compile_legacy : compile, &text, units_max, UNLIMITED) == 0) {
-        keep_script(sandbox, hash);
+    const int status = fl__sandbox_protect(block, compilers[kind], &text, units_max, UNLIMITED);
+    if (status == 0) {
+        keep_script(sandbox, hash, kind);
         return true;
     }
+    sandbox->failed_step = kind != LIBRARY_KIND      ? "compiling script (new function):"
+                           : status == LUA_ERRSYNTAX ? "compiling function:"
+                                                     : "registering functions: ERR";
     if (block->limit == FL__SANDBOX_NO_LIMIT)
         snprintf(sandbox->error, sizeof sandbox->error, "%s",
                  lua_type(block->lua, -1) == LUA_TSTRING ? lua_tostring(block->lua, -1) : "unknown error");
@@ -342,16 +375,17 @@ static int64_t units_left_for(const struct fl__call *call, uint64_t taken)
 
 /* Leaves the block with the compiled script, and adds the work to *taken. False: the call was answered. */
 static bool enter(struct fl__sandbox *sandbox, const struct fl__call *call, struct fl__bytes text,
-                  const uint8_t *hash, uint64_t *taken)
+                  const uint8_t *hash, bool is_library, uint64_t *taken)
 {
     struct fl__block *block = sandbox->block;
     struct paid *paid = &sandbox->paid[taken == &call->store->work.script_written];
     const bool is_legacy = fl__work_is_legacy(call->store);
+    const enum kind kind = is_library ? LIBRARY_KIND : is_legacy ? LEGACY_KIND : SCRIPT_KIND;
     if (*taken == 0)
         paid->count = 0;
     const bool is_free = is_legacy || is_paid(paid, hash);
     const int64_t units_max = is_free ? UNLIMITED : units_left_for(call, *taken);
-    struct image *image = find_image(sandbox, hash, is_legacy);
+    struct image *image = find_image(sandbox, hash, kind);
     /* Where the time ends during compiling, that is repeated: so it ends at the same unit on all nodes. */
     const bool is_cached = image != NULL && image->units <= units_max;
     bool is_compiled = true;
@@ -360,7 +394,7 @@ static bool enter(struct fl__sandbox *sandbox, const struct fl__call *call, stru
         put_back(sandbox, image);
         block->store = call->store;
     } else {
-        is_compiled = make_image(sandbox, call->store, text, hash, is_legacy, units_max);
+        is_compiled = make_image(sandbox, call->store, text, hash, kind, units_max);
     }
     if (!is_free) {
         *taken += (uint64_t)(is_cached ? image->units : fl__sandbox_units(block));
@@ -370,16 +404,30 @@ static bool enter(struct fl__sandbox *sandbox, const struct fl__call *call, stru
     if (block->limit != FL__SANDBOX_NO_LIMIT)
         fl__sandbox_refuse(block, call);
     else if (!is_compiled)
-        fl__reply_error_format(call->reply, "ERR Error compiling script (new function): %s", sandbox->error);
+        fl__reply_error_format(call->reply, "ERR Error %s %s", sandbox->failed_step, sandbox->error);
     return is_compiled;
 }
 
 bool fl__sandbox_compile(struct fl__sandbox *sandbox, const struct fl__call *call, struct fl__bytes text,
                          const uint8_t hash[FL__SHA1_SIZE])
 {
-    const bool is_compiled = enter(sandbox, call, text, hash, units_of(call));
+    const bool is_compiled = enter(sandbox, call, text, hash, false, units_of(call));
     trim(sandbox);
     return is_compiled;
+}
+
+bool fl__sandbox_load_library(struct fl__sandbox *sandbox, const struct fl__call *call, struct fl__bytes text,
+                              const uint8_t hash[FL__SHA1_SIZE], struct fl__reply *table)
+{
+    const bool is_loaded = enter(sandbox, call, text, hash, true, units_of(call));
+    if (is_loaded) {
+        struct fl__bytes rows;
+        rows.data = lua_tolstring(sandbox->block->lua, FL__SANDBOX_FUNCTION_TABLE, &rows.size);
+        rows.size = fl__smaller_size(rows.size, FL__LIBRARIES_SIZE_MAX);
+        fl__reply_raw(table, rows);
+    }
+    trim(sandbox);
+    return is_loaded;
 }
 
 /* -------------------------------------------------------------------------------------------------- a run */
@@ -392,13 +440,25 @@ static void write_reply(lua_State *lua, int status, struct fl__reply *reply)
         fl__sandbox_reply(lua, reply);
 }
 
+/* Leaves on the stack what has to be called, and its arguments. Returns their number. */
+static int prepare_call(lua_State *lua, const struct fl__run *run)
+{
+    if (run->function == NULL) {
+        set_arguments(lua, run);
+        return 0;
+    }
+    lua_rawgeti(lua, FL__SANDBOX_CALLBACKS, (int)run->function->number);
+    push_list(lua, run->keys, run->key_count);
+    push_list(lua, run->args, run->arg_count);
+    return 2;
+}
+
 static void run_script(lua_State *lua, void *reply)
 {
     struct fl__block *block = fl__block_of(lua);
     const struct fl__lua_thread *thread = fl__lua_thread_of(lua);
     fl__sandbox_charge(block, RUN_UNITS + block->top / IMAGE_PER_UNIT);
-    set_arguments(lua, block->run);
-    const int status = lua_pcall(lua, 0, 1, 1);
+    const int status = lua_pcall(lua, prepare_call(lua, block->run), 1, 1);
     fl__sandbox_charge(block, FL__SANDBOX_INSTRUCTION_UNITS *
                                   (uint64_t)(thread->hook_period - thread->hook_countdown));
     write_reply(lua, status, reply);
@@ -454,7 +514,7 @@ void fl__sandbox_run(struct fl__sandbox *sandbox, struct fl__run *run, struct fl
     const struct fl__reply before = reply != NULL ? *reply : (struct fl__reply){0};
     uint64_t *taken = units_of(run->call);
     int status = 0;
-    if (enter(sandbox, run->call, run->text, run->hash, taken)) {
+    if (enter(sandbox, run->call, run->text, run->hash, run->function != NULL, taken)) {
         block->run = run;
         block->random = run->call->seed;
         if (block->is_legacy) {

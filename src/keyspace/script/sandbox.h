@@ -32,6 +32,7 @@
 #include "resp/reply.h"
 
 struct fl__call;
+struct fl__function;
 struct fl__sandbox;
 struct fl__store;
 
@@ -40,8 +41,9 @@ struct fl__store;
 /* One run of a script. */
 struct fl__run {
     struct fl__call *call;
-    struct fl__bytes text; /* Without its first line, if that names the language. */
-    const uint8_t *hash;   /* Of the whole text. */
+    struct fl__bytes text;               /* Without its first line, if that names the language. */
+    const uint8_t *hash;                 /* Of the whole text. */
+    const struct fl__function *function; /* That the text, a library, has registered; NULL: it is a script. */
     const struct fl__bytes *keys, *args;
     uint32_t key_count, arg_count;
     int64_t steps_left;  /* Of a legacy script. Goes down. */
@@ -54,7 +56,9 @@ struct fl__run {
 /* Reserves the address space of the block; memory is taken only as it is used. NULL: no memory. */
 struct fl__sandbox *fl__sandbox_create(void);
 void fl__sandbox_destroy(struct fl__sandbox *sandbox); /* NULL is allowed. */
-/* The compiled scripts that this node keeps: at most 128, with 128 MiB in all. */
+/* The store's sandbox, which is created at its first use. NULL: no memory, and the call has an error reply. */
+struct fl__sandbox *fl__sandbox_for(const struct fl__call *call);
+/* The compiled scripts and libraries that this node keeps: at most 128, with 128 MiB in all. */
 struct fl__sandbox_images {
     uint32_t count;
     size_t size;
@@ -66,6 +70,11 @@ void fl__sandbox_run(struct fl__sandbox *sandbox, struct fl__run *run, struct fl
 /* Compiles a text, and counts that as work of the call. False: the call was answered with an error. */
 FL_MUST_USE bool fl__sandbox_compile(struct fl__sandbox *sandbox, const struct fl__call *call,
                                      struct fl__bytes text, const uint8_t hash[FL__SHA1_SIZE]);
+/* Likewise for a library, whose top level runs too. Appends the table of its functions (libraries.h). Of a
+ * table that is too large for the state, only a beginning is appended that is too large as well. */
+FL_MUST_USE bool fl__sandbox_load_library(struct fl__sandbox *sandbox, const struct fl__call *call,
+                                          struct fl__bytes text, const uint8_t hash[FL__SHA1_SIZE],
+                                          struct fl__reply *table);
 
 /* ---------------------------------------------------------------------------------------------- the block */
 
@@ -223,6 +232,15 @@ void fl__sandbox_check_layout(lua_State *lua);
  * lua_redis.c. */
 extern const luaL_Reg fl__sandbox_patterns_library[], fl__sandbox_bit_library[], fl__sandbox_struct_library[],
     fl__sandbox_msgpack_library[], fl__sandbox_redis_library[];
+
+/* ------------------------------------------------------------------------------------------ lua_library.c */
+
+/* Where a library's image has, on Lua's stack, the list of its callbacks and the table of its functions. */
+#define FL__SANDBOX_CALLBACKS 2
+#define FL__SANDBOX_FUNCTION_TABLE 3
+/* Compiles and runs a library, and leaves the error handler and these two on the stack. It throws
+ * LUA_ERRSYNTAX or LUA_ERRRUN, with the message on top. */
+void fl__sandbox_run_top_level(lua_State *lua, struct fl__bytes text);
 
 /* -------------------------------------------------------------------------------------------- lua_redis.c */
 

@@ -215,9 +215,9 @@ bool fl__script_allows(struct fl__run *run, const struct fl__bytes *args, uint32
     return call.command != NULL && has_rights(run, &call, &report);
 }
 
-void fl__script_log(struct fl__run *run, int level, struct fl__bytes line)
+void fl__script_log(const struct fl__store *store, int level, struct fl__bytes line)
 {
-    const struct fl__store_listener *listener = &run->call->store->listener;
+    const struct fl__store_listener *listener = &store->listener;
     if (listener->log != NULL)
         listener->log(listener->owner, level, line);
 }

@@ -10,6 +10,7 @@
 #include "keyspace/entry/command.h"
 
 struct fl__run;
+struct fl__store;
 
 /* For redis.call(): runs a command, whose reply may be an error. */
 void fl__script_call(struct fl__run *run, const struct fl__bytes *args, uint32_t arg_count,
@@ -17,7 +18,7 @@ void fl__script_call(struct fl__run *run, const struct fl__bytes *args, uint32_t
 /* Whether the user who runs the script may make that call; false in *is_known: there is no such command. */
 bool fl__script_allows(struct fl__run *run, const struct fl__bytes *args, uint32_t arg_count, bool *is_known);
 /* For redis.log(). */
-void fl__script_log(struct fl__run *run, int level, struct fl__bytes line);
+void fl__script_log(const struct fl__store *store, int level, struct fl__bytes line);
 
 /* MEMORY USAGE for a script that all nodes run: an estimate from nothing but the replicated state. */
 fl__store_fn fl__script_memory_usage;

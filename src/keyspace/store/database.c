@@ -12,6 +12,7 @@
 #include "keyspace/collections/tree.h"
 #include "keyspace/entry/levels.h"
 #include "keyspace/keyspace.h"
+#include "keyspace/library/libraries.h"
 #include "keyspace/store/call.h"
 #include "keyspace/store/deadline.h"
 #include "keyspace/store/deletions.h"
@@ -318,7 +319,8 @@ uint64_t fl__store_memory(const struct fl__store *store)
         if (base != &store->none)
             size += base->map.memory + fl__deadlines_memory(&base->deadlines);
     }
-    return size + fl__once_tokens_memory(store) + fl__script_cache_memory(&store->scripts);
+    return size + fl__once_tokens_memory(store) + fl__script_cache_memory(&store->scripts) +
+           fl__libraries_memory(store->libraries);
 }
 
 void fl__store_count_base(const struct fl__store *store, uint32_t database, struct fl__database_counts *out)
@@ -343,6 +345,8 @@ void fl__store_counts(const struct fl__store *store, struct fl__store_counts *ou
         .misses = store->miss_count,
         .discarded = store->leftover_count,
         .changes = store->change_count,
+        .libraries = fl__libraries_count(store->libraries),
+        .functions = fl__libraries_function_count(store->libraries),
     };
     for (uint32_t k = 0; k < store->base_end; k++) {
         struct fl__database_counts counts;

@@ -6,6 +6,7 @@
 #include "keyspace/acl/acl.h"
 #include "keyspace/collections/pack.h"
 #include "keyspace/collections/tree.h"
+#include "keyspace/library/libraries.h"
 #include "keyspace/store/database.h"
 #include "keyspace/store/deadline.h"
 #include "keyspace/store/item.h"
@@ -60,6 +61,7 @@ static void free_tables(struct fl__undo *undo)
     if (undo->tables->has_users)
         fl__users_release(&undo->tables->users);
     fl__script_cache_release(&undo->tables->scripts);
+    fl__libraries_release(undo->tables->libraries);
     free(undo->tables);
     undo->tables = NULL;
 }
@@ -289,6 +291,11 @@ static void restore_tables(struct fl__store *store, struct fl__undo_tables *tabl
         const struct fl__scripts changed = store->scripts;
         store->scripts = tables->scripts;
         tables->scripts = changed;
+    }
+    if (tables->has_libraries) {
+        struct fl__libraries *changed = store->libraries;
+        store->libraries = tables->libraries;
+        tables->libraries = changed;
     }
 }
 

@@ -6,6 +6,7 @@
 
 #include "keyspace/acl/acl.h"
 #include "keyspace/keyspace.h"
+#include "keyspace/library/libraries.h"
 #include "keyspace/store/cluster_settings.h"
 #include "keyspace/store/deletions.h"
 #include "keyspace/store/revision.h"
@@ -110,6 +111,7 @@ static void expect_section(struct fl__snapshot_parser *parser, unsigned char kin
         [FL__SECTION_REVISIONS] = {FL__PART_REVISIONS, FL__REVISION_SECTION_SIZE},
         [FL__SECTION_DELETION] = {FL__PART_DELETION, FL__DELETION_SECTION_SIZE},
         [FL__SECTION_SETTING] = {FL__PART_SETTING, FL__SETTING_SECTION_SIZE},
+        [FL__SECTION_LIBRARIES] = {FL__PART_LIBRARIES, FL__LIBRARIES_HEAD_SIZE},
     };
     if (kind < sizeof beginnings / sizeof *beginnings)
         expect(parser, beginnings[kind].part, beginnings[kind].size - 1);
@@ -128,6 +130,25 @@ static void expect_rest(struct fl__snapshot_parser *parser, enum fl__snapshot_pa
         expect(parser, FL__PART_SECTION, 1);
 }
 
+/* A part that may be larger than the parser's buffer, and is gathered nevertheless. */
+static int expect_large(struct fl__snapshot_parser *parser, enum fl__snapshot_part part, size_t size)
+{
+    expect(parser, part, size);
+    if (size <= sizeof parser->buffer || size <= parser->room_size)
+        return FL_OK;
+    free(parser->room);
+    parser->room = malloc(size);
+    parser->room_size = parser->room != NULL ? size : 0;
+    return parser->room != NULL ? FL_OK : FL_ENOMEM;
+}
+
+static int expect_libraries(struct fl__snapshot_parser *parser, uint64_t size)
+{
+    if (size == 0 || size > FL__LIBRARIES_SIZE_MAX)
+        return FL_EDAMAGED;
+    return expect_large(parser, FL__PART_LIBRARY_RECORDS, (size_t)size);
+}
+
 static int expect_element(struct fl__snapshot_parser *parser)
 {
     const size_t size = parser->element.key_size + parser->element.value_size +
@@ -141,13 +162,7 @@ static int expect_element(struct fl__snapshot_parser *parser)
         expect_rest(parser, FL__PART_VALUE, size);
         return FL_OK;
     }
-    expect(parser, FL__PART_ELEMENT, size);
-    if (size <= sizeof parser->buffer || size <= parser->room_size)
-        return FL_OK;
-    free(parser->room);
-    parser->room = malloc(size);
-    parser->room_size = parser->room != NULL ? size : 0;
-    return parser->room != NULL ? FL_OK : FL_ENOMEM;
+    return expect_large(parser, FL__PART_ELEMENT, size);
 }
 
 /* Reads from a part what decides about the following ones. */
@@ -183,6 +198,8 @@ static int pass(struct fl__snapshot_parser *parser, struct fl__bytes bytes)
         error = read_script(bytes.data, &parser->script);
         expect_rest(parser, FL__PART_SCRIPT_TEXT, parser->script.text_size);
         return error;
+    case FL__PART_LIBRARIES:
+        return expect_libraries(parser, fl__load_number(bytes.data, FL__LIBRARIES_HEAD_SIZE - 1));
     case FL__PART_SUM:
         expect(parser, FL__PART_NONE, 0);
         return FL_OK;

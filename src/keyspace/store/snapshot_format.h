@@ -22,7 +22,8 @@
  *            of their names, unless there is only the default user, as it is at first
  *   deletion u8 8; see deletions.h. They come after the users, in the order of their slots
  *   setting  u8 9; see cluster_settings.h. They come after the deletions
- *   script   u8 5; see script_cache.c. They come last
+ *   script   u8 5; see script_cache.c. They come after the settings
+ *   library  u8 10; see library/libraries.h. One section holds all libraries, and comes last
  *   end      u8 0; u64 XXH64 of all bytes before the end
  *
  * A section begins with its kind, and has no length: a reader that does not know a kind, type, form or
@@ -70,6 +71,7 @@ enum fl__snapshot_section {
     FL__SECTION_REVISIONS = 7,
     FL__SECTION_DELETION = 8,
     FL__SECTION_SETTING = 9,
+    FL__SECTION_LIBRARIES = 10,
 };
 
 enum fl__snapshot_clock { FL__CLOCK_NONE = 0, FL__CLOCK_LOG = 1, FL__CLOCK_WALL = 2 };
@@ -98,7 +100,9 @@ enum fl__snapshot_part {
     FL__PART_USER_TEXT,
     FL__PART_SCRIPT,
     FL__PART_SCRIPT_TEXT, /* Some bytes of it: as many as the piece has. */
-    FL__PART_UNKNOWN,     /* Follows the kind of a section that this version does not know. */
+    FL__PART_LIBRARIES,
+    FL__PART_LIBRARY_RECORDS, /* All of them. */
+    FL__PART_UNKNOWN,         /* Follows the kind of a section that this version does not know. */
     FL__PART_SUM,
     FL__PART_NONE, /* Follows the sum. */
 };
@@ -145,7 +149,7 @@ struct fl__snapshot_parser {
     size_t size;            /* Of the next part, or of all that is left of a value or a script. */
     uint64_t elements_left; /* Behind the current one. */
     size_t gathered;        /* Bytes of a part that the end of a piece has cut. */
-    char *room;             /* For an element that is larger than `buffer`. */
+    char *room;             /* For an element, or libraries, larger than `buffer`. */
     size_t room_size;
     char buffer[FL__TOKEN_SIZE_MAX + FL__TOKEN_VALUE_MAX]; /* No other part is larger. */
 };
@@ -156,7 +160,7 @@ void fl__snapshot_parser_begin(struct fl__snapshot_parser *parser, bool has_head
  * After an error the parser may only be released:
  *   FL_EDAMAGED  a size is impossible, or bytes follow the end.
  *   FL_EVERSION  this version does not know a kind, type, form, clock or database.
- *   FL_ENOMEM    no memory for an element. */
+ *   FL_ENOMEM    no memory for an element, or for the libraries. */
 FL_MUST_USE int fl__snapshot_parser_next(struct fl__snapshot_parser *parser, struct fl__bytes *piece,
                                          enum fl__snapshot_part *part, struct fl__bytes *bytes);
 void fl__snapshot_parser_release(struct fl__snapshot_parser *parser);

@@ -11,6 +11,7 @@
 #include "keyspace/collections/pack.h"
 #include "keyspace/collections/tree.h"
 #include "keyspace/keyspace.h"
+#include "keyspace/library/libraries.h"
 #include "keyspace/store/cluster_settings.h"
 #include "keyspace/store/database.h"
 #include "keyspace/store/deadline.h"
@@ -48,6 +49,7 @@ struct fl__state_load {
     struct fl__cluster_settings settings;
     struct fl__scripts scripts; /* Those that were read. */
     struct fl__script *script;  /* The one that is being read. */
+    struct fl__libraries *libraries;
     XXH64_state_t sum;
     struct fl__snapshot_parser parser;
 };
@@ -60,11 +62,12 @@ void fl__snapshot_load_release(struct fl__state_load *load)
     fl__snapshot_parser_release(&load->parser);
     fl__script_cache_release(&load->scripts);
     free(load->script);
+    fl__libraries_release(load->libraries);
     free(load);
 }
 
-/* Until all is there, the users are those of before: clients may ask meanwhile. So are the scripts and
- * the settings. */
+/* Until all is there, the users are those of before: clients may ask meanwhile. So are the scripts, the
+ * libraries and the settings. */
 static int take_users(struct fl__store *store)
 {
     struct fl__users *users = &store->load->users;
@@ -80,6 +83,8 @@ static int take_users(struct fl__store *store)
     fl__script_cache_release(&store->scripts);
     store->scripts = store->load->scripts;
     store->load->scripts = (struct fl__scripts){0};
+    fl__libraries_release(store->libraries);
+    store->libraries = fl__libraries_share(store->load->libraries);
     fl__cluster_settings_put(store, &store->load->settings);
     return FL_OK;
 }
@@ -115,11 +120,13 @@ static int read_head(struct fl__store *store, const char *at)
     return FL_OK;
 }
 
-/* Deletions, settings and scripts come behind all else, in this order. */
+/* Deletions, settings, scripts and libraries come behind all else, in this order. */
 static bool may_follow(char before, char kind)
 {
-    const bool may_follow_settings =
-        kind == FL__SECTION_SETTING || kind == FL__SECTION_SCRIPT || kind == FL__SECTION_END;
+    const bool may_follow_settings = kind == FL__SECTION_SETTING || kind == FL__SECTION_SCRIPT ||
+                                     kind == FL__SECTION_LIBRARIES || kind == FL__SECTION_END;
+    if (before == FL__SECTION_LIBRARIES)
+        return kind == FL__SECTION_END;
     if (before == FL__SECTION_DELETION)
         return may_follow_settings || kind == FL__SECTION_DELETION;
     return may_follow_settings || before != FL__SECTION_SETTING;
@@ -383,12 +390,15 @@ static int read_part(struct fl__store *store, enum fl__snapshot_part part, struc
         return read_script(load, &load->parser.script);
     case FL__PART_SCRIPT_TEXT:
         return read_text(load, bytes);
+    case FL__PART_LIBRARY_RECORDS:
+        return fl__libraries_load(bytes, &load->libraries);
     case FL__PART_SUM:
         return fl__load_number(bytes.data, FL__SNAPSHOT_SUM_SIZE) == XXH64_digest(&load->sum) ? FL_OK
                                                                                               : FL_EDAMAGED;
     case FL__PART_SIZES: /* The parser keeps what these say. */
     case FL__PART_TOKEN:
     case FL__PART_USER:
+    case FL__PART_LIBRARIES:
     case FL__PART_MORE:
     case FL__PART_UNKNOWN:
     case FL__PART_NONE:

@@ -21,6 +21,7 @@
 #include "keyspace/acl/acl_text.h"
 #include "keyspace/collections/tree.h"
 #include "keyspace/keyspace.h"
+#include "keyspace/library/libraries.h"
 #include "keyspace/store/cluster_settings.h"
 #include "keyspace/store/deadline.h"
 #include "keyspace/store/deletions.h"
@@ -82,6 +83,8 @@ struct fl__state_walk {
     struct fl__reply users; /* Their sections, with deletions and settings, until written. */
     struct fl__scripts scripts;
     uint32_t scripts_written;
+    struct fl__libraries *libraries;
+    bool has_libraries; /* The head, or what came before it, has them. */
     XXH64_state_t sum;
 };
 
@@ -132,6 +135,8 @@ static void leave_all(struct fl__store *store)
     walk->left = 0;
     fl__reply_release(&walk->users);
     fl__script_cache_release(&walk->scripts);
+    fl__libraries_release(walk->libraries);
+    walk->libraries = NULL;
     fl__once_tokens_end_walk(store);
 }
 
@@ -424,6 +429,17 @@ static bool enter_script(struct fl__state_walk *walk)
     return true;
 }
 
+/* False: they are written, or there are none. */
+static bool enter_libraries(struct fl__state_walk *walk)
+{
+    if (walk->has_libraries || walk->libraries == NULL)
+        return false;
+    walk->has_libraries = true;
+    walk->head = walk->libraries->section;
+    walk->head_size = walk->libraries->section_size;
+    return true;
+}
+
 static void enter_end(struct fl__state_walk *walk, struct turn *turn)
 {
     update_sum(walk, turn);
@@ -463,7 +479,8 @@ static void go_on(struct fl__store *store, struct turn *turn)
         forget_written(home, item);
     if (walk->left > 0)
         enter_next(store, turn);
-    else if (!walk->is_ended && !enter_token(store, turn) && !enter_users(walk) && !enter_script(walk))
+    else if (!walk->is_ended && !enter_token(store, turn) && !enter_users(walk) && !enter_script(walk) &&
+             !enter_libraries(walk))
         enter_end(walk, turn);
 }
 
@@ -608,6 +625,7 @@ int fl__snapshot_write_begin(struct fl__store *store)
         return FL_ENOMEM;
     }
     walk->head = walk->room;
+    walk->libraries = fl__libraries_share(store->libraries);
     walk->revision = fl__store_entry_revision(store);
     walk->trees_before = store->trees.memory;
     walk->moment = fl__store_moment(store);

@@ -26,6 +26,7 @@
 #include "keyspace/store/work.h"
 #include "keyspace/usage/use_clock.h"
 
+struct fl__libraries;
 struct fl__sandbox;
 struct fl__state_load;
 struct fl__state_walk;
@@ -132,11 +133,12 @@ struct fl__store {
     bool is_once;        /* What runs is done once. */
     bool script_has_run; /* Since once.c cleared this. */
     struct fl__scripts scripts;
-    struct fl__sandbox *sandbox;    /* NULL: no script was run yet. */
-    const struct fl__sender *asker; /* Of the read that runs; NULL: the entry says it. */
-    bool is_scripted;               /* A script is running that all nodes run. */
-    bool is_script_call;            /* The current call comes from a script, also from a read-only one. */
-    bool is_in_script;              /* Any script is running. */
+    struct fl__libraries *libraries; /* Of Lua functions; NULL: there are none. */
+    struct fl__sandbox *sandbox;     /* NULL: no script was run yet. */
+    const struct fl__sender *asker;  /* Of the read that runs; NULL: the entry says it. */
+    bool is_scripted;                /* A script is running that all nodes run. */
+    bool is_script_call;             /* The current call comes from a script, also from a read-only one. */
+    bool is_in_script;               /* Any script is running. */
     bool is_replicated_call; /* All nodes run the current call of an entry, and count its work alike. */
     bool is_unasked;         /* It is a read, and this node makes no reply for it. */
     struct fl__ready ready;

@@ -5,6 +5,7 @@
 #include "keyspace/acl/acl.h"
 #include "keyspace/acl/acl_text.h"
 #include "keyspace/collections/tree.h"
+#include "keyspace/library/libraries.h"
 #include "keyspace/store/cluster_settings.h"
 #include "keyspace/store/deadline.h"
 #include "keyspace/store/deletions.h"
@@ -105,6 +106,6 @@ uint64_t fl__store_hash(const struct fl__store *store)
     hash = fl__users_are_untouched(&store->users) ? hash : fl__users_hash(&store->users, hash);
     if (hash == 0)
         return 0;
-    return fl__script_cache_hash(&store->scripts,
-                                 fl__cluster_settings_hash(store, hash_history(store, hash)));
+    hash = fl__cluster_settings_hash(store, hash_history(store, hash));
+    return fl__libraries_hash(store->libraries, fl__script_cache_hash(&store->scripts, hash));
 }

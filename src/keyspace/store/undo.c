@@ -3,6 +3,7 @@
 
 #include "keyspace/acl/acl.h"
 #include "keyspace/collections/tree.h"
+#include "keyspace/library/libraries.h"
 #include "keyspace/store/deadline.h"
 #include "keyspace/store/keymap.h"
 #include "keyspace/store/script_cache.h"
@@ -336,4 +337,13 @@ void fl__undo_save_scripts(struct fl__store *store)
     tables->scripts.size = store->scripts.size;
     tables->scripts.brought_count = store->scripts.brought_count;
     tables->scripts.brought_size = store->scripts.brought_size;
+}
+
+void fl__undo_save_libraries(struct fl__store *store)
+{
+    struct fl__undo_tables *tables = find_tables(store);
+    if (tables == NULL || tables->has_libraries)
+        return;
+    tables->has_libraries = true;
+    tables->libraries = fl__libraries_share(store->libraries);
 }

@@ -30,7 +30,7 @@ struct fl__undo {
     struct fl__record_buffer records;
     size_t newest;       /* Where the newest record begins, if there is one. */
     size_t partial_size; /* Bytes of records of small changes, since a large value was last saved whole. */
-    struct fl__undo_tables *tables; /* Users and scripts as they were; NULL: none has changed. */
+    struct fl__undo_tables *tables; /* Users, scripts and libraries as they were; NULL: unchanged. */
     uint64_t expired_count, hit_count, miss_count, change_count; /* The store's, at the beginning. */
 };
 
@@ -75,5 +75,6 @@ void fl__undo_note_deletion(struct fl__store *store, uint32_t slot); /* Of delet
 
 void fl__undo_save_users(struct fl__store *store);
 void fl__undo_save_scripts(struct fl__store *store);
+void fl__undo_save_libraries(struct fl__store *store);
 
 #endif

@@ -59,9 +59,10 @@ struct fl__undo_record {
 
 /* What does not belong to a key, and changes rarely. */
 struct fl__undo_tables {
-    bool has_users, has_scripts;
+    bool has_users, has_scripts, has_libraries;
     struct fl__users users;
     struct fl__scripts scripts;
+    struct fl__libraries *libraries;
 };
 
 #endif

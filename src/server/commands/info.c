@@ -137,6 +137,8 @@ static void add_memory_section(struct info *info)
     struct fl__store_counts counts;
     fl__figures_counts(info->server, &counts);
     add(info, "lazyfree_pending_objects:%" PRIu64, counts.discarded);
+    add(info, "number_of_functions:%" PRIu32, counts.functions);
+    add(info, "number_of_libraries:%" PRIu32, counts.libraries);
 }
 
 /* Of Redis' figures those that tell when it will be over; bytes, or entries of the log. */

@@ -27,6 +27,13 @@
 
 /* ----------------------------------------------------------------------------------------------- queueing */
 
+/* Below its level, a command that older versions answer by themselves stays a hole. */
+static bool is_for_keyspace(struct fl_server *server, const struct fl__command *command)
+{
+    return (command->class == FL__CLASS_READ || command->class == FL__CLASS_WRITE) &&
+           (command->local == NULL || fl__server_has_level(server, command->level));
+}
+
 void fl__transaction_queue(struct fl__client *client, const struct fl__command *command,
                            const struct fl__bytes *args, uint32_t arg_count, struct fl__reply *reply)
 {
@@ -52,7 +59,7 @@ void fl__transaction_queue(struct fl__client *client, const struct fl__command *
     multi->sets_users |= fl__login_is_changed_by(command);
     if (multi->aborted)
         result = FL_OK; /* Nobody will need it. */
-    else if (command->class == FL__CLASS_READ || command->class == FL__CLASS_WRITE || selects)
+    else if (is_for_keyspace(client->server, command) || selects)
         result = fl__transaction_add(&multi->transaction, command, args, arg_count);
     else
         result = fl__hole_add(multi, command, args, arg_count);

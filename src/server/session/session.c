@@ -359,6 +359,17 @@ static void refuse_early(struct fl__client *client, const struct fl__command *co
     fl__transaction_abort(client);
 }
 
+/* The cluster is below the call's level. Older versions answer a few such commands without the keyspace. */
+static bool start_early(struct fl__client *client, const struct fl__command *command,
+                        const struct fl__bytes *args, uint32_t arg_count)
+{
+    if (command->store == NULL || command->local == NULL || fl__once_is_set(&client->once))
+        return run_now(client, refuse_early, command, args, arg_count);
+    if (client->multi != NULL)
+        return run_now(client, fl__transaction_queue, command, args, arg_count);
+    return client->depth == 0 && run_now(client, run_local, command, args, arg_count);
+}
+
 static void start_write(struct fl__client *client, const struct fl__command *command,
                         const struct fl__bytes *args, uint32_t arg_count)
 {
@@ -376,7 +387,7 @@ static bool start(struct fl__client *client, const struct fl__command *command, 
                   uint32_t arg_count)
 {
     if (!fl__server_has_level(client->server, fl__call_level(command, args, arg_count)))
-        return run_now(client, refuse_early, command, args, arg_count);
+        return start_early(client, command, args, arg_count);
     if (fl__role_redirects(client, command, args, arg_count))
         return run_now(client, fl__role_redirect, command, args, arg_count);
     if (fl__policy_evicts(client->server->cluster->policy) && fl__eviction_holds(client, command))

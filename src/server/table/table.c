@@ -19,6 +19,7 @@
 #include "keyspace/entry/key_options.h"
 #include "keyspace/entry/levels.h"
 #include "keyspace/entry/served_format.h"
+#include "keyspace/script/function.h"
 #include "keyspace/store/type.h"
 #include "keyspace/stream/stream_commands.h"
 #include "server/commands/replication.h"

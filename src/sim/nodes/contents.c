@@ -10,6 +10,7 @@
 #include "keyspace/apply/apply.h"
 #include "keyspace/entry/command.h"
 #include "keyspace/keyspace.h"
+#include "keyspace/library/libraries.h"
 #include "keyspace/store/database.h"
 #include "keyspace/store/deadline.h"
 #include "keyspace/store/item.h"
@@ -202,7 +203,7 @@ void fl__sim_contents_read(struct fl_server *server, struct fl__sim_contents *ou
     uint64_t users = fl__users_hash(fl__store_users(store), out->hash);
     if (users == 0) /* An allocation failed: see run(). */
         users = fl__users_hash(fl__store_users(store), out->hash);
-    out->hash = fl__script_cache_hash(&store->scripts, users);
+    out->hash = fl__libraries_hash(store->libraries, fl__script_cache_hash(&store->scripts, users));
     for (uint32_t database = 0; database < FL__DATABASE_COUNT; database++) {
         (void)fl__store_select(store, database);
         for (const struct fl__item *item = fl__store_seek(store, 0); item;

@@ -6,6 +6,10 @@
 
 #include <stdio.h>
 
+/* Blanks would separate the arguments. */
+#define LIBRARY                                                                                              \
+    "#!lua\tname=l1\nfor\tn=0,%u\tdo\tredis.register_function('f'..n,function(k)return(redis.call('incrby',k[1],n+%u))end)end"
+
 /* They use keys of their own. A %u is a small number. */
 static const char *const others[] = {
     "SET x%u v%u",
@@ -42,6 +46,11 @@ static const char *const others[] = {
     "COPY x%u x%u DB 4 REPLACE",
     "SWAPDB 3 4",
     "EVAL redis.call('select',3);return(redis.call('flushdb')) 0",
+    "FUNCTION LOAD REPLACE " LIBRARY,
+    "FCALL f%u 1 c1",
+    "FCALL f%u 1 c2",
+    "FUNCTION DELETE l%u",
+    "FUNCTION LIST",
     "CLIENT SETNAME c%u",
     "INCRBY x%u 3",
     "SET x%u v NX GET",

@@ -108,12 +108,13 @@ static void test_rows_are_whole(void **state)
             fail_msg("%s has no description", command->name);
         if (fl__command_has_keys(command) != (command->key_flags != NULL))
             fail_msg("%s: where its keys are and how it uses them belong together", command->name);
-        /* A message goes through the log, and changes no key; nor do users. FUNCTION FLUSH writes in Redis,
-         * and clients route by that; here there is nothing to delete. What scripts do Redis does not say. */
+        /* A message goes through the log, and changes no key; nor do users. What scripts and functions do
+         * Redis does not say. */
         bool is_message = (command->flags & FL__PUBSUB) || fl__login_is_changed_by(command);
-        bool is_script = command->level == FL__SCRIPT_LEVEL && strcmp(command->group, "scripting") == 0;
-        bool writes = command->class == FL__CLASS_WRITE || command->local == fl__local_function_flush ||
-                      command->local == fl__local_once; /* By the command in it. */
+        bool is_script =
+            strcmp(command->group, "scripting") == 0 && strncmp(command->name, "function|", 9) != 0;
+        bool writes =
+            command->class == FL__CLASS_WRITE || command->local == fl__local_once; /* By the command in it. */
         if (!is_message && !is_script && writes != ((command->flags & FL__WRITE) != 0))
             fail_msg("%s: its class and its flags disagree on whether it writes", command->name);
     }
