@@ -284,7 +284,7 @@ static int put_library(struct fl__rdb_export *export, struct fl__bytes code)
 
 static int read_libraries(struct fl__rdb_export *export, struct fl__bytes records)
 {
-    struct fl__libraries *libraries;
+    struct fl__libraries *libraries = NULL;
     int error = fl__libraries_load(records, &libraries);
     for (uint32_t k = 0; error == FL_OK && k < fl__libraries_count(libraries); k++)
         error = put_library(export, libraries->list[k].code);
