@@ -56,6 +56,7 @@ commands() {
         on_ports 'node "$here/import_changes.mjs" "$binary"'
         on_ports 'node "$here/import_sources.mjs" "$binary"'
         on_ports 'node "$here/import_breaks.mjs" "$binary"'
+        on_ports 'node "$here/import_files.mjs" "$binary"'
         on_ports 'node "$here/applications.mjs" "$binary"'
         on_ports 'node "$here/caching.mjs" "$binary"'
         on_ports 'node "$here/stream_applications.mjs" "$binary"'
