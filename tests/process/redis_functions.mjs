@@ -1,8 +1,9 @@
 // redis_functions.mjs - FUNCTION and FCALL for redis_compare.mjs: fixed cases, random commands, and payloads that
 // each server restores from the other. FLUSHALL keeps libraries, so each list begins with FUNCTION FLUSH.
 
-export const functionNames = ['fcall', 'fcall_ro',
-  ...['delete', 'dump', 'flush', 'help', 'kill', 'list', 'load', 'restore', 'stats'].map((name) => `function|${name}`)];
+// COMMAND INFO of FCALL, as that of EVAL, lacks Redis' flag skip_monitor.
+export const functionNames = ['delete', 'dump', 'flush', 'help', 'kill', 'list', 'load', 'restore', 'stats']
+  .map((name) => `function|${name}`);
 
 const REGISTER = 'redis.register_function';
 const ONE = 'function() return 1 end';

@@ -56,7 +56,7 @@ struct fl__run {
 /* Reserves the address space of the block; memory is taken only as it is used. NULL: no memory. */
 struct fl__sandbox *fl__sandbox_create(void);
 void fl__sandbox_destroy(struct fl__sandbox *sandbox); /* NULL is allowed. */
-/* The store's sandbox, which is created at its first use. NULL: no memory, and the call has an error reply. */
+/* The store's sandbox, created at its first use. NULL: no memory, and the call has an error reply. */
 struct fl__sandbox *fl__sandbox_for(const struct fl__call *call);
 /* The compiled scripts and libraries that this node keeps: at most 128, with 128 MiB in all. */
 struct fl__sandbox_images {
