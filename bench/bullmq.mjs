@@ -3,7 +3,7 @@
 //   node bullmq.mjs PORT SECONDS NAME
 //
 // One producer adds empty jobs in batches, at most 1,000 ahead of one worker with a concurrency of 50. A QueueEvents
-// counts the completed jobs. One second of warming up is not counted. Prints "NAME.ops X jobs/s". The library is that of
+// counts the completed jobs. The first 2,000 jobs are not counted. Prints "NAME.ops X jobs/s". The library is that of
 // tests/process.
 import { createRequire } from 'node:module';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -11,6 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 const { Queue, QueueEvents, Worker } = createRequire(new URL('../tests/process/package.json', import.meta.url))('bullmq');
 const BATCH = 100;
 const BACKLOG = 1000;
+const WARM_UP = 2000;
 const [port, seconds, name] = [Number(process.argv[2]), Number(process.argv[3]), process.argv[4]];
 
 function stopOnError(part) {
@@ -37,7 +38,7 @@ async function produce() {
 }
 
 produce();
-await sleep(1000);
+while (completed < WARM_UP) await sleep(10);
 const [before, begun] = [completed, performance.now()];
 await sleep(1000 * seconds);
 console.log(`${name}.ops ${Math.round((1000 * (completed - before)) / (performance.now() - begun))} jobs/s`);
