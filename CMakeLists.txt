@@ -337,7 +337,7 @@ if(TARGET fl_tls AND TARGET fairlead_static)
         target_link_libraries(fairlead_tls_${kind} PUBLIC fairlead_${kind} PRIVATE PkgConfig::openssl)
     endforeach()
     set_target_properties(fairlead_tls_static PROPERTIES EXPORT_NAME tls-static)
-    set_target_properties(fairlead_tls_shared PROPERTIES EXPORT_NAME tls SOVERSION ${FL_ABI} BUILD_RPATH_USE_ORIGIN ON
+    set_target_properties(fairlead_tls_shared PROPERTIES EXPORT_NAME tls SOVERSION ${FL_ABI}
                           LINK_DEPENDS ${PROJECT_SOURCE_DIR}/tools/libfairlead.map)
     target_link_options(fairlead_tls_shared PRIVATE -Wl,--version-script=${PROJECT_SOURCE_DIR}/tools/libfairlead.map
                         -Wl,-z,defs)
@@ -353,6 +353,9 @@ endif()
 if(NOT PROJECT_IS_TOP_LEVEL AND TARGET fairlead_shared)
     foreach(library fairlead_shared fairlead_tls_shared)
         if(TARGET ${library})
+            # The file is installed as it was built. A build's search path has an empty element, which means the current directory.
+            set_target_properties(${library} PROPERTIES BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH $ORIGIN
+                                  INSTALL_RPATH_USE_LINK_PATH ON)
             cmake_language(EVAL CODE "cmake_language(DEFER DIRECTORY [[${CMAKE_SOURCE_DIR}]] CALL install
                 FILES $<TARGET_FILE:${library}> DESTINATION [[${CMAKE_INSTALL_LIBDIR}]] OPTIONAL)")
         endif()

@@ -15,7 +15,7 @@ struct words {
 
 #define OTHER_AUTHORITY                                                                                      \
     "another certificate authority has signed its certificate, or an intermediate CA is missing; compare "   \
-    "--tls-ca of both"
+    "the CA files of both sides"
 
 /* What is wrong with its certificate. */
 static const struct words verdicts[] = {

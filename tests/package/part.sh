@@ -51,6 +51,9 @@ for way in "FOLDER=$repository" "REPOSITORY=file://$repository"; do
     rm -rf "$build" "$scratch/moved"
     mv "$scratch/installed" "$scratch/moved"
     [ "$("$scratch/moved/bin/shared")" = "$wanted" ] || fail "$way: the installed program does not start"
+    if objdump -p $(find "$scratch/moved" -type f) | awk '$1 ~ /^R(UN)?PATH$/ { print ":" $2 ":" }' | grep -F -e :: -e "$scratch"; then
+        fail "$way: an installed file looks for libraries in the current directory, or in the build tree"
+    fi
     for module in openssl libssl libcrypto; do
         cp "$openssl_modules/$module.pc" "$scratch/pkgconfig"
     done

@@ -76,7 +76,9 @@ static void print_verb(const struct fl__verb *verb, FILE *out)
 
 void fl__help_verbs(FILE *out)
 {
-    fputs("fairlead - replicated logs that stay true\n\nUsage: fairlead COMMAND [options]\n\n", out);
+    fputs(
+        "fairlead - a replicated server for Redis clients, built on Raft\n\nUsage: fairlead COMMAND [options]\n\n",
+        out);
     for (const struct fl__verb *verb = fl__verb_first(); verb != NULL; verb = fl__verb_next(verb)) {
         if (verb->summary == NULL)
             continue;

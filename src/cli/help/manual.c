@@ -283,7 +283,7 @@ static void print_verbs_page(struct page *page)
         "    --peer 10.0.0.1:7601 --tls-ca /etc/fairlead/ca.crt \\",
         "    --tls-cert /etc/fairlead/db1.crt --tls-key /etc/fairlead/db1.key",
         NULL};
-    title(page, "fairlead", "1", "replicated logs that stay true");
+    title(page, "fairlead", "1", "a replicated server for Redis clients, built on Raft");
     section(page, "SYNOPSIS");
     fprintf(page->out, "\\fBfairlead\\fR \\fICOMMAND\\fR [\\fIoptions\\fR]\n");
     section(page, "DESCRIPTION");

@@ -48,7 +48,7 @@ static int say_source(const struct fl__import *import)
     const bool is_master = import->named.is_part && source != &import->named;
     fl__say_error(FL__CODE_SOURCE, "keys cannot be read from %s%s", source->address,
                   is_master ? ", a master of the Redis Cluster" : "");
-    const char *hint = strstr(problem, "; compare --tls-ca"); /* That option is for the cluster. */
+    const char *hint = strstr(problem, "; compare the CA files"); /* The source has other advice. */
     fl__say_fact("now", "%.*s", hint != NULL ? (int)(hint - problem) : (int)strlen(problem), problem);
     if (source->advice != NULL)
         fl__say_fact("do", "%s", source->advice);

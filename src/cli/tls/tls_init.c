@@ -327,7 +327,7 @@ static void say_next(const struct making *making)
             "To revoke it: ACL DELUSER NAME\n");
     if (making->renewed > 0)
         printf(
-            "\nCopy each .crt file over the old one on its machine. A node uses it within ten seconds, without a "
+            "\nCopy each .crt file over the old one on its machine. `fairlead serve` uses it within ten seconds, without a "
             "restart.\n");
     if (making->is_new)
         printf("\n"

@@ -227,9 +227,12 @@ int fl__options_agree(const struct fl_node_options *options, const struct fl__id
         char is[33], asked[33];
         print_id(identity->cluster_id, is);
         print_id(options->cluster_id, asked);
-        return contradict(
-            report, options->directory, "cluster", is, asked,
-            "if it was recovered or restored from a backup, name no cluster id and no bootstrap members");
+        return fl__report(report, FL_EINVAL,
+                          "%s belongs to cluster %s, not %s\n"
+                          "  do     if it was recovered or restored from a backup, name no cluster id and no "
+                          "bootstrap members. Otherwise use its id, also in certificates (fairlead tls init "
+                          "--cluster-id). If it holds no data that you need, use an empty directory",
+                          options->directory, is, asked);
     }
     if (identity->is_joiner) /* Who founded the cluster before it came does not matter. */
         return FL_OK;
