@@ -3,8 +3,8 @@
 //
 //   node stream_applications.mjs BINARY [--port N]
 //
-// FL_TEST_LONG=1: 100,000 jobs for BullMQ. Exit: 0 as it should be, 1 not, 2 usage, 77 all else passed, but RQ is not
-// installed.
+// FL_TEST_JOBS: the number of BullMQ's jobs (100,000). Exit: 0 as it should be, 1 not, 2 usage, 77 all else passed, but
+// RQ is not installed.
 import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -26,7 +26,7 @@ if (!binary || (option && option !== '--port')) {
   console.error('usage: node stream_applications.mjs BINARY [--port N]');
   process.exit(2);
 }
-const JOBS = process.env.FL_TEST_LONG === '1' ? 100000 : 2000;
+const JOBS = Number(process.env.FL_TEST_JOBS ?? 100000);
 const KILLS = 3;
 const BATCH = 100; // Jobs that are added with one call.
 const BACKLOG = 400; // The producers stay so far ahead of the workers, so both are at work when a leader dies.
