@@ -3,8 +3,8 @@
 // All IDs are explicit, and an entry is either just delivered or idle for 1,000 s, so no reply depends on a clock. Only
 // the times in XPENDING and XINFO, and XINFO's figures about the radix tree, are compared loosely.
 
-// XREADGROUP is left out: its key needs the right to write here, and COMMAND INFO says so.
-export const streamNames = (`xack xadd xautoclaim xclaim xdel xgroup|create xgroup|createconsumer xgroup|delconsumer
+// XREADGROUP, XCLAIM and XAUTOCLAIM are left out: their keys need both rights here, and COMMAND INFO says so.
+export const streamNames = (`xack xadd xdel xgroup|create xgroup|createconsumer xgroup|delconsumer
   xgroup|destroy xgroup|help xgroup|setid xinfo|consumers xinfo|groups xinfo|help xinfo|stream xlen xpending xrange
   xread xrevrange xsetid xtrim`).split(/\s+/);
 

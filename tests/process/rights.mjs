@@ -14,8 +14,9 @@ const users = [
   { name: 'writer', rules: '%W~k', passes: '<write> <name>' },
   { name: 'stranger', rules: '', passes: '' },
 ];
-// Redis lets a read-only user change a consumer group with this command; Fairlead does not.
-const STRICTER = ['xreadgroup'];
+// In Redis, a read-only user can change a consumer group with XREADGROUP, and a write-only user can read entries with
+// the other two. Fairlead allows neither.
+const STRICTER = ['xreadgroup', 'xclaim', 'xautoclaim'];
 const isMark = (word) => word.startsWith('<');
 const problems = [];
 let checks = 0;

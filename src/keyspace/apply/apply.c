@@ -91,6 +91,14 @@ void fl__store_destroy(struct fl__store *store)
 
 /* ----------------------------------------------------------------------------------------------- applying */
 
+/* Each entry begins with this. One without calls removes more. */
+static void remove_some_expired(struct fl__store *store, bool has_calls)
+{
+    fl__store_free_some(store, has_calls);
+    if (store->may_have_expiring_hashes)
+        fl__field_expiry_run(store, has_calls);
+}
+
 /* An entry that a node has proposed by itself. It frees what has expired, as a tick does. False: the data is
  * no such entry. */
 static bool apply_upkeep(struct fl__store *store, struct fl__bytes data)
@@ -103,7 +111,7 @@ static bool apply_upkeep(struct fl__store *store, struct fl__bytes data)
     const bool evicts = fl__upkeep_read_eviction(data, &eviction);
     if (!evicts && !(fl__upkeep_read_settings(data, &are_options, &call) && fl__payload_check(call) == FL_OK))
         return false;
-    fl__store_free_some(store, false);
+    remove_some_expired(store, false);
     store->is_applying = true;
     if (evicts) {
         fl__evict_apply(store, &eviction);
@@ -152,9 +160,7 @@ int fl__store_apply(struct fl__store *store, const struct fl__context *context, 
         error = FL_EMESSAGE; /* Older versions cannot read it, and have to go on to the same state. */
         has_calls = false;
     }
-    fl__store_free_some(store, has_calls);
-    if (store->may_have_expiring_hashes)
-        fl__field_expiry_run(store, has_calls);
+    remove_some_expired(store, has_calls);
     if (error != FL_OK)
         fl__reply_error(reply, "ERR the log entry is malformed; nothing was changed");
     store->is_applying = true;

@@ -15,6 +15,9 @@
 #define EFFECT_WORK 200 /* For fl__work_progress(). */
 #define NO_REPLY SIZE_MAX
 #define NO_RECEIVERS ":0\r\n" /* Stands in the reply until a queued message is delivered. */
+/* The memory limit of an entry bounds the effects of its writes, but not those of its reads. So a queue of
+ * this size takes no more key misses, and no more keys to track. */
+#define QUEUE_SIZE_FOR_READS (64u << 20)
 
 enum kind { KEYSPACE_EVENT, MESSAGE, SHARDED_MESSAGE, KEY_READY, KEY_DELETED, CHANGED, CLEARED, KEY_READ };
 
@@ -64,6 +67,12 @@ static struct effect *queue(struct fl__store *store, enum kind kind, uint32_t da
     return effect;
 }
 
+/* The queue must not be empty. */
+static const struct effect *last_effect(const struct fl__store *store)
+{
+    return (const void *)(store->effects.data + store->last_effect_at);
+}
+
 void fl__store_notify(struct fl__store *store, enum fl__key_event event, const char *name,
                       struct fl__bytes key)
 {
@@ -73,6 +82,8 @@ void fl__store_notify(struct fl__store *store, enum fl__key_event event, const c
         store->listener.event(store->listener.owner, store->database, event, name, key);
         return;
     }
+    if (event == FL__EVENT_MISS && store->effects.size >= QUEUE_SIZE_FOR_READS)
+        return;
     struct effect *effect = queue(store, KEYSPACE_EVENT, store->database, key, 0);
     if (effect != NULL) {
         effect->event = event;
@@ -132,7 +143,7 @@ static bool repeats_last_effect(const struct fl__store *store, struct fl__bytes 
 {
     if (store->effects.size == 0)
         return false;
-    const struct effect *last = (const void *)(store->effects.data + store->last_effect_at);
+    const struct effect *last = last_effect(store);
     return last->kind == CHANGED && last->cause == cause && last->is_by_script == store->is_scripted &&
            last->database == store->database &&
            fl__bytes_equal((struct fl__bytes){last->bytes, last->key_size}, key);
@@ -163,10 +174,12 @@ void fl__effects_read(struct fl__store *store, struct fl__bytes key)
 {
     if (!store->is_observed || !store->observer.wants_reads(store->observer.owner))
         return;
-    if (store->undo.is_active)
-        (void)queue(store, KEY_READ, store->database, key, 0);
-    else
+    if (!store->undo.is_active)
         store->observer.read(store->observer.owner, key);
+    else if (store->effects.size < QUEUE_SIZE_FOR_READS)
+        (void)queue(store, KEY_READ, store->database, key, 0);
+    else if (last_effect(store)->kind != CLEARED)
+        fl__effects_cleared(store); /* The key is not tracked, so no cache may keep the reply. */
 }
 
 void fl__effects_read_keys(const struct fl__call *call)

@@ -329,6 +329,14 @@ void fl__store_set_deadline(struct fl__store *store, struct fl__item *item, stru
         store->broken = true;
 }
 
+/* Whether the running entry has changed and reported the item, and is a single command: so no read has come
+ * since. A command changes its key once for each element. */
+static bool is_reported(const struct fl__store *store, const struct fl__item *item)
+{
+    return item->revision == fl__store_entry_revision(store) && store->reader.kind == FL__PAYLOAD_COMMAND &&
+           !store->is_in_script && !store->ready.is_noted;
+}
+
 /* As fl__store_resize(), for a change that the undo log knows already. */
 static struct fl__item *resize_item(struct fl__store *store, struct fl__item **link, size_t value_size,
                                     bool spare, bool keeps_value)
@@ -346,8 +354,9 @@ static struct fl__item *resize_item(struct fl__store *store, struct fl__item **l
     }
     fl__deadlines_moved(&store->base->deadlines, item);
     touch(store, item);
+    if (store->is_observed && !(keeps_value && is_reported(store, item)))
+        fl__store_changed(store, fl__item_key(item), FL__CHANGE_WRITTEN);
     item->revision = fl__store_entry_revision(store);
-    fl__store_changed(store, fl__item_key(item), FL__CHANGE_WRITTEN);
     return item;
 }
 

@@ -33,7 +33,8 @@ struct fl__collection {
     char *pack;             /* The elements, unless they are in the trees; NULL: there are none. */
     struct fl__tree roots[FL__ROOTS_MAX]; /* As the type's row describes them. */
     bool is_detached;
-    bool is_expiring; /* A large hash that also has the trees of deadlines: field_expiry.h. */
+    bool is_expiring;       /* A large hash that also has the trees of deadlines: field_expiry.h. */
+    bool has_sent_hexpired; /* The call has replaced an overdue field. One event stands for all of them. */
 };
 
 /* Opens the key args[k]. A key that does not exist gives an empty collection, and is created by the first

@@ -116,8 +116,9 @@ int fl__field_put(struct fl__collection *hash, const struct fl__element *field, 
     if (!hash->is_expiring && time_ms > FL__FIELD_DEADLINE_MAX)
         return fl__unordered_put(hash, field);
     const bool was_overdue = fl__field_is_overdue(hash, field->key);
-    if (was_overdue)
+    if (was_overdue && !hash->has_sent_hexpired)
         fl__store_notify(hash->store, FL__EVENT_HASH, "hexpired", hash->key);
+    hash->has_sent_hexpired |= was_overdue;
     if (was_overdue && time_ms == FL__KEEP_FIELD_DEADLINE)
         time_ms = FL__NO_FIELD_DEADLINE;
     const int result = fl__unordered_put(hash, field);

@@ -343,6 +343,24 @@ static void test_expired_keys_go_before_any_victim(void **state)
     log_end(&cache.log);
 }
 
+/* While writes wait for eviction, its entries are nearly the only ones. */
+static void test_overdue_fields_delay_eviction_only_by_one_entry(void **state)
+{
+    struct cache cache;
+    (void)state;
+    cache_begin(&cache, "allkeys-lru");
+    DO(&cache, "set", "a", "1");
+    DO(&cache, "hsetex", "h", "px", "5", "fields", "1", "f", "1");
+    choose(&cache, 0);
+    cache.log.time_us += SECOND;
+    evict_chosen(&cache);
+    choose(&cache, 1 << 20);
+    evict_chosen(&cache);
+    assert_int_equal(cache.log.store->evicted_count, 1);
+    assert_int_equal(fl__store_held(cache.log.store), 0);
+    log_end(&cache.log);
+}
+
 /* ----------------------------------------------------------------------------------------------- applying */
 
 struct heard {
@@ -586,6 +604,7 @@ int main(void)
         cmocka_unit_test(test_each_policy_evicts_its_kind_of_keys),
         cmocka_unit_test(test_listing_finds_each_key_once_in_any_state_of_the_table),
         cmocka_unit_test(test_expired_keys_go_before_any_victim),
+        cmocka_unit_test(test_overdue_fields_delay_eviction_only_by_one_entry),
         cmocka_unit_test(test_an_entry_evicts_only_keys_that_are_as_the_node_saw_them),
         cmocka_unit_test(test_an_entry_obeys_the_settings_and_the_databases_at_its_place),
         cmocka_unit_test(test_lower_levels_know_neither_the_settings_nor_the_entries),
