@@ -29,10 +29,16 @@ const MODES = ['', 'noloop', 'optin', 'optout', 'optin noloop', 'bcast', 'bcast 
 // Redis 7.0 tracks the keys that a script declares, and later versions those that it reads. Here they are the same.
 const READS = ['get K', 'mget K K', 'exists K K', 'strlen K', 'type K', 'hgetall K', 'lrange K 0 -1', 'scard K',
   'touch K', 'zscore K m', 'getbit K 1', 'dbsize', "eval_ro return(redis.pcall('exists',KEYS[1])) 1 K",
-  "eval return(redis.pcall('exists',KEYS[1])) 1 K", 'watch K', 'select N', 'client caching yes', 'client caching no'];
+  "eval return(redis.pcall('exists',KEYS[1])) 1 K", 'watch K', 'select N', 'client caching yes', 'client caching no',
+  'fcall_ro has 1 K', 'fcall has 1 K'];
 const WRITES = ['set K V', 'set K V nx', 'mset K V K V', 'del K K', 'incr K', 'append K V', 'getdel K', 'hset K V V',
   'rpush K V V', 'lpop K', 'sadd K V', 'srem K V', 'zadd K V m', 'expire K 1000', 'expire K -1', 'persist K',
-  'rename K K', 'copy K K replace', 'move K N', 'lmove K K left right', "eval return(redis.pcall('del',KEYS[1])) 1 K"];
+  'rename K K', 'copy K K replace', 'move K N', 'lmove K K left right', "eval return(redis.pcall('del',KEYS[1])) 1 K",
+  'fcall drop 1 K'];
+const LOAD = ['function', 'load', 'replace', `#!lua name=tracked
+redis.register_function{function_name='has', flags={'no-writes'},
+  callback=function(keys) return redis.call('exists', keys[1]) end}
+redis.register_function('drop', function(keys) return redis.call('del', keys[1]) end)`];
 
 const INVALIDATION = /^(?:>2|\*3\r\n\$7\r\nmessage)\r\n\$\d+\r\n(?:__redis__:)?invalidate\r\n([^]*)$/;
 const textOf = (reply) => reply?.toString('latin1') ?? '(closed)';
@@ -88,7 +94,7 @@ async function openServers(openPair, protocol, encode, mode) {
     return { tracker, writer, receiver: protocol === 2 ? other : tracker };
   });
   for (const { tracker, writer, receiver } of servers) {
-    await writer.ask([['flushall']]);
+    await writer.ask([['flushall'], LOAD]);
     const [id] = await receiver.ask([['client', 'id']]);
     const words = `client tracking on ${mode} ${protocol === 2 ? `redirect ${id.slice(1)}` : ''}`.trim().split(/ +/);
     if (protocol === 2) await receiver.ask([['subscribe', '__redis__:invalidate']]);
@@ -115,7 +121,8 @@ const MONITORED = [['set', 'a', '1'], ['GET', 'a'], ['echo', Buffer.from([...Arr
   ['nosuch'], ['get'], ['config', 'get', 'port'], ['auth', 'u', 'p'], ['hello', '2', 'auth', 'u', 'p'],
   ['eval', "redis.call('set', 'b', 2) redis.pcall('nosuch') return redis.call('get', 'b')", '0'], ['client', 'getname'],
   ['multi'], ['incr', 'c'], ['ping'], ['lpush', 'l', ''], ['exec'], ['blpop', 'l', '1'], ['multi'], ['del', 'a'],
-  ['discard'], ['publish', 'n', 'm']];
+  ['discard'], ['publish', 'n', 'm'], LOAD, ['fcall', 'drop', '1', 'b'], ['fcall_ro', 'has', '1', 'b'],
+  ['function', 'list'], ['function', 'flush']];
 
 async function compareMonitor(comparison, openPair, protocol, encode) {
   const [monitors, clients] = [await openPair(protocol), await openPair(2)];

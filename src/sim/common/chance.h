@@ -45,6 +45,7 @@ enum fl__chance_stream {
     FL__STREAM_FIELD_EXPIRY,
     FL__STREAM_EVICTION,
     FL__STREAM_CONSUMER_GROUPS,
+    FL__STREAM_FUNCTIONS,
 };
 
 /* Choices made by somebody else, a fuzzer: bytes that stand for numbers, the next one first. */
