@@ -907,6 +907,8 @@ function randomCommand(random) {
   ])();
 }
 
+const exceedsLimit = (name, [, offset]) => ['setbit', 'getbit', 'setrange'].includes(name) && Number(offset) >= 2 ** 29;
+
 // Commands, some of them in transactions.
 function randomCommands(random, count, makeOne = randomCommand) {
   const commands = [];
@@ -924,12 +926,13 @@ function randomCommands(random, count, makeOne = randomCommand) {
     for (let k = random(6); k > 0; k--) commands.push(make());
     commands.push([['exec'], ['exec'], ['discard']][random(3)]);
   }
-  // Within EXEC, answers cannot be compared loosely.
+  // Within EXEC, answers cannot be compared loosely. And a limit rolls the whole transaction back, unlike in Redis.
   let queued = false;
-  return commands.filter(([name]) => {
+  return commands.filter(([name, ...args]) => {
     if (name === 'multi') queued = true;
     if (name === 'exec' || name === 'discard') queued = false;
     return !(queued && ['ttl', 'dbsize', 'keys', 'expiretime', 'pexpiretime', ...unordered].includes(name))
+      && !(queued && exceedsLimit(name, args))
       && !(queued && name in looseStreamReplies);
   });
 }

@@ -33,8 +33,8 @@
 #define ERROR_NOT_KEPT                                                                                       \
     "DONE it was done when it came first; that reply had more than 64 KiB, and was not kept" FL__REPLY_NOT_KEPT
 #define ERROR_NOT_OWNER                                                                                      \
-    "DONE it was done when it came first; the reply of a script is repeated only to the user who ran "       \
-    "it" FL__REPLY_NOT_KEPT
+    "DONE it was done when it came first; the reply of a script, or of SORT with BY or GET, is "             \
+    "repeated only to the user who ran it" FL__REPLY_NOT_KEPT
 #define KIND_SIZE 4    /* "txt:" */
 #define ROOM_SIZE 1024 /* Replies ask for a little more room than they take. */
 
@@ -50,7 +50,7 @@ static uint64_t sum_calls(const struct fl__payload_reader *opened)
                                 (reader.kind == FL__PAYLOAD_COMMAND) | (uint64_t)reader.sender.database << 1);
 }
 
-/* A script can use keys and commands that its call does not name, so the rights for the call do not cover its
+/* Scripts and SORT's patterns can use keys that the call does not name, so its rights do not cover the
  * reply. The token's sum is then XORed with this tag of the user, which leaves its upper half as it is. */
 static uint32_t tag_of_user(const struct fl__sender *sender)
 {
@@ -223,10 +223,10 @@ static int run(struct fl__store *store, const struct fl__context *context, const
     if (reply == NULL)
         alone.answered = NULL;
     store->is_once = true;
-    store->script_has_run = false;
+    store->script_has_run = store->used_pattern = false;
     int error = fl__store_run(store, &alone, &made);
     store->is_once = false;
-    if (store->script_has_run && context->level >= FL__ONCE_OWNER_LEVEL)
+    if ((store->script_has_run || store->used_pattern) && context->level >= FL__ONCE_OWNER_LEVEL)
         sum ^= tag_of_user(&opened.sender);
     bool is_refused = store->reader.kind == FL__PAYLOAD_GUARDED && made.size > 0 && made.data[0] == '_';
     bool is_kept = !made.failed && made.size <= FL__ONCE_REPLY_MAX;

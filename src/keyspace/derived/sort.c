@@ -10,6 +10,7 @@
 #include "keyspace/entry/read_form.h"
 #include "keyspace/store/call.h"
 #include "keyspace/store/cost.h"
+#include "keyspace/store/state.h"
 #include "keyspace/store/store.h"
 #include "keyspace/store/work.h"
 #include "keyspace/values/collection.h"
@@ -58,6 +59,7 @@ static bool allow_patterns(struct sorting *sorting, const char *option)
     if (!fl__sort_pattern_is_allowed(sorting->call, option))
         return false;
     sorting->may_use_patterns = true;
+    sorting->call->store->used_pattern = true;
     sorting->key_room = malloc(FL__KEY_SIZE_MAX);
     sorting->gets = malloc(sorting->call->arg_count / 2 * sizeof *sorting->gets);
     return (sorting->key_room != NULL && sorting->gets != NULL) || fail(sorting);

@@ -132,6 +132,7 @@ struct fl__store {
     uint32_t level;      /* Of the entry that runs. */
     bool is_once;        /* What runs is done once. */
     bool script_has_run; /* Since once.c cleared this. */
+    bool used_pattern;   /* Likewise: SORT has looked for keys by BY or GET. */
     struct fl__scripts scripts;
     struct fl__libraries *libraries; /* Of Lua functions; NULL: there are none. */
     struct fl__sandbox *sandbox;     /* NULL: no script was run yet. */

@@ -154,11 +154,12 @@ static const struct fl_explanation explanations[] = {
      "unchanged."},
     {FL__CODE_REPLY_NOT_KEPT, "DONE", "already executed, and its reply was not kept",
      "The command was executed when it first arrived, and was not executed again. Its reply had more than 64 "
-     "KiB and is not kept, or it is that of another user's script.",
-     "Replies are kept in the memory of all nodes until the token expires. The reply of a script is repeated "
-     "only to the user who ran it, because it may hold data that other users may not read.",
-     "Read what you need with a separate command. For the reply of a script, repeat the command as the user "
-     "who ran it."},
+     "KiB and is not kept, or it is that of another user's script or SORT.",
+     "Replies are kept in the memory of all nodes until the token expires. The reply of a script, or of SORT "
+     "with BY or GET, is repeated only to the user who ran it, because it may hold data that other "
+     "users may not read.",
+     "Read what you need with a separate command. For the reply of another user, repeat the command as that "
+     "user."},
     {FL__CODE_NOT_BEFORE_UPGRADE, "ERR", "not before the upgrade is complete",
      "The command needs something that older versions do not know. Nothing was done.",
      "Some nodes run an older version, or all were replaced less than ten minutes ago.",

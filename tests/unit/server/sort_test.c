@@ -65,6 +65,25 @@ static void test_patterns_need_the_right_to_read_all_keys(void **state)
     expect(ann, "SORT l GET w:* STORE d", ":1\r\n");
 }
 
+static void test_once_does_not_repeat_the_values_of_patterns_to_another_user(void **state)
+{
+    const struct scene *scene = *state;
+    struct fl_io_stream *ann = scene->client, *bob = scene->other;
+    expect(ann, "SET w:1 1\r\nACL SETUSER ann on nopass %R~* +@all\r\nACL SETUSER bob on nopass ~l +@all",
+           "+OK\r\n+OK\r\n+OK\r\n");
+    expect(ann, "AUTH ann x", "+OK\r\n");
+    expect(bob, "AUTH bob x", "+OK\r\n");
+    expect(ann, "ONCE a SORT l GET w:*", ONE);
+    expect_part(bob, "ONCE a SORT l GET w:*", "-DONE ");
+    expect(ann, "ONCE a SORT l GET w:*", ONE);
+    expect(ann, "ONCE b SORT_RO l BY w:*", ONE);
+    expect_part(bob, "ONCE b SORT_RO l BY w:*", "-DONE ");
+    expect(ann, "MULTI\r\nSORT l GET w:*\r\nONCE c EXEC", "+OK\r\n+QUEUED\r\n*1\r\n" ONE);
+    expect_part(bob, "MULTI\r\nSORT l GET w:*\r\nONCE c EXEC", "-DONE ");
+    expect(ann, "ONCE d SORT l", ONE);
+    expect(bob, "ONCE d SORT l", ONE);
+}
+
 static void test_a_pattern_does_not_find_a_key_that_has_expired_by_the_leaders_clock(void **state)
 {
     const struct scene *scene = *state;
@@ -127,6 +146,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_a_call_without_store_writes_nothing_to_the_log, begin, end),
         cmocka_unit_test_setup_teardown(test_patterns_need_the_right_to_read_all_keys, begin, end),
+        cmocka_unit_test_setup_teardown(test_once_does_not_repeat_the_values_of_patterns_to_another_user,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(
             test_a_pattern_does_not_find_a_key_that_has_expired_by_the_leaders_clock, begin, end),
         cmocka_unit_test_setup_teardown(test_the_keys_of_patterns_are_tracked, begin, end),
