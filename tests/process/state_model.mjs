@@ -224,7 +224,7 @@ async function checkWithoutFunctions(client, model, refusal) {
   await expectAll(client, [[['FUNCTION', 'FLUSH'], 'OK'], [['FUNCTION', 'LIST'], []]]);
   const replies = await client.multi().function('FLUSH').del('deleted').function('LIST').function('STATS').exec();
   assert.deepEqual(replies.map(([error, reply]) => error ?? reply).slice(0, 3), ['OK', 0, []]);
-  assert.equal(replies[3][1][0], 'running_script');
+  assert.deepEqual(replies[3][1], ['running_script', null, 'engines', []]);
 }
 
 // `takesAnyReply` is for an older version that is known to answer wrongly; the model says what it was asked to do.

@@ -9,8 +9,6 @@
 #include "base/number.h"
 #include "keyspace/entry/command.h"
 
-struct fl__libraries;
-
 /* eval.c */
 fl__store_fn fl__function_call;
 /* function_change.c */
@@ -31,6 +29,5 @@ FL_MUST_USE bool fl__function_check_flush(const struct fl__command_table *table,
                                           uint32_t arg_count, struct fl__reply *error);
 FL_MUST_USE bool fl__function_read_list_options(const struct fl__bytes *args, uint32_t arg_count,
                                                 struct fl__list_options *out, struct fl__reply *error);
-void fl__function_reply_stats(const struct fl__libraries *libraries, struct fl__reply *reply);
 
 #endif

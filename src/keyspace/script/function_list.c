@@ -122,8 +122,10 @@ void fl__function_list(struct fl__call *call)
 /* ----------------------------------------------------------------------------------------- STATS and DUMP */
 
 /* No command runs beside a function, so none is ever found running. */
-void fl__function_reply_stats(const struct fl__libraries *libraries, struct fl__reply *reply)
+void fl__function_stats(struct fl__call *call)
 {
+    const struct fl__libraries *libraries = call->store->libraries;
+    struct fl__reply *reply = call->reply;
     fl__reply_map(reply, 2);
     fl__reply_text(reply, "running_script");
     fl__reply_null(reply);
@@ -135,11 +137,6 @@ void fl__function_reply_stats(const struct fl__libraries *libraries, struct fl__
     fl__reply_integer(reply, fl__libraries_count(libraries));
     fl__reply_text(reply, "functions_count");
     fl__reply_integer(reply, fl__libraries_function_count(libraries));
-}
-
-void fl__function_stats(struct fl__call *call)
-{
-    fl__function_reply_stats(call->store->libraries, call->reply);
 }
 
 /* Appends the payload of FUNCTION DUMP. */
