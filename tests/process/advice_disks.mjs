@@ -46,6 +46,22 @@ async function logIsNotCut(site) {
   await site.healthy(4005);
 }
 
+// A node that is still saving one snapshot skips the marker of the next.
+async function busyWithEarlierSnapshot(site) {
+  await site.found();
+  const leader = await site.leader();
+  const [follower] = await site.followers();
+  const saved = () => site.log(leader).split('saved a snapshot').length;
+  const before = saved();
+  site.fault(follower, 'saving');
+  await site.cli(leader, 'save');
+  const taking = site.run('snapshot');
+  await eventually(async () => assert.equal(saved(), before + 2));
+  site.mend(follower, 'saving');
+  const { code, text } = await taking;
+  assert.equal(code, 0, text);
+}
+
 async function slow(site) {
   await site.found();
   const client = await site.connect('n1');
@@ -115,6 +131,7 @@ export const situations = [
   { name: 'the disks are full', codes: [4018], run: full },
   { name: 'a disk has no room for snapshots', codes: [4025], run: noRoomForSnapshots },
   { name: 'snapshots fail, so the log is not cut', codes: [4005], run: logIsNotCut },
+  { name: 'a node is busy with an earlier snapshot', codes: [], run: busyWithEarlierSnapshot },
   { name: 'a disk is slow', codes: [4006, 4016], run: slow },
   { name: 'a disk fails', codes: [4008], run: failed },
   { name: 'the newest snapshot is damaged', codes: [4021], run: damagedSnapshot },

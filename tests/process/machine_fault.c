@@ -8,6 +8,7 @@
  *   unsaved    it cannot create a snapshot file             flip       "right" in an entry becomes "wrong"
  *   version    the version that it tells                    level      the highest level that it knows
   *   terms      terms that it adds to those of its log       stuck      durable writes wait
+ *   saving     the creation of a snapshot file waits
  *
  * `flip`, `version` and `level` are read at the start. $FL_TEST_CLOCK_S moves the clock of `tls init`. */
 #include <fairlead/server.h>
@@ -155,14 +156,38 @@ static void faulty_write(struct fl_io *io, struct fl_io_op *op, struct fl_io_fil
         real->write(io, op, file, buffers, count, offset, durable);
 }
 
+/* The creation of a snapshot file, which waits until the fault `saving` has ended. */
+static struct {
+    struct fl_io_op timer, *op;
+    char path[sizeof directory + 64];
+    int flags;
+} creation;
+
+static void look_at_creation(struct fl_io_op *timer)
+{
+    char value[VALUE_SIZE];
+    struct fl_io *io = timer->owner;
+    if (has_fault("saving", value))
+        real->timer(io, timer, real->now(io) + 20000);
+    else
+        real->open(io, creation.op, creation.path, creation.flags);
+}
+
 static void faulty_open_file(struct fl_io *io, struct fl_io_op *op, const char *path, int flags)
 {
     char value[VALUE_SIZE];
-    if (op->done != NULL && (flags & FL_IO_CREATE) && strstr(path, "/snapshot-") != NULL &&
-        has_fault("unsaved", value))
+    const bool is_snapshot = op->done != NULL && (flags & FL_IO_CREATE) && strstr(path, "/snapshot-") != NULL;
+    if (is_snapshot && has_fault("unsaved", value)) {
         fail(io, op, FL_EACCES);
-    else
+    } else if (is_snapshot && has_fault("saving", value)) {
+        creation.timer = (struct fl_io_op){.done = look_at_creation, .owner = io};
+        creation.op = op;
+        creation.flags = flags;
+        snprintf(creation.path, sizeof creation.path, "%s", path);
+        look_at_creation(&creation.timer);
+    } else {
         real->open(io, op, path, flags);
+    }
 }
 
 /* ----------------------------------------------------------------------------------------------- the node */

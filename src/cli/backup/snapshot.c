@@ -20,6 +20,8 @@
 
 #define LOOK_US 50000u        /* From one look at the cluster to the next. */
 #define PATIENCE_US 30000000u /* Without any progress. */
+#define SKIPPED_US 2000000u   /* A node that begins no snapshot for so long has skipped it. */
+#define REPEATS_MAX 3
 
 struct waiting {
     struct fl__survey *survey;
@@ -30,6 +32,8 @@ struct waiting {
     uint64_t failed_before[FL_MEMBERS_MAX]; /* Snapshots that each node had given up by then. */
     char names[FL_MEMBERS_MAX][FL_NAME_MAX];
     unsigned count;
+    fl_time_us busy_at; /* When a node last saved, or none seemed to have skipped the snapshot. */
+    unsigned repeats;
 };
 
 /* Which nodes are waited for. */
@@ -119,18 +123,53 @@ static bool goes_on(const struct waiting *waiting)
            (find(waiting, has_given_up) == waiting->count || waiting->is_one_enough);
 }
 
+static bool is_saving(const struct waiting *waiting, unsigned node)
+{
+    const struct fl__view *view = view_of(waiting, node);
+    for (unsigned j = 0; view != NULL && j < view->job_count; j++)
+        if (strcmp(view->jobs[j].kind, "save") == 0)
+            return true;
+    return false;
+}
+
+/* A node skips a snapshot while it still saves an earlier one, or while it is far behind. */
+static bool seems_to_have_skipped(const struct waiting *waiting, unsigned node)
+{
+    const struct fl__view *view = view_of(waiting, node);
+    return is_open(waiting, node) && view != NULL && view->answers && view->job_count == 0;
+}
+
+/* Asks for another snapshot if a node has skipped this one. Any later snapshot serves as well. */
+static void maybe_ask_again(struct waiting *waiting)
+{
+    const struct fl__survey *survey = waiting->survey;
+    if (find(waiting, is_saving) < waiting->count || find(waiting, seems_to_have_skipped) == waiting->count)
+        waiting->busy_at = fl__now();
+    if (fl__now() - waiting->busy_at < SKIPPED_US || waiting->repeats == REPEATS_MAX ||
+        survey->leader == survey->count)
+        return;
+    struct fl__ask ask = {.words = {"FAIRLEAD", "SNAPSHOT"}};
+    snprintf(ask.address, sizeof ask.address, "%s", survey->views[survey->leader].address);
+    fl__ask_all(waiting->asker, &ask, 1);
+    fl__ask_release(&ask, 1);
+    waiting->repeats++;
+    waiting->busy_at = fl__now();
+}
+
 /* True: all have it. */
 static bool await_all(struct waiting *waiting)
 {
     struct fl__progress progress = {0};
     fl_time_us moved_at = fl__now(), patience = PATIENCE_US;
     uint64_t sum = sum_up(waiting);
+    waiting->busy_at = moved_at;
     if (waiting->asker->timeout > patience)
         patience = waiting->asker->timeout;
     while (goes_on(waiting) && fl__now() - moved_at < patience) {
         fl__pause(LOOK_US);
         (void)fl__survey_again(waiting->survey, waiting->asker);
         fl__progress_show(&progress, waiting->survey);
+        maybe_ask_again(waiting);
         if (sum_up(waiting) != sum)
             moved_at = fl__now();
         sum = sum_up(waiting);

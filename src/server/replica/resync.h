@@ -9,14 +9,15 @@
 #ifndef FL_SERVER_REPLICA_RESYNC_H
 #define FL_SERVER_REPLICA_RESYNC_H
 
-#include <stdbool.h>
+#include <fairlead/raft.h>
 
 struct fl_server;
 
 /* All zero at first. */
 struct fl__server_resync {
-    bool has_asked; /* This node has asked for the snapshot. */
-    bool is_done;   /* All nodes agree. */
+    fl_time_us ask_at;   /* When this node may ask for a snapshot again. */
+    fl_time_us pause_us; /* After its last request; 0: it has made none. */
+    bool is_done;        /* All nodes agree. */
 };
 
 void fl__resync_round(struct fl__server_resync *resync, struct fl_server *server);
