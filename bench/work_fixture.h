@@ -5,8 +5,8 @@
  * of the same. string and zeros have as many bytes as one of these. There are `count` more keys. The others:
  * numbers (a set of integers), equal (a list of "x"), extreme (huge and tiny scores), counter, digits, text
  * and text2. The hash `expiring` is like `hash`, but all its fields have a deadline.
- * The key stream has `count` entries, 0-1, 1-1 and so on. All are pending in its group busy, and none in idle.
- * The keys sparse and dense are HyperLogLogs.
+ * The key stream has `count` entries, 0-1, 1-1 and so on. All are pending in its group busy, and none in
+ * idle. The keys sparse and dense are HyperLogLogs.
  *
  * In a case, { ... } is repeated, and each repetition takes other elements. The word LIMITED makes the call
  * as a user with patterns. Placeholders:

@@ -31,8 +31,8 @@ static uint8_t take_byte(struct input *input)
     return *input->data++;
 }
 
-/* A capital letter stands for a key of a type (String, Hash, List, sEt, Zset, X for a stream, or any Key), a Number, a Value,
- * a Database, or any Word. */
+/* A capital letter stands for a key of a type (String, Hash, List, sEt, Zset, X for a stream, or any Key), a
+ * Number, a Value, a Database, or any Word. */
 static const char *const patterns[] = {
     "set K V",
     "set S V px N",

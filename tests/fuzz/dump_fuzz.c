@@ -1,9 +1,9 @@
 /* dump_fuzz.c - Redis' RDB format from outside. An input is one of three things:
  *
- * A type and a value for RESTORE. A right version and checksum are appended, so that more than these are tried.
- * A string has the size that is read, and any value survives DUMP and RESTORE. A refusal changes nothing.
- * An RDB file, which is checked with and without its checksum. If it passes, each of its values is restored.
- * The state of a snapshot, which is exported. */
+ * A type and a value for RESTORE. A right version and checksum are appended, so that more than these are
+ * tried. A string has the size that is read, and any value survives DUMP and RESTORE. A refusal changes
+ * nothing. An RDB file, which is checked with and without its checksum. If it passes, each of its values is
+ * restored. The state of a snapshot, which is exported. */
 #include "base/crc64.h"
 #include "base/number.h"
 #include "keyspace/apply/apply.h"

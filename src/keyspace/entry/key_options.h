@@ -1,8 +1,8 @@
 /* key_options.h - finds the keys that follow an option, such as STREAMS or STORE.
  *
  * The options are read from left to right, each with its values, as the command's body reads them. So a group
- * that is named `streams`, or a pattern `store`, is not taken for the option, and ACL rules are checked for the
- * keys that the body uses. Unknown words are skipped, because the body refuses such a call. */
+ * that is named `streams`, or a pattern `store`, is not taken for the option, and ACL rules are checked for
+ * the keys that the body uses. Unknown words are skipped, because the body refuses such a call. */
 #ifndef FL_KEYSPACE_ENTRY_KEY_OPTIONS_H
 #define FL_KEYSPACE_ENTRY_KEY_OPTIONS_H
 

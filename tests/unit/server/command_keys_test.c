@@ -1,4 +1,5 @@
-/* command_keys_test.c - the keys of ONCE and those after an option; COMMAND and CONFIG GET bound their work. */
+/* command_keys_test.c - the keys of ONCE and those after an option; COMMAND and CONFIG GET bound their
+ * work. */
 #include "base/number.h"
 #include "keyspace/entry/command.h"
 #include "keyspace/entry/key_options.h"
