@@ -29,6 +29,8 @@ struct skipping {
     const struct fl__asker *asker;
     struct fl__fatal_entry entry;  /* As it is now, */
     struct fl__fatal_entry agreed; /* and as the operator was told. */
+    uint32_t asked;                /* A bit for each view whose node has got the request. */
+    bool is_copying;
     char index[24], options[FL__ADVICE_SIZE];
 };
 
@@ -87,13 +89,16 @@ static int say_refused(const struct skipping *skipping, const struct fl__view *v
     return FL__EXIT_REFUSED;
 }
 
-static int ask_stopped_nodes(const struct skipping *skipping, const char *way)
+static int ask_stopped_nodes(struct skipping *skipping, const char *way)
 {
     char problem[FL__PROBLEM_SIZE];
     for (unsigned i = 0; i < skipping->survey->count; i++) {
         const struct fl__view *view = &skipping->survey->views[i];
-        if (view->fatal == skipping->entry.index && !ask_node(skipping, view, way, problem))
+        if (!view->answers || view->fatal != skipping->entry.index || (skipping->asked >> i & 1))
+            continue;
+        if (!ask_node(skipping, view, way, problem))
             return say_refused(skipping, view, problem);
+        skipping->asked |= 1u << i;
     }
     return FL__EXIT_OK;
 }
@@ -204,18 +209,22 @@ static int await(struct skipping *skipping)
     fl_time_us moved_at = fl__now();
     uint64_t sum = sum_up(survey);
     uint32_t answered = 0;
+    int code = FL__EXIT_OK;
     for (unsigned i = 0; i < survey->count; i++)
         answered |= (uint32_t)survey->views[i].answers << i;
     do {
         look_again(skipping);
+        /* A stopped node may have missed the first survey. A copy loses no write, so it gets one too. */
+        if (skipping->is_copying)
+            code = ask_stopped_nodes(skipping, "COPY");
         fl__progress_show(&progress, survey);
         const uint64_t before = sum;
         sum = sum_up(survey);
         moved_at = sum != before ? fl__now() : moved_at;
-    } while ((is_at_work(skipping) || find_lost(survey, answered) != NULL) &&
+    } while (code == FL__EXIT_OK && (is_at_work(skipping) || find_lost(survey, answered) != NULL) &&
              fl__now() - moved_at < skipping->asker->timeout);
     fl__progress_end(&progress);
-    return say_outcome(skipping, find_lost(survey, answered));
+    return code == FL__EXIT_OK ? say_outcome(skipping, find_lost(survey, answered)) : code;
 }
 
 /* ----------------------------------------------------------------------------------------- the three ways */
@@ -243,6 +252,7 @@ static int copy(struct skipping *skipping)
     printf("  then   that state replaces the state of %s. No write is lost\n", skipping->entry.stopped);
     if (!is_agreed(skipping, "Copy the state?"))
         return FL__EXIT_REFUSED;
+    skipping->is_copying = true;
     const int code = ask_stopped_nodes(skipping, "COPY");
     return code == FL__EXIT_OK ? await(skipping) : code;
 }
