@@ -345,6 +345,7 @@ void fl__store_counts(const struct fl__store *store, struct fl__store_counts *ou
         .misses = store->miss_count,
         .discarded = store->leftover_count,
         .changes = store->change_count,
+        .scripts = store->scripts.count,
         .libraries = fl__libraries_count(store->libraries),
         .functions = fl__libraries_function_count(store->libraries),
     };

@@ -46,7 +46,7 @@ struct fl__store_counts {
     uint64_t hits, misses; /* Keys that this node's READ commands found, and did not find. */
     uint64_t discarded;    /* Keys that FLUSHALL or FLUSHDB removed, and that are not freed yet. */
     uint64_t changes;      /* Of keys, by commands, since the store was created. */
-    uint32_t libraries, functions;
+    uint32_t scripts, libraries, functions;
 };
 void fl__store_counts(const struct fl__store *store, struct fl__store_counts *out);
 

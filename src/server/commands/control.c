@@ -174,6 +174,15 @@ bool fl__pause_holds(const struct fl__client *client, const struct fl__command *
     return server->pause->is_all || writes(client, command);
 }
 
+bool fl__pause_has(const struct fl__client *client)
+{
+    if (client->server->pause->until == 0 || !client->stalled || client->is_closed)
+        return false;
+    const struct fl__command *command =
+        fl__command_find(&fl__commands, client->parser.args, client->parser.arg_count, NULL);
+    return command != NULL && fl__pause_holds(client, command);
+}
+
 static void end_pause(struct fl_server *server)
 {
     server->pause->until = 0;

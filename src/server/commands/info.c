@@ -92,8 +92,9 @@ static uint32_t count_blocked(const struct fl_server *server)
     uint32_t count = 0;
     for (struct fl__link *link = server->clients.all.next; link != &server->clients.all; link = link->next) {
         const struct fl__client *client = fl__container(link, struct fl__client, all);
-        count +=
+        const bool is_waiting =
             client->first != NULL && (client->first->kind == FL__PENDING_WAIT || fl__waiters_has(client));
+        count += is_waiting || fl__pause_has(client);
     }
     return count;
 }
@@ -137,6 +138,7 @@ static void add_memory_section(struct info *info)
     struct fl__store_counts counts;
     fl__figures_counts(info->server, &counts);
     add(info, "lazyfree_pending_objects:%" PRIu64, counts.discarded);
+    add(info, "number_of_cached_scripts:%" PRIu32, counts.scripts);
     add(info, "number_of_functions:%" PRIu32, counts.functions);
     add(info, "number_of_libraries:%" PRIu32, counts.libraries);
 }

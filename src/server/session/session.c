@@ -363,7 +363,9 @@ static void refuse_early(struct fl__client *client, const struct fl__command *co
 static bool start_early(struct fl__client *client, const struct fl__command *command,
                         const struct fl__bytes *args, uint32_t arg_count)
 {
-    if (command->store == NULL || command->local == NULL || fl__once_is_set(&client->once))
+    const bool has_older_form =
+        command->store != NULL && command->local != NULL && !command->selects_database;
+    if (!has_older_form || fl__once_is_set(&client->once))
         return run_now(client, refuse_early, command, args, arg_count);
     if (client->multi != NULL)
         return run_now(client, fl__transaction_queue, command, args, arg_count);

@@ -2,6 +2,7 @@
  * LATENCY. */
 #include "base/number.h"
 #include "keyspace/entry/command.h"
+#include "keyspace/entry/levels.h"
 #include "server/monitor/slowlog.h"
 #include "server/monitor/stats.h"
 #include "server/state/command_table.h"
@@ -163,6 +164,28 @@ static void test_paused_writes_wait_for_the_end_and_reads_do_not(void **state)
     world_destroy(world);
 }
 
+static void test_info_counts_paused_clients_as_blocked(void **state)
+{
+    (void)state;
+    struct world *world = world_create();
+    world->node->status.level = FL__BLOCKING_LEVEL;
+    struct fl_io_stream *caller = client_connect(world), *writer = client_connect(world);
+    struct fl_io_stream *once = client_connect(world), *queue = client_connect(world);
+    expect(caller, "CLIENT PAUSE 1000 WRITE", OK);
+    expect(queue, "MULTI", OK);
+    expect(queue, "SET c 1", QUEUED);
+    expect_part(caller, "INFO clients", "blocked_clients:0\r\n");
+    expect(writer, "SET a 1", "");
+    expect_part(caller, "INFO clients", "blocked_clients:1\r\n");
+    expect(once, "ONCE token SET b 1", "");
+    expect(queue, "EXEC", "");
+    expect_part(caller, "INFO clients", "blocked_clients:3\r\n");
+    expect(caller, "CLIENT UNPAUSE", OK);
+    expect_text(writer, OK);
+    expect_part(caller, "INFO clients", "blocked_clients:0\r\n");
+    world_destroy(world);
+}
+
 static void test_a_pause_of_all_holds_everything_but_its_end(void **state)
 {
     (void)state;
@@ -209,6 +232,20 @@ static void test_a_client_that_leaves_during_a_pause_is_forgotten(void **state)
 }
 
 /* ----------------------------------------------------------------------------------------------- counting */
+
+static void test_info_counts_the_cached_scripts(void **state)
+{
+    (void)state;
+    struct world *world = world_create();
+    world->node->status.level = FL__BLOCKING_LEVEL;
+    struct fl_io_stream *client = client_connect(world);
+    client_send(client, "SCRIPT LOAD return\r\nEVAL return(1) 0\r\nEVAL return(1) 0\r\n");
+    client_take(client);
+    expect_part(client, "INFO memory", "number_of_cached_scripts:2\r\n");
+    expect(client, "SCRIPT FLUSH", OK);
+    expect_part(client, "INFO memory", "number_of_cached_scripts:0\r\n");
+    world_destroy(world);
+}
 
 static void test_calls_failures_and_errors_are_counted_until_they_are_reset(void **state)
 {
@@ -416,7 +453,7 @@ static void test_there_are_no_latency_events_and_no_functions(void **state)
     expect(client, "LATENCY HISTORY command", "*0\r\n");
     expect(client, "FUNCTION FLUSH", OK);
     expect(client, "FUNCTION LIST", "*0\r\n");
-    expect(client, "FUNCTION LOAD x", "-ERR unknown subcommand 'LOAD'. Try FUNCTION HELP.\r\n");
+    expect_part(client, "FUNCTION LOAD x", "-ERR 'function|load' is available when all nodes have");
     expect(client, "MODULE LIST", "*0\r\n");
     expect_part(client, "MODULE LOAD /x.so", "-ERR Fairlead has no modules: ");
     world_destroy(world);
@@ -433,9 +470,11 @@ int main(void)
         cmocka_unit_test(test_a_listener_that_waits_hears_that_it_is_unblocked),
         cmocka_unit_test(test_unblock_knows_who_waits_and_who_does_not),
         cmocka_unit_test(test_paused_writes_wait_for_the_end_and_reads_do_not),
+        cmocka_unit_test(test_info_counts_paused_clients_as_blocked),
         cmocka_unit_test(test_a_pause_of_all_holds_everything_but_its_end),
         cmocka_unit_test(test_pause_checks_what_it_is_told),
         cmocka_unit_test(test_a_client_that_leaves_during_a_pause_is_forgotten),
+        cmocka_unit_test(test_info_counts_the_cached_scripts),
         cmocka_unit_test(test_calls_failures_and_errors_are_counted_until_they_are_reset),
         cmocka_unit_test(test_failures_within_a_transaction_are_counted_by_command),
         cmocka_unit_test(test_what_is_refused_for_memory_was_not_called),
