@@ -1,5 +1,5 @@
 #!/bin/sh
-# types.sh - hashes, sets, lists, sorted sets and scripts of a three-node cluster, clients connected to the leader, beside those of one
+# types.sh - the data types, scripts, caching and RDB files of a three-node cluster, clients connected to the leader, beside those of one
 # Redis (appendfsync always). Prints "name value unit" lines:
 #
 #   NAME.LOAD.ops, .p50, .p99     50 clients, in rounds; cpu: processor time of the server that is asked; ratio.LOAD: Fairlead's part of what Redis does, beside
@@ -8,11 +8,12 @@
 #   types.pause.WHAT              the longest that somebody waited for an answer who asks the leader for something small each
 #                                 millisecond, while WHAT is done with a sorted set: see pauses.py
 #
-# BENCH_PARTS (speed memory pauses); BENCH_ELEMENTS (1,000,000): of the sorted set, and of what is weighed.
+# BENCH_PARTS (all of those below; types_*.sh explain theirs); BENCH_ELEMENTS (1,000,000): of the sorted set, and of what is weighed.
 . "$(dirname "$0")/common.sh"
 . "$bench/peers.sh"
 . "$bench/types_field_expiry.sh"
-parts=${BENCH_PARTS:-speed memory pauses}
+all_parts="speed memory pauses streams stream_memory bullmq tracking field_expiry eviction hits derived rdb"
+parts=${BENCH_PARTS:-$all_parts}
 elements=${BENCH_ELEMENTS:-1000000}
 build load
 build fill
@@ -170,7 +171,7 @@ for part in $parts; do
         ;;
     pauses) python3 "$bench/pauses.py" "$fairlead" "$work/fill" "$work/cluster" "$port" "$elements" ;;
     *)
-        echo "error: BENCH_PARTS has $part; there are speed, memory, eviction, hits, rdb, pauses, streams, stream_memory, field_expiry, derived, tracking and bullmq" >&2
+        echo "error: BENCH_PARTS has $part; there are: $all_parts" >&2
         exit 2
         ;;
     esac

@@ -1,9 +1,10 @@
 # shellcheck shell=sh
-# types_bullmq.sh - the part "bullmq" of types.sh: see bullmq.mjs. It needs `tools/npm-install tests/process`.
+# types_bullmq.sh - the part "bullmq" of types.sh: see bullmq.mjs.
 #
 #   NAME.bullmq.ops    jobs that are added and completed each second; ratio.bullmq.redis: Fairlead's by Redis'
 
 measure_bullmq() {
+    "$bench/../tools/npm-install" tests/process >&2
     for _ in $(seq "$rounds"); do
         for server in "fairlead $leader" "redis $redis_port"; do
             redis-cli -p "${server#* }" flushall >/dev/null
