@@ -80,13 +80,14 @@ void fl__drain_complain(struct fl__client *client)
               client->server->settings.name, leader->host, (unsigned)leader->port);
 }
 
-/* Clients that are still to be sent away. */
+/* Clients that are still to be sent away. New ones do not count: they cannot use keys, and probes and surveys
+ * make new connections all the time. */
 static uint32_t count_left(const struct fl_server *server)
 {
     uint32_t count = 0;
     for (struct fl__link *link = server->clients.all.next; link != &server->clients.all; link = link->next) {
         const struct fl__client *client = fl__container(link, struct fl__client, all);
-        count += !client->is_closed && !is_operator(client);
+        count += !client->is_closed && !is_operator(client) && !is_new(client);
     }
     return count;
 }

@@ -95,6 +95,21 @@ static void test_a_client_is_sent_away_when_it_pauses(void **state)
     world_destroy(world);
 }
 
+/* Otherwise `fairlead drain` would wait for its own connections, which are still logging in. */
+static void test_a_connection_that_came_after_the_drain_is_not_waited_for(void **state)
+{
+    (void)state;
+    struct world *world = create_world();
+    struct fl_io_stream *operator_ = client_connect(world);
+    drain(world, operator_);
+    world_wait(world, 1000);
+    struct fl_io_stream *late = client_connect(world);
+    world_wait(world, 400000);
+    assert_false(late->was_shutdown);
+    expect_part(operator_, "FAIRLEAD STATUS", "\"clients_left\":0,");
+    world_destroy(world);
+}
+
 static void test_what_was_asked_before_is_answered_first(void **state)
 {
     (void)state;
@@ -254,6 +269,7 @@ int main(void)
         cmocka_unit_test(test_who_pauses_no_longer_than_it_waits_is_not_sent_away),
         cmocka_unit_test(test_a_node_that_leaves_the_cluster_drains_itself),
         cmocka_unit_test(test_a_client_is_sent_away_when_it_pauses),
+        cmocka_unit_test(test_a_connection_that_came_after_the_drain_is_not_waited_for),
         cmocka_unit_test(test_what_was_asked_before_is_answered_first),
         cmocka_unit_test(test_who_does_not_pause_is_refused_before_it_is_sent_away),
         cmocka_unit_test(test_a_wait_without_end_does_not_keep_a_node_from_draining),
