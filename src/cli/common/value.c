@@ -340,6 +340,18 @@ static void list_faults(char *out, size_t size)
         used += (size_t)snprintf(out + used, size - used, " %s", fl_sim_fault_name((enum fl_sim_fault)fault));
 }
 
+/* As the server reads announce-redis-version: three numbers of at most four digits. */
+static bool is_version(const char *text)
+{
+    for (unsigned part = 0; part < 3; part++) {
+        const size_t digits = strspn(text, "0123456789");
+        if (digits == 0 || digits > 4 || text[digits] != (part < 2 ? '.' : '\0'))
+            return false;
+        text += digits + 1;
+    }
+    return true;
+}
+
 char *fl__value_copy(const struct fl__option *option, const char *text)
 {
     char *copy = strdup(text);
@@ -391,6 +403,9 @@ bool fl__value_check(const struct fl__option *option, const char *text, char *al
     case FL__DATABASES:
         snprintf(allowed, size, "all, or numbers of databases from 0 to 15, such as 1,2");
         return fl__cluster_settings_check(FL__MAXMEMORY_DATABASES, fl__bytes_of(text)) == NULL;
+    case FL__THREE_NUMBERS:
+        snprintf(allowed, size, "three numbers with dots, such as 7.2.4");
+        return is_version(text);
     case FL__MEMBERS:
         if (fl__value_members(text, members, allowed, size) != 0)
             return true;

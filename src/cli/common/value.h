@@ -16,12 +16,13 @@ enum fl__kind {
     FL__NAME,    /* A member's name. */
     FL__ADDRESS, /* HOST:PORT */
     FL__ADDRESS_OR_OFF,
-    FL__ADDRESSES, /* HOST:PORT,... */
-    FL__HOST,      /* Without a port. */
-    FL__LETTERS,   /* Redis' classes of keyspace notifications. */
-    FL__POLICY,    /* A value of maxmemory-policy. */
-    FL__DATABASES, /* A value of maxmemory-databases. */
-    FL__MEMBERS,   /* NAME=HOST:PORT,... */
+    FL__ADDRESSES,     /* HOST:PORT,... */
+    FL__HOST,          /* Without a port. */
+    FL__LETTERS,       /* Redis' classes of keyspace notifications. */
+    FL__POLICY,        /* A value of maxmemory-policy. */
+    FL__DATABASES,     /* A value of maxmemory-databases. */
+    FL__THREE_NUMBERS, /* A version of Redis: 7.2.4 */
+    FL__MEMBERS,       /* NAME=HOST:PORT,... */
     FL__CLUSTER_ID,
     FL__COUNT,           /* A whole number. */
     FL__SIZE,            /* 64MiB */

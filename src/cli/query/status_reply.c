@@ -122,6 +122,7 @@ static void read_vitals(const cJSON *json, struct fl__vitals *vitals)
         .memory_max = read_number(json, "memory_max"),
         .evicts = read_bool(json, "evicts"),
         .evictable = read_number(json, "evictable"),
+        .evicted = read_number(json, "evicted"),
         .keys = read_number(json, "keys"),
         .writes = read_number(json, "writes"),
         .writes_p99_us = read_number(json, "writes_p99_us"),
@@ -136,6 +137,8 @@ static void read_vitals(const cJSON *json, struct fl__vitals *vitals)
         .users = read_number(json, "users"),
         .has_file_password = read_bool(json, "file_password"),
     };
+    read_text(json, "maxmemory_policy", vitals->policy, sizeof vitals->policy);
+    read_text(json, "maxmemory_databases", vitals->evicted_databases, sizeof vitals->evicted_databases);
 }
 
 /* FNV-1a, with a zero between texts. */

@@ -26,8 +26,10 @@ struct fl__vitals {
     uint64_t wall_us, heard_us; /* Its wall clock, and ours when it was heard. */
     uint64_t syncs, sync_p50_us, sync_p99_us, keys, writes, writes_p99_us, reads, reads_p99_us;
     uint64_t log_used, log_max, memory, memory_max, clients, clients_max, clients_refused, users;
-    bool evicts;        /* Its maxmemory-policy is not noeviction, */
-    uint64_t evictable; /* and allows to evict so many keys. */
+    bool evicts;                            /* Its maxmemory-policy is not noeviction, */
+    uint64_t evictable;                     /* and allows to evict so many keys. */
+    uint64_t evicted;                       /* Keys that it has evicted since it started. */
+    char policy[24], evicted_databases[48]; /* maxmemory-policy, maxmemory-databases; empty: not told. */
     uint64_t election_timeout_us, heartbeat_us, certificate_expires_s; /* The last one since 1970; 0: none. */
     uint64_t scrubbed_us, scrub_found; /* When it last had read all that it stores; damaged parts. */
     uint64_t damaged_us, mended;       /* When it last found damage in its log, 0: never; what it got back. */

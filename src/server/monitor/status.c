@@ -94,6 +94,7 @@ void fl__overview_take(struct fl_server *server, struct fl__overview *out)
     out->expired = counts.expired;
     out->evicted = counts.evicted;
     out->eviction_policy = server->cluster->policy;
+    out->spared = server->cluster->spared;
     out->evictable = count_evictable(server);
     out->hits = counts.hits;
     out->misses = counts.misses;
@@ -426,6 +427,9 @@ static void add_vitals(cJSON *root, const struct fl__overview *overview)
     cJSON_AddStringToObject(root, "full", full_text(overview->node.log_room));
     add_number(root, "memory_max", overview->memory_max);
     cJSON_AddStringToObject(root, "maxmemory_policy", fl__policy_name(overview->eviction_policy));
+    char databases[FL__CLUSTER_VALUE_SIZE];
+    fl__cluster_settings_print(FL__MAXMEMORY_DATABASES, overview->spared, databases);
+    cJSON_AddStringToObject(root, "maxmemory_databases", databases);
     cJSON_AddBoolToObject(root, "evicts", fl__policy_evicts(overview->eviction_policy));
     add_number(root, "evicted", overview->evicted);
     add_number(root, "evictable", overview->evictable);

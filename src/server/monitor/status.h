@@ -37,6 +37,7 @@ struct fl__overview {
     uint64_t expires, expired, hits, misses, clients_memory, clients_refused, process_id, memory_max;
     uint64_t evicted, evictable; /* Keys that were evicted; keys that the policy allows to evict. */
     uint32_t eviction_policy;    /* enum fl__policy */
+    uint32_t spared;             /* The databases that maxmemory-databases leaves out, as bits. */
     uint64_t clients_accepted, clients_max, bytes_received, bytes_sent, applied_commands, log_max;
     uint64_t events[FL_NODE_EVENT_KINDS];   /* How many of each kind. */
     struct fl__loss losses[FL_MEMBERS_MAX]; /* The last of each member, in no order. */

@@ -29,7 +29,8 @@ static const struct fl_explanation explanations[] = {
     {FL__CODE_STOPPING, "CLUSTERDOWN", "the node is stopping",
      "The node is being stopped, and accepts no more commands. The command was not executed.",
      "An operator or the service manager stopped the process.",
-     "Send the command to another node; clients that know several addresses do so automatically."},
+     "Repeat the command on another node. Clients that know several addresses reconnect automatically, but "
+     "many pass this error to the application, which must then repeat the command."},
     {FL__CODE_MEMORY_MAX, "OOM", "maxmemory is reached",
      "Keys and values on this node take more memory than maxmemory allows, so commands that may add to them "
      "are refused. Reading and deleting work. The command was not executed.",
