@@ -62,6 +62,7 @@ async function aFileMaySetThePolicy() {
     const { code, stderr } = await check(line);
     assert.equal(code, 0, stderr);
   }
+  assert.equal((await check('redis.maxmemory-samples = 10\nredis.lfu-decay-time = 5')).code, 0);
   assert.match((await check('maxmemory-policy = lru')).stderr, /maxmemory-policy[^]*allkeys-lru/);
 }
 
@@ -119,11 +120,57 @@ async function settingsOutliveARestart() {
   await assert.rejects(overfill(cluster.ports[0], 'third'), /OOM/);
 }
 
+const upWith = (...options) => cluster.command('up', '--dir', cluster.directory, '--', ...options);
+
+async function upSaysWhatBecomesOfOptions() {
+  const wrong = await upWith('--announce-redis-version', 'banana');
+  assert.equal(wrong.code, 2);
+  assert.match(wrong.stderr, /three numbers/);
+  const options = ['--maxmemory=2mb', '--maxmemory-policy', 'allkeys-random'];
+  const { stdout } = await upWith(...options);
+  assert.match(stdout, new RegExp(`not saved[^]* down --dir \\S+ && \\S+ up --dir \\S+ -- ${options.join(' ')}\n`));
+  assert.match(stdout, /unless you add them: --maxmemory-databases all\n/);
+  await cluster.down();
+  assert.match((await upWith(...options)).stdout, /are dropped: --maxmemory-databases all\n/);
+  await untilAllSay('maxmemory-policy', 'allkeys-random');
+}
+
+async function importWarnsOfEvictions() {
+  const dump = join(scratch, 'dump.rdb');
+  const load = () => cluster.command('import', dump, '--replace', '--dir', cluster.directory);
+  await cluster.must('export', dump, '--dir', cluster.directory);
+  const roomy = await load();
+  assert.deepEqual([roomy.code, roomy.stderr], [0, '']);
+  await using(cluster.ports[0], 0, (client) => client.flushall());
+  await cluster.settle();
+  for (const port of cluster.ports) await using(port, 0, (client) => client.config('SET', 'maxmemory', '600kb'));
+  await overfill(cluster.ports[0], 'fourth');
+  const tight = await load();
+  assert.equal(tight.code, 0, tight.stderr);
+  assert.match(tight.stderr, /^warning: .* evicted [\d,]+ keys during the import/);
+  assert.match((await cluster.command('import', 'dump.rbd')).stderr, /no file of that name/);
+  for (const words of [['up', '--restore', dump], ['backup', 'restore', dump]]) {
+    const { code, stderr } = await cluster.command(...words, '--dir', join(scratch, 'unused'));
+    assert.equal(code, 1);
+    assert.match(stderr, /is an RDB file[^]* import\s+\S+dump\.rdb/);
+  }
+}
+
+async function doctorSaysWhyNothingIsEvicted() {
+  await using(cluster.ports[0], 0, (client) => client.config('SET', 'maxmemory-databases', '2,3'));
+  await cluster.settle();
+  const { stdout } = await cluster.command('doctor', '--dir', cluster.directory);
+  assert.match(stdout, /maxmemory-policy allkeys-random\s+maxmemory-databases is 2,3/);
+}
+
 try {
   await aFileMaySetThePolicy();
   await aFullCacheTakesWrites();
   await eventsOutliveTheNodeThatWasAsked();
   await settingsOutliveARestart();
+  await upSaysWhatBecomesOfOptions();
+  await importWarnsOfEvictions();
+  await doctorSaysWhyNothingIsEvicted();
   console.log('a full cache takes writes, and its settings outlive a fail-over and a restart');
 } finally {
   await cluster.down();

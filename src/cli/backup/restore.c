@@ -72,10 +72,37 @@ bool fl__backup_check(struct fl_io *io, const char *path, struct fl_backup *back
 
 /* --------------------------------------------------------------------------------------- `show`, `verify` */
 
-static bool is_file(const char *path)
+static bool is_rdb_file(const char *path)
+{
+    char head[sizeof "VALKEY"] = "";
+    FILE *file = fopen(path, "rbe");
+    if (file == NULL)
+        return false;
+    const bool is_read = fread(head, sizeof head - 1, 1, file) == 1;
+    (void)fclose(file);
+    return is_read && (strncmp(head, "REDIS", strlen("REDIS")) == 0 || strcmp(head, "VALKEY") == 0);
+}
+
+static void say_rdb_file(const char *path)
+{
+    char program[FL__WORD_SIZE], word[FL__WORD_SIZE];
+    fl__program(program);
+    fl__say_error(FL__CODE_FILE, "%s is an RDB file, not a backup of Fairlead", path);
+    fl__say_fact("do", "start a cluster, and copy the keys into it: %s import %s", program,
+                 fl__shell_word(path, word, sizeof word));
+}
+
+/* False, with an error, for what users mistake for a backup. */
+static bool may_be_backup(const char *path)
 {
     struct stat about;
-    if (stat(path, &about) != 0 || !S_ISDIR(about.st_mode))
+    if (stat(path, &about) != 0)
+        return true;
+    if (S_ISREG(about.st_mode) && is_rdb_file(path)) {
+        say_rdb_file(path);
+        return false;
+    }
+    if (!S_ISDIR(about.st_mode))
         return true;
     fl__say_error(FL__CODE_FILE, "%s is a directory, not a backup", path);
     fl__say_fact("do", "name the file that `backup save` has written");
@@ -105,7 +132,7 @@ static int run_backup_show(const struct fl__command_line *call)
     struct fl_server_contents contents;
     const struct fl_server_examination how = {0};
     struct fl_backup *backup = calloc(1, sizeof *backup);
-    struct fl_io *io = backup != NULL && is_file(call->arguments[0]) ? fl__file_engine_create() : NULL;
+    struct fl_io *io = backup != NULL && may_be_backup(call->arguments[0]) ? fl__file_engine_create() : NULL;
     int code = FL__EXIT_REFUSED;
     if (io != NULL && fl_server_backup(io, call->arguments[0], &how, backup, &contents, &report) == FL_OK) {
         if (fl__backup_wants_json(&call->settings))
@@ -126,7 +153,7 @@ static int run_backup_verify(const struct fl__command_line *call)
 {
     struct fl_server_contents contents;
     struct fl_backup *backup = calloc(1, sizeof *backup);
-    struct fl_io *io = backup != NULL && is_file(call->arguments[0]) ? fl__file_engine_create() : NULL;
+    struct fl_io *io = backup != NULL && may_be_backup(call->arguments[0]) ? fl__file_engine_create() : NULL;
     bool is_good = io != NULL && fl__backup_check(io, call->arguments[0], backup, &contents);
     if (fl__backup_wants_json(&call->settings)) {
         cJSON *json = fl__backup_json(call->arguments[0], is_good ? backup : NULL, &contents);
@@ -343,7 +370,7 @@ bool fl__backup_is_good(const char *path)
 {
     struct fl_server_contents contents;
     struct fl_backup *backup = calloc(1, sizeof *backup);
-    struct fl_io *io = backup != NULL && is_file(path) ? fl__file_engine_create() : NULL;
+    struct fl_io *io = backup != NULL && may_be_backup(path) ? fl__file_engine_create() : NULL;
     bool is_good = io != NULL && fl__backup_check(io, path, backup, &contents);
     if (io != NULL)
         fl_io_uv_destroy(io);
@@ -413,7 +440,7 @@ static int run_backup_restore(const struct fl__command_line *call)
     int code = is_read ? FL__EXIT_OK : FL__EXIT_USAGE;
     if (code == FL__EXIT_OK) {
         restoring->beginning.directory = directory;
-        struct fl_io *io = is_file(call->arguments[0]) ? fl__file_engine_create() : NULL;
+        struct fl_io *io = may_be_backup(call->arguments[0]) ? fl__file_engine_create() : NULL;
         code = io != NULL ? restore(call, io, restoring) : FL__EXIT_REFUSED;
         if (io != NULL)
             fl_io_uv_destroy(io);

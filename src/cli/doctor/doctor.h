@@ -100,6 +100,8 @@ const char *fl__certificate_trouble(const struct fl__view *view);
 /* -------------------------------------------------------------------------------- memory (rules_memory.c) */
 
 void fl__rules_memory_limits(const struct fl__exam *exam, struct fl__findings *out);
+/* Adds why the policy of a full cache finds no key to evict. */
+void fl__rules_memory_say_unevictable(struct fl__finding *finding, const struct fl__vitals *vitals);
 
 /* ----------------------------------------------------------------------------------- disks (rules_disk.c) */
 

@@ -387,6 +387,8 @@ static void find_full_memory(const struct fl__exam *exam, struct fl__findings *o
                             "keys and values on %s use %s maxmemory", fl__view_name(view),
                             view->vitals.memory > view->vitals.memory_max ? "more than" : "nearly all of");
         fl__finding_say(finding, "now", "%s of %s", used, limit);
+        if (view->vitals.evicts)
+            fl__rules_memory_say_unevictable(finding, &view->vitals);
         fl__finding_say(finding, "then",
                         "above maxmemory, writes that add data are refused (-OOM). Reads and deletes work");
         fl__finding_say(finding, "do",

@@ -1,8 +1,10 @@
-/* rules_memory.c - the rule of `doctor` about the limits of memory in a cluster that evicts keys. */
+/* rules_memory.c - the rules of `doctor` about memory in a cluster that evicts keys. */
 #include "cli/common/cli.h"
 #include "cli/common/value.h"
 #include "cli/doctor/doctor.h"
 #include "cli/query/remedy.h"
+
+#include <string.h>
 
 #define ALIKE_PERCENT 90 /* Machines of one size give slightly different limits for "80%". */
 
@@ -63,4 +65,19 @@ void fl__rules_memory_limits(const struct fl__exam *exam, struct fl__findings *o
     fl__finding_say(finding, "then", "%s evicts keys on all nodes, so the cluster holds %s at most",
                     fl__view_name(lowest), size);
     say_remedy(finding, exam, lowest);
+}
+
+void fl__rules_memory_say_unevictable(struct fl__finding *finding, const struct fl__vitals *vitals)
+{
+    const char *databases = vitals->evicted_databases;
+    const bool is_volatile = strncmp(vitals->policy, "volatile-", strlen("volatile-")) == 0;
+    fl__finding_say(finding, "why", "no key may be evicted under maxmemory-policy %s", vitals->policy);
+    if (is_volatile)
+        fl__finding_say(
+            finding, "",
+            "that policy evicts only keys with a time to live; the allkeys- policies evict others too");
+    if (databases[0] != '\0' && strcmp(databases, "all") != 0)
+        fl__finding_say(finding, "",
+                        "maxmemory-databases is %s, so the keys of other databases are never evicted",
+                        databases);
 }

@@ -227,7 +227,8 @@ static const struct fl_explanation pages[] = {
      "cluster is unchanged.",
      "A value has no RDB encoding that all servers read, such as a hash whose fields expire. Or the data comes from a "
      "newer version, the snapshot is damaged, or the largest value does not fit in memory.",
-     "With --resp, the command writes commands for `redis-cli --pipe`, which can express every value."},
+     "With --resp, the command writes commands for `redis-cli --pipe`, which also cover these values. Hashes whose "
+     "fields expire then need Redis 7.4 or Valkey 9, or later."},
     {FL__CODE_CHANGE_BUSY, "error", "another membership change is in progress",
      "The cluster makes one membership change at a time. This command changed nothing.",
      "A node was added or replaced a short while ago, and is still catching up; or another command is "
@@ -362,8 +363,9 @@ static const struct fl_explanation pages[] = {
     {FL__CODE_MEMORY_NEARLY_FULL, "warning", "memory is near maxmemory",
      "Keys and values use more than 80 % of maxmemory. Above maxmemory, commands that may add data are refused "
      "(FL3003). Reads and deletes work.",
-     "Clients store more than was planned. There is no key that maxmemory-policy allows to evict.",
-     "Delete keys, let them expire, or raise maxmemory on each node."},
+     "Clients store more than was planned. No key may be evicted: maxmemory-policy is noeviction, or it is a "
+     "volatile- policy and no key has a time to live, or the keys are outside maxmemory-databases.",
+     "Delete keys, let them expire, or raise maxmemory on each node. In a cache, check these two settings."},
     {FL__CODE_MANY_CLIENTS, "warning", "there are too many clients",
      "The number of connections to a node is limited. The node has refused connections, or will soon.",
      "Applications open a new connection for each request, or keep more connections open than they use.",

@@ -364,7 +364,8 @@ const struct fl__verb fl__verb_export = {
         "that file as their dump.rdb. Writes and reads go on meanwhile. Times to live become dates. Users are not\n"
         "exported. With - as FILE, the export is written to stdout.\n\n"
         "Hashes whose fields expire need --resp, because Redis and Valkey store them in different ways. Load that result\n"
-        "into a running server with `redis-cli --pipe < FILE`. It replaces the keys of the same names there.\n\n"
+        "into a running server with `redis-cli --pipe < FILE`. It replaces the keys of the same names there.\n"
+        "Fields that expire need Redis 7.4 or Valkey 9, or later.\n\n"
         "FILE appears only when it is complete.\n\n"
         "Exit: 0 exported, 1 it failed, 3 the cluster has no leader, 4 no node answers, 5 exported, but the nodes have\n"
         "different data, and nobody knows which is right.",

@@ -412,13 +412,20 @@ static void say_copied(const struct fl__import *import)
     fflush(stdout);
 }
 
+static void warn_of_evictions(struct fl__import *import)
+{
+    if (!import->is_ended)
+        fl__import_evictions_warn(&import->evictions, import->to.survey, import->to.asker);
+}
+
 static void say_followed(const struct fl__import *import)
 {
     char changes[32];
     if (import->sheet.is_first_over && !import->is_quiet)
-        printf("%s change%s copied since: the cluster has all that the source has%s\n",
+        printf("%s change%s copied since: the cluster has all that the source has%s%s\n",
                fl__grouped(import->sheet.changes, changes), import->sheet.changes == 1 ? "" : "s",
-               import->url.has_database ? " in that database" : "");
+               import->url.has_database ? " in that database" : "",
+               import->evictions.count > 0 ? ", except the evicted keys" : "");
 }
 
 /* How far it came, and how to go on. */
@@ -551,6 +558,7 @@ static int copy_file(struct fl__import *import, const char *path)
     import->polls = NULL;
     fl__progress_end(&import->progress);
     say_copied(import);
+    warn_of_evictions(import);
     const int code = finish(import);
     return fl__import_file_say_if_partial(import) && code == FL__EXIT_OK ? FL__EXIT_DEGRADED : code;
 }
@@ -574,9 +582,11 @@ static int copy_all(struct fl__import *import)
         wait_and_serve(import);
     fl__progress_end(&import->progress);
     say_copied(import);
+    warn_of_evictions(import);
     if (import->follows && goes_on(import)) {
         follow(import);
         fl__progress_end(&import->progress);
+        warn_of_evictions(import);
     }
     return finish(import);
 }
@@ -606,6 +616,7 @@ static int act(struct fl__survey *survey, const struct fl__asker *asker, const s
     import->to.pile = &import->pile;
     import->to.survey = survey;
     import->to.asker = asker;
+    fl__import_evictions_begin(&import->evictions, survey);
     if (fl__import_is_file(call->arguments[0]))
         code = copy_file(import, call->arguments[0]);
     else if ((code = fl__import_read_login(import, call)) == FL__EXIT_OK)
@@ -637,6 +648,8 @@ static int run_import(const struct fl__command_line *call)
     if (problem == NULL)
         return fl__survey_act(call, act);
     fl__say_error(FL__CODE_USAGE, "the source is not a Redis address: %s", problem);
+    if (strstr(call->arguments[0], "://") == NULL) /* The name is not printed: it may hold a password. */
+        fl__say_fact("now", "there is no file of that name either");
     fl__say_fact("want",
                  "HOST:PORT, such as 127.0.0.1:6379, or redis[s]://[USER:PASSWORD@]HOST[:PORT][/DATABASE]");
     fl__say_fact("or", "an RDB file, such as ./dump.rdb");

@@ -10,6 +10,7 @@
 #include <fairlead/io.h>
 
 #include "cli/import/import_count.h"
+#include "cli/import/import_evictions.h"
 #include "cli/import/import_follow.h"
 #include "cli/import/import_parcel.h"
 #include "cli/import/import_source.h"
@@ -60,6 +61,7 @@ struct fl__import {
     bool is_stopped; /* By Ctrl-C: what was read is still written. */
     bool is_ending;  /* Also by Ctrl-C, once all was read: no more changes will come. */
     bool is_ended;   /* By SIGTERM, or by Ctrl-C once more: at once. */
+    struct fl__import_evictions evictions;
 };
 
 /* Reads the URL and the options for the source's login. An exit code; other than 0: the error was printed. */

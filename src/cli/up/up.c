@@ -27,6 +27,7 @@
 #include "cli/up/login_advice.h"
 #include "cli/up/ports.h"
 #include "cli/up/resize.h"
+#include "cli/up/serve_options.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -155,26 +156,6 @@ static bool wipe(struct up *up)
     return true;
 }
 
-/* The options of each `serve` are part of the cluster: given again, they replace those from before. */
-static bool keep_rest(struct up *up)
-{
-    struct fl__cluster *cluster = &up->cluster;
-    if (up->call->rest == NULL)
-        return true;
-    for (unsigned i = 0; i < cluster->serve_count; i++)
-        free(cluster->serve[i]);
-    free(cluster->serve);
-    cluster->serve_count = 0;
-    cluster->serve = calloc(up->call->rest_count + 1, sizeof *cluster->serve);
-    for (unsigned i = 0; i < up->call->rest_count && cluster->serve != NULL; i++) {
-        cluster->serve[i] = strdup(up->call->rest[i]);
-        if (cluster->serve[i] == NULL)
-            return false;
-        cluster->serve_count++;
-    }
-    return cluster->serve != NULL;
-}
-
 /* A backup makes a new cluster, and is looked at before anything is deleted for it. */
 static bool check_backup(const struct up *up)
 {
@@ -207,7 +188,7 @@ static int prepare(struct up *up)
         return FL__EXIT_REFUSED;
     if (cluster->exists && (code = check_shape(up)) != FL__EXIT_OK)
         return code;
-    if (!keep_rest(up))
+    if (!fl__serve_options_replace(up))
         return FL__EXIT_REFUSED;
     if (cluster->exists)
         return FL__EXIT_OK;
@@ -445,6 +426,7 @@ static int start_all(struct up *up)
     }
     if (!fl__cluster_save(cluster) || !begin_with_backup(up))
         return FL__EXIT_REFUSED;
+    fl__serve_options_print_dropped(up);
     for (unsigned i = 0; i < cluster->count; i++) {
         up->is_lost[i] = !up->was_running[i] && fl__retired_nodes_is_lost(cluster, i);
         lost += up->is_lost[i];
@@ -585,7 +567,10 @@ static int bring_up(struct up *up)
     unsigned running = fl__process_running(&up->cluster);
     if (running == up->cluster.count) {
         fl__survey_local(&up->survey, &up->asker, &up->cluster);
-        return has_other_members(up) ? resize(up) : fl__up_report_running(up);
+        if (!has_other_members(up))
+            return fl__up_report_running(up);
+        fl__serve_options_print_dropped(up);
+        return resize(up);
     }
     if (running > 0 && !fl__settings_flag(&up->call->settings, "quiet"))
         printf("%u of %u nodes are up already; starting the others.\n", running, up->cluster.count);
@@ -618,6 +603,7 @@ static int run_up(const struct fl__command_line *call)
     int code = bring_up(up);
     fl__asker_release(&up->asker);
     fl__cluster_close(&up->cluster);
+    free(up->dropped);
     free(up);
     return code;
 }

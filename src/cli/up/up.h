@@ -24,6 +24,7 @@ struct up {
     bool is_complete;               /* These are started, too. */
     bool has_died[FL__LOCAL_MAX];   /* While it was starting, and the others go on without it. */
     char refusal[FL__PROBLEM_SIZE]; /* Of the test write; empty: none yet. */
+    char *dropped; /* Earlier options that are not given again, with a blank before each word; or NULL. */
 };
 
 void fl__up_print_nodes(const struct fl__survey *survey); /* A line for each node. */

@@ -6,6 +6,7 @@
 #include "cli/doctor/fatal.h"
 #include "cli/doctor/long_entry.h"
 #include "cli/query/survey.h"
+#include "cli/up/serve_options.h"
 #include "cli/up/up.h"
 #include "client/client.h"
 
@@ -153,15 +154,12 @@ void fl__up_print_ready(struct up *up)
 
 int fl__up_report_running(struct up *up)
 {
-    char dir[FL__WORD_SIZE] = "";
     if (!fl__settings_flag(&up->call->settings, "quiet")) {
         printf("The cluster in %s runs already; nothing was changed.\n", up->cluster.shown);
         fl__up_print_nodes(&up->survey);
         printf("%s\n", up->survey.verdict);
         fl__up_print_entry_advice(up, stdout);
-        if (up->call->rest_count > 0)
-            printf("  note   the options after -- take effect when the nodes start: first run %s down%s\n",
-                   up->call->program, fl__advice_option(&up->call->settings, "dir", dir, sizeof dir));
+        fl__serve_options_print_unsaved(up);
     }
     return fl__health_exit(up->survey.health);
 }

@@ -296,8 +296,12 @@ static void test_a_full_cache_is_fine_unless_its_limits_differ(void **state)
     ASSERT_FOUND(make_full_cache(0), 4034);
     assert_says("config set maxmemory 1073741824");
     struct fl__exam *exam = make_full_cache(1 << 30);
-    exam->survey.views[2].vitals.evictable = 0;
+    struct fl__vitals *vitals = &exam->survey.views[2].vitals;
+    vitals->evictable = 0;
+    snprintf(vitals->policy, sizeof vitals->policy, "volatile-lru");
     ASSERT_FOUND(exam, 4011);
+    assert_says("under maxmemory-policy volatile-lru");
+    assert_says("only keys with a time to live");
 }
 
 static void test_refused_clients_are_a_hint_and_too_many_a_warning(void **state)
