@@ -368,5 +368,5 @@ const struct fl__verb fl__verb_export = {
         "Fields that expire need Redis 7.4 or Valkey 9, or later.\n\n"
         "FILE appears only when it is complete.\n\n"
         "Exit: 0 exported, 1 it failed, 3 the cluster has no leader, 4 no node answers, 5 exported, but the nodes have\n"
-        "different data, and nobody knows which is right.",
+        "different data, and it is unknown which is right.",
 };

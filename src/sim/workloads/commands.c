@@ -46,7 +46,7 @@ static const char *const others[] = {
     "COPY x%u x%u DB 4 REPLACE",
     "SWAPDB 3 4",
     "EVAL redis.call('select',3);return(redis.call('flushdb')) 0",
-    "FUNCTION LOAD REPLACE " LIBRARY,
+    ("FUNCTION LOAD REPLACE " LIBRARY),
     "FCALL f%u 1 c1",
     "FCALL f%u 1 c2",
     "FUNCTION DELETE l%u",

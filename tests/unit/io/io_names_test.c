@@ -321,7 +321,7 @@ static void test_what_is_wrong_with_a_port_is_told_with_what_to_do(void **state)
     assert_int_equal(listen_patiently(world, &none, "away.test:7600", &lines, &report), FL_ENOTHERE);
     assert_non_null(strstr(report.text, "not one of this machine"));
     assert_int_equal(listen_patiently(world, &none, "nonsense", &lines, &report), FL_EADDR);
-    assert_non_null(strstr(report.text, "no address"));
+    assert_non_null(strstr(report.text, "is not an address"));
     assert_int_equal(lines.count, 0);
     world->io->vtable->close_listener(world->io, listener);
 }
