@@ -610,13 +610,13 @@ if(TARGET fairlead_static)
     set_tests_properties(threads_count PROPERTIES LABELS unit WORKING_DIRECTORY ${PROJECT_BINARY_DIR}/examples
                          PASS_REGULAR_EXPRESSION "all counted to 400\n.*all counted to 800\n$")
     add_test(NAME counter_lives COMMAND example_counter_sim 1 20)
-    set_tests_properties(counter_lives PROPERTIES LABELS unit PASS_REGULAR_EXPRESSION "20 lives"
+    set_tests_properties(counter_lives PROPERTIES LABELS unit PASS_REGULAR_EXPRESSION "20 runs"
                          FAIL_REGULAR_EXPRESSION "Sanitizer;runtime error")
     add_test(NAME leases_hold COMMAND example_lease_sim 1 20)
-    set_tests_properties(leases_hold PROPERTIES LABELS unit PASS_REGULAR_EXPRESSION "20 lives"
+    set_tests_properties(leases_hold PROPERTIES LABELS unit PASS_REGULAR_EXPRESSION "20 runs"
                          FAIL_REGULAR_EXPRESSION "Sanitizer;runtime error")
     add_test(NAME money_stays COMMAND example_bank_sim 1 20)
-    set_tests_properties(money_stays PROPERTIES LABELS unit PASS_REGULAR_EXPRESSION "20 lives"
+    set_tests_properties(money_stays PROPERTIES LABELS unit PASS_REGULAR_EXPRESSION "20 runs"
                          FAIL_REGULAR_EXPRESSION "Sanitizer;runtime error")
     # Twice: what the first run counted the second one finds in the log.
     set(data ${PROJECT_BINARY_DIR}/examples/counter-data)

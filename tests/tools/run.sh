@@ -131,7 +131,7 @@ ran "sim_some_test detect_leaks=1:detect_stack_use_after_return=0"
 ran "cmake --build build-tsan -j2 --target fairlead web_test"
 ran_not "long_test in build-"
 says "skipped: process/import on libuv: there is no Redis"
-sed '1,/^== the slowest tests/d' "$scratch/said" | grep '^ *[0-9]* s  ' >slowest
+sed '1,/^== the slowest tests/d' "$scratch/said" | grep '^ *[0-9]* s, ' >slowest
 [ "$(wc -l <slowest)" = 10 ] && sort -c -s -k1,1rn slowest || fail "it does not list the ten slowest tests in their order"
 ends_with "30 passed, 0 failed, 1 skipped" 0 ./test all
 

@@ -191,7 +191,7 @@
                   "bylex:pure-token=BYLEX) rev:pure-token=REV? offset_count:block=LIMIT?(offset:integer "
                   "count:integer)"},
     {COMMAND("zrank", -3, READ), .store = fl__zset_zrank, .level = FL__TYPES_LEVEL,
-     .extension = {FL__NEWER_COMMANDS_LEVEL, 4}, .null_array_from = 4,
+     .extension = {FL__NEWER_COMMANDS_LEVEL, 4, NULL}, .null_array_from = 4,
      .flags = FL__READONLY | FL__FAST,
      .categories = FL__OF_READ | FL__OF_SORTED_SET | FL__OF_FAST,
      KEYS(1, 1, 1, "RO access"),
@@ -258,7 +258,7 @@
      .arguments = "key:key max:double min:double withscores:pure-token=WITHSCORES? "
                   "offset_count:block=LIMIT?(offset:integer count:integer)"},
     {COMMAND("zrevrank", -3, READ), .store = fl__zset_zrevrank, .level = FL__TYPES_LEVEL,
-     .extension = {FL__NEWER_COMMANDS_LEVEL, 4}, .null_array_from = 4,
+     .extension = {FL__NEWER_COMMANDS_LEVEL, 4, NULL}, .null_array_from = 4,
      .flags = FL__READONLY | FL__FAST,
      .categories = FL__OF_READ | FL__OF_SORTED_SET | FL__OF_FAST,
      KEYS(1, 1, 1, "RO access"),

@@ -1,5 +1,6 @@
 /* snapshot_commands_test.c - the keys in a part of a saved keyspace (snapshot_keys.c), and the commands that
  * show them (snapshot_commands.c). The node is the test's own: see support/server_world.h. */
+#include "keyspace/store/snapshot_format.h"
 #include "keyspace/store/snapshot_keys.h"
 #include "keyspace/store/snapshot_write.h"
 #include "keyspace/store/store.h"
@@ -173,7 +174,7 @@ static void test_where_no_key_begins_there_is_an_error(void **state)
     for (uint64_t offset = 1; offset < 40; offset++) {
         struct fl__snapshot_keys *look = fl__snapshot_keys_create(log.store, offset);
         struct fl__bytes piece = {picture.data + offset, 64};
-        if (picture.data[offset] > 4) /* The kinds that there are. */
+        if (picture.data[offset] > FL__SECTION_LIBRARIES) /* The last kind. */
             assert_int_equal(fl__snapshot_keys_feed(look, piece, on_key, &seen), FL_EVERSION);
         fl__snapshot_keys_destroy(look);
     }
@@ -188,7 +189,8 @@ static void test_checksums_say_what_a_snapshot_is(void **state)
     (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
-    expect(client, "FAIRLEAD CHECKSUMS 7", "-ERR this node has no snapshot of entry 7, or not any more\r\n");
+    expect(client, "FAIRLEAD CHECKSUMS 7",
+           "-ERR this node has no snapshot of entry 7, or no longer has it\r\n");
     world->node->inspect = inspect;
     picture.size = 2 * FL_SNAPSHOT_PIECE + 1;
     expect_part(client, "FAIRLEAD CHECKSUMS 7",
@@ -210,7 +212,7 @@ static void test_a_backup_gets_the_head_and_then_the_pieces(void **state)
     (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
-    expect(client, "FAIRLEAD BACKUP 7", "-ERR this node has no snapshot of entry 7, or not any more\r\n");
+    expect(client, "FAIRLEAD BACKUP 7", "-ERR this node has no snapshot of entry 7, or no longer has it\r\n");
     world->node->inspect = inspect;
     picture.size = 9 * FL_SNAPSHOT_PIECE + 1;
     expect(client, "FAIRLEAD BACKUP 7",
