@@ -5,7 +5,8 @@
  *
  *   - A new command, container or subcommand has a `level`; a LOCAL one has a `script_level`. Below that
  *     level it is unknown. Its body needs no check.
- *   - A higher number of arguments: `.extension = {LEVEL, 4}`. Below that level, a call with 4 arguments or
+ *   - A higher number of arguments: `.extension = {LEVEL, 4, NULL}`. Below that level, a call with 4
+ *   arguments or
  *     more is an arity error. The body needs no check.
  *   - A new option: `.extension = {LEVEL, 5, has_option}`. Only the body knows which of a call's errors came
  *     first, so the body treats the option as any unknown word unless fl__call_knows() the level.

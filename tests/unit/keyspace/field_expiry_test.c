@@ -451,7 +451,7 @@ static void test_random_commands_follow_a_model_also_on_a_node_that_loads_snapsh
         if (step % 3 == 0)
             copy_state(&nodes[0], &nodes[1]);
     }
-    assert_true(backlog_count > 100);
+    assert_true(backlog_count > seeds_count(3000, 100000) / 100);
     calls_end(&nodes[0]);
     calls_end(&nodes[1]);
 }
