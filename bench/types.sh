@@ -113,6 +113,7 @@ measure_speed() {
 }
 
 for part in $parts; do
+    rm -rf "$work/cluster" "$work/redis" # Keys and settings of the last part.
     case $part in
     speed)
         start_both

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # types_tracking.sh - the part "tracking" of types.sh: GET with and without CLIENT TRACKING, and the memory of a tracked key.
 #
-#   NAME.get.ops, NAME.tracked_get.ops   50 clients, 16 commands in flight on each; ratio.tracked_get: Fairlead's second by its first
+#   NAME.getN.ops, NAME.tracked_getN.ops 50 clients, N commands in flight on each; ratio.tracked_getN: Fairlead's second by its first
 #   NAME.bytes.tracked_key               growth of the resident memory for each tracked key, with a name of 8 bytes
 
 resident_memory() { # PID
@@ -22,9 +22,12 @@ weigh_tracking() { # NAME PORT PID
 }
 
 load_tracking() { # NAME PORT PID
-    "$work/load" --port "$2" --pid "$3" --name "$1.get" --keys 100000 --call "GET k:#" --clients 50 --depth 16 --seconds "$seconds"
-    "$work/load" --port "$2" --pid "$3" --name "$1.tracked_get" --keys 100000 --call "GET k:#" --clients 50 --depth 16 \
-        --seconds "$seconds" --first "CLIENT TRACKING ON"
+    for depth in 1 16; do
+        "$work/load" --port "$2" --pid "$3" --name "$1.get$depth" --keys 100000 --call "GET k:#" --clients 50 --depth $depth \
+            --seconds "$seconds"
+        "$work/load" --port "$2" --pid "$3" --name "$1.tracked_get$depth" --keys 100000 --call "GET k:#" --clients 50 --depth $depth \
+            --seconds "$seconds" --first "CLIENT TRACKING ON"
+    done
 }
 
 measure_tracking() {
@@ -38,5 +41,6 @@ measure_tracking() {
         load_tracking redis "$redis_port" "$redis_pid"
     done >"$work/tracking.raw"
     medians "$work/tracking.raw" | awk '{ print; v[$1] = $2 }
-        END { printf "ratio.tracked_get %.2f tracked/plain\n", v["fairlead.tracked_get.ops"] / v["fairlead.get.ops"] }'
+        END { for (d = 1; d <= 16; d += 15)
+            printf "ratio.tracked_get%d %.2f tracked/plain\n", d, v["fairlead.tracked_get" d ".ops"] / v["fairlead.get" d ".ops"] }'
 }
