@@ -186,12 +186,17 @@ class Plan:
                 jobs.append(job)
         return jobs + self._sanitized_clusters(tree, build)
 
-    def asan_in_turns(self) -> list[Job]:
-        """As `asan`, but with only a third of the tests that are marked for this. The commit decides which third."""
-        jobs = self.asan()
-        marked = [job.name for job in jobs if self.marks.has(job.name.removesuffix(" (asan)"), "asan in turns")]
-        chosen = sorted(marked)[commit_number() % TURNS::TURNS]
+    def _in_turns(self, jobs: list[Job], mark: str) -> list[Job]:
+        """Of the jobs that have the mark, only a third stays. The commit decides which third."""
+        marked = sorted(job.name for job in jobs if self.marks.has(job.name.removesuffix(" (asan)"), mark))
+        chosen = marked[commit_number() % TURNS::TURNS]
         return [job for job in jobs if job.name not in marked or job.name in chosen]
+
+    def plain_in_turns(self) -> list[Job]:
+        return self._in_turns(self.plain(), "in turns")
+
+    def asan_in_turns(self) -> list[Job]:
+        return self._in_turns(self.asan(), "asan in turns")
 
     def tsan(self) -> list[Job]:
         tree = sanitized("tsan", TSAN_OPTIONS="halt_on_error=1:second_deadlock_stack=1")
