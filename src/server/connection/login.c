@@ -348,13 +348,22 @@ bool fl__login_prepare_rules(struct fl_server *server, const struct fl__bytes *a
     return false;
 }
 
-uint32_t fl__call_level(const struct fl__command *command, const struct fl__bytes *args, uint32_t arg_count)
+/* Not inlined, so that most calls need no stack frame for it. */
+static __attribute__((noinline)) uint32_t level_by_arguments(const struct fl__command *command,
+                                                             const struct fl__bytes *args, uint32_t arg_count)
 {
     uint32_t database = 0;
     if (fl__command_is_extended(command, args, arg_count))
         return command->extension.level;
     const bool selects = command->selects_database && fl__database_read(args[1], &database) == NULL;
     return selects && database > 0 ? FL__DATABASES_LEVEL : command->level;
+}
+
+uint32_t fl__call_level(const struct fl__command *command, const struct fl__bytes *args, uint32_t arg_count)
+{
+    if (command->extension.level == 0 && !command->selects_database)
+        return command->level;
+    return level_by_arguments(command, args, arg_count);
 }
 
 static uint64_t hash_call(const struct fl__client *client, const struct fl__bytes *args, uint32_t arg_count)

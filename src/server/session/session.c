@@ -477,8 +477,8 @@ static bool start_change(struct fl__client *client, const struct fl__command *co
     return is_started;
 }
 
-static bool start_allowed(struct fl__client *client, const struct fl__command *command,
-                          const struct fl__bytes *args, uint32_t arg_count)
+static inline bool start_allowed(struct fl__client *client, const struct fl__command *command,
+                                 const struct fl__bytes *args, uint32_t arg_count)
 {
     return fl__login_is_changed_by(command) ? start_change(client, command, args, arg_count)
                                             : start(client, command, args, arg_count);
