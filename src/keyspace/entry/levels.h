@@ -35,6 +35,12 @@
 #define FL__PREFER_LEVEL 11       /* Scripts and ACL rules know the name FAIRLEAD PREFER. */
 #define FL__BACKUP_STATE_LEVEL 11 /* The date of the last backup, and backup-max-age. */
 
+#define FL__SCRIPT_OOM_LEVEL 12    /* Above maxmemory, a script that has written may finish. */
+#define FL__WHOLE_CALL_LEVEL 12    /* An error that Redis does not have undoes a script or a transaction. */
+#define FL__BOUNDED_TRIM_LEVEL 12  /* A trim with a limit does bounded work, and never fails. */
+#define FL__LARGE_COPY_LEVEL 12    /* COPY is not subject to the limit of new data for one command. */
+#define FL__FUNCTION_COST_LEVEL 12 /* The cost of FCALL does not grow with the size of its library. */
+
 /* A command of this level or a later one is unknown in all entries below its level: command_level.h. */
 #define FL__HIDDEN_COMMANDS_LEVEL 10
 /* No row of the command table, and no extension of a row, has a higher level. */
