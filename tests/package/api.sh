@@ -26,7 +26,9 @@ compile() { # OUTPUT SOURCE PACKAGE...
 
 # All that its headers declared is used once.
 printf '#include <fairlead/sim.h>\n#include <fairlead/event.h>\n' >"$scratch/all.c"
-[ ! -f "$release/include/fairlead/backup.h" ] || echo '#include <fairlead/backup.h>' >>"$scratch/all.c"
+for header in backup discovery placement tls; do
+    [ ! -f "$release/include/fairlead/$header.h" ] || echo "#include <fairlead/$header.h>" >>"$scratch/all.c"
+done
 cc -E -P -I "$release/include" "$scratch/all.c" | python3 "$here/api_names.py" >"$scratch/names"
 [ "$(wc -l <"$scratch/names")" -gt 400 ] || fail "declares next to nothing, which cannot be"
 cat "$scratch/names" >>"$scratch/all.c"
@@ -59,6 +61,16 @@ try_twice() { # PROGRAM ARGUMENT EXPECTED PACKAGE...
     done
     grep -q "$expected" "$scratch/log" || fail "does not print '$expected': $program: $(cat "$scratch/log")"
 }
+if [ -f "$release/counter_node.c" ] && pkg-config --exists fairlead-tls; then
+    node=$scratch/counter_node
+    compile "$node" "$release/counter_node.c" fairlead-tls
+    sh "$here/counter.sh" "$(pkg-config --variable=prefix fairlead)/bin/fairlead" "$node" "$node" "$node" ||
+        fail "fails: counter_node"
+fi
+if [ -f "$release/figure7.c" ]; then
+    compile "$scratch/figure7" "$release/figure7.c" fairlead
+    "$scratch/figure7" >"$scratch/log" 2>&1 || fail "fails: figure7: $(cat "$scratch/log")"
+fi
 try_twice grow "$port" "counted to 6" fairlead
 try_twice threads "$port" "all counted to 800" fairlead
 try_twice own_loop "$port" "^first" fairlead

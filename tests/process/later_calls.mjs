@@ -1,6 +1,6 @@
 // later_calls.mjs - calls that fail before level 10 or 11, and succeed from then on. make_format.mjs writes them into
 // the log of an older version. Their errors get into the state, so another reply in a replay would change keys or
-// tokens.
+// tokens. The same holds for the calls whose effect changes at level 12, at the end of this file.
 
 // A stream with one entry, as Redis 7.0 dumps it.
 const STREAM_DUMP = Buffer.from(
@@ -69,4 +69,51 @@ export async function writeFeedCalls(client) {
     }
   }
   return asked;
+}
+
+const MOVE_JOB = "redis.call('zrem', KEYS[1], 'job') return redis.call('lpush', KEYS[2], 'job')";
+const MOVE_LIBRARY = `#!lua name=jobs\nredis.register_function('move', function(KEYS) ${MOVE_JOB} end)`;
+
+async function expectError(client, words, error) {
+  const reply = await attempt(client, words);
+  if (!error.test(reply?.error)) throw new Error(`${words.join(' ')}: ${JSON.stringify(reply)}`);
+  return reply;
+}
+
+async function transact(client, ...calls) {
+  for (const words of [['MULTI'], ...calls, ['EXEC']]) await attempt(client, words);
+}
+
+// Above maxmemory, each call tries to move a job. Most remove it from its sorted set, and then get -OOM for the list.
+async function writeCallsAboveMaxmemory(client) {
+  const keys = (name) => ['2', `delayed:${name}`, `waiting:${name}`];
+  await client.sendCommand(['FUNCTION', 'LOAD', MOVE_LIBRARY]);
+  for (const name of ['script', 'caught', 'function', 'queued', 'flag'])
+    await client.sendCommand(['ZADD', `delayed:${name}`, '1', 'job', '2', 'other']);
+  await client.sendCommand(['CONFIG', 'SET', 'maxmemory', '1']);
+  await expectError(client, ['EVAL', MOVE_JOB, ...keys('script')], /OOM/);
+  await expectError(client, ['EVAL', MOVE_JOB.replace("call('lpush", "pcall('lpush"), ...keys('caught')], /OOM/);
+  await attempt(client, ['FCALL', 'move', ...keys('function')]);
+  await attempt(client, ['EVAL', `#!lua flags=allow-oom\n${MOVE_JOB}`, ...keys('flag')]);
+  await transact(client, ['EVAL', MOVE_JOB, ...keys('queued')]);
+  await client.sendCommand(['CONFIG', 'SET', 'maxmemory', '0']);
+}
+
+// Each call writes a key, and then tries to change a feed.
+async function writeCallsOnFeed(client) {
+  const script = (verb) =>
+    `redis.call('incr', KEYS[1]) redis.${verb}('del', KEYS[2]) return redis.call('incr', KEYS[1])`;
+  await client.sendCommand(['FEED', 'CREATE', 'changes', 'PREFIX', 'guard:']);
+  await expectError(client, ['EVAL', script('call'), '2', 'guard:script', 'changes'], /feed/);
+  await attempt(client, ['EVAL', script('pcall'), '2', 'guard:caught', 'changes']);
+  await transact(client, ['INCR', 'guard:queued'], ['DEL', 'changes'], ['INCR', 'guard:queued']);
+  await transact(client, ['INCR', 'guard:swap'], ['SWAPDB', '0', '1']);
+  const once = ['ONCE', 'guard', ...LASTING, 'EVAL', script('call'), '2', 'guard:once', 'changes'];
+  return [[once, await expectError(client, once, /feed/)]];
+}
+
+// Calls that level 11 cuts off between two writes. Returns calls with the replies that they must keep.
+export async function writeCutOffCalls(client) {
+  await writeCallsAboveMaxmemory(client);
+  return writeCallsOnFeed(client);
 }

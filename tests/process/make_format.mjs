@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 
 import { Cluster, runLines } from './cluster.mjs';
 import { connect, readAll } from './contents.mjs';
-import { writeFeedCalls, writeLaterCalls } from './later_calls.mjs';
+import { writeCutOffCalls, writeFeedCalls, writeLaterCalls } from './later_calls.mjs';
 
 const [binary, name] = process.argv.slice(2);
 const FAR = '4102444800000'; // 2100-01-01
@@ -93,7 +93,8 @@ const dir = ['--dir', cluster.directory];
 try {
   await cluster.must('up', '3', ...dir, '--port', '21300', '--', '--segment-size', '256KiB');
   const client = await connect(21300);
-  const asked = name.endsWith('-later-calls') ? await writeLaterCalls(client) : await writeAllKinds(cluster, client);
+  const writeCalls = name === 'level-11-later-calls' ? writeCutOffCalls : writeLaterCalls;
+  const asked = name.endsWith('-later-calls') ? await writeCalls(client) : await writeAllKinds(cluster, client);
   const keys = await readAll(21300);
   await client.close();
   await cluster.settle();

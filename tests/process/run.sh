@@ -27,7 +27,9 @@ commands() {
         echo '/usr/bin/python3 "$here/../containers/run.py" "$binary"' # It has networks of its own.
         on_ports 'node "$here/real_clients.mjs" "$binary" "$counter"'
         on_ports 'node "$here/real_clients.mjs" "$binary" "$counter" --members'
-        echo 'node "$here/state_paths.mjs" "$binary"' # Its data name its ports.
+        # The data of these two name the same ports. Tests with the same --port take turns.
+        echo 'node "$here/state_paths.mjs" "$binary" --port 25500'
+        echo 'node "$here/formats.mjs" "$(dirname "$client")/fairlead_faulty" level-11-many-keys --port 25500'
         on_ports 'sh "$here/compare.sh" "$binary"'
         on_ports '/usr/bin/python3 "$here/script_clients.py" "$binary"'
         on_ports 'node "$here/cli_test.mjs" "$binary"'

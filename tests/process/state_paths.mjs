@@ -191,6 +191,8 @@ const PATHS = {
   },
   'start on the data of 0.2.0': { verbs: [], take: () => upgradeFrom('level-10.tar.xz') },
   'upgrade from 0.2.0': { verbs: [], take: finishUpgrade },
+  'start on the data of 0.3.0': { verbs: [], take: () => upgradeFrom('level-11.tar.xz') },
+  'upgrade from 0.3.0': { verbs: [], take: finishUpgrade },
 };
 
 // ----------------------------------------------------------------------------------- nothing stays out of the tables
