@@ -8,6 +8,8 @@
  * Under callgrind it also dumps the instructions of each under its name. */
 #include "work_fixture.h"
 
+#include "host/common/limits.h"
+
 #include <malloc.h>
 #include <time.h>
 #include <valgrind/callgrind.h>
@@ -105,7 +107,7 @@ static uint64_t measure(struct fixture *fixture, const char *name, const struct 
     fl__work_set_pause(store, heap.is_on ? on_pause : NULL, &pauses, PAUSE_UNITS);
     CALLGRIND_TOGGLE_COLLECT;
     if (data.data != NULL)
-        fixture_apply(fixture, FL__COMMAND_LEVEL_MAX, data, &reply);
+        fixture_apply(fixture, FL__LEVEL_MAX, data, &reply);
     else
         fl__store_read(store, command, words->args, words->count, 5, &reply);
     CALLGRIND_TOGGLE_COLLECT;

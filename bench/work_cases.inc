@@ -85,6 +85,7 @@
 /* Streams. */
 "xadd stream * f %v", "xadd stream * { %n %v }", "xadd %j * f %v", "xadd stream maxlen ~ 1 limit 0 * f %v",
 "xadd stream delref maxlen %h * f %v", "xadd stream { nomkstream } * f %v", "xtrim stream maxlen 1",
+"xadd stream acked maxlen ~ 1 * f %v", "xadd stream delref maxlen ~ 1 * f %v",
 "xtrim stream minid %h", "xtrim stream acked maxlen 0", "xtrim stream delref maxlen 0", "xsetid stream %c",
 "xlen stream", "xrange stream - +", "xrevrange stream + - count 1", "xread streams stream 0",
 "xread count 1 streams { stream } { %i }", "xdel stream { %i-1 }", "xdelex stream delref ids %r { %i-1 }",

@@ -109,6 +109,10 @@ export const newerStreamCases = () => [
     ...['acked', 'delref'].flatMap((references) => ['maxlen 300', 'maxlen ~ 200', 'minid ~ 150', 'maxlen 0']
       .flatMap((goal) => ['copy x y replace', `xtrim y ${references} ${goal}`,
         'xrange y - + count 7', 'xpending y g']))],
+  // Behind a backlog, LIMIT counts the entries that are removed, and not those that are passed.
+  [fill('x', 2000), 'xgroup create x g 0', 'xreadgroup group g c count 1500 streams x >', 'xgroup setid x g $',
+    'xtrim x acked maxlen ~ 10 limit 100', 'xadd x acked maxlen ~ 10 limit 100 3000 a b', 'xrange x 1499 + count 4',
+    'xtrim x acked minid ~ 1901', 'xtrim x delref maxlen ~ 10 limit 200', 'xlen x', 'xpending x g'],
 ];
 
 // Returns a function that makes the next random command; random(n) is a number below n. IDs rise slowly, so most

@@ -204,6 +204,13 @@ void fl__work_add(const struct fl__call *call, uint64_t units)
     fl__work_progress(call->store, units);
 }
 
+uint64_t fl__work_spare(const struct fl__store *store)
+{
+    const uint64_t share =
+        (store->is_scripted ? (uint64_t)store->work.script_time_ms * UNITS_PER_MS : limit_of(store)) / 4;
+    return share > store->work.written ? share - store->work.written : 0;
+}
+
 bool fl__work_may_stop(const struct fl__call *call)
 {
     return call->reply != NULL && call->reply->failed &&

@@ -67,6 +67,9 @@ FL_MUST_USE bool fl__work_reserve(const struct fl__call *call, uint64_t size);
 void fl__work_unreserve(const struct fl__call *call, uint64_t size);
 /* Work that is neither known in advance nor can be given up. Above the limit, the next charge fails. */
 void fl__work_add(const struct fl__call *call, uint64_t units);
+/* The units that a write may spend on work that it can also leave undone. Such work ends when the entry has
+ * used a quarter of its limit, so that the rest is left for the work that must be done. */
+uint64_t fl__work_spare(const struct fl__store *store);
 /* Frees the trees of a temporary result that was just released, and gives back the bytes reserved for it. */
 void fl__work_free_result(const struct fl__call *call, uint64_t size);
 

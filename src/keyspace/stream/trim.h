@@ -1,6 +1,10 @@
 /* trim.h - removes the oldest entries of a stream, for XTRIM, XADD and the store itself.
  *
- * What is removed depends only on the stream's contents, never on the shape of its tree. */
+ * What is removed depends only on the stream's contents, never on the shape of its tree.
+ *
+ * ACKED and DELREF look at every group. From FL__BOUNDED_TRIM_LEVEL on, such a trim has a budget of work if
+ * it has a limit. It is not refused for its work: it stops at the end of the budget, and leaves the other
+ * entries to later trims. */
 #ifndef FL_KEYSPACE_STREAM_TRIM_H
 #define FL_KEYSPACE_STREAM_TRIM_H
 
@@ -9,6 +13,7 @@
 #include "base/number.h"
 #include "keyspace/stream/stream.h"
 
+struct fl__call;
 struct fl__meter;
 
 /* What the removal of an entry does about the groups that still refer to it. */
@@ -35,10 +40,11 @@ struct fl__trim {
 
 /* How many entries an approximate trim removes at a time: about as many as a node of Redis would hold. */
 uint64_t fl__trim_batch(const struct fl__stream *stream);
-/* Counts the work of fl__trim_apply() after `added` more entries are appended. False: the meter refused. */
+/* Counts the work of fl__trim_apply() after `added` more entries are appended; a trim with a budget counts
+ * most of its work itself. False: the meter refused. */
 FL_MUST_USE bool fl__trim_count_work(struct fl__meter *meter, const struct fl__stream *stream,
                                      const struct fl__trim *trim, uint64_t added);
 /* Returns the number of entries removed. */
-uint64_t fl__trim_apply(struct fl__stream *stream, const struct fl__trim *trim);
+uint64_t fl__trim_apply(const struct fl__call *call, struct fl__stream *stream, const struct fl__trim *trim);
 
 #endif

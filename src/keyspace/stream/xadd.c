@@ -174,7 +174,7 @@ static void add_entry(const struct fl__call *call, struct fl__stream *stream, co
         fl__stream_create_key(stream);
     fl__stream_append(stream, id, pairs, pair_count);
     fl__stream_notify(stream, "xadd", 1);
-    if (fl__trim_apply(stream, &options->trim) > 0)
+    if (fl__trim_apply(call, stream, &options->trim) > 0)
         fl__store_notify(call->store, FL__EVENT_STREAM, "xtrim", stream->key);
     fl__stream_id_reply(call->reply, id);
 }
@@ -220,7 +220,7 @@ void fl__stream_xtrim(struct fl__call *call)
     if (!fl__stream_open(call, 1, &stream) || !fl__meter_add(&meter, 2 * fl__stream_cost_find(&stream)) ||
         !fl__trim_count_work(&meter, &stream, &options.trim, 0) || !fl__meter_flush(&meter))
         return;
-    const uint64_t count = fl__trim_apply(&stream, &options.trim);
+    const uint64_t count = fl__trim_apply(call, &stream, &options.trim);
     fl__stream_notify(&stream, "xtrim", count);
     if (count > 0 && fl__feed_of(call->store, stream.key) != NULL)
         fl__store_tell_ready(call->store, stream.key, FL__TYPE_STREAM); /* A blocked reader may have a gap. */

@@ -316,6 +316,24 @@ static void test_maxsize_removes_whole_revisions_and_spares_readers_that_are_up_
     calls_end(&calls);
 }
 
+static void test_acked_counts_only_the_records_before_the_first_pending_one(void **state)
+{
+    struct calls calls;
+    (void)state;
+    begin(&calls, "");
+    calls.level = FL__BOUNDED_TRIM_LEVEL;
+    calls_expect(&calls, "xgroup create f g $", OK);
+    for (int k = 0; k < 1000; k++)
+        (void)say(&calls, "set k %d", k);
+    (void)say(&calls, "xreadgroup group g c streams f >");
+    for (int k = 0; k < 2; k++) {
+        (void)say(&calls, "xack f g %s %s", id_at(&calls, 0).text, id_at(&calls, 500 + k).text);
+        calls_expect(&calls, k == 0 ? "xtrim f acked maxlen 0" : "xtrim f acked maxlen ~ 0", ":1\r\n");
+        assert_in_range(calls.store->work.written, 1, 30000);
+    }
+    calls_end(&calls);
+}
+
 static void test_xtrim_moves_the_horizon_and_leaves_no_hole(void **state)
 {
     struct calls calls;
@@ -694,6 +712,7 @@ int main(void)
         cmocka_unit_test(test_an_entry_with_too_many_changes_empties_the_feed),
         cmocka_unit_test(test_the_records_of_one_entry_have_a_limit_in_all_feeds_together),
         cmocka_unit_test(test_maxsize_removes_whole_revisions_and_spares_readers_that_are_up_to_date),
+        cmocka_unit_test(test_acked_counts_only_the_records_before_the_first_pending_one),
         cmocka_unit_test(test_xtrim_moves_the_horizon_and_leaves_no_hole),
         cmocka_unit_test(test_a_group_is_told_of_lost_records_until_it_gets_a_new_position),
         cmocka_unit_test(test_a_flush_keeps_the_feed_and_its_groups),

@@ -272,6 +272,133 @@ static void test_acked_spares_what_a_group_needs_and_delref_removes_it_there(voi
     }
 }
 
+/* --------------------------------------------------------------------------------- trims behind a backlog */
+
+/* Runs `body`, which is Lua without blanks, for i from `first` to `last`. */
+static void repeat(struct calls *calls, unsigned first, unsigned last, const char *body)
+{
+    char line[LINE_SIZE];
+    snprintf(line, sizeof line, "eval for\ti=%u,%u\tdo\t%s\tend 0", first, last, body);
+    calls_expect(calls, line, "$-1\r\n");
+}
+
+/* The entries 1 to `pending` are pending in the group z, and `acked` more follow. The groups 1 to `groups`
+ * need none of them. */
+static void begin_with_backlog(struct calls *calls, unsigned pending, unsigned acked, unsigned groups)
+{
+    char line[LINE_SIZE];
+    calls_begin(calls);
+    calls->level = FL__BOUNDED_TRIM_LEVEL;
+    fill(calls, "0", pending + acked, "'f','v'");
+    calls_expect(calls, "xgroup create x z 0", OK);
+    snprintf(line, sizeof line, "xreadgroup group z c count %u streams x >", pending);
+    (void)calls_say(calls, line);
+    calls_expect(calls, "xgroup setid x z $", OK);
+    repeat(calls, 1, groups, "redis.call('xgroup','create','x',i,'$')");
+}
+
+static uint64_t work_of(struct calls *calls, const char *line, const char *words)
+{
+    expect_words(calls, line, words);
+    return calls->store->work.written;
+}
+
+static void test_acked_gets_past_a_backlog_in_few_steps(void **state)
+{
+    struct calls calls;
+    (void)state;
+    begin_with_backlog(&calls, 20000, 500, 19);
+    calls.level = FL__BOUNDED_TRIM_LEVEL - 1; /* The count of version 0.3.0. */
+    assert_int_equal(work_of(&calls, "xtrim x acked maxlen ~ 10 limit 100", "100"), 789694301);
+    calls.level = FL__BOUNDED_TRIM_LEVEL;
+    assert_in_range(work_of(&calls, "xtrim x acked maxlen ~ 10 limit 100", "100"), 1, 200000);
+    assert_in_range(work_of(&calls, "xadd x acked maxlen ~ 10 limit 100 30000 f v", "30000-0"), 1, 200000);
+    assert_in_range(work_of(&calls, "xtrim x acked minid 20401", "100"), 1, 400000);
+    assert_in_range(work_of(&calls, "xtrim x acked maxlen ~ 10", "100"), 1, 200000);
+    assert_int_equal(view(&calls).length, 20001);
+    calls_end(&calls);
+}
+
+/* Two groups hold the first entries in turns, so each run of pending entries has one entry. */
+static void test_trims_with_a_limit_get_past_any_backlog_in_the_end(void **state)
+{
+    struct calls calls;
+    struct fl__stream_entry entry;
+    (void)state;
+    begin_with_backlog(&calls, 2000, 1000, 1);
+    repeat(&calls, 1, 1000, "redis.call('xack','x','z',2*i)redis.call('xclaim','x',1,'c',0,2*i,'force')");
+    assert_in_range(work_of(&calls, "xtrim x acked minid ~ 2000", "0"), 1, 500000);
+    repeat(&calls, 1, 2000, "redis.call('xtrim','x','acked','maxlen','~',300,'limit',100)");
+    const struct fl__stream stream = view(&calls);
+    assert_in_range(stream.length, 2300, 2310);
+    assert_true(fl__stream_at(&stream, 1999, &entry) && entry.id.ms == 2000);
+    assert_int_equal(fl__stream_count_after(&stream, (struct fl__stream_id){2700, 0}), 300);
+    calls_end(&calls);
+}
+
+/* Level 11 looks at each entry, and is the model. Pending entries that are deleted must hide no entry. */
+static void test_an_exact_trim_removes_the_same_entries_at_each_level(void **state)
+{
+    uint64_t random = 0;
+    char line[LINE_SIZE];
+    (void)state;
+    for (int round = 0; round < 300; round++) {
+        struct calls calls;
+        begin_with_backlog(&calls, 60, 5, 1);
+        for (uint64_t k = draw(&random, 12); k > 0; k--) {
+            const uint64_t kind = draw(&random, 2 + round % 2);
+            snprintf(line, sizeof line, "%s %u%s",
+                     kind == 0   ? "xack x z"
+                     : kind == 1 ? "xclaim x 1 c 0"
+                                 : "xdel x",
+                     1 + (unsigned)draw(&random, 65), kind == 1 ? " force" : "");
+            (void)calls_say(&calls, line);
+        }
+        expect_words(&calls, "copy x y", "1");
+        (void)calls_say(&calls, "xtrim x acked maxlen 0");
+        calls.level--;
+        snprintf(line, sizeof line, "%s", calls.reply.data);
+        calls_expect(&calls, "xtrim y acked maxlen 0", line);
+        calls_end(&calls);
+    }
+}
+
+/* A script may take 8 ms here, so that small streams reach the limit. */
+static void test_a_trim_with_a_limit_stops_where_it_would_be_refused(void **state)
+{
+    static const char *const scripts[] = {
+        "eval for\ti=1,20\tdo\tredis.call('xadd','x','delref','maxlen','~',0,'*','f','v')end 0",
+        "eval for\ti=1,20\tdo\tredis.call('xadd','x','acked','maxlen','~',0,'*','f','v')end 0"};
+    (void)state;
+    for (unsigned k = 0; k < 4; k++) {
+        struct calls calls;
+        const bool has_many_groups = k >= 2;
+        begin_with_backlog(&calls, 8000, 0, has_many_groups ? 6000 : 3);
+        repeat(&calls, 1, 4000, "redis.call('xack','x','z',2*i)");
+        calls.store->work.script_time_ms = 8;
+        calls.level = FL__BOUNDED_TRIM_LEVEL - 1;
+        assert_non_null(strstr(calls_say(&calls, scripts[k % 2]), "script-time-limit"));
+        calls.level = FL__BOUNDED_TRIM_LEVEL;
+        calls_expect(&calls, scripts[k % 2], "$-1\r\n");
+        assert_int_equal(view(&calls).entries_added, 8020);
+        assert_int_equal(view(&calls).length < 8000, !has_many_groups);
+        calls_end(&calls);
+    }
+}
+
+static void test_delref_with_a_limit_has_a_budget_of_its_own(void **state)
+{
+    struct calls calls;
+    (void)state;
+    begin_with_backlog(&calls, 60000, 0, 0);
+    (void)calls_say(&calls, "xtrim x delref maxlen ~ 0 limit 1000000");
+    assert_in_range(calls.store->work.written, 20000000, 101000000);
+    const uint64_t length = view(&calls).length;
+    assert_in_range(length, 1, 50000);
+    assert_int_equal(strtoull(words_of(calls_say(&calls, "xpending x z")), NULL, 10), length);
+    calls_end(&calls);
+}
+
 /* ---------------------------------------------------------------------------------------------- snapshots */
 
 static struct fl__reply take_snapshot(struct fl__store *store)
@@ -303,6 +430,8 @@ static const char *const patterns[] = {
     "xadd x T a V b V",
     "xadd x maxlen ~ 150 T f V",
     "xadd x acked maxlen 170 T f V",
+    "xadd x acked maxlen ~ 160 limit 2 T f V",
+    "xadd x delref maxlen ~ 190 T f V",
     "xtrim x delref maxlen ~ 180 limit N",
     "xdel x I I",
     "xdelex x delref ids 1 I",
@@ -351,6 +480,7 @@ static void test_a_store_that_keeps_loading_its_snapshot_agrees_with_one_that_do
     (void)state;
     begin(&steady);
     begin(&loading);
+    steady.level = loading.level = FL__BOUNDED_TRIM_LEVEL;
     for (uint64_t step = 0; step < seeds_count(4000, 400000); step++) {
         draw_line(&random, 200 + step, line);
         loading.time_us = steady.time_us += draw(&random, 2) * MS;
@@ -570,6 +700,11 @@ int main(void)
         cmocka_unit_test(test_a_group_read_changes_the_key_only_if_it_delivers),
         cmocka_unit_test(test_once_repeats_rows_and_null_arrays_in_either_protocol),
         cmocka_unit_test(test_acked_spares_what_a_group_needs_and_delref_removes_it_there),
+        cmocka_unit_test(test_acked_gets_past_a_backlog_in_few_steps),
+        cmocka_unit_test(test_trims_with_a_limit_get_past_any_backlog_in_the_end),
+        cmocka_unit_test(test_an_exact_trim_removes_the_same_entries_at_each_level),
+        cmocka_unit_test(test_a_trim_with_a_limit_stops_where_it_would_be_refused),
+        cmocka_unit_test(test_delref_with_a_limit_has_a_budget_of_its_own),
         cmocka_unit_test(test_a_store_that_keeps_loading_its_snapshot_agrees_with_one_that_does_not),
         cmocka_unit_test(test_a_damaged_stream_is_refused_or_works),
         cmocka_unit_test(test_a_stream_with_a_missing_or_misplaced_record_is_refused),
