@@ -47,7 +47,8 @@ static bool restore(struct fl__store *store, struct fl__bytes serialized)
 {
     const struct fl__bytes args[] = {fl__bytes_of("restore"), fl__bytes_of("a"), fl__bytes_of("0"),
                                      serialized, fl__bytes_of("replace")};
-    const struct fl__context context = {.index = fl__store_index(store) + 1, .level = FL__RDB_FILES_LEVEL};
+    const struct fl__context context = {.index = fl__store_index(store) + 1,
+                                        .level = FL__MEASURE_FIRST_LEVEL};
     struct fl__reply reply;
     size_t size = fl__payload_command_size(args, 5);
     char *entry = malloc(size);

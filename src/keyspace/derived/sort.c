@@ -7,6 +7,7 @@
 #include "keyspace/derived/derived_commands.h"
 #include "keyspace/derived/merge_sort.h"
 #include "keyspace/derived/sort_pattern.h"
+#include "keyspace/entry/levels.h"
 #include "keyspace/entry/read_form.h"
 #include "keyspace/store/call.h"
 #include "keyspace/store/cost.h"
@@ -277,9 +278,31 @@ static void reply_values(struct sorting *sorting)
     (void)fl__meter_flush(&sorting->meter);
 }
 
+/* GET can repeat a large value any number of times. So the list must be known to be within the limit of new
+ * data before it is built. False: refused. */
+static bool measure_list(struct sorting *sorting)
+{
+    const uint64_t count = count_values(sorting);
+    uint64_t reserved = 0;
+    for (uint64_t k = 0; k < count; k++) {
+        struct fl__element element = {0};
+        if (!find_value(sorting, k, &element.key))
+            return false;
+        const uint64_t memory = fl__element_memory(FL__TYPE_LIST, &element);
+        if (!fl__meter_reserve(&sorting->meter, memory))
+            return false;
+        reserved += memory;
+    }
+    fl__work_unreserve(sorting->call, reserved);
+    return true;
+}
+
 static bool build_list(struct sorting *sorting, struct fl__collection *list)
 {
     const uint64_t count = count_values(sorting);
+    if (sorting->get_count > 0 && fl__call_knows(sorting->call, FL__MEASURE_FIRST_LEVEL) &&
+        !measure_list(sorting))
+        return false;
     for (uint64_t k = 0; k < count; k++) {
         struct fl__element element = {0};
         if (!find_value(sorting, k, &element.key) ||

@@ -1,7 +1,9 @@
 /* restore_collections.c - RESTORE of a list, a set, a sorted set or a hash, from any encoding of
  * rdb_encodings.c.
  *
- * The value is built in a detached collection, so a payload with an error at its end changes nothing. */
+ * The value is built in a detached collection, so a payload with an error at its end changes nothing.
+ * A small payload can unpack to more than the node has room for, so from FL__MEASURE_FIRST_LEVEL on, a first
+ * pass checks that the value is within the limit of new data. */
 #include "base/number.h"
 #include "keyspace/collections/pack.h"
 #include "keyspace/collections/score.h"
@@ -42,22 +44,33 @@ static void release(struct made *made)
     fl__work_free_result(made->meter.call, made->memory);
 }
 
+/* The number of strings in an element. */
+static uint32_t string_count(const struct fl__rdb *rdb)
+{
+    return fl__types[rdb->type].element_value != FL__ELEMENT_NO_VALUE ? 2 : 1;
+}
+
+/* As fl__rdb_next(), and counts the work. BAD also for a string that is too long, and after a refusal. */
+static enum fl__rdb_next read_string(struct fl__meter *meter, struct fl__rdb *rdb, struct fl__dump *out)
+{
+    const enum fl__rdb_next next = fl__rdb_next(rdb, out);
+    const uint64_t unpacked_size = rdb->unpacked_size;
+    rdb->unpacked_size = 0;
+    if (!fl__meter_add(meter, FL__COST_DUMP_ELEMENT + unpacked_size * FL__COST_UNPACK))
+        return FL__RDB_BAD;
+    return next == FL__RDB_STRING && out->size > FL__VALUE_SIZE_MAX ? FL__RDB_BAD : next;
+}
+
 /* Reads the strings of the next element. END: there is none. BAD also after a refusal. */
 static enum fl__rdb_next read_element(struct fl__call *call, struct fl__meter *meter, struct fl__rdb *rdb,
                                       struct fl__dump_text texts[2])
 {
-    const uint32_t count = fl__types[rdb->type].element_value != FL__ELEMENT_NO_VALUE ? 2 : 1;
     struct fl__dump string;
-    for (uint32_t k = 0; k < count; k++) {
-        const enum fl__rdb_next next = fl__rdb_next(rdb, &string);
-        const uint64_t unpacked_size = rdb->unpacked_size;
-        rdb->unpacked_size = 0;
-        if (!fl__meter_add(meter, FL__COST_DUMP_ELEMENT + unpacked_size * FL__COST_UNPACK))
-            return FL__RDB_BAD;
+    for (uint32_t k = 0; k < string_count(rdb); k++) {
+        const enum fl__rdb_next next = read_string(meter, rdb, &string);
         if (next != FL__RDB_STRING)
             return k == 0 ? next : FL__RDB_BAD;
-        if (string.size > FL__VALUE_SIZE_MAX ||
-            !fl__meter_add(meter, string.form == FL__DUMP_PLAIN
+        if (!fl__meter_add(meter, string.form == FL__DUMP_PLAIN
                                       ? 0
                                       : FL__COST_DUMP_ELEMENT + string.size * FL__COST_UNPACK))
             return FL__RDB_BAD;
@@ -152,16 +165,51 @@ static bool fill(struct fl__call *call, struct fl__rdb *rdb, struct made *made)
            fl__collection_count(&made->collection) > 0;
 }
 
+/* False: the body is malformed, and there is nothing to close. */
+static bool open_value(struct fl__call *call, const struct fl__rdb_value *value, struct fl__rdb *rdb)
+{
+    if (fl__rdb_open(rdb, value, call->store->level))
+        return true;
+    if (rdb->no_memory)
+        fl__call_fail(call);
+    fl__work_add(call, rdb->unpacked_size * FL__COST_UNPACK);
+    return false;
+}
+
+/* Reserves the memory that fill() will reserve, and gives it back. It decompresses no element, and only one
+ * listpack or ziplist at a time. False: the body is malformed, or the call was refused. */
+static bool measure(struct fl__call *call, const struct fl__rdb_value *value, struct fl__meter *meter)
+{
+    struct fl__rdb rdb;
+    struct fl__dump strings[2] = {{.size = 0}, {.size = 0}};
+    enum fl__rdb_next next;
+    uint64_t reserved = 0;
+    if (!open_value(call, value, &rdb))
+        return false;
+    while ((next = read_string(meter, &rdb, &strings[0])) == FL__RDB_STRING) {
+        if (string_count(&rdb) == 2 && read_string(meter, &rdb, &strings[1]) != FL__RDB_STRING)
+            break;
+        const struct fl__element sizes = {{NULL, strings[0].size}, {NULL, strings[1].size}};
+        const uint64_t memory = fl__element_memory(rdb.type, &sizes) +
+                                (rdb.date_ms != FL__RDB_NO_DATE ? fl__field_deadline_memory(sizes.key) : 0);
+        if (!fl__meter_reserve(meter, memory))
+            break;
+        reserved += memory;
+    }
+    if (rdb.no_memory)
+        fl__call_fail(call);
+    fl__rdb_close(&rdb);
+    fl__work_unreserve(call, reserved);
+    return fl__meter_flush(meter) && next == FL__RDB_END;
+}
+
 /* A value made of a body. False: it is none, and there is nothing to release. */
 static bool make(struct fl__call *call, const struct fl__rdb_value *value, struct made *made)
 {
     struct fl__rdb rdb;
-    if (!fl__rdb_open(&rdb, value, call->store->level)) {
-        if (rdb.no_memory)
-            fl__call_fail(call);
-        fl__work_add(call, rdb.unpacked_size * FL__COST_UNPACK);
+    if ((fl__call_knows(call, FL__MEASURE_FIRST_LEVEL) && !measure(call, value, &made->meter)) ||
+        !open_value(call, value, &rdb))
         return false;
-    }
     made->collection = fl__collection_create(call->store, rdb.type);
     const bool is_whole = fill(call, &rdb, made);
     fl__rdb_close(&rdb);

@@ -1,6 +1,7 @@
 /* restore_stream.c - RESTORE of a stream, from any encoding of rdb_stream.c.
  *
- * The stream is built detached from its key, so a payload with an error at its end changes nothing. */
+ * The stream is built detached from its key, so a payload with an error at its end changes nothing.
+ * From FL__MEASURE_FIRST_LEVEL on, a first pass checks that the stream is within the limit of new data. */
 #include "keyspace/dump/dump.h"
 #include "keyspace/dump/rdb_stream.h"
 #include "keyspace/dump/rdb_value.h"
@@ -24,9 +25,23 @@ struct builder {
     struct fl__consumer consumer;
 };
 
-/* False, here and below: the payload is malformed, or the call was refused. */
-static bool charge(struct builder *builder, uint64_t cost, uint64_t memory)
+/* The bytes that the part which was just read adds to the stream. */
+static uint64_t memory_of(const struct fl__rdb_stream *reader, enum fl__rdb_stream_part part)
 {
+    if (part == FL__RDB_STREAM_GROUP || part == FL__RDB_STREAM_CONSUMER)
+        return fl__stream_name_memory(reader->name);
+    if (part != FL__RDB_STREAM_ENTRY)
+        return part == FL__RDB_STREAM_PENDING ? FL__PENDING_ENTRY_MEMORY : 0;
+    uint64_t size = ENTRY_MEMORY;
+    for (size_t k = 0; k < reader->word_count; k++)
+        size += 1 + reader->words[k].size;
+    return size;
+}
+
+/* False, here and below: the payload is malformed, or the call was refused. */
+static bool charge(struct builder *builder, uint64_t cost, enum fl__rdb_stream_part part)
+{
+    const uint64_t memory = memory_of(&builder->reader, part);
     if (!fl__meter_add(&builder->meter, cost + fl__cost_copy(memory)) ||
         !fl__meter_reserve(&builder->meter, memory))
         return false;
@@ -37,11 +52,8 @@ static bool charge(struct builder *builder, uint64_t cost, uint64_t memory)
 static bool add_entry(struct builder *builder)
 {
     const struct fl__rdb_stream *reader = &builder->reader;
-    uint64_t size = ENTRY_MEMORY;
-    for (size_t k = 0; k < reader->word_count; k++)
-        size += 1 + reader->words[k].size;
     if (!fl__stream_entry_fits(reader->words, reader->word_count / 2) ||
-        !charge(builder, fl__stream_cost_append(&builder->stream), size))
+        !charge(builder, fl__stream_cost_append(&builder->stream), FL__RDB_STREAM_ENTRY))
         return false;
     fl__stream_append(&builder->stream, reader->id, reader->words, reader->word_count / 2);
     return true;
@@ -51,7 +63,7 @@ static bool add_group(struct builder *builder)
 {
     const struct fl__rdb_stream *reader = &builder->reader;
     struct fl__stream *stream = &builder->stream;
-    if (!charge(builder, 3 * fl__stream_cost_change(stream), fl__stream_name_memory(reader->name)))
+    if (!charge(builder, 3 * fl__stream_cost_change(stream), FL__RDB_STREAM_GROUP))
         return false;
     builder->group = (struct fl__group){.name = reader->name,
                                         .last_id = reader->id,
@@ -65,7 +77,7 @@ static bool add_consumer(struct builder *builder)
 {
     const struct fl__rdb_stream *reader = &builder->reader;
     struct fl__stream *stream = &builder->stream;
-    if (!charge(builder, 4 * fl__stream_cost_change(stream), fl__stream_name_memory(reader->name)))
+    if (!charge(builder, 4 * fl__stream_cost_change(stream), FL__RDB_STREAM_CONSUMER))
         return false;
     if (reader->is_repeated)
         return fl__consumer_find(stream, &builder->group, reader->name, &builder->consumer);
@@ -83,7 +95,7 @@ static bool add_pending(struct builder *builder)
                                               .delivered_ms =
                                                   fl__group_time_from_date(stream->store, reader->date_ms),
                                               .delivery_count = reader->count};
-    return charge(builder, fl__stream_cost_pending(stream), FL__PENDING_ENTRY_MEMORY) &&
+    return charge(builder, fl__stream_cost_pending(stream), FL__RDB_STREAM_PENDING) &&
            !fl__pending_entry_save(stream, &builder->group, &pending);
 }
 
@@ -125,6 +137,28 @@ static bool build(struct fl__call *call, struct builder *builder)
     return fl__meter_flush(&builder->meter) && is_good && !builder->stream.has_failed;
 }
 
+/* Reserves the memory that build() will reserve, and gives it back. */
+static bool measure(struct fl__call *call, const struct fl__rdb_value *value, struct fl__meter *meter)
+{
+    struct fl__rdb_stream reader;
+    enum fl__rdb_stream_part part = FL__RDB_STREAM_MORE;
+    uint64_t reserved = 0;
+    fl__rdb_stream_open(&reader, value);
+    while (part != FL__RDB_STREAM_END && part != FL__RDB_STREAM_BAD) {
+        part = fl__rdb_stream_next(&reader);
+        const uint64_t memory = memory_of(&reader, part);
+        if (!fl__meter_add(meter, FL__COST_DUMP_ELEMENT + reader.effort) || !fl__meter_reserve(meter, memory))
+            break;
+        reserved += memory;
+        reader.effort = 0;
+    }
+    if (reader.no_memory)
+        fl__call_fail(call);
+    fl__rdb_stream_close(&reader);
+    fl__work_unreserve(call, reserved);
+    return fl__meter_flush(meter) && part == FL__RDB_STREAM_END;
+}
+
 void fl__restore_stream(struct fl__call *call, const struct fl__rdb_value *value, bool replace,
                         struct fl__deadline deadline)
 {
@@ -133,7 +167,9 @@ void fl__restore_stream(struct fl__call *call, const struct fl__rdb_value *value
         return;
     struct builder builder = {.stream = fl__stream_detached(call->store), .meter = fl__meter_begin(call)};
     fl__rdb_stream_open(&builder.reader, value);
-    const bool is_built = build(call, &builder);
+    const bool is_built =
+        (!fl__call_knows(call, FL__MEASURE_FIRST_LEVEL) || measure(call, value, &builder.meter)) &&
+        build(call, &builder);
     fl__rdb_stream_close(&builder.reader);
     if (is_built && !fl__restore_is_over(call, replace, deadline)) {
         fl__stream_store(&builder.stream, call->args[1], deadline);

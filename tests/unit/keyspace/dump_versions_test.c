@@ -140,6 +140,22 @@ static void test_each_server_s_values_are_restored_or_refused_whole(void **state
     }
 }
 
+static void test_a_value_is_measured_in_each_encoding(void **state)
+{
+    (void)state;
+    for (size_t k = 0; k < sizeof payloads / sizeof *payloads; k++) {
+        struct log measured, unmeasured;
+        char payload[PAYLOAD_MAX];
+        const size_t size = decode(payloads[k].hex, payload);
+        restore_at(&measured, FL__MEASURE_FIRST_LEVEL, payload, size);
+        restore_at(&unmeasured, FL__MEASURE_FIRST_LEVEL - 1, payload, size);
+        assert_int_equal(measured.reply.data[0], unmeasured.reply.data[0]);
+        assert_int_equal(measured.store->work.memory_written, unmeasured.store->work.memory_written);
+        log_end(&measured);
+        log_end(&unmeasured);
+    }
+}
+
 static void test_older_entries_still_refuse_newer_versions_and_types(void **state)
 {
     (void)state;
@@ -185,6 +201,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_each_server_s_values_are_restored_or_refused_whole),
+        cmocka_unit_test(test_a_value_is_measured_in_each_encoding),
         cmocka_unit_test(test_older_entries_still_refuse_newer_versions_and_types),
         cmocka_unit_test(test_version_and_type_are_judged_together),
         cmocka_unit_test(test_a_set_that_is_empty_or_repeats_a_member_is_refused),

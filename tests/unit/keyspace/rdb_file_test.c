@@ -167,7 +167,7 @@ static void check_round_trip(struct log *log)
 {
     static char first[FILE_SIZE_MAX], second[FILE_SIZE_MAX];
     const struct fl__rdb_value value = dump(log, first);
-    assert_true(restore(log, FL__RDB_FILES_LEVEL, &value));
+    assert_true(restore(log, FL__MEASURE_FIRST_LEVEL, &value));
     assert_true(fl__bytes_equal(dump(log, second).body, value.body));
 }
 
@@ -183,7 +183,7 @@ static void try_changes(struct log *log, struct fl__rdb_value value, uint64_t *s
         const uint64_t revision = fl__store_revision(log->store, fl__bytes_of("k"));
         memcpy(body, original.data, original.size);
         body[original.size - 1 - next_random(seed) % span] ^= (char)(1 << next_random(seed) % 8);
-        if (!restore(log, FL__RDB_FILES_LEVEL, &value))
+        if (!restore(log, FL__MEASURE_FIRST_LEVEL, &value))
             assert_int_equal(fl__store_revision(log->store, fl__bytes_of("k")), revision);
         else
             check_round_trip(log);

@@ -26,6 +26,8 @@ struct trial {
     uint8_t protocol;                 /* 0: nobody asks. */
     size_t reply_size_max;
     uint64_t units, memory, pause_count;
+    const struct fl__trees *trees;
+    uint64_t trees_peak; /* The most bytes that trees had at a pause. */
     bool is_refused, has_changed;
     char reply[400]; /* Its beginning. */
     uint64_t reply_sum;
@@ -39,7 +41,10 @@ static const struct trial plain = {.level = FL__NEWER_COMMANDS_LEVEL,
 
 static void count_pause(void *owner)
 {
-    ++*(uint64_t *)owner;
+    struct trial *trial = owner;
+    trial->pause_count++;
+    if (trial->trees->memory > trial->trees_peak)
+        trial->trees_peak = trial->trees->memory;
 }
 
 static void note_reply(struct trial *trial, const struct fl__reply *reply)
@@ -67,7 +72,8 @@ static struct trial run(struct fixture *fixture, const char *text, struct trial 
     fl__work_begin(store);
     store->work.written = units;
     store->work.memory_written = memory;
-    fl__work_set_pause(store, count_pause, &trial.pause_count, FL__METER_BATCH / 2);
+    trial.trees = &store->trees;
+    fl__work_set_pause(store, count_pause, &trial, FL__METER_BATCH / 2);
     store->is_applying = store->is_replicated_call = true;
     if (fl__work_charge_call(&call))
         call.command->store(&call);
@@ -286,6 +292,37 @@ static void test_results_count_by_their_bytes(void **state)
     fl__store_destroy(fixture.store);
 }
 
+static void test_a_result_above_the_limit_is_refused_before_it_is_built(void **state)
+{
+    static const char *const texts[] = {"restore %j 0 %dlist",
+                                        "restore %j 0 %dset",
+                                        "restore %j 0 %dzset",
+                                        "restore %j 0 %dhash",
+                                        "restore %j 0 %dstream",
+                                        "restore %j 0 %dexpiring",
+                                        "sort list by nosort get # get # store %j"};
+    struct fixture fixture;
+    (void)state;
+    fixture_begin(&fixture, (struct shape){"trees", 2000, 100, 1});
+    for (size_t k = 0; k < sizeof texts / sizeof *texts; k++) {
+        for (uint32_t level = FL__MEASURE_FIRST_LEVEL - 1; level <= FL__MEASURE_FIRST_LEVEL; level++) {
+            struct trial trial = plain;
+            trial.level = level;
+            trial.memory_left = run(&fixture, texts[k], plain).memory - 1;
+            const uint64_t before = fixture.store->trees.memory;
+            const struct trial refused = run(&fixture, texts[k], trial);
+            check_refusal(texts[k], &refused, "512 MiB");
+            if ((refused.trees_peak > before + 5000) != (level < FL__MEASURE_FIRST_LEVEL))
+                fail_msg("%s, level %u: trees grew to %llu bytes", texts[k], level,
+                         (unsigned long long)refused.trees_peak);
+            trial.memory_left += texts[k][0] == 's' ? 200000 : 1; /* SORT also needs room to sort. */
+            trial = run(&fixture, texts[k], trial);
+            assert_true(trial.has_changed && trial.memory == refused.memory_left + 1);
+        }
+    }
+    fl__store_destroy(fixture.store);
+}
+
 /* Otherwise maxmemory would see the copies only when a snapshot is loaded. */
 static void test_a_copy_takes_its_memory_at_once(void **state)
 {
@@ -492,6 +529,7 @@ int main(void)
         cmocka_unit_test(test_a_command_that_just_fits_replies_as_in_a_legacy_entry),
         cmocka_unit_test(test_legacy_entries_keep_their_counts),
         cmocka_unit_test(test_results_count_by_their_bytes),
+        cmocka_unit_test(test_a_result_above_the_limit_is_refused_before_it_is_built),
         cmocka_unit_test(test_a_copy_takes_its_memory_at_once),
         cmocka_unit_test(test_a_temporary_result_is_freed_at_once),
         cmocka_unit_test(test_what_a_script_writes_counts_as_memory),
