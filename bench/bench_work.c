@@ -1,6 +1,6 @@
 /* bench_work.c - runs the calls of work_cases.inc against a keyspace, for work.sh.
  *
- *     bench_work SHAPE [PREFIX...]    with prefixes, only the cases that begin with one of them
+ *     bench_work SHAPE [PREFIX...]    with prefixes, only the cases and scenes that begin with one of them
  *
  * Each call runs alone, with one argument and with many. A short one also runs a hundred times in a
  * transaction. It prints a line for each, of fields separated by tabs: name, counted units, nanoseconds of
@@ -24,6 +24,55 @@ static const struct shape shapes[] = {
     {"tiny", 4, 8, 1000},     {"packed", 120, 60, 1000}, {"tree", 5000, 12, 1000},
     {"wide", 300, 500, 300},  {"large", 12, 100000, 12}, {"million", 1000000, 16, 20000},
     {"huge", 12, 4000000, 6},
+};
+
+/* ------------------------------------------------------------------------------------------------- scenes */
+
+/* Gives the stream many groups, and its group `busy` many consumers. */
+static void add_groups(struct fixture *fixture)
+{
+    for (uint32_t k = 0; k < fixture->shape.repetitions; k++) {
+        fixture_say(fixture, "xgroup create stream %i $", k, 1, NULL);
+        fixture_say(fixture, "xgroup createconsumer stream busy %i", k, 1, NULL);
+    }
+    fixture_say(fixture, "xgroup destroy stream idle", 0, 1, NULL);
+}
+
+/* The groups `busy` and `idle` hold the first entries of the stream in turns, with acknowledged ones between. */
+static void add_gaps(struct fixture *fixture)
+{
+    fixture_say(fixture, "xgroup setid stream idle $", 0, 1, NULL);
+    for (uint32_t k = 0; k < fixture->shape.repetitions; k += 3) {
+        fixture_say(fixture, "xack stream busy { %i-1 }", k, 2, NULL);
+        fixture_say(fixture, "xclaim stream idle c 0 %i-1 force", k, 1, NULL);
+    }
+}
+
+/* The change feed `feed` records all keys %k and %j, and its group has yet to read the records. */
+static void add_feed(struct fixture *fixture)
+{
+    fixture_say(fixture, "feed create feed prefix k values", 0, 1, NULL);
+    fixture_say(fixture, "xgroup create feed idle $", 0, 1, NULL);
+    fixture_fill(fixture, "mset { %k %v }", fixture->shape.repetitions);
+}
+
+/* Calls whose work depends on a state that the fixture does not have. */
+static const struct scene {
+    const char *name;
+    void (*prepare)(struct fixture *fixture);
+    const char *cases[16];
+} scenes[] = {
+    {"groups",
+     add_groups,
+     {"xadd stream acked maxlen ~ 1 * f %v", "xadd stream delref maxlen ~ 1 * f %v",
+      "xtrim stream acked maxlen 0", "xtrim stream delref maxlen 0", "xdelex stream acked ids 1 %i-1",
+      "xackdel stream busy delref ids 1 %i-1", "xpending stream busy", "xinfo groups stream",
+      "xinfo consumers stream busy", "xinfo stream stream full", "dump stream", "restore %j 0 %dstream"}},
+    {"gaps", add_gaps, {"xtrim stream acked maxlen ~ 0", "xtrim stream acked maxlen 0"}},
+    {"feed",
+     add_feed,
+     {"mset { %j %v }", "del { %k }", "xread streams feed 0", "xreadgroup group idle c streams feed >",
+      "xtrim feed maxlen 1", "xtrim feed acked maxlen 0", "feed list", "feed drop feed", "flushdb"}},
 };
 
 /* ---------------------------------------------------------------------------------- memory and processor */
@@ -187,6 +236,18 @@ static bool is_chosen(const char *text, char *const *prefixes, int count)
     return count == 0;
 }
 
+static void run_scene(struct fixture *fixture, const struct scene *scene)
+{
+    char name[160];
+    for (const char *const *text = scene->cases; *text != NULL; text++) {
+        snprintf(name, sizeof name, "%s, %s: %s", fixture->shape.name, scene->name, *text);
+        scene->prepare(fixture);
+        (void)run_alone(fixture, *text, fixture->shape.repetitions, name);
+        fixture_reset(fixture);
+        (void)fl__store_remove(fixture->store, fl__bytes_of("feed"));
+    }
+}
+
 int main(int count, char **words)
 {
     setvbuf(stdout, NULL, _IOLBF, 0);
@@ -198,6 +259,10 @@ int main(int count, char **words)
         for (size_t c = 0; c < WORK_CASE_COUNT; c++) {
             if (is_chosen(work_cases[c], words + 2, count - 2))
                 run_case(&fixture, work_cases[c]);
+        }
+        for (size_t s = 0; s < sizeof scenes / sizeof *scenes; s++) {
+            if (is_chosen(scenes[s].name, words + 2, count - 2))
+                run_scene(&fixture, &scenes[s]);
         }
         fl__store_destroy(fixture.store);
         return 0;
