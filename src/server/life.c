@@ -12,8 +12,10 @@
 
 #include "keyspace/apply/apply.h"
 #include "keyspace/eviction/key_use.h"
+#include "keyspace/script/sandbox_space.h"
 #include "keyspace/store/cluster_settings.h"
 #include "keyspace/store/rights.h"
+#include "keyspace/store/state.h"
 #include "keyspace/store/store.h"
 #include "server/admin/drain.h"
 #include "server/admin/fatal.h"
@@ -614,6 +616,13 @@ static int take_settings(struct fl_server *server, const struct fl_server_option
     return FL_OK;
 }
 
+/* A limit of the process must stop the node here, and not in the first entry with a script. */
+static int reserve_sandbox(struct fl_server *server, struct fl_error_report *report)
+{
+    const char *refusal = fl__sandbox_reserve(server->store);
+    return refusal == NULL ? FL_OK : fail(report, FL_ENOMEM, "%s", refusal);
+}
+
 static int start_listening(struct fl_server *server, struct fl_error_report *report)
 {
     struct fl_io *io = server->network;
@@ -656,6 +665,8 @@ static int open_node(struct fl_server *server, struct fl_error_report *report)
     struct fl__store *store = fl__store_create(&fl__commands, fl__hash_seed(&status));
     if (store == NULL)
         return fail(report, FL_ENOMEM, "memory could not be allocated");
+    store->sandbox = server->store->sandbox;
+    server->store->sandbox = NULL;
     fl__store_destroy(server->store);
     use_store(server, store);
     fl__notify_listen(server);
@@ -686,6 +697,8 @@ int fl_server_listen(struct fl_server **out, struct fl_io *io, const struct fl_s
         result = fail(report, FL_ENOMEM, "memory could not be allocated");
     if (result == FL_OK)
         result = take_settings(server, options, report);
+    if (result == FL_OK)
+        result = reserve_sandbox(server, report);
     if (result == FL_OK)
         result = start_listening(server, report);
     if (result < 0) {

@@ -44,6 +44,7 @@ commands() {
         on_ports 'env FAIRLEAD_IO=uv node "$here/rolling.mjs" "$binary"'
         on_ports 'node "$here/fatal.mjs" "$(dirname "$client")/fairlead_faulty"'
         on_ports 'node "$here/long_entry.mjs" "$binary"'
+        on_ports 'node "$here/script_reservation.mjs" "$binary"'
         on_ports 'node "$here/certificates.mjs" "$binary"'
         on_ports 'node "$here/members.mjs" "$binary"'
         on_ports 'node "$here/member_list.mjs" "$binary"'

@@ -13,6 +13,7 @@
 #include "keyspace/script/sandbox.h"
 
 #include "keyspace/library/libraries.h"
+#include "keyspace/script/sandbox_space.h"
 #include "keyspace/store/state.h"
 #include "keyspace/store/work.h"
 #include "resp/limits.h"
@@ -22,8 +23,6 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#define ALIGNMENT ((uintptr_t)1 << 32)
-#define MAPPED_SIZE ((size_t)FL__SANDBOX_SPAN + FL__SANDBOX_REPLY_SIZE_MAX)
 #define LEGACY_REPLY_SIZE_MAX (FL__VALUE_SIZE_MAX + (1u << 20))
 #define UNLIMITED (INT64_MAX / 2)
 #define NAME "@user_script"
@@ -36,9 +35,7 @@
 #define IMAGE_PER_UNIT 32 /* Bytes that are put back. */
 
 _Static_assert(sizeof(struct fl__block) <= FL__SANDBOX_HEADER_SIZE, "the header must end before Lua's state");
-_Static_assert(IMAGE_SIZE_MAX <= FL__SANDBOX_OPEN_SIZE, "an image must fit into what is always writable");
 _Static_assert((2 * PAID_MAX + 1) * (size_t)IMAGE_SIZE_MAX <= IMAGES_SIZE_MAX, "paid images must leave room");
-_Static_assert(FL__SANDBOX_SIZE <= FL__SANDBOX_SPAN, "the memory of a script must end before the replies");
 
 enum kind { SCRIPT_KIND, LEGACY_KIND, LIBRARY_KIND };
 
@@ -98,13 +95,14 @@ static bool keep(struct fl__sandbox *sandbox, struct image *image)
 static void trim(struct fl__sandbox *sandbox)
 {
     struct fl__block *block = sandbox->block;
-    const size_t end = block->needs_trim ? MAPPED_SIZE : block->top;
     sandbox->top_max = block->top > sandbox->top_max ? block->top : sandbox->top_max;
-    if (end > FL__SANDBOX_TRIM_SIZE)
-        (void)madvise((char *)block + FL__SANDBOX_TRIM_SIZE, end - FL__SANDBOX_TRIM_SIZE, MADV_DONTNEED);
+    if (block->top > FL__SANDBOX_TRIM_SIZE)
+        (void)madvise((char *)block + FL__SANDBOX_TRIM_SIZE, block->top - FL__SANDBOX_TRIM_SIZE,
+                      MADV_DONTNEED);
     if (block->needs_trim)
-        (void)mprotect((char *)block + FL__SANDBOX_OPEN_SIZE, FL__SANDBOX_SPAN - FL__SANDBOX_OPEN_SIZE,
-                       PROT_NONE);
+        fl__sandbox_space_trim_reply((char *)block);
+    if (block->spare != NULL)
+        fl__sandbox_unmap_spare(block);
 }
 
 static int open_libraries(lua_State *lua)
@@ -138,7 +136,7 @@ static bool make_bare(struct fl__sandbox *sandbox)
                                 .size = FL__SANDBOX_LEGACY_SIZE,
                                 .is_legacy = true,
                                 .coroutines = sandbox->coroutines};
-    block->reply = (struct fl__reply){.data = (char *)block + FL__SANDBOX_SPAN,
+    block->reply = (struct fl__reply){.data = (char *)block + FL__SANDBOX_SIZE,
                                       .capacity = LEGACY_REPLY_SIZE_MAX,
                                       .size_max = LEGACY_REPLY_SIZE_MAX,
                                       .protocol = 2};
@@ -158,24 +156,11 @@ struct fl__sandbox *fl__sandbox_create(void)
     struct fl__sandbox *sandbox = calloc(1, sizeof *sandbox);
     if (sandbox == NULL)
         return NULL;
-    char *space =
-        mmap(NULL, ALIGNMENT + MAPPED_SIZE, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    if (space == MAP_FAILED) {
-        free(sandbox);
-        return NULL;
-    }
-    char *start = (char *)(((uintptr_t)space + ALIGNMENT - 1) & ~(ALIGNMENT - 1));
-    if (start > space)
-        munmap(space, (size_t)(start - space));
-    munmap(start + MAPPED_SIZE, (size_t)(space + ALIGNMENT - start));
-    sandbox->block = (struct fl__block *)(void *)start;
-    if (mprotect(start, FL__SANDBOX_OPEN_SIZE, PROT_READ | PROT_WRITE) != 0 ||
-        mprotect(start + FL__SANDBOX_SPAN, FL__SANDBOX_REPLY_SIZE_MAX, PROT_READ | PROT_WRITE) != 0 ||
-        !make_bare(sandbox)) {
-        fl__sandbox_destroy(sandbox);
-        return NULL;
-    }
-    return sandbox;
+    sandbox->block = (struct fl__block *)(void *)fl__sandbox_space_map();
+    if (sandbox->block != NULL)
+        return sandbox;
+    free(sandbox);
+    return NULL;
 }
 
 struct fl__sandbox *fl__sandbox_for(const struct fl__call *call)
@@ -183,7 +168,7 @@ struct fl__sandbox *fl__sandbox_for(const struct fl__call *call)
     struct fl__store *store = call->store;
     if (store->sandbox == NULL)
         store->sandbox = fl__sandbox_create();
-    if (store->sandbox != NULL)
+    if (store->sandbox != NULL && (store->sandbox->bare.data != NULL || make_bare(store->sandbox)))
         return store->sandbox;
     if (fl__work_is_replicated(call))
         store->broken = true;
@@ -196,7 +181,7 @@ void fl__sandbox_destroy(struct fl__sandbox *sandbox)
     if (sandbox == NULL)
         return;
     fl__sandbox_unpoison(sandbox->block, sandbox->top_max);
-    munmap(sandbox->block, MAPPED_SIZE);
+    fl__sandbox_space_unmap((char *)sandbox->block);
     for (int k = 0; k < IMAGES; k++)
         free(sandbox->images[k].data);
     free(sandbox->bare.data);

@@ -53,10 +53,11 @@ struct fl__run {
     uint64_t call_count; /* So far. */
 };
 
-/* Reserves the address space of the block; memory is taken only as it is used. NULL: no memory. */
+/* Reserves all memory that scripts may use: see sandbox_space.h. NULL: no memory. */
 struct fl__sandbox *fl__sandbox_create(void);
 void fl__sandbox_destroy(struct fl__sandbox *sandbox); /* NULL is allowed. */
-/* The store's sandbox, created at its first use. NULL: no memory, and the call has an error reply. */
+/* The store's sandbox, ready for a run. A server gives its store one when it starts; other stores get one
+ * here. NULL: no memory, and the call has an error reply. */
 struct fl__sandbox *fl__sandbox_for(const struct fl__call *call);
 /* The compiled scripts and libraries that this node keeps: at most 128, with 128 MiB in all. */
 struct fl__sandbox_images {
@@ -84,15 +85,9 @@ FL_MUST_USE bool fl__sandbox_load_library(struct fl__sandbox *sandbox, const str
 #define FL__SANDBOX_LEGACY_SIZE (64u << 20)
 #define FL__SANDBOX_LEGACY_HOOK_PERIOD 1000
 #define FL__SANDBOX_INSTRUCTION_UNITS 3
-/* Addresses behind the memory of a legacy script: see fail_buffer() in sandbox_memory.c. */
-#define FL__SANDBOX_SPARE_SIZE (512u << 20)
-#define FL__SANDBOX_SPAN (FL__SANDBOX_LEGACY_SIZE + FL__SANDBOX_SPARE_SIZE + (8u << 20))
 #define FL__SANDBOX_COROUTINES_MAX (3 * LUAI_MAXCCALLS) /* Nested in each other. */
 #define FL__SANDBOX_REPLY_SIZE_MAX (128u << 20)         /* Of a command to a script. */
 #define FL__SANDBOX_TRIM_SIZE (1u << 20) /* After a run, memory beyond this is given back to the system. */
-/* So much of the block is writable at first, and more becomes so in such steps. `ulimit -d` and strict
- * overcommit count writable addresses, also those that were never used. */
-#define FL__SANDBOX_OPEN_SIZE (8u << 20)
 #define FL__SANDBOX_REPLY_DEPTH_MAX 32
 #define FL__SANDBOX_CHOICES_MAX 200 /* Of a pattern: see lua_patterns.c. */
 #define FL__SANDBOX_MESSAGE_DEPTH_MAX 200
@@ -129,7 +124,7 @@ struct fl__block {
     size_t sealed; /* Scripts cannot change what lies below: the libraries. */
     bool is_legacy;
     bool has_ended;  /* A legacy script has done all that counts for the state. Its reply is left. */
-    bool needs_trim; /* Much memory behind `top` or of `reply` may be in use. */
+    bool needs_trim; /* Much memory of `reply` may be in use. */
     enum fl__sandbox_limit limit;
     struct fl__sandbox_nesting nesting;
     lua_State *lua;
@@ -142,6 +137,7 @@ struct fl__block {
     uint32_t hook_random;                /* Varies the period of the count hook. */
     struct fl__lua_table *growing;       /* The table that got a new key last. */
     struct fl__json_buffer *json_buffer; /* The buffer for which lua-cjson allocates now, or NULL. */
+    char *spare;                         /* See fail_buffer() in sandbox_memory.c; NULL: not mapped. */
     lua_State **coroutines;              /* Those that run, the outermost first. */
     struct fl__reply reply;              /* Of the last command. */
     uint32_t free[FL__SANDBOX_CLASSES];  /* Offsets of the first free chunk of each size; 0: none. */
@@ -155,7 +151,7 @@ static inline struct fl__block *fl__block_of(const void *place)
 /* A table without nodes points to one that Lua shares, which lies outside the block. */
 static inline bool fl__sandbox_has_nodes(const struct fl__lua_table *table)
 {
-    return (uintptr_t)table->nodes - (uintptr_t)fl__block_of(table) < FL__SANDBOX_SPAN;
+    return (uintptr_t)table->nodes - (uintptr_t)fl__block_of(table) < FL__SANDBOX_SIZE;
 }
 
 /* --------------------------------------------------------------------------------------- sandbox_limits.c */
@@ -217,6 +213,8 @@ void fl__sandbox_on_count(lua_State *lua, lua_Debug *where);
 void *fl__sandbox_allocate(void *block, void *old, size_t old_size, size_t size);
 /* Sets the amount of memory at which the next collection begins. */
 void fl__sandbox_plan_collection(lua_State *lua);
+/* Unmaps block->spare, which must not be NULL. */
+void fl__sandbox_unmap_spare(struct fl__block *block);
 /* Tells AddressSanitizer, if it is there, whether memory may be used. */
 void fl__sandbox_poison(const void *place, size_t size);
 void fl__sandbox_unpoison(const void *place, size_t size);

@@ -9,6 +9,7 @@
 #include "keyspace/script/lua_hooks.h"
 #include "keyspace/script/lua_internals.h"
 #include "keyspace/script/sandbox.h"
+#include "keyspace/script/sandbox_space.h"
 #include "keyspace/store/state.h"
 
 #include <string.h>
@@ -31,6 +32,8 @@
 #define GARBAGE_SIZE_MIN (256u << 10) /* Between two collections. */
 
 #define SIZE_SIZE 16 /* lua-cjson frees without a size, so its chunks begin with theirs. */
+#define JSON_SIZE_MAX (512u << 20)
+#define SPARE_SIZE (FL__SANDBOX_LEGACY_SIZE / SMALL_STEP + JSON_SIZE_MAX)
 
 #if defined(__has_feature)
 #if __has_feature(address_sanitizer)
@@ -83,17 +86,6 @@ static size_t offset_of(const void *place)
     return (uintptr_t)place & UINT32_MAX;
 }
 
-/* Makes the block writable up to `end`. If the system refuses, this node cannot apply the entry. */
-static void open_up_to(struct fl__block *block, size_t end)
-{
-    const size_t size = (end + FL__SANDBOX_OPEN_SIZE - 1) / FL__SANDBOX_OPEN_SIZE * FL__SANDBOX_OPEN_SIZE;
-    block->needs_trim = true;
-    if (mprotect(block, size, PROT_READ | PROT_WRITE) == 0)
-        return;
-    block->store->broken |= block->store->is_applying;
-    fl__sandbox_stop(block, FL__SANDBOX_NODE_MEMORY);
-}
-
 /* NULL: the block is full. */
 static char *take(struct fl__block *block, int class)
 {
@@ -106,8 +98,6 @@ static char *take(struct fl__block *block, int class)
     const size_t size = size_of(class);
     if (size > block->size - block->top)
         return NULL;
-    if ((block->top - 1) / FL__SANDBOX_OPEN_SIZE != (block->top + size - 1) / FL__SANDBOX_OPEN_SIZE)
-        open_up_to(block, block->top + size);
     block->units_left -= (int64_t)(size / FRESH_PER_UNIT);
     block->top += size;
     return (char *)block + block->top - size;
@@ -250,22 +240,35 @@ const struct fl__lua_value *fl__sandbox_weak_mode(struct fl__lua_table *metatabl
 /* ---------------------------------------------------------------------------------------------- lua-cjson */
 
 /* lua-cjson notes the new size of a buffer before it allocates, and expects the process to end if that fails.
- * A legacy script goes on, and lua-cjson then writes as much as it has noted. So the buffer moves to spare
- * addresses behind the script's memory, where that much fits. No allocation changes by this, and scripts
- * whose later output fitted into the old chunk replay as before. The distance of the buffer from the
- * beginning of the spare addresses tells which chunk it still owns. */
-static char *spare_for(struct fl__block *block, const void *chunk)
+ * A legacy script goes on, and lua-cjson then writes as much as it has noted. So the buffer moves to a spare
+ * mapping, where that much fits. No allocation changes by this, and scripts whose later output fitted into
+ * the old chunk replay as before. The offset of the buffer in that mapping tells which chunk it still owns.
+ *
+ * Only the replay of such an old entry needs the mapping, so a node does not reserve it at its start. */
+static char *spare_for(struct fl__block *block, const void *chunk, size_t size)
 {
-    return (char *)block + FL__SANDBOX_LEGACY_SIZE + offset_of(chunk) / SMALL_STEP;
+    const size_t offset = offset_of(chunk) / SMALL_STEP;
+    if (block->spare == NULL)
+        block->spare = fl__sandbox_map_aligned(SPARE_SIZE, PROT_READ);
+    if (block->spare != NULL && mprotect(block->spare, offset + size, PROT_READ | PROT_WRITE) == 0)
+        return block->spare + offset;
+    block->store->broken |= block->store->is_applying;
+    fl__sandbox_stop(block, FL__SANDBOX_NODE_MEMORY);
+}
+
+void fl__sandbox_unmap_spare(struct fl__block *block)
+{
+    munmap(block->spare, SPARE_SIZE);
+    block->spare = NULL;
 }
 
 /* The chunk that a buffer of lua-cjson owns, behind its size; NULL: none. */
-static char *chunk_of(const struct fl__block *block, void *data)
+static char *chunk_of(struct fl__block *block, void *data)
 {
-    if (!block->is_legacy || offset_of(data) < FL__SANDBOX_LEGACY_SIZE)
+    if (fl__block_of(data) == block)
         return data;
-    const size_t offset = (offset_of(data) - FL__SANDBOX_LEGACY_SIZE) * SMALL_STEP;
-    return offset > 0 ? (char *)fl__block_of(data) + offset : NULL;
+    const size_t offset = offset_of(data) * SMALL_STEP;
+    return offset > 0 ? (char *)block + offset : NULL;
 }
 
 /* Raises the error on the main thread, because lua-cjson does not say which coroutine runs. An error handler
@@ -274,14 +277,11 @@ static void fail_buffer(struct fl__block *block, size_t size)
 {
     struct fl__json_buffer *buffer = block->json_buffer;
     block->json_buffer = NULL;
-    if (!block->is_legacy || size > FL__SANDBOX_SPARE_SIZE ||
+    if (!block->is_legacy || size > JSON_SIZE_MAX ||
         (block->nesting.coroutine_count > 0 && block->nesting.json_failure_count++ > 0))
         fl__sandbox_stop(block, FL__SANDBOX_MEMORY);
-    if (buffer != NULL) {
-        buffer->data = spare_for(block, chunk_of(block, buffer->data));
-        open_up_to(block, offset_of(buffer->data) + size);
-        UNPOISON(buffer->data, size);
-    }
+    if (buffer != NULL)
+        buffer->data = spare_for(block, chunk_of(block, buffer->data), size);
     luaL_error(block->lua, "not enough memory");
 }
 
@@ -338,7 +338,7 @@ void fl__sandbox_json_init(struct fl__json_buffer *buffer, int size)
 void fl__sandbox_json_resize(struct fl__json_buffer *buffer, int size)
 {
     struct fl__block *block = fl__sandbox_current();
-    if (size <= 0 || (size_t)size > FL__SANDBOX_SPARE_SIZE)
+    if (size <= 0 || (size_t)size > JSON_SIZE_MAX)
         fl__sandbox_stop(block, FL__SANDBOX_MEMORY);
     block->json_buffer = buffer;
     strbuf_resize(buffer, size);

@@ -375,21 +375,30 @@ static long writable_size(void)
     return size;
 }
 
-static void test_the_sandbox_is_writable_only_as_far_as_a_running_script_needs(void **state)
+static void note_writable_size(void *context)
+{
+    long *most = context;
+    const long size = writable_size();
+    *most = size > *most ? size : *most;
+}
+
+static void test_a_running_script_maps_no_further_memory(void **state)
 {
     struct log log;
     (void)state;
     log_begin(&log);
-    const long before = writable_size();
-    assert_string_equal(eval(&log, "return #string.rep('x', 4e7)"), ":40000000\r\n");
-    assert_in_range(writable_size() - before, 128, 160);
+    assert_string_equal(eval(&log, "return 1"), ":1\r\n");
+    long before = writable_size(), most = before;
+    fl__work_set_pause(log.store, note_writable_size, &most, 1000000);
+    assert_string_equal(eval(&log, "return #(string.rep('x', 4e7) .. 'y')"), ":40000001\r\n");
+    assert_in_range(most - before, 0, 8);
     log_end(&log);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_sandbox_is_writable_only_as_far_as_a_running_script_needs),
+        cmocka_unit_test(test_a_running_script_maps_no_further_memory),
         cmocka_unit_test(test_an_endless_script_is_stopped_and_rolled_back),
         cmocka_unit_test(test_no_other_limit_can_be_caught),
         cmocka_unit_test(test_errors_that_redis_has_too_can_be_caught_and_keep_writes),

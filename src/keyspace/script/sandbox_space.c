@@ -1,0 +1,88 @@
+/* sandbox_space.c - maps the address space of the sandbox: see sandbox_space.h. */
+#include "keyspace/script/sandbox_space.h"
+
+#include "keyspace/script/sandbox.h"
+#include "keyspace/store/state.h"
+
+#include <sys/mman.h>
+
+#define ALIGNMENT ((uintptr_t)1 << 32)
+#define ATTEMPTS_MAX 4096
+#define SPACE_SIZE ((size_t)FL__SANDBOX_SIZE + FL__SANDBOX_REPLY_SIZE_MAX)
+#define MARGIN_SIZE (64u << 20)
+#define WRITABLE (PROT_READ | PROT_WRITE)
+
+#define REFUSED "cannot reserve 384 MiB for Lua scripts\n  now    "
+_Static_assert(FL__SANDBOX_SIZE == 256u << 20 && SPACE_SIZE == 384u << 20, "the messages name these sizes");
+
+static char *map(void *address, size_t size, int protection, int flags)
+{
+    char *start = mmap(address, size, protection, flags | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    return start != MAP_FAILED ? start : NULL;
+}
+
+/* Cutting an aligned part out of a larger mapping would need 4 GiB more for a moment. Instead, this proposes
+ * the aligned addresses around the kernel's own choice, alternately below and above it. */
+char *fl__sandbox_map_aligned(size_t size, int protection)
+{
+    char *start = map(NULL, size, protection, MAP_PRIVATE);
+    uintptr_t address = (uintptr_t)start & ~(ALIGNMENT - 1);
+    for (uintptr_t k = 1; start != NULL && (uintptr_t)start % ALIGNMENT != 0; k++) {
+        munmap(start, size);
+        start = k <= ATTEMPTS_MAX ? map((void *)address, size, protection, MAP_PRIVATE) : NULL;
+        address = k % 2 == 1 ? address - k * ALIGNMENT : address + k * ALIGNMENT;
+    }
+    return start;
+}
+
+/* The reply buffer is a shared mapping, although no other process uses it: `ulimit -d` does not count those.
+ * So a buffer that is nearly always empty takes no room from the data. */
+char *fl__sandbox_space_map(void)
+{
+    char *space = fl__sandbox_map_aligned(SPACE_SIZE, PROT_NONE);
+    if (space == NULL)
+        return NULL;
+    char *reply = space + FL__SANDBOX_SIZE;
+    if (mprotect(space, FL__SANDBOX_SIZE, WRITABLE) != 0 ||
+        map(reply, FL__SANDBOX_REPLY_SIZE_MAX, WRITABLE, MAP_SHARED | MAP_FIXED) == NULL) {
+        fl__sandbox_space_unmap(space);
+        return NULL;
+    }
+    (void)madvise(reply, FL__SANDBOX_REPLY_SIZE_MAX, MADV_DONTDUMP); /* A core dump would fill all pages. */
+    return space;
+}
+
+void fl__sandbox_space_unmap(char *space)
+{
+    munmap(space, SPACE_SIZE);
+}
+
+void fl__sandbox_space_trim_reply(char *space)
+{
+    (void)madvise(space + FL__SANDBOX_SIZE + FL__SANDBOX_TRIM_SIZE,
+                  FL__SANDBOX_REPLY_SIZE_MAX - FL__SANDBOX_TRIM_SIZE, MADV_REMOVE);
+}
+
+static bool can_map(size_t size, int protection, int flags)
+{
+    char *start = map(NULL, size + MARGIN_SIZE, protection, flags);
+    if (start != NULL)
+        munmap(start, size + MARGIN_SIZE);
+    return start != NULL;
+}
+
+/* Each kind of mapping is subject to one more limit than the kind before it. */
+const char *fl__sandbox_reserve(struct fl__store *store)
+{
+    if (!can_map(SPACE_SIZE, PROT_NONE, MAP_PRIVATE))
+        return REFUSED "the limit on the address space of the process is too low\n"
+                       "  do     raise ulimit -v (LimitAS=) to at least 1 GiB more than the data needs";
+    if (!can_map(SPACE_SIZE, WRITABLE, MAP_SHARED))
+        return REFUSED "the system commits no more memory (strict overcommit, vm.overcommit_memory=2)\n"
+                       "  do     add swap, raise vm.overcommit_ratio, or set vm.overcommit_memory=0";
+    if (!can_map(FL__SANDBOX_SIZE, WRITABLE, MAP_PRIVATE))
+        return REFUSED "the limit on the data of the process, which counts 256 MiB of these, is too low\n"
+                       "  do     raise ulimit -d (LimitDATA=) to at least 512 MiB more than the data needs";
+    store->sandbox = fl__sandbox_create();
+    return store->sandbox == NULL ? REFUSED "memory could not be allocated" : NULL;
+}
