@@ -5,7 +5,8 @@
  *   model    gets an idle entry in place of each entry that exceeded a limit, and runs transactions without
  *            the undo log. So it shows what the others must hold after a rollback, and tell after a commit.
  *
- * The changes that `asked` reports to its observer are checked too: see change_check.h.
+ * The changes that `asked` reports to its observer are checked too: see change_check.h. After each entry,
+ * each store's memory is recounted: see memory_check.h.
  *
  * tests/unit/keyspace/rollback_random_test.c runs the same with seeded inputs. FL_FUZZ_TRACE=1 prints each
  * entry. */
@@ -13,6 +14,7 @@
 #include "command_choice.h"
 #include "keyspace/acl/acl_check.h"
 #include "keyspace/apply/apply.h"
+#include "keyspace/apply/memory_check.h"
 #include "keyspace/collections/tree.h"
 #include "keyspace/entry/levels.h"
 #include "keyspace/entry/once_format.h"
@@ -192,11 +194,18 @@ static void check_indexes(struct fl__store *store)
     }
 }
 
+static void expect_no_problem(const char *problem)
+{
+    if (problem != NULL)
+        fl_panic(__FILE__, __LINE__, problem);
+}
+
 static void apply_to(struct replica *replica, const struct fl__context *context, struct fl__bytes entry,
                      struct fl__reply *reply)
 {
     replica->heard = 0;
     fl_assert(fl__store_apply(replica->store, context, entry, reply) == FL_OK);
+    expect_no_problem(fl__memory_check(replica->store));
 }
 
 /* MEMORY USAGE, and nothing else, may tell the shape of one node's values. */
@@ -336,7 +345,9 @@ static void run_step(struct cluster *cluster, struct input *input)
     const uint8_t kind = take_byte(input), head = take_byte(input);
     const struct fl__once once = {
         head % 8 == 1 ? fl__bytes_of(databases[head / 8 % 3]) : (struct fl__bytes){0}, 1000};
-    const struct fl__sender sender = {.database = head % 8 == 2, .is_scarce = head == 3};
+    const bool has_room = head % 8 == 4 && cluster->context.level >= FL__LARGE_COPY_LEVEL;
+    const struct fl__sender sender = {
+        .database = head % 8 == 2, .is_scarce = head == 3, .room = has_room ? 64u * head : 0};
     cluster->context.time_us += head >= 192 ? (uint64_t)(head - 191) * 4000 : 0;
     if (kind >= 128)
         go_on_writing(cluster, 1 + (size_t)(kind - 128) * (kind - 128) / 2);
@@ -390,6 +401,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct input input = {data, size};
     struct cluster cluster = {.context = first_context};
     struct replica *const replicas[] = {&cluster.asked, &cluster.silent, &cluster.model};
+    if (size > 0 && data[size - 1] % 2 == 1)
+        cluster.context.level = FL__LARGE_COPY_LEVEL;
     if (first_state.size == 0)
         first_state = make_first_state();
     for (size_t k = 0; k < COUNT_OF(replicas); k++)
@@ -398,6 +411,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         run_step(&cluster, &input);
     finish_writing(&cluster);
     fl_assert(fl__store_hash(cluster.asked.store) == fl__store_hash(cluster.model.store));
+    fl__store_tidy(cluster.asked.store);
+    expect_no_problem(fl__memory_check(cluster.asked.store));
+    expect_no_problem(fl__memory_check_loaded(cluster.asked.store));
     for (size_t k = 0; k < COUNT_OF(replicas); k++)
         fl__store_destroy(replicas[k]->store);
     return 0;

@@ -168,6 +168,7 @@ int fl__store_apply(struct fl__store *store, const struct fl__context *context, 
         (has_calls && store->reader.sender.is_scarce && context->level < FL__SCRIPT_LEVEL) ||
         (has_calls && store->reader.sender.database > 0 && context->level < FL__DATABASES_LEVEL) ||
         (has_calls && store->reader.served.boot != 0 && context->level < FL__BLOCKING_LEVEL) ||
+        (has_calls && store->reader.sender.room > 0 && context->level < FL__LARGE_COPY_LEVEL) ||
         (has_calls && store->reader.served.checked > 0 && context->level < FL__DELETIONS_LEVEL)) {
         error = FL_EMESSAGE; /* Older versions cannot read it, and have to go on to the same state. */
         has_calls = false;

@@ -371,7 +371,7 @@ static uint64_t remove_there(struct fl__trees *trees, struct path *path, uint64_
     const uint32_t rest = fl__pack_count(fl__leaf_packed(leaf)) - path->place;
     const uint32_t removed = count < rest ? (uint32_t)count : rest;
     for (uint32_t k = 0; leaf->has_apart && k < removed; k++)
-        fl__apart_remove(trees, fl__pack_apart(fl__leaf_packed(leaf), path->place + k));
+        fl__apart_drop(trees, fl__pack_apart(fl__leaf_packed(leaf), path->place + k));
     fl__pack_remove(fl__leaf_pack(leaf), path->place, removed);
     (void)make_room(trees, path->link, fl__pack_size(fl__leaf_packed(leaf))); /* It becomes smaller. */
     return removed;

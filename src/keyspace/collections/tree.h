@@ -42,9 +42,7 @@ struct fl__trees {
      * counts until it is freed. */
     uint64_t memory;
     struct fl__node *released; /* To be freed. */
-    uint64_t made;             /* Nodes, since some of these were last freed. */
-    /* Bytes that changed trees have left to the trees with which they shared them. The owner may reset it. */
-    uint64_t unshared;
+    uint64_t made;             /* About KiB allocated, since some of these were last freed. */
 };
 
 struct fl__tree {
@@ -56,12 +54,14 @@ struct fl__tree {
 
 /* The position of a key in the order BY_HASH: below FL__HASH_END, and the same on all nodes. */
 uint64_t fl__trees_hash(const struct fl__trees *trees, struct fl__bytes key);
-/* Frees up to `count` nodes, of a KiB each, of what was released, and one more for each that was made since
+/* Frees up to `count` nodes, of a KiB each, of what was released, and one more for each KiB allocated since
  * the last call: so what is left does not grow. True once nothing is left. */
 bool fl__trees_tidy(struct fl__trees *trees, uint64_t count);
 
 uint64_t fl__tree_count(const struct fl__tree *tree);  /* Elements. */
 uint64_t fl__tree_memory(const struct fl__tree *tree); /* Bytes, with all that it shares. */
+/* For checks: fl__tree_memory() from a visit of each node. Sets *is_shared if another tree has part of it. */
+uint64_t fl__tree_recount(const struct fl__tree *tree, bool *is_shared);
 struct fl__tree fl__tree_share(const struct fl__tree *tree);
 /* Leaves all elements to be freed by fl__trees_tidy(), and the tree empty. Takes no time. */
 void fl__tree_release(struct fl__trees *trees, struct fl__tree *tree);

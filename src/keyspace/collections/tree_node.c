@@ -40,6 +40,26 @@ uint64_t fl__tree_node_memory(const struct fl__node *node)
     return memory;
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): a tree is at most 20 levels high. */
+static uint64_t recount_node(const struct fl__node *node, bool *is_shared)
+{
+    uint64_t memory = fl__tree_node_own_memory(node);
+    *is_shared |= node->refs > 1;
+    for (uint32_t k = 0; node->level > 0 && k < fl__branch_seen(node)->count; k++)
+        memory += recount_node(fl__branch_seen(node)->children[k], is_shared);
+    for (uint32_t k = 0; node->level == 0 && k < fl__pack_count(fl__leaf_packed(node)); k++) {
+        const struct fl__apart *apart = fl__pack_apart(fl__leaf_packed(node), k);
+        memory += apart != NULL ? apart_memory(apart) : 0;
+        *is_shared |= apart != NULL && apart->refs > 1;
+    }
+    return memory;
+}
+
+uint64_t fl__tree_recount(const struct fl__tree *tree, bool *is_shared)
+{
+    return tree->root != NULL ? recount_node(tree->root, is_shared) : 0;
+}
+
 struct fl__node *fl__leaf_create(struct fl__trees *trees, size_t room)
 {
     struct fl__node *leaf = malloc(sizeof *leaf + room);
@@ -78,13 +98,6 @@ void fl__apart_drop(struct fl__trees *trees, struct fl__apart *apart)
         return;
     trees->memory -= apart_memory(apart);
     free(apart);
-}
-
-void fl__apart_remove(struct fl__trees *trees, struct fl__apart *apart)
-{
-    if (apart != NULL && apart->refs > 1)
-        trees->unshared += apart_memory(apart);
-    fl__apart_drop(trees, apart);
 }
 
 /* A branch that nobody refers to waits to be freed. */
@@ -134,7 +147,6 @@ bool fl__tree_node_own(struct fl__trees *trees, struct fl__node **link)
     memcpy(copy, node, size);
     copy->refs = 1;
     trees->memory += fl__tree_node_own_memory(copy);
-    trees->unshared += fl__tree_node_own_memory(copy);
     trees->made++;
     for (uint32_t k = 0; node->level > 0 && k < fl__branch_of(node)->count; k++)
         fl__branch_of(node)->children[k]->refs++;
@@ -163,6 +175,7 @@ struct fl__apart *fl__apart_create(struct fl__trees *trees, enum fl__tree_order 
     if (value.size > 0)
         memcpy(apart->data + key.size, value.data, value.size);
     trees->memory += apart_memory(apart);
+    trees->made += apart_memory(apart) >> 10;
     return apart;
 }
 

@@ -70,8 +70,6 @@ struct fl__apart *fl__apart_create(struct fl__trees *trees, enum fl__tree_order 
 /* Give a reference back. NULL does nothing. */
 void fl__tree_node_drop(struct fl__trees *trees, struct fl__node *node);
 void fl__apart_drop(struct fl__trees *trees, struct fl__apart *apart);
-/* The same for an element that is removed from its tree. */
-void fl__apart_remove(struct fl__trees *trees, struct fl__apart *apart);
 /* Frees a node that nobody refers to, and whose children or elements are another one's now. */
 void fl__tree_node_free(struct fl__trees *trees, struct fl__node *node);
 /* Makes the node that `link` refers to one that may be changed (T2). False: no memory. */

@@ -1,8 +1,8 @@
 /* key.c - command bodies: keys of any type, what is to be known about one, and the time.
  * Replies and complaints are Redis 7.0's, word for word. */
 #include "base/number.h"
-#include "keyspace/collections/tree.h"
 #include "keyspace/commands/commands.h"
+#include "keyspace/entry/levels.h"
 #include "keyspace/eviction/key_use.h"
 #include "keyspace/feed/feed_guard.h"
 #include "keyspace/store/call.h"
@@ -21,11 +21,11 @@
 #include "keyspace/values/field_expiry.h"
 #include "resp/reply.h"
 
-#include <string.h>
-
 #define ERROR_SYNTAX "ERR syntax error"
 #define ERROR_NUMBER "ERR value is not an integer or out of range"
 #define ERROR_SAME "ERR source and destination objects are the same"
+#define COPY_COST (2 * (uint64_t)FL__COST_KEY)
+#define ELEMENT_HEAD_SIZE 3 /* The bytes that a pack needs for an element besides its own. */
 
 /* --------------------------------------------------------------------------------------------------- keys */
 
@@ -154,91 +154,77 @@ uint64_t fl__key_stretch_copy(const struct fl__call *call)
     if (item == NULL || read_copy_options(call, &replace, &database) != NULL)
         return 0;
     const uint32_t before = fl__store_select(call->store, database);
-    const uint64_t growth = fl__call_growth(call, 2, item->value_size);
+    const uint64_t growth = fl__call_growth(call, 2, item->value_size + fl__item_trees_memory(item));
     (void)fl__store_select(call->store, before);
     return growth;
 }
 
-/* Old entries share the trees of a large value. Such copies take memory only when a snapshot is loaded, so
- * `maxmemory` could not refuse them in time. */
-static bool copies_elements(const struct fl__call *call, const struct fl__item *item)
+/* What copying a large value counts as. These figures follow from the elements alone, because the shape of a
+ * tree differs between nodes. */
+struct copy_size {
+    uint64_t least;  /* Bytes that the value takes on any node at least. */
+    uint64_t memory; /* Bytes for the limit of new data. */
+};
+
+static void add_memory(struct copy_size *size, const struct fl__item *item, const struct fl__element *element)
 {
-    return item->form == FL__FORM_LARGE && !fl__work_is_legacy(call->store);
+    size->least +=
+        fl__types[item->type].tree_count * (element->key.size + element->value.size + ELEMENT_HEAD_SIZE);
+    size->memory += fl__element_memory(item->type, element);
+    if (fl__item_is_expiring_hash(item))
+        size->memory += fl__field_deadline_memory(element->key);
 }
 
-static struct fl__extent extent_of_large(const struct fl__item *item)
+/* Older levels count the work of building the trees anew. */
+static uint64_t cost_of_building(const struct fl__item *item, struct fl__extent extent,
+                                 const struct fl__element *element)
 {
-    return fl__extent_of(item->type, FL__FORM_LARGE, fl__item_count(item), NULL);
+    const struct fl__element deadline = {.key = element->key};
+    return fl__cost_build(extent, element) +
+           (fl__item_is_expiring_hash(item) ? 2 * fl__cost_build(extent, &deadline) : 0);
+}
+
+/* The copy shares the trees, but a node that loads a snapshot builds both values. So the copy is charged in
+ * full: to the room that its entry brings, or else to the limit of new data. False: refused. */
+static bool charge_large_copy(struct fl__call *call, const struct fl__item *item)
+{
+    struct fl__store *store = call->store;
+    const struct fl__extent extent = fl__extent_of(item->type, FL__FORM_LARGE, fl__item_count(item), NULL);
+    const uint64_t room = store->reader.sender.room - store->work.room_used;
+    struct fl__meter meter = fl__meter_begin(call);
+    struct copy_size size = {0};
+    uint64_t cost = COPY_COST;
+    struct fl__item_spot spot;
+    for (bool found = fl__item_first(item, &spot);
+         found && (size.memory <= FL__MEMORY_LIMIT || size.least <= room) &&
+         fl__meter_add(&meter, 2 * (uint64_t)FL__COST_NEXT);
+         found = fl__item_next(&spot)) {
+        add_memory(&size, item, &spot.element);
+        if (store->level < FL__LARGE_COPY_LEVEL)
+            cost += cost_of_building(item, extent, &spot.element);
+    }
+    if (!fl__meter_flush(&meter))
+        return false;
+    if (store->level >= FL__LARGE_COPY_LEVEL && size.least <= room) {
+        store->work.room_used += size.least;
+        return fl__work_charge(call, cost);
+    }
+    if (store->level >= FL__LARGE_COPY_LEVEL && size.memory > FL__MEMORY_LIMIT - store->work.memory_written) {
+        fl__work_refuse(call,
+                        "ERR 'copy' exceeds the limit of %u MiB of new data; a larger copy needs room below "
+                        "maxmemory, a source that exists beforehand, and no script" FL__TOO_BIG,
+                        (unsigned)(FL__MEMORY_LIMIT >> 20));
+        return false;
+    }
+    return fl__work_reserve(call, size.memory) && fl__work_charge(call, cost);
 }
 
 /* False: refused. */
 static bool charge_copy(struct fl__call *call, const struct fl__item *item)
 {
-    if (!copies_elements(call, item))
-        return fl__store_spend(call, item->value_size) && fl__work_charge(call, 2 * (uint64_t)FL__COST_KEY);
-    struct fl__meter meter = fl__meter_begin(call);
-    struct fl__item_spot spot;
-    const struct fl__extent extent = extent_of_large(item);
-    uint64_t memory = 0, cost = 2 * (uint64_t)FL__COST_KEY;
-    bool found = fl__item_first(item, &spot);
-    for (; found && memory <= FL__MEMORY_LIMIT && fl__meter_add(&meter, 2 * (uint64_t)FL__COST_NEXT);
-         found = fl__item_next(&spot)) {
-        memory += fl__element_memory(item->type, &spot.element);
-        cost += fl__cost_build(extent, &spot.element);
-        if (fl__item_is_expiring_hash(item)) {
-            memory += fl__field_deadline_memory(spot.element.key);
-            cost += 2 * fl__cost_build(extent, &(struct fl__element){.key = spot.element.key});
-        }
-    }
-    return fl__meter_flush(&meter) && fl__work_reserve(call, memory) && fl__work_charge(call, cost);
-}
-
-/* Adds the deadlines of an expiring hash to the copy of its fields. */
-static int copy_deadlines(struct fl__store *store, const struct fl__item *item, struct fl__tree *copy)
-{
-    struct fl__tree roots[FL__ROOTS_MAX];
-    struct fl__spot spot;
-    int error = FL_OK;
-    (void)fl__item_roots(item, roots);
-    fl__field_deadlines_begin(copy);
-    for (uint32_t k = FL__ROOT_DEADLINES; k < FL__EXPIRING_ROOT_COUNT; k++) {
-        for (bool found = fl__tree_at(&roots[k], 0, &spot); found && error == FL_OK;
-             found = fl__tree_next(&spot)) {
-            error = fl__tree_insert(&store->trees, &copy[k], spot.rank, &spot.element);
-            fl__work_progress(store, fl__cost_build(extent_of_large(item), &spot.element));
-        }
-    }
-    return error;
-}
-
-static void copy_elements(struct fl__call *call, struct fl__bytes key, const struct fl__item *item,
-                          struct fl__deadline deadline)
-{
-    struct fl__trees *trees = &call->store->trees;
-    struct fl__tree roots[FL__ROOTS_MAX];
-    struct fl__item_spot spot;
-    const struct fl__extent extent = extent_of_large(item);
-    uint32_t count = fl__roots_begin(item->type, roots);
-    int error = FL_OK;
-    for (bool found = fl__item_first(item, &spot); found && error == FL_OK; found = fl__item_next(&spot)) {
-        error = fl__roots_append(trees, item->type, roots, &spot.element);
-        fl__work_progress(call->store, fl__cost_build(extent, &spot.element));
-    }
-    if (error == FL_OK && fl__item_is_expiring_hash(item)) {
-        count = FL__EXPIRING_ROOT_COUNT;
-        error = copy_deadlines(call->store, item, roots);
-    }
-    char *value = error == FL_OK ? fl__store_make(call->store, key, item->type, FL__FORM_LARGE,
-                                                  count * sizeof *roots, deadline)
-                                 : NULL;
-    if (value != NULL) {
-        memcpy(value, roots, count * sizeof *roots);
-        fl__database_schedule(call->store, fl__store_find(call->store, key));
-        return;
-    }
-    for (uint32_t k = 0; k < count; k++)
-        fl__tree_release(trees, &roots[k]);
-    fl__call_fail(call);
+    if (item->form == FL__FORM_LARGE && !fl__work_is_legacy(call->store))
+        return charge_large_copy(call, item);
+    return fl__store_spend(call, item->value_size) && fl__work_charge(call, COPY_COST);
 }
 
 void fl__key_copy(struct fl__call *call)
@@ -263,10 +249,7 @@ void fl__key_copy(struct fl__call *call)
     const bool is_refused = is_copied && !charge_copy(call, item);
     if (is_copied && !is_refused) {
         fl__store_remove(store, to); /* Items stay where they are while others come and go. */
-        if (copies_elements(call, item))
-            copy_elements(call, to, item, deadline);
-        else
-            fl__item_copy(store, to, item, deadline);
+        fl__item_copy(store, to, item, deadline);
         fl__store_notify(store, FL__EVENT_GENERIC, "copy_to", to);
     }
     (void)fl__store_select(store, before);

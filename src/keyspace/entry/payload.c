@@ -3,17 +3,18 @@
  *     offset  size
  *     0       1     version: 1
  *     1       1     kind: 0 tick, 1 command, 2 transaction, 3 guarded transaction, 4 once, 5 of a user,
- *                   6 of little memory, 7 served, 8 of a database; 9 and 10: see upkeep_format.h
+ *                   6 of little memory, 7 served, 8 of a database; 11 with room; 9, 10: see upkeep_format.h
  *     2             tick: nothing; command: one call;
  *                   transaction: u32: how many calls; then these, one behind the other;
  *                   guarded: u32: how many calls; u32: how many conditions, at least one; then the
  *                   conditions, one behind the other; then the calls
  *                   once: a token as its size and its bytes; u64: for how many milliseconds it is
- *                   remembered; then the whole data of kind 1, 2, 3, 5, 6 or 8, which is done once
+ *                   remembered; then the whole data of kind 1, 2, 3, 5, 6, 8 or 11, which is done once
  *                   of a user: the name as its size and its bytes; u64: the index of the entry that made the
- *                   user; then the whole data of kind 1, 2, 3, 6 or 8. All else is of the default user.
- *                   of little memory: the whole data of kind 1, 2, 3 or 8. Scripts in it may not make the
+ *                   user; then the whole data of kind 1, 2, 3, 6, 8 or 11. All else is of the default user.
+ *                   of little memory: the whole data of kind 1, 2, 3, 8 or 11. Scripts in it may not make the
  *                   keyspace grow, on any node, because it is above its limit on the one that was asked.
+ *                   with room: u64, not 0: fl__sender.room; then the whole data of kind 1, 2, 3 or 8.
  *                   of a database: u8 its number, from 1 to 15; then the whole data of kind 1, 2 or 3. All
  *                   else is of database 0. SELECT among the calls chooses one for those behind it.
  *                   served: those who wait for what it brings (served_format.c); then the whole data of any
@@ -140,6 +141,7 @@ size_t fl__payload_sender_size(const struct fl__sender *sender)
 {
     size_t user_size = HEADER_SIZE + number_size(sender->name.size) + sender->name.size + BORN_SIZE;
     return (sender->born == 0 ? 0 : user_size) + (sender->is_scarce ? HEADER_SIZE : 0) +
+           (sender->room > 0 ? HEADER_SIZE + sizeof sender->room : 0) +
            (sender->database > 0 ? HEADER_SIZE + 1 : 0);
 }
 
@@ -158,6 +160,12 @@ void fl__payload_sender_write(char *out, const struct fl__sender *sender)
         out[0] = VERSION;
         out[1] = FL__PAYLOAD_SCARCE;
         out += HEADER_SIZE;
+    }
+    if (sender->room > 0) {
+        out[0] = VERSION;
+        out[1] = FL__PAYLOAD_ROOM;
+        write_fixed(out + HEADER_SIZE, sender->room, sizeof sender->room);
+        out += HEADER_SIZE + sizeof sender->room;
     }
     if (sender->database > 0) {
         out[0] = VERSION;
@@ -425,13 +433,17 @@ static bool take_header(struct fl__bytes *rest, struct header *header)
     header->sender.is_scarce = header->kind == FL__PAYLOAD_SCARCE;
     if (header->sender.is_scarce && !take_kind(rest, &header->kind))
         return false;
+    uint64_t *room = &header->sender.room;
+    if (header->kind == FL__PAYLOAD_ROOM &&
+        !(take_fixed(rest, sizeof *room, room) && *room > 0 && take_kind(rest, &header->kind)))
+        return false;
     if (header->kind == FL__PAYLOAD_BASE &&
         !(take_base(rest, &header->sender) && take_kind(rest, &header->kind)))
         return false;
     switch (header->kind) {
     case FL__PAYLOAD_TICK:
         return !fl__once_is_set(&header->once) && header->sender.born == 0 && !header->sender.is_scarce &&
-               header->sender.database == 0;
+               header->sender.room == 0 && header->sender.database == 0;
     case FL__PAYLOAD_COMMAND:
         header->calls = 1;
         return true;
@@ -445,6 +457,7 @@ static bool take_header(struct fl__bytes *rest, struct header *header)
     case FL__PAYLOAD_SCARCE:
     case FL__PAYLOAD_SERVED:
     case FL__PAYLOAD_BASE:
+    case FL__PAYLOAD_ROOM:
         break;
     }
     return false;
@@ -483,7 +496,7 @@ static bool is_waited(struct fl__bytes data)
 {
     struct header header;
     return check(data) == FL_OK && take_header(&data, &header) && header.kind == FL__PAYLOAD_COMMAND &&
-           !fl__once_is_set(&header.once) && !header.sender.is_scarce;
+           !fl__once_is_set(&header.once) && !header.sender.is_scarce && header.sender.room == 0;
 }
 
 int fl__payload_check(struct fl__bytes data)
@@ -647,8 +660,7 @@ static void add_arg(struct text *text, struct fl__bytes arg)
         add_character(text, arg.data + shown, size);
         shown += size > 0 ? size : 1;
     }
-    if (quoted)
-        add_text(text, "\"");
+    add_text(text, quoted ? "\"" : "");
     if (shown < arg.size)
         add_text(text, DOTS);
 }

@@ -23,6 +23,7 @@ struct fl__sender {
     fl_index born;     /* As in struct fl__user. 0: the default user, whatever the name. */
     bool is_scarce;    /* The keyspace was above its limit of memory there: scripts may not make it grow. */
     uint32_t database; /* In which it asks. */
+    uint64_t room;     /* Bytes below maxmemory that the asked node has set aside for COPY; mostly 0. */
 };
 
 enum fl__payload_kind {
@@ -35,6 +36,7 @@ enum fl__payload_kind {
     FL__PAYLOAD_SCARCE = 6,      /* Kinds 1 to 3, from a node whose keyspace was above its limit of memory. */
     FL__PAYLOAD_SERVED = 7,      /* Any of these, after which blocked clients are served. */
     FL__PAYLOAD_BASE = 8,        /* Kinds 1 to 3, asked for in another database than number 0. */
+    FL__PAYLOAD_ROOM = 11,       /* Kinds 1 to 3, with room for large copies. */
 };
 
 /* The whole data of a tick; static storage. */

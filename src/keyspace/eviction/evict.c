@@ -10,9 +10,6 @@
 #include "keyspace/store/store.h"
 #include "keyspace/store/work.h"
 
-#define FREE_BATCH 1024 /* Nodes of trees. */
-#define FREE_WORK 100   /* For each. */
-
 static bool may_evict(const struct fl__store *store, const struct fl__item *item, uint64_t revision)
 {
     return fl__store_is_live(store, item) && fl__database_revision(store->base, item) <= revision &&
@@ -36,24 +33,6 @@ static void remove_victim(struct fl__store *store, const struct fl__item *item)
     fl__store_evict(store, fl__item_key(item));
 }
 
-/* A running snapshot may share any part of a large value's trees, which then stays in memory. If that went on
- * counting, the node would evict more and more in vain. To learn how much it is, free the rest at once. */
-static void remove_beside_snapshot(struct fl__store *store, const struct fl__item *item)
-{
-    while (store->trees.released != NULL) {
-        fl__store_free_leftovers(store, FREE_BATCH);
-        fl__work_progress(store, (uint64_t)FREE_BATCH * FREE_WORK);
-    }
-    const uint64_t size = fl__item_trees_memory(item);
-    const uint64_t memory = store->trees.memory, discounted = store->snapshot_memory;
-    remove_victim(store, item);
-    while (!fl__trees_tidy(&store->trees, FREE_BATCH))
-        fl__work_progress(store, (uint64_t)FREE_BATCH * FREE_WORK);
-    const uint64_t freed = memory - store->trees.memory;
-    if (store->snapshot_memory == discounted && freed < size)
-        store->snapshot_memory += size - freed;
-}
-
 void fl__evict_apply(struct fl__store *store, const struct fl__eviction_entry *entry)
 {
     const uint32_t before = store->database;
@@ -63,12 +42,8 @@ void fl__evict_apply(struct fl__store *store, const struct fl__eviction_entry *e
         if (!fl__cluster_may_evict_in(&store->cluster, victim.database))
             continue;
         (void)fl__store_select(store, victim.database);
-        while ((item = find_victim(store, victim.hash, entry->revision)) != NULL) {
-            if (store->walk != NULL && fl__item_trees_memory(item) > 0)
-                remove_beside_snapshot(store, item);
-            else
-                remove_victim(store, item);
-        }
+        while ((item = find_victim(store, victim.hash, entry->revision)) != NULL)
+            remove_victim(store, item);
         fl__work_progress(store, 3 * (uint64_t)FL__COST_KEY);
     }
     (void)fl__store_select(store, before);

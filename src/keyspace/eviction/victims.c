@@ -8,7 +8,6 @@
 #include "base/random.h"
 #include "keyspace/store/database.h"
 #include "keyspace/store/keymap.h"
-#include "keyspace/store/snapshot_write.h"
 #include "keyspace/store/state.h"
 #include "keyspace/store/store.h"
 
@@ -58,24 +57,9 @@ static uint64_t count_eligible(const struct fl__store *store)
     return count;
 }
 
-/* Leftovers do not count as memory, but the trees in them may. */
-static bool has_trees_to_free(const struct fl__store *store)
-{
-    return store->trees.released != NULL ||
-           (store->leftovers != NULL && store->trees.memory > store->flushed_memory);
-}
-
 bool fl__victims_exist(const struct fl__store *store)
 {
-    return count_eligible(store) > 0 || has_trees_to_free(store);
-}
-
-bool fl__victims_free_first(struct fl__store *store)
-{
-    fl__snapshot_write_discount(store);
-    if (has_trees_to_free(store))
-        fl__store_tidy(store);
-    return has_trees_to_free(store);
+    return count_eligible(store) > 0;
 }
 
 /* ----------------------------------------------------------------------------------------------- sampling */

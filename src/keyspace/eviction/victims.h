@@ -24,11 +24,8 @@ struct fl__sampler {
 
 void fl__victims_init(struct fl__sampler *sampler, uint64_t seed);
 
-/* Whether the store holds a key that the policy allows to evict, or memory that is about to be freed. */
+/* Whether the store holds a key that the policy allows to evict. */
 bool fl__victims_exist(const struct fl__store *store);
-/* Frees or discounts a little of the large values that are gone but still count as memory. True: some are
- * left, and no key should be evicted in their place. */
-bool fl__victims_free_first(struct fl__store *store);
 
 /* Writes the data of an entry that frees about `size` bytes, and returns its size. It looks at `samples` keys
  * for each victim. The entry has no victims if `size` is 0, or if expired keys wait to be freed. */

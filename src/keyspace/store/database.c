@@ -215,21 +215,10 @@ void fl__store_leave(struct fl__store *store, struct fl__database *leftover)
     store->leftovers = leftover;
 }
 
-/* Frees nodes of large values that are gone. */
-static void free_nodes(struct fl__store *store, uint64_t count)
-{
-    const uint64_t before = store->trees.memory;
-    if (store->trees.released == NULL)
-        return;
-    const bool is_done = fl__trees_tidy(&store->trees, count) && store->leftovers == NULL;
-    const uint64_t freed = before - store->trees.memory;
-    store->flushed_memory = is_done || freed > store->flushed_memory ? 0 : store->flushed_memory - freed;
-}
-
 void fl__store_free_leftovers(struct fl__store *store, uint64_t bucket_count)
 {
     struct fl__database *leftover = store->leftovers;
-    free_nodes(store, bucket_count);
+    (void)fl__trees_tidy(&store->trees, bucket_count);
     if (leftover == NULL)
         return;
     store->leftover_count -= leftover->map.count;
@@ -239,25 +228,6 @@ void fl__store_free_leftovers(struct fl__store *store, uint64_t bucket_count)
         return;
     store->leftovers = leftover->next;
     free(leftover);
-}
-
-/* The bytes of the trees that belong to the state. */
-static uint64_t count_trees(const struct fl__store *store)
-{
-    const uint64_t gone = store->flushed_memory + store->snapshot_memory;
-    return store->trees.memory > gone ? store->trees.memory - gone : 0;
-}
-
-/* What the trees of one database take is not known: as much as its part of all keys. */
-static uint64_t estimate_trees(const struct fl__store *store, const struct fl__database *base)
-{
-    uint64_t key_count = base->map.count;
-    for (uint32_t k = 0; k < store->base_end; k++)
-        key_count += store->bases[k]->map.count;
-    const uint64_t left = count_trees(store);
-    if (base->map.count == key_count)
-        return left;
-    return left / key_count * base->map.count;
 }
 
 void fl__database_forget(struct fl__store *store)
@@ -272,13 +242,7 @@ void fl__database_forget(struct fl__store *store)
 
 void fl__database_discard(struct fl__store *store, struct fl__database *base)
 {
-    const uint64_t size = estimate_trees(store, base);
-    const bool is_taken = store->walk != NULL && fl__snapshot_write_take_all(store, base);
-    if (is_taken && fl__policy_evicts(store->cluster.policy))
-        store->snapshot_memory += size;
-    else
-        store->flushed_memory += size;
-    if (!is_taken)
+    if (store->walk == NULL || !fl__snapshot_write_take_all(store, base))
         fl__store_leave(store, base);
 }
 
@@ -313,11 +277,12 @@ void fl__store_clear_all(struct fl__store *store)
 
 uint64_t fl__store_memory(const struct fl__store *store)
 {
-    uint64_t size = count_trees(store);
+    uint64_t size = 0;
     for (uint32_t k = 0; k < store->base_end; k++) {
         const struct fl__database *base = store->bases[k];
         if (base != &store->none)
-            size += base->map.memory + fl__deadlines_memory(&base->deadlines);
+            size += base->map.memory + base->map.tree_memory + fl__deadlines_memory(&base->deadlines) +
+                    fl__tree_memory(&base->hash_schedule);
     }
     return size + fl__once_tokens_memory(store) + fl__script_cache_memory(&store->scripts) +
            fl__libraries_memory(store->libraries);

@@ -45,6 +45,9 @@ void fl__store_clear_all(struct fl__store *store); /* All databases. */
 /* Each gets the other one's keys. Takes no time. */
 void fl__store_swap(struct fl__store *store, uint32_t one, uint32_t other);
 
-uint64_t fl__store_memory(const struct fl__store *store); /* Bytes of keys, values and what holds them. */
+/* Bytes of the state: keys, values and their tables, tokens, scripts and libraries. A value counts in full
+ * even if it shares nodes with a copy. What has left the state does not count, even if a snapshot still needs
+ * it or it is not freed yet. apply/memory_check.h checks this figure. */
+uint64_t fl__store_memory(const struct fl__store *store);
 
 #endif

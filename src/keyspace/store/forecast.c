@@ -164,9 +164,29 @@ uint64_t fl__call_growth(const struct fl__call *call, uint32_t k, uint64_t value
     return value_size > size_before ? value_size - size_before : 0;
 }
 
+uint64_t fl__store_growth(struct fl__store *store, const struct fl__command *command,
+                          const struct fl__bytes *args, uint32_t arg_count)
+{
+    const struct fl__call call = {.store = store, .command = command, .args = args, .arg_count = arg_count};
+    return command->stretch != NULL ? command->stretch(&call) : 0;
+}
+
+uint64_t fl__store_transaction_growth(struct fl__store *store, struct fl__bytes data)
+{
+    struct fl__payload_reader *reader = &store->reader;
+    const uint32_t before = store->database;
+    const struct fl__command *command;
+    uint64_t growth = 0;
+    fl__payload_open(reader, data);
+    fl_assert(reader->conditions_left == 0);
+    while ((command = next_call(store)) != NULL)
+        growth += fl__store_growth(store, command, reader->args, reader->arg_count);
+    (void)fl__store_select(store, before);
+    return growth;
+}
+
 bool fl__store_stretches(struct fl__store *store, const struct fl__command *command,
                          const struct fl__bytes *args, uint32_t arg_count)
 {
-    const struct fl__call call = {.store = store, .command = command, .args = args, .arg_count = arg_count};
-    return command->stretch != NULL && command->stretch(&call) > STRETCH_MAX;
+    return fl__store_growth(store, command, args, arg_count) > STRETCH_MAX;
 }

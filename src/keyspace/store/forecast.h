@@ -28,6 +28,12 @@ uint64_t fl__store_weight(const struct fl__store *store, const struct fl__comman
                           const struct fl__bytes *args, uint32_t arg_count);
 uint64_t fl__store_transaction_weight(struct fl__store *store, struct fl__bytes data);
 
+/* About how many bytes a WRITE command would create beyond those that it brings. The same for a transaction
+ * in the selected database that has no conditions yet; each call is judged by the state before the first. */
+uint64_t fl__store_growth(struct fl__store *store, const struct fl__command *command,
+                          const struct fl__bytes *args, uint32_t arg_count);
+uint64_t fl__store_transaction_growth(struct fl__store *store, struct fl__bytes data);
+
 /* Whether a WRITE command would make a value longer by much more than it brings. Many of those on their way
  * could fill the memory of all nodes before the first is applied and the next one refused. */
 FL_MUST_USE bool fl__store_stretches(struct fl__store *store, const struct fl__command *command,

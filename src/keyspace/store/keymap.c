@@ -402,6 +402,7 @@ void fl__map_give(struct fl__map *map, struct fl__item *item)
     *link = item;
     map->count++;
     map->memory += fl__item_memory(item);
+    fl__map_count_trees(map, item);
     step_resize(map, item->hash);
 }
 
@@ -486,6 +487,7 @@ struct fl__item *fl__map_take(struct fl__map *map, struct fl__item **link)
     *link = item->next;
     map->count--;
     map->memory -= fl__item_memory(item);
+    fl__map_uncount_trees(map, item);
     step_resize(map, item->hash);
     return item;
 }
@@ -499,6 +501,35 @@ void fl__map_free(const struct fl__map *map, struct fl__item *item)
 void fl__map_remove(struct fl__map *map, struct fl__item **link)
 {
     fl__map_free(map, fl__map_take(map, link));
+}
+
+/* ------------------------------------------------------------------------------------------------- memory */
+
+void fl__map_count_trees(struct fl__map *map, const struct fl__item *item)
+{
+    if (item->form == FL__FORM_LARGE)
+        map->tree_memory += fl__item_trees_memory(item);
+}
+
+void fl__map_uncount_trees(struct fl__map *map, const struct fl__item *item)
+{
+    if (item->form == FL__FORM_LARGE)
+        map->tree_memory -= fl__item_trees_memory(item);
+}
+
+static uint64_t recount_table(const struct fl__buckets *buckets)
+{
+    if (buckets->segments == NULL)
+        return 0;
+    uint64_t size = fl__block_size(segment_count(buckets) * sizeof *buckets->segments);
+    for (uint64_t k = 0; k < segment_count(buckets); k++)
+        size += buckets->segments[k] != NULL ? fl__block_size(segment_size(buckets)) : 0;
+    return size;
+}
+
+uint64_t fl__map_recount_buckets(const struct fl__map *map)
+{
+    return recount_table(&map->main) + recount_table(&map->old);
 }
 
 uint64_t fl__item_memory(const struct fl__item *item)

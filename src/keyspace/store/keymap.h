@@ -24,6 +24,7 @@ struct fl__map {
     uint64_t frontier; /* hashes below this are in main, others in old. FL__HASH_END: all in main. */
     uint64_t count;
     uint64_t memory;         /* Bytes of items and buckets, as malloc takes them. */
+    uint64_t tree_memory;    /* Bytes of the items' trees. Shared nodes count for each item. */
     uint64_t expected;       /* Keys on their way: the table does not shrink for want of them. */
     struct fl__trees *trees; /* Those of large values: what an item has goes with it. */
 };
@@ -63,6 +64,12 @@ void fl__map_give(struct fl__map *map, struct fl__item *item);
  * NULL: no memory, nothing changed. */
 struct fl__item *fl__map_replace(struct fl__map *map, struct fl__item **link, uint32_t value_size, bool spare,
                                  bool keeps_value);
+/* Keep `tree_memory` exact. The trees of an item in the map are uncounted before they change or are released,
+ * and counted when their roots have been written to the item. Giving and taking an item does this itself. */
+void fl__map_count_trees(struct fl__map *map, const struct fl__item *item);
+void fl__map_uncount_trees(struct fl__map *map, const struct fl__item *item);
+/* For checks: the bytes of the buckets, from a visit of each segment. */
+uint64_t fl__map_recount_buckets(const struct fl__map *map);
 /* Where fl__map_find() begins to look for this hash. */
 struct fl__item *const *fl__map_bucket(const struct fl__map *map, uint64_t hash);
 /* Makes a table for so many keys, which will come in their order, and before all others: in a small one, most

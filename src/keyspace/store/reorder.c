@@ -95,26 +95,29 @@ int fl__reorder_copy(struct fl__trees *trees, const struct fl__tree *misordered,
 }
 
 /* A snapshot that is being written reads the first root only, so the second one may change in place. */
-static void store_copy(struct fl__item *item, const struct fl__tree *copy)
+static void store_copy(struct fl__map *map, struct fl__item *item, const struct fl__tree *copy)
 {
     memcpy(item->data + item->key_size + sizeof *copy, copy, sizeof *copy);
+    fl__map_count_trees(map, item);
 }
 
-bool fl__reorder_put(struct fl__trees *trees, struct fl__item *item, const struct fl__element *element)
+bool fl__reorder_put(struct fl__map *map, struct fl__item *item, const struct fl__element *element)
 {
     struct fl__tree roots[FL__ROOTS_MAX];
     (void)fl__item_roots(item, roots);
-    const int result = fl__tree_put(trees, &roots[1], element);
-    store_copy(item, &roots[1]);
+    fl__map_uncount_trees(map, item);
+    const int result = fl__tree_put(map->trees, &roots[1], element);
+    store_copy(map, item, &roots[1]);
     return result >= 0;
 }
 
-bool fl__reorder_remove(struct fl__trees *trees, struct fl__item *item, struct fl__bytes name)
+bool fl__reorder_remove(struct fl__map *map, struct fl__item *item, struct fl__bytes name)
 {
     struct fl__tree roots[FL__ROOTS_MAX];
     (void)fl__item_roots(item, roots);
-    const int result = fl__tree_remove(trees, &roots[1], &(struct fl__element){.key = name});
-    store_copy(item, &roots[1]);
+    fl__map_uncount_trees(map, item);
+    const int result = fl__tree_remove(map->trees, &roots[1], &(struct fl__element){.key = name});
+    store_copy(map, item, &roots[1]);
     return result >= 0;
 }
 
@@ -132,10 +135,12 @@ static void replace_by_copy(struct fl__store *store, const struct fl__item *old)
     struct fl__tree copy = fl__tree_share(&roots[1]);
     struct fl__item **link = fl__map_find(&store->base->map, old->hash, fl__item_key(old), &found);
     struct fl__item *item = fl__store_resize(store, link, sizeof copy, false, false);
-    if (item != NULL)
-        memcpy(item->data + item->key_size, &copy, sizeof copy);
-    else
+    if (item == NULL) {
         fl__tree_release(&store->trees, &copy);
+        return;
+    }
+    memcpy(item->data + item->key_size, &copy, sizeof copy);
+    fl__map_count_trees(&store->base->map, item);
 }
 
 void fl__reorder_finish(struct fl__store *store)

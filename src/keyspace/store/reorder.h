@@ -23,6 +23,8 @@
 #include "keyspace/store/item.h"
 #include "keyspace/store/type.h"
 
+struct fl__map;
+
 /* Whether the elements of a large hash or set have arrived in their order so far. Zero it for each value. */
 struct fl__order_check {
     uint64_t last_hash;
@@ -45,9 +47,9 @@ static inline bool fl__reorder_has_copy(const struct fl__item *item)
 }
 
 /* Change the sorted copy of an item that has one. False: no memory. */
-FL_MUST_USE bool fl__reorder_put(struct fl__trees *trees, struct fl__item *item,
+FL_MUST_USE bool fl__reorder_put(struct fl__map *map, struct fl__item *item,
                                  const struct fl__element *element);
-FL_MUST_USE bool fl__reorder_remove(struct fl__trees *trees, struct fl__item *item, struct fl__bytes name);
+FL_MUST_USE bool fl__reorder_remove(struct fl__map *map, struct fl__item *item, struct fl__bytes name);
 
 /* Replaces every misordered tree of the store by its sorted copy, as a change of the entry that runs. */
 void fl__reorder_finish(struct fl__store *store);

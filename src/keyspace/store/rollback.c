@@ -127,6 +127,7 @@ static void restore_copy(struct fl__store *store, const struct fl__undo_record *
     item->type = record->type;
     item->form = record->form;
     memcpy(item->data + item->key_size, data_of(record).data, record->data_size);
+    fl__map_count_trees(&store->base->map, item);
     fl__store_set_deadline(store, item, record->key.deadline);
     fl__database_schedule(store, item);
 }
@@ -209,10 +210,12 @@ static void restore_element(struct fl__store *store, const struct fl__undo_recor
     struct fl__tree roots[FL__ROOTS_MAX];
     const uint32_t count = fl__item_roots(item, roots);
     const uint32_t tree_count = fl__types[item->type].tree_count; /* Without those of fields' deadlines. */
+    fl__map_uncount_trees(&store->base->map, item);
     const int error = record->kind == FL__UNDO_INSERTED
                           ? cut_element(&store->trees, roots, tree_count, record->element.rank)
                           : insert_element(&store->trees, roots, tree_count, record);
     memcpy(item->data + item->key_size, roots, count * sizeof *roots);
+    fl__map_count_trees(&store->base->map, item);
     store->broken = error != FL_OK;
 }
 

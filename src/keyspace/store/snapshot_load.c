@@ -303,6 +303,8 @@ static int read_element(struct fl__store *store, const char *at)
         return FL_EDAMAGED;
     if (error == FL_OK && load->parser.next == FL__PART_SECTION && load->order.is_broken)
         error = add_sorted_copy(store, roots);
+    if (error == FL_OK && load->parser.next == FL__PART_SECTION)
+        fl__map_count_trees(&load->base->map, load->item);
     return error;
 }
 
@@ -321,6 +323,7 @@ static int read_field(struct fl__store *store, const char *at)
         return error;
     if (fl__tree_count(&roots[FL__ROOT_SCHEDULE]) == 0)
         return FL_EDAMAGED; /* Such a hash has the plain form: a state has one form. */
+    fl__map_count_trees(&load->base->map, load->item);
     (void)fl__store_select(store, load->database);
     fl__database_schedule(store, load->item);
     (void)fl__store_select(store, 0);

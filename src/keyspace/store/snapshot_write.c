@@ -128,7 +128,6 @@ static void leave_all(struct fl__store *store)
             fl__store_leave(store, base->walked);
         *base = (struct walked_database){0};
     }
-    store->snapshot_memory = 0;
     walk->home = NULL;
     walk->current = walk->next_kept = NULL;
     walk->has_elements = false;
@@ -225,27 +224,10 @@ static void keep(struct fl__store *store, struct fl__item *item, struct fl__dead
         walk->next_kept = item;
 }
 
-/* An item's value leaves the state, and stays for the snapshot. A cache must not evict keys in its place. */
-static void discount_trees(struct fl__store *store, const struct fl__item *item)
-{
-    if (fl__policy_evicts(store->cluster.policy))
-        store->snapshot_memory += fl__item_trees_memory(item);
-}
-
-void fl__snapshot_write_discount(struct fl__store *store)
-{
-    const uint64_t size = store->snapshot_memory + store->trees.unshared;
-    store->trees.unshared = 0;
-    /* The undo log shares trees too. But the snapshot cannot hold more than there was at its beginning. */
-    if (store->walk != NULL && store->walk->error == FL_OK && fl__policy_evicts(store->cluster.policy))
-        store->snapshot_memory = size < store->walk->trees_before ? size : store->walk->trees_before;
-}
-
 bool fl__snapshot_write_remove(struct fl__store *store, struct fl__item **link)
 {
     if (!is_needed(store, *link))
         return false;
-    discount_trees(store, *link);
     struct fl__deadline deadline = fl__store_deadline(store, *link);
     fl__deadlines_clear(&store->base->deadlines, *link);
     keep(store, fl__map_take(&store->base->map, link), deadline);
@@ -265,8 +247,6 @@ struct fl__item *fl__snapshot_write_replace(struct fl__store *store, struct fl__
     }
     fl__deadlines_moved(&store->base->deadlines, item);
     old->deadline = 0;
-    if (!keeps_value)
-        discount_trees(store, old);
     keep(store, old, fl__store_deadline(store, item));
     return item;
 }
@@ -632,7 +612,6 @@ int fl__snapshot_write_begin(struct fl__store *store)
     /* With a change feed, expired keys stay in the snapshot until an entry frees them: F6 of feeds.h. */
     walk->moment = store->feeds.count == 0 ? fl__store_moment(store) : (struct fl__moment){0};
     XXH64_reset(&walk->sum, 0);
-    store->trees.unshared = 0;
     store->walk = walk;
     take_bases(store);
     begin_head(store, walk->left);

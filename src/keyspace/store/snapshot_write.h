@@ -40,8 +40,5 @@ struct fl__item *fl__snapshot_write_replace(struct fl__store *store, struct fl__
 bool fl__snapshot_write_take_all(struct fl__store *store, struct fl__database *all);
 /* What it refers to is not there any more: the next read says `error`. */
 void fl__snapshot_write_give_up(struct fl__store *store, int error);
-/* In a cache, the old parts of changed large values stop counting in fl__store_memory() from this call until
- * the end of the snapshot that holds them. It may be called at any time between entries. */
-void fl__snapshot_write_discount(struct fl__store *store);
 
 #endif

@@ -106,9 +106,6 @@ struct fl__store {
     struct fl__state_load *load; /* What is being loaded; NULL: nothing. */
     struct fl__database *leftovers;
     uint64_t leftover_count; /* Keys in there, not freed yet. */
-    uint64_t flushed_memory; /* About what their trees take: see fl__store_memory(). */
-    /* In a cache: about what the trees take that have left the state, and stay for the running snapshot. */
-    uint64_t snapshot_memory;
     struct fl__use_state use;
     struct fl__cluster_values cluster;
     struct fl__payload_reader reader;
@@ -219,7 +216,8 @@ struct fl__moment fl__store_moment(const struct fl__store *store);
 struct fl__item *fl__store_resize(struct fl__store *store, struct fl__item **link, size_t value_size,
                                   bool spare, bool keeps_value);
 
-/* As fl__store_resize(), before a change of the elements of a large value. False: no memory. */
+/* As fl__store_resize(), before a change of the elements of a large value. Its trees are uncounted until the
+ * caller has written their roots back and called fl__map_count_trees(). False: no memory. */
 FL_MUST_USE bool fl__store_change_elements(struct fl__store *store, struct fl__item **link,
                                            const struct fl__element_change *change);
 /* Sets or clears the deadline of an item of the selected database, and does nothing else. FL__KEEP_DEADLINE

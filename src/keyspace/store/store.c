@@ -46,6 +46,7 @@
  * been filled, so it is freed before as many keys are there again. */
 #define INSERT_BUCKETS 4
 #define CLEAR_BUCKETS 128
+#define BYTES_PER_BUCKET 256 /* A long string frees more, because maxmemory does not count the leftovers. */
 
 void fl__store_set_seed(struct fl__store *store, uint64_t hash_seed)
 {
@@ -342,6 +343,8 @@ static struct fl__item *resize_item(struct fl__store *store, struct fl__item **l
                                     bool spare, bool keeps_value)
 {
     struct fl__item *item = NULL;
+    if (!keeps_value)
+        fl__map_uncount_trees(&store->base->map, *link);
     if (store->walk != NULL)
         item = fl__snapshot_write_replace(store, link, (uint32_t)value_size, spare, keeps_value);
     if (item == NULL && !keeps_value)
@@ -373,7 +376,10 @@ bool fl__store_change_elements(struct fl__store *store, struct fl__item **link,
 {
     if (store->undo.is_active)
         fl__undo_note_elements(store, link, change);
-    return resize_item(store, link, (*link)->value_size, false, true) != NULL;
+    if (resize_item(store, link, (*link)->value_size, false, true) == NULL)
+        return false;
+    fl__map_uncount_trees(&store->base->map, *link);
+    return true;
 }
 
 /* Gives a string another size, and keeps its bytes. */
@@ -398,7 +404,7 @@ static struct fl__item *insert_item(struct fl__store *store, struct fl__item **l
     if (store->undo.is_active)
         fl__undo_note_created(store, item);
     fl__store_changed(store, key, FL__CHANGE_WRITTEN);
-    free_leftovers(store, INSERT_BUCKETS);
+    free_leftovers(store, INSERT_BUCKETS + value_size / BYTES_PER_BUCKET);
     return item;
 }
 
@@ -468,6 +474,21 @@ char *fl__store_make(struct fl__store *store, struct fl__bytes key, enum fl__typ
     item->form = form;
     fl__store_tell_ready(store, key, type);
     return item->data + item->key_size;
+}
+
+bool fl__store_put_trees(struct fl__store *store, struct fl__bytes key, enum fl__type type,
+                         const struct fl__tree *roots, size_t size, struct fl__deadline deadline)
+{
+    struct fl__item *item = make_item(store, key, size, deadline);
+    if (item == NULL)
+        return false;
+    item->type = type;
+    item->form = FL__FORM_LARGE;
+    memcpy(item->data + item->key_size, roots, size);
+    fl__map_count_trees(&store->base->map, item);
+    fl__database_schedule(store, item);
+    fl__store_tell_ready(store, key, type);
+    return true;
 }
 
 void fl__store_put(struct fl__store *store, struct fl__bytes key, struct fl__bytes value,

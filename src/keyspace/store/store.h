@@ -82,10 +82,13 @@ bool fl__store_is_live(const struct fl__store *store, const struct fl__item *ite
 /* Sets a key's value and its deadline. */
 void fl__store_put(struct fl__store *store, struct fl__bytes key, struct fl__bytes value,
                    struct fl__deadline deadline);
-/* The same with a value of `size` bytes, of any type, which the caller writes to what is returned before it
- * does anything else. NULL: no memory, or the deadline is past and the key gone. */
+/* The same with a string or a packed value of `size` bytes, which the caller writes to what is returned
+ * before it does anything else. NULL: no memory, or the deadline is past and the key gone. */
 FL_MUST_USE char *fl__store_make(struct fl__store *store, struct fl__bytes key, enum fl__type type,
                                  enum fl__form form, size_t size, struct fl__deadline deadline);
+/* The same with a large value, whose roots take `size` bytes. True: the key owns the trees now. */
+FL_MUST_USE bool fl__store_put_trees(struct fl__store *store, struct fl__bytes key, enum fl__type type,
+                                     const struct fl__tree *roots, size_t size, struct fl__deadline deadline);
 /* Moves a key that exists, with its value and deadline, to where no live key is. */
 void fl__store_rename(struct fl__store *store, struct fl__bytes from, struct fl__bytes to);
 /* Appends to a key's value, which is empty if there is no such key. */

@@ -1,7 +1,6 @@
 /* type.c - what can be done with a value of any type: see type.h. */
 #include "keyspace/store/type.h"
 
-#include "keyspace/store/keymap.h"
 #include "keyspace/store/state.h"
 #include "keyspace/store/store.h"
 #include "resp/reply.h"
@@ -147,15 +146,18 @@ void fl__item_copy(struct fl__store *store, struct fl__bytes key, const struct f
                    struct fl__deadline deadline)
 {
     const struct fl__bytes value = fl__item_value(from);
-    bool found;
-    char *copy = fl__store_make(store, key, from->type, from->form, value.size, deadline);
-    if (copy == NULL)
+    struct fl__tree roots[FL__ROOTS_MAX];
+    const uint32_t count = fl__item_roots(from, roots);
+    if (count == 0) {
+        char *copy = fl__store_make(store, key, from->type, from->form, value.size, deadline);
+        if (copy != NULL && value.size > 0)
+            memcpy(copy, value.data, value.size);
         return;
-    if (value.size > 0)
-        memcpy(copy, value.data, value.size);
-    struct fl__item *item = *fl__map_find(&store->base->map, fl__store_hash_key(store, key), key, &found);
-    fl__item_share(item);
-    fl__database_schedule(store, item);
+    }
+    if (!fl__store_put_trees(store, key, from->type, roots, value.size, deadline))
+        return;
+    for (uint32_t k = 0; k < count; k++)
+        (void)fl__tree_share(&roots[k]);
 }
 
 /* ---------------------------------------------------------------------------------------------- encodings */

@@ -21,7 +21,7 @@ void fl__work_begin(struct fl__store *store)
 {
     struct fl__work_count *work = &store->work;
     work->read = work->written = 0;
-    work->memory_read = work->memory_written = 0;
+    work->memory_read = work->memory_written = work->room_used = 0;
     work->steps_left = work->steps_left_reading = FL__SCRIPT_STEPS_MAX;
     work->script_read = work->script_written = 0;
     work->refusal[0] = '\0';

@@ -25,6 +25,7 @@ struct fl__work_count {
     /* Units so far. `written` is the same on all nodes; `read` is what only the node that replies does. */
     uint64_t read, written;
     uint64_t memory_read, memory_written;   /* Bytes so far, likewise. */
+    uint64_t room_used;                     /* Bytes of the sender's room that COPY has taken. */
     int64_t steps_left, steps_left_reading; /* For scripts: of the entry, and of its or others' reads. */
     /* From FL__LIMITS_LEVEL on: units that scripts have taken so far, with the commands that they called. */
     uint64_t script_read, script_written;

@@ -34,8 +34,10 @@ static bool begin_change(struct fl__stream *stream, struct fl__element_change ch
 
 static void end_change(struct fl__stream *stream, int error)
 {
-    if (stream->link != NULL)
+    if (stream->link != NULL) {
         memcpy((*stream->link)->data + (*stream->link)->key_size, &stream->tree, sizeof stream->tree);
+        fl__map_count_trees(&stream->store->base->map, *stream->link);
+    }
     if (error != FL_OK)
         fl__records_fail(stream);
 }
@@ -50,10 +52,12 @@ void fl__records_append(struct fl__stream *stream, const struct fl__element *rec
 {
     struct fl__store *store = stream->store;
     fl_assert(!store->undo.is_active);
-    if (store->walk == NULL && !store->is_observed) /* Nobody else has to know of the change. */
+    if (store->walk == NULL && !store->is_observed) { /* Nobody else has to know of the change. */
         (*stream->link)->revision = fl__store_entry_revision(store);
-    else if (!begin_change(stream, (struct fl__element_change){0}))
+        fl__map_uncount_trees(&store->base->map, *stream->link);
+    } else if (!begin_change(stream, (struct fl__element_change){0})) {
         return;
+    }
     end_change(stream, fl__tree_append(&store->trees, &stream->tree, record));
 }
 

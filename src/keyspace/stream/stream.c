@@ -119,12 +119,9 @@ void fl__stream_discard(struct fl__stream *stream)
 void fl__stream_store(struct fl__stream *stream, struct fl__bytes key, struct fl__deadline deadline)
 {
     fl_assert(!stream->has_failed);
-    char *value =
-        fl__store_make(stream->store, key, FL__TYPE_STREAM, FL__FORM_LARGE, sizeof stream->tree, deadline);
-    if (value != NULL) {
-        memcpy(value, &stream->tree, sizeof stream->tree);
-        stream->tree.root = NULL; /* The key owns the tree now. */
-    }
+    if (fl__store_put_trees(stream->store, key, FL__TYPE_STREAM, &stream->tree, sizeof stream->tree,
+                            deadline))
+        stream->tree.root = NULL;
     fl__stream_discard(stream);
 }
 

@@ -84,15 +84,16 @@ void fl__collection_release(struct fl__collection *collection)
 void fl__collection_store(struct fl__collection *collection, struct fl__bytes key,
                           struct fl__deadline deadline)
 {
-    const bool is_large = collection->form == FL__FORM_LARGE;
-    const size_t size = is_large ? roots_size(collection) : fl__pack_size(collection->pack);
-    char *value = fl__store_make(collection->store, key, collection->type, collection->form, size, deadline);
-    if (value != NULL)
-        memcpy(value, is_large ? (const char *)collection->roots : collection->pack, size);
-    if (value != NULL && is_large)
-        memset(collection->roots, 0, sizeof collection->roots); /* The key owns the trees now. */
-    if (value != NULL && collection->is_expiring)
-        fl__database_schedule(collection->store, fl__store_find(collection->store, key));
+    struct fl__store *store = collection->store;
+    if (collection->form != FL__FORM_LARGE) {
+        const size_t size = fl__pack_size(collection->pack);
+        char *value = fl__store_make(store, key, collection->type, collection->form, size, deadline);
+        if (value != NULL)
+            memcpy(value, collection->pack, size);
+    } else if (fl__store_put_trees(store, key, collection->type, collection->roots, roots_size(collection),
+                                   deadline)) {
+        memset(collection->roots, 0, sizeof collection->roots);
+    }
     fl__collection_release(collection);
 }
 
@@ -180,8 +181,10 @@ void fl__collection_trim(struct fl__collection *collection)
 
 int fl__collection_end_change(const struct fl__collection *collection, int error)
 {
-    if (!collection->is_detached)
+    if (!collection->is_detached) {
         memcpy(value_of(collection), collection->roots, roots_size(collection));
+        fl__map_count_trees(&collection->store->base->map, *collection->link);
+    }
     return error < 0 ? fl__collection_fail(collection) : FL_OK;
 }
 

@@ -102,7 +102,7 @@ void fl__collection_trim(struct fl__collection *collection);
 /* Moves all elements from the pack into trees. False: no memory. */
 FL_MUST_USE bool fl__collection_convert(struct fl__collection *collection);
 
-/* Announces a change of the trees. False: no memory. */
+/* Announces a change of the trees; fl__collection_end_change() must follow. False: no memory. */
 FL_MUST_USE static inline bool fl__collection_begin_change(const struct fl__collection *collection,
                                                            struct fl__element_change change)
 {

@@ -72,6 +72,8 @@ static bool begin_change(struct fl__collection *hash)
     if (!hash->is_detached &&
         fl__store_resize(store, hash->link, (*hash->link)->value_size, false, true) == NULL)
         return false;
+    if (!hash->is_detached)
+        fl__map_uncount_trees(&store->base->map, *hash->link);
     if (hash->is_expiring)
         return true;
     /* This is a step of its own: a copy for a snapshot would share roots that do not exist yet. */

@@ -136,7 +136,7 @@ static int put_in_tree(struct fl__collection *collection, const struct fl__eleme
 {
     struct fl__trees *trees = &collection->store->trees;
     struct fl__spot spot;
-    if (has_copy(collection) && !fl__reorder_put(trees, *collection->link, element))
+    if (has_copy(collection) && !fl__reorder_put(&collection->store->base->map, *collection->link, element))
         return fl__collection_fail(collection);
     const bool found = fl__tree_find(trees, &collection->roots[0], element, &spot);
     if (found && collection->type == FL__TYPE_SET)
@@ -147,7 +147,7 @@ static int put_in_tree(struct fl__collection *collection, const struct fl__eleme
             (struct fl__element_change){spot.rank, found, spot.rank, true, found ? &spot.element : NULL}))
         return fl__collection_fail(collection);
     if (is_same)
-        return 0;
+        return fl__collection_end_change(collection, FL_OK);
     const int error = found ? fl__tree_replace(trees, &collection->roots[0], spot.rank, element)
                             : fl__tree_insert(trees, &collection->roots[0], spot.rank, element);
     return fl__collection_end_change(collection, error) != FL_OK ? FL_ENOMEM : !found;
@@ -174,7 +174,7 @@ static int remove_from_tree(struct fl__collection *collection, uint64_t rank)
     struct fl__trees *trees = &collection->store->trees;
     struct fl__spot spot;
     if (has_copy(collection) && fl__tree_at(&collection->roots[0], rank, &spot) &&
-        !fl__reorder_remove(trees, *collection->link, spot.element.key))
+        !fl__reorder_remove(&collection->store->base->map, *collection->link, spot.element.key))
         return fl__collection_fail(collection);
     if (!fl__collection_begin_change(collection,
                                      (struct fl__element_change){.removed_at = rank, .removed_count = 1}))
@@ -200,7 +200,7 @@ int fl__unordered_remove(struct fl__collection *collection, struct fl__bytes nam
     uint32_t place;
     if (collection->is_expiring && !fl__field_set_deadline(collection, name, FL__NO_FIELD_DEADLINE))
         return FL_ENOMEM;
-    if (has_copy(collection) && !fl__reorder_remove(&collection->store->trees, *collection->link, name))
+    if (has_copy(collection) && !fl__reorder_remove(&collection->store->base->map, *collection->link, name))
         return fl__collection_fail(collection);
     bool found = collection->form == FL__FORM_LARGE
                      ? fl__tree_find(&collection->store->trees, &collection->roots[0], &wanted, &spot)

@@ -17,6 +17,7 @@
 #include "server/connection/output.h"
 #include "server/connection/pending.h"
 #include "server/monitor/stats.h"
+#include "server/replica/copy_room.h"
 #include "server/replica/dispatch.h"
 #include "server/replica/read.h"
 #include "server/replica/script.h"
@@ -169,7 +170,7 @@ static void answer_here(struct fl__client *client, struct fl__reply *reply)
 }
 
 /* Puts before the commands what EXEC depends on. False: an error was replied. */
-static bool guard(struct fl__client *client, struct fl__reply *reply)
+static bool guard(struct fl__client *client, uint64_t room, struct fl__reply *reply)
 {
     const struct fl__watched *watched = &client->watched;
     struct fl__transaction *transaction = &client->multi->transaction;
@@ -177,7 +178,8 @@ static bool guard(struct fl__client *client, struct fl__reply *reply)
     if (watched->count > 0)
         result = fl__transaction_guard(transaction, (struct fl__bytes){watched->conditions, watched->size},
                                        watched->count);
-    const struct fl__sender sender = fl__script_sender(client, NULL);
+    struct fl__sender sender = fl__script_sender(client, NULL);
+    sender.room = room;
     if (result == FL_OK)
         result = fl__transaction_head(transaction, &client->once, &sender);
     if (result == FL_ETOOBIG)
@@ -209,7 +211,8 @@ static void send_off(struct fl__client *client, struct fl__reply *reply)
     const struct fl__command *exec = fl__command_named(&fl__commands, fl__bytes_of("exec"));
     struct fl__multi *multi = client->multi;
     bool has_write = fl__transaction_has_write(client);
-    if (!guard(client, reply))
+    const uint64_t room = fl__copy_room_for_transaction(client);
+    if (!guard(client, room, reply))
         return;
     struct fl__pending *p =
         fl__pending_begin(client, has_write ? FL__PENDING_WRITE : FL__PENDING_READ_TRANSACTION, exec);
@@ -217,6 +220,7 @@ static void send_off(struct fl__client *client, struct fl__reply *reply)
         fl__error(reply, FL__CODE_BUSY, "too many commands are pending; not done, safe to retry");
         return;
     }
+    fl__copy_room_take(p, room);
     if (has_write)
         take_along(client, &multi->transaction);
     client->deferred = true;

@@ -104,6 +104,7 @@ void fl__pending_recycle(struct fl__pending *p)
         fl__audit_end(&p->audit, (struct fl__bytes){0}, true);
     server->clients.wait_count -= p->kind == FL__PENDING_WAIT;
     server->clients.pending_count--;
+    server->clients.copy_room -= p->copy_room;
     if (p->data != (char *)p->room) {
         free(p->data);
         server->clients.memory -= p->size;

@@ -26,6 +26,7 @@
 #include "server/connection/pending.h"
 #include "server/monitor/publisher.h"
 #include "server/monitor/stats.h"
+#include "server/replica/copy_room.h"
 #include "server/replica/pipelined_reads.h"
 #include "server/replica/read.h"
 #include "server/replica/script.h"
@@ -121,7 +122,9 @@ void fl__dispatch_write(struct fl__client *client, const struct fl__command *com
         return;
     if (fl__login_is_changed_by(command))
         client->flight = FL__FLIGHT_ALONE;
-    const struct fl__sender sender = fl__script_sender(client, command);
+    struct fl__sender sender = fl__script_sender(client, command);
+    sender.room = fl__copy_room_for_call(client, command, args, arg_count);
+    fl__copy_room_take(p, sender.room);
     fl__piggyback_begin(&along, false);
     fl__piggyback_of(client->server, &along, sender.database, command, args, arg_count);
     size_t along_size = fl__piggyback_size(&along), once_size = fl__payload_once_size(&client->once);

@@ -166,12 +166,6 @@ static void maybe_propose(struct fl_server *server)
     if (!eviction->is_wanted || !has_whole_state(server) || !needs_entry(server) ||
         !fl__dispatch_may_keep_up(server, &eviction->upkeep, sizeof eviction->data))
         return;
-    if (fl__victims_free_first(server->store)) {
-        fl__server_kick(server);
-        return;
-    }
-    if (!needs_entry(server))
-        return;
     fl__key_use_advance(server->store, server->now);
     const uint64_t size = eviction->upkeep.was_applied ? choose_size(server, fl__figures_memory(server)) : 0;
     const size_t data_size = fl__victims_choose(&eviction->sampler, server->store, size,

@@ -19,8 +19,9 @@ static bool has_to_wait(const struct fl__client *client, const struct fl__comman
     if (fl__once_is_set(&client->once) && fl__server_is_over_memory(client->server))
         return true; /* The store has to tell whether it knows the token. */
     if (client->multi != NULL)
-        return (command->marks & FL__RUNS_QUEUE) && client->multi->holes != NULL;
-    return (command->marks & FL__NEEDS_STORE) || fl__command_waits(command);
+        return (command->marks & FL__RUNS_QUEUE) &&
+               (client->multi->holes != NULL || client->multi->transaction.stretches);
+    return (command->marks & FL__NEEDS_STORE) || command->stretch != NULL || fl__command_waits(command);
 }
 
 bool fl__admit_holds(struct fl__client *client, const struct fl__command *command)

@@ -334,8 +334,6 @@ static bool has_to_wait(const struct fl__client *client, const struct fl__comman
 {
     if (client->depth == 0 || command->stretch == NULL)
         return false;
-    if (client->server->task.is_paused)
-        return true;
     struct fl__store *store = client->server->store;
     fl__store_set_asker(store, &client->login.sender);
     const bool stretches = fl__store_stretches(store, command, args, arg_count);

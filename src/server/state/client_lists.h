@@ -21,6 +21,7 @@ struct fl__client_lists {
     uint32_t count;          /* Without those being closed. */
     uint32_t refused_count;  /* Clients beyond the limit, still being told so. */
     uint64_t memory;         /* Bytes of all their buffers, calls and subscriptions. */
+    uint64_t copy_room;      /* Bytes set aside for their calls in flight: replica/copy_room.h. */
 
     uint32_t pending_count, wait_count; /* Calls in flight, and the WAITs among them. */
     struct fl__pending *free_calls;     /* Kept for reuse. */

@@ -3,6 +3,9 @@
 #include "sim/workloads/redis.h"
 
 #include "core/core.h"
+#include "keyspace/apply/memory_check.h"
+#include "keyspace/store/state.h"
+#include "server/state/server.h"
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
 #include "sim/nodes/contents.h"
@@ -379,9 +382,28 @@ static bool settle(struct fl_sim_life *life)
 
 /* ------------------------------------------------------------------------------------------------ verdict */
 
+/* Rule L90: a server counts the memory that its keys take, and so does one that loads its snapshot. */
+static void check_memory(const struct fl__life_node *node, bool loads)
+{
+    struct fl__store *store = node->server->store;
+    char text[FL_NAME_MAX + 160];
+    if (store == NULL || store->broken || store->load != NULL)
+        return;
+    const char *problem = loads ? fl__memory_check_loaded(store) : fl__memory_check(store);
+    if (problem == NULL)
+        return;
+    snprintf(text, sizeof text, "L90: after entry %" PRIu64 ", %s %s", store->index, node->name, problem);
+    fl__life_fail(node->life, "L90", text);
+}
+
 static uint64_t state(const struct fl__life_node *node, fl_index *applied)
 {
-    return fl_server_state(node->server, applied);
+    uint64_t *checked = &redis_of(node->life)->memory_checked[node->number];
+    const uint64_t hash = fl_server_state(node->server, applied);
+    if (*checked != *applied)
+        check_memory(node, false);
+    *checked = *applied;
+    return hash;
 }
 
 /* One may have been read a little later than the other: an outsider's old entry may have been committed
@@ -431,6 +453,8 @@ static void judge(struct fl_sim_life *life)
             compare(life, before, n);
         before = n;
     }
+    if (before != UINT32_MAX && life->nodes[before].server != NULL)
+        check_memory(&life->nodes[before], true);
     for (uint32_t list = 0; list < life->plan.key_count; list++)
         judge_list(life, list, find_longest(life, list));
     life->result->checks = redis_of(life)->history.count;

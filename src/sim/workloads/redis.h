@@ -39,6 +39,7 @@ struct fl__redis {
     /* While a disaster is to come: the lists after the highest entry that a stopped server had applied. */
     struct fl__reading latest;
     fl_index latest_index;
+    fl_index memory_checked[FL__LIFE_NODES_MAX]; /* The entry after which each node was last recounted. */
     struct fl__history history;
     struct fl__reading readings[FL__LIFE_NODES_MAX];
     fl_time_us quiet_since;

@@ -154,7 +154,7 @@ static void test_memory_is_counted_and_given_back(void **state)
     assert_in_range(usage, 5000 * 14, 5000 * 32);
     assert_in_range(fl__store_memory(calls.store) - before, usage - 64, usage + 1024);
     calls_say(&calls, "copy s t");
-    assert_in_range(fl__store_memory(calls.store) - before, usage, usage + 1024); /* They share it. */
+    assert_in_range(fl__store_memory(calls.store) - before, 2 * usage - 128, 2 * usage + 1024);
     calls_say(&calls, "sadd t another");
     calls_expect(&calls, "scard s", ":5000\r\n");
     calls_expect(&calls, "scard t", ":5001\r\n");

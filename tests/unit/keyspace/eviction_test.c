@@ -540,8 +540,6 @@ static void keep_below(struct cache *cache, uint64_t limit)
 {
     for (uint32_t turn = 0; fl__store_memory(cache->log.store) > limit; turn++) {
         assert_in_range(turn, 0, 1000);
-        if (fl__victims_free_first(cache->log.store) || fl__store_memory(cache->log.store) <= limit)
-            continue;
         choose(cache, limit / 100);
         evict_chosen(cache);
     }
@@ -581,6 +579,8 @@ static void test_large_values_that_a_snapshot_holds_do_not_empty_the_cache(void 
         fl__snapshot_write_end(cache.log.store);
         keep_below(&cache, limit);
         assert_in_range(fl__store_held(cache.log.store), COUNT * 95 / 100, COUNT);
+        while (cache.log.store->leftovers != NULL || cache.log.store->trees.released != NULL)
+            fl__store_tidy(cache.log.store);
         assert_true(cache.log.store->trees.memory <= limit);
         log_end(&cache.log);
     }

@@ -621,7 +621,6 @@ static void test_a_feed_is_not_chosen_for_eviction(void **state)
     (void)calls_apply_data(&calls, (struct fl__bytes){entry, size});
     assert_string_equal(news(&calls), "k evicted 0");
     calls_expect(&calls, "dbsize", ":1\r\n");
-    (void)fl__victims_free_first(calls.store);
     assert_false(fl__victims_exist(calls.store));
     calls_end(&calls);
 }

@@ -444,6 +444,59 @@ static void test_ticks_follow_each_other_while_keys_are_overdue(void **state)
     world_destroy(world);
 }
 
+/* ------------------------------------------------------------------------------------------- large copies */
+
+#define MIB (UINT64_C(1) << 20)
+
+/* Fifteen copies of the list take 600 MiB. */
+static void queue_copies(struct fl_io_stream *client)
+{
+    expect(client, "MULTI", OK);
+    for (int k = 0; k < 15; k++)
+        expect(client, "COPY list copy REPLACE", "+QUEUED\r\n");
+}
+
+static uint64_t room_of_next_proposal(struct world *world)
+{
+    const struct fl_request *request = node_find(world->node, ASK_PROPOSE);
+    struct fl__payload_reader reader = {0};
+    fl__payload_open(&reader, (struct fl__bytes){request->data, request->size});
+    return reader.sender.room;
+}
+
+static void test_large_copies_get_the_room_below_maxmemory_once(void **state)
+{
+    struct world *world = create_world();
+    struct fl_io_stream *client = client_connect(world), *other = client_connect(world);
+    (void)state;
+    expect(client, "EVAL \"for i=1,40 do redis.call('rpush','list',string.rep('x',2^20)) end\" 0", "$-1\r\n");
+    world->server->options.memory_max = 1000 * MIB;
+    world->node->status.level = FL__LARGE_COPY_LEVEL - 1;
+    queue_copies(client);
+    expect_part(client, "EXEC", "exceeds the limit of 512 MiB");
+
+    world->node->status.level = FL__LARGE_COPY_LEVEL;
+    queue_copies(client);
+    queue_copies(other);
+    world->node->holds_proposals = true;
+    expect(client, "EXEC", "");
+    expect(other, "EXEC", "");
+    go_on(world);
+    assert_non_null(strstr(client_take(client), "*15\r\n:1\r\n"));
+    assert_non_null(strstr(client_take(other), "needs room below maxmemory"));
+
+    world->node->holds_proposals = true;
+    expect(client, "COPY list second", "");
+    assert_in_range(room_of_next_proposal(world), 40 * MIB, 46 * MIB);
+    go_on(world);
+    queue_copies(other);
+    expect_part(other, "EXEC", "*15\r\n:1\r\n");
+    world->server->options.memory_max = 700 * MIB;
+    queue_copies(other);
+    expect_part(other, "EXEC", "needs room below maxmemory");
+    world_destroy(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -463,6 +516,7 @@ int main(void)
         cmocka_unit_test(test_a_login_that_is_not_confirmed_changes_nothing_on_other_nodes),
         cmocka_unit_test(test_options_go_into_one_entry_after_the_start),
         cmocka_unit_test(test_ticks_follow_each_other_while_keys_are_overdue),
+        cmocka_unit_test(test_large_copies_get_the_room_below_maxmemory_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -86,6 +86,21 @@ static void test_ping_is_answered_during_an_entry_and_keys_wait(void **state)
     world_destroy(s.world);
 }
 
+/* The node has to look at the source, to set room aside for it. */
+static void test_a_copy_is_proposed_only_after_a_pause(void **state)
+{
+    (void)state;
+    const struct scene s = begin();
+    start(&s, LONG_WRITE);
+    expect(s.other, "COPY a c", "");
+    expect(s.third, "MULTI\r\nCOPY a d\r\nEXEC", OK QUEUED);
+    assert_null(node_find(s.node, ASK_PROPOSE));
+    finish(&s);
+    expect_text(s.other, ":1\r\n");
+    expect_text(s.third, "*1\r\n:1\r\n");
+    world_destroy(s.world);
+}
+
 static void test_a_new_connection_gets_ping_and_hello_during_an_entry(void **state)
 {
     (void)state;
@@ -457,6 +472,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_ping_is_answered_during_an_entry_and_keys_wait),
+        cmocka_unit_test(test_a_copy_is_proposed_only_after_a_pause),
         cmocka_unit_test(test_a_new_connection_gets_ping_and_hello_during_an_entry),
         cmocka_unit_test(test_an_entry_waits_for_a_read_and_goes_before_the_next_one),
         cmocka_unit_test(test_a_client_with_many_long_reads_lets_others_in_between),

@@ -1,0 +1,62 @@
+/* copy_room.c - sets memory aside for large copies: see copy_room.h. */
+#include "server/replica/copy_room.h"
+
+#include "keyspace/entry/command.h"
+#include "keyspace/entry/levels.h"
+#include "keyspace/store/database.h"
+#include "keyspace/store/forecast.h"
+#include "keyspace/store/work.h"
+#include "server/connection/client.h"
+#include "server/connection/multi.h"
+#include "server/connection/pending.h"
+#include "server/state/server.h"
+
+/* Less than this stays below the limit of new data, which counts small elements several times too high. */
+#define GROWTH_MIN (FL__MEMORY_LIMIT / 16)
+#define GROWTH_MAX (UINT64_C(1) << 44) /* The sum over all calls in flight cannot overflow. */
+#define SPARE_PART 8                   /* A source may grow by this part until the entry is applied. */
+
+static uint64_t choose_room(struct fl_server *server, uint64_t growth)
+{
+    const uint64_t limit = server->options.memory_max, wanted = growth + growth / SPARE_PART;
+    if (growth < GROWTH_MIN || growth > GROWTH_MAX || !fl__server_has_level(server, FL__LARGE_COPY_LEVEL))
+        return 0;
+    if (limit == 0)
+        return wanted;
+    const uint64_t used = fl__store_memory(server->store) + server->clients.copy_room;
+    if (used + growth > limit)
+        return 0;
+    return wanted < limit - used ? wanted : limit - used;
+}
+
+/* Neither kind of call starts during a pause (session/admit.c), so the store is there. */
+uint64_t fl__copy_room_for_call(const struct fl__client *client, const struct fl__command *command,
+                                const struct fl__bytes *args, uint32_t arg_count)
+{
+    struct fl__store *store = client->server->store;
+    if (command->stretch == NULL)
+        return 0;
+    fl__store_set_asker(store, &client->login.sender);
+    const uint64_t growth = fl__store_growth(store, command, args, arg_count);
+    fl__store_set_asker(store, NULL);
+    return choose_room(client->server, growth);
+}
+
+uint64_t fl__copy_room_for_transaction(const struct fl__client *client)
+{
+    const struct fl__transaction *transaction = &client->multi->transaction;
+    struct fl__store *store = client->server->store;
+    if (!transaction->stretches)
+        return 0;
+    fl__store_set_asker(store, &client->login.sender);
+    const uint64_t growth =
+        fl__store_transaction_growth(store, (struct fl__bytes){transaction->data, transaction->size});
+    fl__store_set_asker(store, NULL);
+    return choose_room(client->server, growth);
+}
+
+void fl__copy_room_take(struct fl__pending *p, uint64_t room)
+{
+    p->copy_room = room;
+    p->server->clients.copy_room += room;
+}
