@@ -39,6 +39,10 @@ cJSON *fl__backup_json(const char *file, const struct fl__backup_facts *facts)
         if (contents->in_databases[k] > 0)
             cJSON_AddNumberToObject(databases, number, (double)contents->in_databases[k]);
     }
+    if (contents->policy[0] != '\0') {
+        cJSON_AddStringToObject(json, "maxmemory_policy", contents->policy);
+        cJSON_AddStringToObject(json, "maxmemory_databases", contents->evicted_databases);
+    }
     cJSON *members = cJSON_AddArrayToObject(json, "members");
     for (uint32_t k = 0; members != NULL && k < backup->member_count; k++) {
         cJSON *member = cJSON_CreateObject();

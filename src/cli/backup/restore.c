@@ -2,6 +2,7 @@
 #include "cli/backup/restore.h"
 
 #include "cli/backup/backup_json.h"
+#include "cli/backup/eviction_notice.h"
 #include "cli/backup/input.h"
 #include "cli/backup/verify.h"
 #include "cli/common/advice.h"
@@ -123,6 +124,7 @@ static void say_restored(const struct restoring *restoring, const struct fl_back
            "         if the password of that time is lost, start this node, and before the others:\n"
            "         %s reset-password --dir %s --password-file FILE\n",
            restoring->start.program, fl__shell_word(restoring->start.directory, word, sizeof word));
+    fl__eviction_notice_print("  policy ", contents);
     fl__start_print_level();
     fl__start_print_notes(&restoring->start);
     if (own != NULL)
@@ -199,21 +201,21 @@ static int restore(const struct fl__command_line *call, struct fl__backup_input 
 {
     struct fl_error_report report;
     struct fl__backup_facts facts;
-    const struct fl_server_examination how = {0};
     char id[33];
+    if (!fl__backup_check(input, &facts)) /* The eviction policy comes after all keys. */
+        return FL__EXIT_REFUSED;
     restoring->progress = (struct fl__backup_progress){.kind = "restore", .began_at = fl__now()};
     restoring->beginning.progress = on_copied;
     restoring->beginning.opened = on_opened;
     restoring->beginning.context = restoring;
-    int result = fl__backup_input_examine(input, &how, &facts, &report);
-    if (result == FL_OK)
-        result = make_directory(input, &restoring->beginning, id, &report);
+    const int result = make_directory(input, &restoring->beginning, id, &report);
     fl__ownership_end(&restoring->start.ownership);
     fl__progress_end(&restoring->progress.line);
     if (restoring->is_refused)
         return FL__EXIT_REFUSED;
     if (result != FL_OK)
         return fl__backup_complain(&report);
+    fl__eviction_notice_warn(&facts.contents, &restoring->start.serve.settings);
     restoring->start.directory = restoring->beginning.directory;
     restoring->start.self = *self_of(restoring);
     if (fl__backup_wants_json(&call->settings))
@@ -223,10 +225,15 @@ static int restore(const struct fl__command_line *call, struct fl__backup_input 
     return FL__EXIT_OK;
 }
 
-bool fl__backup_is_good(const char *path)
+bool fl__backup_is_good(const char *path, const struct fl__settings *serve, bool is_quiet)
 {
     struct fl__backup_facts facts;
-    return fl__backup_check_file(path, &facts);
+    if (!fl__backup_check_file(path, &facts))
+        return false;
+    if (!is_quiet)
+        fl__eviction_notice_print("The backup brings ", &facts.contents);
+    fl__eviction_notice_warn(&facts.contents, serve);
+    return true;
 }
 
 bool fl__backup_begin(const char *path, const char *directory, const char *name, const char *address,

@@ -4,8 +4,11 @@
 
 #include <stdbool.h>
 
-/* Whether all of a backup is good; says what is wrong with it. */
-bool fl__backup_is_good(const char *path);
+struct fl__settings;
+
+/* Whether all of a backup is good; says what is wrong with it. Of a good one it prints the eviction policy,
+ * unless it is quiet, and warns if nodes with the options `serve` may evict its keys. */
+bool fl__backup_is_good(const char *path, const struct fl__settings *serve, bool is_quiet);
 /* Makes the data directory of node `name`, which is alone in a new cluster, from a backup. Says so, unless it
  * is quiet, or what went wrong. */
 bool fl__backup_begin(const char *path, const char *directory, const char *name, const char *address,

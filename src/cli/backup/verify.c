@@ -2,6 +2,7 @@
 #include "cli/backup/verify.h"
 
 #include "cli/backup/backup_json.h"
+#include "cli/backup/eviction_notice.h"
 #include "cli/backup/input.h"
 #include "cli/backup/record.h"
 #include "cli/common/advice.h"
@@ -101,12 +102,12 @@ void fl__backup_show_progress(void *context, uint64_t done, uint64_t size)
     fl__progress_tell(&progress->line, &job);
 }
 
-static bool examine(struct fl__backup_input *input, bool is_whole, struct fl__backup_facts *out)
+bool fl__backup_check(struct fl__backup_input *input, struct fl__backup_facts *out)
 {
     struct fl_error_report report;
     struct fl__backup_progress progress = {.kind = "check", .began_at = fl__now()};
     const struct fl_server_examination how = {
-        .is_whole = is_whole, .progress = is_whole ? fl__backup_show_progress : NULL, .context = &progress};
+        .is_whole = true, .progress = fl__backup_show_progress, .context = &progress};
     const int result = fl__backup_input_examine(input, &how, out, &report);
     fl__progress_end(&progress.line);
     if (result != FL_OK)
@@ -114,22 +115,17 @@ static bool examine(struct fl__backup_input *input, bool is_whole, struct fl__ba
     return result == FL_OK;
 }
 
-static bool examine_path(const char *path, const char *spool, bool is_whole, struct fl__backup_facts *out)
+static bool examine_path(const char *path, const char *spool, struct fl__backup_facts *out)
 {
     struct fl__backup_input *input = fl__backup_open_input(path, spool);
-    const bool is_good = input != NULL && examine(input, is_whole, out);
+    const bool is_good = input != NULL && fl__backup_check(input, out);
     fl__backup_input_close(input);
     return is_good;
 }
 
-bool fl__backup_check(struct fl__backup_input *input, struct fl__backup_facts *out)
-{
-    return examine(input, true, out);
-}
-
 bool fl__backup_check_file(const char *path, struct fl__backup_facts *out)
 {
-    return examine_path(path, NULL, true, out);
+    return examine_path(path, NULL, out);
 }
 
 /* -------------------------------------------------------------------------------------------------- verbs */
@@ -151,6 +147,7 @@ static void print_backup(const struct fl__backup_facts *facts)
             printf("         %s in database %u\n", fl__grouped(contents->in_databases[k], keys), k);
     printf("size     %s%s%s\n", size, facts->is_compressed ? ", compressed from " : "",
            facts->is_compressed ? plain : "");
+    fl__eviction_notice_print("policy   ", contents);
     for (uint32_t k = 0; k < backup->member_count; k++)
         printf("%-8s %s  %s\n", k == 0 ? "members" : "", backup->members[k].name, backup->members[k].address);
 }
@@ -158,7 +155,7 @@ static void print_backup(const struct fl__backup_facts *facts)
 static int run_backup_show(const struct fl__command_line *call)
 {
     struct fl__backup_facts facts;
-    if (!examine_path(call->arguments[0], temporary_directory(), false, &facts))
+    if (!examine_path(call->arguments[0], temporary_directory(), &facts))
         return FL__EXIT_REFUSED;
     if (fl__backup_wants_json(&call->settings))
         fl__backup_json_print(fl__backup_json(call->arguments[0], &facts));
@@ -187,7 +184,7 @@ static int run_backup_verify(const struct fl__command_line *call)
     const char *path = call->arguments[0];
     struct fl__backup_facts facts;
     char size[32], keys[32];
-    const bool is_good = examine_path(path, temporary_directory(), true, &facts);
+    const bool is_good = examine_path(path, temporary_directory(), &facts);
     const bool records = is_good && fl__settings_flag(&call->settings, "record");
     const bool is_recorded = records && record(&call->settings, &facts.head);
     if (fl__backup_wants_json(&call->settings)) {

@@ -156,6 +156,16 @@ static bool wipe(struct up *up)
     return true;
 }
 
+static bool is_good_backup(const struct fl__command_line *call, const char *backup)
+{
+    struct fl__command_line serve;
+    const bool is_good =
+        fl__call_read(&serve, fl__verb_find("serve"), (int)call->rest_count, call->rest) &&
+        fl__backup_is_good(backup, &serve.settings, fl__settings_flag(&call->settings, "quiet"));
+    fl__settings_release(&serve.settings);
+    return is_good;
+}
+
 /* A backup makes a new cluster, and is looked at before anything is deleted for it. */
 static bool check_backup(const struct up *up)
 {
@@ -165,7 +175,7 @@ static bool check_backup(const struct up *up)
     if (backup == NULL)
         return true;
     if (!up->cluster.exists || fl__settings_flag(settings, "fresh"))
-        return fl__backup_is_good(backup);
+        return is_good_backup(up->call, backup);
     fl__say_error(FL__CODE_OTHER_SHAPE, "the cluster in %s has data already", up->cluster.shown);
     fl__say_fact("do", "to create another one: add --dir PATH and --port BASE");
     fl__say_fact("", "to delete this one, and begin with the backup: %s", fresh_command(up, fresh));

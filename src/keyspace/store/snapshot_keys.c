@@ -4,6 +4,7 @@
 #include "keyspace/store/snapshot_keys.h"
 
 #include "keyspace/keyspace.h"
+#include "keyspace/store/cluster_settings.h"
 #include "keyspace/store/snapshot_format.h"
 #include "keyspace/store/state.h"
 #include "resp/limits.h"
@@ -17,6 +18,7 @@
 struct fl__snapshot_keys {
     const struct fl__store *store;
     bool is_at_end;
+    struct fl__cluster_settings *settings; /* NULL: the sections after the keys are not read. */
     uint64_t at;                           /* The offset of the next byte in the snapshot. */
     uint64_t key_count;                    /* As the head says, */
     uint64_t in_bases[FL__DATABASE_COUNT]; /* and by database, but for number 0. */
@@ -43,6 +45,12 @@ void fl__snapshot_keys_destroy(struct fl__snapshot_keys *keys)
     if (keys != NULL)
         fl__snapshot_parser_release(&keys->parser);
     free(keys);
+}
+
+void fl__snapshot_keys_read_settings(struct fl__snapshot_keys *keys, struct fl__cluster_settings *out)
+{
+    *out = fl__cluster_settings_defaults();
+    keys->settings = out;
 }
 
 static int read_section(struct fl__snapshot_keys *keys)
@@ -72,6 +80,7 @@ static void read_name(struct fl__snapshot_keys *keys, const struct fl__snapshot_
     keys->key.database = head->database;
     keys->key.revision = head->revision;
     keys->key.deadline = head->deadline;
+    keys->key.is_large = head->form == FL__FORM_LARGE;
     XXH64_reset(&keys->sum, 0);
 }
 
@@ -85,6 +94,8 @@ static int read_part(struct fl__snapshot_keys *keys, enum fl__snapshot_part part
         return read_section(keys);
     case FL__PART_BASE:
         return read_base(keys, bytes.data);
+    case FL__PART_SETTING:
+        return fl__cluster_settings_load(keys->settings, bytes.data);
     case FL__PART_NAME:
         read_name(keys, &keys->parser.key);
         return FL_OK;
@@ -102,7 +113,7 @@ int fl__snapshot_keys_feed(struct fl__snapshot_keys *keys, struct fl__bytes piec
                            void (*found)(void *context, const struct fl__listed_key *key), void *context)
 {
     int error = FL_OK;
-    while (error == FL_OK && !keys->is_at_end) {
+    while (error == FL_OK && (!keys->is_at_end || keys->settings != NULL)) {
         const size_t size_before = piece.size;
         enum fl__snapshot_part part;
         struct fl__bytes bytes;

@@ -10,6 +10,7 @@
 #include "base/number.h"
 #include "keyspace/store/deadline.h"
 
+struct fl__cluster_settings;
 struct fl__snapshot_keys;
 struct fl__store;
 
@@ -22,12 +23,15 @@ struct fl__listed_key {
     uint64_t revision;
     struct fl__deadline deadline; /* FL__NO_DEADLINE: it has none. */
     uint64_t value_size, value_sum;
+    bool is_large; /* Its value is kept in trees. */
 };
 
 /* For the bytes from `offset` on: 0, or where a key begins. The store only computes the keys' hashes. NULL:
  * no memory. */
 struct fl__snapshot_keys *fl__snapshot_keys_create(const struct fl__store *store, uint64_t offset);
 void fl__snapshot_keys_destroy(struct fl__snapshot_keys *keys);
+/* Goes on after the keys, and reads the cluster's settings into *out, which must outlive `keys`. */
+void fl__snapshot_keys_read_settings(struct fl__snapshot_keys *keys, struct fl__cluster_settings *out);
 /* Calls `found` for each key that ends in this piece. FL_EDAMAGED, FL_EVERSION: no key begins there, or one
  * that this version does not know; nothing may follow. */
 FL_MUST_USE int fl__snapshot_keys_feed(struct fl__snapshot_keys *keys, struct fl__bytes piece,

@@ -1,12 +1,13 @@
 /* backup_contents.c - what the keyspace in a backup holds, without loading it.
  *
- * fl_backup_read() checks the checksums of all bytes. Here all keys are parsed and counted too. The sections
- * after the keys are not parsed. */
+ * fl_backup_read() checks the checksums of all bytes. Here all keys are parsed and counted too. Of the
+ * sections after the keys, only the settings are read. */
 #include <fairlead/server.h>
 
 #include "base/number.h"
 #include "keyspace/apply/apply.h"
 #include "keyspace/keyspace.h"
+#include "keyspace/store/cluster_settings.h"
 #include "keyspace/store/database.h"
 #include "keyspace/store/deadline.h"
 #include "keyspace/store/snapshot_keys.h"
@@ -14,6 +15,10 @@
 #include "server/state/command_table.h"
 
 #include <stdio.h>
+
+/* For the estimate of the memory. */
+#define KEY_OVERHEAD 128 /* Bytes. */
+#define TREE_FACTOR 6    /* A sorted set with short members needs about so many times its size. */
 
 struct reading {
     struct fl__snapshot_keys *peek;
@@ -30,6 +35,7 @@ static void on_key(void *context, const struct fl__listed_key *key)
     out->read++;
     out->expiring += fl__deadline_is_set(key->deadline);
     out->size += key->key.size + key->value_size;
+    out->memory += KEY_OVERHEAD + key->key.size + key->value_size * (key->is_large ? TREE_FACTOR : 1);
 }
 
 /* Ends with FL_ECANCELED once enough is known. */
@@ -41,6 +47,13 @@ static int take(void *context, const void *data, size_t size)
     if (reading->progress)
         reading->progress(reading->context, reading->done, reading->size);
     return result == FL_OK && !reading->is_whole ? FL_ECANCELED : result;
+}
+
+static void print_settings(const struct fl__cluster_settings *settings, struct fl_server_contents *out)
+{
+    fl__cluster_settings_print(FL__MAXMEMORY_POLICY, settings->values[FL__MAXMEMORY_POLICY], out->policy);
+    fl__cluster_settings_print(FL__MAXMEMORY_DATABASES, settings->values[FL__MAXMEMORY_DATABASES],
+                               out->evicted_databases);
 }
 
 static int complain(struct fl_error_report *report, int error, const char *path)
@@ -67,6 +80,9 @@ int fl_server_backup(struct fl_io *io, const char *path, const struct fl_server_
                               .size = backup->size,
                               .progress = how->progress,
                               .context = how->context};
+    struct fl__cluster_settings settings;
+    if (reading.peek && how->is_whole)
+        fl__snapshot_keys_read_settings(reading.peek, &settings);
     result = reading.peek ? fl_backup_read(io, path, backup, take, &reading, report) : FL_ENOMEM;
     if (reading.peek) {
         out->keys = fl__snapshot_keys_key_count(reading.peek);
@@ -75,6 +91,8 @@ int fl_server_backup(struct fl_io *io, const char *path, const struct fl_server_
         bool is_whole = fl__snapshot_keys_is_at_end(reading.peek) && out->read == out->keys;
         result = result == FL_OK && !is_whole ? FL_EDAMAGED : result;
     }
+    if (result == FL_OK && how->is_whole)
+        print_settings(&settings, out);
     fl__snapshot_keys_destroy(reading.peek);
     if (store)
         fl__store_destroy(store);

@@ -1,0 +1,43 @@
+/* eviction_notice.c - the eviction policy of a backup, as a line and as a warning: see eviction_notice.h. */
+#include "cli/backup/eviction_notice.h"
+
+#include <fairlead/server.h>
+
+#include "cli/common/settings.h"
+#include "cli/common/value.h"
+#include "cli/serve/serve.h"
+
+#include <stdio.h>
+#include <strings.h>
+
+static bool evicts(const char *policy)
+{
+    return strcasecmp(policy, "noeviction") != 0;
+}
+
+void fl__eviction_notice_print(const char *prefix, const struct fl_server_contents *contents)
+{
+    if (evicts(contents->policy))
+        printf("%smaxmemory-policy %s, maxmemory-databases %s: keys above maxmemory are evicted\n", prefix,
+               contents->policy, contents->evicted_databases);
+    else
+        printf("%smaxmemory-policy noeviction: no key is evicted\n", prefix);
+}
+
+void fl__eviction_notice_warn(const struct fl_server_contents *contents, const struct fl__settings *serve)
+{
+    const char *option = fl__settings_text(serve, "maxmemory-policy");
+    const char *policy = option != NULL ? option : contents->policy;
+    const uint64_t limit = fl__serve_memory_max(serve);
+    char needed[32], allowed[32];
+    if (!evicts(policy) || limit == 0 || contents->memory <= limit)
+        return;
+    fl__value_size_text(contents->memory, needed, sizeof needed);
+    fl__value_size_text(limit, allowed, sizeof allowed);
+    fprintf(
+        stderr,
+        "warning: the keys may need up to %s, and maxmemory is %s. Under maxmemory-policy %s, the\n"
+        "         first node evicts the excess at its start. To keep all keys, start the restored nodes with\n"
+        "         --maxmemory-policy noeviction, or with a higher --maxmemory\n",
+        needed, allowed, policy);
+}
