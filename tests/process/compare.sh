@@ -1,7 +1,8 @@
 #!/bin/sh
 # compare.sh BINARY [--port N]: the same commands to a Redis 7.0 and to a cluster of three, and their answers compared, byte for
 # byte; what cluster clients ask, to a Redis cluster and to a cluster of one node each; and the rights that each command needs
-# (rights.mjs). Ends with 77, which is skipped, if redis-server is not installed, or is another version.
+# (rights.mjs), and the keys that it uses (key_use.mjs).
+# Ends with 77, which is skipped, if redis-server is not installed, or is another version.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 binary=$1
@@ -33,6 +34,7 @@ redis-server --port $((port + 1)) --cluster-enabled yes --cluster-port $((port +
 redis-cli -p $((port + 1)) cluster addslotsrange 0 16383 >/dev/null
 until redis-cli -p $((port + 1)) cluster info | grep -q cluster_state:ok; do sleep 0.1; done
 node "$here/rights.mjs" "127.0.0.1:$port" "127.0.0.1:$((port + 50))"
+node "$here/key_use.mjs" "127.0.0.1:$port" "127.0.0.1:$((port + 10))"
 node "$here/redis_newer.mjs" "127.0.0.1:$((port + 50))" $((port + 3)) $((2 * count))
 node "$here/stream_compare.mjs" "$binary" --port $((port + 20))
 node "$here/redis_compare.mjs" "127.0.0.1:$port" "127.0.0.1:$((port + 50))" \

@@ -141,6 +141,15 @@ enum fl__stream_prospect fl__stream_aim_look(struct fl__store *store, uint32_t d
     return result;
 }
 
+void fl__stream_aim_use(struct fl__store *store, uint32_t database, const struct fl__aim *aim,
+                        const struct fl__bytes *args)
+{
+    const uint32_t before = fl__store_select(store, database);
+    for (uint32_t k = aim->first; k < aim->end; k++)
+        (void)fl__store_use(store, args[k]);
+    (void)fl__store_select(store, before);
+}
+
 /* ---------------------------------------------------------------------------------------------- resolving */
 
 /* True for "$", and for each ID whose sequence number is 0, which a change feed takes for a revision. This is

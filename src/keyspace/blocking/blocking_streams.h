@@ -36,6 +36,9 @@ enum fl__stream_prospect fl__stream_aim_look(struct fl__store *store, uint32_t d
 /* The same for one key and one group. *count gets the number of entries that the group has not delivered. */
 enum fl__stream_prospect fl__stream_group_look(struct fl__store *store, uint32_t database,
                                                struct fl__bytes key, struct fl__bytes group, uint64_t *count);
+/* Notes a use of each of the call's keys, for eviction. The functions above note none. */
+void fl__stream_aim_use(struct fl__store *store, uint32_t database, const struct fl__aim *aim,
+                        const struct fl__bytes *args);
 
 /* Writes the error for a group whose prospect is FL__STREAM_COMPACTED. */
 void fl__stream_group_reply_compacted(struct fl__store *store, uint32_t database, struct fl__bytes key,

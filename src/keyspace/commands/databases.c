@@ -39,7 +39,7 @@ void fl__database_dbsize(struct fl__call *call)
 static bool is_there(struct fl__store *store, uint32_t database, struct fl__bytes key)
 {
     const uint32_t before = fl__store_select(store, database);
-    const bool found = fl__store_find(store, key) != NULL;
+    const bool found = fl__store_use(store, key) != NULL;
     (void)fl__store_select(store, before);
     return found;
 }
@@ -56,7 +56,7 @@ void fl__database_move(struct fl__call *call)
         fl__reply_error(call->reply, error);
         return;
     }
-    const bool is_moved = fl__store_find(store, key) != NULL && !is_there(store, database, key);
+    const bool is_moved = fl__store_use(store, key) != NULL && !is_there(store, database, key);
     if (is_moved) {
         fl__store_move(store, key, database);
         fl__store_notify(store, FL__EVENT_GENERIC, "move_from", key);

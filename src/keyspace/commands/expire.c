@@ -85,7 +85,7 @@ static void expire(struct fl__call *call, bool in_seconds, bool is_relative)
     if (!read_options(call, &options) || !read_time(call, in_seconds, is_relative ? now_ms : 0, &time_ms))
         return;
     const struct fl__deadline deadline = {(uint64_t)time_ms, !is_relative};
-    const struct fl__item *item = fl__store_find(call->store, call->args[1]);
+    const struct fl__item *item = fl__store_use(call->store, call->args[1]);
     if (item == NULL || !is_allowed(call, &options, item, deadline)) {
         fl__reply_integer(call->reply, 0);
         return;
@@ -121,7 +121,7 @@ void fl__expire_pexpireat(struct fl__call *call)
 
 void fl__expire_persist(struct fl__call *call)
 {
-    const struct fl__item *item = fl__store_find(call->store, call->args[1]);
+    const struct fl__item *item = fl__store_use(call->store, call->args[1]);
     bool has_deadline = item != NULL && item->deadline != 0;
     if (has_deadline) {
         fl__store_expire(call->store, call->args[1], FL__NO_DEADLINE);

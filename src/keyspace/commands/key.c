@@ -95,13 +95,13 @@ void fl__key_type(struct fl__call *call)
 static void rename_key(struct fl__call *call, bool if_absent)
 {
     struct fl__bytes from = call->args[1], to = call->args[2];
-    const struct fl__item *item = fl__store_find(call->store, from);
+    const struct fl__item *item = fl__store_use(call->store, from);
     if (item == NULL) {
         fl__reply_error(call->reply, "ERR no such key");
         return;
     }
     bool is_same = fl__bytes_equal(from, to);
-    bool is_refused = if_absent && (is_same || fl__store_find(call->store, to) != NULL);
+    bool is_refused = if_absent && (is_same || fl__store_use(call->store, to) != NULL);
     if (!is_same && !is_refused) {
         /* The value stands behind the key, and moves. */
         if (!fl__work_charge_legacy(call, item->value_size) ||
@@ -240,12 +240,12 @@ void fl__key_copy(struct fl__call *call)
     }
     if (!fl__feed_guard_key(call, database, to))
         return;
-    const struct fl__item *item = fl__store_find(store, from);
+    const struct fl__item *item = fl__store_use(store, from);
     if (item == NULL)
         fl__store_notify(store, FL__EVENT_MISS, "keymiss", from);
     const struct fl__deadline deadline = item == NULL ? FL__NO_DEADLINE : fl__store_deadline(store, item);
     const uint32_t before = fl__store_select(store, database);
-    bool is_copied = item != NULL && (replace || fl__store_find(store, to) == NULL);
+    bool is_copied = item != NULL && (replace || fl__store_use(store, to) == NULL);
     const bool is_refused = is_copied && !charge_copy(call, item);
     if (is_copied && !is_refused) {
         fl__store_remove(store, to); /* Items stay where they are while others come and go. */

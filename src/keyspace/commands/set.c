@@ -74,6 +74,7 @@ void fl__set_smove(struct fl__call *call)
     struct fl__bytes value;
     const struct fl__element member = {.key = call->args[3]};
     if (fl__store_find(call->store, call->args[1]) == NULL) { /* Whatever the other one is. */
+        (void)fl__store_use(call->store, call->args[2]);
         fl__reply_integer(call->reply, 0);
         return;
     }

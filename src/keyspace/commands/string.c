@@ -237,7 +237,7 @@ void fl__string_set(struct fl__call *call)
         return;
 
     bool is_conditional = options.get || options.if_absent || options.if_present;
-    const struct fl__item *item = is_conditional ? fl__store_find(call->store, call->args[1]) : NULL;
+    const struct fl__item *item = is_conditional ? fl__store_use(call->store, call->args[1]) : NULL;
     const bool compares = options.comparison != FL__COMPARE_NOTHING;
     bool holds = true;
     if ((options.get || compares) && !find_string(call, &item))
@@ -282,7 +282,7 @@ void fl__string_psetex(struct fl__call *call)
 
 void fl__string_setnx(struct fl__call *call)
 {
-    bool is_absent = fl__store_find(call->store, call->args[1]) == NULL;
+    bool is_absent = fl__store_use(call->store, call->args[1]) == NULL;
     if (is_absent)
         put(call, call->args[2], FL__NO_DEADLINE);
     fl__reply_integer(call->reply, is_absent);
@@ -378,7 +378,7 @@ void fl__string_msetnx(struct fl__call *call)
         return;
     for (uint32_t k = 1; k < call->arg_count; k += 2) {
         fl__work_progress(call->store, FL__COST_KEY + fl__cost_read(call->args[k].size));
-        if (fl__store_find(call->store, call->args[k]) != NULL) {
+        if (fl__store_use(call->store, call->args[k]) != NULL) {
             fl__reply_integer(call->reply, 0);
             return;
         }
@@ -392,7 +392,7 @@ static bool may_set_all(const struct fl__call *call, uint32_t end, const struct 
 {
     for (uint32_t k = 2; k < end && (options->if_absent || options->if_present); k += 2) {
         fl__work_progress(call->store, FL__COST_KEY + fl__cost_read(call->args[k].size));
-        if ((fl__store_find(call->store, call->args[k]) != NULL) != options->if_present)
+        if ((fl__store_use(call->store, call->args[k]) != NULL) != options->if_present)
             return false;
     }
     return true;

@@ -83,7 +83,7 @@ static void remove_if(struct fl__call *call, bool condition)
 /* Without a condition, it deletes a key of any type. */
 void fl__string_delex(struct fl__call *call)
 {
-    const struct fl__item *item = fl__store_find(call->store, call->args[1]);
+    const struct fl__item *item = fl__store_use(call->store, call->args[1]);
     const enum fl__string_test comparison =
         call->arg_count == 4 ? fl__string_test_named(call->args[2]) : FL__COMPARE_NOTHING;
     bool holds;

@@ -478,7 +478,7 @@ void fl__dump_restore(struct fl__call *call)
     struct fl__rdb_value value;
     struct fl__deadline deadline;
     const char *error = read_options(call, &options);
-    if (error == NULL && !options.replace && fl__store_find(call->store, call->args[1]) != NULL)
+    if (error == NULL && !options.replace && fl__store_use(call->store, call->args[1]) != NULL)
         error = "BUSYKEY Target key name already exists.";
     if (error == NULL)
         error = read_deadline(call, options.is_absolute, &deadline);

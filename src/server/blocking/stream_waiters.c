@@ -7,6 +7,7 @@
 #include "keyspace/store/store.h"
 #include "keyspace/stream/stream_call.h"
 #include "server/blocking/waiters.h"
+#include "server/connection/client.h"
 #include "server/connection/login.h"
 #include "server/connection/pending.h"
 #include "server/state/server.h"
@@ -33,6 +34,15 @@ static bool is_allowed(const struct fl__pending *p)
     return fl__login_allows(p->client, p->command, p->args, p->arg_count);
 }
 
+/* The call has read its streams, and found nothing to reply. The first such read counts as their use. */
+static void begin_waiting(struct fl__waiter *waiter)
+{
+    const struct fl__pending *p = waiter->pending;
+    if (!waiter->may_time_out && p->client != NULL && !p->client->no_touch)
+        fl__stream_aim_use(p->server->store, waiter->database, &waiter->aim, p->args);
+    waiter->may_time_out = true;
+}
+
 /* -------------------------------------------------------------------------------------------------- XREAD */
 
 bool fl__stream_reader_sleeps(struct fl__pending *p)
@@ -54,7 +64,7 @@ bool fl__stream_reader_sleeps(struct fl__pending *p)
             char *texts = p->data + p->size - fl__stream_aim_resolve_size(&waiter->aim, p->args);
             fl__stream_aim_resolve(server->store, waiter->database, &waiter->aim, p->args, texts);
         }
-        waiter->may_time_out = true;
+        begin_waiting(waiter);
         p->request.time_us = 0; /* Only the first look needs the log's clock to reach the leader's. */
     }
     p->confirmed = false;
@@ -110,7 +120,7 @@ static bool look_at_consumer(struct fl__waiter *waiter)
         refuse(waiter, prospect, k);
         return false;
     }
-    waiter->may_time_out = true;
+    begin_waiting(waiter);
     return true;
 }
 
