@@ -124,6 +124,11 @@ static void resume_all(struct fl_server *server)
 static bool maybe_free(struct fl_server *server);
 static void start_clients(struct fl_server *server);
 
+static bool is_eviction_paused(const struct fl_server *server)
+{
+    return server->pause->until != 0 || fl__shared_settings_delay_eviction(server);
+}
+
 static void on_kick(struct fl_io_op *op)
 {
     struct fl_server *server = op->owner;
@@ -135,7 +140,7 @@ static void on_kick(struct fl_io_op *op)
     if (server->tick->is_wanted)
         fl__dispatch_tick(server);
     fl__shared_settings_kick(server);
-    fl__eviction_kick(server, server->pause->until != 0);
+    fl__eviction_kick(server, is_eviction_paused(server));
     fl__barrier_go_on(server);
     fl__blocking_go(server);
     fl__saves_round(server);
@@ -235,7 +240,7 @@ static void on_round(struct fl_io_op *op)
     if (!server->task.is_paused)
         tend_store(server);
     fl__shared_settings_round(server);
-    fl__eviction_round(server, server->pause->until != 0);
+    fl__eviction_round(server, is_eviction_paused(server));
     if (server->node != NULL)
         fl__sentinel_round(&server->life->sentinel, server);
     else if (server->now - server->stats->started > FL__LOADING_PATIENCE_US)

@@ -72,6 +72,7 @@ commands() {
         on_ports 'node "$here/alerts.mjs" "$binary"'
         on_ports 'node "$here/proxies.mjs" "$binary"'
         on_ports 'node "$here/eviction.mjs" "$binary"'
+        on_ports 'node "$here/explicit_defaults.mjs" "$binary"'
         on_ports 'node "$here/zones.mjs" "$binary"'
         on_ports '/usr/bin/python3 "$here/coordination.py" "$binary"'
         on_ports 'node "$here/leases.mjs" "$binary"'

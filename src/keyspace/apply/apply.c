@@ -150,6 +150,7 @@ int fl__store_apply(struct fl__store *store, const struct fl__context *context, 
     if (context->restored_us > store->revisions.restored_us) {
         fl__revisions_restart(store, context->restored_us);
         fl__recorder_restart(store, context->seed);
+        fl__cluster_settings_restart(store);
     }
     if (store->misordered_count > 0 && context->level >= FL__REORDER_LEVEL)
         fl__reorder_finish(store);

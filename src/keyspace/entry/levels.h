@@ -41,6 +41,7 @@
 #define FL__MEASURE_FIRST_LEVEL 12 /* RESTORE and SORT measure a result before they build it. */
 #define FL__LARGE_COPY_LEVEL 12    /* COPY is not subject to the limit of new data for one command. */
 #define FL__FUNCTION_COST_LEVEL 12 /* The cost of FCALL does not grow with the size of its library. */
+#define FL__OPTIONS_LEVEL 12       /* An option with the default value differs from no option. */
 
 /* A command of this level or a later one is unknown in all entries below its level: command_level.h. */
 #define FL__HIDDEN_COMMANDS_LEVEL 10

@@ -23,6 +23,11 @@
 #define LETTER_COUNT (sizeof FL__EVENT_LETTERS - 1)
 #define LETTERS_OF_A 0x3ffu
 
+/* What is remembered of a setting's last option, beside the setting's own values. These lie above its largest
+ * value, and begin at FL__OPTIONS_LEVEL. Below that level, 0 stands for both. */
+#define OPTION_WAS_DEFAULT 1
+#define OPTION_WAS_NEVER_GIVEN 2
+
 /* ------------------------------------------------------------------------------------------------- values */
 
 /* Each parser returns NULL, or why the text is no value. Entries are judged by the parsers, so one that
@@ -148,8 +153,9 @@ static const struct row {
                                  FL__EVICTION_LEVEL, parse_databases, print_databases, FL__DATABASES_OPTION},
     [FL__NOTIFY_KEYSPACE_EVENTS] = {VALUE(events), 0, 0, (1u << LETTER_COUNT) - 1, "notify-keyspace-events",
                                     FL__EVICTION_LEVEL, parse_events, print_events, 0},
-    [FL__POLICY_OPTION] = {.offset = VALUE(policy_option), .max = FL__ALLKEYS_RANDOM},
-    [FL__DATABASES_OPTION] = {.offset = VALUE(spared_option), .max = ALL_DATABASES - 1},
+    [FL__POLICY_OPTION] = {.offset = VALUE(policy_option), .max = FL__ALLKEYS_RANDOM + OPTION_WAS_DEFAULT},
+    [FL__DATABASES_OPTION] = {.offset = VALUE(spared_option),
+                              .max = ALL_DATABASES - 1 + OPTION_WAS_NEVER_GIVEN},
     [FL__BACKUP_MAX_AGE] = {VALUE(backup_max_age_s), 0, 0, UINT32_MAX, "backup-max-age",
                             FL__BACKUP_STATE_LEVEL, parse_seconds, print_number, 0},
     [FL__BACKUP_DATE] = {.offset = VALUE(backup_date_s), .max = UINT32_MAX},
@@ -240,6 +246,20 @@ bool fl__cluster_settings_are_set_by(const struct fl__call *call)
            store->reader.kind == FL__PAYLOAD_COMMAND && call->command->sets_config;
 }
 
+/* Whether an option with this value takes effect. Updates *last, which remembers the last option.
+ *
+ * From FL__OPTIONS_LEVEL on, a *last of 0 may be left from a lower level, and says neither that the default
+ * was given nor that it was not. Then fewer keys are evicted in doubt: noeviction takes effect, and
+ * maxmemory-databases all does not. */
+static bool take_option(const struct fl__store *store, enum fl__cluster_setting setting, uint32_t value,
+                        uint32_t *last)
+{
+    const uint32_t before = *last;
+    const bool is_default = value == 0 && store->level >= FL__OPTIONS_LEVEL;
+    *last = is_default ? rows[setting].max + OPTION_WAS_DEFAULT : value;
+    return *last != before && !(is_default && before == 0 && setting == FL__MAXMEMORY_DATABASES);
+}
+
 /* False: the entry's level has no such setting or value. */
 static bool take_pair(const struct fl__store *store, const struct fl__bytes pair[2], bool is_option,
                       struct fl__cluster_settings *settings)
@@ -251,10 +271,11 @@ static bool take_pair(const struct fl__store *store, const struct fl__bytes pair
     const struct row *row = &rows[setting];
     if (store->level < row->level || row->parse(pair[1], &value) != NULL || (is_option && row->option == 0))
         return false;
-    if (!is_option || settings->values[row->option] != value)
+    uint32_t *last = &settings->values[row->option];
+    if (!is_option || take_option(store, setting, value, last))
         settings->values[setting] = value;
-    if (is_option)
-        settings->values[row->option] = value;
+    if (!is_option && setting == FL__MAXMEMORY_DATABASES && *last == 0 && store->level >= FL__OPTIONS_LEVEL)
+        *last = row->max + OPTION_WAS_NEVER_GIVEN;
     return true;
 }
 
@@ -268,6 +289,12 @@ bool fl__cluster_settings_take(struct fl__store *store, const struct fl__bytes *
     if (is_valid)
         fl__cluster_settings_put(store, &settings);
     return is_valid;
+}
+
+void fl__cluster_settings_restart(struct fl__store *store)
+{
+    if (store->cluster.policy_option == FL__ALLKEYS_RANDOM + OPTION_WAS_DEFAULT)
+        store->cluster.policy_option = 0;
 }
 
 void fl__cluster_settings_set(struct fl__call *call)

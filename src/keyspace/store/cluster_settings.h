@@ -28,7 +28,8 @@ enum fl__cluster_setting {
     FL__MAXMEMORY_DATABASES,
     FL__NOTIFY_KEYSPACE_EVENTS,
     /* These have no name. They hold the value that a node's option last gave to a setting. An option takes
-     * effect only if it differs from that, so a restart does not undo CONFIG SET. */
+     * effect only if it differs from that, so a restart does not undo CONFIG SET. cluster_settings.c says
+     * how they tell a default value from an option that was never given. */
     FL__POLICY_OPTION,
     FL__DATABASES_OPTION,
     FL__BACKUP_MAX_AGE,
@@ -109,6 +110,8 @@ void fl__cluster_settings_set(struct fl__call *call);
 /* Sets the pairs from args[2] on, for the entry that runs. False: one is not valid, and nothing changed. */
 bool fl__cluster_settings_take(struct fl__store *store, const struct fl__bytes *args, uint32_t arg_count,
                                bool are_options);
+/* In the first entry after a restore or a recovery: the option noeviction is to take effect again. */
+void fl__cluster_settings_restart(struct fl__store *store);
 
 /* Appends the sections of the settings that differ from their defaults. */
 void fl__cluster_settings_save(const struct fl__store *store, struct fl__reply *out);

@@ -59,6 +59,19 @@ void fl__shared_settings_hide_events(struct fl_server *server)
     update_events(server);
 }
 
+static bool is_under_way(const struct fl__shared_value *value)
+{
+    return value->is_waiting || value->is_sent;
+}
+
+bool fl__shared_settings_delay_eviction(const struct fl_server *server)
+{
+    const struct fl__shared_settings *shared = &server->config->shared;
+    return is_under_way(&shared->options[FL__MAXMEMORY_POLICY]) ||
+           is_under_way(&shared->options[FL__MAXMEMORY_DATABASES]) ||
+           is_under_way(&shared->requests[FL__MAXMEMORY_POLICY]);
+}
+
 /* ------------------------------------------------------------------------------------------------ entries */
 
 static void tell_if_overridden(const struct fl_server *server, enum fl__cluster_setting setting)
@@ -74,6 +87,37 @@ static void tell_if_overridden(const struct fl_server *server, enum fl__cluster_
                        name, option, text, name, option);
 }
 
+/* Whether the cluster remembers an option for the setting. */
+static bool is_remembered(const struct fl_server *server, enum fl__cluster_setting setting)
+{
+    const struct fl__cluster_values *values = server->cluster;
+    return (setting == FL__MAXMEMORY_POLICY ? values->policy_option : values->spared_option) != 0;
+}
+
+static void on_option_applied(struct fl_server *server, enum fl__cluster_setting setting)
+{
+    struct fl__shared_value *option = &server->config->shared.options[setting];
+    const struct fl__bytes value = fl__bytes_of(option->text);
+    option->awaits_level = fl__cluster_settings_parse(setting, value) == 0 && !is_remembered(server, setting);
+    if (option->awaits_level && setting == FL__MAXMEMORY_POLICY && fl__policy_evicts(server->cluster->policy))
+        fl__shared_settings_request(server, setting, value);
+    else
+        tell_if_overridden(server, setting);
+}
+
+static void maybe_repeat_options(struct fl_server *server)
+{
+    struct fl__shared_settings *shared = &server->config->shared;
+    for (uint32_t k = 0; k < FL__CLUSTER_SETTING_COUNT; k++) {
+        struct fl__shared_value *option = &shared->options[k];
+        if (!option->awaits_level || !fl__server_has_level(server, FL__OPTIONS_LEVEL))
+            continue;
+        option->awaits_level = false;
+        if (!is_remembered(server, k)) /* Otherwise another node has given a newer option. */
+            option->is_waiting = shared->is_busy = true;
+    }
+}
+
 /* The last entry has been applied, or has failed. */
 static void settle(struct fl_server *server)
 {
@@ -84,7 +128,7 @@ static void settle(struct fl_server *server)
         option->is_waiting |= option->is_sent && !was_applied;
         request->is_waiting |= request->is_sent && !was_applied;
         if (option->is_sent && was_applied)
-            tell_if_overridden(server, k);
+            on_option_applied(server, k);
         if (k == FL__NOTIFY_KEYSPACE_EVENTS && request->is_sent && !request->is_waiting) {
             shared->hides_events = false;
             update_events(server);
@@ -171,6 +215,7 @@ static void give_up_old_requests(struct fl_server *server)
 void fl__shared_settings_round(struct fl_server *server)
 {
     struct fl__shared_settings *shared = &server->config->shared;
+    maybe_repeat_options(server);
     if (!shared->is_busy || shared->upkeep.is_open)
         return;
     settle(server);

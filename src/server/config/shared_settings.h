@@ -6,6 +6,9 @@
  * notify-keyspace-events, and a maxmemory-policy of noeviction that is in force already. Both wait for the
  * level, and are proposed again after a failure; a request is given up after a minute.
  *
+ * Below FL__OPTIONS_LEVEL the cluster cannot tell an option with the default value from none. There the
+ * option noeviction is followed by a request, and an option with the default is repeated at that level.
+ *
  * A node publishes the keyspace events of its own setting and those of the cluster's. After a request, only
  * its own count, until the cluster has that value or a newer one. */
 #ifndef FL_SERVER_CONFIG_SHARED_SETTINGS_H
@@ -16,6 +19,7 @@
 
 struct fl__shared_value {
     bool is_waiting, is_sent; /* Both: a newer value waits behind the one that was sent. */
+    bool awaits_level;        /* An option that is to be proposed again at FL__OPTIONS_LEVEL. */
     fl_time_us until;         /* Of a request. */
     char text[FL__CLUSTER_VALUE_SIZE];
 };
@@ -40,6 +44,8 @@ void fl__shared_settings_request(struct fl_server *server, enum fl__cluster_sett
 void fl__shared_settings_withdraw(struct fl_server *server, enum fl__cluster_setting setting);
 /* CONFIG SET has changed this node's notify-keyspace-events. */
 void fl__shared_settings_hide_events(struct fl_server *server);
+/* Whether a value for maxmemory-policy or maxmemory-databases has yet to reach the log. */
+bool fl__shared_settings_delay_eviction(const struct fl_server *server);
 
 /* Proposes what waits. Not within an answer of the node. */
 void fl__shared_settings_kick(struct fl_server *server);

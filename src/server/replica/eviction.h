@@ -21,7 +21,7 @@ struct fl__eviction *fl__eviction_create(uint64_t seed); /* NULL: no memory. Fre
 /* Whether a call has to wait for eviction; its client is resumed then. Only under a policy that evicts. */
 bool fl__eviction_holds(const struct fl__client *client, const struct fl__command *command);
 /* Proposes the next entry if one is needed, and resumes the clients that need not wait any longer.
- * `is_paused`: CLIENT PAUSE is in force, and this node is to change no key. */
+ * `is_paused`: this node is to evict no key now: CLIENT PAUSE is in force, or the policy may change. */
 void fl__eviction_kick(struct fl_server *server, bool is_paused);
 void fl__eviction_round(struct fl_server *server, bool is_paused);
 

@@ -495,6 +495,48 @@ static void test_an_option_takes_effect_when_it_changes_also_after_a_snapshot(vo
     log_end(&cache.log);
 }
 
+static void give_setting(struct cache *cache, uint32_t level, bool is_option, const char *const pair[2])
+{
+    char data[128];
+    const size_t size = write_settings(data, is_option, pair[0], pair[1]);
+    assert_int_equal(apply_at(&cache->log, level, (struct fl__bytes){data, size}), FL_OK);
+}
+
+static void test_the_first_option_takes_effect_also_with_the_default_value(void **state)
+{
+    enum { NEW = FL__OPTIONS_LEVEL, OLD = NEW - 1 };
+    static const struct {
+        const char *set[2], *option[2];
+        uint32_t set_level, option_level;
+        bool takes_effect;
+    } cases[] = {
+        {{"maxmemory-policy", "allkeys-lru"}, {"maxmemory-policy", "noeviction"}, OLD, OLD, false},
+        {{"maxmemory-policy", "allkeys-lru"}, {"maxmemory-policy", "noeviction"}, OLD, NEW, true},
+        {{"maxmemory-policy", "allkeys-lru"}, {"maxmemory-policy", "noeviction"}, NEW, NEW, true},
+        {{"maxmemory-databases", "1"}, {"maxmemory-databases", "all"}, OLD, OLD, false},
+        {{"maxmemory-databases", "1"}, {"maxmemory-databases", "all"}, OLD, NEW, false},
+        {{"maxmemory-databases", "1"}, {"maxmemory-databases", "all"}, NEW, NEW, true},
+    };
+    (void)state;
+    for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
+        const enum fl__cluster_setting setting = fl__cluster_settings_find(fl__bytes_of(cases[k].set[0]));
+        struct cache cache;
+        log_begin(&cache.log);
+        give_setting(&cache, cases[k].set_level, false, cases[k].set);
+        const struct fl__cluster_values *values = &cache.log.store->cluster;
+        assert_true(cases[k].set_level == NEW || (values->policy_option == 0 && values->spared_option == 0));
+        snapshot_reload(&cache.log);
+        give_setting(&cache, cases[k].option_level, true, cases[k].option);
+        assert_int_equal(fl__cluster_settings_get(cache.log.store, setting) == 0, cases[k].takes_effect);
+        /* The same option does not undo a later CONFIG SET. */
+        give_setting(&cache, cases[k].option_level, false, cases[k].set);
+        snapshot_reload(&cache.log);
+        give_setting(&cache, cases[k].option_level, true, cases[k].option);
+        assert_int_not_equal(fl__cluster_settings_get(cache.log.store, setting), 0);
+        log_end(&cache.log);
+    }
+}
+
 static void test_entries_are_described_and_damaged_ones_do_no_harm(void **state)
 {
     struct cache cache;
@@ -609,6 +651,7 @@ int main(void)
         cmocka_unit_test(test_an_entry_obeys_the_settings_and_the_databases_at_its_place),
         cmocka_unit_test(test_lower_levels_know_neither_the_settings_nor_the_entries),
         cmocka_unit_test(test_an_option_takes_effect_when_it_changes_also_after_a_snapshot),
+        cmocka_unit_test(test_the_first_option_takes_effect_also_with_the_default_value),
         cmocka_unit_test(test_entries_are_described_and_damaged_ones_do_no_harm),
         cmocka_unit_test(test_large_values_that_a_snapshot_holds_do_not_empty_the_cache),
         cmocka_unit_test(test_a_key_takes_no_byte_more_for_its_use),

@@ -4,6 +4,7 @@
 #include "keyspace/entry/upkeep_format.h"
 #include "keyspace/store/database.h"
 #include "keyspace/store/state.h"
+#include "server/config/shared_settings.h"
 #include "server/state/server.h"
 #include "support/server_world.h"
 
@@ -427,6 +428,57 @@ static void test_options_go_into_one_entry_after_the_start(void **state)
     world_destroy(world);
 }
 
+/* Gives the node an option as if it had just started. */
+static void give_option(struct world *world, enum fl__cluster_setting setting, const char *value)
+{
+    fl__shared_settings_option(world->server, setting, fl__bytes_of(value));
+}
+
+static void test_a_node_evicts_nothing_until_its_options_are_in_the_log(void **state)
+{
+    static const struct {
+        enum fl__cluster_setting setting;
+        const char *value;
+        uint32_t level;
+        bool evicts;
+    } cases[] = {{FL__MAXMEMORY_POLICY, "noeviction", FL__OPTIONS_LEVEL, false},
+                 {FL__MAXMEMORY_POLICY, "noeviction", FL__OPTIONS_LEVEL - 1, false},
+                 {FL__MAXMEMORY_DATABASES, "1", FL__OPTIONS_LEVEL, false},
+                 {FL__MAXMEMORY_POLICY, "allkeys-lfu", FL__OPTIONS_LEVEL, true}};
+    (void)state;
+    for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
+        struct world *world = create_world();
+        world->node->status.level = cases[k].level;
+        (void)overfill(world);
+        give_option(world, cases[k].setting, cases[k].value);
+        for (uint32_t failures = 0; failures < 5; failures++) {
+            world_wait(world, SECOND);
+            assert_non_null(strstr(next_proposal(world), "(options of a node)"));
+            fail_proposal(world);
+        }
+        go_on(world);
+        world_wait(world, 2 * SECOND);
+        assert_int_equal(evicted_by(world) > 0, cases[k].evicts);
+        world_destroy(world);
+    }
+}
+
+static void test_an_option_with_the_default_is_repeated_when_the_cluster_can_remember_it(void **state)
+{
+    struct world *world = create_world();
+    struct fl_io_stream *client = client_connect(world);
+    (void)state;
+    give_option(world, FL__MAXMEMORY_DATABASES, "all");
+    world_wait(world, SECOND);
+    world->node->status.level = FL__OPTIONS_LEVEL;
+    world_wait(world, SECOND);
+    expect(client, "CONFIG SET maxmemory-databases 1", OK);
+    give_option(world, FL__MAXMEMORY_DATABASES, "all");
+    world_wait(world, SECOND);
+    expect_setting(client, "maxmemory-databases", "1");
+    world_destroy(world);
+}
+
 /* -------------------------------------------------------------------------------------------------- ticks */
 
 static void test_ticks_follow_each_other_while_keys_are_overdue(void **state)
@@ -515,6 +567,8 @@ int main(void)
         cmocka_unit_test(test_a_request_is_given_up_after_a_minute),
         cmocka_unit_test(test_a_login_that_is_not_confirmed_changes_nothing_on_other_nodes),
         cmocka_unit_test(test_options_go_into_one_entry_after_the_start),
+        cmocka_unit_test(test_a_node_evicts_nothing_until_its_options_are_in_the_log),
+        cmocka_unit_test(test_an_option_with_the_default_is_repeated_when_the_cluster_can_remember_it),
         cmocka_unit_test(test_ticks_follow_each_other_while_keys_are_overdue),
         cmocka_unit_test(test_large_copies_get_the_room_below_maxmemory_once),
     };

@@ -1,0 +1,161 @@
+// A setting that is given with its default value differs from one that is not given: it overrides another value, from
+// each source. And a restore names the eviction policy of its backup, and keeps all keys if the options say so.
+//
+//   node explicit_defaults.mjs BINARY --port BASE
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import Redis from 'ioredis';
+import { Cluster } from './cluster.mjs';
+
+// For each setting: its default, or the value that means "none", and another value.
+const OF_NODE = {
+  'announce-redis-mode': ['cluster', 'standalone'],
+  'announce-redis-version': ['7.0.15', '7.2.0'],
+  'catch-up-rate': ['0', '1000000'],
+  follower: ['forward', 'moved'],
+  maxmemory: ['0', '100000000'],
+  'notify-keyspace-events': ['', 'xE'],
+  reads: ['linear', 'stale'],
+  'scrub-rate': ['0', '1000000'],
+};
+const OF_CLUSTER = { 'maxmemory-databases': ['all', '1'], 'maxmemory-policy': ['noeviction', 'allkeys-lru'] };
+const WITHOUT_OPTION = { 'backup-max-age': ['0', '60'], 'script-time-limit': ['2000', '3000'] };
+
+const [binary, , portText] = process.argv.slice(2);
+const port = Number(portText);
+const scratch = mkdtempSync(join(tmpdir(), 'fairlead-defaults-'));
+const [data, file, backup] = ['data', 'node.conf', 'cache.backup'].map((name) => join(scratch, name));
+const local = new Cluster({ binary, directory: join(scratch, 'local'), size: 1, port });
+const ADDRESSES = ['--listen', `127.0.0.1:${port}`, '--peer', `127.0.0.1:${port + 1}`, '--web', 'off'];
+
+const defaultsOf = (table) => Object.entries(table).map(([name, [value]]) => [name, value]);
+const othersOf = (table) => Object.entries(table).map(([name, [, value]]) => [name, value]);
+const variableOf = (name) => `FAIRLEAD_${name.toUpperCase().replaceAll('-', '_')}`;
+
+async function withClient(work) {
+  const client = new Redis(port, '127.0.0.1', { maxRetriesPerRequest: 500, retryStrategy: () => 100 });
+  client.on('error', () => {}); // It tries until the node listens.
+  try {
+    await work(client);
+  } finally {
+    client.disconnect();
+  }
+}
+
+// Runs a node with pairs of names and values from each source, until `work` has ended.
+async function withNode({ options = [], environment = [], lines = [], keepsFile = false }, work) {
+  if (!keepsFile) writeFileSync(file, lines.map(([name, value]) => `${name} = "${value}"\n`).join(''));
+  const words = ['serve', '--name', 'n1', '--dir', data, '--config', file, ...ADDRESSES, '--log-level', 'error',
+    '--bootstrap', `n1=127.0.0.1:${port + 1}`, '--cluster-id', '1'.repeat(32),
+    ...options.map(([name, value]) => `--${name}=${value}`)];
+  const variables = Object.fromEntries(environment.map(([name, value]) => [variableOf(name), value]));
+  const node = spawn(binary, words, { stdio: 'inherit', env: { ...process.env, ...variables } });
+  const ended = once(node, 'exit');
+  try {
+    await withClient(work);
+  } finally {
+    node.kill('SIGTERM');
+    await ended;
+  }
+}
+
+// An option of the cluster reaches the log a moment after the start.
+const expectValues = (pairs) => async (client) => {
+  for (const [name, value] of pairs) {
+    const get = async () => (await client.config('GET', name))[1];
+    for (let tries = 0; tries < 400 && await get() !== value; tries++) await sleep(50);
+    assert.equal(await get(), value, name);
+  }
+};
+
+function theTablesHaveEachSetting() {
+  const rows = readFileSync(new URL('../../src/server/config/settings.inc', import.meta.url), 'utf8');
+  const names = Array.from(rows.matchAll(/ROW\("([\w-]+)".*(OPTION|OF_CLUSTER)/g), ([, name]) => name);
+  assert.deepEqual(names.sort(), Object.keys({ ...OF_NODE, ...OF_CLUSTER, ...WITHOUT_OPTION }).sort());
+}
+
+async function aDefaultOverridesALowerSource() {
+  const all = { ...OF_NODE, ...OF_CLUSTER };
+  const [defaults, others] = [defaultsOf(all), othersOf(all)];
+  await withNode({ lines: others }, expectValues(others));
+  await withNode({ options: defaults, environment: others, lines: others }, expectValues(defaults));
+  await withNode({ environment: others }, expectValues(others));
+  const filled = defaults.filter(([, value]) => value !== ''); // An empty variable counts as one that is not set.
+  await withNode({ environment: filled, lines: others }, expectValues(filled));
+}
+
+async function aDefaultOutlivesRewriteAndRestart() {
+  const all = { ...OF_NODE, ...OF_CLUSTER, ...WITHOUT_OPTION };
+  await withNode({ lines: othersOf({ ...OF_NODE, ...OF_CLUSTER }) }, async (client) => {
+    await expectValues(othersOf(OF_CLUSTER))(client);
+    await client.config('SET', ...othersOf(WITHOUT_OPTION).flat());
+    await client.config('SET', ...defaultsOf(all).flat());
+    await client.config('REWRITE');
+  });
+  await withNode({ keepsFile: true }, async (client) => {
+    await client.set('after', 'the options');
+    await expectValues(defaultsOf(all))(client);
+  });
+}
+
+async function theFirstOptionOverridesConfigSet() {
+  const defaults = defaultsOf(OF_CLUSTER);
+  for (const source of ['options', 'environment', 'lines']) {
+    rmSync(data, { recursive: true });
+    await withNode({}, (client) => client.config('SET', ...othersOf(OF_CLUSTER).flat()));
+    await withNode({ [source]: defaults }, expectValues(defaults));
+  }
+}
+
+// The old cluster had the option noeviction too, and CONFIG SET has overridden it there.
+async function saveCache() {
+  await withNode({ options: defaultsOf(OF_CLUSTER) }, async (client) => {
+    for (let k = 0; k < 100; k++) await client.set(`key:${k}`, 'x'.repeat(30000));
+    await client.config('SET', 'maxmemory-policy', 'allkeys-lfu', 'maxmemory-databases', '0,3');
+    await local.must('backup', 'save', backup, '--node', `127.0.0.1:${port}`, '--timeout', '60s');
+  });
+}
+
+async function aRestoreNamesThePolicy() {
+  const policy = /maxmemory-policy allkeys-lfu, maxmemory-databases 0,3/;
+  const warning = /^warning: .*maxmemory-policy allkeys-lfu[^]*--maxmemory-policy noeviction/m;
+  assert.match(await local.must('backup', 'show', backup), policy);
+  assert.equal(JSON.parse(await local.must('backup', 'show', backup, '-o', 'json')).maxmemory_policy, 'allkeys-lfu');
+  const cases = [['--maxmemory 1mb', true], ['--maxmemory 8mb', false], ['--maxmemory 0', false],
+    ['--maxmemory 1mb --maxmemory-policy noeviction', false]];
+  for (const [options, warns] of cases) {
+    rmSync(data, { recursive: true });
+    const said = await local.command('backup', 'restore', backup, '--dir', data, '--', ...options.split(' '));
+    assert.match(said.stdout, policy);
+    assert.equal(warning.test(said.stderr), warns, `${options}: ${said.stderr}`);
+  }
+  const up = (...options) => local.command('up', '1', '--fresh', '--restore', backup, '--port', portText,
+    '--dir', local.directory, '--', '--maxmemory', '1mb', ...options);
+  const { stdout, stderr } = await up();
+  assert.match(stdout, policy);
+  assert.match(stderr, warning);
+  await local.down();
+  assert.doesNotMatch((await up('--maxmemory-policy', 'noeviction')).stderr, warning);
+  await withClient(async (client) => {
+    await assert.rejects(client.set('more', 'x'), /OOM/);
+    assert.equal(await client.dbsize(), 100);
+  });
+}
+
+try {
+  theTablesHaveEachSetting();
+  await aDefaultOverridesALowerSource();
+  await aDefaultOutlivesRewriteAndRestart();
+  await theFirstOptionOverridesConfigSet();
+  await saveCache();
+  await aRestoreNamesThePolicy();
+  console.log('a default value overrides another one from each source, and a restore names its policy');
+} finally {
+  await local.down();
+  rmSync(scratch, { recursive: true, force: true });
+}
