@@ -37,7 +37,7 @@ void fl__eviction_notice_warn(const struct fl_server_contents *contents, const s
     fprintf(
         stderr,
         "warning: the keys may need up to %s, and maxmemory is %s. Under maxmemory-policy %s, the\n"
-        "         first node evicts the excess at its start. To keep all keys, start the restored nodes with\n"
+        "         first node may evict keys at its start. To keep them all, start the restored nodes with\n"
         "         --maxmemory-policy noeviction, or with a higher --maxmemory\n",
         needed, allowed, policy);
 }
