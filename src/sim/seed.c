@@ -8,8 +8,8 @@
 #include "sim/cores/acts.h"
 #include "sim/cores/cores.h"
 #include "sim/cores/membership.h"
+#include "sim/durable_machine.h"
 #include "sim/nodes/life.h"
-#include "sim/workloads/durable_machine.h"
 #include "sim/workloads/machine.h"
 #include "sim/workloads/redis.h"
 

@@ -6,9 +6,10 @@
 // REDIS and FAIRLEAD are HOST:PORT; those of --cluster are a Redis cluster of one node, which has all slots and
 // announces its address, and a Fairlead of one node: what cluster clients ask is compared between them. Everything in
 // the databases is deleted. First come scripted cases: every command with its options, and everything that can be wrong
-// with them, in RESP2 and RESP3; then --count random commands on a few keys; then SCAN, as a set; then what a server
-// says to bytes that are no request. --only-keys leaves out what is about a connection or a node, --only-scripts all
-// but scripts. The Redis must run with --proto-max-bulk-len 64mb, Fairlead's limit for a value.
+// with them, in RESP2 and RESP3; then --count random commands on a few keys; the same above maxmemory; then SCAN,
+// as a set; then what a server says to bytes that are no request. --only-keys leaves out what is about a connection
+// or a node, --only-scripts all but scripts.
+// The Redis must run with --proto-max-bulk-len 64mb, Fairlead's limit for a value.
 //
 // Where the two cannot agree (times, identities), only the form is compared. The summaries of commands must differ.
 // Exit: 0 equal, 1 different, 2 usage.
@@ -20,6 +21,7 @@ import { databaseCases, randomDatabaseCommand } from './redis_databases.mjs';
 import { derivedCases, derivedNames, randomDerivedCommand } from './redis_derived.mjs';
 import { elementCases, elementNames, randomElementCommand, unordered as unorderedElements } from './redis_elements.mjs';
 import { evictionCases, frequencyCommands } from './redis_eviction.mjs';
+import { compareFullMemory } from './redis_full_memory.mjs';
 import { compareFunctionDumps, functionCases, functionNames, randomFunctionCommand } from './redis_functions.mjs';
 import { randomRankedCommand, rankedCases, rankedNames, unorderedRanked } from './redis_ranked.mjs';
 import { compareTracking, trackingCases, trackingNames } from './redis_tracking.mjs';
@@ -168,9 +170,9 @@ const loosely = {
   'cluster myid': (a, b) => shape(a) === shape(b),
 };
 
-// Fairlead ends what Redis says of too large values with its own code.
+// Fairlead ends what Redis says of too large values, and of maxmemory, with its own code.
 const withoutCode = (reply) =>
-  Buffer.from(reply.toString('latin1').replace(/(: the limit [^\r]*)? \[FL3006\]\r\n/g, '\r\n'), 'latin1');
+  Buffer.from(reply.toString('latin1').replace(/(: the limit [^\r]*)? \[FL300[36]\]\r\n/g, '\r\n'), 'latin1');
 
 function agree(words, a, b, late) {
   if (a === null || b === null) return a === b;
@@ -909,6 +911,11 @@ function randomCommand(random) {
 
 const exceedsLimit = (name, [, offset]) => ['setbit', 'getbit', 'setrange'].includes(name) && Number(offset) >= 2 ** 29;
 
+// Within EXEC or a script, answers cannot be compared loosely. And a limit rolls the whole call back, unlike in Redis.
+const mayBeNested = ([name, ...args]) =>
+  !['ttl', 'dbsize', 'keys', 'expiretime', 'pexpiretime', ...unordered].includes(name)
+  && !exceedsLimit(name, args) && !(name in looseStreamReplies);
+
 // Commands, some of them in transactions.
 function randomCommands(random, count, makeOne = randomCommand) {
   const commands = [];
@@ -926,14 +933,11 @@ function randomCommands(random, count, makeOne = randomCommand) {
     for (let k = random(6); k > 0; k--) commands.push(make());
     commands.push([['exec'], ['exec'], ['discard']][random(3)]);
   }
-  // Within EXEC, answers cannot be compared loosely. And a limit rolls the whole transaction back, unlike in Redis.
   let queued = false;
-  return commands.filter(([name, ...args]) => {
-    if (name === 'multi') queued = true;
-    if (name === 'exec' || name === 'discard') queued = false;
-    return !(queued && ['ttl', 'dbsize', 'keys', 'expiretime', 'pexpiretime', ...unordered].includes(name))
-      && !(queued && exceedsLimit(name, args))
-      && !(queued && name in looseStreamReplies);
+  return commands.filter((command) => {
+    if (command[0] === 'multi') queued = true;
+    if (command[0] === 'exec' || command[0] === 'discard') queued = false;
+    return !queued || mayBeNested(command);
   });
 }
 
@@ -1243,6 +1247,9 @@ export async function compare(
     if (!onlyKeys) await comparison.run(pair, frequencyCommands(generator(seed + protocol), 500));
     pair.forEach((connection) => connection.close());
   }
+  for (const make of onlyKeys ? [] : [randomCommand, randomElementCommand, randomRankedCommand, randomDerivedCommand,
+    streamCommandMaker(), randomFunctionCommand])
+    await compareFullMemory(comparison, () => openPair(addresses, 2), { random, make, mayBeNested, count: count / 4 });
   await compareScan(comparison, addresses, random);
   await compareDumps(comparison, addresses);
   await compareBytes(comparison, addresses);

@@ -1,7 +1,8 @@
-# Jobs of Sidekiq, for jobs.mjs: each writes its number to the end of the file DONE.
+# Jobs of Sidekiq, for jobs.mjs and full_queues.mjs: each writes its number to the end of the file DONE.
 #
 #     sidekiq --require ./sidekiq_jobs.rb        works
 #     ruby sidekiq_jobs.rb FIRST COUNT           gives it jobs
+#     ruby sidekiq_jobs.rb fill                  gives it large jobs until maxmemory refuses one, and prints their number
 require "sidekiq"
 require "json"
 
@@ -21,7 +22,7 @@ Sidekiq.configure_client { |config| config.redis = REDIS }
 class Note
   include Sidekiq::Worker
 
-  def perform(number)
+  def perform(number, _padding = nil)
     File.open(ENV.fetch("DONE"), "a") { |file| file.write("#{number}\n") }
   end
 end
@@ -34,7 +35,19 @@ rescue Redis::BaseError
   retry
 end
 
-if $PROGRAM_NAME == __FILE__
+def fill
+  (0..).each do |number|
+    Note.perform_async(number, "x" * 4000)
+  rescue Redis::CommandError => e
+    raise unless e.message.include?("OOM")
+
+    return number
+  end
+end
+
+if $PROGRAM_NAME == __FILE__ && ARGV == ["fill"]
+  puts fill
+elsif $PROGRAM_NAME == __FILE__
   first, count = ARGV.map(&:to_i)
   (first...first + count).each { |number| give(number) }
 end

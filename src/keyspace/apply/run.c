@@ -3,7 +3,9 @@
  * From FL__LIMITS_LEVEL on, a script or a transaction that exceeds one of Fairlead's own limits is rolled
  * back: it changes nothing, publishes nothing and wakes nobody. All nodes must decide that alike, so all of
  * them run the reads of such a transaction too. A single command needs no rollback, because it counts its
- * work before it changes anything. See docs/decisions/066-an-entry-that-exceeds-a-limit-is-rolled-back.md. */
+ * work before it changes anything. From FL__WHOLE_CALL_LEVEL on, the other errors that Redis does not have
+ * roll back too: fl__work_own_error().
+ * See docs/decisions/066-an-entry-that-exceeds-a-limit-is-rolled-back.md. */
 #include "base/number.h"
 #include "keyspace/apply/apply.h"
 #include "keyspace/commands/commands.h"
@@ -19,6 +21,7 @@
 #include "keyspace/store/database.h"
 #include "keyspace/store/effects.h"
 #include "keyspace/store/rights.h"
+#include "keyspace/store/script_cache.h"
 #include "keyspace/store/state.h"
 #include "keyspace/store/store.h"
 #include "keyspace/store/undo.h"
@@ -31,6 +34,8 @@
 #define CALL_PROGRESS 500 /* Units between two calls: a transaction may have a million small ones. */
 #define NO_DATABASE UINT32_MAX
 #define ERROR_WORD "ERR "
+#define UNCHANGED "; nothing was changed"
+#define ERROR_CODE " [FL"
 
 /* One pass over the calls that the store's reader has open. */
 struct pass {
@@ -111,6 +116,15 @@ static void run_write(const struct pass *pass, struct fl__call *call)
     call->command->store(call);
 }
 
+/* A single command has changed nothing before its error, and so needs no rollback. */
+static void refuse_for_own_error(struct fl__store *store)
+{
+    struct fl__work_count *work = &store->work;
+    if (!fl__work_is_refused(store) && (store->undo.is_active || store->reader.kind != FL__PAYLOAD_COMMAND))
+        memcpy(work->refusal, work->own_error, sizeof work->refusal);
+    work->own_error[0] = '\0';
+}
+
 /* Runs the call that the store's reader has just read. */
 static void run_call(struct pass *pass)
 {
@@ -148,6 +162,8 @@ static void run_call(struct pass *pass)
     else if (command->class != FL__CLASS_READ)
         fl__reply_error_format(reply, "ERR '%s' is about a node and cannot be applied", command->name);
     store->is_replicated_call = false;
+    if (store->work.own_error[0] != '\0')
+        refuse_for_own_error(store);
     if (reader->kind != FL__PAYLOAD_COMMAND && reply != NULL && context->answered != NULL &&
         reply->size > before)
         context->answered(context->owner, command,
@@ -206,22 +222,24 @@ static int run_calls(struct pass *pass)
 
 /* ----------------------------------------------------------------------------------------------- rollback */
 
-/* Replaces the reply, from `start` on, by the error of the limit. */
+/* Replaces the reply, from `start` on, by the refusal. An error code at its end stays at the end. */
 static void reply_refusal(const struct pass *pass, size_t start)
 {
-    const char *text = pass->store->work.refusal;
-    const char *code = strstr(text, FL__TOO_BIG);
-    const int size = (int)(code != NULL ? (size_t)(code - text) : strlen(text));
-    const int skipped = strncmp(text, ERROR_WORD, strlen(ERROR_WORD)) == 0 ? (int)strlen(ERROR_WORD) : 0;
+    const char *text = pass->store->work.refusal, *end = text + strlen(text);
+    const char *code = end - fl__smaller_size(strlen(text), strlen(FL__TOO_BIG));
+    const bool is_transaction = pass->store->reader.kind != FL__PAYLOAD_COMMAND;
     if (pass->reply == NULL)
         return;
+    if (strncmp(code, ERROR_CODE, strlen(ERROR_CODE)) != 0)
+        code = end;
+    if (is_transaction && strncmp(text, ERROR_WORD, strlen(ERROR_WORD)) == 0)
+        text += strlen(ERROR_WORD);
+    const bool is_complete = strstr(text, UNCHANGED) != NULL || strcmp(text, FL__SCRIPT_ERROR_MEMORY) == 0;
     pass->reply->size = start;
     pass->reply->failed = false;
-    fl__reply_error_format(pass->reply, "%s%.*s; nothing was changed" FL__TOO_BIG,
-                           pass->store->reader.kind == FL__PAYLOAD_COMMAND
-                               ? ERROR_WORD
-                               : "EXECABORT Transaction discarded because of: ",
-                           size - skipped, text + skipped);
+    fl__reply_error_format(
+        pass->reply, "%s%.*s%s%s", is_transaction ? "EXECABORT Transaction discarded because of: " : "",
+        (int)(code - text) - (!is_complete && code[-1] == '.'), text, is_complete ? "" : UNCHANGED, code);
 }
 
 static void roll_back(struct fl__store *store)

@@ -104,8 +104,9 @@ static bool leaves_somebody(struct fl__call *call, const struct fl__user *after)
         is_left = !is_gone[k] && may_set_users(users->list[k], users->table);
     free(is_gone);
     if (!is_left)
-        fl__reply_error(call->reply, "ERR nobody could log in and change users any more, on no node and "
-                                     "never; first make another user who can; nothing was changed");
+        fl__work_own_error(call->store, call->reply,
+                           "ERR nobody could log in and change users any more, on no node and "
+                           "never; first make another user who can; nothing was changed");
     return is_left;
 }
 

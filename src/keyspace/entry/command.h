@@ -139,6 +139,7 @@ struct fl__command {
     bool runs_behind;         /* LOCAL: may start while the client's reads and writes are in flight. */
     bool pops_last;           /* A blocking pop from the right, or of the highest score. */
     bool wakes_blocked;       /* WRITE: may bring elements to a key, although it lacks FL__DENYOOM. */
+    bool only_moves;          /* FL__DENYOOM is only shown: workers need the command to drain a full queue. */
     bool may_name_feed;       /* WRITE: its body keeps the invariants of a change feed: feed/feed_guard.h. */
     uint8_t args_per_element; /* WRITE: so many arguments behind the key add one element; 0: not known. */
     uint8_t
@@ -182,6 +183,11 @@ const struct fl__command *fl__command_look_up(const struct fl__command_table *ta
 bool fl__command_takes(const struct fl__command *command, uint32_t arg_count); /* Checks the arity. */
 /* Whether ONCE may run the command: it is READ or WRITE, and each node gives the same reply. */
 bool fl__once_takes(const struct fl__command *command);
+/* Whether the command is refused above maxmemory. */
+static inline bool fl__command_adds_data(const struct fl__command *command)
+{
+    return (command->flags & FL__DENYOOM) && !command->only_moves;
+}
 /* Says that there is no such command. */
 void fl__command_complain_unknown(const struct fl__bytes *args, uint32_t arg_count, struct fl__reply *error);
 /* Says that the container has no subcommand of that name. */

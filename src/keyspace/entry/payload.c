@@ -220,7 +220,7 @@ int fl__transaction_add(struct fl__transaction *transaction, const struct fl__co
     write_fixed(transaction->data + HEADER_SIZE, transaction->count, COUNT_SIZE);
     transaction->holes += is_hole;
     transaction->has_write |= command->class == FL__CLASS_WRITE;
-    transaction->may_grow |= (command->flags & FL__DENYOOM) != 0;
+    transaction->may_grow |= fl__command_adds_data(command);
     transaction->stretches |= command->stretch != NULL;
     transaction->varies |= !fl__once_takes(command);
     return FL_OK;

@@ -55,7 +55,7 @@ struct fl__transaction {
     uint32_t
         holes; /* Commands that are not about the keyspace: answered by whoever asked, outside the entry. */
     bool has_write; /* Else EXEC may be served by fl__store_read_transaction(). */
-    bool may_grow;  /* A command with FL__DENYOOM is among them. */
+    bool may_grow;  /* A command that adds data is among them. */
     bool stretches; /* A command has a `stretch` function. */
     bool varies;    /* A command is one that ONCE cannot run. */
 };

@@ -116,7 +116,7 @@ void fl__feed_create(struct fl__call *call)
         error = "ERR a change feed with this name already exists, with other options; see FEED LIST, and "
                 "choose another name or remove the feed with FEED DROP";
     if (error != NULL) {
-        fl__reply_error(call->reply, error);
+        fl__work_own_error(call->store, call->reply, "%s", error);
         return;
     }
     if (!fl__work_charge(call, CHANGE_COST) || !fl__feed_rights_check(call, wanted.prefix))
@@ -133,7 +133,7 @@ void fl__feed_drop(struct fl__call *call)
     struct fl__store *store = call->store;
     struct fl__feed *feed = fl__feed_of(store, call->args[2]);
     if (feed == NULL) {
-        fl__reply_error(call->reply, "ERR no such change feed in this database; see FEED LIST");
+        fl__work_own_error(store, call->reply, "ERR no such change feed in this database; see FEED LIST");
         return;
     }
     if (!fl__work_charge(call, CHANGE_COST))

@@ -7,18 +7,18 @@
 #include "keyspace/feed_state/feeds.h"
 #include "keyspace/store/call.h"
 #include "keyspace/store/state.h"
+#include "keyspace/store/work.h"
 #include "keyspace/stream/stream_call.h"
-#include "resp/reply.h"
 
 bool fl__feed_guard_key(const struct fl__call *call, uint32_t database, struct fl__bytes key)
 {
     if (fl__feeds_find(&call->store->feeds, database, key) == NULL)
         return true;
     key.size = fl__smaller_size(key.size, 100);
-    fl__reply_error_format(call->reply,
-                           "ERR '%.*s' is a change feed, which '%s' may not change; remove records with "
-                           "XTRIM, or the feed with FEED DROP",
-                           FL__SHOWN(key), call->command->name);
+    fl__work_own_error(call->store, call->reply,
+                       "ERR '%.*s' is a change feed, which '%s' may not change; remove records with "
+                       "XTRIM, or the feed with FEED DROP",
+                       FL__SHOWN(key), call->command->name);
     return false;
 }
 
@@ -50,10 +50,9 @@ bool fl__feed_guard_swap(const struct fl__call *call, uint32_t database)
 {
     if (fl__feeds_count_in(&call->store->feeds, database) == 0)
         return true;
-    fl__reply_error_format(
-        call->reply,
-        "ERR database %u has a change feed, so it cannot be swapped; see FEED LIST in that "
-        "database, and remove its feeds with FEED DROP",
-        (unsigned)database);
+    fl__work_own_error(call->store, call->reply,
+                       "ERR database %u has a change feed, so it cannot be swapped; see FEED LIST in that "
+                       "database, and remove its feeds with FEED DROP",
+                       (unsigned)database);
     return false;
 }

@@ -53,8 +53,8 @@ bool fl__feed_rights_check(const struct fl__call *call, struct fl__bytes prefix)
         if (denied == FL__ALLOWED || denied == FL__DENIED_LIMIT)
             return denied == FL__ALLOWED;
     }
-    fl__reply_error(call->reply,
-                    "ERR this user may not read all keys under this prefix, and the feed would show "
-                    "them; give the user the ACL rule %R~PREFIX* or %R~*");
+    fl__work_own_error(call->store, call->reply, "%s",
+                       "ERR this user may not read all keys under this prefix, and the feed would show "
+                       "them; give the user the ACL rule %R~PREFIX* or %R~*");
     return false;
 }

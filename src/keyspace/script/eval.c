@@ -3,15 +3,17 @@
  * A script that may write is an entry of the log, and each node runs it, whether somebody asked there or
  * not. So what it is told must be the same on each node: calls that read are made everywhere, count as work
  * of the entry, and must not depend on what only one node has. What a script had written when it failed
- * stays, as in Redis, unless it has exceeded a limit that Redis does not have (work.h). */
+ * stays, as in Redis, unless it has met a limit or an error that Redis does not have (work.h). */
 #include "base/number.h"
 #include "base/sha1.h"
 #include "keyspace/commands/commands.h"
 #include "keyspace/entry/command.h"
+#include "keyspace/entry/levels.h"
 #include "keyspace/library/libraries.h"
 #include "keyspace/library/library_header.h"
 #include "keyspace/script/function.h"
 #include "keyspace/script/sandbox.h"
+#include "keyspace/script/script_call.h"
 #include "keyspace/store/call.h"
 #include "keyspace/store/cost.h"
 #include "keyspace/store/database.h"
@@ -137,10 +139,23 @@ static bool may_run(const struct fl__call *call, const struct header *header, bo
     if (is_read && header->size > 0 && !header->may_not_write)
         fl__reply_error(call->reply, "ERR Can not execute a script with write flag using *_ro command.");
     else if (is_scarce && header->size > 0 && !header->may_grow && !header->may_not_write)
-        fl__reply_error(call->reply, FL__SCRIPT_ERROR_MEMORY);
+        fl__script_refuse_growth(call);
     else
         return true;
     return false;
+}
+
+/* The script's last command had an error that Redis does not have. That error rolls the entry back only if
+ * the script has failed too, and something may have been written. The client gets the script's own error. */
+static void settle_own_error(const struct fl__run *script, size_t reply_start)
+{
+    struct fl__store *store = script->call->store;
+    const struct fl__reply *reply = script->call->reply;
+    if (!script->has_failed || (!script->has_written && store->reader.kind == FL__PAYLOAD_COMMAND))
+        store->work.own_error[0] = '\0';
+    else if (reply != NULL && reply->size > reply_start + strlen("-\r\n") && reply->data[reply_start] == '-')
+        (void)snprintf(store->work.own_error, sizeof store->work.own_error, "%.*s",
+                       (int)(reply->size - reply_start - strlen("-\r\n")), reply->data + reply_start + 1);
 }
 
 /* `script` has its text, hash, function and key_count. */
@@ -164,8 +179,11 @@ static void run_with(struct fl__call *call, struct fl__sandbox *sandbox, const s
     store->is_scripted = fl__work_is_replicated(call);
     store->script_has_run = true;
     const uint32_t database = store->database;
+    const size_t reply_start = call->reply != NULL ? call->reply->size : 0;
     store->is_in_script = true;
     fl__sandbox_run(sandbox, &script, call->reply);
+    if (store->work.own_error[0] != '\0')
+        settle_own_error(&script, reply_start);
     store->is_in_script = false;
     (void)fl__store_select(store, database);
     store->is_scripted = false;
@@ -302,7 +320,7 @@ void fl__script_load(struct fl__call *call)
     uint8_t hash[FL__SHA1_SIZE];
     char text[FL__SHA1_TEXT_SIZE];
     struct fl__sandbox *sandbox = NULL;
-    if (call->store->reader.sender.is_scarce) {
+    if (call->store->reader.sender.is_scarce && call->store->level < FL__SCRIPT_OOM_LEVEL) {
         fl__reply_error(call->reply, FL__SCRIPT_ERROR_MEMORY);
         return;
     }

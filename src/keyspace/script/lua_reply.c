@@ -207,7 +207,13 @@ static bool put_value(lua_State *lua, struct fl__reply *reply)
 
 void fl__sandbox_reply(lua_State *lua, struct fl__reply *reply)
 {
+    struct fl__block *block = fl__block_of(lua);
     const int bottom = lua_gettop(lua) - 1;
+    if (block->store->work.own_error[0] != '\0' && lua_istable(lua, -1) &&
+        has_field(lua, "err", LUA_TSTRING)) {
+        block->run->has_failed = true;
+        lua_pop(lua, 1);
+    }
     do {
         fl__sandbox_spend(lua, 1);
         fl__sandbox_charge(lua, VALUE_UNITS);

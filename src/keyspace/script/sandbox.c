@@ -446,6 +446,7 @@ static void run_script(lua_State *lua, void *reply)
     const int status = lua_pcall(lua, prepare_call(lua, block->run), 1, 1);
     fl__sandbox_charge(block, FL__SANDBOX_INSTRUCTION_UNITS *
                                   (uint64_t)(thread->hook_period - thread->hook_countdown));
+    block->run->has_failed = status != 0;
     write_reply(lua, status, reply);
 }
 

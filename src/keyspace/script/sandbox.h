@@ -49,6 +49,8 @@ struct fl__run {
     int64_t steps_left;  /* Of a legacy script. Goes down. */
     bool may_not_write;  /* Calls of WRITE commands are refused. */
     bool may_not_grow;   /* Calls that may make the keyspace grow are refused. */
+    bool has_written;    /* It has called a WRITE command. */
+    bool has_failed;     /* It has ended with an error. Valid only after fl__work_own_error(). */
     uint8_t protocol;    /* In which calls are answered: redis.setresp(). */
     uint64_t call_count; /* So far. */
 };

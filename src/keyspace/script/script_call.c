@@ -21,6 +21,7 @@
 
 #define CALL_SEED UINT64_C(0x9e3779b97f4a7c15) /* Apart from the seeds of the entry's own calls. */
 #define ERROR_UNKNOWN "ERR Unknown Redis command called from script"
+#define ERROR_NOT_ALLOWED "ERR This Redis command is not allowed from script"
 /* Up to this level, redis.acl_check_cmd() knows each command of this level, whatever the entry's level is. */
 #define ALL_KNOWN_LEVEL 7
 
@@ -74,18 +75,46 @@ static bool is_for_scripts(const struct fl__store *store, const struct fl__comma
     return !(command->flags & FL__NOSCRIPT) && !(command->selects_database && is_older(store));
 }
 
-/* What forbids a command in this script; NULL: nothing. */
-static const char *find_obstacle(const struct fl__run *run, const struct fl__command *command, bool is_legacy)
+static bool reject(const struct fl__call *call, const char *error)
+{
+    fl__reply_error(call->reply, error);
+    return false;
+}
+
+/* For a call that Redis may have run. */
+static bool reject_unlike_redis(const struct fl__call *call, const char *error)
+{
+    fl__work_own_error(call->store, call->reply, "%s", error);
+    return false;
+}
+
+/* What forbids a command in this script. */
+enum obstacle { NO_OBSTACLE, READ_ONLY, MAXMEMORY, DIFFERS_BY_NODE };
+
+static enum obstacle find_obstacle(const struct fl__run *run, const struct fl__command *command,
+                                   bool is_legacy)
 {
     if (run->may_not_write && command->class == FL__CLASS_WRITE)
-        return "ERR Write commands are not allowed from read-only scripts.";
-    if (run->may_not_grow && (command->flags & FL__DENYOOM))
-        return FL__SCRIPT_ERROR_MEMORY;
+        return READ_ONLY;
+    if (run->may_not_grow &&
+        (run->call->store->level >= FL__SCRIPT_OOM_LEVEL ? fl__command_adds_data(command)
+                                                         : (command->flags & FL__DENYOOM) != 0))
+        return MAXMEMORY;
     if (command->class == FL__CLASS_READ && run->call->command->class == FL__CLASS_WRITE &&
         !fl__once_takes(command) && command->asks != FL__ASKS_ALL_KEYS &&
         (is_legacy || !command->differs_by_node))
-        return "ERR this command may be answered differently by each node: only read-only scripts may call it";
-    return NULL;
+        return DIFFERS_BY_NODE;
+    return NO_OBSTACLE;
+}
+
+void fl__script_refuse_growth(const struct fl__call *call)
+{
+    const struct fl__store *store = call->store;
+    /* Earlier commands of a transaction may have written, and ONCE would repeat the error to each retry. */
+    if (store->level >= FL__SCRIPT_OOM_LEVEL && (store->reader.kind != FL__PAYLOAD_COMMAND || store->is_once))
+        fl__work_refuse(call, FL__SCRIPT_ERROR_MEMORY);
+    else
+        fl__reply_error(call->reply, FL__SCRIPT_ERROR_MEMORY);
 }
 
 static const struct fl__user *user_of(const struct fl__store *store)
@@ -123,22 +152,25 @@ static bool has_rights(const struct fl__run *run, const struct fl__call *call,
     return report->denied == FL__ALLOWED;
 }
 
-static bool reject(const struct fl__call *call, const char *error)
-{
-    fl__reply_error(call->reply, error);
-    return false;
-}
-
 /* False: the call has its error reply. Rights come before obstacles, as in Redis, but not in old entries. */
 static bool may_run(const struct fl__run *run, const struct fl__call *call, bool is_legacy,
                     struct fl__script_report *report)
 {
     if (!is_for_scripts(call->store, call->command, is_legacy))
-        return reject(call, "ERR This Redis command is not allowed from script");
-    const char *obstacle = find_obstacle(run, call->command, is_legacy);
-    if ((obstacle == NULL || !is_legacy) && !has_rights(run, call, report))
+        return call->command->flags & FL__NOSCRIPT ? reject(call, ERROR_NOT_ALLOWED)
+                                                   : reject_unlike_redis(call, ERROR_NOT_ALLOWED);
+    const enum obstacle obstacle = find_obstacle(run, call->command, is_legacy);
+    if ((obstacle == NO_OBSTACLE || !is_legacy) && !has_rights(run, call, report))
         return false;
-    return obstacle == NULL || reject(call, obstacle);
+    if (obstacle == READ_ONLY)
+        return reject(call, "ERR Write commands are not allowed from read-only scripts.");
+    if (obstacle == DIFFERS_BY_NODE)
+        return reject_unlike_redis(
+            call,
+            "ERR this command may be answered differently by each node: only read-only scripts may call it");
+    if (obstacle == MAXMEMORY)
+        fl__script_refuse_growth(call);
+    return obstacle == NO_OBSTACLE;
 }
 
 /* -------------------------------------------------------------------------------------------------- calls */
@@ -181,14 +213,18 @@ static bool try_call(struct fl__run *run, struct fl__call *call, struct fl__scri
     const bool is_legacy = call->store->is_scripted && fl__work_is_legacy(call->store);
     if (call->store->broken)
         return reject(call, "ERR this node ran out of memory");
-    if (call->command == NULL)
-        return reject(call, ERROR_UNKNOWN);
+    if (call->command == NULL) /* Redis, or a higher level, may have the command. */
+        return reject_unlike_redis(call, ERROR_UNKNOWN);
     if (!fl__command_takes_at(call->command, fl__store_command_level(call->store), call->arg_count))
         return reject(call, "ERR Wrong number of args calling Redis command from script");
     if (is_legacy && answer_legacy(call))
         return true;
     if (!may_run(run, call, is_legacy, report) || !are_keys_short(call) || !fl__work_charge_call(call))
         return false;
+    run->has_written |= call->command->class == FL__CLASS_WRITE;
+    /* As in Redis, a write command counts even if it changes nothing, and PUBLISH does not count. */
+    if ((call->command->flags & FL__WRITE) && call->store->level >= FL__SCRIPT_OOM_LEVEL)
+        run->may_not_grow = false;
     call->store->is_script_call = true;
     run_body(run, call);
     call->store->is_script_call = false;
@@ -202,6 +238,7 @@ void fl__script_call(struct fl__run *run, const struct fl__bytes *args, uint32_t
     struct fl__call call = {store, look_up(store, args, arg_count, store->level), args, arg_count, reply, 0};
     struct fl__script_report report = {
         .command = call.command, .args = args, .arg_count = arg_count, .reply = reply};
+    store->work.own_error[0] = '\0'; /* The script has caught the error of its last call, if it had one. */
     report.has_run = try_call(run, &call, &report);
     report.database = store->database;
     if (store->listener.script_called != NULL)

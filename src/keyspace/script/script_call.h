@@ -9,6 +9,7 @@
 #include "base/number.h"
 #include "keyspace/entry/command.h"
 
+struct fl__call;
 struct fl__run;
 struct fl__store;
 
@@ -17,6 +18,8 @@ void fl__script_call(struct fl__run *run, const struct fl__bytes *args, uint32_t
                      struct fl__reply *reply);
 /* Whether the user who runs the script may make that call; false in *is_known: there is no such command. */
 bool fl__script_allows(struct fl__run *run, const struct fl__bytes *args, uint32_t arg_count, bool *is_known);
+/* Answers a script, or its call, that may not add data because the node is above maxmemory. */
+void fl__script_refuse_growth(const struct fl__call *call);
 /* For redis.log(). */
 void fl__script_log(const struct fl__store *store, int level, struct fl__bytes line);
 

@@ -62,7 +62,7 @@ bool fl__acl_allows(struct fl__store *store, const struct fl__command *command, 
     if (store->reader.served.is_back || (user != NULL && user->is_free))
         return true;
     if (user == NULL) {
-        fl__reply_error(reply, FL__ERROR_USER_DELETED);
+        fl__work_own_error(store, reply, FL__ERROR_USER_DELETED);
         return false;
     }
     const struct fl__call call = {store, command, args, arg_count, reply, 0};

@@ -65,6 +65,18 @@ bool fl__work_is_refused(const struct fl__store *store)
     return store->work.refusal[0] != '\0';
 }
 
+void fl__work_own_error(struct fl__store *store, struct fl__reply *reply, const char *format, ...)
+{
+    char text[FL__REFUSAL_SIZE];
+    va_list list;
+    va_start(list, format);
+    (void)vsnprintf(text, sizeof text, format, list);
+    va_end(list);
+    fl__reply_error(reply, text);
+    if (store->is_replicated_call && store->level >= FL__WHOLE_CALL_LEVEL)
+        memcpy(store->work.own_error, text, strlen(text) + 1);
+}
+
 void fl__work_refuse_string(const struct fl__call *call, uint64_t size, const char *redis_error)
 {
     const char *code = strstr(redis_error, FL__TOO_BIG);

@@ -15,7 +15,7 @@
 #include <stdio.h>
 
 #define FL__SCRIPT_TIME_DEFAULT_MS 2000
-#define FL__REFUSAL_SIZE 320
+#define FL__REFUSAL_SIZE 512
 /* Units for one entry or one read; the limit for scripts counts instead if that is higher. */
 #define FL__WORK_LIMIT UINT64_C(10000000000)
 /* Bytes by which one entry or read may make the keyspace and its own results grow, beyond those it brings. */
@@ -30,7 +30,8 @@ struct fl__work_count {
     /* From FL__LIMITS_LEVEL on: units that scripts have taken so far, with the commands that they called. */
     uint64_t script_read, script_written;
     uint32_t script_time_ms; /* The cluster's limit for the scripts of one entry or read, in counted time. */
-    char refusal[FL__REFUSAL_SIZE]; /* The error of the first limit that the entry exceeded; empty: none. */
+    char refusal[FL__REFUSAL_SIZE];   /* The error of the first limit that the entry exceeded; empty: none. */
+    char own_error[FL__REFUSAL_SIZE]; /* Of the present call: see fl__work_own_error(). Empty: none. */
     /* See fl__work_set_pause(). */
     void (*pause)(void *owner);
     void *pause_owner;
@@ -50,6 +51,11 @@ bool fl__work_is_replicated(const struct fl__call *call);
 void fl__work_refuse(const struct fl__call *call, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 bool fl__work_is_refused(const struct fl__store *store);
+/* Replies with an error that is no limit, and that Redis does not have at this point. A script may catch it.
+ * From FL__WHOLE_CALL_LEVEL on, the entry is rolled back if the error ends a command of a transaction, or a
+ * script that has written. Each such error has a row in tests/unit/keyspace/whole_call_test.c. */
+void fl__work_own_error(struct fl__store *store, struct fl__reply *reply, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 
 /* ----------------------------------------------------------------------------------------------- counting */
 

@@ -4,8 +4,8 @@
 #include "keyspace/entry/levels.h"
 #include "keyspace/store/call.h"
 #include "keyspace/store/state.h"
+#include "keyspace/store/work.h"
 #include "keyspace/stream/stream.h"
-#include "resp/reply.h"
 
 #include <inttypes.h>
 
@@ -88,7 +88,7 @@ static const char *describe_cause(const struct fl__feed *feed, struct fl__stream
     return causes[feed->cause];
 }
 
-void fl__feed_reply_compacted(const struct fl__store *store, struct fl__bytes key, struct fl__stream_id id,
+void fl__feed_reply_compacted(struct fl__store *store, struct fl__bytes key, struct fl__stream_id id,
                               enum fl__feed_reader reader, struct fl__reply *reply)
 {
     static const struct {
@@ -100,20 +100,19 @@ void fl__feed_reply_compacted(const struct fl__store *store, struct fl__bytes ke
     };
     const struct fl__feed *feed = fl__feed_of(store, key);
     if (feed == NULL) {
-        fl__reply_error_format(reply,
-                               "COMPACTED %" PRIu64 "-%" PRIu64
-                               " is a position in a change feed, but '%.*s' is "
-                               "not a feed in this database; if it was dropped, run FEED CREATE and list the "
-                               "keys again" FL__COMPACTED_CODE,
-                               id.ms, id.seq, SHOWN(key));
+        fl__work_own_error(store, reply,
+                           "COMPACTED %" PRIu64 "-%" PRIu64 " is a position in a change feed, but '%.*s' is "
+                           "not a feed in this database; if it was dropped, run FEED CREATE and list the "
+                           "keys again" FL__COMPACTED_CODE,
+                           id.ms, id.seq, SHOWN(key));
         return;
     }
-    fl__reply_error_format(reply,
-                           "COMPACTED %s %" PRIu64 "-%" PRIu64 " is no longer in the feed '%.*s': %s; its "
-                           "horizon is %" PRIu64 "-%" PRIu64 "; note last-generated-id of XINFO STREAM, list "
-                           "the keys again, and %s" FL__COMPACTED_CODE,
-                           texts[reader].subject, id.ms, id.seq, SHOWN(key), describe_cause(feed, id),
-                           feed->horizon.revision, feed->horizon.number, texts[reader].remedy);
+    fl__work_own_error(store, reply,
+                       "COMPACTED %s %" PRIu64 "-%" PRIu64 " is no longer in the feed '%.*s': %s; its "
+                       "horizon is %" PRIu64 "-%" PRIu64 "; note last-generated-id of XINFO STREAM, list "
+                       "the keys again, and %s" FL__COMPACTED_CODE,
+                       texts[reader].subject, id.ms, id.seq, SHOWN(key), describe_cause(feed, id),
+                       feed->horizon.revision, feed->horizon.number, texts[reader].remedy);
 }
 
 bool fl__feed_check_pending(const struct fl__call *call, struct fl__bytes key, struct fl__stream_id pending)

@@ -44,7 +44,7 @@ FL_MUST_USE bool fl__feed_check_pending(const struct fl__call *call, struct fl__
 enum fl__feed_reader { FL__FEED_READER, FL__FEED_GROUP, FL__FEED_PENDING };
 
 /* Writes the error COMPACTED, for an ID that one of the functions above has rejected. */
-void fl__feed_reply_compacted(const struct fl__store *store, struct fl__bytes key, struct fl__stream_id id,
+void fl__feed_reply_compacted(struct fl__store *store, struct fl__bytes key, struct fl__stream_id id,
                               enum fl__feed_reader reader, struct fl__reply *reply);
 
 /* Returns a valid position with the feed's epoch in it, so that it cannot be taken for a position of a later

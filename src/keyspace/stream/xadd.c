@@ -207,13 +207,14 @@ void fl__stream_xtrim(struct fl__call *call)
     const char *error = parse_options(call, false, &options);
     if (error == NULL)
         error = options.end < call->arg_count ? FL__ERROR_SYNTAX : check_options(&options, true);
-    if (error == NULL && options.trim.references == FL__REFERENCES_DELETE &&
-        fl__feed_of(call->store, call->args[1]) != NULL)
-        error =
-            "ERR DELREF would hide from the groups of a change feed that they have lost records; use ACKED "
-            "or KEEPREF";
     if (error != NULL) {
         fl__reply_error(call->reply, error);
+        return;
+    }
+    if (options.trim.references == FL__REFERENCES_DELETE && fl__feed_of(call->store, call->args[1]) != NULL) {
+        fl__work_own_error(call->store, call->reply,
+                           "ERR DELREF would hide from the groups of a change feed that they have lost "
+                           "records; use ACKED or KEEPREF");
         return;
     }
     struct fl__meter meter = fl__meter_begin(call);

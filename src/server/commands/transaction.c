@@ -46,7 +46,7 @@ void fl__transaction_queue(struct fl__client *client, const struct fl__command *
         multi->aborted = true;
         return;
     }
-    if ((command->flags & FL__DENYOOM) && fl__server_is_over_memory(client->server)) {
+    if (fl__command_adds_data(command) && fl__server_is_over_memory(client->server)) {
         fl__error(reply, FL__CODE_MEMORY_MAX, "command not allowed when used memory > 'maxmemory'.");
         fl__client_count_rejected(client, command, fl__reply_since(reply, before));
         multi->aborted = true;

@@ -10,6 +10,7 @@
 #include "keyspace/acl/acl.h"
 #include "keyspace/acl/acl_check.h"
 #include "keyspace/apply/apply.h"
+#include "keyspace/entry/levels.h"
 #include "keyspace/entry/once_format.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/entry/served_format.h"
@@ -35,6 +36,7 @@
 
 #define LARGE_PART 256 /* Of what the node lets wait: more than that is a large write. */
 #define SPARE_PART 16  /* Of the same: room that large writes leave. */
+#define TOKENS_PART 8  /* Of maxmemory: above the limit, ONCE takes no new token if its tokens need more. */
 
 /* ------------------------------------------------------------------------------------------------- writes */
 
@@ -95,17 +97,21 @@ static void refuse_growth(struct fl__client *client, const struct fl__command *c
 
 bool fl__dispatch_is_too_much(const struct fl__client *client, bool may_grow)
 {
-    const struct fl_server *server = client->server;
+    struct fl_server *server = client->server;
     if (!fl__server_is_over_memory(server))
         return false;
-    /* What was done already only gets its reply again. */
-    return fl__once_is_set(&client->once) ? !fl__store_knows_token(server->store, client->once.token)
-                                          : may_grow;
+    if (!fl__once_is_set(&client->once))
+        return may_grow;
+    if (fl__store_knows_token(server->store, client->once.token))
+        return false; /* What was done already only gets its reply again. */
+    /* Workers may drain a queue with ONCE. Below that level, a script's -OOM would stay with its token. */
+    return may_grow || !fl__server_has_level(server, FL__SCRIPT_OOM_LEVEL) ||
+           fl__once_tokens_memory(server->store) > server->options.memory_max / TOKENS_PART;
 }
 
 bool fl__dispatch_refuses_growth(struct fl__client *client, const struct fl__command *command)
 {
-    const bool is_refused = fl__dispatch_is_too_much(client, command->flags & FL__DENYOOM);
+    const bool is_refused = fl__dispatch_is_too_much(client, fl__command_adds_data(command));
     if (is_refused)
         refuse_growth(client, command);
     return is_refused;

@@ -125,6 +125,7 @@ static const char *const names[FL__MARK_COUNT] = {
     [FL__MARK_LEASE_SUSPENDED] = "a leader was suspended with a lease, and another one was elected meanwhile",
     [FL__MARK_READ_DEPOSED] =
         "a client read from a replaced leader after its successor had acknowledged a write",
+    [FL__MARK_MOVED_ABOVE_LIMIT] = "a script moved a job through a node above maxmemory",
 };
 
 #define MORE_WORDS (sizeof((struct fl_sim_result *)NULL)->more_marks / sizeof(uint64_t))

@@ -49,7 +49,7 @@ void fl__upgrade_set_version(struct fl__life_node *node)
         fl__level_limit(node->node, upgrade->from);
 }
 
-static uint32_t committed_level(const struct fl__life_node *node)
+uint32_t fl__upgrade_committed_level(const struct fl__life_node *node)
 {
     return fl__level_at(node->node, node->node->status.commit + 1);
 }
@@ -76,7 +76,7 @@ void fl__upgrade_act(struct fl_sim_life *life)
         const struct fl__life_node *node = &life->nodes[n];
         if (node->power != FL__POWER_ON)
             continue;
-        if (upgrade->old_nodes == 0 && committed_level(node) == FL__LEVEL_MAX) {
+        if (upgrade->old_nodes == 0 && fl__upgrade_committed_level(node) == FL__LEVEL_MAX) {
             upgrade->done_at = fl__life_now(life);
             upgrade->act_at = FL__NEVER;
             fl__mark(life->result, FL__MARK_UPGRADED);
@@ -114,7 +114,7 @@ bool fl__upgrade_allows_loss(const struct fl__life_node *node)
 {
     const struct fl_sim_life *life = node->life;
     return life->upgrade.done_at != FL__NEVER ||
-           (life->membership.every > 0 && committed_level(node) >= FL__LEVEL_MEMBERS);
+           (life->membership.every > 0 && fl__upgrade_committed_level(node) >= FL__LEVEL_MEMBERS);
 }
 
 void fl__upgrade_judge_error(struct fl_sim_life *life, const char *error, fl_time_us asked_at)

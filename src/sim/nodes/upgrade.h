@@ -34,5 +34,7 @@ void fl__upgrade_hurry(struct fl_sim_life *life);
 bool fl__upgrade_allows_loss(const struct fl__life_node *node);
 /* Judges an error reply to a command that was sent at `asked_at`. */
 void fl__upgrade_judge_error(struct fl_sim_life *life, const char *error, fl_time_us asked_at);
+/* The level of the entries that follow all that a running node knows as committed. */
+uint32_t fl__upgrade_committed_level(const struct fl__life_node *node);
 
 #endif

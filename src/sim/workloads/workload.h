@@ -37,6 +37,7 @@ extern const struct fl__workload fl__expiry_dates_workload;
 extern const struct fl__workload fl__feed_workload;
 extern const struct fl__workload fl__field_expiry_workload;
 extern const struct fl__workload fl__fresh_reads_workload;
+extern const struct fl__workload fl__full_queue_workload;
 extern const struct fl__workload fl__functions_workload;
 extern const struct fl__workload fl__inventory_workload;
 extern const struct fl__workload fl__locks_workload;

@@ -2,9 +2,9 @@
  * drawn, follow from their seed, and can be left out. sim_servers_test runs more of them. */
 #include "sim/common/marks.h"
 #include "sim/common/plan.h"
+#include "sim/durable_machine.h"
 #include "sim/nodes/disaster.h"
 #include "sim/nodes/life.h"
-#include "sim/workloads/durable_machine.h"
 
 #include <inttypes.h>
 #include <setjmp.h>

@@ -5,7 +5,7 @@
 #include <fairlead/sim.h>
 
 #include "sim/common/marks.h"
-#include "sim/workloads/durable_machine.h"
+#include "sim/durable_machine.h"
 #include "sim/workloads/feed_plan.h"
 
 #include <inttypes.h>

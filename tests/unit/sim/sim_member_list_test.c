@@ -5,8 +5,8 @@
 #include <fairlead/sim.h>
 
 #include "sim/common/marks.h"
+#include "sim/durable_machine.h"
 #include "sim/nodes/listed_cluster.h"
-#include "sim/workloads/durable_machine.h"
 
 #include <inttypes.h>
 #include <setjmp.h>

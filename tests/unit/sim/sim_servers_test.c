@@ -6,7 +6,7 @@
 #include <fairlead/sim.h>
 
 #include "sim/common/marks.h"
-#include "sim/workloads/durable_machine.h"
+#include "sim/durable_machine.h"
 
 #include <inttypes.h>
 #include <setjmp.h>

@@ -6,7 +6,7 @@
  *
  * The file "ledger" has four sectors of 512 bytes, in no order. Each begins with a struct page, whose
  * checksum is wrong if nothing was written there, or something that is not what was saved. */
-#include "sim/workloads/durable_machine.h"
+#include "sim/durable_machine.h"
 
 #include "sim/common/chance.h"
 #include "sim/common/history.h"

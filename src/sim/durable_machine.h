@@ -1,7 +1,7 @@
 /* durable_machine.h - a state machine that saves its own state, as an embedder's may in a database. It tests
  * fl_node_resume(). */
-#ifndef FL_SIM_WORKLOADS_DURABLE_MACHINE_H
-#define FL_SIM_WORKLOADS_DURABLE_MACHINE_H
+#ifndef FL_SIM_DURABLE_MACHINE_H
+#define FL_SIM_DURABLE_MACHINE_H
 
 struct fl_sim_machine;
 

@@ -1,0 +1,155 @@
+/* full_memory_test.c - what a server refuses before it proposes an entry, it refuses as a whole; and workers
+ * can drain a queue above maxmemory. tests/unit/keyspace/whole_call_test.c has the errors within an entry. */
+#include "keyspace/entry/levels.h"
+#include "keyspace/store/database.h"
+#include "keyspace/store/once_tokens.h"
+#include "server/state/server.h"
+#include "support/server_world.h"
+
+#define OK "+OK\r\n"
+#define QUEUED "+QUEUED\r\n"
+#define JOB "$3\r\njob\r\n"
+#define MOVE "EVAL \"redis.call('zrem','delayed','job') return redis.call('lpush','waiting','job')\" 0"
+#define PUSH "EVAL \"return redis.call('lpush','waiting','new')\" 0"
+
+static struct fl_io_stream *begin(struct world **world, uint32_t level)
+{
+    *world = world_create();
+    (*world)->node->status.level = level;
+    struct fl_io_stream *client = client_connect(*world);
+    expect(client, "ZADD delayed 1 job", ":1\r\n");
+    expect(client, "SETRANGE ballast 999999 x", ":1000000\r\n");
+    return client;
+}
+
+static void fill(struct world *world)
+{
+    world->server->options.memory_max = fl__store_memory(world->server->store) - 100000;
+}
+
+static void expect_refusal(struct fl_io_stream *client, const char *commands, const char *error)
+{
+    client_send(client, commands);
+    const char *replies = client_take(client);
+    if (strstr(replies, error) == NULL)
+        fail_msg("%s got %s", commands, replies);
+    expect(client, "ZCARD delayed", ":1\r\n");
+    expect(client, "EXISTS waiting", ":0\r\n");
+}
+
+static void test_a_full_log_refuses_the_whole_call(void **state)
+{
+    struct world *world;
+    struct fl_io_stream *client = begin(&world, FL__WHOLE_CALL_LEVEL);
+    (void)state;
+    world->node->refuse_propose = FL_ELOGFULL;
+    expect_refusal(client, MOVE "\r\n", "-OOM the log");
+    expect_refusal(client, "MULTI\r\nZREM delayed job\r\nLPUSH waiting job\r\nEXEC\r\n",
+                   QUEUED "-OOM the log");
+    world_destroy(world);
+}
+
+static void test_a_level_or_once_refuses_the_whole_transaction(void **state)
+{
+    struct world *world;
+    struct fl_io_stream *client = begin(&world, FL__STREAMS_LEVEL - 1);
+    (void)state;
+    expect_refusal(client, "MULTI\r\nZREM delayed job\r\nXADD waiting * a b\r\nEXEC\r\n", "-EXECABORT");
+    expect_refusal(client, "MULTI\r\nZREM delayed job\r\nDBSIZE\r\nLPUSH waiting job\r\nONCE t EXEC\r\n",
+                   "-EXECABORT");
+    expect_refusal(client, "MULTI\r\nZREM delayed job\r\nONCE t LPUSH waiting job\r\nEXEC\r\n", "-EXECABORT");
+    expect(client, "ONCE t PERSIST delayed", ":0\r\n");
+    expect_refusal(client, "MULTI\r\nZREM delayed job\r\nLPUSH waiting job\r\nONCE t EXEC\r\n", "-TOKENUSED");
+    world_destroy(world);
+}
+
+static void test_maxmemory_refuses_the_whole_transaction(void **state)
+{
+    struct world *world;
+    struct fl_io_stream *client = begin(&world, FL__SCRIPT_OOM_LEVEL);
+    (void)state;
+    client_send(client, "MULTI\r\nZREM delayed job\r\nLPUSH waiting job\r\n");
+    expect_text(client, OK QUEUED QUEUED);
+    fill(world);
+    expect_refusal(client, "EXEC\r\n", "-EXECABORT Transaction discarded because of: OOM");
+    expect_refusal(client, "MULTI\r\nZREM delayed job\r\nLPUSH waiting job\r\nEXEC\r\n", "-EXECABORT");
+    expect_refusal(client, "MULTI\r\nZREM delayed job\r\n" PUSH "\r\nEXEC\r\n",
+                   "-EXECABORT Transaction discarded because of: OOM");
+    client_send(client, "MULTI\r\n" MOVE "\r\nRPOP waiting\r\nEXEC\r\n");
+    expect_text(client, OK QUEUED QUEUED "*2\r\n:1\r\n$3\r\njob\r\n");
+    world_destroy(world);
+}
+
+static void test_workers_move_jobs_between_lists_above_maxmemory(void **state)
+{
+    struct world *world;
+    struct fl_io_stream *client = begin(&world, FL__SCRIPT_OOM_LEVEL);
+    (void)state;
+    expect(client, "LPUSH a job", ":1\r\n");
+    fill(world);
+    expect(client, "RPOPLPUSH a b", JOB);
+    expect(client, "LMOVE b c LEFT LEFT", JOB);
+    expect(client, "BLMOVE c d LEFT LEFT 0", JOB);
+    expect(client, "BRPOPLPUSH d e 0", JOB);
+    expect(client, "EVAL \"return redis.call('rpoplpush','e','f')\" 0", JOB);
+    client_send(client, "MULTI\r\nRPOPLPUSH f g\r\nEXEC\r\n");
+    expect_text(client, OK QUEUED "*1\r\n" JOB);
+    world_destroy(world);
+}
+
+static void test_workers_drain_a_full_queue_with_once(void **state)
+{
+    struct world *world;
+    struct fl_io_stream *client = begin(&world, FL__SCRIPT_OOM_LEVEL);
+    (void)state;
+    fill(world);
+    expect_refusal(client, "ONCE a LPUSH waiting new\r\n", "-OOM");
+    expect_refusal(client, "ONCE b " PUSH "\r\n", "-OOM");
+    expect(client, "ONCE c " MOVE, ":1\r\n");
+    expect(client, "ONCE d RPOP waiting", "$3\r\njob\r\n");
+    expect(client, "DEL ballast", ":1\r\n");
+    expect(client, "ONCE b " PUSH, ":1\r\n");
+    world_destroy(world);
+}
+
+static void test_tokens_do_not_grow_without_end_above_maxmemory(void **state)
+{
+    struct world *world;
+    struct fl_io_stream *client = begin(&world, FL__SCRIPT_OOM_LEVEL);
+    uint32_t count = 0;
+    (void)state;
+    fill(world);
+    for (char line[64]; count < 10000; count++) {
+        (void)snprintf(line, sizeof line, "ONCE %u RPOP waiting\r\n", (unsigned)count);
+        client_send(client, line);
+        if (*client_take(client) == '-')
+            break;
+    }
+    assert_in_range(count, 500, 5000);
+    assert_true(fl__once_tokens_memory(world->server->store) < world->server->options.memory_max / 6);
+    world_destroy(world);
+}
+
+static void test_below_its_level_once_takes_no_token_above_maxmemory(void **state)
+{
+    struct world *world;
+    struct fl_io_stream *client = begin(&world, FL__SCRIPT_OOM_LEVEL - 1);
+    (void)state;
+    fill(world);
+    expect_refusal(client, "ONCE a " MOVE "\r\n", "-OOM");
+    world_destroy(world);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_full_log_refuses_the_whole_call),
+        cmocka_unit_test(test_a_level_or_once_refuses_the_whole_transaction),
+        cmocka_unit_test(test_maxmemory_refuses_the_whole_transaction),
+        cmocka_unit_test(test_workers_move_jobs_between_lists_above_maxmemory),
+        cmocka_unit_test(test_workers_drain_a_full_queue_with_once),
+        cmocka_unit_test(test_tokens_do_not_grow_without_end_above_maxmemory),
+        cmocka_unit_test(test_below_its_level_once_takes_no_token_above_maxmemory),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
