@@ -38,7 +38,7 @@ static void add_groups(struct fixture *fixture)
     fixture_say(fixture, "xgroup destroy stream idle", 0, 1, NULL);
 }
 
-/* The groups `busy` and `idle` hold the first entries of the stream in turns, with acknowledged ones between. */
+/* The groups `busy` and `idle` hold the first entries in turns, with acknowledged ones between. */
 static void add_gaps(struct fixture *fixture)
 {
     fixture_say(fixture, "xgroup setid stream idle $", 0, 1, NULL);

@@ -45,6 +45,7 @@ commands() {
         on_ports 'node "$here/fatal.mjs" "$(dirname "$client")/fairlead_faulty"'
         on_ports 'node "$here/long_entry.mjs" "$binary"'
         on_ports 'node "$here/script_reservation.mjs" "$binary"'
+        on_ports 'node "$here/memory_room.mjs" "$binary"'
         on_ports 'node "$here/certificates.mjs" "$binary"'
         on_ports 'node "$here/members.mjs" "$binary"'
         on_ports 'node "$here/member_list.mjs" "$binary"'

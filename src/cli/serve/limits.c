@@ -13,7 +13,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
-#include <unistd.h>
 
 #define PATH_SIZE 4096
 
@@ -78,13 +77,6 @@ uint64_t fl__limits_group_memory(const char *root, const char *groups)
     if (file != NULL)
         fclose(file);
     return least;
-}
-
-uint64_t fl__limits_memory(void)
-{
-    uint64_t memory = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
-    uint64_t group = fl__limits_group_memory("/sys/fs/cgroup", "/proc/self/cgroup");
-    return group < memory ? group : memory;
 }
 
 void fl__limits_raise_files(void)

@@ -5,9 +5,7 @@
 
 #include <stdint.h>
 
-/* Bytes of memory that the machine has, or the control groups that we are in. */
-uint64_t fl__limits_memory(void);
-/* The least limit of those groups; UINT64_MAX: there is none. `root` has them all, `groups` names ours. */
+/* The least limit of our cgroups; UINT64_MAX: there is none. `root` has them all, `groups` names ours. */
 uint64_t fl__limits_group_memory(const char *root, const char *groups);
 void fl__limits_raise_files(void); /* To as many open files as this process may have. */
 

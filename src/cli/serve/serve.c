@@ -21,6 +21,7 @@
 #include "cli/serve/limits.h"
 #include "cli/serve/log_writer.h"
 #include "cli/serve/member_list.h"
+#include "cli/serve/memory_room.h"
 #include "cli/serve/new_addresses.h"
 #include "cli/serve/notify.h"
 #include "cli/serve/password_blanks.h"
@@ -59,6 +60,7 @@ struct serving {
     struct fl__joiner *joiner;
     struct fl__member_list list;
     struct fl_password_reset password_reset;
+    struct fl__memory_room room;
     const char *engine_name;
     uint64_t disk_free; /* The waiter's, for the server. */
     sigset_t signals;
@@ -75,7 +77,7 @@ uint64_t fl__serve_memory_max(const struct fl__settings *settings)
     uint64_t percent;
     if (!fl__value_percent(fl__settings_text(settings, "maxmemory"), &percent))
         return fl__settings_number(settings, "maxmemory");
-    return fl__limits_memory() / 100 * percent;
+    return fl__memory_room().size / 100 * percent;
 }
 
 /* The name of the node that the directory holds. */
@@ -218,7 +220,8 @@ static bool set_options(struct serving *serving)
     options->shutdown_context = serving;
     options->memory_max = fl__serve_memory_max(settings);
     options->notify_keyspace_events = fl__settings_text(settings, "notify-keyspace-events");
-    options->machine_memory = fl__limits_memory();
+    serving->room = fl__memory_room();
+    options->machine_memory = serving->room.size;
     options->has_common_name_users = strcmp(fl__settings_text(settings, "tls-auth-clients-user"), "cn") == 0;
     options->password_reset = &serving->password_reset;
     options->process_id = (uint64_t)getpid();
@@ -531,6 +534,8 @@ static int serve(struct serving *serving)
 {
     fl__limits_raise_files(); /* Each client needs one, and many systems give 1024 unless asked for more. */
     fl__password_warn_of_blanks(serving->password, serving->settings, &serving->log);
+    fl__memory_room_report(&serving->room, serving->settings, serving->options.memory_max, &serving->log);
+    fl__memory_room_share_heap();
     fl__predecessor_wait(serving->settings, &serving->log);
     serving->engine_name = fl__engine_open(&serving->io, serving->settings, &serving->log);
     if (serving->engine_name == NULL)
@@ -577,6 +582,7 @@ static int check(struct serving *serving)
         return FL__EXIT_REFUSED;
     struct fl__serve_log terminal = {.out = stderr, .level = FL_LOG_WARN, .node = serving->name};
     fl__password_warn_of_blanks(serving->password, serving->settings, &terminal);
+    fl__memory_room_report(&serving->room, serving->settings, serving->options.memory_max, &terminal);
     report.error = fl_server_check_options(&serving->options, &report);
     return report.error == FL_OK ? FL__EXIT_OK : say_open_failed(serving->settings, &report);
 }

@@ -19,7 +19,7 @@
 #include "cli/query/member_change.h"
 #include "cli/query/member_wait.h"
 #include "cli/query/survey.h"
-#include "cli/serve/limits.h"
+#include "cli/serve/memory_room.h"
 #include "cli/up/ports.h"
 
 #include <stdio.h>
@@ -118,7 +118,7 @@ static int remove_node(struct fl__cluster *cluster, struct fl__survey *survey, c
 /* What each of so many nodes gets without --maxmemory; as process.c has it. */
 static uint64_t share_of(unsigned count)
 {
-    return fl__limits_memory() / 100 * (count > 0 ? 80 / count : 80);
+    return fl__memory_room().size / 100 * (count > 0 ? 80 / count : 80);
 }
 
 /* Nodes that share a machine share its memory. Those that run have the share of another number; whoever was

@@ -13,7 +13,8 @@
 #define WRITABLE (PROT_READ | PROT_WRITE)
 
 #define REFUSED "cannot reserve 384 MiB for Lua scripts\n  now    "
-_Static_assert(FL__SANDBOX_SIZE == 256u << 20 && SPACE_SIZE == 384u << 20, "the messages name these sizes");
+_Static_assert(FL__SANDBOX_SIZE == FL__SANDBOX_PRIVATE_SIZE && SPACE_SIZE == FL__SANDBOX_SPACE_SIZE,
+               "the header and the messages name these sizes");
 
 static char *map(void *address, size_t size, int protection, int flags)
 {

@@ -13,6 +13,9 @@
 
 struct fl__store;
 
+#define FL__SANDBOX_SPACE_SIZE (384u << 20)   /* Bytes that `ulimit -v` counts. */
+#define FL__SANDBOX_PRIVATE_SIZE (256u << 20) /* Bytes that `ulimit -d` counts. */
+
 /* Gives a new store its sandbox, if the process then still has room for its threads and first buffers.
  * Returns NULL, or a constant error message that names the limit and a remedy. */
 const char *fl__sandbox_reserve(struct fl__store *store);

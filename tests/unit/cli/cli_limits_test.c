@@ -107,7 +107,6 @@ static void test_what_says_nothing_limits_nothing(void **state)
         assert_true(place_close(&place) == UINT64_MAX);
     }
     assert_true(fl__limits_group_memory("/nosuch", "/nosuch/either") == UINT64_MAX);
-    assert_true(fl__limits_memory() > 0);
 }
 
 static void test_as_many_files_as_allowed_may_be_open(void **state)

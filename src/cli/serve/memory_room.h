@@ -1,0 +1,29 @@
+/* memory_room.h - the memory that the limits of a node leave for its data. A percentage in `maxmemory` is a
+ * share of this room.
+ *
+ * The machine and a cgroup limit the pages that are in use. `ulimit -d` and `ulimit -v` limit what is mapped,
+ * so all that a node maps besides its data is deducted from these two. */
+#ifndef FL_CLI_SERVE_MEMORY_ROOM_H
+#define FL_CLI_SERVE_MEMORY_ROOM_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct fl__serve_log;
+struct fl__settings;
+
+struct fl__memory_room {
+    uint64_t size;     /* Bytes; never 0, which would mean that `maxmemory` has no limit. */
+    const char *limit; /* The name of the lowest limit, for messages. NULL: it is the machine's memory. */
+    bool is_too_small; /* The limit does not even cover the rest of the node, and `size` is only a minimum. */
+};
+
+/* Call this before the node opens: it adds what the node will map to what the process has mapped. */
+struct fl__memory_room fl__memory_room(void);
+/* Under `ulimit -v`, keeps malloc() from reserving 64 MiB for each thread. Call it before threads start. */
+void fl__memory_room_share_heap(void);
+/* Logs which limit a percentage in `maxmemory` refers to, and warns if `memory_max` bytes do not fit. */
+void fl__memory_room_report(const struct fl__memory_room *room, const struct fl__settings *settings,
+                            uint64_t memory_max, struct fl__serve_log *log);
+
+#endif

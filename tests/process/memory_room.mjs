@@ -1,0 +1,58 @@
+// Under ulimit -d and -v, the default maxmemory refuses writes before memory runs out: memory_room.mjs BINARY --port N
+import assert from 'node:assert/strict';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+const binary = process.argv[2];
+const port = process.argv[process.argv.indexOf('--port') + 1];
+const limited = (option, mib, ...words) => ['-c', `ulimit ${option} ${mib * 1024}; exec "$@"`, 'sh', binary, ...words];
+
+if (spawnSync('sh', limited('-v', 1024, '--version')).status !== 0) {
+  console.log('skipped: a program with a sanitizer does not run under ulimit -v');
+  process.exit(77);
+}
+
+const root = mkdtempSync(join(tmpdir(), 'fairlead-room-'));
+const peer = `127.0.0.1:${Number(port) + 1}`;
+const serve = (option) => ['serve', '--name', 'n1', '--bootstrap', `n1=${peer}`, '--cluster-id', 'a'.repeat(32),
+  '--dir', join(root, `data${option}`), '--listen', `127.0.0.1:${port}`, '--peer', peer,
+  '--web', `127.0.0.1:${Number(port) + 2}`];
+const send = (...lines) => spawnSync('redis-cli', ['-p', port],
+  { input: `${lines.join('\n')}\n`, encoding: 'utf8', timeout: 120000 }).stdout;
+
+async function fill(option, mib) {
+  const node = spawn('sh', limited(option, mib, ...serve(option)), { stdio: ['ignore', 'ignore', 'pipe'] });
+  const closed = once(node, 'close');
+  let log = '';
+  node.stderr.on('data', (text) => { log += text; });
+  try {
+    while (node.exitCode === null && send('set first 1') !== 'OK\n') await sleep(50);
+    // The cache of log entries takes its full size first.
+    spawnSync('redis-cli', ['-p', port, '-r', '70', '-x', 'set', 'first'], { input: 'v'.repeat(2 ** 20) });
+    const replies = send(...Array.from({ length: 400 }, (_, k) => `setrange key${k} 999999 x`));
+    assert.deepEqual([...new Set(replies.match(/^[A-Z]+/gm))], ['OOM']);
+    assert.equal(send('strlen key1', 'del key1', 'eval "return 7" 0'), '1000000\n1\n7\n');
+  } finally {
+    node.kill();
+    await closed;
+  }
+  assert.match(log, new RegExp(`maxmemory is \\S+ MiB: 80% of the \\S+ MiB that ulimit ${option} `));
+}
+
+const check = (mib, maxmemory) => spawnSync('sh', limited('-d', mib, ...serve(''), '--check', '--maxmemory',
+  maxmemory), { encoding: 'utf8' }).stderr;
+
+try {
+  await fill('-d', 580);
+  await fill('-v', 710);
+  assert.match(check(1024, '900mb'), /maxmemory is 900 MiB, but ulimit -d .* leaves \S+ MiB for data/);
+  assert.match(check(1024, '0'), /maxmemory is unlimited, but ulimit -d/);
+  assert.match(check(400, '80%'), /leaves almost nothing/);
+  assert.doesNotMatch(check(1024, '100mb'), /maxmemory is/);
+} finally {
+  rmSync(root, { recursive: true, force: true });
+}
