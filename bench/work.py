@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """work.py FOLDER: the figures of work.sh, from the files SHAPE.times and SHAPE.callgrind that it left there.
 
-Fails if a call takes more than four times the median of instructions for each counted unit."""
+Fails if a call takes more than four times the median of instructions for each counted unit; with a change feed,
+eight times."""
 from __future__ import annotations
 
 import sys
@@ -11,6 +12,7 @@ from typing import NamedTuple
 from counted import FACTOR_MAX, read_instructions, summarize
 
 TIMED_UNITS_MIN = 1_000_000  # The time of a shorter call is mostly that of the clock and of cold caches.
+FEED_FACTOR = 2  # A write does not count the records that it adds to a change feed.
 
 
 class Call(NamedTuple):
@@ -42,7 +44,8 @@ def main() -> int:
     summarize("work.time", "ns/unit", {name: call.time_ns / call.units for name, call in timed.items()})
     summarize("work.unpaused", "ms", {name: call.unpaused_ns / 1e6 for name, call in timed.items()})
     summarize("work.peak", "MiB", {name: call.peak_size / 2**20 for name, call in calls.items()})
-    above = [name for name, ratio in ratios.items() if ratio > FACTOR_MAX * median]
+    above = [name for name, ratio in ratios.items()
+             if ratio > FACTOR_MAX * median * (FEED_FACTOR if ", feed: " in name else 1)]
     for name in above:
         print(f"error: {ratios[name]:.1f} instructions for each unit, above {FACTOR_MAX} times the median: {name}",
               file=sys.stderr)
