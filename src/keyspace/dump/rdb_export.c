@@ -345,7 +345,7 @@ static int read_libraries(struct fl__rdb_export *export, struct fl__bytes record
     struct fl__libraries *libraries = NULL;
     int error = fl__libraries_load(records, &libraries);
     for (uint32_t k = 0; error == FL_OK && k < fl__libraries_count(libraries); k++)
-        error = put_library(export, libraries->list[k].code);
+        error = put_library(export, libraries->list[k]->code);
     fl__libraries_release(libraries);
     return error;
 }

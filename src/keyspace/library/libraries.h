@@ -2,7 +2,8 @@
  *
  * The state holds each library's code, and a table of the functions that the code has registered. So FCALL
  * and FUNCTION LIST find a function without running Lua. All libraries form one set, which never changes: a
- * command replaces it by a new set. The undo log and a running snapshot therefore only keep a reference.
+ * command replaces it by a new set. The undo log and a running snapshot therefore only keep a reference. Sets
+ * share their libraries, so a new set copies only a pointer for each library and function that stays.
  *
  * In a snapshot the set is one section, unless it is empty. Numbers are little-endian.
  *
@@ -18,6 +19,7 @@
 
 #include "base/number.h"
 #include "base/sha1.h"
+#include "keyspace/library/library_header.h"
 
 struct fl__reply;
 
@@ -37,6 +39,8 @@ struct fl__library {
     const uint8_t *digest; /* Identifies the code in the sandbox's cache. */
     struct fl__bytes record;
     uint32_t function_count;
+    uint32_t references; /* By sets. */
+    struct fl__function *functions;
 };
 
 struct fl__function {
@@ -51,15 +55,16 @@ struct fl__function {
 struct fl__libraries {
     uint32_t references;
     uint32_t count, function_count;
-    struct fl__library *list;       /* In the order of their names. */
-    struct fl__function *functions; /* In the order of their names in lower case. */
-    size_t section_size;
-    char section[];
+    struct fl__library **list;          /* In the order of their names. */
+    struct fl__function **functions;    /* In the order of their names in lower case. */
+    size_t size;                        /* Of all records. */
+    char head[FL__LIBRARIES_HEAD_SIZE]; /* Of the section. */
 };
 
-/* A name that two libraries, or two functions, share. It points into the records that were given. */
+/* A name that two libraries, or two functions, share, as far as an error shows it. */
 struct fl__name_clash {
-    struct fl__bytes name;
+    char name[FL__LIBRARY_SHOWN_MAX];
+    int size;
     bool is_function;
 };
 
@@ -72,6 +77,13 @@ FL_MUST_USE int fl__libraries_create(struct fl__bytes records, struct fl__librar
                                      struct fl__name_clash *clash);
 /* The same for the records of a snapshot, which must be in order. FL_EDAMAGED or FL_ENOMEM. */
 FL_MUST_USE int fl__libraries_load(struct fl__bytes records, struct fl__libraries **out);
+/* Makes a set of the libraries of `present` and `added`. An added library replaces the one of its name. No
+ * function of `added` may have the name of a function that stays. FL_ETOOBIG or FL_ENOMEM. */
+FL_MUST_USE int fl__libraries_merge(const struct fl__libraries *present, const struct fl__libraries *added,
+                                    struct fl__libraries **out);
+/* Makes a set of all libraries of `present` but one. FL_ENOMEM. */
+FL_MUST_USE int fl__libraries_remove(const struct fl__libraries *present, const struct fl__library *library,
+                                     struct fl__libraries **out);
 struct fl__libraries *fl__libraries_share(struct fl__libraries *libraries);
 void fl__libraries_release(struct fl__libraries *libraries);
 
@@ -85,7 +97,13 @@ static inline uint32_t fl__libraries_function_count(const struct fl__libraries *
     return libraries != NULL ? libraries->function_count : 0;
 }
 
-struct fl__bytes fl__libraries_records(const struct fl__libraries *libraries);
+static inline size_t fl__libraries_size(const struct fl__libraries *libraries)
+{
+    return libraries != NULL ? libraries->size : 0;
+}
+
+/* The pieces of a set's section: number 0 is its head, and the numbers up to `count` are its records. */
+struct fl__bytes fl__libraries_piece(const struct fl__libraries *libraries, uint32_t number);
 uint64_t fl__libraries_memory(const struct fl__libraries *libraries);
 uint64_t fl__libraries_hash(const struct fl__libraries *libraries, uint64_t seed); /* If empty: the seed. */
 

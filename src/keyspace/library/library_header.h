@@ -19,10 +19,12 @@ FL_MUST_USE bool fl__library_read_header(struct fl__bytes code, struct fl__bytes
 /* The Lua text of code that has a valid first line. It begins with that line's end, so line numbers stay. */
 struct fl__bytes fl__library_body(struct fl__bytes code);
 
+#define FL__LIBRARY_SHOWN_MAX 128
+
 /* The precision with which an error shows a name or an argument. */
 static inline int fl__library_shown_size(struct fl__bytes text)
 {
-    return text.size < 128 ? (int)text.size : 128;
+    return text.size < FL__LIBRARY_SHOWN_MAX ? (int)text.size : FL__LIBRARY_SHOWN_MAX;
 }
 
 #endif

@@ -1,11 +1,12 @@
 /* function_change.c - command bodies: FUNCTION LOAD, RESTORE, DELETE and FLUSH.
  *
- * Each command gathers the records of the libraries that there will be, and makes a new set of them. The
+ * Each command makes a set of the libraries that it adds, and from that the set that there will be. The
  * state changes only in the last step, so a command that fails changes nothing. A payload of RESTORE brings
  * only code: its libraries are compiled and run as those of LOAD are. function_list.c describes the
  * payload. */
 #include "keyspace/dump/dump.h"
 #include "keyspace/dump/rdb_file.h"
+#include "keyspace/entry/levels.h"
 #include "keyspace/library/libraries.h"
 #include "keyspace/library/library_header.h"
 #include "keyspace/script/function.h"
@@ -21,9 +22,11 @@
 
 /* These numbers decide which entries are refused: see store/cost.h. */
 #define LIBRARY_COST 6000
-#define CODE_BYTE_COST 10  /* For the digest. */
-#define RECORD_BYTE_COST 4 /* For making a set: copying, and comparing names. */
-#define FUNCTION_COST 1000 /* Likewise: sorting. */
+#define CODE_BYTE_COST 10    /* For the digest. */
+#define RECORD_BYTE_COST 4   /* For making a set: copying, and comparing names. */
+#define FUNCTION_COST 1000   /* Likewise: sorting. */
+#define KEPT_LIBRARY_COST 40 /* For a library that two sets share, */
+#define KEPT_FUNCTION_COST 6 /* and for each of its functions. */
 
 #define OLDEST_LIBRARY_TYPE 246 /* Of release candidates of Redis 7.0. */
 
@@ -49,6 +52,16 @@ static bool refuse_name(const struct fl__call *call, const char *before, struct 
     return false;
 }
 
+/* Answers FL_ETOOBIG and FL_ENOMEM. False: the call has its error reply. */
+static bool check_made(struct fl__call *call, int error)
+{
+    if (error == FL_ETOOBIG)
+        return refuse_size(call);
+    if (error != FL_OK)
+        fl__call_fail(call);
+    return error == FL_OK;
+}
+
 /* False: the call has its error reply. */
 static bool make_set(struct fl__call *call, const struct fl__reply *records, struct fl__libraries **out)
 {
@@ -58,15 +71,13 @@ static bool make_set(struct fl__call *call, const struct fl__reply *records, str
     const int error =
         records->failed ? FL_ENOMEM
                         : fl__libraries_create((struct fl__bytes){records->data, records->size}, out, &clash);
-    if (error == FL_ETOOBIG)
-        return refuse_size(call);
-    if (error == FL_EINVAL)
-        return clash.is_function ? refuse_name(call, "Function ", clash.name, "")
-                                 : refuse_name(call, "Library '", clash.name, "'");
-    if (error != FL_OK) {
-        fl__call_fail(call);
-        return false;
+    if (error == FL_EINVAL) {
+        const struct fl__bytes name = {clash.name, (size_t)clash.size};
+        return clash.is_function ? refuse_name(call, "Function ", name, "")
+                                 : refuse_name(call, "Library '", name, "'");
     }
+    if (!check_made(call, error))
+        return false;
     if (fl__work_charge(call, FUNCTION_COST * (uint64_t)fl__libraries_function_count(*out)))
         return true;
     fl__libraries_release(*out);
@@ -82,39 +93,72 @@ static void install(struct fl__store *store, struct fl__libraries *libraries)
     store->libraries = libraries;
 }
 
+/* What a command takes out of the present set, and puts into it. */
+struct change {
+    const struct fl__libraries *present, *added;
+    const struct fl__library *deleted; /* Instead of `added`. */
+    size_t removed_size;
+    uint32_t removed_function_count;
+};
+
+static void count_removed(struct change *change, const struct fl__library *library)
+{
+    change->removed_size += library != NULL ? library->record.size : 0;
+    change->removed_function_count += library != NULL ? library->function_count : 0;
+}
+
+/* Entries below FL__FUNCTION_COST_LEVEL count as if the whole set were made from its records. False: the call
+ * has its error reply. */
+static bool apply_change(struct fl__call *call, const struct change *change)
+{
+    const struct fl__libraries *present = change->present;
+    const bool counts_all = call->store->level < FL__FUNCTION_COST_LEVEL;
+    const uint64_t size =
+        fl__libraries_size(present) - change->removed_size + fl__libraries_size(change->added);
+    const uint64_t units = FUNCTION_COST * (uint64_t)change->removed_function_count +
+                           KEPT_LIBRARY_COST * (uint64_t)fl__libraries_count(present) +
+                           KEPT_FUNCTION_COST * (uint64_t)fl__libraries_function_count(present);
+    struct fl__libraries *all;
+    if (!fl__work_charge(call, counts_all ? RECORD_BYTE_COST * size : units) ||
+        !check_made(call, change->deleted != NULL ? fl__libraries_remove(present, change->deleted, &all)
+                                                  : fl__libraries_merge(present, change->added, &all)))
+        return false;
+    if (counts_all && !fl__work_charge(call, FUNCTION_COST * (uint64_t)fl__libraries_function_count(all))) {
+        fl__libraries_release(all);
+        return false;
+    }
+    install(call->store, all);
+    return true;
+}
+
 /* Whether the new libraries fit beside those that stay. False: the call has its error reply. */
 static bool check_names(const struct fl__call *call, const struct fl__libraries *added, enum policy policy)
 {
     const struct fl__libraries *present = call->store->libraries;
     for (uint32_t k = 0; policy == APPEND && k < fl__libraries_count(added); k++) {
-        if (fl__libraries_find(present, added->list[k].name) != NULL)
-            return refuse_name(call, "Library ", added->list[k].name, "");
+        if (fl__libraries_find(present, added->list[k]->name) != NULL)
+            return refuse_name(call, "Library ", added->list[k]->name, "");
     }
     for (uint32_t k = 0; policy != FLUSH && k < fl__libraries_function_count(added); k++) {
-        const struct fl__function *other = fl__libraries_find_function(present, added->functions[k].name);
+        const struct fl__function *other = fl__libraries_find_function(present, added->functions[k]->name);
         if (other != NULL && fl__libraries_find(added, other->library->name) == NULL)
-            return refuse_name(call, "Function ", added->functions[k].name, "");
+            return refuse_name(call, "Function ", added->functions[k]->name, "");
     }
     return true;
 }
 
 /* Adds the libraries of the records to the state. False: the call has its error reply. */
-static bool merge(struct fl__call *call, struct fl__reply *records, enum policy policy)
+static bool merge(struct fl__call *call, const struct fl__reply *records, enum policy policy)
 {
-    const struct fl__libraries *present = call->store->libraries;
-    struct fl__libraries *added, *all;
+    struct fl__libraries *added;
     if (!make_set(call, records, &added))
         return false;
-    const bool fits = check_names(call, added, policy);
-    for (uint32_t k = 0; fits && policy != FLUSH && k < fl__libraries_count(present); k++) {
-        if (fl__libraries_find(added, present->list[k].name) == NULL)
-            fl__reply_raw(records, present->list[k].record);
-    }
+    struct change change = {.present = policy != FLUSH ? call->store->libraries : NULL, .added = added};
+    for (uint32_t k = 0; k < fl__libraries_count(added); k++)
+        count_removed(&change, fl__libraries_find(change.present, added->list[k]->name));
+    const bool is_merged = check_names(call, added, policy) && apply_change(call, &change);
     fl__libraries_release(added);
-    if (!fits || !make_set(call, records, &all))
-        return false;
-    install(call->store, all);
-    return true;
+    return is_merged;
 }
 
 /* Runs a library that has its name and code, and appends its record. False: the call has its error reply. */
@@ -173,23 +217,12 @@ void fl__function_load(struct fl__call *call)
 void fl__function_delete(struct fl__call *call)
 {
     const struct fl__libraries *present = call->store->libraries;
-    const struct fl__library *deleted = fl__libraries_find(present, call->args[2]);
-    struct fl__libraries *rest;
-    struct fl__reply records;
-    if (deleted == NULL) {
+    struct change change = {.present = present, .deleted = fl__libraries_find(present, call->args[2])};
+    count_removed(&change, change.deleted);
+    if (change.deleted == NULL)
         fl__reply_error(call->reply, "ERR Library not found");
-        return;
-    }
-    fl__reply_init(&records, 2, SIZE_MAX / 4);
-    for (uint32_t k = 0; k < present->count; k++) {
-        if (&present->list[k] != deleted)
-            fl__reply_raw(&records, present->list[k].record);
-    }
-    if (make_set(call, &records, &rest)) {
-        install(call->store, rest);
+    else if (apply_change(call, &change))
         fl__reply_ok(call->reply);
-    }
-    fl__reply_release(&records);
 }
 
 bool fl__function_check_flush(const struct fl__command_table *table, const struct fl__bytes *args,

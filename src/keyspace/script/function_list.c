@@ -25,7 +25,7 @@
 static bool charge_all(const struct fl__call *call)
 {
     const struct fl__libraries *libraries = call->store->libraries;
-    return fl__work_charge(call, BYTE_COST * (uint64_t)fl__libraries_records(libraries).size +
+    return fl__work_charge(call, BYTE_COST * (uint64_t)fl__libraries_size(libraries) +
                                      FUNCTION_COST * (uint64_t)fl__libraries_function_count(libraries));
 }
 
@@ -104,7 +104,7 @@ void fl__function_list(struct fl__call *call)
         !charge_all(call))
         return;
     for (uint32_t k = 0; k < fl__libraries_count(libraries) && steps > 0; k++)
-        count += is_listed(&libraries->list[k], &options, &steps);
+        count += is_listed(libraries->list[k], &options, &steps);
     if (!fl__work_charge(call, MATCH_STEP_COST * (FL__GLOB_STEPS_MAX - steps)))
         return;
     if (steps == 0) {
@@ -114,8 +114,8 @@ void fl__function_list(struct fl__call *call)
     steps = FL__GLOB_STEPS_MAX;
     fl__reply_array(call->reply, count);
     for (uint32_t k = 0; k < fl__libraries_count(libraries); k++) {
-        if (is_listed(&libraries->list[k], &options, &steps))
-            reply_library(call->reply, &libraries->list[k], options.has_code);
+        if (is_listed(libraries->list[k], &options, &steps))
+            reply_library(call->reply, libraries->list[k], options.has_code);
     }
 }
 
@@ -145,7 +145,7 @@ static void write_payload(struct fl__store *store, struct fl__reply *out)
     char footer[FL__DUMP_FOOTER_SIZE];
     for (uint32_t k = 0; k < fl__libraries_count(store->libraries); k++) {
         fl__rdb_put_fixed(out, FL__RDB_LIBRARY, 1);
-        fl__rdb_put_string(out, store->libraries->list[k].code);
+        fl__rdb_put_string(out, store->libraries->list[k]->code);
     }
     const struct fl__bytes body = {out->data, out->size};
     fl__dump_write_footer(store, FL__RDB_VERSION, footer, &body, body.size > 0);

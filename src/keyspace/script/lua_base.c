@@ -8,6 +8,7 @@
 #include "keyspace/script/lua_hooks.h"
 #include "keyspace/script/lua_internals.h"
 #include "keyspace/script/sandbox.h"
+#include "keyspace/script/sandbox_changes.h"
 
 #include <string.h>
 
@@ -43,6 +44,7 @@ void fl__sandbox_rawset(lua_State *lua, int index)
 int fl__sandbox_setmetatable(lua_State *lua, int index)
 {
     fl__sandbox_check_seal(lua, lua_topointer(lua, index));
+    fl__sandbox_touch(fl__block_of(lua), lua_topointer(lua, index), sizeof(struct fl__lua_table));
     return lua_setmetatable(lua, index);
 }
 

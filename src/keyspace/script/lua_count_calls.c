@@ -16,7 +16,6 @@
 #define RESUME_UNITS 60
 #define REPLAYED_UNITS 8 /* For an instruction that Lua goes through to find the name of a value. */
 #define NAME_PER_UNIT 4  /* Bytes of the name of a chunk. */
-#define FRAME_SIZE 40    /* Lua's record of a call. */
 
 #define LEGACY_RESUME_STEPS 1000
 
@@ -162,7 +161,7 @@ void fl__sandbox_chunk_name(char *out, const char *source, size_t size)
 int fl__sandbox_getstack(lua_State *lua, int level, lua_Debug *where)
 {
     const struct fl__lua_thread *thread = fl__lua_thread_of(lua);
-    const uint64_t depth = (uint64_t)(thread->frame - thread->frames) / FRAME_SIZE;
+    const uint64_t depth = (uint64_t)(thread->frame - thread->frames) / FL__LUA_FRAME_SIZE;
     fl__sandbox_charge(lua, CALL_UNITS + 2 * ((uint64_t)level < depth ? (uint64_t)level : depth));
     return lua_getstack(lua, level, where);
 }

@@ -6,6 +6,7 @@
 #include "keyspace/script/lua_hooks.h"
 #include "keyspace/script/lua_internals.h"
 #include "keyspace/script/sandbox.h"
+#include "keyspace/script/sandbox_changes.h"
 
 #include <string.h>
 
@@ -31,6 +32,14 @@ static uint32_t hash_of(const char *data, size_t size)
     return hash;
 }
 
+void fl__sandbox_grow_strings(lua_State *lua)
+{
+    const struct fl__lua_global *global = fl__lua_thread_of(lua)->global;
+    fl__sandbox_charge(lua, global->string_count * (uint64_t)STRING_UNITS);
+    fl__sandbox_touch_all(fl__block_of(lua));
+    luaS_resize(lua, 2 * global->bucket_count);
+}
+
 static struct fl__lua_string *add_string(lua_State *lua, const char *data, size_t size, uint32_t hash)
 {
     struct fl__lua_global *global = fl__lua_thread_of(lua)->global;
@@ -44,10 +53,9 @@ static struct fl__lua_string *add_string(lua_State *lua, const char *data, size_
     memcpy(string->data, data, size);
     string->data[size] = '\0';
     *bucket = string;
-    if (++global->string_count > (uint32_t)global->bucket_count) {
-        fl__sandbox_charge(lua, global->string_count * (uint64_t)STRING_UNITS);
-        luaS_resize(lua, 2 * global->bucket_count);
-    }
+    fl__sandbox_touch(fl__block_of(lua), bucket, sizeof(void *));
+    if (++global->string_count > (uint32_t)global->bucket_count)
+        fl__sandbox_grow_strings(lua);
     return string;
 }
 

@@ -6,6 +6,7 @@
 #include "keyspace/script/lua_hooks.h"
 #include "keyspace/script/lua_internals.h"
 #include "keyspace/script/sandbox.h"
+#include "keyspace/script/sandbox_changes.h"
 
 #include <limits.h>
 #include <string.h>
@@ -126,13 +127,55 @@ const struct fl__lua_value *fl__sandbox_get_string(struct fl__lua_table *table, 
     return or_nil(find_string(table, key));
 }
 
+/* If the metamethod is missing, Lua notes that in the table. */
+const struct fl__lua_value *fl__sandbox_get_metamethod(struct fl__lua_table *table,
+                                                       struct fl__lua_string *key)
+{
+    fl__sandbox_touch(fl__block_of(table), table, sizeof *table);
+    return or_nil(find_string(table, key));
+}
+
 /* ---------------------------------------------------------------------------------------------- inserting */
 
+/* Lua is about to write a value of the table, and to reset the table's notes of missing metamethods. */
+static inline struct fl__lua_value *touch_value(struct fl__lua_table *table, struct fl__lua_value *value)
+{
+    struct fl__block *block = fl__block_of(table);
+    if (block->recorded_size > 0) {
+        fl__sandbox_touch(block, table, sizeof *table);
+        fl__sandbox_touch(block, value, sizeof *value);
+    }
+    return value;
+}
+
+/* An insertion writes the key's main node. If that holds a key of another chain, Lua moves that key to a free
+ * node, and links the node before it anew. The allocator records what a rehash writes. */
+static void touch_chain(struct fl__lua_table *table, const struct fl__lua_value *key)
+{
+    struct fl__block *block = fl__block_of(table);
+    const struct fl__lua_node *taken = main_node(table, key);
+    const struct fl__lua_node *node = taken->value.type != LUA_TNIL ? main_node(table, &taken->key) : taken;
+    while (node != taken && node->next != taken)
+        node = node->next;
+    fl__sandbox_touch(block, table, sizeof *table);
+    fl__sandbox_touch(block, taken, sizeof *taken);
+    fl__sandbox_touch(block, node, sizeof *node);
+}
+
+static struct fl__lua_value *end_insertion(struct fl__lua_table *table, struct fl__lua_value *value)
+{
+    fl__block_of(table)->growing = NULL;
+    fl__sandbox_touch(fl__block_of(table), table->last_free, sizeof *table->last_free);
+    return touch_value(table, value);
+}
+
 /* Lua looks for the key once more. If another key stands at its main position, Lua walks that key's chain. */
-static void charge_insertion(struct fl__lua_table *table, const struct fl__lua_value *key)
+static void begin_insertion(struct fl__lua_table *table, const struct fl__lua_value *key)
 {
     uint64_t units = INSERT_UNITS;
     fl__block_of(table)->growing = table;
+    if (fl__block_of(table)->recorded_size > 0)
+        touch_chain(table, key);
     if (node_count_of(table) >= FORECAST_NODES_MIN && key->type != LUA_TNIL) {
         const struct fl__lua_node *taken = main_node(table, key), *node = taken;
         for (; node != NULL; node = node->next)
@@ -150,12 +193,10 @@ struct fl__lua_value *fl__sandbox_set(lua_State *lua, struct fl__lua_table *tabl
     struct fl__lua_value *value = find(table, key);
     if (value != NULL) {
         table->missing_metamethods = 0;
-        return value;
+        return touch_value(table, value);
     }
-    charge_insertion(table, key);
-    value = luaH_set(lua, table, key);
-    fl__block_of(table)->growing = NULL;
-    return value;
+    begin_insertion(table, key);
+    return end_insertion(table, luaH_set(lua, table, key));
 }
 
 struct fl__lua_value *fl__sandbox_set_unless_sealed(lua_State *lua, struct fl__lua_table *table,
@@ -169,11 +210,9 @@ struct fl__lua_value *fl__sandbox_set_integer(lua_State *lua, struct fl__lua_tab
 {
     struct fl__lua_value *value = find_integer(table, key);
     if (value != NULL)
-        return value;
-    charge_insertion(table, &(struct fl__lua_value){.number = key, .type = LUA_TNUMBER});
-    value = luaH_setnum(lua, table, key);
-    fl__block_of(table)->growing = NULL;
-    return value;
+        return touch_value(table, value);
+    begin_insertion(table, &(struct fl__lua_value){.number = key, .type = LUA_TNUMBER});
+    return end_insertion(table, luaH_setnum(lua, table, key));
 }
 
 struct fl__lua_value *fl__sandbox_set_string(lua_State *lua, struct fl__lua_table *table,
@@ -181,11 +220,9 @@ struct fl__lua_value *fl__sandbox_set_string(lua_State *lua, struct fl__lua_tabl
 {
     struct fl__lua_value *value = find_string(table, key);
     if (value != NULL)
-        return value;
-    charge_insertion(table, &(struct fl__lua_value){.object = key, .type = LUA_TSTRING});
-    value = luaH_setstr(lua, table, key);
-    fl__block_of(table)->growing = NULL;
-    return value;
+        return touch_value(table, value);
+    begin_insertion(table, &(struct fl__lua_value){.object = key, .type = LUA_TSTRING});
+    return end_insertion(table, luaH_setstr(lua, table, key));
 }
 
 /* The chain nodes that Lua will pass when it moves the keys of a table into `count` new nodes. Keys may

@@ -92,6 +92,8 @@ void fl__sandbox_pushresult(luaL_Buffer *buffer);
 const struct fl__lua_value *fl__sandbox_get(struct fl__lua_table *table, const struct fl__lua_value *key);
 const struct fl__lua_value *fl__sandbox_get_integer(struct fl__lua_table *table, int key);
 const struct fl__lua_value *fl__sandbox_get_string(struct fl__lua_table *table, struct fl__lua_string *key);
+const struct fl__lua_value *fl__sandbox_get_metamethod(struct fl__lua_table *table,
+                                                       struct fl__lua_string *key);
 struct fl__lua_value *fl__sandbox_set(lua_State *lua, struct fl__lua_table *table,
                                       const struct fl__lua_value *key);
 struct fl__lua_value *fl__sandbox_set_unless_sealed(lua_State *lua, struct fl__lua_table *table,

@@ -15,8 +15,10 @@
 #include <lualib.h>
 #include <stdint.h>
 
-#define FL__LUA_DEAD_KEY 11 /* The type of a key whose value is gone. Its address stays for next(). */
-#define FL__LUA_WHITES 3    /* The two colors of objects that the collector has not reached. */
+#define FL__LUA_FRAME_SIZE 40 /* Lua's record of a call. */
+#define FL__LUA_PROTOTYPE 9   /* The type of compiled code. */
+#define FL__LUA_DEAD_KEY 11   /* The type of a key whose value is gone. Its address stays for next(). */
+#define FL__LUA_WHITES 3      /* The two colors of objects that the collector has not reached. */
 
 struct fl__lua_value {
     union {
@@ -25,6 +27,25 @@ struct fl__lua_value {
         int boolean;
     };
     int type;
+};
+
+/* The beginning of each object that the collector frees. */
+struct fl__lua_object {
+    struct fl__lua_object *next;
+    uint8_t type, marks;
+};
+
+struct fl__lua_userdata {
+    void *next;
+    uint8_t type, marks;
+    void *metatable, *environment;
+    size_t size; /* Of the bytes that follow. */
+};
+
+struct fl__lua_upvalue {
+    void *next;
+    uint8_t type, marks;
+    struct fl__lua_value *value;
 };
 
 struct fl__lua_string {
@@ -55,7 +76,8 @@ struct fl__lua_prototype {
     uint8_t type, marks;
     void *constants;
     uint32_t *code;
-    void *children, *lines, *locals, *upvalues, *source;
+    struct fl__lua_prototype **children;
+    void *lines, *locals, *upvalues, *source;
     int upvalue_name_count, constant_count, code_count, line_count, child_count, local_count;
     int first_line, last_line;
     void *gray_link;
@@ -67,6 +89,7 @@ struct fl__lua_closure {
     uint8_t type, marks, is_c, upvalue_count;
     void *gray_link, *environment;
     struct fl__lua_prototype *prototype; /* Unless is_c. */
+    struct fl__lua_upvalue *upvalues[];  /* If is_c, the values themselves are here. */
 };
 
 /* What all coroutines share. */
@@ -78,7 +101,8 @@ struct fl__lua_global {
     void *allocator;
     uint8_t white, collector_state; /* State 0: between two cycles. */
     int swept_bucket;
-    void *collector_lists[6];
+    struct fl__lua_object *objects; /* All but the strings. */
+    void *collector_lists[5];
     char *buffer;
     size_t buffer_size, buffer_capacity;
     size_t threshold, total, estimate, debt;

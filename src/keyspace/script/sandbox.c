@@ -3,7 +3,8 @@
  * A script must not meet anything that differs between nodes: no address, no clock, nothing left by an
  * earlier script. So the block is made in the same way on each node. A script is compiled into it, and the
  * result is kept as an image. Before each run, the block is restored from that image. The image of a library
- * of functions is the block after its top level has run: lua_library.c.
+ * of functions is the block after its top level has run: lua_library.c. It stays in the block between
+ * calls, so that a call copies only what was changed or overwritten since the last one: sandbox_changes.h.
  *
  * Invariants:
  *   W1  All that the block holds depends on the script, its arguments, and what its calls were answered.
@@ -11,7 +12,9 @@
  *   W2  Memory of a size is taken from the same place after the same allocations.
  *   W3  The units of a run depend neither on the images that this node has, nor on whether it replies. */
 #include "keyspace/script/sandbox.h"
+#include "keyspace/script/sandbox_changes.h"
 
+#include "keyspace/entry/levels.h"
 #include "keyspace/library/libraries.h"
 #include "keyspace/script/sandbox_space.h"
 #include "keyspace/store/state.h"
@@ -31,13 +34,15 @@
 #define IMAGE_SIZE_MAX (4u << 20)
 #define IMAGES_SIZE_MAX ((size_t)128 << 20) /* Of all images of scripts. */
 #define PAID_MAX 8
+#define PAID_SIZE_MAX (PAID_MAX * (size_t)IMAGE_SIZE_MAX)
 #define RUN_UNITS 300
 #define IMAGE_PER_UNIT 32 /* Bytes that are put back. */
 
 _Static_assert(sizeof(struct fl__block) <= FL__SANDBOX_HEADER_SIZE, "the header must end before Lua's state");
-_Static_assert((2 * PAID_MAX + 1) * (size_t)IMAGE_SIZE_MAX <= IMAGES_SIZE_MAX, "paid images must leave room");
+_Static_assert(3 * PAID_SIZE_MAX <= IMAGES_SIZE_MAX, "paid images must leave room");
 
-enum kind { SCRIPT_KIND, LEGACY_KIND, LIBRARY_KIND };
+/* An entry below FL__FUNCTION_COST_LEVEL runs a library as OLD_LIBRARY_KIND. */
+enum kind { SCRIPT_KIND, LEGACY_KIND, OLD_LIBRARY_KIND, LIBRARY_KIND };
 
 struct image {
     char *data; /* NULL: there is none. */
@@ -46,10 +51,13 @@ struct image {
     int64_t units; /* That compiling took. */
     enum kind kind;
     uint8_t hash[FL__SHA1_SIZE];
+    size_t stale_size; /* From this offset to its end, the image is in the block. */
+    struct fl__sandbox_lines unhooked;
 };
 
 /* The scripts whose compiling the current entry, or read, has counted last. It does not count them again, and
- * their images stay. So a transaction may call one long script many times. */
+ * their images stay. So a transaction may call one long script many times. A large library takes a place for
+ * each IMAGE_SIZE_MAX of its image. */
 struct paid {
     uint8_t hashes[PAID_MAX][FL__SHA1_SIZE];
     size_t count; /* Of all so far. */
@@ -59,6 +67,11 @@ struct fl__sandbox {
     struct fl__block *block;
     struct image bare; /* Without a script. */
     struct image images[IMAGES];
+    struct image *running;               /* Whose changes the block records; NULL: none. */
+    struct fl__sandbox_changes *changes; /* NULL until the first library. */
+    size_t resident_size;                /* No image is in the block beyond this offset. */
+    size_t used_size;                    /* The block has no pages beyond this offset. */
+    uint64_t copied_size;
     uint64_t used;
     struct paid paid[2]; /* By reads, and by the entry. */
     size_t top_max;      /* Of all runs. */
@@ -69,40 +82,111 @@ struct fl__sandbox {
 
 /* ------------------------------------------------------------------------------------------------- images */
 
+static bool is_library_kind(enum kind kind)
+{
+    return kind == LIBRARY_KIND || kind == OLD_LIBRARY_KIND;
+}
+
 static void put_back(struct fl__sandbox *sandbox, const struct image *image)
 {
     if (sandbox->block->top > image->size)
         fl__sandbox_poison((char *)sandbox->block + image->size, sandbox->block->top - image->size);
     fl__sandbox_unpoison(sandbox->block, image->size);
-    memcpy(sandbox->block, image->data, image->size);
+    memcpy(sandbox->block, image->data, image->stale_size);
+    sandbox->copied_size += image->stale_size;
 }
 
-static bool keep(struct fl__sandbox *sandbox, struct image *image)
+static void drop(struct image *image)
 {
-    size_t size = sandbox->block->top;
-    char *data = size <= IMAGE_SIZE_MAX ? malloc(size) : NULL;
+    free(image->data);
+    free(image->unhooked.numbers);
+    *image = (struct image){0};
+}
+
+static bool keep(struct fl__sandbox *sandbox, struct image *image, enum kind kind)
+{
+    const size_t size = sandbox->block->top;
+    char *data = malloc(size);
     if (data == NULL)
         return false;
+    drop(image);
+    *image = (struct image){.data = data, .size = size, .kind = kind, .stale_size = size};
+    if (is_library_kind(kind) && sandbox->changes == NULL)
+        sandbox->changes = fl__sandbox_changes_create();
+    if (is_library_kind(kind) && sandbox->changes != NULL)
+        image->unhooked = fl__sandbox_find_unhooked(sandbox->block, sandbox->changes);
     fl__sandbox_unpoison(sandbox->block, size);
     memcpy(data, sandbox->block, size);
-    free(image->data);
-    image->data = data;
-    image->size = size;
     return true;
 }
 
-/* Gives memory back to the system after a script that has used much. */
-static void trim(struct fl__sandbox *sandbox)
+/* The block equals the image now. */
+static void record_changes(struct fl__sandbox *sandbox, struct image *image)
+{
+    if (image->unhooked.numbers == NULL)
+        return;
+    sandbox->running = image;
+    fl__sandbox_changes_begin(sandbox->block, sandbox->changes);
+}
+
+/* Notes that the block was used up to its top, and restores the library that has run. */
+static void update_resident_images(struct fl__sandbox *sandbox)
 {
     struct fl__block *block = sandbox->block;
+    struct image *running = sandbox->running;
+    const bool is_restored =
+        running != NULL && fl__sandbox_changes_restore(block, running->data, running->unhooked);
+    sandbox->running = NULL;
+    sandbox->resident_size = 0;
+    for (struct image *image = sandbox->images; image < sandbox->images + IMAGES; image++) {
+        if (image == running && is_restored)
+            image->stale_size = block->sealed;
+        else if (image->stale_size < block->top)
+            image->stale_size = fl__smaller_size(block->top, image->size);
+        if (image->stale_size < image->size && image->size > sandbox->resident_size)
+            sandbox->resident_size = image->size;
+    }
+}
+
+/* Follows each use of the block. It gives memory back to the system after a script that has used much. */
+static void leave(struct fl__sandbox *sandbox)
+{
+    struct fl__block *block = sandbox->block;
+    if (sandbox->running != NULL || sandbox->resident_size > 0)
+        update_resident_images(sandbox);
+    const size_t kept_size =
+        (sandbox->resident_size + FL__SANDBOX_TRIM_SIZE - 1) / FL__SANDBOX_TRIM_SIZE * FL__SANDBOX_TRIM_SIZE +
+        FL__SANDBOX_TRIM_SIZE;
     sandbox->top_max = block->top > sandbox->top_max ? block->top : sandbox->top_max;
-    if (block->top > FL__SANDBOX_TRIM_SIZE)
-        (void)madvise((char *)block + FL__SANDBOX_TRIM_SIZE, block->top - FL__SANDBOX_TRIM_SIZE,
-                      MADV_DONTNEED);
+    sandbox->used_size = block->top > sandbox->used_size ? block->top : sandbox->used_size;
+    if (sandbox->used_size > kept_size) {
+        (void)madvise((char *)block + kept_size, sandbox->used_size - kept_size, MADV_DONTNEED);
+        sandbox->used_size = kept_size;
+    }
     if (block->needs_trim)
         fl__sandbox_space_trim_reply((char *)block);
     if (block->spare != NULL)
         fl__sandbox_unmap_spare(block);
+}
+
+/* Lua's buffer for concatenation is left out: no operation reads what an earlier one has written there. */
+bool fl__sandbox_is_restored(const struct fl__sandbox *sandbox)
+{
+    const char *block = (const char *)sandbox->block;
+    for (const struct image *image = sandbox->images; image < sandbox->images + IMAGES; image++) {
+        if (image->stale_size == image->size)
+            continue;
+        const struct fl__lua_global *global =
+            (const void *)(image->data +
+                           ((const char *)fl__lua_thread_of(sandbox->block->lua)->global - block));
+        const size_t buffer = (uintptr_t)global->buffer - (uintptr_t)block;
+        fl__sandbox_unpoison(block, image->size);
+        for (size_t k = image->stale_size; k < image->size; k++) {
+            if (block[k] != image->data[k] && k - buffer >= global->buffer_capacity)
+                return false;
+        }
+    }
+    return true;
 }
 
 static int open_libraries(lua_State *lua)
@@ -148,7 +232,7 @@ static bool make_bare(struct fl__sandbox *sandbox)
     fl__sandbox_check_layout(lua);
     memset(block->free, 0, sizeof block->free); /* So that nothing new lies among the libraries. */
     sandbox->top_max = block->sealed = block->top;
-    return keep(sandbox, &sandbox->bare);
+    return keep(sandbox, &sandbox->bare, SCRIPT_KIND);
 }
 
 struct fl__sandbox *fl__sandbox_create(void)
@@ -183,8 +267,9 @@ void fl__sandbox_destroy(struct fl__sandbox *sandbox)
     fl__sandbox_unpoison(sandbox->block, sandbox->top_max);
     fl__sandbox_space_unmap((char *)sandbox->block);
     for (int k = 0; k < IMAGES; k++)
-        free(sandbox->images[k].data);
-    free(sandbox->bare.data);
+        drop(&sandbox->images[k]);
+    drop(&sandbox->bare);
+    free(sandbox->changes);
     free(sandbox);
 }
 
@@ -195,6 +280,20 @@ static bool is_paid(const struct paid *paid, const uint8_t *hash)
             return true;
     }
     return false;
+}
+
+/* A library loses all its places when it loses one, so the paid images have at most PAID_SIZE_MAX. */
+static void note_paid(struct paid *paid, const uint8_t *hash, size_t image_size)
+{
+    for (size_t size = 0; size < image_size; size += IMAGE_SIZE_MAX) {
+        uint8_t *place = paid->hashes[paid->count % PAID_MAX];
+        for (size_t k = 0; paid->count >= PAID_MAX && k < PAID_MAX; k++) {
+            if (paid->hashes[k] != place && memcmp(paid->hashes[k], place, FL__SHA1_SIZE) == 0)
+                memset(paid->hashes[k], 0, FL__SHA1_SIZE);
+        }
+        memcpy(place, hash, FL__SHA1_SIZE);
+        paid->count++;
+    }
 }
 
 static struct image *find_image(struct fl__sandbox *sandbox, const uint8_t *hash, enum kind kind)
@@ -223,7 +322,7 @@ static struct image *find_oldest(struct fl__sandbox *sandbox, bool may_be_empty)
 
 struct fl__sandbox_images fl__sandbox_count_images(const struct fl__sandbox *sandbox)
 {
-    struct fl__sandbox_images images = {0};
+    struct fl__sandbox_images images = {.copied_size = sandbox->copied_size};
     for (const struct image *image = sandbox->images; image < sandbox->images + IMAGES; image++) {
         images.count += image->data != NULL;
         images.size += image->size;
@@ -236,18 +335,20 @@ static void keep_script(struct fl__sandbox *sandbox, const uint8_t *hash, enum k
 {
     const size_t size = sandbox->block->top;
     struct image *oldest;
-    while (size <= IMAGE_SIZE_MAX && fl__sandbox_count_images(sandbox).size + size > IMAGES_SIZE_MAX &&
-           (oldest = find_oldest(sandbox, false)) != NULL) {
-        free(oldest->data);
-        *oldest = (struct image){0};
-    }
+    if (size > (is_library_kind(kind) ? FL__SANDBOX_LIBRARY_IMAGE_SIZE_MAX : IMAGE_SIZE_MAX))
+        return;
+    while (fl__sandbox_count_images(sandbox).size + size > IMAGES_SIZE_MAX &&
+           (oldest = find_oldest(sandbox, false)) != NULL)
+        drop(oldest);
     oldest = find_oldest(sandbox, true);
-    if (oldest == NULL || !keep(sandbox, oldest))
+    if (size > PAID_SIZE_MAX && fl__sandbox_count_images(sandbox).size + size > IMAGES_SIZE_MAX)
+        return; /* The paid images leave no room for so large a library. */
+    if (oldest == NULL || !keep(sandbox, oldest, kind))
         return;
     oldest->used = ++sandbox->used;
     oldest->units = fl__sandbox_units(sandbox->block);
-    oldest->kind = kind;
     memcpy(oldest->hash, hash, FL__SHA1_SIZE);
+    record_changes(sandbox, oldest);
 }
 
 /* ---------------------------------------------------------------------------------------------- compiling */
@@ -307,7 +408,7 @@ static void compile(lua_State *lua, void *context)
     fl__sandbox_charge(lua, fl__block_of(lua)->top / IMAGE_PER_UNIT);
 }
 
-static void compile_library(lua_State *lua, void *text)
+static void compile_old_library(lua_State *lua, void *text)
 {
     fl__sandbox_plan_collection(lua);
     fl__sandbox_run_top_level(lua, *(const struct fl__bytes *)text);
@@ -315,13 +416,24 @@ static void compile_library(lua_State *lua, void *text)
     fl__sandbox_charge(lua, fl__block_of(lua)->top / IMAGE_PER_UNIT);
 }
 
+/* A full table of strings would have to grow in every call that makes a few strings. */
+static void compile_library(lua_State *lua, void *text)
+{
+    const struct fl__lua_global *global = fl__lua_thread_of(lua)->global;
+    compile_old_library(lua, text);
+    if (global->string_count > (uint32_t)global->bucket_count / 4 * 3)
+        fl__sandbox_grow_strings(lua);
+}
+
 /* Leaves the block with the compiled script. False: sandbox->error, or the block's limit, says what is
  * wrong. */
 static bool make_image(struct fl__sandbox *sandbox, struct fl__store *store, struct fl__bytes text,
                        const uint8_t *hash, enum kind kind, int64_t units_max)
 {
-    static void (*const compilers[])(lua_State *, void *) = {
-        [SCRIPT_KIND] = compile, [LEGACY_KIND] = compile_legacy, [LIBRARY_KIND] = compile_library};
+    static void (*const compilers[])(lua_State *, void *) = {[SCRIPT_KIND] = compile,
+                                                             [LEGACY_KIND] = compile_legacy,
+                                                             [OLD_LIBRARY_KIND] = compile_old_library,
+                                                             [LIBRARY_KIND] = compile_library};
     const bool is_legacy = kind == LEGACY_KIND;
     struct fl__block *block = sandbox->block;
     put_back(sandbox, &sandbox->bare);
@@ -336,7 +448,7 @@ static bool make_image(struct fl__sandbox *sandbox, struct fl__store *store, str
         keep_script(sandbox, hash, kind);
         return true;
     }
-    sandbox->failed_step = kind != LIBRARY_KIND      ? "compiling script (new function):"
+    sandbox->failed_step = !is_library_kind(kind)    ? "compiling script (new function):"
                            : status == LUA_ERRSYNTAX ? "compiling function:"
                                                      : "registering functions: ERR";
     if (block->limit == FL__SANDBOX_NO_LIMIT)
@@ -358,6 +470,13 @@ static int64_t units_left_for(const struct fl__call *call, uint64_t taken)
     return (int64_t)call->store->work.script_time_ms * 1000000 - (int64_t)taken;
 }
 
+static enum kind kind_of(const struct fl__store *store, bool is_library)
+{
+    if (!is_library)
+        return fl__work_is_legacy(store) ? LEGACY_KIND : SCRIPT_KIND;
+    return store->is_applying && store->level < FL__FUNCTION_COST_LEVEL ? OLD_LIBRARY_KIND : LIBRARY_KIND;
+}
+
 /* Leaves the block with the compiled script, and adds the work to *taken. False: the call was answered. */
 static bool enter(struct fl__sandbox *sandbox, const struct fl__call *call, struct fl__bytes text,
                   const uint8_t *hash, bool is_library, uint64_t *taken)
@@ -365,7 +484,7 @@ static bool enter(struct fl__sandbox *sandbox, const struct fl__call *call, stru
     struct fl__block *block = sandbox->block;
     struct paid *paid = &sandbox->paid[taken == &call->store->work.script_written];
     const bool is_legacy = fl__work_is_legacy(call->store);
-    const enum kind kind = is_library ? LIBRARY_KIND : is_legacy ? LEGACY_KIND : SCRIPT_KIND;
+    const enum kind kind = kind_of(call->store, is_library);
     if (*taken == 0)
         paid->count = 0;
     const bool is_free = is_legacy || is_paid(paid, hash);
@@ -378,13 +497,14 @@ static bool enter(struct fl__sandbox *sandbox, const struct fl__call *call, stru
         image->used = ++sandbox->used;
         put_back(sandbox, image);
         block->store = call->store;
+        record_changes(sandbox, image);
     } else {
         is_compiled = make_image(sandbox, call->store, text, hash, kind, units_max);
     }
     if (!is_free) {
         *taken += (uint64_t)(is_cached ? image->units : fl__sandbox_units(block));
-        if (is_compiled && block->top <= IMAGE_SIZE_MAX)
-            memcpy(paid->hashes[paid->count++ % PAID_MAX], hash, FL__SHA1_SIZE);
+        if (is_compiled && block->top <= (kind == LIBRARY_KIND ? PAID_SIZE_MAX : IMAGE_SIZE_MAX))
+            note_paid(paid, hash, block->top);
     }
     if (block->limit != FL__SANDBOX_NO_LIMIT)
         fl__sandbox_refuse(block, call);
@@ -397,7 +517,7 @@ bool fl__sandbox_compile(struct fl__sandbox *sandbox, const struct fl__call *cal
                          const uint8_t hash[FL__SHA1_SIZE])
 {
     const bool is_compiled = enter(sandbox, call, text, hash, false, units_of(call));
-    trim(sandbox);
+    leave(sandbox);
     return is_compiled;
 }
 
@@ -411,7 +531,7 @@ bool fl__sandbox_load_library(struct fl__sandbox *sandbox, const struct fl__call
         rows.size = fl__smaller_size(rows.size, FL__LIBRARIES_SIZE_MAX);
         fl__reply_raw(table, rows);
     }
-    trim(sandbox);
+    leave(sandbox);
     return is_loaded;
 }
 
@@ -517,5 +637,5 @@ void fl__sandbox_run(struct fl__sandbox *sandbox, struct fl__run *run, struct fl
             take_back(block, reply, &before);
         fl__sandbox_refuse(block, run->call);
     }
-    trim(sandbox);
+    leave(sandbox);
 }

@@ -34,6 +34,7 @@
 struct fl__call;
 struct fl__function;
 struct fl__sandbox;
+struct fl__sandbox_changes;
 struct fl__store;
 
 /* --------------------------------------------------------------------------------------- running a script */
@@ -65,8 +66,11 @@ struct fl__sandbox *fl__sandbox_for(const struct fl__call *call);
 struct fl__sandbox_images {
     uint32_t count;
     size_t size;
+    uint64_t copied_size; /* Bytes that runs have copied from them so far, apart from changed lines. */
 };
 struct fl__sandbox_images fl__sandbox_count_images(const struct fl__sandbox *sandbox);
+/* For tests: whether each image that the block is taken to hold in part is really there. */
+bool fl__sandbox_is_restored(const struct fl__sandbox *sandbox);
 /* Runs a script and writes its reply: that of the run's call, which may be NULL. What it does depends on the
  * run, on the keyspace, and on nothing else. A limit of the sandbox is reported with fl__work_refuse(). */
 void fl__sandbox_run(struct fl__sandbox *sandbox, struct fl__run *run, struct fl__reply *reply);
@@ -121,9 +125,11 @@ struct fl__sandbox_nesting {
 struct fl__block {
     int64_t units_left; /* Until fl__sandbox_settle() must be called. */
     int64_t steps_left;
-    size_t top;    /* Nothing behind it was used yet. */
-    size_t size;   /* The limit for `top`. */
-    size_t sealed; /* Scripts cannot change what lies below: the libraries. */
+    size_t top;           /* Nothing behind it was used yet. */
+    size_t size;          /* The limit for `top`. */
+    size_t sealed;        /* Scripts cannot change what lies below: the libraries. */
+    size_t recorded_size; /* Changes below this offset are recorded: sandbox_changes.h. */
+    struct fl__sandbox_changes *changes;
     bool is_legacy;
     bool has_ended;  /* A legacy script has done all that counts for the state. Its reply is left. */
     bool needs_trim; /* Much memory of `reply` may be in use. */
@@ -232,6 +238,11 @@ void fl__sandbox_check_layout(lua_State *lua);
  * lua_redis.c. */
 extern const luaL_Reg fl__sandbox_patterns_library[], fl__sandbox_bit_library[], fl__sandbox_struct_library[],
     fl__sandbox_msgpack_library[], fl__sandbox_redis_library[];
+
+/* ------------------------------------------------------------------------------------ lua_count_strings.c */
+
+/* Doubles Lua's table of strings, and counts that. */
+void fl__sandbox_grow_strings(lua_State *lua);
 
 /* ------------------------------------------------------------------------------------------ lua_library.c */
 

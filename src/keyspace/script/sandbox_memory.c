@@ -9,6 +9,7 @@
 #include "keyspace/script/lua_hooks.h"
 #include "keyspace/script/lua_internals.h"
 #include "keyspace/script/sandbox.h"
+#include "keyspace/script/sandbox_changes.h"
 #include "keyspace/script/sandbox_space.h"
 #include "keyspace/store/state.h"
 
@@ -91,6 +92,7 @@ static char *take(struct fl__block *block, int class)
 {
     if (block->free[class] != 0) {
         char *place = (char *)block + block->free[class];
+        fl__sandbox_touch(block, place, size_of(class));
         UNPOISON(place, sizeof *block->free);
         memcpy(&block->free[class], place, sizeof *block->free);
         return place;
@@ -129,6 +131,7 @@ void *fl__sandbox_allocate(void *context, void *old, size_t old_size, size_t siz
     if (block->is_legacy)
         fl__sandbox_count(block, 1 + size / LEGACY_STEP_SIZE);
     fl__sandbox_charge(block, ALLOCATION_UNITS + size / ALLOCATED_PER_UNIT);
+    fl__sandbox_touch(block, old, size_of(before));
     if (before == after) {
         UNPOISON(old, size);
         return size > 0 ? old : NULL;
@@ -165,6 +168,7 @@ static void run_cycle(lua_State *lua)
     struct fl__lua_global *global = fl__lua_thread_of(lua)->global;
     const int multiplier = global->step_multiplier;
     fl__sandbox_charge(lua, global->total / MARKED_PER_UNIT);
+    fl__sandbox_touch_all(fl__block_of(lua));
     global->step_multiplier = COLLECTOR_STEP_MULTIPLIER;
     do {
         fl__sandbox_charge(lua, COLLECTOR_STEP_UNITS);

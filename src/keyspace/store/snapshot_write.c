@@ -84,7 +84,7 @@ struct fl__state_walk {
     struct fl__scripts scripts;
     uint32_t scripts_written;
     struct fl__libraries *libraries;
-    bool has_libraries; /* The head, or what came before it, has them. */
+    uint32_t library_pieces_written;
     XXH64_state_t sum;
 };
 
@@ -409,14 +409,14 @@ static bool enter_script(struct fl__state_walk *walk)
     return true;
 }
 
-/* False: they are written, or there are none. */
+/* False: no piece of their section is left. */
 static bool enter_libraries(struct fl__state_walk *walk)
 {
-    if (walk->has_libraries || walk->libraries == NULL)
+    if (walk->libraries == NULL || walk->library_pieces_written > walk->libraries->count)
         return false;
-    walk->has_libraries = true;
-    walk->head = walk->libraries->section;
-    walk->head_size = walk->libraries->section_size;
+    const struct fl__bytes piece = fl__libraries_piece(walk->libraries, walk->library_pieces_written++);
+    walk->head = piece.data;
+    walk->head_size = piece.size;
     return true;
 }
 
