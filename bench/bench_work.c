@@ -19,6 +19,7 @@
 #define REPLY_SIZE_MAX (256u << 20) /* The default of client-output-max. */
 #define RULES_MAX 1000              /* A server does not propose more rules in one ACL SETUSER. */
 #define PAUSE_UNITS 250000
+#define ABORTED "-EXECABORT"
 
 static const struct shape shapes[] = {
     {"tiny", 4, 8, 1000},     {"packed", 120, 60, 1000}, {"tree", 5000, 12, 1000},
@@ -165,7 +166,9 @@ static uint64_t measure(struct fixture *fixture, const char *name, const struct 
     fl__work_set_pause(store, NULL, NULL, 0);
     const struct fl__work_count *work = &store->work;
     const uint64_t units = work->read + work->written + work->script_read + work->script_written;
-    if (name != NULL) {
+    /* A transaction that ends at its first call has read all its calls, and counted only one. */
+    const bool is_aborted = reply.size > strlen(ABORTED) && memcmp(reply.data, ABORTED, strlen(ABORTED)) == 0;
+    if (name != NULL && !is_aborted) {
         CALLGRIND_DUMP_STATS_AT(name);
         printf("%s\t%llu\t%llu\t%llu\t%lld\t%zu\n", name, (unsigned long long)units,
                (unsigned long long)(pauses.last_ns - start_ns), (unsigned long long)pauses.longest_ns,
