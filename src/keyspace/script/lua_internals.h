@@ -35,13 +35,6 @@ struct fl__lua_object {
     uint8_t type, marks;
 };
 
-struct fl__lua_userdata {
-    void *next;
-    uint8_t type, marks;
-    void *metatable, *environment;
-    size_t size; /* Of the bytes that follow. */
-};
-
 struct fl__lua_upvalue {
     void *next;
     uint8_t type, marks;

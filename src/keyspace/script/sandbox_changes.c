@@ -112,7 +112,7 @@ static void touch_upvalues(struct fl__block *block, const struct fl__lua_closure
 }
 
 /* Lua lists its objects from the newest to the oldest, so a prototype comes before the one that contains it.
- * Its userdata follow at the end. A top level cannot make a coroutine. */
+ * A top level can neither make a coroutine nor keep a userdata. */
 static void touch_unhooked(struct fl__block *block)
 {
     const struct fl__lua_thread *thread = fl__lua_thread_of(block->lua);
@@ -125,12 +125,9 @@ static void touch_unhooked(struct fl__block *block)
     }
     for (const struct fl__lua_object *object = thread->global->objects; object != NULL;
          object = object->next) {
-        const struct fl__lua_userdata *userdata = (const void *)object;
         fl_assert(object->type != LUA_TTHREAD || (const void *)object == thread);
         if (object->type == LUA_TFUNCTION)
             touch_upvalues(block, (const void *)object);
-        else if (object->type == LUA_TUSERDATA)
-            fl__sandbox_touch(block, userdata, sizeof *userdata + userdata->size);
     }
 }
 

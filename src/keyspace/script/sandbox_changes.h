@@ -4,7 +4,7 @@
  * bytes. A line becomes *changed* in one of these ways:
  *
  *   - The hooks for tables and strings, and the allocator, call fl__sandbox_touch() for what Lua writes.
- *   - Lua writes its stack, upvalues and userdata without a hook. Each image has a list of the lines with
+ *   - Lua writes its stack and upvalues without a hook. Each image has a list of the lines with
  *     those that can change, and these count as changed by every call.
  *   - The collector, and a resize of the string table, write to nearly all objects: fl__sandbox_touch_all().
  *

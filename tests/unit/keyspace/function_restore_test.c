@@ -86,7 +86,7 @@ static const char changing[] =
     "end\n"
     "local ways = {\n"
     "  function(t, n) t.f1 = n end,\n"
-    "  function(t, n) t[1] = nil end,\n"
+    "  function(t, n) t[1] = nil counters[n][2][8] = n end,\n"
     "  function(t, n) t['new' .. n] = n end,\n"
     "  function(t, n) t[n + 0.5] = n t[{}] = n end,\n"
     "  function(t, n) for k = 1, n do t['g' .. k] = k end end,\n"
@@ -146,6 +146,17 @@ static void test_each_call_finds_its_library_as_the_top_level_left_it(void **sta
                             reply);
         assert_int_equal(logs[0].store->work.script_written, logs[1].store->work.script_written);
     }
+}
+
+static void test_a_call_may_change_more_than_can_be_recorded(void **state)
+{
+    struct log *log = *state;
+    (void)SEND(log, now, "function", "load",
+               "#!lua name=a\nlocal all = {} for k = 1, 100000 do all[k] = 0 end\n"
+               "redis.register_function('f', function()\n"
+               "  for k = 1, #all do all[k] = all[k] + 1 end return all[#all] end)");
+    for (int k = 0; k < 2; k++)
+        assert_string_equal(SEND(log, now, "fcall", "f", "0"), ":1\r\n");
 }
 
 static uint64_t copied_by_call(struct log *log, const char *function)
@@ -277,6 +288,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_each_call_finds_its_library_as_the_top_level_left_it),
+        TEST(test_a_call_may_change_more_than_can_be_recorded),
         TEST(test_a_call_copies_no_more_of_a_large_library_than_of_a_small_one),
         TEST(test_no_size_of_a_library_makes_each_call_resize_the_table_of_strings),
         TEST(test_an_entry_counts_the_top_level_of_a_large_library_once),
