@@ -10,7 +10,7 @@
  *   W1  All that the block holds depends on the script, its arguments, and what its calls were answered.
  *       Only the addresses of C functions are this process's, and nothing is made of these.
  *   W2  Memory of a size is taken from the same place after the same allocations.
- *   W3  The units of a run depend neither on the images that this node has, nor on whether it replies. */
+ *   W3  The units of an entry depend neither on the images that this node has, nor on whether it replies. */
 #include "keyspace/script/sandbox.h"
 #include "keyspace/script/sandbox_changes.h"
 
@@ -501,7 +501,9 @@ static bool enter(struct fl__sandbox *sandbox, const struct fl__call *call, stru
     } else {
         is_compiled = make_image(sandbox, call->store, text, hash, kind, units_max);
     }
-    if (!is_free) {
+    /* No other node repeats a read outside an entry. Counting skipped work would slow down reads. */
+    const bool is_cached_read = is_cached && is_library && !call->store->is_applying;
+    if (!is_free && !is_cached_read) {
         *taken += (uint64_t)(is_cached ? image->units : fl__sandbox_units(block));
         if (is_compiled && block->top <= (kind == LIBRARY_KIND ? PAID_SIZE_MAX : IMAGE_SIZE_MAX))
             note_paid(paid, hash, block->top);

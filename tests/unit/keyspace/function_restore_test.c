@@ -229,6 +229,23 @@ static void test_an_entry_counts_the_top_level_of_a_large_library_once(void **st
     assert_true(count_calls(log, now, many, 6) > 5 * one + one / 2); /* A node need not keep all five. */
 }
 
+static void test_a_read_counts_the_top_level_only_if_it_runs(void **state)
+{
+    struct log *log = *state;
+    uint64_t units[2];
+    (void)SEND(log, now, "function", "load",
+               "#!lua name=a\nfor k = 1, 1000000 do end\n"
+               "redis.register_function{function_name='f', callback=function() end, flags={'no-writes'}}");
+    fl__sandbox_destroy(log->store->sandbox);
+    log->store->sandbox = NULL;
+    for (int k = 0; k < 2; k++) {
+        read_state(log, "fcall_ro f 0");
+        units[k] = log->store->work.script_read;
+    }
+    assert_in_range(units[0], 1000000, 10000000);
+    assert_in_range(units[1], 1, 10000);
+}
+
 static void test_a_change_counts_little_for_the_libraries_that_stay(void **state)
 {
     struct log *log = *state;
@@ -292,6 +309,7 @@ int main(void)
         TEST(test_a_call_copies_no_more_of_a_large_library_than_of_a_small_one),
         TEST(test_no_size_of_a_library_makes_each_call_resize_the_table_of_strings),
         TEST(test_an_entry_counts_the_top_level_of_a_large_library_once),
+        TEST(test_a_read_counts_the_top_level_only_if_it_runs),
         TEST(test_a_change_counts_little_for_the_libraries_that_stay),
         TEST(test_a_changed_set_equals_a_new_one),
     };
