@@ -137,20 +137,25 @@ const struct fl__lua_value *fl__sandbox_get_metamethod(struct fl__lua_table *tab
 
 /* ---------------------------------------------------------------------------------------------- inserting */
 
+/* This is not inline, so that a script, which records nothing, saves no registers for it. */
+__attribute__((noinline)) static struct fl__lua_value *record_value(struct fl__lua_table *table,
+                                                                    struct fl__lua_value *value)
+{
+    fl__sandbox_touch(fl__block_of(table), table, sizeof *table);
+    fl__sandbox_touch(fl__block_of(table), value, sizeof *value);
+    return value;
+}
+
 /* Lua is about to write a value of the table, and to reset the table's notes of missing metamethods. */
 static inline struct fl__lua_value *touch_value(struct fl__lua_table *table, struct fl__lua_value *value)
 {
-    struct fl__block *block = fl__block_of(table);
-    if (block->recorded_size > 0) {
-        fl__sandbox_touch(block, table, sizeof *table);
-        fl__sandbox_touch(block, value, sizeof *value);
-    }
-    return value;
+    return fl__block_of(table)->recorded_size > 0 ? record_value(table, value) : value;
 }
 
 /* An insertion writes the key's main node. If that holds a key of another chain, Lua moves that key to a free
  * node, and links the node before it anew. The allocator records what a rehash writes. */
-static void touch_chain(struct fl__lua_table *table, const struct fl__lua_value *key)
+__attribute__((noinline)) static void touch_chain(struct fl__lua_table *table,
+                                                  const struct fl__lua_value *key)
 {
     struct fl__block *block = fl__block_of(table);
     const struct fl__lua_node *taken = main_node(table, key);
@@ -162,11 +167,13 @@ static void touch_chain(struct fl__lua_table *table, const struct fl__lua_value 
     fl__sandbox_touch(block, node, sizeof *node);
 }
 
-static struct fl__lua_value *end_insertion(struct fl__lua_table *table, struct fl__lua_value *value)
+static inline struct fl__lua_value *end_insertion(struct fl__lua_table *table, struct fl__lua_value *value)
 {
     fl__block_of(table)->growing = NULL;
+    if (fl__block_of(table)->recorded_size == 0)
+        return value;
     fl__sandbox_touch(fl__block_of(table), table->last_free, sizeof *table->last_free);
-    return touch_value(table, value);
+    return record_value(table, value);
 }
 
 /* Lua looks for the key once more. If another key stands at its main position, Lua walks that key's chain. */
@@ -178,8 +185,9 @@ static void begin_insertion(struct fl__lua_table *table, const struct fl__lua_va
         touch_chain(table, key);
     if (node_count_of(table) >= FORECAST_NODES_MIN && key->type != LUA_TNIL) {
         const struct fl__lua_node *taken = main_node(table, key), *node = taken;
-        for (; node != NULL; node = node->next)
+        do
             units += NODE_UNITS;
+        while ((node = node->next) != NULL);
         node = taken->value.type != LUA_TNIL ? main_node(table, &taken->key) : NULL;
         for (; node != NULL && node != taken; node = node->next)
             units += NODE_UNITS;

@@ -131,7 +131,8 @@ void *fl__sandbox_allocate(void *context, void *old, size_t old_size, size_t siz
     if (block->is_legacy)
         fl__sandbox_count(block, 1 + size / LEGACY_STEP_SIZE);
     fl__sandbox_charge(block, ALLOCATION_UNITS + size / ALLOCATED_PER_UNIT);
-    fl__sandbox_touch(block, old, size_of(before));
+    if (block->recorded_size > 0)
+        fl__sandbox_touch(block, old, size_of(before));
     if (before == after) {
         UNPOISON(old, size);
         return size > 0 ? old : NULL;

@@ -13,6 +13,7 @@
 #define WRITABLE (PROT_READ | PROT_WRITE)
 
 #define REFUSED "cannot reserve 384 MiB for Lua scripts\n  now    "
+/* NOLINTNEXTLINE(misc-redundant-expression): two headers define the same numbers. */
 _Static_assert(FL__SANDBOX_SIZE == FL__SANDBOX_PRIVATE_SIZE && SPACE_SIZE == FL__SANDBOX_SPACE_SIZE,
                "the header and the messages name these sizes");
 
