@@ -92,6 +92,13 @@ bool fl_discovery_needs_adding(const struct fl_node *node)
     return !is_taken_up(node);
 }
 
+/* Its log has not reached the entry that adds it. */
+static bool is_unnamed_joiner(const struct fl_node *node)
+{
+    return node->identity.is_joiner && !fl__roster_find(&node->roster, node->identity.incarnation) &&
+           !was_member(node);
+}
+
 void fl__founding_fill_hello(struct fl_node *node, struct fl__hello *hello)
 {
     hello->founded = is_taken_up(node);
@@ -106,7 +113,8 @@ void fl__founding_fill_hello(struct fl_node *node, struct fl__hello *hello)
     hello->level = fl__level_known(node);
     hello->pass = node->options.pass;
     hello->is_leaderless = !node->status.has_leader;
-    hello->only_joins = !hello->founded && (node->identity.is_joiner || node->founding->has_heard_of_data);
+    hello->only_joins = hello->founded ? is_unnamed_joiner(node)
+                                       : node->identity.is_joiner || node->founding->has_heard_of_data;
     if (!hello->founded && !hello->only_joins)
         hello->list_hash = fl__list_hash(node->identity.founders, node->identity.founder_count);
 }

@@ -153,6 +153,19 @@ static const char *why_it_refuses(enum fl__refusal why)
     return "for a reason that this version does not know";
 }
 
+/* Whether a node is refused as no member while its own log has not reached its addition. Then the refusal
+ * does not show that it was removed: the other node's log may lack that entry too. */
+static bool is_early(const struct fl__hello *joiner, enum fl__refusal why)
+{
+    return joiner->only_joins && joiner->edition.index > 0 &&
+           (why == FL__REFUSED_REMOVED || why == FL__REFUSED_NOT_MEMBER || why == FL__REFUSED_INCARNATION);
+}
+
+#define WE_LACK_ADDITION "it is joining, and the log of this node does not have its addition yet"
+#define IT_LACKS_ADDITION                                                                                    \
+    "this node is joining, and that member has not received its addition yet. If all members go on "         \
+    "refusing it, the addition was undone: start this node with an empty data directory"
+
 /* ----------------------------------------------------------------------------------------------- refusing */
 
 static enum fl_refusal public_refusal(enum fl__refusal why)
@@ -230,15 +243,16 @@ static void refuse(struct fl__transport *transport, struct fl__channel *channel,
     if (!is_silent(why) && is_worth_a_line(transport, slot, why)) {
         char address[FL_ADDRESS_MAX];
         transport->io->vtable->peer_address(transport->io, channel->stream, address, sizeof address);
-        fl__transport_news(transport, FL_NODE_REFUSED, name, FL_LOG_ERROR, "refused %s at %s: %s", name,
-                           address, why_we_refuse(why));
+        fl__transport_news(transport, FL_NODE_REFUSED, name,
+                           is_early(hello, why) ? FL_LOG_INFO : FL_LOG_ERROR, "refused %s at %s: %s", name,
+                           address, is_early(hello, why) ? WE_LACK_ADDITION : why_we_refuse(why));
     }
     struct fl__buffer *control = fl__channel_control(channel);
     if (control)
         fl__frame_put_refuse(control, in_words_of(hello, why));
     fl__channel_finish(channel, transport->io->vtable->now(transport->io) + FINISH_MAX_US);
     struct fl__slot *own = channel->slot;
-    if (own || slot)
+    if ((own || slot) && !is_early(hello, why))
         note_refusal(own ? &own->is_refused : &slot->is_refused, channel, why);
     if (own && own->dialling == channel) {
         own->dialling = NULL;
@@ -269,23 +283,26 @@ static int on_refused(struct fl__transport *transport, struct fl__channel *chann
     }
     if (!slot)
         return FL_EMESSAGE;
+    struct fl__hello own = {0};
+    transport->events->fill_hello(transport->context, &own);
+    const bool is_harmless = refused.why == FL__REFUSED_DUPLICATE || is_early(&own, refused.why);
+    const char *reason = is_early(&own, refused.why) ? IT_LACKS_ADDITION : why_it_refuses(refused.why);
     const bool is_astray = is_wrong_hint(channel, refused.why);
-    if (!is_astray)
+    if (!is_astray && !is_early(&own, refused.why))
         note_refusal(&slot->refuses, channel, refused.why);
     if (is_astray)
         fl__address_hints_missed(slot, "another node answers there");
     else if (refused.why != FL__REFUSED_OTHER && is_worth_a_line(transport, slot, refused.why))
-        fl__transport_news(transport, FL_NODE_REFUSED, slot->member.name,
-                           refused.why == FL__REFUSED_DUPLICATE ? FL_LOG_WARN : FL_LOG_ERROR,
-                           "is refused by %s at %s: %s", slot->member.name,
-                           slot->hint.is_dialled && slot->dialling == channel ? slot->hint.address
-                                                                              : slot->member.address,
-                           why_it_refuses(refused.why));
+        fl__transport_news(
+            transport, FL_NODE_REFUSED, slot->member.name, is_harmless ? FL_LOG_WARN : FL_LOG_ERROR,
+            "is refused by %s at %s: %s", slot->member.name,
+            slot->hint.is_dialled && slot->dialling == channel ? slot->hint.address : slot->member.address,
+            reason);
     if (refused.why == FL__REFUSED_DUPLICATE || refused.why == FL__REFUSED_ROLLBACK)
         fl__address_hints_refused_as_copy(slot, channel);
     /* Who refuses this node although another one takes it may be out of date, and removed itself. */
     if (!is_astray && !is_silent(refused.why) && !fl__peers_have_company(transport))
-        transport->refusal = why_it_refuses(refused.why);
+        transport->refusal = reason;
     slot->failures = REFUSED_FAILURES;
     fl__slot_dial_later(slot);
     fl__channel_close(channel);
