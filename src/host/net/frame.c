@@ -44,7 +44,7 @@
  *
  * STATE follows the greeting, and each change.
  *     0  1  flags: 1 takes part, 2 founded, 4 its disk is full, 8 it is drained, 16 it wants a snapshot,
- *           32 somebody listens there, 64 it has found damage
+ *           32 somebody listens there, 64 it has found damage; since 0.4.0: 128 a snapshot is being saved
  *     1  1  enum fl__free_space; with what follows, absent in earlier releases
  *     2  8  index of the snapshot that it is receiving; 0: none
  *    10  8  index of the fatal entry at which it has stopped; 0: none. From here on new at level 8
@@ -351,7 +351,7 @@ void fl__frame_put_state(struct fl__buffer *out, const struct fl__peer_state *st
     size_t begin = fl__frame_begin(out, FL__FRAME_STATE);
     uint32_t flags = standing->takes_part * 1u + standing->founded * 2u + standing->is_full * 4u +
                      standing->is_drained * 8u + standing->wants_snapshot * 16u + standing->listens * 32u +
-                     standing->has_damage * 64u;
+                     standing->has_damage * 64u + standing->is_saving * 128u;
     fl__buffer_number(out, flags, 1);
     fl__buffer_number(out, standing->space, 1);
     fl__buffer_number(out, standing->receiving, 8);
@@ -376,7 +376,8 @@ int fl__frame_get_state(const struct fl__frame *frame, struct fl__peer_state *ou
                                    .is_drained = flags & 8,
                                    .wants_snapshot = flags & 16,
                                    .listens = flags & 32,
-                                   .has_damage = flags & 64};
+                                   .has_damage = flags & 64,
+                                   .is_saving = flags & 128};
     if (cursor.left > 0) {
         const uint64_t space = fl__cursor_number(&cursor, 1);
         out->space = space <= FL__SPACE_AMPLE ? (enum fl__free_space)space : FL__SPACE_LITTLE;

@@ -76,7 +76,7 @@ struct fl__hello {
     char seen_host[FL__HOST_MAX]; /* The receiver's IP address, as the sender sees it; may be empty. */
     /* For members/discovery_rules.c. Earlier versions say none of this. */
     bool is_unused;     /* The sender's directory has no identity yet. */
-    bool only_joins;    /* It has no log, and takes part in no bootstrap. */
+    bool only_joins;    /* It takes part in no bootstrap, and has no log, or one that does not name it yet. */
     bool is_leaderless; /* It knows no leader. */
     uint64_t list_hash; /* Of the members with which it would bootstrap; 0: it does not say. */
 };
@@ -125,6 +125,7 @@ struct fl__peer_state {
     bool takes_part, founded;
     bool is_full;                    /* Its disk has no space for what a leader may still take. */
     bool is_drained, wants_snapshot; /* See fl_node_drain(), and snapshot/request.c. */
+    bool is_saving;                  /* It saves a snapshot; or it leads, and a member does. See repeat.h. */
     bool listens;                    /* Somebody there waits for what others propose. */
     bool has_damage;                 /* It has found damage in its log, in this life. */
     enum fl__free_space space;       /* See schedule.c. */

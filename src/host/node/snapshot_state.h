@@ -60,12 +60,14 @@ struct fl__snapshot_state {
     /* When the next marker is due. */
     bool is_marked;          /* The entry that was applied last is a marker. */
     fl_index marker;         /* The last marker that is known. */
+    fl_index missed;         /* That marker, if this node was too busy to save there; else 0. */
     uint64_t grown_before;   /* Bytes that had been written to the log when it was applied. */
     uint64_t grown_at_start; /* The log's size as this process began; 0 once a marker was applied. */
     fl_time_us hasty_until;  /* Before that, the next marker would follow closely on the last one. */
 
     /* Told to the other members. */
     bool has_ample_space;
+    bool is_saving;     /* See snapshot/repeat.h. */
     bool is_requested;  /* This node asks the leader for a marker. */
     fl_index receiving; /* The snapshot that this node is receiving; 0: none. */
 

@@ -7,9 +7,10 @@
  * known to have ample space: under full load a small state would else be saved without a pause. A leader of
  * an earlier release looks only at its own disk, so a follower with little space asks it for the marker.
  *
- * Each member that applies the marker saves its state there, so all have the same snapshots. While a member
- * gets one from here, and all disks have ample space, the next marker waits until the log is half full: so
- * every member keeps the file. Markers that are asked for do not wait; see retention.c. */
+ * Each member that applies the marker saves its state there, so all have the same snapshots. A member that is
+ * too busy for that asks for another marker later: see repeat.h. While a member gets a snapshot from here,
+ * and all disks have ample space, the next marker waits until the log is half full: so every member keeps the
+ * file. Markers that are asked for do not wait; see retention.c. */
 #include "host/snapshot/schedule.h"
 
 #include "host/common/deadline.h"
@@ -24,6 +25,7 @@
 #include "host/snapshot/load.h"
 #include "host/snapshot/receive.h"
 #include "host/snapshot/repair.h"
+#include "host/snapshot/repeat.h"
 #include "host/snapshot/replace_unreadable.h"
 #include "host/snapshot/request.h"
 #include "host/snapshot/resync.h"
@@ -57,7 +59,12 @@ static void take(struct fl_node *node)
     snapshots->hasty_until = node->now + HASTY_US;
     bool is_far = applier->commit - applier->applied > FAR;
     bool is_half_full = fl__wal_used(node->wal) > node->options.log_size_max / 2;
-    if (!fl__resync_pauses_at_marker(node) && (!is_far || is_half_full))
+    snapshots->missed = 0;
+    if (fl__resync_pauses_at_marker(node))
+        return;
+    if ((is_far && !is_half_full) || fl__save_is_busy(node) || fl__snapshot_receive_is_busy(node))
+        snapshots->missed = applier->applied;
+    else
         fl__save_begin(node);
 }
 
@@ -228,6 +235,7 @@ fl_time_us fl__snapshot_schedule_look(struct fl_node *node)
     fl__earlier(&at, fl__skip_look(node));
     maybe_ask_for_marker(node);
     fl__snapshot_request_look(node);
+    fl__snapshot_repeat_look(node);
     if (node->raft)
         maybe_mark(node);
     fl__earlier(&at, fl__save_look(node));

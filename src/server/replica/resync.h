@@ -9,15 +9,14 @@
 #ifndef FL_SERVER_REPLICA_RESYNC_H
 #define FL_SERVER_REPLICA_RESYNC_H
 
-#include <fairlead/raft.h>
+#include <stdbool.h>
 
 struct fl_server;
 
 /* All zero at first. */
 struct fl__server_resync {
-    fl_time_us ask_at;   /* When this node may ask for a snapshot again. */
-    fl_time_us pause_us; /* After its last request; 0: it has made none. */
-    bool is_done;        /* All nodes agree. */
+    bool has_asked_before, has_asked_after; /* For a snapshot: before the repair, and after it. */
+    bool is_done;                           /* All nodes agree. */
 };
 
 void fl__resync_round(struct fl__server_resync *resync, struct fl_server *server);

@@ -1,0 +1,116 @@
+/* node_snapshot_repeat_test.c - a node that misses a marker while it saves asks for another one. */
+#include "support/nodes.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#define STEP_US 10000
+#define SAVE_STEPS 100 /* A slow node needs so long for each snapshot. */
+
+struct cluster {
+    struct nodes nodes;
+    uint32_t leader, first, second;
+    uint32_t slow;     /* The slow nodes, as bits. */
+    uint32_t steps[3]; /* For which each node has been saving. */
+};
+
+static void run(struct cluster *cluster, uint32_t steps)
+{
+    for (uint32_t k = 0; k < steps; k++) {
+        for (uint32_t n = 0; n < 3; n++) {
+            struct nodes_host *host = &cluster->nodes.hosts[n];
+            cluster->steps[n] = host->has_picture ? cluster->steps[n] + 1 : 0;
+            host->is_slow_to_save = (cluster->slow >> n & 1) && cluster->steps[n] < SAVE_STEPS;
+        }
+        if (k % 10 == 0)
+            nodes_propose(&cluster->nodes, cluster->leader);
+        nodes_run(&cluster->nodes, STEP_US);
+    }
+}
+
+static void begin(struct cluster *cluster)
+{
+    *cluster = (struct cluster){.slow = 0};
+    nodes_init(&cluster->nodes, 3, 1);
+    cluster->nodes.saves = true;
+    nodes_open_all(&cluster->nodes);
+    cluster->leader = nodes_await_leader(&cluster->nodes);
+    cluster->first = (cluster->leader + 1) % 3;
+    cluster->second = (cluster->leader + 2) % 3;
+    cluster->slow = 1u << cluster->first;
+    run(cluster, 10);
+}
+
+static void mark_and_run(struct cluster *cluster, uint32_t steps)
+{
+    assert_int_equal(fl_node_snapshot(cluster->nodes.hosts[cluster->leader].node), FL_OK);
+    run(cluster, steps);
+}
+
+/* The leader has saved so often, and all nodes have compared its newest snapshot with each other. */
+static void end(struct cluster *cluster, uint32_t markers)
+{
+    struct nodes *nodes = &cluster->nodes;
+    const struct fl_node_status leader = nodes_status(nodes, cluster->leader);
+    assert_int_equal(nodes_told(nodes, cluster->leader, FL_NODE_SNAPSHOT), markers);
+    for (uint32_t n = 0; n < 3; n++) {
+        const struct fl_node_status status = nodes_status(nodes, n);
+        assert_int_equal(status.snapshot, leader.snapshot);
+        for (uint32_t k = 0; k < status.peer_count; k++)
+            if (status.peers[k].up && !status.peers[k].self)
+                assert_int_equal(status.peers[k].compared, leader.snapshot);
+    }
+    nodes_must_settle(nodes, 10 * NODES_SECOND);
+    nodes_end(nodes);
+}
+
+static void test_a_slow_node_that_has_missed_no_marker_asks_for_none(void **state)
+{
+    struct cluster cluster;
+    (void)state;
+    begin(&cluster);
+    mark_and_run(&cluster, 10 * SAVE_STEPS);
+    end(&cluster, 1);
+}
+
+static void test_one_more_marker_makes_up_for_all_that_were_missed(void **state)
+{
+    struct cluster cluster;
+    (void)state;
+    begin(&cluster);
+    for (int k = 0; k < 3; k++)
+        mark_and_run(&cluster, SAVE_STEPS / 4);
+    run(&cluster, 10 * SAVE_STEPS);
+    end(&cluster, 4);
+}
+
+/* The second node begins half a snapshot later. So one of the two would be saving whenever the other asks. */
+static void test_two_slow_nodes_do_not_ask_in_turns_even_without_a_connection(void **state)
+{
+    (void)state;
+    for (int is_cut = 0; is_cut < 2; is_cut++) {
+        struct cluster cluster;
+        begin(&cluster);
+        nodes_link(&cluster.nodes, cluster.first, cluster.second, !is_cut);
+        nodes_link(&cluster.nodes, cluster.second, cluster.first, !is_cut);
+        run(&cluster, 5 * SAVE_STEPS);
+        mark_and_run(&cluster, SAVE_STEPS / 2);
+        cluster.slow |= 1u << cluster.second;
+        mark_and_run(&cluster, 10 * SAVE_STEPS);
+        end(&cluster, 3);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_slow_node_that_has_missed_no_marker_asks_for_none),
+        cmocka_unit_test(test_one_more_marker_makes_up_for_all_that_were_missed),
+        cmocka_unit_test(test_two_slow_nodes_do_not_ask_in_turns_even_without_a_connection),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
