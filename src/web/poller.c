@@ -15,6 +15,7 @@
 #include "resp/reply.h"
 #include "server/connection/login.h"
 #include "server/discovery/places.h"
+#include "server/state/namesakes.h"
 #include "web.h"
 
 #include <cjson/cJSON.h>
@@ -76,7 +77,7 @@ static const struct fl_node_peer *find_peer(const struct fl__publication *latest
 {
     const struct fl_node_status *node = &latest->overview.node;
     for (uint32_t k = 0; k < node->peer_count; k++)
-        if (strcmp(node->peers[k].member.name, name) == 0)
+        if (strcmp(node->peers[k].member.name, name) == 0 && !fl__namesakes_is_hidden(node, &node->peers[k]))
             return &node->peers[k];
     return NULL;
 }

@@ -1,4 +1,7 @@
-// Situations for advice.mjs about zones, the list of --members, regular backups, and leases.
+// Situations for advice.mjs about zones, the members, regular backups, and leases.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { eventually } from './advice_site.mjs';
 
 async function zones(site) {
   await site.found();
@@ -29,6 +32,54 @@ async function memberList(site) {
   await site.finding(4038, /n3 has not joined or created a cluster yet[^]*has data[^]*add it to --members/);
   await site.restart('n3', listOf('n1', 'n2', 'n3'));
   await site.healthy(4038);
+}
+
+// Starts a second node named n3 with an empty directory, and returns the command that forces the replacement.
+async function startNamesake(site, number) {
+  const first = site.processes.get('n3');
+  site.places.set('n3', site.place(`n${number}`));
+  const command = ['member', 'replace', 'n3', 'n3', site.peer('n3'), '--force'];
+  site.start('n3', ['--join', site.address('n1'), '--advertise', site.place('n3').host], `n${number}`);
+  site.places.delete('n3');
+  site.processes.set(`n${number}`, site.processes.get('n3')).set('n3', first);
+  await site.expect(0, /n1/, 'leader', 'move', 'n1');
+  await eventually(() => assert.match(site.log('n3'), new RegExp(`member replace n3 n3 ${command[4]}`)));
+  return command;
+}
+
+// The second node needs a snapshot, which comes slowly at first.
+async function namesakes(site) {
+  site.options = ['--segment-size', '256KiB', '--catch-up-rate', '16KiB'];
+  await site.found();
+  for (let round = 0; round < 3; round++) {
+    for (let k = 0; k < 6; k++) await site.cli('n1', 'set', `large${k}`, randomBytes(50000).toString('hex'));
+    await site.expect(0, /snapshot of entry/, 'snapshot');
+  }
+  await site.expect(1, /would lose its vote/, 'member', 'replace', 'n3', 'n3', site.peer('n3'), '--learner');
+  const replacing = site.run(...(await startNamesake(site, 4)));
+  await site.finding(4055, /two members are named n3[^]*runs too[^]*stop the new node/, [4017]);
+  await site.expect(0, /n3 .*votes until it is replaced[^]*tolerates 1 more/, 'member', 'list');
+  await site.expect(0, /^n3 /, 'leader', 'move', 'n3');
+  await site.stop('n4');
+  await site.healthy(4055);
+  assert.match((await replacing).text, /n3 was not replaced/);
+
+  site.options = [];
+  for (const name of site.asked) await site.restart(name);
+  await site.healthy();
+  assert.match((await site.run(...(await startNamesake(site, 5)))).text, /n3 votes again/);
+  await site.expect(0, new RegExp(`n3 +${site.peer('n5')} .*votes`), 'member', 'list');
+}
+
+async function evenVoters(site) {
+  await site.found(['n1', 'n2', 'n3', 'n4']);
+  await site.finding(4013, /voters is even: 4/, [4056]);
+  await site.expect(0, /no longer a member/, 'member', 'keep', 'n1', 'n2');
+  for (const name of ['n3', 'n4']) await site.loseDisk(name);
+  site.asked = ['n1', 'n2'];
+  await site.join('n3', '--learner');
+  await site.paste(await site.finding(4056, /only two voters[^]*member add n3/), 'member add');
+  await site.healthy(4056);
 }
 
 async function lateBackup(site) {
@@ -62,6 +113,8 @@ async function someLeases(site) {
 export const situations = [
   { name: 'one zone has a majority, and no voter is in the preferred one', codes: [4035, 4036, 4037], run: zones },
   { name: 'the list of --members is wrong', codes: [4038, 4039], run: memberList },
+  { name: 'two members have one name', codes: [4055], run: namesakes },
+  { name: 'the number of voters is even', codes: [4013, 4056], run: evenVoters },
   { name: 'backups are missing or late', codes: [4040], run: lateBackup },
   { name: 'only some voters have leases', codes: [4041], run: someLeases },
 ];

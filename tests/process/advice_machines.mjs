@@ -130,7 +130,7 @@ async function localCluster(site) {
   await site.expect(0, /Ready/, 'up', '2', '--port', String(site.port), '--tls', '--', '--tls-clients', 'required',
     '--password-file', site.path('password'), '--election-timeout', '400', '--segment-size', '1MiB',
     '--maxmemory', '100kb');
-  await site.paste(await site.finding(4013, /voters is even/), 'up 3');
+  await site.paste(await site.finding(4056, /only two voters/, [4013]), 'up 3');
   await site.run('cli', 'set', 'large', 'x'.repeat(100000));
   await site.paste(await site.finding(4011, /on n3 use/), 'cli');
   await site.expect(5, /^(?![^]*on n3 use)/, 'doctor');
@@ -157,6 +157,6 @@ export const situations = [
   { name: 'a node has wrong data', codes: [4020], run: differentData },
   { name: 'an entry kills the node', codes: [4028], run: fatalEntry },
   { name: 'the password was changed', codes: [], run: changedPassword },
-  { name: 'the cluster is one of `up`', codes: [4001, 4002, 4011, 4013], run: localCluster },
+  { name: 'the cluster is one of `up`', codes: [4001, 4002, 4011, 4056], run: localCluster },
   { name: 'an entry takes long', codes: [4029], run: longEntry, isLong: true },
 ];

@@ -7,7 +7,8 @@
  *     health, verdict   as in `status`
  *     leader            its name, or null
  *     members           array, by name: name, id, peer, listen (Redis port), kind ("voter", "learner",
- *                       "joining", "leaving"), voter, leader, up, ready, drained, zone, preferred; what is not
+ *                       "joining", "leaving"), voter, leader, up, ready, drained, zone, preferred, successor
+ *                       (the id of a new node of this name that is to replace it); what is not
  *                       known is null */
 #include "cli/common/cli.h"
 #include "cli/common/json.h"
@@ -32,6 +33,8 @@ static const char *say_part(const struct fl__survey *survey, const struct fl__vi
 {
     if (fl__survey_is_gone(survey, view))
         return "not a member";
+    if (view->successor.id[0] != '\0')
+        return view->voter ? "votes until it is replaced" : "learner until it is replaced";
     if (strcmp(view->kind, "learner") == 0)
         return view->wants_vote ? "votes once it has caught up" : "learner: never votes";
     if (strcmp(view->kind, "joining") == 0)
@@ -63,6 +66,7 @@ static cJSON *member_as_json(const struct fl__survey *survey, unsigned node)
     cJSON_AddBoolToObject(json, "ready", view->ready);
     cJSON_AddBoolToObject(json, "drained", view->drained);
     fl__placement_add_member(json, view);
+    fl__json_add_text(json, "successor", view->successor.id);
     return json;
 }
 
@@ -139,16 +143,39 @@ static int say_standstill(const struct fl__survey *survey, const struct fl__memb
     return FL__EXIT_DEGRADED;
 }
 
+/* The id of the newest member of this name; empty: it is not known. */
+static void read_newest_id(const struct fl__survey *survey, const char *name, char out[24])
+{
+    const struct fl__view *view = name != NULL ? fl__member_find(survey, name) : NULL;
+    snprintf(out, 24, "%s",
+             view == NULL                    ? ""
+             : view->successor.id[0] != '\0' ? view->successor.id
+                                             : view->id_listed);
+}
+
+static int say_abandoned(const struct fl__membership_request *wish)
+{
+    fl__say_error(FL__CODE_NOT_READY, "%s was not replaced", wish->name);
+    fl__say_fact("now", "the new node stopped answering, and another node of that name is the member");
+    fl__say_fact("do", "to try again, start the new node with an empty directory, and repeat the command");
+    return FL__EXIT_DEGRADED;
+}
+
 /* Has it done, and waits until it is. */
 static int change(struct fl__survey *survey, const struct fl__asker *asker,
                   const struct fl__membership_request *wish, const char *program)
 {
     struct fl__outcome outcome;
+    char added[24], settled[24];
     if (!fl__member_change_ask(survey, asker, wish, &outcome))
         return fl__member_change_say(survey, wish, &outcome, program);
     (void)fl__survey_again(survey, asker);
+    read_newest_id(survey, wish->name, added);
     if (wish->name != NULL && !fl__member_wait(survey, asker, wish->name, NULL))
         return say_standstill(survey, wish, program);
+    read_newest_id(survey, wish->name, settled);
+    if (wish->old != NULL && added[0] != '\0' && strcmp(added, settled) != 0)
+        return say_abandoned(wish);
     if (wish->name == NULL)
         printf("%s is no longer a member. Stop it; its data directory cannot be used again.\n", wish->old);
     else if (wish->is_learner)
@@ -203,6 +230,14 @@ static int replace(struct fl__survey *survey, const struct fl__asker *asker,
                                                 .is_learner = fl__settings_flag(&call->settings, "learner"),
                                                 .is_forced = fl__settings_flag(&call->settings, "force"),
                                                 .options = fl__remedy_options(survey, options)};
+    const struct fl__view *view = fl__member_find(survey, wish.old);
+    if (wish.is_learner && !wish.is_forced && strcmp(wish.old, wish.name) == 0 && view != NULL &&
+        !fl__survey_is_gone(survey, view) &&
+        (view->voter || view->wants_vote)) { /* It would keep its vote. */
+        fl__say_error(FL__CODE_CHANGE_WEAKENS, "%s is a voter, and would lose its vote", wish.old);
+        fl__say_fact("do", "repeat the command without --learner; or with --force, for one voter less");
+        return FL__EXIT_REFUSED;
+    }
     return change(survey, asker, &wish, call->program);
 }
 

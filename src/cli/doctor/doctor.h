@@ -111,6 +111,11 @@ void fl__rules_member_list_unlisted(const struct fl__exam *exam, struct fl__find
 /* Whether FL4038 is about this node. Other rules then give no advice for it. */
 bool fl__rules_member_list_waits(const struct fl__view *view);
 
+/* ------------------------------------------------------------------------------ members (rules_members.c) */
+
+void fl__rules_members_namesakes(const struct fl__exam *exam, struct fl__findings *out);
+void fl__rules_members_two_voters(const struct fl__exam *exam, struct fl__findings *out);
+
 /* ---------------------------------------------------------------------------------- zones (rules_zones.c) */
 
 void fl__rules_zones_quorum(const struct fl__exam *exam, struct fl__findings *out);

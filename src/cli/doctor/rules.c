@@ -590,7 +590,7 @@ static void find_certificates(const struct fl__exam *exam, struct fl__findings *
 static void find_even(const struct fl__exam *exam, struct fl__findings *out)
 {
     unsigned voters = exam->survey.voters;
-    if (voters == 0 || voters % 2 != 0)
+    if (voters <= 2 || voters % 2 != 0)
         return;
     struct fl__finding *finding =
         fl__finding_add(out, FL__HINT, FL__CODE_EVEN, "the number of voters is even: %u", voters);
@@ -676,6 +676,8 @@ void fl__rules_apply(const struct fl__exam *exam, struct fl__findings *out)
         fl__rules_member_list_unlisted,
         fl__rules_backup_age,
         fl__rules_leases_agree,
+        fl__rules_members_namesakes,
+        fl__rules_members_two_voters,
     };
     out->count = 0;
     out->is_cut = false;

@@ -582,6 +582,18 @@ static const struct fl_explanation pages[] = {
      "Or the promises, which last half an election time-out, end before the next heartbeat is answered.",
      "Restart the voters one at a time, all with the same --reads and --election-timeout. `fairlead doctor` "
      "names a time-out that is long enough. Complete the upgrade: `fairlead upgrade check`."},
+    {FL__CODE_NAMESAKES, "warning", "two members have the same name",
+     "A new node was added to replace a member of its name, and that member runs. The member keeps its vote until the "
+     "new node has caught up.",
+     "The node was started once without its volume, and then with it. Or two processes have the same --name. Or "
+     "`member replace --force` moves the member to another machine.",
+     "To keep the original, stop the new node: the leader removes it after five election time-outs. Otherwise wait until "
+     "the new node votes, and then stop the original."},
+    {FL__CODE_TWO_VOTERS, "warning", "the cluster has only two voters",
+     "A majority of two is two. So the cluster is unavailable if either voter fails, and a lost disk needs "
+     "`fairlead recover`.",
+     "The cluster was created with two nodes, or a voter was removed.",
+     "Add a third node, or give a learner a vote: fairlead help member. In a cluster of `fairlead up`: fairlead up 3."},
 };
 /* clang-format on */
 

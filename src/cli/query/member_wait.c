@@ -82,7 +82,8 @@ bool fl__member_is_settled(const struct fl__view *view)
 {
     bool has_its_part = view->kind[0] == '\0' || strcmp(view->kind, "voter") == 0 ||
                         (strcmp(view->kind, "learner") == 0 && !view->wants_vote);
-    return view->named_in > 0 && has_its_part && view->answers && view->ready;
+    return view->named_in > 0 && has_its_part && view->answers && view->ready &&
+           view->successor.id[0] == '\0';
 }
 
 bool fl__member_is_empty(const struct fl__survey *survey, const struct fl__view *view)
@@ -127,7 +128,10 @@ static void show(struct waiting *waiting, const struct fl__view *view, const str
     const struct fl__job *job = find_job(view);
     if (passed < (is_terminal ? 1000000u : LINE_EVERY_US))
         return;
-    if (job != NULL)
+    if (view->successor.id[0] != '\0')
+        snprintf(text, sizeof text, "the new node %s",
+                 view->successor.connected ? "is catching up" : "does not answer");
+    else if (job != NULL)
         fl__job_line(job, text, sizeof text);
     else if (!view->answers)
         snprintf(text, sizeof text, "does not answer: %s", view->problem);
@@ -160,7 +164,7 @@ bool fl__member_wait(struct fl__survey *survey, const struct fl__asker *asker, c
         if (view != NULL) {
             const struct fl__lag lag = fl__member_lag(survey, view);
             const struct fl__job *job = find_job(view);
-            if (lag.behind < least || (job != NULL && job->done != waiting.done))
+            if (view->successor.connected || lag.behind < least || (job != NULL && job->done != waiting.done))
                 waiting.moved_at = now;
             least = lag.behind < least ? lag.behind : least;
             waiting.done = job != NULL ? job->done : 0;

@@ -163,13 +163,17 @@ static enum fl_refusal read_refusal(const cJSON *member, const char *key)
     return number <= FL_REFUSAL_ADDRESS ? (enum fl_refusal)number : FL_REFUSAL_VERSION;
 }
 
-/* What `own` says of a member that is at place k of the survey. */
-static void read_connection(const cJSON *member, struct fl__vitals *own, unsigned k)
+static uint64_t hash_member(uint64_t hash, const cJSON *member)
 {
     char name[FL_NAME_MAX], id[24];
     read_text(member, "name", name, sizeof name);
     read_text(member, "id", id, sizeof id);
-    own->members = hash_text(hash_text(own->members, name), id) + read_bool(member, "voter");
+    return hash_text(hash_text(hash, name), id) + read_bool(member, "voter");
+}
+
+/* What `own` says of a member that is at place k of the survey. */
+static void read_connection(const cJSON *member, struct fl__vitals *own, unsigned k)
+{
     own->round_trip_us[k] = read_number(member, "round_trip_us");
     if (read_bool(member, "up"))
         own->reaches |= (uint32_t)1 << k;
@@ -192,21 +196,47 @@ static void read_part(const cJSON *member, struct fl__view *view, uint64_t leads
     read_text(member, "kind", view->kind, sizeof view->kind);
 }
 
-/* Whether a new member of the same name is to take its place: after the loss of a disk there are two. */
-static bool has_successor(const cJSON *members, const cJSON *member)
+/* The other member of this name: after the loss of a disk there are two. NULL: there is none. */
+static const cJSON *find_namesake(const cJSON *members, const cJSON *member, const char *name)
 {
-    char name[FL_NAME_MAX], id[24], other_name[FL_NAME_MAX], replaces[24];
+    char other_name[FL_NAME_MAX];
     const cJSON *other;
-    read_text(member, "name", name, sizeof name);
-    read_text(member, "id", id, sizeof id);
     cJSON_ArrayForEach(other, members)
     {
         read_text(other, "name", other_name, sizeof other_name);
-        read_text(other, "replaces", replaces, sizeof replaces);
-        if (replaces[0] != '\0' && strcmp(replaces, id) == 0 && strcmp(other_name, name) == 0)
-            return true;
+        if (other != member && strcmp(other_name, name) == 0)
+            return other;
     }
-    return false;
+    return NULL;
+}
+
+static bool is_successor(const cJSON *member, const cJSON *namesake)
+{
+    char id[24], replaces[24];
+    read_text(namesake, "id", id, sizeof id);
+    read_text(member, "replaces", replaces, sizeof replaces);
+    return strcmp(replaces, id) == 0;
+}
+
+/* A view is of one member. Of two with one name, that is the node that has answered; else the original while
+ * it is connected; else its successor. */
+static bool is_hidden(const cJSON *member, const cJSON *namesake)
+{
+    if (read_bool(member, "self") || read_bool(namesake, "self"))
+        return read_bool(namesake, "self");
+    return is_successor(member, namesake) ? read_bool(namesake, "up") : !read_bool(member, "up");
+}
+
+/* What the leader says of the member that the view does not show. */
+static void read_hidden(const cJSON *member, const cJSON *shown, struct fl__view *view)
+{
+    if (!is_successor(member, shown)) {
+        view->old_votes |= read_bool(member, "voter");
+        return;
+    }
+    read_text(member, "id", view->successor.id, sizeof view->successor.id);
+    read_text(member, "address", view->successor.peer, sizeof view->successor.peer);
+    view->successor.connected = read_bool(member, "up");
 }
 
 /* Who led before remembers it, too; the newest counts. */
@@ -280,8 +310,11 @@ static void read_members(const cJSON *json, struct fl__survey *survey, struct fl
         struct fl__view *view = name[0] == '\0' ? NULL : fl__survey_view(survey, name);
         if (view == NULL)
             continue;
-        if (has_successor(members, member)) {
-            view->old_votes |= leads && read_bool(member, "voter");
+        own->vitals.members = hash_member(own->vitals.members, member);
+        const cJSON *namesake = find_namesake(members, member, name);
+        if (namesake != NULL && is_hidden(member, namesake)) {
+            if (leads)
+                read_hidden(member, namesake, view);
             continue;
         }
         read_addresses(member, view, view == own, leads);
@@ -293,6 +326,9 @@ static void read_members(const cJSON *json, struct fl__survey *survey, struct fl
         read_loss(member, view, &own->vitals);
         if (!leads)
             continue;
+        read_text(member, "id", view->id_listed, sizeof view->id_listed);
+        read_text(member, "client", view->address_listed, sizeof view->address_listed);
+        fill_host(view->address_listed, view->peer_listed);
         view->connected = read_bool(member, "up");
         view->has_match = cJSON_IsNumber(cJSON_GetObjectItemCaseSensitive(member, "match"));
         view->match = read_number(member, "match");

@@ -157,6 +157,28 @@ static bool has_answered_elsewhere(const struct fl__view *view)
     return view->answers && view->announced[0] != '\0' && strcmp(view->announced, view->address) != 0;
 }
 
+/* The leader is connected to a member of this name, but the view has the address of another process. */
+static bool has_namesakes_address(const struct fl__view *view)
+{
+    return view->connected && view->address_listed[0] != '\0' &&
+           strcmp(view->address_listed, view->address) != 0 &&
+           (view->answers ? strcmp(view->id, view->id_listed) != 0 : view->successor.id[0] != '\0');
+}
+
+/* Asks those members at the addresses that the leader has for them. Their answers replace the others. */
+static void ask_listed(struct fl__survey *survey, const struct fl__asker *asker)
+{
+    struct fl__ask asks[FL_MEMBERS_MAX];
+    unsigned count = 0;
+    memset(asks, 0, sizeof asks);
+    for (unsigned i = 0; i < survey->count; i++)
+        if (has_namesakes_address(&survey->views[i]))
+            memcpy(asks[count++].address, survey->views[i].address_listed, FL_ADDRESS_MAX);
+    if (count > 0)
+        ask_addresses(survey, asker, asks, count);
+    fl__ask_release(asks, count);
+}
+
 /* Asks those members that the first answers named and nobody has asked yet.
  *
  * The address that gave a first answer may be a load balancer's, which leads to another node next time. So
@@ -179,6 +201,7 @@ static void ask_the_others(struct fl__survey *survey, const struct fl__asker *as
     }
     ask_addresses(survey, asker, asks, count);
     fl__ask_release(asks, count);
+    ask_listed(survey, asker);
     explain_silence(survey);
 }
 

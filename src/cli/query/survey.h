@@ -97,6 +97,12 @@ struct fl__view {
     char kind[12]; /* "voter", "learner", "joining", "leaving"; empty: it is too old to say. */
     bool voter, wants_vote, connected, has_match;
     bool old_votes; /* A member of the same name, whose place this one is about to take, counts as a voter. */
+    /* The view is of a member that is connected, and a new node of its name is to take its place. */
+    struct {
+        char id[24], peer[FL_ADDRESS_MAX]; /* Empty: there is no such node. */
+        bool connected;
+    } successor;
+    char id_listed[24], address_listed[FL_ADDRESS_MAX]; /* Of the member that has this name; or empty. */
     uint64_t named_in; /* The term of the leader that named it as a member; 0: none has. */
     uint64_t match;    /* Up to here it holds the leader's log. */
     struct fl__vitals vitals;

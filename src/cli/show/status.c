@@ -209,6 +209,8 @@ static bool only_refuses(const struct fl__survey *survey, const struct fl__view 
 /* What a member is, if it is no voter like the others. */
 static const char *part_of(const struct fl__view *view)
 {
+    if (view->successor.id[0] != '\0')
+        return ", being replaced";
     if (strcmp(view->kind, "learner") == 0)
         return view->wants_vote ? ", joins" : ", learner";
     if (strcmp(view->kind, "joining") == 0)

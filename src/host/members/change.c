@@ -14,7 +14,11 @@
  * list of members is not committed.
  *
  * Who leaves is a learner for a moment, so that it hears of that, and its clients get the last answers. One
- * that does not listen is left out at once: nothing waits for it. A leader that leaves hands over first. */
+ * that does not listen is left out at once: nothing waits for it. A leader that leaves hands over first.
+ *
+ * A member may return while a learner of the same name is about to take its place: the node was started once
+ * without its volume. If that learner stays away, the leader drops it. No majority depends on a learner, so
+ * this is always safe. If both run, the replacement goes on, and the member votes until it is complete. */
 #include "host/members/change.h"
 
 #include "host/node/configuration.h"
@@ -23,14 +27,24 @@
 #include "host/replication/forward.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define GOING_TIMEOUTS 4 /* So long one that goes is waited for at most. */
 #define GOING_HEARTBEATS 2
 #define ROUNDS_MAX 5
+#define ABANDONED_TIMEOUTS 5 /* Enough for a running learner to connect to a new leader. */
+
+/* A successor is not heard, while the member that it is to replace is. */
+struct absence {
+    fl_term term; /* Of the leader that watches it; 0: it is not so. */
+    fl_time_us since;
+    fl_index commit; /* At that time. */
+};
 
 struct fl__member_change {
     fl_index committed; /* The entry of the last roster that this leader has found committed. */
     fl_time_us committed_at;
+    struct absence absences[FL_MEMBERS_MAX]; /* By the successors' places in that roster. */
 };
 
 int fl__change_create(struct fl_node *node)
@@ -162,16 +176,15 @@ static void give_way(struct fl__roster *next, fl_id id)
     uint32_t k = fl__roster_place(next, id);
     if (k == next->count)
         return;
-    if (next->kinds[k] == FL_VOTER)
-        next->kinds[k] = FL_LEAVING;
-    else
-        next->goes[k] = true;
+    next->goes[k] = next->kinds[k] != FL_VOTER;
+    next->kinds[k] = next->goes[k] ? FL_LEARNER : FL_LEAVING; /* It may have caught up in this turn too. */
 }
 
 /* For its vote, or for the place of another one. */
 static bool waits(const struct fl__roster *roster, uint32_t k)
 {
-    return roster->kinds[k] == FL_LEARNER && (roster->wants_vote[k] || roster->replaces[k] != 0);
+    return roster->kinds[k] == FL_LEARNER && !roster->goes[k] &&
+           (roster->wants_vote[k] || roster->replaces[k] != 0);
 }
 
 static bool is_any_waiting(const struct fl__roster *roster)
@@ -205,6 +218,55 @@ static void take_up(struct fl_node *node)
         append(node, next);
 }
 
+/* Whether a member that is heard has the log up to `index`, and can go on. */
+static bool is_working(struct fl_node *node, fl_id id, fl_index index)
+{
+    struct fl_peer_status peer;
+    const struct fl__slot *slot = fl__transport_slot(&node->transport, id);
+    return id == node->identity.incarnation ||
+           (slot && !slot->state.is_full && !slot->state.awaits_repair && slot->state.halt.index == 0 &&
+            fl__node_peer(node, id, &peer) && peer.match >= index);
+}
+
+/* A replacement under another name is the operator's wish, and is never given up. */
+static bool is_abandoned(struct fl_node *node, uint32_t k)
+{
+    const struct fl__roster *roster = &node->roster;
+    struct absence *absence = &node->change->absences[k];
+    const fl_id original = roster->replaces[k];
+    if (original == 0 || roster->kinds[k] != FL_LEARNER ||
+        fl__roster_namesake(roster, k) != fl__roster_place(roster, original) ||
+        fl__change_hears(node, roster->members[k].id) || !fl__change_hears(node, original)) {
+        absence->term = 0;
+        return false;
+    }
+    if (absence->term != node->status.term)
+        *absence =
+            (struct absence){.term = node->status.term, .since = node->now, .commit = node->status.commit};
+    return node->now - absence->since >= ABANDONED_TIMEOUTS * node->options.election_timeout_us &&
+           is_working(node, original, absence->commit);
+}
+
+/* True: a configuration without an abandoned successor was appended. */
+static bool maybe_drop_successor(struct fl_node *node)
+{
+    for (uint32_t k = 0; k < node->roster.count; k++) {
+        if (!is_abandoned(node, k))
+            continue;
+        const struct fl_node_member successor = node->roster.members[k];
+        struct fl__roster *next = fl__level_copy_roster(node);
+        fl__roster_drop(next, k);
+        if (fl__level_append(node, next, next->level) != FL_OK)
+            return false;
+        fl__say(&node->log, FL_LOG_INFO,
+                "ends the replacement of %s: the member works with its old data, and the new node at %s does "
+                "not answer",
+                successor.name, successor.address);
+        return true;
+    }
+    return false;
+}
+
 void fl__change_advance(struct fl_node *node)
 {
     if (!fl__change_is_possible(node))
@@ -212,11 +274,12 @@ void fl__change_advance(struct fl_node *node)
     if (node->change->committed != node->roster.index) {
         node->change->committed = node->roster.index;
         node->change->committed_at = node->now;
+        memset(node->change->absences, 0, sizeof node->change->absences);
     }
     if (fl__roster_is_joint(&node->roster))
         end_joint(node);
     else if (fl__change_is_under_way(&node->roster))
         let_go(node);
-    else if (is_any_waiting(&node->roster)) /* Mostly nobody is, and this is asked in each turn. */
+    else if (is_any_waiting(&node->roster) && !maybe_drop_successor(node))
         take_up(node);
 }

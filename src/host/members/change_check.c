@@ -6,7 +6,10 @@
  * Refused is what could not be committed, or would leave a cluster that can commit nothing. What only makes
  * it weaker is refused unless it is forced: if fewer members may fail afterwards than now; if a new voter
  * would be needed at once, because another one is down, which had better be replaced; and if who is to be
- * replaced works. */
+ * replaced works.
+ *
+ * A node that has lost its disk asks to replace the member of its own name, with the options of its first
+ * start. It keeps that member's vote even if it asks to be a learner, unless the change is forced. */
 #include "host/members/change_check.h"
 
 #include "host/members/change.h"
@@ -151,6 +154,21 @@ static enum fl__verdict weigh(struct fl_node *node, const struct fl__roster *now
 
 /* ------------------------------------------------------------------------------------------------ leaving */
 
+/* A name may stand for a member and its successor. Returns the place of the one that must leave, and drops
+ * from *next a successor that does not vote yet. */
+static uint32_t choose_among_namesakes(const struct fl__roster *now, struct fl__roster *next, uint32_t k)
+{
+    const uint32_t other = fl__roster_namesake(now, k);
+    if (other == now->count)
+        return k;
+    const uint32_t successor = now->replaces[k] == now->members[other].id ? k : other;
+    const uint32_t original = successor == k ? other : k;
+    if (now->kinds[successor] != FL_LEARNER || now->goes[original])
+        return successor;
+    fl__roster_drop(next, successor);
+    return original;
+}
+
 static enum fl__verdict plan_removal(const struct fl__roster *now, struct fl__change_request *request,
                                      struct fl__roster *next)
 {
@@ -161,13 +179,16 @@ static enum fl__verdict plan_removal(const struct fl__roster *now, struct fl__ch
         return FL__VERDICT_DONE;
     }
     uint32_t k = (uint32_t)(member - now->members);
-    request->id = member->id; /* Another one may get its name. */
+    if (request->is_by_name)
+        k = choose_among_namesakes(now, next, k);
+    request->id = now->members[k].id; /* Another one may get its name. */
+    const uint32_t place = fl__roster_place(next, request->id);
     if (now->kinds[k] == FL_JOINING || now->kinds[k] == FL_LEAVING || now->goes[k])
         return FL__VERDICT_WAITS;
     if (now->kinds[k] == FL_VOTER)
-        next->kinds[k] = FL_LEAVING;
+        next->kinds[place] = FL_LEAVING;
     else
-        fl__roster_drop(next, k);
+        fl__roster_drop(next, place);
     return FL__VERDICT_BEGINS;
 }
 
@@ -225,6 +246,16 @@ static void drop_successor(struct fl__roster *next, fl_id replaced, fl_id but)
             fl__roster_drop(next, k);
 }
 
+/* Whether a member of this name votes, or is to. */
+static bool has_vote(const struct fl__roster *roster, const char *name)
+{
+    for (uint32_t k = 0; k < roster->count; k++)
+        if (strcmp(roster->members[k].name, name) == 0 &&
+            (roster->kinds[k] != FL_LEARNER || roster->wants_vote[k]))
+            return true;
+    return false;
+}
+
 static enum fl__verdict plan_new(const struct fl__roster *now, struct fl__change_request *request,
                                  struct fl__roster *next)
 {
@@ -255,7 +286,7 @@ static enum fl__verdict plan_new(const struct fl__roster *now, struct fl__change
     memcpy(member->address, request->address, sizeof member->address);
     memcpy(member->client, hello->client, sizeof member->client);
     next->kinds[k] = FL_LEARNER;
-    next->wants_vote[k] = !request->is_learner;
+    next->wants_vote[k] = !request->is_learner || (!request->is_forced && has_vote(now, request->name));
     next->goes[k] = false;
     next->replaces[k] = replaced;
     return FL__VERDICT_BEGINS;
@@ -267,7 +298,8 @@ static enum fl__verdict plan_succession(const struct fl__roster *now,
                                         uint32_t k)
 {
     uint32_t old = find_replaced_place(now, request);
-    if (old == now->count || now->replaces[k] == now->members[old].id)
+    if (old == now->count || now->replaces[k] == now->members[old].id ||
+        now->replaces[old] == now->members[k].id) /* A member does not replace its own successor. */
         return FL__VERDICT_DONE;
     if (now->kinds[k] == FL_LEARNER)
         next->replaces[k] = now->members[old].id;
@@ -297,7 +329,10 @@ static enum fl__verdict plan_present(const struct fl__roster *now, const struct 
     }
     bool is_to_vote = request->what != FL_CHANGE_ADDRESS && !request->is_learner;
     if (is_to_vote && now->kinds[k] == FL_LEARNER && !now->wants_vote[k]) {
+        const uint32_t other = fl__roster_namesake(now, k);
         next->wants_vote[k] = true;
+        if (other < now->count && now->kinds[other] == FL_LEARNER)
+            next->wants_vote[other] = true; /* Either of the two may be the one that stays. */
         verdict = FL__VERDICT_BEGINS;
     }
     return verdict;

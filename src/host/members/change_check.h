@@ -17,6 +17,7 @@ struct fl__change_request {
     enum fl_change what;
     char name[FL_NAME_MAX], replaces[FL_NAME_MAX], address[FL_ADDRESS_MAX];
     fl_id id;
+    bool is_by_name; /* The caller has given no id. */
     bool is_learner, is_forced;
     void (*done)(void *context, const struct fl_change_outcome *outcome);
     void *context;

@@ -61,7 +61,7 @@ void fl__locate_start(struct fl_node *node, const struct fl_node_options *option
 static const char *guess_address(struct fl_node *node, const char *name)
 {
     const struct fl__slot *slot = fl__transport_named(&node->transport, name);
-    if (!slot)
+    if (!slot || strcmp(name, node->identity.name) == 0)
         return fl__address_is_any(node->advertise) ? UNKNOWN_ADDRESS : node->advertise;
     if (slot->is_up && slot->told_address[0] != '\0')
         return slot->told_address;
@@ -92,6 +92,8 @@ static void say_advice(struct fl_node *node, const char *cause)
     for (uint32_t k = 0; k < node->roster.count; k++) {
         const char *name = node->roster.members[k].name;
         const size_t used = strlen(list);
+        if (fl__roster_namesake(&node->roster, k) < k) /* The option takes each name once. */
+            continue;
         if (snprintf(list + used, sizeof list - used, "%s%s=%s", k > 0 ? "," : "", name,
                      guess_address(node, name)) >= (int)(sizeof list - used))
             list[used] = '\0';

@@ -68,6 +68,9 @@ int fl_node_transfer(struct fl_node *node, const char *name)
         if (!member)
             return FL_EINVAL;
         to = member->id;
+        const uint32_t other = fl__roster_namesake(&node->roster, fl__roster_place(&node->roster, to));
+        if (other < node->roster.count && !stays(node, to)) /* A successor that does not vote yet. */
+            to = node->roster.members[other].id;
         if (to != node->identity.incarnation && !can_lead(fl__transport_slot(&node->transport, to)))
             return FL_EREFUSED;
         return begin(node, to);

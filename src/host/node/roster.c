@@ -333,6 +333,15 @@ const struct fl_node_member *fl__roster_named(const struct fl__roster *roster, c
     return found;
 }
 
+uint32_t fl__roster_namesake(const struct fl__roster *roster, uint32_t place)
+{
+    uint32_t k = 0;
+    while (k < roster->count &&
+           (k == place || strcmp(roster->members[k].name, roster->members[place].name) != 0))
+        k++;
+    return k;
+}
+
 /* Incarnations are random, so no other cluster had these at any time. */
 static uint64_t make_lineage(const struct fl__roster *roster)
 {

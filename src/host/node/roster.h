@@ -70,6 +70,8 @@ uint32_t fl__roster_place(const struct fl__roster *roster, fl_id id);
 const struct fl_node_member *fl__roster_find(const struct fl__roster *roster, fl_id id);
 /* Two have the same name while one takes the other's place: then the newer one. */
 const struct fl_node_member *fl__roster_named(const struct fl__roster *roster, const char *name);
+/* The place of the other member that has the name of the one at `place`; roster->count: there is none. */
+uint32_t fl__roster_namesake(const struct fl__roster *roster, uint32_t place);
 /* As the entry at `index` it begins this level, if that is higher. */
 void fl__roster_raise(struct fl__roster *roster, uint32_t level, fl_index index);
 /* The decision to skip this entry; NULL: there is none. */

@@ -147,7 +147,8 @@ static int become_alone(struct recovering *recovering)
                           "%s had been removed from its cluster\n"
                           "  do     recover a node that was still a member",
                           identity->name);
-    const struct fl_node_member alone = *self;
+    const struct fl_node_member *own = fl__roster_find(roster, identity->incarnation);
+    const struct fl_node_member alone = own ? *own : *self; /* A successor of its name may be elsewhere. */
     fl__new_cluster_inherit(io, roster, identity->cluster_id, recovering->remains.commit);
     *identity = (struct fl__identity){.founder_count = 1, .ancestry = roster->ancestry};
     while (identity->incarnation == 0)

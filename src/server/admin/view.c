@@ -21,6 +21,7 @@
 #include "server/monitor/placement_status.h"
 #include "server/monitor/status.h"
 #include "server/state/jobs.h"
+#include "server/state/namesakes.h"
 #include "server/state/server.h"
 
 #include <inttypes.h>
@@ -123,7 +124,7 @@ static void add_peers(struct fl__reply *out, const struct fl_node_status *node, 
     fl__reply_print(out, ",\"peers\":[");
     for (uint32_t k = 0; k < node->peer_count && node->role == FL_LEADER; k++) {
         const struct fl_node_peer *peer = &node->peers[k];
-        if (peer->self)
+        if (peer->self || fl__namesakes_is_hidden(node, peer))
             continue;
         fl__reply_print(out, "%s{\"name\":", comma);
         fl__json_text(out, peer->member.name);

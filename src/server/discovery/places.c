@@ -23,6 +23,7 @@
 #include "server/discovery/places.h"
 
 #include "server/connection/client.h"
+#include "server/state/namesakes.h"
 #include "server/state/server.h"
 
 #include <inttypes.h>
@@ -142,7 +143,8 @@ void fl__places_of(const struct fl_server *server, const struct fl_node_status *
         .term = node->term,
     };
     for (uint32_t k = 0; k < node->peer_count; k++)
-        add_place(out, server, node, &node->peers[k]);
+        if (!fl__namesakes_is_hidden(node, &node->peers[k]))
+            add_place(out, server, node, &node->peers[k]);
     if (out->self == FL_MEMBERS_MAX) {
         /* Not among the members that it knows, or it knows none: they leave room for it then. */
         struct fl_node_peer self = {.self = true};

@@ -16,6 +16,7 @@
 #include "resp/json.h"
 #include "server/monitor/stats.h"
 #include "server/monitor/status.h"
+#include "server/state/namesakes.h"
 #include "server/state/server.h"
 
 #include <inttypes.h>
@@ -144,8 +145,9 @@ static void keep_sample(struct fl__hour *history, const struct fl__usage usage[K
     };
     for (uint32_t k = 0; k < KINDS; k++)
         sample->rates[k] = rate_of(&usage[k], &span->usage[k], now - span->since);
-    for (uint32_t k = 0; k < node->peer_count; k++)
-        sample->lags[k] = lag_of(node, &node->peers[k]);
+    for (uint32_t k = 0, shown = 0; k < node->peer_count; k++)
+        if (!fl__namesakes_is_hidden(node, &node->peers[k]))
+            sample->lags[shown++] = lag_of(node, &node->peers[k]);
     if (history->count - history->first > KEPT)
         history->first = history->count - KEPT;
 }
@@ -210,11 +212,14 @@ void fl__history_write(const struct fl__hour *history, const struct fl__overview
 {
     const struct fl_node_status *node = &overview->node;
     const char *comma = "";
+    uint32_t shown = 0;
     fl__reply_print(out, "{\"name\":");
     fl__json_text(out, node->name);
     fl__reply_print(out, ",\"period_s\":%u,\"members\":[", SAMPLE_S);
     for (uint32_t k = 0; k < node->peer_count; k++) {
-        fl__reply_print(out, "%s", k > 0 ? "," : "");
+        if (fl__namesakes_is_hidden(node, &node->peers[k]))
+            continue;
+        fl__reply_print(out, "%s", shown++ > 0 ? "," : "");
         fl__json_text(out, node->peers[k].member.name);
     }
     fl__reply_print(out, "],\"samples\":[");
@@ -223,7 +228,7 @@ void fl__history_write(const struct fl__hour *history, const struct fl__overview
         if (sample->end_s <= after_s)
             continue;
         fl__reply_print(out, "%s", comma);
-        write_sample(out, sample, node->peer_count);
+        write_sample(out, sample, shown);
         comma = ",";
     }
     fl__reply_print(out, "]}");

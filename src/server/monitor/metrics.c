@@ -12,6 +12,7 @@
 #include "server/monitor/status.h"
 #include "server/state/command_table.h"
 #include "server/state/jobs.h"
+#include "server/state/namesakes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -129,7 +130,7 @@ static void add_peers(struct fl__reply *out, const struct fl_node_status *node)
             continue;
         add_head(out, peer_metrics[m].name, peer_metrics[m].type, peer_metrics[m].help);
         for (uint32_t k = 0; k < node->peer_count; k++)
-            if (!node->peers[k].self)
+            if (!node->peers[k].self && !fl__namesakes_is_hidden(node, &node->peers[k]))
                 fl__reply_print(out, "fairlead_%s{peer=\"%s\"} %.15g\n", peer_metrics[m].name,
                                 node->peers[k].member.name, peer_metrics[m].figure(node, &node->peers[k]));
     }

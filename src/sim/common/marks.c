@@ -105,6 +105,7 @@ static const char *const names[FL__MARK_COUNT] = {
     [FL__MARK_LIST_REPLACED] = "a node with a lost volume replaced itself",
     [FL__MARK_LIST_REPLACED_TWO] = "two nodes with lost volumes replaced themselves at once",
     [FL__MARK_LIST_LOST_AGAIN] = "a node lost its volume again while it caught up",
+    [FL__MARK_LIST_VOLUME_RETURNED] = "a volume returned, and the leader dropped the successor",
     [FL__MARK_LIST_WAITED] = "empty nodes waited because a majority had lost its volumes",
     [FL__MARK_LIST_OUTGROWN] = "all listed nodes were empty, and waited because another member had called",
     [FL__MARK_LIST_SECOND_CLUSTER] =

@@ -26,6 +26,9 @@ struct fl__listed_cluster {
     fl_id living;      /* A member that runs and is connected, while its namesake runs; 0: none. */
     fl_id removed;     /* The member that was removed last; 0: none. */
     fl_index removed_by;
+    uint32_t voters_min; /* Each configuration from entry voters_from on has at least so many voters. */
+    fl_index voters_from;
+    uint32_t learners; /* The voters that ask to join as learners after the loss of a volume, as bits. */
 
     struct fl__life_node namesake; /* It has the name and the number of one of the nodes. */
     bool lists_namesake;           /* Its list has its own address, and not that of the member. */

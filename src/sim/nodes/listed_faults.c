@@ -1,9 +1,9 @@
 /* listed_faults.c - what happens to a cluster whose nodes start from a list of members.
  *
- * The fault phase is a series of episodes: the bootstrap, and then new addresses, lost volumes, growth, a
- * removal or a namesake. Each begins with a whole cluster, has the usual faults for a while, and ends when
- * the cluster is whole again (V17). The steps of a start are short, and random faults seldom hit them. So
- * more faults are aimed at the moments after a node has made a step.
+ * The fault phase is a series of episodes: the bootstrap, and then new addresses, lost volumes, a volume that
+ * returns, growth, a removal or a namesake. Each begins with a whole cluster, has the usual faults for a
+ * while, and ends when the cluster is whole again (V17). The steps of a start are short, and random faults
+ * seldom hit them. So more faults are aimed at the moments after a node has made a step.
  *
  * Where the nodes must wait for good, the operator finds the lost volumes again in the end. For Raft that is
  * a long crash, so all rules about the clients' writes hold in these runs too. */
@@ -40,8 +40,9 @@ struct episode {
     uint32_t victims; /* The nodes whose volumes may be lost at any time, as bits. */
     bool is_calm, may_move;
     bool has_lost, has_lost_learner, has_crashed_founder;
-    bool has_found_volumes;
-    struct fl__life_node *leaving;                /* The operator removes it; NULL: none. */
+    struct fl__life_node *leaving;  /* The operator removes it; NULL: none. */
+    struct fl__life_node *returned; /* It has its old volume again; NULL: none has. */
+    fl_id returned_id;
     struct fl__disk *volumes[FL__LIFE_NODES_MAX]; /* Lost, and to be found again. */
 };
 
@@ -138,7 +139,6 @@ static void find_volumes(struct episode *episode, uint32_t nodes)
         node->disk = episode->volumes[n];
         fl__life_tell(node, "healed", false, "gets its OLD VOLUME back");
     }
-    episode->has_found_volumes = true;
     episode->list->lacks_quorum = episode->list->hides_data = false;
 }
 
@@ -195,12 +195,6 @@ static void ignore_outcome(void *context, const struct fl_change_outcome *outcom
     (void)outcome;
 }
 
-/* A leader may have begun to add an empty node just before it lost its quorum. That learner is gone. */
-static bool is_abandoned(const struct episode *episode, const struct fl__roster *roster, uint32_t k)
-{
-    return episode->has_found_volumes && roster->kinds[k] == FL_LEARNER;
-}
-
 static void remove_members(struct episode *episode, struct fl_node *leader)
 {
     const struct fl__roster *roster = &leader->roster;
@@ -209,14 +203,27 @@ static void remove_members(struct episode *episode, struct fl_node *leader)
         const struct fl_node_change change = {
             .what = FL_CHANGE_REMOVE, .name = member->name, .id = member->id, .is_forced = true};
         const bool leaves = episode->leaving && strcmp(member->name, episode->leaving->name) == 0;
-        if ((leaves || is_abandoned(episode, roster, k)) &&
-            fl_node_change(leader, &change, ignore_outcome, NULL) != FL_OK)
+        if (leaves && fl_node_change(leader, &change, ignore_outcome, NULL) != FL_OK)
             return;
+    }
+}
+
+/* A volume has returned too late if the successor has got the vote. Then the operator empties it. */
+static void empty_late_volume(struct episode *episode)
+{
+    for (uint32_t n = 0; episode->returned && n < episode->life->plan.count; n++) {
+        const struct fl_node *open = fl__listed_cluster_open_node(&episode->life->nodes[n]);
+        if (!open || open->status.role != FL_LEADER || !fl__configuration_is_committed(open) ||
+            fl__roster_find(&open->roster, episode->returned_id))
+            continue;
+        lose_volumes(episode, 1u << episode->returned->number);
+        episode->returned = NULL;
     }
 }
 
 static void operate(struct episode *episode)
 {
+    empty_late_volume(episode);
     for (uint32_t n = 0; n < episode->life->plan.count; n++)
         if (episode->life->nodes[n].power == FL__POWER_ON)
             remove_members(episode, episode->life->nodes[n].node);
@@ -330,6 +337,11 @@ static void await_whole(struct episode *episode, uint32_t nodes)
         run_for(episode, OPERATOR_EVERY_US, UINT64_MAX);
     }
     episode->aimed_left = 0;
+    if (life->result->failed || nodes != episode->list->members)
+        return;
+    episode->list->learners = 0;
+    episode->list->voters_min = count_of(nodes);
+    episode->list->voters_from = life->nodes[__builtin_ctz(nodes)].node->roster.index;
 }
 
 static void make_trouble_and_heal(struct episode *episode)
@@ -382,15 +394,55 @@ static void move_members(struct episode *episode)
     mark(episode, count > 1, moved == members ? FL__MARK_LIST_ALL_MOVED : FL__MARK_LIST_MOVED);
 }
 
+/* These voters may have begun as learners, and still have that option. */
+static void draw_learners(struct episode *episode, uint32_t nodes)
+{
+    episode->list->learners = fl__chance_is(episode->chance, 400) ? nodes : 0;
+}
+
 static void lose_minority(struct episode *episode)
 {
     const uint32_t most = (count_of(episode->list->members) - 1) / 2;
     const uint32_t count = fl__chance_is(episode->chance, 600) ? most : 1;
     episode->victims = draw_nodes(episode, draw_dispensable(episode), count);
+    draw_learners(episode, episode->victims);
     lose_volumes(episode, episode->victims);
     make_trouble_and_heal(episode);
     mark(episode, true, count > 1 ? FL__MARK_LIST_REPLACED_TWO : FL__MARK_LIST_REPLACED);
     mark(episode, episode->has_lost_learner, FL__MARK_LIST_LOST_AGAIN);
+}
+
+/* Whether a leader has a learner that is to replace the member with this id. */
+static bool has_successor(const struct episode *episode, fl_id id)
+{
+    for (uint32_t n = 0; n < episode->life->plan.count; n++) {
+        const struct fl_node *open = fl__listed_cluster_open_node(&episode->life->nodes[n]);
+        for (uint32_t k = 0; open && open->status.role == FL_LEADER && k < open->roster.count; k++)
+            if (open->roster.replaces[k] == id && open->roster.kinds[k] == FL_LEARNER)
+                return true;
+    }
+    return false;
+}
+
+/* A node starts once without its volume, and gets it back just after a leader has added the empty node. */
+static void return_volume(struct episode *episode)
+{
+    struct fl_sim_life *life = episode->life;
+    struct fl__life_node *node = draw_node(episode, draw_dispensable(episode));
+    const uint32_t bit = 1u << node->number;
+    const fl_id id = node->node->identity.incarnation;
+    const fl_time_us end = fl__life_now(life) + TROUBLE_US;
+    draw_learners(episode, bit);
+    mislay_volumes(episode, bit);
+    while (!has_successor(episode, id) && fl__life_now(life) < end && !life->result->failed)
+        run_for(episode, OPERATOR_EVERY_US, STEP_EVENTS);
+    run_for(episode, OPERATOR_EVERY_US, fl__chance_octave(episode->chance, 1, 256));
+    const bool was_added = has_successor(episode, id);
+    find_volumes(episode, bit);
+    episode->returned = node;
+    episode->returned_id = id;
+    make_trouble_and_heal(episode);
+    mark(episode, was_added && episode->returned, FL__MARK_LIST_VOLUME_RETURNED);
 }
 
 /* In half of these episodes the nodes with data are down at first, so only empty nodes answer. */
@@ -465,6 +517,7 @@ static void remove_and_return(struct episode *episode)
     struct fl__life_node *node = episode->leaving = draw_node(episode, draw_dispensable(episode));
     const uint32_t bit = 1u << node->number;
     const fl_id id = node->node->identity.incarnation;
+    list->voters_min--;
     make_trouble(episode);
     await_whole(episode, list->members & ~bit);
     if (episode->life->result->failed)
@@ -553,6 +606,8 @@ static void play_any(struct episode *episode, bool is_last)
         remove_and_return(episode);
     else if (kind == 4 && are_all_connected(episode))
         start_namesake(episode);
+    else if (kind == 5 && count >= 3 && fl__chance_is(episode->chance, 600))
+        return_volume(episode);
     else if (kind == 6)
         lose_listed(episode);
     else if (kind == 7)

@@ -197,7 +197,8 @@ static void ask_leader(struct fl__life_node *node, const struct fl_node *open)
     const struct fl_node_change change = {.what = FL_CHANGE_REPLACE,
                                           .name = node->name,
                                           .id = open->identity.incarnation,
-                                          .address = node->peer};
+                                          .address = node->peer,
+                                          .is_learner = life->member_list->learners >> node->number & 1};
     const uint32_t first = (uint32_t)fl__chance_below(&life->member_list->chance, life->plan.count);
     process->ask_at = fl__life_now(life) + ASK_EVERY_US;
     for (uint32_t k = 0; k < life->plan.count && !process->is_asking; k++) {

@@ -67,13 +67,17 @@ static void check_members(const struct fl__life_node *node, const struct fl__lis
 {
     const struct fl__roster *roster = &node->node->roster;
     bool is_replaced = !fl__roster_find(roster, list->living);
+    uint32_t voters = 0;
     for (uint32_t k = 0; k < roster->count; k++) {
+        voters += roster->kinds[k] == FL_VOTER || roster->kinds[k] == FL_JOINING;
         is_replaced |= roster->replaces[k] == list->living;
         if (roster->members[k].id == list->removed && roster->index > list->removed_by)
             fail(node, "M5", "has a configuration in which a removed member is back with its old data");
     }
     if (list->living != 0 && is_replaced)
         fail(node, "M4", "has a configuration that replaces a member that runs and is connected");
+    if (roster->index >= list->voters_from && voters < list->voters_min)
+        fail(node, "M7", "has a configuration with fewer voters, although the operator has removed none");
 }
 
 void fl__listed_rules_check(struct fl_sim_life *life)

@@ -9,7 +9,9 @@
  *   M5  A removed member never becomes a member again with its old data.
  *   M6  Without a quorum, the empty nodes wait and say why. None becomes a voter, and none uses its
  *       directory unless a node still knew a leader.
- *   V17 After the faults, each node of a cluster that has a quorum becomes a voter, with no operator. */
+ *   M7  Only the operator lowers the number of voters.
+ *   V17 After the faults, each node of a cluster that has a quorum becomes a voter, with no operator. No
+ *       other member is left, such as the successor of a node whose volume has returned. */
 #ifndef FL_SIM_NODES_LISTED_RULES_H
 #define FL_SIM_NODES_LISTED_RULES_H
 
@@ -28,7 +30,7 @@ struct fl__listed_rules_record {
     fl_time_us led_at; /* When a node last knew a leader. */
 };
 
-/* M1 to M5, for all open nodes. */
+/* M1 to M5 and M7, for all open nodes. */
 void fl__listed_rules_check(struct fl_sim_life *life);
 /* M1 and M6, for a decision of this node. */
 void fl__listed_rules_check_plan(const struct fl__life_node *node, const struct fl_discovery_plan *plan);

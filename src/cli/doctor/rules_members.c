@@ -1,0 +1,58 @@
+/* rules_members.c - doctor's rules about the configuration: two members of one name, and two voters. */
+#include "cli/common/cli.h"
+#include "cli/doctor/doctor.h"
+
+#define DROP_LEVEL 12 /* A leader that knows this level drops an abandoned successor. */
+
+void fl__rules_members_namesakes(const struct fl__exam *exam, struct fl__findings *out)
+{
+    const struct fl__survey *survey = &exam->survey;
+    for (unsigned i = 0; survey->leader < survey->count && i < survey->count; i++) {
+        const struct fl__view *view = &survey->views[i], *leader = &survey->views[survey->leader];
+        if (view->successor.id[0] == '\0')
+            continue;
+        struct fl__finding *finding =
+            fl__finding_add(out, FL__WARNING, FL__CODE_NAMESAKES, "two members are named %s", view->name);
+        fl__finding_say(finding, "now", "the original runs at %s; a new node at %s was to replace it, and %s",
+                        view->peer_listed, view->successor.peer,
+                        view->successor.connected ? "runs too" : "does not answer");
+        if (view->successor.connected) {
+            fl__finding_say(finding, "then", "the new node takes the place once it has caught up");
+            fl__finding_say(finding, "do", "to keep the original, stop the new node");
+        } else if (leader->level_known >= DROP_LEVEL) {
+            fl__finding_say(finding, "then",
+                            "the leader removes the new node once the original has caught up");
+        } else {
+            fl__finding_say(finding, "do", "send to the leader, %s: FAIRLEAD MEMBER REMOVE %s ID %s",
+                            leader->address, view->name, view->successor.id);
+        }
+    }
+}
+
+/* A learner that does not get a vote by itself; NULL: there is none. */
+static const struct fl__view *find_learner(const struct fl__survey *survey)
+{
+    for (unsigned i = 0; i < survey->count; i++) {
+        const struct fl__view *view = &survey->views[i];
+        if (view->connected && !view->voter && !view->wants_vote && !view->old_votes)
+            return view;
+    }
+    return NULL;
+}
+
+void fl__rules_members_two_voters(const struct fl__exam *exam, struct fl__findings *out)
+{
+    if (exam->survey.voters != 2)
+        return;
+    const struct fl__view *learner = find_learner(&exam->survey);
+    struct fl__finding *finding =
+        fl__finding_add(out, FL__WARNING, FL__CODE_TWO_VOTERS, "the cluster has only two voters");
+    fl__finding_say(finding, "then", "if either of them fails, the cluster is unavailable");
+    if (learner != NULL)
+        fl__finding_say(finding, "do", "%s member add %s %s%s", exam->program, learner->name, learner->peer,
+                        exam->options);
+    else if (exam->is_local)
+        fl__finding_say(finding, "do", "%s up 3%s", exam->program, exam->dir_option);
+    else
+        fl__finding_say(finding, "do", "add a third node: %s help member", exam->program);
+}

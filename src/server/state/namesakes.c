@@ -1,0 +1,17 @@
+/* namesakes.c - chooses one of two members that have the same name: see namesakes.h. */
+#include "server/state/namesakes.h"
+
+#include <string.h>
+
+bool fl__namesakes_is_hidden(const struct fl_node_status *status, const struct fl_node_peer *peer)
+{
+    for (uint32_t k = 0; k < status->peer_count; k++) {
+        const struct fl_node_peer *other = &status->peers[k];
+        if (other == peer || strcmp(other->member.name, peer->member.name) != 0)
+            continue;
+        if (peer->self || other->self)
+            return other->self;
+        return peer->replaces == other->member.id ? other->up : !peer->up;
+    }
+    return false;
+}
