@@ -358,7 +358,7 @@ if(TARGET fl_host AND NOT FL_SANITIZE AND NOT FL_FUZZ AND NOT FL_COVERAGE)
     install(TARGETS fairlead_shared EXPORT fairlead INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
     install(TARGETS fairlead_static EXPORT fairlead-static INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
     install(FILES include/fairlead/raft.h include/fairlead/io.h include/fairlead/node.h include/fairlead/backup.h
-                  include/fairlead/discovery.h include/fairlead/placement.h
+                  include/fairlead/discovery.h include/fairlead/placement.h include/fairlead/inspect.h
             DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/fairlead)
 
     # The prefix is found from where the file lies, so the installed tree may be moved.

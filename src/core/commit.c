@@ -24,7 +24,7 @@ void fl__commit_hurry(struct fl_raft *raft, struct fl__peer *peer, fl_index inde
         peer->hurry = index;
     peer->awaited = fl__max(peer->awaited, index);
     fl__commit_maybe_hurry(raft, peer);
-    fl__follower_commit_maybe_announce(raft, peer);
+    fl__follower_commit_maybe_announce(raft);
 }
 
 void fl__commit_to(struct fl_raft *raft, fl_index index)

@@ -13,8 +13,12 @@
  * is a prefix of the leader's, so its configuration is one by which the leader could have counted.
  *
  * A follower's commit index can thus be higher than the leader's, but never higher than an index that the
- * leader has announced. Reads wait until that index is committed (read.c). */
+ * leader has announced. Reads wait until that index is committed (read.c). So the leader announces only what
+ * it will commit within about a round trip anyway, even if the follower that waits for it fails. */
 #include "core.h"
+
+#define SIZE_DEFAULT ((uint64_t)64 << 10)
+#define SLOW_PART 4 /* Of an election time-out: a voter that takes longer to store entries is slow. */
 
 /* ------------------------------------------------------------------------------------------------- leader */
 
@@ -30,19 +34,43 @@ static bool can_commit_alone(const struct fl_raft *raft, const struct fl__peer *
     return fl__members_are_majority(raft, (uint64_t)1 << peer->slot);
 }
 
+/* The highest index that the peer will have stored within about a round trip: it holds the entries, or they
+ * are small and on their way, and it has stored the last ones quickly. */
+static fl_index stored_soon(const struct fl_raft *raft, const struct fl__peer *peer)
+{
+    const struct fl_raft_config *config = &raft->config;
+    const fl_time_us slow_us = fl__max(config->heartbeat_us, config->election_timeout_us / SLOW_PART);
+    const uint64_t size_max = config->announce_size_max != 0 ? config->announce_size_max : SIZE_DEFAULT;
+    fl_index index = peer->match;
+    uint64_t size = 0;
+    for (uint32_t k = 0; k < peer->flight_count && peer->took <= slow_us; k++) {
+        const struct fl__flight *flight = &peer->flights[(peer->flight_first + k) % config->window_messages];
+        size += flight->size;
+        if (flight->prev > index || size > size_max || raft->now - flight->sent_at > slow_us)
+            break;
+        index = flight->last;
+    }
+    return index;
+}
+
 /* Only what somebody waits for is announced, because reads must wait for all that is announced. */
 static fl_index index_to_announce(const struct fl_raft *raft, const struct fl__peer *peer)
 {
+    const fl_index known = fl__max(raft->commit, peer->announced);
     fl_index index = fl__min(raft->durable, peer->awaited);
-    if (index <= raft->commit || index <= peer->announced)
+    if (index <= known || !may_announce(raft) || !can_commit_alone(raft, peer))
         return 0;
-    return may_announce(raft) && can_commit_alone(raft, peer) ? index : 0;
+    for (const struct fl__peer *other = raft->peers; other < raft->peers + raft->peer_count; other++)
+        if (other->voter && (other->is_up || other == peer))
+            index = fl__min(index, stored_soon(raft, other));
+    return index > known ? index : 0;
 }
 
-void fl__follower_commit_maybe_announce(struct fl_raft *raft, struct fl__peer *peer)
+void fl__follower_commit_maybe_announce(struct fl_raft *raft)
 {
-    if (index_to_announce(raft, peer) > 0)
-        fl__peer_want(raft, peer, FL__DO_SYNCED);
+    for (struct fl__peer *peer = raft->peers; peer < raft->peers + raft->peer_count; peer++)
+        if (peer->awaited > raft->commit && index_to_announce(raft, peer) > 0)
+            fl__peer_want(raft, peer, FL__DO_SYNCED);
 }
 
 bool fl__follower_commit_fill_announcement(struct fl_raft *raft, struct fl__peer *peer)

@@ -97,9 +97,7 @@ static void advance_durable(struct fl_raft *raft)
         return;
     }
     fl__commit_count(raft);
-    for (uint32_t k = 0; k < raft->peer_count; k++)
-        if (raft->peers[k].awaited > raft->commit)
-            fl__follower_commit_maybe_announce(raft, &raft->peers[k]);
+    fl__follower_commit_maybe_announce(raft);
 }
 
 void fl__persist_damaged(struct fl_raft *raft)

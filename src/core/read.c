@@ -140,13 +140,12 @@ static void start_round(struct fl_raft *raft)
         raft->late_at = raft->now + raft->config.heartbeat_us / LATE_PART;
 }
 
-/* A leader of 0.2.0 or earlier keeps one request of each follower. If that needs a round, a newer request
- * takes its place and waits for a newer round, so a steady stream of requests would get no answer. Once any
- * feature is allowed, no member is that old. */
-static bool may_overlap_requests(struct fl_raft *raft)
+/* A leader of 0.2.0 or earlier keeps one request of each follower. A newer request takes its place and waits
+ * for a newer round, so a steady stream of requests would get no answer. Once any feature is allowed, no
+ * member is that old. */
+static bool may_overlap_requests(const struct fl_raft *raft)
 {
-    const struct fl__peer *leader = fl__peer_find(raft, raft->leader);
-    return raft->allowed != 0 || (leader && fl__members_are_majority(raft, (uint64_t)1 << leader->slot));
+    return raft->allowed != 0 || raft->leader_overlaps;
 }
 
 static void ask_leader(struct fl_raft *raft)
@@ -297,6 +296,7 @@ void fl__read_on_request(struct fl_raft *raft, const struct fl_message *message)
 void fl__read_fill_reply(struct fl_raft *raft, struct fl__peer *peer)
 {
     struct fl_message *message = fl__message_start(raft, peer, FL_MSG_READ_REPLY);
+    message->granted = true;
     message->commit = raft->commit;
     message->number = peer->reads.confirmed;
     message->round = peer->reads.boot;
@@ -312,6 +312,7 @@ void fl__read_on_reply(struct fl_raft *raft, const struct fl_message *message)
         return;
     if (message->number > raft->read_asked)
         return;
+    raft->leader_overlaps = message->granted;
     for (; raft->rounds_confirmed < raft->round_count; raft->rounds_confirmed++) {
         struct fl__round *round = &raft->rounds[raft->rounds_confirmed];
         if (round->number > message->number)
@@ -326,6 +327,13 @@ void fl__read_on_reply(struct fl_raft *raft, const struct fl_message *message)
     fl__commit_to(raft, fl__min(message->commit, raft->held));
     fl__follower_commit_on_announcement(raft, message);
     end_rounds(raft);
+}
+
+fl_index fl_raft_read_awaits(const struct fl_raft *raft)
+{
+    if (raft->round_count > 0 && raft->role == FL_LEADER && raft->commit < raft->opening)
+        return raft->opening;
+    return raft->rounds_confirmed > 0 ? raft->rounds[0].announced : 0;
 }
 
 void fl__read_repeat(struct fl_raft *raft)

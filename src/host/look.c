@@ -330,6 +330,7 @@ void fl_node_status(const struct fl_node *node, struct fl_node_status *out)
     out->lease_us = node->options.lease_us;
     out->lease_left_us = fl__lease_left_us(node);
     out->lease_reads = node->status.lease_reads;
+    out->read_delay = fl__reads_delay(node, &out->read_index);
     out->leader_changes = fl__events_leader_changes(node);
     out->committed = node->committed_count;
     out->refused = node->refused_count;

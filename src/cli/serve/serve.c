@@ -166,6 +166,7 @@ static void set_node(struct serving *serving)
     node->segment_size = fl__settings_number(settings, "segment-size");
     node->catch_up_rate = fl__settings_number(settings, "catch-up-rate");
     node->scrub_rate = fl__settings_number(settings, "scrub-rate");
+    node->no_follower_commit = strcmp(fl__settings_text(settings, "follower-commit"), "off") == 0;
     node->upgrade =
         strcmp(fl__settings_text(settings, "upgrade"), "manual") == 0 ? FL_UPGRADE_MANUAL : FL_UPGRADE_AUTO;
     while (node->pass == 0 && getrandom(&node->pass, sizeof node->pass, 0) > 0)

@@ -20,6 +20,7 @@
 
 #include <fairlead/discovery.h>
 
+#include "host/common/options.h"
 #include "host/common/thread_check.h"
 #include "host/members/discovery_rules.h"
 #include "host/net/channel.h"
@@ -176,6 +177,7 @@ static void fill_config(struct fl_node *node, struct fl_raft_config *config)
     config->election_timeout_us = node->options.election_timeout_us;
     config->heartbeat_us = node->options.heartbeat_us;
     config->lease_us = node->options.lease_us;
+    config->announce_size_max = fl__options_part_size(&node->options); /* A heartbeat may wait for as much. */
     config->members_max = FL_MEMBERS_MAX;
     config->runs_max = limits->terms;
     config->outline_runs_max = limits->terms < FL__FRAME_RUNS_MAX ? limits->terms : FL__FRAME_RUNS_MAX;

@@ -65,7 +65,8 @@ static void maybe_allow(struct fl_node *node)
         return;
     }
     node->lease->is_allowed = true;
-    fl_raft_allow(node->raft, FL_ALLOW_FOLLOWER_COMMIT | FL_ALLOW_LEASES);
+    fl_raft_allow(node->raft,
+                  (node->options.no_follower_commit ? 0 : FL_ALLOW_FOLLOWER_COMMIT) | FL_ALLOW_LEASES);
 }
 
 void fl__lease_on_transfer_failed(struct fl_node *node)

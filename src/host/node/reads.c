@@ -25,6 +25,9 @@ struct fl__reads {
     struct fl__queue fresh;
     struct fl__queue asked;     /* request->sequence is the core's ticket. */
     struct fl__queue confirmed; /* request->index is to be applied first. */
+    /* While a read is answered because its time has run out: its queue, and its index. */
+    const struct fl__queue *expiring;
+    fl_index expiring_index;
 
     struct fl__queue waits;
     fl_time_us waits_deadline;         /* The earliest of them. */
@@ -311,11 +314,42 @@ int fl__reads_on_progress(struct fl_node *node, const struct fl__slot *slot, con
 
 /* --------------------------------------------------------------------------------------------------- ends */
 
+static fl_time_us head_expires(const struct fl__queue *queue)
+{
+    return queue->head ? queue->head->expires : UINT64_MAX;
+}
+
 static void expire_queue(struct fl_node *node, struct fl__queue *queue, fl_time_us now)
 {
     struct fl_request *head;
-    while ((head = queue->head) && head->expires <= now)
+    while ((head = queue->head) && head->expires <= now) {
+        node->reads->expiring = queue;
+        node->reads->expiring_index = head->index;
         answer(node, queue, head, FL_EUNAVAILABLE);
+        node->reads->expiring = NULL;
+    }
+}
+
+enum fl_read_delay fl__reads_delay(const struct fl_node *node, fl_index *index)
+{
+    const struct fl__reads *reads = node->reads;
+    const struct fl__queue *queue = reads->expiring         ? reads->expiring
+                                    : reads->confirmed.head ? &reads->confirmed
+                                    : reads->asked.head     ? &reads->asked
+                                                            : &reads->fresh;
+    *index = 0;
+    if (!reads->expiring && head_expires(queue) > node->now + node->options.request_timeout_us / 2)
+        return FL_READ_NOT_DELAYED;
+    if (queue == &reads->confirmed) {
+        *index = reads->expiring ? reads->expiring_index : queue->head->index;
+        return FL_READ_BEHIND;
+    }
+    if (!node->raft || !node->status.has_leader)
+        return FL_READ_NO_LEADER;
+    *index = fl_raft_read_awaits(node->raft);
+    if (*index == 0)
+        return FL_READ_UNCONFIRMED;
+    return node->status.role == FL_LEADER ? FL_READ_UNCOMMITTED : FL_READ_BEHIND;
 }
 
 void fl__reads_expire(struct fl_node *node, fl_time_us now)
@@ -327,11 +361,6 @@ void fl__reads_expire(struct fl_node *node, fl_time_us now)
     expire_queue(node, &reads->fresh, now);
     if (reads->waits_deadline <= now)
         look_at_waits(node, now);
-}
-
-static fl_time_us head_expires(const struct fl__queue *queue)
-{
-    return queue->head ? queue->head->expires : UINT64_MAX;
 }
 
 fl_time_us fl__reads_deadline(const struct fl_node *node)

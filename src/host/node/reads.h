@@ -24,6 +24,8 @@ void fl__reads_progress(struct fl_node *node); /* Looks at waits, and at who ask
 FL_MUST_USE int fl__reads_on_progress(struct fl_node *node, const struct fl__slot *slot,
                                       const struct fl__frame *frame);
 void fl__reads_leader_changed(struct fl_node *node);
+/* For struct fl_node_status. */
+enum fl_read_delay fl__reads_delay(const struct fl_node *node, fl_index *index);
 bool fl__reads_is_ready(const struct fl_node *node);
 void fl__reads_expire(struct fl_node *node, fl_time_us now);
 fl_time_us fl__reads_deadline(const struct fl_node *node);

@@ -28,6 +28,7 @@
     ROW("dir", TEXT, "", IN(settings.directory), SHOWN),
     ROW("election-timeout", NUMBER(0, 0), NULL, IN(options.node.election_timeout_us), .unit = 1000, SHOWN),
     ROW("follower", CHOICE("forward, moved"), NULL, IN(options.follower), OPTION),
+    ROW("follower-commit", CHOICE("on, off"), NULL, IN(options.node.no_follower_commit), SHOWN),
     ROW("heartbeat", NUMBER(0, 0), NULL, IN(options.node.heartbeat_us), .unit = 1000, SHOWN),
     ROW("latency-tracking", FLAG, "yes", IN(settings.is_tracked)),
     ROW("latency-tracking-info-percentiles", TEXT, "50 99 99.9", .get = get_percentiles, .set = set_percentiles),

@@ -20,10 +20,11 @@
 /* clang-format off */
 static const struct fl_explanation explanations[] = {
     {FL__CODE_NO_QUORUM, "CLUSTERDOWN", "no quorum, or no leader",
-     "The node waited for a leader, and found none in time. The command is in no log: nothing was written, and you can "
+     "The node waited for a leader, or for its answer, until the time-out. The command is in no log: nothing was written, and you can "
      "safely send it again.",
-     "Fewer than a majority of the voters are up and connected. Or they are still electing a leader, which "
-     "takes about an election time-out. Or the disks of a majority do not respond.",
+     "The error begins with the cause. No quorum: fewer than a majority of the voters are up, connected and "
+     "answering. No leader: an election is under way. No answer: the leader, or the link to it, is too slow. "
+     "No commit: a majority stores entries too slowly, or catches up. Behind: this node catches up; ask another.",
      "See which nodes are down: fairlead status. Start them, or repair the network between them. Writes work "
      "again as soon as a majority is up and connected."},
     {FL__CODE_STOPPING, "CLUSTERDOWN", "the node is stopping",
@@ -230,9 +231,44 @@ static void explain_damage(struct fl__reply *reply, struct fl_server *server, co
               (unsigned long long)status.fatal, what, command);
 }
 
-/* Says why nobody could be asked: too few voters, or enough of them but no leader. */
-static void explain_no_quorum(struct fl__reply *reply, struct fl_server *server, const char *what)
+static bool loads_snapshot(const struct fl_node_status *status)
 {
+    for (uint32_t k = 0; k < FL_JOBS_MAX; k++)
+        if (status->jobs[k].kind == FL_JOB_LOAD)
+            return true;
+    return false;
+}
+
+/* Why a call has timed out on a node that knows a leader, and reaches enough voters. */
+static void explain_delay(struct fl__reply *reply, const struct fl_node_status *status, bool is_write)
+{
+    const enum fl_read_delay delay = status->read_delay;
+    char cause[2 * FL_NAME_MAX + 128];
+    if (loads_snapshot(status))
+        snprintf(cause, sizeof cause, "behind: %s loads a snapshot", status->name);
+    else if (is_write)
+        snprintf(cause, sizeof cause, "no answer: the leader has not taken the write from %s", status->name);
+    else if (delay == FL_READ_BEHIND)
+        snprintf(cause, sizeof cause,
+                 "behind: %s has applied entry %" PRIu64 ", and the read needs entry %" PRIu64, status->name,
+                 status->applied, status->read_index);
+    else if (delay == FL_READ_UNCOMMITTED)
+        snprintf(cause, sizeof cause,
+                 "no commit: reads at %s wait until a majority has stored entry %" PRIu64, status->name,
+                 status->read_index);
+    else if (delay == FL_READ_UNCONFIRMED)
+        snprintf(cause, sizeof cause, "no answer: the leader has not confirmed the read to %s", status->name);
+    else
+        snprintf(cause, sizeof cause, "no commit: the read at %s waits for a new entry of the log",
+                 status->name);
+    fl__error(reply, FL__CODE_NO_QUORUM, "%s; %s, safe to retry", cause,
+              is_write ? "not written" : "not read");
+}
+
+/* Says why nobody could be asked, or why nobody has answered in time. */
+static void explain_no_quorum(struct fl__reply *reply, struct fl_server *server, bool is_write)
+{
+    const char *what = is_write ? "not written" : "not read";
     if (server->node == NULL) {
         fl__error(reply, FL__CODE_NO_QUORUM, "no quorum: the node is not open; %s, safe to retry", what);
         return;
@@ -254,7 +290,13 @@ static void explain_no_quorum(struct fl__reply *reply, struct fl_server *server,
         return;
     }
     /* A leader that reaches enough of them but is not confirmed: their disks hang or are damaged. */
-    bool is_unconfirmed = up >= needed && status.role == FL_LEADER && !status.ready;
+    const enum fl_read_delay delay = is_write ? FL_READ_NOT_DELAYED : status.read_delay;
+    bool is_unconfirmed = up >= needed && status.role == FL_LEADER &&
+                          (delay == FL_READ_NOT_DELAYED ? !status.ready : delay == FL_READ_UNCONFIRMED);
+    if (status.has_leader && !is_unconfirmed && (up >= needed || delay == FL_READ_BEHIND)) {
+        explain_delay(reply, &status, is_write);
+        return;
+    }
     fl__error(reply, FL__CODE_NO_QUORUM, "%s: %s reaches %u of %u, needs %u%s; %s, safe to retry",
               up < needed || is_unconfirmed ? "no quorum" : "no leader", server->settings.name, (unsigned)up,
               (unsigned)voters, (unsigned)needed, is_unconfirmed ? " that confirm" : "", what);
@@ -281,7 +323,7 @@ void fl__error_outcome(struct fl__reply *reply, struct fl_server *server, int ou
     case FL_EUNAVAILABLE:
     case FL_ENOLEADER:
     case FL_ENOTLEADER:
-        explain_no_quorum(reply, server, what);
+        explain_no_quorum(reply, server, is_write);
         return;
     case FL_ESTOPPED:
         fl__error(reply, FL__CODE_STOPPING, "%s is stopping; %s, safe to retry", server->settings.name, what);

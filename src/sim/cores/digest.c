@@ -146,6 +146,7 @@ static uint64_t fold_rounds(uint64_t sum, const struct fl_raft *raft)
 static uint64_t fold_features(uint64_t sum, const struct fl_raft *raft)
 {
     sum = fold(fold(fold(sum, raft->allowed), raft->leader_synced), raft->promised_until);
+    sum = fold(sum, raft->leader_overlaps);
     if (raft->role != FL_LEADER) /* A promise waits to be sent only while the term is not durable. */
         return fold(sum, fl__persist_is_term_durable(raft) ? 0 : raft->lease_asked_at);
     sum = fold(fold(sum, raft->announced), raft->announce_from);

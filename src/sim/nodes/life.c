@@ -132,6 +132,7 @@ void fl__life_run(struct fl_sim_life *life, fl_time_us until, uint64_t events_ma
         fl__census_take(life);
         fl__leases_check(life);
         fl__leader_faults_look(life);
+        fl__prompt_reads_check(life);
         if (life->fault_at <= fl__life_now(life)) {
             strike(life);
             look_after_all(life);

@@ -16,6 +16,7 @@
 #include "sim/nodes/leases.h"
 #include "sim/nodes/membership_faults.h"
 #include "sim/nodes/preferred_leader.h"
+#include "sim/nodes/prompt_reads.h"
 #include "sim/nodes/upgrade.h"
 
 struct fl__census;
@@ -122,6 +123,7 @@ struct fl_sim_life {
     struct fl__preferred_leader preferred;
     struct fl__leases leases;
     struct fl__leader_faults leader_faults;
+    struct fl__prompt_reads prompt_reads;
     struct fl__fatal_entries *fatal_entries; /* NULL: no entry is fatal. */
     struct fl__listed_cluster *member_list;  /* NULL: the nodes are told to bootstrap or to join. */
     uint8_t cluster_id[16];

@@ -133,6 +133,7 @@ static void open_node(struct fl__life_node *node)
     char text[400];
     fill_options(node, members, &join, &options);
     options.lease_us = fl__leases_choose(node);
+    options.no_follower_commit = fl__mix64(life->plan.seed + node->number) % 16 == 0;
     if (node->listed) {
         fl__listed_node_fill_options(node, &options);
         if (fl__listed_node_open_bare(node, &options))

@@ -212,6 +212,68 @@ static void lead(struct single *single, const char *kinds, uint32_t allowed)
     single_take(single);
 }
 
+/* Proposes an entry for which replica 2 waits, and reports it as sent with that size to the replicas up to
+ * `reached`. Returns whether the leader announces it. */
+static bool announces_next(struct single *single, uint64_t size, fl_id reached)
+{
+    fl_index index;
+    single_clear(single);
+    single->send_all = false;
+    assert_int_equal(single_propose(single, 1, &index), FL_OK);
+    fl_raft_hurry(single->raft, 2, index);
+    single_persist(single);
+    for (fl_id peer = 2; peer <= reached; peer++) {
+        const struct fl_message *sent = single_sent(single, FL_MSG_APPEND, peer, 0);
+        assert_int_equal(fl_raft_sent(single->raft, peer, sent->term, sent->number, sent->last, size), FL_OK);
+        single_take(single);
+    }
+    const struct fl_message *announcement;
+    for (uint32_t n = 0; (announcement = single_sent(single, FL_MSG_SYNCED, 2, n)) != NULL; n++)
+        if (announcement->last == index)
+            return true;
+    return false;
+}
+
+static void test_a_leader_announces_only_what_each_voter_will_store_soon(void **state)
+{
+    enum { ORDINARY, LARGE, NOT_SENT, OTHER_LAGS, OTHER_IS_DOWN, OVERDUE, BEHIND_LARGE, CASE_COUNT };
+    (void)state;
+    for (int k = 0; k < CASE_COUNT; k++) {
+        struct single single;
+        lead(&single, "vvv", FL_ALLOW_FOLLOWER_COMMIT);
+        single_persist(&single);
+        if (k == OTHER_IS_DOWN)
+            fl_raft_peer_down(single.raft, single.now, 3);
+        if (k == OVERDUE)
+            single_tick(&single, single.config.election_timeout_us / 3);
+        if (k == BEHIND_LARGE)
+            assert_false(announces_next(&single, 1 << 20, 3));
+        const fl_id reached = k == NOT_SENT ? 1 : k == OTHER_LAGS || k == OTHER_IS_DOWN ? 2 : 3;
+        if (announces_next(&single, k == LARGE ? 1 << 20 : 100, reached) !=
+            (k == ORDINARY || k == OTHER_IS_DOWN))
+            fail_msg("case %d", k);
+        single_release(&single);
+    }
+}
+
+static void test_a_leader_announces_nothing_while_a_voter_stores_slowly(void **state)
+{
+    struct single single;
+    (void)state;
+    lead(&single, "vvv", FL_ALLOW_FOLLOWER_COMMIT);
+    single_persist(&single);
+    for (int k = 0; k < 20; k++) {
+        const fl_time_us took_us = k < 10 ? single.config.election_timeout_us : 1000 * 10;
+        const fl_index last = single_look(&single).last;
+        single_tick(&single, took_us);
+        acknowledge(&single, 2, last, 0);
+        acknowledge(&single, 3, last, 0);
+        const bool announces = announces_next(&single, 100, 3);
+        assert_true(k == 9 ? !announces : k != 19 || announces);
+    }
+    single_release(&single);
+}
+
 static void test_a_leader_announces_what_is_awaited_once_it_is_durable(void **state)
 {
     struct single single;
@@ -296,6 +358,8 @@ int main(void)
         cmocka_unit_test(test_only_the_current_leaders_announcement_counts),
         cmocka_unit_test(test_a_follower_with_damage_or_a_loss_waits_for_the_leader),
         cmocka_unit_test(test_a_followers_read_waits_until_the_announced_entry_is_committed),
+        cmocka_unit_test(test_a_leader_announces_only_what_each_voter_will_store_soon),
+        cmocka_unit_test(test_a_leader_announces_nothing_while_a_voter_stores_slowly),
         cmocka_unit_test(test_a_leader_announces_what_is_awaited_once_it_is_durable),
         cmocka_unit_test(test_a_leader_announces_nothing_that_is_useless_or_not_allowed),
         cmocka_unit_test(test_a_leaders_read_waits_for_what_was_announced_before_it_and_no_more),

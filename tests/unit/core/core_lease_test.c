@@ -393,9 +393,12 @@ static void test_a_lease_read_waits_for_an_announced_entry_and_stops_further_ann
     assert_null(single_sent(&single, FL_MSG_SYNCED, 2, 0));
     assert_true(reads_at_once(&single));
     single_tick(&single, single.config.election_timeout_us); /* Nobody reads any more. */
-    fl_raft_hurry(single.raft, 2, first + 1);
+    acknowledge(&single, 2, first + 1, 0);
+    acknowledge(&single, 3, first + 1, 0);
+    assert_int_equal(single_propose(&single, 1, &first), FL_OK);
+    fl_raft_hurry(single.raft, 2, first);
     single_take(&single);
-    assert_int_equal(single_sent(&single, FL_MSG_SYNCED, 2, 0)->last, first + 1);
+    assert_int_equal(single_sent(&single, FL_MSG_SYNCED, 2, 0)->last, first);
     single_release(&single);
 }
 

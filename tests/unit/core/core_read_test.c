@@ -425,6 +425,7 @@ static void follow(struct single *single)
 {
     const struct fl_run runs[] = {{2, 1}};
     single_init(single, 3, 5, runs, 1, 9);
+    fl_raft_allow(single->raft, FL_ALLOW_FOLLOWER_COMMIT);
     hear(single, 2, 5);
     single_clear(single);
 }
@@ -519,28 +520,41 @@ static void test_a_followers_requests_overlap_and_a_reply_answers_all_earlier_on
     single_release(&single);
 }
 
-/* An older leader that needs a round keeps only a follower's newest request, and so would answer none for as
- * long as new ones arrive. */
-static void test_requests_that_need_a_round_overlap_only_once_no_member_is_older(void **state)
+/* Whether the second of two new requests leaves at once. The leader then answers both. */
+static bool overlaps(struct single *single, bool is_granted)
+{
+    single_clear(single);
+    struct fl_message reply = make_reply(ask_and_take(single));
+    const fl_ticket second = ask_and_take(single);
+    const bool is_sent = single_sent(single, FL_MSG_READ, 2, 1) != NULL;
+    reply.term = single_look(single).term;
+    reply.granted = is_granted;
+    assert_int_equal(single_receive(single, &reply), FL_OK);
+    assert_int_equal(single_sent(single, FL_MSG_READ, 2, 1)->number, second);
+    reply.number = second;
+    assert_int_equal(single_receive(single, &reply), FL_OK);
+    return is_sent;
+}
+
+/* An older leader keeps only a follower's newest request, and so would answer none for as long as new ones
+ * arrive. The first release does that with three voters too. */
+static void test_requests_overlap_only_once_the_leader_is_known_to_take_that(void **state)
 {
     const struct fl_run runs[] = {{2, 1}};
-    struct single single;
     (void)state;
-    single_init(&single, 5, 5, runs, 1, 9);
-    hear(&single, 2, 5);
-    single_clear(&single);
-    fl_ticket first = ask_and_take(&single), second = ask_and_take(&single);
-    assert_null(single_sent(&single, FL_MSG_READ, 2, 1));
-    struct fl_message reply = make_reply(first);
-    assert_int_equal(single_receive(&single, &reply), FL_OK);
-    check_answer(&single, first, FL_OK, 7);
-    assert_int_equal(single_sent(&single, FL_MSG_READ, 2, 1)->number, second);
-
-    fl_raft_allow(single.raft, FL_ALLOW_FOLLOWER_COMMIT);
-    fl_ticket third = ask_and_take(&single);
-    assert_non_null(single_sent(&single, FL_MSG_READ, 2, 2));
-    assert_int_equal(single_sent(&single, FL_MSG_READ, 2, 2)->number, third);
-    single_release(&single);
+    for (uint32_t voters = 3; voters <= 5; voters += 2) {
+        struct single single;
+        single_init(&single, voters, 5, runs, 1, 9);
+        hear(&single, 2, 5);
+        assert_false(overlaps(&single, false));
+        assert_false(overlaps(&single, true));
+        assert_true(overlaps(&single, true));
+        hear(&single, 2, 6); /* The next leader may be an older one. */
+        assert_false(overlaps(&single, false));
+        fl_raft_allow(single.raft, FL_ALLOW_FOLLOWER_COMMIT);
+        assert_true(overlaps(&single, false));
+        single_release(&single);
+    }
 }
 
 /* A burst must not use up all requests: later reads would wait for a whole round trip. */
@@ -758,7 +772,7 @@ int main(void)
         cmocka_unit_test(test_a_follower_asks_its_leader),
         cmocka_unit_test(test_only_the_leaders_answer_to_this_very_request_counts),
         cmocka_unit_test(test_a_followers_requests_overlap_and_a_reply_answers_all_earlier_ones),
-        cmocka_unit_test(test_requests_that_need_a_round_overlap_only_once_no_member_is_older),
+        cmocka_unit_test(test_requests_overlap_only_once_the_leader_is_known_to_take_that),
         cmocka_unit_test(test_after_a_burst_requests_leave_with_a_pause_up_to_a_limit),
         cmocka_unit_test(test_a_follower_asks_again_while_it_is_not_answered),
         cmocka_unit_test(test_a_follower_whose_leader_changes_answers_no_leader),

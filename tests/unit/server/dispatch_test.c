@@ -53,7 +53,7 @@ static void test_a_definite_failure_of_a_write_says_that_it_was_not_written(void
     (void)state;
     expect_write_outcome(
         FL_EUNAVAILABLE,
-        "-CLUSTERDOWN no leader: n1 reaches 3 of 3, needs 2; not written, safe to retry [FL3001]\r\n");
+        "-CLUSTERDOWN no answer: the leader has not taken the write from n1; not written, safe to retry [FL3001]\r\n");
     expect_write_outcome(FL_ESTOPPED, "-CLUSTERDOWN n1 is stopping; not written, safe to retry [FL3002]\r\n");
     expect_write_outcome(FL_ELOGFULL,
                          "-OOM the log has reached its size limit (log-max); not written [FL3005]\r\n");
@@ -75,12 +75,44 @@ static void test_a_failure_of_a_read_says_that_it_was_not_read(void **state)
     (void)state;
     expect_read_outcome(
         FL_EUNAVAILABLE,
-        "-CLUSTERDOWN no leader: n1 reaches 3 of 3, needs 2; not read, safe to retry [FL3001]\r\n");
+        "-CLUSTERDOWN no commit: the read at n1 waits for a new entry of the log; not read, safe to retry [FL3001]\r\n");
     expect_read_outcome(FL_ESTOPPED, "-CLUSTERDOWN n1 is stopping; not read, safe to retry [FL3002]\r\n");
     expect_read_outcome(
         FL_EFULL,
         "-TRYAGAIN too many commands are waiting for an answer; not read, safe to retry [FL3007]\r\n");
     expect_read_outcome(FL_EIO, "-ERR an input or output operation failed; not read [FL3015]\r\n");
+}
+
+static void test_a_read_that_times_out_names_what_it_waited_for(void **state)
+{
+    static const struct {
+        enum fl_role role;
+        enum fl_read_delay delay;
+        const char *cause;
+    } cases[] = {
+        {FL_CANDIDATE, FL_READ_NO_LEADER, "no leader: n1 reaches 3 of 3, needs 2;"},
+        {FL_LEADER, FL_READ_UNCONFIRMED, "no quorum: n1 reaches 3 of 3, needs 2 that confirm;"},
+        {FL_LEADER, FL_READ_UNCOMMITTED, "no commit: reads at n1 wait until a majority has stored entry 99;"},
+        {FL_FOLLOWER, FL_READ_UNCONFIRMED, "no answer: the leader has not confirmed the read to n1;"},
+        {FL_FOLLOWER, FL_READ_BEHIND, ", and the read needs entry 99;"},
+    };
+    (void)state;
+    for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
+        struct world *world = world_create();
+        struct fl_io_stream *client = client_connect(world);
+        world->node->automatic = false;
+        client_send(client, "GET a\r\n");
+        world->node->status.role = cases[k].role;
+        world->node->status.has_leader = cases[k].role != FL_CANDIDATE;
+        world->node->status.read_delay = cases[k].delay;
+        world->node->status.read_index = 99;
+        node_answer(world->node, ASK_READ, FL_EUNAVAILABLE);
+        world_run(world);
+        const char *reply = client_take(client);
+        if (strstr(reply, cases[k].cause) == NULL)
+            fail_msg("case %zu: %s", k, reply);
+        world_destroy(world);
+    }
 }
 
 static void test_a_lost_quorum_is_told_from_a_missing_leader(void **state)
@@ -314,7 +346,8 @@ static void test_a_tick_that_fails_is_proposed_again_until_the_read_has_waited_t
     node_answer(world->node, ASK_PROPOSE, FL_EUNAVAILABLE);
     world_wait(world, 4000000);
     assert_non_null(
-        strstr(client_take(client), "-CLUSTERDOWN no leader: n1 reaches 3 of 3, needs 2; not read"));
+        strstr(client_take(client),
+               "-CLUSTERDOWN no commit: the read at n1 waits for a new entry of the log; not read"));
     world->node->holds_proposals = false;
     world_run(world);
     expect(client, "GET a", "$-1\r\n");
@@ -608,6 +641,7 @@ int main(void)
         cmocka_unit_test(test_an_unknown_outcome_is_a_timeout_and_nothing_that_clients_repeat),
         cmocka_unit_test(test_a_definite_failure_of_a_write_says_that_it_was_not_written),
         cmocka_unit_test(test_a_failure_of_a_read_says_that_it_was_not_read),
+        cmocka_unit_test(test_a_read_that_times_out_names_what_it_waited_for),
         cmocka_unit_test(test_a_lost_quorum_is_told_from_a_missing_leader),
         cmocka_unit_test(test_a_refusal_at_once_is_answered_in_turn),
         cmocka_unit_test(test_a_later_write_that_fails_first_waits_for_its_turn),

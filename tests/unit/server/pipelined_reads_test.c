@@ -110,11 +110,12 @@ static void test_an_unknown_write_ends_the_reads_ahead_of_it(void **state)
     node_apply_data(world->node, entry, fl__payload_command_size(args, 3), NULL);
     answer_read(world, FL_OK);
     answer_read(world, FL_OK);
-    expect_text(client,
-                "-CLUSTERDOWN no leader: n1 reaches 3 of 3, needs 2; not read, safe to retry [FL3001]\r\n"
-                "-TIMEOUT outcome unknown: it was sent to the log, not confirmed in 4000 ms; read before "
-                "retrying [FL3004]\r\n"
-                "$1\r\n2\r\n");
+    expect_text(
+        client,
+        "-CLUSTERDOWN no commit: the read at n1 waits for a new entry of the log; not read, safe to retry [FL3001]\r\n"
+        "-TIMEOUT outcome unknown: it was sent to the log, not confirmed in 4000 ms; read before "
+        "retrying [FL3004]\r\n"
+        "$1\r\n2\r\n");
     world_destroy(world);
 }
 
@@ -146,7 +147,8 @@ static void test_no_read_sees_a_state_that_came_with_writes_behind_it(void **sta
 #define UNKNOWN                                                                                              \
     "-TIMEOUT outcome unknown: it was sent to the log, not confirmed in 4000 ms; read before "               \
     "retrying [FL3004]\r\n"
-#define NOT_READ "-CLUSTERDOWN no leader: n1 reaches 3 of 3, needs 2; not read, safe to retry [FL3001]\r\n"
+#define NOT_READ                                                                                             \
+    "-CLUSTERDOWN no commit: the read at n1 waits for a new entry of the log; not read, safe to retry [FL3001]\r\n"
     expect_text(client, UNKNOWN NOT_READ UNKNOWN NOT_READ);
     world_destroy(world);
 }

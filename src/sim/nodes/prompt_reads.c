@@ -1,0 +1,106 @@
+/* prompt_reads.c - checks that writes do not delay the reads at a leader: see prompt_reads.h. */
+#include "sim/nodes/prompt_reads.h"
+
+#include "core/core.h"
+#include "host/node/host.h"
+#include "sim/common/sim.h"
+#include "sim/nodes/life.h"
+#include "sim/nodes/power.h"
+
+#include <inttypes.h>
+
+#define ROUND_TRIPS 3
+#define MESSAGE_SIZE UINT64_C(128)
+#define SETTLING_TIMEOUTS 2
+
+static bool works(const struct fl__life_node *node)
+{
+    return node->power == FL__POWER_ON && !fl__node_is_paused(node) && !node->node->is_failed &&
+           fl__memory_of(node->io)->hung_until <= fl__life_now(node->life) &&
+           node->disk->capacity == UINT64_MAX && node->node->raft != NULL && !node->node->raft->damaged;
+}
+
+/* Whether the follower works, and the leader exchanges messages with it. */
+static bool answers(const struct fl__life_node *leader, const struct fl__life_node *node)
+{
+    const struct fl__world *world = node->life->world;
+    if (!works(node) || world->cut[leader->number + 1][node->number + 1] ||
+        world->cut[node->number + 1][leader->number + 1])
+        return false;
+    const struct fl__peer *peer = fl__peer_find(leader->node->raft, node->node->identity.incarnation);
+    return peer != NULL && peer->is_up && node->node->status.term == leader->node->status.term;
+}
+
+/* A hash of all that could excuse a delay; 0: the rule does not apply now. */
+static uint64_t see_situation(const struct fl__life_node *leader)
+{
+    const struct fl_sim_life *life = leader->life;
+    const struct fl__world_settings *settings = &life->world->settings;
+    struct fl_raft *raft = leader->node->raft;
+    uint64_t hash = fl__mix64(life->strikes) ^ raft->term, peers = 0;
+    if (!works(leader) || raft->commit < raft->opening || settings->late_chance > 0 ||
+        settings->disk_rate > 0)
+        return 0;
+    for (const struct fl__life_node *node = life->nodes; node < life->nodes + life->plan.count; node++) {
+        if (node == leader || !answers(leader, node))
+            continue;
+        peers |= (uint64_t)1 << fl__peer_find(raft, node->node->identity.incarnation)->slot;
+        hash = fl__mix64(hash) ^ node->node->boot;
+    }
+    return fl__members_are_majority(raft, peers) ? (fl__mix64(hash) ^ leader->node->roster.index) | 1 : 0;
+}
+
+/* A slow link holds a heartbeat's worth of bytes, and a message may wait for one more part of that size. It
+ * also waits for the messages of all earlier rounds, of the leader's reads and of the follower's. */
+static fl_time_us round_trip_us(const struct fl_sim_life *life, uint32_t rounds)
+{
+    const struct fl__world_settings *settings = &life->world->settings;
+    fl_time_us way_us = settings->network_time_us_max + settings->file_time_us_max;
+    if (settings->link_rate > 0)
+        way_us += life->plan.heartbeat_us + rounds * MESSAGE_SIZE * FL__SECOND / settings->link_rate;
+    return 2 * way_us;
+}
+
+static uint32_t count_rounds(const struct fl_sim_life *life)
+{
+    uint32_t count = 0;
+    for (const struct fl__life_node *node = life->nodes; node < life->nodes + life->plan.count; node++)
+        count += node->power == FL__POWER_ON && node->node->raft != NULL ? node->node->raft->round_count : 0;
+    return count;
+}
+
+void fl__prompt_reads_check(struct fl_sim_life *life)
+{
+    struct fl__prompt_reads *check = &life->prompt_reads;
+    const fl_time_us now = fl__life_now(life);
+    const int number = fl__life_leader(life);
+    const uint64_t situation = number >= 0 ? see_situation(&life->nodes[number]) : 0;
+    if (situation == 0 || situation != check->situation) {
+        *check = (struct fl__prompt_reads){
+            .situation = situation, .settled_at = now + SETTLING_TIMEOUTS * life->plan.election_timeout_us};
+        return;
+    }
+    const struct fl_raft *raft = life->nodes[number].node->raft;
+    if (now < check->settled_at)
+        check->excused = raft->announced;
+    const bool is_judged = now >= check->settled_at && raft->commit >= check->excused;
+    const uint64_t round = is_judged && raft->round_count > 0 ? raft->rounds[0].number : 0;
+    if (round != check->round || round == 0) {
+        check->round = round;
+        check->round_since = now;
+    }
+    if (round == 0)
+        return;
+    /* Reads that wait for an announced entry pile up too, but put no messages on the link. */
+    const uint32_t rounds = raft->rounds_confirmed == 0 ? count_rounds(life) : 0;
+    check->rounds_max = rounds > check->rounds_max ? rounds : check->rounds_max;
+    if (now - check->round_since <=
+        ROUND_TRIPS * round_trip_us(life, check->rounds_max) + life->plan.heartbeat_us)
+        return;
+    char text[200];
+    snprintf(text, sizeof text,
+             "V15: %s exchanges messages with a majority, and a read has waited for %" PRIu64 " ms, for %s",
+             life->nodes[number].name, (now - check->round_since) / FL__MILLISECOND,
+             raft->rounds_confirmed > 0 ? "an announced entry" : "its round");
+    fl__life_fail(life, "V15", text);
+}
