@@ -13,10 +13,10 @@ async function removalWeakens(site) {
   await site.finding(4027, /n3 is running, but is no longer a member[^]*stop it/, [4017, 4030]);
   await site.stop('n3');
   site.asked = ['n1', 'n2'];
-  assert.match(await site.paste(await site.finding(4013, /voters is even: 2/), 'help member'), /member add/);
+  assert.match(await site.paste(await site.finding(4056, /only two voters/), 'help member'), /member add/);
   await site.join('n4');
   await site.expect(0, /3 of 3 up/, 'status');
-  await site.healthy(4013, 4027);
+  await site.healthy(4056, 4027);
 }
 
 async function removalWouldStopWrites(site) {
@@ -167,7 +167,7 @@ async function mistypedCommands(site) {
 }
 
 export const situations = [
-  { name: 'a removal would weaken the cluster', codes: [2003, 2006, 4013, 4027], run: removalWeakens },
+  { name: 'a removal would weaken the cluster', codes: [2003, 2006, 4056, 4027], run: removalWeakens },
   { name: 'a removal would stop writes', codes: [2002], run: removalWouldStopWrites },
   { name: 'the last voter is removed', codes: [2004], run: lastVoter },
   { name: 'a node that works is replaced', codes: [2005], run: replacedNodeWorks },

@@ -51,6 +51,7 @@ async function startNamesake(site, number) {
 async function namesakes(site) {
   site.options = ['--segment-size', '256KiB', '--catch-up-rate', '16KiB'];
   await site.found();
+  await site.cli('n1', 'setrange', 'padding', '8000000', 'x'); // Each new leader sends a first chunk at once.
   for (let round = 0; round < 3; round++) {
     for (let k = 0; k < 6; k++) await site.cli('n1', 'set', `large${k}`, randomBytes(50000).toString('hex'));
     await site.expect(0, /snapshot of entry/, 'snapshot');
@@ -59,7 +60,11 @@ async function namesakes(site) {
   const replacing = site.run(...(await startNamesake(site, 4)));
   await site.finding(4055, /two members are named n3[^]*runs too[^]*stop the new node/, [4017]);
   await site.expect(0, /n3 .*votes until it is replaced[^]*tolerates 1 more/, 'member', 'list');
+  await site.expect(0, /n3/, 'drain', 'n3');
+  assert.match((await site.run('drain', 'n3', '--undo')).text, /n3 accepts clients/);
   await site.expect(0, /^n3 /, 'leader', 'move', 'n3');
+  await site.expect(0, /n3/, 'leader', 'prefer', 'n3');
+  await site.expect(0, /./, 'leader', 'prefer', '--clear');
   await site.stop('n4');
   await site.healthy(4055);
   assert.match((await replacing).text, /n3 was not replaced/);

@@ -103,16 +103,19 @@ static void find_cut_links(const struct fl__exam *exam, struct fl__findings *out
     }
 }
 
-/* It was removed, or replaced, and nobody has stopped it. */
+/* It was removed, or replaced, and nobody has stopped it. Or it has no log, and waits to be added. */
 static void find_gone(const struct fl__exam *exam, struct fl__findings *out)
 {
     for (unsigned i = 0; i < exam->survey.count; i++) {
         const struct fl__view *view = &exam->survey.views[i];
         if (!fl__survey_runs_removed(&exam->survey, i) || fl__rules_member_list_waits(view))
             continue;
-        struct fl__finding *finding = fl__finding_add(
-            out, FL__HINT, FL__CODE_GONE, "%s is running, but is no longer a member", fl__view_name(view));
-        fl__finding_say(finding, "do", "stop it; to rejoin, it needs an empty data directory");
+        struct fl__finding *finding =
+            fl__finding_add(out, FL__HINT, FL__CODE_GONE, "%s is running, but is %s", fl__view_name(view),
+                            view->last > 0 ? "no longer a member" : "not a member yet");
+        fl__finding_say(finding, "do", "%s",
+                        view->last > 0 ? "stop it; to rejoin, it needs an empty data directory"
+                                       : "see in its log why the leader has not added it");
     }
 }
 

@@ -493,7 +493,7 @@ static const struct fl_explanation pages[] = {
     {FL__CODE_GONE, "hint", "a removed node is still running",
      "The node was removed from the cluster, or replaced. The members refuse it, and it accepts no clients. "
      "The cluster does not need it.",
-     "Removing a member does not stop its process.",
+     "Removing a member does not stop its process. A node without a log has not been added yet, and logs why.",
      "Stop the node. Its data directory cannot be used again. To rejoin, the node needs an empty one: see "
      "fairlead help member."},
     {FL__CODE_STOPPED_AT_ENTRY, "problem", "nodes have stopped at an entry of the log",

@@ -330,7 +330,8 @@ static void print_reasons(const struct fl__survey *survey, FILE *out)
         else if (view->waiting[0] != '\0')
             fprintf(out, "  %s %s\n", view->name, view->waiting);
         else if (fl__survey_is_gone(survey, view))
-            fprintf(out, "  %s is no longer a member: stop it\n", view->name);
+            fprintf(out, "  %s is %s\n", view->name,
+                    view->last > 0 ? "no longer a member: stop it" : "not a member yet");
         else if (view->fatal != 0)
             fprintf(out, "  %s: %.*s\n", view->name, (int)strcspn(view->damage, ";"), view->damage);
         else if (view->damaged)

@@ -122,6 +122,17 @@ static void test_nodes_with_a_list_of_members(void **state)
     assert_says("--members on n2 lacks n4, n5");
 }
 
+static void test_a_node_that_waits_to_be_added_is_not_called_removed(void **state)
+{
+    (void)state;
+    struct fl__exam *exam = make_exam(4);
+    for (unsigned i = 0; i < 4; i++)
+        exam->survey.views[i].named_in = i == 3 ? 0 : 9;
+    exam->survey.views[3].last = 0;
+    ASSERT_FOUND(exam, 4027);
+    assert_says("n4 is running, but is not a member yet");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -131,6 +142,7 @@ int main(void)
         cmocka_unit_test(test_a_zone_whose_loss_costs_the_quorum),
         cmocka_unit_test(test_a_preference_that_cannot_be_met),
         cmocka_unit_test(test_nodes_with_a_list_of_members),
+        cmocka_unit_test(test_a_node_that_waits_to_be_added_is_not_called_removed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
