@@ -659,6 +659,8 @@ export const zh = {
   'event.scrubbed': '读过了存储的全部数据，损坏的部分已修复',
   'event.fatal-entry': '停在条目 {0}：应用它时进程两次终止，或内存耗尽',
   'event.skipped': '得知集群跳过条目 {0}',
+  'event.successor': '得知本集群已有一个由 recover 产生的后继集群',
+  'event.predecessor': '发现 {3} 所在的旧集群仍有领导者：两个集群同时在服务',
   'event.diverged': '条目 {0} 之后的数据与 {3} 不同：两者至少有一个是错的',
   'event.opened': '启动，任期 {2}，最后条目为 {0}',
   'event.torn': '截去了日志末尾未写完的部分，剩到条目 {0}',

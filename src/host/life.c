@@ -26,6 +26,8 @@
 #include "host/node/peer_state.h"
 #include "host/node/reads.h"
 #include "host/node/snapshot_files.h"
+#include "host/node/succession.h"
+#include "host/node/successor_record.h"
 #include "host/offline/new_cluster.h"
 #include "host/placement/placement.h"
 #include "host/replication/apply.h"
@@ -359,6 +361,8 @@ static const struct {
     {fl__level_create, fl__level_destroy},
     {fl__lease_create, fl__lease_destroy},
     {fl__lease_record_create, fl__lease_record_destroy},
+    {fl__succession_create, fl__succession_destroy},
+    {fl__successor_record_create, fl__successor_record_destroy},
     {fl__configuration_create, fl__configuration_destroy},
     {fl__clock_sync_create, fl__clock_sync_destroy},
     {fl__founding_create, fl__founding_destroy},
@@ -434,7 +438,8 @@ static bool is_in_motion(const struct fl_node *node)
 {
     return !node->lifecycle->is_transport_closed || !node->lifecycle->is_wal_closed ||
            !node->lifecycle->is_vote_closed || fl__driver_has_timer(node) || node->wake_is_set ||
-           fl__snapshot_schedule_is_busy(node) || fl__lease_record_is_busy(node);
+           fl__snapshot_schedule_is_busy(node) || fl__lease_record_is_busy(node) ||
+           fl__successor_record_is_busy(node);
 }
 
 static void finish(struct fl_node *node)
@@ -545,6 +550,8 @@ static int open_all(struct fl_node *node, const struct fl_node_options *options,
     if (result == FL_OK)
         result = fl__lease_record_open(node, report);
     if (result == FL_OK)
+        result = fl__succession_open(node, report);
+    if (result == FL_OK)
         fl__crashes_open(node);
     return result;
 }
@@ -579,6 +586,7 @@ int fl_node_open(struct fl_node **out, struct fl_io *io, const struct fl_node_op
     node->options.members = NULL;
     node->options.join = NULL;
     node->options.cluster_id = NULL;
+    node->options.ignored_successor = NULL;
     fl__node_now(node);
     io->vtable->add_flush(io, on_flush, node);
     start_transport(node);

@@ -15,6 +15,7 @@
 #include "host/node/peer_state.h"
 #include "host/node/reads.h"
 #include "host/node/snapshot_files.h"
+#include "host/node/succession.h"
 #include "host/replication/crashes.h"
 #include "host/replication/forward.h"
 #include "host/snapshot/load.h"
@@ -320,6 +321,7 @@ void fl_node_status(const struct fl_node *node, struct fl_node_status *out)
     out->is_leaving = fl__leaving_is_told(node);
     out->ready = fl__reads_is_ready(node) && !node->is_failed && !fl__node_is_stuck(node);
     fill_damage(node, out);
+    fl__succession_fill_status(node, out);
     out->level = fl__node_level(node);
     out->level_known = fl__level_known(node);
     out->time_us = node->applier.time_us;

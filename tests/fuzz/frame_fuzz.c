@@ -227,9 +227,10 @@ static void read_refuse(const struct fl__frame *frame)
     struct fl__frame other;
     if (fl__frame_get_refuse(frame, &refuse) != FL_OK)
         return;
-    fl__frame_put_refuse(&out, refuse.why);
+    fl__frame_put_refuse(&out, refuse.why, refuse.cluster_id);
     reopen(&out, FL__FRAME_REFUSE, &other);
     fl_assert(fl__frame_get_refuse(&other, &again) == FL_OK && again.why == refuse.why);
+    fl_assert(memcmp(again.cluster_id, refuse.cluster_id, sizeof again.cluster_id) == 0);
     fl_assert(again.protocol_min == FL__PROTOCOL_MIN && again.protocol_max == FL__PROTOCOL_MAX);
     fl__buffer_release(&out);
 }

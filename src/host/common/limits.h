@@ -11,6 +11,7 @@
 #define FL__LEVEL_SKIPS 8      /* From here on a configuration can name entries that are skipped. */
 #define FL__LEVEL_PLACEMENT 11 /* From here on it can hold zones and a preferred leader. */
 #define FL__LEVEL_LEASES 11    /* From here on leaders may use leases, and followers may commit. */
+#define FL__LEVEL_SUCCESSOR 12 /* A node that knows this level understands FL__REFUSED_SUCCESSOR. */
 
 #define FL__FRAME_ENTRIES_MAX 1024    /* Entries in a message. */
 #define FL__TIMEOUT_MAX_US 600000000u /* The longest election time-out, and so the longest lease. */

@@ -232,7 +232,7 @@ static int contradict(struct fl_error_report *report, const char *directory, con
                       directory, what, is, asked, advice);
 }
 
-static void print_id(const uint8_t id[16], char out[33])
+void fl__options_print_id(const uint8_t id[16], char out[33])
 {
     for (int k = 0; k < 16; k++)
         (void)snprintf(out + 2 * k, 3, "%02x", id[k]);
@@ -246,8 +246,8 @@ int fl__options_agree(const struct fl_node_options *options, const struct fl__id
                           "start it under its own name");
     if (options->cluster_id && memcmp(options->cluster_id, identity->cluster_id, 16) != 0) {
         char is[33], asked[33];
-        print_id(identity->cluster_id, is);
-        print_id(options->cluster_id, asked);
+        fl__options_print_id(identity->cluster_id, is);
+        fl__options_print_id(options->cluster_id, asked);
         return fl__report(report, FL_EINVAL,
                           "%s belongs to cluster %s, not %s\n"
                           "  do     if it was recovered or restored from a backup, name no cluster id and no "

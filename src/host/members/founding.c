@@ -31,6 +31,7 @@
 #include "host/node/level.h"
 #include "host/node/peer_state.h"
 #include "host/node/snapshot_files.h"
+#include "host/node/succession.h"
 #include "host/replication/apply.h"
 #include "host/replication/tickets.h"
 
@@ -351,8 +352,8 @@ void fl__founding_advance(struct fl_node *node)
     bool is_snapshot_last = node->found.last == node->found.compacted;
     if (node->found.last == 0)
         found(node);
-    else if (node->founding->last_is_known || is_snapshot_last)
-        create_core(node);
-    else
+    else if (!node->founding->last_is_known && !is_snapshot_last)
         read_last(node);
+    else if (!fl__succession_is_asking(node))
+        create_core(node);
 }

@@ -48,15 +48,22 @@ static bool is_log_tried(const struct fl__slot *slot)
     return slot->channel || slot->hint.log_attempts > (is_trying && !slot->hint.is_dialled ? 1 : 0);
 }
 
+bool fl__address_hints_has_tried_log(const struct fl__transport *transport)
+{
+    for (uint32_t k = 0; k < transport->slot_count; k++)
+        if (transport->slots[k].used && !is_log_tried(&transport->slots[k]))
+            return false;
+    return true;
+}
+
 static bool allows_new_addresses(const struct fl__transport *transport)
 {
-    bool has_hints = false, has_tried = true;
+    bool has_hints = false;
     for (uint32_t k = 0; k < transport->slot_count; k++) {
         const struct fl__slot *slot = &transport->slots[k];
         has_hints |= slot->used && slot->hint.address[0] != '\0';
-        has_tried &= !slot->used || is_log_tried(slot);
     }
-    return !transport->is_copy && (!has_hints || has_tried);
+    return !transport->is_copy && (!has_hints || fl__address_hints_has_tried_log(transport));
 }
 
 const char *fl__address_hints_next(struct fl__slot *slot)

@@ -30,6 +30,8 @@ void fl__address_complete(char address[FL_ADDRESS_MAX], const char *model);
 
 /* Chooses the address for the slot's next attempt; borrowed. */
 const char *fl__address_hints_next(struct fl__slot *slot);
+/* Whether each member is connected, or an attempt at its address in the log has ended. */
+bool fl__address_hints_has_tried_log(const struct fl__transport *transport);
 /* An attempt at the slot's hint has failed, for this reason. */
 void fl__address_hints_missed(struct fl__slot *slot, const char *why);
 /* Adds the addresses to a greeting that is about to be sent on this channel. */

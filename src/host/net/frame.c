@@ -41,6 +41,7 @@
  *     0  1  enum fl__refusal
  *     1  2  lowest protocol
  *     3  2  highest protocol
+ *     5 16  with FL__REFUSED_SUCCESSOR only: the sender's cluster id
  *
  * STATE follows the greeting, and each change.
  *     0  1  flags: 1 takes part, 2 founded, 4 its disk is full, 8 it is drained, 16 it wants a snapshot,
@@ -328,12 +329,14 @@ int fl__frame_get_hello(const struct fl__frame *frame, struct fl__hello *out)
     return cursor.failed || out->protocol_min > out->protocol_max ? FL_EMESSAGE : FL_OK;
 }
 
-void fl__frame_put_refuse(struct fl__buffer *out, enum fl__refusal why)
+void fl__frame_put_refuse(struct fl__buffer *out, enum fl__refusal why, const uint8_t cluster_id[16])
 {
     size_t begin = fl__frame_begin(out, FL__FRAME_REFUSE);
     fl__buffer_number(out, why, 1);
     fl__buffer_number(out, FL__PROTOCOL_MIN, 2);
     fl__buffer_number(out, FL__PROTOCOL_MAX, 2);
+    if (why == FL__REFUSED_SUCCESSOR)
+        fl__buffer_put(out, cluster_id, 16);
     (void)fl__frame_end(out, begin, 0);
 }
 
@@ -343,6 +346,8 @@ int fl__frame_get_refuse(const struct fl__frame *frame, struct fl__refuse *out)
     out->why = (enum fl__refusal)fl__cursor_number(&cursor, 1);
     out->protocol_min = (uint16_t)fl__cursor_number(&cursor, 2);
     out->protocol_max = (uint16_t)fl__cursor_number(&cursor, 2);
+    for (size_t k = 0; k < sizeof out->cluster_id; k++)
+        out->cluster_id[k] = out->why == FL__REFUSED_SUCCESSOR ? (uint8_t)fl__cursor_number(&cursor, 1) : 0;
     return cursor.failed ? FL_EMESSAGE : FL_OK;
 }
 

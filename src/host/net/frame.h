@@ -101,12 +101,14 @@ enum fl__refusal {
     FL__REFUSED_NO_MEMBERS_CERTIFICATE = 12,
     FL__REFUSED_CLUSTERS_CERTIFICATE = 13,
     FL__REFUSED_OTHERS_CERTIFICATE = 14,
+    FL__REFUSED_SUCCESSOR = 15, /* The member that was dialled has been recovered as another cluster. */
 };
 struct fl__refuse {
     enum fl__refusal why;
     uint16_t protocol_min, protocol_max;
+    uint8_t cluster_id[16]; /* With FL__REFUSED_SUCCESSOR: the sender's. */
 };
-void fl__frame_put_refuse(struct fl__buffer *out, enum fl__refusal why);
+void fl__frame_put_refuse(struct fl__buffer *out, enum fl__refusal why, const uint8_t cluster_id[16]);
 FL_MUST_USE int fl__frame_get_refuse(const struct fl__frame *frame, struct fl__refuse *out);
 
 enum fl__free_space {

@@ -36,15 +36,19 @@
 #define REFUSED_FAILURES 7 /* As many as make the wait before the next attempt the longest. */
 #define STRANGER_EVERY_US ((fl_time_us)60000000)
 
+/* True also where nothing is encrypted. */
+static bool has_certificate_of_slot(struct fl__transport *transport, const struct fl__channel *channel)
+{
+    struct fl__hello wanted = {0};
+    memcpy(wanted.name, channel->slot->member.name, sizeof wanted.name);
+    return fl__certificate_check(transport, channel, &wanted) == FL__REFUSED_NOT;
+}
+
 /* Whether the other end may know this node's pass: it has greeted as a member, or has shown the certificate
  * of the one that was dialled. Anybody may ask who is there. */
 static bool may_have_pass(struct fl__transport *transport, const struct fl__channel *channel)
 {
-    struct fl__hello wanted = {0};
-    if (!channel->slot || channel->is_greeted)
-        return channel->slot != NULL;
-    memcpy(wanted.name, channel->slot->member.name, sizeof wanted.name);
-    return fl__certificate_check(transport, channel, &wanted) == FL__REFUSED_NOT;
+    return channel->slot && (channel->is_greeted || has_certificate_of_slot(transport, channel));
 }
 
 void fl__greeting_send(struct fl__transport *transport, struct fl__channel *channel, const char *target)
@@ -102,6 +106,9 @@ static const char *why_we_refuse(enum fl__refusal why)
         return "its certificate is for another cluster; give it one with the id of this cluster";
     case FL__REFUSED_OTHERS_CERTIFICATE:
         return "its certificate is for a member with another name; give it its own";
+    case FL__REFUSED_SUCCESSOR:
+        return "it belongs to the cluster from which this one was recovered; stop it, and start it with an empty "
+               "directory and --join";
     case FL__REFUSED_NOT:
         break;
     }
@@ -147,6 +154,8 @@ static const char *why_it_refuses(enum fl__refusal why)
         return "the certificate of this node is for another cluster; give this node one with the id of that cluster";
     case FL__REFUSED_OTHERS_CERTIFICATE:
         return "the certificate of this node is for a member with another name; give this node its own";
+    case FL__REFUSED_SUCCESSOR:
+        return "that member was recovered as a new cluster, which is the successor of this one";
     case FL__REFUSED_NOT:
         break;
     }
@@ -175,6 +184,7 @@ static enum fl_refusal public_refusal(enum fl__refusal why)
     case FL__REFUSED_LEVEL:
         return FL_REFUSAL_VERSION;
     case FL__REFUSED_CLUSTER:
+    case FL__REFUSED_SUCCESSOR:
         return FL_REFUSAL_CLUSTER;
     case FL__REFUSED_NOT_MEMBER:
     case FL__REFUSED_REMOVED:
@@ -224,6 +234,8 @@ static bool is_worth_a_line(struct fl__transport *transport, struct fl__slot *sl
 /* Older versions have no words for some, but for others they have: "upgrade the older". */
 static enum fl__refusal in_words_of(const struct fl__hello *hello, enum fl__refusal why)
 {
+    if (why == FL__REFUSED_SUCCESSOR && hello->level < FL__LEVEL_SUCCESSOR)
+        return FL__REFUSED_CLUSTER;
     if (why > FL__REFUSED_LEVEL && hello->level < FL__LEVEL_MEMBERS)
         return FL__REFUSED_NOT_MEMBER;
     return why == FL__REFUSED_LEVEL && hello->level == FL__LEVEL_FIRST ? FL__REFUSED_VERSION : why;
@@ -248,8 +260,10 @@ static void refuse(struct fl__transport *transport, struct fl__channel *channel,
                            address, is_early(hello, why) ? WE_LACK_ADDITION : why_we_refuse(why));
     }
     struct fl__buffer *control = fl__channel_control(channel);
+    struct fl__hello self = {0};
+    transport->events->fill_hello(transport->context, &self);
     if (control)
-        fl__frame_put_refuse(control, in_words_of(hello, why));
+        fl__frame_put_refuse(control, in_words_of(hello, why), self.cluster_id);
     fl__channel_finish(channel, transport->io->vtable->now(transport->io) + FINISH_MAX_US);
     struct fl__slot *own = channel->slot;
     if ((own || slot) && !is_early(hello, why))
@@ -270,6 +284,15 @@ static bool is_wrong_hint(const struct fl__channel *channel, enum fl__refusal wh
             why == FL__REFUSED_SELF);
 }
 
+/* A successor stops this node, so only the member itself may announce one: at the address in the log, and
+ * with its own certificate. A copy may run at a hint, or beside a member that is connected. */
+static bool may_announce_successor(struct fl__transport *transport, const struct fl__channel *channel)
+{
+    const struct fl__slot *slot = channel->slot;
+    return slot && slot->dialling == channel && !slot->hint.is_dialled && !slot->channel &&
+           has_certificate_of_slot(transport, channel);
+}
+
 static int on_refused(struct fl__transport *transport, struct fl__channel *channel,
                       const struct fl__frame *frame)
 {
@@ -277,6 +300,8 @@ static int on_refused(struct fl__transport *transport, struct fl__channel *chann
     if (fl__frame_get_refuse(frame, &refused) != FL_OK)
         return FL_EMESSAGE;
     struct fl__slot *slot = channel->slot;
+    if (refused.why == FL__REFUSED_SUCCESSOR && !may_announce_successor(transport, channel))
+        refused.why = FL__REFUSED_CLUSTER;
     if (channel->probe) {
         fl__probe_refused(channel->probe, refused.why);
         return FL_OK;
@@ -298,6 +323,8 @@ static int on_refused(struct fl__transport *transport, struct fl__channel *chann
             "is refused by %s at %s: %s", slot->member.name,
             slot->hint.is_dialled && slot->dialling == channel ? slot->hint.address : slot->member.address,
             reason);
+    if (refused.why == FL__REFUSED_SUCCESSOR)
+        transport->events->on_successor(transport->context, slot, refused.cluster_id);
     if (refused.why == FL__REFUSED_DUPLICATE || refused.why == FL__REFUSED_ROLLBACK)
         fl__address_hints_refused_as_copy(slot, channel);
     /* Who refuses this node although another one takes it may be out of date, and removed itself. */

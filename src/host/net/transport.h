@@ -30,6 +30,8 @@ struct fl__transport_events {
     /* The slot with this number is about to be used for another member: returns its replication state,
      * zeroed. NULL: work for the previous member is still in flight, and the slot stays unused. */
     struct fl__replica *(*claim_replica)(void *context, uint32_t number);
+    /* The member has answered at its logged address that it was recovered as this cluster. */
+    void (*on_successor)(void *context, const struct fl__slot *slot, const uint8_t cluster_id[16]);
 };
 
 struct fl__transport {

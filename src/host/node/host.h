@@ -42,6 +42,8 @@ struct fl__node_events;
 struct fl__placement;
 struct fl__reads;
 struct fl__snapshot_tasks;
+struct fl__succession;
+struct fl__successor_record;
 struct fl__tickets;
 
 #define FL__BATCH_MAX 1024                      /* Entries proposed in one piece. */
@@ -104,24 +106,26 @@ struct fl_node {
     fl_index damaged; /* The first entry that cannot be read; 0 if none. */
     char damage[256];
 
-    struct fl__node_events *events;            /* node/events.c */
-    struct fl__level *level;                   /* node/level.c */
-    struct fl__lease *lease;                   /* node/lease.c */
-    struct fl__lease_record *lease_record;     /* node/lease_record.c */
-    struct fl__configuration *configuration;   /* node/configuration.c */
-    struct fl__clock_sync *clock_sync;         /* node/clock_sync.c */
-    struct fl__reads *reads;                   /* node/reads.c */
-    struct fl__tickets *tickets;               /* replication/tickets.c */
-    struct fl__commands *commands;             /* replication/forward.c */
-    struct fl__founding *founding;             /* members/founding.c */
-    struct fl__member_change *change;          /* members/change.c */
-    struct fl__changes *changes;               /* members/change_request.c */
-    struct fl__address_change *address_change; /* members/address_change.c */
-    struct fl__snapshot_tasks *snapshot_tasks; /* snapshot/tasks.h */
-    struct fl__placement *placement;           /* placement/placement.c */
-    struct fl__log_jobs *jobs;                 /* look.c */
-    struct fl__driver *driver;                 /* driver.c */
-    struct fl__lifecycle *lifecycle;           /* life.c */
+    struct fl__node_events *events;                /* node/events.c */
+    struct fl__level *level;                       /* node/level.c */
+    struct fl__lease *lease;                       /* node/lease.c */
+    struct fl__lease_record *lease_record;         /* node/lease_record.c */
+    struct fl__succession *succession;             /* node/succession.c */
+    struct fl__successor_record *successor_record; /* node/successor_record.c */
+    struct fl__configuration *configuration;       /* node/configuration.c */
+    struct fl__clock_sync *clock_sync;             /* node/clock_sync.c */
+    struct fl__reads *reads;                       /* node/reads.c */
+    struct fl__tickets *tickets;                   /* replication/tickets.c */
+    struct fl__commands *commands;                 /* replication/forward.c */
+    struct fl__founding *founding;                 /* members/founding.c */
+    struct fl__member_change *change;              /* members/change.c */
+    struct fl__changes *changes;                   /* members/change_request.c */
+    struct fl__address_change *address_change;     /* members/address_change.c */
+    struct fl__snapshot_tasks *snapshot_tasks;     /* snapshot/tasks.h */
+    struct fl__placement *placement;               /* placement/placement.c */
+    struct fl__log_jobs *jobs;                     /* look.c */
+    struct fl__driver *driver;                     /* driver.c */
+    struct fl__lifecycle *lifecycle;               /* life.c */
 };
 
 fl_time_us fl__node_now(struct fl_node *node);

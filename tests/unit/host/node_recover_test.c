@@ -330,13 +330,14 @@ static void test_the_old_members_and_the_new_one_refuse_each_other(void **state)
     assert_int_equal(status.role, FL_LEADER);
     assert_int_equal(status.peer_count, 1);
     assert_false(status.damaged);
-    assert_true(nodes_status(&nodes, 1).role == FL_LEADER || nodes_status(&nodes, 2).role == FL_LEADER);
+    assert_false(nodes_status(&nodes, 1).has_leader || nodes_status(&nodes, 2).has_leader);
     assert_true(nodes_told(&nodes, 0, FL_NODE_REFUSED) > 0);
     assert_true(nodes_told(&nodes, 1, FL_NODE_REFUSED) > 0);
     /* Nor does the new directory start with the settings of the old cluster. */
     nodes_close(&nodes, 0);
     assert_int_equal(nodes_open(&nodes, 0), FL_EINVAL);
-    nodes_end(&nodes);
+    close_all(&nodes);
+    nodes_release(&nodes);
 }
 
 static void test_whoever_declines_has_changed_nothing(void **state)

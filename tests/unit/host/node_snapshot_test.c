@@ -410,7 +410,8 @@ static void test_a_snapshot_that_only_a_hanging_disk_has_is_not_waited_for(void 
     fl__memory_hang(nodes.hosts[hung].node->io, UINT64_MAX);
     nodes_link(&nodes, leader, away, false); /* Its own offer is to come second. */
     assert_int_equal(nodes_open(&nodes, away), FL_OK);
-    nodes_run(&nodes, NODES_SECOND / 4);
+    while (nodes_status(&nodes, away).is_asking)
+        nodes_run(&nodes, NODES_SECOND / 100);
     struct fl_node *node = nodes.hosts[away].node;
     struct fl__slot *slot = fl__transport_slot(&node->transport, nodes_status(&nodes, hung).id);
     assert_true(slot->is_up);

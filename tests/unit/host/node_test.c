@@ -532,6 +532,9 @@ static void test_a_damaged_log_is_reported_and_its_node_answers_nobody(void **st
     assert_non_null(strstr(nodes_status(&nodes, damaged).damage, "log-0000000000000001"));
     assert_int_equal(nodes_read(&nodes, damaged)->outcome, FL_EDAMAGED);
     assert_int_equal(nodes_propose(&nodes, damaged)->outcome, FL_EDAMAGED);
+    for (uint32_t n = 0; n < 3; n++) /* Otherwise the node fetches the entries at once. */
+        nodes_link(&nodes, damaged, n, false);
+    nodes_run(&nodes, 2 * NODES_SECOND);
     struct nodes_ask *ask = nodes_propose(&nodes, nodes_await_leader(&nodes));
     nodes_must_settle(&nodes, 20 * NODES_SECOND);
     assert_int_equal(ask->outcome, FL_OK);

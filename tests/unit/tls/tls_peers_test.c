@@ -257,6 +257,46 @@ static void test_a_cluster_becomes_encrypted_while_it_runs(void **state)
     end(&scene, &nodes);
 }
 
+static bool agree(void *context, const struct fl_remains *remains)
+{
+    (void)context, (void)remains;
+    return true;
+}
+
+/* The third is recovered, and then shows this certificate to a member that returns. */
+static enum fl_succession hear_of_successor(enum third third)
+{
+    struct scene scene;
+    struct nodes nodes;
+    struct fl_error_report report;
+    begin(&scene, &nodes, THIRD_GOOD);
+    nodes_open_all(&nodes);
+    nodes_propose(&nodes, nodes_await_leader(&nodes));
+    nodes_must_settle(&nodes, 10 * NODES_SECOND);
+    for (uint32_t n = 0; n < 3; n++)
+        nodes_close(&nodes, n);
+    struct fl_io *io = fl__memory_create(nodes.world, nodes.hosts[2].disk);
+    assert_int_equal(fl_node_recover(io, "data", agree, NULL, nodes.cluster_id, &report), FL_OK);
+    fl__memory_destroy(io);
+    scene.third = third;
+    nodes.founders = 0;
+    assert_int_equal(nodes_open(&nodes, 2), FL_OK);
+    memcpy(nodes.cluster_id, certificates_cluster, 16);
+    assert_int_equal(nodes_open(&nodes, 0), FL_OK);
+    nodes_run(&nodes, 5 * NODES_SECOND);
+    const enum fl_succession succession = nodes_status(&nodes, 0).succession;
+    end(&scene, &nodes);
+    return succession;
+}
+
+static void test_only_the_members_own_certificate_announces_a_successor(void **state)
+{
+    (void)state;
+    assert_int_equal(hear_of_successor(THIRD_GOOD), FL_SUCCESSION_STOPPED);
+    for (enum third third = THIRD_OTHER_AUTHORITY; third <= THIRD_CLEAR; third++)
+        assert_int_equal(hear_of_successor(third), FL_SUCCESSION_NONE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -270,6 +310,7 @@ int main(void)
         cmocka_unit_test(test_a_forged_certificate_with_the_right_name_is_refused),
         cmocka_unit_test(test_a_peer_that_speaks_in_clear_is_refused),
         cmocka_unit_test(test_a_cluster_becomes_encrypted_while_it_runs),
+        cmocka_unit_test(test_only_the_members_own_certificate_announces_a_successor),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,183 @@
+/* succession.c - what a recovered node tells the members of its old cluster, and what they do then.
+ *
+ * Invariants:
+ *   U1  Only a directory that was recovered answers, and only as the member that it was. A restored backup
+ *       never does. net/greeting.c decides whether the answer is believed.
+ *   U2  A node that has had a leader since its start is never stopped.
+ *   U3  A stopped node has no connections, so it neither votes nor serves. Its log stays as it is. */
+#include "host/node/succession.h"
+
+#include "host/common/options.h"
+#include "host/node/host.h"
+#include "host/node/successor_record.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The other cluster counts as running for so long. A refused member dials again within 1.3 s. */
+#define REPORT_US ((fl_time_us)15000000)
+
+struct fl__succession {
+    enum fl_succession state;
+    uint8_t other_cluster_id[16];
+    char other_member[FL_NAME_MAX];
+    fl_time_us heard_at;
+    fl_time_us asks_until; /* 0: the first turn has not begun. */
+    bool has_asked, had_leader;
+    bool has_ignored;
+    uint8_t ignored[16];
+};
+
+int fl__succession_create(struct fl_node *node)
+{
+    node->succession = calloc(1, sizeof *node->succession);
+    return node->succession ? FL_OK : FL_ENOMEM;
+}
+
+void fl__succession_destroy(struct fl_node *node)
+{
+    free(node->succession);
+}
+
+/* Returns whether the state has changed. */
+static bool note(struct fl_node *node, enum fl_succession state, const char *name,
+                 const uint8_t cluster_id[16])
+{
+    struct fl__succession *succession = node->succession;
+    const bool is_news = succession->state != state;
+    succession->state = state;
+    succession->heard_at = fl__node_now(node);
+    memcpy(succession->other_cluster_id, cluster_id, sizeof succession->other_cluster_id);
+    (void)snprintf(succession->other_member, sizeof succession->other_member, "%s", name);
+    return is_news;
+}
+
+/* ------------------------------------------------------------------------------------- the recovered node */
+
+/* The files of a recovered directory keep the identity under which they were first written (log/owner.c). So
+ * the directory was recovered from that cluster, and from each later ancestor. */
+static bool was_recovered_from(const struct fl_node *node, const struct fl__hello *hello)
+{
+    const struct fl_ancestry *ancestry = &node->identity.ancestry;
+    const struct fl__owner *owner = &node->owner;
+    if (owner->incarnation == node->identity.incarnation)
+        return false;
+    if (memcmp(hello->cluster_id, owner->cluster_id, 16) == 0)
+        return hello->target_id == owner->incarnation;
+    const uint32_t oldest = ancestry->count == FL_ANCESTORS_MAX; /* A full list has a gap after its first. */
+    for (uint32_t k = ancestry->count;
+         k-- > oldest && memcmp(ancestry->cluster_ids[k], owner->cluster_id, 16) != 0;)
+        if (memcmp(ancestry->cluster_ids[k], hello->cluster_id, 16) == 0)
+            return true;
+    return false;
+}
+
+bool fl__succession_answer(struct fl_node *node, const struct fl__hello *hello)
+{
+    char id[33];
+    /* A node that is no member yet has nothing to keep, and may still join this cluster by itself. */
+    if (!hello->founded || strcmp(hello->target, node->identity.name) != 0 ||
+        !was_recovered_from(node, hello))
+        return false;
+    if (hello->is_leaderless || node->succession->state == FL_SUCCESSION_STOPPED ||
+        !note(node, FL_SUCCESSION_PREDECESSOR_RUNS, hello->name, hello->cluster_id))
+        return true;
+    fl__options_print_id(hello->cluster_id, id);
+    fl__tell(node, FL_LOG_ERROR, &(struct fl_node_event){.kind = FL_NODE_PREDECESSOR, .peer = hello->name},
+             "finds that two clusters serve: this one was recovered from cluster %s, in which %s still has a "
+             "leader. Their data diverges: stop one of them",
+             id, hello->name);
+    return true;
+}
+
+/* ---------------------------------------------------------------------------------------- the old members */
+
+static void stop(struct fl_node *node)
+{
+    const char *name = node->succession->other_member;
+    char id[33];
+    fl__options_print_id(node->succession->other_cluster_id, id);
+    fl__tell(node, FL_LOG_ERROR,
+             &(struct fl_node_event){.kind = FL_NODE_SUCCESSOR, .peer = name[0] != '\0' ? name : NULL},
+             "neither votes nor serves: `recover` has made cluster %s the successor of its cluster. Its data "
+             "stays in %s",
+             id, node->directory);
+    fl__node_fail(node,
+                  "its cluster has a successor. To join that, start this node with an empty directory, and "
+                  "--members or --join. To continue the old cluster instead, stop the successor, and add "
+                  "--ignore-successor %s",
+                  id);
+}
+
+void fl__succession_hear(struct fl_node *node, const char *name, const uint8_t cluster_id[16])
+{
+    struct fl__succession *succession = node->succession;
+    char id[33];
+    if (node->is_closing || node->is_failed)
+        return;
+    const bool is_ignored = succession->has_ignored && memcmp(succession->ignored, cluster_id, 16) == 0;
+    if (!succession->had_leader && !node->status.has_leader && !is_ignored) {
+        (void)note(node, FL_SUCCESSION_STOPPED, name, cluster_id);
+        fl__successor_record_write(node, cluster_id);
+        stop(node);
+    } else if (note(node, FL_SUCCESSION_SUCCESSOR_RUNS, name, cluster_id)) {
+        fl__options_print_id(cluster_id, id);
+        fl__tell(node, FL_LOG_ERROR, &(struct fl_node_event){.kind = FL_NODE_SUCCESSOR, .peer = name},
+                 "finds that two clusters serve: %s was recovered as cluster %s, and this one goes on. Their "
+                 "data diverges: stop one of them",
+                 name, id);
+    }
+}
+
+int fl__succession_open(struct fl_node *node, struct fl_error_report *report)
+{
+    struct fl__succession *succession = node->succession;
+    succession->has_ignored = node->options.ignored_successor != NULL;
+    if (succession->has_ignored)
+        memcpy(succession->ignored, node->options.ignored_successor, sizeof succession->ignored);
+    if (!fl__node_has_members(node))
+        return FL_OK;
+    const int result = fl__successor_record_open(node, succession->other_cluster_id, report);
+    if (result == FL_OK)
+        succession->state = FL_SUCCESSION_STOPPED;
+    return result == FL_ENOENT ? FL_OK : result;
+}
+
+void fl__succession_look(struct fl_node *node)
+{
+    struct fl__succession *succession = node->succession;
+    succession->had_leader |= node->status.has_leader;
+    if (succession->asks_until == 0)
+        succession->asks_until = node->now + node->options.election_timeout_us;
+    if (!succession->has_asked)
+        succession->has_asked =
+            node->now >= succession->asks_until || fl__address_hints_has_tried_log(&node->transport);
+    if (succession->state == FL_SUCCESSION_STOPPED) {
+        if (!node->is_failed)
+            stop(node);
+    } else if (node->now - succession->heard_at >= REPORT_US) {
+        succession->state = FL_SUCCESSION_NONE;
+    }
+}
+
+fl_time_us fl__succession_deadline(const struct fl_node *node)
+{
+    return node->succession->has_asked ? UINT64_MAX : node->succession->asks_until;
+}
+
+bool fl__succession_is_asking(const struct fl_node *node)
+{
+    return !node->succession->has_asked;
+}
+
+void fl__succession_fill_status(const struct fl_node *node, struct fl_node_status *out)
+{
+    const struct fl__succession *succession = node->succession;
+    out->succession = succession->state;
+    out->is_asking = !succession->has_asked && !node->raft && !node->is_failed && node->found.last > 0;
+    if (succession->state == FL_SUCCESSION_NONE)
+        return;
+    memcpy(out->other_cluster_id, succession->other_cluster_id, sizeof out->other_cluster_id);
+    memcpy(out->other_member, succession->other_member, sizeof out->other_member);
+}

@@ -1,0 +1,31 @@
+/* succession.h - keeps a cluster from serving beside the successor that a recovery has made of it.
+ *
+ * The old members dial the recovered member at its logged address, and its refusal names the new cluster. A
+ * node that has had no leader since its start then stops, also for later starts. Any other node goes on, and
+ * both sides report that two clusters serve. See decision 092. */
+#ifndef FL_HOST_NODE_SUCCESSION_H
+#define FL_HOST_NODE_SUCCESSION_H
+
+#include <fairlead/node.h>
+
+struct fl__hello;
+
+FL_MUST_USE int fl__succession_create(struct fl_node *node); /* FL_ENOMEM */
+void fl__succession_destroy(struct fl_node *node);
+
+/* Finds what earlier processes have learned. Waits for the disk. Errors: the engine's, with a report. */
+FL_MUST_USE int fl__succession_open(struct fl_node *node, struct fl_error_report *report);
+/* Once a turn, before the transport dials. */
+void fl__succession_look(struct fl_node *node);
+fl_time_us fl__succession_deadline(const struct fl_node *node);
+/* The node has just started, and a member may still answer that it was recovered. No core is made then. */
+bool fl__succession_is_asking(const struct fl_node *node);
+
+/* Whether the sender looks for the member that this node was before a recovery. Notes if it has a leader. */
+bool fl__succession_answer(struct fl_node *node, const struct fl__hello *hello);
+/* The member of this name has answered that it was recovered as this cluster. */
+void fl__succession_hear(struct fl_node *node, const char *name, const uint8_t cluster_id[16]);
+
+void fl__succession_fill_status(const struct fl_node *node, struct fl_node_status *out);
+
+#endif

@@ -1,0 +1,345 @@
+/* node_succession_test.c - the members of an old cluster return after one of them was recovered. */
+#include <fairlead/backup.h>
+
+#include "host/node/host.h"
+#include "support/nodes.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+
+// cmocka wants the four headers above before its own.
+#include <cmocka.h>
+
+#define SURVIVOR 2
+
+struct story {
+    struct nodes nodes;
+    uint8_t old_id[16], new_id[16];
+};
+
+static bool agree(void *context, const struct fl_remains *remains)
+{
+    (void)context, (void)remains;
+    return true;
+}
+
+static void recover(struct story *story, struct fl__disk *disk)
+{
+    struct fl_error_report report;
+    struct fl_io *io = fl__memory_create(story->nodes.world, disk);
+    assert_int_equal(fl_node_recover(io, "data", agree, NULL, story->new_id, &report), FL_OK);
+    fl__memory_destroy(io);
+}
+
+/* Three nodes that have written, taken a snapshot, and still run. */
+static void begin(struct story *story)
+{
+    struct nodes *nodes = &story->nodes;
+    nodes_init(nodes, 3, 1);
+    memcpy(story->old_id, nodes->cluster_id, 16);
+    nodes_open_all(nodes);
+    (void)nodes_propose(nodes, nodes_await_leader(nodes));
+    nodes_must_settle(nodes, 10 * NODES_SECOND);
+    nodes_snapshot(nodes);
+}
+
+static void close_all(struct story *story)
+{
+    for (uint32_t n = 0; n < story->nodes.count; n++)
+        if (story->nodes.hosts[n].node)
+            nodes_close(&story->nodes, n);
+}
+
+/* The harness names a cluster id and founders, which the directory of a new cluster would contradict. */
+static void open_new(struct story *story, uint32_t n)
+{
+    struct nodes *nodes = &story->nodes;
+    memcpy(nodes->cluster_id, story->new_id, 16);
+    nodes->founders = 0;
+    assert_int_equal(nodes_open(nodes, n), FL_OK);
+    memcpy(nodes->cluster_id, story->old_id, 16);
+    nodes->founders = 3;
+}
+
+static void begin_recovered(struct story *story)
+{
+    begin(story);
+    close_all(story);
+    recover(story, story->nodes.hosts[SURVIVOR].disk);
+    open_new(story, SURVIVOR);
+}
+
+static void restart_old_pair(struct story *story)
+{
+    for (uint32_t n = 0; n < SURVIVOR; n++)
+        if (story->nodes.hosts[n].node)
+            nodes_crash(&story->nodes, n, FL__SURVIVES_NONE, 0);
+    for (uint32_t n = 0; n < SURVIVOR; n++)
+        assert_int_equal(nodes_open(&story->nodes, n), FL_OK);
+    nodes_run(&story->nodes, 10 * NODES_SECOND);
+}
+
+static void assert_old_pair(struct story *story, enum fl_succession expected)
+{
+    for (uint32_t n = 0; n < SURVIVOR; n++) {
+        const struct fl_node_status status = nodes_status(&story->nodes, n);
+        assert_int_equal(status.succession, expected);
+        assert_int_equal(status.ready, expected != FL_SUCCESSION_STOPPED);
+        assert_int_equal(status.damaged, expected == FL_SUCCESSION_STOPPED);
+        if (expected != FL_SUCCESSION_NONE)
+            assert_memory_equal(status.other_cluster_id, story->new_id, 16);
+    }
+}
+
+static void pause_survivor(struct story *story, fl_time_us duration_us)
+{
+    fl__memory_pause(story->nodes.hosts[SURVIVOR].io, fl__world_now(story->nodes.world) + duration_us);
+}
+
+static void link_survivor(struct story *story, bool is_up)
+{
+    for (uint32_t n = 0; n < SURVIVOR; n++) {
+        nodes_link(&story->nodes, n, SURVIVOR, is_up);
+        nodes_link(&story->nodes, SURVIVOR, n, is_up);
+    }
+}
+
+static void end(struct story *story)
+{
+    close_all(story);
+    nodes_release(&story->nodes);
+}
+
+static void test_returning_members_stop_and_remember_why(void **state)
+{
+    struct story story;
+    (void)state;
+    begin_recovered(&story);
+    restart_old_pair(&story);
+    assert_old_pair(&story, FL_SUCCESSION_STOPPED);
+    assert_string_equal(nodes_status(&story.nodes, 0).other_member, "n2");
+    assert_non_null(strstr(nodes_status(&story.nodes, 0).damage, "--ignore-successor "));
+    assert_int_equal(strlen(strrchr(nodes_status(&story.nodes, 0).damage, ' ')), 33);
+    assert_int_equal(nodes_told(&story.nodes, 0, FL_NODE_SUCCESSOR), 1);
+    assert_int_equal(nodes_propose(&story.nodes, 0)->outcome, FL_EDAMAGED);
+    assert_int_equal(nodes_status(&story.nodes, SURVIVOR).succession, FL_SUCCESSION_NONE);
+    nodes_close(&story.nodes, SURVIVOR);
+    restart_old_pair(&story);
+    assert_old_pair(&story, FL_SUCCESSION_STOPPED);
+    end(&story);
+}
+
+static void test_the_old_cluster_can_be_continued_by_naming_its_successor(void **state)
+{
+    struct story story;
+    (void)state;
+    begin_recovered(&story);
+    restart_old_pair(&story);
+    story.nodes.options.ignored_successor = story.old_id;
+    restart_old_pair(&story);
+    assert_old_pair(&story, FL_SUCCESSION_STOPPED);
+    story.nodes.options.ignored_successor = story.new_id;
+    restart_old_pair(&story);
+    assert_old_pair(&story, FL_SUCCESSION_SUCCESSOR_RUNS);
+    assert_int_equal(story.nodes.hosts[0].count, 1);
+    nodes_close(&story.nodes, SURVIVOR);
+    story.nodes.options.ignored_successor = NULL;
+    restart_old_pair(&story);
+    assert_old_pair(&story, FL_SUCCESSION_NONE);
+    end(&story);
+}
+
+static void test_a_stopped_member_can_be_recovered(void **state)
+{
+    struct story story;
+    (void)state;
+    begin_recovered(&story);
+    restart_old_pair(&story);
+    close_all(&story);
+    recover(&story, story.nodes.hosts[0].disk);
+    open_new(&story, 0);
+    assert_int_equal(nodes_await_leader(&story.nodes), 0);
+    end(&story);
+}
+
+static void test_a_cluster_that_never_stopped_goes_on_and_both_sides_report_it(void **state)
+{
+    struct story story;
+    (void)state;
+    begin(&story);
+    nodes_close(&story.nodes, SURVIVOR);
+    recover(&story, story.nodes.hosts[SURVIVOR].disk);
+    open_new(&story, SURVIVOR);
+    nodes_run(&story.nodes, 30 * NODES_SECOND);
+    assert_old_pair(&story, FL_SUCCESSION_SUCCESSOR_RUNS);
+    const struct fl_node_status status = nodes_status(&story.nodes, SURVIVOR);
+    assert_int_equal(status.succession, FL_SUCCESSION_PREDECESSOR_RUNS);
+    assert_memory_equal(status.other_cluster_id, story.old_id, 16);
+    assert_int_equal(nodes_told(&story.nodes, 0, FL_NODE_SUCCESSOR), 1);
+    assert_int_equal(nodes_told(&story.nodes, SURVIVOR, FL_NODE_PREDECESSOR), 1);
+    /* A node that has lost its leader again is not stopped, and no second cluster serves then. */
+    nodes_close(&story.nodes, 1);
+    nodes_run(&story.nodes, 30 * NODES_SECOND);
+    assert_int_equal(nodes_status(&story.nodes, 0).succession, FL_SUCCESSION_SUCCESSOR_RUNS);
+    assert_int_equal(nodes_status(&story.nodes, SURVIVOR).succession, FL_SUCCESSION_NONE);
+    nodes_close(&story.nodes, SURVIVOR);
+    nodes_run(&story.nodes, 30 * NODES_SECOND);
+    assert_int_equal(nodes_status(&story.nodes, 0).succession, FL_SUCCESSION_NONE);
+    end(&story);
+}
+
+/* The old cluster has a leader, whose first heartbeat would arrive before the successor's answer. */
+static void test_a_starting_node_waits_for_a_late_answer(void **state)
+{
+    struct story story;
+    (void)state;
+    begin(&story);
+    nodes_close(&story.nodes, SURVIVOR);
+    recover(&story, story.nodes.hosts[SURVIVOR].disk);
+    open_new(&story, SURVIVOR);
+    nodes_run(&story.nodes, 10 * NODES_SECOND);
+    const uint32_t follower = nodes_status(&story.nodes, 0).role == FL_LEADER;
+    nodes_kill(&story.nodes, follower);
+    pause_survivor(&story, story.nodes.options.election_timeout_us / 2);
+    assert_int_equal(nodes_open(&story.nodes, follower), FL_OK);
+    nodes_run(&story.nodes, 10 * NODES_SECOND);
+    assert_int_equal(nodes_status(&story.nodes, follower).succession, FL_SUCCESSION_STOPPED);
+    end(&story);
+}
+
+static void test_a_starting_node_waits_only_for_silent_members_and_not_for_long(void **state)
+{
+    struct story story;
+    (void)state;
+    begin(&story);
+    const fl_time_us timeout_us = story.nodes.options.election_timeout_us;
+    for (int is_silent = 0; is_silent < 2; is_silent++) {
+        close_all(&story);
+        if (is_silent) {
+            assert_int_equal(nodes_open(&story.nodes, SURVIVOR), FL_OK);
+            pause_survivor(&story, 2 * timeout_us);
+        }
+        assert_int_equal(nodes_open(&story.nodes, 0), FL_OK);
+        nodes_run(&story.nodes, timeout_us / 20);
+        assert_int_equal(nodes_status(&story.nodes, 0).is_asking, is_silent);
+        nodes_run(&story.nodes, timeout_us);
+        assert_non_null(story.nodes.hosts[0].node->raft);
+    }
+    end(&story);
+}
+
+static void test_members_that_got_no_answer_in_time_report_two_clusters(void **state)
+{
+    struct story story;
+    (void)state;
+    begin_recovered(&story);
+    link_survivor(&story, false);
+    restart_old_pair(&story);
+    assert_old_pair(&story, FL_SUCCESSION_NONE);
+    link_survivor(&story, true);
+    nodes_run(&story.nodes, 10 * NODES_SECOND);
+    assert_old_pair(&story, FL_SUCCESSION_SUCCESSOR_RUNS);
+    end(&story);
+}
+
+static void test_a_second_recovery_answers_for_the_first_cluster_too(void **state)
+{
+    struct story story;
+    (void)state;
+    begin_recovered(&story);
+    nodes_run(&story.nodes, NODES_SECOND);
+    close_all(&story);
+    recover(&story, story.nodes.hosts[SURVIVOR].disk);
+    open_new(&story, SURVIVOR);
+    restart_old_pair(&story);
+    assert_old_pair(&story, FL_SUCCESSION_STOPPED);
+    end(&story);
+}
+
+static void test_a_recovered_copy_at_another_address_stops_nobody(void **state)
+{
+    static const char elsewhere[] = "127.0.0.1:7777";
+    struct story story;
+    (void)state;
+    begin(&story);
+    close_all(&story);
+    recover(&story, story.nodes.hosts[SURVIVOR].disk);
+    story.nodes.hosts[SURVIVOR].listen = elsewhere;
+    open_new(&story, SURVIVOR);
+    for (uint32_t n = 0; n < SURVIVOR; n++) {
+        assert_int_equal(nodes_open(&story.nodes, n), FL_OK);
+        assert_int_equal(fl_node_locate(story.nodes.hosts[n].node, "n2", elsewhere), FL_OK);
+    }
+    nodes_run(&story.nodes, 10 * NODES_SECOND);
+    assert_old_pair(&story, FL_SUCCESSION_NONE);
+    end(&story);
+}
+
+static void test_a_recovered_copy_at_the_address_of_another_member_stops_nobody(void **state)
+{
+    struct story story;
+    (void)state;
+    begin(&story);
+    close_all(&story);
+    recover(&story, story.nodes.hosts[SURVIVOR].disk);
+    story.nodes.hosts[SURVIVOR].listen = "127.0.0.1:7001";
+    open_new(&story, SURVIVOR);
+    assert_int_equal(nodes_open(&story.nodes, 0), FL_OK);
+    nodes_run(&story.nodes, 10 * NODES_SECOND);
+    assert_int_equal(nodes_status(&story.nodes, 0).peers[1].refuses, FL_REFUSAL_CLUSTER);
+    assert_int_equal(nodes_status(&story.nodes, 0).succession, FL_SUCCESSION_NONE);
+    end(&story);
+}
+
+/* Not even with a member's name and address, and not if the restored cluster is recovered later. */
+static void test_a_restored_backup_stops_nobody(void **state)
+{
+    struct story story;
+    struct fl_error_report report;
+    const struct fl_node_member member = {.name = "n2", .address = "127.0.0.1:7002"};
+    const struct fl_beginning beginning = {
+        .directory = "data", .name = "n2", .members = &member, .member_count = 1};
+    char path[FL__PATH_MAX];
+    size_t size;
+    (void)state;
+    begin(&story);
+    fl__snapshot_path("data", nodes_status(&story.nodes, 0).snapshot, false, path, sizeof path);
+    close_all(&story);
+    nodes_wipe(&story.nodes, SURVIVOR);
+    struct fl__disk *disk = story.nodes.hosts[SURVIVOR].disk;
+    const uint8_t *bytes = fl__disk_bytes(story.nodes.hosts[0].disk, path, &size);
+    fl__disk_overwrite(disk, "backup", 0, bytes, size);
+    struct fl_io *io = fl__memory_create(story.nodes.world, disk);
+    assert_int_equal(fl_backup_restore(io, "backup", &beginning, story.new_id, &report), FL_OK);
+    fl__memory_destroy(io);
+    for (int round = 0; round < 2; round++) {
+        open_new(&story, SURVIVOR);
+        restart_old_pair(&story);
+        assert_old_pair(&story, FL_SUCCESSION_NONE);
+        assert_int_equal(nodes_status(&story.nodes, 0).peers[SURVIVOR].refuses, FL_REFUSAL_CLUSTER);
+        nodes_close(&story.nodes, SURVIVOR);
+        recover(&story, disk);
+    }
+    end(&story);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_returning_members_stop_and_remember_why),
+        cmocka_unit_test(test_the_old_cluster_can_be_continued_by_naming_its_successor),
+        cmocka_unit_test(test_a_stopped_member_can_be_recovered),
+        cmocka_unit_test(test_a_cluster_that_never_stopped_goes_on_and_both_sides_report_it),
+        cmocka_unit_test(test_a_starting_node_waits_for_a_late_answer),
+        cmocka_unit_test(test_a_starting_node_waits_only_for_silent_members_and_not_for_long),
+        cmocka_unit_test(test_members_that_got_no_answer_in_time_report_two_clusters),
+        cmocka_unit_test(test_a_second_recovery_answers_for_the_first_cluster_too),
+        cmocka_unit_test(test_a_recovered_copy_at_another_address_stops_nobody),
+        cmocka_unit_test(test_a_recovered_copy_at_the_address_of_another_member_stops_nobody),
+        cmocka_unit_test(test_a_restored_backup_stops_nobody),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
