@@ -66,6 +66,7 @@ static const char *const names[FL__MARK_COUNT] = {
     [FL__MARK_RESTORED] = "a restored cluster was compared with the one that was backed up",
     [FL__MARK_RECOVERED] = "a recovered node applied entries after its snapshot, and was compared",
     [FL__MARK_INTERRUPTED] = "a restore or a recovery was interrupted",
+    [FL__MARK_SUCCESSOR] = "a lost member returned after a recovery, and was stopped by its successor",
     [FL__MARK_UPGRADED] = "a cluster was upgraded from an older level",
     [FL__MARK_REVOKED] = "a revoked login was refused by a node that was not ready when it came",
     [FL__MARK_ABANDONED] = "a queue was deleted after an element was popped for a client that disconnected",

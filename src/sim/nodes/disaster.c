@@ -15,6 +15,7 @@
 #include "sim/common/sim.h"
 #include "sim/nodes/census.h"
 #include "sim/nodes/life.h"
+#include "sim/nodes/lost_members.h"
 #include "sim/nodes/membership_faults.h"
 #include "sim/nodes/power.h"
 #include "sim/nodes/upgrade.h"
@@ -149,16 +150,22 @@ static bool has_identity_file(const struct fl__life_node *node)
 }
 
 /* False: the directory has no identity. */
-static bool read_cluster_id(const struct fl__life_node *node, uint8_t cluster_id[16])
+static bool read_identity(const struct fl__life_node *node, struct fl__identity *out)
 {
     struct fl_io *io = fl__memory_create(node->life->world, node->disk);
-    struct fl__identity identity;
     struct fl_error_report report;
-    const bool has_identity = fl__identity_load(io, "data", &identity, &report) == FL_OK;
-    if (has_identity)
-        memcpy(cluster_id, identity.cluster_id, 16);
+    const bool has_identity = fl__identity_load(io, "data", out, &report) == FL_OK;
     fl__memory_destroy(io);
     return has_identity;
+}
+
+static bool read_cluster_id(const struct fl__life_node *node, uint8_t cluster_id[16])
+{
+    struct fl__identity identity;
+    if (!read_identity(node, &identity))
+        return false;
+    memcpy(cluster_id, identity.cluster_id, 16);
+    return true;
 }
 
 static void replace_disk(struct fl__life_node *node)
@@ -306,6 +313,8 @@ static bool recover(struct fl_sim_life *life)
     struct fl__life_node *survivor = choose_survivor(life);
     if (!survivor)
         return false;
+    struct fl__identity old = {0};
+    (void)read_identity(survivor, &old);
     if (recover_on(survivor, &recovery, cluster_id, &report) != FL_OK) {
         fail(survivor, "cannot be recovered", &report);
         return false;
@@ -317,6 +326,10 @@ static bool recover(struct fl_sim_life *life)
         fl__life_fail(life, "B5", text);
     }
     memcpy(life->cluster_id, cluster_id, sizeof cluster_id);
+    snprintf(text, sizeof text, "is RECOVERED as a new cluster, with the entries up to %" PRIu64,
+             recovery.last.first);
+    fl__life_tell(survivor, "restarted", false, text);
+    fl__lost_members_return(survivor, old.incarnation);
     for (uint32_t n = 0; n < life->plan.count; n++) {
         life->nodes[n].joins = n != survivor->number;
         if (life->nodes[n].joins)
@@ -325,9 +338,6 @@ static bool recover(struct fl_sim_life *life)
     life->disaster.inherited = recovery.last;
     fl__checkpoints_truncate(&life->disaster.checkpoints, recovery.last.first);
     fl__membership_faults_expect_joiners(life);
-    snprintf(text, sizeof text, "is RECOVERED as a new cluster, with the entries up to %" PRIu64,
-             recovery.last.first);
-    fl__life_tell(survivor, "restarted", false, text);
     return true;
 }
 

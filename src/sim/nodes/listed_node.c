@@ -125,16 +125,24 @@ static int load_nothing(void *state, const void *data, size_t size)
 static const struct fl_snapshots no_state = {
     .take = take_no_snapshot, .read = read_nothing, .release = release_nothing, .load = load_nothing};
 
+bool fl__bare_node_open(struct fl_node **out, struct fl_io *io, const struct fl_node_options *options,
+                        struct fl_error_report *report)
+{
+    const struct fl_machine machine = {.apply = apply_nothing};
+    if (fl_node_open(out, io, options, &machine, report) != FL_OK)
+        return false;
+    const int result = fl_node_snapshots(*out, &no_state);
+    fl_assert(result == FL_OK);
+    return true;
+}
+
 bool fl__listed_node_open_bare(struct fl__life_node *node, const struct fl_node_options *options)
 {
     const struct fl__listed_cluster *list = node->life->member_list;
-    const struct fl_machine machine = {.apply = apply_nothing};
     if (node != &list->namesake && !(list->hides_data && node->number < list->listed_count))
         return false;
-    if (fl_node_open(&node->listed->bare, node->io, options, &machine, &node->report) != FL_OK)
+    if (!fl__bare_node_open(&node->listed->bare, node->io, options, &node->report))
         return false;
-    const int result = fl_node_snapshots(node->listed->bare, &no_state);
-    fl_assert(result == FL_OK);
     node->listed->has_discovered = false;
     node->power = FL__POWER_NO_SERVER;
     fl__listed_node_opened(node);

@@ -42,5 +42,8 @@ void fl__listed_node_work(struct fl__life_node *node);
 bool fl__listed_node_must_start_again(const struct fl__life_node *node);
 /* Ends a process that runs no server, and then calls fl__node_closed(). */
 void fl__listed_node_close(struct fl__life_node *node);
+/* Opens a node whose state machine ignores all entries and snapshots. False: the report says why not. */
+bool fl__bare_node_open(struct fl_node **out, struct fl_io *io, const struct fl_node_options *options,
+                        struct fl_error_report *report);
 
 #endif
