@@ -61,8 +61,18 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is damaged and does not take part in the cluster."
           description: >-
-            Its disk failed, its log has a damaged part, the other members refuse it, or it has stopped at an entry that
-            crashes it. The node cannot repair itself. Run `fairlead doctor`. Do not delete its data before you know what is wrong.
+            Its disk failed, its log has a damaged part, the other members refuse it, `recover` has replaced its cluster, or it
+            has stopped at an entry that crashes it. The node cannot repair itself. Run `fairlead doctor`. Do not delete its
+            data before you know what is wrong.
+
+      - alert: FairleadTwoClusters
+        expr: fairlead_two_clusters == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} finds that a recovered cluster and the old one both serve."
+          description: >-
+            `fairlead recover` has made a new cluster of one member, but the old cluster still has a leader. Both take writes,
+            and their data diverges. Decide which one continues, and stop the other. Run `fairlead doctor`.
 
       - alert: FairleadStatesDiffer
         expr: fairlead_peer_diverged == 1

@@ -55,6 +55,7 @@ commands() {
         on_ports 'node "$here/backup_replace.mjs" "$binary"'
         on_ports 'node "$here/backup_pipe.mjs" "$binary"'
         echo 'node "$here/disasters.mjs" "$binary"' # These have ports of their own.
+        echo 'node "$here/successor.mjs" "$binary"'
         echo 'node "$here/ownership.mjs" "$binary"'
         echo 'node "$here/watch.mjs" "$binary"'
         echo 'node "$here/formats.mjs" "$(dirname "$client")/fairlead_faulty"' # Their data name their ports.

@@ -125,6 +125,11 @@ static void explain(const struct recovering *recovering, const struct fl_remains
     }
     tell("then", "%s continues alone, as a new cluster. Nodes of the old one can never join it",
          remains->name);
+    if (others[0] != '\0')
+        tell("",
+             "an old node that starts and finds %s at its old peer address stops serving. For a rehearsal, "
+             "start this node with another --peer",
+             remains->name);
     putchar('\n');
     fflush(stdout);
 }

@@ -21,6 +21,7 @@
 #include "cli/common/value.h"
 #include "cli/common/verb.h"
 #include "cli/query/progress.h"
+#include "cli/query/succession.h"
 #include "cli/query/survey.h"
 
 #include <libgen.h>
@@ -38,6 +39,7 @@ struct saving {
     uint64_t keep;         /* 0: no file is removed. */
     bool has_leader, is_recorded;
     bool is_disputed; /* The nodes differ, and nothing shows that the fetched state is the right one. */
+    bool has_rival;   /* This cluster has a successor, or is one beside a predecessor that still serves. */
     struct fl__fetch fetch;
     struct fl__part_file part;
     struct fl__compressor *compressor; /* NULL: the backup is plain. */
@@ -155,11 +157,11 @@ static bool name_file(struct saving *saving)
     return fl__part_file_rename(&saving->part, saving->place.path, true);
 }
 
-/* Older backups may be the only right ones while there is no leader, or while any node has other data. */
+/* Older backups may be the only right ones without a leader, or while a node or a cluster has other data. */
 static bool may_remove(const struct saving *saving)
 {
     return saving->has_leader && saving->fetch.unlike == 0 && !saving->is_disputed &&
-           !saving->place.is_unchanged;
+           !saving->place.is_unchanged && !saving->has_rival;
 }
 
 static bool name_in_directory(struct saving *saving)
@@ -196,6 +198,7 @@ static void say_saved(const struct saving *saving)
 
 static void say_doubts(const struct saving *saving)
 {
+    fl__succession_print(saving->survey, stderr);
     fl__fetch_say_unlike(&saving->fetch);
     if (saving->is_disputed && saving->fetch.is_alone)
         fprintf(stderr, "  at an earlier snapshot the nodes had different data: see fairlead doctor\n");
@@ -226,6 +229,7 @@ static void print_saved(const struct saving *saving)
     cJSON *json = fl__backup_json(saving->place.path, &saving->facts);
     cJSON_AddBoolToObject(json, "new", saving->has_leader && !saving->place.is_unchanged);
     cJSON_AddBoolToObject(json, "disputed", saving->is_disputed);
+    cJSON_AddBoolToObject(json, "two_clusters", saving->has_rival);
     cJSON_AddBoolToObject(json, "recorded", saving->is_recorded);
     if (saving->place.objection != NULL)
         cJSON_AddStringToObject(json, "kept", saving->target);
@@ -242,13 +246,14 @@ static void print_saved(const struct saving *saving)
 static int save(struct saving *saving)
 {
     const bool is_json = fl__backup_wants_json(saving->settings);
+    saving->has_rival = fl__succession_find(saving->survey) != NULL;
     if (!copy(saving) || (!is_for_stdout(saving) && !finish(saving)))
         return FL__EXIT_REFUSED;
     if (!is_json && !is_for_stdout(saving))
         say_saved(saving);
     say_doubts(saving);
     const bool is_good = saving->has_leader && !saving->place.is_unchanged &&
-                         saving->place.objection == NULL && !saving->is_disputed;
+                         saving->place.objection == NULL && !saving->is_disputed && !saving->has_rival;
     if (is_good && !is_for_stdout(saving) && !fl__settings_flag(saving->settings, "no-record") &&
         fl__backup_may_record(saving->survey))
         saving->is_recorded = fl__backup_record(saving->survey, saving->asker, &saving->facts.head);
@@ -400,5 +405,5 @@ const struct fl__verb fl__verb_backup_save = {
         "verified. Damaged backups, those of other clusters, and all other files stay.\n\n"
         "Exit: 0 there is a new backup, 1 it failed, 4 no node answers, 5 saved, but beside FILE; or old "
         "backups could not be removed; or there is no leader, so it is an older snapshot; or nodes have "
-        "different data, and it is not known which is right.",
+        "different data, and it is not known which is right; or both a recovered cluster and the old one exist.",
 };

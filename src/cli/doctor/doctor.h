@@ -132,6 +132,11 @@ void fl__rules_leases_agree(const struct fl__exam *exam, struct fl__findings *ou
  * That is normal for a moment after an election, and during a transfer. */
 bool fl__leases_are_failing(const struct fl__survey *survey);
 
+/* ------------------------------------------------------------------- after a recovery (rules_successor.c) */
+
+/* True: the survey is of a cluster that has a successor. Other advice could then destroy data. */
+bool fl__rules_successor(const struct fl__exam *exam, struct fl__findings *out);
+
 /* ----------------------------------------------------------------------------------- disks (rules_disk.c) */
 
 void fl__rules_disk_full(const struct fl__exam *exam, struct fl__findings *out);

@@ -684,6 +684,8 @@ void fl__rules_apply(const struct fl__exam *exam, struct fl__findings *out)
     };
     out->count = 0;
     out->is_cut = false;
+    if (fl__rules_successor(exam, out))
+        return;
     for (size_t k = 0; k < sizeof rules / sizeof rules[0]; k++)
         rules[k](exam, out);
 }

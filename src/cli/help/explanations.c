@@ -582,6 +582,16 @@ static const struct fl_explanation pages[] = {
      "Or the promises, which last half an election time-out, end before the next heartbeat is answered.",
      "Restart the voters one at a time, all with the same --reads and --election-timeout. `fairlead doctor` "
      "names a time-out that is long enough. Complete the upgrade: `fairlead upgrade check`."},
+    {FL__CODE_SUCCESSOR, "problem", "the cluster has a successor",
+     "The node neither votes nor serves, also after a restart. Its data is untouched.",
+     "`fairlead recover` has made a new cluster of another member. That member said so when this node started.",
+     "To join the new cluster, start the node with an empty directory. To continue the old cluster instead, stop "
+     "the new one, and start the node with --ignore-successor and the id of the new cluster."},
+    {FL__CODE_TWO_CLUSTERS, "problem", "two clusters serve",
+     "A recovered cluster and the old one both take writes, so their data diverges. `backup save` exits with 5.",
+     "The members that seemed lost were only cut off, or they returned while the recovered node did not answer.",
+     "Decide which cluster continues. Save a backup of the other one, stop its nodes, and let them join with empty "
+     "directories."},
     {FL__CODE_NAMESAKES, "warning", "two members have the same name",
      "A new node was added to replace a member of its name, and that member runs. The member keeps its vote until the "
      "new node has caught up.",

@@ -55,6 +55,18 @@ static void read_jobs(const cJSON *json, struct fl__view *view)
     }
 }
 
+static void read_succession(const cJSON *json, struct fl__view *view)
+{
+    char word[24] = "";
+    read_text(json, "succession", word, sizeof word);
+    read_text(json, "other_cluster_id", view->other_cluster_id, sizeof view->other_cluster_id);
+    read_text(json, "other_member", view->other_member, sizeof view->other_member);
+    view->succession = strcmp(word, "stopped") == 0            ? FL_SUCCESSION_STOPPED
+                       : strcmp(word, "successor-runs") == 0   ? FL_SUCCESSION_SUCCESSOR_RUNS
+                       : strcmp(word, "predecessor-runs") == 0 ? FL_SUCCESSION_PREDECESSOR_RUNS
+                                                               : FL_SUCCESSION_NONE;
+}
+
 static void read_own(const cJSON *json, struct fl__view *view)
 {
     read_text(json, "id", view->id, sizeof view->id);
@@ -99,6 +111,7 @@ static void read_own(const cJSON *json, struct fl__view *view)
     view->drained = read_bool(json, "drained");
     view->clients_left = read_number(json, "clients_left");
     read_jobs(json, view);
+    read_succession(json, view);
 }
 
 static void read_vitals(const cJSON *json, struct fl__vitals *vitals)

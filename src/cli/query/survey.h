@@ -73,6 +73,8 @@ struct fl__view {
     char peer_listed[FL_ADDRESS_MAX]; /* Where another member looks for it; empty: none has said. */
     uint64_t level_listed;            /* The highest level that it knew when another member last saw it. */
     char damage[256];
+    enum fl_succession succession; /* As in struct fl_node_status, like the next two. */
+    char other_cluster_id[33], other_member[FL_NAME_MAX];
     char waiting[512];    /* With --members: why it is no member yet, and what to do; or empty. */
     char unlisted[512];   /* The voters that its --members lacks; or empty. */
     uint64_t fatal;       /* The entry at which it has stopped; 0: none. */

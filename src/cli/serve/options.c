@@ -55,6 +55,10 @@ const struct fl__option fl__options_serve[] = {
      .kind = FL__MEMBERS,
      .value = "N=H:P,...",
      .help = "new addresses after the members have moved; H:P is the --peer of each"},
+    {.name = "ignore-successor",
+     .kind = FL__CLUSTER_ID,
+     .value = "ID",
+     .help = "continue the old cluster, although `recover` has made this new one"},
 
     {.section = "Network",
      .name = "listen",

@@ -46,7 +46,7 @@ struct serving {
     struct fl_server_options options;
     struct fl_node_member members[FL_MEMBERS_MAX];
     struct fl_server_setting redis[FL__REDIS_SETTINGS_MAX + 2]; /* See set_redis_settings(). */
-    uint8_t cluster_id[16];
+    uint8_t cluster_id[16], ignored_successor[16];
     char name[FL_NAME_MAX];
     char advertise[FL_ADDRESS_MAX];
     char *password, *config_file;
@@ -173,6 +173,9 @@ static void set_node(struct serving *serving)
         continue;
     node->log = fl__serve_log_line;
     node->log_context = &serving->log;
+    const char *successor = fl__settings_text(settings, "ignore-successor");
+    if (successor != NULL && fl__value_cluster_id(successor, serving->ignored_successor))
+        node->ignored_successor = serving->ignored_successor;
     set_founding(serving);
     set_advertise(serving);
 }

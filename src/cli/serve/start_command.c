@@ -279,9 +279,11 @@ static bool is_one_of(const char *name, const char *const *names)
 static void add_options(struct line *line, const struct fl__start *start, const struct fl_node_member *member,
                         enum fl__origin lowest)
 {
-    static const char *const chosen[] = {"dir",     "name",    "bootstrap", "cluster-id",    "join",
-                                         "replace", "learner", "listen",    "peer",          "advertise",
-                                         "web",     "config",  "check",     "new-addresses", NULL};
+    static const char *const chosen[] = {
+        "dir",     "name",    "bootstrap", "cluster-id",    "join",
+        "replace", "learner", "listen",    "peer",          "advertise",
+        "web",     "config",  "check",     "new-addresses", "ignore-successor",
+        NULL};
     const struct fl__settings *settings = &start->serve.settings;
     for (unsigned k = 0; settings->options[k].name != NULL; k++) {
         const struct fl__option *option = &settings->options[k];

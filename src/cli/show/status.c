@@ -46,6 +46,7 @@
 #include "cli/query/progress.h"
 #include "cli/query/refusal.h"
 #include "cli/query/remedy.h"
+#include "cli/query/succession.h"
 #include "cli/query/survey.h"
 
 #include <stdlib.h>
@@ -233,6 +234,8 @@ void fl__status_state(const struct fl__survey *survey, unsigned node, char *out,
         snprintf(out, size, "not a member");
     else if (view->fatal != 0)
         snprintf(out, size, "stopped at %llu", (unsigned long long)view->fatal);
+    else if (view->succession == FL_SUCCESSION_STOPPED)
+        snprintf(out, size, "has a successor");
     else if (fl__refusal_excludes(survey, view))
         snprintf(out, size, "refused");
     else if (view->damaged)
@@ -335,7 +338,10 @@ static void print_reasons(const struct fl__survey *survey, FILE *out)
         else if (view->fatal != 0)
             fprintf(out, "  %s: %.*s\n", view->name, (int)strcspn(view->damage, ";"), view->damage);
         else if (view->damaged)
-            fprintf(out, "  %s%s: %s\n", view->name, fl__refusal_isolation(view) != NULL ? "" : " is damaged",
+            fprintf(out, "  %s%s: %s\n", view->name,
+                    fl__refusal_isolation(view) != NULL || view->succession == FL_SUCCESSION_STOPPED
+                        ? ""
+                        : " is damaged",
                     view->damage);
     }
 }
@@ -477,6 +483,7 @@ void fl__status_notes(const struct fl__survey *survey, const char *options, FILE
 {
     char program[FL__WORD_SIZE];
     fl__program(program);
+    fl__succession_print(survey, out);
     print_reasons(survey, out);
     print_refusals(survey, out);
     fl__fatal_entry_print(survey, program, options, out);

@@ -274,8 +274,12 @@ static void add_server(struct fl__reply *out, const struct fl__overview *overvie
               "Whether /readyz reports ready.");
     add_gauge(out, "drained", overview->is_drained, "Whether the node is drained.");
     add_gauge(out, "damaged", overview->node.damaged,
-              "Whether the node is out of service: damaged, stopped at an entry, or refused by the other "
-              "members.");
+              "Whether the node is out of service: damaged, stopped at an entry, refused by the other "
+              "members, or of a cluster that has a successor.");
+    add_gauge(out, "two_clusters",
+              overview->node.succession == FL_SUCCESSION_SUCCESSOR_RUNS ||
+                  overview->node.succession == FL_SUCCESSION_PREDECESSOR_RUNS,
+              "Whether the node finds that a recovered cluster and the old one both serve.");
     add_gauge(out, "fatal_entry", overview->node.fatal,
               "The entry at which the node has stopped, for fairlead skip; 0: none.");
     add_gauge(out, "skipped_entries", overview->node.skipped, "How many entries the cluster has skipped.");

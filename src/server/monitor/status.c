@@ -349,6 +349,20 @@ char *fl__overview_members(const struct fl__overview *overview)
     return text;
 }
 
+static void add_succession(cJSON *root, const struct fl_node_status *node)
+{
+    static const char *const words[] = {[FL_SUCCESSION_STOPPED] = "stopped",
+                                        [FL_SUCCESSION_SUCCESSOR_RUNS] = "successor-runs",
+                                        [FL_SUCCESSION_PREDECESSOR_RUNS] = "predecessor-runs"};
+    if (node->succession == FL_SUCCESSION_NONE)
+        return;
+    cJSON *other = create_cluster_id(node->other_cluster_id);
+    if (!cJSON_AddItemToObject(root, "other_cluster_id", other))
+        cJSON_Delete(other);
+    cJSON_AddStringToObject(root, "other_member", node->other_member);
+    cJSON_AddStringToObject(root, "succession", words[node->succession]);
+}
+
 static void add_node(cJSON *root, const struct fl__overview *overview)
 {
     const struct fl_node_status *node = &overview->node;
@@ -363,6 +377,7 @@ static void add_node(cJSON *root, const struct fl__overview *overview)
     cJSON_AddBoolToObject(root, "ready", node->ready && !node->damaged);
     cJSON_AddBoolToObject(root, "damaged", node->damaged);
     cJSON_AddStringToObject(root, "damage", node->damage);
+    add_succession(root, node);
     cJSON_AddStringToObject(root, "waiting", overview->waiting);
     cJSON_AddStringToObject(root, "unlisted", overview->unlisted);
     add_number(root, "fatal", node->fatal);

@@ -30,6 +30,7 @@
 #include "server/connection/watch.h"
 #include "server/replica/dispatch.h"
 #include "server/replica/task_pause.h"
+#include "server/state/loading.h"
 #include "server/state/server.h"
 
 #define WORK_MAX (64u << 20) /* Of the reads of one turn, as fl__store_work() counts it. */
@@ -40,7 +41,8 @@ void fl__read_ask(struct fl__pending *p)
 {
     struct fl_server *server = p->server;
     int result = fl__server_obstacle(server);
-    if (result == FL_OK && server->options.reads == FL_READS_STALE && !p->subscribes) {
+    if (result == FL_OK && server->options.reads == FL_READS_STALE && !p->subscribes &&
+        fl__loading_may_read_stale(server)) {
         p->confirmed = true;
         fl__read_advance(p->client);
         return;

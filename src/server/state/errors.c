@@ -219,6 +219,12 @@ static void explain_damage(struct fl__reply *reply, struct fl_server *server, co
     struct fl_node_status status = {0};
     if (server->node != NULL)
         fl_node_status(server->node, &status);
+    if (status.succession == FL_SUCCESSION_STOPPED) {
+        fl__error(reply, FL__CODE_DAMAGED,
+                  "%s is out of service: `recover` has replaced its cluster by a new one; %s",
+                  server->settings.name, what);
+        return;
+    }
     if (status.fatal == 0) {
         fl__error(reply, FL__CODE_DAMAGED, "%s is %s, other nodes work; %s", server->settings.name,
                   is_refused(&status) ? "refused by the other members" : "out of service", what);

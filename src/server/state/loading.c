@@ -26,6 +26,16 @@ bool fl__loading_is_new(const struct fl_server *server)
            server->now - server->loading->opened_at < NEW_US;
 }
 
+bool fl__loading_may_read_stale(struct fl_server *server)
+{
+    if (!server->loading->has_asked) {
+        struct fl_node_status status;
+        fl_node_status(server->node, &status);
+        server->loading->has_asked = !status.is_asking && status.succession != FL_SUCCESSION_STOPPED;
+    }
+    return server->loading->has_asked;
+}
+
 void fl__loading_look(struct fl_server *server)
 {
     struct fl_node_status status;

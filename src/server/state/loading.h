@@ -19,6 +19,7 @@ struct fl__loading_step;
 struct fl__server_loading {
     bool is_loading;      /* There is no node yet, or it has much to apply before it can serve. */
     bool has_loaded;      /* It has been ready. */
+    bool has_asked;       /* See fl__loading_may_read_stale(). */
     fl_time_us opened_at; /* When its node was open. */
     uint64_t loaded_size, loading_size; /* Of the log, while it is read. */
     char waiting[512], unlisted[512];   /* See fl_server_set_waiting(). */
@@ -42,6 +43,8 @@ void fl__loading_look(struct fl_server *server);
 /* Whether the node has just started, and may not know yet what is committed: which level the log has, and who
  * has which rights. */
 bool fl__loading_is_new(const struct fl_server *server);
+/* False until a starting node has asked the members for a successor of its cluster, and heard of none. */
+bool fl__loading_may_read_stale(struct fl_server *server);
 void fl__loading_read(void *server, uint64_t read_size, uint64_t log_size); /* As in struct fl_machine. */
 /* The present step as text: "applies its log: 10 of 200 entries". */
 void fl__loading_say(const struct fl_server *server, char *out, size_t out_size);

@@ -1,0 +1,52 @@
+/* rules_successor.c - the rules of `doctor` about an old cluster that exists beside its recovered successor.
+ * Only the operator knows which of the two is to continue, so each finding has both ways. */
+#include "cli/common/cli.h"
+#include "cli/doctor/doctor.h"
+#include "cli/query/succession.h"
+#include "cli/query/survey.h"
+
+static void say_joining(struct fl__finding *finding)
+{
+    fl__finding_say(
+        finding, "do",
+        "to continue the new cluster: stop the old nodes, move their directories away, and start them with empty ones");
+    fl__finding_say(
+        finding, "",
+        "with --members they need nothing else. Otherwise leave out --bootstrap and --cluster-id, and add --join with the Redis address of the recovered node");
+}
+
+static void say_continuing(struct fl__finding *finding, const char *successor_id)
+{
+    fl__finding_say(
+        finding, "or",
+        "to continue the old cluster: stop all nodes of the new one, and restart each old node that has stopped serving with:");
+    fl__finding_say(finding, "", "--ignore-successor %s", successor_id);
+    fl__finding_say(
+        finding, "",
+        "then replace the recovered member: start it with an empty directory, and --members or --join and --replace");
+    fl__finding_say(finding, "lost",
+                    "writes that only the other cluster has. Save a backup of it first, while it runs");
+}
+
+bool fl__rules_successor(const struct fl__exam *exam, struct fl__findings *out)
+{
+    const struct fl__survey *survey = &exam->survey;
+    const struct fl__view *view = fl__succession_find(survey);
+    char text[FL__SUCCESSION_TEXT_SIZE];
+    if (view == NULL)
+        return false;
+    const bool is_old = view->succession != FL_SUCCESSION_PREDECESSOR_RUNS;
+    struct fl__finding *finding =
+        view->succession == FL_SUCCESSION_STOPPED
+            ? fl__finding_add(out, FL__PROBLEM, FL__CODE_SUCCESSOR, "this cluster has a successor")
+            : fl__finding_add(out, FL__PROBLEM, FL__CODE_TWO_CLUSTERS,
+                              "two clusters serve, and their data diverges");
+    fl__finding_say(finding, "now", "%s", fl__succession_text(view, text));
+    for (unsigned i = 0; i < survey->count; i++)
+        if (survey->views[i].answers && survey->views[i].succession == FL_SUCCESSION_STOPPED)
+            fl__finding_say(finding, "", "%s neither votes nor serves, and keeps its data",
+                            survey->views[i].name);
+    say_joining(finding);
+    say_continuing(finding, is_old ? view->other_cluster_id : survey->cluster_id);
+    return is_old;
+}

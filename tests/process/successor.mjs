@@ -1,0 +1,136 @@
+// The lost nodes of an encrypted cluster return after `recover`. Both ways on are taken, as `doctor` names them.
+//
+//   node successor.mjs BINARY [--port N]
+//
+// Exit: 0 as it should be, 1 not.
+import assert from 'node:assert/strict';
+import { cpSync, renameSync } from 'node:fs';
+import { Operator } from './operator.mjs';
+
+const base = Number(process.argv[4] ?? 10700);
+const shell = new Operator(process.argv[2]);
+const LOGIN = '--tls-ca tls/ca.crt --tls-cert tls/shop.crt --tls-key tls/shop.key';
+const address = (k, offset = 0) => `127.0.0.1:${base + 10 * k + offset}`;
+const MEMBERS = [1, 2, 3].map((k) => `db${k}=${address(k, 1)}`).join(',');
+const at = (k) => `--node ${address(k)} ${LOGIN}`;
+const running = new Map();
+
+// `place` chooses the ports, and `k` the name.
+const serveLine = (k, directory, place) =>
+  `fairlead serve --dir ${directory} --name db${k} --listen ${address(place)} --peer ${address(place, 1)} ` +
+  `--web ${address(place, 2)} --segment-size 1MiB --busy-poll off --log text --tls-clients required ` +
+  `--tls-cert tls/db${k}.crt --tls-key tls/db${k}.key --tls-ca tls/ca.crt`;
+
+function start(nodes, more = '') {
+  for (const k of nodes) running.set(k, shell.serve(`${serveLine(k, `db${k}`, k)} --members ${MEMBERS} ${more}`));
+}
+
+async function stop(nodes) {
+  for (const k of nodes) running.get(k).child.kill('SIGTERM');
+  for (const k of nodes) await running.get(k).ended;
+}
+
+async function status(k) {
+  const { code, stdout } = await shell.run(`fairlead cli ${at(k)} fairlead status`);
+  return code === 0 ? JSON.parse(stdout) : {};
+}
+
+async function awaitStatus(nodes, field, value) {
+  for (const k of nodes)
+    await shell.until(`db${k} has ${field} ${value}`, async () => (await status(k))[field] === value);
+}
+
+const get = async (k) => (await shell.run(`fairlead cli ${at(k)} get k`)).output.trim();
+
+async function expectFinding(k, code) {
+  const { code: exit, output } = await shell.run(`fairlead doctor ${at(k)}`);
+  assert.notEqual(exit, 0, output);
+  assert.match(output, new RegExp(code));
+  assert.doesNotMatch(output, /fairlead recover|is damaged/);
+  return /--ignore-successor [0-9a-f]{32}/.exec(output)[0];
+}
+
+async function recoverThird(value) {
+  await shell.must('fairlead recover --dir db3 --yes');
+  start([3]);
+  await awaitStatus([3], 'ready', true);
+  await shell.must(`fairlead cli ${at(3)} set k ${value}`);
+}
+
+async function rehearse() {
+  await stop([1, 2, 3]);
+  cpSync(shell.path('db3'), shell.path('copy'), { recursive: true });
+  await shell.must('fairlead recover --dir copy --yes');
+  running.set(4, shell.serve(serveLine(3, 'copy', 4)));
+  await awaitStatus([4], 'ready', true);
+  start([1, 2, 3]);
+  await shell.healthy(`fairlead status ${at(1)}`, 3);
+  await stop([4]);
+}
+
+// db3 is recovered while the other two go on.
+async function serveTwice() {
+  await stop([3]);
+  await recoverThird('new');
+  await awaitStatus([1, 2], 'succession', 'successor-runs');
+  await awaitStatus([3], 'succession', 'predecessor-runs');
+  await awaitStatus([1], 'ready', true);
+  assert.deepEqual([await get(1), await get(3)], ['old', 'new']);
+  assert.equal(await expectFinding(1, 'FL4051'), await expectFinding(3, 'FL4051'));
+  for (const k of [1, 3]) {
+    const metrics = async () => (await fetch(`http://${address(k, 2)}/metrics`)).text();
+    await shell.until('the metric', async () => /^fairlead_two_clusters 1$/m.test(await metrics()));
+    const { code, stdout, output } = await shell.run(`fairlead backup save ${k}.backup ${at(k)} -o json`);
+    const saved = JSON.parse(stdout);
+    assert.deepEqual([code, saved.two_clusters, saved.recorded], [5, true, false]);
+    assert.match(output, /two clusters serve/);
+  }
+}
+
+async function continueOld() {
+  await stop([1, 2]);
+  start([1, 2], '--election-timeout 10s'); // The answer must arrive in time, also on a busy machine.
+  await awaitStatus([1, 2], 'succession', 'stopped');
+  await stop([1, 2, 3]);
+  start([1, 2], '--reads stale');
+  await awaitStatus([1, 2], 'succession', 'stopped');
+  assert.match(await get(1), /`recover` has replaced its cluster/);
+  assert.equal((await fetch(`http://${address(1, 2)}/readyz`)).status, 503);
+  const option = await expectFinding(1, 'FL4050');
+  await stop([1, 2]);
+  shell.remove('db3');
+  start([1, 2], option);
+  start([3]);
+  await shell.healthy(`fairlead status ${at(1)}`, 3);
+  assert.equal(await get(3), 'old');
+  return option;
+}
+
+// The option names the first successor, and so does not hide the second one.
+async function joinNew(option) {
+  await stop([1, 2, 3]);
+  await recoverThird('newer');
+  start([1, 2], `${option} --election-timeout 10s`);
+  await awaitStatus([1, 2], 'succession', 'stopped');
+  for (const k of [1, 2]) {
+    await stop([k]);
+    renameSync(shell.path(`db${k}`), shell.path(`db${k}.old`));
+    start([k]);
+    await shell.healthy(`fairlead status ${at(3)}`, k + 1);
+  }
+  assert.equal(await get(1), 'newer');
+  await shell.must(`fairlead backup save last.backup ${at(1)}`);
+}
+
+try {
+  await shell.must('fairlead tls init --dir tls db1 db2 db3 --client shop');
+  start([1, 2, 3]);
+  await shell.healthy(`fairlead status ${at(1)}`, 3);
+  await shell.must(`fairlead cli ${at(1)} set k old`);
+  await rehearse();
+  await serveTwice();
+  await joinNew(await continueOld());
+  console.log('successor: as it should be');
+} finally {
+  await shell.close();
+}
