@@ -8,6 +8,8 @@
  * The changes that `asked` reports to its observer are checked too: see change_check.h. After each entry,
  * each store's memory is recounted: see memory_check.h.
  *
+ * The last byte of an input chooses level 10 or level 12.
+ *
  * tests/unit/keyspace/rollback_random_test.c runs the same with seeded inputs. FL_FUZZ_TRACE=1 prints each
  * entry. */
 #include "change_check.h"
@@ -347,7 +349,7 @@ static void run_step(struct cluster *cluster, struct input *input)
         head % 8 == 1 ? fl__bytes_of(databases[head / 8 % 3]) : (struct fl__bytes){0}, 1000};
     const bool has_room = head % 8 == 4 && cluster->context.level >= FL__LARGE_COPY_LEVEL;
     const struct fl__sender sender = {
-        .database = head % 8 == 2, .is_scarce = head == 3, .room = has_room ? 64u * head : 0};
+        .database = head % 8 == 2, .is_scarce = head % 16 == 3, .room = has_room ? 64u * head : 0};
     cluster->context.time_us += head >= 192 ? (uint64_t)(head - 191) * 4000 : 0;
     if (kind >= 128)
         go_on_writing(cluster, 1 + (size_t)(kind - 128) * (kind - 128) / 2);

@@ -139,12 +139,22 @@ async function aRestoreNamesThePolicy() {
   const { stdout, stderr } = await up();
   assert.match(stdout, policy);
   assert.match(stderr, warning);
+  assert.match(stderr, /backup file stays as it is[^]*--fresh/);
   await local.down();
-  assert.doesNotMatch((await up('--maxmemory-policy', 'noeviction')).stderr, warning);
+  const kept = await up('--maxmemory-policy', 'noeviction');
+  assert.doesNotMatch(kept.stderr, /^warning: .*maxmemory-policy/m);
+  assert.match(kept.stdout, /the option sets noeviction: no key is evicted/);
   await withClient(async (client) => {
     await assert.rejects(client.set('more', 'x'), /OOM/);
     assert.equal(await client.dbsize(), 100);
   });
+}
+
+async function upWarnsOfAnOverriddenOption() {
+  await withClient((client) => client.config('SET', 'maxmemory-policy', 'allkeys-lru'));
+  await local.down();
+  const { stderr } = await local.command('up', '--dir', local.directory);
+  assert.match(stderr, /has maxmemory-policy allkeys-lru, although the option says noeviction/);
 }
 
 try {
@@ -154,6 +164,7 @@ try {
   await theFirstOptionOverridesConfigSet();
   await saveCache();
   await aRestoreNamesThePolicy();
+  await upWarnsOfAnOverriddenOption();
   console.log('a default value overrides another one from each source, and a restore names its policy');
 } finally {
   await local.down();

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -24,7 +24,8 @@ const serve = (option) => ['serve', '--name', 'n1', '--bootstrap', `n1=${peer}`,
 const send = (...lines) => spawnSync('redis-cli', ['-p', port],
   { input: `${lines.join('\n')}\n`, encoding: 'utf8', timeout: 120000 }).stdout;
 
-async function fill(option, mib) {
+// Runs `work` against a node under the limit, and returns the node's log.
+async function withNode(option, mib, work) {
   const node = spawn('sh', limited(option, mib, ...serve(option)), { stdio: ['ignore', 'ignore', 'pipe'] });
   const closed = once(node, 'close');
   let log = '';
@@ -33,26 +34,58 @@ async function fill(option, mib) {
     while (node.exitCode === null && send('set first 1') !== 'OK\n') await sleep(50);
     // The cache of log entries takes its full size first.
     spawnSync('redis-cli', ['-p', port, '-r', '70', '-x', 'set', 'first'], { input: 'v'.repeat(2 ** 20) });
-    const replies = send(...Array.from({ length: 400 }, (_, k) => `setrange key${k} 999999 x`));
-    assert.deepEqual([...new Set(replies.match(/^[A-Z]+/gm))], ['OOM']);
-    assert.equal(send('strlen key1', 'del key1', 'eval "return 7" 0'), '1000000\n1\n7\n');
+    work();
   } finally {
     node.kill();
     await closed;
+    rmSync(join(root, `data${option}`), { recursive: true, force: true });
   }
-  assert.match(log, new RegExp(`maxmemory is \\S+ MiB: 80% of the \\S+ MiB that ulimit ${option} `));
+  return log;
+}
+
+function fill() {
+  const replies = send(...Array.from({ length: 400 }, (_, k) => `setrange key${k} 999999 x`));
+  assert.deepEqual([...new Set(replies.match(/^[A-Z]+/gm))], ['OOM']);
+  assert.equal(send('strlen key1', 'del key1 key2 key3', 'eval "return 7" 0'), '1000000\n3\n7\n');
+}
+
+function fillAndExceed() {
+  fill();
+  const replies = send('multi', ...Array.from({ length: 26 }, (_, k) => `setrange large${k} 19999999 x`), 'exec');
+  assert.equal(replies.match(/^20000000$/gm)?.length, 26, replies);
+  const doctor = spawnSync(binary, ['doctor', '--node', `127.0.0.1:${port}`], { encoding: 'utf8' });
+  assert.match(doctor.stdout, /restart the node with more memory/);
+  assert.equal(send('config set maxmemory 4gb'), 'OK\n');
+}
+
+function upDoesNotDivideALimit() {
+  const directory = join(root, 'cluster');
+  try {
+    const up = spawnSync('sh', limited('-d', 1280, 'up', '2', '--port', port, '--dir', directory),
+      { encoding: 'utf8' });
+    assert.equal(up.status, 0, up.stderr);
+    assert.match(readFileSync(join(directory, 'n1', 'log'), 'utf8'), /80% of the \S+ MiB that ulimit -d/);
+  } finally {
+    spawnSync(binary, ['down', '--dir', directory]);
+  }
 }
 
 const check = (mib, maxmemory) => spawnSync('sh', limited('-d', mib, ...serve(''), '--check', '--maxmemory',
   maxmemory), { encoding: 'utf8' }).stderr;
 
 try {
-  await fill('-d', 580);
-  await fill('-v', 710);
+  assert.match(await withNode('-d', 580, fill), /may add 512 MiB.*Raise that limit to 1280 MiB plus/);
+  for (const option of ['-d', '-v']) {
+    const log = await withNode(option, 1280, fillAndExceed);
+    assert.match(log, new RegExp(`maxmemory is \\S+ MiB: 80% of the \\S+ MiB that ulimit ${option} `));
+    assert.match(log, /maxmemory is now 4294967296 bytes, but/);
+  }
+  upDoesNotDivideALimit();
   assert.match(check(1024, '900mb'), /maxmemory is 900 MiB, but ulimit -d .* leaves \S+ MiB for data/);
   assert.match(check(1024, '0'), /maxmemory is unlimited, but ulimit -d/);
   assert.match(check(400, '80%'), /leaves almost nothing/);
-  assert.doesNotMatch(check(1024, '100mb'), /maxmemory is/);
+  assert.match(check(1024, '100mb'), /may add 512 MiB/);
+  assert.doesNotMatch(check(1280, '100mb'), /maxmemory is/);
 } finally {
   rmSync(root, { recursive: true, force: true });
 }

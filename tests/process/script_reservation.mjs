@@ -28,6 +28,7 @@ async function checkLimit(option, tooLowMib, enoughMib) {
   const refused = runLimited(option, tooLowMib, ...up);
   assert.notEqual(refused.status, 0);
   assert.match(refused.stderr, new RegExp(`for Lua scripts[^]*raise ulimit ${option} `));
+  assert.doesNotMatch(refused.stderr, /maxmemory is/);
   const started = runLimited(option, enoughMib, ...up);
   assert.equal(started.status, 0, started.stderr);
   await send('config', 'set', 'script-time-limit', '60000');

@@ -24,14 +24,26 @@ void fl__eviction_notice_print(const char *prefix, const struct fl_server_conten
         printf("%smaxmemory-policy noeviction: no key is evicted\n", prefix);
 }
 
-void fl__eviction_notice_warn(const struct fl_server_contents *contents, const struct fl__settings *serve)
+void fl__eviction_notice_print_restored(const char *prefix, const struct fl_server_contents *contents,
+                                        const struct fl__settings *serve)
+{
+    const char *option = fl__settings_text(serve, "maxmemory-policy");
+    if (evicts(contents->policy) && option != NULL && !evicts(option))
+        printf(
+            "%smaxmemory-policy %s, maxmemory-databases %s, but the option sets noeviction: no key is evicted\n",
+            prefix, contents->policy, contents->evicted_databases);
+    else
+        fl__eviction_notice_print(prefix, contents);
+}
+
+bool fl__eviction_notice_warn(const struct fl_server_contents *contents, const struct fl__settings *serve)
 {
     const char *option = fl__settings_text(serve, "maxmemory-policy");
     const char *policy = option != NULL ? option : contents->policy;
     const uint64_t limit = fl__serve_memory_max(serve);
     char needed[32], allowed[32];
     if (!evicts(policy) || limit == 0 || contents->memory <= limit)
-        return;
+        return false;
     fl__value_size_text(contents->memory, needed, sizeof needed);
     fl__value_size_text(limit, allowed, sizeof allowed);
     fprintf(
@@ -40,4 +52,5 @@ void fl__eviction_notice_warn(const struct fl_server_contents *contents, const s
         "         first node may evict keys at its start. To keep them all, start the restored nodes with\n"
         "         --maxmemory-policy noeviction, or with a higher --maxmemory\n",
         needed, allowed, policy);
+    return true;
 }

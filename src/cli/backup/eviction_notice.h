@@ -1,14 +1,19 @@
 /* eviction_notice.h - tells the operator which eviction policy a backup brings, and whether keys may be lost
- * to it. Both functions need the contents of a backup that was read as a whole. */
+ * to it. The functions need the contents of a backup that was read as a whole. */
 #ifndef FL_CLI_BACKUP_EVICTION_NOTICE_H
 #define FL_CLI_BACKUP_EVICTION_NOTICE_H
+
+#include <stdbool.h>
 
 struct fl__settings;
 struct fl_server_contents;
 
 /* Prints a line with the policy on stdout, after `prefix`. */
 void fl__eviction_notice_print(const char *prefix, const struct fl_server_contents *contents);
-/* Warns on stderr if a node with these options of `serve` may evict some of the keys at its start. */
-void fl__eviction_notice_warn(const struct fl_server_contents *contents, const struct fl__settings *serve);
+/* The same for a restore, whose options of `serve` may turn eviction off. */
+void fl__eviction_notice_print_restored(const char *prefix, const struct fl_server_contents *contents,
+                                        const struct fl__settings *serve);
+/* Warns on stderr, and returns true, if a node with these options may evict some of the keys at its start. */
+bool fl__eviction_notice_warn(const struct fl_server_contents *contents, const struct fl__settings *serve);
 
 #endif

@@ -124,7 +124,7 @@ static void say_restored(const struct restoring *restoring, const struct fl_back
            "         if the password of that time is lost, start this node, and before the others:\n"
            "         %s reset-password --dir %s --password-file FILE\n",
            restoring->start.program, fl__shell_word(restoring->start.directory, word, sizeof word));
-    fl__eviction_notice_print("  policy ", contents);
+    fl__eviction_notice_print_restored("  policy ", contents, &restoring->start.serve.settings);
     fl__start_print_level();
     fl__start_print_notes(&restoring->start);
     if (own != NULL)
@@ -231,8 +231,12 @@ bool fl__backup_is_good(const char *path, const struct fl__settings *serve, bool
     if (!fl__backup_check_file(path, &facts))
         return false;
     if (!is_quiet)
-        fl__eviction_notice_print("The backup brings ", &facts.contents);
-    fl__eviction_notice_warn(&facts.contents, serve);
+        fl__eviction_notice_print_restored("The backup brings ", &facts.contents, serve);
+    if (fl__eviction_notice_warn(&facts.contents, serve))
+        fputs(
+            "         The nodes start now, and the backup file stays as it is. To restore it again, stop them\n"
+            "         with `fairlead down`, and repeat this command with --fresh, and that option after --\n",
+            stderr);
     return true;
 }
 

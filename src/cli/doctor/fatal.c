@@ -11,6 +11,7 @@
 #include <string.h>
 
 #define TEXT_COLUMNS 120
+#define MORE_MEMORY "restart the stopped nodes with more memory (ulimit, cgroup)"
 
 static void add_name(char list[FL__NAMES_SIZE], const struct fl__view *view)
 {
@@ -28,6 +29,7 @@ static void place(struct fl__fatal_entry *entry, const struct fl__view *view)
     } else if (view->fatal == entry->index) {
         add_name(entry->stopped, view);
         entry->is_tick |= view->fatal_is_tick;
+        entry->lacks_memory |= view->is_out_of_memory;
         entry->is_recorded |= view->applied_level >= FL__SKIP_LEVEL;
         if (view->fatal_was_applied)
             add_name(entry->had_applied, view);
@@ -98,6 +100,11 @@ void fl__fatal_entry_print(const struct fl__survey *survey, const char *program,
     const char *text = fl__fatal_entry_text(survey, index);
     if (text[0] != '\0')
         fprintf(out, "  entry %" PRIu64 " is: %s\n", index, text);
+    if (entry.lacks_memory) {
+        fprintf(out, "  memory has run out: " MORE_MEMORY "\n");
+        fprintf(out, "  if they stay stopped, use %s skip %" PRIu64 " --retry%s\n", program, index, options);
+        return;
+    }
     if (entry.had_applied[0] != '\0' && entry.passed[0] == '\0') {
         fprintf(out, "  %s applied it before a restart, so skipping it may lose an acknowledged write\n",
                 entry.had_applied);
@@ -133,6 +140,15 @@ void fl__fatal_entry_examine(const struct fl__exam *exam, struct fl__findings *o
     }
     if (entry.passed[0] != '\0')
         fl__finding_say(finding, "", "%s applied it, so no write needs to be lost", entry.passed);
+    if (entry.lacks_memory) {
+        fl__finding_say(finding, "do", MORE_MEMORY);
+        fl__finding_say(finding, "", "if they stay stopped: %s skip %" PRIu64 " --retry%s", exam->program,
+                        index, exam->options);
+        fl__finding_say(finding, "", "or, if there is no more memory%s: %s skip %" PRIu64 "%s",
+                        entry.passed[0] == '\0' ? ", discard the write" : "", exam->program, index,
+                        exam->options);
+        return;
+    }
     fl__finding_say(finding, "do", "%s skip %" PRIu64 "%s", exam->program, index, exam->options);
     fl__finding_say(finding, "",
                     "or, if the nodes were killed or lacked memory: %s skip %" PRIu64 " --retry%s",

@@ -27,6 +27,7 @@ struct fl__fatal_entry {
     char old[FL__NAMES_SIZE];         /* Answer, and run a version that cannot skip. */
     char away[FL__NAMES_SIZE];        /* Do not answer, or are damaged. */
     fl_index later;                   /* A member has stopped at this entry behind it; 0: none has. */
+    bool lacks_memory;                /* Memory has run out within it on a member. */
     bool is_tick;                     /* It holds no command. */
     bool is_recorded;                 /* It is of level 8 or later: a node that applied it would know. */
 };

@@ -395,11 +395,19 @@ static void find_full_memory(const struct fl__exam *exam, struct fl__findings *o
             fl__rules_memory_say_unevictable(finding, &view->vitals);
         fl__finding_say(finding, "then",
                         "above maxmemory, writes that add data are refused (-OOM). Reads and deletes work");
+        const uint64_t higher = view->vitals.memory + view->vitals.memory / 2;
+        if (view->vitals.memory_room > 0 && higher > view->vitals.memory_room) {
+            fl__value_size_text(view->vitals.memory_room, limit, sizeof limit);
+            fl__finding_say(finding, "do",
+                            "delete keys. Or restart the node with more memory (machine, cgroup, ulimit):");
+            fl__finding_say(finding, "",
+                            "it has room for %s of data, so a higher maxmemory alone gains little", limit);
+            continue;
+        }
         fl__finding_say(finding, "do",
                         "delete keys. Or raise the limit, if the machine has that much memory:");
         fl__finding_say(finding, "", "%s cli --to node%s config set maxmemory %llumb", exam->program,
-                        fl__remedy_options_at(&exam->survey, view, options),
-                        (ull)((view->vitals.memory + view->vitals.memory / 2) >> 20) + 1);
+                        fl__remedy_options_at(&exam->survey, view, options), (ull)(higher >> 20) + 1);
         fl__finding_say(finding, "", "to keep the limit after a restart, change --maxmemory too");
     }
 }

@@ -394,6 +394,16 @@ static bool only_waits(const struct fl__survey *survey)
     return waits;
 }
 
+/* Nodes have stopped at an entry, and a majority of the voters is up and connected. */
+static bool is_only_stopped(const struct fl__survey *survey)
+{
+    unsigned connected = 0;
+    for (unsigned i = 0; i < survey->count; i++)
+        connected += survey->views[i].answers && survey->views[i].voter &&
+                     (survey->voters == 1 || fl__survey_witness(survey, i) != NULL);
+    return fl__fatal_entry_next(survey) != 0 && connected > survey->voters / 2;
+}
+
 void fl__absence_no_leader(const struct fl__exam *exam, struct fl__findings *out)
 {
     const struct fl__survey *survey = &exam->survey;
@@ -423,6 +433,11 @@ void fl__absence_no_leader(const struct fl__exam *exam, struct fl__findings *out
     }
     if (count_moved(survey) > 0) {
         fl__finding_say(finding, "do", "follow FL%d: the members have new addresses", FL__CODE_MOVED);
+        return;
+    }
+    if (is_only_stopped(survey)) {
+        fl__finding_say(finding, "do", "follow FL%d: nodes have stopped at an entry",
+                        FL__CODE_STOPPED_AT_ENTRY);
         return;
     }
     const bool is_explained = say_refusals(finding, survey);

@@ -37,7 +37,8 @@ static const struct fl_explanation pages[] = {
      "The message gives the cause. The data in its directory was not changed. If the directory was new, it "
      "may contain the node's identity now.",
      "A port is in use. Or the data directory is used by another process, belongs to another cluster, or is "
-     "empty and neither --bootstrap nor --join was given. Or the node's log is damaged.",
+     "empty and neither --bootstrap nor --join was given. Or the node's log is damaged. Or a memory limit "
+     "(ulimit -d, ulimit -v, strict overcommit) leaves no room for the 384 MiB that scripts need.",
      "Follow the message. To bootstrap a cluster, give each member the same --bootstrap and --cluster-id; on "
      "one machine, fairlead up does this. If the log cannot be repaired, you can use a copy of the data "
      "directory, but only one that was made after the node last ran. Never start an older copy: it lacks the "
@@ -501,8 +502,9 @@ static const struct fl_explanation pages[] = {
      "writes.",
      "The process crashed twice while it applied this entry, or memory ran out within it. The cause is a "
      "bug, too little memory, or a node that was killed twice during a long command.",
-     "Run fairlead skip with the index of the entry. It shows what it will do, and asks for confirmation. If "
-     "the cause is gone, add --retry. Another version of the program tries the entry again automatically."},
+     "If memory ran out, restart the nodes with more (ulimit, cgroup); if they stay stopped, run fairlead skip "
+     "with the index of the entry and --retry. Without --retry, that command may discard the entry's write: it "
+     "shows what it will do, and asks for confirmation. Another version of the program tries the entry again automatically."},
     {FL__CODE_LONG_ENTRY, "warning", "a node has been applying one entry for 5 seconds or more",
      "The node answers and votes, but its reads and writes wait until the entry ends. All nodes apply the same entries, "
      "so usually the whole cluster waits.",

@@ -173,7 +173,7 @@ static void add_certificate(struct words *words, bool serves_tls)
 }
 
 static void make_words(struct words *words, const struct fl__cluster *cluster, unsigned node,
-                       const char *path)
+                       const char *path, unsigned memory_percent)
 {
     static const char *const ports[] = {"--listen", "--peer", "--web"};
     words->count = 0;
@@ -189,7 +189,7 @@ static void make_words(struct words *words, const struct fl__cluster *cluster, u
     else if (cluster->count > 1) /* Else its directory knows all. */
         add_join(words, cluster, node);
     /* Nodes that share a machine share its memory. */
-    snprintf(words->memory, sizeof words->memory, "%u%%", 80 / cluster->count);
+    snprintf(words->memory, sizeof words->memory, "%u%%", memory_percent);
     if (getenv("FAIRLEAD_MAXMEMORY") == NULL)
         add_word(words, "--maxmemory", words->memory);
     if (getenv("FAIRLEAD_LOG") == NULL)
@@ -285,7 +285,7 @@ static bool descends_from(const void *context, const uint8_t ancestor[16])
     return descends;
 }
 
-bool fl__process_start(struct fl__cluster *cluster, unsigned node)
+bool fl__process_start(struct fl__cluster *cluster, unsigned node, unsigned memory_percent)
 {
     struct words words = {0};
     cluster->nodes[node].joined |= fl__retired_nodes_is_lost(cluster, node);
@@ -301,7 +301,7 @@ bool fl__process_start(struct fl__cluster *cluster, unsigned node)
     int log = good ? open_log(cluster, node) : -1;
     good = log >= 0;
     if (good) {
-        make_words(&words, cluster, node, path);
+        make_words(&words, cluster, node, path, memory_percent);
         cluster->nodes[node].log_from = (long)lseek(log, 0, SEEK_END);
         good = spawn(&cluster->nodes[node], &words, log);
     }

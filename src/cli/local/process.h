@@ -12,8 +12,9 @@ struct fl__cluster;
 
 bool fl__process_runs(const struct fl__cluster *cluster, unsigned node);
 unsigned fl__process_running(const struct fl__cluster *cluster); /* How many of its nodes. */
-/* Starts `fairlead serve` for a node, detached, its output appended to the node's log file. */
-bool fl__process_start(struct fl__cluster *cluster, unsigned node);
+/* Starts `fairlead serve` for a node, detached, its output appended to the node's log file.
+ * `memory_percent` is its maxmemory, unless the cluster's options or the environment give one. */
+bool fl__process_start(struct fl__cluster *cluster, unsigned node, unsigned memory_percent);
 /* Asks it to stop. */
 void fl__process_stop(const struct fl__cluster *cluster, unsigned node);
 /* Waits until it has ended; false after the time-out. */

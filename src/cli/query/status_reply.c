@@ -93,6 +93,7 @@ static void read_own(const cJSON *json, struct fl__view *view)
     view->fatal = read_number(json, "fatal");
     view->fatal_was_applied = read_bool(json, "fatal_was_applied");
     view->fatal_is_tick = read_bool(json, "fatal_is_tick");
+    view->is_out_of_memory = read_bool(json, "out_of_memory");
     view->applied_level = read_number(json, "applied_level");
     view->applying = read_number(json, "applying");
     view->applying_us = read_number(json, "applying_us");
@@ -152,6 +153,7 @@ static void read_vitals(const cJSON *json, struct fl__vitals *vitals)
         .heartbeat_us = read_number(json, "heartbeat_us"),
         .lease_us = read_number(json, "lease_us"),
         .has_lease = read_bool(json, "has_lease"),
+        .memory_room = read_number(json, "memory_room"),
         .log_us = read_number(json, "log_us"),
         .users = read_number(json, "users"),
         .has_file_password = read_bool(json, "file_password"),

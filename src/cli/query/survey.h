@@ -30,6 +30,7 @@ struct fl__vitals {
     bool evicts;                            /* Its maxmemory-policy is not noeviction, */
     uint64_t evictable;                     /* and allows to evict so many keys. */
     uint64_t evicted;                       /* Keys that it has evicted since it started. */
+    uint64_t memory_room;                   /* Bytes that maxmemory 100% means; 0: not told. */
     char policy[24], evicted_databases[48]; /* maxmemory-policy, maxmemory-databases; empty: not told. */
     uint64_t election_timeout_us, heartbeat_us, certificate_expires_s; /* The last one since 1970; 0: none. */
     uint64_t lease_us;                 /* The length of its promises for lease reads; 0: it gives none. */
@@ -80,6 +81,7 @@ struct fl__view {
     uint64_t fatal;       /* The entry at which it has stopped; 0: none. */
     char fatal_text[512]; /* What that is, once fl__fatal_entry_describe() has asked. */
     bool fatal_was_applied, fatal_is_tick;
+    bool is_out_of_memory;          /* Memory has run out within an entry, since the process started. */
     uint64_t applied_level;         /* In force at the last entry that it has applied; 0: not known. */
     uint64_t applying, applying_us; /* The entry in which it has paused, 0: none; how long ago that began. */
     char full[8];                   /* "log" or "disk": it refuses writes while it leads. */

@@ -21,6 +21,9 @@
 #define THREAD_COUNT 8           /* Threads with a stack of the default size. */
 #define MAPPED_STEP (32 * MIB)   /* Rounding gives nodes with equal limits an equal `maxmemory`. */
 #define ROOM_MIN (16 * MIB)
+#define COMMAND_SIZE (512 * MIB) /* The data that one command or transaction may create. */
+#define DATA_MIN (128 * MIB)     /* The room for that command leaves at least this much to the data. */
+#define DEFAULT_PERCENT 80
 
 /* Fields of /proc/self/statm. */
 enum statm_field { STATM_SIZE = 0, STATM_DATA = 5 };
@@ -58,26 +61,42 @@ static uint64_t limit_of(int resource)
     return getrlimit(resource, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY ? limit.rlim_cur : UINT64_MAX;
 }
 
+/* Applies a limit of the process, of which the node needs `taken` bytes besides its data. */
 static void lower_room(struct fl__memory_room *room, const char *name, uint64_t limit, uint64_t taken)
 {
-    const bool is_too_small = limit < taken + ROOM_MIN;
-    const uint64_t size = is_too_small ? ROOM_MIN : limit - taken;
+    const uint64_t left = limit > taken + ROOM_MIN ? limit - taken : ROOM_MIN;
+    const uint64_t least = left < DATA_MIN ? left : DATA_MIN;
+    const uint64_t size = left > COMMAND_SIZE + least ? left - COMMAND_SIZE : least;
     if (size < room->size)
-        *room = (struct fl__memory_room){size, name, is_too_small};
+        *room = (struct fl__memory_room){.size = size, .limit = name, .process_size = left};
+}
+
+/* The memory that all processes of the machine or the cgroup share. */
+static struct fl__memory_room shared_room(void)
+{
+    const uint64_t machine = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+    const uint64_t group = fl__limits_group_memory("/sys/fs/cgroup", "/proc/self/cgroup");
+    if (group >= machine)
+        return (struct fl__memory_room){.size = machine};
+    return (struct fl__memory_room){.size = group > ROOM_MIN ? group : ROOM_MIN,
+                                    .limit = "the cgroup's memory limit"};
 }
 
 struct fl__memory_room fl__memory_room(void)
 {
-    struct fl__memory_room room = {.size =
-                                       (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE)};
+    struct fl__memory_room room = shared_room();
     const uint64_t coming = BUFFERS_SIZE + THREAD_COUNT * stack_size();
-    lower_room(&room, "the cgroup's memory limit",
-               fl__limits_group_memory("/sys/fs/cgroup", "/proc/self/cgroup"), 0);
     lower_room(&room, "ulimit -d (LimitDATA=)", limit_of(RLIMIT_DATA),
                mapped_size(STATM_DATA) + FL__SANDBOX_PRIVATE_SIZE + coming);
     lower_room(&room, "ulimit -v (LimitAS=)", limit_of(RLIMIT_AS),
                mapped_size(STATM_SIZE) + FL__SANDBOX_SPACE_SIZE + coming);
     return room;
+}
+
+unsigned fl__memory_room_percent(unsigned node_count)
+{
+    const uint64_t percent = DEFAULT_PERCENT / node_count * shared_room().size / fl__memory_room().size;
+    return percent < DEFAULT_PERCENT ? (unsigned)percent : DEFAULT_PERCENT;
 }
 
 void fl__memory_room_share_heap(void)
@@ -88,6 +107,28 @@ void fl__memory_room_share_heap(void)
 #endif
 }
 
+/* Returns false, and writes nothing, if the limit has room for `memory_max` bytes. */
+static bool describe_shortage(const struct fl__memory_room *room, uint64_t memory_max, char *out, size_t size)
+{
+    char left[32], wanted[32] = "unlimited";
+    const bool is_ulimit = room->process_size > 0;
+    const uint64_t available = is_ulimit ? room->process_size : room->size;
+    if (memory_max > 0 && memory_max <= available && (!is_ulimit || available - memory_max >= COMMAND_SIZE))
+        return false;
+    fl__value_size_text(available, left, sizeof left);
+    if (memory_max > 0)
+        fl__value_size_text(memory_max, wanted, sizeof wanted);
+    snprintf(
+        out, size,
+        "maxmemory is %s, but %s leaves %s for data%s: the node may run out of memory and stop before it "
+        "refuses writes. Raise that limit%s%s",
+        wanted, room->limit, available > ROOM_MIN ? left : "almost nothing",
+        is_ulimit ? ", and one command or transaction may add 512 MiB" : "",
+        is_ulimit ? " to " FL__SANDBOX_LIMIT_ADVICE : "",
+        !is_ulimit || available >= COMMAND_SIZE + DATA_MIN ? ", or set maxmemory to 80%" : "");
+    return true;
+}
+
 void fl__memory_room_report(const struct fl__memory_room *room, const struct fl__settings *settings,
                             uint64_t memory_max, struct fl__serve_log *log)
 {
@@ -96,20 +137,13 @@ void fl__memory_room_report(const struct fl__memory_room *room, const struct fl_
     uint64_t percent;
     if (room->limit == NULL)
         return;
-    fl__value_size_text(room->size, size, sizeof size);
-    fl__value_size_text(memory_max, wanted, sizeof wanted);
-    const bool fits = !room->is_too_small && memory_max > 0 && memory_max <= room->size;
-    if (fits && !fl__value_percent(text, &percent))
-        return;
-    if (fits)
+    if (describe_shortage(room, memory_max, line, sizeof line)) {
+        fl__serve_log_line(log, FL_LOG_WARN, line);
+    } else if (fl__value_percent(text, &percent)) {
+        fl__value_size_text(room->size, size, sizeof size);
+        fl__value_size_text(memory_max, wanted, sizeof wanted);
         snprintf(line, sizeof line, "maxmemory is %s: %s of the %s that %s leaves for data", wanted, text,
                  size, room->limit);
-    else
-        snprintf(
-            line, sizeof line,
-            "maxmemory is %s, but %s leaves %s for data: the node may run out of memory and stop before it "
-            "refuses writes. Raise that limit%s",
-            memory_max > 0 ? wanted : "unlimited", room->limit, room->is_too_small ? "almost nothing" : size,
-            room->is_too_small ? "" : ", or set maxmemory to 80%");
-    fl__serve_log_line(log, fits ? FL_LOG_INFO : FL_LOG_WARN, line);
+        fl__serve_log_line(log, FL_LOG_INFO, line);
+    }
 }

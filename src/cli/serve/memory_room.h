@@ -2,7 +2,8 @@
  * share of this room.
  *
  * The machine and a cgroup limit the pages that are in use. `ulimit -d` and `ulimit -v` limit what is mapped,
- * so all that a node maps besides its data is deducted from these two. */
+ * so all that a node maps besides its data is deducted from these two. So is the data that the largest
+ * command creates, as far as the limit allows. */
 #ifndef FL_CLI_SERVE_MEMORY_ROOM_H
 #define FL_CLI_SERVE_MEMORY_ROOM_H
 
@@ -13,13 +14,16 @@ struct fl__serve_log;
 struct fl__settings;
 
 struct fl__memory_room {
-    uint64_t size;     /* Bytes; never 0, which would mean that `maxmemory` has no limit. */
-    const char *limit; /* The name of the lowest limit, for messages. NULL: it is the machine's memory. */
-    bool is_too_small; /* The limit does not even cover the rest of the node, and `size` is only a minimum. */
+    uint64_t size;         /* Bytes; never 0, which would mean that `maxmemory` has no limit. */
+    const char *limit;     /* The name of the lowest limit, for messages. NULL: it is the machine's memory. */
+    uint64_t process_size; /* Bytes that a ulimit leaves for data and the largest command; 0: no ulimit. */
 };
 
 /* Call this before the node opens: it adds what the node will map to what the process has mapped. */
 struct fl__memory_room fl__memory_room(void);
+/* The percentage for `maxmemory` of each of `node_count` nodes (at least 1) on this machine. They share its
+ * memory and the cgroup's, but a ulimit applies to each node alone. */
+unsigned fl__memory_room_percent(unsigned node_count);
 /* Under `ulimit -v`, keeps malloc() from reserving 64 MiB for each thread. Call it before threads start. */
 void fl__memory_room_share_heap(void);
 /* Logs which limit a percentage in `maxmemory` refers to, and warns if `memory_max` bytes do not fit. */

@@ -505,6 +505,7 @@ static int run(struct serving *serving)
     report.error = fl_server_listen(&serving->server, serving->io, &serving->options, &report);
     if (report.error != FL_OK)
         return say_open_failed(serving->settings, &report);
+    fl__memory_room_report(&serving->room, serving->settings, serving->options.memory_max, &serving->log);
     report.error = load(serving, &report);
     if (report.error == FL_ESTOPPED && serving->list.count > 0) {
         fl__serve_log_line(&serving->log, FL_LOG_INFO, "stopping");
@@ -538,7 +539,6 @@ static int serve(struct serving *serving)
 {
     fl__limits_raise_files(); /* Each client needs one, and many systems give 1024 unless asked for more. */
     fl__password_warn_of_blanks(serving->password, serving->settings, &serving->log);
-    fl__memory_room_report(&serving->room, serving->settings, serving->options.memory_max, &serving->log);
     fl__memory_room_share_heap();
     fl__predecessor_wait(serving->settings, &serving->log);
     serving->engine_name = fl__engine_open(&serving->io, serving->settings, &serving->log);

@@ -16,6 +16,7 @@
 #include "cli/local/retired_nodes.h"
 #include "cli/query/member_wait.h"
 #include "cli/query/survey.h"
+#include "cli/serve/memory_room.h"
 #include "cli/up/ports.h"
 
 #include <stdlib.h>
@@ -262,7 +263,7 @@ static int start_one(struct one *one)
     if (was_lost && !can_be_given(one))
         return say_nobody_gives(one, name);
     if (!fl__ports_free(&one->cluster, one->node, &one->asker) ||
-        !fl__process_start(&one->cluster, one->node))
+        !fl__process_start(&one->cluster, one->node, fl__memory_room_percent(one->cluster.count)))
         return FL__EXIT_REFUSED;
     int code = wait_for_node(one);
     if (code != FL__EXIT_OK || one->quiet)

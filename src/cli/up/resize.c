@@ -41,7 +41,7 @@ static int take_up(struct fl__cluster *cluster, struct fl__survey *survey, const
                    unsigned node, const char *what, bool is_quiet)
 {
     const char *name = cluster->nodes[node].name;
-    if (!fl__process_start(cluster, node))
+    if (!fl__process_start(cluster, node, fl__memory_room_percent(cluster->count)))
         return FL__EXIT_REFUSED;
     if (!fl__member_wait(survey, asker, name, cluster))
         return say_died(cluster, node);
@@ -118,7 +118,7 @@ static int remove_node(struct fl__cluster *cluster, struct fl__survey *survey, c
 /* What each of so many nodes gets without --maxmemory; as process.c has it. */
 static uint64_t share_of(unsigned count)
 {
-    return fl__memory_room().size / 100 * (count > 0 ? 80 / count : 80);
+    return fl__memory_room().size / 100 * fl__memory_room_percent(count > 0 ? count : 1);
 }
 
 /* Nodes that share a machine share its memory. Those that run have the share of another number; whoever was

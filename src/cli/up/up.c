@@ -23,6 +23,7 @@
 #include "cli/local/process.h"
 #include "cli/local/retired_nodes.h"
 #include "cli/query/member_wait.h"
+#include "cli/serve/memory_room.h"
 #include "cli/serve/serve.h"
 #include "cli/up/login_advice.h"
 #include "cli/up/ports.h"
@@ -392,7 +393,8 @@ static int wait_for_leader(struct up *up)
 static int start_some(struct up *up, bool lost)
 {
     for (unsigned i = 0; i < up->cluster.count; i++) {
-        if (!up->was_running[i] && up->is_lost[i] == lost && !fl__process_start(&up->cluster, i)) {
+        if (!up->was_running[i] && up->is_lost[i] == lost &&
+            !fl__process_start(&up->cluster, i, fl__memory_room_percent(up->cluster.count))) {
             stop_what_was_started(up);
             return FL__EXIT_REFUSED;
         }
@@ -662,6 +664,7 @@ const struct fl__verb fl__verb_up = {
         "The options after -- are given to each node: fairlead up -- --election-timeout 200\n\n"
         "The cluster keeps these options until others are given; `fairlead up --` alone removes them.\n\n"
         "The nodes share the memory of the machine. Together they may use 80 % of it, so each of three nodes "
-        "gets --maxmemory 26%. (`fairlead config` shows 80 %, which is for a single node.) To set another "
+        "gets --maxmemory 26%. (`fairlead config` shows 80 %, which is for a single node.) A ulimit "
+        "applies to each node alone, and is not divided. To set another "
         "limit for each node: FAIRLEAD_MAXMEMORY, or -- --maxmemory SIZE.",
 };

@@ -1,5 +1,6 @@
 /* up_report.c - what `up` prints of a cluster that runs: its nodes, and commands to try. */
 #include "cli/common/advice.h"
+#include "cli/common/arguments.h"
 #include "cli/common/node_access.h"
 #include "cli/common/settings.h"
 #include "cli/common/verb.h"
@@ -12,6 +13,7 @@
 
 #include <limits.h>
 #include <string.h>
+#include <strings.h>
 
 #define HINT_WIDTH 35 /* Of the left one of two hints in a line. */
 
@@ -128,9 +130,29 @@ static void print_login(const struct up *up)
            up->call->program, dir, up->call->program, dir);
 }
 
+/* An option that has not changed does not undo CONFIG SET, so keys may be evicted against the option. */
+static void warn_of_other_policy(const struct up *up)
+{
+    struct fl__command_line serve;
+    if (up->survey.leader >= up->survey.count)
+        return;
+    const char *policy = up->survey.views[up->survey.leader].vitals.policy;
+    const bool is_read =
+        fl__call_read(&serve, fl__verb_find("serve"), (int)up->cluster.serve_count, up->cluster.serve);
+    const char *option = is_read ? fl__settings_text(&serve.settings, "maxmemory-policy") : NULL;
+    if (option != NULL && policy[0] != '\0' && strcasecmp(option, policy) != 0)
+        fprintf(stderr,
+                "warning: the cluster has maxmemory-policy %s, although the option says %s.\n"
+                "         An unchanged option does not undo CONFIG SET. To go back:\n"
+                "         %s cli --dir %s config set maxmemory-policy %s\n",
+                policy, option, up->call->program, up->cluster.word, option);
+    fl__settings_release(&serve.settings);
+}
+
 void fl__up_print_ready(struct up *up)
 {
     unsigned count = up->cluster.count, tenths = (unsigned)((fl__now() - up->begun + 50000) / 100000);
+    warn_of_other_policy(up);
     if (fl__settings_flag(&up->call->settings, "quiet"))
         return;
     fl__up_print_nodes(&up->survey);

@@ -89,7 +89,7 @@ enum fl__entry_admission fl__fatal_admit(struct fl_node *node, const struct fl__
         return FL__ADMIT_NOT;
     if (fl__crashes_count(node->fatal.crashes, entry->index + (skip ? FL__MARK_SKIPPED : 0)) < FL__DEATHS_MAX)
         return skip ? FL__ADMIT_SKIP : FL__ADMIT_APPLY;
-    halt(node, entry, skip != NULL, "the process has crashed twice while applying this entry");
+    halt(node, entry, skip != NULL, "the process has twice crashed or run out of memory in this entry");
     return FL__ADMIT_NOT;
 }
 

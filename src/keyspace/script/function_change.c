@@ -35,12 +35,13 @@ enum policy { APPEND, REPLACE, FLUSH };
 
 /* ---------------------------------------------------------------------------------------------- a new set */
 
-static bool refuse_size(const struct fl__call *call)
+/* `is_alone`: the new libraries exceed a limit even without the present ones. */
+static bool refuse_size(const struct fl__call *call, bool is_alone)
 {
-    fl__work_refuse(call,
-                    "ERR all libraries together may have %u MiB and %u functions; remove unused ones with "
-                    "FUNCTION DELETE" FL__TOO_BIG,
-                    FL__LIBRARIES_SIZE_MAX >> 20, FL__FUNCTIONS_MAX);
+    fl__work_refuse(call, "ERR all libraries together may have %u MiB and %u functions; %s" FL__TOO_BIG,
+                    FL__LIBRARIES_SIZE_MAX >> 20, FL__FUNCTIONS_MAX,
+                    is_alone ? "the new code alone has more: shorten it"
+                             : "remove unused ones with FUNCTION DELETE");
     return false;
 }
 
@@ -53,10 +54,10 @@ static bool refuse_name(const struct fl__call *call, const char *before, struct 
 }
 
 /* Answers FL_ETOOBIG and FL_ENOMEM. False: the call has its error reply. */
-static bool check_made(struct fl__call *call, int error)
+static bool check_made(struct fl__call *call, int error, bool is_alone)
 {
     if (error == FL_ETOOBIG)
-        return refuse_size(call);
+        return refuse_size(call, is_alone);
     if (error != FL_OK)
         fl__call_fail(call);
     return error == FL_OK;
@@ -76,7 +77,7 @@ static bool make_set(struct fl__call *call, const struct fl__reply *records, str
         return clash.is_function ? refuse_name(call, "Function ", name, "")
                                  : refuse_name(call, "Library '", name, "'");
     }
-    if (!check_made(call, error))
+    if (!check_made(call, error, true))
         return false;
     if (fl__work_charge(call, FUNCTION_COST * (uint64_t)fl__libraries_function_count(*out)))
         return true;
@@ -120,8 +121,10 @@ static bool apply_change(struct fl__call *call, const struct change *change)
                            KEPT_FUNCTION_COST * (uint64_t)fl__libraries_function_count(present);
     struct fl__libraries *all;
     if (!fl__work_charge(call, counts_all ? RECORD_BYTE_COST * size : units) ||
-        !check_made(call, change->deleted != NULL ? fl__libraries_remove(present, change->deleted, &all)
-                                                  : fl__libraries_merge(present, change->added, &all)))
+        !check_made(call,
+                    change->deleted != NULL ? fl__libraries_remove(present, change->deleted, &all)
+                                            : fl__libraries_merge(present, change->added, &all),
+                    false))
         return false;
     if (counts_all && !fl__work_charge(call, FUNCTION_COST * (uint64_t)fl__libraries_function_count(all))) {
         fl__libraries_release(all);
@@ -167,7 +170,7 @@ static bool add_record(struct fl__call *call, struct fl__library library, struct
     uint8_t digest[FL__SHA1_SIZE];
     struct fl__reply table;
     if (records->size + library.code.size > FL__LIBRARIES_SIZE_MAX)
-        return refuse_size(call);
+        return refuse_size(call, true);
     struct fl__sandbox *sandbox = fl__sandbox_for(call);
     if (sandbox == NULL ||
         !fl__work_charge(call, LIBRARY_COST + CODE_BYTE_COST * (uint64_t)library.code.size))
@@ -295,7 +298,7 @@ static bool take_code(struct fl__call *call, struct fl__bytes *body, struct fl__
     if (!fl__dump_take_string(body, &string))
         return reject(call, "ERR Failed loading library payload");
     if (string.size > FL__LIBRARIES_SIZE_MAX)
-        return refuse_size(call);
+        return refuse_size(call, true);
     if (!fl__work_charge(call, FL__COST_UNPACK * string.size))
         return false;
     if (fl__dump_text_set(code, &string))

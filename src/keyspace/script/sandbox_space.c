@@ -78,13 +78,13 @@ const char *fl__sandbox_reserve(struct fl__store *store)
 {
     if (!can_map(SPACE_SIZE, PROT_NONE, MAP_PRIVATE))
         return REFUSED "the limit on the address space of the process is too low\n"
-                       "  do     raise ulimit -v (LimitAS=) to at least 1 GiB more than the data needs";
+                       "  do     raise ulimit -v (LimitAS=) to " FL__SANDBOX_LIMIT_ADVICE;
     if (!can_map(SPACE_SIZE, WRITABLE, MAP_SHARED))
         return REFUSED "the system commits no more memory (strict overcommit, vm.overcommit_memory=2)\n"
                        "  do     add swap, raise vm.overcommit_ratio, or set vm.overcommit_memory=0";
     if (!can_map(FL__SANDBOX_SIZE, WRITABLE, MAP_PRIVATE))
         return REFUSED "the limit on the data of the process, which counts 256 MiB of these, is too low\n"
-                       "  do     raise ulimit -d (LimitDATA=) to at least 512 MiB more than the data needs";
+                       "  do     raise ulimit -d (LimitDATA=) to " FL__SANDBOX_LIMIT_ADVICE;
     store->sandbox = fl__sandbox_create();
     return store->sandbox == NULL ? REFUSED "memory could not be allocated" : NULL;
 }

@@ -15,6 +15,8 @@ struct fl__store;
 
 #define FL__SANDBOX_SPACE_SIZE (384u << 20)   /* Bytes that `ulimit -v` counts. */
 #define FL__SANDBOX_PRIVATE_SIZE (256u << 20) /* Bytes that `ulimit -d` counts. */
+/* A value for either limit that has room for the data, the rest of a node, and the largest command. */
+#define FL__SANDBOX_LIMIT_ADVICE "1280 MiB plus 1.25 times the size of the data"
 
 /* Gives a new store its sandbox, if the process then still has room for its threads and first buffers.
  * Returns NULL, or a constant error message that names the limit and a remedy. */

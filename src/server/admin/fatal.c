@@ -21,10 +21,9 @@ void fl__fatal_event(const struct fl_server *server, const struct fl_node_event 
         return;
     if (event->data != NULL)
         fl__payload_describe((struct fl__bytes){event->data, event->size}, text, sizeof text);
-    char command[FL__SKIP_COMMAND_SIZE];
-    fl__skip_command(server, event->index, command);
-    fl__server_log(server, FL_LOG_ERROR, "entry %" PRIu64 " is: %s; to get past it, run: %s", event->index,
-                   text, command);
+    char advice[FL__SKIP_ADVICE_SIZE];
+    fl__skip_advice(server, event->index, advice);
+    fl__server_log(server, FL_LOG_ERROR, "entry %" PRIu64 " is: %s; %s", event->index, text, advice);
 }
 
 static bool parse_way(const struct fl__bytes *args, uint32_t arg_count, enum fl_skip *how)

@@ -127,9 +127,11 @@ static bool is_refused_by_memory(const struct fl__client *client)
 static void refuse_for_memory(struct fl__client *client, struct fl__reply *reply)
 {
     size_t before = reply->size;
-    fl__reply_error(reply,
-                    "EXECABORT Transaction discarded because of: OOM command not allowed when used memory "
-                    "> 'maxmemory'.");
+    fl__reply_error_format(
+        reply,
+        "EXECABORT Transaction discarded because of: OOM command not allowed when used memory "
+        "> 'maxmemory'.%s",
+        fl__dispatch_tokens_advice(client, client->multi->transaction.may_grow));
     fl__client_count_rejected(client, fl__command_named(&fl__commands, fl__bytes_of("exec")),
                               fl__reply_since(reply, before));
 }

@@ -290,6 +290,17 @@ static bool read_as_option(const struct fl_server *server, const struct setting 
            fl__setting_values_option_size(value, is_maxmemory ? server->options.machine_memory : 0, out);
 }
 
+static void warn_if_above_room(const struct fl_server *server)
+{
+    const struct fl_server_options *options = &server->options;
+    if (options->machine_memory > 0 && options->memory_max > options->machine_memory)
+        fl__server_log(
+            server, FL_LOG_WARN,
+            "maxmemory is now %llu bytes, but the machine, the cgroup or a ulimit leaves %llu for data: "
+            "the node may run out of memory and stop before it refuses writes",
+            (unsigned long long)options->memory_max, (unsigned long long)options->machine_memory);
+}
+
 static const char *set_member(struct fl_server *server, const struct setting *row, struct fl__bytes value,
                               bool change)
 {
@@ -300,6 +311,8 @@ static const char *set_member(struct fl_server *server, const struct setting *ro
     if (why != NULL || !change)
         return why;
     store(server, row, number);
+    if (row->at == offsetof(struct fl_server, options.memory_max))
+        warn_if_above_room(server);
     if (row->applied != NULL)
         row->applied(server);
     return NULL;

@@ -52,9 +52,9 @@ static void check_readiness(const struct fl_server *server, struct fl__overview 
 static void describe_damage(struct fl_server *server, struct fl__overview *out)
 {
     if (out->node.fatal != 0) {
-        char remedy[FL__SKIP_COMMAND_SIZE + 8] = "; run: ";
+        char remedy[FL__SKIP_ADVICE_SIZE + 8] = "; ";
         const size_t used = strlen(out->node.damage);
-        fl__skip_command(server, out->node.fatal, remedy + strlen(remedy));
+        fl__skip_advice(server, out->node.fatal, remedy + strlen(remedy));
         if (used + strlen(remedy) < sizeof out->node.damage) /* Half a command is of no use. */
             memcpy(out->node.damage + used, remedy, strlen(remedy) + 1);
     }
@@ -152,6 +152,7 @@ void fl__overview_take(struct fl_server *server, struct fl__overview *out)
         out->applying_us = server->now - server->task.begun_at;
     }
     out->applied_level = server->task.level;
+    out->memory_room = server->options.machine_memory;
     out->broken = server->availability.broken;
     out->is_drained = server->availability.is_drained;
     out->clients_left = server->availability.clients_left;
@@ -383,6 +384,7 @@ static void add_node(cJSON *root, const struct fl__overview *overview)
     add_number(root, "fatal", node->fatal);
     cJSON_AddBoolToObject(root, "fatal_was_applied", node->fatal_was_applied);
     cJSON_AddBoolToObject(root, "fatal_is_tick", node->fatal_is_tick);
+    cJSON_AddBoolToObject(root, "out_of_memory", overview->broken);
     add_number(root, "skipped", node->skipped);
     add_number(root, "last", node->last);
     add_number(root, "durable", node->durable);
@@ -469,6 +471,7 @@ static void add_vitals(cJSON *root, const struct fl__overview *overview)
     add_number(root, "log_max", overview->log_max);
     cJSON_AddStringToObject(root, "full", full_text(overview->node.log_room));
     add_number(root, "memory_max", overview->memory_max);
+    add_number(root, "memory_room", overview->memory_room);
     cJSON_AddStringToObject(root, "maxmemory_policy", fl__policy_name(overview->eviction_policy));
     char databases[FL__CLUSTER_VALUE_SIZE];
     fl__cluster_settings_print(FL__MAXMEMORY_DATABASES, overview->spared, databases);

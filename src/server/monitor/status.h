@@ -40,6 +40,7 @@ struct fl__overview {
     uint64_t evicted, evictable; /* Keys that were evicted; keys that the policy allows to evict. */
     uint64_t compacted_count;    /* COMPACTED replies to readers of change feeds. */
     uint32_t eviction_policy;    /* enum fl__policy */
+    uint64_t memory_room;        /* Bytes that maxmemory 100% means; 0: not known. */
     uint32_t spared;             /* The databases that maxmemory-databases leaves out, as bits. */
     uint32_t backup_date_s, backup_max_age_s; /* As in struct fl__cluster_values. */
     uint64_t clients_accepted, clients_max, bytes_received, bytes_sent, applied_commands, log_max;

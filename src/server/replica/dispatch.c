@@ -82,6 +82,14 @@ void fl__dispatch_room(void *context, struct fl_node *node)
         fl__client_resume_soon(fl__container(link, struct fl__client, crowd));
 }
 
+const char *fl__dispatch_tokens_advice(const struct fl__client *client, bool may_grow)
+{
+    if (may_grow || !fl__server_has_level(client->server, FL__SCRIPT_OOM_LEVEL))
+        return "";
+    return " ONCE tokens and their replies take more than an eighth of it: wait until tokens expire, give new "
+           "ones a shorter PX, or send the command without ONCE.";
+}
+
 static void refuse_growth(struct fl__client *client, const struct fl__command *command)
 {
     struct fl__pending *p = fl__pending_begin_call(client, FL__PENDING_TEXT, command);
@@ -89,7 +97,8 @@ static void refuse_growth(struct fl__client *client, const struct fl__command *c
         return;
     struct fl__reply *reply = fl__pending_reply(p);
     size_t before = reply != NULL ? reply->size : 0;
-    fl__error(reply, FL__CODE_MEMORY_MAX, "command not allowed when used memory > 'maxmemory'.");
+    fl__error(reply, FL__CODE_MEMORY_MAX, "command not allowed when used memory > 'maxmemory'.%s",
+              fl__dispatch_tokens_advice(client, fl__command_adds_data(command)));
     fl__client_count_rejected(client, command,
                               reply != NULL ? fl__reply_since(reply, before) : (struct fl__bytes){0});
     fl__pending_end(p);

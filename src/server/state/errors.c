@@ -38,9 +38,11 @@ static const struct fl_explanation explanations[] = {
      "More was written than was deleted or expired, or the limit is smaller than what the data needs; by "
      "default it is a share of the machine's memory. Keys are evicted only if maxmemory-policy says "
      "so. Under such a policy, this error means that no key may be evicted (see maxmemory-databases), or that "
-     "eviction has not made room within the time-out of a request.",
+     "eviction has not made room within the time-out of a request. Above the limit, ONCE also takes no new "
+     "token while the tokens, with the replies that they keep, take more than an eighth of maxmemory.",
      "Delete keys, let them expire, or raise the limit, on every node: CONFIG SET maxmemory 2gb, and "
-     "--maxmemory for the next start. For a cache: CONFIG SET maxmemory-policy allkeys-lru."},
+     "--maxmemory for the next start. For a cache: CONFIG SET maxmemory-policy allkeys-lru. If the error names "
+     "ONCE tokens: wait until they expire, give new ones a shorter PX, or send the command without ONCE."},
     {FL__CODE_UNKNOWN, "TIMEOUT", "the outcome is unknown",
      "The command was sent to the leader, but not confirmed in time. It may be executed now, later, or "
      "never.",
@@ -137,8 +139,9 @@ static const struct fl_explanation explanations[] = {
      "The node cannot apply the entry that the message names, and accepts no commands. Nothing was done.",
      "Its process crashed twice while it applied this entry, or memory ran out within it. Usually that "
      "happens on all nodes.",
-     "Try another node. The operator runs fairlead skip with the index of the entry; it shows what it will "
-     "do, and asks for confirmation."},
+     "Try another node. If memory ran out, the operator restarts the nodes with more (ulimit, cgroup), and "
+     "if they stay stopped, runs fairlead skip with the index of the entry and --retry. Without --retry, that "
+     "command may discard the entry's write; it shows what it will do, and asks for confirmation."},
     {FL__CODE_SUBSCRIPTIONS, "ERR", "too many subscriptions",
      "The client was not subscribed to this channel or pattern. Its earlier subscriptions remain.",
      "A name may have 64 KiB, a client 131,072 subscriptions that take 32 MiB, and all clients' buffers and "
@@ -230,11 +233,10 @@ static void explain_damage(struct fl__reply *reply, struct fl_server *server, co
                   is_refused(&status) ? "refused by the other members" : "out of service", what);
         return;
     }
-    char command[FL__SKIP_COMMAND_SIZE];
-    fl__skip_command(server, status.fatal, command);
-    fl__error(reply, FL__CODE_FATAL_ENTRY,
-              "%s cannot apply entry %llu of the log; %s; the operator can run: %s", server->settings.name,
-              (unsigned long long)status.fatal, what, command);
+    char advice[FL__SKIP_ADVICE_SIZE];
+    fl__skip_advice(server, status.fatal, advice);
+    fl__error(reply, FL__CODE_FATAL_ENTRY, "%s cannot apply entry %llu of the log; %s; for the operator: %s",
+              server->settings.name, (unsigned long long)status.fatal, what, advice);
 }
 
 static bool loads_snapshot(const struct fl_node_status *status)
@@ -373,7 +375,7 @@ void fl__error_outcome(struct fl__reply *reply, struct fl_server *server, int ou
                   (unsigned)(server->options.node.request_timeout_us / 1000));
 }
 
-void fl__skip_command(const struct fl_server *server, fl_index index, char out[FL__SKIP_COMMAND_SIZE])
+void fl__skip_advice(const struct fl_server *server, fl_index index, char out[FL__SKIP_ADVICE_SIZE])
 {
     struct fl_node_status status = {.peer_count = 0};
     const char *address = server->settings.client;
@@ -383,6 +385,9 @@ void fl__skip_command(const struct fl_server *server, fl_index index, char out[F
         if (status.peers[k].self && status.peers[k].member.client[0] != '\0')
             address = status.peers[k].member.client;
     const char *quote = address[0] == '[' ? "'" : ""; /* A shell reads the brackets of IPv6 as a pattern. */
-    snprintf(out, FL__SKIP_COMMAND_SIZE, "fairlead skip %" PRIu64 " --node %s%s%s", index, quote, address,
-             quote);
+    const bool lacks_memory = server->availability.broken;
+    snprintf(out, FL__SKIP_ADVICE_SIZE, "%s, run: fairlead skip %" PRIu64 "%s --node %s%s%s",
+             lacks_memory ? "restart the node with more memory (ulimit, cgroup); if it stays stopped"
+                          : "to try again, add --retry; to get past the entry",
+             index, lacks_memory ? " --retry" : "", quote, address, quote);
 }

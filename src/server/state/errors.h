@@ -49,8 +49,8 @@ void fl__error(struct fl__reply *reply, enum fl__code code, const char *format, 
 void fl__error_outcome(struct fl__reply *reply, struct fl_server *server, int outcome, bool is_write);
 bool fl__outcome_is_unknown(int outcome); /* Of a write: it may be done now, later or never. */
 
-enum { FL__SKIP_COMMAND_SIZE = FL_ADDRESS_MAX + 64 };
-/* The command that gets the cluster past a fatal entry, with the address of this node. */
-void fl__skip_command(const struct fl_server *server, fl_index index, char out[FL__SKIP_COMMAND_SIZE]);
+enum { FL__SKIP_ADVICE_SIZE = FL_ADDRESS_MAX + 144 };
+/* What to do about a fatal entry; it ends with a command that has the address of this node. */
+void fl__skip_advice(const struct fl_server *server, fl_index index, char out[FL__SKIP_ADVICE_SIZE]);
 
 #endif

@@ -1,4 +1,5 @@
 /* cli_entry_test.c - what `status` and `doctor` say of fatal and long entries, over made-up surveys. */
+#include "cli/common/cli.h"
 #include "cli/doctor/doctor.h"
 #include "cli/doctor/fatal.h"
 #include "cli/doctor/long_entry.h"
@@ -92,6 +93,39 @@ static void test_an_entry_that_was_applied_before_is_to_be_tried_again(void **st
     assert_null(strstr(notes, "fairlead skip 12" OPTIONS));
 }
 
+static void test_more_memory_is_advised_before_a_skip(void **state)
+{
+    (void)state;
+    stop_all(false, 8);
+    exam.survey.views[1].is_out_of_memory = true;
+    assert_has(take_notes(),
+               "with more memory (ulimit, cgroup)\n  if they stay stopped, use fairlead skip 12 --retry");
+    assert_null(strstr(notes, "fairlead skip 12" OPTIONS));
+}
+
+static const char *advice_without_a_leader(uint32_t reaches)
+{
+    for (unsigned k = 0; k < 3; k++) {
+        struct fl__view *view = &exam.survey.views[k];
+        snprintf(view->role, sizeof view->role, "follower");
+        view->leader[0] = '\0';
+        view->vitals.reaches = reaches;
+    }
+    findings.count = 0;
+    fl__survey_judge(&exam.survey);
+    fl__absence_no_leader(&exam, &findings);
+    assert_int_equal(findings.list[0].code, FL__CODE_UNAVAILABLE);
+    return findings.list[0].facts[3].text; /* The first three say whom each node reaches. */
+}
+
+static void test_stopped_nodes_that_reach_each_other_need_no_network_repair(void **state)
+{
+    (void)state;
+    stop_all(false, 8);
+    assert_has(advice_without_a_leader(7), "follow FL4028");
+    assert_has(advice_without_a_leader(0), "repair the network");
+}
+
 static void test_applying_is_recorded_from_level_8_on(void **state)
 {
     struct fl__fatal_entry entry;
@@ -133,6 +167,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_commands_in_notes_say_where_the_cluster_is, make_cluster),
         cmocka_unit_test_setup(test_an_entry_that_was_applied_before_is_to_be_tried_again, make_cluster),
+        cmocka_unit_test_setup(test_more_memory_is_advised_before_a_skip, make_cluster),
+        cmocka_unit_test_setup(test_stopped_nodes_that_reach_each_other_need_no_network_repair, make_cluster),
         cmocka_unit_test_setup(test_applying_is_recorded_from_level_8_on, make_cluster),
         cmocka_unit_test_setup(test_short_work_is_not_reported, make_cluster),
         cmocka_unit_test_setup(test_a_long_entry_is_reported, make_cluster),

@@ -328,12 +328,12 @@ static void test_libraries_are_limited_in_size_and_in_functions(void **state)
     struct log *log = *state;
     char code[256];
     snprintf(code, sizeof code, described, "a", "f", 17);
-    expect_part(load(log, code), "may have 16 MiB");
+    expect_part(load(log, code), "may have 16 MiB and 65536 functions; the new code alone");
     snprintf(code, sizeof code, described, "a", "f", 9);
     assert_string_equal(load(log, code), "$1\r\na\r\n");
     assert_string_equal(call(log, "f"), ":1\r\n"); /* Its image is too large to be kept. */
     snprintf(code, sizeof code, described, "b", "g", 8);
-    expect_part(load(log, code), "may have 16 MiB");
+    expect_part(load(log, code), "may have 16 MiB and 65536 functions; remove unused ones");
     expect_part(load(log, HEAD "local f = function() end\n"
                                "for k = 1, 65536 do redis.register_function(k, f) end"),
                 "65536 functions");

@@ -126,6 +126,10 @@ static void test_tokens_do_not_grow_without_end_above_maxmemory(void **state)
             break;
     }
     assert_in_range(count, 500, 5000);
+    expect_part(client, "ONCE new RPOP waiting",
+                "-OOM command not allowed when used memory > 'maxmemory'. ONCE tokens");
+    expect_refusal(client, "MULTI\r\nRPOP waiting\r\nONCE new EXEC\r\n", "a shorter PX");
+    expect_refusal(client, "ONCE new LPUSH waiting job\r\n", "'maxmemory'. [FL3003]");
     assert_true(fl__once_tokens_memory(world->server->store) < world->server->options.memory_max / 6);
     world_destroy(world);
 }
@@ -140,6 +144,35 @@ static void test_below_its_level_once_takes_no_token_above_maxmemory(void **stat
     world_destroy(world);
 }
 
+static void test_pipelined_copies_do_not_pass_maxmemory_together(void **state)
+{
+    struct world *world;
+    struct fl_io_stream *client = begin(&world, FL__LARGE_COPY_LEVEL);
+    (void)state;
+    expect(client, "EVAL \"for i=1,1000 do redis.call('rpush','list',string.rep('x',1000)) end\" 0",
+           "$-1\r\n");
+    world->server->options.memory_max = fl__store_memory(world->server->store) + 100000;
+    world->node->holds_proposals = true;
+    client_send(client, "COPY list a\r\nCOPY list b\r\nCOPY list c\r\n");
+    world->node->holds_proposals = false;
+    world_run(world);
+    assert_non_null(strstr(client_take(client), ":1\r\n-OOM"));
+    expect(client, "EXISTS a b c", ":1\r\n");
+    world_destroy(world);
+}
+
+static void test_a_node_without_memory_advises_more_memory_and_a_retry(void **state)
+{
+    struct world *world;
+    struct fl_io_stream *client = begin(&world, FL__SCRIPT_OOM_LEVEL);
+    (void)state;
+    world->node->status.fatal = 7;
+    world->server->availability.broken = true;
+    expect_part(client, "SET a 1",
+                "more memory (ulimit, cgroup); if it stays stopped, run: fairlead skip 7 --retry");
+    world_destroy(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -150,6 +183,8 @@ int main(void)
         cmocka_unit_test(test_workers_drain_a_full_queue_with_once),
         cmocka_unit_test(test_tokens_do_not_grow_without_end_above_maxmemory),
         cmocka_unit_test(test_below_its_level_once_takes_no_token_above_maxmemory),
+        cmocka_unit_test(test_pipelined_copies_do_not_pass_maxmemory_together),
+        cmocka_unit_test(test_a_node_without_memory_advises_more_memory_and_a_retry),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
