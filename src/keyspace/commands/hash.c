@@ -176,8 +176,9 @@ void fl__hash_hincrbyfloat(struct fl__call *call)
         return;
     const enum fl__decimal_kind kind = fl__decimal_parse(call->args[3], &change);
     if (kind != FL__DECIMAL_FINITE) {
-        fl__reply_error(call->reply, kind == FL__DECIMAL_NONE ? "ERR value is not a valid float"
-                                                              : "ERR value is NaN or Infinity");
+        fl__call_reject_float(call, call->args[3],
+                              kind == FL__DECIMAL_NONE ? "ERR value is not a valid float"
+                                                       : "ERR value is NaN or Infinity");
         return;
     }
     if (!open_to_update(call, &hash))
@@ -187,7 +188,7 @@ void fl__hash_hincrbyfloat(struct fl__call *call)
         return;
     const enum fl__decimal_kind old_kind = fl__decimal_parse(old, &sum);
     if (old_kind == FL__DECIMAL_NONE) {
-        fl__reply_error(call->reply, "ERR hash value is not a float");
+        fl__call_reject_float(call, old, "ERR hash value is not a float");
         return;
     }
     if (old_kind == FL__DECIMAL_FINITE && !fl__charge_decimal_sum(call, &sum, &change))

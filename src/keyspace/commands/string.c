@@ -587,7 +587,8 @@ void fl__string_incrbyfloat(struct fl__call *call)
     enum fl__decimal_kind kinds[] = {fl__decimal_parse(value, &sum),
                                      fl__decimal_parse(call->args[2], &change)};
     if (kinds[0] == FL__DECIMAL_NONE || kinds[1] == FL__DECIMAL_NONE) {
-        fl__reply_error(call->reply, "ERR value is not a valid float");
+        fl__call_reject_float(call, kinds[0] == FL__DECIMAL_NONE ? value : call->args[2],
+                              "ERR value is not a valid float");
         return;
     }
     bool is_finite = kinds[0] == FL__DECIMAL_FINITE && kinds[1] == FL__DECIMAL_FINITE;

@@ -39,7 +39,7 @@
 #define FL__WHOLE_CALL_LEVEL 12    /* An error that Redis does not have undoes a script or a transaction. */
 #define FL__BOUNDED_TRIM_LEVEL 12  /* A trim with a limit does bounded work, and never fails. */
 #define FL__MEASURE_FIRST_LEVEL 12 /* RESTORE and SORT measure a result before they build it. */
-#define FL__LARGE_COPY_LEVEL 12    /* COPY is not subject to the limit of new data for one command. */
+#define FL__LARGE_COPY_LEVEL 12    /* COPY may exceed the limit of new data if its sender has room. */
 #define FL__FUNCTION_COST_LEVEL 12 /* The cost of FCALL does not grow with the size of its library. */
 #define FL__OPTIONS_LEVEL 12       /* An option with the default value differs from no option. */
 

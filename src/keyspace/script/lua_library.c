@@ -11,10 +11,13 @@
 #include "keyspace/library/library_header.h"
 #include "keyspace/script/lua_hooks.h"
 #include "keyspace/script/sandbox.h"
+#include "keyspace/store/state.h"
+#include "keyspace/store/work.h"
 
 #include <string.h>
 
 #define CHUNK_NAME "@user_function"
+#define ERROR_EXISTS "Function already exists in the library"
 #define REGISTER_UNITS 500
 #define NAME_BYTE_UNITS 4
 
@@ -125,7 +128,10 @@ static void claim_name(lua_State *lua, struct fl__bytes name)
     luaL_pushresult(&lower);
     lua_pushvalue(lua, -1);
     lua_rawget(lua, lua_upvalueindex(OWN_NAMES));
-    require(lua, lua_isnil(lua, -1), "Function already exists in the library");
+    struct fl__store *store = fl__block_of(lua)->store;
+    if (!lua_isnil(lua, -1) && store->is_applying && store->reader.kind != FL__PAYLOAD_COMMAND)
+        fl__work_own_error(store, NULL, "ERR " ERROR_EXISTS); /* Redis takes names that differ in case. */
+    require(lua, lua_isnil(lua, -1), ERROR_EXISTS);
     lua_pop(lua, 1);
     lua_pushboolean(lua, 1);
     lua_rawset(lua, lua_upvalueindex(OWN_NAMES));

@@ -36,6 +36,15 @@ bool fl__call_positive(const struct fl__call *call, uint32_t k, int64_t *out)
     return false;
 }
 
+void fl__call_reject_float(const struct fl__call *call, struct fl__bytes text, const char *error)
+{
+    const size_t at = text.size > 0 && (text.data[0] == '-' || text.data[0] == '+');
+    if (text.size > at + 2 && fl__bytes_is((struct fl__bytes){text.data + at, 2}, "0x"))
+        fl__work_own_error(call->store, call->reply, "%s", error);
+    else
+        fl__reply_error(call->reply, error);
+}
+
 uint32_t fl__store_command_level(const struct fl__store *store)
 {
     return store->is_applying ? store->level : UINT32_MAX;

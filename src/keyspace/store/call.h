@@ -63,5 +63,7 @@ static inline bool fl__call_knows(const struct fl__call *call, uint32_t level)
 
 /* Memory ran out in the middle of a call. A read gets an error reply; a write breaks the store. */
 void fl__call_fail(struct fl__call *call);
+/* Answers a call for which `text` is no decimal number. Redis takes hexadecimal numbers too. */
+void fl__call_reject_float(const struct fl__call *call, struct fl__bytes text, const char *error);
 
 #endif

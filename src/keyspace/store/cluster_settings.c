@@ -293,8 +293,15 @@ bool fl__cluster_settings_take(struct fl__store *store, const struct fl__bytes *
 
 void fl__cluster_settings_restart(struct fl__store *store)
 {
-    if (store->cluster.policy_option == FL__ALLKEYS_RANDOM + OPTION_WAS_DEFAULT)
-        store->cluster.policy_option = 0;
+    struct fl__cluster_values *values = &store->cluster;
+    if (store->level < FL__OPTIONS_LEVEL)
+        return;
+    if (values->policy_option == FL__ALLKEYS_RANDOM + OPTION_WAS_DEFAULT ||
+        (fl__policy_is_volatile(values->policy_option) && values->policy >= FL__ALLKEYS_LRU))
+        values->policy_option = 0;
+    if (values->spared_option < ALL_DATABASES && values->spared_option != values->spared &&
+        (values->spared & ~values->spared_option) == 0)
+        values->spared_option = 0;
 }
 
 void fl__cluster_settings_set(struct fl__call *call)

@@ -110,7 +110,8 @@ void fl__cluster_settings_set(struct fl__call *call);
 /* Sets the pairs from args[2] on, for the entry that runs. False: one is not valid, and nothing changed. */
 bool fl__cluster_settings_take(struct fl__store *store, const struct fl__bytes *args, uint32_t arg_count,
                                bool are_options);
-/* In the first entry after a restore or a recovery: the option noeviction is to take effect again. */
+/* In the first entry after a restore or a recovery: an option that evicts less than the setting in force is
+ * to take effect again, although it has not changed. */
 void fl__cluster_settings_restart(struct fl__store *store);
 
 /* Appends the sections of the settings that differ from their defaults. */

@@ -213,8 +213,8 @@ static void send_off(struct fl__client *client, struct fl__reply *reply)
     const struct fl__command *exec = fl__command_named(&fl__commands, fl__bytes_of("exec"));
     struct fl__multi *multi = client->multi;
     bool has_write = fl__transaction_has_write(client);
-    const uint64_t room = fl__copy_room_for_transaction(client);
-    if (!guard(client, room, reply))
+    const struct fl__copy_room room = fl__copy_room_for_transaction(client);
+    if (!guard(client, room.granted, reply))
         return;
     struct fl__pending *p =
         fl__pending_begin(client, has_write ? FL__PENDING_WRITE : FL__PENDING_READ_TRANSACTION, exec);

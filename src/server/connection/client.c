@@ -105,6 +105,8 @@ void fl__pending_recycle(struct fl__pending *p)
     server->clients.wait_count -= p->kind == FL__PENDING_WAIT;
     server->clients.pending_count--;
     server->clients.copy_room -= p->copy_room;
+    if (p->copy_room > 0)
+        fl__client_resume_stalled(server);
     if (p->data != (char *)p->room) {
         free(p->data);
         server->clients.memory -= p->size;

@@ -138,8 +138,9 @@ void fl__dispatch_write(struct fl__client *client, const struct fl__command *com
     if (fl__login_is_changed_by(command))
         client->flight = FL__FLIGHT_ALONE;
     struct fl__sender sender = fl__script_sender(client, command);
-    sender.room = fl__copy_room_for_call(client, command, args, arg_count);
-    fl__copy_room_take(p, sender.room);
+    const struct fl__copy_room room = fl__copy_room_for_call(client, command, args, arg_count);
+    sender.room = room.granted;
+    fl__copy_room_take(p, room);
     fl__piggyback_begin(&along, false);
     fl__piggyback_of(client->server, &along, sender.database, command, args, arg_count);
     size_t along_size = fl__piggyback_size(&along), once_size = fl__payload_once_size(&client->once);

@@ -57,6 +57,7 @@
 #include "server/monitor/slowlog.h"
 #include "server/monitor/stats.h"
 #include "server/pubsub/pubsub.h"
+#include "server/replica/copy_room.h"
 #include "server/replica/dispatch.h"
 #include "server/replica/eviction.h"
 #include "server/replica/pipelined_reads.h"
@@ -393,6 +394,8 @@ static bool start(struct fl__client *client, const struct fl__command *command, 
     if (fl__role_redirects(client, command, args, arg_count))
         return run_now(client, fl__role_redirect, command, args, arg_count);
     if (fl__policy_evicts(client->server->cluster->policy) && fl__eviction_holds(client, command))
+        return false;
+    if (client->server->clients.copy_room > 0 && fl__copy_room_holds(client, command))
         return false;
     if (client->multi != NULL && command->class != FL__CLASS_TRANSACTION)
         return run_now(client, fl__transaction_queue, command, args, arg_count);

@@ -502,6 +502,39 @@ static void give_setting(struct cache *cache, uint32_t level, bool is_option, co
     assert_int_equal(apply_at(&cache->log, level, (struct fl__bytes){data, size}), FL_OK);
 }
 
+static void test_after_a_restore_an_unchanged_option_takes_effect_if_it_evicts_less(void **state)
+{
+    static const struct {
+        const char *option[2], *set[2];
+        bool takes_effect;
+    } cases[] = {
+        {{"maxmemory-policy", "noeviction"}, {"maxmemory-policy", "allkeys-lru"}, true},
+        {{"maxmemory-policy", "volatile-lru"}, {"maxmemory-policy", "allkeys-lru"}, true},
+        {{"maxmemory-policy", "allkeys-lru"}, {"maxmemory-policy", "noeviction"}, false},
+        {{"maxmemory-policy", "volatile-lru"}, {"maxmemory-policy", "noeviction"}, false},
+        {{"maxmemory-databases", "1"}, {"maxmemory-databases", "all"}, true},
+        {{"maxmemory-databases", "all"}, {"maxmemory-databases", "1"}, false},
+    };
+    (void)state;
+    for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
+        const enum fl__cluster_setting setting = fl__cluster_settings_find(fl__bytes_of(cases[k].set[0]));
+        struct cache cache;
+        log_begin(&cache.log);
+        give_setting(&cache, FL__OPTIONS_LEVEL, true, cases[k].option);
+        const uint32_t of_option = fl__cluster_settings_get(cache.log.store, setting);
+        give_setting(&cache, FL__OPTIONS_LEVEL, false, cases[k].set);
+        const struct fl__context restored = {.time_us = cache.log.time_us,
+                                             .level = FL__OPTIONS_LEVEL,
+                                             .restored_us = 1,
+                                             .index = ++cache.log.index};
+        assert_int_equal(fl__store_apply(cache.log.store, &restored, fl__payload_tick(), NULL), FL_OK);
+        give_setting(&cache, FL__OPTIONS_LEVEL, true, cases[k].option);
+        assert_int_equal(fl__cluster_settings_get(cache.log.store, setting) == of_option,
+                         cases[k].takes_effect);
+        log_end(&cache.log);
+    }
+}
+
 static void test_the_first_option_takes_effect_also_with_the_default_value(void **state)
 {
     enum { NEW = FL__OPTIONS_LEVEL, OLD = NEW - 1 };
@@ -651,6 +684,7 @@ int main(void)
         cmocka_unit_test(test_an_entry_obeys_the_settings_and_the_databases_at_its_place),
         cmocka_unit_test(test_lower_levels_know_neither_the_settings_nor_the_entries),
         cmocka_unit_test(test_an_option_takes_effect_when_it_changes_also_after_a_snapshot),
+        cmocka_unit_test(test_after_a_restore_an_unchanged_option_takes_effect_if_it_evicts_less),
         cmocka_unit_test(test_the_first_option_takes_effect_also_with_the_default_value),
         cmocka_unit_test(test_entries_are_described_and_damaged_ones_do_no_harm),
         cmocka_unit_test(test_large_values_that_a_snapshot_holds_do_not_empty_the_cache),

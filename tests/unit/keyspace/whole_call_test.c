@@ -41,6 +41,12 @@ static const struct error {
     /* Commands that Redis allows in a script, and whose replies differ between nodes. */
     {"info", "not allowed from script", SCRIPTS, NULL},
     {"lcs plain plain", "answered differently by each node", SCRIPTS, NULL},
+    /* Input that only Redis takes. */
+    {"incrbyfloat plain 0x10", "not a valid float", BOTH, NULL},
+    {"hincrbyfloat hash field -0X10", "not a valid float", BOTH, NULL},
+    {"function load|#!lua name=a\nredis.register_function('f', function() end) "
+     "redis.register_function('F', function() end)",
+     "already exists", TRANSACTIONS, NULL},
     /* Users. */
     {"acl setuser default off", "nobody could log in", TRANSACTIONS, NULL},
     {"acl deluser limited", "this user was deleted", TRANSACTIONS, "limited"},

@@ -97,6 +97,33 @@ static void test_workers_move_jobs_between_lists_above_maxmemory(void **state)
     world_destroy(world);
 }
 
+static void test_copies_of_many_clients_do_not_pass_maxmemory_together(void **state)
+{
+    struct world *world;
+    struct fl_io_stream *clients[10] = {begin(&world, FL__LARGE_COPY_LEVEL)};
+    uint32_t copies = 0;
+    (void)state;
+    for (size_t k = 1; k < 10; k++)
+        clients[k] = client_connect(world);
+    world->server->options.memory_max = 3500000;
+    world->node->holds_proposals = true;
+    for (size_t k = 0; k < 10; k++) {
+        char line[64];
+        (void)snprintf(line, sizeof line,
+                       k % 2 ? "COPY ballast c%zu\r\n" : "MULTI\r\nCOPY ballast c%zu\r\nEXEC\r\n", k);
+        client_send(clients[k], line);
+    }
+    world->node->holds_proposals = false;
+    world_run(world);
+    for (size_t k = 0; k < 10; k++) {
+        const char *reply = client_take(clients[k]);
+        copies += strstr(reply, ":1\r\n") != NULL;
+        assert_true(strstr(reply, ":1\r\n") != NULL || strstr(reply, "OOM") != NULL);
+    }
+    assert_int_equal(copies, 3);
+    world_destroy(world);
+}
+
 static void test_workers_drain_a_full_queue_with_once(void **state)
 {
     struct world *world;
@@ -180,6 +207,7 @@ int main(void)
         cmocka_unit_test(test_a_level_or_once_refuses_the_whole_transaction),
         cmocka_unit_test(test_maxmemory_refuses_the_whole_transaction),
         cmocka_unit_test(test_workers_move_jobs_between_lists_above_maxmemory),
+        cmocka_unit_test(test_copies_of_many_clients_do_not_pass_maxmemory_together),
         cmocka_unit_test(test_workers_drain_a_full_queue_with_once),
         cmocka_unit_test(test_tokens_do_not_grow_without_end_above_maxmemory),
         cmocka_unit_test(test_below_its_level_once_takes_no_token_above_maxmemory),
