@@ -650,14 +650,17 @@ static void test_who_waits_in_a_database_is_served_from_there(void **state)
 }
 
 /* What takes memory; who only takes elements makes room. */
-static void test_above_maxmemory_a_move_does_not_begin_to_wait_and_a_pop_does(void **state)
+static void test_above_maxmemory_moves_and_pops_wait_for_their_elements(void **state)
 {
     (void)state;
     struct world *world = begin();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     expect(client, "SET a x", OK);
     expect(client, "CONFIG SET maxmemory 1", OK);
-    expect_part(waiting, "BLMOVE q r LEFT LEFT 0", "-OOM ");
+    client_send(waiting, "BLMOVE q r LEFT LEFT 0\r\n");
+    expect_text(waiting, "");
+    apply_foreign(world, "RPUSH", "q", "m");
+    expect_text(waiting, "$1\r\nm\r\n");
     client_send(waiting, "BLPOP q 0\r\n");
     expect_text(waiting, "");
     apply_foreign(world, "RPUSH", "q", "a");
@@ -787,7 +790,7 @@ int main(void)
         cmocka_unit_test(test_a_paused_node_serves_nobody_until_the_end_of_the_pause),
         cmocka_unit_test(test_listeners_hear_of_the_push_and_then_of_the_pop),
         cmocka_unit_test(test_who_waits_in_a_database_is_served_from_there),
-        cmocka_unit_test(test_above_maxmemory_a_move_does_not_begin_to_wait_and_a_pop_does),
+        cmocka_unit_test(test_above_maxmemory_moves_and_pops_wait_for_their_elements),
         cmocka_unit_test(test_nobody_waits_before_the_upgrade_is_complete),
         cmocka_unit_test(test_who_names_very_much_is_not_taken_along_by_others),
         cmocka_unit_test(test_whoever_asks_for_several_keys_has_a_place_in_each_line),

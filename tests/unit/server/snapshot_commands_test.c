@@ -287,7 +287,7 @@ static void test_another_members_state_is_shown_as_different(void **state)
     struct fl_node_peer *peer = &world->node->status.peers[world->node->status.peer_count++];
     struct fl__overview overview;
     struct fl__reply metrics;
-    snprintf(peer->member.name, sizeof peer->member.name, "n2");
+    snprintf(peer->member.name, sizeof peer->member.name, "n4");
     peer->compared = 7;
     expect_part(client, "INFO raft", "\r\nraft_diverged:0\r\n");
     expect_part(client, "FAIRLEAD STATUS", "\"compared\":7,\"diverged\":0");
@@ -297,7 +297,7 @@ static void test_another_members_state_is_shown_as_different(void **state)
     fl__reply_init(&metrics, 2, 1 << 20);
     fl__overview_take(world->server, &overview);
     fl__metrics_write(&metrics, &overview, (const uint64_t[1000]){0});
-    assert_non_null(strstr(metrics.data, "fairlead_peer_diverged{peer=\"n2\"} 1\n"));
+    assert_non_null(strstr(metrics.data, "fairlead_peer_diverged{peer=\"n4\"} 1\n"));
     fl__reply_release(&metrics);
     world_destroy(world);
 }

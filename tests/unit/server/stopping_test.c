@@ -24,9 +24,11 @@ static void add_others(struct world *world)
 {
     struct fl_node_status *status = &world->node->status;
     status->peer_count = 3;
-    for (uint32_t k = 0; k < 3; k++)
+    for (uint32_t k = 0; k < 3; k++) {
         status->peers[k] = (struct fl_node_peer){
             .voter = true, .self = k == 0, .up = true, .member = {.id = 0xabc1 + k, .id_known = true}};
+        snprintf(status->peers[k].member.name, FL_NAME_MAX, "n%u", (unsigned)k + 1);
+    }
     memcpy(status->peers[1].member.client, "10.0.0.2:7600", sizeof "10.0.0.2:7600");
 }
 
