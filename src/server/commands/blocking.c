@@ -249,8 +249,6 @@ bool fl__blocking_begin(struct fl__client *client, const struct fl__command *com
         fl__client_finish(client);
         return true;
     }
-    if (fl__dispatch_refuses_growth(client, command))
-        return true;
     const bool is_read = command->class == FL__CLASS_READ;
     struct fl__pending *p =
         fl__pending_begin_call(client, is_read ? FL__PENDING_READ : FL__PENDING_BLOCKED, command);

@@ -118,7 +118,7 @@ bool fl__dispatch_is_too_much(const struct fl__client *client, bool may_grow)
            fl__once_tokens_memory(server->store) > server->options.memory_max / TOKENS_PART;
 }
 
-bool fl__dispatch_refuses_growth(struct fl__client *client, const struct fl__command *command)
+static bool refuses_growth(struct fl__client *client, const struct fl__command *command)
 {
     const bool is_refused = fl__dispatch_is_too_much(client, fl__command_adds_data(command));
     if (is_refused)
@@ -130,7 +130,7 @@ void fl__dispatch_write(struct fl__client *client, const struct fl__command *com
                         const struct fl__bytes *args, uint32_t arg_count)
 {
     struct fl__piggyback along;
-    if (fl__dispatch_refuses_growth(client, command))
+    if (refuses_growth(client, command))
         return;
     struct fl__pending *p = fl__pending_begin_call(client, FL__PENDING_WRITE, command);
     if (p == NULL)

@@ -66,7 +66,5 @@ void fl__dispatch_end_held(struct fl_server *server); /* The held entry is appli
 bool fl__dispatch_is_too_much(const struct fl__client *client, bool may_grow);
 /* For a call that is too much: a sentence to append to its error if tokens are the cause, else "". */
 const char *fl__dispatch_tokens_advice(const struct fl__client *client, bool may_grow);
-/* fl__dispatch_is_too_much() for a command; if true, the client has got the error. */
-bool fl__dispatch_refuses_growth(struct fl__client *client, const struct fl__command *command);
 
 #endif
