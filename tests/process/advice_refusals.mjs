@@ -54,10 +54,25 @@ async function twoDisksAreLost(site) {
   assert.match((await site.cli('n1', 'get', 'kept')).text, /yes/);
 }
 
-async function oldNodeMeetsRecoveredOne(site) {
+async function oldNodesMeetRecoveredOne(site) {
   await site.found();
-  await Promise.all(site.asked.map((name) => site.stop(name, 'SIGTERM')));
+  await site.stop('n3', 'SIGTERM');
   await execute(site.binary, ['recover', '--dir', site.path('n3'), '--yes']);
+  site.start('n3', ['--advertise', site.place('n3').host]);
+  for (site.asked of [['n3'], ['n1']]) await site.finding(4051, /n3 was recovered/, [4032]);
+  await Promise.all(['n1', 'n2'].map((name) => site.stop(name, 'SIGTERM')));
+  site.start('n1');
+  const advice = await site.finding(4050, /n1 neither votes nor serves/, [4002, 4008, 4032]);
+  await site.rejoin('n1', advice.replace('--advertise HOST', `--advertise ${site.place('n1').host}`));
+  await site.expect(0, /2 of 2 up/, 'status');
+}
+
+async function oldNodeMeetsRestoredOne(site) {
+  await site.found();
+  await site.expect(0, /saved/, 'backup', 'save', site.path('backup'));
+  await Promise.all([site.stop('n1', 'SIGTERM'), site.stop('n2', 'SIGTERM'), site.loseDisk('n3')]);
+  const place = ['--dir', site.path('n3'), '--name', 'n3', '--bootstrap', `n3=${site.peer('n3')}`];
+  await execute(site.binary, ['backup', 'restore', site.path('backup'), ...place]);
   site.start('n3', ['--advertise', site.place('n3').host]);
   site.start('n1');
   site.asked = ['n1'];
@@ -166,7 +181,8 @@ async function versionHasNoBackups(site) {
 
 export const situations = [
   { name: 'two disks are lost, and the nodes start as usual', codes: [4002, 4022, 4032], run: twoDisksAreLost },
-  { name: 'an old node meets a recovered one', codes: [4032], run: oldNodeMeetsRecoveredOne },
+  { name: 'old nodes meet a recovered one', codes: [4050, 4051], run: oldNodesMeetRecoveredOne },
+  { name: 'an old node meets a restored one', codes: [4032], run: oldNodeMeetsRestoredOne },
   { name: 'certificates lack clientAuth', codes: [4032, 4033], run: clientAuthIsMissing },
   { name: 'a member has another CA', codes: [4032], run: memberHasAnotherCa },
   { name: 'a renewed certificate lacks the host', codes: [4033], run: renewalLacksTheHost },

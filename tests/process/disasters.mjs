@@ -88,7 +88,7 @@ async function recover() {
 
   // A node of the old cluster has a valid certificate, and stays out all the same.
   const old = shell.serve(`fairlead serve --dir old ${options(3).replaceAll(host(3), host(9))}`);
-  await shell.until('the old node is refused', () => /is refused by .* another cluster/.test(old.output));
+  await shell.until('the old node is refused', () => /its cluster has a successor/.test(old.output));
 }
 
 // The CA is the right one, but the certificate is for an unrelated cluster.

@@ -1,18 +1,36 @@
 /* rules_successor.c - the rules of `doctor` about an old cluster that exists beside its recovered successor.
  * Only the operator knows which of the two is to continue, so each finding has both ways. */
+#include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/doctor/doctor.h"
+#include "cli/query/remedy.h"
 #include "cli/query/succession.h"
 #include "cli/query/survey.h"
 
-static void say_joining(struct fl__finding *finding)
+#include <string.h>
+
+/* The Redis address of the recovered node, as far as this cluster knows it. */
+static const char *find_contact(const struct fl__survey *survey, const struct fl__view *witness)
 {
+    if (witness->succession == FL_SUCCESSION_PREDECESSOR_RUNS)
+        return witness->address;
+    for (unsigned i = 0; i < survey->count; i++)
+        if (strcmp(survey->views[i].name, witness->other_member) == 0 && survey->views[i].address[0] != '\0')
+            return survey->views[i].address;
+    return "HOST:PORT";
+}
+
+static void say_joining(struct fl__finding *finding, const char *contact)
+{
+    char word[FL__WORD_SIZE], advertise[FL__REMEDY_SIZE];
     fl__finding_say(
         finding, "do",
         "to continue the new cluster: stop the old nodes, move their directories away, and start them with empty ones");
     fl__finding_say(
         finding, "",
-        "with --members they need nothing else. Otherwise leave out --bootstrap and --cluster-id, and add --join with the Redis address of the recovered node");
+        "with --members they need nothing else. Otherwise leave out --bootstrap and --cluster-id, and add the Redis address of the recovered node:");
+    fl__finding_say(finding, "", "--join %s", fl__shell_word(contact, word, sizeof word));
+    fl__finding_say(finding, "", "%s", fl__remedy_advertise("", advertise));
 }
 
 static void say_continuing(struct fl__finding *finding, const char *successor_id)
@@ -25,7 +43,7 @@ static void say_continuing(struct fl__finding *finding, const char *successor_id
         finding, "",
         "then replace the recovered member: start it with an empty directory, and --members or --join and --replace");
     fl__finding_say(finding, "lost",
-                    "writes that only the other cluster has. Save a backup of it first, while it runs");
+                    "writes that only the other cluster has. Keep its directories, or a backup of it");
 }
 
 bool fl__rules_successor(const struct fl__exam *exam, struct fl__findings *out)
@@ -46,7 +64,7 @@ bool fl__rules_successor(const struct fl__exam *exam, struct fl__findings *out)
         if (survey->views[i].answers && survey->views[i].succession == FL_SUCCESSION_STOPPED)
             fl__finding_say(finding, "", "%s neither votes nor serves, and keeps its data",
                             survey->views[i].name);
-    say_joining(finding);
+    say_joining(finding, find_contact(survey, view));
     say_continuing(finding, is_old ? view->other_cluster_id : survey->cluster_id);
     return is_old;
 }
