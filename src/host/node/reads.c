@@ -25,9 +25,10 @@ struct fl__reads {
     struct fl__queue fresh;
     struct fl__queue asked;     /* request->sequence is the core's ticket. */
     struct fl__queue confirmed; /* request->index is to be applied first. */
-    /* While a read is answered because its time has run out: its queue, and its index. */
-    const struct fl__queue *expiring;
-    fl_index expiring_index;
+    /* What the last read that timed out had waited for, and until when the status says that. */
+    enum fl_read_delay expired_delay;
+    fl_index expired_index;
+    fl_time_us expired_until;
 
     struct fl__queue waits;
     fl_time_us waits_deadline;         /* The earliest of them. */
@@ -158,8 +159,10 @@ void fl__reads_applied(struct fl_node *node)
     struct fl_request *request;
     if (!fl__node_is_sure(node))
         return;
-    while ((request = reads->confirmed.head) && request->index <= node->applier.applied)
+    while ((request = reads->confirmed.head) && request->index <= node->applier.applied) {
+        reads->expired_until = 0;
         answer(node, &reads->confirmed, request, FL_OK);
+    }
     if (reads->is_confirmed && reads->index <= node->applier.applied) {
         reads->is_confirmed = reads->is_asked = reads->is_wanted = false;
         reads->is_ready = true;
@@ -319,29 +322,12 @@ static fl_time_us head_expires(const struct fl__queue *queue)
     return queue->head ? queue->head->expires : UINT64_MAX;
 }
 
-static void expire_queue(struct fl_node *node, struct fl__queue *queue, fl_time_us now)
+/* What the first read of a queue waits for. */
+static enum fl_read_delay delay_of(const struct fl_node *node, const struct fl__queue *queue, fl_index *index)
 {
-    struct fl_request *head;
-    while ((head = queue->head) && head->expires <= now) {
-        node->reads->expiring = queue;
-        node->reads->expiring_index = head->index;
-        answer(node, queue, head, FL_EUNAVAILABLE);
-        node->reads->expiring = NULL;
-    }
-}
-
-enum fl_read_delay fl__reads_delay(const struct fl_node *node, fl_index *index)
-{
-    const struct fl__reads *reads = node->reads;
-    const struct fl__queue *queue = reads->expiring         ? reads->expiring
-                                    : reads->confirmed.head ? &reads->confirmed
-                                    : reads->asked.head     ? &reads->asked
-                                                            : &reads->fresh;
     *index = 0;
-    if (!reads->expiring && head_expires(queue) > node->now + node->options.request_timeout_us / 2)
-        return FL_READ_NOT_DELAYED;
-    if (queue == &reads->confirmed) {
-        *index = reads->expiring ? reads->expiring_index : queue->head->index;
+    if (queue == &node->reads->confirmed) {
+        *index = queue->head->index;
         return FL_READ_BEHIND;
     }
     if (!node->raft || !node->status.has_leader)
@@ -350,6 +336,29 @@ enum fl_read_delay fl__reads_delay(const struct fl_node *node, fl_index *index)
     if (*index == 0)
         return FL_READ_UNCONFIRMED;
     return node->status.role == FL_LEADER ? FL_READ_UNCOMMITTED : FL_READ_BEHIND;
+}
+
+static void expire_queue(struct fl_node *node, struct fl__queue *queue, fl_time_us now)
+{
+    struct fl__reads *reads = node->reads;
+    while (queue->head && queue->head->expires <= now) {
+        reads->expired_delay = delay_of(node, queue, &reads->expired_index);
+        reads->expired_until = now + node->options.request_timeout_us;
+        answer(node, queue, queue->head, FL_EUNAVAILABLE);
+    }
+}
+
+enum fl_read_delay fl__reads_delay(const struct fl_node *node, fl_index *index)
+{
+    const struct fl__reads *reads = node->reads;
+    const struct fl__queue *queue = reads->confirmed.head ? &reads->confirmed
+                                    : reads->asked.head   ? &reads->asked
+                                                          : &reads->fresh;
+    const bool has_expired = node->now < reads->expired_until;
+    if (!has_expired && head_expires(queue) <= node->now + node->options.request_timeout_us / 2)
+        return delay_of(node, queue, index);
+    *index = has_expired ? reads->expired_index : 0;
+    return has_expired ? reads->expired_delay : FL_READ_NOT_DELAYED;
 }
 
 void fl__reads_expire(struct fl_node *node, fl_time_us now)

@@ -439,7 +439,8 @@ static void complain_of_keys(struct fl__client *client, const struct fl__command
     if (obstacle == FL_OK)
         fl_node_status(server->node, &status);
     fl__overview_voters(&status, &voters, &up);
-    if (status.role != FL_LEADER && reaches_leader(&status) && up > voters / 2)
+    if (status.role != FL_LEADER && reaches_leader(&status) && up > voters / 2 &&
+        status.read_delay != FL_READ_UNCONFIRMED)
         fl__error(&client->out, FL__CODE_UNCONFIRMED,
                   "%s has not caught up with its leader; %s, ask another node", server->settings.name,
                   is_write ? "not written" : "not read");

@@ -255,7 +255,8 @@ static void explain_delay(struct fl__reply *reply, const struct fl_node_status *
     if (loads_snapshot(status))
         snprintf(cause, sizeof cause, "behind: %s loads a snapshot", status->name);
     else if (is_write)
-        snprintf(cause, sizeof cause, "no answer: the leader has not taken the write from %s", status->name);
+        snprintf(cause, sizeof cause, "no answer: the write through %s has not reached the log",
+                 status->name);
     else if (delay == FL_READ_BEHIND)
         snprintf(cause, sizeof cause,
                  "behind: %s has applied entry %" PRIu64 ", and the read needs entry %" PRIu64, status->name,
@@ -297,8 +298,8 @@ static void explain_no_quorum(struct fl__reply *reply, struct fl_server *server,
                   (unsigned)voters, server->settings.name, (unsigned)up, what);
         return;
     }
-    /* A leader that reaches enough of them but is not confirmed: their disks hang or are damaged. */
-    const enum fl_read_delay delay = is_write ? FL_READ_NOT_DELAYED : status.read_delay;
+    /* A leader that reaches enough of them but is not confirmed: they are frozen, or their disks hang. */
+    const enum fl_read_delay delay = status.read_delay;
     bool is_unconfirmed = up >= needed && status.role == FL_LEADER &&
                           (delay == FL_READ_NOT_DELAYED ? !status.ready : delay == FL_READ_UNCONFIRMED);
     if (status.has_leader && !is_unconfirmed && (up >= needed || delay == FL_READ_BEHIND)) {
@@ -307,7 +308,7 @@ static void explain_no_quorum(struct fl__reply *reply, struct fl_server *server,
     }
     fl__error(reply, FL__CODE_NO_QUORUM, "%s: %s reaches %u of %u, needs %u%s; %s, safe to retry",
               up < needed || is_unconfirmed ? "no quorum" : "no leader", server->settings.name, (unsigned)up,
-              (unsigned)voters, (unsigned)needed, is_unconfirmed ? " that confirm" : "", what);
+              (unsigned)voters, (unsigned)needed, is_unconfirmed ? " that answer, and has fewer" : "", what);
 }
 
 bool fl__outcome_is_unknown(int outcome)

@@ -114,8 +114,12 @@ static void test_the_status_says_what_a_read_waits_for(void **state)
     nodes_read(&nodes, 1);
     nodes_run(&nodes, 2100 * MS);
     assert_in_range(nodes_status(&nodes, 1).read_delay, FL_READ_NO_LEADER, FL_READ_UNCONFIRMED);
+    nodes_run(&nodes, 2100 * MS); /* The read has timed out, and its cause stays until a read succeeds. */
+    assert_in_range(nodes_status(&nodes, 1).read_delay, FL_READ_NO_LEADER, FL_READ_UNCONFIRMED);
     nodes_link(&nodes, 1, 0, true);
     nodes_link(&nodes, 1, 2, true);
+    (void)time_of(&nodes, nodes_read(&nodes, 1));
+    assert_int_equal(nodes_status(&nodes, 1).read_delay, FL_READ_NOT_DELAYED);
     finish(&nodes);
 }
 

@@ -53,7 +53,7 @@ static void test_a_definite_failure_of_a_write_says_that_it_was_not_written(void
     (void)state;
     expect_write_outcome(
         FL_EUNAVAILABLE,
-        "-CLUSTERDOWN no answer: the leader has not taken the write from n1; not written, safe to retry [FL3001]\r\n");
+        "-CLUSTERDOWN no answer: the write through n1 has not reached the log; not written, safe to retry [FL3001]\r\n");
     expect_write_outcome(FL_ESTOPPED, "-CLUSTERDOWN n1 is stopping; not written, safe to retry [FL3002]\r\n");
     expect_write_outcome(FL_ELOGFULL,
                          "-OOM the log has reached its size limit (log-max); not written [FL3005]\r\n");
@@ -91,7 +91,7 @@ static void test_a_read_that_times_out_names_what_it_waited_for(void **state)
         const char *cause;
     } cases[] = {
         {FL_CANDIDATE, FL_READ_NO_LEADER, "no leader: n1 reaches 3 of 3, needs 2;"},
-        {FL_LEADER, FL_READ_UNCONFIRMED, "no quorum: n1 reaches 3 of 3, needs 2 that confirm;"},
+        {FL_LEADER, FL_READ_UNCONFIRMED, "no quorum: n1 reaches 3 of 3, needs 2 that answer, and has fewer;"},
         {FL_LEADER, FL_READ_UNCOMMITTED, "no commit: reads at n1 wait until a majority has stored entry 99;"},
         {FL_FOLLOWER, FL_READ_UNCONFIRMED, "no answer: the leader has not confirmed the read to n1;"},
         {FL_FOLLOWER, FL_READ_BEHIND, ", and the read needs entry 99;"},
