@@ -99,8 +99,8 @@ void fl__prompt_reads_check(struct fl_sim_life *life)
         return;
     char text[200];
     snprintf(text, sizeof text,
-             "V15: %s exchanges messages with a majority, and a read has waited for %" PRIu64 " ms, for %s",
+             "V18: %s exchanges messages with a majority, and a read has waited for %" PRIu64 " ms, for %s",
              life->nodes[number].name, (now - check->round_since) / FL__MILLISECOND,
              raft->rounds_confirmed > 0 ? "an announced entry" : "its round");
-    fl__life_fail(life, "V15", text);
+    fl__life_fail(life, "V18", text);
 }

@@ -1,6 +1,6 @@
 /* prompt_reads.h - checks that writes do not delay the reads at a leader.
  *
- *   V15  While a leader exchanges messages with a majority, it answers a read within a few round trips.
+ *   V18  While a leader exchanges messages with a majority, it answers a read within a few round trips.
  *
  * The rule has the exceptions of docs/guarantees.md. It does not judge a new leader's first commit, a disk
  * that is slow, or an entry that was announced before the latest fault or repair. */
