@@ -404,6 +404,7 @@ static void establish(struct fl__transport *transport, struct fl__slot *slot, st
     memcpy(slot->member.client, hello->client, sizeof slot->member.client);
     fl__address_hints_hear(slot, channel, hello);
     slot->edition = hello->edition;
+    slot->had_leader = !hello->is_leaderless;
     slot->boot = hello->boot;
     slot->pass = hello->pass;
     if (slot->level != hello->level)

@@ -34,6 +34,7 @@ struct fl__slot {
     bool is_stranger;                  /* Not by anything; here while it is connected. */
     char told_address[FL_ADDRESS_MAX]; /* Its peer port, as it says; */
     struct fl__edition edition;        /* the members that it works with, when it greeted. */
+    bool had_leader;                   /* When it greeted. */
     fl_time_us up_at;                  /* Since when it is up. */
     fl_time_us alone_at;               /* When it was added, or its last connection ended. */
     bool is_brief;       /* The connection before did not last: the next ones are told of once one does. */

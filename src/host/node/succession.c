@@ -4,7 +4,9 @@
  *   U1  Only a directory that was recovered answers, and only as the member that it was. A restored backup
  *       never does. net/greeting.c decides whether the answer is believed.
  *   U2  A node that has had a leader since its start is never stopped.
- *   U3  A stopped node has no connections, so it neither votes nor serves. Its log stays as it is. */
+ *   U3  A stopped node has no connections, so it neither votes nor serves. Its log stays as it is.
+ *   U4  A node believes no answer while a member that had a leader knows newer members. The member that
+ *       answers may have been removed, and its directory put to another use. */
 #include "host/node/succession.h"
 
 #include "host/common/options.h"
@@ -25,6 +27,7 @@ struct fl__succession {
     fl_time_us heard_at;
     fl_time_us asks_until; /* 0: the first turn has not begun. */
     bool has_asked, had_leader;
+    bool is_undecided; /* A successor has answered while the node was still asking the other members. */
     bool has_ignored;
     uint8_t ignored[16];
 };
@@ -110,12 +113,29 @@ static void stop(struct fl_node *node)
                   id);
 }
 
+static bool knows_outdated_members(const struct fl_node *node)
+{
+    const struct fl__transport *transport = &node->transport;
+    for (const struct fl__slot *slot = transport->slots; slot < transport->slots + transport->slot_count;
+         slot++)
+        if (slot->used && slot->channel && slot->had_leader &&
+            fl__edition_is_newer(&slot->edition, &transport->edition))
+            return true;
+    return false;
+}
+
 void fl__succession_hear(struct fl_node *node, const char *name, const uint8_t cluster_id[16])
 {
     struct fl__succession *succession = node->succession;
     char id[33];
-    if (node->is_closing || node->is_failed)
+    if (node->is_closing || node->is_failed || succession->state == FL_SUCCESSION_STOPPED ||
+        knows_outdated_members(node))
         return;
+    if (!succession->has_asked) {
+        (void)note(node, FL_SUCCESSION_NONE, name, cluster_id);
+        succession->is_undecided = true;
+        return;
+    }
     const bool is_ignored = succession->has_ignored && memcmp(succession->ignored, cluster_id, 16) == 0;
     if (!succession->had_leader && !node->status.has_leader && !is_ignored) {
         (void)note(node, FL_SUCCESSION_STOPPED, name, cluster_id);
@@ -153,6 +173,11 @@ void fl__succession_look(struct fl_node *node)
     if (!succession->has_asked)
         succession->has_asked =
             node->now >= succession->asks_until || fl__address_hints_has_tried_log(&node->transport);
+    if (succession->has_asked && succession->is_undecided) {
+        const struct fl__succession heard = *succession;
+        succession->is_undecided = false;
+        fl__succession_hear(node, heard.other_member, heard.other_cluster_id);
+    }
     if (succession->state == FL_SUCCESSION_STOPPED) {
         if (!node->is_failed)
             stop(node);

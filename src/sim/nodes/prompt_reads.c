@@ -2,6 +2,7 @@
 #include "sim/nodes/prompt_reads.h"
 
 #include "core/core.h"
+#include "host/net/channel.h"
 #include "host/node/host.h"
 #include "sim/common/sim.h"
 #include "sim/nodes/life.h"
@@ -10,7 +11,6 @@
 #include <inttypes.h>
 
 #define ROUND_TRIPS 3
-#define MESSAGE_SIZE UINT64_C(128)
 #define SETTLING_TIMEOUTS 2
 
 static bool works(const struct fl__life_node *node)
@@ -51,22 +51,27 @@ static uint64_t see_situation(const struct fl__life_node *leader)
 }
 
 /* A slow link holds a heartbeat's worth of bytes, and a message may wait for one more part of that size. It
- * also waits for the messages of all earlier rounds, of the leader's reads and of the follower's. */
-static fl_time_us round_trip_us(const struct fl_sim_life *life, uint32_t rounds)
+ * also waits for the small frames that are being sent, and for those that were queued before it. */
+static fl_time_us round_trip_us(const struct fl_sim_life *life, uint64_t control_size)
 {
     const struct fl__world_settings *settings = &life->world->settings;
     fl_time_us way_us = settings->network_time_us_max + settings->file_time_us_max;
     if (settings->link_rate > 0)
-        way_us += life->plan.heartbeat_us + rounds * MESSAGE_SIZE * FL__SECOND / settings->link_rate;
+        way_us += life->plan.heartbeat_us + 2 * control_size * FL__SECOND / settings->link_rate;
     return 2 * way_us;
 }
 
-static uint32_t count_rounds(const struct fl_sim_life *life)
+/* The most bytes of small frames that wait on one connection, or `size` if that is more. */
+static uint64_t measure_control(const struct fl_sim_life *life, uint64_t size)
 {
-    uint32_t count = 0;
-    for (const struct fl__life_node *node = life->nodes; node < life->nodes + life->plan.count; node++)
-        count += node->power == FL__POWER_ON && node->node->raft != NULL ? node->node->raft->round_count : 0;
-    return count;
+    for (const struct fl__life_node *node = life->nodes; node < life->nodes + life->plan.count; node++) {
+        for (uint32_t k = 0; node->power == FL__POWER_ON && k < node->node->transport.slot_count; k++) {
+            const struct fl__channel *channel = node->node->transport.slots[k].channel;
+            if (channel != NULL)
+                size = fl__max(size, channel->control[0].size + channel->control[1].size);
+        }
+    }
+    return size;
 }
 
 void fl__prompt_reads_check(struct fl_sim_life *life)
@@ -91,11 +96,9 @@ void fl__prompt_reads_check(struct fl_sim_life *life)
     }
     if (round == 0)
         return;
-    /* Reads that wait for an announced entry pile up too, but put no messages on the link. */
-    const uint32_t rounds = raft->rounds_confirmed == 0 ? count_rounds(life) : 0;
-    check->rounds_max = rounds > check->rounds_max ? rounds : check->rounds_max;
+    check->control_size = measure_control(life, check->control_size);
     if (now - check->round_since <=
-        ROUND_TRIPS * round_trip_us(life, check->rounds_max) + life->plan.heartbeat_us)
+        ROUND_TRIPS * round_trip_us(life, check->control_size) + life->plan.heartbeat_us)
         return;
     char text[200];
     snprintf(text, sizeof text,

@@ -17,7 +17,7 @@ struct fl__prompt_reads {
     fl_index excused;       /* The leader had announced so much by then. */
     uint64_t round;         /* The oldest round of confirmation that waits; 0: none does. */
     fl_time_us round_since; /* Since when that round is judged. */
-    uint32_t rounds_max;    /* The most rounds, of all nodes, that were under way at once. */
+    uint64_t control_size;  /* The most bytes of small frames that have waited on one connection. */
 };
 
 /* Called after each step of the world. */

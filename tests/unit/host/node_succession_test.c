@@ -57,11 +57,12 @@ static void close_all(struct story *story)
 static void open_new(struct story *story, uint32_t n)
 {
     struct nodes *nodes = &story->nodes;
+    const uint32_t founders = nodes->founders;
     memcpy(nodes->cluster_id, story->new_id, 16);
     nodes->founders = 0;
     assert_int_equal(nodes_open(nodes, n), FL_OK);
     memcpy(nodes->cluster_id, story->old_id, 16);
-    nodes->founders = 3;
+    nodes->founders = founders;
 }
 
 static void begin_recovered(struct story *story)
@@ -129,6 +130,40 @@ static void test_returning_members_stop_and_remember_why(void **state)
     nodes_close(&story.nodes, SURVIVOR);
     restart_old_pair(&story);
     assert_old_pair(&story, FL_SUCCESSION_STOPPED);
+    end(&story);
+}
+
+static void on_removed(void *context, const struct fl_change_outcome *outcome)
+{
+    *(int *)context = outcome->result;
+}
+
+/* The node that was down still lists the removed member, and dials it. */
+static void test_the_recovered_directory_of_a_removed_member_stops_nobody(void **state)
+{
+    const struct fl_node_change removal = {.what = FL_CHANGE_REMOVE, .name = "n4", .is_forced = true};
+    struct story story;
+    struct nodes *nodes = &story.nodes;
+    int result = FL_EUNKNOWN;
+    (void)state;
+    nodes_init(nodes, 5, 1);
+    nodes->saves = true;
+    memcpy(story.old_id, nodes->cluster_id, 16);
+    nodes_open_all(nodes);
+    (void)nodes_propose(nodes, nodes_await_leader(nodes));
+    nodes_must_settle(nodes, 10 * NODES_SECOND);
+    nodes_close(nodes, 3);
+    nodes_close(nodes, 4);
+    assert_int_equal(
+        fl_node_change(nodes->hosts[nodes_await_leader(nodes)].node, &removal, on_removed, &result), FL_OK);
+    nodes_run(nodes, 5 * NODES_SECOND);
+    assert_int_equal(result, FL_OK);
+    recover(&story, nodes->hosts[4].disk);
+    open_new(&story, 4);
+    assert_int_equal(nodes_open(nodes, 3), FL_OK);
+    nodes_run(nodes, 5 * NODES_SECOND);
+    assert_int_equal(nodes_status(nodes, 3).succession, FL_SUCCESSION_NONE);
+    assert_true(nodes_status(nodes, 3).ready);
     end(&story);
 }
 
@@ -330,6 +365,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_returning_members_stop_and_remember_why),
+        cmocka_unit_test(test_the_recovered_directory_of_a_removed_member_stops_nobody),
         cmocka_unit_test(test_the_old_cluster_can_be_continued_by_naming_its_successor),
         cmocka_unit_test(test_a_stopped_member_can_be_recovered),
         cmocka_unit_test(test_a_cluster_that_never_stopped_goes_on_and_both_sides_report_it),
