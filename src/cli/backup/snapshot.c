@@ -21,9 +21,8 @@
 
 #define LOOK_US 50000u        /* From one look at the cluster to the next. */
 #define PATIENCE_US 30000000u /* Without any progress. */
-#define SKIPPED_US 2000000u   /* An older node that begins no snapshot for so long has skipped it. */
+#define SKIPPED_US 2000000u   /* A node that begins no snapshot for so long has skipped it. */
 #define REPEATS_MAX 3
-#define REPEAT_LEVEL 12 /* A node that knows this level makes up for a skipped snapshot by itself. */
 
 struct waiting {
     struct fl__survey *survey;
@@ -143,16 +142,16 @@ static bool is_saving(const struct waiting *waiting, unsigned node)
     return false;
 }
 
-/* A node before 0.4.0 skips a snapshot while it still saves an earlier one, or while it is far behind. */
+/* The marker may have been lost with its leader. And a node before 0.4.0 skips a snapshot while it still
+ * saves an earlier one, or while it is far behind. */
 static bool seems_to_have_skipped(const struct waiting *waiting, unsigned node)
 {
     const struct fl__view *view = view_of(waiting, node);
-    return is_open(waiting, node) && view != NULL && view->answers && view->job_count == 0 &&
-           view->level_known < REPEAT_LEVEL;
+    return is_open(waiting, node) && view != NULL && view->answers && view->job_count == 0;
 }
 
-/* Asks for another snapshot if such a node has skipped this one. Any later snapshot serves as well. */
-static void maybe_ask_for_older_node(struct waiting *waiting)
+/* Asks for another snapshot if a node has skipped this one. Any later snapshot serves as well. */
+static void maybe_ask_again(struct waiting *waiting)
 {
     const struct fl__survey *survey = waiting->survey;
     if (find(waiting, is_saving) < waiting->count || find(waiting, seems_to_have_skipped) == waiting->count)
@@ -180,7 +179,7 @@ static bool await_all(struct waiting *waiting)
         fl__pause(LOOK_US);
         (void)fl__survey_again(waiting->survey, waiting->asker);
         fl__progress_show(&progress, waiting->survey);
-        maybe_ask_for_older_node(waiting);
+        maybe_ask_again(waiting);
         if (sum_up(waiting) != sum)
             moved_at = fl__now();
         sum = sum_up(waiting);

@@ -4,7 +4,8 @@
  * others (peer_state.c), and a later leader finds it too. Members of an older version ignore it.
  *
  * The next marker that is applied here ends the request, whichever member asked for it: the state that is
- * saved there has all that this node had applied when it asked. */
+ * saved there has all that this node had applied when it asked. On a leader, only a marker that it appends
+ * after the request counts, so that the snapshot also has what a follower has committed first. */
 #include "host/snapshot/request.h"
 
 #include "host/common/thread_check.h"
@@ -66,12 +67,14 @@ int fl_node_ask_snapshot(struct fl_node *node)
     if (fl__node_level(node) < FL__LEVEL_SNAPSHOTS)
         return FL_EVERSION;
     fl__node_now(node);
-    begin(node, node->applier.applied);
+    fl__snapshot_request_make(node);
     return FL_OK;
 }
 
 void fl__snapshot_request_look(struct fl_node *node)
 {
+    if (node->snapshots.is_requested && node->snapshots.is_saving) /* The next marker has to wait for that. */
+        node->snapshot_tasks->request->until = node->now + TIMEOUT_US;
     node->snapshots.is_requested = is_open(node);
     if (node->snapshots.is_requested != node->transport.state.wants_snapshot)
         fl__peer_state_tell(node);

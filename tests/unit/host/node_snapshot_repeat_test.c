@@ -77,6 +77,21 @@ static void test_a_slow_node_that_has_missed_no_marker_asks_for_none(void **stat
     end(&cluster, 1);
 }
 
+static void test_a_request_outlasts_an_earlier_marker_and_its_long_save(void **state)
+{
+    struct cluster cluster;
+    (void)state;
+    begin(&cluster);
+    struct nodes_host *leader = &cluster.nodes.hosts[cluster.leader];
+    cluster.slow = 0;
+    leader->is_slow_to_save = true;
+    assert_int_equal(fl_node_snapshot(leader->node), FL_OK);
+    assert_int_equal(fl_node_ask_snapshot(leader->node), FL_OK);
+    nodes_run(&cluster.nodes, 30 * NODES_SECOND);
+    run(&cluster, 10 * SAVE_STEPS);
+    end(&cluster, 2);
+}
+
 static void test_one_more_marker_makes_up_for_all_that_were_missed(void **state)
 {
     struct cluster cluster;
@@ -109,6 +124,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_slow_node_that_has_missed_no_marker_asks_for_none),
+        cmocka_unit_test(test_a_request_outlasts_an_earlier_marker_and_its_long_save),
         cmocka_unit_test(test_one_more_marker_makes_up_for_all_that_were_missed),
         cmocka_unit_test(test_two_slow_nodes_do_not_ask_in_turns_even_without_a_connection),
     };
