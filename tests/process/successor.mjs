@@ -84,16 +84,52 @@ async function serveTwice() {
     const saved = JSON.parse(stdout);
     assert.deepEqual([code, saved.two_clusters, saved.recorded], [5, true, false]);
     assert.match(output, /two clusters serve/);
+    const shown = await shell.run(`fairlead status ${at(k)}`);
+    assert.equal(shown.code, 5);
+    assert.match(shown.output, /^degraded: two clusters serve/m);
   }
 }
 
+// db1 stops at its restart, and so db2 loses its quorum.
+async function stopOneOfTwo() {
+  await stop([1]);
+  start([1], '--election-timeout 10s --reads stale'); // The answer must arrive in time, also on a busy machine.
+  await awaitStatus([1], 'succession', 'stopped');
+  await awaitStatus([2], 'damaged', true);
+  for (const k of [1, 2]) assert.match(await get(k), /`recover` has replaced its cluster/);
+  await expectFinding(2, 'FL4050');
+  const { output } = await shell.run(`fairlead status ${at(1)}`);
+  assert.match(output, /1 stopped by a successor/);
+  assert.doesNotMatch(output, /damaged|loads a snapshot|two clusters serve/);
+}
+
+// Runs the commands that the refusal prints, on this test's ports.
+async function backUpStopped() {
+  const { code, output } = await shell.run(`fairlead backup save old.backup ${at(1)}`);
+  assert.equal(code, 1);
+  assert.match(output, /has a successor.*FL4050/);
+  const [recover, serve, save] = output
+    .replace(/127\.0\.0\.1:769(\d)/g, (_, offset) => address(4, Number(offset)))
+    .match(/fairlead (recover|serve|backup) .*/g);
+  await stop([1]);
+  cpSync(shell.path('db1'), shell.path('COPY'), { recursive: true });
+  await shell.must(recover);
+  running.set(4, shell.serve(`${serve} --segment-size 1MiB --busy-poll off`));
+  await shell.healthy(`fairlead status --node ${address(4)}`, 1);
+  assert.equal((await shell.run(`fairlead cli --node ${address(4)} get k`)).output.trim(), 'old');
+  await shell.must(save);
+  await stop([4]);
+}
+
 async function continueOld() {
-  await stop([1, 2]);
-  start([1, 2], '--election-timeout 10s'); // The answer must arrive in time, also on a busy machine.
+  await stop([2]);
+  start([2], '--election-timeout 10s');
+  await awaitStatus([2], 'succession', 'stopped');
+  await backUpStopped();
+  await stop([2, 3]);
+  start([1, 2], `--reads stale --ignore-successor ${'ab'.repeat(16)}`);
   await awaitStatus([1, 2], 'succession', 'stopped');
-  await stop([1, 2, 3]);
-  start([1, 2], '--reads stale');
-  await awaitStatus([1, 2], 'succession', 'stopped');
+  await shell.until('the wrong id is named', () => /abab has no effect/.test(running.get(1).output));
   assert.match(await get(1), /`recover` has replaced its cluster/);
   assert.equal((await fetch(`http://${address(1, 2)}/readyz`)).status, 503);
   const option = await expectFinding(1, 'FL4050');
@@ -129,6 +165,7 @@ try {
   await shell.must(`fairlead cli ${at(1)} set k old`);
   await rehearse();
   await serveTwice();
+  await stopOneOfTwo();
   await joinNew(await continueOld());
   console.log('successor: as it should be');
 } finally {

@@ -128,7 +128,8 @@ static void explain(const struct recovering *recovering, const struct fl_remains
     if (others[0] != '\0')
         tell("",
              "an old node that starts and finds %s at its old peer address stops serving. For a rehearsal, "
-             "start this node with another --peer",
+             "change all addresses in the commands that follow: they are those of the old cluster. Change "
+             "--members too, or leave it out",
              remains->name);
     putchar('\n');
     fflush(stdout);

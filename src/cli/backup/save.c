@@ -271,10 +271,30 @@ static bool has_leader(const struct fl__survey *survey)
     return survey->leader < survey->count && survey->health != FL__UNAVAILABLE;
 }
 
+/* A stopped node serves no snapshot. Its copy has a new cluster id, and no old member dials it. */
+static int refuse_stopped(const struct fl__survey *survey, const char *program)
+{
+    char text[FL__SUCCESSION_TEXT_SIZE];
+    fl__say_error(FL__CODE_SUCCESSOR,
+                  "no backup was saved: this cluster has a successor, and does not serve");
+    fl__say_fact("now", "%s", fl__succession_text(fl__succession_find(survey), text));
+    fl__say_fact("do", "to back up the new cluster, give one of its nodes with --node");
+    fl__say_fact(
+        "or",
+        "to back up the old one, stop its node with the most complete log, and copy the directory to COPY. Then, with free ports:");
+    fl__say_fact("", "%s recover --dir COPY --yes", program);
+    fl__say_fact("", "%s serve --dir COPY --listen 127.0.0.1:7690 --peer 127.0.0.1:7691 --web off", program);
+    fl__say_fact("", "%s backup save old.backup --node 127.0.0.1:7690", program);
+    return FL__EXIT_REFUSED;
+}
+
 /* The lock is taken before the snapshot, so the backups of two runs arrive in the order of the log. */
 static int run_steps(struct saving *saving, const char *program)
 {
-    /* This comes first, so that a job whose backups always fail raises the alert too. */
+    const struct fl__view *witness = fl__succession_find(saving->survey);
+    if (witness != NULL && !has_leader(saving->survey) && !fl__succession_both_serve(saving->survey, witness))
+        return refuse_stopped(saving->survey, program);
+    /* This comes before the backup, so that a job whose backups always fail raises the alert too. */
     if (fl__settings_given(saving->settings, "max-age") && has_leader(saving->survey))
         fl__backup_record_max_age(saving->survey, saving->asker,
                                   fl__settings_number(saving->settings, "max-age") / SECOND);

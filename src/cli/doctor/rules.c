@@ -80,6 +80,13 @@ static bool has_other_cause(const struct fl__survey *survey, const struct fl__vi
            (expires_s != 0 && expires_s <= view->vitals.wall_us / 1000000);
 }
 
+/* A new node that the leader reaches, and that has not received the current list of members yet. It cannot
+ * name its leader or its connections. */
+static bool is_being_filled(const struct fl__view *view)
+{
+    return view->connected && !view->ready && (!view->founded || !view->voter);
+}
+
 static void find_cut_links(const struct fl__exam *exam, struct fl__findings *out)
 {
     const struct fl__survey *survey = &exam->survey;
@@ -87,7 +94,8 @@ static void find_cut_links(const struct fl__exam *exam, struct fl__findings *out
         for (unsigned b = a + 1; b < survey->count; b++) {
             const struct fl__view *one = &survey->views[a], *other = &survey->views[b];
             bool both = one->answers && other->answers && one->vitals.known && other->vitals.known;
-            bool connected = (one->vitals.reaches >> b & 1) && (other->vitals.reaches >> a & 1);
+            bool connected = ((one->vitals.reaches >> b & 1) || is_being_filled(one)) &&
+                             ((other->vitals.reaches >> a & 1) || is_being_filled(other));
             struct fl__peer_refusal refusal;
             if (!both || connected || has_other_cause(survey, one) || has_other_cause(survey, other) ||
                 fl__refusal_between(survey, one, other, &refusal))
@@ -224,7 +232,8 @@ static void find_disagreement(const struct fl__exam *exam, struct fl__findings *
         bool other_leader = strcmp(view->leader, leader->name) != 0 || view->term != leader->term;
         bool other_members = view->founded && view->vitals.known && leader->vitals.known &&
                              view->vitals.members != leader->vitals.members;
-        if (!view->answers || (!other_leader && !other_members) || has_other_cause(survey, view))
+        if (!view->answers || (!other_leader && !other_members) || is_being_filled(view) ||
+            has_other_cause(survey, view))
             continue;
         struct fl__finding *finding = fl__finding_add(out, FL__WARNING, FL__CODE_DISAGREEMENT,
                                                       "%s and the leader %s see the cluster differently",

@@ -48,11 +48,14 @@ void fl__rules_members_two_voters(const struct fl__exam *exam, struct fl__findin
     struct fl__finding *finding =
         fl__finding_add(out, FL__WARNING, FL__CODE_TWO_VOTERS, "the cluster has only two voters");
     fl__finding_say(finding, "then", "if either of them fails, the cluster is unavailable");
-    if (learner != NULL)
+    if (learner != NULL) {
         fl__finding_say(finding, "do", "%s member add %s %s%s", exam->program, learner->name, learner->peer,
                         exam->options);
-    else if (exam->is_local)
+    } else if (exam->is_local) {
         fl__finding_say(finding, "do", "%s up 3%s", exam->program, exam->dir_option);
-    else
+    } else {
         fl__finding_say(finding, "do", "add a third node: %s help member", exam->program);
+        fl__finding_say(finding, "",
+                        "a node that is in --members only needs to be started, with an empty directory");
+    }
 }

@@ -55,7 +55,7 @@ bool fl__rules_successor(const struct fl__exam *exam, struct fl__findings *out)
         return false;
     const bool is_old = view->succession != FL_SUCCESSION_PREDECESSOR_RUNS;
     struct fl__finding *finding =
-        view->succession == FL_SUCCESSION_STOPPED
+        !fl__succession_both_serve(survey, view)
             ? fl__finding_add(out, FL__PROBLEM, FL__CODE_SUCCESSOR, "this cluster has a successor")
             : fl__finding_add(out, FL__PROBLEM, FL__CODE_TWO_CLUSTERS,
                               "two clusters serve, and their data diverges");
@@ -66,5 +66,9 @@ bool fl__rules_successor(const struct fl__exam *exam, struct fl__findings *out)
                             survey->views[i].name);
     say_joining(finding, find_contact(survey, view));
     say_continuing(finding, is_old ? view->other_cluster_id : survey->cluster_id);
+    if (!fl__succession_both_serve(survey, view))
+        fl__finding_say(
+            finding, "",
+            "to back up the old cluster, recover a copy of a directory: `backup save` here prints the steps");
     return is_old;
 }

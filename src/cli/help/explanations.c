@@ -588,7 +588,8 @@ static const struct fl_explanation pages[] = {
      "The node neither votes nor serves, also after a restart. Its data is untouched.",
      "`fairlead recover` has made a new cluster of another member. That member said so when this node started.",
      "To join the new cluster, start the node with an empty directory. To continue the old cluster instead, stop "
-     "the new one, and start the node with --ignore-successor and the id of the new cluster."},
+     "the new one, and start the node with --ignore-successor and the id of the new cluster. To back up the old "
+     "cluster, recover a copy of the node's directory: `backup save` on the node prints the steps."},
     {FL__CODE_TWO_CLUSTERS, "problem", "two clusters serve",
      "A recovered cluster and the old one both take writes, so their data diverges. `backup save` exits with 5.",
      "The members that seemed lost were only cut off, or they returned while the recovered node did not answer.",
@@ -605,7 +606,8 @@ static const struct fl_explanation pages[] = {
      "A majority of two is two. So the cluster is unavailable if either voter fails, and a lost disk needs "
      "`fairlead recover`.",
      "The cluster was created with two nodes, or a voter was removed.",
-     "Add a third node, or give a learner a vote: fairlead help member. In a cluster of `fairlead up`: fairlead up 3."},
+     "Add a third node, or give a learner a vote: fairlead help member. A node that is in --members only needs to be "
+     "started, with an empty directory. In a cluster of `fairlead up`: fairlead up 3."},
 };
 /* clang-format on */
 

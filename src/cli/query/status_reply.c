@@ -113,6 +113,8 @@ static void read_own(const cJSON *json, struct fl__view *view)
     view->clients_left = read_number(json, "clients_left");
     read_jobs(json, view);
     read_succession(json, view);
+    if (view->succession == FL_SUCCESSION_STOPPED) /* The load of its snapshot will never go on. */
+        view->job_count = 0;
 }
 
 static void read_vitals(const cJSON *json, struct fl__vitals *vitals)

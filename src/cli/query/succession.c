@@ -2,6 +2,7 @@
 #include "cli/query/succession.h"
 
 #include "cli/common/cli.h"
+#include "cli/query/refusal.h"
 #include "cli/query/survey.h"
 
 const struct fl__view *fl__succession_find(const struct fl__survey *survey)
@@ -14,6 +15,24 @@ const struct fl__view *fl__succession_find(const struct fl__survey *survey)
             found = view;
     }
     return found;
+}
+
+bool fl__succession_both_serve(const struct fl__survey *survey, const struct fl__view *view)
+{
+    return view->succession == FL_SUCCESSION_PREDECESSOR_RUNS ||
+           (view->succession == FL_SUCCESSION_SUCCESSOR_RUNS && survey->health != FL__UNAVAILABLE);
+}
+
+unsigned fl__succession_count_stopped(const struct fl__survey *survey)
+{
+    unsigned count = 0;
+    for (unsigned i = 0; i < survey->count; i++) {
+        const struct fl__view *view = &survey->views[i];
+        count += view->answers && view->succession == FL_SUCCESSION_STOPPED && view->damaged &&
+                 view->fatal == 0 && !fl__refusal_excludes(survey, view) &&
+                 (view->voter || view->old_votes) && !fl__survey_is_gone(survey, view);
+    }
+    return count;
 }
 
 const char *fl__succession_text(const struct fl__view *view, char out[FL__SUCCESSION_TEXT_SIZE])
@@ -34,7 +53,7 @@ void fl__succession_print(const struct fl__survey *survey, FILE *out)
     const struct fl__view *view = fl__succession_find(survey);
     if (view == NULL)
         return;
-    const bool is_stopped = view->succession == FL_SUCCESSION_STOPPED;
+    const bool is_stopped = !fl__succession_both_serve(survey, view);
     fprintf(out, "  %s: %s [FL%d]\n", is_stopped ? "this cluster has a successor" : "two clusters serve",
             fl__succession_text(view, text), is_stopped ? FL__CODE_SUCCESSOR : FL__CODE_TWO_CLUSTERS);
 }

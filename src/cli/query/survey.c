@@ -21,6 +21,7 @@
 #include "cli/query/http_get.h"
 #include "cli/query/refusal.h"
 #include "cli/query/status_reply.h"
+#include "cli/query/succession.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -586,10 +587,31 @@ static void append_count(char *text, size_t size, unsigned count, const char *wh
         snprintf(text + strlen(text), size - strlen(text), ", %u %s", count, what);
 }
 
+/* The cluster has a leader and a quorum. */
+static void judge_serving(struct fl__survey *survey, unsigned answering, const char *extra)
+{
+    const struct fl__view *leader = &survey->views[survey->leader], *witness = fl__succession_find(survey);
+    char full[FL_NAME_MAX + 64] = "";
+    if (strcmp(leader->full, "disk") == 0)
+        snprintf(full, sizeof full, "the disk of %s or of a majority is full, writes are refused; ",
+                 leader->name);
+    else if (leader->full[0] != '\0')
+        snprintf(full, sizeof full, "%s's %s is full, writes are refused until it is compacted; ",
+                 leader->name, leader->full);
+    else if (fl__survey_find_long_entry(survey) != NULL)
+        snprintf(full, sizeof full, "reads and writes wait for a long entry; ");
+    else if (witness != NULL && witness->succession != FL_SUCCESSION_STOPPED)
+        snprintf(full, sizeof full, "two clusters serve; ");
+    bool is_whole = survey->up == survey->voters && full[0] == '\0';
+    survey->health = is_whole ? FL__HEALTHY : FL__DEGRADED;
+    snprintf(survey->verdict, sizeof survey->verdict, "%s: %s%u of %u up%s, tolerates %u more",
+             fl__health_word(survey->health), full, answering, survey->voters, extra, survey->tolerates);
+}
+
 void fl__survey_judge(struct fl__survey *survey)
 {
     unsigned answering = 0, catching_up = 0, damaged = 0;
-    char extra[80] = "";
+    char extra[128] = "";
     survey->voters = survey->up = survey->tolerates = 0;
     survey->leader = find_leader(survey);
     fl__survey_choose_peers(survey);
@@ -598,8 +620,10 @@ void fl__survey_judge(struct fl__survey *survey)
     bool led = survey->leader < survey->count;
     survey->tolerates = led && survey->up > majority ? survey->up - majority : 0;
     const unsigned stopped = count_stopped(survey), refused = count_refused(survey);
+    const unsigned succeeded = fl__succession_count_stopped(survey);
     append_count(extra, sizeof extra, led ? catching_up : 0, "catching up");
-    append_count(extra, sizeof extra, damaged - stopped - refused, "damaged");
+    append_count(extra, sizeof extra, damaged - stopped - refused - succeeded, "damaged");
+    append_count(extra, sizeof extra, succeeded, "stopped by a successor");
     append_count(extra, sizeof extra, refused, "refused");
     append_count(extra, sizeof extra, stopped, "stopped at an entry");
     const struct fl__view *guest = find_answering(survey);
@@ -634,20 +658,7 @@ void fl__survey_judge(struct fl__survey *survey)
                  survey->voters, extra, has_quorum ? "no leader" : "no quorum");
         return;
     }
-    const struct fl__view *leader = &survey->views[survey->leader];
-    char full[FL_NAME_MAX + 64] = "";
-    if (strcmp(leader->full, "disk") == 0)
-        snprintf(full, sizeof full, "the disk of %s or of a majority is full, writes are refused; ",
-                 leader->name);
-    else if (leader->full[0] != '\0')
-        snprintf(full, sizeof full, "%s's %s is full, writes are refused until it is compacted; ",
-                 leader->name, leader->full);
-    else if (fl__survey_find_long_entry(survey) != NULL)
-        snprintf(full, sizeof full, "reads and writes wait for a long entry; ");
-    bool is_whole = survey->up == survey->voters && full[0] == '\0';
-    survey->health = is_whole ? FL__HEALTHY : FL__DEGRADED;
-    snprintf(survey->verdict, sizeof survey->verdict, "%s: %s%u of %u up%s, tolerates %u more",
-             fl__health_word(survey->health), full, answering, survey->voters, extra, survey->tolerates);
+    judge_serving(survey, answering, extra);
 }
 
 uint64_t fl__survey_behind(const struct fl__survey *survey, const struct fl__view *view)

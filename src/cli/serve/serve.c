@@ -394,6 +394,20 @@ static void say_start(const struct serving *serving)
     fl__serve_log_line((void *)(uintptr_t)&serving->log, FL_LOG_INFO, line);
 }
 
+static void warn_of_other_successor(struct serving *serving)
+{
+    struct fl_node_status status;
+    char given[33], recorded[33], line[192];
+    fl_node_status(fl_server_node(serving->server), &status);
+    if (serving->options.node.ignored_successor == NULL || status.succession != FL_SUCCESSION_STOPPED)
+        return;
+    fl__cluster_id_text(serving->ignored_successor, given);
+    fl__cluster_id_text(status.other_cluster_id, recorded);
+    snprintf(line, sizeof line, "--ignore-successor %s has no effect: the id of the successor is %s", given,
+             recorded);
+    fl__serve_log_line(&serving->log, FL_LOG_WARN, line);
+}
+
 /* Where the setting of Redis stands that the server refused, if that is what the text speaks of. */
 static void say_line(const struct fl__settings *settings, const char *text)
 {
@@ -515,6 +529,7 @@ static int run(struct serving *serving)
         fl__encryption_attach(&serving->encryption);
         fl__start_note(serving->settings);
         say_start(serving);
+        warn_of_other_successor(serving);
         resets =
             fl__reset_watch_start(serving->options.node.directory, &serving->password_reset, &serving->log);
         fl__notify_start(&serving->notify, serving->io, serving->server);

@@ -347,6 +347,8 @@ static enum fl__confirmation decide_alone(struct fl__client *client, const struc
     struct fl_node_status status = {0};
     if (server->node != NULL)
         fl_node_status(server->node, &status);
+    if (scope == SCOPE_STALE && status.succession == FL_SUCCESSION_STOPPED)
+        return FL__CONFIRM_FAILED;
     if (is_worth_a_moment(server, &status))
         return FL__CONFIRM_WAIT;
     const bool is_alone = server->node != NULL && is_on_its_own(server, &status);
@@ -448,6 +450,14 @@ static void complain_of_keys(struct fl__client *client, const struct fl__command
         fl__error_outcome(&client->out, server, obstacle != FL_OK ? obstacle : FL_EUNAVAILABLE, is_write);
 }
 
+static bool is_stopped_by_successor(const struct fl_server *server)
+{
+    struct fl_node_status status = {0};
+    if (server->node != NULL)
+        fl_node_status(server->node, &status);
+    return status.succession == FL_SUCCESSION_STOPPED;
+}
+
 void fl__confirm_complain(struct fl__client *client, const struct fl__command *command,
                           const struct fl__bytes *args, uint32_t arg_count)
 {
@@ -464,7 +474,8 @@ void fl__confirm_complain(struct fl__client *client, const struct fl__command *c
     struct fl__bytes name, password;
     if (is_late(client))
         client->login.timed_out_at = server->now;
-    if (scope_of(client, &call) == SCOPE_KEYS) {
+    const enum scope scope = scope_of(client, &call);
+    if (scope == SCOPE_KEYS || (scope == SCOPE_STALE && is_stopped_by_successor(server))) {
         complain_of_keys(client, command);
         return;
     }

@@ -78,9 +78,10 @@ static const struct fl_explanation explanations[] = {
      "Retry with exponential backoff. Check the health of the cluster: fairlead status."},
     {FL__CODE_DAMAGED, "CLUSTERDOWN", "this node is out of service",
      "This node cannot use its log or its state, or the other members refuse it. It accepts no commands. "
-     "Nothing was done; other nodes work.",
+     "Nothing was done; other nodes work, unless the cluster has a successor.",
      "Its disk failed, or returned other data than was written, or its memory ran out. Or the other members "
-     "refuse it: it was removed, or has the wrong data directory, version or certificate.",
+     "refuse it: it was removed, or has the wrong data directory, version or certificate. Or `fairlead recover` "
+     "has made a new cluster, the successor of this one (FL4050).",
      "Use another node. fairlead status names the cause; fairlead doctor gives the remedy."},
     {FL__CODE_REFUSED, "CLUSTERDOWN", "the command was refused",
      "Another leader's log replaced the command before it was committed. It was not executed, and never will "
@@ -222,7 +223,8 @@ static void explain_damage(struct fl__reply *reply, struct fl_server *server, co
     struct fl_node_status status = {0};
     if (server->node != NULL)
         fl_node_status(server->node, &status);
-    if (status.succession == FL_SUCCESSION_STOPPED) {
+    if (status.succession == FL_SUCCESSION_STOPPED ||
+        (status.succession == FL_SUCCESSION_SUCCESSOR_RUNS && is_refused(&status))) {
         fl__error(reply, FL__CODE_DAMAGED,
                   "%s is out of service: `recover` has replaced its cluster by a new one; %s",
                   server->settings.name, what);

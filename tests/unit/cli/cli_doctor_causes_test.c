@@ -133,6 +133,25 @@ static void test_a_node_that_waits_to_be_added_is_not_called_removed(void **stat
     assert_says("n4 is running, but is not a member yet");
 }
 
+static void test_a_new_node_that_receives_its_data_is_only_not_ready(void **state)
+{
+    (void)state;
+    for (unsigned is_cut = 0; is_cut <= 1; is_cut++) {
+        struct fl__exam *exam = make_exam(3);
+        struct fl__view *view = &exam->survey.views[2];
+        view->last = view->commit = view->applied = view->match = 0;
+        view->ready = view->founded = false;
+        view->leader[0] = '\0';
+        view->vitals.reaches = 0;
+        if (is_cut) {
+            exam->survey.views[1].vitals.reaches = 3;
+            ASSERT_FOUND(exam, 4003, 4017);
+        } else {
+            ASSERT_FOUND(exam, 4003);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -143,6 +162,7 @@ int main(void)
         cmocka_unit_test(test_a_preference_that_cannot_be_met),
         cmocka_unit_test(test_nodes_with_a_list_of_members),
         cmocka_unit_test(test_a_node_that_waits_to_be_added_is_not_called_removed),
+        cmocka_unit_test(test_a_new_node_that_receives_its_data_is_only_not_ready),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -720,6 +720,16 @@ static void test_the_fork_is_found_as_by_comparing_all(void **state)
     }
 }
 
+static void test_a_node_that_a_successor_has_stopped_has_no_jobs(void **state)
+{
+    (void)state;
+    struct fl__survey *survey = calloc(1, sizeof *survey);
+    assert_true(fl__survey_read("{\"name\":\"n1\",\"succession\":\"stopped\",\"jobs\":[{\"kind\":\"load\"}]}",
+                                survey, "a:1"));
+    assert_int_equal(survey->views[0].job_count, 0);
+    free(survey);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -752,6 +762,7 @@ int main(void)
         cmocka_unit_test(test_two_committed_entries_that_differ_raise_the_alarm),
         cmocka_unit_test(test_the_picture_keeps_to_its_width),
         cmocka_unit_test(test_the_fork_is_found_as_by_comparing_all),
+        cmocka_unit_test(test_a_node_that_a_successor_has_stopped_has_no_jobs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

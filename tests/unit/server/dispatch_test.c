@@ -2,6 +2,8 @@
 #include "base/number.h"
 #include "keyspace/entry/payload.h"
 #include "server/state/errors.h"
+#include "server/state/loading.h"
+#include "server/state/server.h"
 #include "support/server_world.h"
 
 #define OK "+OK\r\n"
@@ -635,6 +637,25 @@ static void test_a_client_killed_in_a_turn_with_long_reads_does_not_make_it_endl
     world_destroy(world);
 }
 
+static void test_a_stale_read_names_the_successor_that_has_stopped_a_load(void **state)
+{
+    (void)state;
+    struct fl_server_options options;
+    world_options(&options);
+    options.reads = FL_READS_STALE;
+    struct world *world = world_create_with(&options);
+    world->node->status.ready = world->server->loading->has_loaded = false;
+    world->node->status.jobs[0].kind = FL_JOB_LOAD;
+    world->node->status.succession = FL_SUCCESSION_STOPPED;
+    world->node->status.damaged = world->node->holds_reads = world->node->holds_logins = true;
+    world_wait(world, 200000);
+    struct fl_io_stream *client = client_connect(world);
+    expect(client, "GET a",
+           "-CLUSTERDOWN n1 is out of service: `recover` has replaced its cluster by a new one; not read "
+           "[FL3008]\r\n");
+    world_destroy(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -666,6 +687,7 @@ int main(void)
         cmocka_unit_test(test_clients_that_come_and_go_under_random_answers_leave_nothing_behind),
         cmocka_unit_test(test_long_reads_are_answered_one_in_a_turn),
         cmocka_unit_test(test_a_client_killed_in_a_turn_with_long_reads_does_not_make_it_endless),
+        cmocka_unit_test(test_a_stale_read_names_the_successor_that_has_stopped_a_load),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
