@@ -138,26 +138,27 @@ static void print_events(uint32_t value, char out[FL__CLUSTER_VALUE_SIZE])
 static const struct row {
     size_t offset; /* Of the uint32_t in struct fl__store that holds the value. */
     uint32_t initial, min, max;
-    const char *name; /* NULL: no call sets it, and the members below are not used. */
     uint32_t level;
+    const char *name; /* NULL: no call sets it, and the level and the members below are not used. */
     const char *(*parse)(struct fl__bytes text, uint32_t *out);
     void (*print)(uint32_t value, char out[FL__CLUSTER_VALUE_SIZE]);
     enum fl__cluster_setting option; /* The setting that remembers the last option; 0: there is no option. */
 } rows[FL__CLUSTER_SETTING_COUNT] = {
     [FL__SCRIPT_TIME_LIMIT] = {offsetof(struct fl__store, work.script_time_ms), FL__SCRIPT_TIME_DEFAULT_MS, 1,
-                               SCRIPT_TIME_MAX_MS, "script-time-limit", FL__SETTINGS_LEVEL, parse_time_limit,
+                               SCRIPT_TIME_MAX_MS, FL__SETTINGS_LEVEL, "script-time-limit", parse_time_limit,
                                print_number, 0},
-    [FL__MAXMEMORY_POLICY] = {VALUE(policy), 0, 0, FL__ALLKEYS_RANDOM, "maxmemory-policy", FL__EVICTION_LEVEL,
+    [FL__MAXMEMORY_POLICY] = {VALUE(policy), 0, 0, FL__ALLKEYS_RANDOM, FL__EVICTION_LEVEL, "maxmemory-policy",
                               parse_policy, print_policy, FL__POLICY_OPTION},
-    [FL__MAXMEMORY_DATABASES] = {VALUE(spared), 0, 0, ALL_DATABASES - 1, "maxmemory-databases",
-                                 FL__EVICTION_LEVEL, parse_databases, print_databases, FL__DATABASES_OPTION},
-    [FL__NOTIFY_KEYSPACE_EVENTS] = {VALUE(events), 0, 0, (1u << LETTER_COUNT) - 1, "notify-keyspace-events",
-                                    FL__EVICTION_LEVEL, parse_events, print_events, 0},
+    [FL__MAXMEMORY_DATABASES] = {VALUE(spared), 0, 0, ALL_DATABASES - 1, FL__EVICTION_LEVEL,
+                                 "maxmemory-databases", parse_databases, print_databases,
+                                 FL__DATABASES_OPTION},
+    [FL__NOTIFY_KEYSPACE_EVENTS] = {VALUE(events), 0, 0, (1u << LETTER_COUNT) - 1, FL__EVICTION_LEVEL,
+                                    "notify-keyspace-events", parse_events, print_events, 0},
     [FL__POLICY_OPTION] = {.offset = VALUE(policy_option), .max = FL__ALLKEYS_RANDOM + OPTION_WAS_DEFAULT},
     [FL__DATABASES_OPTION] = {.offset = VALUE(spared_option),
                               .max = ALL_DATABASES - 1 + OPTION_WAS_NEVER_GIVEN},
-    [FL__BACKUP_MAX_AGE] = {VALUE(backup_max_age_s), 0, 0, UINT32_MAX, "backup-max-age",
-                            FL__BACKUP_STATE_LEVEL, parse_seconds, print_number, 0},
+    [FL__BACKUP_MAX_AGE] = {VALUE(backup_max_age_s), 0, 0, UINT32_MAX, FL__BACKUP_STATE_LEVEL,
+                            "backup-max-age", parse_seconds, print_number, 0},
     [FL__BACKUP_DATE] = {.offset = VALUE(backup_date_s), .max = UINT32_MAX},
 };
 

@@ -43,7 +43,9 @@ static void set_limit(struct queue *queue, bool is_full)
 
 static char kind_of(const struct queue *queue)
 {
-    return queue->client.in.part_count > 0 ? queue->client.in.parts[0].kind : '\0';
+    if (queue->client.in.part_count == 0)
+        return '\0';
+    return queue->client.in.parts[0].kind;
 }
 
 static void on_added(void *context, uint32_t list, const char *bytes, size_t size)
