@@ -5,6 +5,7 @@
  * its own log, and that log lists the survivor.
  *
  *   B6  A member that knows the survivor, and can reach it from its start on, stops and never has a leader.
+ *       It need not stop beside a member that has a leader and another list of members.
  *   B7  A member that has stopped does so at every later start, and keeps its log.
  *   B8  No node stops after it has had a leader, or before the successor has run.
  *   B9  While both clusters serve and reach each other, both report that. */
@@ -34,6 +35,7 @@ struct member {
     bool must_stop, had_leader; /* In this process. */
     fl_time_us started_at, stopped_at;
     bool has_record;
+    fl_index first_members;  /* The entry that named its members when it started. */
     fl_index last;           /* Of its log, once it has a record. */
     fl_time_us serves_since; /* It has known the survivor and a leader since then; FL__NEVER: not now. */
 };
@@ -91,6 +93,7 @@ static void start(struct scene *scene, struct member *member)
     member->started_at = fl__world_now(scene->world);
     member->stopped_at = member->serves_since = FL__NEVER;
     member->had_leader = false;
+    member->first_members = status.members;
     member->must_stop =
         scene->successor->node && !member->is_cut_off && knows_survivor(scene, member, &status);
     if (member->has_record && (status.succession != FL_SUCCESSION_STOPPED || status.last < member->last))
@@ -146,12 +149,27 @@ static void act(struct scene *scene)
 
 /* ----------------------------------------------------------------------------------------------- checking */
 
+static bool has_outdated_members(const struct scene *scene, const struct member *member)
+{
+    for (const struct member *other = scene->members; other < scene->members + scene->life->plan.count;
+         other++) {
+        struct fl_node_status status;
+        if (!other->node || other == member || other == scene->successor)
+            continue;
+        fl_node_status(other->node, &status);
+        if ((status.has_leader || other->had_leader) && status.members != member->first_members)
+            return true;
+    }
+    return false;
+}
+
 static void check(struct scene *scene, struct member *member)
 {
     const fl_time_us now = fl__world_now(scene->world);
     struct fl_node_status status;
     fl_node_status(member->node, &status);
     const bool is_stopped = status.succession == FL_SUCCESSION_STOPPED;
+    member->must_stop = member->must_stop && !has_outdated_members(scene, member);
     const bool is_due = member->must_stop && now >= member->started_at + STOP_US && !status.damaged;
     if ((status.has_leader && (member->must_stop || is_stopped)) || is_due)
         fail(member, "B6", "goes on, although its successor answers");
