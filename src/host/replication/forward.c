@@ -204,6 +204,11 @@ uint64_t fl__forward_pending(const struct fl_node *node)
     return node->commands->queue.count;
 }
 
+uint32_t fl__forward_incoming(const struct fl_node *node)
+{
+    return node->commands->incoming_count;
+}
+
 void fl__forward_expire(struct fl_node *node, fl_time_us now)
 {
     struct fl_request *head;

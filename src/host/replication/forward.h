@@ -37,5 +37,6 @@ void fl__forward_expire(struct fl_node *node, fl_time_us now);
 void fl__forward_end(struct fl_node *node, int queued_outcome); /* Answers all. */
 fl_time_us fl__forward_deadline(const struct fl_node *node);
 uint64_t fl__forward_pending(const struct fl_node *node);
+uint32_t fl__forward_incoming(const struct fl_node *node); /* Forwarded to this leader, not in its log yet. */
 
 #endif

@@ -3,6 +3,7 @@
 #include "sim/workloads/redis.h"
 
 #include "core/core.h"
+#include "host/replication/forward.h"
 #include "keyspace/apply/memory_check.h"
 #include "keyspace/store/state.h"
 #include "server/state/server.h"
@@ -321,6 +322,16 @@ static bool is_any_pending(const struct fl_sim_life *life)
     return false;
 }
 
+/* A large command can wait in the leader for a log file, on a slow disk even after its origin's time-out.
+ * The leader refuses further commands meanwhile if it holds more than pending_size_max. */
+static bool leader_holds_commands(const struct fl_sim_life *life)
+{
+    for (uint32_t n = 0; n < life->plan.count; n++)
+        if (fl__forward_incoming(life->nodes[n].node) > 0)
+            return true;
+    return false;
+}
+
 /* Where all is calm each server has to do a write, one after the other; what befell it is no excuse. */
 static bool have_written(struct fl_sim_life *life)
 {
@@ -328,9 +339,12 @@ static bool have_written(struct fl_sim_life *life)
     if (redis->calm_term > 0)
         return false;
     bool is_due = redis->calm_writes < life->plan.count && !is_any_pending(life);
-    redis->calm_term = is_due ? find_calm(life) : 0;
-    if (redis->calm_term == 0)
+    const fl_term term = is_due ? find_calm(life) : 0;
+    if (term == 0)
         return true;
+    if (leader_holds_commands(life))
+        return false;
+    redis->calm_term = term;
     struct fl__reading *reading = &redis->readings[redis->calm_writes];
     if (reading->has_lost_login)
         fl__client_move(&reading->client, redis->calm_writes);
