@@ -74,6 +74,15 @@ static uint64_t measure_control(const struct fl_sim_life *life, uint64_t size)
     return size;
 }
 
+/* An announced entry cannot become durable on such a node before the disk has made the next log file. */
+static bool any_waits_for_log_file(const struct fl_sim_life *life)
+{
+    for (const struct fl__life_node *node = life->nodes; node < life->nodes + life->plan.count; node++)
+        if (works(node) && fl__wal_room(node->node->wal, 1, 0) == FL_EFULL)
+            return true;
+    return false;
+}
+
 void fl__prompt_reads_check(struct fl_sim_life *life)
 {
     struct fl__prompt_reads *check = &life->prompt_reads;
@@ -90,7 +99,7 @@ void fl__prompt_reads_check(struct fl_sim_life *life)
         check->excused = raft->announced;
     const bool is_judged = now >= check->settled_at && raft->commit >= check->excused;
     const uint64_t round = is_judged && raft->round_count > 0 ? raft->rounds[0].number : 0;
-    if (round != check->round || round == 0) {
+    if (round != check->round || round == 0 || (raft->rounds_confirmed > 0 && any_waits_for_log_file(life))) {
         check->round = round;
         check->round_since = now;
     }

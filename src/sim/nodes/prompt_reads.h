@@ -3,7 +3,7 @@
  *   V18  While a leader exchanges messages with a majority, it answers a read within a few round trips.
  *
  * The rule has the exceptions of docs/guarantees.md. It does not judge a new leader's first commit, a disk
- * that is slow, or an entry that was announced before the latest fault or repair. */
+ * that is slow or makes a log file, or an entry that was announced before the latest fault or repair. */
 #ifndef FL_SIM_NODES_PROMPT_READS_H
 #define FL_SIM_NODES_PROMPT_READS_H
 
