@@ -206,6 +206,8 @@ static void happen_next(struct fl__world *world)
                           : engine->paused_until;
     late = late > engine->suspended_until ? late : engine->suspended_until;
     if (late > world->now) {
+        if (!is_call_on_file(event) && late > engine->postponed_until)
+            engine->postponed_until = late;
         fl__event_post(event, engine, late);
         return;
     }

@@ -348,7 +348,8 @@ struct fl__memory {
     struct fl__memory *next;
     uint32_t place;
     fl_time_us paused_until, hung_until;
-    fl_time_us clock_base;                    /* When its clock showed the world's time. */
+    fl_time_us postponed_until; /* Events that a pause has postponed stay so if the pause is ended early. */
+    fl_time_us clock_base;      /* When its clock showed the world's time. */
     fl_time_us suspended_until, suspended_us; /* The end of its last suspension, and the sum of all. */
     int32_t drift;
     uint64_t random;

@@ -17,6 +17,7 @@ static bool works(const struct fl__life_node *node)
 {
     return node->power == FL__POWER_ON && !fl__node_is_paused(node) && !node->node->is_failed &&
            fl__memory_of(node->io)->hung_until <= fl__life_now(node->life) &&
+           fl__memory_of(node->io)->postponed_until <= fl__life_now(node->life) &&
            node->disk->capacity == UINT64_MAX && node->node->raft != NULL && !node->node->raft->damaged;
 }
 
