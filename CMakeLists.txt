@@ -9,8 +9,8 @@
 cmake_minimum_required(VERSION 3.25)
 # CMake's own default adds NDEBUG; here no check ever goes away.
 set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g" CACHE STRING "Flags of a RelWithDebInfo build")
-project(fairlead VERSION 0.4.0 DESCRIPTION "Consensus you can see, embed and trust" LANGUAGES C)
-set(FL_DATE 2026-12-26) # Of this version, for the manual's pages.
+project(fairlead VERSION 0.5.0 DESCRIPTION "Consensus you can see, embed and trust" LANGUAGES C)
+set(FL_DATE 2026-12-27) # Of this version, for the manual's pages.
 set(FL_ABI 1) # The soname's number: rises when programs that are linked already can no longer run (decision 026).
 
 include(GNUInstallDirs)

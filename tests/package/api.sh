@@ -26,7 +26,7 @@ compile() { # OUTPUT SOURCE PACKAGE...
 
 # All that its headers declared is used once.
 printf '#include <fairlead/sim.h>\n#include <fairlead/event.h>\n' >"$scratch/all.c"
-for header in backup discovery placement tls; do
+for header in backup discovery inspect placement tls; do
     [ ! -f "$release/include/fairlead/$header.h" ] || echo "#include <fairlead/$header.h>" >>"$scratch/all.c"
 done
 cc -E -P -I "$release/include" "$scratch/all.c" | python3 "$here/api_names.py" >"$scratch/names"

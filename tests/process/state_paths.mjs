@@ -193,6 +193,8 @@ const PATHS = {
   'upgrade from 0.2.0': { verbs: [], take: finishUpgrade },
   'start on the data of 0.3.0': { verbs: [], take: () => upgradeFrom('level-11.tar.xz') },
   'upgrade from 0.3.0': { verbs: [], take: finishUpgrade },
+  'start on the data of 0.4.0': { verbs: [], take: () => upgradeFrom('level-12.tar.xz') },
+  'upgrade from 0.4.0': { verbs: [], take: finishUpgrade },
 };
 
 // ----------------------------------------------------------------------------------- nothing stays out of the tables

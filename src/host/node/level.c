@@ -16,6 +16,7 @@
  *    10  streams, eviction, field expiry, functions and further commands
  *    11  change feeds; the date of the last backup; zones and a preferred leader; leases and follower commit
  *    12  a script that has written finishes above maxmemory; further limits and costs of commands
+ *    13  the default user has further passwords beside that of the password file
  *
  * What is new at a level is written, and meant, behind the entry that began it, and never before. A member
  * says in its greeting which one it knows. A leader appends a configuration with the next one when

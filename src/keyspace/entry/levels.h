@@ -43,6 +43,8 @@
 #define FL__FUNCTION_COST_LEVEL 12 /* The cost of FCALL does not grow with the size of its library. */
 #define FL__OPTIONS_LEVEL 12       /* An option with the default value differs from no option. */
 
+#define FL__FILE_RULES_LEVEL 13 /* ACL SETUSER has rules about the passwords of the nodes' files. */
+
 /* A command of this level or a later one is unknown in all entries below its level: command_level.h. */
 #define FL__HIDDEN_COMMANDS_LEVEL 10
 /* No row of the command table, and no extension of a row, has a higher level. */
