@@ -33,7 +33,7 @@ int main(int count, char **arguments)
             is_good = fl__talk_hear(&talk, UINT64_MAX) == FL__READ_WHOLE && talk.answer.parts[0].kind != '-';
     }
     if (!is_good)
-        fprintf(stderr, "fill: %s\n", talk.answer.whole ? fl__text_at(&talk.answer, 0) : talk.problem);
+        fprintf(stderr, "fill: %s\n", talk.answer.whole ? fl__text_at(&talk.answer, 0) : talk.problem.text);
     fl__talk_close(&talk);
     return !is_good;
 }

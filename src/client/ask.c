@@ -5,6 +5,7 @@
  * question that is asked again and again keeps its connection. */
 #include "client.h"
 
+#include <cjson/cJSON.h>
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
@@ -12,41 +13,80 @@
 #include <string.h>
 
 #define ASKS_MAX 64
+#define ATTEMPTS_MAX                                                                                         \
+    64 /* A balancer that chooses among five nodes at random misses one in a million times. */
 
 bool fl__ask_is_open(const struct fl__ask *ask)
 {
     return ask->talk.is_open && !ask->answered;
 }
 
-void fl__ask_give_up(struct fl__ask *ask, const char *why)
+void fl__ask_give_up(struct fl__ask *ask, enum fl__cause cause, const char *why)
 {
-    snprintf(ask->problem, sizeof ask->problem, "%s", why);
+    fl__problem_set(&ask->problem, cause, "%s", why);
     fl__talk_close(&ask->talk);
 }
 
-void fl__ask_write(struct fl__ask *ask, const char *user, struct fl__word password)
+static void fail(struct fl__ask *ask, enum fl__read read, fl_time_us waited)
+{
+    fl__talk_explain(&ask->talk, read, waited);
+    ask->problem = ask->talk.problem;
+    fl__talk_close(&ask->talk);
+}
+
+static void write_command(struct fl__ask *ask, const char *const *words, const struct fl__word *login,
+                          size_t login_count)
 {
     struct fl__draft *draft = &ask->talk.draft;
-    struct fl__word login[3];
-    size_t count = 0, login_count = ask->talk.is_open ? 0 : fl__login_words(user, password, login);
-    ask->problem[0] = '\0';
+    size_t count = 0;
+    fl__problem_clear(&ask->problem);
     ask->is_sent = ask->answered = false;
     ask->due = 1;
     if (login_count > 0) {
         fl__draft_command(draft, login, login_count);
         ask->due++;
     }
-    while (count < FL__ASK_WORDS && ask->words[count] != NULL)
+    while (count < FL__ASK_WORDS && words[count] != NULL)
         count++;
     fl__draft_begin(draft, count);
     for (size_t k = 0; k < count; k++)
-        fl__draft_word(draft, ask->words[k], strlen(ask->words[k]));
+        fl__draft_word(draft, words[k], strlen(words[k]));
+}
+
+void fl__ask_write(struct fl__ask *ask, const char *user, struct fl__word password)
+{
+    struct fl__word login[3];
+    ask->asker = NULL;
+    write_command(ask, ask->words, login, ask->talk.is_open ? 0 : fl__login_words(user, password, login));
 }
 
 void fl__ask_dial(struct fl__ask *ask)
 {
     if (!ask->talk.is_open && !fl__talk_dial(&ask->talk, ask->address))
-        fl__ask_give_up(ask, ask->talk.problem);
+        fail(ask, FL__READ_END, 0);
+}
+
+/* Sends the command; or first, on a new connection that must lead to one node, asks for the node's id. */
+static void begin(struct fl__ask *ask, const struct fl__asker *asker)
+{
+    static const char *const status[FL__ASK_WORDS] = {"FAIRLEAD", "STATUS"};
+    struct fl__word login[3];
+    const bool is_new = !ask->talk.is_open, must_check = is_new && ask->node_id[0] != '\0';
+    ask->asker = must_check ? asker : NULL;
+    ask->talk.keys = asker->keys;
+    write_command(ask, must_check ? status : ask->words, login, is_new ? fl__asker_login(asker, login) : 0);
+    fl__ask_dial(ask);
+}
+
+static void check_node(struct fl__ask *ask)
+{
+    cJSON *status = cJSON_Parse(fl__text_at(&ask->talk.answer, 0));
+    const char *id = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(status, "id"));
+    if (id == NULL || strcmp(id, ask->node_id) != 0)
+        fl__ask_give_up(ask, FL__CAUSE_OTHER_NODE, "another node answers there now");
+    cJSON_Delete(status);
+    if (ask->talk.is_open || ++ask->attempts < ATTEMPTS_MAX)
+        begin(ask, ask->asker);
 }
 
 /* Takes the answers that have arrived; the last one due ends the question. */
@@ -60,13 +100,17 @@ static enum fl__read take_answers(struct fl__ask *ask)
         if (ask->due > 0 && (!is_error || ask->is_guest))
             continue;
         if (ask->due == 0 && answer->begin + answer->at < answer->size) {
-            fl__ask_give_up(ask, "it sent more replies than expected");
+            fl__ask_give_up(ask, FL__CAUSE_BAD_REPLY, "it sent more replies than expected");
+            return FL__READ_WHOLE;
+        }
+        if (ask->asker != NULL && !is_error) {
+            check_node(ask);
             return FL__READ_WHOLE;
         }
         ask->answered = true;
         ask->heard_us = fl__wall_us();
         if (is_error)
-            snprintf(ask->problem, sizeof ask->problem, "it replied: %s", fl__text_at(answer, 0));
+            fl__problem_of_error(&ask->problem, fl__text_at(answer, 0));
         if (is_error || !ask->keep)
             fl__talk_hang_up(&ask->talk);
         return FL__READ_WHOLE;
@@ -80,31 +124,24 @@ void fl__ask_advance(struct fl__ask *ask)
     if (fl__talk_is_sending(&ask->talk)) {
         ask->asked_us = fl__wall_us();
         read = fl__talk_push(&ask->talk);
-        ask->is_sent = read == FL__READ_WHOLE;
+        ask->is_sent = read == FL__READ_WHOLE && ask->asker == NULL;
     } else {
         read = fl__talk_pull(&ask->talk);
         if (read == FL__READ_MORE)
             read = take_answers(ask);
     }
-    if (read == FL__READ_END)
-        fl__ask_give_up(ask, ask->talk.problem);
-    else if (read == FL__READ_BAD)
-        fl__ask_give_up(ask, "it does not speak the Redis protocol");
-    else if (read == FL__READ_LONG)
-        fl__ask_give_up(ask, "its reply is too long");
+    if (read != FL__READ_MORE && read != FL__READ_WHOLE)
+        fail(ask, read, 0);
 }
 
 /* -------------------------------------------------------------------------------------- to many at a time */
 
 void fl__ask_begin(const struct fl__asker *asker, struct fl__ask *asks, size_t count)
 {
-    const char *password = asker->password;
     fl_assert(count <= ASKS_MAX);
     for (size_t i = 0; i < count; i++) {
-        asks[i].talk.keys = asker->keys;
-        fl__ask_write(&asks[i], asker->user,
-                      (struct fl__word){password, password != NULL ? strlen(password) : 0});
-        fl__ask_dial(&asks[i]);
+        asks[i].attempts = 0;
+        begin(&asks[i], asker);
     }
 }
 
@@ -132,21 +169,16 @@ bool fl__ask_step(struct fl__ask *asks, size_t count, fl_time_us wait)
 
 void fl__ask_end(const struct fl__asker *asker, struct fl__ask *asks, size_t count)
 {
-    char waited[64];
-    bool is_round = asker->timeout % 1000000 == 0;
-    snprintf(waited, sizeof waited, "no answer within %llu %s",
-             (unsigned long long)(asker->timeout / (is_round ? 1000000 : 1000)), is_round ? "s" : "ms");
     for (size_t i = 0; i < count; i++) {
         if (fl__ask_is_open(&asks[i]))
-            fl__ask_give_up(&asks[i], waited);
+            fail(&asks[i], FL__READ_SILENCE, asker->timeout);
     }
 }
 
 void fl__ask_all(const struct fl__asker *asker, struct fl__ask *asks, size_t count)
 {
+    const fl_time_us end = fl__asker_until(asker);
     fl__ask_begin(asker, asks, count);
-    const fl_time_us end =
-        fl__now() + asker->timeout; /* Name lookups block, and leave the nodes their time. */
     for (fl_time_us now = fl__now(); now < end && fl__ask_step(asks, count, end - now); now = fl__now())
         continue;
     fl__ask_end(asker, asks, count);

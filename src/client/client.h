@@ -2,6 +2,8 @@
  *
  *   answer.c   reads answers, versions 2 and 3 of the protocol
  *   draft.c    writes commands
+ *   problem.c  why a command got no usable reply; problem.h
+ *   lookup.c   resolves host names without blocking; lookup.h
  *   talk.c     a connection to one node
  *   ask.c      a question to a node, and questions to many nodes at the same time
  *   tally.c    how often each latency was seen
@@ -11,7 +13,7 @@
 #ifndef FL_CLIENT_H
 #define FL_CLIENT_H
 
-#include "tls/tls.h"
+#include "client/problem.h"
 
 /* ----------------------------------------------------------------------------------------------- answer.c */
 
@@ -105,21 +107,22 @@ void fl__draft_release(struct fl__draft *draft);
 
 struct fl__talk {
     bool is_open, is_connected;
-    int socket;                     /* Valid while it is open. */
+    bool is_resolving;              /* It is open, and waits for the name server. */
+    int socket;                     /* Valid while it is open. It changes when the name has been resolved. */
     const struct fl_tls_keys *keys; /* Borrowed. NULL: it speaks in clear. */
     struct fl__tls_line *line;      /* While it is open, with keys. */
     const char *server;             /* With keys: the name of one that need not be a member. Borrowed. */
     struct fl__draft draft;         /* Commands to send, */
     size_t sent;                    /* and so many bytes of them are. */
     struct fl__answer answer;
-    const char *problem; /* Why the connection is gone; static, or the system's. */
+    struct fl__problem problem; /* Why the connection is gone. */
 
     /* For the functions that wait. */
     int interrupts;     /* A file that Ctrl-C makes readable, or -1; borrowed. */
     bool is_for_reader; /* Waiting ends when nobody reads stdout any more. */
 };
 
-/* Begins to connect, and does not wait; only a name is looked up. False: it cannot. */
+/* Begins to connect, and does not wait, not even for a name server. False: it cannot. */
 bool fl__talk_dial(struct fl__talk *talk, const char *address);
 /* What to poll for. */
 short fl__talk_events(const struct fl__talk *talk);
@@ -135,12 +138,16 @@ void fl__talk_close(struct fl__talk *talk);
 
 /* How to ask. */
 struct fl__asker {
-    fl_time_us timeout;
+    fl_time_us timeout;       /* Of one question. */
+    fl_time_us deadline;      /* Of the whole command, by fl__now(). 0: there is none. */
     const char *user;         /* NULL: the default user. */
     char *password;           /* NULL: none. Owned. */
     struct fl_tls_keys *keys; /* NULL: in clear. Owned. */
     bool is_onlooker;         /* What the web ports of a local cluster tell everybody is enough. */
 };
+
+/* When a wait that begins now must end. */
+fl_time_us fl__asker_until(const struct fl__asker *asker);
 
 /* The command that logs in; returns how many words it has. 0: none is needed. */
 static inline size_t fl__login_words(const char *user, struct fl__word password, struct fl__word out[3])
@@ -163,7 +170,7 @@ static inline size_t fl__asker_login(const struct fl__asker *asker, struct fl__w
 }
 
 /* These wait, until a time; UINT64_MAX: for ever. */
-/* Connects, and logs in, unless `asker` is NULL. False: that failed. */
+/* Connects, and logs in, unless `asker` is NULL. False: that failed, and the talk's problem says why. */
 bool fl__talk_open(struct fl__talk *talk, const char *address, const struct fl__asker *asker,
                    fl_time_us until);
 enum fl__read fl__talk_send(struct fl__talk *talk, const struct fl__word *words, size_t count,
@@ -172,25 +179,31 @@ enum fl__read fl__talk_flush(struct fl__talk *talk, fl_time_us until); /* What i
 enum fl__read fl__talk_hear(struct fl__talk *talk, fl_time_us until);
 /* FL__READ_WHOLE: a file is ready for the talk's socket, if it has one. */
 enum fl__read fl__talk_wait(const struct fl__talk *talk, short events, fl_time_us until);
+/* Sets the talk's problem after a result other than FL__READ_WHOLE, or after an error reply. */
+void fl__talk_explain(struct fl__talk *talk, enum fl__read read, fl_time_us waited);
 bool fl__talk_is_there(const struct fl__talk *talk); /* As far as is known here. */
 
 /* -------------------------------------------------------------------------------------------------- ask.c */
 
 #define FL__ASK_WORDS 12
-#define FL__PROBLEM_SIZE 640 /* Room for an error's text, and for an address. */
 
 /* One command to one node. */
 struct fl__ask {
     char address[FL_ADDRESS_MAX];
+    /* The id of the node that is meant, where the address may be a load balancer's. The command is sent only to
+     * a node that has given this id on the same connection. Empty: to whichever node answers. */
+    char node_id[24];
     const char *words[FL__ASK_WORDS]; /* Up to the first NULL. */
     bool keep;                        /* The connection, for the next question. */
     bool is_guest;                    /* The node may refuse the password, and answer all the same. */
     struct fl__talk talk;             /* Its answer is the node's, if there is one; an error is one. */
     bool is_sent, answered;
-    char problem[FL__PROBLEM_SIZE]; /* Why there is no answer, or the error that it was. */
-    unsigned due;                   /* Answers still to come, to the password too. */
-    uint64_t asked_us;              /* When the question left, by the wall clock, */
-    uint64_t heard_us;              /* and when the answer came. */
+    struct fl__problem problem;    /* Why there is no answer, or the error that it was. */
+    unsigned due;                  /* Answers still to come, to the password too. */
+    const struct fl__asker *asker; /* While the node is asked for its id; borrowed. */
+    unsigned attempts;             /* Connections that have led to other nodes. */
+    uint64_t asked_us;             /* When the question left, by the wall clock, */
+    uint64_t heard_us;             /* and when the answer came. */
 };
 
 /* Sends all the commands at the same time and waits for all answers, or for the time-out. */
@@ -207,7 +220,7 @@ void fl__ask_write(struct fl__ask *ask, const char *user, struct fl__word passwo
 void fl__ask_dial(struct fl__ask *ask);
 void fl__ask_advance(struct fl__ask *ask);
 bool fl__ask_is_open(const struct fl__ask *ask);
-void fl__ask_give_up(struct fl__ask *ask, const char *why);
+void fl__ask_give_up(struct fl__ask *ask, enum fl__cause cause, const char *why);
 /* The answer's text; NULL: it is none. */
 const char *fl__ask_text(const struct fl__ask *ask);
 

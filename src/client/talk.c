@@ -5,6 +5,8 @@
  * becomes of a command whose answer was lost is for the caller to decide. */
 #include "client.h"
 
+#include "client/lookup.h"
+
 #include <errno.h>
 #include <netdb.h>
 #include <netinet/in.h>
@@ -17,14 +19,29 @@
 
 #define READ_SIZE (16u << 10)
 
-/* A socket that connects to the first address of the family that lets it begin; -1: none does. */
-static int dial_family(const struct addrinfo *each, int family)
+static enum fl__read end(struct fl__talk *talk, enum fl__cause cause, const char *text)
 {
-    for (; each != NULL; each = each->ai_next) {
-        if (each->ai_family != family)
-            continue;
-        int made = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-        if (made >= 0 && (connect(made, each->ai_addr, each->ai_addrlen) == 0 || errno == EINPROGRESS))
+    fl__problem_set(&talk->problem, cause, "%s", text);
+    return FL__READ_END;
+}
+
+static enum fl__read end_by_errno(struct fl__talk *talk, int error)
+{
+    return error == ECONNREFUSED ? end(talk, FL__CAUSE_NOT_LISTENING, "nothing listens there")
+                                 : end(talk, FL__CAUSE_NETWORK, strerror(error));
+}
+
+/* A socket that connects to the first address that lets it begin; -1: none does. Nobody waits here to see
+ * whether that address answers. */
+static int dial_first(const struct fl__lookup *lookup)
+{
+    errno = EADDRNOTAVAIL;
+    for (unsigned k = 0; k < lookup->count; k++) {
+        const struct sockaddr *address = &lookup->found[k].any;
+        const socklen_t size =
+            address->sa_family == AF_INET ? sizeof lookup->found[k].v4 : sizeof lookup->found[k].v6;
+        int made = socket(address->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+        if (made >= 0 && (connect(made, address, size) == 0 || errno == EINPROGRESS))
             return made;
         int error = errno;
         if (made >= 0)
@@ -42,33 +59,49 @@ static bool encrypt(struct fl__talk *talk, const char *host)
     return talk->line != NULL && fl__tls_line_expect(talk->line, talk->server != NULL ? talk->server : host);
 }
 
-/* Nobody waits here to see whether an address answers. Of "localhost" that is 127.0.0.1, though [::1] comes
- * first: that is where nodes listen. */
+/* The new socket replaces that of the lookup, and has another number. */
+static enum fl__read connect_to(struct fl__talk *talk, const struct fl__lookup *lookup)
+{
+    const int on = 1;
+    if (lookup->error != 0)
+        return end(talk, FL__CAUSE_NAME, gai_strerror(lookup->error));
+    const int made = dial_first(lookup);
+    if (made < 0)
+        return end_by_errno(talk, errno);
+    if (talk->is_resolving)
+        close(talk->socket);
+    talk->socket = made;
+    talk->is_open = true;
+    talk->is_resolving = false;
+    setsockopt(made, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    if (talk->keys == NULL || encrypt(talk, lookup->host))
+        return FL__READ_MORE;
+    fl__talk_hang_up(talk);
+    return end(talk, FL__CAUSE_NO_MEMORY, "out of memory");
+}
+
 bool fl__talk_dial(struct fl__talk *talk, const char *address)
 {
-    char host[FL_ADDRESS_MAX];
-    struct addrinfo *found = NULL, hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
-    size_t port = fl_address_split(address, host, NULL);
-    int on = 1, error = port == 0 ? 0 : getaddrinfo(host, address + port, &hints, &found);
+    struct fl__lookup lookup = {.count = 0};
     talk->is_connected = false;
-    if (port == 0 || error != 0) {
-        talk->problem = port == 0 ? "its address is not known" : gai_strerror(error);
+    fl__problem_clear(&talk->problem);
+    if (fl_address_split(address, lookup.host, &lookup.port) == 0) {
+        (void)end(talk, FL__CAUSE_NO_ADDRESS, "its address is not known");
         return false;
     }
-    errno = EADDRNOTAVAIL;
-    talk->socket = dial_family(found, AF_INET);
-    if (talk->socket < 0)
-        talk->socket = dial_family(found, AF_INET6);
-    talk->is_open = talk->socket >= 0;
-    talk->problem = strerror(errno);
-    freeaddrinfo(found);
-    if (talk->is_open)
-        setsockopt(talk->socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    if (talk->is_open && talk->keys != NULL && !encrypt(talk, host)) {
-        fl__talk_hang_up(talk);
-        talk->problem = "out of memory";
-    }
+    if (fl__lookup_numeric(&lookup))
+        return connect_to(talk, &lookup) == FL__READ_MORE;
+    talk->socket = fl__lookup_start(&lookup);
+    talk->is_open = talk->is_resolving = talk->socket >= 0;
+    if (!talk->is_open)
+        (void)end_by_errno(talk, errno);
     return talk->is_open;
+}
+
+static enum fl__read resolve(struct fl__talk *talk)
+{
+    struct fl__lookup lookup;
+    return fl__lookup_finish(talk->socket, &lookup) ? connect_to(talk, &lookup) : FL__READ_MORE;
 }
 
 bool fl__talk_is_sending(const struct fl__talk *talk)
@@ -79,7 +112,7 @@ bool fl__talk_is_sending(const struct fl__talk *talk)
 short fl__talk_events(const struct fl__talk *talk)
 {
     bool waits = talk->line != NULL && talk->is_connected && fl__tls_line_wants_read(talk->line);
-    return fl__talk_is_sending(talk) && !waits ? POLLOUT : POLLIN;
+    return fl__talk_is_sending(talk) && !waits && !talk->is_resolving ? POLLOUT : POLLIN;
 }
 
 void fl__talk_hang_up(struct fl__talk *talk)
@@ -88,7 +121,7 @@ void fl__talk_hang_up(struct fl__talk *talk)
     talk->line = NULL;
     if (talk->is_open)
         close(talk->socket);
-    talk->is_open = talk->is_connected = false;
+    talk->is_open = talk->is_connected = talk->is_resolving = false;
     talk->draft.size = talk->sent = 0;
 }
 
@@ -99,10 +132,16 @@ void fl__talk_close(struct fl__talk *talk)
     fl__answer_release(&talk->answer);
 }
 
-static enum fl__read end(struct fl__talk *talk, const char *problem)
+static void note_loss(struct fl__talk *talk)
 {
-    talk->problem = problem;
-    return FL__READ_END;
+    const struct fl__tls_failure failure =
+        talk->line != NULL ? fl__tls_line_problem(talk->line) : (struct fl__tls_failure){0};
+    if (failure.fault == FL__TLS_NO_FAULT) {
+        (void)end(talk, FL__CAUSE_CLOSED, "it closed the connection");
+        return;
+    }
+    (void)end(talk, FL__CAUSE_TLS, failure.text);
+    talk->problem.tls = failure.fault;
 }
 
 /* How many bytes; 0: none now; -1: the connection is gone, and the problem says why. */
@@ -114,7 +153,7 @@ static int64_t send_some(struct fl__talk *talk, const char *bytes, size_t size)
         return sent;
     if (talk->line != NULL ? sent == FL_EBUSY : errno == EAGAIN || errno == EINTR)
         return 0;
-    talk->problem = talk->line != NULL ? fl__tls_line_problem(talk->line) : "it closed the connection";
+    note_loss(talk);
     return -1;
 }
 
@@ -127,7 +166,7 @@ static int64_t receive_some(struct fl__talk *talk, char *room, size_t size)
         return received;
     if (talk->line != NULL ? received == FL_EBUSY : received < 0 && (errno == EAGAIN || errno == EINTR))
         return 0;
-    talk->problem = talk->line != NULL ? fl__tls_line_problem(talk->line) : "it closed the connection";
+    note_loss(talk);
     return -1;
 }
 
@@ -136,10 +175,12 @@ enum fl__read fl__talk_push(struct fl__talk *talk)
     int error = 0;
     socklen_t size = sizeof error;
     if (talk->draft.failed)
-        return end(talk, "out of memory");
+        return end(talk, FL__CAUSE_NO_MEMORY, "out of memory");
+    if (talk->is_resolving)
+        return resolve(talk);
     if (!talk->is_connected &&
         (getsockopt(talk->socket, SOL_SOCKET, SO_ERROR, &error, &size) != 0 || error != 0))
-        return end(talk, error == ECONNREFUSED ? "nothing listens there" : strerror(error));
+        return end_by_errno(talk, error);
     talk->is_connected = true;
     while (talk->sent < talk->draft.size) {
         int64_t n = send_some(talk, talk->draft.bytes + talk->sent, talk->draft.size - talk->sent);
@@ -167,6 +208,8 @@ static enum fl__read pull_rest(struct fl__talk *talk)
 enum fl__read fl__talk_pull(struct fl__talk *talk)
 {
     struct fl__answer *answer = &talk->answer;
+    if (talk->is_resolving)
+        return resolve(talk);
     char *room = fl__answer_room(answer, READ_SIZE);
     if (room == NULL)
         return FL__READ_LONG;
@@ -233,20 +276,45 @@ enum fl__read fl__talk_hear(struct fl__talk *talk, fl_time_us until)
     return read == FL__READ_MORE ? FL__READ_END : read;
 }
 
+void fl__talk_explain(struct fl__talk *talk, enum fl__read read, fl_time_us waited)
+{
+    const unsigned long long ms = (waited + 500) / 1000;
+    const bool is_round = ms % 1000 == 0;
+    if (read == FL__READ_WHOLE && talk->answer.whole && talk->answer.parts[0].kind == '-')
+        fl__problem_of_error(&talk->problem, fl__text_at(&talk->answer, 0));
+    else if (read == FL__READ_BAD)
+        (void)end(talk, FL__CAUSE_NOT_REDIS, "it does not speak the Redis protocol");
+    else if (read == FL__READ_LONG)
+        (void)end(talk, FL__CAUSE_BAD_REPLY, "its reply is too long");
+    else if (read == FL__READ_SILENCE)
+        fl__problem_set(&talk->problem, talk->is_resolving ? FL__CAUSE_NAME : FL__CAUSE_SILENT,
+                        "no answer %swithin %llu %s", talk->is_resolving ? "from the name server " : "",
+                        is_round ? ms / 1000 : ms, is_round ? "s" : "ms");
+}
+
+fl_time_us fl__asker_until(const struct fl__asker *asker)
+{
+    const fl_time_us until = fl__now() + asker->timeout;
+    return asker->deadline != 0 && asker->deadline < until ? asker->deadline : until;
+}
+
 bool fl__talk_open(struct fl__talk *talk, const char *address, const struct fl__asker *asker,
                    fl_time_us until)
 {
-    fl__talk_close(talk);
-    bool is_open = fl__talk_dial(talk, address) && fl__talk_flush(talk, until) == FL__READ_WHOLE;
     struct fl__word login[3];
-    size_t count = fl__asker_login(asker, login);
-    if (is_open && count > 0) {
-        is_open = fl__talk_send(talk, login, count, until) == FL__READ_WHOLE &&
-                  fl__talk_hear(talk, until) == FL__READ_WHOLE && talk->answer.parts[0].kind != '-';
-    }
-    if (!is_open)
-        fl__talk_close(talk);
-    return is_open;
+    const size_t count = fl__asker_login(asker, login);
+    const fl_time_us began = fl__now();
+    fl__talk_close(talk);
+    enum fl__read read = fl__talk_dial(talk, address) ? fl__talk_flush(talk, until) : FL__READ_END;
+    if (read == FL__READ_WHOLE && count > 0)
+        read = fl__talk_send(talk, login, count, until);
+    if (read == FL__READ_WHOLE && count > 0)
+        read = fl__talk_hear(talk, until);
+    fl__talk_explain(talk, read, until > began ? until - began : 0);
+    if (read == FL__READ_WHOLE && talk->problem.cause == FL__CAUSE_NONE)
+        return true;
+    fl__talk_close(talk);
+    return false;
 }
 
 bool fl__talk_is_there(const struct fl__talk *talk)

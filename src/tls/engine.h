@@ -167,10 +167,9 @@ void fl__tls_tickets_limit(SSL_CTX *context);
 const char *fl__tls_look(const char *path, bool is_key);
 
 /* -- words.c */
-/* Why the last call of OpenSSL failed, said of the other side as "it". NULL: it only hung up. */
-const char *fl__tls_why(const SSL *ssl);
-#define FL__TLS_NOT_SPOKEN "it does not speak TLS; enable TLS on both sides" /* One of these. */
-bool fl__tls_is_unknown_issuer(long verdict);                                /* Of an X509_V code. */
+/* Why the last call of OpenSSL failed. With FL__TLS_NO_FAULT, the text is NULL. */
+struct fl__tls_failure fl__tls_why(const SSL *ssl);
+bool fl__tls_is_unknown_issuer(long verdict); /* Of an X509_V code. */
 
 /* -- stream.c */
 /* From now on the stream below is its. NULL: there is no memory. */

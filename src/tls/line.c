@@ -22,7 +22,7 @@ struct fl__tls_line {
     bool wants_read; /* Before any bytes can leave some must come. */
     bool trusts_system;
     char *name; /* Of another server that may be there; NULL: only a member may. */
-    const char *problem;
+    struct fl__tls_failure problem;
 };
 
 /* --------------------------------------------------------------------------------------------------- door */
@@ -127,8 +127,9 @@ static int judge(struct fl__tls_line *line, int result)
     line->wants_read = error == SSL_ERROR_WANT_READ;
     if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE)
         return FL_EBUSY;
-    const char *why = error == SSL_ERROR_SSL ? fl__tls_why(line->ssl) : NULL;
-    line->problem = why ? why : "it closed the connection";
+    line->problem = error == SSL_ERROR_SSL ? fl__tls_why(line->ssl) : (struct fl__tls_failure){0};
+    if (line->problem.fault == FL__TLS_NO_FAULT)
+        line->problem.text = "it closed the connection";
     ERR_clear_error();
     return FL_ECLOSED;
 }
@@ -160,8 +161,11 @@ int fl__tls_line_greet(struct fl__tls_line *line)
     if (line->is_known)
         return FL_OK;
     if (!certificate || !is_expected(line, certificate)) {
-        line->problem = line->name ? "its certificate is for another name"
-                                   : "its certificate is not that of a member of a Fairlead cluster";
+        line->problem =
+            line->name
+                ? (struct fl__tls_failure){FL__TLS_OTHER_NAME, "its certificate is for another name"}
+                : (struct fl__tls_failure){FL__TLS_BAD_CERTIFICATE,
+                                           "its certificate is not that of a member of a Fairlead cluster"};
         return FL_ECLOSED;
     }
     line->is_known = true;
@@ -215,7 +219,7 @@ bool fl__tls_line_wants_read(const struct fl__tls_line *line)
     return line->wants_read;
 }
 
-const char *fl__tls_line_problem(const struct fl__tls_line *line)
+struct fl__tls_failure fl__tls_line_problem(const struct fl__tls_line *line)
 {
     return line->problem;
 }

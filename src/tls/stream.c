@@ -251,7 +251,8 @@ static void answer_in_clear(struct fl_io_stream *stream)
  * the alert might be lost on the way. */
 static void refuse(struct fl_io_stream *stream)
 {
-    const char *why = fl__tls_why(stream->ssl);
+    const struct fl__tls_failure failure = fl__tls_why(stream->ssl);
+    const char *why = failure.text;
     bool is_told =
         ERR_GET_REASON(ERR_peek_error()) >= SSL_AD_REASON_OFFSET; /* It is the other side that refuses. */
     ERR_clear_error();
@@ -264,8 +265,7 @@ static void refuse(struct fl_io_stream *stream)
         break_off(stream, FL_ECERTIFICATE);
         return;
     }
-    if (why && strcmp(why, FL__TLS_NOT_SPOKEN) == 0 && !stream->is_dialled &&
-        stream->tls->options.is_for_clients)
+    if (failure.fault == FL__TLS_NOT_SPOKEN && !stream->is_dialled && stream->tls->options.is_for_clients)
         answer_in_clear(stream);
     stream->stage = FL__TLS_REFUSED;
     fl__tls_bytes_empty(&stream->in);

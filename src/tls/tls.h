@@ -23,6 +23,30 @@
 
 #define FL__TLS_PROBLEM_SIZE 512
 
+/* Why a handshake failed, as far as the remedies differ. */
+enum fl__tls_fault {
+    FL__TLS_NO_FAULT, /* The other side only closed the connection. */
+    FL__TLS_OTHER_FAULT,
+    FL__TLS_NOT_SPOKEN,
+    /* The certificate of the other side: */
+    FL__TLS_EXPIRED,
+    FL__TLS_CA_EXPIRED,
+    FL__TLS_NOT_YET_VALID,
+    FL__TLS_OTHER_CA,
+    FL__TLS_OTHER_NAME,
+    FL__TLS_BAD_CERTIFICATE,
+    /* The other side refuses the certificate of this side, or wants one: */
+    FL__TLS_OWN_EXPIRED,
+    FL__TLS_OWN_OTHER_CA,
+    FL__TLS_OWN_REFUSED,
+    FL__TLS_OWN_MISSING,
+};
+
+struct fl__tls_failure {
+    enum fl__tls_fault fault;
+    const char *text; /* Static. It calls the other side "it". */
+};
+
 #define FL__TLS_LABEL_SIZE 192
 #define FL__TLS_HOSTS_MAX 100
 #define FL__TLS_SYSTEM "system" /* As the authority: the system's trust store, unless a file has this name. */
@@ -83,7 +107,7 @@ void fl__tls_line_close(struct fl__tls_line *line); /* NULL is allowed. */
 /* How many bytes; FL_EBUSY: none yet; FL_ECLOSED: never, and there is a problem, whose text is static. */
 int64_t fl__tls_line_send(struct fl__tls_line *line, const void *data, size_t size);
 int64_t fl__tls_line_receive(struct fl__tls_line *line, void *out, size_t size);
-const char *fl__tls_line_problem(const struct fl__tls_line *line);
+struct fl__tls_failure fl__tls_line_problem(const struct fl__tls_line *line);
 /* After FL_EBUSY: the socket must become readable, whatever is to be done. Else what is to be done says
  * it. */
 bool fl__tls_line_wants_read(const struct fl__tls_line *line);

@@ -10,6 +10,7 @@
 
 struct words {
     int number;
+    enum fl__tls_fault fault;
     const char *text;
 };
 
@@ -17,43 +18,51 @@ struct words {
     "another certificate authority has signed its certificate, or an intermediate CA is missing; compare "   \
     "the CA files of both sides"
 
+#define NOT_SPOKEN "it does not speak TLS; enable TLS on both sides"
+
 /* What is wrong with its certificate. */
 static const struct words verdicts[] = {
-    {X509_V_ERR_CERT_HAS_EXPIRED, "its certificate has expired; give it a new one"},
-    {X509_V_ERR_CERT_NOT_YET_VALID,
+    {X509_V_ERR_CERT_HAS_EXPIRED, FL__TLS_EXPIRED, "its certificate has expired; give it a new one"},
+    {X509_V_ERR_CERT_NOT_YET_VALID, FL__TLS_NOT_YET_VALID,
      "its certificate is not valid yet; compare the clocks of the two machines"},
-    {X509_V_ERR_CERT_SIGNATURE_FAILURE,
+    {X509_V_ERR_CERT_SIGNATURE_FAILURE, FL__TLS_BAD_CERTIFICATE,
      "its certificate names the certificate authority, but was not signed with that CA's key"},
 };
 
 /* What went wrong otherwise; alerts are what the other side says. */
 static const struct words reasons[] = {
-    {SSL_R_TLSV1_ALERT_UNKNOWN_CA,
+    {SSL_R_TLSV1_ALERT_UNKNOWN_CA, FL__TLS_OWN_OTHER_CA,
      "it reports that another certificate authority has signed the certificate of this side; let "
      "one CA sign the certificates of both"},
-    {SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED,
+    {SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED, FL__TLS_OWN_EXPIRED,
      "it reports that the certificate of this side has expired or is not valid yet; give this side a new one, or "
      "compare the clocks of the two machines"},
-    {SSL_R_SSLV3_ALERT_BAD_CERTIFICATE, "it reports that the certificate of this side is not valid"},
-    {SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN, "it reports that the certificate of this side is not acceptable"},
-    {SSL_R_TLSV1_ALERT_DECRYPT_ERROR,
+    {SSL_R_SSLV3_ALERT_BAD_CERTIFICATE, FL__TLS_OWN_REFUSED,
+     "it reports that the certificate of this side is not valid"},
+    {SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN, FL__TLS_OWN_REFUSED,
+     "it reports that the certificate of this side is not acceptable"},
+    {SSL_R_TLSV1_ALERT_DECRYPT_ERROR, FL__TLS_OWN_REFUSED,
      "it reports that the key and the certificate of this side, or its CA's signature, do not fit together"},
-    {SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED, "it wants a certificate, and this side has shown none"},
-    {SSL_R_TLSV1_ALERT_PROTOCOL_VERSION, "the two sides have no version of TLS in common"},
-    {SSL_R_UNSUPPORTED_PROTOCOL, "the two sides have no version of TLS in common"},
-    {SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE, "it shows no certificate"},
-    {SSL_R_BAD_SIGNATURE, "it does not have the key of the certificate that it shows"},
-    {SSL_R_WRONG_VERSION_NUMBER, FL__TLS_NOT_SPOKEN},
-    {SSL_R_HTTP_REQUEST, FL__TLS_NOT_SPOKEN},
-    {SSL_R_PACKET_LENGTH_TOO_LONG, FL__TLS_NOT_SPOKEN},
+    {SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED, FL__TLS_OWN_MISSING,
+     "it wants a certificate, and this side has shown none"},
+    {SSL_R_TLSV1_ALERT_PROTOCOL_VERSION, FL__TLS_OTHER_FAULT,
+     "the two sides have no version of TLS in common"},
+    {SSL_R_UNSUPPORTED_PROTOCOL, FL__TLS_OTHER_FAULT, "the two sides have no version of TLS in common"},
+    {SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE, FL__TLS_BAD_CERTIFICATE, "it shows no certificate"},
+    {SSL_R_BAD_SIGNATURE, FL__TLS_BAD_CERTIFICATE,
+     "it does not have the key of the certificate that it shows"},
+    {SSL_R_WRONG_VERSION_NUMBER, FL__TLS_NOT_SPOKEN, NOT_SPOKEN},
+    {SSL_R_HTTP_REQUEST, FL__TLS_NOT_SPOKEN, NOT_SPOKEN},
+    {SSL_R_PACKET_LENGTH_TOO_LONG, FL__TLS_NOT_SPOKEN, NOT_SPOKEN},
 };
 
-static const char *find(const struct words *table, size_t count, int number)
+static struct fl__tls_failure find(const struct words *table, size_t count, int number,
+                                   struct fl__tls_failure otherwise)
 {
     for (size_t k = 0; k < count; k++)
         if (table[k].number == number)
-            return table[k].text;
-    return NULL;
+            return (struct fl__tls_failure){table[k].fault, table[k].text};
+    return otherwise;
 }
 
 bool fl__tls_is_unknown_issuer(long verdict)
@@ -72,34 +81,38 @@ static bool is_leaf_unexpired(const SSL *ssl)
     return leaf && X509_cmp_current_time(X509_get0_notAfter(leaf)) > 0;
 }
 
-static const char *explain_verdict(const SSL *ssl, long verdict)
+static struct fl__tls_failure explain_verdict(const SSL *ssl, long verdict)
 {
     if (fl__tls_is_unknown_issuer(verdict))
-        return OTHER_AUTHORITY;
+        return (struct fl__tls_failure){FL__TLS_OTHER_CA, OTHER_AUTHORITY};
     if (verdict == X509_V_ERR_CERT_HAS_EXPIRED && is_leaf_unexpired(ssl))
-        return "its certificate has expired with a CA certificate in its chain; renew that one";
+        return (struct fl__tls_failure){
+            FL__TLS_CA_EXPIRED,
+            "its certificate has expired with a CA certificate in its chain; renew that one"};
     if (verdict == X509_V_ERR_INVALID_PURPOSE)
-        return SSL_is_server(ssl)
-                   ? "its certificate lacks the key usage clientAuth, which it needs to connect"
-                   : "its certificate lacks the key usage serverAuth, as a client's does";
-    const char *text = find(verdicts, sizeof verdicts / sizeof *verdicts, (int)verdict);
-    return text ? text : X509_verify_cert_error_string(verdict);
+        return (struct fl__tls_failure){
+            FL__TLS_BAD_CERTIFICATE,
+            SSL_is_server(ssl) ? "its certificate lacks the key usage clientAuth, which it needs to connect"
+                               : "its certificate lacks the key usage serverAuth, as a client's does"};
+    return find(verdicts, sizeof verdicts / sizeof *verdicts, (int)verdict,
+                (struct fl__tls_failure){FL__TLS_BAD_CERTIFICATE, X509_verify_cert_error_string(verdict)});
 }
 
-const char *fl__tls_why(const SSL *ssl)
+struct fl__tls_failure fl__tls_why(const SSL *ssl)
 {
     long verdict = SSL_get_verify_result(ssl);
     unsigned long error = ERR_peek_error();
     if (verdict != X509_V_OK)
         return explain_verdict(ssl, verdict);
     if (error == 0)
-        return NULL;
+        return (struct fl__tls_failure){FL__TLS_NO_FAULT, NULL};
     if (ERR_GET_REASON(error) == SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE)
-        return SSL_is_server(ssl)
-                   ? "it reports that the certificate of this side lacks the key usage serverAuth"
-                   : "it reports that the certificate of this side lacks the key usage clientAuth";
-    const char *text = find(reasons, sizeof reasons / sizeof *reasons, ERR_GET_REASON(error));
-    if (!text)
-        text = ERR_reason_error_string(error);
-    return text ? text : "OpenSSL gives no reason";
+        return (struct fl__tls_failure){
+            FL__TLS_OWN_REFUSED,
+            SSL_is_server(ssl)
+                ? "it reports that the certificate of this side lacks the key usage serverAuth"
+                : "it reports that the certificate of this side lacks the key usage clientAuth"};
+    const char *text = ERR_reason_error_string(error);
+    return find(reasons, sizeof reasons / sizeof *reasons, ERR_GET_REASON(error),
+                (struct fl__tls_failure){FL__TLS_OTHER_FAULT, text ? text : "OpenSSL gives no reason"});
 }

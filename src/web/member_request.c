@@ -35,7 +35,7 @@ static void look(struct fl__member_request *query)
     query->is_open = false;
     query->is_unknown = !ask->answered && ask->is_sent;
     if (!ask->answered)
-        fail(query, ask->problem);
+        fail(query, ask->problem.text);
     else if (ask->talk.answer.parts[0].kind == '-')
         fail(query, fl__text_at(&ask->talk.answer, 0));
     else
@@ -122,7 +122,8 @@ void fl__member_request_advance(struct fl__member_request *query, struct fl__nam
     }
     if (!query->is_open || now_s < query->until_s)
         return;
-    fl__ask_give_up(ask, ask->talk.is_open ? "it does not answer"
-                                           : "its name cannot be looked up: the name server does not answer");
+    fl__ask_give_up(ask, FL__CAUSE_SILENT,
+                    ask->talk.is_open ? "it does not answer"
+                                      : "its name cannot be looked up: the name server does not answer");
     look(query);
 }

@@ -75,7 +75,7 @@ static inline void silence(struct fl__exam *exam, unsigned k)
     struct fl__view *view = &exam->survey.views[k];
     view->answers = view->connected = view->has_match = false;
     view->vitals = (struct fl__vitals){.known = false};
-    snprintf(view->problem, sizeof view->problem, "nothing listens there");
+    fl__problem_set(&view->problem, FL__CAUSE_NOT_LISTENING, "nothing listens there");
     for (unsigned other = 0; other < exam->survey.count; other++)
         exam->survey.views[other].vitals.reaches &= ~((uint32_t)1 << k);
 }

@@ -27,15 +27,15 @@ static bool connect_to_node(const struct fl__asker *asker, const struct fl__view
     *ask = (struct fl__ask){.words = {"FAIRLEAD", "STATUS"}, .keep = true};
     snprintf(ask->address, sizeof ask->address, "%s", node->address);
     fl__ask_all(asker, ask, 1);
-    if (ask->problem[0] != '\0')
+    if (ask->problem.cause != FL__CAUSE_NONE)
         return false;
     char name[FL_NAME_MAX];
     fl__status_reply_name(fl__ask_text(ask), name);
     if (strcmp(name, node->name) == 0)
         return true;
-    snprintf(ask->problem, sizeof ask->problem,
-             "%s answers at %s now; give --node the node's own address, not a load balancer's",
-             name[0] != '\0' ? name : "another server", node->address);
+    fl__problem_set(&ask->problem, FL__CAUSE_OTHER_NODE,
+                    "%s answers at %s now; give --node the node's own address, not a load balancer's",
+                    name[0] != '\0' ? name : "another server", node->address);
     return false;
 }
 
@@ -47,11 +47,11 @@ static bool ask_node(const struct fl__asker *asker, const struct fl__view *node,
         ask.words[2] = ends ? "UNDO" : NULL;
         fl__ask_all(asker, &ask, 1);
     }
-    bool is_taken = ask.answered && ask.problem[0] == '\0';
+    bool is_taken = ask.answered && ask.problem.cause == FL__CAUSE_NONE;
     if (!is_taken) {
         fl__say_error(FL__CODE_NODE_REFUSED, "%s %s", node->name,
                       ends ? "does not accept clients again" : "cannot be drained");
-        fl__say_fact("now", "%s", ask.problem);
+        fl__say_fact("now", "%s", ask.problem.text);
     }
     fl__ask_release(&ask, 1);
     return is_taken;
@@ -111,7 +111,7 @@ static int drain(struct fl__survey *survey, const struct fl__asker *asker,
     memcpy(name, view->name, sizeof name);
     if (!view->answers) {
         fl__say_error(FL__CODE_UNREACHABLE, "%s does not answer", name);
-        fl__say_fact("now", "%s: %s", view->address, view->problem);
+        fl__say_fact("now", "%s: %s", view->address, view->problem.text);
         say_doctor(survey, call->program);
         return FL__EXIT_UNREACHABLE;
     }

@@ -62,7 +62,7 @@ static bool ask_to_move(const struct fl__asker *asker, const struct fl__view *le
     bool is_taken = fl__request(asker, leader->address, &ask);
     if (!is_taken) {
         fl__say_error(FL__CODE_NODE_REFUSED, "%s cannot transfer its leadership", leader->name);
-        fl__say_fact("now", "%s", ask.problem);
+        fl__say_fact("now", "%s", ask.problem.text);
     }
     fl__ask_release(&ask, 1);
     return is_taken;

@@ -82,21 +82,21 @@ static int say_failure(const struct fl__survey *survey, const struct fl__command
 {
     char options[FL__REMEDY_SIZE];
     fl__remedy_options(survey, options);
-    if ((ask->is_sent && !ask->answered) || strstr(ask->problem, "outcome unknown") != NULL) {
+    if ((ask->is_sent && !ask->answered) || ask->problem.cause == FL__CAUSE_OUTCOME_UNKNOWN) {
         fl__say_error(FL__CODE_UNKNOWN, "it is unknown whether the preference has changed");
-        fl__say_fact("now", "%s", ask->problem);
+        fl__say_fact("now", "%s", ask->problem.text);
         fl__say_fact("do", "repeat the command, or look: %s leader prefer%s", call->program, options);
         return FL__EXIT_UNKNOWN;
     }
     fl__say_error(FL__CODE_NODE_REFUSED, "the preference was not changed");
-    if (strstr(ask->problem, "unknown subcommand") != NULL) {
+    if (ask->problem.cause == FL__CAUSE_UNKNOWN_SUBCOMMAND) {
         fl__say_fact("now", "the leader runs version %s, which has no preferred leader",
                      survey->views[survey->leader].version);
         fl__say_fact("do", "upgrade all nodes first: %s upgrade check%s", call->program, options);
         return FL__EXIT_REFUSED;
     }
-    fl__say_fact("now", "%s", ask->problem);
-    if (strstr(ask->problem, "voter") != NULL) {
+    fl__say_fact("now", "%s", ask->problem.text);
+    if (strstr(ask->problem.text, "voter") != NULL) {
         say_voters(survey);
         fl__say_fact("do", "name some of these voters, or one of their zones with --zone");
     }

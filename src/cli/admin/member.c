@@ -138,7 +138,7 @@ static int say_standstill(const struct fl__survey *survey, const struct fl__memb
     fl__say_fact("now", "%s",
                  view == NULL    ? "no node knows it"
                  : view->answers ? survey->verdict
-                                 : view->problem);
+                                 : view->problem.text);
     fl__say_fact("do", "it keeps trying. To see its progress: %s doctor%s", program, wish->options);
     return FL__EXIT_DEGRADED;
 }

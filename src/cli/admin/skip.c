@@ -54,23 +54,24 @@ static void advise(const struct skipping *skipping, const char *label, const cha
 
 /* False, with the reason in `problem`, if the node has not begun. */
 static bool ask_node(const struct skipping *skipping, const struct fl__view *view, const char *way,
-                     char problem[FL__PROBLEM_SIZE])
+                     struct fl__problem *problem)
 {
     /* A node that tries the entry again may die before it answers. */
     const bool is_retry = way != NULL && strcmp(way, "RETRY") == 0;
     struct fl__ask ask = {.words = {"FAIRLEAD", "SKIP", skipping->index, way}};
     const bool has_begun =
         fl__request(skipping->asker, view->address, &ask) || (is_retry && ask.is_sent && !ask.answered);
-    memcpy(problem, ask.problem, FL__PROBLEM_SIZE);
+    *problem = ask.problem;
     fl__ask_release(&ask, 1);
     return has_begun;
 }
 
-static int say_refused(const struct skipping *skipping, const struct fl__view *view, const char *problem)
+static int say_refused(const struct skipping *skipping, const struct fl__view *view,
+                       const struct fl__problem *problem)
 {
     fl__say_error(FL__CODE_NODE_REFUSED, "%s does not get past entry %s", view->name, skipping->index);
-    fl__say_fact("now", "%s", problem);
-    if (fl__asker_is_refused(problem))
+    fl__say_fact("now", "%s", problem->text);
+    if (fl__problem_is_denial(problem))
         fl__say_fact("do", "give --user and --password-file of a user who may run FAIRLEAD SKIP");
     else
         fl__say_fact("do", "%s doctor%s", skipping->call->program, skipping->options);
@@ -79,13 +80,13 @@ static int say_refused(const struct skipping *skipping, const struct fl__view *v
 
 static int ask_stopped_nodes(struct skipping *skipping, const char *way)
 {
-    char problem[FL__PROBLEM_SIZE];
+    struct fl__problem problem;
     for (unsigned i = 0; i < skipping->survey->count; i++) {
         const struct fl__view *view = &skipping->survey->views[i];
         if (!view->answers || view->fatal != skipping->entry.index || (skipping->asked >> i & 1))
             continue;
-        if (!ask_node(skipping, view, way, problem))
-            return say_refused(skipping, view, problem);
+        if (!ask_node(skipping, view, way, &problem))
+            return say_refused(skipping, view, &problem);
         skipping->asked |= 1u << i;
     }
     return FL__EXIT_OK;
@@ -279,7 +280,7 @@ static int ask_leader(struct skipping *skipping)
     const struct fl__survey *survey = skipping->survey;
     const fl_time_us until = fl__now() + skipping->asker->timeout;
     const char *way = is_risky(&skipping->agreed) ? "FORCE" : NULL;
-    char problem[FL__PROBLEM_SIZE];
+    struct fl__problem problem;
     for (;;) {
         look_again(skipping); /* The question may have waited for long. */
         if (skipping->entry.stopped[0] == '\0')
@@ -292,10 +293,10 @@ static int ask_leader(struct skipping *skipping)
         }
         const struct fl__view *leader =
             survey->leader < survey->count ? &survey->views[survey->leader] : NULL;
-        if (leader != NULL && ask_node(skipping, leader, way, problem))
+        if (leader != NULL && ask_node(skipping, leader, way, &problem))
             return FL__EXIT_OK;
-        if (leader != NULL && (strstr(problem, "TRYAGAIN") == NULL || fl__now() >= until))
-            return say_refused(skipping, leader, problem);
+        if (leader != NULL && (problem.cause != FL__CAUSE_UNAVAILABLE || fl__now() >= until))
+            return say_refused(skipping, leader, &problem);
         if (fl__now() >= until) {
             fl__say_error(FL__CODE_NO_LEADER, "the cluster has lost its leader; nothing was changed");
             return FL__EXIT_NO_QUORUM;

@@ -133,7 +133,7 @@ static int ask_leader(const struct fl__asker *asker, const struct fl__view *lead
         fprintf(out, "%s\n", fl__text_at(&ask.talk.answer, 0));
     } else {
         fl__say_error(FL__CODE_NODE_REFUSED, "the upgrade is not complete");
-        fl__say_fact("now", "%s", ask.problem);
+        fl__say_fact("now", "%s", ask.problem.text);
     }
     fl__ask_release(&ask, 1);
     return is_well ? FL__EXIT_OK : FL__EXIT_REFUSED;

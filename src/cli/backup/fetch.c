@@ -31,7 +31,7 @@ static bool ask(struct fl__fetch *fetch, const char *first)
     fetch->ask.keep = true;
     fl__ask_all(fetch->asker, &fetch->ask, 1);
     memset(fetch->ask.words, 0, sizeof fetch->ask.words);
-    return fetch->ask.answered && fetch->ask.problem[0] == '\0';
+    return fetch->ask.answered && fetch->ask.problem.cause == FL__CAUSE_NONE;
 }
 
 /* What the snapshot is: the one that was chosen. */
@@ -41,13 +41,13 @@ static bool get_head(struct fl__fetch *fetch)
     if (!ask(fetch, NULL))
         return false;
     if (!fl__part_holds(answer, 0, "$:$")) {
-        snprintf(fetch->ask.problem, sizeof fetch->ask.problem, "its reply cannot be understood");
+        fl__problem_set(&fetch->ask.problem, FL__CAUSE_BAD_REPLY, "its reply cannot be understood");
         return false;
     }
     if (fetch->id[0] == '\0') /* Nobody had answered when it was to be chosen. */
         snprintf(fetch->id, sizeof fetch->id, "%s", fl__text_at(answer, 1));
     if (strcmp(fetch->id, fl__text_at(answer, 1)) != 0) {
-        snprintf(fetch->ask.problem, sizeof fetch->ask.problem, "it has another snapshot");
+        fl__problem_set(&fetch->ask.problem, FL__CAUSE_BAD_REPLY, "it has another snapshot");
         return false;
     }
     if (fetch->head != NULL)
@@ -78,7 +78,7 @@ static bool find_source(struct fl__fetch *fetch, unsigned *tried)
             continue;
         if (get_head(fetch))
             return true;
-        snprintf(problem, sizeof problem, "%s: %.500s", view->name, fetch->ask.problem);
+        snprintf(problem, sizeof problem, "%s: %.500s", view->name, fetch->ask.problem.text);
     }
     fl__say_error(FL__CODE_NODE_REFUSED, "the snapshot of entry %llu cannot be copied from any node",
                   (unsigned long long)fetch->index);
@@ -148,7 +148,8 @@ static bool find_newest(struct fl__fetch *fetch)
 /* Of its snapshot's content; empty: it has none of that entry. */
 static const char *id_of(const struct fl__ask *ask)
 {
-    bool is_there = ask->answered && ask->problem[0] == '\0' && fl__part_holds(&ask->talk.answer, 0, "$:$");
+    bool is_there =
+        ask->answered && ask->problem.cause == FL__CAUSE_NONE && fl__part_holds(&ask->talk.answer, 0, "$:$");
     return is_there ? fl__text_at(&ask->talk.answer, 1) : "";
 }
 

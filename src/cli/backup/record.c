@@ -17,20 +17,20 @@ bool fl__backup_may_record(const struct fl__survey *survey)
 }
 
 static bool ask_leader(const struct fl__survey *survey, const struct fl__asker *asker, const char *what,
-                       uint64_t seconds, char problem[FL__PROBLEM_SIZE])
+                       uint64_t seconds, struct fl__problem *problem)
 {
     char number[24];
     struct fl__ask ask = {.words = {"FAIRLEAD", "BACKUPSTATE", what, number}};
     if (survey->leader == survey->count || !fl__backup_may_record(survey)) {
-        snprintf(problem, FL__PROBLEM_SIZE, "%s",
-                 survey->leader == survey->count
-                     ? "no node leads"
-                     : "that needs version 0.3.0 on all nodes, and a complete upgrade");
+        fl__problem_set(problem, FL__CAUSE_UNAVAILABLE, "%s",
+                        survey->leader == survey->count
+                            ? "no node leads"
+                            : "that needs version 0.3.0 on all nodes, and a complete upgrade");
         return false;
     }
     snprintf(number, sizeof number, "%llu", (unsigned long long)seconds);
     const bool is_done = fl__request(asker, survey->views[survey->leader].address, &ask);
-    snprintf(problem, FL__PROBLEM_SIZE, "%s", ask.problem);
+    *problem = ask.problem;
     fl__ask_release(&ask, 1);
     return is_done;
 }
@@ -39,14 +39,14 @@ static bool ask_leader(const struct fl__survey *survey, const struct fl__asker *
 static bool send_value(struct fl__survey *survey, const struct fl__asker *asker, const char *what,
                        uint64_t seconds, const char *warning)
 {
-    char problem[FL__PROBLEM_SIZE];
-    if (ask_leader(survey, asker, what, seconds, problem) ||
-        (fl__survey_again(survey, asker) && ask_leader(survey, asker, what, seconds, problem)))
+    struct fl__problem problem;
+    if (ask_leader(survey, asker, what, seconds, &problem) ||
+        (fl__survey_again(survey, asker) && ask_leader(survey, asker, what, seconds, &problem)))
         return true;
     fflush(stdout);
     fprintf(stderr, "warning: %s\n", warning);
-    fl__say_fact("now", "%s", problem);
-    if (strstr(problem, "NOPERM") != NULL)
+    fl__say_fact("now", "%s", problem.text);
+    if (problem.cause == FL__CAUSE_NOPERM)
         fl__say_fact("do", "give this user the permission +fairlead|backupstate");
     return false;
 }

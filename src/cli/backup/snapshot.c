@@ -76,8 +76,8 @@ static bool ask_to_take(struct waiting *waiting, const struct fl__view *leader)
         waiting->behind = leader->last > applied ? leader->last - 1 : applied;
     } else {
         fl__say_error(FL__CODE_NODE_REFUSED, "%s could not start a snapshot", leader->name);
-        fl__say_fact("now", "%s", ask.problem);
-        if (strstr(ask.problem, "unknown subcommand") != NULL)
+        fl__say_fact("now", "%s", ask.problem.text);
+        if (ask.problem.cause == FL__CAUSE_UNKNOWN_SUBCOMMAND)
             fl__say_fact(
                 "do",
                 "this version has no snapshots or backups. Stop one node and copy its data directory, or upgrade all nodes first: docs/upgrades.md");

@@ -125,14 +125,14 @@ static int try_targets(const struct fl__bench *load)
     fl__ask_all(&load->asker, asks, load->target_count);
     for (unsigned i = 0; i < load->target_count && code != FL__EXIT_REFUSED; i++) {
         if (asks[i].answered)
-            code = asks[i].problem[0] != '\0' ? FL__EXIT_REFUSED : FL__EXIT_OK;
+            code = asks[i].problem.cause != FL__CAUSE_NONE ? FL__EXIT_REFUSED : FL__EXIT_OK;
         which = code == FL__EXIT_REFUSED ? i : which;
     }
     if (code != FL__EXIT_OK) {
         bool refused = code == FL__EXIT_REFUSED;
         fl__say_error(refused ? FL__CODE_NODE_REFUSED : FL__CODE_UNREACHABLE, "%s",
                       refused ? "the node refuses the login" : "no node answers");
-        fl__say_fact("now", "%s: %s", asks[which].address, asks[which].problem);
+        fl__say_fact("now", "%s: %s", asks[which].address, asks[which].problem.text);
         fl__say_fact("do", refused ? "--password-file FILE" : "name a running node: --node HOST:PORT");
     }
     fl__ask_release(asks, load->target_count);

@@ -138,12 +138,23 @@ static void watch(struct client *client, bool room)
     client->watched = room;
 }
 
+static void watch_new_socket(struct client *client)
+{
+    struct epoll_event event = {.events = EPOLLIN | EPOLLRDHUP | (client->talk.is_resolving ? 0 : EPOLLOUT),
+                                .data.ptr = client};
+    if (epoll_ctl(client->load->poll, EPOLL_CTL_ADD, client->talk.socket, &event) != 0)
+        lose(client, FL__BENCH_LOST);
+}
+
 static void flush(struct client *client)
 {
+    const bool was_resolving = client->talk.is_resolving;
     enum fl__read read = fl__talk_push(&client->talk);
     if (read == FL__READ_END)
         lose(client, FL__BENCH_LOST);
-    else
+    else if (was_resolving && !client->talk.is_resolving)
+        watch_new_socket(client);
+    else if (!was_resolving)
         watch(client, read == FL__READ_MORE);
 }
 
@@ -163,9 +174,7 @@ static void start_connecting(struct client *client)
         return;
     if (client->greets)
         fl__draft_command(&client->talk.draft, login, login_count);
-    struct epoll_event event = {.events = EPOLLIN | EPOLLRDHUP | EPOLLOUT, .data.ptr = client};
-    if (epoll_ctl(load->poll, EPOLL_CTL_ADD, client->talk.socket, &event) != 0)
-        lose(client, FL__BENCH_LOST);
+    watch_new_socket(client);
 }
 
 /* ---------------------------------------------------------------------------------------------- who leads */

@@ -61,11 +61,8 @@ static bool read_keys(struct fl__asker *asker, const struct fl__settings *settin
 
 bool fl__asker_init(struct fl__asker *asker, const struct fl__settings *settings)
 {
-    asker->timeout = fl__settings_number(settings, "timeout");
-    asker->user = fl__settings_text(settings, "user");
-    asker->password = NULL;
-    asker->keys = NULL;
-    asker->is_onlooker = false;
+    *asker = (struct fl__asker){.timeout = fl__settings_number(settings, "timeout"),
+                                .user = fl__settings_text(settings, "user")};
     if (!read_keys(asker, settings))
         return false;
     const char *file = fl__settings_text(settings, "password-file");
@@ -81,19 +78,6 @@ void fl__asker_release(struct fl__asker *asker)
     asker->password = NULL;
     fl_tls_keys_release(asker->keys);
     asker->keys = NULL;
-}
-
-bool fl__asker_is_refused(const char *problem)
-{
-    static const char *const answers[] = {"it replied: NOAUTH", "it replied: WRONGPASS",
-                                          "it replied: NOPERM"};
-    if (strstr(problem, "(its own data says ") != NULL) /* One of these, from a node without a quorum. */
-        return true;
-    for (size_t k = 0; k < sizeof answers / sizeof answers[0]; k++) {
-        if (strncmp(problem, answers[k], strlen(answers[k])) == 0)
-            return true;
-    }
-    return false;
 }
 
 int fl__interrupts(void)

@@ -23,7 +23,5 @@ char *fl__read_password(const char *path);
 bool fl__read_tls_keys(struct fl_tls_keys **out, const struct fl_tls_files *files);
 /* Prints a problem that src/tls has reported, as an error about a file. */
 void fl__say_tls_problem(const char *problem);
-/* Whether a node's answer, as the problem of a question or a view, says that another login is needed. */
-bool fl__asker_is_refused(const char *problem);
 
 #endif

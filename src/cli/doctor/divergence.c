@@ -146,10 +146,10 @@ static bool ask(struct search *search, struct side *side, const char *word, uint
     side->ask.keep = true;
     fl__ask_all(search->asker, &side->ask, 1);
     memset(side->ask.words, 0, sizeof side->ask.words);
-    if (side->ask.answered && side->ask.problem[0] == '\0')
+    if (side->ask.answered && side->ask.problem.cause == FL__CAUSE_NONE)
         return true;
     snprintf(search->divergence->problem, sizeof search->divergence->problem, "%s: %.500s", side->name,
-             side->ask.problem);
+             side->ask.problem.text);
     return false;
 }
 

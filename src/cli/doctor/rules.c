@@ -568,7 +568,7 @@ static void say_renewal(struct fl__finding *finding, const struct fl__exam *exam
     char renew[FL__REMEDY_SIZE];
     const bool is_authority =
         view->answers ? view->expiring[0] != '\0' && strncmp(view->expiring, "the certificate ", 16) != 0
-                      : strstr(view->problem, "a CA certificate") != NULL;
+                      : view->problem.tls == FL__TLS_CA_EXPIRED;
     if (is_authority) {
         fl__finding_say(
             finding, "do",
@@ -596,7 +596,7 @@ static void find_certificates(const struct fl__exam *exam, struct fl__findings *
             fl__finding_add(out, locks_out ? FL__PROBLEM : FL__WARNING, FL__CODE_CERTIFICATE,
                             "the certificate of %s %s", fl__view_name(view), when);
         if (!view->answers)
-            fl__finding_say(finding, "now", "%s: %s", view->address, view->problem);
+            fl__finding_say(finding, "now", "%s: %s", view->address, view->problem.text);
         else if (view->expiring[0] != '\0')
             fl__finding_say(finding, "now", "the first to expire is %s", view->expiring);
         fl__finding_say(finding, "then", "%s refuse new connections with an expired certificate",

@@ -54,7 +54,7 @@ static void say_local_start(struct fl__finding *finding, const struct fl__exam *
 static void say_start(struct fl__finding *finding, const struct fl__exam *exam, const struct fl__view *view)
 {
     const char *address = view->address[0] != '\0' ? view->address : view->peer;
-    const bool hangs = strncmp(view->problem, "no answer", 9) == 0;
+    const bool hangs = view->problem.cause == FL__CAUSE_SILENT;
     if (is_local(exam, view)) {
         say_local_start(finding, exam, view, hangs);
         return;
@@ -71,7 +71,7 @@ static void say_start(struct fl__finding *finding, const struct fl__exam *exam, 
 /* The node's process answered with an error, or the TLS handshake with it failed. */
 static bool refuses(const struct fl__view *view)
 {
-    return strncmp(view->problem, "it replied", 10) == 0 || strstr(view->problem, "certificate") != NULL;
+    return fl__problem_is_reply(&view->problem) || view->problem.cause == FL__CAUSE_TLS;
 }
 
 /* Whether the node was not asked, or is not of this cluster, and a refusal says more about it than its
@@ -79,7 +79,7 @@ static bool refuses(const struct fl__view *view)
 static bool is_known_by_refusal(const struct fl__survey *survey, const struct fl__view *view)
 {
     struct fl__peer_refusal refusal;
-    return (view->address[0] == '\0' || strstr(view->problem, "another cluster") != NULL) &&
+    return (view->address[0] == '\0' || view->problem.cause == FL__CAUSE_OTHER_CLUSTER) &&
            fl__refusal_find(survey, view, &refusal);
 }
 
@@ -102,7 +102,7 @@ static const struct fl__view *find_unasked_owner(const struct fl__survey *survey
 static bool say_other_name(struct fl__finding *finding, const struct fl__survey *survey,
                            const struct fl__view *view)
 {
-    for (unsigned i = 0; view->problem[0] == '\0' && i < survey->count; i++) {
+    for (unsigned i = 0; view->problem.cause == FL__CAUSE_NONE && i < survey->count; i++) {
         const struct fl__view *other = &survey->views[i];
         if (!other->answers || strcmp(other->address, view->address) != 0)
             continue;
@@ -125,8 +125,8 @@ static void say_silence(struct fl__finding *finding, const struct fl__exam *exam
     if (say_other_name(finding, &exam->survey, view))
         return;
     fl__finding_say(finding, "now", "%s%s%s", view->address, view->address[0] != '\0' ? ": " : "",
-                    view->problem);
-    if (view->connected && strncmp(view->problem, "no answer", 9) == 0)
+                    view->problem.text);
+    if (view->connected && view->problem.cause == FL__CAUSE_SILENT)
         fl__finding_say(
             finding, "",
             "the leader still has a connection to it: its process has just begun to hang, or only its Redis port is blocked");
@@ -135,9 +135,9 @@ static void say_silence(struct fl__finding *finding, const struct fl__exam *exam
                         "it runs: the leader is connected to it, and only its Redis port does not answer");
     if (!refuses(view))
         say_start(finding, exam, view);
-    else if (strstr(view->problem, "max number of clients") != NULL)
+    else if (view->problem.cause == FL__CAUSE_MAXCLIENTS)
         fl__finding_say(finding, "do", "close connections to this node: it has reached maxclients");
-    else if (strstr(view->problem, "not valid yet") != NULL)
+    else if (view->problem.tls == FL__TLS_NOT_YET_VALID || view->problem.tls == FL__TLS_OWN_EXPIRED)
         fl__finding_say(finding, "do",
                         "wait until its certificate is valid, or correct the clock that is wrong");
     else

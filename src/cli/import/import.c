@@ -55,7 +55,7 @@ static int say_source(const struct fl__import *import)
     else if (fl__source_said(source, "NOPERM"))
         fl__say_fact("do",
                      "give the source's user this permission, or name another one with --from-user NAME");
-    else if (fl__asker_is_refused(problem))
+    else if (fl__source_said(source, "NOAUTH") || fl__source_said(source, "WRONGPASS"))
         fl__say_fact("do", "--from-password-file FILE, and --from-user NAME if it is not the default user's");
     else if (strstr(problem, "another name") != NULL)
         fl__say_fact("do", "give the host name in its certificate: --from-tls-name HOST");

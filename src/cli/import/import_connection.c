@@ -80,7 +80,7 @@ void fl__source_duplicate(struct fl__source *copy, const struct fl__source *sour
 static enum fl__source_outcome report_unanswered(struct fl__source *source, enum fl__read read)
 {
     if (read == FL__READ_END)
-        return report(source, FL__BROKEN, source->talk.problem);
+        return report(source, FL__BROKEN, source->talk.problem.text);
     if (read == FL__READ_SILENCE)
         return report(source, source->is_known ? FL__BROKEN : FL__FAILED, "it does not answer in time");
     return report(source, FL__FAILED,
@@ -191,7 +191,7 @@ static enum fl__source_outcome open_connection(struct fl__source *source)
     talk->interrupts = -1;
     enum fl__source_outcome outcome = fl__talk_dial(talk, source->address)
                                           ? exchange(source, 0)
-                                          : report(source, FL__BROKEN, talk->problem);
+                                          : report(source, FL__BROKEN, talk->problem.text);
     if (outcome != FL__ANSWERED)
         return source->is_known ? outcome : FL__FAILED;
     outcome = log_in(source);

@@ -153,7 +153,7 @@ static bool lose(struct fl__source *source, enum fl__read read)
 {
     const struct fl__wanted_key *key = &source->queue[source->first];
     if (read == FL__READ_END) {
-        (void)fl__source_fail(source, "%s", source->talk.problem);
+        (void)fl__source_fail(source, "%s", source->talk.problem.text);
         return ask_again(source);
     }
     if (read == FL__READ_BAD || source->count == 0 || key->text == NULL)

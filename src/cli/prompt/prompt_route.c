@@ -81,9 +81,9 @@ static int open_node(struct fl__route *route, const struct fl__settings *setting
         return FL__EXIT_OK;
     if (route->refusal[0] != '\0')
         return complain(route, route->address);
-    if (route->talk.problem != NULL && strstr(route->talk.problem, "certificate") != NULL) {
+    if (route->talk.problem.cause == FL__CAUSE_TLS) {
         fl__say_error(FL__CODE_UNREACHABLE, "the TLS handshake with %s failed", route->address);
-        fl__say_fact("now", "%s", route->talk.problem);
+        fl__say_fact("now", "%s", route->talk.problem.text);
         fl__say_fact("do", "correct that, or name another node: --node HOST:PORT");
         return FL__EXIT_UNREACHABLE;
     }

@@ -54,7 +54,7 @@ static bool ask_once(const struct fl__asker *asker, const char *address, fl_inde
     snprintf(from, sizeof from, "%llu", (unsigned long long)first);
     snprintf(to, sizeof to, "%llu", (unsigned long long)last);
     const bool is_answered = fl__request(asker, address, &ask);
-    memcpy(problem, ask.problem, sizeof ask.problem);
+    memcpy(problem, ask.problem.text, sizeof ask.problem.text);
     bool good = is_answered && take(out, &ask.talk.answer, problem);
     fl__ask_release(&ask, 1);
     return good;

@@ -87,16 +87,17 @@ static void ask_once(const struct fl__survey *survey, const struct fl__asker *as
     write_words(change, ask.words);
     fl__ask_all(asker, &ask, 1);
     const char *text = fl__ask_text(&ask);
-    if (text == NULL || !read_outcome(text, outcome))
-        snprintf(outcome->problem, sizeof outcome->problem, "%s",
-                 text != NULL ? "its reply cannot be read" : ask.problem);
+    if (text == NULL)
+        outcome->problem = ask.problem;
+    else if (!read_outcome(text, outcome))
+        fl__problem_set(&outcome->problem, FL__CAUSE_BAD_REPLY, "its reply cannot be read");
     fl__ask_release(&ask, 1);
 }
 
 /* A leader of an older version does not know the command: then nothing was done. */
 static void judge_old(const struct fl__survey *survey, struct fl__outcome *outcome)
 {
-    if (strncmp(outcome->problem, "it replied: ERR unknown subcommand", 34) != 0)
+    if (outcome->problem.cause != FL__CAUSE_UNKNOWN_SUBCOMMAND)
         return;
     snprintf(outcome->result, sizeof outcome->result, "refused");
     snprintf(outcome->why, sizeof outcome->why, "version");
@@ -107,7 +108,8 @@ bool fl__member_change_ask(struct fl__survey *survey, const struct fl__asker *as
                            const struct fl__membership_request *change, struct fl__outcome *outcome)
 {
     fl_time_us end = fl__now() + asker->timeout;
-    *outcome = (struct fl__outcome){.problem = "the cluster has no leader"};
+    *outcome = (struct fl__outcome){
+        .problem = {.cause = FL__CAUSE_UNAVAILABLE, .text = "the cluster has no leader"}};
     for (;;) {
         struct fl__asker once = *asker;
         fl_time_us now = fl__now();
@@ -119,7 +121,7 @@ bool fl__member_change_ask(struct fl__survey *survey, const struct fl__asker *as
         if (is_definite(outcome) || fl__now() >= end)
             return strcmp(outcome->result, "done") == 0;
         /* A node that does not know the command will not learn it. */
-        if (strncmp(outcome->problem, "it replied: ERR", 15) == 0)
+        if (fl__problem_is_reply(&outcome->problem) && !fl__problem_may_pass(&outcome->problem))
             return false;
         fl__pause(PAUSE_US);
         (void)fl__survey_again(survey, asker);
@@ -159,10 +161,10 @@ static const struct refusal *find_refusal(const struct fl__outcome *outcome)
 const char *fl__member_change_reason(const struct fl__outcome *outcome)
 {
     const struct refusal *refusal = find_refusal(outcome);
-    return refusal != NULL                           ? refusal->reason
-           : strcmp(outcome->result, "refused") == 0 ? "the leader refused it"
-           : outcome->problem[0] != '\0'             ? outcome->problem
-                                                     : "it is not known whether it was done";
+    return refusal != NULL                            ? refusal->reason
+           : strcmp(outcome->result, "refused") == 0  ? "the leader refused it"
+           : outcome->problem.cause != FL__CAUSE_NONE ? outcome->problem.text
+                                                      : "it is not known whether it was done";
 }
 
 /* "3 voters, 2 up, 2 needed: none may fail" */

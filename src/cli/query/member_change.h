@@ -26,7 +26,7 @@ struct fl__voters {
 struct fl__outcome {
     char result[16], why[16], member[FL_NAME_MAX]; /* As FAIRLEAD MEMBER has them. */
     struct fl__voters now, then;
-    char problem[FL__PROBLEM_SIZE]; /* Why there is no result. */
+    struct fl__problem problem; /* Why there is no result. */
 };
 
 /* Asks whoever leads, for as long as the asker waits; the survey says who that is, and is kept up to date.

@@ -134,7 +134,7 @@ static void show(struct waiting *waiting, const struct fl__view *view, const str
     else if (job != NULL)
         fl__job_line(job, text, sizeof text);
     else if (!view->answers)
-        snprintf(text, sizeof text, "does not answer: %s", view->problem);
+        snprintf(text, sizeof text, "does not answer: %s", view->problem.text);
     else if (lag->behind == 0)
         snprintf(text, sizeof text, "has the log, and is applying it");
     else

@@ -129,7 +129,8 @@ char *fl__remedy_renew(const struct fl__survey *survey, const char *name, char o
 
 bool fl__remedy_has_expired(const struct fl__view *view)
 {
-    return !view->answers && strstr(view->problem, "its certificate has expired") != NULL;
+    return !view->answers &&
+           (view->problem.tls == FL__TLS_EXPIRED || view->problem.tls == FL__TLS_CA_EXPIRED);
 }
 
 bool fl__remedy_is_drained(const struct fl__survey *survey, const struct fl__view *view)

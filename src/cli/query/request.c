@@ -7,5 +7,5 @@ bool fl__request(const struct fl__asker *asker, const char *address, struct fl__
 {
     snprintf(ask->address, sizeof ask->address, "%s", address);
     fl__ask_all(asker, ask, 1);
-    return ask->answered && ask->problem[0] == '\0';
+    return ask->answered && ask->problem.cause == FL__CAUSE_NONE;
 }

@@ -36,7 +36,7 @@ static void take_silence(struct fl__survey *survey, const struct fl__ask *ask)
     for (unsigned i = 0; i < survey->count; i++) {
         struct fl__view *view = &survey->views[i];
         if (!view->answers && strcmp(view->address, ask->address) == 0)
-            memcpy(view->problem, ask->problem, sizeof view->problem);
+            view->problem = ask->problem;
     }
 }
 
@@ -55,12 +55,13 @@ static void take_answers(struct fl__survey *survey, struct fl__ask *asks, unsign
     for (unsigned i = 0; i < count; i++) {
         const char *text = fl__ask_text(&asks[i]);
         if (text != NULL && !fl__survey_read(text, survey, asks[i].address))
-            snprintf(asks[i].problem, sizeof asks[i].problem, "a node of another cluster answers there");
+            fl__problem_set(&asks[i].problem, FL__CAUSE_OTHER_CLUSTER,
+                            "a node of another cluster answers there");
         else if (text)
             note_hearing(survey, &asks[i]);
     }
     for (unsigned i = 0; i < count; i++) {
-        if (asks[i].problem[0] != '\0')
+        if (asks[i].problem.cause != FL__CAUSE_NONE)
             take_silence(survey, &asks[i]);
     }
 }
@@ -149,7 +150,7 @@ static void explain_silence(struct fl__survey *survey)
                      (int)sizeof problem - 40, fl__refusal_text(&refusal, text));
         else if (asked != NULL && view->peer[0] != '\0')
             snprintf(problem, sizeof problem, "%s does not reach its peer port, %s", asked->name, view->peer);
-        memcpy(view->problem, problem, sizeof problem);
+        fl__problem_set(&view->problem, FL__CAUSE_NO_ADDRESS, "%s", problem);
     }
 }
 
@@ -192,7 +193,7 @@ static void ask_the_others(struct fl__survey *survey, const struct fl__asker *as
     memset(asks, 0, sizeof asks);
     for (unsigned i = 0; i < survey->count; i++) {
         struct fl__view *view = &survey->views[i];
-        if (!view->answers && view->problem[0] == '\0' && view->address[0] != '\0')
+        if (!view->answers && view->problem.cause == FL__CAUSE_NONE && view->address[0] != '\0')
             memcpy(asks[count++].address, view->address, sizeof view->address);
     }
     for (unsigned i = 0; count > 0 && i < survey->count; i++) {
@@ -214,7 +215,7 @@ static void look_on(struct fl__survey *survey, const struct fl__asker *asker,
     for (unsigned i = 0; asker->is_onlooker && i < cluster->count; i++) {
         struct fl__view *view = &survey->views[i];
         char address[FL_ADDRESS_MAX], web[FL_ADDRESS_MAX];
-        if (view->answers || !fl__asker_is_refused(view->problem))
+        if (view->answers || !fl__problem_is_denial(&view->problem))
             continue;
         fl__cluster_address(cluster, i, address);
         snprintf(web, sizeof web, "127.0.0.1:%u", fl__cluster_port(cluster, i) + 2);
@@ -223,7 +224,7 @@ static void look_on(struct fl__survey *survey, const struct fl__asker *asker,
             text = fl__http_get_body(web, "/status.json", asker->keys, end);
         if (text != NULL && fl__survey_read(text, survey, address)) {
             view->vitals.heard_us = fl__wall_us();
-            view->problem[0] = '\0';
+            fl__problem_clear(&view->problem);
         }
         free(text);
     }
@@ -285,7 +286,7 @@ static void survey_list(struct fl__survey *survey, const struct fl__asker *asker
     for (unsigned i = 0; i < count && survey->count == 0; i++) {
         struct fl__view *view = &survey->views[i];
         memcpy(view->address, asks[i].address, sizeof view->address);
-        memcpy(view->problem, asks[i].problem, sizeof view->problem);
+        view->problem = asks[i].problem;
     }
     if (survey->count == 0)
         survey->count = count;

@@ -65,7 +65,7 @@ struct fl__view {
     char name[FL_NAME_MAX];
     char address[FL_ADDRESS_MAX]; /* Of its Redis port; empty if unknown. */
     bool answers;
-    char problem[FL__PROBLEM_SIZE]; /* Why it does not. */
+    struct fl__problem problem; /* Why it does not. */
     /* From its own answer; zero and empty without one. */
     char id[24], role[16], version[24], web[FL_ADDRESS_MAX], leader[FL_NAME_MAX];
     char announced[FL_ADDRESS_MAX];   /* Where it says that clients reach it. */

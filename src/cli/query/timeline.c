@@ -127,7 +127,7 @@ static void take_silence(struct fl__storyteller *teller, const struct fl__ask *a
         return;
     teller->is_silent = true;
     add_own(teller, "silent", "does not answer: %s",
-            ask->problem[0] != '\0' ? ask->problem : "it does not report events");
+            ask->problem.cause != FL__CAUSE_NONE ? ask->problem.text : "it does not report events");
 }
 
 void fl__story_begin(struct fl__story *story, const struct fl__asker *asker)

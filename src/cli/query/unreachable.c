@@ -9,11 +9,10 @@
 
 #include <string.h>
 
-/* Whether a node wants a password, or another one than it was given. */
-static bool somebody_says(const struct fl__survey *survey, const char *word)
+static bool has_cause(const struct fl__survey *survey, enum fl__cause cause, enum fl__tls_fault tls)
 {
     for (unsigned i = 0; i < survey->count; i++)
-        if (strstr(survey->views[i].problem, word) != NULL)
+        if (survey->views[i].problem.cause == cause && survey->views[i].problem.tls == tls)
             return true;
     return false;
 }
@@ -21,9 +20,8 @@ static bool somebody_says(const struct fl__survey *survey, const char *word)
 /* Whether something listens there that closed the connection, or answered as no Redis server does. */
 static bool is_no_redis_port(const struct fl__view *view)
 {
-    return strstr(view->problem, "closed the connection") != NULL ||
-           strstr(view->problem, "does not speak the Redis protocol") != NULL ||
-           strstr(view->problem, "wants a certificate") != NULL; /* Only a peer port does. */
+    return view->problem.cause == FL__CAUSE_CLOSED || view->problem.cause == FL__CAUSE_NOT_REDIS ||
+           view->problem.tls == FL__TLS_OWN_MISSING; /* Only a peer port does. */
 }
 
 /* Says which port was reached; returns the address of the Redis port, if that is known. */
@@ -42,7 +40,7 @@ static bool say_port(const struct fl__view *view, const char *label, char listen
         break;
     }
     fl__say_fact(label, "%s is not a Redis port: %s. It may be the peer port of a node", view->address,
-                 view->problem);
+                 view->problem.text);
     return false;
 }
 
@@ -56,7 +54,7 @@ static void say_wrong_port(const struct fl__survey *survey)
         const struct fl__view *view = &survey->views[i];
         const char *label = i == 0 ? "now" : "";
         if (!is_no_redis_port(view))
-            fl__say_fact(label, "%s: %s", view->address, view->problem);
+            fl__say_fact(label, "%s: %s", view->address, view->problem.text);
         else if (say_port(view, label, found) && redis[0] == '\0')
             memcpy(redis, found, sizeof redis);
     }
@@ -70,33 +68,35 @@ static void say_wrong_port(const struct fl__survey *survey)
 static void say_how_to_reach(const struct fl__survey *survey)
 {
     char word[FL__WORD_SIZE], renew[FL__REMEDY_SIZE];
-    if (somebody_says(survey, "its certificate has expired") && !somebody_says(survey, "a CA certificate")) {
+    if (has_cause(survey, FL__CAUSE_TLS, FL__TLS_EXPIRED) &&
+        !has_cause(survey, FL__CAUSE_TLS, FL__TLS_CA_EXPIRED)) {
         fl__say_fact("do", "%s", fl__remedy_renew(survey, NULL, renew));
         fl__say_fact(
             "", "copy the new .crt files over the old ones on the nodes. The nodes read them automatically");
         return;
     }
-    if (somebody_says(survey, "its certificate has expired")) {
+    if (has_cause(survey, FL__CAUSE_TLS, FL__TLS_CA_EXPIRED)) {
         fl__say_fact(
             "do",
             "renew the CA's certificate, and replace it in the files of all nodes and clients: docs/tls.md");
         return;
     }
-    if (somebody_says(survey, "its certificate is not valid yet")) {
+    if (has_cause(survey, FL__CAUSE_TLS, FL__TLS_NOT_YET_VALID)) {
         fl__say_fact(
             "do", "compare the clocks of this machine and the nodes, or wait until the certificate is valid");
         return;
     }
-    if (somebody_says(survey, "connect with TLS")) {
+    if (has_cause(survey, FL__CAUSE_NEEDS_TLS, 0)) {
         fl__say_fact("do", "give the certificate authority (CA) of the nodes' certificates: --tls-ca FILE");
         return;
     }
-    if (somebody_says(survey, "another certificate authority")) {
+    if (has_cause(survey, FL__CAUSE_TLS, FL__TLS_OTHER_CA) ||
+        has_cause(survey, FL__CAUSE_TLS, FL__TLS_OWN_OTHER_CA)) {
         fl__say_fact("do", "name the ca.crt that was made for this cluster: --tls-ca FILE");
         fl__say_fact("", "for a public certificate: --tls-ca system");
         return;
     }
-    if (somebody_says(survey, "is for another name")) {
+    if (has_cause(survey, FL__CAUSE_TLS, FL__TLS_OTHER_NAME)) {
         fl__say_fact("do",
                      "use a host name that the node's certificate has, or the cluster's own CA as --tls-ca");
         return;
@@ -116,15 +116,15 @@ static void say_problems(const struct fl__survey *survey)
     for (unsigned i = 0; i < survey->count; i++)
         fl__say_fact(i == 0 ? "now" : "", "%s%s%s: %s", survey->views[i].name,
                      survey->views[i].name[0] == '\0' ? "" : " at ", survey->views[i].address,
-                     survey->views[i].problem);
+                     survey->views[i].problem.text);
 }
 
 /* The nodes answer, but the user may not ask them. False: they give another reason. */
 static bool say_user_is_refused(const struct fl__survey *survey)
 {
     char options[FL__REMEDY_SIZE];
-    const bool is_revoked = somebody_says(survey, "The client certificate is for the user");
-    if (!is_revoked && !somebody_says(survey, "it replied: NOPERM"))
+    const bool is_revoked = has_cause(survey, FL__CAUSE_CERTIFICATE_USER, 0);
+    if (!is_revoked && !has_cause(survey, FL__CAUSE_NOPERM, 0))
         return false;
     fl__say_error(FL__CODE_UNREACHABLE, is_revoked ? "the user of this certificate does not exist or is off"
                                                    : "this user may not ask for the status of the nodes");
@@ -160,8 +160,9 @@ static void say_how_to_reset(const char *user)
 
 void fl__survey_say_unreachable(const struct fl__survey *survey)
 {
-    bool is_wrong = somebody_says(survey, "WRONGPASS"), is_missing = somebody_says(survey, "NOAUTH");
-    bool is_needless = somebody_says(survey, "without any password configured");
+    bool is_wrong = has_cause(survey, FL__CAUSE_WRONGPASS, 0),
+         is_missing = has_cause(survey, FL__CAUSE_NOAUTH, 0);
+    bool is_needless = has_cause(survey, FL__CAUSE_NEEDS_NO_PASSWORD, 0);
     const char *user = login_option(survey, "user");
     if (!survey->is_joining && say_user_is_refused(survey))
         return;

@@ -181,7 +181,8 @@ static bool is_certificate_refused(const struct fl__survey *survey, const struct
 {
     const bool shows_one = asker->keys != NULL && fl_tls_keys_identity(asker->keys)->is_member;
     for (unsigned k = 0; shows_one && k < survey->count; k++)
-        if (strstr(survey->views[k].problem, "NOAUTH") != NULL)
+        if (survey->views[k].problem.cause == FL__CAUSE_NOAUTH ||
+            survey->views[k].problem.cause == FL__CAUSE_CERTIFICATE_USER)
             return true;
     return false;
 }

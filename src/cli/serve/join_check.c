@@ -97,7 +97,7 @@ static bool judge(const struct fl__join_check *check, char *why, size_t size)
             why, size,
             "has found a cluster, but cannot log in to %s at %s: %s. This node needs the same password or "
             "certificates as the members, and must reach their Redis ports",
-            first->name, first->client, survey->views[0].problem);
+            first->name, first->client, survey->views[0].problem.text);
     else if (!fl__value_cluster_id(survey->cluster_id, id) || memcmp(id, check->cluster_id, sizeof id) != 0)
         snprintf(why, size,
                  "has found a cluster, but another one answers at %s, the Redis address of %s. Check that "

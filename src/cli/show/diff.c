@@ -77,7 +77,7 @@ static void add_strip(struct fl__picture *picture, const struct fl__survey *surv
     strip->compacted = view->compacted;
 }
 
-/* The log that would win an election: of the highest last term, and then the longest (paper §5.4.1). */
+/* The log that would win an election: of the highest last term, and then the longest (paper .5.4.1). */
 static unsigned most_complete(const struct fl__asker *asker, const struct fl__survey *survey)
 {
     unsigned best = survey->count;
@@ -228,7 +228,7 @@ static void print_text(const struct fl__picture *picture, const struct fl__surve
         printf("%s: does not return its log (%s)\n", picture->strips[i].name, picture->strips[i].problem);
     for (unsigned i = 0; i < survey->count; i++) {
         if (!survey->views[i].answers)
-            printf("%s: does not answer (%s)\n", survey->views[i].name, survey->views[i].problem);
+            printf("%s: does not answer (%s)\n", survey->views[i].name, survey->views[i].problem.text);
     }
 }
 

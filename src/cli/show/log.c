@@ -204,7 +204,7 @@ static int list_entries(struct listing *listing, const struct fl__command_line *
     const struct fl__view *view = &listing->survey.views[listing->node];
     if (!view->answers) {
         fl__say_error(FL__CODE_UNREACHABLE, "%s does not answer", view->name);
-        fl__say_fact("now", "%s: %s", view->address, view->problem);
+        fl__say_fact("now", "%s: %s", view->address, view->problem.text);
         return FL__EXIT_UNREACHABLE;
     }
     int code = choose_range(listing);

@@ -103,7 +103,7 @@ static cJSON *node_as_json(const struct fl__survey *survey, const struct fl__vie
     cJSON_AddItemToObject(json, "https", up ? cJSON_CreateBool(view->has_https) : cJSON_CreateNull());
     fl__json_add_text(json, "version", view->version);
     fl__json_add_number(json, "level_known", view->level_known != 0, view->level_known);
-    fl__json_add_text(json, "problem", view->problem);
+    fl__json_add_text(json, "problem", view->problem.text);
     fl__placement_add_member(json, view);
     add_snapshots(json, view);
     return json;
@@ -328,7 +328,7 @@ static void print_reasons(const struct fl__survey *survey, FILE *out)
     for (unsigned i = 0; i < survey->count; i++) {
         const struct fl__view *view = &survey->views[i];
         if (!view->answers)
-            fprintf(out, "  %s: %s%s\n", view->name, view->problem,
+            fprintf(out, "  %s: %s%s\n", view->name, view->problem.text,
                     view->connected ? " (but the leader is connected to it)" : "");
         else if (view->waiting[0] != '\0')
             fprintf(out, "  %s %s\n", view->name, view->waiting);

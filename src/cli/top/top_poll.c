@@ -102,7 +102,7 @@ static bool ask_again(struct fl__top_poll *poll)
 {
     bool asks = false;
     for (unsigned k = 0; k < poll->ask_count; k++) {
-        if (!poll->was_kept[k] || poll->asks[k].problem[0] == '\0')
+        if (!poll->was_kept[k] || poll->asks[k].problem.cause == FL__CAUSE_NONE)
             continue;
         poll->was_kept[k] = false;
         fl__ask_begin(&poll->asker, &poll->asks[k], 1);

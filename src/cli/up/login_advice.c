@@ -23,7 +23,7 @@ static bool is_refused(const struct fl__view *leader, const struct fl__asker *gi
     asker.timeout = ASK_US;
     memcpy(ask.address, leader->address, sizeof ask.address);
     fl__ask_all(&asker, &ask, 1);
-    const bool refuses = fl__asker_is_refused(ask.problem);
+    const bool refuses = fl__problem_is_denial(&ask.problem);
     fl__ask_release(&ask, 1);
     return refuses;
 }

@@ -273,7 +273,7 @@ static int say_not_ready(struct up *up, const char *what)
     fl__say_fact("now", "%s", up->survey.verdict);
     for (unsigned i = 0; i < up->survey.count; i++) {
         const struct fl__view *view = &up->survey.views[i];
-        fl__say_fact("", "%s: %s%s%s", view->name, view->answers ? view->role : view->problem,
+        fl__say_fact("", "%s: %s%s%s", view->name, view->answers ? view->role : view->problem.text,
                      view->answers && !view->founded ? ", not bootstrapped" : "",
                      view->answers && !view->ready ? ", not ready" : "");
     }
@@ -501,7 +501,7 @@ static bool write_once(struct up *up)
     memcpy(ask.address, up->survey.views[up->survey.leader].address, sizeof ask.address);
     fl__ask_all(&asker, &ask, 1);
     bool good = fl__ask_text(&ask) != NULL;
-    memcpy(up->refusal, ask.problem, sizeof up->refusal);
+    up->refusal = ask.problem;
     fl__ask_release(&ask, 1);
     return good;
 }
@@ -511,13 +511,13 @@ static bool is_full(const struct up *up)
 {
     const struct fl__survey *survey = &up->survey;
     bool leader_is_full = survey->leader < survey->count && survey->views[survey->leader].full[0] != '\0';
-    return leader_is_full || strncmp(up->refusal, "it replied: OOM", 15) == 0;
+    return leader_is_full || up->refusal.cause == FL__CAUSE_OOM;
 }
 
 static int say_full(const struct up *up)
 {
     fl__say_error(FL__CODE_NODE_REFUSED, "the nodes run, but refuse a test write");
-    fl__say_fact("now", "%s", up->refusal[0] != '\0' ? up->refusal : up->survey.verdict);
+    fl__say_fact("now", "%s", up->refusal.cause != FL__CAUSE_NONE ? up->refusal.text : up->survey.verdict);
     fl__say_fact("do", "%s doctor --dir %s", up->call->program, up->cluster.word);
     return FL__EXIT_REFUSED;
 }
@@ -531,7 +531,7 @@ static int wait_ready(struct up *up)
         code = look(up, written ? "a test write was not committed on all nodes" : "the nodes were not ready");
         if (code != FL__EXIT_OK)
             return code;
-        if (!written && all_ready(up) && (write_once(up) || fl__asker_is_refused(up->refusal))) {
+        if (!written && all_ready(up) && (write_once(up) || fl__problem_is_denial(&up->refusal))) {
             fl__survey_local(&up->survey, &up->asker, &up->cluster);
             written = up->survey.leader < up->survey.count;
             goal = written ? up->survey.views[up->survey.leader].commit : 0;

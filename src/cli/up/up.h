@@ -20,10 +20,10 @@ struct up {
     fl_time_us begun, end;
     unsigned wanted; /* Nodes; 0: as many as there are. */
     bool was_running[FL__LOCAL_MAX];
-    bool is_lost[FL__LOCAL_MAX];    /* Its data is gone: it starts after the others. */
-    bool is_complete;               /* These are started, too. */
-    bool has_died[FL__LOCAL_MAX];   /* While it was starting, and the others go on without it. */
-    char refusal[FL__PROBLEM_SIZE]; /* Of the test write; empty: none yet. */
+    bool is_lost[FL__LOCAL_MAX];  /* Its data is gone: it starts after the others. */
+    bool is_complete;             /* These are started, too. */
+    bool has_died[FL__LOCAL_MAX]; /* While it was starting, and the others go on without it. */
+    struct fl__problem refusal;   /* Of the test write. */
     char *dropped; /* Earlier options that are not given again, with a blank before each word; or NULL. */
 };
 

@@ -43,7 +43,7 @@ void fl__up_print_nodes(const struct fl__survey *survey)
         if (view->fatal != 0)
             printf("stopped at entry %llu\n", (unsigned long long)view->fatal);
         else if (!view->answers || view->damaged)
-            printf("%s\n", view->answers ? view->damage : view->problem);
+            printf("%s\n", view->answers ? view->damage : view->problem.text);
         else if (i == survey->leader)
             printf("term %llu\n", (unsigned long long)view->term);
         else if (behind == 0)
@@ -157,7 +157,7 @@ void fl__up_print_ready(struct up *up)
         return;
     fl__up_print_nodes(&up->survey);
     printf("Ready in %u.%u s: ", tenths / 10, tenths % 10);
-    if (fl__asker_is_refused(up->refusal)) {
+    if (fl__problem_is_denial(&up->refusal)) {
         printf("%s\n", up->survey.verdict);
         fl__up_print_entry_advice(up, stdout);
         print_login(up);

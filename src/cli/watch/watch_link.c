@@ -105,12 +105,17 @@ char *fl__watch_link_reply_text(const struct fl__watch_link *link, char out[FL__
 static enum fl__watch_step fail(struct fl__watch_link *link, const char *start, const char *problem)
 {
     struct fl__watch_node *node = &link->nodes.list[link->nodes.current];
-    snprintf(node->problem, sizeof node->problem, "%s%s", start, problem);
+    if (strcmp(start, REPLIED) == 0)
+        fl__problem_of_error(&node->problem, problem);
+    else if (link->talk.problem.cause != FL__CAUSE_NONE)
+        node->problem = link->talk.problem;
+    else
+        fl__problem_set(&node->problem, FL__CAUSE_SILENT, "%s%s", start, problem);
     node->has_failed = true;
     if (link->failure_count++ == 0) {
         link->failing_since = link->reported_at = fl__now();
         if (link->has_worked)
-            fl__watch_link_note(link, "lost %s: %s", fl__watch_node_label(node), node->problem);
+            fl__watch_link_note(link, "lost %s: %s", fl__watch_node_label(node), node->problem.text);
     }
     fl__talk_close(&link->talk);
     return FL__WATCH_LOST;
@@ -156,7 +161,7 @@ static enum fl__watch_step fail_by_read(struct fl__watch_link *link, enum fl__re
     return fail(link, "",
                 read == FL__READ_BAD    ? "it does not speak the Redis protocol"
                 : read == FL__READ_LONG ? "its reply is too long"
-                                        : link->talk.problem);
+                                        : link->talk.problem.text);
 }
 
 void fl__watch_link_add(struct fl__watch_link *link, const struct fl__word *words, size_t count)
@@ -260,7 +265,7 @@ enum fl__watch_step fl__watch_link_maybe_discover(struct fl__watch_link *link)
 static bool has_problem(const struct fl__watch_link *link, const char *start)
 {
     for (unsigned k = 0; k < link->nodes.count; k++)
-        if (begins_with(link->nodes.list[k].problem, start))
+        if (begins_with(link->nodes.list[k].problem.text, start))
             return true;
     return false;
 }
@@ -269,7 +274,7 @@ static bool has_problem(const struct fl__watch_link *link, const char *start)
 static bool has_unready_node(const struct fl__watch_link *link)
 {
     for (unsigned k = 0; k < link->nodes.count; k++) {
-        const char *problem = link->nodes.list[k].problem;
+        const char *problem = link->nodes.list[k].problem.text;
         if (begins_with(problem, REPLIED) && is_passing_error(problem + strlen(REPLIED)))
             return true;
     }
@@ -287,9 +292,9 @@ static void say_problems(const struct fl__watch_link *link)
     const char *label = "now";
     for (unsigned k = 0; k < link->nodes.count; k++) {
         const struct fl__watch_node *node = &link->nodes.list[k];
-        if (node->problem[0] == '\0')
+        if (node->problem.text[0] == '\0')
             continue;
-        fl__say_fact(label, "%s: %s", fl__watch_node_label(node), node->problem);
+        fl__say_fact(label, "%s: %s", fl__watch_node_label(node), node->problem.text);
         label = "";
     }
 }
@@ -308,8 +313,8 @@ static void say_unreachable(struct fl__watch_link *link)
         struct fl__view *view = &survey->views[survey->count];
         memcpy(view->name, node->name, sizeof view->name);
         memcpy(view->address, node->address, sizeof view->address);
-        memcpy(view->problem, node->problem, sizeof view->problem);
-        survey->count += node->problem[0] != '\0';
+        view->problem = node->problem;
+        survey->count += node->problem.text[0] != '\0';
     }
     fl__survey_say_unreachable(survey);
 }
@@ -367,7 +372,7 @@ static enum fl__watch_step open_current(struct fl__watch_link *link)
     const size_t login_count = fl__asker_login(&link->asker, login);
     fl__talk_close(&link->talk);
     if (!fl__talk_dial(&link->talk, link->nodes.list[link->nodes.current].address))
-        return fail(link, "", link->talk.problem);
+        return fail(link, "", link->talk.problem.text);
     if (login_count > 0) {
         const enum fl__watch_step step = fl__watch_link_ask(link, login, login_count);
         if (step != FL__WATCH_DONE)
@@ -414,7 +419,7 @@ enum fl__watch_step fl__watch_link_connect(struct fl__watch_link *link)
 void fl__watch_link_confirm(struct fl__watch_link *link)
 {
     for (unsigned k = 0; k < link->nodes.count && link->failure_count > 0; k++) {
-        link->nodes.list[k].problem[0] = '\0';
+        fl__problem_clear(&link->nodes.list[k].problem);
         link->nodes.list[k].has_failed = false;
     }
     link->has_worked = true;

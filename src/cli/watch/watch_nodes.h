@@ -13,11 +13,11 @@ enum { FL__WATCH_NODES_MAX = 4 * FL_MEMBERS_MAX };
 
 struct fl__watch_node {
     char address[FL_ADDRESS_MAX];
-    char name[FL_NAME_MAX];         /* Empty: not known. */
-    char problem[FL__PROBLEM_SIZE]; /* Why the last attempt failed; empty: it did not. */
-    bool has_failed;                /* It has failed in this round of attempts. */
-    bool is_given;                  /* Such an address is never forgotten: it may be a load balancer's. */
-    fl_time_us named_at;            /* When a node last named it as a member. */
+    char name[FL_NAME_MAX];     /* Empty: not known. */
+    struct fl__problem problem; /* Why the last attempt failed. */
+    bool has_failed;            /* It has failed in this round of attempts. */
+    bool is_given;              /* Such an address is never forgotten: it may be a load balancer's. */
+    fl_time_us named_at;        /* When a node last named it as a member. */
 };
 
 struct fl__watch_nodes {

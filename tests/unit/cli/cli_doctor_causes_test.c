@@ -49,7 +49,7 @@ static void test_a_node_that_has_just_frozen_is_not_said_to_run(void **state)
     struct fl__exam *exam = make_exam(3);
     struct fl__view *view = &exam->survey.views[2];
     view->answers = false;
-    snprintf(view->problem, sizeof view->problem, "no answer within 2 s");
+    fl__problem_set(&view->problem, FL__CAUSE_SILENT, "no answer within 2 s");
     ASSERT_FOUND(exam, 4001);
     assert_says("has just begun to hang");
 }

@@ -26,7 +26,7 @@ static void test_who_is_down_is_named_with_what_starts_it(void **state)
     exam->program = "fairlead";
     exam->directory = "./fairlead-data";
     silence(exam, 2);
-    snprintf(exam->survey.views[2].problem, 160, "no answer within 2 s");
+    fl__problem_set(&exam->survey.views[2].problem, FL__CAUSE_SILENT, "no answer within 2 s");
     ASSERT_FOUND(exam, 4001);
     assert_says("read its log, ./fairlead-data/n3/log");
     assert_says("fairlead stop n3");
@@ -698,7 +698,8 @@ static void test_recover_is_named_only_if_a_majority_may_have_lost_its_data(void
     exam = make_partition();
     for (unsigned k = 1; k < 3; k++) {
         silence(exam, k);
-        snprintf(exam->survey.views[k].problem, FL__PROBLEM_SIZE, "its certificate has expired");
+        exam->survey.views[k].problem = (struct fl__problem){
+            .cause = FL__CAUSE_TLS, .tls = FL__TLS_EXPIRED, .text = "its certificate has expired"};
     }
     ASSERT_FOUND(exam, 4002, 4023, 4023);
     assert_false(any_finding_says("recover"));

@@ -24,7 +24,9 @@ static void add_node(struct fl__survey *survey, const char *name, const char *ro
     snprintf(view->name, sizeof view->name, "%s", name);
     snprintf(view->address, sizeof view->address, "10.0.0.%u:7600", survey->count);
     snprintf(view->role, sizeof view->role, "%s", role != NULL ? role : "");
-    snprintf(view->problem, sizeof view->problem, "%s", role == NULL ? "nothing listens there" : "");
+    fl__problem_clear(&view->problem);
+    if (role == NULL)
+        fl__problem_set(&view->problem, FL__CAUSE_NOT_LISTENING, "nothing listens there");
     view->term = 7;
     view->commit = view->applied = 84122;
     view->vitals = (struct fl__vitals){.writes = writes, .writes_p99_us = 1000 + writes, .reads = 5};
