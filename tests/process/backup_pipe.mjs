@@ -106,6 +106,34 @@ async function aKilledReaderLeavesNothing() {
   }
 }
 
+// Each packer is the real program. The error names it, and does not cast doubt on the backup.
+function wrappersAreNamed() {
+  const gpg = 'gpg --homedir . --batch --no-autostart --no-symkey-cache --s2k-count 65536 --passphrase a -c';
+  const packers = [
+    ...['gzip', 'xz', 'bzip2', 'lz4', 'base64'].map((name) => [name, `${name} < packed`]),
+    ['base64', 'head -c 9000 plain | base64'],
+    ['zip', 'zip -q - packed'],
+    ['tar', 'tar -c packed'],
+    ['tar', 'tar -c packed | zstd'],
+    ['openssl', 'openssl enc -aes-256-cbc -pbkdf2 -k a < packed'],
+    ['gpg', `${gpg} < packed`],
+    ['gpg', `${gpg} --armor < packed`],
+  ];
+  const readers = ['backup verify wrapped', 'backup show wrapped', 'backup restore wrapped --dir cut'];
+  readers.push('backup restore - --dir cut < <(cat wrapped)', 'up 1 --restore wrapped --dir none');
+  for (const [name, packer] of packers) {
+    if (shell(`set -o pipefail; ${packer} > wrapped`).status === 127) continue;
+    for (const reader of readers) {
+      const { status, stderr } = shell(`fairlead ${reader}`);
+      assert.equal(status, 1, stderr);
+      assert.match(stderr, new RegExp(`cannot be used: it is .*${name}.*\\n +do +unpack it with `), packer);
+      assert.doesNotMatch(stderr, /damaged/);
+    }
+  }
+  must(`{ head -c 257 plain; printf ustar; tail -c +263 plain; } > wrapped`);
+  assert.match(shell('fairlead backup verify wrapped').stderr, /damaged/);
+}
+
 function zstdAgrees() {
   assert.match(must('zstd -lv packed 2>&1'), /Frames: 1\b[^]*Check: XXH64/);
   must('zstd -dc packed > unpacked && fairlead backup verify unpacked');
@@ -152,6 +180,7 @@ try {
   await allReadersUnpack();
   streamsAreWholeOrRefused();
   await aKilledReaderLeavesNothing();
+  wrappersAreNamed();
   if (has('zstd')) zstdAgrees();
   if (has('age')) ageAgrees();
   if (!missing.includes('age') && has('rclone')) theManualsPipesWork();

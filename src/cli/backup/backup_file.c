@@ -79,6 +79,8 @@ static const char *examine(const char *path, const struct fl__backup_summary *fe
     const int result = fl__backup_examine_file(path, &how, &found, &report);
     if (result == FL_EDAMAGED)
         return "it is not a backup, or it is damaged";
+    if (result == FL_EINVAL)
+        return "it is not a backup, or another program has packed it";
     if (result != FL_OK)
         return result == FL_EVERSION ? "it is a backup of a newer version" : "it cannot be read";
     *is_backup = true;

@@ -4,6 +4,8 @@
 #include "cli/backup/only_feeds.h"
 #include "cli/backup/spool.h"
 #include "cli/backup/unpack.h"
+#include "cli/common/advice.h"
+#include "cli/common/file_wrapper.h"
 #include "keyspace/store/snapshot_format.h"
 
 #include <errno.h>
@@ -15,8 +17,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define AGE_MAGIC "age-encr"
-#define START_SIZE 8
+#define START_SIZE FL__WRAPPER_START_SIZE
+
+static const char stdin_name[] = "on stdin";
 
 struct fl__backup_input {
     struct fl_io_vtable vtable; /* The engine's, with three functions replaced. It comes first. */
@@ -125,13 +128,30 @@ static bool begins_with(const char start[START_SIZE], const char *magic)
     return memcmp(start, magic, strlen(magic)) == 0;
 }
 
+/* Refuses data that is recognisably something else than a plain backup. */
+static int check_kind(struct fl_error_report *report, const char *name, const char start[START_SIZE])
+{
+    const struct fl__file_wrapper *wrapper = fl__file_wrapper_find(start, START_SIZE);
+    char why[400], word[FL__WORD_SIZE];
+    if (begins_with(start, "REDIS") || begins_with(start, "VALKEY"))
+        snprintf(why, sizeof why,
+                 "it is an RDB file, not a backup of Fairlead\n"
+                 "  do     start a cluster, and copy the keys into it: fairlead import %.260s",
+                 name == stdin_name ? "FILE" : fl__shell_word(name, word, sizeof word));
+    else if (wrapper != NULL && !begins_with(start, FL__SNAPSHOT_MAGIC)) /* A value may look like tar. */
+        snprintf(why, sizeof why, "it is %s\n  do     unpack it with %s, and use the result", wrapper->what,
+                 wrapper->command);
+    else
+        return FL_OK;
+    return refuse(report, FL_EINVAL, name, why);
+}
+
 static int refuse_start(struct fl_error_report *report, const char *name, const char start[START_SIZE])
 {
-    return refuse(
-        report, FL_EDAMAGED, name,
-        begins_with(start, AGE_MAGIC)
-            ? "it is encrypted\n  do     age --decrypt --identity KEY FILE | fairlead backup verify -"
-            : "it is not a backup, or a part of it is missing or damaged");
+    const int error = check_kind(report, name, start);
+    return error != FL_OK
+               ? error
+               : refuse(report, FL_EDAMAGED, name, "it is not a backup, or its beginning is damaged");
 }
 
 /* Replaces the input's descriptor by that of a copy. Other data than a backup is refused at its start. */
@@ -161,12 +181,15 @@ static int open_file(struct fl__backup_input *input, const char *path, const cha
 {
     struct stat about;
     const bool is_stdin = strcmp(path, "-") == 0;
-    input->name = is_stdin ? "on stdin" : path;
+    input->name = is_stdin ? stdin_name : path;
     /* Opening a named pipe waits for its writer, which is only wanted if the pipe is to be read. */
     input->file = is_stdin ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
                            : open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | (spool == NULL ? O_NONBLOCK : 0));
     if (input->file < 0 || fstat(input->file, &about) != 0)
         return refuse_errno(report, input->name);
+    if (S_ISDIR(about.st_mode))
+        return refuse(report, FL_EINVAL, input->name,
+                      "it is a directory\n  do     name the file that `backup save` has written");
     if (!S_ISREG(about.st_mode) || lseek(input->file, 0, SEEK_CUR) != 0) {
         const int error = spool != NULL ? store_stream(input, spool, report)
                                         : refuse(report, FL_EINVAL, input->name,
@@ -185,15 +208,14 @@ static int maybe_unpack(struct fl__backup_input *input, struct fl_error_report *
     char start[START_SIZE] = "";
     if (read_plain(input->file, start, sizeof start, 0) < 0)
         return refuse_errno(report, input->name);
-    if (begins_with(start, AGE_MAGIC))
-        return refuse_start(report, input->name, start);
     if (!begins_with(start, FL__ZSTD_MAGIC))
-        return FL_OK;
+        return check_kind(report, input->name, start);
     input->unpack = fl__unpack_create(input->file);
     if (input->unpack == NULL)
         return refuse(report, FL_ENOMEM, input->name, fl_error_text(FL_ENOMEM));
+    memset(start, 0, sizeof start);
     int64_t size = fl__unpack_read(input->unpack, start, sizeof start, 0);
-    if (size >= 0 && (size < START_SIZE || !begins_with(start, FL__SNAPSHOT_MAGIC)))
+    if (size >= 0 && !begins_with(start, FL__SNAPSHOT_MAGIC))
         return refuse_start(report, input->name, start);
     if (size >= 0)
         size = fl__unpack_scan(input->unpack);

@@ -20,7 +20,8 @@ struct fl__backup_facts {
 };
 
 /* Opens `path`; "-" is stdin. A pipe is first read to its end, into a file without a name in the directory
- * `spool`; with NULL there, a pipe is refused. Errors as for fl_backup_read(); *out is NULL then. */
+ * `spool`; with NULL there, a pipe is refused. Errors as for fl_backup_read(), and FL_EINVAL for
+ * another kind of file; *out is NULL then. */
 FL_MUST_USE int fl__backup_input_open(struct fl__backup_input **out, const char *path, const char *spool,
                                       struct fl_error_report *report);
 void fl__backup_input_close(struct fl__backup_input *input); /* NULL is allowed. */

@@ -5,7 +5,6 @@
 #include "cli/backup/eviction_notice.h"
 #include "cli/backup/input.h"
 #include "cli/backup/record.h"
-#include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
 #include "cli/common/node_access.h"
@@ -17,7 +16,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 /* The report's first line is what happened; the others are facts. */
 int fl__backup_complain(const struct fl_error_report *report)
@@ -39,48 +37,11 @@ int fl__backup_complain(const struct fl_error_report *report)
 
 /* ------------------------------------------------------------------------------------------------ opening */
 
-static bool is_rdb_file(const char *path)
-{
-    char head[sizeof "VALKEY"] = "";
-    FILE *file = fopen(path, "rbe");
-    if (file == NULL)
-        return false;
-    const bool is_read = fread(head, sizeof head - 1, 1, file) == 1;
-    (void)fclose(file);
-    return is_read && (strncmp(head, "REDIS", strlen("REDIS")) == 0 || strcmp(head, "VALKEY") == 0);
-}
-
-static void say_rdb_file(const char *path)
-{
-    char program[FL__WORD_SIZE], word[FL__WORD_SIZE];
-    fl__program(program);
-    fl__say_error(FL__CODE_FILE, "%s is an RDB file, not a backup of Fairlead", path);
-    fl__say_fact("do", "start a cluster, and copy the keys into it: %s import %s", program,
-                 fl__shell_word(path, word, sizeof word));
-}
-
-/* False, with an error, for what users mistake for a backup. */
-static bool may_be_backup(const char *path)
-{
-    struct stat about;
-    if (strcmp(path, "-") == 0 || stat(path, &about) != 0)
-        return true;
-    if (S_ISREG(about.st_mode) && is_rdb_file(path)) {
-        say_rdb_file(path);
-        return false;
-    }
-    if (!S_ISDIR(about.st_mode))
-        return true;
-    fl__say_error(FL__CODE_FILE, "%s is a directory, not a backup", path);
-    fl__say_fact("do", "name the file that `backup save` has written");
-    return false;
-}
-
 struct fl__backup_input *fl__backup_open_input(const char *path, const char *spool)
 {
-    struct fl__backup_input *input = NULL;
+    struct fl__backup_input *input;
     struct fl_error_report report;
-    if (may_be_backup(path) && fl__backup_input_open(&input, path, spool, &report) != FL_OK)
+    if (fl__backup_input_open(&input, path, spool, &report) != FL_OK)
         (void)fl__backup_complain(&report);
     return input;
 }

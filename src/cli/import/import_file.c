@@ -8,6 +8,7 @@
 
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
+#include "cli/common/file_wrapper.h"
 #include "cli/common/message.h"
 #include "cli/common/value.h"
 #include "cli/import/import.h"
@@ -106,20 +107,12 @@ static bool map_file(struct fl__import_file *file, const char *path)
 /* Says what a file is that does not begin as an RDB file does. */
 static void say_other_kind(const char *path, struct fl__bytes all)
 {
-    static const struct {
-        const char *magic, *what, *program;
-    } packed[] = {{"\x1f\x8b", "gzip", "gunzip"},       {"\x28\xb5\x2f\xfd", "zstd", "unzstd"},
-                  {"\3757zXZ", "xz", "unxz"},           {"BZh", "bzip2", "bunzip2"},
-                  {"\x04\x22\x4d\x18", "lz4", "unlz4"}, {"PK\3\4", "zip", "unzip"}};
+    const struct fl__file_wrapper *wrapper = fl__file_wrapper_find(all.data, all.size);
     char word[FL__WORD_SIZE];
-    for (size_t k = 0; k < sizeof packed / sizeof *packed; k++) {
-        if (!fl__rdb_begins_with(all, packed[k].magic))
-            continue;
-        fl__say_fact("now", "it is compressed with %s", packed[k].what);
-        fl__say_fact("do", "unpack it with %s, and import the result", packed[k].program);
-        return;
-    }
-    if (fl__rdb_begins_with(all, FL__SNAPSHOT_MAGIC)) {
+    if (wrapper != NULL) {
+        fl__say_fact("now", "it is %s", wrapper->what);
+        fl__say_fact("do", "unpack it with %s, and import the result", wrapper->command);
+    } else if (fl__rdb_begins_with(all, FL__SNAPSHOT_MAGIC)) {
         fl__say_fact("now", "it is a backup of Fairlead");
         fl__say_fact("do", "to begin a new cluster with it, see fairlead backup restore --help");
         fl__say_fact("or", "convert it, and import the result: fairlead export dump.rdb --from-backup %s",
