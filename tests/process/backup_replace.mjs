@@ -76,6 +76,7 @@ async function otherCluster() {
   await second.up();
   await expectKept(second, /backup of another cluster/, 0);
   await rotation.sparesAnotherCluster(second);
+  await rotation.removesAFormerCluster(second);
   await send(second, 'MSET', 'c', '3', 'd', '4');
   const remedy = await expectKept(second, /backup of another cluster/, 2);
   assert.equal(readdirSync(backups).length, 3, 'runs that nobody looks after share one more file');

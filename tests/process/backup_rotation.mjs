@@ -57,6 +57,7 @@ export class Rotation {
     const first = await this.save(cluster);
     const date = new Date(first.wall_us / 1000).toISOString().replace(/[-:]|\.\d+/g, '');
     assert.equal(first.name, `fairlead-${date}-${first.cluster_id.slice(0, 8)}-${first.index}.backup`);
+    this.formerId = first.cluster_id.slice(0, 8);
     writeFileSync(this.path('notes'), 'text');
     copyFileSync(first.file, this.path('monthly.backup'));
     copyFileSync(first.file, this.path(first.name.replace(/-\d{8}T/, '-20010101T')));
@@ -138,6 +139,37 @@ export class Rotation {
     const first = await this.save(cluster, { keep: 1 });
     assert.match(first.stderr, /backups of another cluster/);
     this.latest = await this.save(cluster, { keep: 1, removed: [first.name] });
+  }
+
+  // In a copy of the directory. The cluster has no keys at first, so its backups replace nothing.
+  async removesAFormerCluster(cluster) {
+    const copy = Object.assign(new Rotation(`${this.directory} copy`), { known: true });
+    cpSync(this.directory, copy.directory, { recursive: true, verbatimSymlinks: true });
+    const [own, id] = [this.latest.cluster_id, this.formerId];
+    const entry = (name) => Number(name.split(/[-.]/)[3]);
+    const former = copy.list().filter((name) => name.includes(id) && !/-2\.backup|-20010101T/.test(name));
+    const latest = former.sort((a, b) => entry(a) - entry(b)).pop();
+    const removing = (name) => ({ keep: 99, options: ['--remove-cluster', name] });
+    assert.ok(former.length > 2);
+    for (const wrong of [own, id.slice(0, 7)])
+      assert.equal((await cluster.command(...copy.words(cluster, 99), '--remove-cluster', wrong)).code, 2);
+    await copy.save(cluster, removing('00000000'));
+    await copy.namesTheFilesThatFillTheDisk(cluster, id, latest);
+    assert.match((await copy.save(cluster, { ...removing(id), removed: former })).stderr, /stays until/);
+    await send(cluster, 'SET', 'key', '1');
+    await copy.save(cluster, removing(id));
+    await copy.save(cluster, { ...removing(id), removed: [latest] });
+    await send(cluster, 'DEL', 'key');
+  }
+
+  // This needs the right to mount.
+  async namesTheFilesThatFillTheDisk(cluster, id, name) {
+    const script = `mount -t tmpfs -o size=4k none "$0" && echo full > "$0/${name}" && echo mounted && exec "$@"`;
+    const words = ['--mount', 'sh', '-c', script, this.directory, cluster.binary, ...this.words(cluster, 1)];
+    const { status, stdout, stderr } = spawnSync('unshare', words, { encoding: 'utf8' });
+    if (!stdout?.includes('mounted')) return;
+    assert.equal(status, 1, stderr);
+    assert.match(stderr, new RegExp(`another cluster[^]*${name}[^]*--remove-cluster ${id}`));
   }
 
   // The node goes back to an older copy of its disk.

@@ -19,9 +19,10 @@
 
 #define OPEN_TRIES_MAX 100
 
-static bool say_failed(const struct fl__part_file *part, const char *what)
+static bool say_failed(struct fl__part_file *part, const char *what)
 {
     const int error = errno;
+    part->is_full = error == ENOSPC || error == EDQUOT;
     fl__progress_end(part->progress);
     fl__say_error(FL__CODE_FILE, "the %s cannot be %s: %s", part->noun, what,
                   part->path != NULL ? part->path : "stdout");

@@ -16,6 +16,7 @@ struct fl__part_file {
     char *path;                    /* NULL: the bytes go to stdout. */
     int file;
     bool is_open; /* Of a file, and so this run holds the lock. */
+    bool is_full; /* The disk or the quota has no more room. */
     bool is_kept; /* The file is complete or renamed, so closing does not remove it. */
 };
 

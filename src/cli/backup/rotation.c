@@ -10,6 +10,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -55,10 +56,14 @@ static bool has_form(const char *name)
            is_ending(name + index_at + strspn(name + index_at, DIGITS));
 }
 
+static bool is_named_after(const struct fl__rotation_file *file, const char *cluster_id)
+{
+    return strncmp(file->name + CLUSTER_AT, cluster_id, 8) == 0;
+}
+
 static bool say_failed(const char *what, const char *path)
 {
     const int error = errno;
-    fflush(stdout);
     fl__say_error(FL__CODE_FILE, "%s cannot be %s", path, what);
     fl__say_cause(error);
     return false;
@@ -117,13 +122,19 @@ static bool add_file(struct fl__rotation *rotation, const char *name)
     return true;
 }
 
+static bool is_regular(DIR *list, const char *name)
+{
+    struct stat about;
+    return fstatat(dirfd(list), name, &about, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(about.st_mode);
+}
+
 bool fl__rotation_list(struct fl__rotation *rotation, const char *path)
 {
-    const char *own = strrchr(path, '/') + 1;
+    const char *own = path != NULL ? strrchr(path, '/') + 1 : "";
     DIR *list = opendir(rotation->directory);
-    bool is_listed = list != NULL && add_file(rotation, own);
+    bool is_listed = list != NULL && (path == NULL || add_file(rotation, own));
     for (const struct dirent *entry; is_listed && (entry = readdir(list)) != NULL;)
-        if (has_form(entry->d_name) && strcmp(entry->d_name, own) != 0)
+        if (has_form(entry->d_name) && strcmp(entry->d_name, own) != 0 && is_regular(list, entry->d_name))
             is_listed = add_file(rotation, entry->d_name);
     if (!is_listed)
         (void)say_failed("listed", rotation->directory);
@@ -191,30 +202,38 @@ void fl__rotation_plan(struct fl__rotation *rotation, uint64_t keep)
 
 /* ------------------------------------------------------------------------------------------------ running */
 
+/* Without a `fresh` backup, each intact file that has its proper name is FL__ROTATION_OWN. */
 static void examine(const char *directory, struct fl__rotation_file *file, const struct fl_backup *fresh)
 {
-    char path[PATH_MAX + FL__ROTATION_NAME_SIZE], cluster[33];
+    char path[PATH_MAX + FL__ROTATION_NAME_SIZE];
     struct fl__backup_facts found;
     struct fl_error_report report;
-    struct stat about;
     snprintf(path, sizeof path, "%s/%s", directory, file->name);
-    fl__cluster_id_text(fresh->cluster_id, cluster);
-    if (lstat(path, &about) != 0 || !S_ISREG(about.st_mode))
-        return;
-    if (strncmp(file->name + CLUSTER_AT, cluster, 8) != 0) {
-        file->kind = FL__ROTATION_FOREIGN;
-        return;
-    }
     const int error = fl__backup_examine_file(path, &whole, &found, &report);
     if (error == FL_OK) {
-        file->kind = fl__rotation_judge(file->name, &found.head, fresh);
+        file->kind = fl__rotation_judge(file->name, &found.head, fresh != NULL ? fresh : &found.head);
         file->index = found.head.index;
-        file->has_keys = fl__backup_summarize(&found).keys > 0;
+        file->has_keys = file->kind == FL__ROTATION_OWN && fl__backup_summarize(&found).keys > 0;
     } else if (error != FL_ENOENT) {
         file->kind = FL__ROTATION_UNUSABLE;
         fprintf(stderr, "warning: %.*s\n", (int)strcspn(report.text, "\n"), report.text);
-        fl__say_fact("now", "the file stays, and does not count as a backup");
+        fl__say_fact("now", "the file does not count as a backup");
     }
+}
+
+/* The oldest file goes first. */
+static bool remove_surplus(struct fl__rotation *rotation)
+{
+    char path[PATH_MAX + FL__ROTATION_NAME_SIZE];
+    bool is_done = true;
+    for (size_t k = rotation->count; k-- > 0;) {
+        struct fl__rotation_file *file = &rotation->files[k];
+        snprintf(path, sizeof path, "%s/%s", rotation->directory, file->name);
+        file->is_removed = file->is_surplus && unlink(path) == 0;
+        if (file->is_surplus && !file->is_removed && errno != ENOENT)
+            is_done = say_failed("removed", path);
+    }
+    return is_done;
 }
 
 static void say_conflicts(const struct fl__rotation *rotation)
@@ -233,7 +252,7 @@ static void say_kept(const struct fl__rotation *rotation, const struct fl__backu
 {
     const size_t foreign = count_kind(rotation, FL__ROTATION_FOREIGN);
     if (foreign > 0)
-        fprintf(stderr, "  %s also has %zu backup%s of another cluster, which this one never removes\n",
+        fprintf(stderr, "  %s also has %zu backup%s of another cluster: see --remove-cluster\n",
                 rotation->directory, foreign, foreign == 1 ? "" : "s");
     const bool is_empty = fl__backup_summarize(fresh).keys == 0;
     for (size_t k = 0; k < rotation->count && is_empty; k++) {
@@ -246,10 +265,15 @@ static void say_kept(const struct fl__rotation *rotation, const struct fl__backu
 
 bool fl__rotation_run(struct fl__rotation *rotation, const struct fl__backup_facts *fresh, uint64_t keep)
 {
-    char path[PATH_MAX + FL__ROTATION_NAME_SIZE];
+    char cluster[33];
+    fl__cluster_id_text(fresh->head.cluster_id, cluster);
     fflush(stdout);
-    for (size_t k = 0; k < rotation->count; k++)
-        examine(rotation->directory, &rotation->files[k], &fresh->head);
+    for (size_t k = 0; k < rotation->count; k++) {
+        if (is_named_after(&rotation->files[k], cluster))
+            examine(rotation->directory, &rotation->files[k], &fresh->head);
+        else
+            rotation->files[k].kind = FL__ROTATION_FOREIGN;
+    }
     if (rotation->files[0].kind != FL__ROTATION_OWN) {
         fl__say_error(FL__CODE_FILE, "no backup was removed: the new one, %s, cannot be read again",
                       rotation->files[0].name);
@@ -261,13 +285,60 @@ bool fl__rotation_run(struct fl__rotation *rotation, const struct fl__backup_fac
         return false;
     }
     say_kept(rotation, fresh);
-    bool is_done = true;
-    for (size_t k = rotation->count; k-- > 0;) {
-        struct fl__rotation_file *file = &rotation->files[k];
-        snprintf(path, sizeof path, "%s/%s", rotation->directory, file->name);
-        file->is_removed = file->is_surplus && unlink(path) == 0;
-        if (file->is_surplus && !file->is_removed && errno != ENOENT)
-            is_done = say_failed("removed", path);
+    return remove_surplus(rotation);
+}
+
+/* ----------------------------------------------------------------------------------------- other clusters */
+
+static bool has_backup_with_keys(struct fl__rotation *rotation, const char *cluster_id)
+{
+    for (size_t k = 0; k < rotation->count; k++) {
+        if (is_named_after(&rotation->files[k], cluster_id))
+            examine(rotation->directory, &rotation->files[k], NULL);
+        if (is_named_after(&rotation->files[k], cluster_id) && rotation->files[k].has_keys)
+            return true;
     }
-    return is_done;
+    return false;
+}
+
+bool fl__rotation_remove_cluster(struct fl__rotation *rotation, const char *former_id, const char *own_id)
+{
+    if (!fl__rotation_list(rotation, NULL))
+        return false;
+    for (size_t k = 0; k < rotation->count; k++)
+        if (is_named_after(&rotation->files[k], former_id))
+            examine(rotation->directory, &rotation->files[k], NULL);
+    if (count_kind(rotation, FL__ROTATION_IGNORED) == rotation->count)
+        return true;
+    bool has_better = has_backup_with_keys(rotation, own_id);
+    qsort(rotation->files, rotation->count, sizeof *rotation->files, compare_files);
+    for (size_t k = 0; k < rotation->count; k++) {
+        struct fl__rotation_file *file = &rotation->files[k];
+        if (!is_named_after(file, former_id) || file->kind == FL__ROTATION_IGNORED)
+            continue;
+        file->is_surplus = has_better;
+        if (!has_better)
+            fprintf(stderr, "  %s stays until this cluster has a backup with keys there\n", file->name);
+        has_better |= file->has_keys;
+    }
+    return remove_surplus(rotation);
+}
+
+void fl__rotation_say_others(const char *directory, const char *own_id)
+{
+    struct fl__rotation rotation = {.directory = directory};
+    const char *other_id = NULL;
+    (void)fl__rotation_list(&rotation, NULL);
+    for (size_t k = 0; k < rotation.count; k++) {
+        if (is_named_after(&rotation.files[k], own_id))
+            continue;
+        if (other_id == NULL)
+            fl__say_fact("now", "backups of another cluster take up room in %s:", directory);
+        fl__say_fact("", "%s", rotation.files[k].name);
+        other_id = rotation.files[k].name + CLUSTER_AT;
+    }
+    if (other_id != NULL)
+        fl__say_fact("or", "if you no longer need those of cluster %.8s, add --remove-cluster %.8s", other_id,
+                     other_id);
+    fl__rotation_release(&rotation);
 }

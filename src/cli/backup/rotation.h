@@ -5,7 +5,7 @@
  * DATE is that of the state, as in 20261226T030001Z. CLUSTER is the beginning of the cluster id, and INDEX
  * the last entry. NUMBER, from 2 on, appears only if another file has the name.
  *
- * A file is removed only if it has the name that its content gives, is intact, and holds an earlier state of
+ * Rotation removes a file only if it has the name that its content gives, is intact, and holds an earlier state of
  * the new backup's log; and only if enough later backups of that log are intact too. The order is that of the
  * log, so no clock matters. Decision 087 has the reasons. */
 #ifndef FL_CLI_BACKUP_ROTATION_H
@@ -22,7 +22,7 @@ enum fl__rotation_kind {
     FL__ROTATION_FOREIGN,  /* A backup of another cluster. */
     FL__ROTATION_CONFLICT, /* A backup of this cluster that the new one does not descend from. */
     FL__ROTATION_UNUSABLE, /* It is damaged, unreadable, or of a newer version. */
-    FL__ROTATION_IGNORED,  /* It is no regular file, is gone, or was given this name by somebody else. */
+    FL__ROTATION_IGNORED,  /* It is gone, or was given this name by somebody else. */
 };
 
 struct fl__rotation_file {
@@ -33,7 +33,7 @@ struct fl__rotation_file {
     bool is_surplus, is_removed;
 };
 
-/* The files of a directory whose names have the form above, without the disputed ones. */
+/* The regular files of a directory whose names have the form above, without the disputed ones. */
 struct fl__rotation {
     const char *directory;
     struct fl__rotation_file *files;
@@ -46,11 +46,16 @@ char *fl__rotation_prepare(const char *directory, const char *cluster_id);
 /* The path for a new backup, to be freed; NULL: no memory. *is_there: it holds that state already. */
 char *fl__rotation_choose(const char *directory, const struct fl__backup_facts *fresh, bool is_disputed,
                           bool *is_there);
-/* Lists the directory, and adds the file `path`. The caller holds the lock of the temporary file, so no later
- * run's backup is among them. False: the error was printed. */
+/* Lists the directory, and adds the file `path` unless that is NULL. The caller holds the lock of the temporary
+ * file, so no later run's backup is among them. False: the error was printed. */
 bool fl__rotation_list(struct fl__rotation *rotation, const char *path);
 /* Reads the listed files, and removes the surplus ones. False: something needs attention, and was printed. */
 bool fl__rotation_run(struct fl__rotation *rotation, const struct fl__backup_facts *fresh, uint64_t keep);
+/* Lists the directory, and removes the backups of a former cluster. Its latest intact one with keys stays,
+ * unless the cluster `own_id` has such a backup there. Returns as fl__rotation_run() does. */
+bool fl__rotation_remove_cluster(struct fl__rotation *rotation, const char *former_id, const char *own_id);
+/* Adds to an error about a full disk: the backups of other clusters, and how to remove them. */
+void fl__rotation_say_others(const char *directory, const char *own_id);
 void fl__rotation_release(struct fl__rotation *rotation);
 
 /* The steps of a run that use no file. The first one judges an intact backup. */

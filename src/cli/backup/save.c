@@ -47,6 +47,7 @@ struct saving {
     struct fl__backup_summary fetched;
     struct fl__backup_place place;
     struct fl__rotation rotation; /* Empty: no file is to be removed. */
+    struct fl__rotation former;   /* The files that --remove-cluster has looked at. */
     struct fl__progress progress;
     fl_time_us asked_at, began_at; /* With the snapshot, and with the copy. */
 };
@@ -224,6 +225,13 @@ static void say_files(const struct fl__rotation *rotation)
     }
 }
 
+static void add_removed(cJSON *names, const struct fl__rotation *rotation)
+{
+    for (size_t k = rotation->count; names != NULL && k-- > 0;)
+        if (rotation->files[k].is_removed)
+            cJSON_AddItemToArray(names, cJSON_CreateString(rotation->files[k].name));
+}
+
 static void print_saved(const struct saving *saving)
 {
     cJSON *json = fl__backup_json(saving->place.path, &saving->facts);
@@ -234,9 +242,8 @@ static void print_saved(const struct saving *saving)
     if (saving->place.objection != NULL)
         cJSON_AddStringToObject(json, "kept", saving->target);
     cJSON *removed = saving->directory != NULL ? cJSON_AddArrayToObject(json, "removed") : NULL;
-    for (size_t k = saving->rotation.count; removed != NULL && k-- > 0;)
-        if (saving->rotation.files[k].is_removed)
-            cJSON_AddItemToArray(removed, cJSON_CreateString(saving->rotation.files[k].name));
+    add_removed(removed, &saving->former);
+    add_removed(removed, &saving->rotation);
     fl__backup_json_print(json);
 }
 
@@ -246,7 +253,6 @@ static void print_saved(const struct saving *saving)
 static int save(struct saving *saving)
 {
     const bool is_json = fl__backup_wants_json(saving->settings);
-    saving->has_rival = fl__succession_find(saving->survey) != NULL;
     if (!copy(saving) || (!is_for_stdout(saving) && !finish(saving)))
         return FL__EXIT_REFUSED;
     if (!is_json && !is_for_stdout(saving))
@@ -271,6 +277,13 @@ static bool has_leader(const struct fl__survey *survey)
     return survey->leader < survey->count && survey->health != FL__UNAVAILABLE;
 }
 
+static int refuse_usage(const char *problem, const char *remedy)
+{
+    fl__say_error(FL__CODE_USAGE, "%s", problem);
+    fl__say_fact("do", "%s", remedy);
+    return FL__EXIT_USAGE;
+}
+
 /* A stopped node serves no snapshot. Its copy has a new cluster id, and no old member dials it. */
 static int refuse_stopped(const struct fl__survey *survey, const char *program)
 {
@@ -288,12 +301,27 @@ static int refuse_stopped(const struct fl__survey *survey, const char *program)
     return FL__EXIT_REFUSED;
 }
 
+/* This comes before the backup, which may need the room. A failure does not prevent the backup. */
+static bool remove_former(struct saving *saving, const char *former_id)
+{
+    const bool is_done = fl__rotation_remove_cluster(&saving->former, former_id, saving->survey->cluster_id);
+    for (size_t k = 0; k < saving->former.count; k++)
+        if (saving->former.files[k].is_removed)
+            fprintf(stderr, "  removed %s (--remove-cluster)\n", saving->former.files[k].name);
+    return is_done;
+}
+
 /* The lock is taken before the snapshot, so the backups of two runs arrive in the order of the log. */
 static int run_steps(struct saving *saving, const char *program)
 {
     const struct fl__view *witness = fl__succession_find(saving->survey);
     if (witness != NULL && !has_leader(saving->survey) && !fl__succession_both_serve(saving->survey, witness))
         return refuse_stopped(saving->survey, program);
+    const char *former_id = fl__settings_text(saving->settings, "remove-cluster");
+    if (former_id != NULL && strncmp(former_id, saving->survey->cluster_id, 8) == 0)
+        return refuse_usage("--remove-cluster names the cluster that is being backed up",
+                            "name a former cluster, or leave the option out");
+    saving->has_rival = witness != NULL;
     /* This comes before the backup, so that a job whose backups always fail raises the alert too. */
     if (fl__settings_given(saving->settings, "max-age") && has_leader(saving->survey))
         fl__backup_record_max_age(saving->survey, saving->asker,
@@ -301,9 +329,12 @@ static int run_steps(struct saving *saving, const char *program)
     if (!open_output(saving))
         return FL__EXIT_REFUSED;
     saving->has_leader = has_leader(saving->survey);
-    const int code =
-        saving->has_leader ? fl__snapshot_take(saving->survey, saving->asker, program) : FL__EXIT_OK;
-    return code == FL__EXIT_OK ? save(saving) : code;
+    int code = saving->has_leader ? fl__snapshot_take(saving->survey, saving->asker, program) : FL__EXIT_OK;
+    if (code != FL__EXIT_OK)
+        return code;
+    const bool is_tidy = former_id == NULL || !may_remove(saving) || remove_former(saving, former_id);
+    code = save(saving);
+    return code == FL__EXIT_OK && !is_tidy ? FL__EXIT_DEGRADED : code;
 }
 
 static bool names_stdout(const struct fl__command_line *call)
@@ -323,21 +354,17 @@ static int act(struct fl__survey *survey, const struct fl__asker *asker, const s
         .keep = fl__settings_given(settings, "keep") ? fl__settings_number(settings, "keep") : 0,
         .part = {.noun = "backup", .progress = &saving.progress},
         .asked_at = fl__now()};
-    saving.rotation.directory = saving.directory;
+    saving.rotation.directory = saving.former.directory = saving.directory;
     const int code = run_steps(&saving, call->program);
+    if (saving.part.is_full && saving.directory != NULL)
+        fl__rotation_say_others(saving.directory, survey->cluster_id);
     fl__compressor_destroy(saving.compressor);
     fl__part_file_close(&saving.part);
     fl__fetch_release(&saving.fetch);
     fl__rotation_release(&saving.rotation);
+    fl__rotation_release(&saving.former);
     free(saving.place.path);
     return code;
-}
-
-static int refuse_usage(const char *problem, const char *remedy)
-{
-    fl__say_error(FL__CODE_USAGE, "%s", problem);
-    fl__say_fact("do", "%s", remedy);
-    return FL__EXIT_USAGE;
 }
 
 /* A bare 26 is more probably meant as hours than as seconds. Less than a second would be stored as 0. */
@@ -352,12 +379,16 @@ static bool is_max_age_clear(const struct fl__settings *settings)
 static int run_backup_save(const struct fl__command_line *call)
 {
     const bool has_directory = fl__settings_given(&call->settings, "into");
+    const char *former_id = fl__settings_text(&call->settings, "remove-cluster");
     if (has_directory == (call->argument_count > 0))
         return refuse_usage(has_directory ? "`backup save` takes FILE or --into, not both"
                                           : "`backup save` needs FILE, or --into DIR",
                             "name a file, or - for stdout; or a directory: --into DIR --keep 7");
     if (!has_directory && fl__settings_given(&call->settings, "keep"))
         return refuse_usage("--keep counts the backups in a directory", "replace FILE by --into DIR");
+    if (former_id != NULL && (!has_directory || strspn(former_id, "0123456789abcdef") < 8))
+        return refuse_usage("--remove-cluster needs --into, and the first 8 digits of a cluster id",
+                            "take them from a backup's name: fairlead-DATE-CLUSTER-ENTRY.backup");
     if (!is_max_age_clear(&call->settings))
         return refuse_usage("--max-age needs a unit, and at least one second",
                             "write it as in 90m, 26h or 8d; 0 turns the alert off");
@@ -387,6 +418,11 @@ static const struct fl__option backup_save_options[] = {
      .min = 1,
      .shown = "all",
      .help = "with --into: how many backups stay"},
+    {.name = "remove-cluster",
+     .kind = FL__NAME,
+     .value = "ID",
+     .local = true,
+     .help = "with --into: remove the backups of this former cluster"},
     {.name = "compress", .kind = FL__FLAG, .local = true, .help = "compress the backup with zstd"},
     {.name = "max-age",
      .kind = FL__SECONDS,
@@ -422,7 +458,8 @@ const struct fl__verb fl__verb_backup_save = {
         "backup, one of another cluster, or any other file is kept, and the new backup is saved beside "
         "it.\n\n"
         "With --into and --keep, older backups of this cluster are removed from DIR once N later ones are "
-        "verified. Damaged backups, those of other clusters, and all other files stay.\n\n"
+        "verified. Damaged backups, those of other clusters, and all other files stay. --remove-cluster "
+        "removes those of a former cluster; its latest one stays until this cluster has a backup with keys.\n\n"
         "Exit: 0 there is a new backup, 1 it failed, 4 no node answers, 5 saved, but beside FILE; or old "
         "backups could not be removed; or there is no leader, so it is an older snapshot; or nodes have "
         "different data, and it is not known which is right; or both a recovered cluster and the old one exist.",
