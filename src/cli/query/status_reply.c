@@ -1,28 +1,109 @@
 /* status_reply.c - parses a node's JSON answer to FAIRLEAD STATUS into the views of a survey. */
 #include "cli/query/status_reply.h"
 
+#include "base/json.h"
+#include "cli/common/value.h"
 #include "cli/query/survey.h"
 
-#include <cjson/cJSON.h>
 #include <stdio.h>
 #include <string.h>
 
-static void read_text(const cJSON *object, const char *key, char *out, size_t size)
+#define LEADER_RANK ((uint64_t)1 << 62) /* Above every commit index. */
+
+/* One element of "members". */
+struct member {
+#define MEMBER FL__STATUS_FIELD
+#include "base/status_fields.inc"
+    bool has_match;
+};
+
+struct members {
+    struct member list[FL_MEMBERS_MAX];
+    unsigned count;
+};
+
+/* -------------------------------------------------------------------------------------------- the fields */
+
+static void read_integer(const cJSON *json, const char *key, uint64_t *out, size_t size)
 {
-    const cJSON *item = cJSON_GetObjectItemCaseSensitive(object, key);
-    snprintf(out, size, "%s", cJSON_IsString(item) ? item->valuestring : "");
+    (void)size;
+    *out = fl__json_integer(json, key);
 }
 
-static uint64_t read_number(const cJSON *object, const char *key)
+static void read_flag(const cJSON *json, const char *key, bool *out, size_t size)
 {
-    const cJSON *item = cJSON_GetObjectItemCaseSensitive(object, key);
-    return cJSON_IsNumber(item) && item->valuedouble > 0 ? (uint64_t)item->valuedouble : 0;
+    (void)size;
+    *out = fl__json_flag(json, key);
 }
 
-static bool read_bool(const cJSON *object, const char *key)
+/* Reads one row of the list from the object `json` into the struct `out`. */
+/* clang-format off */
+#define READ_FIELD(type, member, key, value)                                                    \
+    _Generic(out->member, uint64_t: read_integer, bool: read_flag, char *: fl__json_copy_string) \
+        (json, key, (void *)&out->member, sizeof(type));
+/* clang-format on */
+
+static void read_vitals(const cJSON *json, struct fl__vitals *out)
 {
-    return cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(object, key));
+    *out = (struct fl__vitals){.known = fl__json_has_number(json, "wall_us")};
+#define VITAL READ_FIELD
+#include "base/status_fields.inc"
 }
+
+static void read_member(const cJSON *json, struct member *out)
+{
+#define MEMBER READ_FIELD
+#include "base/status_fields.inc"
+    out->has_match = fl__json_has_number(json, "match");
+}
+
+static void read_jobs(const cJSON *json, struct fl__view *view)
+{
+    const cJSON *item;
+    view->job_count = 0;
+    cJSON_ArrayForEach(item, fl__json_item(json, "jobs"))
+    {
+        /* A node that has stopped for a successor never finishes loading its snapshot. */
+        if (view->job_count == FL_JOBS_MAX || view->succession == FL_SUCCESSION_STOPPED)
+            return;
+        struct fl__job *job = &view->jobs[view->job_count++];
+        fl__json_copy_string(item, "kind", job->kind, sizeof job->kind);
+        fl__json_copy_string(item, "peer", job->peer, sizeof job->peer);
+        job->done = fl__json_integer(item, "done");
+        job->size = fl__json_integer(item, "size");
+        job->time_us = fl__json_integer(item, "time_us");
+    }
+}
+
+static enum fl_succession parse_succession(const char *word)
+{
+    return strcmp(word, "stopped") == 0            ? FL_SUCCESSION_STOPPED
+           : strcmp(word, "successor-runs") == 0   ? FL_SUCCESSION_SUCCESSOR_RUNS
+           : strcmp(word, "predecessor-runs") == 0 ? FL_SUCCESSION_PREDECESSOR_RUNS
+                                                   : FL_SUCCESSION_NONE;
+}
+
+/* A node that has just started does not know yet whose it is, and says zeros. */
+static void read_cluster(const cJSON *json, char cluster[33])
+{
+    fl__json_copy_string(json, "cluster_id", cluster, 33);
+    if (strspn(cluster, "0") == 32)
+        cluster[0] = '\0';
+}
+
+static void read_own(const cJSON *json, struct fl__view *out)
+{
+#define NODE READ_FIELD
+#include "base/status_fields.inc"
+    out->answers = true;
+    out->succession = parse_succession(out->succession_word);
+    (void)fl_address_split(out->peer_listen, NULL, &out->peer_port);
+    read_cluster(json, out->cluster_id);
+    read_vitals(json, &out->vitals);
+    read_jobs(json, out);
+}
+
+/* ------------------------------------------------------------------------------------------- the members */
 
 struct fl__view *fl__survey_view(struct fl__survey *survey, const char *name)
 {
@@ -38,132 +119,6 @@ struct fl__view *fl__survey_view(struct fl__survey *survey, const char *name)
     return view;
 }
 
-static void read_jobs(const cJSON *json, struct fl__view *view)
-{
-    const cJSON *item;
-    view->job_count = 0;
-    cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(json, "jobs"))
-    {
-        if (view->job_count == FL_JOBS_MAX)
-            return;
-        struct fl__job *job = &view->jobs[view->job_count++];
-        read_text(item, "kind", job->kind, sizeof job->kind);
-        read_text(item, "peer", job->peer, sizeof job->peer);
-        job->done = read_number(item, "done");
-        job->size = read_number(item, "size");
-        job->time_us = read_number(item, "time_us");
-    }
-}
-
-static void read_succession(const cJSON *json, struct fl__view *view)
-{
-    char word[24] = "";
-    read_text(json, "succession", word, sizeof word);
-    read_text(json, "other_cluster_id", view->other_cluster_id, sizeof view->other_cluster_id);
-    read_text(json, "other_member", view->other_member, sizeof view->other_member);
-    view->succession = strcmp(word, "stopped") == 0            ? FL_SUCCESSION_STOPPED
-                       : strcmp(word, "successor-runs") == 0   ? FL_SUCCESSION_SUCCESSOR_RUNS
-                       : strcmp(word, "predecessor-runs") == 0 ? FL_SUCCESSION_PREDECESSOR_RUNS
-                                                               : FL_SUCCESSION_NONE;
-}
-
-static void read_own(const cJSON *json, struct fl__view *view)
-{
-    read_text(json, "id", view->id, sizeof view->id);
-    read_text(json, "role", view->role, sizeof view->role);
-    read_text(json, "version", view->version, sizeof view->version);
-    read_text(json, "peer", view->peer, sizeof view->peer);
-    (void)fl_address_split(view->peer, NULL, &view->peer_port);
-    read_text(json, "advertise", view->peer, sizeof view->peer);
-    read_text(json, "certificate_expiring", view->expiring, sizeof view->expiring);
-    read_text(json, "certificate_problem", view->certificate_problem, sizeof view->certificate_problem);
-    read_text(json, "certificate_fault", view->certificate_fault, sizeof view->certificate_fault);
-    read_text(json, "certificate_refused", view->certificate_refused, sizeof view->certificate_refused);
-    read_text(json, "web", view->web, sizeof view->web);
-    view->has_https = read_bool(json, "https");
-    read_text(json, "leader", view->leader, sizeof view->leader);
-    read_text(json, "damage", view->damage, sizeof view->damage);
-    read_text(json, "waiting", view->waiting, sizeof view->waiting);
-    read_text(json, "unlisted", view->unlisted, sizeof view->unlisted);
-    read_text(json, "full", view->full, sizeof view->full);
-    view->answers = true;
-    view->ready = read_bool(json, "ready");
-    view->founded = read_bool(json, "founded");
-    view->damaged = read_bool(json, "damaged");
-    view->fatal = read_number(json, "fatal");
-    view->fatal_was_applied = read_bool(json, "fatal_was_applied");
-    view->fatal_is_tick = read_bool(json, "fatal_is_tick");
-    view->is_out_of_memory = read_bool(json, "out_of_memory");
-    view->applied_level = read_number(json, "applied_level");
-    view->applying = read_number(json, "applying");
-    view->applying_us = read_number(json, "applying_us");
-    view->term = read_number(json, "term");
-    view->last = read_number(json, "last");
-    view->durable = read_number(json, "durable");
-    view->commit = read_number(json, "commit");
-    view->applied = read_number(json, "applied");
-    view->pid = read_number(json, "pid");
-    view->level = read_number(json, "level");
-    view->level_known = read_number(json, "level_known");
-    view->compacted = read_number(json, "compacted");
-    view->snapshot = read_number(json, "snapshot");
-    view->snapshot_size = read_number(json, "snapshot_size");
-    view->snapshots_failed = read_number(json, "snapshots_failed");
-    view->drained = read_bool(json, "drained");
-    view->clients_left = read_number(json, "clients_left");
-    read_jobs(json, view);
-    read_succession(json, view);
-    if (view->succession == FL_SUCCESSION_STOPPED) /* The load of its snapshot will never go on. */
-        view->job_count = 0;
-}
-
-static void read_vitals(const cJSON *json, struct fl__vitals *vitals)
-{
-    *vitals = (struct fl__vitals){
-        .known = cJSON_HasObjectItem(json, "wall_us"),
-        .wall_us = read_number(json, "wall_us"),
-        .syncs = read_number(json, "syncs"),
-        .sync_p50_us = read_number(json, "sync_p50_us"),
-        .sync_p99_us = read_number(json, "sync_p99_us"),
-        .scrubbed_us = read_number(json, "scrubbed_us"),
-        .scrub_found = read_number(json, "scrub_found"),
-        .damaged_us = read_number(json, "damaged_us"),
-        .mended = read_number(json, "mended"),
-        .unreadable = read_number(json, "unreadable"),
-        .disk_free = read_number(json, "disk_free"),
-        .snapshots_size = read_number(json, "snapshots_size"),
-        .terms = read_number(json, "terms"),
-        .backup_date_s = read_number(json, "backup_date_s"),
-        .backup_max_age_s = read_number(json, "backup_max_age_s"),
-        .certificate_expires_s = read_number(json, "certificate_expires_s"),
-        .log_used = read_number(json, "log_used"),
-        .log_max = read_number(json, "log_max"),
-        .memory = read_number(json, "memory"),
-        .memory_max = read_number(json, "memory_max"),
-        .evicts = read_bool(json, "evicts"),
-        .evictable = read_number(json, "evictable"),
-        .evicted = read_number(json, "evicted"),
-        .keys = read_number(json, "keys"),
-        .writes = read_number(json, "writes"),
-        .writes_p99_us = read_number(json, "writes_p99_us"),
-        .reads = read_number(json, "reads"),
-        .reads_p99_us = read_number(json, "reads_p99_us"),
-        .clients = read_number(json, "clients"),
-        .clients_max = read_number(json, "clients_max"),
-        .clients_refused = read_number(json, "clients_refused"),
-        .election_timeout_us = read_number(json, "election_timeout_us"),
-        .heartbeat_us = read_number(json, "heartbeat_us"),
-        .lease_us = read_number(json, "lease_us"),
-        .has_lease = read_bool(json, "has_lease"),
-        .memory_room = read_number(json, "memory_room"),
-        .log_us = read_number(json, "log_us"),
-        .users = read_number(json, "users"),
-        .has_file_password = read_bool(json, "file_password"),
-    };
-    read_text(json, "maxmemory_policy", vitals->policy, sizeof vitals->policy);
-    read_text(json, "maxmemory_databases", vitals->evicted_databases, sizeof vitals->evicted_databases);
-}
-
 /* FNV-1a, with a zero between texts. */
 static uint64_t hash_text(uint64_t hash, const char *text)
 {
@@ -174,98 +129,78 @@ static uint64_t hash_text(uint64_t hash, const char *text)
 }
 
 /* A reason that only a later version knows counts as a difference of versions. */
-static enum fl_refusal read_refusal(const cJSON *member, const char *key)
+static enum fl_refusal known_refusal(uint64_t number)
 {
-    const uint64_t number = read_number(member, key);
     return number <= FL_REFUSAL_ADDRESS ? (enum fl_refusal)number : FL_REFUSAL_VERSION;
 }
 
-static uint64_t hash_member(uint64_t hash, const cJSON *member)
-{
-    char name[FL_NAME_MAX], id[24];
-    read_text(member, "name", name, sizeof name);
-    read_text(member, "id", id, sizeof id);
-    return hash_text(hash_text(hash, name), id) + read_bool(member, "voter");
-}
-
 /* What `own` says of a member that is at place k of the survey. */
-static void read_connection(const cJSON *member, struct fl__vitals *own, unsigned k)
+static void note_connection(const struct member *member, struct fl__vitals *own, unsigned k)
 {
-    own->round_trip_us[k] = read_number(member, "round_trip_us");
-    if (read_bool(member, "up"))
-        own->reaches |= (uint32_t)1 << k;
-    own->faults[k].refuses = read_refusal(member, "refuses");
-    own->faults[k].is_refused = read_refusal(member, "is_refused");
-    read_text(member, "handshake", own->faults[k].handshake, sizeof own->faults[k].handshake);
-    own->compared[k] = read_number(member, "compared");
-    if (read_number(member, "diverged") > 0)
-        own->differs |= (uint32_t)1 << k;
+    own->round_trip_us[k] = member->round_trip_us;
+    own->reaches |= (uint32_t)member->up << k;
+    own->faults[k].refuses = known_refusal(member->refuses);
+    own->faults[k].is_refused = known_refusal(member->is_refused);
+    memcpy(own->faults[k].handshake, member->handshake, sizeof member->handshake);
+    own->compared[k] = member->compared;
+    own->differs |= (uint32_t)(member->diverged > 0) << k;
 }
 
 /* Who votes: the latest leader knows, and of the others each may be behind. */
-static void read_part(const cJSON *member, struct fl__view *view, uint64_t leads_term)
+static void note_vote(const struct member *member, struct fl__view *view, uint64_t leads_term)
 {
     if (leads_term < view->named_in)
         return;
     view->named_in = leads_term;
-    view->voter = read_bool(member, "voter");
-    view->wants_vote = read_bool(member, "wants_vote");
-    read_text(member, "kind", view->kind, sizeof view->kind);
+    view->voter = member->voter;
+    view->wants_vote = member->wants_vote;
+    memcpy(view->kind, member->kind, sizeof member->kind);
 }
 
 /* The other member of this name: after the loss of a disk there are two. NULL: there is none. */
-static const cJSON *find_namesake(const cJSON *members, const cJSON *member, const char *name)
+static const struct member *find_namesake(const struct members *members, const struct member *member)
 {
-    char other_name[FL_NAME_MAX];
-    const cJSON *other;
-    cJSON_ArrayForEach(other, members)
-    {
-        read_text(other, "name", other_name, sizeof other_name);
-        if (other != member && strcmp(other_name, name) == 0)
-            return other;
-    }
+    for (unsigned k = 0; k < members->count; k++)
+        if (&members->list[k] != member && strcmp(members->list[k].name, member->name) == 0)
+            return &members->list[k];
     return NULL;
 }
 
-static bool is_successor(const cJSON *member, const cJSON *namesake)
+static bool is_successor(const struct member *member, const struct member *namesake)
 {
-    char id[24], replaces[24];
-    read_text(namesake, "id", id, sizeof id);
-    read_text(member, "replaces", replaces, sizeof replaces);
-    return strcmp(replaces, id) == 0;
+    return strcmp(member->replaces, namesake->id) == 0;
 }
 
 /* A view is of one member. Of two with one name, that is the node that has answered; else the original while
  * it is connected; else its successor. */
-static bool is_hidden(const cJSON *member, const cJSON *namesake)
+static bool is_hidden(const struct member *member, const struct member *namesake)
 {
-    if (read_bool(member, "self") || read_bool(namesake, "self"))
-        return read_bool(namesake, "self");
-    return is_successor(member, namesake) ? read_bool(namesake, "up") : !read_bool(member, "up");
+    if (member->self || namesake->self)
+        return namesake->self;
+    return is_successor(member, namesake) ? namesake->up : !member->up;
 }
 
 /* What the leader says of the member that the view does not show. */
-static void read_hidden(const cJSON *member, const cJSON *shown, struct fl__view *view)
+static void note_hidden(const struct member *member, const struct member *shown, struct fl__view *view)
 {
     if (!is_successor(member, shown)) {
-        view->old_votes |= read_bool(member, "voter");
+        view->old_votes |= member->voter;
         return;
     }
-    read_text(member, "id", view->successor.id, sizeof view->successor.id);
-    read_text(member, "address", view->successor.peer, sizeof view->successor.peer);
-    view->successor.connected = read_bool(member, "up");
+    memcpy(view->successor.id, member->id, sizeof member->id);
+    memcpy(view->successor.peer, member->address, sizeof member->address);
+    view->successor.connected = member->up;
 }
 
-/* Who led before remembers it, too; the newest counts. */
-static void read_loss(const cJSON *member, struct fl__view *view, const struct fl__vitals *own)
+/* Former leaders remember a loss too. The newest one counts. */
+static void note_loss(const struct member *member, struct fl__view *view, const struct fl__vitals *own)
 {
-    uint64_t lost_us = read_number(member, "lost_us");
-    uint64_t ago_us = own->wall_us > lost_us ? own->wall_us - lost_us : 1;
-    if (lost_us == 0 || (view->lost_ago_us != 0 && view->lost_ago_us <= ago_us))
+    const uint64_t ago_us = own->wall_us > member->lost_us ? own->wall_us - member->lost_us : 1;
+    if (member->lost_us == 0 || (view->lost_ago_us != 0 && view->lost_ago_us <= ago_us))
         return;
     view->lost_ago_us = ago_us;
-    view->lost_had = read_number(member, "lost_had");
-    view->lost_has = read_number(member, "lost_has");
+    view->lost_had = member->lost_had;
+    view->lost_has = member->lost_has;
 }
 
 /* Whether the address stands for all interfaces of a machine. Nobody can connect to such an address. */
@@ -285,20 +220,19 @@ static void fill_host(char address[FL_ADDRESS_MAX], const char *model)
 }
 
 /* The leader's list of members counts most. A node with an empty directory lists what its options say. */
-static void read_addresses(const cJSON *member, struct fl__view *view, bool is_own, bool leads)
+static void note_addresses(const struct member *member, struct fl__view *view, bool is_own, bool leads)
 {
-    char peer[FL_ADDRESS_MAX];
-    read_text(member, "address", peer, sizeof peer);
+    const char *peer = member->address;
     if (!is_anywhere(peer) && (leads || (view->peer_listed[0] == '\0' && !(is_own && view->last == 0))))
-        memcpy(view->peer_listed, peer, sizeof peer);
+        memcpy(view->peer_listed, peer, FL_ADDRESS_MAX);
     if (view->peer[0] == '\0' || (is_own && view->last == 0 && is_anywhere(view->peer)))
-        memcpy(view->peer, peer, sizeof peer);
+        memcpy(view->peer, peer, FL_ADDRESS_MAX);
     if (is_own) {
-        read_text(member, "client", view->announced, sizeof view->announced);
+        memcpy(view->announced, member->client, FL_ADDRESS_MAX);
         fill_host(view->announced, peer);
     }
     if (view->address[0] == '\0') {
-        read_text(member, "client", view->address, sizeof view->address);
+        memcpy(view->address, member->client, FL_ADDRESS_MAX);
         fill_host(view->address, peer);
     }
 }
@@ -316,57 +250,104 @@ void fl__survey_choose_peers(struct fl__survey *survey)
     }
 }
 
-/* The members that a node names: their addresses, and if it leads, whether it has a connection to them. */
-static void read_members(const cJSON *json, struct fl__survey *survey, struct fl__view *own, bool leads)
+/* Notes what `own` says of a member: its addresses, and if `own` leads, whether it has a connection to it. */
+static void note_member(const struct member *member, struct fl__survey *survey, struct fl__view *view,
+                        struct fl__view *own, bool leads)
 {
-    const cJSON *member, *members = cJSON_GetObjectItemCaseSensitive(json, "members");
-    cJSON_ArrayForEach(member, members)
-    {
-        char name[FL_NAME_MAX];
-        read_text(member, "name", name, sizeof name);
-        struct fl__view *view = name[0] == '\0' ? NULL : fl__survey_view(survey, name);
-        if (view == NULL)
-            continue;
-        own->vitals.members = hash_member(own->vitals.members, member);
-        const cJSON *namesake = find_namesake(members, member, name);
-        if (namesake != NULL && is_hidden(member, namesake)) {
-            if (leads)
-                read_hidden(member, namesake, view);
-            continue;
-        }
-        read_addresses(member, view, view == own, leads);
-        if (leads || view->level_listed == 0)
-            view->level_listed = read_number(member, "level_known");
-        read_connection(member, &own->vitals, (unsigned)(view - survey->views));
-        if (leads || own->last > 0 || view->kind[0] == '\0') /* An empty node knows only its options. */
-            read_part(member, view, leads ? own->term : 0);
-        read_loss(member, view, &own->vitals);
-        if (!leads)
-            continue;
-        read_text(member, "id", view->id_listed, sizeof view->id_listed);
-        read_text(member, "client", view->address_listed, sizeof view->address_listed);
-        fill_host(view->address_listed, view->peer_listed);
-        view->connected = read_bool(member, "up");
-        view->has_match = cJSON_IsNumber(cJSON_GetObjectItemCaseSensitive(member, "match"));
-        view->match = read_number(member, "match");
-    }
+    note_addresses(member, view, view == own, leads);
+    if (leads || view->level_listed == 0)
+        view->level_listed = member->level_known;
+    note_connection(member, &own->vitals, (unsigned)(view - survey->views));
+    if (leads || own->last > 0 || view->kind[0] == '\0') /* An empty node knows only its options. */
+        note_vote(member, view, leads ? own->term : 0);
+    note_loss(member, view, &own->vitals);
+    if (!leads)
+        return;
+    memcpy(view->id_listed, member->id, sizeof member->id);
+    memcpy(view->address_listed, member->client, sizeof member->client);
+    fill_host(view->address_listed, view->peer_listed);
+    view->connected = member->up;
+    view->has_match = member->has_match;
+    view->match = member->match;
 }
 
-/* A node that has just started does not know yet whose it is, and says zeros. */
-static void read_cluster(const cJSON *json, char cluster[33])
+/* ---------------------------------------------------------------------------- zones and preferred leaders */
+
+/* A text that is no name is not shown. */
+static void copy_name(const char *text, char out[FL_NAME_MAX])
 {
-    read_text(json, "cluster_id", cluster, 33);
-    if (strspn(cluster, "0") == 32)
-        cluster[0] = '\0';
+    snprintf(out, FL_NAME_MAX, "%s", text != NULL && fl__value_name(text) ? text : "");
+}
+
+static void read_preference(const cJSON *json, struct fl__survey *survey, uint64_t rank)
+{
+    struct fl_preference *preference = &survey->placement.preference;
+    const cJSON *name;
+    survey->placement = (struct fl__survey_placement){.rank = rank, .is_held = fl__json_flag(json, "held")};
+    copy_name(fl__json_string(json, "zone"), preference->zone);
+    cJSON_ArrayForEach(name, fl__json_item(json, "members"))
+    {
+        if (preference->name_count < FL_MEMBERS_MAX)
+            copy_name(cJSON_GetStringValue(name), preference->names[preference->name_count++]);
+    }
+    for (unsigned i = 0; i < survey->count; i++)
+        survey->views[i].placement.is_preferred = false;
+}
+
+static void note_placement(const struct member *member, struct fl__view_placement *placement, uint64_t rank,
+                           bool is_best)
+{
+    if (member->zone[0] != '\0' && rank >= placement->zone_rank) {
+        copy_name(member->zone, placement->zone);
+        placement->zone_rank = rank;
+    }
+    if (!is_best)
+        return;
+    placement->is_preferred = member->is_preferred;
+    placement->attempts = member->attempts;
+    placement->wait_us = member->wait_us;
+    memcpy(placement->obstacle, member->obstacle, sizeof member->obstacle);
+}
+
+/* ---------------------------------------------------------------------------------------------- an answer */
+
+static void read_members(const cJSON *json, struct fl__survey *survey, struct fl__view *own)
+{
+    const bool leads = strcmp(own->role, "leader") == 0;
+    const uint64_t rank = leads ? LEADER_RANK + own->term : own->commit;
+    const bool is_best = rank >= survey->placement.rank;
+    struct members members = {.count = 0};
+    const cJSON *item;
+    cJSON_ArrayForEach(item, fl__json_item(json, "members"))
+    {
+        if (members.count < FL_MEMBERS_MAX)
+            read_member(item, &members.list[members.count++]);
+    }
+    if (is_best)
+        read_preference(fl__json_item(json, "preference"), survey, rank);
+    for (unsigned k = 0; k < members.count; k++) {
+        const struct member *member = &members.list[k], *namesake = find_namesake(&members, member);
+        struct fl__view *view = member->name[0] == '\0' ? NULL : fl__survey_view(survey, member->name);
+        if (view == NULL)
+            continue;
+        own->vitals.members =
+            hash_text(hash_text(own->vitals.members, member->name), member->id) + member->voter;
+        note_placement(member, &view->placement, rank, is_best);
+        if (namesake == NULL || !is_hidden(member, namesake))
+            note_member(member, survey, view, own, leads);
+        else if (leads)
+            note_hidden(member, namesake, view);
+    }
+    copy_name(own->own_zone, own->placement.zone);
+    own->placement.zone_rank = UINT64_MAX;
 }
 
 bool fl__survey_read(const char *text, struct fl__survey *survey, const char *asked)
 {
-    char name[FL_NAME_MAX], cluster[33], listen[FL_ADDRESS_MAX];
-    cJSON *json = cJSON_Parse(text);
-    read_text(json, "name", name, sizeof name);
+    char name[FL_NAME_MAX], cluster[33];
+    cJSON *json = fl__json_parse(text);
+    fl__json_copy_string(json, "name", name, sizeof name);
     read_cluster(json, cluster);
-    read_text(json, "listen", listen, sizeof listen);
     bool is_told = survey->cluster_id[0] != '\0' && cluster[0] != '\0';
     bool same = !is_told || strcmp(survey->cluster_id, cluster) == 0;
     struct fl__view *view = name[0] != '\0' && same ? fl__survey_view(survey, name) : NULL;
@@ -374,12 +355,11 @@ bool fl__survey_read(const char *text, struct fl__survey *survey, const char *as
         if (cluster[0] != '\0')
             memcpy(survey->cluster_id, cluster, sizeof cluster);
         read_own(json, view);
-        read_vitals(json, &view->vitals);
-        snprintf(view->address, sizeof view->address, "%s", asked != NULL ? asked : listen);
-        read_members(json, survey, view, strcmp(view->role, "leader") == 0);
-        fl__placement_read(json, survey, view);
+        snprintf(view->address, sizeof view->address, "%s",
+                 asked != NULL ? asked : fl__json_string(json, "listen"));
+        read_members(json, survey, view);
         if (view->peer[0] == '\0') /* It is no member yet, or no longer. */
-            read_text(json, "peer", view->peer, sizeof view->peer);
+            memcpy(view->peer, view->peer_listen, sizeof view->peer);
     }
     cJSON_Delete(json);
     return view != NULL;
@@ -387,8 +367,7 @@ bool fl__survey_read(const char *text, struct fl__survey *survey, const char *as
 
 void fl__status_reply_name(const char *text, char name[FL_NAME_MAX])
 {
-    cJSON *json = cJSON_Parse(text);
-    name[0] = '\0';
-    read_text(json, "name", name, FL_NAME_MAX);
+    cJSON *json = fl__json_parse(text);
+    fl__json_copy_string(json, "name", name, FL_NAME_MAX);
     cJSON_Delete(json);
 }

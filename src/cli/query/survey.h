@@ -8,7 +8,7 @@
 
 #include <fairlead/node.h>
 
-#include "cli/query/placement_reply.h"
+#include "cli/query/placement.h"
 #include "client/client.h"
 
 struct fl__cluster;
@@ -21,35 +21,21 @@ struct fl__link_fault {
     char handshake[192];                 /* Why its last TLS handshake failed; empty: none did. */
 };
 
+/* Declares the member for one row of base/status_fields.inc. */
+#define FL__STATUS_FIELD(type, member, key, value) __typeof__(type) member;
+
 /* What a node says of its machine and its settings. */
 struct fl__vitals {
     bool known;
-    uint64_t wall_us, heard_us; /* Its wall clock, and ours when it was heard. */
-    uint64_t syncs, sync_p50_us, sync_p99_us, keys, writes, writes_p99_us, reads, reads_p99_us;
-    uint64_t log_used, log_max, memory, memory_max, clients, clients_max, clients_refused, users;
-    bool evicts;                            /* Its maxmemory-policy is not noeviction, */
-    uint64_t evictable;                     /* and allows to evict so many keys. */
-    uint64_t evicted;                       /* Keys that it has evicted since it started. */
-    uint64_t memory_room;                   /* Bytes that maxmemory 100% means; 0: not told. */
-    char policy[24], evicted_databases[48]; /* maxmemory-policy, maxmemory-databases; empty: not told. */
-    uint64_t election_timeout_us, heartbeat_us, certificate_expires_s; /* The last one since 1970; 0: none. */
-    uint64_t lease_us;                 /* The length of its promises for lease reads; 0: it gives none. */
-    bool has_lease;                    /* It leads, and has a lease now. */
-    uint64_t scrubbed_us, scrub_found; /* When it last had read all that it stores; damaged parts. */
-    uint64_t damaged_us, mended;       /* When it last found damage in its log, 0: never; what it got back. */
-    uint64_t disk_free, snapshots_size; /* Free bytes on its data disk, 0: not known; what snapshots take. */
-    uint64_t terms;                     /* In which its log has entries. */
-    uint64_t backup_date_s, backup_max_age_s; /* Of the last good backup, and its limit; 0: there is none. */
-    fl_index unreadable;                    /* The first entry that it has not got back yet; 0: it has all. */
-    uint32_t reaches;                       /* The views it has connections to, itself included, as bits. */
-    uint64_t round_trip_us[FL_MEMBERS_MAX]; /* To the views; 0: not measured. */
+#define VITAL FL__STATUS_FIELD
+#include "base/status_fields.inc"
+    uint64_t asked_us, heard_us; /* Our wall clock when it was asked (0: the same) and when it was heard. */
+    uint32_t reaches;            /* The views it has connections to, itself included, as bits. */
+    uint64_t round_trip_us[FL_MEMBERS_MAX];       /* To the views; 0: not measured. */
     struct fl__link_fault faults[FL_MEMBERS_MAX]; /* With the views. */
     uint64_t members;                             /* A hash of the members that it knows. */
     /* From its events of the last minutes, if it was asked. */
     unsigned elections, slow_disks, quorums_lost;
-    uint64_t asked_us;      /* Our wall clock when it was asked; 0: as when it was heard. */
-    uint64_t log_us;        /* Of a leader: the cluster's date while its clock has wall_us; 0: not told. */
-    bool has_file_password; /* The default user has the password of the node's file, if it has one. */
     fl_index compared[FL_MEMBERS_MAX]; /* Its state with the views': after which entry; 0: it was not. */
     uint32_t differs;                  /* Those that had another state there, as bits. */
 };
@@ -62,39 +48,18 @@ struct fl__job {
 
 /* What is known of one member. */
 struct fl__view {
-    char name[FL_NAME_MAX];
     char address[FL_ADDRESS_MAX]; /* Of its Redis port; empty if unknown. */
     bool answers;
     struct fl__problem problem; /* Why it does not. */
-    /* From its own answer; zero and empty without one. */
-    char id[24], role[16], version[24], web[FL_ADDRESS_MAX], leader[FL_NAME_MAX];
+    /* From its own answer. Without one they are zero and empty, except for `name` and `peer`. */
+#define NODE FL__STATUS_FIELD
+#include "base/status_fields.inc"
     char announced[FL_ADDRESS_MAX];   /* Where it says that clients reach it. */
-    char peer[FL_ADDRESS_MAX];        /* Where it says that members reach it; or as others have it. */
     uint16_t peer_port;               /* On which it listens; 0: it has not said. */
     char peer_listed[FL_ADDRESS_MAX]; /* Where another member looks for it; empty: none has said. */
     uint64_t level_listed;            /* The highest level that it knew when another member last saw it. */
-    char damage[256];
-    enum fl_succession succession; /* As in struct fl_node_status, like the next two. */
-    char other_cluster_id[33], other_member[FL_NAME_MAX];
-    char waiting[512];    /* With --members: why it is no member yet, and what to do; or empty. */
-    char unlisted[512];   /* The voters that its --members lacks; or empty. */
-    uint64_t fatal;       /* The entry at which it has stopped; 0: none. */
-    char fatal_text[512]; /* What that is, once fl__fatal_entry_describe() has asked. */
-    bool fatal_was_applied, fatal_is_tick;
-    bool is_out_of_memory;          /* Memory has run out within an entry, since the process started. */
-    uint64_t applied_level;         /* In force at the last entry that it has applied; 0: not known. */
-    uint64_t applying, applying_us; /* The entry in which it has paused, 0: none; how long ago that began. */
-    char full[8];                   /* "log" or "disk": it refuses writes while it leads. */
-    bool ready, founded, damaged, has_https;
-    uint64_t term, last, durable, commit, applied, pid;
-    uint64_t level, level_known; /* What it uses, and the highest that it knows; 0: too old to say. */
-    uint64_t compacted, snapshot, snapshot_size, snapshots_failed;
-    bool drained; /* It takes no clients; so many are still there: */
-    uint64_t clients_left;
-    char expiring[192];            /* The certificate that expires first; empty: the node does not say. */
-    char certificate_problem[256]; /* Why no client can connect; empty: they can. */
-    char certificate_fault[768];   /* What else is wrong with the files in use; or empty. */
-    char certificate_refused[768]; /* Why it does not use newer files; or empty. */
+    enum fl_succession succession;
+    char fatal_text[512]; /* What the entry `fatal` is, once fl__fatal_entry_describe() has asked. */
     struct fl__job jobs[FL_JOBS_MAX];
     unsigned job_count;
     /* From the leader's answer. */

@@ -4,11 +4,9 @@
 #include <cjson/cJSON.h>
 #include <stdio.h>
 
-void fl__placement_status_add(cJSON *root, const struct fl_placement *placement)
+void fl__placement_status_add_preference(cJSON *root, const struct fl_placement *placement)
 {
     const struct fl_preference *preference = &placement->preference;
-    if (placement->zone[0] != '\0')
-        cJSON_AddStringToObject(root, "zone", placement->zone);
     if (preference->zone[0] == '\0' && preference->name_count == 0)
         return;
     cJSON *object = cJSON_AddObjectToObject(root, "preference");
@@ -17,27 +15,6 @@ void fl__placement_status_add(cJSON *root, const struct fl_placement *placement)
     for (uint32_t k = 0; names != NULL && k < preference->name_count; k++)
         cJSON_AddItemToArray(names, cJSON_CreateString(preference->names[k]));
     cJSON_AddBoolToObject(object, "held", placement->is_held);
-}
-
-void fl__placement_status_add_member(cJSON *object, const struct fl_member_placement *member)
-{
-    static const char *const obstacles[] = {
-        [FL_OBSTACLE_NONE] = "none",           [FL_OBSTACLE_DOWN] = "down",
-        [FL_OBSTACLE_NO_VOTER] = "no-voter",   [FL_OBSTACLE_DRAINED] = "drained",
-        [FL_OBSTACLE_LOADING] = "loading",     [FL_OBSTACLE_DAMAGED] = "damaged",
-        [FL_OBSTACLE_DISK] = "disk",           [FL_OBSTACLE_BEHIND] = "behind",
-        [FL_OBSTACLE_NO_QUORUM] = "no-quorum",
-    };
-    if (member->zone[0] != '\0')
-        cJSON_AddStringToObject(object, "zone", member->zone);
-    if (!member->is_preferred)
-        return;
-    cJSON_AddTrueToObject(object, "preferred");
-    cJSON_AddNumberToObject(object, "attempts", member->attempts);
-    if (member->obstacle == FL_OBSTACLE_UNKNOWN)
-        return;
-    cJSON_AddStringToObject(object, "obstacle", obstacles[member->obstacle]);
-    cJSON_AddNumberToObject(object, "wait_us", (double)member->wait_us);
 }
 
 void fl__placement_status_names(const struct fl_preference *preference, char out[FL__PREFERRED_NAMES_SIZE])

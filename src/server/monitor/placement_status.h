@@ -10,10 +10,8 @@ struct cJSON;
 
 #define FL__PREFERRED_NAMES_SIZE ((size_t)FL_MEMBERS_MAX * FL_NAME_MAX)
 
-/* Adds "zone", and "preference": {"zone", "members", "held"}. */
-void fl__placement_status_add(struct cJSON *root, const struct fl_placement *placement);
-/* Adds "zone"; of a preferred member also "preferred", "attempts", and on the leader "obstacle", "wait_us". */
-void fl__placement_status_add_member(struct cJSON *object, const struct fl_member_placement *member);
+/* Adds "preference": {"zone", "members", "held"}. */
+void fl__placement_status_add_preference(struct cJSON *root, const struct fl_placement *placement);
 /* The preferred names with commas between them; empty if there are none. */
 void fl__placement_status_names(const struct fl_preference *preference, char out[FL__PREFERRED_NAMES_SIZE]);
 /* Whether this node is one of the preferred members. */

@@ -1,7 +1,6 @@
-/* placement_reply.h - zones and the preferred leader in a survey: reads them from the nodes' status replies,
- * and describes them for people and as JSON. */
-#ifndef FL_CLI_QUERY_PLACEMENT_REPLY_H
-#define FL_CLI_QUERY_PLACEMENT_REPLY_H
+/* placement.h - zones and the preferred leader in a survey, described for people and as JSON. */
+#ifndef FL_CLI_QUERY_PLACEMENT_H
+#define FL_CLI_QUERY_PLACEMENT_H
 
 #include <fairlead/placement.h>
 
@@ -27,9 +26,6 @@ struct fl__survey_placement {
     bool is_held; /* The leader starts no transfer now. */
     uint64_t rank;
 };
-
-/* Reads the status reply of `own`. The survey has views of the members that the reply names. */
-void fl__placement_read(const struct cJSON *json, struct fl__survey *survey, struct fl__view *own);
 
 bool fl__placement_has_zones(const struct fl__survey *survey);
 bool fl__placement_has_preference(const struct fl__survey *survey);

@@ -1,87 +1,14 @@
-/* placement_reply.c - zones and the preferred leader in a survey: see placement_reply.h. */
-#include "cli/query/placement_reply.h"
+/* placement.c - zones and the preferred leader in a survey: see placement.h. */
+#include "cli/query/placement.h"
 
 #include "cli/common/json.h"
-#include "cli/common/value.h"
 #include "cli/query/survey.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#define LEADER_RANK ((uint64_t)1 << 62) /* Above every commit index. */
 #define SECOND_US 1000000
-
-/* ------------------------------------------------------------------------------------------------ reading */
-
-/* A text that is no name is not shown. */
-static void read_name(const cJSON *item, char *out, size_t size)
-{
-    const char *text = cJSON_GetStringValue(item);
-    snprintf(out, size, "%s", text != NULL && fl__value_name(text) ? text : "");
-}
-
-static uint64_t read_count(const cJSON *object, const char *key)
-{
-    const cJSON *item = cJSON_GetObjectItemCaseSensitive(object, key);
-    const bool is_count = cJSON_IsNumber(item) && item->valuedouble >= 0 && item->valuedouble < 1e18;
-    return is_count ? (uint64_t)item->valuedouble : 0;
-}
-
-static void read_preference(const cJSON *json, struct fl__survey_placement *out)
-{
-    struct fl_preference *preference = &out->preference;
-    const cJSON *name;
-    read_name(cJSON_GetObjectItemCaseSensitive(json, "zone"), preference->zone, sizeof preference->zone);
-    cJSON_ArrayForEach(name, cJSON_GetObjectItemCaseSensitive(json, "members"))
-    {
-        if (preference->name_count < FL_MEMBERS_MAX)
-            read_name(name, preference->names[preference->name_count++], FL_NAME_MAX);
-    }
-    out->is_held = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(json, "held"));
-}
-
-static void read_member(const cJSON *member, struct fl__view *view, uint64_t rank, bool is_best)
-{
-    struct fl__view_placement *placement = &view->placement;
-    const cJSON *zone = cJSON_GetObjectItemCaseSensitive(member, "zone");
-    if (zone != NULL && rank >= placement->zone_rank) {
-        read_name(zone, placement->zone, sizeof placement->zone);
-        placement->zone_rank = rank;
-    }
-    if (!is_best)
-        return;
-    placement->is_preferred = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(member, "preferred"));
-    placement->attempts = read_count(member, "attempts");
-    placement->wait_us = read_count(member, "wait_us");
-    read_name(cJSON_GetObjectItemCaseSensitive(member, "obstacle"), placement->obstacle,
-              sizeof placement->obstacle);
-}
-
-void fl__placement_read(const cJSON *json, struct fl__survey *survey, struct fl__view *own)
-{
-    const uint64_t rank = strcmp(own->role, "leader") == 0 ? LEADER_RANK + own->term : own->commit;
-    const bool is_best = rank >= survey->placement.rank;
-    const cJSON *member;
-    if (is_best) {
-        survey->placement = (struct fl__survey_placement){.rank = rank};
-        read_preference(cJSON_GetObjectItemCaseSensitive(json, "preference"), &survey->placement);
-        for (unsigned i = 0; i < survey->count; i++)
-            survey->views[i].placement.is_preferred = false;
-    }
-    cJSON_ArrayForEach(member, cJSON_GetObjectItemCaseSensitive(json, "members"))
-    {
-        const char *name = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(member, "name"));
-        for (unsigned i = 0; name != NULL && i < survey->count; i++)
-            if (strcmp(survey->views[i].name, name) == 0)
-                read_member(member, &survey->views[i], rank, is_best);
-    }
-    read_name(cJSON_GetObjectItemCaseSensitive(json, "zone"), own->placement.zone,
-              sizeof own->placement.zone);
-    own->placement.zone_rank = UINT64_MAX;
-}
-
-/* --------------------------------------------------------------------------------------------- describing */
 
 bool fl__placement_has_zones(const struct fl__survey *survey)
 {
