@@ -113,6 +113,8 @@ async function recover(ports) {
   for (const name of ['a', 'b', 'c']) await stop(name);
   for (const name of ['a', 'c']) rmSync(join(directory, name), { recursive: true });
   await refuses(['recover', '--dir', join(directory, 'b')], /nothing was changed/, 2);
+  assert.match(await cluster.must('recover', '--dir', join(directory, 'b'), '--dry-run', '--yes'),
+    /all entries up to[^]*Nothing was changed/);
   assert.match(await cluster.must('recover', '--dir', join(directory, 'b'), '--yes'), /only node of the new cluster/);
   serve('b', 1);
   const client = connect(ports[1]);

@@ -140,6 +140,8 @@ static bool agrees(void *context, const struct fl_remains *remains)
     struct recovering *recovering = context;
     memcpy(recovering->name, remains->name, sizeof recovering->name);
     explain(recovering, remains);
+    if (fl__settings_flag(&recovering->call->settings, "dry-run"))
+        return false;
     if (fl__settings_flag(&recovering->call->settings, "yes"))
         return true;
     recovering->is_asked = isatty(STDIN_FILENO) == 1;
@@ -238,9 +240,10 @@ static int recover(struct recovering *recovering, struct fl_io *io)
         return say_recovered(recovering, cluster_id);
     if (result != FL_ECANCELED)
         return fl__backup_complain(&report);
-    if (recovering->is_asked) {
+    const bool is_dry_run = fl__settings_flag(&recovering->call->settings, "dry-run");
+    if (is_dry_run || recovering->is_asked) {
         printf("Nothing was changed.\n");
-        return FL__EXIT_REFUSED;
+        return is_dry_run ? FL__EXIT_OK : FL__EXIT_REFUSED;
     }
     fl__say_fact("do", "add --yes");
     return FL__EXIT_USAGE;
@@ -292,6 +295,10 @@ static const struct fl__option recover_options[] = {
      .many = true,
      .help = "data directory of a node; may be given several times"},
     {.name = "yes", .kind = FL__FLAG, .local = true, .help = "do not ask for confirmation"},
+    {.name = "dry-run",
+     .kind = FL__FLAG,
+     .local = true,
+     .help = "only show what is left and what may be lost"},
     ROW_HELP,
     OPTIONS_END,
 };
@@ -314,5 +321,5 @@ const struct fl__verb fl__verb_recover = {
         "If the disks of several nodes can be read, give --dir for each: the node with the most complete log "
         "is used. For a cluster of `fairlead up`, --dir ./fairlead-data names all its nodes. Afterwards, "
         "`fairlead up` starts them all again: the others get the data from the recovered node.\n\n"
-        "Exit: 0 done, 1 nothing was changed.",
+        "Exit: 0 done, or shown by --dry-run; 1 nothing was changed.",
 };
