@@ -1,15 +1,18 @@
 # A Fairlead cluster of three or five nodes on one machine. docs/compose.md says how to create its secrets and start it.
 #
+# The containers and the volumes are named after this file's directory, or after COMPOSE_PROJECT_NAME. In 0.4.0, that name was always
+# fairlead: if your cluster is that old, read "A cluster from 0.4.0" in docs/compose.md before you start it with this file.
+#
 # Settings, for a file .env beside this one:
 #   IMAGE             the image that you built from the Containerfile
 #   PULL_POLICY       missing, if IMAGE is in your registry
 #   PUBLISH           the host's address for the Redis ports; with any other than 127.0.0.1, set TLS_CLIENTS=required
+#   PUBLISH_WEB       the host's address for the web ports
 #   TLS_CLIENTS       optional or required
 #   MAXMEMORY         the limit for the data of each node
-#   CREATE_CLUSTER    auto or never
+#   CREATE_CLUSTER    auto, for the first start of a new cluster
 #   MEMBERS           all nodes; with COMPOSE_PROFILES=five, list five
 #   BACKUP_MAX_AGE    the cluster warns if its last backup is older; with a unit, as in 26h
-name: fairlead
 
 x-container: &container
   image: ${IMAGE:-localhost/fairlead}
@@ -50,7 +53,8 @@ x-settings: &settings
   FAIRLEAD_TLS_CERT: /run/secrets/node.crt
   FAIRLEAD_TLS_KEY: /run/secrets/node.key
   FAIRLEAD_TLS_CLIENTS: ${TLS_CLIENTS:-optional}
-  FAIRLEAD_CREATE_CLUSTER: ${CREATE_CLUSTER:-auto}
+  # Under a wrong project name the volumes are empty. The nodes must then wait, and not serve an empty database.
+  FAIRLEAD_CREATE_CLUSTER: ${CREATE_CLUSTER:-never}
   # The nodes share the machine's memory, and each holds all data.
   FAIRLEAD_MAXMEMORY: ${MAXMEMORY:-15%}
   # `backup verify -` keeps a temporary copy, and the root file system is read-only.
@@ -67,7 +71,7 @@ services:
       FAIRLEAD_LISTEN: 0.0.0.0:7600
       FAIRLEAD_WEB: 0.0.0.0:7602
       FAIRLEAD_NODE: 127.0.0.1:7600
-    ports: ["${PUBLISH:-127.0.0.1}:7600:7600", "127.0.0.1:7602:7602"]
+    ports: ["${PUBLISH:-127.0.0.1}:7600:7600", "${PUBLISH_WEB:-127.0.0.1}:7602:7602"]
     volumes: ["data-1:/data"]
     secrets: [password, ca.crt, {source: crt-1, target: node.crt}, {source: key-1, target: node.key}]
 
@@ -80,7 +84,7 @@ services:
       FAIRLEAD_LISTEN: 0.0.0.0:7610
       FAIRLEAD_WEB: 0.0.0.0:7612
       FAIRLEAD_NODE: 127.0.0.1:7610
-    ports: ["${PUBLISH:-127.0.0.1}:7610:7610", "127.0.0.1:7612:7612"]
+    ports: ["${PUBLISH:-127.0.0.1}:7610:7610", "${PUBLISH_WEB:-127.0.0.1}:7612:7612"]
     volumes: ["data-2:/data"]
     secrets: [password, ca.crt, {source: crt-2, target: node.crt}, {source: key-2, target: node.key}]
 
@@ -93,7 +97,7 @@ services:
       FAIRLEAD_LISTEN: 0.0.0.0:7620
       FAIRLEAD_WEB: 0.0.0.0:7622
       FAIRLEAD_NODE: 127.0.0.1:7620
-    ports: ["${PUBLISH:-127.0.0.1}:7620:7620", "127.0.0.1:7622:7622"]
+    ports: ["${PUBLISH:-127.0.0.1}:7620:7620", "${PUBLISH_WEB:-127.0.0.1}:7622:7622"]
     volumes: ["data-3:/data"]
     secrets: [password, ca.crt, {source: crt-3, target: node.crt}, {source: key-3, target: node.key}]
 
@@ -107,7 +111,7 @@ services:
       FAIRLEAD_LISTEN: 0.0.0.0:7630
       FAIRLEAD_WEB: 0.0.0.0:7632
       FAIRLEAD_NODE: 127.0.0.1:7630
-    ports: ["${PUBLISH:-127.0.0.1}:7630:7630", "127.0.0.1:7632:7632"]
+    ports: ["${PUBLISH:-127.0.0.1}:7630:7630", "${PUBLISH_WEB:-127.0.0.1}:7632:7632"]
     volumes: ["data-4:/data"]
     secrets: [password, ca.crt, {source: crt-4, target: node.crt}, {source: key-4, target: node.key}]
 
@@ -121,7 +125,7 @@ services:
       FAIRLEAD_LISTEN: 0.0.0.0:7640
       FAIRLEAD_WEB: 0.0.0.0:7642
       FAIRLEAD_NODE: 127.0.0.1:7640
-    ports: ["${PUBLISH:-127.0.0.1}:7640:7640", "127.0.0.1:7642:7642"]
+    ports: ["${PUBLISH:-127.0.0.1}:7640:7640", "${PUBLISH_WEB:-127.0.0.1}:7642:7642"]
     volumes: ["data-5:/data"]
     secrets: [password, ca.crt, {source: crt-5, target: node.crt}, {source: key-5, target: node.key}]
 

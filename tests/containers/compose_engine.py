@@ -87,13 +87,16 @@ class Compose:
     def _resolve(self, name: str) -> list[str]:
         return [self.running[name].container.interface.address] if name in self.running else []
 
+    def run_without_engine(self, command: list[str]) -> Process:
+        variables = {"PATH": os.environ["PATH"], "HOME": str(self.directory),
+                     "DOCKER_HOST": f"unix://{self.directory}/no-engine"}
+        return Process(command, cwd=self.directory, env=variables)
+
     async def project(self, *options: str) -> Object:
-        settings = self.directory / ".env"
-        key = (settings.read_text() if settings.exists() else "", *options)
+        files = [self.directory / name for name in (".env", "compose.yaml")]
+        key = (str(self.directory), *[file.read_text() for file in files if file.exists()], *options)
         if key not in self.projects:
-            variables = {"PATH": os.environ["PATH"], "HOME": str(self.directory),
-                         "DOCKER_HOST": f"unix://{self.directory}/no-engine"}
-            config = Process(["docker-compose", *options, "config", "--format=json"], cwd=self.directory, env=variables)
+            config = self.run_without_engine(["docker-compose", *options, "config", "--format=json"])
             self.projects[key] = json.loads(await config.output())
             expect(not config.text(1), f"docker-compose warns: {config.text(1)}")
             check_project(self.projects[key])
@@ -122,8 +125,8 @@ class Compose:
                             open_files=(files["soft"], files["hard"]) if files else None)
         return Container(self.image, settings, Interface() if "network_mode" in spec else self.network.attach(), stdin)
 
-    async def up(self, names: list[str]) -> None:
-        """`up --wait`: starts the services that do not run, and at the same time replaces those that have changed."""
+    async def up(self, names: list[str], waits: bool = True) -> None:
+        """Starts the services that do not run, and at the same time replaces those that have changed."""
         async def converge(name: str) -> None:
             spec = project["services"][name]
             if name in self.running and self.running[name].spec != spec:
@@ -131,7 +134,7 @@ class Compose:
             if name not in self.running:
                 self.running[name] = Service(spec, self._create(project, spec))
                 await self.running[name].publish_ports()
-            await until(f"{name} is healthy", lambda: self.running[name].is_healthy)
+            await until(f"{name} is healthy", lambda: self.running[name].is_healthy or not waits)
 
         project = await self.project()
         chosen = names or list(project["services"])

@@ -11,15 +11,23 @@ from image import ROOT, Image
 from tasks import Failure, Process, expect
 
 USER = 1000
+FILE = ROOT / "contrib/compose/compose.yaml"
 
 
 class Manual:
     def __init__(self, image: Image) -> None:
         self.text = (ROOT / "docs/compose.md").read_text()
-        self.directory = Path(tempfile.mkdtemp())
-        shutil.copy(ROOT / "contrib/compose/compose.yaml", self.directory)
-        os.chown(self.directory, USER, USER)
-        self.compose = Compose(image, self.directory)
+        # Not the manual's name, so that a command fails if it names the volumes of the project fairlead.
+        self.compose = Compose(image, Path(tempfile.mkdtemp()) / "database")
+        self.project_name = ""  # The shell variable `project`.
+        self.directory.mkdir()
+        shutil.copy(FILE, self.directory)
+        for directory in (self.directory, self.directory.parent):
+            os.chown(directory, USER, USER)
+
+    @property
+    def directory(self) -> Path:
+        return self.compose.directory
 
     async def follow(self, heading: str) -> None:
         """Runs the blocks of the section with this heading. Each command must succeed."""
@@ -30,6 +38,16 @@ class Manual:
             await self.run(line)
 
     async def run(self, line: str) -> str:
+        if line.startswith("cd "):
+            expect(not self.compose.running, "the runner does not implement two running projects")
+            path, _, rest = line.removeprefix("cd ").partition(" && ")
+            self.compose.directory = (self.directory / path).resolve()
+            return await self.run(rest)
+        if line.startswith("project="):
+            script = line.replace("docker compose config", "docker-compose config") + '; printf %s "$project"'
+            self.project_name = await self.compose.run_without_engine(["sh", "-ec", script]).output()
+            return ""
+        line = line.replace("${project}", self.project_name)
         if not line.startswith("docker "):
             # A strict umask shows whether the commands leave any mode to chance.
             return await Process(["sh", "-ec", line], cwd=self.directory, user=USER, group=USER, extra_groups=[],
@@ -42,7 +60,8 @@ class Manual:
             case ["compose", "down", "--volumes"]:
                 await self.compose.stop([])
                 for volume in (await self.compose.project())["volumes"].values():
-                    self.compose.remove_volume(volume["name"])
+                    if (self.compose.volumes / volume["name"]).exists():
+                        self.compose.remove_volume(volume["name"])
             case ["compose", "stop", *names] | ["compose", "rm", "--stop", "--force", *names]:
                 await self.compose.stop(names)
             case ["compose", "exec", name, *command]:

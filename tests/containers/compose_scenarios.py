@@ -3,7 +3,7 @@ import json
 from collections.abc import Callable
 
 from clients import Login, Target, Writes, ask, http_get, trusting
-from compose_manual import Manual
+from compose_manual import FILE, Manual
 from image import Image
 from network import GATEWAY
 from tasks import expect, until
@@ -29,7 +29,7 @@ class Site:
         return [int(port["published"]) for port in self.running[name].spec["ports"]]
 
     def healthy_nodes(self) -> dict[str, Target]:
-        return {name: Target(("127.0.0.1", self.published(name)[0]), "localhost")
+        return {name: Target((service.spec["ports"][0]["host_ip"], self.published(name)[0]), "localhost")
                 for name, service in self.running.items() if service.is_healthy and not service.container.is_stopping}
 
     async def start(self) -> None:
@@ -85,6 +85,64 @@ async def compose(image: Image, report: Report) -> None:
     await site.expect_cluster("3 to 5, and a rolling restart", NODES)
     await site.manual.follow("Back to three nodes")
     await site.expect_cluster("5 to 3", THREE)
+
+
+async def take_the_new_file(site: Site) -> None:
+    """The cluster was made with the file of 0.4.0, in a directory that is not called fairlead."""
+    await site.manual.run("docker compose down")
+    (site.manual.directory / "compose.yaml").write_text(FILE.read_text())
+    await site.manual.run("rm .env")
+    await site.manual.compose.up([], waits=False)
+    for name, service in site.running.items():
+        await until(f"{name} refuses to create a cluster",
+                    lambda: "--create-cluster auto" in service.container.process.text())
+        expect(not await service.passes_check(), f"{name} is healthy on an empty volume")
+    await site.manual.run("docker compose down")
+    await site.manual.follow("A cluster from 0.4.0")
+    await site.manual.run("docker compose up --wait")
+    await site.expect_cluster("the new file", THREE)
+
+
+async def rehearse_a_restore(site: Site) -> None:
+    async def addresses() -> set[tuple[str, str]]:
+        services = (await site.manual.compose.project())["services"].values()
+        return {(port["host_ip"], port["published"]) for service in services for port in service["ports"]}
+
+    saved = list(site.writes.acknowledged)
+    await site.manual.follow("Save a backup")
+    await site.manual.run("cp backups/*.backup* my.backup")
+    await site.writes.verify(THREE)
+    await site.manual.run("docker compose down")
+    production, taken = site.writes.acknowledged, await addresses()
+    site.writes.acknowledged = saved
+    await site.manual.follow("Rehearse a restore")
+    expect(not taken & await addresses(), "the copy cannot run beside the first cluster")
+    await site.manual.follow("Restore a backup")
+    await site.expect_cluster("rehearsal", THREE)
+    await site.manual.run("docker compose down --volumes")
+    site.writes.acknowledged = production
+    await site.manual.run("cd ../database")
+    await site.manual.run("docker compose up --wait")
+    await site.expect_cluster("the first cluster after the rehearsal", THREE)
+
+
+async def copy_only_the_file(site: Site) -> None:
+    """The directory of the manual has the volumes of 0.4.0, and no other directory has."""
+    await site.manual.run("docker compose down")
+    for name in ("fairlead", "copy"):
+        await site.manual.run(f"mkdir ../{name} && cp compose.yaml ../{name}")
+        await site.manual.run(f"cd ../{name}")
+        volumes = [one["name"] for one in (await site.manual.compose.project())["volumes"].values()]
+        expect(volumes == [f"{name}_data-{number}" for number in (1, 2, 3)], f"{name} has the volumes {volumes}")
+
+
+async def compose_copies(image: Image, report: Report) -> None:
+    site = Site(image, report)
+    (site.manual.directory / "compose.yaml").write_text("name: fairlead\n" + FILE.read_text())
+    await site.start()
+    await take_the_new_file(site)
+    await rehearse_a_restore(site)
+    await copy_only_the_file(site)
 
 
 async def compose_disaster(image: Image, report: Report) -> None:

@@ -37,6 +37,7 @@ SCENARIOS = {
     "life": ("chart_scenarios", "helm"),
     "disaster": ("chart_scenarios", "helm"),
     "compose": ("compose_scenarios", "docker-compose"),
+    "compose_copies": ("compose_scenarios", "docker-compose"),
 }
 LONG_SCENARIOS = {
     "recovery": ("chart_scenarios", "helm"),
