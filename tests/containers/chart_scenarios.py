@@ -8,6 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from clients import Login, Target, Writes, ask, http_get, trusting
+from container import Container
 from helm import Release
 from image import Image
 from kubernetes import Kubernetes
@@ -182,6 +183,16 @@ async def lose_a_majority(site: Site) -> None:
     site.report(f"majority lost: {(await site.status(lost[0]))['waiting']}")
 
 
+async def look_at_the_survivor(site: Site, survivor: str) -> None:
+    """The dry run succeeds, and the volume keeps its cluster."""
+    await site.kubernetes.delete_pods(THREE)
+    identity = site.store.claims / f"data-{survivor}" / "node" / "identity"
+    before = identity.read_bytes()
+    await site.release.create_from_template(f"recover.pod={survivor},recover.dryRun=true")
+    said = Container.started[-1].process.text()
+    expect("all entries up to" in said and identity.read_bytes() == before, f"the dry run says: {said}")
+
+
 async def restore(site: Site, file: str, saved: list[str]) -> None:
     """Only the volume with the backups is left: the password and the CA are new too."""
     await site.release.uninstall()
@@ -198,7 +209,7 @@ async def restore(site: Site, file: str, saved: list[str]) -> None:
 
 
 async def recover(site: Site, survivor: str) -> None:
-    await site.kubernetes.delete_pods(THREE)
+    await look_at_the_survivor(site, survivor)
     await site.release.create_from_template(f"recover.pod={survivor}")
     site.cluster_id = ""
     await site.kubernetes.reconcile()
@@ -213,6 +224,7 @@ async def disaster(image: Image, report: Report) -> None:
     file, saved = await save_backup(site)
     await site.expect_cluster(f"backup {file}", THREE)
     await lose_a_majority(site)
+    await look_at_the_survivor(site, THREE[-1])
     await restore(site, file, saved)
 
 

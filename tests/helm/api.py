@@ -10,7 +10,7 @@ import shlex
 from concurrent.futures import ThreadPoolExecutor
 
 from control_plane import PROGRAMS, control_plane
-from support import CHART, Object, Tools, parse, run_checks, until, values
+from support import CHART, ROOT, Object, Tools, additions, parse, run_checks, until, values
 
 tools = Tools(*PROGRAMS, remedy="`tools/install-conda-tools kubernetes` installs them")
 BACKUPS = "backup.enabled=true"
@@ -79,6 +79,24 @@ def with_hook(command: list[str], kept: int, succeeds: bool = True) -> None:
         assert (running.result().returncode == 0) == succeeds, running.result()
 
 
+def end_job(component: str, succeeds: bool) -> None:
+    """Ends the Job's pod. The manual's first wait must return then and no sooner, and its second tell the outcome."""
+    manual = (ROOT / "docs/kubernetes.md").read_text()
+    ended, succeeded = [[*shlex.split(line), "-n", "shop"]
+                        for line in re.findall(rf"kubectl wait .* job/fairlead-{component}$", manual, re.M)]
+    name, = pods(component)
+    set_ready(name)
+    tools.refused("timed out", *ended, "--timeout=1s")
+    set_status(name, {"phase": "Succeeded" if succeeds else "Failed"})
+    tools.run(*ended)
+    if succeeds:
+        tools.run(*succeeded)
+    else:
+        tools.refused("timed out", *succeeded, "--timeout=1s")
+    kubectl("delete", f"job/fairlead-{component}")
+    until("the Job's pod is gone", lambda: not pods(component))
+
+
 def each_variant_is_admitted() -> None:
     kubectl("create", "namespace", "shop")
     for mode in ("enforce", "warn"):
@@ -95,6 +113,26 @@ def each_variant_is_admitted() -> None:
                       "service.annotations.a=b")):
         manifests = tools.run("helm", "-n", "shop", "template", "r" * 53, CHART, *values(BACKUPS, *settings))
         kubectl("create", "--dry-run=server", "--validate=strict", "-f", "-", text=manifests)
+
+
+def pods_with_additions_are_admitted() -> None:
+    (tools.home / "added.json").write_text(json.dumps(additions("node") | {"jobs": additions("job")}))
+    for setting in (BACKUPS, "restore.file=a", "recover.pod=fairlead-0"):
+        manifests = tools.run(*helm("template", setting), "--values=added.json")
+        kubectl("create", "--dry-run=server", "--validate=strict", "-f", "-", text=manifests)
+
+
+def a_size_that_kubernetes_respells_is_the_same_size() -> None:
+    """The API server warns of a fraction of a byte, so this check accepts warnings."""
+    def attempt(verb: str, size: str) -> str:
+        ended = tools.attempt("helm", "-n", "default", verb, "sizes", CHART, *values(f"persistence.size={size}"))
+        return ended.stderr if ended.returncode != 0 else ""
+
+    for size in ("10.1Gi", "1.0005G", "1.0009765625Gi", "1.0000001G", "1024Ti", "1.0000000009999G"):
+        assert not (error := attempt("install", size) or attempt("upgrade", size)), error
+        advised = re.findall(r"Keep persistence.size=(\w+)", attempt("upgrade", "20Gi"))[0]
+        assert advised != size and not (error := attempt("upgrade", advised)), error
+        tools.run("helm", "-n", "default", "uninstall", "sizes")
 
 
 def the_longest_release_name_gets_its_pods() -> None:
@@ -176,11 +214,9 @@ def a_recovery_needs_stopped_pods_and_gets_the_chosen_volume() -> None:
     start_pods(0)
     kubectl("create", "--validate=strict", "-f", "-", text=tools.run(*recover))
     until("the recovery has a pod", lambda: pods("recover"))
-    (name, pod), = pods("recover").items()
+    pod, = pods("recover").values()
     assert [volume["persistentVolumeClaim"]["claimName"] for volume in pod["spec"]["volumes"]] == ["data-fairlead-2"]
-    set_status(name, {"phase": "Succeeded"})
-    kubectl("wait", "--for=condition=complete", "--timeout=200s", "job/fairlead-recover")
-    kubectl("delete", "job/fairlead-recover")
+    end_job("recover", succeeds=True)
     kubectl("scale", "statefulset/fairlead", "--replicas=3")
     start_pods(3)
 
@@ -219,6 +255,20 @@ def volumes_grow_as_the_manual_says() -> None:
         set_ready(name)
 
 
+def an_installation_on_the_volumes_of_more_pods_is_refused() -> None:
+    tools.run("helm", "-n", "shop", "uninstall", "fairlead")
+    start_pods(0)
+    tools.refused("--set replicas=5", *helm("install", BACKUPS, "replicas=1"))
+    refusal = tools.refused("--set replicas=5", *helm("install", BACKUPS))
+    tools.run(*helm("install", BACKUPS, "replicas=5"))
+    start_pods(5)
+    with_hook(helm("upgrade", BACKUPS), kept=3)
+    start_pods(3)
+    remedy = shlex.split(refusal[refusal.index("kubectl -n"):].splitlines()[0])
+    assert remedy[5:] == ["data-fairlead-3", "data-fairlead-4"]
+    tools.run(*remedy)
+
+
 def volumes_and_secrets_outlive_the_release() -> None:
     before = secrets(), set(get("pvc"))
     tools.run("helm", "-n", "shop", "uninstall", "fairlead")
@@ -235,14 +285,15 @@ def the_first_pod_gets_the_restored_volume() -> None:
     restore = [*helm("template", "restore.file=a.backup"), "--dry-run=server"]
     tools.refused("volumes of another cluster", *restore)
     kubectl("delete", "pvc", "-l", "app.kubernetes.io/instance=fairlead,app.kubernetes.io/component=node")
-    kubectl("create", "-f", "-", text=tools.run(*restore))
-    until("the restore has a pod", lambda: pods("restore"))
-    (name, pod), = pods("restore").items()
-    claims = get("pvc")
-    assert {volume["persistentVolumeClaim"]["claimName"] for volume in pod["spec"]["volumes"]} == set(claims)
-    set_status(name, {"phase": "Succeeded"})
-    kubectl("wait", "--for=condition=complete", "--timeout=200s", "job/fairlead-restore")
-    kubectl("delete", "job/fairlead-restore")
+    for succeeds in (False, True):
+        kubectl("create", "-f", "-", text=tools.run(*restore))
+        until("the restore has a pod", lambda: pods("restore"))
+        pod, = pods("restore").values()
+        claims = get("pvc")
+        assert {volume["persistentVolumeClaim"]["claimName"] for volume in pod["spec"]["volumes"]} == set(claims)
+        end_job("restore", succeeds)
+        if not succeeds:
+            kubectl("delete", "pvc", "data-fairlead-0")
     tools.run(*helm("install", BACKUPS, "createCluster=never"))
     start_pods(3)
     assert get("pvc")["data-fairlead-0"]["metadata"]["uid"] == claims["data-fairlead-0"]["metadata"]["uid"]
@@ -257,7 +308,8 @@ def a_missing_certificate_stops_an_upgrade() -> None:
 
 
 with control_plane(tools):
-    run_checks(each_variant_is_admitted, the_longest_release_name_gets_its_pods,
+    run_checks(each_variant_is_admitted, pods_with_additions_are_admitted,
+               a_size_that_kubernetes_respells_is_the_same_size, the_longest_release_name_gets_its_pods,
                an_installation_creates_all_pods_at_once_and_its_notes_work,
                a_pod_that_is_not_ready_is_evicted_only_while_a_majority_is_ready,
                a_rendering_without_the_api_cannot_replace_the_secrets,
@@ -265,5 +317,6 @@ with control_plane(tools):
                kubectl_scale_deletes_no_volume, a_recovery_needs_stopped_pods_and_gets_the_chosen_volume,
                an_upgrade_removes_the_members_that_kubectl_scale_has_added,
                an_upgrade_restarts_one_pod_at_a_time_and_keeps_the_quorum,
-               volumes_grow_as_the_manual_says, volumes_and_secrets_outlive_the_release,
+               volumes_grow_as_the_manual_says, an_installation_on_the_volumes_of_more_pods_is_refused,
+               volumes_and_secrets_outlive_the_release,
                the_first_pod_gets_the_restored_volume, a_missing_certificate_stops_an_upgrade)

@@ -3,20 +3,26 @@
 render.py BINARY
 """
 import base64
+import ipaddress
+import json
 import os
+import random
 import re
+import shutil
 import sys
 from pathlib import Path
 
-from support import CHART, Object, Tools, parse, run_checks, values
+from support import CHART, ROOT, Object, Tools, additions, parse, run_checks, values
 
 BINARY = os.path.abspath(sys.argv[1])
 EVERYTHING = ("backup.enabled=true", "serviceMonitor.enabled=true", "tls.source=cert-manager", "tls.issuerRef.name=ca")
 tools = Tools("helm", "openssl", remedy="tools/install-conda-tools installs helm")
 
 
-def render(*settings: str, release: str = "fairlead", namespace: str = "shop") -> dict[str, Object]:
-    return parse(tools.run("helm", "template", release, CHART, "--namespace", namespace, *values(*settings)))
+def render(*settings: str, release: str = "fairlead", namespace: str = "shop", file: str = "") -> dict[str, Object]:
+    """`file` is the text of a file of values."""
+    return parse(tools.run("helm", "template", release, CHART, "--namespace", namespace, "--values=-",
+                           *values(*settings), text=file))
 
 
 def pod_of(workload: Object) -> Object:
@@ -91,7 +97,7 @@ def the_nodes_and_all_jobs_get_the_account_the_affinity_and_a_temporary_director
     assert "podAntiAffinity" in pod_of(objects["StatefulSet/fairlead"])["spec"]["affinity"]
     recovery = render(*settings, "recover.pod=fairlead-2", "recover.dryRun=true")
     assert list(recovery) == ["Job/fairlead-recover"]
-    assert "--yes" not in pod_of(recovery["Job/fairlead-recover"])["spec"]["containers"][0]["args"]
+    assert pod_of(recovery["Job/fairlead-recover"])["spec"]["containers"][0]["args"][2:] == ["--dry-run"]
     objects |= recovery | render(*settings, "restore.file=-")
     for key in ("StatefulSet/fairlead", "CronJob/fairlead-backup", "Job/fairlead-restore", "Job/fairlead-recover",
                 "Job/fairlead-members"):
@@ -100,6 +106,90 @@ def the_nodes_and_all_jobs_get_the_account_the_affinity_and_a_temporary_director
         container, = pod["containers"]
         writable = [one["mountPath"] for one in container["volumeMounts"] if not one.get("readOnly")]
         assert [one["value"] for one in container["env"] if one["name"] == "TMPDIR"] == writable, key
+
+
+def all_pods(file: str) -> dict[str, Object]:
+    objects = render("backup.enabled=true", file=file) | render("restore.file=a", file=file)
+    objects |= render("recover.pod=fairlead-0", file=file)
+    pods = {key: pod_of(one) for key, one in objects.items() if one["kind"] in ("StatefulSet", "CronJob", "Job")}
+    assert len(pods) == 5
+    return pods
+
+
+def the_nodes_and_the_jobs_get_their_own_additions() -> None:
+    metadata = {"podLabels": {"all": "no", "mesh": "on"}, "podAnnotations": {"all": "1", "mesh": "on"}}
+    jobs = additions("job") | {"podLabels": {"mesh": "off"}, "podAnnotations": {"mesh": ""}}
+    plain = all_pods("")
+    for key, pod in all_pods(json.dumps(additions("node") | metadata | {"jobs": jobs})).items():
+        is_node = key.startswith("StatefulSet")
+        added = additions("node" if is_node else "job")
+        assert pod["metadata"]["labels"] == plain[key]["metadata"]["labels"] | {
+            "all": "no", "mesh": "on" if is_node else "off"}, key
+        assert pod["metadata"]["annotations"] == plain[key]["metadata"].get("annotations", {}) | {
+            "all": "1", "mesh": "on" if is_node else ""}, key
+        spec, before = pod["spec"], plain[key]["spec"]
+        assert spec["volumes"] == before["volumes"] + added["extraVolumes"], key
+        main, = spec["containers"]  # A Job would wait for a second one.
+        for field, name in (("env", "extraEnv"), ("envFrom", "extraEnvFrom"), ("volumeMounts", "extraVolumeMounts")):
+            assert main[field] == before["containers"][0].get(field, []) + added[name], key
+        *own, first, sidecar = spec["initContainers"]
+        assert own == before.get("initContainers", []) and [first] == added["extraInitContainers"], key
+        assert sidecar.items() >= (added["sidecars"][0] | {"restartPolicy": "Always"}).items(), key
+
+
+def the_values_of_an_older_release_are_enough() -> None:
+    """`helm upgrade --reuse-values` does not add the defaults of new values."""
+    absent = [f"{name}=null" for name in (*additions("node"), "jobs")]
+    assert render(*EVERYTHING, *absent)["StatefulSet/fairlead"] == render(*EVERYTHING)["StatefulSet/fairlead"]
+
+
+def each_boolean_and_number_becomes_the_setting_that_was_written() -> None:
+    table = (ROOT / "docs/configuration.md").read_text()
+    choices = {name: words.split("\\|") for name, words in re.findall(r"^\| `([-a-z]+) = (\S+)`", table, re.M)}
+    written = {word: {name: word for name, words in choices.items() if word in words} for word in ("on", "off")}
+    for name in ("web", "tls-clients", "tls-web"):  # The chart sets these.
+        del written["off"][name]
+    assert "web-admin" in written["off"] and "follower-commit" in written["on"]
+    written["on"] |= {"redis.latency-tracking": "yes", "scrub-rate": "9007199254740991"}
+    written["off"] |= {"redis.latency-tracking": "no", "redis.slowlog-log-slower-than": "-1", "zone": "1"}
+    for settings in written.values():
+        file = "config:\n" + "".join(f"  {name}: {word}\n" for name, word in settings.items())
+        objects = render("tls.source=none", file=file)
+        lines = objects["ConfigMap/fairlead"]["data"]["fairlead.conf"].splitlines()
+        assert {f"{name} = {word}" for name, word in settings.items()} <= set(lines), lines
+        check_settings(objects, {})
+
+
+def ip_addresses_are_told_from_names() -> None:
+    addresses = ["192.0.2.7", "::ffff:192.0.2.8", "2001:db8::"]
+    hosts = json.dumps({"tls": {"extraHosts": ["db.example", "1.example", *addresses]}})
+    objects = render(*EVERYTHING, file=hosts)
+    spec = objects["Certificate/fairlead-0"]["spec"]
+    assert spec["ipAddresses"] == addresses and spec["dnsNames"][-2:] == ["db.example", "1.example"]
+    check_settings(render(file=hosts), {})
+    issued, = tools.home.glob("pod-*/etc/fairlead/tls/fairlead-2.crt")
+    for address in addresses:
+        assert "does match" in tools.run("openssl", "x509", "-noout", "-in", str(issued), "-checkip", address)
+
+
+def addresses_are_recognized_as_by_python() -> None:
+    def is_address(text: str) -> bool:
+        try:
+            return bool(ipaddress.ip_address(text))
+        except ValueError:
+            return False
+
+    dice = random.Random(1)
+    groups = ["0", "1", "db8", "FFFF"] * 5 + ["", "", "", "12345", "g", "192.0.2.7"]
+    texts = [":".join(dice.choices(groups, k=dice.randint(1, 9)) + dice.choice([[], ["192.0.2.7"]])) for _ in range(600)]
+    texts += [".".join(dice.choices(["0", "9", "99", "199", "249", "255", "256", "01", ""], k=dice.choice([3, 4, 4, 5])))
+              for _ in range(200)] + ["::", ":::", "::1"]
+    chart = shutil.copytree(CHART, tools.home / "chart")
+    (chart / "templates/probe.yaml").write_text("found:\n{{- range " + "list " + " ".join(map(json.dumps, texts))
+                                                + ' }}\n- "{{ include "fairlead.isAddress" . }}"\n{{- end }}')
+    said = tools.run("helm", "template", "db", str(chart), "--show-only=templates/probe.yaml", *values())
+    found = re.findall(r'^- "(.*)"', said, re.M)
+    assert not (wrong := [text for text, one in zip(texts, found, strict=True) if bool(one) != is_address(text)]), wrong
 
 
 def long_and_odd_release_names_give_valid_and_different_names() -> None:
@@ -123,6 +213,20 @@ def bad_values_are_refused() -> None:
                            ("recover.pod=db-fairlead-0,restore.file=a", "both set"),
                            (r"podLabels.app\.kubernetes\.io/name=x", "selects its pods")):
         tools.refused(words, "helm", "template", "db", CHART, *values(setting))
+    for file, words in (("config: {web-admin: on}", "in quotes"), ("config: {zone: no}", "in quotes"),
+                        ("config: {redis.slowlog-log-slower-than: 9223372036854775807}", "in quotes"),
+                        ("config: {tls-peers: off}", "tls.source to none"),
+                        ("tls: {extraHosts: ['db:7600']}", "without a port"),
+                        ("extraEnv: [{name: A, value: off}]", "string"),
+                        ("extraEnv: [{name: FAIRLEAD_TLS_CLIENTS, value: a}]", "tls.clients instead"),
+                        ("extraEnv: [{name: POD_NAME}]", "already has the name POD_NAME"),
+                        ("extraVolumes: [{name: data}]", "already has the name data"),
+                        ("extraVolumeMounts: [{name: config, mountPath: /data}]", "already has the mountPath /data"),
+                        ("sidecars: [{name: certificate, image: a}]", "already has the name certificate"),
+                        ("jobs: {extraVolumeMounts: [{name: data, mountPath: /a}]}", "Add it to jobs.extraVolumes"),
+                        ("jobs: {podLabels: {app.kubernetes.io/component: node}}", "selects its pods")):
+        (tools.home / "bad.yaml").write_text(file)
+        tools.refused(words, "helm", "template", "db", CHART, "--values=bad.yaml", *values())
     tools.refused("a new cluster", "helm", "template", "db", CHART, "--is-upgrade", *values("restore.file=a"))
     tools.refused("in an upgrade", "helm", "template", "db", CHART, "--is-upgrade",
                   *values("recover.pod=db-fairlead-0"))
@@ -193,5 +297,8 @@ def a_node_accepts_its_settings_with_each_source_of_certificates() -> None:
 run_checks(the_chart_passes_lint, scaling_changes_the_members_and_the_budget_but_no_pod,
            only_nodes_are_selected_and_no_probe_kills_a_waiting_node, only_nodes_reach_the_peer_port_if_it_has_no_tls,
            the_nodes_and_all_jobs_get_the_account_the_affinity_and_a_temporary_directory,
+           the_nodes_and_the_jobs_get_their_own_additions, the_values_of_an_older_release_are_enough,
+           each_boolean_and_number_becomes_the_setting_that_was_written, ip_addresses_are_told_from_names,
+           addresses_are_recognized_as_by_python,
            long_and_odd_release_names_give_valid_and_different_names, bad_values_are_refused,
            a_node_accepts_its_settings_with_each_source_of_certificates)

@@ -62,6 +62,16 @@ def values(*settings: str) -> list[str]:
     return [f"--set={setting}" for setting in (IMAGE, *settings)]
 
 
+def additions(name: str) -> Object:
+    """Values with one addition of each kind, for the nodes or for `jobs`."""
+    mounts = [{"name": name, "mountPath": f"/{name}"}]
+    security = {"runAsUser": 1000660000, "allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}
+    return {"extraEnv": [{"name": name, "value": "off"}], "extraEnvFrom": [{"secretRef": {"name": name}}],
+            "extraVolumes": [{"name": name, "emptyDir": {}}], "extraVolumeMounts": mounts,
+            "extraInitContainers": [{"name": f"before-{name}", "image": "a", "securityContext": security}],
+            "sidecars": [{"name": f"beside-{name}", "image": "a", "args": ["1e3", "a\nb"], "volumeMounts": mounts}]}
+
+
 def parse(manifests: str) -> dict[str, Object]:
     """The objects by KIND/NAME."""
     loader = getattr(yaml, "CSafeLoader", yaml.SafeLoader)

@@ -39,7 +39,7 @@ tls:
   existingSecret: ""
   issuerRef: {}      # For example {name: company-ca, kind: ClusterIssuer}.
   clients: required  # TLS on the Redis port: required, optional or "off".
-  extraHosts: []     # Further host names in the certificates.
+  extraHosts: []     # Further host names and IP addresses in the certificates.
   clusterId: ""      # The cluster id in the certificates. Empty: derived from the namespace and the release's name.
 
 # The Service for clients.
@@ -58,10 +58,29 @@ nodeAffinity: {}  # As affinity.nodeAffinity of a pod.
 tolerations: []
 priorityClassName: ""
 serviceAccountName: ""  # An existing account, for the nodes and the Jobs. Its token is not mounted.
-podLabels: {}
-podAnnotations: {}
+podLabels: {}       # For the nodes and the Jobs.
+podAnnotations: {}  # Likewise.
 # On OpenShift, set these three to null.
 podSecurityContext: {runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
+
+# Additions to the nodes' pods, each written as in a pod. The variables and the mounts are for the container `fairlead`.
+extraEnv: []
+extraEnvFrom: []
+extraVolumes: []
+extraVolumeMounts: []
+extraInitContainers: []
+sidecars: []  # They start before the node, and stop after it.
+
+# The same for the pods of all Jobs, which get none of the nodes' additions. The labels and annotations override those above.
+jobs:
+  podLabels: {}
+  podAnnotations: {}
+  extraEnv: []
+  extraEnvFrom: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  extraInitContainers: []
+  sidecars: []
 
 clusterDomain: cluster.local
 ipv6: false  # Listen on [::], not on 0.0.0.0.
@@ -94,4 +113,4 @@ restore:
 # With a pod, the chart renders only the Job that makes its volume a new cluster. Follow the steps in the manual.
 recover:
   pod: ""
-  dryRun: false  # The Job prints what the volume has, changes nothing, and fails.
+  dryRun: false  # The Job prints what the volume has, and changes nothing.

@@ -19,18 +19,37 @@
 {{- if and $tls.issuerRef (ne $tls.source "cert-manager") -}}
 {{- fail "tls.issuerRef has no effect unless tls.source is cert-manager. Set that, or remove it." -}}
 {{- end -}}
+{{- if and (ne $tls.source "none") (has (get (.Values.config | default dict) "tls-peers") (list false "off" "optional")) -}}
+{{- fail "config.tls-peers must be required while the nodes have certificates. Remove it, or set tls.source to none." -}}
+{{- end -}}
 {{- $owners := dict "maxmemory" "maxmemoryPercent" "password-file" "password.existingSecret" "insecure" "tls.source" "tls-clients" "tls.clients" "cluster-id" "tls.clusterId" "create-cluster" "createCluster" -}}
 {{- $fixed := splitList " " "name dir members bootstrap join replace learner listen peer web advertise config tls-cert tls-key tls-ca tls-web" -}}
+{{- $given := dict -}}
 {{- range $key, $_ := .Values.config -}}
+{{- $_ := set $given (print "config." $key) $key -}}
+{{- end -}}
+{{- range .Values.extraEnv -}}
+{{- if hasPrefix "FAIRLEAD_" .name -}}
+{{- $_ := set $given (printf "%s in extraEnv" .name) (trimPrefix "FAIRLEAD_" .name | lower | replace "_" "-") -}}
+{{- end -}}
+{{- end -}}
+{{- range $where, $key := $given -}}
 {{- if hasKey $owners $key -}}
-{{- fail (printf "config.%s is set by the chart. Use the value %s instead." $key (get $owners $key)) -}}
+{{- fail (printf "%s is set by the chart. Use the value %s instead." $where (get $owners $key)) -}}
 {{- else if has $key $fixed -}}
-{{- fail (printf "config.%s is set by the chart. Remove it." $key) -}}
+{{- fail (printf "%s is set by the chart. Remove it." $where) -}}
 {{- end -}}
 {{- end -}}
-{{- range $key, $_ := include "fairlead.selector" (list . "node") | fromYaml -}}
-{{- if hasKey $.Values.podLabels $key -}}
-{{- fail (printf "podLabels has %s, by which the chart selects its pods. Remove it." $key) -}}
+{{- range $where, $labels := dict "podLabels" .Values.podLabels "jobs.podLabels" (.Values.jobs).podLabels -}}
+{{- range $key, $_ := include "fairlead.selector" (list $ "node") | fromYaml -}}
+{{- if hasKey ($labels | default dict) $key -}}
+{{- fail (printf "%s has %s, by which the chart selects its pods. Remove it." $where $key) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- range $tls.extraHosts -}}
+{{- if and (regexMatch ":|^[0-9.]+$" .) (not (include "fairlead.isAddress" .)) -}}
+{{- fail (printf "tls.extraHosts has %s, which is neither a host name nor an IP address. Write it without a port." .) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -47,8 +66,29 @@
 {{- include "fairlead.checkVolumeTemplate" (list . $set) -}}
 {{- include "fairlead.checkRemovedVolumes" (list . $set) -}}
 {{- include "fairlead.checkRestart" (list . $set) -}}
+{{- else if eq (include "fairlead.listedBefore" .) "0" -}}
+{{- include "fairlead.checkSurplusVolumes" . -}}
 {{- end -}}
 {{- include "fairlead.checkCertificates" . -}}
+{{- end -}}
+
+{{/*
+An installation on the volumes of more pods. Helm cannot see whether these are still voters. If they are, the disruption budget would be too
+small, or there would be no quorum. The first remedy is safe in both cases.
+*/}}
+{{- define "fairlead.checkSurplusVolumes" -}}
+{{- $surplus := list -}}
+{{- $needed := 0 -}}
+{{- range $k := untilStep (int .Values.replicas) 7 1 -}}
+{{- $claim := printf "data-%s-%d" (include "fairlead.name" $) $k -}}
+{{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace $claim -}}
+{{- $surplus = append $surplus $claim -}}
+{{- $needed = add $k 1 (mod $k 2) -}}
+{{- end -}}
+{{- end -}}
+{{- if $surplus -}}
+{{- fail (printf "The volumes %s are left from a release with more than %d pods, and may belong to voters. Install with --set replicas=%d, and then lower replicas with `helm upgrade`, which removes the members. Only if they were removed before, delete their volumes instead: kubectl -n %s delete pvc %s" (join ", " $surplus) (int .Values.replicas) $needed .Release.Namespace (join " " $surplus)) -}}
+{{- end -}}
 {{- end -}}
 
 {{- define "fairlead.checkVolumeTemplate" -}}
@@ -57,7 +97,9 @@
 {{- $old := (first (last .).spec.volumeClaimTemplates).spec -}}
 {{- $size := $old.resources.requests.storage -}}
 {{- $class := $old.storageClassName | default "" -}}
-{{- if or (ne (include "fairlead.bytes" $size) (include "fairlead.bytes" $wanted.size)) (ne $class $wanted.storageClass) -}}
+{{- /* The API server rounds a fraction of a byte up. */ -}}
+{{- $difference := sub (include "fairlead.bytes" $size) (include "fairlead.bytes" $wanted.size) -}}
+{{- if or (lt $difference 0) (gt $difference 1) (ne $class $wanted.storageClass) -}}
 {{- fail (printf "Kubernetes cannot change the volumes of a StatefulSet. Keep persistence.size=%s and persistence.storageClass=%q, or follow \"Larger volumes\" in docs/kubernetes.md." $size $class) -}}
 {{- end -}}
 {{- end -}}

@@ -27,13 +27,26 @@ the name of a CronJob may have 52. A name that had to be changed ends with a has
 {{- range $k, $pod := splitList " " (include "fairlead.pods" .) }}{{ if $k }},{{ end }}{{ $pod }}.{{ include "fairlead.domain" $ }}:7600{{ end -}}
 {{- end -}}
 
-{{/* The host names in a pod's certificate, separated by commas. Takes (list ROOT POD). */}}
+{{/* The host names and addresses in a pod's certificate, separated by commas. Takes (list ROOT POD). */}}
 {{- define "fairlead.hosts" -}}
 {{- $root := first . -}}
 {{- $name := include "fairlead.name" $root -}}
 {{- $service := printf "%s.%s" $name $root.Release.Namespace -}}
 {{- $hosts := list (printf "%s.%s" (last .) (include "fairlead.domain" $root)) $name $service (printf "%s.svc" $service) -}}
 {{- concat $hosts (list (printf "%s.svc.%s" $service $root.Values.clusterDomain)) $root.Values.tls.extraHosts | join "," -}}
+{{- end -}}
+
+{{/* Not empty if the text is an IPv4 or IPv6 address. */}}
+{{- define "fairlead.isAddress" -}}
+{{- $byte := "(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])" -}}
+{{- $four := printf "(%s[.]){3}%s$" $byte $byte -}}
+{{- $groups := "([0-9a-fA-F]{1,4}(:[0-9a-fA-F]{1,4})*)" -}}
+{{- /* The last two groups of an IPv6 address may be written as an IPv4 address, and :: stands for one or more groups. */ -}}
+{{- $six := regexReplaceAll (print ":" $four) . ":0:0" -}}
+{{- $count := splitList ":" $six | compact | len -}}
+{{- $isFull := and (eq $count 8) (regexMatch (printf "^%s$" $groups) $six) -}}
+{{- $isShort := and (lt $count 8) (regexMatch (printf "^%s?::%s?$" $groups $groups) $six) -}}
+{{ if or (regexMatch (print "^" $four) .) $isFull $isShort }}yes{{ end }}
 {{- end -}}
 
 {{/* It is derived, not random, so that every rendering has the same one, also without access to the Kubernetes API. */}}

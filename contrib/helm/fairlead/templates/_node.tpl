@@ -1,17 +1,16 @@
 {{/* The pod of a node. Nothing in it depends on the number of replicas, so scaling restarts no pod. */}}
 {{- define "fairlead.nodePod" -}}
+{{- include "fairlead.extendedPod" (list . "node" (include "fairlead.plainNodePod" .)) -}}
+{{- end -}}
+
+{{- define "fairlead.plainNodePod" -}}
 {{- $name := include "fairlead.name" . -}}
 {{- $tls := .Values.tls -}}
 {{- $any := ternary "[::]" "0.0.0.0" .Values.ipv6 -}}
 {{- $selector := include "fairlead.selector" (list . "node") | fromYaml | toJson -}}
 metadata:
-  labels:
-    {{- include "fairlead.podLabels" (list . "node") | nindent 4 }}
   annotations:
     checksum/config: {{ include "fairlead.configuration" . | sha256sum | quote }}
-    {{- with .Values.podAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
 spec:
   {{- include "fairlead.podSettings" . | nindent 2 }}
   terminationGracePeriodSeconds: 60
@@ -45,7 +44,7 @@ spec:
       args:
         - tls
         - init
-        - $(POD_NAME)={{ include "fairlead.hosts" (list . "$(POD_NAME)") }}
+        - "$(POD_NAME)={{ include "fairlead.hosts" (list . "$(POD_NAME)") }}"
         - --dir=/etc/fairlead/tls
         - --ca-cert=/etc/fairlead/ca/tls.crt
         - --ca-key=/etc/fairlead/ca/tls.key

@@ -33,13 +33,23 @@ serviceAccountName: {{ quote . }}
 {{- end }}
 {{- end -}}
 
-{{/* The pod of a Job has the nodes' affinity, because a new volume is created where its first pod runs. */}}
-{{- define "fairlead.jobSettings" -}}
-{{ include "fairlead.podSettings" . }}
-restartPolicy: Never
-{{- with .Values.nodeAffinity }}
-affinity: {nodeAffinity: {{ toJson . }}}
-{{- end }}
+{{/*
+The pod of a Job. Takes (list ROOT COMPONENT); the template fairlead.COMPONENTSpec has its container and its volumes. The pod has the nodes'
+affinity, because a new volume is created where its first pod runs.
+*/}}
+{{- define "fairlead.jobPod" -}}
+{{- include "fairlead.extendedPod" (append . (include "fairlead.plainJobPod" .)) -}}
+{{- end -}}
+
+{{- define "fairlead.plainJobPod" -}}
+{{- $root := first . -}}
+spec:
+  {{- include "fairlead.podSettings" $root | nindent 2 }}
+  restartPolicy: Never
+  {{- with $root.Values.nodeAffinity }}
+  affinity: {nodeAffinity: {{ toJson . }}}
+  {{- end }}
+  {{- include (printf "fairlead.%sSpec" (last .)) $root | nindent 2 }}
 {{- end -}}
 
 {{/* Not empty if the chart renders the Job of a restore or a recovery, and no cluster. */}}
@@ -50,14 +60,6 @@ affinity: {nodeAffinity: {{ toJson . }}}
 {{/* Not empty if the chart renders its NetworkPolicy. */}}
 {{- define "fairlead.hasNetworkPolicy" -}}
 {{ if or (eq .Values.networkPolicy "always") (and (eq .Values.networkPolicy "auto") (eq .Values.tls.source "none")) }}yes{{ end }}
-{{- end -}}
-
-{{/* The labels and annotations of a pod. Takes (list ROOT COMPONENT). */}}
-{{- define "fairlead.podLabels" -}}
-{{- include "fairlead.selector" . }}
-{{- with (first .).Values.podLabels }}
-{{ toYaml . }}
-{{- end }}
 {{- end -}}
 
 {{- define "fairlead.containerSettings" -}}
@@ -81,7 +83,7 @@ resources:
 {{- define "fairlead.backupResources" -}}
 resources:
   requests: {cpu: 100m, memory: 64Mi}
-  limits: {memory: {{ .Values.resources.limits.memory }}}
+  limits: {memory: {{ toJson .Values.resources.limits.memory }}}
 {{- end -}}
 
 {{/* Not empty if the Redis port speaks TLS. */}}
@@ -113,35 +115,10 @@ resources:
       {{- end }}
 {{- end -}}
 
-{{/* The bytes in a quantity such as 512Mi or 1.5G. */}}
-{{- define "fairlead.bytes" -}}
-{{- $units := dict "M" 1e6 "G" 1e9 "T" 1e12 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 -}}
-{{- mulf (regexFind "^[0-9.]+" .) (get $units (regexFind "[A-Za-z]+$" .)) | int64 -}}
-{{- end -}}
-
-{{/* The nodes' configuration file. */}}
-{{- define "fairlead.configuration" -}}
-{{- $settings := dict "maxmemory" (div (mul (include "fairlead.bytes" .Values.resources.limits.memory) .Values.maxmemoryPercent) 100) -}}
-{{- $_ := set $settings "log-max" (div (include "fairlead.bytes" .Values.persistence.size) 4 | min 17179869184) -}}
-{{- range $key, $value := .Values.config -}}
-{{- if kindIs "bool" $value -}}
-{{- /* YAML reads on and off as booleans. */ -}}
-{{- $_ := set $settings $key (eq $key "busy-poll" | ternary (ternary "on" "off" $value) (ternary "yes" "no" $value)) -}}
-{{- else if kindIs "float64" $value -}}
-{{- $_ := set $settings $key (int64 $value) -}}
-{{- else if not (kindIs "invalid" $value) -}}
-{{- $_ := set $settings $key $value -}}
-{{- end -}}
-{{- end -}}
-{{- range $key, $value := $settings }}
-{{ $key }} = {{ $value }}
-{{- end -}}
-{{- end -}}
-
 {{/* The spec of a PersistentVolumeClaim. Takes values with size and storageClass. */}}
 {{- define "fairlead.claim" -}}
 accessModes: [ReadWriteOnce]
-resources: {requests: {storage: {{ .size }}}}
+resources: {requests: {storage: {{ toJson .size }}}}
 {{- with .storageClass }}
 storageClassName: {{ quote . }}
 {{- end }}

@@ -29,33 +29,32 @@ spec:
       # Exit code 5: a doubtful backup was saved, and no old one was removed. Another attempt would only fill the volume.
       podFailurePolicy:
         rules:
-          - {action: FailJob, onExitCodes: {operator: In, values: [5]}}
+          - {action: FailJob, onExitCodes: {containerName: backup, operator: In, values: [5]}}
       template:
-        metadata:
-          labels:
-            {{- include "fairlead.podLabels" (list . "backup") | nindent 12 }}
-        spec:
-          {{- include "fairlead.jobSettings" . | nindent 10 }}
-          containers:
-            - name: backup
-              {{- include "fairlead.containerSettings" . | nindent 14 }}
-              {{- include "fairlead.backupResources" . | nindent 14 }}
-              args:
-                - backup
-                - save
-                - --into=/backups
-                - --keep={{ int .Values.backup.keep }}
-                - --compress
-                - --max-age={{ .Values.backup.maxAge }}
-                - --node={{ include "fairlead.nodes" . }}
-              env:
-                - {name: TMPDIR, value: /backups}
-                {{- include "fairlead.loginEnvironment" . | nindent 16 }}
-              volumeMounts:
-                - {name: backups, mountPath: /backups}
-                - {name: login, mountPath: /etc/fairlead/login, readOnly: true}
-          volumes:
-            - name: backups
-              persistentVolumeClaim: {claimName: {{ include "fairlead.backupClaim" . | quote }}}
-            {{- include "fairlead.loginVolume" . | nindent 12 }}
+        {{- include "fairlead.jobPod" (list . "backup") | nindent 8 }}
+{{- end }}
+
+{{- define "fairlead.backupSpec" -}}
+containers:
+  - name: backup
+    {{- include "fairlead.containerSettings" . | nindent 4 }}
+    {{- include "fairlead.backupResources" . | nindent 4 }}
+    args:
+      - backup
+      - save
+      - --into=/backups
+      - --keep={{ int .Values.backup.keep }}
+      - --compress
+      - --max-age={{ .Values.backup.maxAge }}
+      - --node={{ include "fairlead.nodes" . }}
+    env:
+      - {name: TMPDIR, value: /backups}
+      {{- include "fairlead.loginEnvironment" . | nindent 6 }}
+    volumeMounts:
+      - {name: backups, mountPath: /backups}
+      - {name: login, mountPath: /etc/fairlead/login, readOnly: true}
+volumes:
+  - name: backups
+    persistentVolumeClaim: {claimName: {{ include "fairlead.backupClaim" . | quote }}}
+  {{- include "fairlead.loginVolume" . | nindent 2 }}
 {{- end }}

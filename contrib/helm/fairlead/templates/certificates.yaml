@@ -11,7 +11,19 @@ spec:
   issuerRef: {{ toJson $.Values.tls.issuerRef }}
   commonName: {{ $pod }}
   uris: ["fairlead://{{ include "fairlead.clusterId" $ }}/member/{{ $pod }}"]
-  dnsNames: {{ include "fairlead.hosts" (list $ $pod) | splitList "," | toJson }}
+  {{- $names := list }}
+  {{- $addresses := list }}
+  {{- range include "fairlead.hosts" (list $ $pod) | splitList "," }}
+  {{- if include "fairlead.isAddress" . }}
+  {{- $addresses = append $addresses . }}
+  {{- else }}
+  {{- $names = append $names . }}
+  {{- end }}
+  {{- end }}
+  dnsNames: {{ toJson $names }}
+  {{- with $addresses }}
+  ipAddresses: {{ toJson . }}
+  {{- end }}
   usages: [digital signature, key encipherment, server auth, client auth]
 {{- end }}
 {{- end }}

@@ -19,27 +19,26 @@ spec:
   activeDeadlineSeconds: 240
   ttlSecondsAfterFinished: 86400
   template:
-    metadata:
-      labels:
-        {{- include "fairlead.podLabels" (list . "members") | nindent 8 }}
-    spec:
-      {{- include "fairlead.jobSettings" . | nindent 6 }}
-      containers:
-        - name: members
-          {{- include "fairlead.containerSettings" . | nindent 10 }}
-          {{- include "fairlead.smallResources" . | nindent 10 }}
-          args:
-            - member
-            - keep
-            - --force  # A pod that stays may not have joined yet. A working majority is still required.
-            {{- range splitList " " (include "fairlead.pods" .) }}
-            - {{ . }}
-            {{- end }}
-            - --node={{ include "fairlead.nodes" . }}
-          env:
-            {{- include "fairlead.loginEnvironment" . | nindent 12 }}
-          volumeMounts:
-            - {name: login, mountPath: /etc/fairlead/login, readOnly: true}
-      volumes:
-        {{- include "fairlead.loginVolume" . | nindent 8 }}
+    {{- include "fairlead.jobPod" (list . "members") | nindent 4 }}
+{{- end }}
+
+{{- define "fairlead.membersSpec" -}}
+containers:
+  - name: members
+    {{- include "fairlead.containerSettings" . | nindent 4 }}
+    {{- include "fairlead.smallResources" . | nindent 4 }}
+    args:
+      - member
+      - keep
+      - --force  # A pod that stays may not have joined yet. A working majority is still required.
+      {{- range splitList " " (include "fairlead.pods" .) }}
+      - {{ . }}
+      {{- end }}
+      - --node={{ include "fairlead.nodes" . }}
+    env:
+      {{- include "fairlead.loginEnvironment" . | nindent 6 }}
+    volumeMounts:
+      - {name: login, mountPath: /etc/fairlead/login, readOnly: true}
+volumes:
+  {{- include "fairlead.loginVolume" . | nindent 2 }}
 {{- end }}

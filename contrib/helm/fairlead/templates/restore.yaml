@@ -4,7 +4,6 @@ Neither object belongs to a release, so no upgrade or rollback repeats a restore
 */}}
 {{- if .Values.restore.file }}
 {{- $name := include "fairlead.name" . }}
-{{- $piped := eq .Values.restore.file "-" }}
 {{- if .Release.IsUpgrade }}
 {{- fail "restore.file cannot be used in an upgrade, because a backup becomes a new cluster. Follow \"Restore a backup\" in docs/kubernetes.md." }}
 {{- end }}
@@ -36,37 +35,38 @@ metadata:
 spec:
   backoffLimit: 0
   template:
-    metadata:
-      labels:
-        {{- include "fairlead.podLabels" (list . "restore") | nindent 8 }}
-    spec:
-      {{- include "fairlead.jobSettings" . | nindent 6 }}
-      containers:
-        - name: restore
-          {{- include "fairlead.containerSettings" . | nindent 10 }}
-          {{- include "fairlead.backupResources" . | nindent 10 }}
-          args:
-            - backup
-            - restore
-            - {{ ternary "-" (printf "/backups/%s" .Values.restore.file) $piped | quote }}
-            - --dir=/data/node
-            - --bootstrap={{ $name }}-0={{ $name }}-0.{{ include "fairlead.domain" . }}:7601
-          {{- if $piped }}
-          stdin: true
-          stdinOnce: true
-          {{- end }}
-          env:
-            - {name: TMPDIR, value: /data}
-          volumeMounts:
-            - {name: data, mountPath: /data}
-            {{- if not $piped }}
-            - {name: backups, mountPath: /backups, readOnly: true}
-            {{- end }}
-      volumes:
-        - name: data
-          persistentVolumeClaim: {claimName: data-{{ $name }}-0}
-        {{- if not $piped }}
-        - name: backups
-          persistentVolumeClaim: {claimName: {{ .Values.restore.claim | default (include "fairlead.backupClaim" .) | quote }}}
-        {{- end }}
+    {{- include "fairlead.jobPod" (list . "restore") | nindent 4 }}
+{{- end }}
+
+{{- define "fairlead.restoreSpec" -}}
+{{- $name := include "fairlead.name" . -}}
+{{- $piped := eq .Values.restore.file "-" -}}
+containers:
+  - name: restore
+    {{- include "fairlead.containerSettings" . | nindent 4 }}
+    {{- include "fairlead.backupResources" . | nindent 4 }}
+    args:
+      - backup
+      - restore
+      - {{ ternary "-" (printf "/backups/%s" .Values.restore.file) $piped | quote }}
+      - --dir=/data/node
+      - --bootstrap={{ $name }}-0={{ $name }}-0.{{ include "fairlead.domain" . }}:7601
+    {{- if $piped }}
+    stdin: true
+    stdinOnce: true
+    {{- end }}
+    env:
+      - {name: TMPDIR, value: /data}
+    volumeMounts:
+      - {name: data, mountPath: /data}
+      {{- if not $piped }}
+      - {name: backups, mountPath: /backups, readOnly: true}
+      {{- end }}
+volumes:
+  - name: data
+    persistentVolumeClaim: {claimName: data-{{ $name }}-0}
+  {{- if not $piped }}
+  - name: backups
+    persistentVolumeClaim: {claimName: {{ .Values.restore.claim | default (include "fairlead.backupClaim" .) | quote }}}
+  {{- end }}
 {{- end }}
