@@ -1,0 +1,250 @@
+// The situations of incidents.mjs. Each has a cluster of its own, on two loopback hosts of its own.
+//
+// The nodes listen on the inner host, where the test asks them what has really happened. They announce the outer
+// host. There a relay stands before each port, so a situation decides what the commands and the peers can reach.
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { Operator } from './operator.mjs';
+import { open, relay } from './proxy_site.mjs';
+
+export const VOTERS = ['node-a', 'node-b', 'node-c'];
+const HANGING_NAME = 'nodes.incident.test';
+
+// The reply of a node to one command, or the Error.
+function ask(address, words, username) {
+  const client = open(address, { username, password: undefined });
+  return client.call(...words).catch((error) => error).finally(() => client.disconnect());
+}
+
+export class Scene extends Operator {
+  constructor({ binary, name, port, number, situation, timeout }) {
+    super(binary);
+    Object.assign(this, { name, port, situation, timeout });
+    Object.assign(this, { inner: `127.1.${number}.1`, outer: `127.1.${number}.2` });
+    this.places = new Map(); // By name: the node's Redis port. Its peer port is the next one.
+    this.jobs = new Map();
+    this.relays = [];
+    this.faulty = null; // The name of the member that does not work.
+    this.isolated = null;
+  }
+
+  address(name, host = this.inner) {
+    return `${host}:${this.places.get(name)}`;
+  }
+
+  peer(name, host = this.outer) {
+    return `${host}:${this.places.get(name) + 1}`;
+  }
+
+  get working() {
+    return VOTERS.filter((name) => name !== this.faulty);
+  }
+
+  // The value of --node.
+  get contacts() {
+    return this.situation.contacts(this).join();
+  }
+
+  // Whether a command can reach this working node.
+  reaches(name) {
+    return this.situation.announced === 'open' || this.situation.contacts(this).includes(this.address(name));
+  }
+
+  // -------------------------------------------------------------------------------------------------------- nodes
+
+  place(name) {
+    if (this.places.has(name)) return;
+    this.places.set(name, this.port + 2 * this.places.size);
+    const { announced } = this.situation;
+    // The first bytes of a connection between peers name the nodes at both its ends.
+    const passes = (greeting) => this.isolated === null || !greeting.includes(this.isolated);
+    this.relays.push(relay(this.peer(name), () => this.peer(name, this.inner), passes));
+    if (announced === 'open' || announced === 'silent')
+      this.relays.push(relay(this.address(name, this.outer), () => this.address(name), () => announced === 'open'));
+  }
+
+  serveLine(name, options, host = this.outer) {
+    this.place(name);
+    return `fairlead serve --name ${name} --dir ${name} --listen ${this.address(name)} --advertise ${host} ` +
+      `--peer ${this.peer(name, this.inner)} --web off --busy-poll off --segment-size 256KiB --log text ${options}`;
+  }
+
+  start(name, options, host) {
+    this.jobs.set(name, this.serve(this.serveLine(name, options, host)));
+  }
+
+  // With --members, the peers need no name server, whatever --advertise says. But such nodes take 8 s to begin.
+  startFounder(name, names = VOTERS) {
+    for (const each of names) this.place(each);
+    const members = names.map((each) => `${each}=${this.peer(each)}`).join();
+    if (this.situation.announced === 'name') this.start(name, `--members ${members}`, HANGING_NAME);
+    else this.start(name, `--bootstrap ${members} --cluster-id ${'ab'.repeat(16)}`);
+  }
+
+  // Starts an empty node that waits to be added. It cannot add itself: only the user `operator` may change members.
+  async startSpare() {
+    const name = `spare-${this.places.size}`;
+    await this.call('ACL', 'SETUSER', 'default', '-fairlead|member');
+    this.start(name, `--join ${this.working.map((each) => this.address(each))}`);
+    await this.until(`${name} runs`, () => this.statusOf(name));
+    return name;
+  }
+
+  async kill(name) {
+    this.jobs.get(name).child.kill('SIGKILL');
+    await this.jobs.get(name).ended;
+  }
+
+  async close() {
+    this.isClosed = true;
+    await super.close();
+    for (const server of this.relays) server.close();
+  }
+
+  // ---------------------------------------------------------------------------------------------------- the truth
+
+  async statusOf(name) {
+    const reply = await ask(this.address(name), ['FAIRLEAD', 'STATUS']);
+    return typeof reply === 'string' ? JSON.parse(reply) : null;
+  }
+
+  // The error shows the last lines of the nodes, and not all that they have printed.
+  async until(what, isReached) {
+    const lastLines = ([name, job]) => `--- ${name}\n${job.output.split('\n').slice(-6).join('\n')}`;
+    await super.until(what, isReached).catch((error) => {
+      throw new Error(`${error.message.split('\n')[0]}: not reached\n${[...this.jobs].map(lastLines).join('')}`);
+    });
+  }
+
+  // Waits until the working voters are ready and follow one of them. Sets `leader`, `followers` and `term`.
+  async settle(names = this.working) {
+    await this.until(`${names} have a leader`, async () => {
+      const all = await Promise.all(names.map((name) => this.statusOf(name)));
+      const leader = all.find((status) => status?.role === 'leader');
+      if (!leader || !all.every((status) => status?.ready && status.leader === leader.name)) return false;
+      const members = leader.members.filter(({ kind, up }) => kind === 'voter' && up).map(({ name }) => name);
+      Object.assign(this, { leader: leader.name, term: leader.term });
+      this.followers = names.filter((name) => name !== leader.name);
+      return names.every((name) => members.includes(name)) && !members.includes(this.faulty);
+    });
+  }
+
+  async call(...words) {
+    const reply = await ask(this.address(this.leader), words);
+    assert.ok(!(reply instanceof Error), `${words.join(' ')}: ${reply}`);
+    return reply;
+  }
+
+  async member(name) {
+    return (await this.statusOf(this.leader)).members.find((member) => member.name === name);
+  }
+
+  changeMembers(...words) {
+    return this.until(`MEMBER ${words.join(' ')}`, async () => {
+      await this.settle();
+      const reply = await ask(this.address(this.leader), ['FAIRLEAD', 'MEMBER', ...words, 'FORCE'], 'operator');
+      return typeof reply === 'string' && JSON.parse(reply).result === 'done';
+    });
+  }
+
+  async addLearner() {
+    const name = await this.startSpare();
+    await this.changeMembers('ADD', name, this.peer(name), 'LEARNER');
+    await this.until(`${name} has caught up`, async () => (await this.statusOf(name))?.ready);
+    return name;
+  }
+
+  async dismiss(name) {
+    if (await this.member(name)) await this.changeMembers('REMOVE', name);
+    await this.kill(name);
+  }
+}
+
+// ------------------------------------------------------------------------------------------------------- situations
+
+async function found(scene, names = VOTERS) {
+  for (const name of names) scene.startFounder(name, names);
+  await scene.settle(names);
+  await scene.call('ACL', 'SETUSER', 'operator', 'on', 'nopass', '+@all');
+}
+
+// The former cluster was recovered on node-a. Then its member node-z has come back with its old data.
+async function recoverWithoutOne(scene) {
+  const former = ['node-z', 'node-a', 'node-b'];
+  await found(scene, former);
+  await scene.must(`fairlead snapshot --node ${scene.address(scene.leader)} --timeout 60s`);
+  await scene.killAll();
+  scene.remove('node-b');
+  await scene.must('fairlead recover --dir node-a --yes');
+  scene.start('node-a', '');
+  await scene.settle(['node-a']);
+  for (const name of ['node-b', 'node-c']) scene.start(name, `--join ${scene.address('node-a')}`);
+  await scene.settle();
+  scene.start('node-z', '');
+  await scene.until('node-z runs', () => scene.statusOf('node-z'));
+}
+
+async function keepWriting(scene) {
+  for (; !scene.isClosed; await sleep(100)) await ask(scene.address(scene.leader), ['INCR', 'visits']);
+}
+
+async function cutOffLeader(scene) {
+  await found(scene);
+  scene.faulty = scene.isolated = scene.leader;
+  await scene.settle();
+  keepWriting(scene);
+}
+
+async function freezeLeader(scene) {
+  await found(scene);
+  scene.faulty = scene.leader;
+  scene.jobs.get(scene.faulty).child.kill('SIGSTOP');
+}
+
+const ofLeader = (scene) => [scene.address(scene.leader)];
+const ofFollower = (scene) => [scene.address(scene.followers[0])];
+const faultyFirst = (scene) => [scene.faulty, ...scene.working].map((name) => scene.address(name));
+
+// announced  what a command meets at the announced Redis addresses: "open", "refused", "silent", or a "name" that the
+//            name server does not answer for
+// contacts   the addresses in --node
+// prepare    builds the situation
+// strike     happens just before each command, and `mend` takes it back afterwards
+export const SITUATIONS = {
+  'leader-refused': { announced: 'refused', contacts: ofLeader, prepare: found },
+  'leader-silent': { announced: 'silent', contacts: ofLeader, prepare: found },
+  'follower-refused': { announced: 'refused', contacts: ofFollower, prepare: found },
+  'follower-silent': { announced: 'silent', contacts: ofFollower, prepare: found },
+  stale: {
+    announced: 'open',
+    contacts: (scene) => ['node-z', ...VOTERS].map((name) => scene.address(name)),
+    prepare: recoverWithoutOne,
+    stranger: 'node-z',
+  },
+  'cut-off': { announced: 'open', contacts: faultyFirst, prepare: cutOffLeader },
+  frozen: { announced: 'open', contacts: faultyFirst, prepare: freezeLeader },
+  election: {
+    announced: 'open',
+    contacts: faultyFirst,
+    prepare: found,
+    async strike(scene) {
+      scene.faulty = scene.leader;
+      await scene.kill(scene.faulty);
+    },
+    async mend(scene) {
+      scene.start(scene.faulty, '');
+      scene.faulty = null;
+    },
+  },
+  'names-hang': {
+    announced: 'name',
+    contacts: (scene) => [scene.address(scene.followers[0], HANGING_NAME), ...ofLeader(scene)],
+    prepare: found,
+  },
+  'only-name-hangs': {
+    announced: 'name',
+    contacts: (scene) => [scene.address(scene.leader, HANGING_NAME)],
+    prepare: found,
+  },
+};

@@ -1,0 +1,208 @@
+// incidents.mjs BINARY [--port N] [--situation NAME]... [--verb TEXT]... [--show]
+//
+// Runs every verb of the command line (incident_verbs.mjs) in each situation of an incident (incident_situations.mjs).
+// Each command must end within its --timeout, and what it says must agree with what has really happened.
+// A new verb fails this test until it has a row. --verb chooses the rows whose names begin with TEXT, and --show
+// prints the output of the commands that pass, too.
+//
+// The name server that hangs needs namespaces (`unshare`), but not root. Without them, its situations are skipped.
+import assert from 'node:assert/strict';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+
+import { SITUATIONS, Scene } from './incident_situations.mjs';
+import { ROWS, VERBS_WITHOUT_NODE } from './incident_verbs.mjs';
+
+const { values: options, positionals: [binary] } = parseArgs({
+  allowPositionals: true,
+  options: {
+    port: { type: 'string', default: '7600' },
+    situation: { type: 'string', multiple: true, default: Object.keys(SITUATIONS) },
+    verb: { type: 'string', multiple: true, default: [''] },
+    show: { type: 'boolean' },
+    apart: { type: 'boolean' }, // The test has started itself in namespaces.
+  },
+});
+
+const TIMEOUT_S = 3;
+const ELECTION_TIMEOUT_S = 10; // Enough for several split votes.
+const MARGIN = 1.7; // A command that gives its --timeout to each of two steps is too late.
+const UNREACHABLE = 4;
+
+// ----------------------------------------------------------------------------------- no verb stays out of the table
+
+function checkTable() {
+  const help = (...words) => execFileSync(binary, [...words, '--help'], { encoding: 'utf8' });
+  const found = help().split('\nThe options')[0].matchAll(/^ {2}([a-z-]+(?: [a-z]+(?= ))?)/gm);
+  const listed = new Set([...Object.entries(ROWS).map(([name, row]) => row.verb ?? name), ...VERBS_WITHOUT_NODE]);
+  assert.deepEqual(Array.from(found, ([, verb]) => verb).sort(), [...listed].sort(), 'incident_verbs.mjs lacks a verb');
+  for (const verb of VERBS_WITHOUT_NODE)
+    assert.doesNotMatch(help(...verb.split(' ')), /^ +(-n, )?--node /m, `${verb} asks nodes, so it needs a row`);
+}
+
+// ------------------------------------------------------------------------------------------------------ one command
+
+async function run(scene, row, subject) {
+  const words = typeof row.words === 'function' ? row.words(scene, subject) : row.words;
+  const line = `fairlead ${words} --node ${scene.contacts} --timeout ${scene.timeout}s ${row.last?.(subject) ?? ''}`;
+  const job = scene.serve(row.line?.(scene, subject) ?? line);
+  const end = Date.now() + scene.timeout * MARGIN * 1000;
+  let isStopped = false;
+  while (job.child.exitCode === null && job.child.signalCode === null && Date.now() < end) {
+    if (!isStopped && (await row.runsUntil?.(scene, job, subject))) isStopped = job.child.kill('SIGINT');
+    await Promise.race([job.ended, sleep(row.runsUntil ? 100 : end - Date.now(), null, { ref: false })]);
+  }
+  const isLate = !isStopped && job.child.exitCode === null && job.child.kill('SIGKILL');
+  return Object.assign(job, { code: await job.ended, isLate });
+}
+
+// Words that are false about nodes that work, in whatever message they stand.
+function checkWords(scene, row, output) {
+  const { stranger, strike } = scene.situation;
+  const culprit = scene.faulty ?? stranger;
+  for (const line of output.split(/\n|"(?:label|name|title)":/)) {
+    if (row.history?.test(line) || line.includes(culprit)) continue;
+    if (!strike) assert.doesNotMatch(line, /no leader|no quorum|no majority|\bunavailable\b/i, 'the cluster serves');
+    assert.doesNotMatch(line, /fairlead recover/, 'the cluster needs no recovery');
+    if (culprit === undefined) assert.doesNotMatch(line, /member replace|--replace|\bdegraded\b/, 'all members work');
+    for (const name of scene.working)
+      assert.doesNotMatch(line, new RegExp(`${name}\\b.*\\bdown\\b|(replace|start) ${name}`), `${name} works`);
+  }
+}
+
+// The last argument says what the command could reach when it began.
+async function judge(scene, row, subject, result, { reachesAny, reachesNeeded }) {
+  // A node that cannot join yet is right to keep trying.
+  if (result.isLate && !(row.line && !reachesNeeded)) assert.fail('it did not end in time');
+  const codes = row.codes?.(scene) ?? [0];
+  const allowed = !reachesAny ? [UNREACHABLE] : reachesNeeded ? codes : [...codes, UNREACHABLE];
+  if (!row.line) assert.ok(allowed.includes(result.code), `exit code ${result.code} instead of ${allowed}`);
+  checkWords(scene, row, result.output);
+  if (row.happened)
+    assert.equal(await row.happened(scene, subject), result.code === 0, `whether it happened, at exit ${result.code}`);
+  if (result.code !== UNREACHABLE) await row.check?.(scene, result, subject);
+}
+
+function findReach(scene, row, subject) {
+  const reachesAny = row.needs === 'none' || scene.working.some((name) => scene.reaches(name));
+  const needed = { leader: scene.leader, named: subject }[row.needs];
+  return { reachesAny, reachesNeeded: needed === undefined ? reachesAny : scene.reaches(needed) };
+}
+
+// ---------------------------------------------------------------------------------------------------- one situation
+
+// Runs these rows side by side, and returns their failures. A failure is doubtful if a busy machine may be its cause:
+// the command was late, or there was an election that the test did not ask for.
+async function runTogether(scene, names) {
+  const { strike, mend } = scene.situation;
+  const runs = [];
+  await scene.settle();
+  for (const name of names) runs.push({ name, row: ROWS[name], subject: await ROWS[name].before?.(scene) });
+  const { term } = scene;
+  await strike?.(scene);
+  await Promise.all(runs.map(async (one) => {
+    one.reach = findReach(scene, one.row, one.subject);
+    one.result = await run(scene, one.row, one.subject);
+  }));
+  await scene.settle();
+  const failures = [];
+  for (const { name, row, subject, result, reach } of runs) {
+    const shown = `$ ${result.line}\n${result.output.slice(-3000)}`.trimEnd().replace(/^/gm, '    ');
+    try {
+      await judge(scene, row, subject, result, reach);
+      if (options.show) console.log(`${scene.name}: ${name}: exit ${result.code}\n${shown}`);
+    } catch (error) {
+      const isDoubtful = result.isLate || (!strike && !row.elects && scene.term !== term);
+      failures.push({ name, isDoubtful, text: `${scene.name}: ${name}: ${error.message.trimEnd()}\n${shown}` });
+    }
+  }
+  await mend?.(scene);
+  await scene.settle();
+  for (const { row, subject } of runs) await row.after?.(scene, subject);
+  return failures;
+}
+
+let sceneCount = 0;
+
+async function runSituation(name, names, slowness) {
+  const situation = SITUATIONS[name];
+  const timeout = slowness * (situation.strike ? ELECTION_TIMEOUT_S : TIMEOUT_S);
+  const scene = new Scene({ binary, name, port: Number(options.port), number: ++sceneCount, situation, timeout });
+  const failures = [];
+  try {
+    await situation.prepare(scene);
+    // Commands that reach no node change nothing. But `serve` must not meet the spare nodes of other rows.
+    const reachesAny = scene.working.some((node) => scene.reaches(node));
+    const alone = names.filter((row) => ROWS[row].changes && (reachesAny || ROWS[row].line));
+    const groups = [names.filter((row) => !alone.includes(row)), ...alone.map((row) => [row])];
+    for (const group of groups.filter((rows) => rows.length > 0))
+      failures.push(...(await runTogether(scene, group)));
+  } catch (error) {
+    failures.push({ text: `${name}: ${error.stack}` });
+  } finally {
+    await scene.close();
+  }
+  return failures;
+}
+
+// Doubtful rows get a second run, with twice the time.
+async function checkSituation(name, names) {
+  const first = await runSituation(name, names, 1);
+  const doubtful = first.filter((failure) => failure.isDoubtful).map((failure) => failure.name);
+  if (doubtful.length > 0) console.log(`again: ${name}: ${doubtful.join(', ')}`);
+  const second = doubtful.length > 0 ? await runSituation(name, doubtful, 2) : [];
+  const failures = [...first.filter((failure) => !failure.isDoubtful), ...second];
+  for (const { text } of failures) console.log(`FAILED: ${text}`);
+  if (failures.length > 0) process.exitCode = 1;
+  else console.log(`ok: ${name}: ${names.length} commands`);
+}
+
+// ------------------------------------------------------------------------------------------------------ name server
+
+// Runs this test again with a network of its own, in which all names are looked up at 127.0.0.1. Returns its exit
+// code, or null if the system does not allow that.
+async function runApart() {
+  const directory = mkdtempSync(join(tmpdir(), 'fairlead-names-'));
+  writeFileSync(join(directory, 'resolv.conf'), 'nameserver 127.0.0.1\noptions timeout:30 attempts:2\n');
+  writeFileSync(join(directory, 'nsswitch.conf'), 'hosts: files dns\n');
+  const words = ['--map-root-user', '--net', '--mount', 'sh', '-c', 'PATH=$PATH:/usr/sbin:/sbin ip link set lo up && ' +
+    'mount --bind "$0/resolv.conf" /etc/resolv.conf && mount --bind "$0/nsswitch.conf" /etc/nsswitch.conf && exec "$@"',
+  directory];
+  try {
+    if (spawnSync('unshare', [...words, 'true']).status !== 0) return null;
+    const child = spawn('unshare', [...words, ...process.argv, '--apart'], { stdio: 'inherit' });
+    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal));
+    return (await once(child, 'exit'))[0] ?? 1;
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+}
+
+// ------------------------------------------------------------------------------------------------------------- main
+
+const usesNames = (name) => SITUATIONS[name].announced === 'name';
+const names = Object.keys(ROWS).filter((name) => options.verb.some((text) => name.startsWith(text)));
+assert.ok(names.length > 0, `the rows are: ${Object.keys(ROWS).join(', ')}`);
+assert.ok(options.situation.every((name) => name in SITUATIONS), `the situations are: ${Object.keys(SITUATIONS)}`);
+const needsNames = options.situation.some(usesNames);
+const code = needsNames && !options.apart ? await runApart() : null;
+if (code !== null) process.exit(code);
+
+checkTable();
+process.setMaxListeners(0); // Each scene stops its nodes at a signal.
+let questionCount = 0;
+if (options.apart) createSocket('udp4', () => questionCount++).bind(53, '127.0.0.1').unref();
+const possible = options.situation.filter((name) => options.apart || !usesNames(name));
+await Promise.all(possible.map((name) => checkSituation(name, names)));
+if (options.apart) assert.ok(questionCount > 0, 'no command has asked the name server');
+if (needsNames && !options.apart && !process.exitCode) {
+  console.log('skipped: the situations with a name server, because `unshare` or `ip` does not work here');
+  process.exitCode = 77;
+}
+process.exit(); // The relays of a silent address still hold connections.
