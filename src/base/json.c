@@ -99,19 +99,24 @@ static bool keep_all_digits(cJSON *root, struct cursor *cursor)
     return true;
 }
 
-cJSON *fl__json_parse_bytes(const char *text, size_t size)
+static cJSON *parse(const char *text, size_t size, bool is_terminated)
 {
     struct cursor cursor = {.text = text, .size = size};
-    cJSON *json = text != NULL ? cJSON_ParseWithLength(text, size) : NULL;
+    cJSON *json = text != NULL ? cJSON_ParseWithLengthOpts(text, size, NULL, is_terminated) : NULL;
     if (json == NULL || keep_all_digits(json, &cursor))
         return json;
     cJSON_Delete(json);
     return NULL;
 }
 
+cJSON *fl__json_parse_bytes(const char *text, size_t size)
+{
+    return parse(text, size, false);
+}
+
 cJSON *fl__json_parse(const char *text)
 {
-    return text != NULL ? fl__json_parse_bytes(text, strlen(text) + 1) : NULL;
+    return text != NULL ? parse(text, strlen(text) + 1, true) : NULL;
 }
 
 /* ------------------------------------------------------------------------------------------------ reading */
@@ -121,9 +126,14 @@ cJSON *fl__json_item(const cJSON *object, const char *key)
     return cJSON_GetObjectItemCaseSensitive(object, key);
 }
 
+bool fl__json_is_number(const cJSON *item)
+{
+    return cJSON_IsRaw(item);
+}
+
 bool fl__json_has_number(const cJSON *object, const char *key)
 {
-    return cJSON_IsRaw(fl__json_item(object, key));
+    return fl__json_is_number(fl__json_item(object, key));
 }
 
 bool fl__json_flag(const cJSON *object, const char *key)

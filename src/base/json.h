@@ -11,15 +11,18 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#define FL__JSON_NUMBER cJSON_Raw /* The type of a number's item. */
+
 void fl__json_add_integer(cJSON *object, const char *key, uint64_t value);
 void fl__json_add_signed(cJSON *object, const char *key, int64_t value);
 /* Adds value / 1000, with up to three decimals. */
 void fl__json_add_thousandths(cJSON *object, const char *key, uint64_t value);
 
-/* Parses a string; fl__json_parse_bytes() parses `size` bytes. The caller calls cJSON_Delete(). Returns NULL
- * if `text` is NULL or not JSON, or if memory is short. */
+/* Parses a string that holds one value, or the first value in `size` bytes. The caller calls cJSON_Delete().
+ * Returns NULL if `text` is NULL or not JSON, or if memory is short. */
 cJSON *fl__json_parse(const char *text);
 cJSON *fl__json_parse_bytes(const char *text, size_t size);
+bool fl__json_is_number(const cJSON *item);
 
 /* These read a member of a parsed object. The object may be NULL. A member that is absent or has another type
  * reads as NULL, false, 0 or "". */

@@ -3,9 +3,9 @@
  * Questions to many nodes are asked at the same time: all connections are made and all commands sent
  * before the first answer is waited for, so that nodes that do not answer cost one time-out together. A
  * question that is asked again and again keeps its connection. */
+#include "base/json.h"
 #include "client.h"
 
-#include <cjson/cJSON.h>
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
@@ -80,9 +80,8 @@ static void begin(struct fl__ask *ask, const struct fl__asker *asker)
 
 static void check_node(struct fl__ask *ask)
 {
-    cJSON *status = cJSON_Parse(fl__text_at(&ask->talk.answer, 0));
-    const char *id = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(status, "id"));
-    if (id == NULL || strcmp(id, ask->node_id) != 0)
+    cJSON *status = fl__json_parse(fl__text_at(&ask->talk.answer, 0));
+    if (strcmp(fl__json_string(status, "id"), ask->node_id) != 0)
         fl__ask_give_up(ask, FL__CAUSE_OTHER_NODE, "another node answers there now");
     cJSON_Delete(status);
     if (ask->talk.is_open || ++ask->attempts < ATTEMPTS_MAX)

@@ -9,11 +9,11 @@
  * A browser that shows somebody else's page must not be able to do this in its reader's name: origin.c says
  * whether it is the own page that asks. A key or value may be any text but for the character NUL, which is
  * refused: see json.c. */
+#include "base/json.h"
 #include "base/link.h"
 #include "resp/json.h"
 #include "web.h"
 
-#include <cjson/cJSON.h>
 #include <microhttpd.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -63,7 +63,7 @@ static const char *text_of(const cJSON *json, const char *name)
 static bool make_errand(struct post *post, const char *path)
 {
     struct fl__errand *errand = &post->errand;
-    post->json = cJSON_ParseWithLength(post->body, post->size);
+    post->json = fl__json_parse_bytes(post->body, post->size);
     const char *key = text_of(post->json, "key"), *value = text_of(post->json, "value"),
                *node = text_of(post->json, "node");
     errand->done = on_done;

@@ -11,12 +11,12 @@
  *
  * No member keeps the others from being shown: of what it says only so much is taken that there is room for
  * all. */
+#include "base/json.h"
 #include "base/number.h"
 #include "resp/json.h"
 #include "resp/reply.h"
 #include "web.h"
 
-#include <cjson/cJSON.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -95,21 +95,13 @@ int64_t fl__cluster_view_since(struct fl__cluster_view *cluster, const char *nam
 
 /* ------------------------------------------------------------------------------------- what a member says */
 
-/* The nearest that there is. */
-static uint64_t read_number(const cJSON *object, const char *name)
-{
-    const cJSON *item = cJSON_GetObjectItemCaseSensitive(object, name);
-    double number = cJSON_IsNumber(item) ? item->valuedouble : 0;
-    return number >= 0x1p64 ? UINT64_MAX : number > 0 ? (uint64_t)number : 0;
-}
-
 static void keep_fresh(struct fl__cluster_view *cluster, const char *text)
 {
     cJSON *json = cluster->fresh_count < EVENTS_MAX ? fl__validate_event(text) : NULL;
     char *copy = json != NULL ? strdup(text) : NULL;
     if (copy != NULL)
         cluster->fresh[cluster->fresh_count++] =
-            (struct event){.wall_us = (double)read_number(json, "wall_us"), .text = copy};
+            (struct event){.wall_us = (double)fl__json_integer(json, "wall_us"), .text = copy};
     else
         cluster->is_sampled = true;
     cluster->has_changed = true;
@@ -140,12 +132,12 @@ static bool take_view(struct fl__cluster_view *cluster, struct seen *seen, const
         cJSON_Delete(json);
         return false;
     }
-    fl_index first = read_number(json, "first");
+    fl_index first = fl__json_integer(json, "first");
     cluster->is_sampled = cluster->is_sampled || (seen->is_up && first > seen->last + 1);
     cluster->has_changed = true;
     seen->is_up = true;
-    seen->last = read_number(json, "last");
-    fl_index commit = read_number(json, "commit");
+    seen->last = fl__json_integer(json, "last");
+    fl_index commit = fl__json_integer(json, "commit");
     if (commit > cluster->committed)
         cluster->committed = commit;
     free(seen->view);
@@ -183,7 +175,7 @@ bool fl__cluster_view_take(struct fl__cluster_view *cluster, const char *name, c
 /* What it was last, as down; NULL: nothing is known, no memory, or it was too long that way. */
 static char *make_down(const char *view)
 {
-    cJSON *json = view != NULL ? cJSON_Parse(view) : NULL;
+    cJSON *json = fl__json_parse(view);
     if (json == NULL)
         return NULL;
     static const char *const changing[] = {"up", "role", "peers", "health", "jobs"};

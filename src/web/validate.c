@@ -4,10 +4,10 @@
  * only to cJSON; on one line, as server-sent events want it; and have all that the page reads, each once and
  * of the kind that the page takes it for. Otherwise one member, of another version or of ill will, would keep
  * all from being shown. */
+#include "base/json.h"
 #include "resp/json.h"
 #include "web.h"
 
-#include <cjson/cJSON.h>
 #include <string.h>
 
 #define EVENT_SIZE_MAX 2047
@@ -61,7 +61,7 @@ static cJSON *read_object(const char *text, size_t size_max)
     /* cJSON passes over a mark at the beginning. */
     size_t size = strnlen(text, size_max + 1);
     bool may_be = text[0] == '{' && size <= size_max && is_one_line(text) && !fl__json_has_nul(text, size);
-    cJSON *json = may_be && has_whole_numbers(text) ? cJSON_ParseWithOpts(text, NULL, true) : NULL;
+    cJSON *json = may_be && has_whole_numbers(text) ? fl__json_parse(text) : NULL;
     if (cJSON_IsObject(json))
         return json;
     cJSON_Delete(json);
@@ -122,7 +122,8 @@ static bool has_entries(const cJSON *log)
     {
         const cJSON *term = entry->child, *kind = term != NULL ? term->next : NULL,
                     *text = kind != NULL ? kind->next : NULL;
-        if (!cJSON_IsArray(entry) || !cJSON_IsNumber(term) || !cJSON_IsString(kind) || !cJSON_IsString(text))
+        if (!cJSON_IsArray(entry) || !fl__json_is_number(term) || !cJSON_IsString(kind) ||
+            !cJSON_IsString(text))
             return false;
     }
     return cJSON_GetArraySize(log) <= ENTRIES_MAX;
@@ -131,10 +132,14 @@ static bool has_entries(const cJSON *log)
 static bool has_peers(const cJSON *peers)
 {
     static const struct field fields[] = {
-        {"name", cJSON_String, false},          {"match", cJSON_Number, false},
-        {"next", cJSON_Number, false},          {"progress", cJSON_String, false},
-        {"rejections", cJSON_Number, false},    {"sent", cJSON_Number, false},
-        {"round_trip_us", cJSON_Number, false}, {"up", cJSON_True | cJSON_False, false},
+        {"name", cJSON_String, false},
+        {"match", FL__JSON_NUMBER, false},
+        {"next", FL__JSON_NUMBER, false},
+        {"progress", cJSON_String, false},
+        {"rejections", FL__JSON_NUMBER, false},
+        {"sent", FL__JSON_NUMBER, false},
+        {"round_trip_us", FL__JSON_NUMBER, false},
+        {"up", cJSON_True | cJSON_False, false},
     };
     const cJSON *peer;
     cJSON_ArrayForEach(peer, peers)
@@ -149,10 +154,10 @@ static bool has_peers(const cJSON *peers)
 static bool has_vitals(const cJSON *view)
 {
     static const struct field fields[] = {
-        {"memory_max", cJSON_Number, true},    {"disk_max", cJSON_Number, true},
-        {"writes", cJSON_Number, true},        {"writes_p50_us", cJSON_Number, true},
-        {"writes_p99_us", cJSON_Number, true}, {"reads", cJSON_Number, true},
-        {"reads_p50_us", cJSON_Number, true},  {"reads_p99_us", cJSON_Number, true},
+        {"memory_max", FL__JSON_NUMBER, true},    {"disk_max", FL__JSON_NUMBER, true},
+        {"writes", FL__JSON_NUMBER, true},        {"writes_p50_us", FL__JSON_NUMBER, true},
+        {"writes_p99_us", FL__JSON_NUMBER, true}, {"reads", FL__JSON_NUMBER, true},
+        {"reads_p50_us", FL__JSON_NUMBER, true},  {"reads_p99_us", FL__JSON_NUMBER, true},
     };
     const cJSON *vitals = cJSON_GetObjectItemCaseSensitive(view, "vitals");
     return vitals == NULL || has_fields(vitals, fields, sizeof fields / sizeof fields[0]);
@@ -173,9 +178,10 @@ static bool are_texts(const cJSON *texts)
 static bool has_keys(const cJSON *keys)
 {
     static const struct field fields[] = {
-        {"database", cJSON_Number, false}, {"key", cJSON_String, false},  {"id", cJSON_Number, true},
-        {"index", cJSON_Number, false},    {"type", cJSON_String, false}, {"count", cJSON_Number, false},
-        {"value", cJSON_Array, false},     {"feed", cJSON_String, true},
+        {"database", FL__JSON_NUMBER, false}, {"key", cJSON_String, false},
+        {"id", FL__JSON_NUMBER, true},        {"index", FL__JSON_NUMBER, false},
+        {"type", cJSON_String, false},        {"count", FL__JSON_NUMBER, false},
+        {"value", cJSON_Array, false},        {"feed", cJSON_String, true},
     };
     const cJSON *key;
     cJSON_ArrayForEach(key, keys)
@@ -191,8 +197,9 @@ static bool has_keys(const cJSON *keys)
 static bool has_jobs(const cJSON *jobs)
 {
     static const struct field fields[] = {
-        {"kind", cJSON_String, false}, {"peer", cJSON_String, false}, {"index", cJSON_Number, false},
-        {"done", cJSON_Number, false}, {"size", cJSON_Number, false}, {"time_us", cJSON_Number, false},
+        {"kind", cJSON_String, false},     {"peer", cJSON_String, false},
+        {"index", FL__JSON_NUMBER, false}, {"done", FL__JSON_NUMBER, false},
+        {"size", FL__JSON_NUMBER, false},  {"time_us", FL__JSON_NUMBER, false},
     };
     const cJSON *job;
     cJSON_ArrayForEach(job, jobs)
@@ -212,42 +219,42 @@ static bool is_view(const cJSON *view)
         {"paused", cJSON_True | cJSON_False, false},
         {"voter", cJSON_True | cJSON_False, false},
         {"role", cJSON_String, false},
-        {"term", cJSON_Number, false},
+        {"term", FL__JSON_NUMBER, false},
         {"vote", cJSON_String, false},
         {"leader", cJSON_String, false},
         {"health", cJSON_String, false},
         {"damage", cJSON_String, false},
-        {"last", cJSON_Number, false},
-        {"durable", cJSON_Number, false},
-        {"commit", cJSON_Number, false},
-        {"applied", cJSON_Number, false},
-        {"first", cJSON_Number, false},
+        {"last", FL__JSON_NUMBER, false},
+        {"durable", FL__JSON_NUMBER, false},
+        {"commit", FL__JSON_NUMBER, false},
+        {"applied", FL__JSON_NUMBER, false},
+        {"first", FL__JSON_NUMBER, false},
         {"log", cJSON_Array, false},
         {"keys", cJSON_Array, true},
-        {"election_us", cJSON_Number, false},
-        {"timeout_us", cJSON_Number, false},
+        {"election_us", FL__JSON_NUMBER, false},
+        {"timeout_us", FL__JSON_NUMBER, false},
         {"disk", cJSON_String, false},
-        {"writes", cJSON_Number, false},
+        {"writes", FL__JSON_NUMBER, false},
         {"peers", cJSON_Array, false},
         {"counters", cJSON_Object, false},
         {"version", cJSON_String, true},
         {"web", cJSON_String, true},
         {"https", cJSON_True | cJSON_False, true},
-        {"uptime_us", cJSON_Number, true},
+        {"uptime_us", FL__JSON_NUMBER, true},
         {"vitals", cJSON_Object, true},
-        {"compacted", cJSON_Number, true},
-        {"snapshot", cJSON_Number, true},
-        {"snapshot_size", cJSON_Number, true},
+        {"compacted", FL__JSON_NUMBER, true},
+        {"snapshot", FL__JSON_NUMBER, true},
+        {"snapshot_size", FL__JSON_NUMBER, true},
         {"jobs", cJSON_Array, true},
         {"drained", cJSON_True | cJSON_False, true},
         {"zone", cJSON_String, true},
         {"preferred", cJSON_True | cJSON_False, true},
     };
     static const struct field counters[] = {
-        {"committed", cJSON_Number, false}, {"syncs", cJSON_Number, false},
-        {"sync_us", cJSON_Number, false},   {"commits", cJSON_Number, false},
-        {"commit_us", cJSON_Number, false}, {"clients", cJSON_Number, false},
-        {"memory", cJSON_Number, false},    {"disk", cJSON_Number, false},
+        {"committed", FL__JSON_NUMBER, false}, {"syncs", FL__JSON_NUMBER, false},
+        {"sync_us", FL__JSON_NUMBER, false},   {"commits", FL__JSON_NUMBER, false},
+        {"commit_us", FL__JSON_NUMBER, false}, {"clients", FL__JSON_NUMBER, false},
+        {"memory", FL__JSON_NUMBER, false},    {"disk", FL__JSON_NUMBER, false},
     };
     return has_fields(view, fields, sizeof fields / sizeof fields[0]) &&
            has_entries(cJSON_GetObjectItemCaseSensitive(view, "log")) &&
@@ -276,7 +283,7 @@ static bool has_samples(const cJSON *samples)
         int count = 0;
         cJSON_ArrayForEach(number, sample)
         {
-            if (!cJSON_IsNumber(number))
+            if (!fl__json_is_number(number))
                 return false;
             count++;
         }
@@ -290,7 +297,7 @@ struct cJSON *fl__validate_history(const char *text, const char *name)
 {
     static const struct field fields[] = {
         {"name", cJSON_String, false},
-        {"period_s", cJSON_Number, false},
+        {"period_s", FL__JSON_NUMBER, false},
         {"members", cJSON_Array, false},
         {"samples", cJSON_Array, false},
     };
@@ -312,14 +319,14 @@ struct cJSON *fl__validate_history(const char *text, const char *name)
 struct cJSON *fl__validate_event(const char *text)
 {
     static const struct field fields[] = {
-        {"sequence", cJSON_Number, false}, {"time_us", cJSON_Number, false},
-        {"wall_us", cJSON_Number, false},  {"event", cJSON_String, false},
-        {"node", cJSON_String, false},     {"peer", cJSON_String, true},
-        {"message", cJSON_String, true},   {"leader", cJSON_String, true},
-        {"text", cJSON_String, true},      {"term", cJSON_Number, true},
-        {"index", cJSON_Number, true},     {"other", cJSON_Number, true},
-        {"entries", cJSON_Number, true},   {"votes", cJSON_Number, true},
-        {"voters", cJSON_Number, true},    {"round_trips", cJSON_Number, true},
+        {"sequence", FL__JSON_NUMBER, false}, {"time_us", FL__JSON_NUMBER, false},
+        {"wall_us", FL__JSON_NUMBER, false},  {"event", cJSON_String, false},
+        {"node", cJSON_String, false},        {"peer", cJSON_String, true},
+        {"message", cJSON_String, true},      {"leader", cJSON_String, true},
+        {"text", cJSON_String, true},         {"term", FL__JSON_NUMBER, true},
+        {"index", FL__JSON_NUMBER, true},     {"other", FL__JSON_NUMBER, true},
+        {"entries", FL__JSON_NUMBER, true},   {"votes", FL__JSON_NUMBER, true},
+        {"voters", FL__JSON_NUMBER, true},    {"round_trips", FL__JSON_NUMBER, true},
     };
     cJSON *json = read_object(text, EVENT_SIZE_MAX);
     if (has_fields(json, fields, sizeof fields / sizeof fields[0]))

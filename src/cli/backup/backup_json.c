@@ -1,6 +1,7 @@
 /* backup_json.c - see backup_json.h. */
 #include "cli/backup/backup_json.h"
 
+#include "base/json.h"
 #include "cli/backup/input.h"
 #include "cli/common/settings.h"
 #include "cli/common/value.h"
@@ -24,20 +25,19 @@ cJSON *fl__backup_json(const char *file, const struct fl__backup_facts *facts)
     const struct fl_server_contents *contents = &facts->contents;
     fl__cluster_id_text(backup->cluster_id, id);
     cJSON_AddStringToObject(json, "cluster_id", id);
-    cJSON_AddNumberToObject(json, "index", (double)backup->index);
-    cJSON_AddNumberToObject(json, "term", (double)backup->term);
-    snprintf(number, sizeof number, "%llu", (unsigned long long)backup->wall_us);
-    cJSON_AddRawToObject(json, "wall_us", number); /* cJSON would print 16 digits with an exponent. */
-    cJSON_AddNumberToObject(json, "level", backup->level);
-    cJSON_AddNumberToObject(json, "size", (double)facts->stored_size);
+    fl__json_add_integer(json, "index", backup->index);
+    fl__json_add_integer(json, "term", backup->term);
+    fl__json_add_integer(json, "wall_us", backup->wall_us);
+    fl__json_add_integer(json, "level", backup->level);
+    fl__json_add_integer(json, "size", facts->stored_size);
     if (facts->is_compressed)
-        cJSON_AddNumberToObject(json, "unpacked_size", (double)backup->file_size);
-    cJSON_AddNumberToObject(json, "keys", (double)contents->keys);
+        fl__json_add_integer(json, "unpacked_size", backup->file_size);
+    fl__json_add_integer(json, "keys", contents->keys);
     cJSON *databases = cJSON_AddObjectToObject(json, "databases");
     for (unsigned k = 0; k < sizeof contents->in_databases / sizeof contents->in_databases[0]; k++) {
         snprintf(number, sizeof number, "%u", k);
         if (contents->in_databases[k] > 0)
-            cJSON_AddNumberToObject(databases, number, (double)contents->in_databases[k]);
+            fl__json_add_integer(databases, number, contents->in_databases[k]);
     }
     if (contents->policy[0] != '\0') {
         cJSON_AddStringToObject(json, "maxmemory_policy", contents->policy);

@@ -10,11 +10,12 @@
  *     unsent         with a rate: commands that were due and that no client was free to send
  *     errors         array of {word, outcome ("not done" or "unknown"), writes, reads} */
 #include "cli/bench/bench.h"
+#include "cli/common/cli.h"
+#include "cli/common/json.h"
 #include "cli/common/table.h"
 #include "cli/common/value.h"
 #include "client/client.h"
 
-#include <cjson/cJSON.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -144,19 +145,18 @@ static void add_side(cJSON *json, const char *name, const struct fl__bench *load
     static const char *const names[RANKS] = {"p50", "p90", "p99", "p99_9", "max"};
     cJSON *object = cJSON_AddObjectToObject(json, name);
     double seconds = seconds_of(load), count = (double)side->latency.count;
-    cJSON_AddNumberToObject(object, "operations", count);
-    cJSON_AddNumberToObject(object, "per_second",
-                            seconds > 0 ? (double)(uint64_t)(count / seconds + 0.5) : 0);
-    cJSON_AddNumberToObject(object, "errors", (double)side->errors);
-    cJSON_AddNumberToObject(object, "longest_gap_ms", (double)(gap_of(load, side) / 1000000));
+    fl__json_add_integer(object, "operations", side->latency.count);
+    fl__json_add_integer(object, "per_second", seconds > 0 ? (uint64_t)(count / seconds + 0.5) : 0);
+    fl__json_add_integer(object, "errors", side->errors);
+    fl__json_add_integer(object, "longest_gap_ms", gap_of(load, side) / 1000000);
     if (side->latency.count == 0) {
         cJSON_AddNullToObject(object, "latency_us");
         return;
     }
     cJSON *latency = cJSON_AddObjectToObject(object, "latency_us");
-    cJSON_AddNumberToObject(latency, "mean", (double)fl__tally_mean(&side->latency) / 1000);
+    fl__json_add_thousandths(latency, "mean", fl__tally_mean(&side->latency));
     for (unsigned i = 0; i < RANKS; i++)
-        cJSON_AddNumberToObject(latency, names[i], (double)fl__tally_at(&side->latency, ranks[i]) / 1000);
+        fl__json_add_thousandths(latency, names[i], fl__tally_at(&side->latency, ranks[i]));
 }
 
 static void add_errors(cJSON *json, const struct fl__bench *load)
@@ -166,8 +166,8 @@ static void add_errors(cJSON *json, const struct fl__bench *load)
         cJSON *object = cJSON_CreateObject();
         cJSON_AddStringToObject(object, "word", load->errors[i].word);
         cJSON_AddStringToObject(object, "outcome", load->errors[i].unknown ? "unknown" : "not done");
-        cJSON_AddNumberToObject(object, "writes", (double)load->errors[i].writes);
-        cJSON_AddNumberToObject(object, "reads", (double)load->errors[i].reads);
+        fl__json_add_integer(object, "writes", load->errors[i].writes);
+        fl__json_add_integer(object, "reads", load->errors[i].reads);
         cJSON_AddItemToArray(array, object);
     }
 }
@@ -177,23 +177,18 @@ bool fl__bench_json(const struct fl__bench *load)
     static const char *const targets[] = {"leader", "all", "node"};
     cJSON *json = cJSON_CreateObject();
     cJSON_AddStringToObject(json, "to", targets[load->plan->to]);
-    cJSON_AddNumberToObject(json, "clients", load->plan->clients);
-    cJSON_AddNumberToObject(json, "depth", load->plan->depth);
+    fl__json_add_integer(json, "clients", load->plan->clients);
+    fl__json_add_integer(json, "depth", load->plan->depth);
     if (load->rate > 0)
-        cJSON_AddNumberToObject(json, "rate", (double)load->rate);
+        fl__json_add_integer(json, "rate", load->rate);
     else
         cJSON_AddNullToObject(json, "rate");
     cJSON_AddBoolToObject(json, "interrupted", load->interrupted);
-    cJSON_AddNumberToObject(json, "seconds", (double)(uint64_t)(seconds_of(load) * 1000) / 1000);
+    fl__json_add_thousandths(json, "seconds", (uint64_t)(seconds_of(load) * 1000));
     add_side(json, "writes", load, &load->sides[1]);
     add_side(json, "reads", load, &load->sides[0]);
-    cJSON_AddNumberToObject(json, "unknown", (double)load->unknown);
-    cJSON_AddNumberToObject(json, "unsent", (double)load->unsent);
+    fl__json_add_integer(json, "unknown", load->unknown);
+    fl__json_add_integer(json, "unsent", load->unsent);
     add_errors(json, load);
-    char *text = cJSON_Print(json);
-    cJSON_Delete(json);
-    if (text != NULL)
-        printf("%s\n", text);
-    free(text);
-    return text != NULL;
+    return fl__json_print(json, FL__EXIT_OK) == FL__EXIT_OK;
 }

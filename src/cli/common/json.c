@@ -23,7 +23,7 @@ void fl__json_add_text(cJSON *object, const char *key, const char *text)
 void fl__json_add_number(cJSON *object, const char *key, bool is_known, uint64_t number)
 {
     if (is_known)
-        cJSON_AddNumberToObject(object, key, (double)number);
+        fl__json_add_integer(object, key, number);
     else
         cJSON_AddNullToObject(object, key);
 }

@@ -2,9 +2,7 @@
 #ifndef FL_CLI_COMMON_JSON_H
 #define FL_CLI_COMMON_JSON_H
 
-#include <cjson/cJSON.h>
-#include <stdbool.h>
-#include <stdint.h>
+#include "base/json.h"
 
 struct fl__settings;
 

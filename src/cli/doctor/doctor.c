@@ -16,6 +16,7 @@
 
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
+#include "cli/common/json.h"
 #include "cli/common/node_access.h"
 #include "cli/common/shared_options.h"
 #include "cli/common/table.h"
@@ -25,7 +26,6 @@
 #include "cli/doctor/fatal.h"
 #include "cli/local/cluster.h"
 
-#include <cjson/cJSON.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -42,19 +42,15 @@ static void count_event(struct fl__exam *exam, unsigned node, const char *line)
 {
     struct fl__view *view = &exam->survey.views[node];
     struct fl__vitals *vitals = &view->vitals;
-    cJSON *json = cJSON_Parse(line);
-    const cJSON *when = cJSON_GetObjectItemCaseSensitive(json, "wall_us");
-    const cJSON *what = cJSON_GetObjectItemCaseSensitive(json, "event");
-    const cJSON *index = cJSON_GetObjectItemCaseSensitive(json, "index");
-    const char *text = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(json, "text"));
-    if (cJSON_IsNumber(when) && cJSON_IsString(what) &&
-        when->valuedouble + (double)FL__RECENT_US >= (double)vitals->wall_us) {
-        vitals->elections += strcmp(what->valuestring, "candidate") == 0;
-        vitals->slow_disks += strcmp(what->valuestring, "slow-disk") == 0;
-        vitals->quorums_lost += strcmp(what->valuestring, "quorum-lost") == 0;
+    cJSON *json = fl__json_parse(line);
+    const char *event = fl__json_string(json, "event");
+    if (fl__json_integer(json, "wall_us") + FL__RECENT_US >= vitals->wall_us) {
+        vitals->elections += strcmp(event, "candidate") == 0;
+        vitals->slow_disks += strcmp(event, "slow-disk") == 0;
+        vitals->quorums_lost += strcmp(event, "quorum-lost") == 0;
     }
-    if (text != NULL && strstr(text, "cannot use its snapshot") != NULL && cJSON_IsNumber(index) &&
-        index->valuedouble == (double)view->snapshot && vitals->mended == 0)
+    if (strstr(fl__json_string(json, "text"), "cannot use its snapshot") != NULL &&
+        fl__json_integer(json, "index") == view->snapshot && vitals->mended == 0)
         exam->bad_snapshots |= (uint32_t)1 << node;
     cJSON_Delete(json);
 }
@@ -217,11 +213,7 @@ static void print_json(const struct fl__survey *survey, const struct fl__finding
     cJSON *list = cJSON_AddArrayToObject(json, "findings");
     for (unsigned k = 0; k < findings->count; k++)
         cJSON_AddItemToArray(list, finding_as_json(&findings->list[k]));
-    char *text = cJSON_Print(json);
-    if (text != NULL)
-        printf("%s\n", text);
-    free(text);
-    cJSON_Delete(json);
+    fl__json_print(json, FL__EXIT_OK);
 }
 
 /* ----------------------------------------------------------------------------------------------- the verb */

@@ -18,6 +18,7 @@
  * directory while they work; those that only look do not. */
 #include "cli/local/cluster.h"
 
+#include "base/json.h"
 #include "cli/common/advice.h"
 #include "cli/common/arguments.h"
 #include "cli/common/cli.h"
@@ -27,11 +28,11 @@
 #include "cli/common/verb.h"
 #include "cli/local/retired_nodes.h"
 
-#include <cjson/cJSON.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -134,18 +135,23 @@ static int refuse_state(const struct fl__cluster *cluster, const char *what)
     return FL__EXIT_REFUSED;
 }
 
+static bool is_within(const cJSON *json, const char *key, uint64_t min, uint64_t max)
+{
+    const uint64_t value = fl__json_integer(json, key);
+    return fl__json_has_number(json, key) && fl__json_item(json, key)->valuedouble >= 0 && value >= min &&
+           value <= max;
+}
+
 static bool read_node(const cJSON *json, struct fl__local *node)
 {
-    const cJSON *name = cJSON_GetObjectItemCaseSensitive(json, "name");
-    const cJSON *pid = cJSON_GetObjectItemCaseSensitive(json, "pid");
-    const cJSON *start = cJSON_GetObjectItemCaseSensitive(json, "start_time");
-    if (!cJSON_IsString(name) || !fl__value_name(name->valuestring) || strcmp(name->valuestring, "..") == 0 ||
-        !cJSON_IsNumber(pid) || !cJSON_IsNumber(start) || pid->valueint < 0 || start->valuedouble < 0)
+    const char *name = fl__json_string(json, "name");
+    if (!fl__value_name(name) || strcmp(name, "..") == 0 || !is_within(json, "pid", 0, INT_MAX) ||
+        !is_within(json, "start_time", 0, INT64_MAX))
         return false;
-    snprintf(node->name, sizeof node->name, "%s", name->valuestring);
-    node->joined = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(json, "joined"));
-    node->pid = pid->valueint;
-    node->start_time = (uint64_t)start->valuedouble;
+    snprintf(node->name, sizeof node->name, "%s", name);
+    node->joined = fl__json_flag(json, "joined");
+    node->pid = (pid_t)fl__json_integer(json, "pid");
+    node->start_time = fl__json_integer(json, "start_time");
     return true;
 }
 
@@ -182,34 +188,27 @@ static bool read_nodes(const cJSON *json, struct fl__cluster *cluster)
     return true;
 }
 
-static unsigned read_founders(const cJSON *json, unsigned count)
-{
-    const cJSON *founders = cJSON_GetObjectItemCaseSensitive(json, "founders");
-    bool is_good = cJSON_IsNumber(founders) && founders->valueint >= 1 && founders->valueint <= FL__LOCAL_MAX;
-    return is_good ? (unsigned)founders->valueint : count;
-}
-
 static int read_state(struct fl__cluster *cluster, const cJSON *json)
 {
-    const cJSON *format = cJSON_GetObjectItemCaseSensitive(json, "format");
-    const cJSON *id = cJSON_GetObjectItemCaseSensitive(json, "cluster_id");
-    const cJSON *port = cJSON_GetObjectItemCaseSensitive(json, "port");
+    const uint64_t format = fl__json_integer(json, "format");
+    const char *id = fl__json_string(json, "cluster_id");
     uint8_t bytes[16];
-    if (cJSON_IsNumber(format) && format->valueint != FORMAT && format->valueint != FORMAT_RESIZED)
+    if (fl__json_has_number(json, "format") && format != FORMAT && format != FORMAT_RESIZED)
         return refuse_state(
             cluster, "was written by another version of Fairlead, in a format that this one does not know");
-    if (!cJSON_IsNumber(format) || !cJSON_IsString(id) || !fl__value_cluster_id(id->valuestring, bytes) ||
-        !cJSON_IsNumber(port) || port->valueint < 1 ||
-        port->valueint > 65535 - FL__PORT_STEP * FL__LOCAL_MAX ||
-        !read_nodes(cJSON_GetObjectItemCaseSensitive(json, "nodes"), cluster) ||
-        !read_serve(cJSON_GetObjectItemCaseSensitive(json, "serve"), cluster))
+    if (format == 0 || !fl__value_cluster_id(id, bytes) ||
+        !is_within(json, "port", 1, 65535 - FL__PORT_STEP * FL__LOCAL_MAX) ||
+        !read_nodes(fl__json_item(json, "nodes"), cluster) ||
+        !read_serve(fl__json_item(json, "serve"), cluster))
         return refuse_state(cluster, "is not a state file of Fairlead, or is damaged");
-    snprintf(cluster->id, sizeof cluster->id, "%s", id->valuestring);
-    cluster->port = (unsigned)port->valueint;
-    cluster->founders = read_founders(json, cluster->count);
-    cluster->is_founded = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(json, "founded"));
-    cluster->is_encrypted = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(json, "tls"));
-    cluster->serves_tls = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(json, "tls_clients"));
+    snprintf(cluster->id, sizeof cluster->id, "%s", id);
+    cluster->port = (unsigned)fl__json_integer(json, "port");
+    cluster->founders = is_within(json, "founders", 1, FL__LOCAL_MAX)
+                            ? (unsigned)fl__json_integer(json, "founders")
+                            : cluster->count;
+    cluster->is_founded = fl__json_flag(json, "founded");
+    cluster->is_encrypted = fl__json_flag(json, "tls");
+    cluster->serves_tls = fl__json_flag(json, "tls_clients");
     cluster->exists = true;
     return FL__EXIT_OK;
 }
@@ -225,7 +224,7 @@ static int load_state(struct fl__cluster *cluster)
     int code = FL__EXIT_OK;
     if (file != NULL) {
         size_t size = fread(text, 1, FILE_SIZE_MAX - 1, file);
-        cJSON *json = cJSON_ParseWithLength(text, size + 1);
+        cJSON *json = fl__json_parse_bytes(text, size + 1);
         code = read_state(cluster, json);
         cJSON_Delete(json);
         fclose(file);
@@ -248,11 +247,11 @@ static bool is_resized(const struct fl__cluster *cluster)
 static cJSON *state_as_json(const struct fl__cluster *cluster)
 {
     cJSON *json = cJSON_CreateObject();
-    cJSON_AddNumberToObject(json, "format", is_resized(cluster) ? FORMAT_RESIZED : FORMAT);
+    fl__json_add_integer(json, "format", is_resized(cluster) ? FORMAT_RESIZED : FORMAT);
     cJSON_AddStringToObject(json, "version", FL_VERSION);
     cJSON_AddStringToObject(json, "cluster_id", cluster->id);
-    cJSON_AddNumberToObject(json, "port", cluster->port);
-    cJSON_AddNumberToObject(json, "founders", cluster->founders);
+    fl__json_add_integer(json, "port", cluster->port);
+    fl__json_add_integer(json, "founders", cluster->founders);
     cJSON_AddBoolToObject(json, "founded", cluster->is_founded);
     if (cluster->is_encrypted)
         cJSON_AddTrueToObject(json, "tls");
@@ -265,8 +264,8 @@ static cJSON *state_as_json(const struct fl__cluster *cluster)
     for (unsigned i = 0; i < cluster->count; i++) {
         cJSON *node = cJSON_CreateObject();
         cJSON_AddStringToObject(node, "name", cluster->nodes[i].name);
-        cJSON_AddNumberToObject(node, "pid", cluster->nodes[i].pid);
-        cJSON_AddNumberToObject(node, "start_time", (double)cluster->nodes[i].start_time);
+        fl__json_add_integer(node, "pid", cluster->nodes[i].pid);
+        fl__json_add_integer(node, "start_time", cluster->nodes[i].start_time);
         if (cluster->nodes[i].joined)
             cJSON_AddTrueToObject(node, "joined");
         cJSON_AddItemToArray(nodes, node);

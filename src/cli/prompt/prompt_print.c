@@ -7,11 +7,11 @@
  * Parts come in a list, each container before what is in it; the stack of open containers is an array. */
 #include "cli/prompt/prompt_print.h"
 
+#include "base/json.h"
 #include "cli/common/quote.h"
 #include "cli/common/table.h"
 #include "client/client.h"
 
-#include <cjson/cJSON.h>
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -232,7 +232,7 @@ static bool print_object(const struct printer *printer)
     if (printer->answer->part_count != 1 || part->kind != '$' || part->size == 0)
         return false;
     const char *text = fl__part_text(printer->answer, part);
-    cJSON *json = text[0] == '{' || text[0] == '[' ? cJSON_ParseWithLength(text, part->size) : NULL;
+    cJSON *json = text[0] == '{' || text[0] == '[' ? fl__json_parse_bytes(text, part->size) : NULL;
     char *lines = json == NULL ? NULL : cJSON_Print(json);
     cJSON_Delete(json);
     for (const char *line = lines; line != NULL && *line != '\0';) {

@@ -4,6 +4,7 @@
  * the next leader if the one who was asked leads no more, and asks again after an answer that was lost. */
 #include "cli/query/member_change.h"
 
+#include "base/json.h"
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
@@ -11,40 +12,28 @@
 #include "cli/query/remedy.h"
 #include "cli/query/survey.h"
 
-#include <cjson/cJSON.h>
 #include <string.h>
 
 #define PAUSE_US 100000u
 
 /* ------------------------------------------------------------------------------------------------- asking */
 
-static void read_text(const cJSON *json, const char *key, char *out, size_t size)
-{
-    const cJSON *item = cJSON_GetObjectItemCaseSensitive(json, key);
-    snprintf(out, size, "%s", cJSON_IsString(item) ? item->valuestring : "");
-}
-
-static unsigned read_count(const cJSON *json, const char *key)
-{
-    const cJSON *item = cJSON_GetObjectItemCaseSensitive(json, key);
-    return cJSON_IsNumber(item) && item->valuedouble >= 0 ? (unsigned)item->valuedouble : 0;
-}
-
 static struct fl__voters read_voters(const cJSON *json, const char *key)
 {
-    const cJSON *voters = cJSON_GetObjectItemCaseSensitive(json, key);
-    return (struct fl__voters){read_count(voters, "voters"), read_count(voters, "up"),
-                               read_count(voters, "needed")};
+    const cJSON *voters = fl__json_item(json, key);
+    return (struct fl__voters){(unsigned)fl__json_integer(voters, "voters"),
+                               (unsigned)fl__json_integer(voters, "up"),
+                               (unsigned)fl__json_integer(voters, "needed")};
 }
 
 /* False: the text is no answer to FAIRLEAD MEMBER. */
 static bool read_outcome(const char *text, struct fl__outcome *outcome)
 {
-    cJSON *json = cJSON_Parse(text);
+    cJSON *json = fl__json_parse(text);
     *outcome = (struct fl__outcome){.now = read_voters(json, "now"), .then = read_voters(json, "then")};
-    read_text(json, "result", outcome->result, sizeof outcome->result);
-    read_text(json, "why", outcome->why, sizeof outcome->why);
-    read_text(json, "member", outcome->member, sizeof outcome->member);
+    fl__json_copy_string(json, "result", outcome->result, sizeof outcome->result);
+    fl__json_copy_string(json, "why", outcome->why, sizeof outcome->why);
+    fl__json_copy_string(json, "member", outcome->member, sizeof outcome->member);
     cJSON_Delete(json);
     return outcome->result[0] != '\0';
 }

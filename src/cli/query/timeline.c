@@ -9,9 +9,9 @@
  * about: "silent", "answers", "forgotten". */
 #include "cli/query/timeline.h"
 
+#include "base/json.h"
 #include "cli/query/survey.h"
 
-#include <cjson/cJSON.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -63,7 +63,7 @@ static void add_own(struct fl__storyteller *teller, const char *kind, const char
     if (size < 0)
         return;
     cJSON *json = cJSON_CreateObject();
-    cJSON_AddNumberToObject(json, "wall_us", (double)now);
+    fl__json_add_integer(json, "wall_us", now);
     cJSON_AddStringToObject(json, "event", kind);
     cJSON_AddStringToObject(json, "node", teller->name);
     cJSON_AddStringToObject(json, "text", text);
@@ -73,29 +73,18 @@ static void add_own(struct fl__storyteller *teller, const char *kind, const char
 
 /* ------------------------------------------------------------------------------------------------- asking */
 
-static const char *text_in(const cJSON *json, const char *key)
-{
-    const cJSON *item = cJSON_GetObjectItemCaseSensitive(json, key);
-    return cJSON_IsString(item) ? item->valuestring : "";
-}
-
-static uint64_t number_in(const cJSON *json, const char *key)
-{
-    const cJSON *item = cJSON_GetObjectItemCaseSensitive(json, key);
-    return cJSON_IsNumber(item) && item->valuedouble > 0 ? (uint64_t)item->valuedouble : 0;
-}
-
 static void take_event(struct fl__storyteller *teller, const char *line, uint64_t not_before)
 {
-    cJSON *json = cJSON_Parse(line);
-    uint64_t sequence = number_in(json, "sequence"), wall_us = number_in(json, "wall_us");
+    cJSON *json = fl__json_parse(line);
+    uint64_t sequence = fl__json_integer(json, "sequence"), wall_us = fl__json_integer(json, "wall_us");
     if (sequence > teller->next && teller->next > 0)
         add_own(teller, "forgotten", "has dropped %llu events: it keeps the last " ASKED_FOR,
                 (unsigned long long)(sequence - teller->next));
     if (sequence >= teller->next)
         teller->next = sequence + 1;
     if (sequence > 0 && wall_us >= not_before)
-        add_told(teller, text_in(json, "event"), wall_us, strdup(text_in(json, "text")), strdup(line));
+        add_told(teller, fl__json_string(json, "event"), wall_us, strdup(fl__json_string(json, "text")),
+                 strdup(line));
     cJSON_Delete(json);
 }
 

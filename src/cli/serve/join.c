@@ -9,6 +9,7 @@
  * answer. So it owns what it works with; the last who lets go of that frees it. */
 #include "cli/serve/join.h"
 
+#include "base/json.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
 #include "cli/common/node_access.h"
@@ -19,7 +20,6 @@
 #include "cli/serve/encryption.h"
 #include "cli/serve/serve_log.h"
 
-#include <cjson/cJSON.h>
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -53,9 +53,9 @@ struct fl__joiner {
 /* Takes the ancestry from a node's status, if that is of this cluster. */
 static void read_ancestry(const char *text, const char *cluster_id, struct fl_ancestry *out)
 {
-    cJSON *status = text != NULL ? cJSON_Parse(text) : NULL;
-    const char *own = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(status, "cluster_id"));
-    const cJSON *id, *ids = cJSON_GetObjectItemCaseSensitive(status, "ancestors");
+    cJSON *status = fl__json_parse(text);
+    const char *own = cJSON_GetStringValue(fl__json_item(status, "cluster_id"));
+    const cJSON *id, *ids = fl__json_item(status, "ancestors");
     if (own != NULL && strcmp(own, cluster_id) == 0 && out->count == 0) {
         cJSON_ArrayForEach(id, ids)
         {

@@ -1,6 +1,7 @@
 /* learn.c - `learn`: the web page as a playground, without a node, until Ctrl-C. */
 #include "cli/serve/learn.h"
 
+#include "base/json.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
 #include "cli/common/settings.h"
@@ -10,7 +11,6 @@
 #include "cli/serve/learn_check.h"
 #include "cli/serve/learn_export.h"
 
-#include <cjson/cJSON.h>
 #include <errno.h>
 #include <pthread.h>
 #include <signal.h>
@@ -26,12 +26,12 @@ static cJSON *read_names(const char *path, const char *key)
 {
     size_t size;
     const char *text = fl_web_file(path, &size);
-    cJSON *index = text != NULL ? cJSON_ParseWithLength(text, size) : NULL;
+    cJSON *index = fl__json_parse_bytes(text, size);
     cJSON *names = cJSON_CreateArray();
     const cJSON *one;
     cJSON_ArrayForEach(one, index)
     {
-        char *name = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(one, key));
+        char *name = cJSON_GetStringValue(fl__json_item(one, key));
         if (name != NULL)
             cJSON_AddItemToArray(names, cJSON_CreateString(strtok(name, ".")));
     }

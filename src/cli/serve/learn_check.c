@@ -77,7 +77,7 @@ static int find_server(const struct fl_logs *logs, const char *option, struct fl
 
 static const cJSON *field(const cJSON *object, const char *key)
 {
-    return cJSON_GetObjectItemCaseSensitive(object, key);
+    return fl__json_item(object, key);
 }
 
 static void print_text(const cJSON *text, unsigned indent)
@@ -250,7 +250,7 @@ int fl__learn_check(const struct fl__settings *settings)
     check.output.text = malloc(FL_LOGS_OUTPUT_SIZE);
     cJSON *report = NULL;
     if (check.output.text != NULL && fl_logs_report(&check.logs, (uint32_t)leader, &check.output) == FL_OK)
-        report = cJSON_Parse(check.output.text);
+        report = fl__json_parse(check.output.text);
     const int code = report != NULL ? answer(&check, report) : say_no_memory();
     cJSON_Delete(report);
     free(check.output.text);

@@ -4,6 +4,7 @@
  * the leader's by a search for the fork, and only the entries around the forks are fetched and drawn. The
  * logs may grow while they are looked at; what is drawn is what each node said when it was asked. */
 #include "cli/common/cli.h"
+#include "cli/common/json.h"
 #include "cli/common/message.h"
 #include "cli/common/settings.h"
 #include "cli/common/table.h"
@@ -12,7 +13,6 @@
 #include "cli/query/survey.h"
 #include "cli/show/picture.h"
 
-#include <cjson/cJSON.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -244,18 +244,14 @@ static void print_json(const struct fl__picture *picture)
         const struct fl__strip *strip = &picture->strips[i];
         cJSON *node = cJSON_CreateObject();
         cJSON_AddStringToObject(node, "name", strip->name);
-        cJSON_AddNumberToObject(node, "last", (double)strip->last);
-        cJSON_AddNumberToObject(node, "commit", (double)strip->commit);
-        cJSON_AddNumberToObject(node, "agrees", (double)strip->agrees);
-        cJSON_AddNumberToObject(node, "lacks", (double)(first->last - strip->agrees));
-        cJSON_AddNumberToObject(node, "extra", (double)(strip->last - strip->agrees));
+        fl__json_add_integer(node, "last", strip->last);
+        fl__json_add_integer(node, "commit", strip->commit);
+        fl__json_add_integer(node, "agrees", strip->agrees);
+        fl__json_add_integer(node, "lacks", first->last - strip->agrees);
+        fl__json_add_integer(node, "extra", strip->last - strip->agrees);
         cJSON_AddItemToArray(nodes, node);
     }
-    char *text = cJSON_Print(json);
-    if (text != NULL)
-        printf("%s\n", text);
-    free(text);
-    cJSON_Delete(json);
+    fl__json_print(json, FL__EXIT_OK);
 }
 
 int fl__diff(const struct fl__asker *asker, const struct fl__survey *survey,

@@ -10,6 +10,7 @@
  * are never done. Those that are in a snapshot, and not in the
  * log any more, are one line. */
 #include "cli/common/cli.h"
+#include "cli/common/json.h"
 #include "cli/common/message.h"
 #include "cli/common/node_access.h"
 #include "cli/common/settings.h"
@@ -21,7 +22,6 @@
 #include "cli/query/survey.h"
 #include "cli/show/picture.h"
 
-#include <cjson/cJSON.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -124,8 +124,8 @@ static int print_text(const struct listing *listing)
 static cJSON *entry_as_json(const struct fl__told_entry *entry)
 {
     cJSON *json = cJSON_CreateObject();
-    cJSON_AddNumberToObject(json, "index", (double)entry->index);
-    cJSON_AddNumberToObject(json, "term", (double)entry->term);
+    fl__json_add_integer(json, "index", entry->index);
+    fl__json_add_integer(json, "term", entry->term);
     cJSON_AddStringToObject(json, "kind", entry->kind);
     cJSON_AddBoolToObject(json, "committed", entry->committed);
     cJSON_AddBoolToObject(json, "durable", entry->durable);
@@ -150,11 +150,7 @@ static int print_json(const struct listing *listing)
     cJSON *array = cJSON_AddArrayToObject(json, "entries");
     for (size_t i = 0; i < entries.count; i++)
         cJSON_AddItemToArray(array, entry_as_json(&entries.list[i]));
-    char *text = cJSON_Print(json);
-    if (text != NULL)
-        printf("%s\n", text);
-    free(text);
-    cJSON_Delete(json);
+    fl__json_print(json, FL__EXIT_OK);
     fl__entries_release(&entries);
     return FL__EXIT_OK;
 }

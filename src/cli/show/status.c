@@ -94,7 +94,7 @@ static cJSON *node_as_json(const struct fl__survey *survey, const struct fl__vie
     cJSON_AddBoolToObject(json, "ready", view->ready);
     cJSON_AddBoolToObject(json, "damaged", view->damaged);
     fl__json_add_text(json, "damage", view->damage);
-    cJSON_AddNumberToObject(json, "fatal", (double)view->fatal);
+    fl__json_add_integer(json, "fatal", view->fatal);
     fl__json_add_number(json, "applying", up, view->applying);
     fl__json_add_number(json, "applying_us", up, view->applying_us);
     fl__json_add_text(json, "id", view->id);
@@ -157,15 +157,15 @@ static int print_json(const struct fl__survey *survey)
     const struct fl__view *holder = find_lease_leader(survey);
     cJSON_AddItemToObject(json, "has_lease",
                           holder != NULL ? cJSON_CreateBool(holder->vitals.has_lease) : cJSON_CreateNull());
-    cJSON_AddNumberToObject(json, "voters", survey->voters);
-    cJSON_AddNumberToObject(json, "up", survey->up);
-    cJSON_AddNumberToObject(json, "tolerates", survey->tolerates);
+    fl__json_add_integer(json, "voters", survey->voters);
+    fl__json_add_integer(json, "up", survey->up);
+    fl__json_add_integer(json, "tolerates", survey->tolerates);
     fl__placement_add_preference(json, survey);
     struct fl__clock_drift drift;
     fl__clock_drift_measure(survey, &drift);
     fl__json_add_number(json, "clocks_apart_us", drift.ahead != NULL, drift.apart_us);
     if (drift.leader != NULL)
-        cJSON_AddNumberToObject(json, "log_ahead_us", (double)drift.log_us * (drift.is_log_ahead ? 1 : -1));
+        fl__json_add_signed(json, "log_ahead_us", (int64_t)drift.log_us * (drift.is_log_ahead ? 1 : -1));
     else
         cJSON_AddNullToObject(json, "log_ahead_us");
     const struct fl__view *newest = find_newest(survey);

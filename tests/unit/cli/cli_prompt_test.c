@@ -231,6 +231,8 @@ static void test_an_object_of_json_is_printed_on_lines_of_its_own(void **state)
 {
     (void)state;
     assert_printed("$7\r\n{\"a\":1}\r\n", FL__STYLE_OBJECT, "{\n  \"a\": 1\n}\n");
+    assert_printed("$22\r\n{\"a\":1798357117761350}\r\n", FL__STYLE_OBJECT,
+                   "{\n  \"a\": 1798357117761350\n}\n");
     assert_printed("$2\r\n{a\r\n", FL__STYLE_OBJECT, "\"{a\"\n");
     assert_printed("+OK\r\n", FL__STYLE_OBJECT, "OK\n");
 }

@@ -247,12 +247,12 @@ static void test_all_members_may_say_as_much_as_they_may(void **state)
 static void test_a_view_that_grows_too_long_as_down_is_not_kept(void **state)
 {
     struct fl__cluster_view *cluster = fl__cluster_view_create();
-    size_t size = 250 << 10;
-    char *view = long_text("{\"name\":\"n1\"," MEMBER_ALL ",\"log\":[],\"peers\":[],\"x\":[0", size, "]}");
+    char *view =
+        long_text("{\"name\":\"n1\",\"up\":true,\"role\":\"leader\",\"term\":3,\"health\":\"ok\",\"last\":1,"
+                  "\"commit\":1,\"first\":1," MEMBER_REST ",\"log\":[],\"peers\":[],\"x\":\"",
+                  FL__VIEW_SIZE_MAX, "\"}");
     const struct fl__seen seen = {.boot = "b0", .next = 1, .view = view};
     (void)state;
-    for (size_t at = strlen(view) - 2, k = strcspn(view, " "); k + 24 < at + 2; k += 21)
-        memcpy(view + k, ",18446744073709551615", 21);
     assert_true(fl__cluster_view_take(cluster, "n1", &seen));
     fl__cluster_view_lost(cluster, "n1", "it does not answer");
     cJSON *told = tell(cluster);
