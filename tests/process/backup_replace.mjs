@@ -25,8 +25,10 @@ const first = new Cluster({ binary, directory: join(directory, 'first'), size: 3
 const second = new Cluster({ binary, directory: join(directory, 'second'), size: 1, port: port + 50 });
 const rotation = new Rotation(join(directory, 'by date'));
 
+let timeout = '30s'; // Without a leader, each run waits so long for an election.
+
 const send = (cluster, ...words) => cluster.must('cli', '--dir', cluster.directory, ...words);
-const save = (cluster) => cluster.command('backup', 'save', file, '--dir', cluster.directory);
+const save = (cluster) => cluster.command('backup', 'save', file, '--dir', cluster.directory, '--timeout', timeout);
 const keysIn = async (path) => Number((await first.must('backup', 'show', path)).match(/^keys +(\d+)/m)[1]);
 
 async function expectReplaced(cluster, keys) {
@@ -60,6 +62,7 @@ async function staleNode() {
   await first.down();
   await first.command('start', 'n3', '--dir', first.directory, '--timeout', '100ms');
   while (!Number.isInteger((await first.node('n3'))?.applied)) await new Promise((resolve) => setTimeout(resolve, 50));
+  timeout = '2s';
   const said = await expectKept(first, /holds later entries/, 1);
   assert.match(said, /start the other nodes/);
   assert.doesNotMatch(said, /mv --/);
@@ -69,6 +72,7 @@ async function staleNode() {
   assert.equal(again.code, 5, again.stderr);
   assert.match(again.stderr, /held this snapshot already/);
   await rotation.removesNothingWithoutALeader(first);
+  timeout = '30s';
   await first.down();
 }
 

@@ -34,15 +34,15 @@ export class Rotation {
     return readdirSync(this.directory).sort();
   }
 
-  words(cluster, keep) {
-    const where = ['--dir', cluster.directory, '--timeout', '30s'];
+  words(cluster, keep, timeout = '30s') {
+    const where = ['--dir', cluster.directory, '--timeout', timeout];
     return ['backup', 'save', '--into', this.directory, '--keep', String(keep), '-o', 'json', ...where];
   }
 
   // The directory gains the new backup, loses exactly the files `removed`, and keeps all others.
-  async save(cluster, { keep = 2, code = 0, removed = [], options = [] } = {}) {
+  async save(cluster, { keep = 2, code = 0, removed = [], options = [], timeout } = {}) {
     const before = this.known ? this.list().filter((name) => !name.endsWith('.part')) : [];
-    const result = await cluster.command(...this.words(cluster, keep), ...options);
+    const result = await cluster.command(...this.words(cluster, keep, timeout), ...options);
     assert.equal(result.code, code, result.stderr);
     const saved = JSON.parse(result.stdout);
     const name = basename(saved.file);
@@ -130,9 +130,10 @@ export class Rotation {
   }
 
   async removesNothingWithoutALeader(cluster) {
-    const first = await this.save(cluster, { keep: 1, code: 5 });
+    const timeout = '2s'; // The command waits so long for an election.
+    const first = await this.save(cluster, { keep: 1, code: 5, timeout });
     assert.match(first.stderr, /no older backup was removed/);
-    assert.equal((await this.save(cluster, { keep: 1, code: 5 })).name, first.name);
+    assert.equal((await this.save(cluster, { keep: 1, code: 5, timeout })).name, first.name);
   }
 
   async sparesAnotherCluster(cluster) {

@@ -78,7 +78,7 @@ commands() {
         on_ports 'node "$here/zones.mjs" "$binary"'
         on_ports '/usr/bin/python3 "$here/coordination.py" "$binary"'
         on_ports 'node "$here/leases.mjs" "$binary"'
-        on_ports 'node "$here/backup_late_leader.mjs" "$binary"'
+        on_ports 'node "$here/backup_incidents.mjs" "$binary"'
         on_ports 'node "$here/full_queues.mjs" "$binary"'
         echo '/usr/bin/python3 "$here/../helm/render.py" "$binary"'
         echo '/usr/bin/python3 "$here/../helm/api.py"'

@@ -148,7 +148,7 @@ static void *play(void *context)
             return NULL;
         char next;
         answer(node, dup(connection));
-        if (node->keeps && recv(connection, &next, 1, MSG_PEEK) > 0)
+        while (node->keeps && recv(connection, &next, 1, MSG_PEEK) > 0)
             answer(node, dup(connection));
         close(connection);
     }

@@ -27,7 +27,7 @@ struct played {
     unsigned asked_for; /* So often it was. */
     const char *member; /* What it answers to FAIRLEAD MEMBER, */
     char asked[512];    /* and the words behind that. */
-    bool keeps;         /* It answers a second command on a connection. */
+    bool keeps;         /* It answers further commands on a connection. */
     const struct played *all;
     unsigned count;
 };

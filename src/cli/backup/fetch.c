@@ -7,205 +7,132 @@
  * and the one that most of them have is fetched. */
 #include "cli/backup/fetch.h"
 
+#include "cli/backup/nodes.h"
 #include "cli/backup/snapshot.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
-#include "cli/query/survey.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define PIECE ((uint64_t)FL_SNAPSHOT_PIECE)
 
-/* ---------------------------------------------------------------------------------------------- the nodes */
-
-static bool ask(struct fl__fetch *fetch, const char *first)
+/* Asks for the snapshot's head, or with `first` for its pieces from that number on. */
+static void ask(struct fl__fetch *fetch, unsigned node, const char *first)
 {
     char index[24];
     snprintf(index, sizeof index, "%llu", (unsigned long long)fetch->index);
-    fetch->ask.words[0] = "FAIRLEAD";
-    fetch->ask.words[1] = "BACKUP";
-    fetch->ask.words[2] = index;
-    fetch->ask.words[3] = first;
-    fetch->ask.keep = true;
-    fl__ask_all(fetch->asker, &fetch->ask, 1);
-    memset(fetch->ask.words, 0, sizeof fetch->ask.words);
-    return fetch->ask.answered && fetch->ask.problem.cause == FL__CAUSE_NONE;
+    fl__nodes_ask(fetch->nodes, node, (const char *[3]){"BACKUP", index, first});
 }
 
-/* What the snapshot is: the one that was chosen. */
-static bool get_head(struct fl__fetch *fetch)
+/* The id of the snapshot's content in the node's last reply; empty: the node has no such snapshot. */
+static const char *id_of(const struct fl__fetch *fetch, unsigned node)
 {
-    const struct fl__answer *answer = &fetch->ask.talk.answer;
-    if (!ask(fetch, NULL))
-        return false;
-    if (!fl__part_holds(answer, 0, "$:$")) {
-        fl__problem_set(&fetch->ask.problem, FL__CAUSE_BAD_REPLY, "its reply cannot be understood");
-        return false;
-    }
-    if (fetch->id[0] == '\0') /* Nobody had answered when it was to be chosen. */
-        snprintf(fetch->id, sizeof fetch->id, "%s", fl__text_at(answer, 1));
-    if (strcmp(fetch->id, fl__text_at(answer, 1)) != 0) {
-        fl__problem_set(&fetch->ask.problem, FL__CAUSE_BAD_REPLY, "it has another snapshot");
-        return false;
-    }
-    if (fetch->head != NULL)
-        return true;
-    fetch->size = (uint64_t)fl__number_at(answer, 2);
-    fetch->head_size = answer->parts[3].size;
-    fetch->head = malloc(fetch->head_size + 1);
-    if (fetch->head != NULL)
-        memcpy(fetch->head, fl__text_at(answer, 3), fetch->head_size);
-    return fetch->head != NULL;
+    const struct fl__ask *ask = &fetch->nodes->asks[node];
+    const bool is_there = fetch->nodes->views[node] != NULL && ask->problem.cause == FL__CAUSE_NONE &&
+                          fl__part_holds(&ask->talk.answer, 0, "$:$");
+    return is_there ? fl__text_at(&ask->talk.answer, 1) : "";
 }
 
-/* The next node that has the snapshot, after the one that did not go on; false: none is left, and that is
- * said. */
-static bool find_source(struct fl__fetch *fetch, unsigned *tried)
+static bool say_failed(const struct fl__fetch *fetch)
 {
-    const struct fl__survey *survey = fetch->survey;
-    char problem[FL__PROBLEM_SIZE] = "no node still has it";
-    while (*tried < survey->count) {
-        if (*tried > 0)
-            fetch->source = (fetch->source + 1) % survey->count;
-        ++*tried;
-        const struct fl__view *view = &survey->views[fetch->source];
-        fl__ask_release(&fetch->ask, 1);
-        fetch->ask = (struct fl__ask){0};
-        snprintf(fetch->ask.address, sizeof fetch->ask.address, "%s", view->address);
-        if (!view->answers)
-            continue;
-        if (get_head(fetch))
-            return true;
-        snprintf(problem, sizeof problem, "%s: %.500s", view->name, fetch->ask.problem.text);
-    }
+    const struct fl__nodes *nodes = fetch->nodes;
     fl__say_error(FL__CODE_NODE_REFUSED, "the snapshot of entry %llu cannot be copied from any node",
                   (unsigned long long)fetch->index);
-    fl__say_fact("now", "%s", problem);
+    for (unsigned k = 0; k < nodes->count; k++)
+        if (nodes->asks[k].problem.cause != FL__CAUSE_NONE)
+            fl__say_fact("now", "%s: %s", nodes->asks[k].address, nodes->asks[k].problem.text);
     fl__say_fact("do", "try again: each backup takes a new snapshot");
     return false;
 }
 
 /* ------------------------------------------------------------------------------------------------ copying */
 
-/* The pieces that the answer brings; false: the reader takes no more. */
-static bool pass_pieces(struct fl__fetch *fetch)
+/* Passes on the pieces of a reply; false: the reader takes no more. */
+static bool pass_pieces(struct fl__fetch *fetch, const struct fl__ask *ask)
 {
-    const struct fl__answer *answer = &fetch->ask.talk.answer;
+    const struct fl__answer *answer = &ask->talk.answer;
+    if (ask->problem.cause != FL__CAUSE_NONE || !fl__part_holds(answer, 0, ""))
+        return true;
     for (uint64_t k = 0; k < answer->parts[0].count && fetch->done < fetch->size; k++) {
         const struct fl__part *piece = &answer->parts[1 + k];
-        uint64_t left = fetch->size - fetch->done;
+        const uint64_t left = fetch->size - fetch->done;
         if (piece->size != (left < PIECE ? left : PIECE))
             return true; /* It is asked for again, elsewhere. */
-        const char *bytes = fl__part_text(answer, piece);
-        const struct fl__state_reader *reader = fetch->reader;
-        if (!reader->take(reader->context, bytes, piece->size, fetch->size))
+        if (!fetch->reader.take(fetch->reader.context, fl__part_text(answer, piece), piece->size,
+                                fetch->size))
             return false;
         fetch->done += piece->size;
     }
     return true;
 }
 
+/* Each node gets two attempts, because a connection may have been closed while it was idle. */
 static bool copy_state(struct fl__fetch *fetch)
 {
-    unsigned tried = 0;
-    if (!find_source(fetch, &tried))
-        return false;
-    while (fetch->done < fetch->size) {
+    struct fl__nodes *nodes = fetch->nodes;
+    for (unsigned node = fetch->chosen, failures = 0; fetch->done < fetch->size;) {
         char first[24];
-        uint64_t before = fetch->done;
+        const uint64_t before = fetch->done;
         snprintf(first, sizeof first, "%llu", (unsigned long long)(fetch->done / PIECE));
-        if (ask(fetch, first) && fl__part_holds(&fetch->ask.talk.answer, 0, "") && !pass_pieces(fetch))
-            return false;
-        if (fetch->done > before)
-            tried = 1;
-        else if (!find_source(fetch, &tried))
-            return false;
+        if (failures > 0)
+            ask(fetch, node, NULL);
+        if (failures == 0 || strcmp(id_of(fetch, node), fetch->id) == 0) {
+            ask(fetch, node, first);
+            if (!pass_pieces(fetch, &nodes->asks[node]))
+                return false;
+        }
+        failures = fetch->done > before ? 0 : failures + 1;
+        if (failures > 2 * nodes->survey->count)
+            return say_failed(fetch);
+        node = (node + (failures > 0)) % nodes->count;
     }
     return true;
 }
 
 /* ------------------------------------------------------------------------------------- which node's state */
 
-/* The node with the newest snapshot; false: there is none. */
-static bool find_newest(struct fl__fetch *fetch)
+/* Chooses the state that most nodes have; false: no node has the snapshot. */
+static bool choose_state(struct fl__fetch *fetch)
 {
-    const struct fl__survey *survey = fetch->survey;
-    for (unsigned i = 0; i < survey->count; i++) {
-        const struct fl__view *view = &survey->views[i];
-        if (view->answers && view->snapshot > fetch->index) {
-            fetch->index = view->snapshot;
-            fetch->source = i;
-        }
+    const unsigned count = fetch->nodes->count;
+    unsigned most = 0, having = 0;
+    for (unsigned k = 0; k < count; k++) {
+        unsigned alike = 0;
+        for (unsigned other = 0; other < count && id_of(fetch, k)[0] != '\0'; other++)
+            alike += strcmp(id_of(fetch, k), id_of(fetch, other)) == 0;
+        having += alike > 0;
+        fetch->chosen = alike > most ? k : fetch->chosen;
+        most = alike > most ? alike : most;
     }
-    if (fetch->index == 0)
-        fl__say_error(FL__CODE_NODE_REFUSED,
-                      "no node that answers has a snapshot, so there is nothing to save");
-    return fetch->index > 0;
-}
-
-/* Of its snapshot's content; empty: it has none of that entry. */
-static const char *id_of(const struct fl__ask *ask)
-{
-    bool is_there =
-        ask->answered && ask->problem.cause == FL__CAUSE_NONE && fl__part_holds(&ask->talk.answer, 0, "$:$");
-    return is_there ? fl__text_at(&ask->talk.answer, 1) : "";
-}
-
-static unsigned count_alike(const struct fl__ask *asks, unsigned count, const char *id)
-{
-    unsigned found = 0;
+    snprintf(fetch->id, sizeof fetch->id, "%s", id_of(fetch, fetch->chosen));
     for (unsigned k = 0; k < count; k++)
-        found += id[0] != '\0' && strcmp(id_of(&asks[k]), id) == 0;
-    return found;
+        if (id_of(fetch, k)[0] != '\0' && strcmp(id_of(fetch, k), fetch->id) != 0)
+            fetch->unlike |= (uint32_t)1 << k;
+    fetch->is_disputed = 2 * most <= having;
+    fetch->is_alone = having == 1 && fetch->nodes->survey->count > 1;
+    return having > 0;
 }
 
-/* From the node with the newest snapshot on: where no state has more nodes than any other, it is that one. */
-static void choose_state(struct fl__fetch *fetch, const struct fl__ask *asks)
-{
-    const unsigned count = fetch->survey->count, newest = fetch->source;
-    unsigned most = 0;
-    for (unsigned k = 0; k < count; k++) {
-        const unsigned node = (newest + k) % count, alike = count_alike(asks, count, id_of(&asks[node]));
-        if (alike <= most)
-            continue;
-        most = alike;
-        fetch->source = node;
-    }
-    snprintf(fetch->id, sizeof fetch->id, "%s", id_of(&asks[fetch->source]));
-    unsigned others = 0;
-    for (unsigned k = 0; k < count; k++) {
-        const char *id = id_of(&asks[k]);
-        if (id[0] == '\0' || strcmp(id, fetch->id) == 0)
-            continue;
-        fetch->unlike |= (uint32_t)1 << k;
-        others++;
-    }
-    fetch->is_judged = most > others;
-    fetch->is_alone = most + others == 1 && count > 1;
-}
-
-/* False: there is nothing to save, and that is said. */
+/* Chooses the newest snapshot, and keeps its head. False: an error was printed. */
 static bool choose(struct fl__fetch *fetch)
 {
-    const unsigned count = fetch->survey->count;
-    struct fl__ask *asks = calloc(count, sizeof *asks);
-    char index[24];
-    bool is_found = asks != NULL && find_newest(fetch);
-    snprintf(index, sizeof index, "%llu", (unsigned long long)fetch->index);
-    for (unsigned k = 0; is_found && k < count; k++) {
-        const struct fl__view *view = &fetch->survey->views[k];
-        asks[k] = (struct fl__ask){.words = {"FAIRLEAD", "BACKUP", index}};
-        snprintf(asks[k].address, sizeof asks[k].address, "%s", view->answers ? view->address : "");
+    const struct fl__nodes *nodes = fetch->nodes;
+    for (unsigned k = 0; k < nodes->count; k++)
+        if (nodes->views[k] != NULL && nodes->views[k]->snapshot > fetch->index)
+            fetch->index = nodes->views[k]->snapshot;
+    if (fetch->index == 0) {
+        fl__say_error(FL__CODE_NODE_REFUSED,
+                      "no node that answers has a snapshot, so there is nothing to save");
+        return false;
     }
-    if (is_found) {
-        fl__ask_all(fetch->asker, asks, count);
-        choose_state(fetch, asks);
-        fl__ask_release(asks, count);
-    }
-    free(asks);
-    return is_found;
+    ask(fetch, FL__NODES_ALL, NULL);
+    if (!choose_state(fetch))
+        return say_failed(fetch);
+    const struct fl__answer *answer = &nodes->asks[fetch->chosen].talk.answer;
+    fetch->size = (uint64_t)fl__number_at(answer, 2);
+    fl__draft_append(&fetch->head, fl__text_at(answer, 3), answer->parts[3].size);
+    return !fetch->head.failed;
 }
 
 /* ---------------------------------------------------------------------------------------------- all of it */
@@ -215,45 +142,39 @@ bool fl__fetch_state(struct fl__fetch *fetch)
     return choose(fetch) && copy_state(fetch);
 }
 
-bool fl__fetch_is_disputed(const struct fl__fetch *fetch)
-{
-    return fetch->unlike != 0 && !fetch->is_judged;
-}
-
 void fl__fetch_say_unlike(const struct fl__fetch *fetch)
 {
-    const struct fl__survey *survey = fetch->survey;
-    const char *chosen = survey->views[fetch->source].name;
+    const char *chosen = fetch->nodes->views[fetch->chosen]->name;
     fflush(stdout);
-    for (unsigned k = 0; k < survey->count; k++)
+    for (unsigned k = 0; k < fetch->nodes->count; k++)
         if (fetch->unlike >> k & 1)
             fprintf(stderr, "  %s and %s have different data. The backup has that of %s, %s\n", chosen,
-                    survey->views[k].name, chosen,
-                    fetch->is_judged ? "like most nodes" : "and it is not known which is right");
+                    fetch->nodes->views[k]->name, chosen,
+                    fetch->is_disputed ? "and it is not known which is right" : "like most nodes");
     if (fetch->unlike != 0)
         fprintf(stderr, "  to see which keys differ, use fairlead doctor\n");
     if (fetch->is_alone)
-        fprintf(stderr, "  only %s has this snapshot, so its data was compared with no other node's\n",
+        fprintf(stderr,
+                "  the snapshot was found only on %s, so its data was compared with no other node's\n",
                 chosen);
 }
 
-void fl__fetch_release(struct fl__fetch *fetch)
+int fl__backup_stream(struct fl__survey *survey, const struct fl__asker *asker,
+                      struct fl__state_reader reader)
 {
-    fl__ask_release(&fetch->ask, 1);
-    free(fetch->head);
-}
-
-int fl__backup_stream(struct fl__survey *survey, const struct fl__asker *asker, const char *program,
-                      const struct fl__state_reader *reader)
-{
-    struct fl__fetch fetch = {.survey = survey, .asker = asker, .reader = reader};
-    int code = fl__snapshot_take(survey, asker, program);
+    struct fl__nodes nodes;
+    struct fl__fetch fetch = {.nodes = &nodes, .reader = reader};
+    fl__nodes_init(&nodes, survey, asker);
+    int code = fl__snapshot_take(&nodes);
+    if (code == FL__EXIT_NO_QUORUM)
+        (void)fl__snapshot_say_no_leader(&nodes);
     if (code == FL__EXIT_OK && !fl__fetch_state(&fetch))
         code = FL__EXIT_REFUSED;
     if (code == FL__EXIT_OK) {
         fl__fetch_say_unlike(&fetch);
-        code = fl__fetch_is_disputed(&fetch) ? FL__EXIT_DEGRADED : FL__EXIT_OK;
+        code = fetch.is_disputed ? FL__EXIT_DEGRADED : FL__EXIT_OK;
     }
-    fl__fetch_release(&fetch);
+    fl__draft_release(&fetch.head);
+    fl__nodes_release(&nodes);
     return code;
 }

@@ -7,16 +7,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct fl__asker;
-struct fl__survey;
+struct fl__nodes;
 struct fl_backup;
 
 /* False: the cluster has a leader, and a level at which nothing can be recorded. */
-bool fl__backup_may_record(const struct fl__survey *survey);
+bool fl__backup_may_record(const struct fl__nodes *nodes);
 /* Records the date of a backup that was verified and stored. False: it may not have been recorded. */
-bool fl__backup_record(struct fl__survey *survey, const struct fl__asker *asker,
-                       const struct fl_backup *backup);
+bool fl__backup_record(struct fl__nodes *nodes, const struct fl_backup *backup);
 /* Sets backup-max-age, unless it has that value. */
-void fl__backup_record_max_age(struct fl__survey *survey, const struct fl__asker *asker, uint64_t max_age_s);
+void fl__backup_record_max_age(struct fl__nodes *nodes, uint64_t max_age_s);
 
 #endif

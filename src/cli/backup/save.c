@@ -10,6 +10,7 @@
 #include "cli/backup/compress.h"
 #include "cli/backup/fetch.h"
 #include "cli/backup/input.h"
+#include "cli/backup/nodes.h"
 #include "cli/backup/part_file.h"
 #include "cli/backup/record.h"
 #include "cli/backup/rotation.h"
@@ -22,7 +23,6 @@
 #include "cli/common/verb.h"
 #include "cli/query/progress.h"
 #include "cli/query/succession.h"
-#include "cli/query/survey.h"
 
 #include <libgen.h>
 #include <stdlib.h>
@@ -32,7 +32,7 @@
 
 struct saving {
     struct fl__survey *survey;
-    const struct fl__asker *asker;
+    struct fl__nodes nodes;
     const struct fl__settings *settings;
     const char *target;    /* FILE, unless that is stdout; or NULL. */
     const char *directory; /* --into; or NULL. */
@@ -116,18 +116,17 @@ static bool have_diverged(const struct fl__survey *survey)
 static bool copy(struct saving *saving)
 {
     static const char zeros[4096];
-    const struct fl__state_reader reader = {take_state, saving};
     struct fl__fetch *fetch = &saving->fetch;
-    *fetch = (struct fl__fetch){.survey = saving->survey, .asker = saving->asker, .reader = &reader};
+    *fetch = (struct fl__fetch){.nodes = &saving->nodes, .reader = {take_state, saving}};
     saving->began_at = fl__now();
     const bool is_fetched = fl__fetch_state(fetch);
-    fetch->reader = NULL;
     /* A snapshot that only one node has must not displace others while the nodes are known to differ. */
-    saving->is_disputed = fl__fetch_is_disputed(fetch) ||
-                          (saving->directory != NULL && fetch->is_alone && have_diverged(saving->survey));
+    saving->is_disputed =
+        fetch->is_disputed || (saving->directory != NULL && fetch->is_alone && have_diverged(saving->survey));
     fl__progress_end(&saving->progress);
     return is_fetched && put(saving, zeros, (size_t)(fl_backup_head_at(fetch->size) - fetch->size)) &&
-           put(saving, fetch->head, fetch->head_size) && put(saving, fetch->head, fetch->head_size) &&
+           put(saving, fetch->head.bytes, fetch->head.size) &&
+           put(saving, fetch->head.bytes, fetch->head.size) &&
            (saving->compressor == NULL || fl__compressor_finish(saving->compressor));
 }
 
@@ -204,8 +203,9 @@ static void say_doubts(const struct saving *saving)
     if (saving->is_disputed && saving->fetch.is_alone)
         fprintf(stderr, "  at an earlier snapshot the nodes had different data: see fairlead doctor\n");
     if (!saving->has_leader)
-        fprintf(stderr,
-                "  there is no leader, so no new snapshot could be taken: this is the newest existing one\n");
+        fprintf(
+            stderr,
+            "  no working node that answers has a leader, so this is an existing snapshot, and no new one\n");
     if (saving->place.is_unchanged)
         fprintf(stderr, "  %s held this snapshot already: the backup is not a new one\n", saving->place.path);
     if (saving->place.objection != NULL)
@@ -261,8 +261,8 @@ static int save(struct saving *saving)
     const bool is_good = saving->has_leader && !saving->place.is_unchanged &&
                          saving->place.objection == NULL && !saving->is_disputed && !saving->has_rival;
     if (is_good && !is_for_stdout(saving) && !fl__settings_flag(saving->settings, "no-record") &&
-        fl__backup_may_record(saving->survey))
-        saving->is_recorded = fl__backup_record(saving->survey, saving->asker, &saving->facts.head);
+        fl__backup_may_record(&saving->nodes))
+        saving->is_recorded = fl__backup_record(&saving->nodes, &saving->facts.head);
     const bool is_tidy =
         saving->rotation.count == 0 || fl__rotation_run(&saving->rotation, &saving->facts, saving->keep);
     if (is_json)
@@ -270,11 +270,6 @@ static int save(struct saving *saving)
     else
         say_files(&saving->rotation);
     return is_good && is_tidy ? FL__EXIT_OK : FL__EXIT_DEGRADED;
-}
-
-static bool has_leader(const struct fl__survey *survey)
-{
-    return survey->leader < survey->count && survey->health != FL__UNAVAILABLE;
 }
 
 static int refuse_usage(const char *problem, const char *remedy)
@@ -315,7 +310,8 @@ static bool remove_former(struct saving *saving, const char *former_id)
 static int run_steps(struct saving *saving, const char *program)
 {
     const struct fl__view *witness = fl__succession_find(saving->survey);
-    if (witness != NULL && !has_leader(saving->survey) && !fl__succession_both_serve(saving->survey, witness))
+    const bool is_led = fl__nodes_choose(&saving->nodes) < saving->nodes.count;
+    if (witness != NULL && !is_led && !fl__succession_both_serve(saving->survey, witness))
         return refuse_stopped(saving->survey, program);
     const char *former_id = fl__settings_text(saving->settings, "remove-cluster");
     if (former_id != NULL && strncmp(former_id, saving->survey->cluster_id, 8) == 0)
@@ -323,14 +319,13 @@ static int run_steps(struct saving *saving, const char *program)
                             "name a former cluster, or leave the option out");
     saving->has_rival = witness != NULL;
     /* This comes before the backup, so that a job whose backups always fail raises the alert too. */
-    if (fl__settings_given(saving->settings, "max-age") && has_leader(saving->survey))
-        fl__backup_record_max_age(saving->survey, saving->asker,
-                                  fl__settings_number(saving->settings, "max-age") / SECOND);
+    if (fl__settings_given(saving->settings, "max-age"))
+        fl__backup_record_max_age(&saving->nodes, fl__settings_number(saving->settings, "max-age") / SECOND);
     if (!open_output(saving))
         return FL__EXIT_REFUSED;
-    saving->has_leader = has_leader(saving->survey);
-    int code = saving->has_leader ? fl__snapshot_take(saving->survey, saving->asker, program) : FL__EXIT_OK;
-    if (code != FL__EXIT_OK)
+    int code = fl__snapshot_take(&saving->nodes);
+    saving->has_leader = code == FL__EXIT_OK;
+    if (code != FL__EXIT_OK && code != FL__EXIT_NO_QUORUM)
         return code;
     const bool is_tidy = former_id == NULL || !may_remove(saving) || remove_former(saving, former_id);
     code = save(saving);
@@ -347,7 +342,6 @@ static int act(struct fl__survey *survey, const struct fl__asker *asker, const s
     const struct fl__settings *settings = &call->settings;
     struct saving saving = {
         .survey = survey,
-        .asker = asker,
         .settings = settings,
         .target = call->argument_count > 0 && !names_stdout(call) ? call->arguments[0] : NULL,
         .directory = fl__settings_text(settings, "into"),
@@ -355,12 +349,14 @@ static int act(struct fl__survey *survey, const struct fl__asker *asker, const s
         .part = {.noun = "backup", .progress = &saving.progress},
         .asked_at = fl__now()};
     saving.rotation.directory = saving.former.directory = saving.directory;
+    fl__nodes_init(&saving.nodes, survey, asker);
     const int code = run_steps(&saving, call->program);
     if (saving.part.is_full && saving.directory != NULL)
         fl__rotation_say_others(saving.directory, survey->cluster_id);
     fl__compressor_destroy(saving.compressor);
     fl__part_file_close(&saving.part);
-    fl__fetch_release(&saving.fetch);
+    fl__draft_release(&saving.fetch.head);
+    fl__nodes_release(&saving.nodes);
     fl__rotation_release(&saving.rotation);
     fl__rotation_release(&saving.former);
     free(saving.place.path);
@@ -400,7 +396,7 @@ static int run_backup_save(const struct fl__command_line *call)
         fl__say_fact("do", "name a file, or pipe it somewhere: %s backup save - | ...", call->program);
         return FL__EXIT_USAGE;
     }
-    return fl__survey_act(call, act);
+    return fl__survey_act_hastily(call, NULL, act);
 }
 
 /* --------------------------------------------------------------------------------------------------- verb */
@@ -453,7 +449,8 @@ const struct fl__verb fl__verb_backup_save = {
     .notes =
         "Takes a snapshot on the nodes, copies it to FILE over the Redis port, and checks it. Writes and "
         "reads continue meanwhile. With - as FILE, the backup is written to stdout; check it with `fairlead "
-        "backup verify --record` where it arrives.\n\n"
+        "backup verify --record` where it arrives. --timeout limits the wait for a silent node and for an "
+        "election, but not work that makes progress.\n\n"
         "An older backup of the same cluster in FILE is replaced once the new one is complete. A newer "
         "backup, one of another cluster, or any other file is kept, and the new backup is saved beside "
         "it.\n\n"

@@ -1,276 +1,220 @@
 /* snapshot.c - `snapshot`: has all nodes take a snapshot, and waits until they have.
  *
- * Any node can be asked; the leader has all take theirs after the same entry. A node is done when it has a
- * new snapshot with all that the leader's log held when the command began. One that does not answer now is
- * not waited for: it gets a snapshot from the others when it needs one. */
+ * FAIRLEAD SNAPSHOT passes a read barrier, and returns the index that the node has applied then. So a snapshot
+ * of a later entry has every write that was acknowledged before. Only a leader accepts the command without the
+ * barrier, when its majority is slow or gone. Then a snapshot counts only if it comes after the leader's whole
+ * log, and within the leader's term. Decision 087 has the reasons.
+ *
+ * A node without a leader is not waited for: it gets a snapshot from the others when it needs one. */
 #include "cli/backup/snapshot.h"
 
+#include "cli/backup/nodes.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
-#include "cli/common/node_access.h"
 #include "cli/common/shared_options.h"
 #include "cli/common/value.h"
 #include "cli/common/verb.h"
 #include "cli/query/progress.h"
 #include "cli/query/remedy.h"
-#include "cli/query/request.h"
-#include "cli/query/survey.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-#define LOOK_US 50000u        /* From one look at the cluster to the next. */
-#define PATIENCE_US 30000000u /* Without any progress. */
+#define PATIENCE_US 30000000u /* The fsync at the end of a large snapshot shows no progress. */
 #define SKIPPED_US 2000000u   /* A node that begins no snapshot for so long has skipped it. */
-#define REPEATS_MAX 3
+#define REQUESTS_MAX 4
+
+enum state { ABSENT, OPEN, DONE, FAILED, STATE_COUNT };
 
 struct waiting {
-    struct fl__survey *survey;
-    const struct fl__asker *asker;
-    const char *program;
-    bool is_one_enough;                     /* Or all that answer must have taken it. */
-    uint64_t behind;                        /* The snapshot is above this index. */
+    struct fl__nodes *nodes;
+    bool is_one_enough; /* Otherwise all nodes that have a leader must take the snapshot. */
+    unsigned requests;
+    fl_index behind;                        /* The snapshot is above this index. */
+    fl_term term;                           /* Of the request. */
     uint64_t failed_before[FL_MEMBERS_MAX]; /* Snapshots that each node had given up by then. */
-    char names[FL_MEMBERS_MAX][FL_NAME_MAX];
-    unsigned count;
-    fl_time_us busy_at; /* When a node last saved, or none seemed to have skipped the snapshot. */
-    unsigned repeats;
+    enum state states[FL_MEMBERS_MAX];
+    unsigned counts[STATE_COUNT];
+    uint64_t work;     /* Changes whenever an open node gets closer to the snapshot. */
+    bool is_at_work;   /* An open node has a job, */
+    bool is_ready;     /* or is ready. */
+    bool has_new_term; /* There was an election since the request. */
 };
 
-/* Which nodes are waited for. */
-static void note_nodes(struct waiting *waiting)
+static int request(struct waiting *waiting)
 {
-    for (unsigned i = 0; i < waiting->survey->count; i++) {
-        const struct fl__view *view = &waiting->survey->views[i];
-        if (!view->answers || view->damaged)
+    struct fl__nodes *nodes = waiting->nodes;
+    struct fl__problem problem;
+    const unsigned node = fl__nodes_request(nodes, (const char *[3]){"SNAPSHOT"}, &problem);
+    if (problem.cause == FL__CAUSE_UNAVAILABLE)
+        return FL__EXIT_NO_QUORUM;
+    if (node == nodes->count) {
+        fl__say_error(FL__CODE_NODE_REFUSED, "no snapshot could be started");
+        fl__say_fact("now", "%s", problem.text);
+        if (problem.cause == FL__CAUSE_UNKNOWN_SUBCOMMAND)
+            fl__say_fact("do", "this version has no snapshots or backups. Stop one node and copy its data "
+                               "directory, or upgrade all nodes first: docs/upgrades.md");
+        return FL__EXIT_REFUSED;
+    }
+    const struct fl__view *view = nodes->views[node];
+    waiting->behind = (fl_index)fl__number_at(&nodes->asks[node].talk.answer, 0);
+    if (strcmp(view->role, "leader") == 0 && view->last > waiting->behind)
+        waiting->behind = view->last;
+    waiting->term = view->term;
+    waiting->requests++;
+    for (unsigned k = 0; k < nodes->count; k++)
+        waiting->failed_before[k] = nodes->views[k] != NULL ? nodes->views[k]->snapshots_failed : UINT64_MAX;
+    nodes->led_at = fl__now();
+    return FL__EXIT_OK;
+}
+
+static enum state state_of(const struct waiting *waiting, unsigned node)
+{
+    const struct fl__view *view = waiting->nodes->views[node];
+    if (view != NULL && view->snapshot > waiting->behind && view->term <= waiting->term)
+        return DONE;
+    if (view == NULL || !fl__nodes_is_led(waiting->nodes, node))
+        return ABSENT;
+    return view->snapshots_failed > waiting->failed_before[node] ? FAILED : OPEN;
+}
+
+static void look(struct waiting *waiting)
+{
+    fl__nodes_look(waiting->nodes);
+    memset(waiting->counts, 0, sizeof waiting->counts);
+    waiting->work = waiting->is_at_work = waiting->is_ready = waiting->has_new_term = false;
+    for (unsigned k = 0; k < waiting->nodes->count; k++) {
+        const struct fl__view *view = waiting->nodes->views[k];
+        waiting->states[k] = state_of(waiting, k);
+        waiting->counts[waiting->states[k]]++;
+        if (waiting->states[k] != OPEN)
             continue;
-        memcpy(waiting->names[waiting->count], view->name, sizeof view->name);
-        waiting->failed_before[waiting->count++] = view->snapshots_failed;
+        waiting->nodes->led_at = fl__now();
+        waiting->is_at_work |= view->job_count > 0;
+        waiting->is_ready |= view->ready;
+        waiting->has_new_term |= view->term > waiting->term;
+        /* Entries after the request are no progress: clients may write for ever. */
+        waiting->work += view->applied < waiting->behind ? view->applied : waiting->behind;
+        for (unsigned j = 0; j < view->job_count; j++)
+            waiting->work += view->jobs[j].done + 1;
     }
 }
 
-static const struct fl__view *view_of(const struct waiting *waiting, unsigned node)
+/* The marker may be lost with its leader. And a node before 0.4.0 skips a snapshot while it still saves an
+ * earlier one, or while it is far behind. In both cases the request is repeated. */
+static int await(struct waiting *waiting)
 {
-    for (unsigned i = 0; i < waiting->survey->count; i++)
-        if (strcmp(waiting->survey->views[i].name, waiting->names[node]) == 0)
-            return &waiting->survey->views[i];
-    return NULL;
-}
-
-/* The caller releases the ask. */
-static bool request_snapshot(const struct waiting *waiting, const struct fl__view *leader,
-                             struct fl__ask *ask)
-{
-    *ask = (struct fl__ask){.words = {"FAIRLEAD", "SNAPSHOT"}};
-    return fl__request(waiting->asker, leader->address, ask);
-}
-
-/* The answer is the index that the leader has applied. A follower may have acknowledged later writes
- * (decision 089), which an earlier snapshot that is still on its way lacks. The leader's log has them. */
-static bool ask_to_take(struct waiting *waiting, const struct fl__view *leader)
-{
-    struct fl__ask ask;
-    bool is_taken = request_snapshot(waiting, leader, &ask);
-    if (is_taken) {
-        const uint64_t applied = (uint64_t)fl__number_at(&ask.talk.answer, 0);
-        waiting->behind = leader->last > applied ? leader->last - 1 : applied;
-    } else {
-        fl__say_error(FL__CODE_NODE_REFUSED, "%s could not start a snapshot", leader->name);
-        fl__say_fact("now", "%s", ask.problem.text);
-        if (ask.problem.cause == FL__CAUSE_UNKNOWN_SUBCOMMAND)
-            fl__say_fact(
-                "do",
-                "this version has no snapshots or backups. Stop one node and copy its data directory, or upgrade all nodes first: docs/upgrades.md");
-    }
-    fl__ask_release(&ask, 1);
-    return is_taken;
-}
-
-/* Anything that moves is another number here. */
-static uint64_t sum_up(const struct waiting *waiting)
-{
-    uint64_t sum = 0;
-    for (unsigned k = 0; k < waiting->count; k++) {
-        const struct fl__view *view = view_of(waiting, k);
-        sum += view != NULL ? view->applied + view->snapshot + view->answers : 0;
-        for (unsigned j = 0; view != NULL && j < view->job_count; j++)
-            sum += view->jobs[j].done + 1;
-    }
-    return sum;
-}
-
-static bool is_done(const struct waiting *waiting, unsigned node)
-{
-    const struct fl__view *view = view_of(waiting, node);
-    return view != NULL && view->snapshot > waiting->behind;
-}
-
-static bool has_given_up(const struct waiting *waiting, unsigned node)
-{
-    const struct fl__view *view = view_of(waiting, node);
-    return view != NULL && view->answers && !is_done(waiting, node) &&
-           view->snapshots_failed > waiting->failed_before[node];
-}
-
-static bool is_open(const struct waiting *waiting, unsigned node)
-{
-    return !is_done(waiting, node) && !has_given_up(waiting, node);
-}
-
-/* The first node that is so; waiting->count: none is. */
-static unsigned find(const struct waiting *waiting, bool (*is_so)(const struct waiting *, unsigned))
-{
-    unsigned k = 0;
-    while (k < waiting->count && !is_so(waiting, k))
-        k++;
-    return k;
-}
-
-/* Where one is enough, the others may take longer than the one that gives up. */
-static bool goes_on(const struct waiting *waiting)
-{
-    return find(waiting, is_open) < waiting->count &&
-           (find(waiting, has_given_up) == waiting->count || waiting->is_one_enough);
-}
-
-static bool is_saving(const struct waiting *waiting, unsigned node)
-{
-    const struct fl__view *view = view_of(waiting, node);
-    for (unsigned j = 0; view != NULL && j < view->job_count; j++)
-        if (strcmp(view->jobs[j].kind, "save") == 0)
-            return true;
-    return false;
-}
-
-/* The marker may have been lost with its leader. And a node before 0.4.0 skips a snapshot while it still
- * saves an earlier one, or while it is far behind. */
-static bool seems_to_have_skipped(const struct waiting *waiting, unsigned node)
-{
-    const struct fl__view *view = view_of(waiting, node);
-    return is_open(waiting, node) && view != NULL && view->answers && view->job_count == 0;
-}
-
-/* Asks for another snapshot if a node has skipped this one. Any later snapshot serves as well. */
-static void maybe_ask_again(struct waiting *waiting)
-{
-    const struct fl__survey *survey = waiting->survey;
-    if (find(waiting, is_saving) < waiting->count || find(waiting, seems_to_have_skipped) == waiting->count)
-        waiting->busy_at = fl__now();
-    if (fl__now() - waiting->busy_at < SKIPPED_US || waiting->repeats == REPEATS_MAX ||
-        survey->leader == survey->count)
-        return;
-    struct fl__ask ask;
-    (void)request_snapshot(waiting, &survey->views[survey->leader], &ask);
-    fl__ask_release(&ask, 1);
-    waiting->repeats++;
-    waiting->busy_at = fl__now();
-}
-
-/* True: all have it. */
-static bool await_all(struct waiting *waiting)
-{
+    const fl_time_us timeout = waiting->nodes->asker->timeout;
+    const unsigned *counts = waiting->counts;
     struct fl__progress progress = {0};
-    fl_time_us moved_at = fl__now(), patience = PATIENCE_US;
-    uint64_t sum = sum_up(waiting);
-    waiting->busy_at = moved_at;
-    if (waiting->asker->timeout > patience)
-        patience = waiting->asker->timeout;
-    while (goes_on(waiting) && fl__now() - moved_at < patience) {
-        fl__pause(LOOK_US);
-        (void)fl__survey_again(waiting->survey, waiting->asker);
-        fl__progress_show(&progress, waiting->survey);
-        maybe_ask_again(waiting);
-        if (sum_up(waiting) != sum)
+    int code = request(waiting);
+    for (fl_time_us moved_at = fl__now(); code == FL__EXIT_OK; fl__pause(FL__NODES_LOOK_US)) {
+        const uint64_t work = waiting->work;
+        look(waiting);
+        fl__progress_show(&progress, waiting->nodes->survey);
+        moved_at = waiting->work != work ? fl__now() : moved_at;
+        const fl_time_us idle = fl__now() - moved_at;
+        /* A backup waits for further nodes only to compare their data. */
+        if (waiting->is_one_enough && counts[DONE] > 0 && (!waiting->is_ready || idle > timeout))
+            break;
+        if ((counts[OPEN] == 0 && counts[DONE] + counts[FAILED] > 0) ||
+            (idle > PATIENCE_US && idle > timeout))
+            break;
+        const bool is_skipped = !waiting->is_at_work && idle > SKIPPED_US;
+        if (counts[OPEN] == 0 ||
+            (waiting->requests < REQUESTS_MAX && (waiting->has_new_term || is_skipped))) {
+            fl__progress_end(&progress);
+            code = waiting->requests < REQUESTS_MAX ? request(waiting) : FL__EXIT_NO_QUORUM;
             moved_at = fl__now();
-        sum = sum_up(waiting);
+        }
     }
     fl__progress_end(&progress);
-    return find(waiting, is_open) == waiting->count && find(waiting, has_given_up) == waiting->count;
-}
-
-/* Returns what becomes of the command. */
-static int say_failure(const struct waiting *waiting)
-{
-    const unsigned failed = find(waiting, has_given_up);
-    char options[FL__REMEDY_SIZE];
-    fl__remedy_options(waiting->survey, options);
-    const bool gave_up = failed < waiting->count;
-    const char *name = waiting->names[gave_up ? failed : find(waiting, is_open)];
-    if (waiting->is_one_enough && find(waiting, is_done) < waiting->count) {
-        fprintf(stderr, "  %s has taken no snapshot, others have. See why: %s events %s%s\n", name,
-                waiting->program, name, options);
-        return FL__EXIT_OK;
-    }
-    fl__say_error(FL__CODE_NODE_REFUSED, "%s has taken no snapshot", name);
-    fl__say_fact("now", gave_up ? "the snapshot failed" : "it has made no progress for a while");
-    fl__say_fact("do", "see why: %s events %s%s", waiting->program, name, options);
-    return FL__EXIT_REFUSED;
-}
-
-static void say_success(const struct waiting *waiting, fl_time_us took)
-{
-    const struct fl__view *first = view_of(waiting, 0);
-    char size[32], time[32];
-    fl__value_size_text(first->snapshot_size, size, sizeof size);
-    fl__value_time_text(took, time, sizeof time);
-    printf("snapshot of entry %llu: %s in %s, on ", (unsigned long long)first->snapshot, size, time);
-    for (unsigned k = 0; k < waiting->count; k++)
-        printf("%s%s", k == 0 ? "" : k + 1 == waiting->count ? " and " : ", ", waiting->names[k]);
-    printf("\n");
-    for (unsigned i = 0; i < waiting->survey->count; i++)
-        if (!waiting->survey->views[i].answers)
-            printf("  %s does not answer: it catches up when it returns\n", waiting->survey->views[i].name);
+    return code;
 }
 
 static int take(struct waiting *waiting)
 {
-    const struct fl__survey *survey = waiting->survey;
     char options[FL__REMEDY_SIZE];
-    if (survey->leader == survey->count || survey->health == FL__UNAVAILABLE) { /* It leads nobody. */
-        fl__say_error(FL__CODE_NO_LEADER,
-                      "the cluster has no leader, and only a leader can start a snapshot");
-        fl__say_fact("now", "%s", survey->verdict);
-        fl__say_fact("do", "%s doctor%s", waiting->program, fl__remedy_options(survey, options));
-        return FL__EXIT_NO_QUORUM;
+    const int code = await(waiting);
+    for (unsigned k = 0; code == FL__EXIT_OK && k < waiting->nodes->count; k++) {
+        if (waiting->states[k] != OPEN && waiting->states[k] != FAILED)
+            continue;
+        const char *name = waiting->nodes->views[k]->name;
+        const bool is_error = !waiting->is_one_enough || waiting->counts[DONE] == 0;
+        if (is_error) {
+            fl__say_error(FL__CODE_NODE_REFUSED, "%s has taken no snapshot", name);
+            fl__say_fact("now", waiting->states[k] == FAILED ? "the snapshot failed"
+                                                             : "it has made no progress for a while");
+        } else {
+            fprintf(stderr, "warning: %s has taken no snapshot, others have\n", name);
+        }
+        fl__say_fact("do", "see why: fairlead events %s%s", name,
+                     fl__remedy_options(waiting->nodes->survey, options));
+        if (is_error)
+            return FL__EXIT_REFUSED;
     }
-    note_nodes(waiting);
-    if (!ask_to_take(waiting, &survey->views[survey->leader]))
-        return FL__EXIT_REFUSED;
-    return await_all(waiting) ? FL__EXIT_OK : say_failure(waiting);
+    return code;
 }
 
-int fl__snapshot_take(struct fl__survey *survey, const struct fl__asker *asker, const char *program)
+int fl__snapshot_take(struct fl__nodes *nodes)
 {
-    struct waiting *waiting = calloc(1, sizeof *waiting);
-    if (waiting == NULL)
-        return FL__EXIT_REFUSED;
-    *waiting = (struct waiting){.survey = survey, .asker = asker, .program = program, .is_one_enough = true};
-    int code = take(waiting);
-    free(waiting);
+    return take(&(struct waiting){.nodes = nodes, .is_one_enough = true});
+}
+
+int fl__snapshot_say_no_leader(const struct fl__nodes *nodes)
+{
+    char options[FL__REMEDY_SIZE];
+    fl__say_error(FL__CODE_NO_LEADER, "no snapshot can be taken: no working node that answers has a leader");
+    fl__say_fact("now", "%s", nodes->survey->verdict);
+    fl__say_fact("do", "fairlead doctor%s", fl__remedy_options(nodes->survey, options));
+    return FL__EXIT_NO_QUORUM;
+}
+
+static void say_success(const struct waiting *waiting, fl_time_us took)
+{
+    const struct fl__nodes *nodes = waiting->nodes;
+    char size[32], time[32];
+    fl__value_time_text(took, time, sizeof time);
+    for (unsigned k = 0, told = 0; k < nodes->count; k++) {
+        const struct fl__view *view = nodes->views[k];
+        if (waiting->states[k] != DONE)
+            continue;
+        fl__value_size_text(view->snapshot_size, size, sizeof size);
+        if (told++ == 0)
+            printf("snapshot of entry %llu: %s in %s, on %s", (unsigned long long)view->snapshot, size, time,
+                   view->name);
+        else
+            printf("%s%s", told == waiting->counts[DONE] ? " and " : ", ", view->name);
+    }
+    printf("\n");
+    for (unsigned i = 0; i < nodes->survey->count; i++) {
+        const struct fl__view *view = &nodes->survey->views[i];
+        if (!view->answers)
+            printf("  %s does not answer: its snapshot was not checked\n", view->name);
+        else if (view->snapshot <= waiting->behind)
+            printf("  %s has taken none: it %s\n", view->name,
+                   view->damaged ? "is damaged" : "has no leader");
+    }
+}
+
+static int act(struct fl__survey *survey, const struct fl__asker *asker, const struct fl__command_line *call)
+{
+    (void)call;
+    struct fl__nodes nodes;
+    struct waiting waiting = {.nodes = &nodes};
+    const fl_time_us began = fl__now();
+    fl__nodes_init(&nodes, survey, asker);
+    const int code = take(&waiting);
+    if (code == FL__EXIT_OK)
+        say_success(&waiting, fl__now() - began);
+    if (code == FL__EXIT_NO_QUORUM)
+        (void)fl__snapshot_say_no_leader(&nodes);
+    fl__nodes_release(&nodes);
     return code;
 }
 
 static int run_snapshot(const struct fl__command_line *call)
 {
-    struct fl__asker asker;
-    struct fl__survey *survey = calloc(1, sizeof *survey);
-    struct waiting *waiting = calloc(1, sizeof *waiting);
-    if (survey == NULL || waiting == NULL || !fl__asker_init(&asker, &call->settings)) {
-        free(waiting);
-        free(survey);
-        return FL__EXIT_REFUSED;
-    }
-    *waiting = (struct waiting){.survey = survey, .asker = &asker, .program = call->program};
-    int code = fl__survey_reach(survey, &asker, &call->settings);
-    fl_time_us began = fl__now();
-    if (code == FL__EXIT_OK)
-        code = take(waiting);
-    if (code == FL__EXIT_OK)
-        say_success(waiting, fl__now() - began);
-    fl__asker_release(&asker);
-    free(waiting);
-    free(survey);
-    return code;
+    return fl__survey_act_hastily(call, NULL, act);
 }
 
 static const struct fl__option snapshot_options[] = {
@@ -286,7 +230,8 @@ const struct fl__verb fl__verb_snapshot = {
     .notes =
         "A snapshot is a file with all keys and values after one entry of the log. It shortens the startup "
         "of a node, and allows log compaction: the entries before it can be removed. The nodes take "
-        "snapshots automatically as the log grows. This command waits until all nodes that answer have one, "
-        "and prints its entry, its size, and the time that it took. Writes and reads continue meanwhile.\n\n"
+        "snapshots automatically as the log grows. This command waits until all nodes that answer and have a leader have one, "
+        "and prints its entry, its size, and the time that it took. Writes and reads continue meanwhile. --timeout limits "
+        "the wait for a silent node and for an election, but not a snapshot that makes progress.\n\n"
         "Exit: 0 done, 1 a node has taken none, 3 there is no leader, 4 no node answers.",
 };

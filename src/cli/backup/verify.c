@@ -4,6 +4,7 @@
 #include "cli/backup/backup_json.h"
 #include "cli/backup/eviction_notice.h"
 #include "cli/backup/input.h"
+#include "cli/backup/nodes.h"
 #include "cli/backup/record.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
@@ -12,7 +13,6 @@
 #include "cli/common/shared_options.h"
 #include "cli/common/value.h"
 #include "cli/common/verb.h"
-#include "cli/query/survey.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -131,9 +131,15 @@ static bool record(const struct fl__settings *settings, const struct fl_backup *
     struct fl__survey *survey = calloc(1, sizeof *survey);
     const bool may_ask = survey != NULL && fl__asker_init(&asker, settings);
     const bool is_reached = may_ask && fl__survey_reach(survey, &asker, settings) == FL__EXIT_OK;
-    const bool is_recorded = is_reached && fl__backup_record(survey, &asker, backup);
-    if (!is_reached)
+    bool is_recorded = false;
+    if (is_reached) {
+        struct fl__nodes nodes;
+        fl__nodes_init(&nodes, survey, &asker);
+        is_recorded = fl__backup_record(&nodes, backup);
+        fl__nodes_release(&nodes);
+    } else {
         fprintf(stderr, "warning: the backup is good, but the cluster has not recorded it\n");
+    }
     if (may_ask)
         fl__asker_release(&asker);
     free(survey);

@@ -17,7 +17,6 @@
 #include "cli/common/verb.h"
 #include "cli/import/import_count.h"
 #include "cli/query/progress.h"
-#include "cli/query/remedy.h"
 #include "cli/query/survey.h"
 #include "keyspace/dump/rdb_export.h"
 
@@ -229,17 +228,11 @@ static int export_cluster(struct fl__survey *survey, const struct fl__asker *ask
 {
     struct export export;
     const struct fl__state_reader reader = {take_state, &export};
-    char options[FL__REMEDY_SIZE];
-    if (survey->leader < survey->count && survey->health != FL__UNAVAILABLE)
-        return end(&export, begin(&export, call) ? fl__backup_stream(survey, asker, call->program, &reader)
-                                                 : FL__EXIT_REFUSED);
-    fl__remedy_options(survey, options);
-    fl__say_error(FL__CODE_NO_LEADER,
-                  "no node leads the cluster now, so it cannot take a snapshot to export");
-    fl__say_fact("now", "%s", survey->verdict);
-    fl__say_fact("do", "%s doctor%s", call->program, options);
-    fl__say_fact("or", "save the newest snapshot with backup save, and export that with --from-backup FILE");
-    return FL__EXIT_NO_QUORUM;
+    const int code = begin(&export, call) ? fl__backup_stream(survey, asker, reader) : FL__EXIT_REFUSED;
+    if (code == FL__EXIT_NO_QUORUM)
+        fl__say_fact("or",
+                     "save the newest snapshot with backup save, and export that with --from-backup FILE");
+    return end(&export, code);
 }
 
 static int run_export(const struct fl__command_line *call)
@@ -252,7 +245,7 @@ static int run_export(const struct fl__command_line *call)
         return FL__EXIT_USAGE;
     }
     if (backup == NULL)
-        return fl__survey_act(call, export_cluster);
+        return fl__survey_act_hastily(call, NULL, export_cluster);
     return end(&export, begin(&export, call) ? read_backup(&export, backup) : FL__EXIT_REFUSED);
 }
 

@@ -171,6 +171,19 @@ void fl__local_lastsave(struct fl__client *client, struct fl__reply *reply, cons
     fl__reply_integer(reply, (int64_t)(client->server->saves->wall_us / 1000000));
 }
 
+/* Such a follower has not passed the read barrier (session/confirm.c). If it catches up later, an old marker
+ * would seem to answer the request. */
+static bool has_lost_its_leader(const struct fl_server *server)
+{
+    struct fl_node_status status = {.peer_count = 0};
+    if (server->node != NULL)
+        fl_node_status(server->node, &status);
+    for (uint32_t k = 0; status.has_leader && k < status.peer_count; k++)
+        if (status.peers[k].member.id == status.leader)
+            return !status.peers[k].self && !status.peers[k].up;
+    return false;
+}
+
 void fl__local_fairlead_snapshot(struct fl__client *client, struct fl__reply *reply,
                                  const struct fl__bytes *args, uint32_t arg_count)
 {
@@ -179,6 +192,8 @@ void fl__local_fairlead_snapshot(struct fl__client *client, struct fl__reply *re
     (void)arg_count;
     if (client->in_exec)
         fl__error(reply, FL__CODE_NOT_IN_TRANSACTION, "FAIRLEAD SNAPSHOT cannot be part of a transaction");
+    else if (has_lost_its_leader(client->server))
+        fl__error_outcome(reply, client->server, FL_ENOLEADER, false);
     else if (ask(client, reply, &behind))
         fl__reply_integer(reply, (int64_t)behind);
 }

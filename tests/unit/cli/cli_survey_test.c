@@ -612,6 +612,7 @@ static void test_snapshot_and_drain_say_when_they_are_done(void **state)
     struct played nodes[] = {
         {.name = "a",
          .leads = true,
+         .keeps = true,
          .commit = 3,
          .terms = "111",
          .more = "\"snapshot\":9,\"snapshot_size\":2048,"},

@@ -306,13 +306,13 @@ static void test_a_backup_has_what_most_nodes_have(void **state)
     assert_says(said, "keys     12,001");
     order(*state, "small", 2);
     assert_int_equal(backup(save, said, sizeof said), 5);
-    assert_says(said, "n2 has taken no snapshot, others have. See why: ");
+    assert_says(said, "n2 has taken no snapshot, others have");
     assert_says(
         said, "n1 and n3 have different data. The backup has that of n1, and it is not known which is right");
     assert_says(said, "a.backup was not replaced: the nodes have different data");
     order(*state, "small", 3);
     assert_int_equal(backup(save, said, sizeof said), 0);
-    assert_says(said, "only n1 has this snapshot, so its data was compared with no other node's");
+    assert_says(said, "the snapshot was found only on n1, so its data was compared with no other node's");
     await("doctor", "have different data", true, said, sizeof said);
     assert_int_equal(backup(rotate, said, sizeof said), 5);
     assert_says(said, ".disputed.backup: ");

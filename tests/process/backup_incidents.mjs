@@ -1,0 +1,214 @@
+// A backup that is called new has every write that was acknowledged before it began: through one address, from a node
+// that lags or has been deposed, while a node is cut off, and over a slow link. The announced addresses are refused.
+//
+//   node backup_incidents.mjs BINARY [--port N]
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { connect, createServer } from 'node:net';
+
+import Redis from 'ioredis';
+
+import { Operator } from './operator.mjs';
+
+const port = Number(process.argv[4] ?? 21800);
+const shell = new Operator(process.argv[2]);
+const nodes = ['leader-node', 'follower-node', 'starter-node'].map((name, k) => ({ name, port: port + 10 * k }));
+const [leader, follower, starter] = nodes;
+const through = (...some) => `--node ${some.map((node) => `127.0.0.1:${node.port}`)}`;
+const status = async (node) => JSON.parse(await node.client.call('FAIRLEAD', 'STATUS'));
+const requests = async (node) => /\|snapshot:calls=(\d+)/.exec(await node.client.info('commandstats'))?.[1];
+let keys = 0;
+
+// While a node's `held` is a list, the bytes of other members wait there. While it `isCut`, it has no connections.
+// A connection's first bytes name both ends.
+const links = new Set();
+function relayPeers(node) {
+  createServer({ noDelay: true }, (near) => {
+    const far = connect({ host: '127.0.0.1', port: node.port + 1, noDelay: true });
+    let greeting = '';
+    const dialer = () => nodes.find((one) => one !== node && greeting.includes(one.name));
+    const isKept = () => !(node.isCut || dialer()?.isCut) || !near.destroy();
+    links.add(isKept);
+    near.on('data', (bytes) => (greeting += greeting.length < 200 ? bytes.toString('latin1', 0, 200) : ''));
+    for (const [from, to] of [[near, far], [far, near]]) {
+      from.on('data', (bytes) => {
+        const receiver = to === far ? node : dialer();
+        if (receiver?.held) receiver.held.push(() => to.write(bytes));
+        else if (isKept()) to.write(bytes);
+      });
+      from.on('error', () => {}).on('close', () => links.delete(isKept) + to.destroy());
+    }
+  }).listen(node.port + 2, '127.0.0.1').unref();
+}
+
+function release(node) {
+  for (const write of node.held) write();
+  node.held = null;
+}
+
+async function cut(node) {
+  node.isCut = true;
+  for (const isKept of links) isKept();
+  await shell.until('the cut', async () => (await status(node)).members.filter((one) => one.up).length === 1);
+}
+
+// Gives each connection to the next one of these nodes. With a pause, it passes 64 KiB at most between two pauses.
+async function balance(targets, pauseMs = 0) {
+  let turn = 0;
+  const server = createServer((near) => {
+    const far = connect(targets[turn++ % targets.length].port, '127.0.0.1');
+    near.on('error', () => {}).on('close', () => far.destroy()).pipe(far);
+    far.on('error', () => {}).on('close', () => near.end());
+    far.on('data', (bytes) => {
+      near.write(bytes);
+      far.pause();
+      setTimeout(() => far.resume(), bytes.length > 16384 ? pauseMs : 0);
+    });
+  }).listen(0, '127.0.0.1').unref();
+  await once(server, 'listening');
+  return server.address();
+}
+
+// Only the starter's election time-out ever passes, and the follower's if it is given. The starter hands the
+// leadership over.
+async function found(followerTimeout) {
+  const members = nodes.map((node) => `${node.name}=127.0.0.1:${node.port + 2}`).join(',');
+  for (const node of nodes) node.client?.disconnect();
+  await shell.killAll();
+  const timeouts = [60000, followerTimeout, 500];
+  for (const [k, node] of nodes.entries()) {
+    node.job = shell.serve(
+      `fairlead serve --dir ${node.name}-${followerTimeout} --name ${node.name} --listen 127.0.0.1:${node.port} ` +
+        `--peer 127.0.0.1:${node.port + 1} --bootstrap ${members} --cluster-id ${'5'.repeat(32)} --busy-poll off ` +
+        `--advertise 127.0.0.2 --web off --segment-size 4MiB --heartbeat 100 --election-timeout ${timeouts[k]}`,
+    );
+    node.client = new Redis(node.port, '127.0.0.1').on('error', () => {});
+  }
+  for (const command of [`leader move ${leader.name}`, 'snapshot'])
+    await shell.until(command, async () => (await shell.run(`fairlead ${command} ${through(...nodes)}`)).code === 0);
+  keys = 0;
+  for (const node of nodes) await write(node);
+}
+
+async function write(node) {
+  const key = `key:${keys++}`;
+  await shell.until('a write', () => node.client.set(key, '1').catch(() => false));
+}
+
+async function save(where, timeout = '60s') {
+  const saved = JSON.parse(await shell.must(`fairlead backup save ${keys}.backup ${where} --timeout ${timeout} -o json`));
+  shell.remove(saved.file);
+  assert.deepEqual([saved.keys, saved.new, saved.recorded], [keys, true, true]);
+}
+
+// The others take a snapshot that the node has missed, and then a write.
+async function passBy(other) {
+  await shell.must(`fairlead snapshot ${through(other)} --timeout 60s`);
+  await write(other);
+}
+
+async function oneAddressIsEnough() {
+  for (const address of [leader, follower, await balance(nodes)]) {
+    await write(leader);
+    await save(through(address));
+    assert.match(await shell.must(`fairlead export - --resp ${through(address)}`), new RegExp(`key:${keys - 1}`));
+  }
+}
+
+async function aCutOffNodeIsNotAwaited() {
+  await cut(follower);
+  await assert.rejects(follower.client.call('FAIRLEAD', 'SNAPSHOT'), /CLUSTERDOWN/);
+  await passBy(leader);
+  const writer = setInterval(() => leader.client.set('key:0', '2').catch(() => {}), 50);
+  await save(through(follower, leader, starter));
+  await save(through(await balance([follower, follower, starter])));
+  assert.match(await shell.must(`fairlead snapshot ${through(...nodes)}`), /follower-node has taken none/);
+  clearInterval(writer);
+  const old = await shell.run(`fairlead backup save old.backup ${through(follower)} --timeout 2s -o json`);
+  assert.deepEqual([old.code, JSON.parse(old.stdout).new], [5, false], old.output);
+  const saving = save(through(follower));
+  follower.isCut = false;
+  await saving;
+}
+
+// The node still believes in its leader, and a marker waits in its backlog.
+async function aLaggingFollowerCatchesUpFirst() {
+  follower.held = [];
+  await passBy(leader);
+  const accepted = async () => /total_connections_received:(\d+)/.exec(await follower.client.info('stats'))[1];
+  const before = Number(await accepted());
+  const saving = save(through(follower));
+  await Promise.race([saving, shell.until('the command', async () => (await accepted()) > before + 1)]);
+  release(follower);
+  await saving;
+}
+
+// The only reply with the state takes more than twice the time-out.
+async function aSlowDownloadGoesOn() {
+  await leader.client.set('key:0', randomBytes(2000000));
+  await save(through(await balance([leader], 150)), '2s');
+  await leader.client.set('key:0', '1');
+}
+
+// The follower commits a write before its leader, while the marker of an earlier snapshot is on its way.
+async function aLateLeaderHasTheWrite() {
+  starter.job.child.kill('SIGKILL');
+  await shell.until('the loss', async () => !(await status(leader)).members.find((one) => one.name === starter.name).up);
+  follower.held = [];
+  const marker = (await leader.client.call('FAIRLEAD', 'SNAPSHOT')) + 1;
+  await shell.until('the marker', async () => (await status(leader)).durable >= marker);
+  const late = follower.client.set(`key:${keys++}`, '1').catch((error) => assert.match(error.message, /^TIMEOUT/));
+  await shell.until('the forwarded write', async () => (await status(leader)).durable > marker);
+  leader.held = [];
+  release(follower);
+  await late; // On a very slow machine it times out. The follower commits it all the same.
+  await saveWhileHeld(async () => assert.ok((await status(leader)).applied < marker));
+}
+
+async function saveWhileHeld(check) {
+  const before = await requests(leader);
+  const saving = save(through(leader));
+  await Promise.race([saving, shell.until('the request', async () => (await requests(leader)) !== before)]);
+  await check();
+  release(leader);
+  await saving;
+}
+
+// The old leader hears nothing of the election, and accepts the request. Then it catches up with an old marker.
+async function aDeposedLeaderIsNotBelieved() {
+  await cut(leader);
+  await write(starter);
+  for (let k = 0; k < 5; k++) await write(follower); // The new log is longer than the old leader's.
+  await passBy(starter);
+  leader.held = [];
+  await saveWhileHeld(async () => {
+    assert.equal((await status(leader)).role, 'leader');
+    leader.isCut = false;
+  });
+}
+
+async function anElectionIsAwaited() {
+  const roles = await Promise.all(nodes.map(async (node) => (await status(node)).role));
+  await write(starter);
+  nodes[roles.indexOf('leader')].job.child.kill('SIGKILL');
+  await save(through(...nodes));
+}
+
+try {
+  nodes.forEach(relayPeers);
+  await found(60000);
+  await oneAddressIsEnough();
+  await aCutOffNodeIsNotAwaited();
+  await aLaggingFollowerCatchesUpFirst();
+  await aSlowDownloadGoesOn();
+  await aLateLeaderHasTheWrite();
+  await found(500);
+  await aDeposedLeaderIsNotBelieved();
+  await shell.must(`fairlead leader move ${starter.name} ${through(...nodes)} --timeout 60s`);
+  await anElectionIsAwaited();
+  console.log('each new backup has all writes that were acknowledged before it');
+} finally {
+  for (const node of nodes) node.client?.disconnect();
+  await shell.close();
+}
