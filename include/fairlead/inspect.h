@@ -1,4 +1,4 @@
-/* fairlead/inspect.h - reads the log and the snapshots of a running node, for tools and for people.
+/* fairlead/inspect.h - reads the log and the snapshots of a running node, and the reasons of its refusals.
  *
  * fairlead/node.h includes this header. */
 #ifndef FAIRLEAD_INSPECT_H
@@ -11,6 +11,29 @@ extern "C" {
 #endif
 
 struct fl_node;
+
+/* Why a member cannot become leader now. Later versions may add values. */
+enum fl_eligibility {
+    FL_ELIGIBLE = 0,              /* This node knows no reason. */
+    FL_INELIGIBLE_NO_MEMBER = 1,  /* No member has this name. */
+    FL_INELIGIBLE_LEARNER = 2,    /* It has no vote. */
+    FL_INELIGIBLE_LEAVING = 3,    /* It is being removed from the cluster. */
+    FL_INELIGIBLE_STARTING = 4,   /* It takes no part in the cluster yet. */
+    FL_INELIGIBLE_DOWN = 5,       /* It is not connected to the leader. */
+    FL_INELIGIBLE_SILENT = 6,     /* It is connected, and has not answered for an election time-out. */
+    FL_INELIGIBLE_VERSION = 7,    /* Its version knows no leadership transfer. */
+    FL_INELIGIBLE_DRAINED = 8,    /* See fl_node_drain(). */
+    FL_INELIGIBLE_DISK_FULL = 9,  /* Its disk has no space for the entries of a leader. */
+    FL_INELIGIBLE_DISK_SLOW = 10, /* It waits for its disk. */
+    FL_INELIGIBLE_DAMAGED = 11,   /* Its log is damaged, or it cannot apply an entry. */
+    FL_INELIGIBLE_LOST = 12,      /* Its disk has lost entries, and it has not got them back yet. */
+    FL_INELIGIBLE_BEHIND = 13,    /* It is still catching up. */
+    FL_INELIGIBLE_PROMISED = 14,  /* It has promised not to start an election, for a leader's lease. */
+};
+
+/* Call it right after a refusal. With a name, on the leader: why fl_node_transfer() to that member was
+ * refused. With NULL: why fl_node_campaign() returned FL_EREFUSED; the result is never FL_ELIGIBLE then. */
+enum fl_eligibility fl_node_eligibility(struct fl_node *node, const char *name);
 
 /* One entry of the log as it is on this node, committed or not, for people to look at. */
 struct fl_log_line {

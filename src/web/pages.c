@@ -48,7 +48,8 @@ static void add_check(struct fl__page *page, bool verbose, bool is_fine, const c
 static void show_readyz(const struct fl__publication *latest, bool verbose, struct fl__page *page)
 {
     const struct fl_node_status *node = &latest->overview.node;
-    char behind[96];
+    char behind[96], drained[FL_NAME_MAX + 64];
+    snprintf(drained, sizeof drained, "it is drained; fairlead drain %s --undo ends that", node->name);
     snprintf(behind, sizeof behind, "applied %llu of %llu committed", (unsigned long long)node->applied,
              (unsigned long long)node->commit);
     add_check(page, verbose, fl__web_now_s() - latest->moved_s < STUCK_S, "alive",
@@ -61,7 +62,9 @@ static void show_readyz(const struct fl__publication *latest, bool verbose, stru
     add_check(page, verbose, node->ready, "caught up",
               latest->overview.behind[0] != '\0' ? latest->overview.behind : behind);
     add_check(page, verbose, !latest->overview.is_drained, "accepts clients",
-              "it is drained; fairlead drain --undo ends that");
+              node->is_leaving
+                  ? "the cluster removes it; stop it once fairlead member list no longer shows it"
+                  : drained);
     add_check(page, verbose, latest->overview.certificate_problem[0] == '\0', "certificate",
               latest->overview.certificate_problem);
     add_check(page, verbose, !node->damaged, "undamaged", node->damage);

@@ -13,6 +13,14 @@ int fl_node_transfer(struct fl_node *node, const char *name)
     return node->refuse_transfer;
 }
 
+enum fl_eligibility fl_node_eligibility(struct fl_node *node, const char *name)
+{
+    for (uint32_t k = 0; k < node->status.peer_count; k++)
+        if (name != NULL ? strcmp(node->status.peers[k].member.name, name) == 0 : node->status.peers[k].self)
+            return node->eligibility[k];
+    return FL_INELIGIBLE_NO_MEMBER;
+}
+
 int fl_node_upgrade(struct fl_node *node, bool begins, struct fl_error_report *report)
 {
     assert_false(node->in_callback);

@@ -99,6 +99,7 @@ struct fl_node {
     int refuse_upgrade;  /* and fl_node_upgrade(). */
     int refuse_snapshot; /* What fl_node_ask_snapshot() returns. */
     int refuse_change;   /* What fl_node_change() returns. */
+    enum fl_eligibility eligibility[FL_MEMBERS_MAX]; /* Of each of the status' peers. */
     struct world_change change;
     bool is_drained, listens;
     uint64_t catch_up_rate, scrub_rate;

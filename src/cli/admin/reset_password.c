@@ -249,8 +249,7 @@ static int say_result(const struct job *job, int result)
     case FL_PASSWORD_RESET_UNAVAILABLE:
         fl__say_error(FL__CODE_NO_LEADER, "the node in %s cannot write to the cluster; nothing was changed",
                       job->path);
-        fl__say_fact(
-            "now", "it has no quorum, is loading or stopping, or is out of service; its log has the reason");
+        fl__say_fact("now", "%s", job->answer.why[0] != '\0' ? job->answer.why : "its log has the reason");
         fl__say_fact("do", "start a majority of the nodes, and run this command again");
         fl__say_fact("", "if a majority is permanently lost, first: fairlead help recover");
         return FL__EXIT_NO_QUORUM;

@@ -283,15 +283,23 @@ static void explain_only_joining(const struct fl__sightings *sightings, fl_time_
         wait_because(out, "waits for the listed nodes to create the cluster: it is not in --members itself");
 }
 
-/* Whether a node without a log would bootstrap the same cluster. Earlier versions send no hash. */
-static bool agrees(const struct fl__sightings *sightings, const struct fl__hello *hello)
+/* What a node without a log has that would make it bootstrap another cluster, and the remedy; NULL: it would
+ * bootstrap the same. Earlier versions send no hash. */
+static const char *disagreement(const struct fl__sightings *sightings, const struct fl__hello *hello)
 {
-    if (hello->is_unused)
-        return hello->list_hash == fl__sightings_list_hash(sightings);
+    const char *const names = "other names in --members. Give all nodes the same list";
+    const bool has_same_names =
+        hello->list_hash == fl__list_hash(sightings->members, sightings->member_count);
+    if (hello->is_unused && hello->list_hash == fl__sightings_list_hash(sightings))
+        return NULL;
+    if (hello->is_unused) /* Its hash covers both the names and the certificate's cluster. */
+        return !sightings->has_certificate ? names
+               : has_same_names
+                   ? "no certificate for this cluster. Give all nodes certificates for the same one"
+                   : "other names in --members, or a certificate for another cluster. Give all nodes the same list";
     if (sightings->has_certificate && memcmp(hello->cluster_id, sightings->cluster_id, 16) != 0)
-        return false;
-    return hello->list_hash == 0 ||
-           hello->list_hash == fl__list_hash(sightings->members, sightings->member_count);
+        return "a certificate for another cluster. Give all nodes certificates for the same one";
+    return hello->list_hash == 0 || has_same_names ? NULL : names;
 }
 
 /* D2, for nodes that all answer. False: they all agree. */
@@ -304,12 +312,9 @@ static bool explain_disagreement(const struct fl__sightings *sightings, struct f
         if (kind == KIND_JOINER)
             return wait_because(out, "creates no cluster, because %s only joins one. The log of %s says why",
                                 hello->name, hello->name);
-        if (kind != KIND_SELF && !agrees(sightings, hello))
-            return wait_because(
-                out,
-                "creates no cluster, because %s has other names in --members, or a certificate "
-                "for another cluster. Give all nodes the same list",
-                hello->name);
+        if (kind != KIND_SELF && disagreement(sightings, hello) != NULL)
+            return wait_because(out, "creates no cluster, because %s has %s", hello->name,
+                                disagreement(sightings, hello));
         if (kind == KIND_FOUNDER &&
             memcmp(hello->cluster_id, sightings->answers[founder].hello.cluster_id, 16) != 0)
             return wait_because(

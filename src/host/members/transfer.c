@@ -1,15 +1,32 @@
-/* transfer.c - hands the leadership to another member: fl_node_transfer(). The core does the rest. */
+/* transfer.c - hands the leadership to another member: fl_node_transfer(). The core does the rest.
+ * fl_node_eligibility() tells why a transfer or an election was refused. */
 #include "host/common/thread_check.h"
 #include "host/net/channel.h"
 #include "host/node/core_status.h"
 #include "host/node/host.h"
+#include "host/node/leaving.h"
+#include "host/node/peer_state.h"
+#include "log/log.h"
 
 #include <string.h>
 
+/* By what the member has told this node. */
+static enum fl_eligibility eligibility_of_slot(const struct fl__slot *slot)
+{
+    if (!slot || !slot->is_up || !slot->channel)
+        return FL_INELIGIBLE_DOWN;
+    if (slot->channel->protocol < FL__PROTOCOL_PARTS)
+        return FL_INELIGIBLE_VERSION;
+    if (!slot->state.takes_part)
+        return FL_INELIGIBLE_STARTING;
+    if (slot->state.is_drained)
+        return FL_INELIGIBLE_DRAINED;
+    return slot->state.is_full ? FL_INELIGIBLE_DISK_FULL : FL_ELIGIBLE;
+}
+
 static bool can_lead(const struct fl__slot *slot)
 {
-    return slot && slot->is_up && slot->channel && slot->channel->protocol >= FL__PROTOCOL_PARTS &&
-           slot->state.takes_part && !slot->state.is_full && !slot->state.is_drained;
+    return eligibility_of_slot(slot) == FL_ELIGIBLE;
 }
 
 /* It votes, and goes on doing so. */
@@ -45,6 +62,19 @@ static bool find_best(struct fl_node *node, bool only_favourites, fl_id *out)
     return is_found;
 }
 
+/* False: no member has this name. */
+static bool find_named(const struct fl_node *node, const char *name, fl_id *out)
+{
+    const struct fl_node_member *member = fl__roster_named(&node->roster, name);
+    if (!member)
+        return false;
+    *out = member->id;
+    const uint32_t other = fl__roster_namesake(&node->roster, fl__roster_place(&node->roster, member->id));
+    if (other < node->roster.count && !stays(node, member->id)) /* A successor that does not vote yet. */
+        *out = node->roster.members[other].id;
+    return true;
+}
+
 static int begin(struct fl_node *node, fl_id to)
 {
     int result = fl_raft_transfer(node->raft, fl__node_now(node), to);
@@ -64,13 +94,8 @@ int fl_node_transfer(struct fl_node *node, const char *name)
     if (!name && node->status.is_transferring)
         return FL_OK; /* To the one that was best placed when that began. */
     if (name) {
-        const struct fl_node_member *member = fl__roster_named(&node->roster, name);
-        if (!member)
+        if (!find_named(node, name, &to))
             return FL_EINVAL;
-        to = member->id;
-        const uint32_t other = fl__roster_namesake(&node->roster, fl__roster_place(&node->roster, to));
-        if (other < node->roster.count && !stays(node, to)) /* A successor that does not vote yet. */
-            to = node->roster.members[other].id;
         if (to != node->identity.incarnation && !can_lead(fl__transport_slot(&node->transport, to)))
             return FL_EREFUSED;
         return begin(node, to);
@@ -78,4 +103,57 @@ int fl_node_transfer(struct fl_node *node, const char *name)
     if (find_best(node, true, &to) && begin(node, to) == FL_OK)
         return FL_OK;
     return find_best(node, false, &to) ? begin(node, to) : FL_EREFUSED;
+}
+
+/* -------------------------------------------------------------------------------------------- the reasons */
+
+static enum fl_eligibility eligibility_of_member(struct fl_node *node, fl_id id)
+{
+    const uint32_t place = fl__roster_place(&node->roster, id);
+    struct fl_peer_status peer;
+    if (node->roster.goes[place] || node->roster.kinds[place] == FL_LEAVING)
+        return FL_INELIGIBLE_LEAVING;
+    if (!stays(node, id))
+        return FL_INELIGIBLE_LEARNER;
+    if (!node->raft || !fl__node_peer(node, id, &peer))
+        return FL_ELIGIBLE; /* It is this node. */
+    const enum fl_eligibility told = eligibility_of_slot(fl__transport_slot(&node->transport, id));
+    if (told != FL_ELIGIBLE)
+        return told;
+    if (peer.progress == FL_PROGRESS_STOPPED)
+        return FL_INELIGIBLE_DAMAGED;
+    if (!peer.heard)
+        return FL_INELIGIBLE_SILENT;
+    const bool is_behind = peer.progress != FL_PROGRESS_STREAM || peer.next <= node->status.compacted ||
+                           node->status.last - peer.match > node->options.limits.window_entries;
+    return is_behind ? FL_INELIGIBLE_BEHIND : FL_ELIGIBLE;
+}
+
+/* Reasons that last come before those that pass. */
+static enum fl_eligibility eligibility_of_self(const struct fl_node *node)
+{
+    if (!node->raft || node->roster.count == 0)
+        return FL_INELIGIBLE_STARTING;
+    if (fl__roster_place(&node->roster, node->identity.incarnation) >= node->roster.count)
+        return FL_INELIGIBLE_NO_MEMBER;
+    if (!stays(node, node->identity.incarnation))
+        return fl__leaving_is_told(node) ? FL_INELIGIBLE_LEAVING : FL_INELIGIBLE_LEARNER;
+    if (node->damaged != 0 || node->fatal.halt.index != 0 || fl__node_is_stuck(node) ||
+        (node->wal && fl__wal_hole(node->wal, 0)))
+        return FL_INELIGIBLE_DAMAGED;
+    if (!fl__peer_state_can_lead(node))
+        return FL_INELIGIBLE_DISK_FULL;
+    if (node->status.lost != 0)
+        return FL_INELIGIBLE_LOST;
+    /* Each remaining reason of the core ends when the disk has done its pending work. */
+    return node->now < node->status.promised_until ? FL_INELIGIBLE_PROMISED : FL_INELIGIBLE_DISK_SLOW;
+}
+
+enum fl_eligibility fl_node_eligibility(struct fl_node *node, const char *name)
+{
+    fl_id id;
+    fl__thread_check(node->io, __func__);
+    if (!name)
+        return eligibility_of_self(node);
+    return find_named(node, name, &id) ? eligibility_of_member(node, id) : FL_INELIGIBLE_NO_MEMBER;
 }

@@ -106,15 +106,16 @@ static int copy(struct fl_node *node, struct fl_error_report *report)
 struct census {
     bool has_stopped_there; /* Some member has stopped at exactly this entry, */
     bool is_tick;           /* and skipping would not help it. */
-    const char *applied, *away, *old, *running;
+    const char *applied, *away, *repairing, *old, *running;
 };
 
-/* A member that awaits a repair counts as away: its repair may need a snapshot from behind this entry. */
+/* A member that awaits a repair counts like one that is away: its repair may need a snapshot from behind
+ * this entry. */
 static void count(struct census *census, fl_index index, const char *name, const struct fl__peer_state *state)
 {
     const struct fl__halt *halt = &state->halt;
     if (halt->index == 0 && state->awaits_repair)
-        census->away = name;
+        census->repairing = name;
     else if (halt->index == 0 || halt->index > index)
         census->running = name;
     if (halt->index != index)
@@ -167,10 +168,10 @@ static int judge(struct fl_node *node, fl_index index, bool is_forced, struct fl
         return fl__report(report, FL_EREFUSED,
                           "%s had applied entry %" PRIu64 " before, so its client may have got a reply",
                           census.applied, index);
-    if (census.away && !is_forced)
-        return fl__report(report, FL_EREFUSED,
-                          "%s is out of service or not connected, and may have applied entry %" PRIu64,
-                          census.away, index);
+    if ((census.away || census.repairing) && !is_forced)
+        return fl__report(report, FL_EREFUSED, "%s is %s, and may have applied entry %" PRIu64,
+                          census.away ? census.away : census.repairing,
+                          census.away ? "not connected" : "out of service", index);
     if (node->roster.skip_count == FL__SKIPS_MAX)
         return fl__report(report, FL_EFULL, "the cluster has skipped %u entries, and can skip no more",
                           FL__SKIPS_MAX);
@@ -191,9 +192,10 @@ static int skip(struct fl_node *node, fl_index index, bool is_forced, struct fl_
     struct fl__roster *next = fl__level_copy_roster(node);
     next->skips[next->skip_count++] = (struct fl__skip){.index = index, .decided = node->status.last + 1};
     if (fl__level_append(node, next, FL__LEVEL_SKIPS) != FL_OK)
-        return fl__report(report, FL_EBUSY,
-                          "%s has only just become leader, or a membership change is in progress",
-                          node->identity.name);
+        return fl__report(report, FL_EBUSY, "%s %s", node->identity.name,
+                          !node->status.leader_ready     ? "has only just become leader"
+                          : node->status.is_transferring ? "is transferring its leadership"
+                                                         : "waits until its last entries are committed");
     return FL_OK;
 }
 

@@ -17,6 +17,7 @@
  * any more. */
 #include "server/admin/drain.h"
 
+#include "server/admin/leadership.h"
 #include "server/connection/client.h"
 #include "server/connection/output.h"
 #include "server/connection/pending.h"
@@ -180,13 +181,13 @@ static bool is_last(const struct fl_server *server)
 static void begin(struct fl_server *server, struct fl__reply *reply)
 {
     if (is_last(server)) {
-        fl__reply_error_format(reply, "ERR no other member accepts clients: they would have nowhere to go");
+        fl__error(reply, FL__CODE_NO_SUBSTITUTE,
+                  "no other member accepts clients: they would have nowhere to go");
         return;
     }
     int result = fl_node_transfer(server->node, NULL);
     if (result == FL_EREFUSED) {
-        fl__reply_error_format(reply, "ERR %s leads, and no other member can take over now",
-                               server->settings.name);
+        fl__leadership_refuse_all(server, reply);
         return;
     }
     if (result == FL_OK || result == FL_ENOTLEADER || result == FL_EBUSY)
@@ -230,6 +231,10 @@ void fl__local_fairlead_drain(struct fl__client *client, struct fl__reply *reply
         fl__error(reply, FL__CODE_NOT_IN_TRANSACTION, "FAIRLEAD DRAIN cannot be part of a transaction");
     else if (server->stopping)
         fl__error_outcome(reply, server, FL_ESTOPPED, false);
+    else if (ends && server->drain->is_leaving)
+        fl__error(reply, FL__CODE_NOT_VOTER,
+                  "%s accepts no clients because of its removal from the cluster, which is no drain",
+                  server->settings.name);
     else if (ends)
         end(server, reply);
     else if (server->availability.is_drained)

@@ -9,12 +9,11 @@
  *   CHECKSUMS, ITEMS  what is in a snapshot on its disk: see snapshot_commands.c
  *   VIEW              the node as a picture of the cluster shows it: see view.c
  *   PROBE             +OK once an entry that changes nothing is committed and applied here
- *   CAMPAIGN          +OK if this node stands for election now
- *   TRANSFER [name]   +OK if this node begins to hand its leadership to that member, or to any
  *   UPGRADE CHECK     what this leader waits for before the cluster uses what older versions do not know
  *   UPGRADE FINISH    the same, and it waits no longer than it must
  *
  *   SNAPSHOT, DRAIN, MEMBER   see save.c, drain.c and member.c
+ *   CAMPAIGN, TRANSFER        see leadership.c
  *
  * All but PROBE and those below it tell about this node alone and need neither leader nor quorum. */
 #include "keyspace/entry/payload.h"
@@ -121,63 +120,6 @@ void fl__local_fairlead_probe(struct fl__client *client, struct fl__reply *reply
     fl__dispatch_propose(p, data.data, data.size);
 }
 
-void fl__local_fairlead_campaign(struct fl__client *client, struct fl__reply *reply,
-                                 const struct fl__bytes *args, uint32_t arg_count)
-{
-    struct fl_server *server = client->server;
-    (void)args;
-    (void)arg_count;
-    if (client->in_exec) {
-        refuse_in_transaction(reply, "CAMPAIGN");
-        return;
-    }
-    int result = server->stopping ? FL_ESTOPPED : fl_node_campaign(server->node);
-    if (result == FL_OK)
-        fl__reply_ok(reply);
-    else if (result == FL_EINVAL)
-        fl__reply_error_format(reply, "ERR %s leads already", server->settings.name);
-    else if (result == FL_EREFUSED)
-        fl__reply_error_format(
-            reply,
-            "ERR %s cannot start an election: it is not a voter, is not bootstrapped, or its disk is "
-            "slow",
-            server->settings.name);
-    else
-        fl__error_outcome(reply, server, result, false);
-}
-
-void fl__local_fairlead_transfer(struct fl__client *client, struct fl__reply *reply,
-                                 const struct fl__bytes *args, uint32_t arg_count)
-{
-    struct fl_server *server = client->server;
-    char name[FL_NAME_MAX] = "";
-    if (arg_count > 3 || (arg_count == 3 && args[2].size >= sizeof name)) {
-        fl__command_complain_count(&fl__commands, args, reply);
-        return;
-    }
-    if (client->in_exec) {
-        refuse_in_transaction(reply, "TRANSFER");
-        return;
-    }
-    if (arg_count == 3)
-        memcpy(name, args[2].data, args[2].size);
-    int result =
-        server->stopping ? FL_ESTOPPED : fl_node_transfer(server->node, arg_count == 3 ? name : NULL);
-    if (result == FL_OK)
-        fl__reply_ok(reply);
-    else if (result == FL_ENOTLEADER)
-        fl__reply_error_format(reply, "ERR %s does not lead", server->settings.name);
-    else if (result == FL_EINVAL)
-        fl__reply_error_format(reply, "ERR no other voter has that name");
-    else if (result == FL_EREFUSED)
-        fl__reply_error_format(reply, "ERR that member cannot take over now: it is not connected, lacks "
-                                      "entries or disk space, or runs an older version");
-    else if (result == FL_EBUSY)
-        fl__reply_error_format(reply, "ERR another member is about to take over");
-    else
-        fl__error_outcome(reply, server, result, false);
-}
-
 void fl__local_fairlead_upgrade(struct fl__client *client, struct fl__reply *reply,
                                 const struct fl__bytes *args, uint32_t arg_count)
 {
@@ -196,7 +138,9 @@ void fl__local_fairlead_upgrade(struct fl__client *client, struct fl__reply *rep
     int result = server->stopping ? FL_ESTOPPED : fl_node_upgrade(server->node, finishes, &report);
     if (result == FL_OK)
         fl__reply_text(reply, report.text);
-    else if (result == FL_ENOTLEADER || result == FL_EREFUSED)
+    else if (result == FL_ENOTLEADER)
+        fl__error_not_leader(reply, server);
+    else if (result == FL_EREFUSED)
         fl__reply_error_format(reply, "ERR %s", report.text);
     else
         fl__error_outcome(reply, server, result, false);

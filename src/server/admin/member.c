@@ -184,7 +184,10 @@ static void begin(struct fl__client *client, struct fl__reply *reply, const stru
         return;
     int result = fl_node_change(client->server->node, change, on_done, p);
     if (result == FL_EINVAL) {
-        fl__reply_error(fl__pending_reply(p), "ERR invalid member name or address");
+        const bool is_address = change->address != NULL && fl_address_split(change->address, NULL, NULL) == 0;
+        fl__reply_error(fl__pending_reply(p),
+                        is_address ? "ERR invalid member address: write it as HOST:PORT"
+                                   : "ERR invalid member name: use letters, digits, '-', '_' and '.'");
         fl__node_call_end(p);
     } else if (result < 0) {
         on_done(p, &(struct fl_change_outcome){.result = result});

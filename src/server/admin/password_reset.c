@@ -156,6 +156,19 @@ static void begin(struct fl_server *server, const struct fl_password_reset_reque
         answer(server, FL_PASSWORD_RESET_REFUSED, "memory could not be allocated");
 }
 
+static const char *why_unavailable(const struct fl_server *server)
+{
+    struct fl_node_status status;
+    if (server->stopping)
+        return "it is stopping";
+    if (fl__server_obstacle(server) == FL_EDAMAGED)
+        return "it is out of service; its log has the reason";
+    if (server->node == NULL)
+        return "it is still starting";
+    fl_node_status(server->node, &status);
+    return status.has_leader ? "it has not caught up with its leader in time" : "it knows no leader";
+}
+
 void fl__password_reset_round(struct fl_server *server)
 {
     struct fl_password_reset *reset = server->options.password_reset;
@@ -166,7 +179,7 @@ void fl__password_reset_round(struct fl_server *server)
         resetting->since = server->now;
     if (server->stopping || fl__server_obstacle(server) != FL_OK ||
         server->now - resetting->since >= server->options.node.request_timeout_us)
-        answer(server, FL_PASSWORD_RESET_UNAVAILABLE, "");
+        answer(server, FL_PASSWORD_RESET_UNAVAILABLE, why_unavailable(server));
     else if (resetting->barrier == 0 ||
              (server->reads->barrier.passed < resetting->barrier && !server->reads->barrier.is_open))
         resetting->barrier = fl__barrier_ask(server);

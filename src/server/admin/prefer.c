@@ -35,24 +35,59 @@ static bool read_names(struct fl__bytes list, struct fl_preference *out)
     return true;
 }
 
+/* The request has waited in vain for its turn to append a configuration. */
+static void refuse_busy(const struct fl_server *server, struct fl__reply *reply)
+{
+    struct fl_node_status status = {.is_changing = false};
+    if (server->node != NULL)
+        fl_node_status(server->node, &status);
+    fl__error(reply, FL__CODE_NOT_YET, "%s; not done, safe to retry",
+              status.is_changing ? "the members are being changed"
+                                 : "the leader could not append the change in time");
+}
+
+/* Names the zone, or the first name, that has no voter. */
+static void refuse_no_voter(const struct fl_server *server, struct fl__reply *reply,
+                            const struct fl_preference *preference)
+{
+    struct fl_node_status status;
+    fl_node_status(server->node, &status);
+    for (uint32_t n = 0; n < preference->name_count; n++) {
+        bool is_member = false, is_voter = false;
+        for (uint32_t k = 0; k < status.peer_count; k++) {
+            const struct fl_node_peer *peer = &status.peers[k];
+            const bool is_named = strcmp(peer->member.name, preference->names[n]) == 0;
+            is_member |= is_named;
+            is_voter |= is_named && (peer->wants_vote || (peer->voter && peer->kind != FL_LEAVING));
+        }
+        if (!is_voter) {
+            fl__error(reply, FL__CODE_NOT_VOTER, "%s is not a %s; name voters only", preference->names[n],
+                      is_member ? "voter" : "member");
+            return;
+        }
+    }
+    if (preference->name_count == 0)
+        fl__error(reply, FL__CODE_NOT_VOTER, "no voter is in the zone %s", preference->zone);
+    else
+        fl__error(reply, FL__CODE_NOT_VOTER, "a named voter is being replaced by a learner");
+}
+
 static void write_result(struct fl_server *server, struct fl__reply *reply, int result)
 {
     if (result == FL_OK)
         fl__reply_ok(reply);
     else if (result == FL_ENOTLEADER)
-        fl__reply_error_format(reply, "ERR %s does not lead", server->settings.name);
+        fl__error_not_leader(reply, server);
     else if (result == FL_EINVAL)
         fl__reply_error(reply,
                         "ERR a zone or a name has 1 to 63 letters, digits, '-', '_' or '.'; at most 16 "
                         "members can be named, each once");
-    else if (result == FL_ENOENT)
-        fl__reply_error(reply, "ERR a name is not that of a voter, or no voter is in that zone");
     else if (result == FL_EVERSION)
-        fl__reply_error(reply, "ERR a preferred leader needs version 0.3.0 on all nodes, and a complete "
-                               "upgrade: see fairlead upgrade check");
+        fl__error(reply, FL__CODE_NOT_BEFORE_UPGRADE,
+                  "a preferred leader needs version 0.3.0 on all nodes, and a complete upgrade: see fairlead "
+                  "upgrade check");
     else if (result == FL_EBUSY)
-        fl__reply_error(reply,
-                        "ERR the members or the preference are being changed; not done, safe to retry");
+        refuse_busy(server, reply);
     else
         fl__error_outcome(reply, server, result, true);
 }
@@ -72,8 +107,16 @@ static void begin(struct fl__client *client, struct fl__reply *reply, const stru
     if (p == NULL)
         return;
     const int result = fl_node_prefer(client->server->node, preference, on_done, p);
-    if (result != FL_OK)
-        on_done(p, result);
+    if (result == FL_OK)
+        return;
+    if (result == FL_ENOENT)
+        refuse_no_voter(client->server, fl__pending_reply(p), preference);
+    else if (result == FL_EBUSY)
+        fl__error(fl__pending_reply(p), FL__CODE_NOT_YET,
+                  "another change of the preference is pending; not done, safe to retry");
+    else
+        write_result(client->server, fl__pending_reply(p), result);
+    fl__node_call_end(p);
 }
 
 void fl__local_fairlead_prefer(struct fl__client *client, struct fl__reply *reply,

@@ -35,6 +35,22 @@ static bool is_for_keyspace(struct fl_server *server, const struct fl__command *
            (command->local == NULL || fl__server_has_level(server, command->level));
 }
 
+/* A hole is a command that is not about keys. */
+static void complain_too_big(const struct fl__multi *multi, bool is_hole, struct fl__reply *reply)
+{
+    if (is_hole && multi->transaction.holes == FL__HOLES_MAX)
+        fl__error(reply, FL__CODE_TRANSACTION_TOO_BIG,
+                  "a transaction takes %u commands that are not about keys; EXEC will discard it",
+                  (unsigned)FL__HOLES_MAX);
+    else if (multi->transaction.count == FL__ARGS_MAX)
+        fl__error(reply, FL__CODE_TRANSACTION_TOO_BIG,
+                  "a transaction takes %u commands; EXEC will discard it", (unsigned)FL__ARGS_MAX);
+    else
+        fl__error(reply, FL__CODE_TRANSACTION_TOO_BIG,
+                  "the transaction is larger than %u MiB; EXEC will discard it",
+                  FL__TRANSACTION_SIZE_MAX >> 20);
+}
+
 void fl__transaction_queue(struct fl__client *client, const struct fl__command *command,
                            const struct fl__bytes *args, uint32_t arg_count, struct fl__reply *reply)
 {
@@ -55,13 +71,14 @@ void fl__transaction_queue(struct fl__client *client, const struct fl__command *
     int result;
     const bool selects =
         command->selects_database && fl__server_has_level(client->server, FL__DATABASES_LEVEL);
+    const bool is_hole = !is_for_keyspace(client->server, command) && !selects;
     multi->selects |= selects;
     multi->runs_lua |= (command->marks & FL__RUNS_LUA) != 0;
     multi->sets_users |= fl__login_is_changed_by(command);
     multi->is_audited |= command->class == FL__CLASS_WRITE && (command->marks & FL__AUDITED);
     if (multi->aborted)
         result = FL_OK; /* Nobody will need it. */
-    else if (is_for_keyspace(client->server, command) || selects)
+    else if (!is_hole)
         result = fl__transaction_add(&multi->transaction, command, args, arg_count);
     else
         result = fl__hole_add(multi, command, args, arg_count);
@@ -75,10 +92,7 @@ void fl__transaction_queue(struct fl__client *client, const struct fl__command *
                   "a transaction takes %u commands that list things, such as '%s'; EXEC will discard it",
                   (unsigned)FL__LONG_HOLES_MAX, command->name);
     else if (result == FL_ETOOBIG)
-        fl__error(reply, FL__CODE_TRANSACTION_TOO_BIG,
-                  "the transaction is larger than %u MiB or %u commands, or %u of them are not about keys; "
-                  "EXEC will discard it",
-                  FL__TRANSACTION_SIZE_MAX >> 20, (unsigned)FL__ARGS_MAX, (unsigned)FL__HOLES_MAX);
+        complain_too_big(multi, is_hole, reply);
     else
         fl__error_outcome(reply, client->server, result, true);
     fl__client_count_rejected(client, command, fl__reply_since(reply, before));

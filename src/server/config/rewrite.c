@@ -362,8 +362,10 @@ static void explain(const struct fl__rewrite *rewrite, char *out, size_t size)
     const char *text = fl_error_text(rewrite->result);
     if (rewrite->is_no_text)
         snprintf(out, size, "it is in UTF-16, or not text; save it as UTF-8");
+    else if (rewrite->result == FL_ETOOBIG && rewrite->old_size == FILE_SIZE_MAX)
+        snprintf(out, size, "it is too long; shorten it");
     else if (rewrite->result == FL_ETOOBIG)
-        snprintf(out, size, "it, or one of its lines, would be too long");
+        snprintf(out, size, "one of its lines would be too long; shorten that setting");
     else if (is_forbidden(rewrite->result))
         snprintf(out, size, "%s; make it writable for the user of this node, or change it by hand", text);
     else

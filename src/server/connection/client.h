@@ -76,11 +76,12 @@ struct fl__client {
     bool authenticated, no_evict, no_touch;
     bool readonly; /* READONLY: it wants its reads done by the node that it asks. */
     bool reply_off, reply_skip, reply_skip_next;
-    bool in_exec;     /* A local command runs as part of a transaction's answer. */
-    bool is_rejected; /* The call that is being started was refused. */
-    bool is_unwanted; /* It was just refused, by a node that goes away. */
-    bool is_piped;    /* Its latest commands came together. */
-    uint8_t pauses;   /* So many of its latest commands came after a pause: disconnect.c. */
+    bool in_exec;           /* A local command runs as part of a transaction's answer. */
+    bool is_rejected;       /* The call that is being started was refused. */
+    bool is_unwanted;       /* It was just refused, by a node that goes away. */
+    bool has_slow_patterns; /* Its patterns took too long to match. */
+    bool is_piped;          /* Its latest commands came together. */
+    uint8_t pauses;         /* So many of its latest commands came after a pause: disconnect.c. */
     /* A local command says that its reply comes later, through a pending; or that it is a push, which
      * CLIENT REPLY does not withhold. */
     bool deferred;

@@ -34,6 +34,13 @@ bool fl__certificate_names_user(const struct fl__client *client, struct fl_io_us
     return true;
 }
 
+bool fl__certificate_is_foreign(const struct fl__client *client)
+{
+    struct fl_io_user user;
+    return read_user(client, &user) && user.name[0] != '\0' && !user.is_common_name &&
+           !fl__certificate_is_for(client->server, user.cluster_id);
+}
+
 bool fl__certificate_describe(const struct fl__client *client, char *out, size_t out_size)
 {
     struct fl_io *network = client->server->network;

@@ -17,6 +17,8 @@ bool fl__certificate_is_for(const struct fl_server *server, const uint8_t cluste
 /* Whether the client's certificate stands for an ACL user. If so, it gives the rights of out->name or none.
  * The name is empty if the certificate is unclear, or is for another cluster. */
 bool fl__certificate_names_user(const struct fl__client *client, struct fl_io_user *out);
+/* Whether the client's certificate names a user of another cluster. */
+bool fl__certificate_is_foreign(const struct fl__client *client);
 /* "user/ann", "client/shop", "member/n1" or "CN=ann". False: the client has shown no certificate. */
 bool fl__certificate_describe(const struct fl__client *client, char *out, size_t out_size);
 

@@ -94,8 +94,9 @@ void fl__client_flush(struct fl__client *client)
     if (client->pushes != NULL)
         fl__pushes_deliver(client);
     if (client->out.failed)
-        fl__client_cut(client,
-                       "it did not read its Pub/Sub messages, or its patterns take too long to match");
+        fl__client_cut(client, client->has_slow_patterns
+                                   ? "its patterns take too long to match"
+                                   : "its unread replies and Pub/Sub messages take too much memory");
     if (client->is_closed || client->is_sending)
         return;
     if (client->out.size > 0) {

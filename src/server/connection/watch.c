@@ -81,10 +81,13 @@ void fl__watch_execute(struct fl__pending *p, struct fl__reply *reply)
         return;
     }
     client->watched.failed = true;
-    if (result == FL_ETOOBIG)
+    if (result == FL_ETOOBIG && p->arg_count - 1 > COUNT_MAX - client->watched.count)
         fl__error(reply, FL__CODE_TRANSACTION_TOO_BIG,
-                  "more than %u keys, or %u MiB of them, are watched; EXEC will be refused until UNWATCH",
-                  (unsigned)COUNT_MAX, (unsigned)(BYTES_MAX >> 20));
+                  "more than %u keys are watched; EXEC will be refused until UNWATCH", (unsigned)COUNT_MAX);
+    else if (result == FL_ETOOBIG)
+        fl__error(reply, FL__CODE_TRANSACTION_TOO_BIG,
+                  "more than %u MiB of keys are watched; EXEC will be refused until UNWATCH",
+                  (unsigned)(BYTES_MAX >> 20));
     else
         fl__error_outcome(reply, p->server, result, false);
 }

@@ -170,6 +170,13 @@ void fl__overview_take(struct fl_server *server, struct fl__overview *out)
     describe_damage(server, out);
 }
 
+static void describe_full_disks(const struct fl_node_status *node, char *out, size_t out_size)
+{
+    char disks[FL__FULL_DISKS_SIZE];
+    fl__overview_full_disks(node, disks);
+    snprintf(out, out_size, "degraded: %s, writes are refused", disks);
+}
+
 void fl__overview_health(const struct fl__overview *overview, char *out, size_t out_size)
 {
     uint32_t voters, up;
@@ -183,8 +190,7 @@ void fl__overview_health(const struct fl__overview *overview, char *out, size_t 
     else if (!overview->node.has_leader || up < needed)
         copy_text(out, out_size, "unavailable");
     else if (overview->node.role == FL_LEADER && overview->node.log_room == FL_ENOSPC)
-        snprintf(out, out_size, "degraded: the disk of %s or of a majority is full, writes are refused",
-                 overview->node.name);
+        describe_full_disks(&overview->node, out, out_size);
     else if (overview->node.role == FL_LEADER && overview->node.log_room != FL_OK)
         snprintf(out, out_size, "degraded: %s's log is full, writes are refused until it is compacted",
                  overview->node.name);
@@ -197,11 +203,8 @@ void fl__overview_health(const struct fl__overview *overview, char *out, size_t 
 
 const char *fl__overview_leader(const struct fl__overview *overview)
 {
-    const struct fl_node_status *node = &overview->node;
-    for (uint32_t k = 0; node->has_leader && k < node->peer_count; k++)
-        if (node->peers[k].member.id_known && node->peers[k].member.id == node->leader)
-            return node->peers[k].member.name;
-    return "";
+    const struct fl_node_peer *leader = fl__overview_leading_peer(&overview->node);
+    return leader != NULL ? leader->member.name : "";
 }
 
 const char *fl__role_text(enum fl_role role)

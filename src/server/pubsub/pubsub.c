@@ -226,15 +226,24 @@ static void drop_subscription(struct subscription *subscription)
     free(subscription);
 }
 
-static bool has_room(const struct fl__client *client, size_t name_size)
+const char *fl__pubsub_limit(const struct fl__client *client, size_t name_size)
 {
     size_t size = subscription_size(name_size), held = client->subscriptions_size;
     uint32_t count = 0;
     for (enum fl__topic_kind kind = 0; kind < FL__TOPIC_KINDS; kind++)
         count += fl__pubsub_count(client, kind);
-    return name_size <= FL__KEY_SIZE_MAX && count < FL__SUBSCRIPTIONS_MAX &&
-           held + size <= FL__SUBSCRIPTIONS_SIZE_MAX &&
-           client->server->clients.memory + size <= FL__CLIENTS_MEMORY_MAX;
+    _Static_assert(FL__KEY_SIZE_MAX == 64 << 10 && FL__SUBSCRIPTIONS_MAX == 131072 &&
+                       FL__SUBSCRIPTIONS_SIZE_MAX == 32 << 20 && FL__CLIENTS_MEMORY_MAX == 1 << 30,
+                   "the texts name these limits");
+    if (name_size > FL__KEY_SIZE_MAX)
+        return "a name may have 64 KiB; use a shorter one";
+    if (count >= FL__SUBSCRIPTIONS_MAX)
+        return "a client may have 131072 subscriptions; use a pattern, or another connection";
+    if (held + size > FL__SUBSCRIPTIONS_SIZE_MAX)
+        return "a client's subscriptions may take 32 MiB; use a pattern, or another connection";
+    if (client->server->clients.memory + size > FL__CLIENTS_MEMORY_MAX)
+        return "the buffers of this node's clients take 1 GiB; use another node";
+    return NULL;
 }
 
 int fl__pubsub_subscribe(struct fl__client *client, enum fl__topic_kind kind, struct fl__bytes name)
@@ -243,7 +252,7 @@ int fl__pubsub_subscribe(struct fl__client *client, enum fl__topic_kind kind, st
     struct topic *topic = find_topic(pubsub, kind, name);
     if (topic != NULL && find_subscription(pubsub, topic, client) != NULL)
         return FL_OK;
-    if (!has_room(client, name.size))
+    if (fl__pubsub_limit(client, name.size) != NULL)
         return FL_ETOOBIG;
     struct subscription *subscription = malloc(sizeof *subscription);
     if (subscription != NULL && client->subscriber == NULL)
@@ -352,7 +361,7 @@ static bool is_heard(const struct topic *pattern, struct fl__bytes channel)
         bool is_match = fl__glob_match(name_of(pattern), channel, false, steps);
         if (is_match || *steps > 0)
             return is_match;
-        client->out.failed = true;
+        client->out.failed = client->has_slow_patterns = true;
         fl__client_touch(client);
     }
     return false;

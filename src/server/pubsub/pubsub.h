@@ -31,6 +31,8 @@ void fl__pubsub_leave(struct fl__client *client); /* It listens to nothing any m
 uint64_t fl__pubsub_deliver(struct fl_server *server, struct fl__bytes channel, struct fl__bytes message);
 /* A listener's `message`. */
 uint64_t fl__pubsub_message(void *server, bool sharded, struct fl__bytes channel, struct fl__bytes message);
+/* The limit that one more subscription would exceed, and a remedy; NULL: there is room. */
+const char *fl__pubsub_limit(const struct fl__client *client, size_t name_size);
 /* FL_ETOOBIG: a limit is reached; FL_ENOMEM. Nothing has changed then. Twice is as good as once. */
 FL_MUST_USE int fl__pubsub_subscribe(struct fl__client *client, enum fl__topic_kind kind,
                                      struct fl__bytes name);

@@ -108,9 +108,9 @@ static bool ask(struct fl__client *client, struct fl__reply *reply, fl_index *be
         return true;
     }
     if (result == FL_EVERSION)
-        fl__reply_error(reply,
-                        "ERR a member runs a version that takes no snapshots, or did a short while ago; "
-                        "fairlead upgrade check shows details");
+        fl__error(
+            reply, FL__CODE_NOT_BEFORE_UPGRADE,
+            "the cluster takes no snapshots before its upgrade is complete; see fairlead upgrade check");
     else
         fl__error_outcome(reply, server, result, false);
     return false;

@@ -133,8 +133,9 @@ static void complain_anonymous(struct fl__client *client)
     if (client->login.proof.has_password || !fl__certificate_names_user(client, &named))
         fl__reply_error(&client->out, "NOAUTH Authentication required.");
     else if (named.name[0] == '\0')
-        fl__reply_error(&client->out, "NOAUTH Authentication required. The client certificate is for another "
-                                      "cluster, or does not name exactly one user.");
+        fl__reply_error_format(&client->out, "NOAUTH Authentication required. The client certificate %s.",
+                               fl__certificate_is_foreign(client) ? "is for another cluster"
+                                                                  : "does not name exactly one user");
     else
         fl__reply_error_format(&client->out,
                                "NOAUTH Authentication required. The client certificate is for the user '%s', "

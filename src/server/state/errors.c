@@ -148,6 +148,31 @@ static const struct fl_explanation explanations[] = {
      "A name may have 64 KiB, a client 131,072 subscriptions that take 32 MiB, and all clients' buffers and "
      "subscriptions together 1 GiB.",
      "Subscribe to a pattern instead of many channels, or spread them over several connections."},
+    {FL__CODE_NOT_LEADER, "ERR", "this node is not the leader",
+     "Only the leader takes this administrative command. Nothing was done.",
+     "The command was sent to a follower, or the leader has just changed.",
+     "Send it to the leader, which the message names. fairlead leader shows its address."},
+    {FL__CODE_NOT_VOTER, "ERR", "not a voter",
+     "The command needs a voter, and the named node is none, or the named zone has none. Nothing was done.",
+     "The message says whether the name is unknown, or the node is a learner or is being removed.",
+     "Name a voter: fairlead member list."},
+    {FL__CODE_MEMBER_DRAINED, "ERR", "that member accepts no clients",
+     "The leadership is not transferred to a member that accepts no clients. Nothing was done.",
+     "Usually an operator ran `fairlead drain`. A member tells the leader the same while it stops, and while "
+     "its certificate for clients is not valid.",
+     "End the drain with fairlead drain NAME --undo, and repeat the command. fairlead doctor shows the other causes."},
+    {FL__CODE_MEMBER_UNFIT, "ERR", "that member cannot lead",
+     "The member has a fault that keeps it from leading. Nothing was done.",
+     "The message names the fault, such as a lost connection or a full disk.",
+     "Repair the member as fairlead doctor says, or choose another one."},
+    {FL__CODE_NOT_YET, "ERR", "not possible yet",
+     "The administrative command has to wait for something that normally ends by itself. Nothing was done.",
+     "The message names the cause, such as a member that catches up, another leadership transfer, or a lease.",
+     "Repeat the command a little later."},
+    {FL__CODE_NO_SUBSTITUTE, "ERR", "no other member can take over",
+     "The node keeps its leadership and its clients, because no other member can take them. Nothing was done.",
+     "The other members are down, drained or unfit to lead. If the node leads, the message names each one's cause.",
+     "Make one of these members available, and repeat the command. fairlead doctor gives the remedies."},
     {FL__CODE_NOT_HERE, "ERR", "not applicable to a Raft cluster", "Nothing was done.",
      "The command reconfigures a Redis Cluster or a Sentinel by hand. In Fairlead the members elect their "
      "leader automatically, one shard has all slots, and each member monitors the others.",
@@ -313,6 +338,28 @@ static void explain_no_quorum(struct fl__reply *reply, struct fl_server *server,
               (unsigned)voters, (unsigned)needed, is_unconfirmed ? " that answer, and has fewer" : "", what);
 }
 
+void fl__error_not_leader(struct fl__reply *reply, const struct fl_server *server)
+{
+    struct fl_node_status status;
+    fl_node_status(server->node, &status);
+    const struct fl_node_peer *leader = fl__overview_leading_peer(&status);
+    if (leader != NULL && !leader->self)
+        fl__error(reply, FL__CODE_NOT_LEADER, "%s does not lead: send the command to %s",
+                  server->settings.name, leader->member.name);
+    else
+        fl__error(reply, FL__CODE_NOT_LEADER, "%s does not lead, and knows no leader", server->settings.name);
+}
+
+static void explain_no_space(struct fl__reply *reply, const struct fl_server *server, const char *what)
+{
+    struct fl_node_status status = {.peer_count = 0};
+    char disks[FL__FULL_DISKS_SIZE];
+    if (server->node != NULL)
+        fl_node_status(server->node, &status);
+    fl__overview_full_disks(&status, disks);
+    fl__error(reply, FL__CODE_LOG_FULL, "%s; %s", disks, what);
+}
+
 bool fl__outcome_is_unknown(int outcome)
 {
     static const int definite[] = {
@@ -340,8 +387,7 @@ void fl__error_outcome(struct fl__reply *reply, struct fl_server *server, int ou
         fl__error(reply, FL__CODE_STOPPING, "%s is stopping; %s, safe to retry", server->settings.name, what);
         return;
     case FL_ENOSPC:
-        fl__error(reply, FL__CODE_LOG_FULL, "the disk of the leader, of %s or of a majority is full; %s",
-                  server->settings.name, what);
+        explain_no_space(reply, server, what);
         return;
     case FL_ELOGFULL:
         fl__error(reply, FL__CODE_LOG_FULL, "the log has reached its size limit (log-max); %s", what);

@@ -35,6 +35,12 @@ enum fl__code {
     FL__CODE_UNCONFIRMED = 3018,
     FL__CODE_FATAL_ENTRY = 3019,
     FL__CODE_SUBSCRIPTIONS = 3020,
+    FL__CODE_NOT_LEADER = 3021,
+    FL__CODE_NOT_VOTER = 3022,
+    FL__CODE_MEMBER_DRAINED = 3023,
+    FL__CODE_MEMBER_UNFIT = 3024,
+    FL__CODE_NOT_YET = 3025,
+    FL__CODE_NO_SUBSTITUTE = 3026,
     FL__CODE_NOT_HERE = 3030,
     FL__CODE_TOKEN_USED = 3040,
     FL__CODE_REPLY_NOT_KEPT = 3041,
@@ -47,6 +53,8 @@ void fl__error(struct fl__reply *reply, enum fl__code code, const char *format, 
     __attribute__((format(printf, 3, 4)));
 /* The error reply to a write or a read that the node answered with `outcome`. */
 void fl__error_outcome(struct fl__reply *reply, struct fl_server *server, int outcome, bool is_write);
+/* The reply to a command that only the leader takes. It names the leader, if this node knows one. */
+void fl__error_not_leader(struct fl__reply *reply, const struct fl_server *server);
 bool fl__outcome_is_unknown(int outcome); /* Of a write: it may be done now, later or never. */
 
 enum { FL__SKIP_ADVICE_SIZE = FL_ADDRESS_MAX + 144 };

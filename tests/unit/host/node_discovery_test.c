@@ -166,7 +166,8 @@ static void test_lists_and_certificates_must_agree(void **state)
         hear(&sightings, 1, other);
         sightings.has_certificate = true;
         hear(&sightings, 2, empty_node(&sightings, 2));
-        assert_waits(decide(&sightings, LATER_US), "n1 has other names in --members, or a certificate");
+        assert_waits(decide(&sightings, LATER_US), is_founder ? "n1 has a certificate for another cluster"
+                                                              : "n1 has no certificate for this cluster");
 
         begin_rules(&sightings, 0);
         other.list_hash = fl__list_hash(sightings.members, 2);

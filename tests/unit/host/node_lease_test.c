@@ -330,6 +330,16 @@ static void test_a_step_of_the_wall_clock_costs_the_lease_until_the_next_heartbe
     nodes_end(&nodes);
 }
 
+static void test_a_promise_is_named_as_the_reason_against_an_election(void **state)
+{
+    struct nodes nodes;
+    (void)state;
+    begin(&nodes, 7, FL__LEVEL_MAX);
+    assert_int_equal(fl_node_campaign(nodes.hosts[1].node), FL_EREFUSED);
+    assert_int_equal(fl_node_eligibility(nodes.hosts[1].node, NULL), FL_INELIGIBLE_PROMISED);
+    nodes_end(&nodes);
+}
+
 static void test_a_transfer_does_not_wait_for_promises(void **state)
 {
     struct nodes nodes;
@@ -411,6 +421,7 @@ int main(void)
         cmocka_unit_test(test_a_leader_drops_its_lease_after_a_suspend),
         cmocka_unit_test(test_the_clocks_are_checked_before_the_read_of_a_follower),
         cmocka_unit_test(test_a_step_of_the_wall_clock_costs_the_lease_until_the_next_heartbeat),
+        cmocka_unit_test(test_a_promise_is_named_as_the_reason_against_an_election),
         cmocka_unit_test(test_a_transfer_does_not_wait_for_promises),
         cmocka_unit_test(test_the_lease_returns_after_a_failed_transfer_without_any_write),
         cmocka_unit_test(test_each_node_without_snapshots_warns_once_and_a_healthy_one_never),

@@ -220,6 +220,7 @@ static void test_a_node_without_its_state_leaves_the_lead_to_others(void **state
     nodes_run(&nodes, 3 * NODES_SECOND);
     assert_true(nodes_status(&nodes, n).has_leader && nodes_status(&nodes, n).damaged);
     assert_int_equal(fl_raft_campaign(nodes.hosts[n].node->raft, nodes.hosts[n].node->now), FL_EREFUSED);
+    assert_int_equal(fl_node_eligibility(nodes.hosts[n].node, NULL), FL_INELIGIBLE_DAMAGED);
     nodes_end(&nodes);
 }
 

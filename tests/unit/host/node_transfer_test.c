@@ -64,8 +64,16 @@ static void test_it_says_who_cannot_take_over(void **state)
     assert_int_equal(fl_node_transfer(nodes.hosts[other].node, NULL), FL_ENOTLEADER);
     assert_int_equal(fl_node_transfer(node, "nobody"), FL_EINVAL);
     assert_int_equal(fl_node_transfer(node, self.name), FL_EINVAL);
+    assert_int_equal(fl_node_eligibility(node, "nobody"), FL_INELIGIBLE_NO_MEMBER);
+    assert_true(nodes_settle(&nodes, NODES_SECOND));
+    assert_int_equal(fl_node_eligibility(node, peer.name), FL_ELIGIBLE);
+    assert_int_equal(fl_node_drain(nodes.hosts[other].node, true), FL_OK);
+    nodes_run(&nodes, NODES_SECOND / 5);
+    assert_int_equal(fl_node_transfer(node, peer.name), FL_EREFUSED);
+    assert_int_equal(fl_node_eligibility(node, peer.name), FL_INELIGIBLE_DRAINED);
     nodes_close(&nodes, other);
     assert_int_equal(fl_node_transfer(node, peer.name), FL_EREFUSED);
+    assert_int_equal(fl_node_eligibility(node, peer.name), FL_INELIGIBLE_DOWN);
     nodes_close(&nodes, third);
     assert_int_equal(fl_node_transfer(node, NULL), FL_EREFUSED);
     nodes_release(&nodes);

@@ -97,7 +97,10 @@ static void test_a_user_that_is_missing_or_off_or_unclear_gets_nothing_even_with
             shown.name[0] = '\0';
         shown.cluster_id[0] ^= k / 2 == 3;
         struct fl_io_stream *client = connect_with_certificate(world);
-        expect_part(client, "GET secret", k / 2 < 2 ? "the user 'ann', who" : "for another cluster");
+        expect_part(client, "GET secret",
+                    k / 2 < 2    ? "the user 'ann', who"
+                    : k / 2 == 2 ? "exactly one user"
+                                 : "for another cluster");
         expect(client, "RESET", "+RESET\r\n");
         expect_part(client, "HELLO 3", "-NOAUTH");
         expect_part(client, "GET ann:1", NOAUTH);

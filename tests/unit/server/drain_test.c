@@ -69,6 +69,8 @@ static void test_a_node_that_leaves_the_cluster_drains_itself(void **state)
     world_wait(world, 100000);
     expect(busy, "SET a 1", REFUSED);
     assert_true(busy->was_shutdown);
+    expect_part(client_connect(world), "FAIRLEAD DRAIN UNDO", "removal from the cluster");
+    assert_true(world->node->is_drained);
     world->node->status.is_leaving = false; /* It was taken up again. */
     notice(world);
     assert_false(world->node->is_drained);
@@ -228,7 +230,7 @@ static void test_another_member_that_is_drained_is_no_place_for_clients(void **s
     expect_part(client, "CLUSTER NODES", "10.0.0.2:7600@7611 slave,fail ");
     world->node->status.peers[2].is_drained = true;
     expect(client, "FAIRLEAD DRAIN",
-           "-ERR no other member accepts clients: they would have nowhere to go\r\n");
+           "-ERR no other member accepts clients: they would have nowhere to go [FL3026]\r\n");
     assert_false(world->node->is_drained);
     world_destroy(world);
 }
@@ -239,7 +241,11 @@ static void test_a_leader_whom_nobody_can_follow_is_not_drained(void **state)
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
     world->node->refuse_transfer = FL_EREFUSED;
-    expect(client, "FAIRLEAD DRAIN", "-ERR n1 leads, and no other member can take over now\r\n");
+    world->node->eligibility[1] = FL_INELIGIBLE_DISK_FULL;
+    world->node->eligibility[2] = FL_INELIGIBLE_LEARNER;
+    expect(
+        client, "FAIRLEAD DRAIN",
+        "-ERR n1 leads, and no other member can take over now: n2 has a full disk, n3 is a learner [FL3026]\r\n");
     assert_false(world->node->is_drained);
     expect_part(client, "FAIRLEAD STATUS", "\"drained\":false,");
     world_destroy(world);

@@ -92,7 +92,9 @@ static void test_who_does_not_lead_names_the_leader(void **state)
     world->node->refuse_change = FL_ESTOPPED;
     expect_part(client, "FAIRLEAD MEMBER REMOVE n3", "-CLUSTERDOWN n1 is stopping");
     world->node->refuse_change = FL_EINVAL;
-    expect(client, "FAIRLEAD MEMBER REMOVE n3", "-ERR invalid member name or address\r\n");
+    expect(client, "FAIRLEAD MEMBER REMOVE n3",
+           "-ERR invalid member name: use letters, digits, '-', '_' and '.'\r\n");
+    expect_part(client, "FAIRLEAD MEMBER ADD n4 no-port", "-ERR invalid member address");
     world_destroy(world);
 }
 

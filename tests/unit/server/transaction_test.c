@@ -264,8 +264,7 @@ static void test_a_transaction_above_the_limit_says_so_and_is_discarded(void **s
         client_send(client, "\r\n");
     }
     expect_text(client, QUEUED QUEUED
-                "-ERR the transaction is larger than 64 MiB or 1048576 commands, or 4096 of them are not "
-                "about keys; EXEC will discard it [FL3012]\r\n");
+                "-ERR the transaction is larger than 64 MiB; EXEC will discard it [FL3012]\r\n");
     expect(client, "EXEC", "-EXECABORT Transaction discarded because of previous errors.\r\n");
     free(value);
     world_destroy(world);
@@ -517,7 +516,7 @@ static void test_a_client_watches_so_many_keys_and_no_more(void **state)
         expect_text(client, OK);
     }
     expect(client, "WATCH k",
-           "-ERR more than 65536 keys, or 4 MiB of them, are watched; EXEC will be refused until UNWATCH "
+           "-ERR more than 65536 keys are watched; EXEC will be refused until UNWATCH "
            "[FL3012]\r\n");
     client_send(client, "MULTI\r\nSET a 1\r\nEXEC\r\n");
     expect_text(client, OK QUEUED "-EXECABORT Transaction discarded because of previous errors.\r\n");
@@ -553,7 +552,7 @@ static void test_a_transaction_takes_so_many_local_commands(void **state)
     world_run(world);
     assert_null(strchr(client_take(client), '-'));
     expect(client, "GET a", "+QUEUED\r\n");
-    expect_part(client, "PING", "or 4096 of them are not about keys");
+    expect_part(client, "PING", "4096 commands that are not about keys");
     expect(client, "EXEC", "-EXECABORT Transaction discarded because of previous errors.\r\n");
     world_destroy(world);
 }
@@ -596,7 +595,7 @@ static void test_the_bytes_of_watched_keys_are_limited_by_themselves_and_with_th
     expect_part(client, "EXEC", "-ERR the transaction and the keys watched for it are larger than 64 MiB");
     queue_watch(client, 65, 65500);
     world_run(world);
-    assert_non_null(strstr(client_take(client), "-ERR more than 65536 keys, or 4 MiB of them, are watched"));
+    assert_non_null(strstr(client_take(client), "-ERR more than 4 MiB of keys are watched"));
     free(value);
     world_destroy(world);
 }

@@ -33,7 +33,7 @@ static void test_what_is_in_the_way_is_an_error(void **state)
     world->node->refuse_upgrade = FL_EREFUSED;
     assert_string_equal(ask(client, "FAIRLEAD UPGRADE CHECK\r\n"), "-ERR it looks\r\n");
     world->node->refuse_upgrade = FL_ENOTLEADER;
-    assert_string_equal(ask(client, "FAIRLEAD UPGRADE FINISH\r\n"), "-ERR it begins\r\n");
+    assert_non_null(strstr(ask(client, "FAIRLEAD UPGRADE FINISH\r\n"), "[FL3021]"));
     world->node->refuse_upgrade = FL_ESTOPPED;
     assert_non_null(strstr(ask(client, "FAIRLEAD UPGRADE FINISH\r\n"), "[FL"));
     world_destroy(world);

@@ -80,6 +80,11 @@ static void test_readyz_says_why_not(void **state)
     snprintf(status->damage, sizeof status->damage, "entry 7 in 00000001.log");
     world_wait(site.world, 200000);
     expect_page(&site, "/readyz?verbose=1", 503, "[-] undamaged: entry 7 in 00000001.log\nnot ready\n");
+    status->damaged = false;
+    status->is_leaving = true;
+    site.world->node->machine.notice(site.world->node->machine.state, site.world->node);
+    world_wait(site.world, 200000);
+    expect_page(&site, "/readyz?verbose", 503, "[-] accepts clients: the cluster removes it; stop it");
     close_site(&site);
 }
 
