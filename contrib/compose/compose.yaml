@@ -13,6 +13,7 @@
 #   CREATE_CLUSTER    auto, for the first start of a new cluster
 #   MEMBERS           all nodes; with COMPOSE_PROFILES=five, list five
 #   BACKUP_MAX_AGE    the cluster warns if its last backup is older; with a unit, as in 26h
+#   REMOVE_CLUSTER    the id of a former cluster, whose backups are to be removed
 
 x-container: &container
   image: ${IMAGE:-localhost/fairlead}
@@ -150,7 +151,9 @@ services:
   backup:
     <<: *container
     profiles: [tools]
-    command: [backup, save, --into, /backups, --keep, "7", --compress, --max-age, "${BACKUP_MAX_AGE:-26h}"]
+    command: >-
+      backup save --into /backups --keep 7 --compress --max-age ${BACKUP_MAX_AGE:-26h}
+      ${REMOVE_CLUSTER:+--remove-cluster} ${REMOVE_CLUSTER:-}
     environment:
       TMPDIR: /backups
       FAIRLEAD_NODE: fairlead-1:7600,fairlead-2:7610,fairlead-3:7620

@@ -153,11 +153,15 @@ async def life(image: Image, report: Report) -> None:
     await grow_and_shrink(site)
 
 
-async def save_backup(site: Site) -> tuple[str, list[str]]:
-    """Runs the CronJob's Job. Returns the name of the file, and the writes that it must have."""
-    earlier = list(site.writes.acknowledged)
+async def run_cron_job(site: Site) -> None:
     (cron_job,) = site.store.all("CronJob")
     await site.kubernetes.run_job(f"{NAME}-backup", cron_job["spec"]["jobTemplate"]["spec"])
+
+
+async def save_backup(site: Site) -> tuple[str, list[str]]:
+    """Returns the name of the file, and the writes that it must have."""
+    earlier = list(site.writes.acknowledged)
+    await run_cron_job(site)
     (file,) = (site.store.claims / f"{NAME}-backups").glob("*.backup*")
     with file.open("rb") as stdin:  # As with `kubectl exec -i`.
         await site.pods[PODS[0]].container.execute(["/bin/fairlead", "backup", "verify", "-"], stdin).output()
@@ -216,6 +220,14 @@ async def recover(site: Site, survivor: str) -> None:
     await site.expect_cluster("recovery from one pod", THREE)
 
 
+async def remove_former_backups(site: Site, file: str) -> None:
+    """The former cluster's last backup stays until the new cluster has one."""
+    await site.release.upgrade({"backup.removeCluster": file.split("-")[2]})
+    for _ in range(2):
+        await run_cron_job(site)
+    expect(not (site.store.claims / f"{NAME}-backups" / file).exists(), f"{file} is still there")
+
+
 async def disaster(image: Image, report: Report) -> None:
     site = Site(image, report)
     await site.install({"backup.enabled": "true"})
@@ -226,6 +238,7 @@ async def disaster(image: Image, report: Report) -> None:
     await lose_a_majority(site)
     await look_at_the_survivor(site, THREE[-1])
     await restore(site, file, saved)
+    await remove_former_backups(site, file)
 
 
 async def recovery(image: Image, report: Report) -> None:

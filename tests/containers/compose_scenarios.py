@@ -174,3 +174,9 @@ async def compose_disaster(image: Image, report: Report) -> None:
     site.writes.acknowledged = saved
     await site.manual.follow("Restore a backup")
     await site.expect_cluster("backup and restore", THREE)
+
+    former, = (site.manual.directory / "backups").glob("*.backup*")
+    await site.manual.run(f"echo REMOVE_CLUSTER={former.name.split('-')[2]} >>.env")
+    for _ in range(2):  # The former cluster's last backup stays until the new cluster has one.
+        await site.manual.follow("Save a backup")
+    expect(not former.exists(), f"{former.name} is still there")

@@ -11,6 +11,7 @@ from tasks import Process, expect
 
 CHART = ROOT / "contrib/helm/fairlead"
 IMPLEMENTED_HOOKS = {"pre-install", "pre-upgrade", "pre-rollback"}
+TEXTS = {"backup.removeCluster"}  # These values may consist of digits.
 
 
 def annotation(one: Object, name: str) -> str:
@@ -29,7 +30,7 @@ class Release:
         self.objects: list[Object] = []
 
     async def _render(self, *options: str) -> list[Object]:
-        settings = [f"--set={key}={value}" for key, value in self.values.items()]
+        settings = [f"--set{'-string' * (key in TEXTS)}={key}={value}" for key, value in self.values.items()]
         command = ["helm", "template", self.name, str(CHART), f"--namespace={NAMESPACE}", *options, *settings]
         text = await Process(["env", "-u", "KUBECONFIG", f"HOME={tempfile.gettempdir()}", *command]).output()
         objects = [one for one in yaml.load_all(text, getattr(yaml, "CSafeLoader", yaml.SafeLoader)) if one]

@@ -181,11 +181,11 @@ def addresses_are_recognized_as_by_python() -> None:
 
     dice = random.Random(1)
     groups = ["0", "1", "db8", "FFFF"] * 5 + ["", "", "", "12345", "g", "192.0.2.7"]
-    texts = [":".join(dice.choices(groups, k=dice.randint(1, 9)) + dice.choice([[], ["192.0.2.7"]])) for _ in range(600)]
-    texts += [".".join(dice.choices(["0", "9", "99", "199", "249", "255", "256", "01", ""], k=dice.choice([3, 4, 4, 5])))
-              for _ in range(200)] + ["::", ":::", "::1"]
+    numbers = ["0", "9", "99", "199", "249", "255", "256", "01", ""]
+    texts = [":".join(dice.choices(groups, k=dice.randint(1, 9))) + end for end in ["", ":192.0.2.7"] * 300]
+    texts += [".".join(dice.choices(numbers, k=count)) for count in [3, 4, 4, 5] * 50] + ["::", ":::", "::1"]
     chart = shutil.copytree(CHART, tools.home / "chart")
-    (chart / "templates/probe.yaml").write_text("found:\n{{- range " + "list " + " ".join(map(json.dumps, texts))
+    (chart / "templates/probe.yaml").write_text("found:\n{{- range list " + " ".join(map(json.dumps, texts))
                                                 + ' }}\n- "{{ include "fairlead.isAddress" . }}"\n{{- end }}')
     said = tools.run("helm", "template", "db", str(chart), "--show-only=templates/probe.yaml", *values())
     found = re.findall(r'^- "(.*)"', said, re.M)

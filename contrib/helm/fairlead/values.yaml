@@ -101,6 +101,7 @@ backup:
   schedule: "0 3 * * *"  # In UTC.
   keep: 7
   maxAge: 26h        # An alert fires if the last good backup is older. Change it with the schedule.
+  removeCluster: ""  # The id of a former cluster, in quotes. The Job removes its backups.
   existingClaim: ""  # Empty: the chart creates a claim of this size and class.
   size: 10Gi
   storageClass: ""

@@ -46,6 +46,9 @@ containers:
       - --keep={{ int .Values.backup.keep }}
       - --compress
       - --max-age={{ .Values.backup.maxAge }}
+      {{- with .Values.backup.removeCluster }}
+      - --remove-cluster={{ . }}
+      {{- end }}
       - --node={{ include "fairlead.nodes" . }}
     env:
       - {name: TMPDIR, value: /backups}
