@@ -97,7 +97,7 @@ async function write(node) {
 }
 
 async function save(where, timeout = '60s') {
-  const saved = JSON.parse(await shell.must(`fairlead backup save ${keys}.backup ${where} --timeout ${timeout} -o json`));
+  const saved = JSON.parse(await shell.must(`fairlead backup save a.backup ${where} --timeout ${timeout} -o json`));
   shell.remove(saved.file);
   assert.deepEqual([saved.keys, saved.new, saved.recorded], [keys, true, true]);
 }
@@ -154,7 +154,7 @@ async function aSlowDownloadGoesOn() {
 // The follower commits a write before its leader, while the marker of an earlier snapshot is on its way.
 async function aLateLeaderHasTheWrite() {
   starter.job.child.kill('SIGKILL');
-  await shell.until('the loss', async () => !(await status(leader)).members.find((one) => one.name === starter.name).up);
+  await shell.until('the loss', async () => (await status(leader)).members.some((one) => !one.up));
   follower.held = [];
   const marker = (await leader.client.call('FAIRLEAD', 'SNAPSHOT')) + 1;
   await shell.until('the marker', async () => (await status(leader)).durable >= marker);

@@ -1,14 +1,11 @@
 /* backup_file.c - the name that a new backup may take in `backup save FILE`.
  *
- * An existing file may be the only copy of some data. So a new backup replaces it only if the new one is the
- * same state, or a later state of the same log. Otherwise both are kept, and the new one is named
- * FILE.CLUSTER, FILE.CLUSTER.2 and so on. The same rule holds for these names, so a nightly job that nobody
- * looks after keeps one more file up to date, and does not fill the disk.
+ * A backup that may not replace FILE is named FILE.CLUSTER, FILE.CLUSTER.2 and so on. The same rule holds for
+ * these names, so a nightly job that nobody looks after updates one more file, and does not fill the disk.
  *
  * Invariant: only the run that holds the lock of FILE.part examines or replaces FILE. */
 #include "cli/backup/backup_file.h"
 
-#include "cli/backup/input.h"
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
@@ -22,12 +19,7 @@
 
 /* ----------------------------------------------------------------------------------------------- the name */
 
-struct fl__backup_summary fl__backup_summarize(const struct fl__backup_facts *facts)
-{
-    return (struct fl__backup_summary){facts->head, facts->has_only_feeds ? 0 : facts->contents.keys};
-}
-
-static bool is_same_state(const struct fl_backup *one, const struct fl_backup *other)
+bool fl__backup_is_same_state(const struct fl_backup *one, const struct fl_backup *other)
 {
     return one->index == other->index && memcmp(one->id, other->id, sizeof one->id) == 0;
 }
@@ -39,8 +31,8 @@ static bool is_shared(const struct fl_backup *backup, const struct fl_ancestor *
            memcmp(backup->cluster_id, ancestor->cluster_id, sizeof backup->cluster_id) == 0;
 }
 
-const char *fl__backup_file_objection(const struct fl__backup_summary *existing,
-                                      const struct fl__backup_summary *fetched)
+const char *fl__backup_file_objection(const struct fl__backup_facts *existing,
+                                      const struct fl__backup_facts *fetched)
 {
     const struct fl_backup *before = &existing->head, *after = &fetched->head;
     if (memcmp(before->cluster_id, after->cluster_id, sizeof before->cluster_id) != 0 &&
@@ -48,7 +40,7 @@ const char *fl__backup_file_objection(const struct fl__backup_summary *existing,
         return "it is a backup of another cluster";
     if (before->lineage != 0 && before->lineage != after->lineage && after->lineage != 0)
         return "it is a backup of an earlier cluster that was bootstrapped with the same id";
-    if (is_same_state(before, after))
+    if (fl__backup_is_same_state(before, after))
         return NULL;
     if (after->index < before->index)
         return "it holds later entries of the log than the new backup";
@@ -56,17 +48,16 @@ const char *fl__backup_file_objection(const struct fl__backup_summary *existing,
      * old id has another log. */
     if (after->index == before->index || after->term < before->term || after->time_us < before->time_us)
         return "it has the same cluster id as the new backup, but another history";
-    if (fetched->keys == 0 && existing->keys > 0)
+    if (!fetched->has_keys && existing->has_keys)
         return "it has keys, and the new backup has none";
     return NULL;
 }
 
 /* Why the file `path` has to be kept; NULL: there is none, or it may be replaced. */
-static const char *examine(const char *path, const struct fl__backup_summary *fetched,
-                           struct fl__backup_summary *existing, bool *is_backup)
+static const char *examine(const char *path, const struct fl__backup_facts *fetched,
+                           struct fl__backup_facts *existing, bool *is_backup)
 {
     const struct fl_server_examination how = {0};
-    struct fl__backup_facts found;
     struct fl_error_report report;
     struct stat about;
     *is_backup = false;
@@ -76,7 +67,7 @@ static const char *examine(const char *path, const struct fl__backup_summary *fe
         return "it is not a regular file";
     if (about.st_size == 0) /* As mktemp(1) makes it. */
         return NULL;
-    const int result = fl__backup_examine_file(path, &how, &found, &report);
+    const int result = fl__backup_examine_file(path, &how, existing, &report);
     if (result == FL_EDAMAGED)
         return "it is not a backup, or it is damaged";
     if (result == FL_EINVAL)
@@ -84,7 +75,6 @@ static const char *examine(const char *path, const struct fl__backup_summary *fe
     if (result != FL_OK)
         return result == FL_EVERSION ? "it is a backup of a newer version" : "it cannot be read";
     *is_backup = true;
-    *existing = fl__backup_summarize(&found);
     return fl__backup_file_objection(existing, fetched);
 }
 
@@ -98,15 +88,15 @@ static char *name_beside(const char *target, const struct fl_backup *head, unsig
     return asprintf(&path, "%s.%.8s%s", target, cluster, suffix) < 0 ? NULL : path;
 }
 
-void fl__backup_file_choose(const char *target, const struct fl__backup_summary *fetched, bool is_disputed,
+void fl__backup_file_choose(const char *target, const struct fl__backup_facts *fetched, bool is_disputed,
                             struct fl__backup_place *out)
 {
-    struct fl__backup_summary beside;
+    struct fl__backup_facts beside;
     struct stat about;
     bool is_backup;
     out->objection = examine(target, fetched, &out->existing, &out->has_existing);
-    out->is_unchanged =
-        out->objection == NULL && out->has_existing && is_same_state(&out->existing.head, &fetched->head);
+    out->is_unchanged = out->objection == NULL && out->has_existing &&
+                        fl__backup_is_same_state(&out->existing.head, &fetched->head);
     if (out->objection == NULL && out->has_existing && !out->is_unchanged && is_disputed)
         out->objection = "the nodes have different data, and the new backup may have the wrong one";
     if (out->objection == NULL) {
@@ -123,14 +113,14 @@ void fl__backup_file_choose(const char *target, const struct fl__backup_summary 
 
 /* ----------------------------------------------------------------------------------------------- messages */
 
-static void say_summary(const char *label, const char *path, const struct fl__backup_summary *summary)
+static void say_summary(const char *label, const char *path, const struct fl__backup_facts *summary)
 {
     char cluster[33], date[40], index[32], keys[32];
+    const uint64_t count = summary->has_keys ? summary->contents.keys : 0;
     fl__cluster_id_text(summary->head.cluster_id, cluster);
     fl__date_text(summary->head.wall_us, date, sizeof date);
-    fl__say_fact(label, "%s: %s key%s, as of %s, entry %s of cluster %.8s", path,
-                 fl__grouped(summary->keys, keys), summary->keys == 1 ? "" : "s", date,
-                 fl__grouped(summary->head.index, index), cluster);
+    fl__say_fact(label, "%s: %s key%s, as of %s, entry %s of cluster %.8s", path, fl__grouped(count, keys),
+                 count == 1 ? "" : "s", date, fl__grouped(summary->head.index, index), cluster);
 }
 
 /* The new backup is an older state of the same log: it comes from nodes that have been away. */
@@ -140,7 +130,7 @@ static bool is_behind(const struct fl_backup *existing, const struct fl_backup *
            existing->lineage == fetched->lineage && fetched->index < existing->index;
 }
 
-void fl__backup_file_say_kept(const char *target, const struct fl__backup_summary *fetched,
+void fl__backup_file_say_kept(const char *target, const struct fl__backup_facts *fetched,
                               const struct fl__backup_place *place)
 {
     char from[FL__WORD_SIZE], to[FL__WORD_SIZE];

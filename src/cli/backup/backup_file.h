@@ -5,21 +5,13 @@
 #ifndef FL_CLI_BACKUP_BACKUP_FILE_H
 #define FL_CLI_BACKUP_BACKUP_FILE_H
 
-#include <fairlead/backup.h>
+#include "cli/backup/input.h"
 
-struct fl__backup_facts;
-
-/* A backup, as far as it matters for the decision whether one may replace another. */
-struct fl__backup_summary {
-    struct fl_backup head;
-    uint64_t keys; /* 0 also if all of them are change feeds, as after FLUSHALL. */
-};
-
-struct fl__backup_summary fl__backup_summarize(const struct fl__backup_facts *facts);
-
+/* Whether both are backups of the same entry, with the same content. */
+bool fl__backup_is_same_state(const struct fl_backup *one, const struct fl_backup *other);
 /* Why the backup `fetched` must not replace `existing`, in words about the latter; NULL: it may. */
-const char *fl__backup_file_objection(const struct fl__backup_summary *existing,
-                                      const struct fl__backup_summary *fetched);
+const char *fl__backup_file_objection(const struct fl__backup_facts *existing,
+                                      const struct fl__backup_facts *fetched);
 
 /* Where a new backup goes. */
 struct fl__backup_place {
@@ -27,15 +19,15 @@ struct fl__backup_place {
     const char *objection; /* Why `path` is not the name that was asked for; NULL: it is that name. */
     bool is_unchanged;     /* The name that was asked for holds the fetched state already. */
     bool has_existing;     /* The name that was asked for holds a readable backup: */
-    struct fl__backup_summary existing;
+    struct fl__backup_facts existing;
 };
 
 /* Chooses `target`, or a name beside it if the file there has to be kept. `is_disputed`: the nodes have
  * different states, and no majority has the fetched one. The caller holds the lock of the temporary file. */
-void fl__backup_file_choose(const char *target, const struct fl__backup_summary *fetched, bool is_disputed,
+void fl__backup_file_choose(const char *target, const struct fl__backup_facts *fetched, bool is_disputed,
                             struct fl__backup_place *out);
 /* Says on stderr why `target` was kept, and what to do. */
-void fl__backup_file_say_kept(const char *target, const struct fl__backup_summary *fetched,
+void fl__backup_file_say_kept(const char *target, const struct fl__backup_facts *fetched,
                               const struct fl__backup_place *place);
 
 #endif

@@ -3,16 +3,9 @@
 
 #include "base/json.h"
 #include "cli/backup/input.h"
-#include "cli/common/settings.h"
 #include "cli/common/value.h"
 
 #include <stdio.h>
-#include <string.h>
-
-bool fl__backup_wants_json(const struct fl__settings *settings)
-{
-    return strcmp(fl__settings_text(settings, "output"), "json") == 0;
-}
 
 cJSON *fl__backup_json(const char *file, const struct fl__backup_facts *facts)
 {

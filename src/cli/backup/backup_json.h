@@ -3,12 +3,9 @@
 #define FL_CLI_BACKUP_BACKUP_JSON_H
 
 #include <cjson/cJSON.h>
-#include <stdbool.h>
 
 struct fl__backup_facts;
-struct fl__settings;
 
-bool fl__backup_wants_json(const struct fl__settings *settings);
 /* Describes a backup; only its name, if `facts` is NULL. Returns NULL without memory. */
 cJSON *fl__backup_json(const char *file, const struct fl__backup_facts *facts);
 /* Prints the object as one line, and frees it. NULL is allowed. */

@@ -3,15 +3,12 @@
 #define FL_CLI_BACKUP_COMPRESS_H
 
 #include <stdbool.h>
-#include <stddef.h>
+#include <zstd.h>
 
-struct fl__compressor;
 struct fl__part_file;
 
-/* NULL and false mean that the error was printed. */
-struct fl__compressor *fl__compressor_create(struct fl__part_file *out);
-bool fl__compressor_write(struct fl__compressor *compressor, const void *bytes, size_t size);
-bool fl__compressor_finish(struct fl__compressor *compressor);  /* Ends the frame. */
-void fl__compressor_destroy(struct fl__compressor *compressor); /* NULL is allowed. */
+/* Compresses the next bytes into `out`; `is_last` ends the frame. *zstd is NULL before the first call, and the
+ * caller frees it with ZSTD_freeCCtx(). False: the error was printed. */
+bool fl__compress(ZSTD_CCtx **zstd, struct fl__part_file *out, const void *bytes, size_t size, bool is_last);
 
 #endif

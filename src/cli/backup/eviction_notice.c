@@ -15,25 +15,17 @@ static bool evicts(const char *policy)
     return strcasecmp(policy, "noeviction") != 0;
 }
 
-void fl__eviction_notice_print(const char *prefix, const struct fl_server_contents *contents)
+void fl__eviction_notice_print(const char *prefix, const struct fl_server_contents *contents,
+                               const struct fl__settings *serve)
 {
+    const char *option = serve != NULL ? fl__settings_text(serve, "maxmemory-policy") : NULL;
     if (evicts(contents->policy))
-        printf("%smaxmemory-policy %s, maxmemory-databases %s: keys above maxmemory are evicted\n", prefix,
-               contents->policy, contents->evicted_databases);
+        printf("%smaxmemory-policy %s, maxmemory-databases %s%s\n", prefix, contents->policy,
+               contents->evicted_databases,
+               option != NULL && !evicts(option) ? ", but the option sets noeviction: no key is evicted"
+                                                 : ": keys above maxmemory are evicted");
     else
         printf("%smaxmemory-policy noeviction: no key is evicted\n", prefix);
-}
-
-void fl__eviction_notice_print_restored(const char *prefix, const struct fl_server_contents *contents,
-                                        const struct fl__settings *serve)
-{
-    const char *option = fl__settings_text(serve, "maxmemory-policy");
-    if (evicts(contents->policy) && option != NULL && !evicts(option))
-        printf(
-            "%smaxmemory-policy %s, maxmemory-databases %s, but the option sets noeviction: no key is evicted\n",
-            prefix, contents->policy, contents->evicted_databases);
-    else
-        fl__eviction_notice_print(prefix, contents);
 }
 
 bool fl__eviction_notice_warn(const struct fl_server_contents *contents, const struct fl__settings *serve)

@@ -8,11 +8,10 @@
 struct fl__settings;
 struct fl_server_contents;
 
-/* Prints a line with the policy on stdout, after `prefix`. */
-void fl__eviction_notice_print(const char *prefix, const struct fl_server_contents *contents);
-/* The same for a restore, whose options of `serve` may turn eviction off. */
-void fl__eviction_notice_print_restored(const char *prefix, const struct fl_server_contents *contents,
-                                        const struct fl__settings *serve);
+/* Prints a line with the policy on stdout, after `prefix`. The options `serve` of a restore may turn eviction
+ * off; NULL: there are none. */
+void fl__eviction_notice_print(const char *prefix, const struct fl_server_contents *contents,
+                               const struct fl__settings *serve);
 /* Warns on stderr, and returns true, if a node with these options may evict some of the keys at its start. */
 bool fl__eviction_notice_warn(const struct fl_server_contents *contents, const struct fl__settings *serve);
 

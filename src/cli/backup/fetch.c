@@ -165,9 +165,7 @@ int fl__backup_stream(struct fl__survey *survey, const struct fl__asker *asker,
     struct fl__nodes nodes;
     struct fl__fetch fetch = {.nodes = &nodes, .reader = reader};
     fl__nodes_init(&nodes, survey, asker);
-    int code = fl__snapshot_take(&nodes);
-    if (code == FL__EXIT_NO_QUORUM)
-        (void)fl__snapshot_say_no_leader(&nodes);
+    int code = fl__snapshot_take(&nodes, true);
     if (code == FL__EXIT_OK && !fl__fetch_state(&fetch))
         code = FL__EXIT_REFUSED;
     if (code == FL__EXIT_OK) {

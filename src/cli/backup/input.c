@@ -285,10 +285,9 @@ int fl__backup_input_examine(struct fl__backup_input *input, const struct fl_ser
     out->stored_size = input->stored_size;
     out->is_compressed = input->unpack != NULL;
     const int error = fl_server_backup(input->io, input->name, how, &out->head, &out->contents, report);
-    if (error != FL_OK)
-        return error;
-    return fl__backup_has_only_feeds(input->io, input->name, out->contents.keys, &out->has_only_feeds,
-                                     report);
+    return error != FL_OK
+               ? error
+               : fl__backup_has_keys(input->io, input->name, out->contents.keys, &out->has_keys, report);
 }
 
 int fl__backup_examine_file(const char *path, const struct fl_server_examination *how,

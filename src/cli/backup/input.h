@@ -16,7 +16,7 @@ struct fl__backup_facts {
     struct fl_server_contents contents;
     uint64_t stored_size; /* Of the file as it is. */
     bool is_compressed;
-    bool has_only_feeds; /* All of its keys are change feeds, which outlive FLUSHALL. */
+    bool has_keys; /* Other ones than change feeds, which outlive FLUSHALL. */
 };
 
 /* Opens `path`; "-" is stdin. A pipe is first read to its end, into a file without a name in the directory

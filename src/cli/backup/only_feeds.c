@@ -29,19 +29,19 @@ static int count_feeds(void *context, const void *data, size_t size)
     }
 }
 
-int fl__backup_has_only_feeds(struct fl_io *io, const char *path, uint64_t keys, bool *out,
-                              struct fl_error_report *report)
+int fl__backup_has_keys(struct fl_io *io, const char *path, uint64_t keys, bool *out,
+                        struct fl_error_report *report)
 {
     struct counting counting = {.feeds = 0};
     struct fl_backup head;
-    *out = false;
+    *out = keys > 0;
     if (keys == 0 || keys > FL__FEEDS_MAX)
         return FL_OK;
     fl__snapshot_parser_begin(&counting.parser, true);
     counting.parser.streams_elements = true;
     const int error = fl_backup_read(io, path, &head, count_feeds, &counting, report);
     fl__snapshot_parser_release(&counting.parser);
-    *out = counting.feeds == keys;
+    *out = counting.feeds != keys;
     if (error == FL_OK || counting.has_other_key)
         return FL_OK;
     if (report->error == FL_OK) {

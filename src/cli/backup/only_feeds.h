@@ -6,8 +6,8 @@
 
 #include <fairlead/backup.h>
 
-/* `keys` is the number of keys in the backup. *out is false if that is 0. Errors as for fl_backup_read(). */
-FL_MUST_USE int fl__backup_has_only_feeds(struct fl_io *io, const char *path, uint64_t keys, bool *out,
-                                          struct fl_error_report *report);
+/* Sets *out if one of the backup's `keys` keys is no change feed. Errors as for fl_backup_read(). */
+FL_MUST_USE int fl__backup_has_keys(struct fl_io *io, const char *path, uint64_t keys, bool *out,
+                                    struct fl_error_report *report);
 
 #endif

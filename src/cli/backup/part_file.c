@@ -92,15 +92,20 @@ bool fl__part_file_open(struct fl__part_file *part, const char *target)
     return part->is_open || say_failed(part, "written");
 }
 
-bool fl__part_file_write(struct fl__part_file *part, const void *bytes, size_t size)
+bool fl__write_all(int file, const char *bytes, size_t size)
 {
     for (size_t done = 0; done < size;) {
-        const ssize_t written = write(part->file, (const char *)bytes + done, size - done);
+        const ssize_t written = write(file, bytes + done, size - done);
         if (written < 0 && errno != EINTR)
-            return say_failed(part, "written");
+            return false;
         done += written > 0 ? (size_t)written : 0;
     }
     return true;
+}
+
+bool fl__part_file_write(struct fl__part_file *part, const void *bytes, size_t size)
+{
+    return fl__write_all(part->file, bytes, size) || say_failed(part, "written");
 }
 
 bool fl__part_file_sync(struct fl__part_file *part)

@@ -252,38 +252,31 @@ static int recover(struct recovering *recovering, struct fl_io *io)
 static int run_recover(const struct fl__command_line *call)
 {
     const char *directories = fl__settings_text(&call->settings, "dir");
-    if (directories == NULL) {
-        fl__say_error(FL__CODE_USAGE, "`recover` needs the data directory of a remaining node");
-        fl__say_fact("do", "add --dir PATH. First read what it does: fairlead recover --help");
-        return FL__EXIT_USAGE;
-    }
+    if (directories == NULL)
+        return fl__say_usage("`recover` needs the data directory of a remaining node",
+                             "add --dir PATH. First read what it does: fairlead recover --help");
     struct fl__start start;
     if (!fl__start_init(&start, call)) {
         fl__start_release(&start);
         return FL__EXIT_USAGE;
     }
     struct fl_io *io = fl__file_engine_create();
-    struct fl__recover_choice *choice = calloc(1, sizeof *choice);
-    struct recovering *recovering = calloc(1, sizeof *recovering);
-    int code = FL__EXIT_REFUSED;
-    if (io != NULL && choice != NULL && recovering != NULL)
-        code = fl__recover_choice_look(choice, io, directories, call->program);
+    struct fl__recover_choice choice = {.count = 0};
+    int code =
+        io != NULL ? fl__recover_choice_look(&choice, io, directories, call->program) : FL__EXIT_REFUSED;
     if (code == FL__EXIT_OK) {
-        *recovering = (struct recovering){.call = call,
-                                          .choice = choice,
-                                          .start = &start,
-                                          .directory = choice->list[choice->best].directory,
-                                          .local.lock = -1};
-        code = recover(recovering, io);
-        fl__cluster_close(&recovering->local);
+        struct recovering recovering = {.call = call,
+                                        .choice = &choice,
+                                        .start = &start,
+                                        .directory = choice.list[choice.best].directory,
+                                        .local.lock = -1};
+        code = recover(&recovering, io);
+        fl__cluster_close(&recovering.local);
     }
-    if (choice != NULL)
-        fl__recover_choice_release(choice);
+    fl__recover_choice_release(&choice);
     if (io != NULL)
         fl_io_uv_destroy(io);
     fl__start_release(&start);
-    free(choice);
-    free(recovering);
     return code;
 }
 

@@ -13,7 +13,6 @@
 #include "cli/local/cluster.h"
 #include "cli/local/retired_nodes.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -32,14 +31,6 @@ static bool add(struct fl__recover_choice *choice, const char *directory, size_t
     return true;
 }
 
-static bool is_there(const char *directory, const char *file)
-{
-    char *path = NULL;
-    bool is = asprintf(&path, "%s/%s", directory, file) > 0 && access(path, F_OK) == 0;
-    free(path);
-    return is;
-}
-
 /* The nodes of a local cluster that have any data. */
 static int add_local(struct fl__recover_choice *choice, const char *directory, const char *program)
 {
@@ -50,7 +41,7 @@ static int add_local(struct fl__recover_choice *choice, const char *directory, c
     for (unsigned k = 0; code == FL__EXIT_OK && k < cluster.count; k++) {
         char *path = NULL;
         bool good = asprintf(&path, "%s/%s", directory, cluster.nodes[k].name) > 0;
-        if (good && is_there(path, "identity"))
+        if (good && fl__directory_has(path, "identity"))
             good = add(choice, path, strlen(path));
         code = good ? FL__EXIT_OK : FL__EXIT_REFUSED;
         free(path);
@@ -66,7 +57,7 @@ static int add_local(struct fl__recover_choice *choice, const char *directory, c
 
 static int collect(struct fl__recover_choice *choice, const char *directories, const char *program)
 {
-    if (strchr(directories, '\n') == NULL && is_there(directories, FL__STATE_FILE))
+    if (strchr(directories, '\n') == NULL && fl__directory_has(directories, FL__STATE_FILE))
         return add_local(choice, directories, program);
     while (*directories != '\0') {
         size_t size = strcspn(directories, "\n");
@@ -160,7 +151,6 @@ int fl__recover_choice_look(struct fl__recover_choice *choice, struct fl_io *io,
                             const char *program)
 {
     uint8_t unused[16];
-    memset(choice, 0, sizeof *choice);
     int code = collect(choice, directories, program);
     for (unsigned k = 0; k < choice->count && code == FL__EXIT_OK; k++) {
         struct fl__recover_candidate *found = &choice->list[k];

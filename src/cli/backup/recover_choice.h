@@ -19,7 +19,7 @@ struct fl__recover_choice {
 };
 
 /* Reads the directories, a line each; that of a local cluster stands for all its nodes. Returns an fl__exit
- * other than 0, having said why, if none of them is to be recovered. */
+ * other than 0, having said why, if none of them is to be recovered. `choice` begins as zeros. */
 int fl__recover_choice_look(struct fl__recover_choice *choice, struct fl_io *io, const char *directories,
                             const char *program);
 void fl__recover_choice_release(struct fl__recover_choice *choice);

@@ -7,6 +7,7 @@
 #include "cli/backup/verify.h"
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
+#include "cli/common/json.h"
 #include "cli/common/message.h"
 #include "cli/common/ownership.h"
 #include "cli/common/settings.h"
@@ -19,7 +20,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 struct restoring {
     struct fl_beginning beginning;
@@ -124,7 +124,7 @@ static void say_restored(const struct restoring *restoring, const struct fl_back
            "         if the password of that time is lost, start this node, and before the others:\n"
            "         %s reset-password --dir %s --password-file FILE\n",
            restoring->start.program, fl__shell_word(restoring->start.directory, word, sizeof word));
-    fl__eviction_notice_print_restored("  policy ", contents, &restoring->start.serve.settings);
+    fl__eviction_notice_print("  policy ", contents, &restoring->start.serve.settings);
     fl__start_print_level();
     fl__start_print_notes(&restoring->start);
     if (own != NULL)
@@ -218,7 +218,7 @@ static int restore(const struct fl__command_line *call, struct fl__backup_input 
     fl__eviction_notice_warn(&facts.contents, &restoring->start.serve.settings);
     restoring->start.directory = restoring->beginning.directory;
     restoring->start.self = *self_of(restoring);
-    if (fl__backup_wants_json(&call->settings))
+    if (fl__json_is_wanted(&call->settings))
         print_restored(restoring, fl__backup_json(call->arguments[0], &facts), id);
     else
         say_restored(restoring, &facts.head, &facts.contents, id);
@@ -228,10 +228,10 @@ static int restore(const struct fl__command_line *call, struct fl__backup_input 
 bool fl__backup_is_good(const char *path, const struct fl__settings *serve, bool is_quiet)
 {
     struct fl__backup_facts facts;
-    if (!fl__backup_check_file(path, &facts))
+    if (!fl__backup_check_file(path, NULL, &facts))
         return false;
     if (!is_quiet)
-        fl__eviction_notice_print_restored("The backup brings ", &facts.contents, serve);
+        fl__eviction_notice_print("The backup brings ", &facts.contents, serve);
     if (fl__eviction_notice_warn(&facts.contents, serve))
         fputs(
             "         The nodes start now, and the backup file stays as it is. To restore it again, stop them\n"
@@ -267,43 +267,26 @@ bool fl__backup_begin(const char *path, const char *directory, const char *name,
     return result == FL_OK;
 }
 
-/* In there it would be nobody's: `up` does not look for it, and `serve` refuses the directory. */
-static bool is_local_cluster(const char *directory)
-{
-    char *path = NULL;
-    bool is = asprintf(&path, "%s/" FL__STATE_FILE, directory) > 0 && access(path, F_OK) == 0;
-    free(path);
-    if (!is)
-        return false;
-    fl__say_error(FL__CODE_NOT_A_CLUSTER, "%s contains a local cluster, not the data of one node", directory);
-    fl__say_fact("do", "name a new directory: --dir PATH");
-    return true;
-}
-
 static int run_backup_restore(const struct fl__command_line *call)
 {
     const char *directory = fl__settings_text(&call->settings, "dir");
-    if (directory == NULL) {
-        fl__say_error(FL__CODE_USAGE, "`backup restore` needs a directory for the new node's data");
-        fl__say_fact("do", "add --dir PATH: a directory that no node uses, or a new one");
-        return FL__EXIT_USAGE;
+    if (directory == NULL)
+        return fl__say_usage("`backup restore` needs a directory for the new node's data",
+                             "add --dir PATH: a directory that no node uses, or a new one");
+    if (fl__directory_has(directory, FL__STATE_FILE)) { /* Neither `up` nor `serve` would start the node. */
+        fl__say_error(FL__CODE_NOT_A_CLUSTER, "%s contains a local cluster, not the data of one node",
+                      directory);
+        fl__say_fact("do", "name a new directory: --dir PATH");
+        return FL__EXIT_REFUSED;
     }
-    if (is_local_cluster(directory))
-        return FL__EXIT_REFUSED;
-    struct restoring *restoring = calloc(1, sizeof *restoring);
-    if (restoring == NULL)
-        return FL__EXIT_REFUSED;
-    const bool is_read =
-        fl__start_init(&restoring->start, call) && choose_members(&call->settings, restoring);
-    int code = is_read ? FL__EXIT_OK : FL__EXIT_USAGE;
-    if (code == FL__EXIT_OK) {
-        restoring->beginning.directory = directory;
+    struct restoring restoring = {.beginning.directory = directory};
+    int code = FL__EXIT_USAGE;
+    if (fl__start_init(&restoring.start, call) && choose_members(&call->settings, &restoring)) {
         struct fl__backup_input *input = fl__backup_open_input(call->arguments[0], directory);
-        code = input != NULL ? restore(call, input, restoring) : FL__EXIT_REFUSED;
+        code = input != NULL ? restore(call, input, &restoring) : FL__EXIT_REFUSED;
         fl__backup_input_close(input);
     }
-    fl__start_release(&restoring->start);
-    free(restoring);
+    fl__start_release(&restoring.start);
     return code;
 }
 

@@ -2,7 +2,6 @@
 #include "cli/backup/rotation.h"
 
 #include "cli/backup/backup_file.h"
-#include "cli/backup/input.h"
 #include "cli/backup/part_file.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
@@ -85,7 +84,7 @@ static bool holds_state(const char *path, const struct fl_backup *head)
     struct fl__backup_facts found;
     struct fl_error_report report;
     return fl__backup_examine_file(path, &whole, &found, &report) == FL_OK &&
-           found.head.index == head->index && memcmp(found.head.id, head->id, sizeof head->id) == 0;
+           fl__backup_is_same_state(&found.head, head);
 }
 
 char *fl__rotation_choose(const char *directory, const struct fl__backup_facts *fresh, bool is_disputed,
@@ -143,18 +142,13 @@ bool fl__rotation_list(struct fl__rotation *rotation, const char *path)
     return is_listed;
 }
 
-void fl__rotation_release(struct fl__rotation *rotation)
-{
-    free(rotation->files);
-}
-
 /* ----------------------------------------------------------------------------------------------- deciding */
 
 enum fl__rotation_kind fl__rotation_judge(const char *name, const struct fl_backup *found,
                                           const struct fl_backup *fresh)
 {
     /* The number of keys is the plan's concern. */
-    const struct fl__backup_summary before = {.head = *found}, after = {.head = *fresh};
+    const struct fl__backup_facts before = {.head = *found}, after = {.head = *fresh};
     char stem[STEM_SIZE];
     write_stem(found, stem);
     if (strncmp(name, stem, strlen(stem)) != 0 || !is_ending(name + strlen(stem)))
@@ -213,7 +207,7 @@ static void examine(const char *directory, struct fl__rotation_file *file, const
     if (error == FL_OK) {
         file->kind = fl__rotation_judge(file->name, &found.head, fresh != NULL ? fresh : &found.head);
         file->index = found.head.index;
-        file->has_keys = file->kind == FL__ROTATION_OWN && fl__backup_summarize(&found).keys > 0;
+        file->has_keys = file->kind == FL__ROTATION_OWN && found.has_keys;
     } else if (error != FL_ENOENT) {
         file->kind = FL__ROTATION_UNUSABLE;
         fprintf(stderr, "warning: %.*s\n", (int)strcspn(report.text, "\n"), report.text);
@@ -254,7 +248,7 @@ static void say_kept(const struct fl__rotation *rotation, const struct fl__backu
     if (foreign > 0)
         fprintf(stderr, "  %s also has %zu backup%s of another cluster: see --remove-cluster\n",
                 rotation->directory, foreign, foreign == 1 ? "" : "s");
-    const bool is_empty = fl__backup_summarize(fresh).keys == 0;
+    const bool is_empty = !fresh->has_keys;
     for (size_t k = 0; k < rotation->count && is_empty; k++) {
         if (rotation->files[k].kind == FL__ROTATION_OWN && rotation->files[k].has_keys) {
             fprintf(stderr, "  the new backup has no keys, so it displaces no backup that has some\n");
@@ -290,17 +284,6 @@ bool fl__rotation_run(struct fl__rotation *rotation, const struct fl__backup_fac
 
 /* ----------------------------------------------------------------------------------------- other clusters */
 
-static bool has_backup_with_keys(struct fl__rotation *rotation, const char *cluster_id)
-{
-    for (size_t k = 0; k < rotation->count; k++) {
-        if (is_named_after(&rotation->files[k], cluster_id))
-            examine(rotation->directory, &rotation->files[k], NULL);
-        if (is_named_after(&rotation->files[k], cluster_id) && rotation->files[k].has_keys)
-            return true;
-    }
-    return false;
-}
-
 bool fl__rotation_remove_cluster(struct fl__rotation *rotation, const char *former_id, const char *own_id)
 {
     if (!fl__rotation_list(rotation, NULL))
@@ -310,7 +293,13 @@ bool fl__rotation_remove_cluster(struct fl__rotation *rotation, const char *form
             examine(rotation->directory, &rotation->files[k], NULL);
     if (count_kind(rotation, FL__ROTATION_IGNORED) == rotation->count)
         return true;
-    bool has_better = has_backup_with_keys(rotation, own_id);
+    bool has_better = false;
+    for (size_t k = 0; k < rotation->count && !has_better; k++) {
+        if (!is_named_after(&rotation->files[k], own_id))
+            continue;
+        examine(rotation->directory, &rotation->files[k], NULL);
+        has_better = rotation->files[k].has_keys;
+    }
     qsort(rotation->files, rotation->count, sizeof *rotation->files, compare_files);
     for (size_t k = 0; k < rotation->count; k++) {
         struct fl__rotation_file *file = &rotation->files[k];
@@ -340,5 +329,5 @@ void fl__rotation_say_others(const char *directory, const char *own_id)
     if (other_id != NULL)
         fl__say_fact("or", "if you no longer need those of cluster %.8s, add --remove-cluster %.8s", other_id,
                      other_id);
-    fl__rotation_release(&rotation);
+    free(rotation.files);
 }

@@ -5,9 +5,9 @@
  * DATE is that of the state, as in 20261226T030001Z. CLUSTER is the beginning of the cluster id, and INDEX
  * the last entry. NUMBER, from 2 on, appears only if another file has the name.
  *
- * Rotation removes a file only if it has the name that its content gives, is intact, and holds an earlier state of
- * the new backup's log; and only if enough later backups of that log are intact too. The order is that of the
- * log, so no clock matters. Decision 087 has the reasons. */
+ * Rotation removes a file only if it has the name that its content gives, is intact, and holds an earlier
+ * state of the new backup's log; and only if enough later backups of that log are intact too. The order is
+ * that of the log, so no clock matters. Decision 087 has the reasons. */
 #ifndef FL_CLI_BACKUP_ROTATION_H
 #define FL_CLI_BACKUP_ROTATION_H
 
@@ -36,7 +36,7 @@ struct fl__rotation_file {
 /* The regular files of a directory whose names have the form above, without the disputed ones. */
 struct fl__rotation {
     const char *directory;
-    struct fl__rotation_file *files;
+    struct fl__rotation_file *files; /* The owner frees them. */
     size_t count;
 };
 
@@ -46,8 +46,8 @@ char *fl__rotation_prepare(const char *directory, const char *cluster_id);
 /* The path for a new backup, to be freed; NULL: no memory. *is_there: it holds that state already. */
 char *fl__rotation_choose(const char *directory, const struct fl__backup_facts *fresh, bool is_disputed,
                           bool *is_there);
-/* Lists the directory, and adds the file `path` unless that is NULL. The caller holds the lock of the temporary
- * file, so no later run's backup is among them. False: the error was printed. */
+/* Lists the directory, and adds the file `path` unless that is NULL. The caller holds the lock of the
+ * temporary file, so no later run's backup is among them. False: the error was printed. */
 bool fl__rotation_list(struct fl__rotation *rotation, const char *path);
 /* Reads the listed files, and removes the surplus ones. False: something needs attention, and was printed. */
 bool fl__rotation_run(struct fl__rotation *rotation, const struct fl__backup_facts *fresh, uint64_t keep);
@@ -56,7 +56,6 @@ bool fl__rotation_run(struct fl__rotation *rotation, const struct fl__backup_fac
 bool fl__rotation_remove_cluster(struct fl__rotation *rotation, const char *former_id, const char *own_id);
 /* Adds to an error about a full disk: the backups of other clusters, and how to remove them. */
 void fl__rotation_say_others(const char *directory, const char *own_id);
-void fl__rotation_release(struct fl__rotation *rotation);
 
 /* The steps of a run that use no file. The first one judges an intact backup. */
 enum fl__rotation_kind fl__rotation_judge(const char *name, const struct fl_backup *found,

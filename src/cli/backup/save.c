@@ -9,7 +9,6 @@
 #include "cli/backup/backup_json.h"
 #include "cli/backup/compress.h"
 #include "cli/backup/fetch.h"
-#include "cli/backup/input.h"
 #include "cli/backup/nodes.h"
 #include "cli/backup/part_file.h"
 #include "cli/backup/record.h"
@@ -17,11 +16,11 @@
 #include "cli/backup/snapshot.h"
 #include "cli/backup/verify.h"
 #include "cli/common/cli.h"
+#include "cli/common/json.h"
 #include "cli/common/message.h"
 #include "cli/common/shared_options.h"
 #include "cli/common/value.h"
 #include "cli/common/verb.h"
-#include "cli/query/progress.h"
 #include "cli/query/succession.h"
 
 #include <libgen.h>
@@ -42,14 +41,13 @@ struct saving {
     bool has_rival;   /* This cluster has a successor, or is one beside a predecessor that still serves. */
     struct fl__fetch fetch;
     struct fl__part_file part;
-    struct fl__compressor *compressor; /* NULL: the backup is plain. */
+    ZSTD_CCtx *zstd;
     struct fl__backup_facts facts;
-    struct fl__backup_summary fetched;
     struct fl__backup_place place;
     struct fl__rotation rotation; /* Empty: no file is to be removed. */
     struct fl__rotation former;   /* The files that --remove-cluster has looked at. */
-    struct fl__progress progress;
-    fl_time_us asked_at, began_at; /* With the snapshot, and with the copy. */
+    struct fl__backup_progress progress;
+    fl_time_us asked_at;
 };
 
 static bool is_for_stdout(const struct saving *saving)
@@ -81,28 +79,22 @@ static bool open_output(struct saving *saving)
         return false;
     const bool is_open = fl__part_file_open(&saving->part, name != NULL ? name : saving->target);
     free(name);
-    if (!is_open || !fl__settings_flag(saving->settings, "compress"))
-        return is_open;
-    saving->compressor = fl__compressor_create(&saving->part);
-    return saving->compressor != NULL;
+    return is_open;
 }
 
-static bool put(struct saving *saving, const char *bytes, size_t size)
+static bool put(struct saving *saving, const char *bytes, size_t size, bool is_last)
 {
-    return saving->compressor != NULL ? fl__compressor_write(saving->compressor, bytes, size)
-                                      : fl__part_file_write(&saving->part, bytes, size);
+    return fl__settings_flag(saving->settings, "compress")
+               ? fl__compress(&saving->zstd, &saving->part, bytes, size, is_last)
+               : fl__part_file_write(&saving->part, bytes, size);
 }
 
 static bool take_state(void *context, const char *bytes, size_t size, uint64_t total)
 {
     struct saving *saving = context;
-    const struct fl__job job = {.kind = "backup",
-                                .done = saving->fetch.done + size,
-                                .size = total,
-                                .time_us = fl__now() - saving->began_at};
     if (!is_for_stdout(saving))
-        fl__progress_tell(&saving->progress, &job);
-    return put(saving, bytes, size);
+        fl__backup_show_progress(&saving->progress, saving->fetch.done + size, total);
+    return put(saving, bytes, size, false);
 }
 
 static bool have_diverged(const struct fl__survey *survey)
@@ -118,16 +110,15 @@ static bool copy(struct saving *saving)
     static const char zeros[4096];
     struct fl__fetch *fetch = &saving->fetch;
     *fetch = (struct fl__fetch){.nodes = &saving->nodes, .reader = {take_state, saving}};
-    saving->began_at = fl__now();
+    saving->progress = (struct fl__backup_progress){.kind = "backup", .began_at = fl__now()};
     const bool is_fetched = fl__fetch_state(fetch);
     /* A snapshot that only one node has must not displace others while the nodes are known to differ. */
     saving->is_disputed =
         fetch->is_disputed || (saving->directory != NULL && fetch->is_alone && have_diverged(saving->survey));
-    fl__progress_end(&saving->progress);
-    return is_fetched && put(saving, zeros, (size_t)(fl_backup_head_at(fetch->size) - fetch->size)) &&
-           put(saving, fetch->head.bytes, fetch->head.size) &&
-           put(saving, fetch->head.bytes, fetch->head.size) &&
-           (saving->compressor == NULL || fl__compressor_finish(saving->compressor));
+    fl__progress_end(&saving->progress.line);
+    return is_fetched && put(saving, zeros, (size_t)(fl_backup_head_at(fetch->size) - fetch->size), false) &&
+           put(saving, fetch->head.bytes, fetch->head.size, false) &&
+           put(saving, fetch->head.bytes, fetch->head.size, true);
 }
 
 /* ------------------------------------------------------------------------------------------------- naming */
@@ -150,8 +141,7 @@ static void keep_rights(const struct saving *saving)
 
 static bool name_file(struct saving *saving)
 {
-    saving->fetched = fl__backup_summarize(&saving->facts);
-    fl__backup_file_choose(saving->target, &saving->fetched, saving->is_disputed, &saving->place);
+    fl__backup_file_choose(saving->target, &saving->facts, saving->is_disputed, &saving->place);
     if (saving->place.path != NULL)
         keep_rights(saving);
     return fl__part_file_rename(&saving->part, saving->place.path, true);
@@ -179,7 +169,8 @@ static bool name_in_directory(struct saving *saving)
 /* Gives the file its name once it is known to be good. */
 static bool finish(struct saving *saving)
 {
-    return fl__part_file_sync(&saving->part) && fl__backup_check_file(saving->part.path, &saving->facts) &&
+    return fl__part_file_sync(&saving->part) &&
+           fl__backup_check_file(saving->part.path, NULL, &saving->facts) &&
            (saving->directory != NULL ? name_in_directory(saving) : name_file(saving));
 }
 
@@ -209,7 +200,7 @@ static void say_doubts(const struct saving *saving)
     if (saving->place.is_unchanged)
         fprintf(stderr, "  %s held this snapshot already: the backup is not a new one\n", saving->place.path);
     if (saving->place.objection != NULL)
-        fl__backup_file_say_kept(saving->target, &saving->fetched, &saving->place);
+        fl__backup_file_say_kept(saving->target, &saving->facts, &saving->place);
     if (saving->keep > 0 && !may_remove(saving))
         fprintf(stderr, "  so no older backup was removed\n");
 }
@@ -252,7 +243,7 @@ static void print_saved(const struct saving *saving)
 /* A backup on stdout is not recorded: nothing here knows whether it arrives. */
 static int save(struct saving *saving)
 {
-    const bool is_json = fl__backup_wants_json(saving->settings);
+    const bool is_json = fl__json_is_wanted(saving->settings);
     if (!copy(saving) || (!is_for_stdout(saving) && !finish(saving)))
         return FL__EXIT_REFUSED;
     if (!is_json && !is_for_stdout(saving))
@@ -272,15 +263,8 @@ static int save(struct saving *saving)
     return is_good && is_tidy ? FL__EXIT_OK : FL__EXIT_DEGRADED;
 }
 
-static int refuse_usage(const char *problem, const char *remedy)
-{
-    fl__say_error(FL__CODE_USAGE, "%s", problem);
-    fl__say_fact("do", "%s", remedy);
-    return FL__EXIT_USAGE;
-}
-
 /* A stopped node serves no snapshot. Its copy has a new cluster id, and no old member dials it. */
-static int refuse_stopped(const struct fl__survey *survey, const char *program)
+static int refuse_stopped(const struct fl__survey *survey)
 {
     char text[FL__SUCCESSION_TEXT_SIZE];
     fl__say_error(FL__CODE_SUCCESSOR,
@@ -290,9 +274,9 @@ static int refuse_stopped(const struct fl__survey *survey, const char *program)
     fl__say_fact(
         "or",
         "to back up the old one, stop its node with the most complete log, and copy the directory to COPY. Then, with free ports:");
-    fl__say_fact("", "%s recover --dir COPY --yes", program);
-    fl__say_fact("", "%s serve --dir COPY --listen 127.0.0.1:7690 --peer 127.0.0.1:7691 --web off", program);
-    fl__say_fact("", "%s backup save old.backup --node 127.0.0.1:7690", program);
+    fl__say_fact("", "fairlead recover --dir COPY --yes");
+    fl__say_fact("", "fairlead serve --dir COPY --listen 127.0.0.1:7690 --peer 127.0.0.1:7691 --web off");
+    fl__say_fact("", "fairlead backup save old.backup --node 127.0.0.1:7690");
     return FL__EXIT_REFUSED;
 }
 
@@ -307,23 +291,23 @@ static bool remove_former(struct saving *saving, const char *former_id)
 }
 
 /* The lock is taken before the snapshot, so the backups of two runs arrive in the order of the log. */
-static int run_steps(struct saving *saving, const char *program)
+static int run_steps(struct saving *saving)
 {
     const struct fl__view *witness = fl__succession_find(saving->survey);
     const bool is_led = fl__nodes_choose(&saving->nodes) < saving->nodes.count;
     if (witness != NULL && !is_led && !fl__succession_both_serve(saving->survey, witness))
-        return refuse_stopped(saving->survey, program);
+        return refuse_stopped(saving->survey);
     const char *former_id = fl__settings_text(saving->settings, "remove-cluster");
     if (former_id != NULL && strncmp(former_id, saving->survey->cluster_id, 8) == 0)
-        return refuse_usage("--remove-cluster names the cluster that is being backed up",
-                            "name a former cluster, or leave the option out");
+        return fl__say_usage("--remove-cluster names the cluster that is being backed up",
+                             "name a former cluster, or leave the option out");
     saving->has_rival = witness != NULL;
     /* This comes before the backup, so that a job whose backups always fail raises the alert too. */
     if (fl__settings_given(saving->settings, "max-age"))
         fl__backup_record_max_age(&saving->nodes, fl__settings_number(saving->settings, "max-age") / SECOND);
     if (!open_output(saving))
         return FL__EXIT_REFUSED;
-    int code = fl__snapshot_take(&saving->nodes);
+    int code = fl__snapshot_take(&saving->nodes, false);
     saving->has_leader = code == FL__EXIT_OK;
     if (code != FL__EXIT_OK && code != FL__EXIT_NO_QUORUM)
         return code;
@@ -346,19 +330,19 @@ static int act(struct fl__survey *survey, const struct fl__asker *asker, const s
         .target = call->argument_count > 0 && !names_stdout(call) ? call->arguments[0] : NULL,
         .directory = fl__settings_text(settings, "into"),
         .keep = fl__settings_given(settings, "keep") ? fl__settings_number(settings, "keep") : 0,
-        .part = {.noun = "backup", .progress = &saving.progress},
+        .part = {.noun = "backup", .progress = &saving.progress.line},
         .asked_at = fl__now()};
     saving.rotation.directory = saving.former.directory = saving.directory;
     fl__nodes_init(&saving.nodes, survey, asker);
-    const int code = run_steps(&saving, call->program);
+    const int code = run_steps(&saving);
     if (saving.part.is_full && saving.directory != NULL)
         fl__rotation_say_others(saving.directory, survey->cluster_id);
-    fl__compressor_destroy(saving.compressor);
+    ZSTD_freeCCtx(saving.zstd);
     fl__part_file_close(&saving.part);
     fl__draft_release(&saving.fetch.head);
     fl__nodes_release(&saving.nodes);
-    fl__rotation_release(&saving.rotation);
-    fl__rotation_release(&saving.former);
+    free(saving.rotation.files);
+    free(saving.former.files);
     free(saving.place.path);
     return code;
 }
@@ -377,25 +361,23 @@ static int run_backup_save(const struct fl__command_line *call)
     const bool has_directory = fl__settings_given(&call->settings, "into");
     const char *former_id = fl__settings_text(&call->settings, "remove-cluster");
     if (has_directory == (call->argument_count > 0))
-        return refuse_usage(has_directory ? "`backup save` takes FILE or --into, not both"
-                                          : "`backup save` needs FILE, or --into DIR",
-                            "name a file, or - for stdout; or a directory: --into DIR --keep 7");
+        return fl__say_usage(has_directory ? "`backup save` takes FILE or --into, not both"
+                                           : "`backup save` needs FILE, or --into DIR",
+                             "name a file, or - for stdout; or a directory: --into DIR --keep 7");
     if (!has_directory && fl__settings_given(&call->settings, "keep"))
-        return refuse_usage("--keep counts the backups in a directory", "replace FILE by --into DIR");
+        return fl__say_usage("--keep counts the backups in a directory", "replace FILE by --into DIR");
     if (former_id != NULL && (!has_directory || strspn(former_id, "0123456789abcdef") < 8))
-        return refuse_usage("--remove-cluster needs --into, and the first 8 digits of a cluster id",
-                            "take them from a backup's name: fairlead-DATE-CLUSTER-ENTRY.backup");
+        return fl__say_usage("--remove-cluster needs --into, and the first 8 digits of a cluster id",
+                             "take them from a backup's name: fairlead-DATE-CLUSTER-ENTRY.backup");
     if (!is_max_age_clear(&call->settings))
-        return refuse_usage("--max-age needs a unit, and at least one second",
-                            "write it as in 90m, 26h or 8d; 0 turns the alert off");
-    if (names_stdout(call) && fl__backup_wants_json(&call->settings))
-        return refuse_usage("the backup and -o json cannot both go to stdout",
-                            "name a file, or leave out -o json");
-    if (names_stdout(call) && isatty(STDOUT_FILENO)) {
-        fl__say_error(FL__CODE_USAGE, "a backup is binary, and is not written to a terminal");
-        fl__say_fact("do", "name a file, or pipe it somewhere: %s backup save - | ...", call->program);
-        return FL__EXIT_USAGE;
-    }
+        return fl__say_usage("--max-age needs a unit, and at least one second",
+                             "write it as in 90m, 26h or 8d; 0 turns the alert off");
+    if (names_stdout(call) && fl__json_is_wanted(&call->settings))
+        return fl__say_usage("the backup and -o json cannot both go to stdout",
+                             "name a file, or leave out -o json");
+    if (names_stdout(call) && isatty(STDOUT_FILENO))
+        return fl__say_usage("a backup is binary, and is not written to a terminal",
+                             "name a file, or pipe it somewhere: fairlead backup save - | ...");
     return fl__survey_act_hastily(call, NULL, act);
 }
 

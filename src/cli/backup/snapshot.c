@@ -1,9 +1,9 @@
 /* snapshot.c - `snapshot`: has all nodes take a snapshot, and waits until they have.
  *
- * FAIRLEAD SNAPSHOT passes a read barrier, and returns the index that the node has applied then. So a snapshot
- * of a later entry has every write that was acknowledged before. Only a leader accepts the command without the
- * barrier, when its majority is slow or gone. Then a snapshot counts only if it comes after the leader's whole
- * log, and within the leader's term. Decision 087 has the reasons.
+ * FAIRLEAD SNAPSHOT passes a read barrier, and returns the index that the node has applied then. So a
+ * snapshot of a later entry has every write that was acknowledged before. Only a leader accepts the command
+ * without the barrier, when its majority is slow or gone. Then a snapshot counts only if it comes after the
+ * leader's whole log, and within the leader's term. Decision 087 has the reasons.
  *
  * A node without a leader is not waited for: it gets a snapshot from the others when it needs one. */
 #include "cli/backup/snapshot.h"
@@ -131,10 +131,17 @@ static int await(struct waiting *waiting)
     return code;
 }
 
-static int take(struct waiting *waiting)
+static int take(struct waiting *waiting, bool needs_leader)
 {
     char options[FL__REMEDY_SIZE];
     const int code = await(waiting);
+    fl__remedy_options(waiting->nodes->survey, options);
+    if (code == FL__EXIT_NO_QUORUM && needs_leader) {
+        fl__say_error(FL__CODE_NO_LEADER,
+                      "no snapshot can be taken: no working node that answers has a leader");
+        fl__say_fact("now", "%s", waiting->nodes->survey->verdict);
+        fl__say_fact("do", "fairlead doctor%s", options);
+    }
     for (unsigned k = 0; code == FL__EXIT_OK && k < waiting->nodes->count; k++) {
         if (waiting->states[k] != OPEN && waiting->states[k] != FAILED)
             continue;
@@ -147,26 +154,16 @@ static int take(struct waiting *waiting)
         } else {
             fprintf(stderr, "warning: %s has taken no snapshot, others have\n", name);
         }
-        fl__say_fact("do", "see why: fairlead events %s%s", name,
-                     fl__remedy_options(waiting->nodes->survey, options));
+        fl__say_fact("do", "see why: fairlead events %s%s", name, options);
         if (is_error)
             return FL__EXIT_REFUSED;
     }
     return code;
 }
 
-int fl__snapshot_take(struct fl__nodes *nodes)
+int fl__snapshot_take(struct fl__nodes *nodes, bool needs_leader)
 {
-    return take(&(struct waiting){.nodes = nodes, .is_one_enough = true});
-}
-
-int fl__snapshot_say_no_leader(const struct fl__nodes *nodes)
-{
-    char options[FL__REMEDY_SIZE];
-    fl__say_error(FL__CODE_NO_LEADER, "no snapshot can be taken: no working node that answers has a leader");
-    fl__say_fact("now", "%s", nodes->survey->verdict);
-    fl__say_fact("do", "fairlead doctor%s", fl__remedy_options(nodes->survey, options));
-    return FL__EXIT_NO_QUORUM;
+    return take(&(struct waiting){.nodes = nodes, .is_one_enough = true}, needs_leader);
 }
 
 static void say_success(const struct waiting *waiting, fl_time_us took)
@@ -203,11 +200,9 @@ static int act(struct fl__survey *survey, const struct fl__asker *asker, const s
     struct waiting waiting = {.nodes = &nodes};
     const fl_time_us began = fl__now();
     fl__nodes_init(&nodes, survey, asker);
-    const int code = take(&waiting);
+    const int code = take(&waiting, true);
     if (code == FL__EXIT_OK)
         say_success(&waiting, fl__now() - began);
-    if (code == FL__EXIT_NO_QUORUM)
-        (void)fl__snapshot_say_no_leader(&nodes);
     fl__nodes_release(&nodes);
     return code;
 }

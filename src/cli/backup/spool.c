@@ -1,11 +1,12 @@
 /* spool.c - copies a stream into a temporary file without a name: see spool.h. */
 #include "cli/backup/spool.h"
 
+#include "cli/backup/part_file.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -41,17 +42,6 @@ static int create_unnamed(const char *directory)
     return -1;
 }
 
-static bool write_all(int file, const char *bytes, size_t size)
-{
-    for (size_t done = 0; done < size;) {
-        const ssize_t written = write(file, bytes + done, size - done);
-        if (written < 0 && errno != EINTR)
-            return false;
-        done += written > 0 ? (size_t)written : 0;
-    }
-    return true;
-}
-
 int fl__spool(int stream, const char *start, size_t start_size, const char *directory, char *problem,
               size_t problem_size)
 {
@@ -60,10 +50,10 @@ int fl__spool(int stream, const char *start, size_t start_size, const char *dire
     (void)signal(SIGXFSZ, SIG_IGN); /* So that a limit of the file's size gives an error. */
     find_existing(directory, place);
     const int file = create_unnamed(place);
-    bool is_stored = file >= 0 && write_all(file, start, start_size);
+    bool is_stored = file >= 0 && fl__write_all(file, start, start_size);
     while (is_stored && (size > 0 || (size < 0 && errno == EINTR))) {
         size = read(stream, buffer, sizeof buffer);
-        is_stored = size <= 0 || write_all(file, buffer, (size_t)size);
+        is_stored = size <= 0 || fl__write_all(file, buffer, (size_t)size);
     }
     if (is_stored && size == 0)
         return file;

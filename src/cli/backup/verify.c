@@ -7,6 +7,7 @@
 #include "cli/backup/nodes.h"
 #include "cli/backup/record.h"
 #include "cli/common/cli.h"
+#include "cli/common/json.h"
 #include "cli/common/message.h"
 #include "cli/common/node_access.h"
 #include "cli/common/settings.h"
@@ -76,17 +77,12 @@ bool fl__backup_check(struct fl__backup_input *input, struct fl__backup_facts *o
     return result == FL_OK;
 }
 
-static bool examine_path(const char *path, const char *spool, struct fl__backup_facts *out)
+bool fl__backup_check_file(const char *path, const char *spool, struct fl__backup_facts *out)
 {
     struct fl__backup_input *input = fl__backup_open_input(path, spool);
     const bool is_good = input != NULL && fl__backup_check(input, out);
     fl__backup_input_close(input);
     return is_good;
-}
-
-bool fl__backup_check_file(const char *path, struct fl__backup_facts *out)
-{
-    return examine_path(path, NULL, out);
 }
 
 /* -------------------------------------------------------------------------------------------------- verbs */
@@ -108,7 +104,7 @@ static void print_backup(const struct fl__backup_facts *facts)
             printf("         %s in database %u\n", fl__grouped(contents->in_databases[k], keys), k);
     printf("size     %s%s%s\n", size, facts->is_compressed ? ", compressed from " : "",
            facts->is_compressed ? plain : "");
-    fl__eviction_notice_print("policy   ", contents);
+    fl__eviction_notice_print("policy   ", contents, NULL);
     for (uint32_t k = 0; k < backup->member_count; k++)
         printf("%-8s %s  %s\n", k == 0 ? "members" : "", backup->members[k].name, backup->members[k].address);
 }
@@ -116,9 +112,9 @@ static void print_backup(const struct fl__backup_facts *facts)
 static int run_backup_show(const struct fl__command_line *call)
 {
     struct fl__backup_facts facts;
-    if (!examine_path(call->arguments[0], temporary_directory(), &facts))
+    if (!fl__backup_check_file(call->arguments[0], temporary_directory(), &facts))
         return FL__EXIT_REFUSED;
-    if (fl__backup_wants_json(&call->settings))
+    if (fl__json_is_wanted(&call->settings))
         fl__backup_json_print(fl__backup_json(call->arguments[0], &facts));
     else
         print_backup(&facts);
@@ -151,10 +147,10 @@ static int run_backup_verify(const struct fl__command_line *call)
     const char *path = call->arguments[0];
     struct fl__backup_facts facts;
     char size[32], keys[32];
-    const bool is_good = examine_path(path, temporary_directory(), &facts);
+    const bool is_good = fl__backup_check_file(path, temporary_directory(), &facts);
     const bool records = is_good && fl__settings_flag(&call->settings, "record");
     const bool is_recorded = records && record(&call->settings, &facts.head);
-    if (fl__backup_wants_json(&call->settings)) {
+    if (fl__json_is_wanted(&call->settings)) {
         cJSON *json = fl__backup_json(path, is_good ? &facts : NULL);
         cJSON_AddBoolToObject(json, "good", is_good);
         if (records)

@@ -24,8 +24,8 @@ void fl__backup_show_progress(void *context, uint64_t done, uint64_t size);
 struct fl__backup_input *fl__backup_open_input(const char *path, const char *spool);
 /* Reads and checks all of a backup, with a progress line. */
 bool fl__backup_check(struct fl__backup_input *input, struct fl__backup_facts *out);
-/* The same for a file. A pipe is refused. */
-bool fl__backup_check_file(const char *path, struct fl__backup_facts *out);
+/* The same for a file. `spool` is as above. */
+bool fl__backup_check_file(const char *path, const char *spool, struct fl__backup_facts *out);
 /* Prints the library's report about a file or directory that could not be used. Returns FL__EXIT_REFUSED. */
 int fl__backup_complain(const struct fl_error_report *report);
 

@@ -61,6 +61,13 @@ void fl__say_fact(const char *label, const char *format, ...)
     say_hanging(fl__advice(text, advice, sizeof advice), 9);
 }
 
+int fl__say_usage(const char *problem, const char *remedy)
+{
+    fl__say_error(FL__CODE_USAGE, "%s", problem);
+    fl__say_fact("do", "%s", remedy);
+    return FL__EXIT_USAGE;
+}
+
 void fl__say_cause(int error)
 {
     static const struct {

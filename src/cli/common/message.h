@@ -10,6 +10,8 @@ void fl__say_error(enum fl__cli_code code, const char *format, ...) __attribute_
 /* "  LABEL  text", to stderr, where the text may have commands (advice.c). Labels in use: now, given, want,
  * log, more, do; empty: the one above goes on. */
 void fl__say_fact(const char *label, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* A usage error and its remedy. Returns FL__EXIT_USAGE. */
+int fl__say_usage(const char *problem, const char *remedy);
 /* The two facts of a system call that failed: "now", errno's own words, and "do", where there is advice. */
 void fl__say_cause(int error);
 /* Copies a word of the command line for a message. If it is a URL with a login, the login is left out.

@@ -339,6 +339,16 @@ int fl__cluster_open(struct fl__cluster *cluster, const char *directory, bool ch
     return code;
 }
 
+bool fl__directory_has(const char *directory, const char *name)
+{
+    char *path;
+    if (asprintf(&path, "%s/%s", directory, name) < 0)
+        return false;
+    const bool has = access(path, F_OK) == 0;
+    free(path);
+    return has;
+}
+
 int fl__cluster_say_none(const char *directory)
 {
     fl__say_error(FL__CODE_NO_CLUSTER, "there is no local cluster in %s", directory);

@@ -51,6 +51,7 @@ struct fl__cluster {
 int fl__cluster_open(struct fl__cluster *cluster, const char *directory, bool change, bool create);
 /* Like fl__cluster_open(), for verbs that need a cluster: says so if there is none. */
 int fl__cluster_need(struct fl__cluster *cluster, const char *directory);
+bool fl__directory_has(const char *directory, const char *name);
 int fl__cluster_say_none(const char *directory); /* Prints that error; returns its fl__exit. */
 void fl__cluster_close(struct fl__cluster *cluster);
 /* Writes the state file, whole or not at all. */

@@ -125,21 +125,13 @@ static bool split(const char *directory, char shown[FL__WORD_SIZE], char name[FL
     return good;
 }
 
-static bool has_state(const char *directory)
-{
-    char *path = NULL;
-    bool has = asprintf(&path, "%s/" FL__STATE_FILE, directory) > 0 && access(path, F_OK) == 0;
-    free(path);
-    return has;
-}
-
 int fl__retired_nodes_open(struct fl__cluster *cluster, const char *directory, char shown[FL__WORD_SIZE],
                            unsigned *node)
 {
     char name[FL_NAME_MAX];
     memset(cluster, 0, sizeof *cluster);
     cluster->lock = -1;
-    if (!split(directory, shown, name) || !has_state(shown))
+    if (!split(directory, shown, name) || !fl__directory_has(shown, FL__STATE_FILE))
         return FL__EXIT_OK;
     int code = fl__cluster_open(cluster, shown, true, false);
     if (code != FL__EXIT_OK)

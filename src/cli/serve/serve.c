@@ -255,11 +255,8 @@ static void set_log(struct serving *serving)
 static bool directory_is_ours(const struct fl__settings *settings)
 {
     const char *dir = fl__settings_text(settings, "dir");
-    char *path, word[FL__WORD_SIZE];
-    if (asprintf(&path, "%s/%s", dir, FL__STATE_FILE) < 0)
-        return false;
-    bool local = access(path, F_OK) == 0;
-    free(path);
+    char word[FL__WORD_SIZE];
+    const bool local = fl__directory_has(dir, FL__STATE_FILE);
     if (local) {
         fl__say_error(FL__CODE_NOT_A_CLUSTER, "%s contains a local cluster, not the data of one node", dir);
         fl__say_fact("do", "to start that cluster: fairlead up --dir %s",

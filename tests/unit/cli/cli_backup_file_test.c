@@ -22,12 +22,16 @@
 
 #define PATH_SIZE 400
 
-static const struct fl__backup_summary yesterday = {
-    .head = {.cluster_id = {0xab}, .index = 100, .term = 5, .time_us = 1000, .id = {1, 2}}, .keys = 50};
-static const struct fl__backup_summary today = {
-    .head = {.cluster_id = {0xab}, .index = 200, .term = 5, .time_us = 2000, .id = {3, 4}}, .keys = 60};
+static const struct fl__backup_facts yesterday = {
+    .head = {.cluster_id = {0xab}, .index = 100, .term = 5, .time_us = 1000, .id = {1, 2}},
+    .contents.keys = 50,
+    .has_keys = true};
+static const struct fl__backup_facts today = {
+    .head = {.cluster_id = {0xab}, .index = 200, .term = 5, .time_us = 2000, .id = {3, 4}},
+    .contents.keys = 60,
+    .has_keys = true};
 
-static void expect_objection(const struct fl__backup_summary *fetched, const char *text)
+static void expect_objection(const struct fl__backup_facts *fetched, const char *text)
 {
     const char *objection = fl__backup_file_objection(&yesterday, fetched);
     assert_non_null(objection);
@@ -37,19 +41,19 @@ static void expect_objection(const struct fl__backup_summary *fetched, const cha
 static void test_a_later_or_equal_state_replaces_a_backup(void **state)
 {
     (void)state;
-    struct fl__backup_summary fewer = today, empty = yesterday;
+    struct fl__backup_facts fewer = today, empty = yesterday;
     assert_null(fl__backup_file_objection(&yesterday, &today));
     assert_null(fl__backup_file_objection(&yesterday, &yesterday));
-    fewer.keys = 1; /* Keys are deleted and expire. */
+    fewer.contents.keys = 1; /* Keys are deleted and expire. */
     assert_null(fl__backup_file_objection(&yesterday, &fewer));
-    fewer.keys = empty.keys = 0;
+    fewer.has_keys = empty.has_keys = false;
     assert_null(fl__backup_file_objection(&empty, &fewer));
 }
 
 static void test_an_earlier_state_does_not(void **state)
 {
     (void)state;
-    struct fl__backup_summary fetched = today;
+    struct fl__backup_facts fetched = today;
     fetched.head.index = yesterday.head.index - 1;
     expect_objection(&fetched, "later entries");
 }
@@ -57,11 +61,11 @@ static void test_an_earlier_state_does_not(void **state)
 static void test_a_state_of_another_cluster_does_not_unless_it_began_with_all_of_it(void **state)
 {
     (void)state;
-    struct fl__backup_summary fetched = today;
+    struct fl__backup_facts fetched = today;
     fetched.head.cluster_id[15] = 1;
     expect_objection(&fetched, "another cluster");
     for (int is_parent = 0; is_parent < 2; is_parent++) {
-        struct fl__backup_summary restored = fetched;
+        struct fl__backup_facts restored = fetched;
         struct fl_ancestor *ancestor = is_parent ? &restored.head.parent : &restored.head.first;
         *ancestor = (struct fl_ancestor){.cluster_id = {0xab}, .last = yesterday.head.index - 1};
         expect_objection(&restored, "another cluster"); /* It began with an older backup. */
@@ -75,13 +79,13 @@ static void test_a_state_of_another_cluster_does_not_unless_it_began_with_all_of
 static void test_a_state_of_another_log_with_the_same_cluster_id_does_not(void **state)
 {
     (void)state;
-    struct fl__backup_summary fetched[] = {today, today, today};
+    struct fl__backup_facts fetched[] = {today, today, today};
     fetched[0].head.index = yesterday.head.index;
     fetched[1].head.term = yesterday.head.term - 1;
     fetched[2].head.time_us = yesterday.head.time_us - 1;
     for (size_t k = 0; k < sizeof fetched / sizeof fetched[0]; k++)
         expect_objection(&fetched[k], "another history");
-    struct fl__backup_summary before = yesterday, after = today; /* Its log may be longer already. */
+    struct fl__backup_facts before = yesterday, after = today; /* Its log may be longer already. */
     after.head.lineage = 8;
     assert_null(fl__backup_file_objection(&before, &after)); /* An upgrade to level 3. */
     before.head.lineage = 7;
@@ -91,8 +95,8 @@ static void test_a_state_of_another_log_with_the_same_cluster_id_does_not(void *
 static void test_an_empty_state_does_not(void **state)
 {
     (void)state;
-    struct fl__backup_summary fetched = today;
-    fetched.keys = 0;
+    struct fl__backup_facts fetched = today;
+    fetched.has_keys = false;
     expect_objection(&fetched, "has none");
 }
 
@@ -290,11 +294,10 @@ static int compress_bytes(const struct place *place, const char *bytes, size_t s
     char path[PATH_SIZE];
     struct fl__part_file part = {.noun = "backup"};
     assert_true(fl__part_file_open(&part, path_of(place, "a", path)));
-    struct fl__compressor *compressor = fl__compressor_create(&part);
-    assert_true(fl__compressor_write(compressor, bytes, size / 3));
-    assert_true(fl__compressor_write(compressor, bytes + size / 3, size - size / 3));
-    assert_true(fl__compressor_finish(compressor));
-    fl__compressor_destroy(compressor);
+    ZSTD_CCtx *zstd = NULL;
+    assert_true(fl__compress(&zstd, &part, bytes, size / 3, false));
+    assert_true(fl__compress(&zstd, &part, bytes + size / 3, size - size / 3, true));
+    ZSTD_freeCCtx(zstd);
     const int file = open(part.path, O_RDWR | O_CLOEXEC);
     fl__part_file_close(&part);
     *file_size = lseek(file, 0, SEEK_END);
