@@ -2,6 +2,7 @@
  *
  * All of it is about this node alone and needs no quorum: it is asked for exactly when something is wrong. */
 #include "host/look.h"
+#include "host/net/channel.h"
 
 #include "host/common/thread_check.h"
 #include "host/members/change.h"
@@ -103,6 +104,16 @@ static void fill_refusals(const struct fl__slot *slot, struct fl_node_peer *out)
     out->is_refused = (uint16_t)slot->is_refused;
 }
 
+/* A leader and its followers exchange heartbeats. Other members ping each other once in an election time-out. */
+static bool is_silent(const struct fl_node *node, const struct fl__slot *slot)
+{
+    const struct fl_node_options *options = &node->options;
+    const bool has_heartbeats =
+        node->status.role == FL_LEADER || (node->status.has_leader && node->status.leader == slot->member.id);
+    const fl_time_us period_us = has_heartbeats ? options->heartbeat_us : node->transport.ping_us;
+    return node->now > slot->channel->heard_at + period_us + options->election_timeout_us / 2;
+}
+
 static void fill_peer(const struct fl_node *node, uint32_t k, struct fl_node_peer *out)
 {
     const struct fl_node_member *member = &node->roster.members[k];
@@ -119,6 +130,7 @@ static void fill_peer(const struct fl_node *node, uint32_t k, struct fl_node_pee
     fill_refusals(slot, out);
     if (slot) {
         out->up = slot->is_up;
+        out->is_silent = slot->is_up && is_silent(node, slot);
         out->is_drained = slot->is_up && slot->state.is_drained;
         out->is_full = slot->is_up && slot->state.is_full;
         out->conflicts_total = slot->replica->conflicts_total;

@@ -127,7 +127,7 @@ static int drain(struct fl__survey *survey, const struct fl__asker *asker,
 
 static int run_drain(const struct fl__command_line *call)
 {
-    return fl__survey_act_hastily(call, NULL, drain);
+    return fl__survey_act_in_time(call, drain);
 }
 
 static const struct fl__option drain_options[] = {

@@ -59,7 +59,7 @@ static int say_no_leader(const struct fl__survey *survey, const struct fl__comma
 static bool ask_to_move(const struct fl__asker *asker, const struct fl__view *leader, const char *name)
 {
     struct fl__ask ask = {.words = {"FAIRLEAD", "TRANSFER", name}};
-    bool is_taken = fl__request(asker, leader->address, &ask);
+    bool is_taken = fl__request(asker, leader, &ask);
     if (!is_taken) {
         fl__say_error(FL__CODE_NODE_REFUSED, "%s cannot transfer its leadership", leader->name);
         fl__say_fact("now", "%s", ask.problem.text);
@@ -142,7 +142,7 @@ static int run_leader(const struct fl__command_line *call)
         return FL__EXIT_USAGE;
     }
     if (call->argument_count == 0 || moves)
-        return fl__survey_act_hastily(call, NULL, act);
+        return fl__survey_act_in_time(call, act);
     fl__advice_cluster(&call->settings, options, sizeof options);
     fl__say_error(FL__CODE_USAGE, "`fairlead leader` does not know \"%s\"", call->arguments[0]);
     fl__say_fact("do", "%s leader move %s%s", call->program,

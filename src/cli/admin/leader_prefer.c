@@ -130,7 +130,7 @@ static int change(struct fl__survey *survey, const struct fl__asker *asker,
         ask.words[2] = zone != NULL ? "ZONE" : "MEMBERS";
         ask.words[3] = zone != NULL ? zone : names;
     }
-    const char *leader = survey->views[survey->leader].address;
+    const struct fl__view *leader = &survey->views[survey->leader];
     const int code = fl__request(asker, leader, &ask) ? FL__EXIT_OK : say_failure(survey, call, &ask);
     fl__ask_release(&ask, 1);
     if (code != FL__EXIT_OK)
@@ -152,7 +152,7 @@ int fl__leader_prefer_run(const struct fl__command_line *call)
     const int wishes = (call->argument_count > 1) + (fl__settings_text(&call->settings, "zone") != NULL) +
                        fl__settings_flag(&call->settings, "clear");
     if (wishes <= 1 && join_names(call, names))
-        return fl__survey_act_hastily(call, NULL, wishes == 0 ? show : change);
+        return fl__survey_act_in_time(call, wishes == 0 ? show : change);
     fl__say_error(FL__CODE_USAGE, "`fairlead leader prefer` takes one of: names of members, --zone, --clear");
     fl__say_fact("do", "%s help leader", call->program);
     return FL__EXIT_USAGE;

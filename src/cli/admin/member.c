@@ -124,7 +124,7 @@ static int list(struct fl__survey *survey, const struct fl__asker *asker, const 
 
 static int run_member_list(const struct fl__command_line *call)
 {
-    return fl__survey_act_hastily(call, NULL, list);
+    return fl__survey_act_in_time(call, list);
 }
 
 /* ------------------------------------------------------------------------------------------------ changes */
@@ -265,20 +265,17 @@ static bool arguments_are_good(const struct fl__command_line *call)
 
 static int run_member_add(const struct fl__command_line *call)
 {
-    return arguments_are_good(call) ? fl__survey_act_hastily(call, NULL, add) : FL__EXIT_USAGE;
+    return arguments_are_good(call) ? fl__survey_act_in_time(call, add) : FL__EXIT_USAGE;
 }
 
 static int run_member_remove(const struct fl__command_line *call)
 {
-    return arguments_are_good(call) ? fl__survey_act_hastily(call, call->arguments[0], remove_member)
-                                    : FL__EXIT_USAGE;
+    return arguments_are_good(call) ? fl__survey_act_in_time(call, remove_member) : FL__EXIT_USAGE;
 }
 
 static int run_member_replace(const struct fl__command_line *call)
 {
-    /* A new node with the old name is worth waiting for. */
-    const char *leaving = strcmp(call->arguments[0], call->arguments[1]) != 0 ? call->arguments[0] : NULL;
-    return arguments_are_good(call) ? fl__survey_act_hastily(call, leaving, replace) : FL__EXIT_USAGE;
+    return arguments_are_good(call) ? fl__survey_act_in_time(call, replace) : FL__EXIT_USAGE;
 }
 
 /* -------------------------------------------------------------------------------------------------- verbs */

@@ -153,7 +153,7 @@ static int run_member_keep(const struct fl__command_line *call)
         fl__say_fact("want", "letters, digits, '-', '_', '.'; spaces between the names");
         return FL__EXIT_USAGE;
     }
-    return fl__survey_act_hastily(call, NULL, keep);
+    return fl__survey_act_in_time(call, keep);
 }
 
 static const struct fl__option options[] = {

@@ -60,7 +60,7 @@ static bool ask_node(const struct skipping *skipping, const struct fl__view *vie
     const bool is_retry = way != NULL && strcmp(way, "RETRY") == 0;
     struct fl__ask ask = {.words = {"FAIRLEAD", "SKIP", skipping->index, way}};
     const bool has_begun =
-        fl__request(skipping->asker, view->address, &ask) || (is_retry && ask.is_sent && !ask.answered);
+        fl__request(skipping->asker, view, &ask) || (is_retry && ask.is_sent && !ask.answered);
     *problem = ask.problem;
     fl__ask_release(&ask, 1);
     return has_begun;

@@ -128,7 +128,7 @@ static int ask_leader(const struct fl__asker *asker, const struct fl__view *lead
                       FILE *out)
 {
     struct fl__ask ask = {.words = {"FAIRLEAD", "UPGRADE", what}};
-    bool is_well = fl__request(asker, leader->address, &ask);
+    bool is_well = fl__request(asker, leader, &ask);
     if (is_well) {
         fprintf(out, "%s\n", fl__text_at(&ask.talk.answer, 0));
     } else {
@@ -221,7 +221,7 @@ static int run_upgrade(const struct fl__command_line *call)
         fl__say_fact("do", "%s upgrade check%s", call->program, options);
         return FL__EXIT_USAGE;
     }
-    return fl__survey_act_hastily(call, NULL, upgrade);
+    return fl__survey_act_in_time(call, upgrade);
 }
 
 static const struct fl__option upgrade_options[] = {

@@ -378,7 +378,7 @@ static int run_backup_save(const struct fl__command_line *call)
     if (names_stdout(call) && isatty(STDOUT_FILENO))
         return fl__say_usage("a backup is binary, and is not written to a terminal",
                              "name a file, or pipe it somewhere: fairlead backup save - | ...");
-    return fl__survey_act_hastily(call, NULL, act);
+    return fl__survey_act(call, act);
 }
 
 /* --------------------------------------------------------------------------------------------------- verb */

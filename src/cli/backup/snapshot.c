@@ -209,7 +209,7 @@ static int act(struct fl__survey *survey, const struct fl__asker *asker, const s
 
 static int run_snapshot(const struct fl__command_line *call)
 {
-    return fl__survey_act_hastily(call, NULL, act);
+    return fl__survey_act(call, act);
 }
 
 static const struct fl__option snapshot_options[] = {

@@ -156,8 +156,8 @@ static int say_no_leader(const struct fl__survey *survey)
 {
     fl__say_error(FL__CODE_NO_LEADER, "there is no leader: nothing can be written or read");
     fl__say_fact("now", "%s", survey->verdict);
-    fl__say_fact("do", "fairlead doctor%s%s", survey->directory == NULL ? "" : " --dir ",
-                 survey->directory == NULL ? "" : survey->directory);
+    fl__say_fact("do", "fairlead doctor%s%s", survey->scope.directory == NULL ? "" : " --dir ",
+                 survey->scope.directory == NULL ? "" : survey->scope.directory);
     return FL__EXIT_NO_QUORUM;
 }
 

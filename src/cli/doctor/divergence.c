@@ -12,6 +12,7 @@
 #include "cli/doctor/divergence.h"
 
 #include "cli/common/value.h"
+#include "cli/query/request.h"
 #include "cli/query/survey.h"
 
 #include <stdio.h>
@@ -405,7 +406,7 @@ void fl__divergence_find(const struct fl__asker *asker, const struct fl__survey 
     for (int k = 0; k < 2; k++) {
         const struct fl__view *view = &survey->views[places[k]];
         search->sides[k].name = view->name;
-        memcpy(search->sides[k].ask.address, view->address, sizeof view->address);
+        fl__request_address(&search->sides[k].ask, view);
     }
     if (!survey->views[places[0]].answers || !survey->views[places[1]].answers)
         snprintf(divergence->problem, sizeof divergence->problem, "one of the two does not answer");

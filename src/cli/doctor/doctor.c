@@ -25,6 +25,7 @@
 #include "cli/doctor/divergence.h"
 #include "cli/doctor/fatal.h"
 #include "cli/local/cluster.h"
+#include "cli/query/request.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -75,7 +76,7 @@ static void ask_for_events(struct fl__exam *exam, const struct fl__asker *asker)
         asks[count].words[1] = "EVENTS";
         asks[count].words[2] = "COUNT";
         asks[count].words[3] = "1024";
-        memcpy(asks[count].address, survey->views[i].address, sizeof asks[count].address);
+        fl__request_address(&asks[count], &survey->views[i]);
         nodes[count++] = i;
     }
     fl__ask_all(asker, asks, count);
@@ -91,9 +92,7 @@ static void ask_for_directory(struct fl__exam *exam, const struct fl__asker *ask
     struct fl__ask ask = {.words = {"CONFIG", "GET", "dir"}};
     if (survivor == NULL || !survivor->answers)
         return;
-    memcpy(ask.address, survivor->address, sizeof ask.address);
-    fl__ask_all(asker, &ask, 1);
-    if (ask.answered && fl__part_holds(&ask.talk.answer, 0, "$$"))
+    if (fl__request(asker, survivor, &ask) && fl__part_holds(&ask.talk.answer, 0, "$$"))
         snprintf(exam->survivor_directory, sizeof exam->survivor_directory, "%s",
                  fl__text_at(&ask.talk.answer, 2));
     fl__ask_release(&ask, 1);
@@ -239,13 +238,13 @@ static void find_local(struct fl__exam *exam, const struct fl__settings *setting
 
 /* A new leader soon has a lease, and a transfer ends within an election time-out. So a lease counts as
  * missing only if the same leader lacks it for two time-outs. */
-static bool keeps_lacking_lease(struct fl__survey *survey, const struct fl__asker *asker)
+static bool keeps_lacking_lease(struct fl__survey *survey, const struct fl__asker *asker, fl_time_us limit_us)
 {
     if (!fl__leases_are_failing(survey))
         return false;
     const uint64_t term = survey->views[survey->leader].term;
     const fl_time_us timeout_us = survey->views[survey->leader].vitals.election_timeout_us;
-    const fl_time_us watch_us = timeout_us < LEASE_WATCH_MAX_US / 2 ? 2 * timeout_us : LEASE_WATCH_MAX_US;
+    const fl_time_us watch_us = timeout_us < limit_us / 2 ? 2 * timeout_us : limit_us;
     for (const fl_time_us end = fl__now() + watch_us; fl__now() < end;) {
         fl__pause(LEASE_PAUSE_US);
         if (!fl__survey_again(survey, asker) || !fl__leases_are_failing(survey) ||
@@ -267,7 +266,9 @@ static void look_for_differences(const struct fl__survey *survey, const struct f
 static int examine(struct fl__exam *exam, struct fl__findings *findings, const struct fl__asker *asker,
                    const struct fl__settings *settings)
 {
-    exam->lacks_lease = keeps_lacking_lease(&exam->survey, asker);
+    exam->lacks_lease = keeps_lacking_lease(&exam->survey, asker,
+                                            fl__settings_given(settings, "timeout") ? asker->timeout / 4
+                                                                                    : LEASE_WATCH_MAX_US);
     find_local(exam, settings);
     exam->directory = fl__settings_text(settings, "dir");
     ask_for_events(exam, asker);
@@ -292,7 +293,9 @@ static int run_doctor(const struct fl__command_line *call)
     struct fl__findings *findings = calloc(1, sizeof *findings);
     int code = FL__EXIT_REFUSED;
     if (exam != NULL && findings != NULL && fl__asker_init(&asker, &call->settings))
-        code = fl__survey_reach(&exam->survey, &asker, &call->settings);
+        code = fl__survey_take(&exam->survey, &asker, &call->settings);
+    if (code == FL__EXIT_OK && exam->survey.health == FL__HEALTH_UNKNOWN)
+        code = fl__survey_say_no_leader(&exam->survey);
     if (code == FL__EXIT_OK) {
         exam->program = call->program;
         fl__advice_option(&call->settings, "dir", exam->dir_option, sizeof exam->dir_option);

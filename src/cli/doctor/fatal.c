@@ -81,7 +81,7 @@ void fl__fatal_entry_describe(struct fl__survey *survey, const struct fl__asker 
         struct fl__entries entries;
         char problem[FL__PROBLEM_SIZE];
         if (view->fatal == 0 || fl__fatal_entry_text(survey, view->fatal)[0] != '\0' ||
-            !fl__entries_get(asker, view->address, view->fatal, view->fatal, &entries, problem))
+            !fl__entries_get(asker, view, view->fatal, view->fatal, &entries, problem))
             continue;
         if (entries.count == 1)
             keep_text(view, entries.list[0].text[0] != '\0' ? entries.list[0].text : entries.list[0].kind);

@@ -18,7 +18,6 @@
 
 typedef unsigned long long ull;
 
-#define FAR_BEHIND 1000                     /* Entries. */
 #define NEARLY_FULL 80                      /* Hundredths of a limit. */
 #define SYNCS_MIN 20                        /* Before their times say anything. */
 #define SYNC_SLOW_US ((uint64_t)100 * 1000) /* In the slowest hundredth. */
@@ -204,7 +203,7 @@ static void find_behind(const struct fl__exam *exam, struct fl__findings *out)
     for (unsigned i = 0; i < survey->count; i++) {
         const struct fl__view *view = &survey->views[i];
         uint64_t behind = fl__survey_behind(survey, view);
-        bool is_late = behind >= FAR_BEHIND || !view->ready;
+        bool is_late = behind >= FL__FAR_BEHIND || !view->ready;
         if (!view->answers || survey->leader == survey->count || !is_late || has_other_cause(survey, view))
             continue;
         struct fl__finding *finding =

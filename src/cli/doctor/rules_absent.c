@@ -14,7 +14,7 @@
 
 static bool has_leader(const struct fl__survey *survey)
 {
-    return survey->leader < survey->count && survey->health != FL__UNAVAILABLE;
+    return survey->leader_seen < survey->count && survey->health != FL__UNAVAILABLE;
 }
 
 static bool is_local(const struct fl__exam *exam, const struct fl__view *view)
@@ -98,42 +98,28 @@ static const struct fl__view *find_unasked_owner(const struct fl__survey *survey
     return owner;
 }
 
-/* False: no node of another name answers at the member's Redis address. */
-static bool say_other_name(struct fl__finding *finding, const struct fl__survey *survey,
+static void say_other_name(struct fl__finding *finding, const struct fl__survey *survey,
                            const struct fl__view *view)
 {
-    for (unsigned i = 0; view->problem.cause == FL__CAUSE_NONE && i < survey->count; i++) {
-        const struct fl__view *other = &survey->views[i];
-        if (!other->answers || strcmp(other->address, view->address) != 0)
-            continue;
-        fl__finding_say(finding, "now", "%s: the node there is named %s", view->address, other->name);
-        if (other->last == 0)
-            fl__finding_say(finding, "do",
-                            "if that name is a mistake, start the node with --name %s and an empty directory",
-                            view->name);
-        else
-            fl__finding_say(finding, "do",
-                            "check that %s runs, and that each node has its own --listen and --advertise",
-                            view->name);
-        return true;
-    }
-    return false;
+    bool is_empty = false;
+    for (const struct fl__view *other = survey->views; other < survey->views + survey->count; other++)
+        is_empty |= other->answers && other->last == 0 && strcmp(other->address, view->address) == 0;
+    fl__finding_say(finding, "do",
+                    is_empty
+                        ? "if that name is a mistake, start the node with --name %s and an empty directory"
+                        : "check that %s runs, and that each node has its own --listen and --advertise",
+                    view->name);
 }
 
 static void say_silence(struct fl__finding *finding, const struct fl__exam *exam, const struct fl__view *view)
 {
-    if (say_other_name(finding, &exam->survey, view))
-        return;
     fl__finding_say(finding, "now", "%s%s%s", view->address, view->address[0] != '\0' ? ": " : "",
                     view->problem.text);
-    if (view->connected && view->problem.cause == FL__CAUSE_SILENT)
-        fl__finding_say(
-            finding, "",
-            "the leader still has a connection to it: its process has just begun to hang, or only its Redis port is blocked");
-    else if (view->connected)
-        fl__finding_say(finding, "",
-                        "it runs: the leader is connected to it, and only its Redis port does not answer");
-    if (!refuses(view))
+    if (view->is_up)
+        fl__finding_say(finding, "", "it runs: the cluster reaches it");
+    if (view->problem.cause == FL__CAUSE_OTHER_NODE)
+        say_other_name(finding, &exam->survey, view);
+    else if (!refuses(view))
         say_start(finding, exam, view);
     else if (view->problem.cause == FL__CAUSE_MAXCLIENTS)
         fl__finding_say(finding, "do", "close connections to this node: it has reached maxclients");
@@ -146,6 +132,37 @@ static void say_silence(struct fl__finding *finding, const struct fl__exam *exam
             "compare its password file and its certificates with those of the other nodes. A node with an empty directory knows only the user default: to see whether it is one, leave out --user");
 }
 
+static bool is_unchecked(const struct fl__view *view)
+{
+    return !view->answers && view->is_up && view->address[0] != '\0' && !refuses(view);
+}
+
+static void find_limits_of_view(const struct fl__survey *survey, struct fl__findings *out)
+{
+    struct fl__finding *finding = NULL;
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
+        if (is_unchecked(view) && finding == NULL)
+            finding = fl__finding_add(out, FL__HINT, FL__CODE_NOT_CHECKED,
+                                      "some nodes are up, but were not checked");
+        if (is_unchecked(view))
+            fl__finding_say(finding, fl__finding_label(finding), "%s at %s: %s", view->name, view->address,
+                            view->problem.text);
+    }
+    if (finding != NULL)
+        fl__finding_say(
+            finding, "do",
+            "run the command inside the nodes' network, or add an address of each to --node. If clients cannot reach them either, check the firewall and --advertise");
+    if (survey->stranger.name[0] == '\0')
+        return;
+    finding = fl__finding_add(out, FL__WARNING, FL__CODE_OTHER_CLUSTER, "%s leads to another cluster",
+                              survey->stranger.address);
+    fl__finding_say(finding, "now", "%s of cluster %s answers there; this report is about cluster %s",
+                    survey->stranger.name, survey->stranger.cluster_id, survey->cluster_id);
+    fl__finding_say(
+        finding, "do",
+        "leave that address out. To see why the node is apart, repeat this command with its address alone");
+}
+
 void fl__absence_silent(const struct fl__exam *exam, struct fl__findings *out)
 {
     const struct fl__survey *survey = &exam->survey;
@@ -155,12 +172,14 @@ void fl__absence_silent(const struct fl__exam *exam, struct fl__findings *out)
         const struct fl__view *view = &survey->views[i];
         bool is_unasked =
             view->address[0] == '\0' && (is_list_stale || fl__survey_witness(survey, i) != NULL);
-        if (view->answers || is_unasked || fl__remedy_has_expired(view) || is_known_by_refusal(survey, view))
+        if (view->answers || is_unasked || is_unchecked(view) || fl__remedy_has_expired(view) ||
+            is_known_by_refusal(survey, view))
             continue;
         say_silence(
             fl__finding_add(out, FL__PROBLEM, FL__CODE_SILENT, "%s does not answer", fl__view_name(view)),
             exam, view);
     }
+    find_limits_of_view(survey, out);
 }
 
 /* ------------------------------------------------------------------------------------- an empty directory */
@@ -370,6 +389,10 @@ static void say_outage(struct fl__finding *finding, const struct fl__exam *exam)
 {
     const struct fl__survey *survey = &exam->survey;
     const struct fl__view *survivor = fl__absence_survivor(survey);
+    if (fl__survey_is_partial(survey))
+        fl__finding_say(
+            finding, "",
+            "the other nodes may work, if they are only out of reach from here: check them first");
     fl__finding_say(finding, "do",
                     "start nodes or repair the network, until %u of %u nodes are up and reach each other",
                     survey->voters / 2 + 1, survey->voters);

@@ -46,27 +46,27 @@ static bool take(struct fl__entries *entries, const struct fl__answer *answer, c
     return true;
 }
 
-static bool ask_once(const struct fl__asker *asker, const char *address, fl_index first, fl_index last,
-                     struct fl__entries *out, char problem[FL__PROBLEM_SIZE])
+static bool ask_once(const struct fl__asker *asker, const struct fl__view *view, fl_index first,
+                     fl_index last, struct fl__entries *out, char problem[FL__PROBLEM_SIZE])
 {
     char from[24], to[24];
     struct fl__ask ask = {.words = {"FAIRLEAD", "LOG", from, to}};
     snprintf(from, sizeof from, "%llu", (unsigned long long)first);
     snprintf(to, sizeof to, "%llu", (unsigned long long)last);
-    const bool is_answered = fl__request(asker, address, &ask);
+    const bool is_answered = fl__request(asker, view, &ask);
     memcpy(problem, ask.problem.text, sizeof ask.problem.text);
     bool good = is_answered && take(out, &ask.talk.answer, problem);
     fl__ask_release(&ask, 1);
     return good;
 }
 
-bool fl__entries_get(const struct fl__asker *asker, const char *address, fl_index first, fl_index last,
-                     struct fl__entries *out, char problem[FL__PROBLEM_SIZE])
+bool fl__entries_get(const struct fl__asker *asker, const struct fl__view *view, fl_index first,
+                     fl_index last, struct fl__entries *out, char problem[FL__PROBLEM_SIZE])
 {
     memset(out, 0, sizeof *out);
     while (first <= last) {
         size_t before = out->count;
-        if (!ask_once(asker, address, first, last, out, problem)) {
+        if (!ask_once(asker, view, first, last, out, problem)) {
             fl__entries_release(out);
             return false;
         }

@@ -6,6 +6,8 @@
 
 #include "client/client.h"
 
+struct fl__view;
+
 /* An entry as a node tells it. */
 struct fl__told_entry {
     fl_index index;
@@ -22,8 +24,8 @@ struct fl__entries {
 
 /* The entries [first, last] that the node at `address` has, at most `max`; false, with the reason in
  * `problem`, if it does not say. */
-bool fl__entries_get(const struct fl__asker *asker, const char *address, fl_index first, fl_index last,
-                     struct fl__entries *out, char problem[FL__PROBLEM_SIZE]);
+bool fl__entries_get(const struct fl__asker *asker, const struct fl__view *view, fl_index first,
+                     fl_index last, struct fl__entries *out, char problem[FL__PROBLEM_SIZE]);
 void fl__entries_release(struct fl__entries *entries);
 
 #endif

@@ -10,6 +10,7 @@
 #include "cli/common/message.h"
 #include "cli/query/member_wait.h"
 #include "cli/query/remedy.h"
+#include "cli/query/request.h"
 #include "cli/query/survey.h"
 
 #include <string.h>
@@ -72,7 +73,7 @@ static void ask_once(const struct fl__survey *survey, const struct fl__asker *as
 {
     struct fl__ask ask = {.keep = false};
     const struct fl__view *leader = &survey->views[survey->leader];
-    memcpy(ask.address, leader->address, sizeof ask.address);
+    fl__request_address(&ask, leader);
     write_words(change, ask.words);
     fl__ask_all(asker, &ask, 1);
     const char *text = fl__ask_text(&ask);

@@ -156,6 +156,8 @@ bool fl__member_wait(struct fl__survey *survey, const struct fl__asker *asker, c
     struct waiting waiting = {.name = name, .moved_at = now, .shown_at = now};
     uint64_t least = UINT64_MAX;
     bool is_there = false;
+    struct fl__asker patient = *asker;
+    patient.deadline = 0;
     while (now - waiting.moved_at < STANDSTILL_US) {
         const struct fl__view *view = fl__member_find(survey, name);
         is_there = view != NULL && fl__member_is_settled(view);
@@ -171,7 +173,7 @@ bool fl__member_wait(struct fl__survey *survey, const struct fl__asker *asker, c
             show(&waiting, view, &lag, now);
         }
         fl__pause(LOOK_US);
-        (void)fl__survey_again(survey, asker);
+        (void)fl__survey_again(survey, &patient);
         now = fl__now();
     }
     if (waiting.is_open)

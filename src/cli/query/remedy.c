@@ -14,8 +14,8 @@
 char *fl__remedy_options(const struct fl__survey *survey, char out[FL__REMEDY_SIZE])
 {
     out[0] = '\0';
-    if (survey->settings != NULL)
-        fl__advice_cluster(survey->settings, out, FL__REMEDY_SIZE);
+    if (survey->scope.settings != NULL)
+        fl__advice_cluster(survey->scope.settings, out, FL__REMEDY_SIZE);
     return out;
 }
 
@@ -51,12 +51,12 @@ char *fl__remedy_options_at(const struct fl__survey *survey, const struct fl__vi
     static const char *const names[] = {"password-file", "user", "tls-ca", "tls-cert", "tls-key"};
     char word[FL_ADDRESS_MAX * 4];
     snprintf(out, FL__REMEDY_SIZE, " --node %s", fl__shell_word(view->address, word, sizeof word));
-    if (survey->settings == NULL)
+    if (survey->scope.settings == NULL)
         return out;
     for (size_t k = 0; k < sizeof names / sizeof names[0]; k++)
-        fl__advice_option(survey->settings, names[k], out, FL__REMEDY_SIZE);
-    if (!survey->is_named)
-        add_local_login(survey->settings, out);
+        fl__advice_option(survey->scope.settings, names[k], out, FL__REMEDY_SIZE);
+    if (!survey->scope.is_named)
+        add_local_login(survey->scope.settings, out);
     return out;
 }
 
@@ -98,12 +98,12 @@ char *fl__remedy_advertise(const char *peer, char out[FL__REMEDY_SIZE])
 static bool find_authority(const struct fl__survey *survey, char directory[PATH_MAX])
 {
     char key[PATH_MAX + 8];
-    if (survey->settings == NULL)
+    if (survey->scope.settings == NULL)
         return false;
-    const char *file = fl__settings_text(survey->settings, "tls-ca");
+    const char *file = fl__settings_text(survey->scope.settings, "tls-ca");
     const char *slash = file != NULL ? strrchr(file, '/') : NULL;
     if (file == NULL)
-        snprintf(directory, PATH_MAX, "%s/tls", fl__settings_text(survey->settings, "dir"));
+        snprintf(directory, PATH_MAX, "%s/tls", fl__settings_text(survey->scope.settings, "dir"));
     else if (slash == NULL)
         snprintf(directory, PATH_MAX, ".");
     else

@@ -1,11 +1,21 @@
-/* request.c - sends one command to one node: see request.h. */
+/* request.c - sends one command to one member: see request.h. */
 #include "cli/query/request.h"
 
-#include <stdio.h>
+#include "cli/query/survey.h"
 
-bool fl__request(const struct fl__asker *asker, const char *address, struct fl__ask *ask)
+#include <stdio.h>
+#include <string.h>
+
+void fl__request_address(struct fl__ask *ask, const struct fl__view *view)
 {
-    snprintf(ask->address, sizeof ask->address, "%s", address);
+    const bool is_indirect = view->answers && strcmp(view->address, view->announced) != 0;
+    memcpy(ask->address, view->address, sizeof ask->address);
+    snprintf(ask->node_id, sizeof ask->node_id, "%s", is_indirect ? view->id : "");
+}
+
+bool fl__request(const struct fl__asker *asker, const struct fl__view *view, struct fl__ask *ask)
+{
+    fl__request_address(ask, view);
     fl__ask_all(asker, ask, 1);
     return ask->answered && ask->problem.cause == FL__CAUSE_NONE;
 }

@@ -1,11 +1,15 @@
-/* request.h - sends one command to one node, and waits for the reply. */
+/* request.h - sends one command to one member of a survey. */
 #ifndef FL_CLI_QUERY_REQUEST_H
 #define FL_CLI_QUERY_REQUEST_H
 
 #include "client/client.h"
 
-/* Sends the words of `ask` to the Redis port at `address`. True if the node has replied, and not with an
+struct fl__view;
+
+/* Directs the ask to this member. At an address that may be a load balancer's, no other node gets it. */
+void fl__request_address(struct fl__ask *ask, const struct fl__view *view);
+/* Sends ask->words to the member, and waits for the reply. True if there is one, and it is no
  * error. Otherwise ask->problem says why. In both cases the caller releases the ask. */
-bool fl__request(const struct fl__asker *asker, const char *address, struct fl__ask *ask);
+bool fl__request(const struct fl__asker *asker, const struct fl__view *view, struct fl__ask *ask);
 
 #endif

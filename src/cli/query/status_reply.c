@@ -84,7 +84,7 @@ static enum fl_succession parse_succession(const char *word)
 }
 
 /* A node that has just started does not know yet whose it is, and says zeros. */
-static void read_cluster(const cJSON *json, char cluster[33])
+void fl__status_reply_cluster(const cJSON *json, char cluster[33])
 {
     fl__json_copy_string(json, "cluster_id", cluster, 33);
     if (strspn(cluster, "0") == 32)
@@ -98,7 +98,7 @@ static void read_own(const cJSON *json, struct fl__view *out)
     out->answers = true;
     out->succession = parse_succession(out->succession_word);
     (void)fl_address_split(out->peer_listen, NULL, &out->peer_port);
-    read_cluster(json, out->cluster_id);
+    fl__status_reply_cluster(json, out->cluster_id);
     read_vitals(json, &out->vitals);
     read_jobs(json, out);
 }
@@ -139,6 +139,7 @@ static void note_connection(const struct member *member, struct fl__vitals *own,
 {
     own->round_trip_us[k] = member->round_trip_us;
     own->reaches |= (uint32_t)member->up << k;
+    own->silent |= (uint32_t)member->is_silent << k;
     own->faults[k].refuses = known_refusal(member->refuses);
     own->faults[k].is_refused = known_refusal(member->is_refused);
     memcpy(own->faults[k].handshake, member->handshake, sizeof member->handshake);
@@ -347,7 +348,7 @@ bool fl__survey_read(const char *text, struct fl__survey *survey, const char *as
     char name[FL_NAME_MAX], cluster[33];
     cJSON *json = fl__json_parse(text);
     fl__json_copy_string(json, "name", name, sizeof name);
-    read_cluster(json, cluster);
+    fl__status_reply_cluster(json, cluster);
     bool is_told = survey->cluster_id[0] != '\0' && cluster[0] != '\0';
     bool same = !is_told || strcmp(survey->cluster_id, cluster) == 0;
     struct fl__view *view = name[0] != '\0' && same ? fl__survey_view(survey, name) : NULL;

@@ -5,6 +5,7 @@
 
 #include <fairlead/node.h>
 
+#include <cjson/cJSON.h>
 #include <stdbool.h>
 
 struct fl__survey;
@@ -15,6 +16,8 @@ struct fl__view *fl__survey_view(struct fl__survey *survey, const char *name);
 /* Reads an answer to FAIRLEAD STATUS, and the members that it names; `asked` is the address that answered,
  * NULL: as it says. False if it is no such answer, or of another cluster than the ones before. */
 bool fl__survey_read(const char *json, struct fl__survey *survey, const char *asked);
+/* The cluster of a parsed answer; empty if the node does not know it yet. */
+void fl__status_reply_cluster(const cJSON *json, char cluster[33]);
 /* The name of the node that gave this answer; empty if `json` is NULL or no such answer. */
 void fl__status_reply_name(const char *json, char name[FL_NAME_MAX]);
 

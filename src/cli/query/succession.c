@@ -2,7 +2,6 @@
 #include "cli/query/succession.h"
 
 #include "cli/common/cli.h"
-#include "cli/query/refusal.h"
 #include "cli/query/survey.h"
 
 const struct fl__view *fl__succession_find(const struct fl__survey *survey)
@@ -21,18 +20,6 @@ bool fl__succession_both_serve(const struct fl__survey *survey, const struct fl_
 {
     return view->succession == FL_SUCCESSION_PREDECESSOR_RUNS ||
            (view->succession == FL_SUCCESSION_SUCCESSOR_RUNS && survey->health != FL__UNAVAILABLE);
-}
-
-unsigned fl__succession_count_stopped(const struct fl__survey *survey)
-{
-    unsigned count = 0;
-    for (unsigned i = 0; i < survey->count; i++) {
-        const struct fl__view *view = &survey->views[i];
-        count += view->answers && view->succession == FL_SUCCESSION_STOPPED && view->damaged &&
-                 view->fatal == 0 && !fl__refusal_excludes(survey, view) &&
-                 (view->voter || view->old_votes) && !fl__survey_is_gone(survey, view);
-    }
-    return count;
 }
 
 const char *fl__succession_text(const struct fl__view *view, char out[FL__SUCCESSION_TEXT_SIZE])

@@ -15,8 +15,6 @@ enum { FL__SUCCESSION_TEXT_SIZE = 320 };
 const struct fl__view *fl__succession_find(const struct fl__survey *survey);
 /* Whether that node's cluster serves beside the other one. False: only the successor can serve. */
 bool fl__succession_both_serve(const struct fl__survey *survey, const struct fl__view *view);
-/* The voters that a successor has stopped. */
-unsigned fl__succession_count_stopped(const struct fl__survey *survey);
 /* What a node knows of the other cluster, as a sentence. */
 const char *fl__succession_text(const struct fl__view *view, char out[FL__SUCCESSION_TEXT_SIZE]);
 /* Prints that as a warning, if there is such a node. */

@@ -1,11 +1,14 @@
 /* survey.h - asks every member of a cluster for its status, and judges the cluster's health.
  *
  * Most verbs begin with a survey. One node that answers is enough, because its answer names the other
- * members. The survey has a view of each member. A member counts as up only if it answers itself: what other
- * nodes say of it is shown, and never counted. */
+ * members. The survey has a view of each member of one cluster. It keeps two things apart: whether this
+ * command reaches a member (`answers`), and whether the cluster does (`is_up`).
+ *
+ * gather.c asks the nodes, health.c judges the answers, and unreachable.c has the errors. */
 #ifndef FL_CLI_QUERY_SURVEY_H
 #define FL_CLI_QUERY_SURVEY_H
 
+#include <fairlead/backup.h>
 #include <fairlead/node.h>
 
 #include "cli/query/placement.h"
@@ -31,6 +34,7 @@ struct fl__vitals {
 #include "base/status_fields.inc"
     uint64_t asked_us, heard_us; /* Our wall clock when it was asked (0: the same) and when it was heard. */
     uint32_t reaches;            /* The views it has connections to, itself included, as bits. */
+    uint32_t silent;             /* Those of them from which it has heard nothing for too long. */
     uint64_t round_trip_us[FL_MEMBERS_MAX];       /* To the views; 0: not measured. */
     struct fl__link_fault faults[FL_MEMBERS_MAX]; /* With the views. */
     uint64_t members;                             /* A hash of the members that it knows. */
@@ -49,8 +53,9 @@ struct fl__job {
 /* What is known of one member. */
 struct fl__view {
     char address[FL_ADDRESS_MAX]; /* Of its Redis port; empty if unknown. */
-    bool answers;
-    struct fl__problem problem; /* Why it does not. */
+    bool answers;                 /* This command reaches it. */
+    struct fl__problem problem;   /* Why it does not. */
+    bool is_up;                   /* The cluster reaches it: see health.c. */
     /* From its own answer. Without one they are zero and empty, except for `name` and `peer`. */
 #define NODE FL__STATUS_FIELD
 #include "base/status_fields.inc"
@@ -84,61 +89,90 @@ struct fl__view {
 
 enum fl__health { FL__HEALTHY, FL__DEGRADED, FL__UNAVAILABLE, FL__HEALTH_UNKNOWN };
 
-struct fl__survey {
-    char cluster_id[33];
+/* Whom a command asks. It stays from one survey to the next. */
+struct fl__survey_scope {
+    const struct fl__settings *settings; /* Of the command, for advice. NULL: not known. Borrowed. */
     const char *directory; /* --dir, where that says whom to ask; NULL: it was not given. Borrowed. */
     bool is_named;         /* --node said whom to ask, */
     bool is_joining;       /* or --join. */
-    bool is_new;           /* The members have not all met yet: the cluster has not started. */
-    bool is_hasty;         /* A member to which the leader has no connection gets only a second to answer, */
-    const char *leaving;   /* and so does the member of this name. NULL: none. Borrowed. */
-    const struct fl__settings *settings; /* Of the command, for advice. NULL: not known. Borrowed. */
+    char seeds[FL_MEMBERS_MAX][FL_ADDRESS_MAX]; /* The addresses to begin with, */
+    char names[FL_MEMBERS_MAX][FL_NAME_MAX];    /* and in a local cluster their nodes. */
+    unsigned seed_count, round;
+    uint32_t silent_seeds; /* In the last survey, as bits. */
+    char cluster_id[33];   /* The command stays with this cluster; empty: it has not seen a leader yet. */
+};
+
+struct fl__survey {
+    struct fl__survey_scope scope;
+    char cluster_id[33];
+    struct fl_ancestry ancestry;
+    /* A node of another cluster that answers at a seed; without a name: there is none. */
+    struct {
+        char name[FL_NAME_MAX], address[FL_ADDRESS_MAX], cluster_id[33];
+        bool is_rival; /* Its cluster has a leader too, and may be the one that the user means. */
+    } stranger;
+    bool is_new; /* The members have not all met yet: the cluster has not started. */
     struct fl__view views[FL_MEMBERS_MAX];
     unsigned count;
-    unsigned leader; /* Its place; count if there is none. */
+    unsigned leader;      /* The place of the leader, if it answers; otherwise `count`. */
+    unsigned leader_seen; /* The same, but a follower's word is enough. */
+    bool has_quorum;      /* A majority of the voters is up. */
     enum fl__health health;
-    unsigned voters, up; /* Up: voters that answer, are not damaged and not catching up. */
+    unsigned voters, up; /* Up: voters that are up, not damaged and not catching up. */
     unsigned tolerates;  /* How many more may fail. */
     char verdict[640];
     struct fl__survey_placement placement;
 };
 
+#define FL__FAR_BEHIND 1000 /* Entries. */
+
 const char *fl__health_word(enum fl__health health);
 int fl__health_exit(enum fl__health health);
 
 /* Asks the members that --node, the local cluster in --dir or the default address lead to, and those that
- * they name. A local cluster's password is taken over if none was given. Says what is wrong and returns an
- * fl__exit where there is nobody to ask or a setting is bad. */
+ * they name. Once a node has answered, it takes about half of the asker's time at most. A local cluster's
+ * password is taken over if none was given. Says what is wrong and returns an fl__exit where there is nobody to
+ * ask or a setting is bad. */
 int fl__survey_take(struct fl__survey *survey, struct fl__asker *asker, const struct fl__settings *settings);
-/* Like fl__survey_take(), but it is an error if no node answers. */
+/* Like fl__survey_take(), but it is an error if no node answers, or if two clusters may be meant. */
 int fl__survey_reach(struct fl__survey *survey, struct fl__asker *asker, const struct fl__settings *settings);
+typedef int fl__survey_action(struct fl__survey *survey, const struct fl__asker *asker,
+                              const struct fl__command_line *call);
 /* Calls fl__survey_reach(), and then `act` with what was found; returns its exit code, or that of what went
- * wrong before. */
-int fl__survey_act(const struct fl__command_line *call,
-                   int (*act)(struct fl__survey *survey, const struct fl__asker *asker,
-                              const struct fl__command_line *call));
-/* Like fl__survey_act(), for a command that needs only the leader and the members that work. It does not wait
- * for a member that hangs: see is_hasty and leaving in struct fl__survey. */
-int fl__survey_act_hastily(const struct fl__command_line *call, const char *leaving,
-                           int (*act)(struct fl__survey *survey, const struct fl__asker *asker,
-                                      const struct fl__command_line *call));
+ * wrong before. --timeout limits each question. */
+int fl__survey_act(const struct fl__command_line *call, fl__survey_action *act);
+/* The same, but --timeout limits the whole command: the asker has a deadline. */
+int fl__survey_act_in_time(const struct fl__command_line *call, fl__survey_action *act);
 /* Surveys the nodes of a local cluster. The first views are theirs, in their order. */
 void fl__survey_local(struct fl__survey *survey, const struct fl__asker *asker,
                       const struct fl__cluster *cluster);
-/* Asks the members that are known, and those that they name. If none answers, false, and the survey is as it
- * was. */
+/* Surveys from addresses with commas between them, into a survey without views. False: no node answers. */
+bool fl__survey_list(struct fl__survey *survey, const struct fl__asker *asker, const char *list);
+/* Asks the seeds and the members again. If none answers, or the deadline is too near, false, and the survey is as
+ * it was. */
 bool fl__survey_again(struct fl__survey *survey, const struct fl__asker *asker);
 /* A survey anew, from answers to FAIRLEAD STATUS that the caller has got. False: there is none, and the
  * members are those of before, all silent. */
-bool fl__survey_hear(struct fl__survey *survey, struct fl__ask *asks, unsigned count);
+bool fl__survey_hear(struct fl__survey *survey, const struct fl__ask *asks, unsigned count);
 /* Fills in leader, health and verdict from the views. */
 void fl__survey_judge(struct fl__survey *survey);
+
+/* The leader, if it answers and has a quorum; otherwise NULL. */
+const struct fl__view *fl__survey_leader(const struct fl__survey *survey);
+/* The same, but it surveys again while an election is under way, until the asker's time is over. */
+const struct fl__view *fl__survey_await_leader(struct fl__survey *survey, const struct fl__asker *asker);
+/* Says why there is no leader to ask, and returns the exit code for that cause. */
+int fl__survey_say_no_leader(const struct fl__survey *survey);
 
 /* The node that the name or address means; survey->count, having said so, if none. */
 unsigned fl__survey_find(const struct fl__survey *survey, const char *name);
 /* Says that no node answers, with each one's reason. */
 void fl__survey_say_unreachable(const struct fl__survey *survey);
 
+int fl__survey_find_seed(const struct fl__survey *survey, const char *address); /* -1: it is no seed. */
+/* No leader is known, but a majority of the voters was tried only at their announced addresses, and in vain.
+ * They may be out of this command's reach, and work without the nodes that answer. */
+bool fl__survey_is_partial(const struct fl__survey *survey);
 /* A node that answers and is connected to this member; NULL: none is. */
 const struct fl__view *fl__survey_witness(const struct fl__survey *survey, unsigned member);
 /* The names of those that nobody reaches: "n2, n3"; returns their number. */

@@ -10,6 +10,7 @@
 #include "cli/query/timeline.h"
 
 #include "base/json.h"
+#include "cli/query/request.h"
 #include "cli/query/survey.h"
 
 #include <stdarg.h>
@@ -150,7 +151,7 @@ unsigned fl__story_end(struct fl__story *story, const struct fl__asker *asker)
 
 unsigned fl__story_ask(struct fl__story *story, const struct fl__asker *asker)
 {
-    fl_time_us end = fl__now() + asker->timeout;
+    fl_time_us end = fl__asker_until(asker);
     fl__story_begin(story, asker);
     for (fl_time_us now = fl__now(); now < end && fl__ask_step(story->asks, story->count, end - now);
          now = fl__now())
@@ -165,7 +166,7 @@ void fl__story_add(struct fl__story *story, const struct fl__view *view)
     struct fl__ask *ask = &story->asks[story->count];
     struct fl__storyteller *teller = &story->tellers[story->count++];
     memcpy(teller->name, view->name, sizeof teller->name);
-    memcpy(ask->address, view->address, sizeof ask->address);
+    fl__request_address(ask, view);
     ask->keep = true;
 }
 
@@ -210,7 +211,7 @@ void fl__story_follow(struct fl__story *story, const struct fl__survey *survey)
             remove_teller(story, k);
         } else if (strcmp(view->address, story->asks[k].address) != 0) { /* It has moved. */
             fl__ask_release(&story->asks[k], 1);
-            memcpy(story->asks[k].address, view->address, sizeof view->address);
+            fl__request_address(&story->asks[k], view);
         }
     }
     for (unsigned i = 0; i < survey->count; i++)

@@ -48,7 +48,7 @@ static bool say_port(const struct fl__view *view, const char *label, char listen
 static void say_wrong_port(const struct fl__survey *survey)
 {
     char redis[FL_ADDRESS_MAX] = "", found[FL_ADDRESS_MAX];
-    const char *option = survey->is_joining ? "--join" : "--node";
+    const char *option = survey->scope.is_joining ? "--join" : "--node";
     fl__say_error(FL__CODE_UNREACHABLE, "no Redis port of a node answers");
     for (unsigned i = 0; i < survey->count; i++) {
         const struct fl__view *view = &survey->views[i];
@@ -101,13 +101,14 @@ static void say_how_to_reach(const struct fl__survey *survey)
                      "use a host name that the node's certificate has, or the cluster's own CA as --tls-ca");
         return;
     }
-    if (survey->is_named) {
+    if (survey->scope.is_named) {
         fl__say_fact("do", "start these nodes, or name a running node: %s HOST:PORT",
-                     survey->is_joining ? "--join" : "--node");
+                     survey->scope.is_joining ? "--join" : "--node");
         return;
     }
-    fl__say_fact("do", "fairlead up%s%s", survey->directory == NULL ? "" : " --dir ",
-                 survey->directory == NULL ? "" : fl__shell_word(survey->directory, word, sizeof word));
+    fl__say_fact(
+        "do", "fairlead up%s%s", survey->scope.directory == NULL ? "" : " --dir ",
+        survey->scope.directory == NULL ? "" : fl__shell_word(survey->scope.directory, word, sizeof word));
     fl__say_fact("", "or name a running node: --node HOST:PORT");
 }
 
@@ -136,7 +137,7 @@ static bool say_user_is_refused(const struct fl__survey *survey)
     } else {
         fl__say_fact(
             "do", "log in as another user, or have an administrator run: ACL SETUSER NAME +fairlead|status");
-        if (survey->is_named)
+        if (survey->scope.is_named)
             fl__say_fact("", "to check only the login: fairlead cli --to node%s PING",
                          fl__remedy_options(survey, options));
     }
@@ -146,7 +147,9 @@ static bool say_user_is_refused(const struct fl__survey *survey)
 /* The value of --user or --password-file; NULL: it was not given. A joining node has no --user. */
 static const char *login_option(const struct fl__survey *survey, const char *name)
 {
-    return survey->settings == NULL || survey->is_joining ? NULL : fl__settings_text(survey->settings, name);
+    return survey->scope.settings == NULL || survey->scope.is_joining
+               ? NULL
+               : fl__settings_text(survey->scope.settings, name);
 }
 
 static void say_how_to_reset(const char *user)
@@ -164,14 +167,14 @@ void fl__survey_say_unreachable(const struct fl__survey *survey)
          is_missing = has_cause(survey, FL__CAUSE_NOAUTH, 0);
     bool is_needless = has_cause(survey, FL__CAUSE_NEEDS_NO_PASSWORD, 0);
     const char *user = login_option(survey, "user");
-    if (!survey->is_joining && say_user_is_refused(survey))
+    if (!survey->scope.is_joining && say_user_is_refused(survey))
         return;
     if (is_wrong && user != NULL && login_option(survey, "password-file") == NULL) {
         is_wrong = false;
         is_missing = true;
     }
     /* A local cluster's addresses are right: a node of it that closes connections is on its way out. */
-    for (unsigned i = 0; i < survey->count && survey->is_named; i++) {
+    for (unsigned i = 0; i < survey->count && survey->scope.is_named; i++) {
         if (is_no_redis_port(&survey->views[i]) && !is_wrong && !is_missing && !is_needless) {
             say_wrong_port(survey);
             return;
@@ -182,7 +185,7 @@ void fl__survey_say_unreachable(const struct fl__survey *survey)
                                         : is_needless ? "a password was given, but the nodes have none"
                                                       : "no node answers");
     say_problems(survey);
-    if ((is_wrong || is_missing) && survey->is_joining)
+    if ((is_wrong || is_missing) && survey->scope.is_joining)
         fl__say_fact("do",
                      "a node joins as the user default: write its password to the file of --password-file. "
                      "This user must be on, and may use FAIRLEAD. With --tls-clients required, a node needs "
@@ -198,4 +201,44 @@ void fl__survey_say_unreachable(const struct fl__survey *survey)
         say_how_to_reach(survey);
     if (is_wrong || is_missing)
         say_how_to_reset(user);
+}
+
+static int say_two_clusters(const struct fl__survey *survey)
+{
+    const struct fl__view *own = survey->views;
+    while (!own->answers)
+        own++;
+    fl__say_error(FL__CODE_OTHER_CLUSTER, "the addresses lead to two clusters, and both have a leader");
+    fl__say_fact("now", "%s at %s is of cluster %s", own->name, own->address, survey->cluster_id);
+    fl__say_fact("", "%s at %s is of cluster %s", survey->stranger.name, survey->stranger.address,
+                 survey->stranger.cluster_id);
+    fl__say_fact("do", "name only nodes of the cluster that you mean");
+    return FL__EXIT_REFUSED;
+}
+
+int fl__survey_say_no_leader(const struct fl__survey *survey)
+{
+    char options[FL__REMEDY_SIZE];
+    if (survey->health == FL__HEALTH_UNKNOWN) {
+        fl__survey_say_unreachable(survey);
+        return FL__EXIT_UNREACHABLE;
+    }
+    if (survey->stranger.is_rival)
+        return say_two_clusters(survey);
+    if (survey->leader_seen < survey->count && survey->has_quorum) {
+        const struct fl__view *leader = &survey->views[survey->leader_seen];
+        fl__say_error(FL__CODE_UNREACHABLE, "%s leads, but this command cannot reach it", leader->name);
+        fl__say_fact("now", "%s: %s", leader->address, leader->problem.text);
+        fl__say_fact(
+            "do",
+            "add to --node an address at which this machine reaches %s, or run the command inside the nodes' network",
+            leader->name);
+        return FL__EXIT_UNREACHABLE;
+    }
+    fl__say_error(FL__CODE_NO_LEADER, "%s",
+                  fl__survey_is_partial(survey) ? "the nodes that answer have no leader"
+                                                : "the cluster has no leader");
+    fl__say_fact("now", "%s", survey->verdict);
+    fl__say_fact("do", "fairlead doctor%s", fl__remedy_options(survey, options));
+    return FL__EXIT_NO_QUORUM;
 }

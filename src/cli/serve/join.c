@@ -50,44 +50,6 @@ struct fl__joiner {
 
 /* ---------------------------------------------------------------------------------------- before it opens */
 
-/* Takes the ancestry from a node's status, if that is of this cluster. */
-static void read_ancestry(const char *text, const char *cluster_id, struct fl_ancestry *out)
-{
-    cJSON *status = fl__json_parse(text);
-    const char *own = cJSON_GetStringValue(fl__json_item(status, "cluster_id"));
-    const cJSON *id, *ids = fl__json_item(status, "ancestors");
-    if (own != NULL && strcmp(own, cluster_id) == 0 && out->count == 0) {
-        cJSON_ArrayForEach(id, ids)
-        {
-            if (cJSON_IsString(id) && out->count < FL_ANCESTORS_MAX)
-                out->count += fl__value_cluster_id(id->valuestring, out->cluster_ids[out->count]);
-        }
-    }
-    cJSON_Delete(status);
-}
-
-bool fl__join_survey(struct fl__survey *survey, const struct fl__asker *asker, const char *list,
-                     struct fl_ancestry *ancestry)
-{
-    struct fl__ask asks[FL_MEMBERS_MAX] = {{.keep = false}};
-    while (*list != '\0' && survey->count < FL_MEMBERS_MAX) {
-        struct fl__ask *ask = &asks[survey->count];
-        size_t length = strcspn(list, ",");
-        snprintf(ask->address, sizeof ask->address, "%.*s", (int)length, list);
-        memcpy(survey->views[survey->count++].address, ask->address, sizeof ask->address);
-        ask->words[0] = "FAIRLEAD";
-        ask->words[1] = "STATUS";
-        list += length + (list[length] == ',' ? 1 : 0);
-    }
-    unsigned count = survey->count;
-    fl__ask_all(asker, asks, count);
-    bool answers = fl__survey_hear(survey, asks, count);
-    for (unsigned k = 0; k < count; k++)
-        read_ancestry(fl__ask_text(&asks[k]), survey->cluster_id, ancestry);
-    fl__ask_release(asks, count);
-    return answers && fl__survey_again(survey, asker);
-}
-
 /* But for a member whose name this node takes over: at its address there would be the node itself. */
 static void add_contact(struct fl__joining *joining, const struct fl__view *view, const char *own_name)
 {
@@ -197,8 +159,9 @@ bool fl__join_prepare(struct fl__joining *joining, const struct fl__settings *se
         free(survey);
         return false;
     }
-    survey->is_named = survey->is_joining = true;
-    bool answers = fl__join_survey(survey, &asker, list, &joining->ancestry);
+    survey->scope.is_named = survey->scope.is_joining = true;
+    bool answers = fl__survey_list(survey, &asker, list);
+    joining->ancestry = survey->ancestry;
     for (unsigned i = 0; answers && i < survey->count; i++)
         if (!fl__survey_is_gone(survey, &survey->views[i]))
             add_contact(joining, &survey->views[i], node->name);
@@ -442,7 +405,7 @@ static struct fl__joiner *start(const struct fl_node_status *status, const struc
     pthread_mutex_init(&joiner->mutex, NULL);
     joiner->log = log;
     joiner->holders = 2;
-    joiner->survey.is_joining = true; /* So it waits for no member that hangs. */
+    joiner->survey.scope.is_joining = true; /* So it waits for no member that hangs. */
     (void)fl__join_make_asker(&joiner->asker, settings, password);
     fill(joiner, status, options, join, settings);
     if (pthread_create(&thread, NULL, ask_until_taken_up, joiner) != 0) {

@@ -47,9 +47,5 @@ bool fl__join_is_refused_for_log(struct fl__joiner *joiner);
 
 /* The credentials with which a joining node logs in. Release *asker also after a failure. */
 bool fl__join_make_asker(struct fl__asker *asker, const struct fl__settings *settings, const char *password);
-/* Asks the Redis addresses in `list`, which commas separate, and then the members that they name. False: none
- * answers, and the survey has why. */
-bool fl__join_survey(struct fl__survey *survey, const struct fl__asker *asker, const char *list,
-                     struct fl_ancestry *ancestry);
 
 #endif

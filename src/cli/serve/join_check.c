@@ -21,7 +21,6 @@ struct fl__join_check {
     char addresses[FL_MEMBERS_MAX * (FL_ADDRESS_MAX + 1)];
     struct fl_node_member first;
     uint8_t cluster_id[16];
-    struct fl_ancestry ancestry;
     bool answers;
 };
 
@@ -36,7 +35,7 @@ static void let_go(struct fl__join_check *check)
 static void *ask(void *context)
 {
     struct fl__join_check *check = context;
-    check->answers = fl__join_survey(&check->survey, &check->asker, check->addresses, &check->ancestry);
+    check->answers = fl__survey_list(&check->survey, &check->asker, check->addresses);
     __atomic_store_n(&check->is_done, true, __ATOMIC_RELEASE);
     let_go(check);
     return NULL;
@@ -56,7 +55,7 @@ struct fl__join_check *fl__join_check_start(const struct fl__settings *settings,
     }
     check->first = plan->members[0];
     memcpy(check->cluster_id, plan->cluster_id, sizeof check->cluster_id);
-    check->survey.is_named = check->survey.is_joining = true;
+    check->survey.scope.is_named = check->survey.scope.is_joining = true;
     check->holders = 2;
     if (!fl__join_make_asker(&check->asker, settings, password) ||
         pthread_create(&thread, NULL, ask, check) != 0) {
@@ -71,20 +70,6 @@ struct fl__join_check *fl__join_check_start(const struct fl__settings *settings,
 bool fl__join_check_is_done(const struct fl__join_check *check)
 {
     return __atomic_load_n(&check->is_done, __ATOMIC_ACQUIRE);
-}
-
-/* A leader that has just lost its majority leads for a moment longer, but can add nobody. */
-static bool has_quorum(const struct fl__survey *survey)
-{
-    unsigned voters = 0, connected = 0;
-    for (unsigned k = 0; k < survey->count; k++) {
-        const struct fl__view *view = &survey->views[k];
-        if (fl__survey_is_gone(survey, view))
-            continue;
-        voters += view->voter || view->old_votes;
-        connected += view->voter && view->connected;
-    }
-    return survey->leader < survey->count && connected > voters / 2;
 }
 
 static bool judge(const struct fl__join_check *check, char *why, size_t size)
@@ -103,7 +88,7 @@ static bool judge(const struct fl__join_check *check, char *why, size_t size)
                  "has found a cluster, but another one answers at %s, the Redis address of %s. Check that "
                  "node's --advertise",
                  first->client, first->name);
-    else if (!has_quorum(survey))
+    else if (fl__survey_leader(survey) == NULL)
         snprintf(why, size,
                  "has found a cluster, but reaches no leader that is connected to a majority of the "
                  "voters. Start the other members, and check that this node reaches their Redis ports");
@@ -117,7 +102,7 @@ bool fl__join_check_end(struct fl__join_check *check, struct fl_ancestry *ancest
     snprintf(why, size, "has not finished asking the cluster");
     const bool is_good = fl__join_check_is_done(check) && judge(check, why, size);
     if (is_good)
-        *ancestry = check->ancestry;
+        *ancestry = check->survey.ancestry;
     let_go(check);
     return is_good;
 }

@@ -34,7 +34,7 @@ static fl_term term_at(void *context, unsigned log, fl_index index)
     const struct fl__strip *strip = &looking->picture->strips[log == 0 ? 0 : looking->strip];
     struct fl__entries entries;
     fl_term term = 0;
-    if (!fl__entries_get(looking->asker, strip->address, index, index, &entries, looking->problem))
+    if (!fl__entries_get(looking->asker, strip->view, index, index, &entries, looking->problem))
         return 0;
     if (entries.count == 1)
         term = entries.list[0].term;
@@ -70,7 +70,7 @@ static void add_strip(struct fl__picture *picture, const struct fl__survey *surv
     const struct fl__view *view = &survey->views[node];
     struct fl__strip *strip = &picture->strips[picture->count++];
     memcpy(strip->name, view->name, sizeof strip->name);
-    memcpy(strip->address, view->address, sizeof strip->address);
+    strip->view = view;
     strip->leads = node == survey->leader;
     strip->last = view->last;
     strip->commit = view->commit;
@@ -86,8 +86,7 @@ static unsigned most_complete(const struct fl__asker *asker, const struct fl__su
         const struct fl__view *view = &survey->views[i];
         struct fl__entries entries;
         char problem[FL__PROBLEM_SIZE];
-        if (!view->answers ||
-            !fl__entries_get(asker, view->address, view->last, view->last, &entries, problem))
+        if (!view->answers || !fl__entries_get(asker, view, view->last, view->last, &entries, problem))
             continue;
         fl_term term = entries.count == 1 ? entries.list[0].term : 0;
         fl__entries_release(&entries);
@@ -194,7 +193,7 @@ static bool fetch_terms(struct fl__picture *picture, const struct fl__asker *ask
         struct fl__entries entries;
         char problem[FL__PROBLEM_SIZE];
         fl_index last = strip->last < end ? strip->last : end;
-        bool is_shown = fl__entries_get(asker, strip->address, picture->first, last, &entries, problem);
+        bool is_shown = fl__entries_get(asker, strip->view, picture->first, last, &entries, problem);
         if (!is_shown && i > 0) {
             hide(picture, i, problem);
             continue;

@@ -95,6 +95,7 @@ static int find_tellers(struct telling *telling, const struct fl__command_line *
     struct fl__survey *survey = calloc(1, sizeof *survey);
     if (survey == NULL)
         return FL__EXIT_REFUSED;
+    telling->asker.deadline = fl__asker_until(&telling->asker);
     int code = fl__survey_reach(survey, &telling->asker, telling->settings);
     for (unsigned i = 0; code == FL__EXIT_OK && i < call->argument_count; i++)
         if (fl__survey_find(survey, call->arguments[i]) == survey->count)
@@ -135,6 +136,7 @@ static int tell(struct telling *telling)
 {
     bool answers = fl__story_ask(&telling->story, &telling->asker) > 0;
     print_all(telling, fl__settings_number(telling->settings, "count"));
+    telling->asker.deadline = 0;
     /* One node that hangs must not keep the others' news for long. */
     if (!fl__settings_given(telling->settings, "timeout"))
         telling->asker.timeout = FOLLOWING_TIMEOUT_US;

@@ -108,7 +108,7 @@ static int print_text(const struct listing *listing)
         /* All that are in a snapshot are one line. */
         fl_index from = first <= view->compacted ? view->compacted + 1 : first;
         last = listing->last < from + PIECE ? listing->last : from + PIECE - 1;
-        if (!fl__entries_get(&listing->asker, view->address, first, last, &entries, problem)) {
+        if (!fl__entries_get(&listing->asker, view, first, last, &entries, problem)) {
             fl__say_error(FL__CODE_NODE_REFUSED, "%s does not return its log", view->name);
             fl__say_fact("now", "%s", problem);
             return FL__EXIT_UNREACHABLE;
@@ -140,7 +140,7 @@ static int print_json(const struct listing *listing)
     const struct fl__view *view = &listing->survey.views[listing->node];
     struct fl__entries entries;
     char problem[FL__PROBLEM_SIZE];
-    if (!fl__entries_get(&listing->asker, view->address, listing->first, listing->last, &entries, problem)) {
+    if (!fl__entries_get(&listing->asker, view, listing->first, listing->last, &entries, problem)) {
         fl__say_error(FL__CODE_NODE_REFUSED, "%s does not return its log", view->name);
         fl__say_fact("now", "%s", problem);
         return FL__EXIT_UNREACHABLE;

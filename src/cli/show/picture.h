@@ -14,7 +14,8 @@ struct fl__survey;
 
 /* One log in the picture of Figure 7. */
 struct fl__strip {
-    char name[FL_NAME_MAX], address[FL_ADDRESS_MAX];
+    char name[FL_NAME_MAX];
+    const struct fl__view *view;
     bool leads;
     fl_index last, commit;
     fl_index agrees; /* Up to here it equals the first strip's log. */

@@ -19,11 +19,11 @@
  *     nodes       array, in the order of the configuration; what is not known is null:
  *       zone, preferred (it should lead),
  *       kind ("voter", "learner", "joining", "leaving"), name, listen (Redis port), role ("leader",
- *       "follower", ..., "down"), up, term, pid, last, durable,
+ *       "follower", ..., "down", "?"), up (the cluster reaches it), answers (this command does), term, pid, last, durable,
  *       commit, applied, behind, ready, damaged, damage, fatal (the entry at which it has stopped, or 0),
  *       applying (the long entry that it is applying, or 0), applying_us (for how long),
  *       id, peer, web, https (whether the web port speaks
- *       it), version, level_known, problem (why a node that is down does not answer), drained (it takes no
+ *       it), version, level_known, problem (why a node does not answer), drained (it takes no
  *       clients), compacted (up to here its entries
  *       are in snapshots only), snapshot (the last entry of the newest one), snapshot_size (bytes), jobs (an
  *       array: kind, peer, done, size, time_us; the kinds are "save", "load", "get", "give") */
@@ -74,6 +74,16 @@ static void add_snapshots(cJSON *json, const struct fl__view *view)
     }
 }
 
+/* Of a member that does not answer, only the others' word is known. */
+static const char *role_of(const struct fl__survey *survey, const struct fl__view *view)
+{
+    if (view->answers || !view->is_up)
+        return view->answers ? view->role : "down";
+    return survey->leader_seen == survey->count          ? "?"
+           : view == &survey->views[survey->leader_seen] ? "leader"
+                                                         : "follower";
+}
+
 static cJSON *node_as_json(const struct fl__survey *survey, const struct fl__view *view)
 {
     cJSON *json = cJSON_CreateObject();
@@ -81,8 +91,9 @@ static cJSON *node_as_json(const struct fl__survey *survey, const struct fl__vie
     fl__json_add_text(json, "name", view->name);
     fl__json_add_text(json, "listen", view->address);
     fl__json_add_text(json, "kind", view->kind);
-    cJSON_AddStringToObject(json, "role", up ? view->role : "down");
-    cJSON_AddBoolToObject(json, "up", up);
+    cJSON_AddStringToObject(json, "role", role_of(survey, view));
+    cJSON_AddBoolToObject(json, "up", view->is_up);
+    cJSON_AddBoolToObject(json, "answers", up);
     fl__json_add_number(json, "term", up, view->term);
     fl__json_add_number(json, "pid", up && view->pid != 0, view->pid);
     fl__json_add_number(json, "last", up, view->last);
@@ -150,7 +161,8 @@ static int print_json(const struct fl__survey *survey)
     cJSON_AddStringToObject(json, "health", fl__health_word(survey->health));
     cJSON_AddStringToObject(json, "verdict", survey->verdict);
     fl__json_add_text(json, "cluster_id", survey->cluster_id);
-    fl__json_add_text(json, "leader", led ? survey->views[survey->leader].name : "");
+    fl__json_add_text(json, "leader",
+                      survey->leader_seen < survey->count ? survey->views[survey->leader_seen].name : "");
     fl__json_add_number(json, "term", led, led ? survey->views[survey->leader].term : 0);
     fl__json_add_number(json, "level", led && survey->views[survey->leader].level != 0,
                         led ? survey->views[survey->leader].level : 0);
@@ -186,21 +198,14 @@ static int print_json(const struct fl__survey *survey)
 enum fl__colour fl__status_colour(const struct fl__survey *survey, unsigned node)
 {
     const struct fl__view *view = &survey->views[node];
-    if (!view->answers || view->damaged)
+    if (!view->is_up || view->damaged)
         return FL__RED;
-    if (node == survey->leader)
+    if (node == survey->leader_seen)
         return FL__GREEN;
-    return view->ready ? FL__PLAIN : FL__YELLOW;
+    return view->ready || !view->answers ? FL__PLAIN : FL__YELLOW;
 }
 
-/* Runs, but cannot be asked: nobody knows its address yet. */
-static bool is_unasked(const struct fl__survey *survey, unsigned node)
-{
-    const struct fl__view *view = &survey->views[node];
-    return !view->answers && view->address[0] == '\0' && fl__survey_witness(survey, node) != NULL;
-}
-
-/* Runs and cannot be asked either, because it has never accepted a node that answers. */
+/* Runs and cannot be asked, because it has never accepted a node that answers. */
 static bool only_refuses(const struct fl__survey *survey, const struct fl__view *view)
 {
     struct fl__peer_refusal refusal;
@@ -227,11 +232,13 @@ void fl__status_state(const struct fl__survey *survey, unsigned node, char *out,
     char missing[FL_NAME_MAX];
     if (!view->answers)
         snprintf(out, size,
-                 is_unasked(survey, node)     ? "connected"
+                 view->is_up                  ? view->address[0] == '\0' ? "connected" : "not checked"
                  : only_refuses(survey, view) ? "not connected"
                                               : "no answer");
     else if (fl__survey_is_gone(survey, view))
         snprintf(out, size, "not a member");
+    else if (!view->is_up)
+        snprintf(out, size, "cut off");
     else if (view->fatal != 0)
         snprintf(out, size, "stopped at %llu", (unsigned long long)view->fatal);
     else if (view->succession == FL_SUCCESSION_STOPPED)
@@ -255,9 +262,9 @@ void fl__status_state(const struct fl__survey *survey, unsigned node, char *out,
                  part_of(view)[0] != '\0' || view->ready ? part_of(view) : ", catching up");
     else
         snprintf(out, size, "%s%s",
-                 view->ready                      ? "caught up"
-                 : survey->leader < survey->count ? "catching up"
-                                                  : "no leader",
+                 view->ready                           ? "caught up"
+                 : survey->leader_seen < survey->count ? "catching up"
+                                                       : "no leader",
                  part_of(view));
 }
 
@@ -302,10 +309,7 @@ static void add_row(struct fl__table *table, const struct fl__survey *survey, un
     fl__table_add(table, FL__PLAIN, "%s", view->address[0] == '\0' ? "?" : view->address);
     if (fl__placement_has_zones(survey))
         fl__table_add(table, FL__PLAIN, "%s", view->placement.zone[0] == '\0' ? "-" : view->placement.zone);
-    fl__table_add(table, colour, "%s",
-                  up                                                       ? view->role
-                  : is_unasked(survey, node) || only_refuses(survey, view) ? "?"
-                                                                           : "down");
+    fl__table_add(table, colour, "%s", only_refuses(survey, view) ? "?" : role_of(survey, view));
     add_count(table, up, view->term);
     add_count(table, up, view->last);
     add_count(table, up, view->commit);
@@ -329,7 +333,9 @@ static void print_reasons(const struct fl__survey *survey, FILE *out)
         const struct fl__view *view = &survey->views[i];
         if (!view->answers)
             fprintf(out, "  %s: %s%s\n", view->name, view->problem.text,
-                    view->connected ? " (but the leader is connected to it)" : "");
+                    view->is_up && view->address[0] != '\0' ? " (but the cluster reaches it)" : "");
+        else if (!view->is_up)
+            fprintf(out, "  %s answers here, but the leader does not hear from it\n", view->name);
         else if (view->waiting[0] != '\0')
             fprintf(out, "  %s %s\n", view->name, view->waiting);
         else if (fl__survey_is_gone(survey, view))
@@ -344,6 +350,11 @@ static void print_reasons(const struct fl__survey *survey, FILE *out)
                         : " is damaged",
                     view->damage);
     }
+    if (fl__survey_is_partial(survey))
+        fprintf(out, "  the other nodes may work, if they are only out of reach from here\n");
+    if (survey->stranger.name[0] != '\0')
+        fprintf(out, "  %s: %s of another cluster answers there%s\n", survey->stranger.address,
+                survey->stranger.name, survey->stranger.is_rival ? ", which has a leader too" : "");
 }
 
 /* The reason of a member without an address has named its refusal already. */
@@ -573,12 +584,11 @@ static int print_text(const struct fl__survey *survey, const struct fl__settings
 
 /* ----------------------------------------------------------------------------------------- falling behind */
 
-#define MUCH 1000       /* Entries. */
 #define PACE_US 500000u /* Between two looks. */
 
 static bool lacks_much(const struct fl__survey *survey, const struct fl__view *view)
 {
-    return view->connected && fl__survey_behind(survey, view) >= MUCH;
+    return view->connected && fl__survey_behind(survey, view) >= FL__FAR_BEHIND;
 }
 
 /* Only a second look can say whether a member that lacks much gets it as fast as more is written. */
@@ -599,6 +609,7 @@ static int print_twice(struct fl__survey *survey, const struct fl__asker *asker,
         memcpy(late[count].name, view->name, sizeof late[count].name);
         late[count++].lag = fl__member_lag(survey, view);
     }
+    count = began + 2 * (fl_time_us)PACE_US < asker->deadline ? count : 0;
     if (count > 0) {
         fl__pause(PACE_US);
         count = fl__survey_again(survey, asker) ? count : 0;
@@ -626,6 +637,7 @@ static int run_status(const struct fl__command_line *call)
     }
     /* Who names a user or a password wants to know whether it is right. */
     asker.is_onlooker = asker.user == NULL && asker.password == NULL;
+    asker.deadline = fl__asker_until(&asker);
     int code = fl__survey_take(survey, &asker, &call->settings);
     const char *output = fl__settings_text(&call->settings, "output");
     if (code == FL__EXIT_OK)
@@ -633,7 +645,7 @@ static int run_status(const struct fl__command_line *call)
     if (code == FL__EXIT_OK && strcmp(output, "json") == 0)
         code = print_json(survey);
     else if (code == FL__EXIT_OK && survey->health == FL__HEALTH_UNKNOWN)
-        code = (fl__survey_say_unreachable(survey), FL__EXIT_UNREACHABLE);
+        code = fl__survey_say_no_leader(survey);
     else if (code == FL__EXIT_OK)
         code = print_twice(survey, &asker, &call->settings, strcmp(output, "wide") == 0);
     fl__asker_release(&asker);
@@ -661,6 +673,7 @@ const struct fl__verb fl__verb_status = {
     .summary = "show the cluster's health, and each node's role, term and lag",
     .options = status_options,
     .run = run_status,
-    .notes = "Queries each node. The exit code reports the health: 0 healthy, 3 unavailable (no quorum or no "
-             "leader), 4 no node answers, 5 degraded.",
+    .notes =
+        "Queries each node. One that only this command cannot reach counts as up, and is shown as not checked. The exit code reports the health: 0 healthy, 3 unavailable (no quorum or no "
+        "leader), 4 no node answers, 5 degraded.",
 };

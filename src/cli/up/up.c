@@ -23,6 +23,7 @@
 #include "cli/local/process.h"
 #include "cli/local/retired_nodes.h"
 #include "cli/query/member_wait.h"
+#include "cli/query/request.h"
 #include "cli/serve/memory_room.h"
 #include "cli/serve/serve.h"
 #include "cli/up/login_advice.h"
@@ -498,9 +499,7 @@ static bool write_once(struct up *up)
     struct fl__ask ask = {.words = {"FAIRLEAD", "PROBE"}};
     fl_time_us now = fl__now();
     asker.timeout = now < up->end ? up->end - now : 1;
-    memcpy(ask.address, up->survey.views[up->survey.leader].address, sizeof ask.address);
-    fl__ask_all(&asker, &ask, 1);
-    bool good = fl__ask_text(&ask) != NULL;
+    const bool good = fl__request(&asker, &up->survey.views[up->survey.leader], &ask);
     up->refusal = ask.problem;
     fl__ask_release(&ask, 1);
     return good;

@@ -304,10 +304,10 @@ static void say_unreachable(struct fl__watch_link *link)
 {
     struct fl__survey *survey = &link->survey;
     memset(survey, 0, sizeof *survey);
-    survey->settings = link->settings;
-    survey->is_named = fl__settings_text(link->settings, "node") != NULL && !link->has_worked;
+    survey->scope.settings = link->settings;
+    survey->scope.is_named = fl__settings_text(link->settings, "node") != NULL && !link->has_worked;
     if (fl__settings_given(link->settings, "dir"))
-        survey->directory = fl__settings_text(link->settings, "dir");
+        survey->scope.directory = fl__settings_text(link->settings, "dir");
     for (unsigned k = 0; k < link->nodes.count && survey->count < FL_MEMBERS_MAX; k++) {
         const struct fl__watch_node *node = &link->nodes.list[k];
         struct fl__view *view = &survey->views[survey->count];

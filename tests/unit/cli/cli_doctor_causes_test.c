@@ -50,8 +50,19 @@ static void test_a_node_that_has_just_frozen_is_not_said_to_run(void **state)
     struct fl__view *view = &exam->survey.views[2];
     view->answers = false;
     fl__problem_set(&view->problem, FL__CAUSE_SILENT, "no answer within 2 s");
+    exam->survey.views[0].vitals.silent = 1 << 2;
     ASSERT_FOUND(exam, 4001);
-    assert_says("has just begun to hang");
+    assert_says("restart the node if its process hangs");
+}
+
+static void test_a_node_that_only_the_command_cannot_reach_is_no_problem(void **state)
+{
+    (void)state;
+    struct fl__exam *exam = make_exam(3);
+    exam->survey.views[2].answers = false;
+    fl__problem_set(&exam->survey.views[2].problem, FL__CAUSE_SILENT, "no answer within 2 s");
+    ASSERT_FOUND(exam, 4070);
+    assert_int_equal(findings.list[0].gravity, FL__HINT);
 }
 
 /* Each letter is the zone of a voter; '-': it has none. */
@@ -158,6 +169,7 @@ int main(void)
         cmocka_unit_test(test_each_refusal_is_named_instead_of_the_network),
         cmocka_unit_test(test_a_refused_node_of_an_older_version_is_not_called_damaged),
         cmocka_unit_test(test_a_node_that_has_just_frozen_is_not_said_to_run),
+        cmocka_unit_test(test_a_node_that_only_the_command_cannot_reach_is_no_problem),
         cmocka_unit_test(test_a_zone_whose_loss_costs_the_quorum),
         cmocka_unit_test(test_a_preference_that_cannot_be_met),
         cmocka_unit_test(test_nodes_with_a_list_of_members),

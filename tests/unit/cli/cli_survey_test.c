@@ -261,6 +261,7 @@ static void judge(struct fl__survey *survey, const char *nodes)
         snprintf(view->name, sizeof view->name, "n%u", survey->count);
         snprintf(view->full, sizeof view->full, "%s", *nodes == 'F' ? "log" : "");
         snprintf(view->role, sizeof view->role, "%s", strchr("LF", *nodes) != NULL ? "leader" : "follower");
+        view->connected = view->answers;
     }
     fl__survey_judge(survey);
 }

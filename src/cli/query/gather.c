@@ -1,0 +1,331 @@
+/* gather.c - asks nodes for their status, chooses one cluster among the answers, and builds its views.
+ *
+ * The views depend on the set of answers, and not on the order of the addresses or of the replies.
+ *
+ * The seeds are asked first. Then come the addresses that the members announce, which may be out of reach
+ * from here. If members are still missing, a seed is asked on more connections, because it may be a load
+ * balancer. Once a node has answered, the others get only a part of the time: the command needs the rest. */
+#include "cli/query/gather.h"
+
+#include "base/json.h"
+#include "cli/common/value.h"
+#include "cli/query/status_reply.h"
+#include "cli/query/survey.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define ASKS_MAX 64
+#define STEP_US 100000u     /* After this time without all answers, the next kind of address is tried. */
+#define SHORT_US 250000u    /* For an address that was silent in the last survey. */
+#define CONNECT_US 1000000u /* For an address that has not accepted the connection. */
+#define REPLY_US 3000000u   /* For one that has. */
+#define SAMPLES 4           /* Connections to a load balancer for each member. */
+
+/* ------------------------------------------------------------------------------------ choosing the cluster */
+
+/* What the choice needs of one answer. */
+struct reply {
+    const struct fl__ask *ask;
+    char name[FL_NAME_MAX], cluster_id[33];
+    bool has_leader, is_direct;
+    unsigned votes; /* The number of seeds at which its cluster answers. */
+    struct fl_ancestry ancestry;
+};
+
+static bool read_reply(const struct fl__ask *ask, struct reply *out)
+{
+    cJSON *json = fl__json_parse(fl__ask_text(ask));
+    const cJSON *item;
+    *out = (struct reply){.ask = ask, .has_leader = fl__json_string(json, "leader")[0] != '\0'};
+    fl__json_copy_string(json, "name", out->name, sizeof out->name);
+    fl__status_reply_cluster(json, out->cluster_id);
+    cJSON_ArrayForEach(item, fl__json_item(json, "members")) out->is_direct |=
+        fl__json_flag(item, "self") && strcmp(fl__json_string(item, "client"), ask->address) == 0;
+    cJSON_ArrayForEach(item, fl__json_item(json, "ancestors")) if (cJSON_IsString(item) &&
+                                                                   out->ancestry.count < FL_ANCESTORS_MAX)
+        out->ancestry.count +=
+        fl__value_cluster_id(item->valuestring, out->ancestry.cluster_ids[out->ancestry.count]);
+    cJSON_Delete(json);
+    return out->name[0] != '\0';
+}
+
+static bool descends(const struct reply *one, const char *cluster_id)
+{
+    uint8_t id[16];
+    for (uint32_t k = 0; k < one->ancestry.count && fl__value_cluster_id(cluster_id, id); k++)
+        if (memcmp(one->ancestry.cluster_ids[k], id, sizeof id) == 0)
+            return true;
+    return false;
+}
+
+/* A cluster with a leader comes first, then a recovered or restored one, then the one with more seeds. */
+static bool is_better(const struct reply *one, const struct reply *other)
+{
+    if (one->has_leader != other->has_leader)
+        return one->has_leader;
+    if (descends(one, other->cluster_id) != descends(other, one->cluster_id))
+        return descends(one, other->cluster_id);
+    return one->votes != other->votes ? one->votes > other->votes
+                                      : strcmp(one->cluster_id, other->cluster_id) < 0;
+}
+
+/* A command stays with its cluster, or goes on with one that was recovered from it. At first only the seeds
+ * count, because an announced address may lead to a stranger on this machine. */
+static bool is_candidate(const struct fl__survey_scope *scope, const struct reply *reply)
+{
+    const bool is_local = scope->names[0][0] != '\0';
+    if (scope->cluster_id[0] == '\0')
+        return reply->cluster_id[0] != '\0' && (reply->votes > 0 || scope->seed_count == 0);
+    return strcmp(reply->cluster_id, scope->cluster_id) == 0 ||
+           (!is_local && descends(reply, scope->cluster_id));
+}
+
+static void choose_cluster(struct fl__survey *survey, struct reply *replies, unsigned count)
+{
+    const struct reply *best = NULL;
+    for (unsigned a = 0; a < count; a++) {
+        struct reply *reply = &replies[a];
+        for (unsigned b = 0; b < count; b++)
+            reply->votes += fl__survey_find_seed(survey, replies[b].ask->address) >= 0 &&
+                            strcmp(replies[b].cluster_id, reply->cluster_id) == 0;
+        if (is_candidate(&survey->scope, reply) && (best == NULL || is_better(reply, best)))
+            best = reply;
+    }
+    memcpy(survey->cluster_id, best != NULL ? best->cluster_id : survey->scope.cluster_id,
+           sizeof survey->cluster_id);
+    for (const struct reply *other = replies; best != NULL && other < replies + count; other++) {
+        if (other->cluster_id[0] == '\0' || strcmp(other->cluster_id, best->cluster_id) == 0 ||
+            fl__survey_find_seed(survey, other->ask->address) < 0)
+            continue;
+        if (survey->stranger.name[0] == '\0' || other->has_leader) {
+            memcpy(survey->stranger.name, other->name, sizeof other->name);
+            memcpy(survey->stranger.cluster_id, other->cluster_id, sizeof other->cluster_id);
+            memcpy(survey->stranger.address, other->ask->address, sizeof other->ask->address);
+        }
+        survey->stranger.is_rival |= survey->scope.cluster_id[0] == '\0' && other->has_leader &&
+                                     (other->votes >= best->votes || descends(best, other->cluster_id));
+    }
+    if (best != NULL)
+        survey->ancestry = best->ancestry;
+}
+
+/* ----------------------------------------------------------------------------------------------- the views */
+
+/* Of two answers of one node, the later one counts: that is the one from its own address. */
+static int compare_replies(const void *left, const void *right)
+{
+    const struct reply *one = left, *other = right;
+    const int order = strverscmp(one->name, other->name);
+    return order != 0                           ? order
+           : one->is_direct != other->is_direct ? one->is_direct - other->is_direct
+                                                : strcmp(one->ask->address, other->ask->address);
+}
+
+static bool take_reply(struct fl__survey *survey, const struct reply *reply)
+{
+    if (!fl__survey_read(fl__ask_text(reply->ask), survey, reply->ask->address))
+        return false;
+    struct fl__vitals *vitals = &fl__survey_view(survey, reply->name)->vitals;
+    vitals->asked_us = reply->ask->asked_us;
+    vitals->heard_us = reply->ask->heard_us;
+    return true;
+}
+
+/* The leader is connected to a member of this name, but the view has the address of another process. */
+static bool has_namesakes_address(const struct fl__view *view)
+{
+    return view->connected && view->address_listed[0] != '\0' &&
+           strcmp(view->address_listed, view->address) != 0 &&
+           (view->answers ? strcmp(view->id, view->id_listed) != 0 : view->successor.id[0] != '\0');
+}
+
+/* Why the address has given no answer of this cluster; no cause if it has, or may still. */
+static void explain(const struct fl__survey *survey, const struct fl__ask *ask, struct fl__problem *out)
+{
+    struct reply reply;
+    if (!ask->answered || ask->problem.cause != FL__CAUSE_NONE)
+        *out = ask->problem;
+    else if (!read_reply(ask, &reply))
+        fl__problem_set(out, FL__CAUSE_BAD_REPLY, "its reply is not the status of a Fairlead node");
+    else if (reply.cluster_id[0] != '\0' && strcmp(reply.cluster_id, survey->cluster_id) != 0)
+        fl__problem_set(out, FL__CAUSE_OTHER_CLUSTER, "a node of another cluster answers there");
+    else
+        fl__problem_set(out, FL__CAUSE_OTHER_NODE, "the node there is named %s", reply.name);
+}
+
+/* The nodes of a local cluster come first, in their order. Without an answer, each address has a view. */
+static void add_seed_views(struct fl__survey *survey, bool is_answered)
+{
+    const struct fl__survey_scope *scope = &survey->scope;
+    for (unsigned k = 0; k < scope->seed_count && (scope->names[k][0] != '\0' || !is_answered); k++) {
+        struct fl__view *view = &survey->views[survey->count++];
+        memcpy(view->name, scope->names[k], sizeof view->name);
+        memcpy(view->address, scope->seeds[k], sizeof view->address);
+        view->voter = view->name[0] != '\0';
+    }
+}
+
+bool fl__gather_read(struct fl__survey *survey, const struct fl__ask *asks, unsigned count)
+{
+    struct reply replies[ASKS_MAX];
+    unsigned reply_count = 0;
+    bool is_answered = false;
+    const struct fl__survey_scope scope = survey->scope;
+    memset(survey, 0, sizeof *survey);
+    survey->scope = scope;
+    for (unsigned k = 0; k < count; k++)
+        reply_count += read_reply(&asks[k], &replies[reply_count]);
+    qsort(replies, reply_count, sizeof replies[0], compare_replies);
+    choose_cluster(survey, replies, reply_count);
+    add_seed_views(survey, true);
+    for (unsigned k = 0; k < reply_count; k++)
+        is_answered |= take_reply(survey, &replies[k]);
+    if (survey->count == 0)
+        add_seed_views(survey, false);
+    for (struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
+        for (unsigned k = 0; k < reply_count && has_namesakes_address(view); k++)
+            if (strcmp(replies[k].ask->address, view->address_listed) == 0)
+                (void)take_reply(survey, &replies[k]);
+        for (unsigned k = 0; k < count && !view->answers; k++)
+            if (strcmp(asks[k].address, view->address) == 0)
+                explain(survey, &asks[k], &view->problem);
+    }
+    fl__survey_judge(survey);
+    return is_answered;
+}
+
+/* -------------------------------------------------------------------------------------------------- asking */
+
+struct gathering {
+    struct fl__survey *survey;
+    const struct fl__asker *asker;
+    struct fl__ask asks[ASKS_MAX];
+    fl_time_us asked_at[ASKS_MAX];
+    bool was_silent[ASKS_MAX];
+    unsigned count;
+    fl_time_us end;
+    bool is_answered, is_sampled;
+};
+
+static void add_ask(struct gathering *gathering, const char *address)
+{
+    if (gathering->count == ASKS_MAX)
+        return;
+    gathering->asked_at[gathering->count] = fl__now();
+    struct fl__ask *ask = &gathering->asks[gathering->count++];
+    *ask = (struct fl__ask){.words = {"FAIRLEAD", "STATUS"}};
+    memcpy(ask->address, address, sizeof ask->address);
+    fl__ask_begin(gathering->asker, ask, 1);
+}
+
+static void ask_once(struct gathering *gathering, const char *address, bool was_silent)
+{
+    unsigned k = 0;
+    while (k < gathering->count && strcmp(gathering->asks[k].address, address) != 0)
+        k++;
+    if (k == gathering->count && address[0] != '\0')
+        add_ask(gathering, address);
+    if (k < gathering->count)
+        gathering->was_silent[k] |= was_silent;
+}
+
+static bool lacks_answer(const struct fl__survey *survey, bool only_of_running)
+{
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
+        if ((!view->answers || has_namesakes_address(view)) && (view->is_up || !only_of_running))
+            return true;
+    return false;
+}
+
+/* If the user has named all members, their announced addresses are left alone. */
+static void ask_members(struct gathering *gathering)
+{
+    const struct fl__survey *survey = gathering->survey;
+    for (unsigned i = 0; i < survey->count && lacks_answer(survey, false); i++) {
+        const struct fl__view *view = &survey->views[i];
+        ask_once(gathering, view->answers ? view->announced : view->address, false);
+        if (has_namesakes_address(view))
+            ask_once(gathering, view->address_listed, false);
+    }
+}
+
+static void sample_balancer(struct gathering *gathering)
+{
+    const struct fl__survey *survey = gathering->survey;
+    for (unsigned i = 0; i < survey->count && !gathering->is_sampled && lacks_answer(survey, true); i++) {
+        const struct fl__view *view = &survey->views[i];
+        gathering->is_sampled = view->answers && strcmp(view->address, view->announced) != 0;
+        for (unsigned k = 0; gathering->is_sampled && k < SAMPLES * survey->count; k++)
+            add_ask(gathering, view->address);
+    }
+}
+
+/* Until when the open questions are worth waiting for; 0: none is. */
+static fl_time_us find_end(const struct gathering *gathering)
+{
+    const bool is_complete = gathering->is_answered && !lacks_answer(gathering->survey, false);
+    fl_time_us end = 0;
+    for (unsigned k = 0; k < gathering->count; k++) {
+        const struct fl__ask *ask = &gathering->asks[k];
+        if (!fl__ask_is_open(ask) ||
+            (is_complete && fl__survey_find_seed(gathering->survey, ask->address) < 0))
+            continue;
+        const fl_time_us patience = gathering->was_silent[k] ? SHORT_US
+                                    : ask->talk.is_connected ? REPLY_US
+                                                             : CONNECT_US;
+        const fl_time_us own = gathering->is_answered ? gathering->asked_at[k] + patience : gathering->end;
+        end = own > end ? own : end;
+    }
+    return end < gathering->end ? end : gathering->end;
+}
+
+static void run(struct gathering *gathering)
+{
+    for (fl_time_us now = fl__now(), end = gathering->end; now < end; now = fl__now()) {
+        const fl_time_us pause_end = now + STEP_US < end ? now + STEP_US : end;
+        while (now < pause_end && fl__ask_step(gathering->asks, gathering->count, pause_end - now))
+            now = fl__now();
+        const unsigned count = gathering->count;
+        const bool was_answered = gathering->is_answered;
+        gathering->is_answered = fl__gather_read(gathering->survey, gathering->asks, count);
+        if (gathering->is_answered && !was_answered && now + 2 * (fl_time_us)SHORT_US < gathering->end)
+            gathering->end -= (gathering->end - now) / 2;
+        if (gathering->is_answered)
+            ask_members(gathering);
+        if (gathering->count == count)
+            sample_balancer(gathering);
+        end = gathering->count == count ? find_end(gathering) : gathering->end;
+    }
+}
+
+bool fl__gather(struct fl__survey *survey, const struct fl__asker *asker)
+{
+    struct fl__survey_scope *scope = &survey->scope;
+    struct gathering *gathering = calloc(1, sizeof *gathering);
+    if (gathering == NULL)
+        return false;
+    gathering->survey = survey;
+    gathering->asker = asker;
+    gathering->end = fl__asker_until(asker);
+    const bool is_patient = ++scope->round % 8 == 0; /* A silent address may only be slow. */
+    for (unsigned k = 0; k < scope->seed_count; k++)
+        ask_once(gathering, scope->seeds[k], !is_patient && (scope->silent_seeds >> k & 1));
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
+        ask_once(gathering, view->address, !is_patient && !view->answers);
+    run(gathering);
+    scope->silent_seeds = 0;
+    for (unsigned k = 0; k < gathering->count; k++) {
+        const struct fl__asker waited = {.timeout =
+                                             (fl__now() - gathering->asked_at[k] + 25000) / 50000 * 50000};
+        const int seed = fl__survey_find_seed(survey, gathering->asks[k].address);
+        if (seed >= 0 && fl__ask_is_open(&gathering->asks[k]))
+            scope->silent_seeds |= 1u << seed;
+        fl__ask_end(&waited, &gathering->asks[k], 1);
+    }
+    const bool is_answered = fl__gather_read(survey, gathering->asks, gathering->count);
+    fl__ask_release(gathering->asks, gathering->count);
+    free(gathering);
+    return is_answered;
+}

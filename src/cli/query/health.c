@@ -1,0 +1,349 @@
+/* health.c - judges the views of a survey: which members are up, who leads, and the verdict.
+ *
+ * A member is up if the cluster reaches it, whether or not this command does. The leader decides that, if it
+ * answers. Otherwise a member is up if it answers, or if a node that answers hears from it.
+ *
+ * The verdict:
+ *   healthy      all voters are up and one of them leads
+ *   degraded     a majority of the voters is up and one of them leads, but not all work, or the one that
+ *                leads has no room for what is written
+ *   unavailable  nodes answer, but there is no majority of them, or none leads
+ *   unknown      nobody answers */
+#include "cli/common/cli.h"
+#include "cli/query/refusal.h"
+#include "cli/query/status_reply.h"
+#include "cli/query/succession.h"
+#include "cli/query/survey.h"
+
+#include <string.h>
+
+const char *fl__health_word(enum fl__health health)
+{
+    static const char *const words[] = {"healthy", "degraded", "unavailable", "unknown"};
+    return words[health];
+}
+
+int fl__health_exit(enum fl__health health)
+{
+    static const int codes[] = {FL__EXIT_OK, FL__EXIT_DEGRADED, FL__EXIT_NO_QUORUM, FL__EXIT_UNREACHABLE};
+    return codes[health];
+}
+
+bool fl__survey_is_gone(const struct fl__survey *survey, const struct fl__view *view)
+{
+    return survey->leader < survey->count && view->named_in < survey->views[survey->leader].named_in;
+}
+
+int fl__survey_find_seed(const struct fl__survey *survey, const char *address)
+{
+    for (unsigned k = 0; k < survey->scope.seed_count; k++)
+        if (strcmp(survey->scope.seeds[k], address) == 0)
+            return (int)k;
+    return -1;
+}
+
+bool fl__survey_is_partial(const struct fl__survey *survey)
+{
+    unsigned unknown = 0;
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
+        unknown +=
+            view->voter && !view->answers && !view->is_up && fl__survey_find_seed(survey, view->address) < 0;
+    return survey->scope.is_named && !survey->is_new && survey->health == FL__UNAVAILABLE &&
+           unknown > survey->voters / 2;
+}
+
+bool fl__survey_runs_removed(const struct fl__survey *survey, unsigned node)
+{
+    return survey->views[node].answers && fl__survey_is_gone(survey, &survey->views[node]);
+}
+
+bool fl__survey_has_long_entry(const struct fl__survey *survey, const struct fl__view *view)
+{
+    return view->answers && view->applying != 0 && view->applying_us >= FL__LONG_ENTRY_US &&
+           !fl__survey_is_gone(survey, view);
+}
+
+const struct fl__view *fl__survey_find_long_entry(const struct fl__survey *survey)
+{
+    for (unsigned i = 0; i < survey->count; i++)
+        if (fl__survey_has_long_entry(survey, &survey->views[i]))
+            return &survey->views[i];
+    return NULL;
+}
+
+const struct fl__view *fl__survey_witness(const struct fl__survey *survey, unsigned member)
+{
+    for (unsigned i = 0; i < survey->count; i++) {
+        const struct fl__view *view = &survey->views[i];
+        if (i != member && view->answers && (view->vitals.reaches >> member & 1))
+            return view;
+    }
+    return NULL;
+}
+
+unsigned fl__survey_missing(const struct fl__survey *survey, char *out, size_t size)
+{
+    unsigned count = 0;
+    size_t used = 0;
+    out[0] = '\0';
+    for (unsigned i = 0; i < survey->count; i++) {
+        if (survey->views[i].answers || fl__survey_witness(survey, i) != NULL)
+            continue;
+        if (used < size)
+            used += (size_t)snprintf(out + used, size - used, "%s%s", count > 0 ? ", " : "",
+                                     survey->views[i].name);
+        count++;
+    }
+    return count;
+}
+
+/* A log has its first entry as soon as all members have met. */
+static bool is_new(const struct fl__survey *survey)
+{
+    bool is_known = false;
+    for (unsigned i = 0; i < survey->count; i++) {
+        const struct fl__view *view = &survey->views[i];
+        if (view->answers && (view->founded || view->damaged || view->last > 0))
+            return false;
+        is_known |= view->answers;
+    }
+    return is_known;
+}
+
+static bool find_refusal(const struct fl__survey *survey, struct fl__peer_refusal *out)
+{
+    for (unsigned i = 0; i < survey->count; i++)
+        if (fl__refusal_find(survey, &survey->views[i], out))
+            return true;
+    return false;
+}
+
+static void judge_new(struct fl__survey *survey)
+{
+    char missing[400], text[FL__REFUSAL_TEXT_SIZE];
+    struct fl__peer_refusal refusal;
+    survey->health = FL__UNAVAILABLE;
+    if (find_refusal(survey, &refusal))
+        snprintf(survey->verdict, sizeof survey->verdict,
+                 "unavailable: the nodes that answer have no data, and %s", fl__refusal_text(&refusal, text));
+    else if (fl__survey_missing(survey, missing, sizeof missing) > 0)
+        snprintf(survey->verdict, sizeof survey->verdict,
+                 "unavailable: the bootstrap needs all %u members; missing: %s", survey->voters, missing);
+    else if (survey->voters <= 1)
+        snprintf(survey->verdict, sizeof survey->verdict, "unavailable: the cluster is bootstrapping");
+    else
+        snprintf(survey->verdict, sizeof survey->verdict,
+                 "unavailable: the bootstrap needs all %u members connected to each other", survey->voters);
+}
+
+static const struct fl__view *find_answering(const struct fl__survey *survey)
+{
+    for (unsigned i = 0; i < survey->count; i++)
+        if (survey->views[i].answers)
+            return &survey->views[i];
+    return NULL;
+}
+
+/* Of members whose Redis address nobody knows: members tell it to each other when they meet. */
+static void explain_silence(struct fl__survey *survey)
+{
+    const struct fl__view *asked = NULL;
+    for (unsigned i = 0; i < survey->count && asked == NULL; i++)
+        asked = survey->views[i].answers ? &survey->views[i] : NULL;
+    for (unsigned i = 0; i < survey->count; i++) {
+        struct fl__view *view = &survey->views[i];
+        const struct fl__view *witness = fl__survey_witness(survey, i);
+        if (view->answers || view->address[0] != '\0')
+            continue;
+        char problem[FL__PROBLEM_SIZE] = "its address is not known"; /* What it is made of lies beside it. */
+        struct fl__peer_refusal refusal;
+        char text[FL__REFUSAL_TEXT_SIZE];
+        if (witness != NULL)
+            snprintf(problem, sizeof problem,
+                     "%s is connected to it, but does not know its Redis address yet", witness->name);
+        else if (fl__refusal_find(survey, view, &refusal))
+            snprintf(problem, sizeof problem, "its Redis address is not known; %.*s",
+                     (int)sizeof problem - 40, fl__refusal_text(&refusal, text));
+        else if (asked != NULL && view->peer[0] != '\0')
+            snprintf(problem, sizeof problem, "%s does not reach its peer port, %s", asked->name, view->peer);
+        fl__problem_set(&view->problem, FL__CAUSE_NO_ADDRESS, "%s", problem);
+    }
+}
+
+static bool leads(const struct fl__view *view)
+{
+    return view->answers && strcmp(view->role, "leader") == 0;
+}
+
+/* The member that the node follows, unless that member has answered otherwise; survey->count: none. */
+static unsigned find_followed(const struct fl__survey *survey, const struct fl__view *view)
+{
+    for (unsigned i = 0; i < survey->count; i++) {
+        const struct fl__view *other = &survey->views[i];
+        const bool is_heard = (view->vitals.reaches & ~view->vitals.silent) >> i & 1;
+        if (other == view
+                ? leads(view)
+                : view->answers && is_heard && !other->answers && strcmp(other->name, view->leader) == 0)
+            return i;
+    }
+    return survey->count;
+}
+
+/* The reporter is the node that knows a leader in the highest term. */
+static const struct fl__view *find_reporter(struct fl__survey *survey)
+{
+    const struct fl__view *reporter = NULL;
+    survey->leader_seen = survey->count;
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
+        const unsigned followed = find_followed(survey, view);
+        if (followed == survey->count || (reporter != NULL && view->term <= reporter->term))
+            continue;
+        reporter = view;
+        survey->leader_seen = followed;
+    }
+    survey->leader = reporter != NULL && leads(reporter) ? survey->leader_seen : survey->count;
+    return reporter;
+}
+
+static bool is_up(const struct fl__survey *survey, const struct fl__view *reporter, unsigned member)
+{
+    const struct fl__view *view = &survey->views[member];
+    const bool is_by_leader = survey->leader < survey->count;
+    bool is_heard = false;
+    for (const struct fl__view *other = survey->views; other < survey->views + survey->count; other++)
+        if (other->answers && (other == reporter || !is_by_leader))
+            is_heard |= (other->vitals.reaches & ~other->vitals.silent) >> member & 1;
+    if (!view->answers)
+        return is_heard;
+    /* A node that has another fault is counted under that one. */
+    return !is_by_leader || view == reporter || is_heard || (view->connected && view->ready) ||
+           view->damaged || !view->founded || view->last == 0 || fl__refusal_excludes(survey, view) ||
+           fl__survey_is_gone(survey, view);
+}
+
+/* The voters, by what keeps them from working. */
+struct tally {
+    unsigned running, cut_off, catching_up, denying;
+    unsigned damaged, stopped, refused, succeeded;
+};
+
+static void count_voter(const struct fl__survey *survey, const struct fl__view *view, struct tally *tally)
+{
+    tally->running += view->is_up;
+    if (!view->is_up)
+        tally->cut_off += view->answers;
+    else if (!view->answers && view->has_match && fl__survey_behind(survey, view) >= FL__FAR_BEHIND)
+        tally->catching_up++;
+    else if (!view->answers)
+        tally->denying += fl__problem_is_reply(&view->problem) || view->problem.cause == FL__CAUSE_TLS;
+    else if (view->damaged && view->fatal != 0)
+        tally->stopped++;
+    else if (fl__refusal_excludes(survey, view))
+        tally->refused++;
+    else if (view->damaged)
+        ++*(view->succession == FL_SUCCESSION_STOPPED ? &tally->succeeded : &tally->damaged);
+    else
+        tally->catching_up += !view->ready || !view->voter;
+}
+
+static void append_count(char *text, size_t size, unsigned count, const char *what)
+{
+    if (count > 0)
+        snprintf(text + strlen(text), size - strlen(text), ", %u %s", count, what);
+}
+
+/* The cluster has a leader and a quorum. */
+static void judge_serving(struct fl__survey *survey, const struct tally *tally, const char *extra)
+{
+    const struct fl__view *leader = &survey->views[survey->leader_seen],
+                          *witness = fl__succession_find(survey);
+    char full[FL_NAME_MAX + 64] = "";
+    if (strcmp(leader->full, "disk") == 0)
+        snprintf(full, sizeof full, "the disk of %s or of a majority is full, writes are refused; ",
+                 leader->name);
+    else if (leader->full[0] != '\0')
+        snprintf(full, sizeof full, "%s's %s is full, writes are refused until it is compacted; ",
+                 leader->name, leader->full);
+    else if (fl__survey_find_long_entry(survey) != NULL)
+        snprintf(full, sizeof full, "reads and writes wait for a long entry; ");
+    else if (witness != NULL && witness->succession != FL_SUCCESSION_STOPPED)
+        snprintf(full, sizeof full, "two clusters serve; ");
+    bool is_whole = survey->up == survey->voters && full[0] == '\0' && tally->denying == 0;
+    survey->health = is_whole ? FL__HEALTHY : FL__DEGRADED;
+    snprintf(survey->verdict, sizeof survey->verdict, "%s: %s%u of %u up%s, tolerates %u more",
+             fl__health_word(survey->health), full, tally->running, survey->voters, extra, survey->tolerates);
+}
+
+static void judge_unavailable(struct fl__survey *survey, const struct tally *tally, const char *extra)
+{
+    const struct fl__view *guest = find_answering(survey);
+    survey->health = FL__UNAVAILABLE;
+    if (guest == NULL || (tally->running == 0 && survey->voters > 0)) {
+        survey->health = FL__HEALTH_UNKNOWN;
+        snprintf(survey->verdict, sizeof survey->verdict, "unknown: no node %sanswers",
+                 guest != NULL ? "that votes " : "");
+    } else if (tally->running == 0) {
+        snprintf(survey->verdict, sizeof survey->verdict,
+                 "unavailable: %s is waiting to be added to a cluster", guest->name);
+    } else if (is_new(survey)) {
+        survey->is_new = true;
+        judge_new(survey);
+    } else {
+        const bool is_stopped = tally->stopped > 0 && survey->up == 0 && tally->running > survey->voters / 2;
+        snprintf(survey->verdict, sizeof survey->verdict, "unavailable: %u of %u up%s%s", tally->running,
+                 survey->voters, extra,
+                 is_stopped           ? ""
+                 : survey->has_quorum ? ", no leader"
+                                      : ", no quorum");
+    }
+}
+
+void fl__survey_judge(struct fl__survey *survey)
+{
+    struct tally tally = {.running = 0};
+    char extra[192] = "";
+    const struct fl__view *reporter = find_reporter(survey);
+    const bool is_led = reporter != NULL;
+    fl__survey_choose_peers(survey);
+    explain_silence(survey);
+    survey->voters = 0;
+    survey->is_new = false;
+    for (unsigned i = 0; i < survey->count; i++) {
+        struct fl__view *view = &survey->views[i];
+        view->is_up = is_up(survey, reporter, i);
+        if ((!view->voter && !view->old_votes) || fl__survey_is_gone(survey, view))
+            continue;
+        survey->voters++;
+        count_voter(survey, view, &tally);
+    }
+    /* What a damaged node cannot read it does not acknowledge. One that has stopped at an entry does. */
+    const unsigned majority = survey->voters / 2 + 1,
+                   storing = tally.running - tally.damaged - tally.refused - tally.succeeded;
+    /* A leader steps down without a quorum, so a follower that hears its leader vouches for one. */
+    survey->has_quorum = storing >= majority || (is_led && !leads(reporter) && reporter->ready);
+    survey->up = storing - tally.stopped - tally.catching_up;
+    survey->tolerates = is_led && survey->up > majority ? survey->up - majority : 0;
+    append_count(extra, sizeof extra, tally.cut_off, "cut off");
+    append_count(extra, sizeof extra, is_led ? tally.catching_up : 0, "catching up");
+    append_count(extra, sizeof extra, tally.damaged, "damaged");
+    append_count(extra, sizeof extra, tally.succeeded, "stopped by a successor");
+    append_count(extra, sizeof extra, tally.refused, "refused");
+    append_count(extra, sizeof extra, tally.stopped, "stopped at an entry");
+    append_count(extra, sizeof extra, tally.denying, "turning this command away");
+    if (is_led && survey->has_quorum && (tally.stopped == 0 || survey->up > 0) && !is_new(survey))
+        judge_serving(survey, &tally, extra);
+    else
+        judge_unavailable(survey, &tally, extra);
+    if ((is_led && !leads(reporter)) || fl__survey_is_partial(survey))
+        snprintf(survey->verdict + strlen(survey->verdict), sizeof survey->verdict - strlen(survey->verdict),
+                 ", as %s sees it", (is_led ? reporter : find_answering(survey))->name);
+}
+
+uint64_t fl__survey_behind(const struct fl__survey *survey, const struct fl__view *view)
+{
+    if (survey->leader == survey->count)
+        return 0;
+    /* A follower hears of a commit with the next heartbeat; what it holds the leader knows at once. */
+    uint64_t goal = survey->views[survey->leader].commit, has = view->has_match ? view->match : view->applied;
+    return goal > has ? goal - has : 0;
+}
