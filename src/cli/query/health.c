@@ -211,14 +211,17 @@ static bool is_up(const struct fl__survey *survey, const struct fl__view *report
     const bool is_by_leader = survey->leader < survey->count;
     bool is_heard = false;
     for (const struct fl__view *other = survey->views; other < survey->views + survey->count; other++)
-        if (other->answers && (other == reporter || !is_by_leader))
+        if (other->answers && other != view && (other == reporter || !is_by_leader))
             is_heard |= (other->vitals.reaches & ~other->vitals.silent) >> member & 1;
     if (!view->answers)
         return is_heard;
+    if (reporter == NULL || view == reporter || is_heard)
+        return true;
+    /* It follows the same leader, which may only have missed its last heartbeats. */
+    if (view->ready && view->term == reporter->term && (view->connected || !is_by_leader))
+        return true;
     /* A node that has another fault is counted under that one. */
-    return !is_by_leader || view == reporter || is_heard || (view->connected && view->ready) ||
-           view->damaged || !view->founded || view->last == 0 || fl__refusal_excludes(survey, view) ||
-           fl__survey_is_gone(survey, view);
+    return view->damaged || !view->founded || view->last == 0 || fl__refusal_excludes(survey, view) || fl__survey_is_gone(survey, view);
 }
 
 /* The voters, by what keeps them from working. */

@@ -1,0 +1,194 @@
+/* The survey of a set of answers: which cluster it shows, and which members count as up. */
+#include "cli/common/cli.h"
+#include "cli/query/request.h"
+#include "cli/query/survey.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define OLD "11111111111111111111111111111111"
+#define NEW "99999999999999999999999999999999"
+
+/* One of the nodes n1 to n3. It announces the address "nK:1". */
+struct node {
+    const char *at; /* The seed at which it answers. */
+    unsigned number, leader, term;
+    const char *links; /* For n1 to n3: '+' connected, '~' connected but silent, '-' not connected. */
+    const char *cluster, *ancestor;
+};
+
+static struct fl__survey survey;
+
+static void answer(struct fl__ask *ask, const struct node *node)
+{
+    char members[1024] = "", leader[8] = "", text[2048], reply[2100];
+    for (unsigned k = 1; k <= 3; k++)
+        snprintf(
+            members + strlen(members), sizeof members - strlen(members),
+            "%s{\"name\":\"n%u\",\"client\":\"n%u:1\",\"voter\":true,\"self\":%s,\"up\":%s,\"silent\":%s}",
+            k > 1 ? "," : "", k, k, k == node->number ? "true" : "false",
+            node->links[k - 1] != '-' ? "true" : "false", node->links[k - 1] == '~' ? "true" : "false");
+    if (node->leader != 0)
+        snprintf(leader, sizeof leader, "n%u", node->leader);
+    const int size = snprintf(
+        text, sizeof text,
+        "{\"name\":\"n%u\",\"id\":\"0%u\",\"cluster_id\":\"%s\",\"ancestors\":[\"%s\"],\"role\":\"%s\",\"leader\":\"%s\","
+        "\"term\":%u,\"founded\":true,\"last\":9,\"ready\":%s,\"members\":[%s]}",
+        node->number, node->number, node->cluster != NULL ? node->cluster : OLD,
+        node->ancestor != NULL ? node->ancestor : "", node->leader == node->number ? "leader" : "follower",
+        leader, node->term + 1, node->leader != 0 ? "true" : "false", members);
+    snprintf(reply, sizeof reply, "$%d\r\n%s\r\n", size, text);
+    *ask = (struct fl__ask){.answered = true};
+    snprintf(ask->address, sizeof ask->address, "%s", node->at);
+    assert_true(fl__answer_add(&ask->talk.answer, reply, strlen(reply)));
+    assert_int_equal(fl__answer_next(&ask->talk.answer), FL__READ_WHOLE);
+}
+
+/* Every rotation of the answers, forwards and backwards, must give this cluster and this verdict. */
+static void check(const struct node *nodes, unsigned count, const char *cluster, const char *verdict)
+{
+    struct fl__ask asks[4];
+    for (unsigned turn = 0; turn < 2 * count; turn++) {
+        memset(&survey, 0, sizeof survey);
+        survey.scope.is_named = true;
+        for (unsigned k = 0; k < count; k++) {
+            answer(&asks[k], &nodes[(turn < count ? turn + k : turn - k) % count]);
+            memcpy(survey.scope.seeds[survey.scope.seed_count++], asks[k].address, FL_ADDRESS_MAX);
+        }
+        assert_true(fl__survey_hear(&survey, asks, count));
+        fl__ask_release(asks, count);
+        assert_string_equal(survey.cluster_id, cluster);
+        assert_string_equal(survey.verdict, verdict);
+    }
+}
+
+#define CHECK(cluster, verdict, ...)                                                                         \
+    check((const struct node[]){__VA_ARGS__},                                                                \
+          sizeof((const struct node[]){__VA_ARGS__}) / sizeof(struct node), cluster, verdict)
+#define NODE(address, k, its_leader, ...)                                                                    \
+    {                                                                                                        \
+        .at = (address), .number = (k), .leader = (its_leader), .links = __VA_ARGS__                         \
+    }
+
+static void test_the_leader_vouches_for_members_that_the_command_cannot_reach(void **state)
+{
+    (void)state;
+    CHECK(OLD, "healthy: 3 of 3 up, tolerates 1 more", NODE("tunnel:1", 1, 1, "+++"));
+    assert_non_null(fl__survey_leader(&survey));
+    assert_true(survey.views[1].is_up && !survey.views[1].answers);
+    CHECK(OLD, "degraded: 2 of 3 up, tolerates 0 more", NODE("tunnel:1", 1, 1, "++-"));
+    CHECK(OLD, "degraded: 2 of 3 up, tolerates 0 more", NODE("tunnel:1", 1, 1, "++~"));
+}
+
+static void test_a_member_that_answers_is_down_if_the_leader_does_not_reach_it(void **state)
+{
+    (void)state;
+    CHECK(OLD, "degraded: 2 of 3 up, 1 cut off, tolerates 0 more", NODE("n1:1", 1, 1, "++-"),
+          NODE("n2:1", 2, 1, "++-"), NODE("n3:1", 3, 0, "--+"));
+}
+
+static void test_a_leader_without_a_quorum_is_not_asked_to_act(void **state)
+{
+    (void)state;
+    CHECK(OLD, "unavailable: 1 of 3 up, no quorum, as n1 sees it", NODE("tunnel:1", 1, 1, "+~-"));
+    assert_null(fl__survey_leader(&survey));
+}
+
+static void test_a_follower_tells_of_a_leader_that_the_command_cannot_reach(void **state)
+{
+    (void)state;
+    CHECK(OLD, "healthy: 3 of 3 up, tolerates 1 more, as n2 sees it", NODE("tunnel:1", 2, 1, "+++"));
+    assert_null(fl__survey_leader(&survey));
+    assert_int_equal(fl__survey_say_no_leader(&survey), FL__EXIT_UNREACHABLE);
+    CHECK(OLD, "unavailable: 2 of 3 up, no leader", NODE("tunnel:1", 2, 1, "~++"));
+    assert_int_equal(fl__survey_say_no_leader(&survey), FL__EXIT_NO_QUORUM);
+}
+
+static void test_a_follower_of_a_later_term_outranks_a_deposed_leader(void **state)
+{
+    (void)state;
+    CHECK(OLD, "degraded: 2 of 3 up, 1 cut off, tolerates 0 more, as n2 sees it", NODE("n1:1", 1, 1, "+--"),
+          NODE("n2:1", 2, 3, "-++", .term = 1));
+    assert_null(fl__survey_leader(&survey));
+}
+
+static void test_the_cluster_that_has_a_leader_is_chosen_in_any_order(void **state)
+{
+    (void)state;
+    CHECK(NEW, "healthy: 3 of 3 up, tolerates 1 more", NODE("a:1", 1, 0, "+--"), NODE("b:1", 2, 0, "-+-"),
+          NODE("c:1", 3, 3, "+++", .cluster = NEW));
+    assert_string_equal(survey.stranger.cluster_id, OLD);
+    assert_false(survey.stranger.is_rival);
+}
+
+static void test_a_recovered_cluster_is_chosen_during_its_election(void **state)
+{
+    (void)state;
+    CHECK(NEW, "unavailable: 3 of 3 up, no leader", NODE("a:1", 1, 0, "+--"), NODE("b:1", 2, 0, "-+-"),
+          NODE("c:1", 3, 0, "+++", .cluster = NEW, .ancestor = OLD));
+}
+
+static void test_no_command_acts_if_either_of_two_clusters_may_be_meant(void **state)
+{
+    (void)state;
+    const char *const healthy = "healthy: 3 of 3 up, tolerates 1 more";
+    CHECK(OLD, healthy, NODE("a:1", 1, 1, "+++"), NODE("c:1", 3, 3, "+++", .cluster = NEW));
+    assert_null(fl__survey_leader(&survey));
+    assert_int_equal(fl__survey_say_no_leader(&survey), FL__EXIT_REFUSED);
+    CHECK(NEW, healthy, NODE("a:1", 1, 1, "+++"), NODE("b:1", 2, 1, "+++"),
+          NODE("c:1", 3, 3, "+++", .cluster = NEW, .ancestor = OLD));
+    assert_true(survey.stranger.is_rival);
+    CHECK(OLD, healthy, NODE("a:1", 1, 1, "+++"), NODE("b:1", 2, 1, "+++"),
+          NODE("c:1", 3, 3, "+++", .cluster = NEW));
+    assert_false(survey.stranger.is_rival);
+}
+
+static void test_a_command_stays_with_its_cluster_or_a_successor(void **state)
+{
+    (void)state;
+    struct fl__ask ask;
+    CHECK(OLD, "healthy: 3 of 3 up, tolerates 1 more", NODE("n1:1", 1, 1, "+++"));
+    memcpy(survey.scope.cluster_id, OLD, sizeof OLD);
+    answer(&ask, &(const struct node)NODE("n1:1", 1, 1, "+++", .cluster = NEW));
+    assert_false(fl__survey_hear(&survey, &ask, 1));
+    fl__ask_release(&ask, 1);
+    answer(&ask, &(const struct node)NODE("n1:1", 1, 1, "+++", .cluster = NEW, .ancestor = OLD));
+    assert_true(fl__survey_hear(&survey, &ask, 1));
+    fl__ask_release(&ask, 1);
+    assert_string_equal(survey.cluster_id, NEW);
+}
+
+static void test_a_request_through_a_balancer_insists_on_its_node(void **state)
+{
+    (void)state;
+    struct fl__ask ask = {.keep = false};
+    CHECK(OLD, "healthy: 3 of 3 up, tolerates 1 more", NODE("balancer:1", 1, 1, "+++"),
+          NODE("balancer:1", 2, 1, "+++"), NODE("n2:1", 2, 1, "+++"));
+    fl__request_address(&ask, &survey.views[0]);
+    assert_string_equal(ask.node_id, "01");
+    fl__request_address(&ask, &survey.views[1]);
+    assert_string_equal(ask.address, "n2:1");
+    assert_string_equal(ask.node_id, "");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_leader_vouches_for_members_that_the_command_cannot_reach),
+        cmocka_unit_test(test_a_member_that_answers_is_down_if_the_leader_does_not_reach_it),
+        cmocka_unit_test(test_a_leader_without_a_quorum_is_not_asked_to_act),
+        cmocka_unit_test(test_a_follower_tells_of_a_leader_that_the_command_cannot_reach),
+        cmocka_unit_test(test_a_follower_of_a_later_term_outranks_a_deposed_leader),
+        cmocka_unit_test(test_the_cluster_that_has_a_leader_is_chosen_in_any_order),
+        cmocka_unit_test(test_a_recovered_cluster_is_chosen_during_its_election),
+        cmocka_unit_test(test_no_command_acts_if_either_of_two_clusters_may_be_meant),
+        cmocka_unit_test(test_a_command_stays_with_its_cluster_or_a_successor),
+        cmocka_unit_test(test_a_request_through_a_balancer_insists_on_its_node),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
