@@ -81,3 +81,11 @@ bool fl__sha256_is_text(struct fl__bytes text)
     }
     return text.size == FL__SHA256_TEXT_SIZE;
 }
+
+bool fl__sha256_text_equal(const char a[FL__SHA256_TEXT_SIZE], const char b[FL__SHA256_TEXT_SIZE])
+{
+    unsigned char difference = 0;
+    for (size_t k = 0; k < FL__SHA256_TEXT_SIZE; k++)
+        difference |= (unsigned char)(a[k] ^ b[k]);
+    return difference == 0;
+}

@@ -8,5 +8,7 @@
 #define FL__SHA256_TEXT_SIZE 64                                              /* In hexadecimal digits. */
 void fl__sha256_text(struct fl__bytes data, char out[FL__SHA256_TEXT_SIZE]); /* Not terminated. */
 bool fl__sha256_is_text(struct fl__bytes text); /* 64 hexadecimal digits, in lower case. */
+/* Compares two hashes in a time that tells nothing about them. */
+bool fl__sha256_text_equal(const char a[FL__SHA256_TEXT_SIZE], const char b[FL__SHA256_TEXT_SIZE]);
 
 #endif

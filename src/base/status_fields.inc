@@ -136,6 +136,8 @@ VITAL(bool, has_lease, "has_lease", node->lease_left_us > 0)
 VITAL(uint64_t, users, "users", overview->users)
 /* The default user has the password of the node's file, if there is such a file. */
 VITAL(bool, has_file_password, "file_password", overview->has_file_password)
+/* Equal on nodes with the same leader, term and own password; useless for guessing it. Empty: not known. */
+VITAL(char[17], password_tag, "password_tag", overview->password_tag)
 /* When the last scrub ended, and how many damaged parts it found. */
 VITAL(uint64_t, scrubbed_us, "scrubbed_us", node->scrubbed_us)
 VITAL(uint64_t, scrub_found, "scrub_found", node->scrub_found)

@@ -144,6 +144,9 @@ struct fl__asker {
     char *password;           /* NULL: none. Owned. */
     struct fl_tls_keys *keys; /* NULL: in clear. Owned. */
     bool is_onlooker;         /* What the web ports of a local cluster tell everybody is enough. */
+    /* Updates `password` in place before each login, from this file, which is owned. NULL: it stays. */
+    void (*renew_password)(const struct fl__asker *asker);
+    char *password_file;
 };
 
 /* When a wait that begins now must end. */
@@ -165,6 +168,8 @@ static inline size_t fl__login_words(const char *user, struct fl__word password,
 static inline size_t fl__asker_login(const struct fl__asker *asker, struct fl__word out[3])
 {
     const char *text = asker != NULL ? asker->password : NULL;
+    if (text != NULL && asker->renew_password != NULL)
+        asker->renew_password(asker);
     return fl__login_words(asker != NULL ? asker->user : NULL,
                            (struct fl__word){text, text != NULL ? __builtin_strlen(text) : 0}, out);
 }

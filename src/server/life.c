@@ -20,6 +20,7 @@
 #include "server/admin/drain.h"
 #include "server/admin/fatal.h"
 #include "server/admin/password_reset.h"
+#include "server/admin/password_rotation.h"
 #include "server/blocking/requeue.h"
 #include "server/blocking/waiters.h"
 #include "server/commands/acl.h"
@@ -237,6 +238,7 @@ static void on_round(struct fl_io_op *op)
     fl__tracking_round(server);
     fl__tracking_check_freshness(server);
     fl__password_reset_round(server);
+    fl__password_rotation_round(server);
     if (!server->task.is_paused)
         tend_store(server);
     fl__shared_settings_round(server);

@@ -86,7 +86,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (size == 0)
         return 0;
     uint32_t count = split(data + 1, size - 1, args + 3);
-    struct fl__user *user = fl__user_create(args[2], 1);
+    const bool is_default = data[0] & 2; /* Only that user keeps records of password files. */
+    struct fl__user *user =
+        fl__user_create(is_default ? fl__bytes_of(FL__ACL_DEFAULT) : args[2], !is_default);
     if (data[0] & 1)
         set_prepared(user, args, 3 + count);
     for (uint32_t k = 0; k < count && !(data[0] & 1); k++)

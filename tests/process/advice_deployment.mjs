@@ -1,6 +1,7 @@
-// Situations for advice.mjs about zones, the members, regular backups, and leases.
+// Situations for advice.mjs about zones, the members, regular backups, leases, and passwords.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { appendFileSync } from 'node:fs';
 import { eventually } from './advice_site.mjs';
 
 async function zones(site) {
@@ -115,6 +116,16 @@ async function someLeases(site) {
   await site.healthy(4041);
 }
 
+async function twoPasswords(site) {
+  await site.found();
+  await site.cli('n3', 'config', 'set', 'requirepass', 'another');
+  const tls = (name) => site.path('tls', name);
+  site.user = ['--tls-cert', tls('n1.crt'), '--tls-key', tls('n1.key')]; // These work on all nodes.
+  await site.finding(4042, /the password of n3 differs from that of n1[^]*same password into the --password-file/);
+  appendFileSync(site.path('password'), '\n');
+  await site.healthy(4042);
+}
+
 export const situations = [
   { name: 'one zone has a majority, and no voter is in the preferred one', codes: [4035, 4036, 4037], run: zones },
   { name: 'the list of --members is wrong', codes: [4038, 4039], run: memberList },
@@ -122,4 +133,5 @@ export const situations = [
   { name: 'the number of voters is even', codes: [4013, 4056], run: evenVoters },
   { name: 'backups are missing or late', codes: [4040], run: lateBackup },
   { name: 'only some voters have leases', codes: [4041], run: someLeases },
+  { name: 'one node has another password', codes: [4042], run: twoPasswords },
 ];

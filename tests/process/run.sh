@@ -50,6 +50,7 @@ commands() {
         on_ports 'node "$here/members.mjs" "$binary"'
         on_ports 'node "$here/member_list.mjs" "$binary"'
         on_ports 'node "$here/users.mjs" "$binary"'
+        on_ports 'node "$here/passwords.mjs" "$binary"'
         on_ports 'node "$here/workers.mjs" "$binary"'
         on_ports 'node "$here/backup.mjs" "$binary"'
         on_ports 'node "$here/backup_replace.mjs" "$binary"'

@@ -304,8 +304,8 @@ const struct fl__verb fl__verb_reset_password = {
     .options = reset_password_options,
     .run = run_reset_password,
     .notes =
-        "Passwords that were set with ACL SETUSER are part of the cluster's data and of its backups, and "
-        "override the nodes' --password-file. This command replaces them without a login. Run it on the "
+        "Passwords that were set with ACL SETUSER are part of the cluster's data and of its backups. This command "
+        "replaces them, and that of the nodes' --password-file, without a login. Run it on the "
         "machine of any one node, as the user who owns its data directory, or as root. That node and a "
         "majority must be running: start them if they are stopped. The change is replicated through the log, "
         "so it applies to all nodes. The request is removed afterwards, and cannot be replayed.\n\n"

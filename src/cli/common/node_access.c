@@ -12,18 +12,32 @@
 #include <string.h>
 #include <sys/signalfd.h>
 
+#define RENEWED_SIZE 1024 /* Room for a password that is read again. */
+
+/* Takes the text over. NULL: the line is empty, or the text is NULL. */
+static char *keep_first_line(char *text)
+{
+    if (text != NULL)
+        text[strcspn(text, "\r\n")] = '\0';
+    if (text == NULL || text[0] != '\0')
+        return text;
+    free(text);
+    return NULL;
+}
+
 char *fl__read_password(const char *path)
 {
     char *text = fl__text_file_read(FL__CODE_FILE, "password", path, FL__STRAYS_KEPT);
-    if (text == NULL)
-        return NULL;
-    text[strcspn(text, "\r\n")] = '\0';
-    if (text[0] != '\0')
+    if (text == NULL || (text = keep_first_line(text)) != NULL)
         return text;
     fl__say_error(FL__CODE_FILE, "the password file %s has an empty first line", path);
     fl__say_fact("do", "write the password there, and nothing else");
-    free(text);
     return NULL;
+}
+
+char *fl__reread_password(const char *path)
+{
+    return keep_first_line(fl__text_file_reread(path, FL__STRAYS_KEPT));
 }
 
 void fl__say_tls_problem(const char *problem)
@@ -59,6 +73,26 @@ static bool read_keys(struct fl__asker *asker, const struct fl__settings *settin
     return false;
 }
 
+static void renew_password(const struct fl__asker *asker)
+{
+    char *password = fl__reread_password(asker->password_file);
+    if (password != NULL && strlen(password) < RENEWED_SIZE && strcmp(password, asker->password) != 0)
+        memcpy(asker->password, password, strlen(password) + 1);
+    free(password);
+}
+
+bool fl__asker_use_password(struct fl__asker *asker, char *password, const char *path)
+{
+    asker->password = password != NULL ? realloc(password, strlen(password) + RENEWED_SIZE) : NULL;
+    if (asker->password == NULL) {
+        free(password);
+        return false;
+    }
+    asker->password_file = strdup(path);
+    asker->renew_password = asker->password_file != NULL ? renew_password : NULL;
+    return true;
+}
+
 bool fl__asker_init(struct fl__asker *asker, const struct fl__settings *settings)
 {
     *asker = (struct fl__asker){.timeout = fl__settings_number(settings, "timeout"),
@@ -66,16 +100,14 @@ bool fl__asker_init(struct fl__asker *asker, const struct fl__settings *settings
     if (!read_keys(asker, settings))
         return false;
     const char *file = fl__settings_text(settings, "password-file");
-    if (file == NULL)
-        return true;
-    asker->password = fl__read_password(file);
-    return asker->password != NULL;
+    return file == NULL || fl__asker_use_password(asker, fl__read_password(file), file);
 }
 
 void fl__asker_release(struct fl__asker *asker)
 {
     free(asker->password);
-    asker->password = NULL;
+    free(asker->password_file);
+    asker->password = asker->password_file = NULL;
     fl_tls_keys_release(asker->keys);
     asker->keys = NULL;
 }

@@ -12,12 +12,16 @@ struct fl_tls_keys;
 
 /* Reads --timeout, --user, --password-file and the --tls options. Says what is wrong and returns false. */
 bool fl__asker_init(struct fl__asker *asker, const struct fl__settings *settings);
+/* Takes over a password that was read from `path`. The asker reads that file again before each login, so that
+ * it follows a change of the password. False: the password is NULL, or there is no memory. */
+bool fl__asker_use_password(struct fl__asker *asker, char *password, const char *path);
 void fl__asker_release(struct fl__asker *asker);
 /* From now on Ctrl-C does not end the process, but makes this descriptor readable (a signalfd); -1:
  * failed. */
 int fl__interrupts(void);
 /* A password file's first line; NULL, having said why, if there is none. */
 char *fl__read_password(const char *path);
+char *fl__reread_password(const char *path); /* The same by fl__text_file_reread(), without a message. */
 
 /* Loads a certificate, its key and a CA. False: the error was printed. */
 bool fl__read_tls_keys(struct fl_tls_keys **out, const struct fl_tls_files *files);

@@ -11,6 +11,7 @@
 #include <iconv.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #define FILE_SIZE_MAX ((size_t)1 << 20)
 #define STANDARD_INPUT "/dev/stdin"
@@ -161,4 +162,27 @@ char *fl__text_file_read(enum fl__cli_code code, const char *what, const char *p
         fl__say_fact("do", "save it as UTF-8, with an editor or with iconv(1)");
     }
     return text;
+}
+
+char *fl__text_file_reread(const char *path, enum fl__strays strays)
+{
+    size_t size;
+    char why[160], *bytes = fl__file_fingerprint(path) != 0 ? read_bytes(path, &size) : NULL;
+    char *text = bytes != NULL ? decode(bytes, size, strays, why, sizeof why) : NULL;
+    free(bytes);
+    return text;
+}
+
+uint64_t fl__file_fingerprint(const char *path)
+{
+    struct stat status = {0};
+    uint64_t sum = 0;
+    if (stat(path, &status) == 0 && !S_ISREG(status.st_mode))
+        return 0;
+    const uint64_t parts[] = {(uint64_t)status.st_ino,         (uint64_t)status.st_size,
+                              (uint64_t)status.st_mtim.tv_sec, (uint64_t)status.st_mtim.tv_nsec,
+                              (uint64_t)status.st_ctim.tv_sec, (uint64_t)status.st_ctim.tv_nsec};
+    for (size_t k = 0; k < sizeof parts / sizeof *parts; k++)
+        sum = (sum ^ parts[k]) * 1099511628211u + 1;
+    return sum;
 }

@@ -113,6 +113,7 @@ bool fl__rules_member_list_waits(const struct fl__view *view);
 
 /* ------------------------------------------------------------------------------ members (rules_members.c) */
 
+void fl__rules_members_passwords(const struct fl__exam *exam, struct fl__findings *out);
 void fl__rules_members_namesakes(const struct fl__exam *exam, struct fl__findings *out);
 void fl__rules_members_two_voters(const struct fl__exam *exam, struct fl__findings *out);
 

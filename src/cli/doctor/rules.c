@@ -695,6 +695,7 @@ void fl__rules_apply(const struct fl__exam *exam, struct fl__findings *out)
         fl__rules_member_list_unlisted,
         fl__rules_backup_age,
         fl__rules_leases_agree,
+        fl__rules_members_passwords,
         fl__rules_members_namesakes,
         fl__rules_members_two_voters,
     };

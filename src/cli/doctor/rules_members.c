@@ -1,6 +1,9 @@
-/* rules_members.c - doctor's rules about the configuration: two members of one name, and two voters. */
+/* rules_members.c - doctor's rules about the configuration: different passwords, two members of one name,
+ * and two voters. */
 #include "cli/common/cli.h"
 #include "cli/doctor/doctor.h"
+
+#include <string.h>
 
 #define DROP_LEVEL 12 /* A leader that knows this level drops an abandoned successor. */
 
@@ -58,4 +61,32 @@ void fl__rules_members_two_voters(const struct fl__exam *exam, struct fl__findin
         fl__finding_say(finding, "",
                         "a node that is in --members only needs to be started, with an empty directory");
     }
+}
+
+void fl__rules_members_passwords(const struct fl__exam *exam, struct fl__findings *out)
+{
+    const struct fl__survey *survey = &exam->survey;
+    const struct fl__view *first = NULL;
+    struct fl__finding *finding = NULL;
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
+        if (!view->answers || view->vitals.password_tag[0] == '\0' || fl__survey_is_gone(survey, view))
+            continue;
+        if (first == NULL)
+            first = view;
+        /* Tags of different terms have different keys. */
+        if (view->term != first->term || strcmp(view->vitals.password_tag, first->vitals.password_tag) == 0)
+            continue;
+        if (finding == NULL)
+            finding =
+                fl__finding_add(out, FL__WARNING, FL__CODE_PASSWORDS, "the nodes have different passwords");
+        if (finding != NULL)
+            fl__finding_say(finding, fl__finding_label(finding), "the password of %s differs from that of %s",
+                            fl__view_name(view), fl__view_name(first));
+    }
+    if (finding == NULL)
+        return;
+    fl__finding_say(finding, "then",
+                    "from --password-overlap after the last change, each node accepts only its own");
+    fl__finding_say(finding, "do",
+                    "put the same password into the --password-file of all nodes; they need no restart");
 }

@@ -584,6 +584,11 @@ static const struct fl_explanation pages[] = {
      "Or the promises, which last half an election time-out, end before the next heartbeat is answered.",
      "Restart the voters one at a time, all with the same --reads and --election-timeout. `fairlead doctor` "
      "names a time-out that is long enough. Complete the upgrade: `fairlead upgrade check`."},
+    {FL__CODE_PASSWORDS, "warning", "the nodes have different passwords",
+     "After a change of a password file, all nodes accept the old and the new password for --password-overlap. "
+     "Otherwise each node accepts only its own, and logins fail on some nodes.",
+     "A change of the password has not reached all files. Or CONFIG SET requirepass has changed it on one node.",
+     "Give all nodes the same password in their --password-file. They read it without a restart."},
     {FL__CODE_SUCCESSOR, "problem", "the cluster has a successor",
      "The node neither votes nor serves, also after a restart. Its data is untouched.",
      "`fairlead recover` has made a new cluster of another member. That member said so when this node started.",

@@ -503,10 +503,8 @@ bool fl__cluster_asker(const struct fl__cluster *cluster, struct fl__asker *aske
     bool good = fl__call_read(&serve, fl__verb_find("serve"), (int)cluster->serve_count, cluster->serve);
     const char *file = good && !serve.help ? fl__settings_text(&serve.settings, "password-file") : NULL;
     bool is_known = asker->password != NULL;
-    if (file != NULL && !is_known) {
-        asker->password = fl__read_password(file);
-        good = asker->password != NULL;
-    }
+    if (file != NULL && !is_known)
+        good = fl__asker_use_password(asker, fl__read_password(file), file);
     good = good && (serve.help || read_keys(cluster, &serve.settings, asker));
     if (good && !is_known && asker->user == NULL && asker->keys != NULL &&
         fl_tls_keys_identity(asker->keys)->is_member) {

@@ -1,9 +1,10 @@
 /* certificate_check.c - see certificate_check.h. Nothing here reads a file or a clock. */
 #include "cli/serve/certificate_check.h"
 
+#include "cli/common/value.h"
+
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 static unsigned owner_faults(const struct fl__certificate_use *use, const struct fl__certificate *certificate)
 {
@@ -131,8 +132,7 @@ static void explain_cluster(const struct fl__certificate_use *use, const struct 
                             struct fl__certificate_words *out)
 {
     char id[33];
-    for (size_t k = 0; k < sizeof identity->cluster_id; k++)
-        (void)snprintf(id + 2 * k, 3, "%02x", identity->cluster_id[k]);
+    fl__cluster_id_text(identity->cluster_id, id);
     WHAT("the certificate %.300s is for another cluster, %s", use->files.certificate, id);
     ADVICE("have it issued with the cluster id that `fairlead status -o json` shows");
 }
@@ -160,11 +160,8 @@ static void explain_trust(const struct fl__certificate_use *use, const struct fl
 static void explain_dates(const struct fl__tls_facts *facts, bool has_expired,
                           struct fl__certificate_words *out)
 {
-    const time_t seconds = (time_t)(has_expired ? facts->expires_s : facts->begins_s);
-    char date[32] = "";
-    struct tm parts;
-    if (gmtime_r(&seconds, &parts) != NULL)
-        (void)strftime(date, sizeof date, "%Y-%m-%d %H:%M:%S UTC", &parts);
+    char date[32];
+    fl__date_text((has_expired ? facts->expires_s : facts->begins_s) * 1000000, date, sizeof date);
     if (has_expired) {
         WHAT("%s has expired, on %s", facts->expiring, date);
         ADVICE("%srenew it and replace the file; the node needs no restart",

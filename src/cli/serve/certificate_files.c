@@ -1,27 +1,18 @@
 /* certificate_files.c - see certificate_files.h. */
 #include "cli/serve/certificate_files.h"
 
+#include "cli/common/text_file.h"
+
 #include <stdio.h>
-#include <sys/stat.h>
 
 enum { TRIES_MAX = 3 };
 
-/* Changes when one of the files does. stat() follows links, so it also notices that Kubernetes has pointed
- * its link "..data" at another directory. */
 static uint64_t fingerprint(const struct fl_tls_files *files)
 {
     const char *const paths[] = {files->certificate, files->key, files->ca};
     uint64_t sum = 0;
-    for (size_t k = 0; k < 3; k++) {
-        struct stat status = {0};
-        if (paths[k] != NULL)
-            (void)stat(paths[k], &status);
-        const uint64_t parts[] = {(uint64_t)status.st_ino,         (uint64_t)status.st_size,
-                                  (uint64_t)status.st_mtim.tv_sec, (uint64_t)status.st_mtim.tv_nsec,
-                                  (uint64_t)status.st_ctim.tv_sec, (uint64_t)status.st_ctim.tv_nsec};
-        for (size_t part = 0; part < sizeof parts / sizeof *parts; part++)
-            sum = (sum ^ parts[part]) * 1099511628211u + 1;
-    }
+    for (size_t k = 0; k < 3; k++)
+        sum = 31 * sum + (paths[k] != NULL ? fl__file_fingerprint(paths[k]) : 0);
     return sum;
 }
 

@@ -3,8 +3,8 @@
 #include "cli/common/message.h"
 #include "cli/common/settings.h"
 #include "cli/common/value.h"
+#include "cli/serve/addresses.h"
 #include "cli/serve/encryption.h"
-#include "cli/serve/member_list.h"
 #include "cli/serve/serve.h"
 
 #include <stdio.h>
@@ -53,8 +53,7 @@ static bool is_reachable(const struct fl__settings *settings)
 static bool member_list_agrees(const struct fl__settings *settings)
 {
     static const char *const others[] = {"bootstrap", "cluster-id", "join", "replace"};
-    struct fl__member_list list;
-    char name[FL_NAME_MAX] = "", advice[128];
+    char name[FL_NAME_MAX] = "", address[FL_ADDRESS_MAX], advice[128];
     for (size_t k = 0; k < sizeof others / sizeof others[0]; k++) {
         const bool is_flag = strcmp(others[k], "replace") == 0;
         snprintf(advice, sizeof advice, "leave out --%s", others[k]);
@@ -63,7 +62,7 @@ static bool member_list_agrees(const struct fl__settings *settings)
                                    "members", others[k], advice);
     }
     (void)fl__serve_name(settings, name);
-    return fl__member_list_read(&list, settings, name) != NULL || is_reachable(settings);
+    return fl__addresses_find(settings, "members", name, address) || is_reachable(settings);
 }
 
 static bool joining_agrees(const struct fl__settings *settings)
@@ -82,8 +81,7 @@ static bool founding_agrees(const struct fl__settings *settings)
     const char *bootstrap = fl__settings_text(settings, "bootstrap");
     const char *name = fl__settings_text(settings, "name");
     bool has_id = fl__settings_text(settings, "cluster-id") != NULL;
-    char id[33] = "", advice[128], why[128];
-    struct fl_node_member members[FL_MEMBERS_MAX];
+    char id[33] = "", advice[128], address[FL_ADDRESS_MAX];
     if (fl__settings_text(settings, "members") != NULL)
         return member_list_agrees(settings);
     if (bootstrap != NULL && strcmp(fl__settings_text(settings, "create-cluster"), "never") == 0)
@@ -103,13 +101,9 @@ static bool founding_agrees(const struct fl__settings *settings)
         snprintf(advice, sizeof advice, "give all members the same one, for example --cluster-id %s", id);
         return contradict("--bootstrap needs --cluster-id", "", "", advice);
     }
-    unsigned count = fl__value_members(bootstrap, members, why, sizeof why);
-    for (unsigned i = 0; name != NULL && i < count; i++) {
-        if (strcmp(members[i].name, name) == 0)
-            return true;
-    }
-    return name == NULL || contradict_pair(settings, "--bootstrap does not list this node", "name",
-                                           "bootstrap", "use one of the names in --bootstrap");
+    return name == NULL || fl__addresses_find(settings, "bootstrap", name, address) ||
+           contradict_pair(settings, "--bootstrap does not list this node", "name", "bootstrap",
+                           "use one of the names in --bootstrap");
 }
 
 fl_time_us fl__serve_heartbeat(const struct fl__settings *settings)

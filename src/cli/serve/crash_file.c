@@ -7,10 +7,9 @@
 #include "cli/serve/crash_file.h"
 
 #include "cli/common/cli.h"
+#include "cli/serve/side_file.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -72,12 +71,10 @@ void fl__crash_file_prepare(struct fl_node_options *options)
 
 static int open_file(const struct fl_node_options *options, int flags)
 {
-    char path[PATH_MAX];
-    errno = options->crash_record == NULL ? ENOMEM : ENAMETOOLONG;
-    if (options->crash_record == NULL ||
-        (size_t)snprintf(path, sizeof path, "%s/crashes", options->directory) >= sizeof path)
-        return -1;
-    return open(path, flags | O_RDWR | O_CLOEXEC, 0600);
+    errno = ENOMEM;
+    return options->crash_record != NULL
+               ? fl__side_file_open(options->directory, "crashes", flags | O_RDWR, 0600)
+               : -1;
 }
 
 /* Closes the file. */

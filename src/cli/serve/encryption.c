@@ -69,22 +69,17 @@ static bool contradict(const char *what, const char *missing, const char *advice
     return false;
 }
 
-static bool is_given(const struct fl__settings *settings, const char *name)
-{
-    return fl__settings_text(settings, name) != NULL;
-}
-
 bool fl__encryption_agrees(const struct fl__settings *settings)
 {
     static const char *const names[] = {"tls-cert", "tls-key", "tls-ca"};
-    const bool has_clients_own = is_given(settings, "tls-clients-cert");
+    const bool has_clients_own = fl__settings_given(settings, "tls-clients-cert");
     unsigned given = 0;
     const char *missing = NULL;
     for (size_t k = 0; k < 3; k++) {
-        given += is_given(settings, names[k]);
-        missing = is_given(settings, names[k]) ? missing : names[k];
+        given += fl__settings_given(settings, names[k]);
+        missing = fl__settings_given(settings, names[k]) ? missing : names[k];
     }
-    if (has_clients_own != is_given(settings, "tls-clients-key"))
+    if (has_clients_own != fl__settings_given(settings, "tls-clients-key"))
         return contradict("the certificate for clients needs its key",
                           has_clients_own ? "tls-clients-key" : "tls-clients-cert",
                           "give --tls-clients-cert and --tls-clients-key together");
@@ -93,7 +88,8 @@ bool fl__encryption_agrees(const struct fl__settings *settings)
             "a node cannot use --tls-ca system: every public CA could then admit members and clients", NULL,
             "name the cluster's own CA; a public certificate belongs in --tls-clients-cert");
     const bool needs_no_member = has_clients_own && strcmp(peers_mode(settings), "off") == 0 &&
-                                 !is_given(settings, "tls-cert") && !is_given(settings, "tls-key");
+                                 !fl__settings_given(settings, "tls-cert") &&
+                                 !fl__settings_given(settings, "tls-key");
     if (given == 3 || needs_no_member || (given == 0 && is_off(settings)))
         return true;
     return contradict(
@@ -117,7 +113,7 @@ static void plan(struct fl__encryption *encryption, const struct fl__settings *s
 {
     struct fl__certificate_files *member = &encryption->member, *own = &encryption->clients_own;
     const char *clients = fl__settings_text(settings, "tls-clients");
-    const bool has_own = is_given(settings, "tls-clients-cert");
+    const bool has_own = fl__settings_given(settings, "tls-clients-cert");
     encryption->clients_need_tls = strcmp(clients, "required") == 0;
     member->use = (struct fl__certificate_use){
         .files = {fl__settings_text(settings, "tls-cert"), fl__settings_text(settings, "tls-key"),
@@ -164,12 +160,10 @@ static uint64_t now_s(void)
 
 static void warn(const struct fl__encryption *encryption, const char *what, const char *advice)
 {
-    char line[sizeof(struct fl__certificate_words) + 2];
-    snprintf(line, sizeof line, "%s; %s", what, advice);
     if (encryption->engine != NULL)
-        fl__serve_log_line(encryption->log, FL_LOG_WARN, line);
+        fl__serve_log(encryption->log, FL_LOG_WARN, "%s; %s", what, advice);
     else
-        fprintf(stderr, "warning: %s\n", line);
+        fprintf(stderr, "warning: %s; %s\n", what, advice);
 }
 
 /* A line for each fault of the certificate in use, as far as it is among those asked for. */
@@ -343,21 +337,20 @@ static void on_reload(void *context)
 {
     struct reload *reload = context;
     struct fl__certificate_files *files = reload->files;
-    char refusal[sizeof files->refusal], line[sizeof refusal + 64];
+    char refusal[sizeof files->refusal];
     find_refusal(reload, refusal, sizeof refusal);
     __atomic_store_n(&files->is_refused, refusal[0] != '\0', __ATOMIC_RELAXED);
     if (refusal[0] == '\0') {
         install(reload->encryption, &reload->load);
-        snprintf(line, sizeof line, "reloaded the certificate files: %.300s",
-                 files->use.files.certificate != NULL ? files->use.files.certificate : files->use.files.ca);
-        fl__serve_log_line(reload->encryption->log, FL_LOG_INFO, line);
+        fl__serve_log(reload->encryption->log, FL_LOG_INFO, "reloaded the certificate files: %.300s",
+                      files->use.files.certificate != NULL ? files->use.files.certificate
+                                                           : files->use.files.ca);
         adopt(reload->encryption, files, &reload->load.certificate);
     } else if (!reload->is_retry || strcmp(refusal, files->refusal) != 0) {
         memcpy(files->refusal, refusal, sizeof refusal);
         tell_faults(reload->encryption);
-        snprintf(line, sizeof line, "rejected the new certificate files, and keeps the old ones: %s",
-                 refusal);
-        fl__serve_log_line(reload->encryption->log, FL_LOG_ERROR, line);
+        fl__serve_log(reload->encryption->log, FL_LOG_ERROR,
+                      "rejected the new certificate files, and keeps the old ones: %s", refusal);
     }
     fl__certificate_load_release(&reload->load);
     free(reload);
@@ -391,14 +384,9 @@ static void on_look(void *context)
     warn_of_expiry(encryption, &encryption->clients_own);
 }
 
-bool fl__encryption_has_files(const struct fl__encryption *encryption)
-{
-    return encryption->member.slots != 0 || encryption->clients_own.slots != 0;
-}
-
 void fl__encryption_look(struct fl__encryption *encryption, bool is_asked)
 {
-    if (!fl__encryption_has_files(encryption))
+    if (encryption->member.slots == 0 && encryption->clients_own.slots == 0)
         return;
     maybe_reload(encryption, &encryption->member, is_asked);
     maybe_reload(encryption, &encryption->clients_own, is_asked);
@@ -517,7 +505,7 @@ bool fl__encryption_open(struct fl__encryption *encryption, const struct fl__set
 {
     *encryption = (struct fl__encryption){.engine = engine, .log = log};
     plan(encryption, settings, name);
-    if (is_given(settings, "tls-clients-cert") && encryption->clients_own.slots == 0)
+    if (fl__settings_given(settings, "tls-clients-cert") && encryption->clients_own.slots == 0)
         warn(encryption, "no port uses --tls-clients-cert", "set --tls-clients or --tls-web");
     if (open_files(encryption, settings, &encryption->member) &&
         open_files(encryption, settings, &encryption->clients_own))

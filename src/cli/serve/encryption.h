@@ -50,8 +50,6 @@ bool fl__encryption_open(struct fl__encryption *encryption, const struct fl__set
 /* Once the server's node is open: tells the server how long the certificates are valid, and warns if the
  * member's certificate is for another cluster. */
 void fl__encryption_attach(struct fl__encryption *encryption);
-/* Whether there are files to look after. */
-bool fl__encryption_has_files(const struct fl__encryption *encryption);
 /* Loads the files again if they are others now, or if somebody has asked for that; warns before the
  * certificate expires. For a thread that may wait for the disk. */
 void fl__encryption_look(struct fl__encryption *encryption, bool is_asked);

@@ -26,7 +26,7 @@ const char *fl__engine_open(struct fl_io **out, const struct fl__settings *setti
 {
     const char *wanted = fl__settings_text(settings, "io");
     bool must_be_uring = strcmp(wanted, "uring") == 0, may_be_uring = strcmp(wanted, "uv") != 0;
-    char line[320], reason[FL__URING_REASON_SIZE] = "";
+    char reason[FL__URING_REASON_SIZE] = "";
     int error = may_be_uring ? fl__uring_try(out, reason) : FL_EVERSION;
     if (error == FL_OK) {
         const bool polls = fl__settings_flag(settings, "busy-poll");
@@ -34,10 +34,9 @@ const char *fl__engine_open(struct fl_io **out, const struct fl__settings *setti
         return polls ? "io_uring with busy polling" : "io_uring without busy polling";
     }
     if (!must_be_uring) {
-        if (may_be_uring) {
-            snprintf(line, sizeof line, "io_uring cannot be used, so writes take more CPU time: %s", reason);
-            fl__serve_log_line(log, FL_LOG_INFO, line);
-        }
+        if (may_be_uring)
+            fl__serve_log(log, FL_LOG_INFO, "io_uring cannot be used, so writes take more CPU time: %s",
+                          reason);
         error = fl_io_uv_create(out);
     }
     if (error != FL_OK)

@@ -81,8 +81,7 @@ bool fl__join_make_asker(struct fl__asker *asker, const struct fl__settings *set
         return false;
     if (password == NULL || (asker->keys != NULL && fl_tls_keys_identity(asker->keys)->is_member))
         return true;
-    asker->password = strdup(password);
-    return asker->password != NULL;
+    return fl__asker_use_password(asker, strdup(password), fl__settings_text(settings, "password-file"));
 }
 
 /* Who this node's certificate says it is. False: it shows none to members, or the files cannot be used,

@@ -13,7 +13,6 @@
 #include <fairlead/server.h>
 
 #include "cli/common/settings.h"
-#include "cli/common/value.h"
 #include "cli/serve/join.h"
 #include "cli/serve/join_check.h"
 #include "cli/serve/join_directory.h"
@@ -27,18 +26,6 @@
 #define CHECK_AGAIN_US ((fl_time_us)5000000) /* Each failed login is a line in a member's audit log. */
 #define SETTLE_US ((fl_time_us)1000000)      /* A reason is logged once it has lasted so long, */
 #define REPEAT_US ((fl_time_us)60000000)     /* and then so often. */
-
-const char *fl__member_list_read(struct fl__member_list *list, const struct fl__settings *settings,
-                                 const char *name)
-{
-    char why[128];
-    const char *text = fl__settings_text(settings, "members");
-    list->count = text != NULL ? fl__value_members(text, list->members, why, sizeof why) : 0;
-    for (unsigned k = 0; k < list->count; k++)
-        if (strcmp(list->members[k].name, name) == 0)
-            return list->members[k].address;
-    return NULL;
-}
 
 static fl_time_us now_of(const struct fl__member_list *list)
 {
@@ -193,7 +180,7 @@ static bool is_listed(const struct fl__member_list *list, const char *name)
 
 static void warn_of_unlisted(struct fl__member_list *list, const struct fl_node_status *status)
 {
-    char names[sizeof list->unlisted] = "", line[sizeof names + 256];
+    char names[sizeof list->unlisted] = "";
     for (uint32_t k = 0; status->ready && k < status->peer_count; k++) {
         const struct fl_node_peer *peer = &status->peers[k];
         const size_t used = strlen(names);
@@ -207,11 +194,11 @@ static void warn_of_unlisted(struct fl__member_list *list, const struct fl_node_
     fl_server_set_unlisted(list->server, names);
     if (names[0] == '\0')
         return;
-    snprintf(line, sizeof line,
-             "--members lacks the voters %s. Add them before the next start: if all listed nodes lose their "
-             "data and cannot reach these voters, they may create a second cluster",
-             names);
-    fl__serve_log_line(list->log, FL_LOG_WARN, line);
+    fl__serve_log(
+        list->log, FL_LOG_WARN,
+        "--members lacks the voters %s. Add them before the next start: if all listed nodes lose their "
+        "data and cannot reach these voters, they may create a second cluster",
+        names);
 }
 
 static void start_joiner(struct fl__member_list *list)
@@ -245,12 +232,10 @@ static void end_admission(struct fl__member_list *list)
 /* L4. False: the directory stays as it is. */
 static bool start_again(struct fl__member_list *list, const char *cause)
 {
-    char line[256];
     if (!list->is_marked || !fl__join_directory_abandon(directory_of(list)))
         return false;
-    snprintf(line, sizeof line, "starts again with an empty directory: it has not become a member, and %s",
-             cause);
-    fl__serve_log_line(list->log, FL_LOG_WARN, line);
+    fl__serve_log(list->log, FL_LOG_WARN,
+                  "starts again with an empty directory: it has not become a member, and %s", cause);
     list->starts_again = true;
     fl_io_uv_stop(list->io);
     return true;

@@ -22,9 +22,9 @@ struct fl__member_list {
     struct fl__serve_log *log;
     struct fl_io *io;
     struct fl_server *server;
-
     struct fl_node_member members[FL_MEMBERS_MAX];
     unsigned count;
+
     struct fl_discovery *discovery; /* NULL once it is closed. */
     struct fl_discovery_plan plan;  /* The node's options point into it. */
     struct fl__joiner *joiner;
@@ -38,9 +38,6 @@ struct fl__member_list {
     fl_time_us waiting_since, logged_at;
 };
 
-/* Reads the list from the settings. Returns the address that it has for this name; NULL: it has none. */
-const char *fl__member_list_read(struct fl__member_list *list, const struct fl__settings *settings,
-                                 const char *name);
 /* Between fl_server_listen() and fl_server_load(): if the directory is unused, lets the engine run until the
  * node may bootstrap or join, and sets its options; or until the directory is filled. Errors: FL_ESTOPPED (a
  * signal), and those of fl_discovery_start(). */

@@ -142,8 +142,7 @@ void fl__memory_room_report(const struct fl__memory_room *room, const struct fl_
     } else if (fl__value_percent(text, &percent)) {
         fl__value_size_text(room->size, size, sizeof size);
         fl__value_size_text(memory_max, wanted, sizeof wanted);
-        snprintf(line, sizeof line, "maxmemory is %s: %s of the %s that %s leaves for data", wanted, text,
-                 size, room->limit);
-        fl__serve_log_line(log, FL_LOG_INFO, line);
+        fl__serve_log(log, FL_LOG_INFO, "maxmemory is %s: %s of the %s that %s leaves for data", wanted, text,
+                      size, room->limit);
     }
 }

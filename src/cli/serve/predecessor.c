@@ -110,12 +110,9 @@ static bool pause_for(struct wait *wait, const char *what, const char *name)
 {
     if (wait->pause_count == PATIENCE_PAUSES || wait->exit_pause_count == EXIT_PATIENCE_PAUSES)
         return false;
-    if (wait->pause_count + wait->exit_pause_count == 0) {
-        char line[512];
-        (void)snprintf(line, sizeof line, "waits for %s %s: its previous process may still be exiting", what,
-                       name);
-        fl__serve_log_line(wait->log, FL_LOG_INFO, line);
-    }
+    if (wait->pause_count + wait->exit_pause_count == 0)
+        fl__serve_log(wait->log, FL_LOG_INFO, "waits for %s %s: its previous process may still be exiting",
+                      what, name);
     if (is_holder_exiting(wait->lock_path))
         wait->exit_pause_count++;
     else

@@ -14,6 +14,7 @@
 #include "cli/common/value.h"
 #include "cli/common/verb.h"
 #include "cli/local/cluster.h"
+#include "cli/serve/addresses.h"
 #include "cli/serve/crash_file.h"
 #include "cli/serve/encryption.h"
 #include "cli/serve/engine.h"
@@ -22,11 +23,10 @@
 #include "cli/serve/log_writer.h"
 #include "cli/serve/member_list.h"
 #include "cli/serve/memory_room.h"
-#include "cli/serve/new_addresses.h"
 #include "cli/serve/notify.h"
-#include "cli/serve/password_blanks.h"
+#include "cli/serve/password_file.h"
+#include "cli/serve/password_watch.h"
 #include "cli/serve/predecessor.h"
-#include "cli/serve/reset_watch.h"
 #include "cli/serve/serve_log.h"
 #include "cli/serve/setting.h"
 #include "cli/serve/start_command.h"
@@ -60,6 +60,7 @@ struct serving {
     struct fl__joiner *joiner;
     struct fl__member_list list;
     struct fl_password_reset password_reset;
+    struct fl__password_file password_file;
     struct fl__memory_room room;
     const char *engine_name;
     uint64_t disk_free; /* The waiter's, for the server. */
@@ -114,13 +115,11 @@ static bool find_name(struct serving *serving)
 
 static void set_founding(struct serving *serving)
 {
-    const char *bootstrap = fl__settings_text(serving->settings, "bootstrap");
     const char *id = fl__settings_text(serving->settings, "cluster-id");
     struct fl_node_options *node = &serving->options.node;
-    char why[128];
-    if (bootstrap == NULL || id == NULL || !fl__value_cluster_id(id, serving->cluster_id))
+    if (id == NULL || !fl__value_cluster_id(id, serving->cluster_id))
         return;
-    node->member_count = fl__value_members(bootstrap, serving->members, why, sizeof why);
+    node->member_count = fl__addresses_read(serving->settings, "bootstrap", serving->members);
     node->members = serving->members;
     node->cluster_id = serving->cluster_id;
     /* All name the same list, so its first is one that all agree on. */
@@ -135,21 +134,13 @@ static void set_advertise(struct serving *serving)
     struct fl_node_options *node = &serving->options.node;
     uint16_t port;
     serving->options.advertise_host = host;
-    if (host != NULL && fl_address_split(node->listen, NULL, &port) > 0) {
+    /* The others recognize a node of --members by its address there, so that counts more than --advertise. */
+    if (fl__addresses_find(settings, "members", serving->name, serving->advertise) ||
+        (host == NULL && fl__addresses_find(settings, "bootstrap", serving->name, serving->advertise)))
+        (void)fl__addresses_find(settings, "new-addresses", serving->name, serving->advertise);
+    else if (host != NULL && fl_address_split(node->listen, NULL, &port) > 0)
         fl_address_join(serving->advertise, host, port);
-        node->advertise = serving->advertise;
-    }
-    for (unsigned i = 0; host == NULL && i < node->member_count; i++) {
-        if (strcmp(node->members[i].name, serving->name) == 0)
-            node->advertise = fl__new_addresses_find(settings, serving->name, serving->advertise)
-                                  ? serving->advertise
-                                  : node->members[i].address;
-    }
-    /* The others recognize a listed node by this address, so it counts more than --advertise. */
-    const char *listed = fl__member_list_read(&serving->list, settings, serving->name);
-    if (listed != NULL)
-        node->advertise =
-            fl__new_addresses_find(settings, serving->name, serving->advertise) ? serving->advertise : listed;
+    node->advertise = serving->advertise[0] != '\0' ? serving->advertise : NULL;
 }
 
 static void set_node(struct serving *serving)
@@ -176,6 +167,7 @@ static void set_node(struct serving *serving)
     const char *successor = fl__settings_text(settings, "ignore-successor");
     if (successor != NULL && fl__value_cluster_id(successor, serving->ignored_successor))
         node->ignored_successor = serving->ignored_successor;
+    serving->list.count = fl__addresses_read(settings, "members", serving->list.members);
     set_founding(serving);
     set_advertise(serving);
 }
@@ -238,6 +230,7 @@ static bool set_options(struct serving *serving)
     if (file != NULL && (serving->password = fl__read_password(file)) == NULL)
         return false;
     options->password = serving->password;
+    options->password_overlap_us = file != NULL ? fl__settings_number(settings, "password-overlap") : 0;
     set_node(serving);
     return true;
 }
@@ -271,19 +264,15 @@ static bool directory_is_known(struct serving *serving)
 {
     const struct fl__settings *settings = serving->settings;
     const char *dir = fl__settings_text(settings, "dir");
-    char *path;
-    if (fl__settings_text(settings, "bootstrap") != NULL || serving->list.count > 0 ||
-        asprintf(&path, "%s/identity", dir) < 0)
+    const int error = fl__directory_has(dir, "identity") ? 0 : errno;
+    if (error == 0 || fl__settings_text(settings, "bootstrap") != NULL || serving->list.count > 0)
         return true;
-    bool known = access(path, F_OK) == 0;
-    int error = known ? 0 : errno;
-    free(path);
-    if (!known && error != ENOENT) {
+    if (error != ENOENT) {
         fl__say_error(FL__CODE_SERVE, "the data directory %s cannot be read", dir);
         fl__say_cause(error);
-    } else if (!known && fl__settings_text(settings, "join") != NULL) {
+    } else if (fl__settings_text(settings, "join") != NULL) {
         return fl__join_prepare(&serving->joining, settings, serving->password, &serving->options.node);
-    } else if (!known) {
+    } else {
         fl__say_error(FL__CODE_SERVE, "there is no node in %s, and no --bootstrap names a cluster to create",
                       dir);
         fl__say_fact("do", "for a cluster on this machine: fairlead up");
@@ -292,7 +281,7 @@ static bool directory_is_known(struct serving *serving)
         fl__say_fact("", "or give each node the same --members NAME=HOST:PORT,...");
         fl__say_fact("", "to add a node to a running cluster: --join HOST:PORT");
     }
-    return known;
+    return false;
 }
 
 /* ------------------------------------------------------------------------------------------------ running */
@@ -310,7 +299,6 @@ static void look_at_disk(struct serving *serving)
  * for which the loop has no time. */
 static bool await_end(struct serving *serving)
 {
-    bool has_files = fl__encryption_has_files(&serving->encryption);
     for (;;) {
         look_at_disk(serving);
         const struct timespec pause = {.tv_sec = serving->disk_free == 0 ? 1 : FL__ENCRYPTION_LOOK_S};
@@ -320,7 +308,7 @@ static bool await_end(struct serving *serving)
             return false;
         if (number == SIGTERM || number == SIGINT)
             return true;
-        if (number == SIGHUP || (has_files && number < 0 && errno == EAGAIN))
+        if (number == SIGHUP || (number < 0 && errno == EAGAIN))
             fl__encryption_look(&serving->encryption, number == SIGHUP);
     }
 }
@@ -380,29 +368,26 @@ static void on_closed(void *context)
 static void say_start(const struct serving *serving)
 {
     const struct fl_server_options *options = &serving->options;
-    char line[1024];
     const char *scheme = fl__encryption_has_https(serving->settings) ? ", web https://" : ", web http://";
     bool is_for_clients = strcmp(fl__settings_text(serving->settings, "tls-clients"), "required") == 0;
-    snprintf(line, sizeof line, "%s runs: Redis %s%s, peers %s%s%s%s, data %s, on %s", serving->name,
-             options->listen, is_for_clients ? " (TLS)" : "", options->node.listen,
-             fl__encryption_is_required(serving->settings) ? " (TLS)" : "",
-             options->web == NULL ? "" : scheme, options->web == NULL ? "" : options->web,
-             options->node.directory, serving->engine_name);
-    fl__serve_log_line((void *)(uintptr_t)&serving->log, FL_LOG_INFO, line);
+    fl__serve_log(&serving->log, FL_LOG_INFO, "%s runs: Redis %s%s, peers %s%s%s%s, data %s, on %s",
+                  serving->name, options->listen, is_for_clients ? " (TLS)" : "", options->node.listen,
+                  fl__encryption_is_required(serving->settings) ? " (TLS)" : "",
+                  options->web == NULL ? "" : scheme, options->web == NULL ? "" : options->web,
+                  options->node.directory, serving->engine_name);
 }
 
 static void warn_of_other_successor(struct serving *serving)
 {
     struct fl_node_status status;
-    char given[33], recorded[33], line[192];
+    char given[33], recorded[33];
     fl_node_status(fl_server_node(serving->server), &status);
     if (serving->options.node.ignored_successor == NULL || status.succession != FL_SUCCESSION_STOPPED)
         return;
     fl__cluster_id_text(serving->ignored_successor, given);
     fl__cluster_id_text(status.other_cluster_id, recorded);
-    snprintf(line, sizeof line, "--ignore-successor %s has no effect: the id of the successor is %s", given,
-             recorded);
-    fl__serve_log_line(&serving->log, FL_LOG_WARN, line);
+    fl__serve_log(&serving->log, FL_LOG_WARN,
+                  "--ignore-successor %s has no effect: the id of the successor is %s", given, recorded);
 }
 
 /* Where the setting of Redis stands that the server refused, if that is what the text speaks of. */
@@ -498,20 +483,17 @@ static int load(struct serving *serving, struct fl_error_report *report)
     __atomic_store_n(&serving->loading, true, __ATOMIC_RELEASE);
     result = fl_server_load(serving->server, report);
     __atomic_store_n(&serving->loading, false, __ATOMIC_RELEASE);
-    if (result == FL_OK && !fl__crash_file_create(&serving->options.node)) {
-        char line[256];
-        snprintf(line, sizeof line,
-                 "cannot use the file \"crashes\", so it would not detect an entry that crashes it: %s",
-                 strerror(errno));
-        fl__serve_log_line(&serving->log, FL_LOG_WARN, line);
-    }
+    if (result == FL_OK && !fl__crash_file_create(&serving->options.node))
+        fl__serve_log(&serving->log, FL_LOG_WARN,
+                      "cannot use the file \"crashes\", so it would not detect an entry that crashes it: %s",
+                      strerror(errno));
     return result;
 }
 
 static int run(struct serving *serving)
 {
     struct fl_error_report report = {.error = FL_OK};
-    struct fl__reset_watch *resets = NULL;
+    struct fl__password_watch *watch = NULL;
     int code = FL__EXIT_OK;
     report.error = fl_server_listen(&serving->server, serving->io, &serving->options, &report);
     if (report.error != FL_OK)
@@ -527,8 +509,12 @@ static int run(struct serving *serving)
         fl__start_note(serving->settings);
         say_start(serving);
         warn_of_other_successor(serving);
-        resets =
-            fl__reset_watch_start(serving->options.node.directory, &serving->password_reset, &serving->log);
+        serving->password_file = (struct fl__password_file){.settings = serving->settings,
+                                                            .log = &serving->log,
+                                                            .io = serving->io,
+                                                            .server = &serving->server};
+        fl__password_file_recall(&serving->password_file);
+        watch = fl__password_watch_start(&serving->password_file, &serving->password_reset);
         fl__notify_start(&serving->notify, serving->io, serving->server);
         serving->joiner = fl__join_start(fl_server_node(serving->server), &serving->options.node,
                                          serving->settings, serving->password, &serving->log);
@@ -543,7 +529,7 @@ static int run(struct serving *serving)
         fl__serve_log_line(&serving->log, FL_LOG_INFO, "stopping");
     }
     stop(serving);
-    fl__reset_watch_stop(resets);
+    fl__password_watch_stop(watch);
     return code;
 }
 
@@ -567,20 +553,19 @@ static int serve(struct serving *serving)
     serving->options.disk_free = &serving->disk_free;
     serving->encryption.server = &serving->server;
     serving->encryption.web = &serving->web;
-    if (!start_waiter(serving)) {
+    int code = FL__EXIT_REFUSED;
+    if (start_waiter(serving)) {
+        /* Without a writer, lines are written where they are said. */
+        serving->log.writer = fl__log_writer_open(STDERR_FILENO);
+        fl__crash_file_prepare(&serving->options.node);
+        code = run(serving);
+        fl__crash_file_close(&serving->options.node);
+        stop_waiter(serving);
+        fl__log_writer_close(serving->log.writer);
+        serving->log.writer = NULL;
+    } else {
         fl__say_error(FL__CODE_SYSTEM, "cannot wait for signals: %s", strerror(errno));
-        fl__encryption_close(&serving->encryption);
-        fl_io_uv_destroy(serving->io);
-        return FL__EXIT_REFUSED;
     }
-    serving->log.writer =
-        fl__log_writer_open(STDERR_FILENO); /* Without one lines are written where they are said. */
-    fl__crash_file_prepare(&serving->options.node);
-    int code = run(serving);
-    fl__crash_file_close(&serving->options.node);
-    stop_waiter(serving);
-    fl__log_writer_close(serving->log.writer);
-    serving->log.writer = NULL;
     fl__encryption_close(&serving->encryption);
     fl_io_uv_destroy(serving->io);
     return code;

@@ -14,6 +14,7 @@
 #include "cli/serve/log_writer.h"
 
 #include <cjson/cJSON.h>
+#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -95,4 +96,14 @@ void fl__serve_log_line(void *context, int level, const char *line)
         say(log, FL_LOG_WARN, lost);
     }
     say(log, level, line);
+}
+
+void fl__serve_log(const struct fl__serve_log *log, int level, const char *format, ...)
+{
+    char line[2048];
+    va_list list;
+    va_start(list, format);
+    vsnprintf(line, sizeof line, format, list);
+    va_end(list);
+    fl__serve_log_line((void *)(uintptr_t)log, level, line);
 }

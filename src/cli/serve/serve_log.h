@@ -18,6 +18,8 @@ struct fl__serve_log {
 
 /* For fl_node_options.log; the context is a struct fl__serve_log. */
 void fl__serve_log_line(void *context, int level, const char *line);
+void fl__serve_log(const struct fl__serve_log *log, int level, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 /* The level of a word; -1 if it is none. */
 int fl__serve_log_level(const char *word);
 

@@ -14,9 +14,9 @@
 #include "cli/common/arguments.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
+#include "cli/serve/side_file.h"
 
 #include <ctype.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,18 +34,12 @@ static bool is_printable(const char *text)
     return *text == '\0';
 }
 
-static int open_note(const char *directory, int flags)
-{
-    char path[PATH_MAX];
-    snprintf(path, sizeof path, "%s/" NOTE_FILE, directory);
-    return open(path, flags | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0640);
-}
-
 void fl__start_note(const struct fl__settings *settings)
 {
     char here[PATH_MAX];
     const int file = getcwd(here, sizeof here) != NULL
-                         ? open_note(fl__settings_text(settings, "dir"), O_WRONLY | O_CREAT | O_TRUNC)
+                         ? fl__side_file_open(fl__settings_text(settings, "dir"), NOTE_FILE,
+                                              O_WRONLY | O_CREAT | O_TRUNC, 0640)
                          : -1;
     if (file < 0)
         return;
@@ -75,7 +69,7 @@ static void recall_line(struct fl__start *start, char *line)
 void fl__start_recall(struct fl__start *start)
 {
     char text[NOTE_SIZE_MAX];
-    const int file = start->is_known ? -1 : open_note(start->directory, O_RDONLY);
+    const int file = start->is_known ? -1 : fl__side_file_open(start->directory, NOTE_FILE, O_RDONLY, 0);
     if (file < 0)
         return;
     const ssize_t size = read(file, text, sizeof text - 1);

@@ -26,6 +26,7 @@ void fl__user_destroy(struct fl__user *user)
         release_selector(&user->selectors[k]);
     free(user->selectors);
     fl__text_list_release(&user->passwords);
+    fl__text_list_release(&user->file_records);
     free(user);
 }
 
@@ -81,6 +82,7 @@ struct fl__user *fl__user_copy(const struct fl__user *user)
     copy->name = made.name;
     copy->selectors = made.selectors;
     bool is_whole = fl__text_list_copy(&copy->passwords, &user->passwords);
+    is_whole = fl__text_list_copy(&copy->file_records, &user->file_records) && is_whole;
     for (uint32_t k = 0; k < user->selector_count; k++)
         is_whole = is_whole && copy_selector(&copy->selectors[k], &user->selectors[k]);
     if (is_whole)
@@ -91,7 +93,7 @@ struct fl__user *fl__user_copy(const struct fl__user *user)
 
 size_t fl__user_size(const struct fl__user *user)
 {
-    size_t size = USER_SIZE + user->name.size + user->passwords.size;
+    size_t size = USER_SIZE + user->name.size + user->passwords.size + user->file_records.size;
     for (uint32_t k = 0; k < user->selector_count; k++) {
         const struct fl__selector *selector = &user->selectors[k];
         size += USER_SIZE + selector->keys.size + selector->channels.size + selector->rules.size;
@@ -225,7 +227,8 @@ bool fl__users_are_untouched(const struct fl__users *users)
 {
     const struct fl__user *user = users->list[0];
     return users->count == 1 && user->is_on && user->is_free && user->has_file_password &&
-           user->selector_count == 1 && user->sanitizes == FL__SANITIZE_UNSAID;
+           user->passwords.count == 0 && user->file_records.count == 0 && user->selector_count == 1 &&
+           user->sanitizes == FL__SANITIZE_UNSAID;
 }
 
 const struct fl__user *fl__users_of(const struct fl__users *users, const struct fl__sender *sender)

@@ -39,10 +39,11 @@ struct fl__user {
     /* The entry that created it. A later user of that name is another user. 0: the default user. */
     fl_index born;
     bool is_on, needs_no_password;
-    bool has_file_password; /* The default user: each node's password file says what its password is. */
+    bool has_file_password; /* The default user: the password of each node's file is one of its passwords. */
     bool is_free;           /* Everything is allowed. */
     enum fl__sanitizes sanitizes;
-    struct fl__text_list passwords; /* fl__sha256_text() of each. */
+    struct fl__text_list passwords;    /* fl__sha256_text() of each. */
+    struct fl__text_list file_records; /* acl_file.h; only with has_file_password. */
     struct fl__selector *selectors;
     uint32_t selector_count; /* At least one, the user's own. */
 };

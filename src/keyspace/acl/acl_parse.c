@@ -222,6 +222,12 @@ static bool is_too_much(const struct fl__acl_extent *extent)
     return extent->pair_count > PAIRS_MAX || extent->word_count > WORDS_MAX || extent->size > TEXT_SIZE_MAX;
 }
 
+/* Only nodes may add something to a hash: acl_file.h. */
+static bool is_node_rule(struct fl__bytes rule)
+{
+    return rule.size > 1 + FL__SHA256_TEXT_SIZE && (rule.data[0] == '#' || rule.data[0] == '!');
+}
+
 /* Tries each rule on a user who has none. What depends on the rules that there are is for the log to say. */
 static bool prepare(const struct fl__command_table *table, const struct fl__bytes *args, uint32_t arg_count,
                     struct fl__user *trial, struct fl__text_list *out, struct fl__reply *error)
@@ -236,6 +242,8 @@ static bool prepare(const struct fl__command_table *table, const struct fl__byte
         fl__acl_measure(&extent, rule);
         if (wrong == NULL && (is_too_much(&extent) || text.failed))
             wrong = ERROR_TOO_MUCH;
+        if (wrong == NULL && is_node_rule(rule))
+            wrong = FL__ACL_NO_HASH;
         if (wrong == NULL)
             wrong = fl__user_set(trial, rule);
         if (wrong != NULL && strcmp(wrong, FL__ACL_NO_PASSWORD) == 0)

@@ -8,6 +8,7 @@
 #include "base/sha256.h"
 #include "base/text_list.h"
 #include "keyspace/acl/acl.h"
+#include "keyspace/acl/acl_file.h"
 #include "keyspace/acl/acl_parse.h"
 #include "keyspace/entry/command_level.h"
 
@@ -18,8 +19,6 @@
 #define ERROR_AFTER_ALL(flag, reset, what)                                                                   \
     "Adding a pattern after the * pattern (or the '" flag "' flag) is not valid and does not have any "      \
     "effect. Try '" reset "' to start with an empty list of " what
-#define ERROR_HASH                                                                                           \
-    "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters"
 
 static struct fl__bytes skip(struct fl__bytes text, size_t size)
 {
@@ -271,47 +270,97 @@ void fl__acl_measure(struct fl__acl_extent *extent, struct fl__bytes rule)
 
 /* ---------------------------------------------------------------------------------------------- passwords */
 
+static void forget_files(struct fl__user *user)
+{
+    fl__text_list_release(&user->file_records);
+    user->has_file_password = false;
+}
+
 static void forget_passwords(struct fl__user *user, bool needs_none)
 {
     fl__text_list_release(&user->passwords);
     user->needs_no_password = needs_none;
-    user->has_file_password = false;
+    forget_files(user);
 }
 
-static const char *add_password(struct fl__user *user, struct fl__bytes hash)
+/* Without `keeps_files`, the password replaces that of the files. That is the rule of a node that has no
+ * file, and of all nodes below FL__FILE_RULES_LEVEL. */
+static const char *add_password(struct fl__user *user, struct fl__bytes hash, bool keeps_files)
 {
-    if (!fl__sha256_is_text(hash))
-        return ERROR_HASH;
     if (fl__text_list_find(&user->passwords, hash) == NULL && !fl__text_list_add(&user->passwords, 0, hash))
         return FL__ACL_NO_MEMORY;
-    user->needs_no_password = user->has_file_password = false;
+    user->needs_no_password = false;
+    if (!keeps_files)
+        forget_files(user);
     return NULL;
 }
 
-static const char *remove_password(struct fl__user *user, struct fl__bytes hash)
+/* False: the user has no such password beside those of the files. */
+static bool remove_added(struct fl__user *user, struct fl__bytes hash)
 {
-    size_t at = 0;
     char mark;
     struct fl__bytes text;
-    if (!fl__sha256_is_text(hash))
-        return ERROR_HASH;
-    while (fl__text_list_next(&user->passwords, &at, &mark, &text)) {
-        if (!fl__bytes_equal(text, hash))
-            continue;
-        fl__text_list_remove(&user->passwords, &at);
+    for (size_t at = 0; fl__text_list_next(&user->passwords, &at, &mark, &text);) {
+        if (fl__bytes_equal(text, hash)) {
+            fl__text_list_remove(&user->passwords, &at);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A password that leaves a file ends with its record, even if ACL SETUSER had added it too. */
+static const char *put_record(struct fl__user *user, struct fl__file_record record)
+{
+    if (!user->has_file_password)
+        return NULL;
+    if (record.kind == FL__FILE_OLD)
+        (void)remove_added(user, (struct fl__bytes){record.hash, sizeof record.hash});
+    return fl__file_records_put(&user->file_records, record) ? NULL : FL__ACL_NO_MEMORY;
+}
+
+/* The current password of a file takes all files with it. A password that the files are leaving behind is
+ * revoked alone, also on the nodes whose file still has it. */
+static const char *remove_from_files(struct fl__user *user, struct fl__bytes hash, bool is_of_file)
+{
+    struct fl__file_record record;
+    const bool has_record = fl__file_records_find(&user->file_records, hash.data, &record);
+    if (user->has_file_password && is_of_file && (!has_record || record.kind == FL__FILE_NEW)) {
+        forget_files(user);
         return NULL;
     }
-    return FL__ACL_NO_PASSWORD;
+    if (!has_record || record.kind == FL__FILE_REVOKED)
+        return FL__ACL_NO_PASSWORD;
+    record.kind = FL__FILE_REVOKED;
+    return put_record(user, record);
+}
+
+static const char *remove_password(struct fl__user *user, struct fl__bytes hash, bool is_of_file)
+{
+    const char *error = remove_from_files(user, hash, is_of_file);
+    const bool was_added = remove_added(user, hash);
+    return was_added && error != NULL && strcmp(error, FL__ACL_NO_PASSWORD) == 0 ? NULL : error;
 }
 
 static const char *set_password(struct fl__user *user, char sign, struct fl__bytes text)
 {
+    const bool adds = sign == '>' || sign == '#';
+    struct fl__file_record record;
     char hash[FL__SHA256_TEXT_SIZE];
     if (sign == '>' || sign == '<') {
         fl__sha256_text(text, hash);
         text = (struct fl__bytes){hash, sizeof hash};
     }
-    return sign == '>' || sign == '#' ? add_password(user, text) : remove_password(user, text);
+    if (adds && fl__file_record_parse(text, &record))
+        return put_record(user, record);
+    const bool is_marked =
+        text.size > sizeof hash &&
+        fl__bytes_equal(skip(text, sizeof hash), fl__bytes_of(adds ? FL__RULE_KEEPS_FILE : FL__RULE_OF_FILE));
+    if (is_marked)
+        text.size = sizeof hash;
+    if (!fl__sha256_is_text(text))
+        return FL__ACL_NO_HASH;
+    return adds ? add_password(user, text, is_marked) : remove_password(user, text, is_marked);
 }
 
 /* -------------------------------------------------------------------------------------------------- users */

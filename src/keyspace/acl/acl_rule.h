@@ -15,6 +15,8 @@ struct fl__user;
 const char *fl__user_set(struct fl__user *user, struct fl__bytes rule);
 #define FL__ACL_NO_MEMORY "memory could not be allocated"
 #define FL__ACL_TOO_MANY_RULES "A user, or a selector, may have 256 rules about commands"
+#define FL__ACL_NO_HASH                                                                                      \
+    "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters"
 #define FL__ACL_NO_PASSWORD "The password you are trying to remove from the user does not exist"
 #define FL__ACL_COMMAND_RULES_MAX 256 /* Of one selector: each is compared with the others. */
 /* Takes the next word from a rule: the rule itself, or each one within a selector. False: none is left. */

@@ -4,11 +4,13 @@
  *     BORN NAME RULE...     separated by blanks, which neither names nor rules have. A selector stands in
  *                           parentheses, and ends with the first one that closes.
  *
- * A rule "password-file" says that the default user has the password of each node's password file. */
+ * A rule "password-file" says that the default user has the password of each node's password file.
+ * The records of acl_file.h follow it, and then the user's other passwords. */
 #include "keyspace/acl/acl_text.h"
 
 #include "base/text_list.h"
 #include "keyspace/acl/acl.h"
+#include "keyspace/acl/acl_file.h"
 #include "keyspace/acl/acl_rule.h"
 #include "resp/reply.h"
 
@@ -84,21 +86,18 @@ static void print_selector(const struct fl__selector *selector, struct fl__reply
     fl__selector_print_commands(selector, out);
 }
 
-void fl__user_print(const struct fl__user *user, struct fl__bytes file_password, struct fl__reply *out)
+void fl__user_print(const struct fl__user *user, struct fl__reply *out)
 {
-    const bool tells_file = user->has_file_password && file_password.data != NULL;
     put(out, user->is_on ? "on " : "off ");
-    if (user->has_file_password && !tells_file)
+    if (user->has_file_password)
         put(out, FILE_RULE " ");
-    if (user->needs_no_password || (tells_file && file_password.size == 0))
+    put_texts(out, &user->file_records, '#');
+    if (user->file_records.count > 0)
+        put(out, " ");
+    if (user->needs_no_password)
         put(out, "nopass ");
     if (user->sanitizes != FL__SANITIZE_UNSAID)
         put(out, user->sanitizes == FL__SANITIZE_YES ? "sanitize-payload " : "skip-sanitize-payload ");
-    if (tells_file && file_password.size > 0) {
-        put(out, "#");
-        fl__reply_raw(out, file_password);
-        put(out, " ");
-    }
     put_texts(out, &user->passwords, '#');
     if (user->passwords.count > 0)
         put(out, " ");
@@ -118,7 +117,7 @@ void fl__user_print_line(const struct fl__user *user, struct fl__reply *out)
     put(out, " ");
     fl__reply_raw(out, user->name);
     put(out, " ");
-    fl__user_print(user, (struct fl__bytes){0}, out);
+    fl__user_print(user, out);
 }
 
 /* ------------------------------------------------------------------------------------------------ reading */
@@ -154,6 +153,14 @@ static bool take_rule(struct fl__bytes *rest, struct fl__bytes *rule)
     return true;
 }
 
+static const char *add_beside_files(struct fl__user *user, struct fl__bytes rule)
+{
+    char marked[1 + FL__SHA256_TEXT_SIZE + sizeof FL__RULE_KEEPS_FILE];
+    memcpy(marked, rule.data, rule.size);
+    memcpy(marked + rule.size, FL__RULE_KEEPS_FILE, sizeof FL__RULE_KEEPS_FILE);
+    return fl__user_set(user, (struct fl__bytes){marked, sizeof marked - 1});
+}
+
 static int parse_rules(struct fl__user *user, struct fl__bytes rules)
 {
     struct fl__bytes rule;
@@ -162,6 +169,8 @@ static int parse_rules(struct fl__user *user, struct fl__bytes rules)
     while (error == NULL && take_rule(&rules, &rule)) {
         if (fl__bytes_equal(rule, fl__bytes_of(FILE_RULE)))
             user->has_file_password = true;
+        else if (rule.size == 1 + FL__SHA256_TEXT_SIZE && rule.data[0] == '#' && user->has_file_password)
+            error = add_beside_files(user, rule);
         else
             error = fl__user_set(user, rule);
     }

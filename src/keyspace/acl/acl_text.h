@@ -13,9 +13,8 @@ struct fl__selector;
 struct fl__user;
 struct fl__users;
 
-/* The rules of a user, as ACL LIST tells them. `file_password`, from fl__sha256_text(), is that of the
- * password file; empty: there is none. With data NULL it is said that it counts, and not what it is. */
-void fl__user_print(const struct fl__user *user, struct fl__bytes file_password, struct fl__reply *out);
+/* The rules of a user. With has_file_password, they include some that only snapshots have. */
+void fl__user_print(const struct fl__user *user, struct fl__reply *out);
 void fl__selector_print_keys(const struct fl__selector *selector, struct fl__reply *out);
 void fl__selector_print_channels(const struct fl__selector *selector, struct fl__reply *out);
 void fl__selector_print_commands(const struct fl__selector *selector, struct fl__reply *out);

@@ -4,6 +4,7 @@
 #include "base/text_list.h"
 #include "keyspace/acl/acl.h"
 #include "keyspace/acl/acl_check.h"
+#include "keyspace/acl/acl_file.h"
 #include "keyspace/acl/acl_rule.h"
 #include "keyspace/acl/acl_text.h"
 #include "keyspace/commands/commands.h"
@@ -173,28 +174,42 @@ static void put_selector(struct fl__reply *reply, const struct fl__selector *sel
     put_printed(reply, "channels", fl__selector_print_channels, selector);
 }
 
-static void put_flags(struct fl__reply *reply, const struct fl__user *user, bool needs_none)
+/* The user as clients see it: with the passwords that this node accepts. *out borrows all else from the user.
+ * The caller releases out->passwords. False: no memory, which was replied. */
+static bool show_user(struct fl__call *call, const struct fl__user *user, struct fl__user *out)
+{
+    const struct fl__store *store = call->store;
+    const struct fl__bytes own = {store->file_password, store->file_password_size};
+    *out = *user;
+    out->has_file_password = false;
+    out->file_records = (struct fl__text_list){0};
+    out->needs_no_password |= user->has_file_password && own.size == 0 && user->passwords.count == 0;
+    if (fl__user_list_passwords(user, own, store->file_clock_s, &out->passwords))
+        return true;
+    fl__text_list_release(&out->passwords);
+    fl__reply_error(call->reply, "ERR " FL__ACL_NO_MEMORY);
+    return false;
+}
+
+static void put_flags(struct fl__reply *reply, const struct fl__user *user)
 {
     fl__reply_text(reply, "flags");
-    fl__reply_set(reply, 1u + needs_none + (user->sanitizes != FL__SANITIZE_UNSAID));
+    fl__reply_set(reply, 1u + user->needs_no_password + (user->sanitizes != FL__SANITIZE_UNSAID));
     fl__reply_text(reply, user->is_on ? "on" : "off");
-    if (needs_none)
+    if (user->needs_no_password)
         fl__reply_text(reply, "nopass");
     if (user->sanitizes != FL__SANITIZE_UNSAID)
         fl__reply_text(reply,
                        user->sanitizes == FL__SANITIZE_YES ? "sanitize-payload" : "skip-sanitize-payload");
 }
 
-static void put_passwords(struct fl__reply *reply, const struct fl__user *user,
-                          struct fl__bytes file_password)
+static void put_passwords(struct fl__reply *reply, const struct fl__user *user)
 {
     char mark;
     size_t at = 0;
     struct fl__bytes hash;
     fl__reply_text(reply, "passwords");
-    fl__reply_array(reply, user->passwords.count + (file_password.size > 0));
-    if (file_password.size > 0)
-        fl__reply_bulk(reply, file_password);
+    fl__reply_array(reply, user->passwords.count);
     while (fl__text_list_next(&user->passwords, &at, &mark, &hash))
         fl__reply_bulk(reply, hash);
 }
@@ -208,13 +223,13 @@ void fl__acl_getuser(struct fl__call *call)
         fl__reply_null(reply);
         return;
     }
-    if (fl__work_may_stop(call))
+    struct fl__user seen;
+    if (fl__work_may_stop(call) || !show_user(call, user, &seen))
         return;
-    struct fl__bytes file_password = {store->file_password,
-                                      user->has_file_password ? store->file_password_size : 0};
     fl__reply_map(reply, 6);
-    put_flags(reply, user, user->needs_no_password || (user->has_file_password && file_password.size == 0));
-    put_passwords(reply, user, file_password);
+    put_flags(reply, &seen);
+    put_passwords(reply, &seen);
+    fl__text_list_release(&seen.passwords);
     put_selector(reply, user->selectors);
     fl__reply_text(reply, "selectors");
     fl__reply_array(reply, user->selector_count - 1);
@@ -231,13 +246,16 @@ void fl__acl_list(struct fl__call *call)
         return;
     fl__reply_array(call->reply, store->users.count);
     for (uint32_t k = 0; k < store->users.count; k++) {
-        const struct fl__user *user = store->users.list[k];
+        struct fl__user user;
         struct fl__reply line;
+        if (!show_user(call, store->users.list[k], &user))
+            continue;
         fl__reply_init(&line, 2, (size_t)2 * FL__ACL_SIZE_MAX);
         fl__reply_raw(&line, fl__bytes_of("user "));
-        fl__reply_raw(&line, user->name);
+        fl__reply_raw(&line, user.name);
         fl__reply_raw(&line, fl__bytes_of(" "));
-        fl__user_print(user, (struct fl__bytes){store->file_password, store->file_password_size}, &line);
+        fl__user_print(&user, &line);
+        fl__text_list_release(&user.passwords);
         fl__reply_bulk(call->reply, (struct fl__bytes){line.data, line.size});
         fl__reply_release(&line);
     }

@@ -38,6 +38,11 @@ void fl__store_set_file_password(struct fl__store *store, struct fl__bytes hash)
         memcpy(store->file_password, hash.data, hash.size);
 }
 
+void fl__store_set_file_clock(struct fl__store *store, int64_t now_s)
+{
+    store->file_clock_s = now_s;
+}
+
 /* ------------------------------------------------------------------------------------------------- rights */
 
 enum fl__denied fl__user_check_counted(const struct fl__call *payer, const struct fl__user *user,

@@ -21,6 +21,8 @@ FL_MUST_USE bool fl__store_copy_users(struct fl__store *store, const struct fl__
 /* What ACL LIST shows of the default user while the password file counts: fl__sha256_text() or nothing. It is
  * this node's, and no part of the state. */
 void fl__store_set_file_password(struct fl__store *store, struct fl__bytes hash);
+/* Likewise this node's wall clock, by which ACL LIST leaves out the passwords that files had earlier. */
+void fl__store_set_file_clock(struct fl__store *store, int64_t now_s);
 
 /* Whether the sender of the open entry may make a call. False: `reply` has the error. */
 FL_MUST_USE bool fl__acl_allows(struct fl__store *store, const struct fl__command *command,

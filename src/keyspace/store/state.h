@@ -130,6 +130,7 @@ struct fl__store {
     struct fl__users users;
     char file_password[FL__SHA256_TEXT_SIZE]; /* Not of the state: see fl__store_set_file_password(). */
     size_t file_password_size;
+    int64_t file_clock_s;
     uint32_t level;      /* Of the entry that runs. */
     bool is_once;        /* What runs is done once. */
     bool script_has_run; /* Since once.c cleared this. */

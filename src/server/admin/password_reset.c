@@ -1,21 +1,16 @@
 /* password_reset.c - sets a user's password for whoever owns this node's files: see decision 069.
  *
- * The change is an ordinary ACL SETUSER in the log. Each node checks the rights of an entry's sender, so the
- * entry is sent in the name of a user who may change users. There always is one: ACL SETUSER and DELUSER
- * refuse to remove the last. A read barrier comes first, so that this node knows the current users. */
+ * The change is an ordinary ACL SETUSER in the log. A read barrier comes first, so that this node knows the
+ * current users. */
 #include "server/admin/password_reset.h"
 
 #include "base/sha256.h"
 #include "base/text_list.h"
 #include "keyspace/acl/acl.h"
-#include "keyspace/acl/acl_check.h"
 #include "keyspace/acl/acl_parse.h"
-#include "keyspace/entry/payload.h"
-#include "server/connection/audit.h"
-#include "server/connection/client.h"
+#include "keyspace/entry/command.h"
+#include "server/admin/own_setuser.h"
 #include "server/connection/login.h"
-#include "server/connection/pending.h"
-#include "server/replica/dispatch.h"
 #include "server/replica/read.h"
 #include "server/state/server.h"
 
@@ -56,13 +51,6 @@ static struct fl__bytes name_of(const struct fl_password_reset_request *request)
     return (struct fl__bytes){request->user, strnlen(request->user, sizeof request->user)};
 }
 
-static bool may_run(const struct fl__user *user, const struct fl__bytes *args, uint32_t arg_count)
-{
-    const struct fl__command *command = fl__command_find(&fl__commands, args, arg_count, NULL);
-    uint32_t arg;
-    return fl__user_check(user, &fl__commands, command, args, arg_count, &arg) == FL__ALLOWED;
-}
-
 static enum fl_password_reset_result result_for(const struct fl__user *user)
 {
     if (user == NULL || !user->is_on)
@@ -80,43 +68,12 @@ static void on_outcome(struct fl_server *server, enum fl__audit_outcome outcome,
                why);
 }
 
-/* An entry that no client waits for. False: no memory, and nothing was proposed. */
-static bool propose(struct fl_server *server, const struct fl__user *user, const struct fl__bytes *args,
-                    uint32_t arg_count)
+static void propose(struct fl_server *server, const struct fl__bytes *args, uint32_t arg_count)
 {
-    const struct fl__sender sender = {.name = user->name, .born = user->born};
-    const size_t head_size = fl__payload_sender_size(&sender);
-    struct fl__pending *p = fl__pending_take(server);
-    if (p == NULL)
-        return false;
-    memset(p, 0, offsetof(struct fl__pending, room));
-    server->clients.pending_count++;
-    p->request.owner = p;
-    p->server = server;
-    p->kind = FL__PENDING_WRITE;
-    p->protocol = 2;
-    if (fl__pending_reserve(p, head_size + fl__payload_command_size(args, arg_count)))
-        p->audit = fl__audit_begin_own(server, "fairlead reset-password", args, arg_count, on_outcome);
-    if (p->audit == NULL) {
-        fl__pending_recycle(p);
-        return false;
-    }
-    fl__payload_sender_write(p->data, &sender);
-    fl__payload_command_write(p->data + head_size, args, arg_count);
     server->resetting->is_proposed = true;
-    fl__dispatch_propose(p, p->data, p->size);
-    return true;
-}
-
-static const struct fl__user *find_sender(const struct fl__users *users, const struct fl__bytes *args,
-                                          uint32_t arg_count)
-{
-    if (may_run(users->plain, args, arg_count))
-        return users->plain;
-    for (uint32_t k = 0; k < users->count; k++)
-        if (may_run(users->list[k], args, arg_count))
-            return users->list[k];
-    return NULL;
+    const char *why = fl__own_setuser_propose(server, "fairlead reset-password", args, arg_count, on_outcome);
+    if (why != NULL)
+        answer(server, FL_PASSWORD_RESET_REFUSED, why);
 }
 
 static bool is_valid(const struct fl__bytes *args, uint32_t arg_count)
@@ -141,7 +98,6 @@ static void begin(struct fl_server *server, const struct fl_password_reset_reque
     memcpy(rule + 1, request->hash, sizeof request->hash);
     for (size_t k = 0; request->gives_all_rights && k < sizeof all_rights / sizeof *all_rights; k++)
         args[count++] = fl__bytes_of(all_rights[k]);
-    const struct fl__user *sender = find_sender(server->users, args, count);
     if (!fl__login_may_change(server))
         answer(
             server, FL_PASSWORD_RESET_REFUSED,
@@ -150,10 +106,8 @@ static void begin(struct fl_server *server, const struct fl_password_reset_reque
         answer(server, FL_PASSWORD_RESET_REFUSED, "the user name or the password hash is invalid");
     else if (!request->gives_all_rights && fl__users_find(server->users, args[2]) == NULL)
         answer(server, FL_PASSWORD_RESET_NO_USER, "");
-    else if (sender == NULL)
-        answer(server, FL_PASSWORD_RESET_REFUSED, "no user of the cluster may run ACL SETUSER");
-    else if (!propose(server, sender, args, count))
-        answer(server, FL_PASSWORD_RESET_REFUSED, "memory could not be allocated");
+    else
+        propose(server, args, count);
 }
 
 static const char *why_unavailable(const struct fl_server *server)

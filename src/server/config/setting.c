@@ -66,14 +66,8 @@ static const char *set_password(struct fl_server *server, struct fl__bytes value
         return "a password has at most 512 bytes";
     if (value.size == 0 && !fl_address_is_loopback(server->settings.listen))
         return "this node listens off loopback: without a password everybody could read and write everything";
-    if (change) {
-        server->settings.password_size = value.size;
-        memset(server->settings.password, 0, sizeof server->settings.password);
-        if (value.size > 0)
-            memcpy(server->settings.password, value.data, value.size);
-        if (server->store != NULL)
-            fl__login_tell_password(server);
-    }
+    if (change)
+        fl__login_set_password(server, value);
     return NULL;
 }
 

@@ -16,6 +16,8 @@
 #include "keyspace/store/rights.h"
 #include "server/connection/client.h"
 #include "server/connection/client_certificate.h"
+#include "server/connection/file_login.h"
+#include "server/state/own_password.h"
 #include "server/state/server.h"
 
 #include <inttypes.h>
@@ -95,6 +97,7 @@ void fl__login_state_destroy(struct fl__login_state *logins)
         return;
     fl__user_destroy(logins->member);
     fl__user_destroy(logins->holder);
+    fl__text_list_release(&logins->rotation.unshared);
     free(logins);
 }
 
@@ -145,7 +148,8 @@ struct fl__bytes fl__login_name(const struct fl__client *client)
 bool fl__login_has_password(const struct fl_server *server)
 {
     const struct fl__user *user = default_user(server);
-    return user->has_file_password ? server->settings.password_size > 0 : !user->needs_no_password;
+    return user->has_file_password ? server->settings.password_size > 0 || user->passwords.count > 0
+                                   : !user->needs_no_password;
 }
 
 static bool needs_login(const struct fl_server *server)
@@ -153,55 +157,39 @@ static bool needs_login(const struct fl_server *server)
     return fl__login_has_password(server) || !default_user(server)->is_on;
 }
 
-/* In constant time for a given length of what was tried, so that the time tells nothing about the
- * password. */
-static bool is_file_password(const struct fl_server *server, struct fl__bytes tried)
-{
-    size_t size = server->settings.password_size;
-    unsigned char difference = size != tried.size;
-    for (size_t k = 0; k < tried.size; k++)
-        difference |= (unsigned char)(tried.data[k] ^ server->settings.password[size > 0 ? k % size : 0]);
-    return difference == 0;
-}
-
-/* Likewise. */
+/* In constant time, so that the time tells nothing about the passwords. */
 static bool is_password(const struct fl__user *user, const char hash[FL__SHA256_TEXT_SIZE])
 {
     char mark;
     size_t at = 0;
     struct fl__bytes known;
     bool is_one = false;
-    while (fl__text_list_next(&user->passwords, &at, &mark, &known)) {
-        unsigned char difference = 0;
-        for (size_t k = 0; k < FL__SHA256_TEXT_SIZE; k++)
-            difference |= (unsigned char)(hash[k] ^ known.data[k]);
-        is_one |= difference == 0;
-    }
+    while (fl__text_list_next(&user->passwords, &at, &mark, &known))
+        is_one |= fl__sha256_text_equal(hash, known.data);
     return is_one;
 }
 
 static struct fl__proof make_proof(const struct fl_server *server, struct fl__bytes password)
 {
-    struct fl__proof proof = {.has_password = true,
-                              .fits_file =
-                                  server->settings.password_size == 0 || is_file_password(server, password)};
+    char own[FL__SHA256_TEXT_SIZE];
+    struct fl__proof proof = {.has_password = true, .was_open = !fl__own_password_hash(server, own)};
     fl__sha256_text(password, proof.hash);
+    proof.fits_file = !proof.was_open && fl__sha256_text_equal(proof.hash, own);
     return proof;
 }
 
-static bool fits(const struct fl__user *user, const struct fl__proof *proof)
+static bool fits(const struct fl_server *server, const struct fl__user *user, const struct fl__proof *proof)
 {
     if (user == NULL || !user->is_on || proof->is_revoked)
         return false;
-    if (user->has_file_password)
-        return proof->fits_file;
-    return user->needs_no_password || (proof->has_password && is_password(user, proof->hash));
+    return user->needs_no_password || (proof->has_password && is_password(user, proof->hash)) ||
+           (user->has_file_password && fl__file_login_fits(server, user, proof));
 }
 
 bool fl__login_fits(const struct fl_server *server, struct fl__bytes name, struct fl__bytes password)
 {
     const struct fl__proof proof = make_proof(server, password);
-    return fits(user_named(server, name), &proof);
+    return fits(server, user_named(server, name), &proof);
 }
 
 /* A certificate of this cluster stands for the password of the default user: its key is worth as much. If
@@ -253,14 +241,15 @@ void fl__login_check_proof(struct fl__client *client)
     login->changes = 0;
     if (login->proof.has_password) {
         const struct fl__user *user = user_named(server, login->sender.name);
-        client->authenticated = fits(user, &login->proof);
+        client->authenticated = fits(server, user, &login->proof);
         login->sender.born = user != NULL ? user->born : login->sender.born;
         login->own = user == server->logins->member ? user : NULL;
     } else if (fl__certificate_names_user(client, &named)) {
         client->authenticated = accept_certificate_user(client, named.name);
     } else {
-        login->proof.fits_file |= server->settings.password_size == 0;
-        client->authenticated = fits(default_user(server), &login->proof) || accept_certificate(client);
+        login->proof.was_open |= server->settings.password_size == 0;
+        client->authenticated =
+            fits(server, default_user(server), &login->proof) || accept_certificate(client);
     }
     client->parser.restricted &= !client->authenticated;
 }
@@ -280,7 +269,7 @@ void fl__login_log_out(struct fl__client *client)
 int fl__login_log_in(struct fl__client *client, struct fl__bytes name, struct fl__bytes password)
 {
     const struct fl__proof proof = make_proof(client->server, password);
-    if (!fits(user_named(client->server, name), &proof))
+    if (!fits(client->server, user_named(client->server, name), &proof))
         return FL_EREFUSED;
     char *copy = malloc(name.size + 1);
     if (copy == NULL)
@@ -294,12 +283,22 @@ int fl__login_log_in(struct fl__client *client, struct fl__bytes name, struct fl
     return FL_OK;
 }
 
+void fl__login_set_password(struct fl_server *server, struct fl__bytes password)
+{
+    server->settings.password_size = password.size;
+    memset(server->settings.password, 0, sizeof server->settings.password);
+    if (password.size > 0)
+        memcpy(server->settings.password, password.data, password.size);
+    if (server->store != NULL)
+        fl__login_tell_password(server);
+}
+
 void fl__login_tell_password(struct fl_server *server)
 {
     char hash[FL__SHA256_TEXT_SIZE];
-    fl__sha256_text((struct fl__bytes){server->settings.password, server->settings.password_size}, hash);
-    fl__store_set_file_password(
-        server->store, (struct fl__bytes){hash, server->settings.password_size > 0 ? sizeof hash : 0});
+    const bool has_own = fl__own_password_hash(server, hash);
+    fl__store_set_file_password(server->store, (struct fl__bytes){hash, has_own ? sizeof hash : 0});
+    fl__store_set_file_clock(server->store, fl__file_login_now_s(server));
     for (struct fl__link *link = server->clients.all.next; link != &server->clients.all; link = link->next)
         fl__container(link, struct fl__client, all)->login.changes = 0;
 }
@@ -339,12 +338,16 @@ bool fl__login_prepare_rules(struct fl_server *server, const struct fl__bytes *a
 {
     if (!fl__acl_prepare(&fl__commands, args, arg_count, out, error))
         return false;
-    if (fl__server_has_level(server, FL__ACL_ABSENT_LEVEL) || !fl__acl_names_absent(&fl__commands, out))
+    if (!fl__server_has_level(server, FL__ACL_ABSENT_LEVEL) && fl__acl_names_absent(&fl__commands, out))
+        fl__error(
+            error, FL__CODE_NOT_BEFORE_UPGRADE,
+            "rules about commands that Fairlead lacks are available when all nodes have this version, and "
+            "the upgrade is complete: fairlead upgrade finish; not done");
+    else if (fl__file_login_mark_rules(server, args[2], out))
         return true;
+    else
+        fl__reply_error(error, "ERR " FL__ACL_NO_MEMORY);
     fl__text_list_release(out);
-    fl__error(error, FL__CODE_NOT_BEFORE_UPGRADE,
-              "rules about commands that Fairlead lacks are available when all nodes have this version, and "
-              "the upgrade is complete: fairlead upgrade finish; not done");
     return false;
 }
 

@@ -11,19 +11,21 @@
 #include "base/link.h"
 #include "base/number.h"
 #include "base/sha256.h"
+#include "base/text_list.h"
 #include "keyspace/acl/acl_check.h"
 #include "keyspace/entry/payload.h"
+#include "server/connection/file_login.h"
 
 struct fl__audit;
 struct fl__client;
-struct fl__text_list;
 struct fl__users;
 struct fl_server;
 
 /* What a client has shown to log in. It is kept so that a provisional login can be checked again. */
 struct fl__proof {
     bool has_password; /* By AUTH or HELLO. Otherwise a certificate counts, or that no password is needed. */
-    bool fits_file;    /* The password file of this node accepted it. */
+    bool fits_file;    /* It was the password of this node's file. */
+    bool was_open;     /* This node had no password of its own. */
     bool is_revoked;   /* The password or the certificate did not fit the confirmed users. */
     bool is_certificate_user; /* It has logged in as the user that its certificate names. */
     char hash[FL__SHA256_TEXT_SIZE];
@@ -59,6 +61,7 @@ struct fl__login_state {
     uint64_t users_seen;     /* struct fl__users' changes, as of the last look at who is connected. */
     /* The users that judge the call being started, on a node without a quorum. NULL: the applied ones. */
     const struct fl__users *log_users;
+    struct fl__password_rotation rotation;
 };
 
 /* `pass` is the node's, or 0. NULL: no memory. */
@@ -110,6 +113,8 @@ bool fl__login_may_change(const struct fl_server *server);       /* The log has 
 FL_MUST_USE bool fl__login_prepare_rules(struct fl_server *server, const struct fl__bytes *args,
                                          uint32_t arg_count, struct fl__text_list *out,
                                          struct fl__reply *error);
+/* Replaces this node's own password, for the clients that log in from now on. Empty: it has none. */
+void fl__login_set_password(struct fl_server *server, struct fl__bytes password);
 /* Tells the store what the password file says now, for ACL LIST; and forgets whom clients were in another
  * store. */
 void fl__login_tell_password(struct fl_server *server);

@@ -18,6 +18,7 @@
 #include "server/commands/acl.h"
 #include "server/connection/client.h"
 #include "server/connection/client_certificate.h"
+#include "server/connection/file_login.h"
 #include "server/connection/login.h"
 #include "server/connection/multi.h"
 #include "server/connection/output.h"
@@ -32,6 +33,7 @@
 #define START_US 500000u   /* and for a first leader no longer than this after the node was opened. */
 #define PROBE_US 500000u   /* With a web port, barriers follow each other at least so closely: for /readyz. */
 #define RECENT_US 1000000u /* So long a barrier that has passed counts for the web port. */
+#define FILE_US 500000u    /* Within this time, a changed password file of any node is in the log. */
 
 enum scope {
     SCOPE_PUBLIC, /* The connection, discovery, status: the web port shows as much without a password. */
@@ -382,6 +384,17 @@ static void look_at_certificate(struct fl__client *client)
     fl__confirm_login(client);
 }
 
+/* A client may have read a new password from a file before any node has. So its refusal is put off. A client
+ * that sent several passwords at once waits once. */
+static bool waits_for_files(struct fl__client *client, const struct call *call)
+{
+    const struct fl_server *server = client->server;
+    struct fl__bytes name, password;
+    return is_login(call->command) && server->now - client->login.call.since < FILE_US &&
+           server->now - client->active < FILE_US && find_credentials(call, &name, &password) &&
+           fl__file_login_may_lag(server, name) && !fl__login_fits(server, name, password);
+}
+
 enum fl__confirmation fl__confirm_call(struct fl__client *client, const struct fl__command *command,
                                        const struct fl__bytes *args, uint32_t arg_count)
 {
@@ -408,6 +421,10 @@ enum fl__confirmation fl__confirm_call(struct fl__client *client, const struct f
         return FL__CONFIRM_FAILED;
     if (login->call.since == 0)
         login->call.since = server->now;
+    if (login->call.barrier == 0 && waits_for_files(client, call)) {
+        enlist(client);
+        return FL__CONFIRM_WAIT;
+    }
     if (login->call.barrier == 0 && needs_own_barrier)
         login->call.barrier = fl__barrier_ask(server);
     else if (!server->reads->barrier.is_open) /* The last one failed, or is yet to begin. */

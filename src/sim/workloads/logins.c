@@ -1,8 +1,9 @@
 /* logins.c - passwords that are added and revoked, and clients that log in with them.
  *
- * An admin gives the default user a password, which revokes the password file's, or access without any. Then
- * the admin adds and revokes passwords of two users. Clients connect, log in and send one command. They
- * prefer nodes that start, join, or install a snapshot: these do not know the present users yet.
+ * An admin gives the default user a password, which ends access without any. The password file's stays valid
+ * until the admin removes it, but for old levels. The admin adds and revokes passwords of two users. Clients
+ * connect, log in and send one command. They prefer nodes that start, join, or install a snapshot: these do
+ * not know the present users yet.
  *
  * Some passwords are set by `reset-password` on a node instead, each for a new user. If the node says that it
  * has changed nothing, the password counts as revoked.
@@ -64,18 +65,32 @@ static void print_password(const struct fl__logins *logins, uint32_t password, c
 
 /* ---------------------------------------------------------------------------------------------- the admin */
 
+/* After the main password was added. An entry of an old level may have replaced the file's password, and an
+ * earlier cluster may have removed it. */
+static enum fl__password_state state_of_file_password(const struct fl__logins *logins)
+{
+    const struct fl_sim_life *life = life_of(logins);
+    if (!logins->has_file)
+        return FL__PASSWORD_REVOKED;
+    return life->upgrade.from == 0 && life->disaster.generation == 0 ? FL__PASSWORD_VALID
+                                                                     : FL__PASSWORD_UNSURE;
+}
+
 static void on_changed(void *context, uint32_t list, const char *bytes, size_t size)
 {
     struct fl__logins *logins = context;
     (void)list, (void)bytes, (void)size;
     logins->is_changing = false;
-    logins->has_failed = !fl__answer_begins_with(&logins->admin.in, "OK");
+    const bool was_gone = logins->changed == FILE_PASSWORD &&
+                          fl__answer_begins_with(&logins->admin.in, "ERR Error in ACL SETUSER");
+    logins->has_failed = !fl__answer_begins_with(&logins->admin.in, "OK") && !was_gone;
     if (logins->has_failed)
         return;
     logins->states[logins->changed] = logins->revokes ? FL__PASSWORD_REVOKED : FL__PASSWORD_VALID;
     if (logins->changed != MAIN_PASSWORD)
         return;
-    logins->states[NO_PASSWORD] = logins->states[FILE_PASSWORD] = FL__PASSWORD_REVOKED;
+    logins->states[NO_PASSWORD] = FL__PASSWORD_REVOKED;
+    logins->states[FILE_PASSWORD] = state_of_file_password(logins);
     logins->count = FIRST_NUMBERED;
 }
 
@@ -117,7 +132,9 @@ static void take_answers_of_resets(struct fl__logins *logins)
 
 static void change(struct fl__logins *logins)
 {
-    const uint32_t valid = find_valid(logins);
+    const bool has_file_password = logins->count > 0 && logins->states[FILE_PASSWORD] != FL__PASSWORD_REVOKED;
+    const uint32_t valid =
+        has_file_password && fl__chance_is(&logins->chance, 300) ? FILE_PASSWORD : find_valid(logins);
     char line[120], name[32], user[32];
     logins->revokes = valid > 0 && fl__chance_is(&logins->chance, 450);
     if (!logins->revokes && logins->count == FL__SIM_PASSWORDS_MAX)

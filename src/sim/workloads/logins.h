@@ -12,7 +12,7 @@
 #include "sim/workloads/client.h"
 
 /* The other clients log in as the default user with either of these: the first is that of the password file,
- * and the second replaces it. */
+ * and the admin adds the second. */
 #define FL__SIM_FILE_PASSWORD "from-the-file"
 #define FL__SIM_MAIN_PASSWORD "main"
 

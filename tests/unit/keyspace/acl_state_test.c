@@ -1,5 +1,6 @@
 /* acl_state_test.c - users as a part of the state: changed by entries, the same on each node and in each
  * picture of it; and entries checked by the rights that their user has where they stand. */
+#include "keyspace/acl/acl_file.h"
 #include "keyspace/apply/apply.h"
 #include "keyspace/entry/levels.h"
 #include "keyspace/entry/payload.h"
@@ -94,6 +95,51 @@ static void test_users_are_in_pictures_of_the_state(void **state)
         free(again.data);
     }
     log_end(&log);
+}
+
+static void expect_same_after_loading(struct fl__store *store)
+{
+    struct picture picture = take_picture(store, 1000);
+    struct fl__store *loaded = fl__store_create(&fl__commands, 1);
+    assert_int_equal(load(loaded, &picture, picture.size, 1000), FL_OK);
+    const struct fl__user *user = fl__store_users(store)->plain, *again = fl__store_users(loaded)->plain;
+    assert_int_equal(again->has_file_password, user->has_file_password);
+    assert_int_equal(again->passwords.count, user->passwords.count);
+    assert_int_equal(again->file_records.count, user->file_records.count);
+    assert_int_equal(fl__store_hash(loaded), fl__store_hash(store));
+    fl__store_destroy(loaded);
+    free(picture.data);
+}
+
+static void test_random_rules_about_password_files_survive_a_snapshot(void **state)
+{
+    /* A sign, what follows the hash, and whether a date follows that. */
+    static const struct {
+        const char *sign, *ending;
+        bool has_date;
+    } forms[] = {{"#", ":new:", true},  {"#", ":old:", true}, {"#", ":revoked:", true},
+                 {"#", ":keep", false}, {"!", "", false},     {"#", ":old:x", true},
+                 {"#", ":new:", false}, {"!", ":file", false}};
+    char command[160];
+    uint32_t most = 0;
+    (void)state;
+    for (unsigned seed = 1; seed <= 20; seed++) {
+        struct log log;
+        unsigned random = seed;
+        log_begin(&log);
+        for (unsigned step = 0; step < 80; step++) {
+            const int form = step == 70 ? 7 : rand_r(&random) % 7; /* The last one can end the files. */
+            const int hash = rand_r(&random) % 40, until = forms[form].has_date ? rand_r(&random) : 0;
+            snprintf(command, sizeof command, "acl setuser default %s%064d%s%.0d", forms[form].sign, hash,
+                     forms[form].ending, until);
+            (void)apply_as(&log, NULL, 0, FL__FILE_RULES_LEVEL, command);
+            expect_same_after_loading(log.store);
+            const uint32_t count = fl__store_users(log.store)->plain->file_records.count;
+            most = count > most ? count : most;
+        }
+        log_end(&log);
+    }
+    assert_int_equal(most, FL__FILE_RECORDS_MAX);
 }
 
 static void test_a_picture_that_is_cut_or_changed_is_refused(void **state)
@@ -217,6 +263,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_users_are_in_pictures_of_the_state),
+        cmocka_unit_test(test_random_rules_about_password_files_survive_a_snapshot),
         cmocka_unit_test(test_a_picture_that_is_cut_or_changed_is_refused),
         cmocka_unit_test(test_while_nobody_changes_users_nothing_of_them_is_written),
         cmocka_unit_test(test_an_entry_has_the_rights_of_its_user_where_it_stands),

@@ -56,7 +56,7 @@ static const char *set(struct one *one, const char *rules)
 static const char *print(struct one *one)
 {
     one->text.size = 0;
-    fl__user_print(one->user, fl__bytes_of(""), &one->text);
+    fl__user_print(one->user, &one->text);
     return text_of(&one->text);
 }
 

@@ -1,8 +1,8 @@
-/* reset_watch.c - the thread of `serve` that takes requests of `fairlead reset-password`: see
- * reset_password.h. The node's own thread never waits for a disk, so this one reads the file. */
-#include "cli/serve/reset_watch.h"
+/* password_watch.c - the thread that watches the password file and takes requests: see password_watch.h. */
+#include "cli/serve/password_watch.h"
 
 #include "cli/admin/reset_password.h"
+#include "cli/common/settings.h"
 #include "cli/serve/serve_log.h"
 #include "client/client.h"
 
@@ -17,19 +17,18 @@
 #include <time.h>
 #include <unistd.h>
 
-#define LOOK_MS 500
+#define LOOK_MS 100
 #define ANSWER_MS 20
 
-struct fl__reset_watch {
-    const char *directory;
+struct fl__password_watch {
+    struct fl__password_file *file;
     struct fl_password_reset *reset;
-    struct fl__serve_log *log;
     pthread_t thread;
     sem_t stop;
 };
 
 /* False: the thread is to end. */
-static bool rest(struct fl__reset_watch *watch, long time_ms)
+static bool rest(struct fl__password_watch *watch, long time_ms)
 {
     struct timespec until;
     (void)clock_gettime(CLOCK_MONOTONIC, &until);
@@ -65,7 +64,7 @@ static const char *read_request(int directory, int file, const struct stat *fact
     return fl__wall_us() / 1000000 > out->deadline_s ? "it has expired" : NULL;
 }
 
-static void ask_server(struct fl__reset_watch *watch, const struct fl_password_reset_request *request,
+static void ask_server(struct fl__password_watch *watch, const struct fl_password_reset_request *request,
                        struct fl_password_reset_answer *out)
 {
     struct fl_password_reset *reset = watch->reset;
@@ -80,12 +79,11 @@ static void ask_server(struct fl__reset_watch *watch, const struct fl_password_r
         *out = reset->answer;
 }
 
-static void take(struct fl__reset_watch *watch, int directory, int file)
+static void take(struct fl__password_watch *watch, int directory, int file)
 {
     struct fl_password_reset_answer answer = {.result = FL_PASSWORD_RESET_REFUSED};
     struct fl__reset_file request;
     struct stat facts;
-    char line[256];
     if (fstat(file, &facts) != 0 || !S_ISREG(facts.st_mode) || facts.st_size < (off_t)sizeof request ||
         unlinkat(directory, FL__RESET_FILE, 0) != 0)
         return;
@@ -94,16 +92,17 @@ static void take(struct fl__reset_watch *watch, int directory, int file)
         ask_server(watch, &request.request, &answer);
     } else {
         (void)snprintf(answer.why, sizeof answer.why, "the node ignored the request: %s", why);
-        (void)snprintf(line, sizeof line, "ignored and removed a request to reset a password: %s", why);
-        fl__serve_log_line(watch->log, FL_LOG_WARN, line);
+        fl__serve_log(watch->file->log, FL_LOG_WARN, "ignored and removed a request to reset a password: %s",
+                      why);
     }
     if (facts.st_nlink == 1) /* A hard link may lead to any other file. */
         (void)!pwrite(file, &answer, sizeof answer, facts.st_size);
 }
 
-static void look(struct fl__reset_watch *watch)
+static void look_for_request(struct fl__password_watch *watch)
 {
-    const int directory = open(watch->directory, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    const int directory =
+        open(fl__settings_text(watch->file->settings, "dir"), O_PATH | O_DIRECTORY | O_CLOEXEC);
     if (directory < 0)
         return;
     const int file = openat(directory, FL__RESET_FILE, O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
@@ -116,33 +115,38 @@ static void look(struct fl__reset_watch *watch)
 
 static void *run(void *context)
 {
-    do
-        look(context);
-    while (rest(context, LOOK_MS));
+    struct fl__password_watch *watch = context;
+    do {
+        fl__password_file_look(watch->file);
+        look_for_request(watch);
+    } while (rest(watch, LOOK_MS));
     return NULL;
 }
 
-struct fl__reset_watch *fl__reset_watch_start(const char *directory, struct fl_password_reset *reset,
-                                              struct fl__serve_log *log)
+struct fl__password_watch *fl__password_watch_start(struct fl__password_file *file,
+                                                    struct fl_password_reset *reset)
 {
-    struct fl__reset_watch *watch = calloc(1, sizeof *watch);
+    struct fl__password_watch *watch = calloc(1, sizeof *watch);
     if (watch != NULL) {
-        *watch = (struct fl__reset_watch){.directory = directory, .reset = reset, .log = log};
+        *watch = (struct fl__password_watch){.file = file, .reset = reset};
         if (sem_init(&watch->stop, 0, 0) == 0 && pthread_create(&watch->thread, NULL, run, watch) == 0)
             return watch;
     }
     free(watch);
-    fl__serve_log_line(log, FL_LOG_WARN,
-                       "`fairlead reset-password` does not work on this node: a thread could not be started");
+    fl__serve_log(
+        file->log, FL_LOG_WARN,
+        "cannot start a thread, so it notices no change of the password file, and `fairlead reset-password` does not work here");
     return NULL;
 }
 
-void fl__reset_watch_stop(struct fl__reset_watch *watch)
+void fl__password_watch_stop(struct fl__password_watch *watch)
 {
     if (watch == NULL)
         return;
     (void)sem_post(&watch->stop);
     (void)pthread_join(watch->thread, NULL);
+    free(watch->file->next);
+    watch->file->next = NULL;
     (void)sem_destroy(&watch->stop);
     free(watch);
 }

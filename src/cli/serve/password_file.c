@@ -1,0 +1,122 @@
+/* password_file.c - the password file of a running node: see password_file.h.
+ *
+ * The file "password-hash" in the data directory has the 64 digits of the hash. Its time of modification says
+ * when the node last used that password. Only the overlap depends on it, so it is never synced. */
+#include "cli/serve/password_file.h"
+
+#include "cli/common/node_access.h"
+#include "cli/common/settings.h"
+#include "cli/common/text_file.h"
+#include "cli/serve/serve_log.h"
+#include "cli/serve/side_file.h"
+#include "client/client.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define NOTE_FILE "password-hash"
+#define NOTES_PER_OVERLAP 20
+#define QUIET_US 50000u /* A changed file is read when it has stayed the same for so long. */
+#define ASK_US 1000000u /* So often the server is asked for the hash to remember. */
+
+/* The white space stays a part of the password, because clients may already send it. */
+void fl__password_warn_of_blanks(const char *password, const struct fl__settings *settings,
+                                 struct fl__serve_log *log)
+{
+    static const char *const blanks[] = {" ", "\t", "\xc2\xa0"};
+    const size_t size = password != NULL ? strlen(password) : 0;
+    bool begins = false, ends = false;
+    for (size_t k = 0; k < sizeof blanks / sizeof *blanks; k++) {
+        const size_t blank_size = strlen(blanks[k]);
+        begins |= size >= blank_size && memcmp(password, blanks[k], blank_size) == 0;
+        ends |= size >= blank_size && memcmp(password + size - blank_size, blanks[k], blank_size) == 0;
+    }
+    if (begins || ends)
+        fl__serve_log(
+            log, FL_LOG_WARN,
+            "the password in %s %s%s%s with a space or a tab, which is a part of the password: clients "
+            "that leave it out get WRONGPASS. If that is not intended, remove it on all nodes",
+            fl__settings_text(settings, "password-file"), begins ? "begins" : "",
+            begins && ends ? " and " : "", ends ? "ends" : "");
+}
+
+void fl__password_file_recall(struct fl__password_file *file)
+{
+    char hash[FL_PASSWORD_HASH_SIZE];
+    struct stat facts;
+    const int note = fl__side_file_open(fl__settings_text(file->settings, "dir"), NOTE_FILE, O_RDONLY, 0);
+    if (note < 0)
+        return;
+    if (fstat(note, &facts) == 0 && facts.st_uid == geteuid() && read(note, hash, sizeof hash) == sizeof hash)
+        fl_server_recall_password(*file->server, hash, facts.st_mtime);
+    (void)close(note);
+}
+
+static void write_note(struct fl__password_file *file)
+{
+    const fl_time_us pause_us = fl__settings_number(file->settings, "password-overlap") / NOTES_PER_OVERLAP;
+    if (pause_us == 0 || (memcmp(file->noted, file->settled, sizeof file->noted) == 0 &&
+                          fl__now() - file->noted_at < pause_us))
+        return;
+    memcpy(file->noted, file->settled, sizeof file->noted);
+    file->noted_at = fl__now();
+    const int note =
+        fl__side_file_open(fl__settings_text(file->settings, "dir"), NOTE_FILE, O_WRONLY | O_CREAT, 0600);
+    if (note < 0)
+        return;
+    (void)!write(note, file->noted, sizeof file->noted);
+    (void)close(note);
+}
+
+/* The password of a file that has changed, to be freed. NULL: the node keeps its password. */
+static char *read_change(struct fl__password_file *file, const char *path)
+{
+    const uint64_t found = fl__file_fingerprint(path);
+    if (found == file->seen)
+        return NULL;
+    fl__pause(QUIET_US);
+    char *password = fl__reread_password(path);
+    if (fl__file_fingerprint(path) != found) {
+        free(password);
+        return NULL;
+    }
+    if (password != NULL)
+        file->seen = found;
+    else if (found != file->unreadable)
+        fl__serve_log(file->log, FL_LOG_WARN, "keeps its password: it cannot read one from %s now", path);
+    file->unreadable = found;
+    return password;
+}
+
+static void on_posted(void *context)
+{
+    struct fl__password_file *file = context;
+    struct fl_server *server = *file->server;
+    if (server != NULL && file->next != NULL && fl_server_change_password(server, file->next) != FL_OK)
+        fl__serve_log(file->log, FL_LOG_ERROR, "keeps its password: the one in %s has more than 512 bytes",
+                      fl__settings_text(file->settings, "password-file"));
+    free(file->next);
+    file->next = NULL;
+    file->is_settled = server != NULL && fl_server_settled_password(server, file->settled);
+    __atomic_store_n(&file->is_posted, false, __ATOMIC_RELEASE);
+}
+
+void fl__password_file_look(struct fl__password_file *file)
+{
+    const char *path = fl__settings_text(file->settings, "password-file");
+    if (path == NULL || __atomic_load_n(&file->is_posted, __ATOMIC_ACQUIRE))
+        return;
+    if (file->is_settled)
+        write_note(file);
+    if (file->next == NULL)
+        file->next = read_change(file, path);
+    if (file->next == NULL && fl__now() - file->asked_at < ASK_US)
+        return;
+    file->asked_at = fl__now();
+    __atomic_store_n(&file->is_posted, true, __ATOMIC_RELEASE);
+    if (fl_io_uv_post(file->io, on_posted, file) != FL_OK)
+        __atomic_store_n(&file->is_posted, false, __ATOMIC_RELEASE);
+}

@@ -1,0 +1,37 @@
+/* password_file.h - the password file of a running node: reads it again when it changes, and remembers its
+ * password's hash in the data directory, so that a change between two starts is noticed too. */
+#ifndef FL_CLI_SERVE_PASSWORD_FILE_H
+#define FL_CLI_SERVE_PASSWORD_FILE_H
+
+#include <fairlead/server.h>
+
+struct fl__serve_log;
+struct fl__settings;
+
+struct fl__password_file {
+    /* The owner sets these before fl__password_file_recall(), and zeroes the rest. */
+    const struct fl__settings *settings;
+    struct fl__serve_log *log;
+    struct fl_io *io;
+    struct fl_server **server; /* Points to NULL once the server is closed. */
+
+    uint64_t seen, unreadable; /* Fingerprints of the file: when it was last read, and last reported. */
+    fl_time_us asked_at, noted_at;
+    char noted[FL_PASSWORD_HASH_SIZE];
+
+    /* The node's thread owns the rest while is_posted, which is atomic. */
+    bool is_posted, is_settled;
+    char *next, settled[FL_PASSWORD_HASH_SIZE];
+};
+
+/* Tells the server the password of its last run. For the node's thread, once the node is open. */
+void fl__password_file_recall(struct fl__password_file *file);
+/* For another thread, ten times a second. It waits for the disk. */
+void fl__password_file_look(struct fl__password_file *file);
+
+/* Writes a warning to the log if the password begins or ends with a space, a tab or a no-break space. The
+ * password may be NULL. */
+void fl__password_warn_of_blanks(const char *password, const struct fl__settings *settings,
+                                 struct fl__serve_log *log);
+
+#endif
