@@ -30,6 +30,8 @@ NODE(bool, founded, "founded", node->founded)
 NODE(bool, ready, "ready", node->ready && !node->damaged)
 NODE(bool, damaged, "damaged", node->damaged)
 NODE(char[256], damage, "damage", node->damage)
+/* The disk is sound: the node is "damaged" only because the other members refuse it. */
+NODE(bool, is_refused, "refused", node->is_refused)
 /* A recovered cluster and its predecessor both exist: see enum fl_succession. */
 WHEN(node->succession != FL_SUCCESSION_NONE)
     NODE(char[33], other_cluster_id, "other_cluster_id", CLUSTER_TEXT(node->other_cluster_id))
@@ -80,11 +82,17 @@ NODE(uint64_t, clients_left, "clients_left", overview->clients_left)
 NODE(uint64_t, compacted, "compacted", node->compacted)
 NODE(uint64_t, snapshot, "snapshot", node->snapshot)
 NODE(uint64_t, snapshot_size, "snapshot_size", node->snapshot_size)
+/* The newest snapshot that was too damaged to load, since the process started; 0: none. */
+NODE(uint64_t, unusable_snapshot, "snapshot_unusable", node->unusable_snapshot)
 NODE(bool, is_snapshot_due, "snapshot_due", node->snapshot_is_due)
 NODE(uint64_t, snapshots_failed, "snapshots_failed", overview->events[FL_NODE_SNAPSHOT_FAILED])
-/* The certificate that expires first, and why no client can connect. */
-NODE(char[192], expiring, "certificate_expiring", overview->certificate_expiring)
-NODE(char[256], certificate_problem, "certificate_problem", overview->certificate_problem)
+/* The certificate that expires first; whether it is a CA's, or that of --tls-clients-cert. */
+NODE(char[192], expiring, "certificate_expiring", overview->validity.earliest.expiring)
+NODE(bool, is_expiring_ca, "certificate_expiring_ca", overview->validity.earliest.is_ca)
+NODE(bool, is_expiring_for_clients, "certificate_expiring_clients", overview->validity.earliest.is_for_clients)
+/* Why no client can connect: the certificate is not valid yet, or else it has expired. */
+NODE(char[256], certificate_problem, "certificate_problem", overview->validity.problem)
+NODE(bool, is_certificate_early, "certificate_early", overview->validity.is_early)
 /* What else is wrong with the certificate files in use, and why the node does not use newer files. */
 NODE(char[768], certificate_fault, "certificate_fault", overview->tls_faults.in_use)
 NODE(char[768], certificate_refused, "certificate_refused", overview->tls_faults.on_disk)
@@ -212,8 +220,11 @@ WHEN(peer->refuses != FL_REFUSAL_NONE)
     MEMBER(uint64_t, refuses, "refuses", peer->refuses)
 WHEN(peer->is_refused != FL_REFUSAL_NONE)
     MEMBER(uint64_t, is_refused, "is_refused", peer->is_refused)
-WHEN(handshake[0] != '\0')
-    MEMBER(char[192], handshake, "handshake", handshake)
+WHEN(handshake != NULL)
+    MEMBER(char[192], handshake, "handshake", handshake->reason)
+/* That handshake failed because the certificate of one side has expired. */
+WHEN(handshake != NULL)
+    MEMBER(bool, is_handshake_expiry, "handshake_expiry", handshake->is_expiry)
 #undef MEMBER
 #endif
 

@@ -255,6 +255,7 @@ static void fill_damage(const struct fl_node *node, struct fl_node_status *out)
     out->fatal_is_tick = halt->is_tick;
     out->skipped = node->roster.skip_count;
     out->damaged = node->is_failed || node->damaged > 0 || is_refused || is_stuck;
+    out->is_refused = is_refused && !node->is_failed && node->damaged == 0 && !is_stuck;
     if (node->is_failed || node->damaged > 0)
         memcpy(out->damage, node->damage, sizeof out->damage);
     else if (is_stuck)
@@ -303,6 +304,7 @@ static void fill_scrubs(const struct fl_node *node, struct fl_node_status *out)
     const struct fl__scrubbed scrubbed = fl__scrub_last(node);
     out->scrubbed_us = scrubbed.ended_us;
     out->scrub_found = scrubbed.found;
+    out->unusable_snapshot = node->snapshots.unusable;
     out->is_scrubbing = scrubbed.is_under_way;
     out->mended = scrubbed.repaired + fl__repair_count(node);
     out->unreadable = fl__repair_first(node);

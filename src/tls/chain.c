@@ -152,6 +152,7 @@ static void find_period(const struct inspection *inspection, struct fl__tls_fact
         if (k == 0 || expires_s < out->expires_s) {
             out->expires_s = expires_s > 0 ? expires_s : 1;
             describe(inspection, k, out->expiring);
+            out->is_expiring_ca = k > 0;
         }
         if (k == 0 || out->is_trusted) {
             out->usable_begins_s = out->begins_s;

@@ -511,6 +511,11 @@ void fl__tls_show(struct fl_io *io, struct fl_tls_keys *keys)
     tls_of(io)->shown = keys;
 }
 
+enum fl__tls_fault fl__tls_dial_fault(struct fl_io *io)
+{
+    return tls_of(io)->dial_fault;
+}
+
 void fl_tls_destroy(struct fl_io *io)
 {
     if (!io)

@@ -117,6 +117,7 @@ struct tls {
     struct fl_tls_keys *keys;
     struct fl_tls_keys *shown; /* fl__tls_show(); or NULL. */
     struct fl_tls_options options;
+    enum fl__tls_fault dial_fault; /* Of the last handshake that this side began, and that failed. */
     BIO_METHOD *method;
     uint32_t stream_count, listener_count;
     struct fl__tls_dial *dials;

@@ -259,8 +259,10 @@ static void refuse(struct fl_io_stream *stream)
     if (why)
         fl__tls_say(stream, why);
     const struct fl_tls_options *options = &stream->tls->options;
-    if (why && stream->dialled_address && options->on_dial_rejected)
+    if (why && stream->dialled_address && options->on_dial_rejected) {
+        stream->tls->dial_fault = failure.fault;
         options->on_dial_rejected(options->context, stream->dialled_address, why);
+    }
     if (is_told) {
         break_off(stream, FL_ECERTIFICATE);
         return;

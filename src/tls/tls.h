@@ -64,8 +64,9 @@ struct fl__tls_facts {
     struct fl_io_identity identity;
     uint64_t begins_s, expires_s; /* The period in which the whole chain is valid, since 1970. */
     /* The certificates that set these limits: "the certificate FILE" if it is a member's, "the certificate
-     * for clients FILE", "the root CA "NAME" in FILE". `doctor` goes by these beginnings. */
+     * for clients FILE", "the root CA "NAME" in FILE". */
     char beginning[FL__TLS_LABEL_SIZE], expiring[FL__TLS_LABEL_SIZE];
+    bool is_expiring_ca; /* `expiring` is a CA above the own certificate. */
     /* The period outside of which every client rejects the chain. Clients may not need all of a chain that is
      * not trusted here, such as a cross-signature at its end. Then this is the period of the leaf. */
     uint64_t usable_begins_s, usable_expires_s;
@@ -88,6 +89,8 @@ FL_MUST_USE int fl__tls_keys_inspect(const struct fl_tls_keys *keys, const struc
 /* From now on clients are shown the certificate of these keys, which become the engine's. The other keys
  * still verify clients, and their certificate is shown to members: see choice.c. */
 void fl__tls_show(struct fl_io *io, struct fl_tls_keys *keys);
+/* During on_dial_rejected(): the fault that its text describes. */
+enum fl__tls_fault fl__tls_dial_fault(struct fl_io *io);
 
 /* ------------------------------------------------------------------------------------------------- line.c */
 

@@ -36,7 +36,7 @@ struct post {
 
 static void show_result(const struct post *post, struct fl__page *page)
 {
-    if (!post->errand.is_good && fl__login_is_refused(post->errand.text)) {
+    if (post->errand.is_denied) {
         fl__login_ask(page, post->errand.text);
         return;
     }

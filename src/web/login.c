@@ -113,15 +113,6 @@ void fl__login_ask(struct fl__page *page, const char *why)
         "         ACL SETUSER NAME +fairlead|view\n");
 }
 
-bool fl__login_is_refused(const char *text)
-{
-    static const char *const words[] = {"WRONGPASS", "NOAUTH", "NOPERM"};
-    for (size_t k = 0; k < sizeof words / sizeof words[0]; k++)
-        if (strncmp(text, words[k], strlen(words[k])) == 0)
-            return true;
-    return strstr(text, "(its own data says ") != NULL; /* One of these, from a node without a quorum. */
-}
-
 /* ----------------------------------------------------------------------------------------------- visiting */
 
 static void release(struct fl__state *state)
@@ -154,7 +145,7 @@ static enum fl__admission judge(const struct visit *visit, struct fl__page *page
     const struct fl__errand *errand = &visit->errand;
     if (errand->is_good)
         return FL__ADMITTED;
-    if (fl__login_is_refused(errand->text)) {
+    if (errand->is_denied) {
         fl__login_ask(page, errand->text);
         return FL__NOT_ADMITTED;
     }

@@ -20,9 +20,9 @@ void fl__member_request_close(struct fl__member_request *query)
     query->is_open = false;
 }
 
-static void fail(struct fl__member_request *query, const char *why)
+static void fail(struct fl__member_request *query, enum fl__cause cause, const char *why)
 {
-    snprintf(query->problem, sizeof query->problem, "%s", why);
+    fl__problem_set(&query->problem, cause, "%s", why);
     fl__member_request_close(query);
 }
 
@@ -34,10 +34,8 @@ static void look(struct fl__member_request *query)
         return;
     query->is_open = false;
     query->is_unknown = !ask->answered && ask->is_sent;
-    if (!ask->answered)
-        fail(query, ask->problem.text);
-    else if (ask->talk.answer.parts[0].kind == '-')
-        fail(query, fl__text_at(&ask->talk.answer, 0));
+    if (!ask->answered || ask->talk.answer.parts[0].kind == '-')
+        fail(query, ask->problem.cause, fl__problem_reply(&ask->problem));
     else
         query->answer = &ask->talk.answer;
 }
@@ -48,7 +46,7 @@ static void find_place(struct fl__member_request *query, struct fl__names *names
     char found[FL__FOUND_SIZE] = "";
     enum fl__name_state state = fl__names_find(names, query->place.host, now_s, found);
     if (state == FL__NAME_LOST)
-        fail(query, found);
+        fail(query, FL__CAUSE_NAME, found);
     if (state != FL__NAME_FOUND)
         return;
     fl_address_join(query->ask.address, found, query->place.port);
@@ -80,7 +78,7 @@ void fl__member_request_ask(struct fl__member_request *query, struct fl__names *
     if (strcmp(query->place.host, place->host) != 0 || query->place.port != place->port)
         fl__member_request_close(query);
     query->place = *place;
-    query->problem[0] = '\0';
+    fl__problem_clear(&query->problem);
     query->until_s = now_s + patience_s;
     query->is_open = true;
     query->is_unknown = false;

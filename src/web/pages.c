@@ -65,8 +65,8 @@ static void show_readyz(const struct fl__publication *latest, bool verbose, stru
               node->is_leaving
                   ? "the cluster removes it; stop it once fairlead member list no longer shows it"
                   : drained);
-    add_check(page, verbose, latest->overview.certificate_problem[0] == '\0', "certificate",
-              latest->overview.certificate_problem);
+    add_check(page, verbose, latest->overview.validity.problem[0] == '\0', "certificate",
+              latest->overview.validity.problem);
     add_check(page, verbose, !node->damaged, "undamaged", node->damage);
     if (page->status == FL__HTTP_OK)
         add(page, verbose ? "ready\n" : "ok\n");

@@ -156,7 +156,7 @@ static void ask(struct fl__poller *poller, struct member *member, double now)
     const char *const words[] = {"FAIRLEAD", "VIEW", "SINCE", since, NULL};
     question(poller, member, &place, number < 0 ? newest : words, now);
     if (!member->query.is_open)
-        fl__cluster_view_lost(poller->cluster, member->name, member->query.problem);
+        fl__cluster_view_lost(poller->cluster, member->name, member->query.problem.text);
 }
 
 static void want_all_history(struct fl__poller *poller, double now)
@@ -235,7 +235,7 @@ static void take_history(struct fl__poller *poller, struct member *member, doubl
 {
     const struct fl__answer *answer = member->query.answer;
     if (answer == NULL && member->query.is_unknown) {
-        fl__cluster_view_lost(poller->cluster, member->name, member->query.problem);
+        fl__cluster_view_lost(poller->cluster, member->name, member->query.problem.text);
         return;
     }
     const char *text = answer != NULL && answer->parts[0].kind == '$' ? fl__text_at(answer, 0) : "";
@@ -256,12 +256,12 @@ static void take_answer(struct fl__poller *poller, struct member *member, double
 {
     const char *events[EVENTS_MAX];
     struct fl__seen seen;
-    if (fl__login_is_refused(member->query.problem))
+    if (fl__problem_is_denial(&member->query.problem))
         member->by_password = !member->by_password;
     if (member->tells_history)
         take_history(poller, member, now);
     else if (member->query.answer == NULL)
-        fl__cluster_view_lost(poller->cluster, member->name, member->query.problem);
+        fl__cluster_view_lost(poller->cluster, member->name, member->query.problem.text);
     else if (!read_answer(member->query.answer, events, &seen) ||
              !fl__cluster_view_take(poller->cluster, member->name, &seen))
         fl__cluster_view_lost(poller->cluster, member->name, "its reply is not a view");
@@ -357,6 +357,7 @@ static void end_errand(struct fl__poller *poller, struct fl__errand *errand, boo
     poller->errand_count--;
     pthread_mutex_unlock(&poller->mutex);
     errand->is_good = good;
+    errand->is_denied = fl__problem_is_denial(&errand->query.problem);
     snprintf(errand->text, sizeof errand->text, "%s", text);
     fl__member_request_close(&errand->query);
     errand->done(errand); /* It may be gone from here on. */
@@ -419,7 +420,7 @@ static void begin_errands(struct fl__poller *poller, double now)
 static void end_lost_errand(struct fl__poller *poller, struct fl__errand *errand)
 {
     char why[sizeof errand->text];
-    snprintf(why, sizeof why, "%.200s%s", errand->query.problem,
+    snprintf(why, sizeof why, "%.200s%s", errand->query.problem.text,
              errand->query.is_unknown ? "; whether it was done is not known" : "");
     end_errand(poller, errand, false, why);
 }

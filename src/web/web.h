@@ -198,7 +198,7 @@ struct fl__member_request {
     double until_s;
     bool is_open;
     const struct fl__answer *answer; /* NULL: there is none. Valid until the next question. */
-    char problem[FL__PROBLEM_SIZE];  /* Why there is none; */
+    struct fl__problem problem;      /* Why there is none; */
     bool is_unknown;                 /* and what was asked for may have been done. */
 };
 /* Who asks. */
@@ -279,8 +279,8 @@ struct fl__errand {
     const char *from;                        /* Without a claim: the visitor, for the node's log; or NULL. */
     const struct fl__claim *claim;           /* Who wants it; NULL: somebody who has not said. */
     void (*done)(struct fl__errand *errand); /* On the gatherer's thread. */
-    bool is_good;
-    char text[256]; /* What was answered, or why not. */
+    bool is_good, is_denied; /* Denied: the node refuses the login, or the user lacks the permission. */
+    char text[256];          /* What was answered, or why not. */
     /* The gatherer's: */
     struct fl__errand *next;
     struct fl__member_request query;
@@ -309,8 +309,6 @@ enum fl__claimed fl__claim_read(struct MHD_Connection *connection, struct fl__cl
 
 /* Has the visitor log in; says why. */
 void fl__login_ask(struct fl__page *page, const char *why);
-/* Whether a node refused a command for who asked, going by its answer. */
-bool fl__login_is_refused(const char *text);
 
 struct fl__visiting {
     bool wants_data; /* Keys and values, not just the page that shows them. */

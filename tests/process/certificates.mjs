@@ -215,7 +215,8 @@ async function anExpiredCaInAnUnverifiedChainOnlyWarns(node) {
   fs.appendFileSync('cross.crt', read('crossed.crt'));
   const again = await restartWith(node, 'cross');
   await awaitPage(again, '/readyz', /^ok/);
-  assert.match(await command('doctor', again, 'team.crt'), /warning: the certificate of e has expired.*\n.*"crossed"/);
+  const advice = await command('doctor', again, 'team.crt');
+  assert.match(advice, /warning: the certificate of e has expired.*\n.*"crossed"[^]*renew the CA's certificate/);
   return again;
 }
 

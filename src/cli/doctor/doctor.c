@@ -25,6 +25,7 @@
 #include "cli/doctor/divergence.h"
 #include "cli/doctor/fatal.h"
 #include "cli/local/cluster.h"
+#include "cli/query/older_status.h"
 #include "cli/query/request.h"
 
 #include <stdlib.h>
@@ -39,9 +40,8 @@ static const char *const words[] = {
 
 /* -------------------------------------------------------------------------------- what they lived through */
 
-static void count_event(struct fl__exam *exam, unsigned node, const char *line)
+static void count_event(struct fl__view *view, const char *line)
 {
-    struct fl__view *view = &exam->survey.views[node];
     struct fl__vitals *vitals = &view->vitals;
     cJSON *json = fl__json_parse(line);
     const char *event = fl__json_string(json, "event");
@@ -50,17 +50,15 @@ static void count_event(struct fl__exam *exam, unsigned node, const char *line)
         vitals->slow_disks += strcmp(event, "slow-disk") == 0;
         vitals->quorums_lost += strcmp(event, "quorum-lost") == 0;
     }
-    if (strstr(fl__json_string(json, "text"), "cannot use its snapshot") != NULL &&
-        fl__json_integer(json, "index") == view->snapshot && vitals->mended == 0)
-        exam->bad_snapshots |= (uint32_t)1 << node;
+    fl__older_status_note_event(view, json);
     cJSON_Delete(json);
 }
 
-static void count_events(struct fl__exam *exam, unsigned node, const struct fl__answer *answer)
+static void count_events(struct fl__view *view, const struct fl__answer *answer)
 {
     for (size_t k = 4; fl__part_holds(answer, 0, "$:*") && k < answer->part_count; k++)
         if (answer->parts[k].kind == '$')
-            count_event(exam, node, fl__text_at(answer, k));
+            count_event(view, fl__text_at(answer, k));
 }
 
 static void ask_for_events(struct fl__exam *exam, const struct fl__asker *asker)
@@ -81,7 +79,7 @@ static void ask_for_events(struct fl__exam *exam, const struct fl__asker *asker)
     }
     fl__ask_all(asker, asks, count);
     for (unsigned k = 0; k < count; k++)
-        count_events(exam, nodes[k], &asks[k].talk.answer);
+        count_events(&exam->survey.views[nodes[k]], &asks[k].talk.answer);
     fl__ask_release(asks, count);
 }
 

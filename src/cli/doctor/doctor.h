@@ -47,7 +47,6 @@ struct fl__exam {
     const char *program;
     char dir_option[FL__WORD_SIZE], options[FL__ADVICE_SIZE];
     char survivor_directory[1024]; /* The data directory of fl__absence_survivor(); empty: not known. */
-    uint32_t bad_snapshots;        /* The views that could not load their newest snapshot, as bits. */
     bool lacks_lease;              /* fl__leases_are_failing() has held for longer than a transfer takes. */
 };
 
@@ -58,6 +57,7 @@ struct fl__exam {
 void fl__rules_apply(const struct fl__exam *exam, struct fl__findings *out);
 /* "expires in 12 days", if a node's certificate does so soon, by its own clock. */
 bool fl__certificate_says(const struct fl__view *view, char *out, size_t size);
+bool fl__certificate_has_expired(const struct fl__view *view); /* By the node's own clock. */
 
 /* ---------------------------------------------------------------------------------------------- a finding */
 

@@ -72,11 +72,9 @@ const char *fl__view_name(const struct fl__view *view)
 /* Another finding says why the members do not reach this node. */
 static bool has_other_cause(const struct fl__survey *survey, const struct fl__view *view)
 {
-    const uint64_t expires_s = view->vitals.certificate_expires_s;
     return fl__rules_member_list_waits(view) || view->damaged || fl__absence_is_empty(survey, view) ||
            fl__absence_has_moved(survey, view) || fl__survey_is_gone(survey, view) ||
-           fl__rules_refusal_blames(survey, view) ||
-           (expires_s != 0 && expires_s <= view->vitals.wall_us / 1000000);
+           fl__rules_refusal_blames(survey, view) || fl__certificate_has_expired(view);
 }
 
 /* A new node that the leader reaches, and that has not received the current list of members yet. It cannot
@@ -130,7 +128,7 @@ static void find_damaged(const struct fl__exam *exam, struct fl__findings *out)
 {
     for (unsigned i = 0; i < exam->survey.count; i++) {
         const struct fl__view *view = &exam->survey.views[i];
-        if (!view->answers || !view->damaged || view->fatal != 0 || fl__refusal_isolation(view) != NULL ||
+        if (!view->answers || !view->damaged || view->fatal != 0 || view->is_refused ||
             fl__absence_is_empty(&exam->survey, view) || fl__survey_is_gone(&exam->survey, view))
             continue;
         struct fl__finding *finding =
@@ -543,6 +541,12 @@ static void find_short_timeouts(const struct fl__exam *exam, struct fl__findings
     }
 }
 
+bool fl__certificate_has_expired(const struct fl__view *view)
+{
+    const uint64_t expires_s = view->vitals.certificate_expires_s;
+    return expires_s != 0 && expires_s <= view->vitals.wall_us / 1000000;
+}
+
 bool fl__certificate_says(const struct fl__view *view, char *out, size_t size)
 {
     uint64_t expires_s = view->vitals.certificate_expires_s, now_s = view->vitals.wall_us / 1000000;
@@ -555,26 +559,16 @@ bool fl__certificate_says(const struct fl__view *view, char *out, size_t size)
     return true;
 }
 
-/* `tls init` has not made such a certificate, and members do not use it. */
-static bool is_for_clients(const struct fl__view *view)
-{
-    static const char start[] = "the certificate for clients ";
-    return view->answers && strncmp(view->expiring, start, sizeof start - 1) == 0;
-}
-
 static void say_renewal(struct fl__finding *finding, const struct fl__exam *exam, const struct fl__view *view)
 {
     char renew[FL__REMEDY_SIZE];
-    const bool is_authority =
-        view->answers ? view->expiring[0] != '\0' && strncmp(view->expiring, "the certificate ", 16) != 0
-                      : view->problem.tls == FL__TLS_CA_EXPIRED;
-    if (is_authority) {
+    if (view->is_expiring_ca || view->problem.tls == FL__TLS_CA_EXPIRED) {
         fl__finding_say(
             finding, "do",
             "renew the CA's certificate, and replace it in the files of all nodes and clients: docs/tls.md");
         return;
     }
-    if (is_for_clients(view))
+    if (view->is_expiring_for_clients) /* `tls init` has not made such a certificate. */
         fl__finding_say(finding, "do", "get a new certificate from the CA that issued it");
     else
         fl__finding_say(finding, "do", "%s", fl__remedy_renew(&exam->survey, view->name, renew));
@@ -589,8 +583,9 @@ static void find_certificates(const struct fl__exam *exam, struct fl__findings *
         char when[64] = "has expired";
         if (!fl__remedy_has_expired(view) && !fl__certificate_says(view, when, sizeof when))
             continue;
-        const bool locks_out = !view->answers || strstr(view->certificate_problem, "has expired") != NULL ||
-                               (is_for_clients(view) && strcmp(when, "has expired") == 0);
+        const bool locks_out = !view->answers ||
+                               (view->certificate_problem[0] != '\0' && !view->is_certificate_early) ||
+                               (view->is_expiring_for_clients && fl__certificate_has_expired(view));
         struct fl__finding *finding =
             fl__finding_add(out, locks_out ? FL__PROBLEM : FL__WARNING, FL__CODE_CERTIFICATE,
                             "the certificate of %s %s", fl__view_name(view), when);
@@ -599,7 +594,7 @@ static void find_certificates(const struct fl__exam *exam, struct fl__findings *
         else if (view->expiring[0] != '\0')
             fl__finding_say(finding, "now", "the first to expire is %s", view->expiring);
         fl__finding_say(finding, "then", "%s refuse new connections with an expired certificate",
-                        is_for_clients(view) ? "clients" : "members and clients");
+                        view->is_expiring_for_clients ? "clients" : "members and clients");
         say_renewal(finding, exam, view);
     }
 }

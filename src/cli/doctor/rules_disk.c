@@ -82,7 +82,8 @@ void fl__rules_disk_damaged(const struct fl__exam *exam, struct fl__findings *ou
         bool was_open = fl__disk_had_damage(vitals) && !view->damaged;
         if (!view->answers || (vitals->scrub_found == 0 && !is_open && !was_open))
             continue;
-        if ((exam->bad_snapshots >> i & 1) && !is_open && vitals->scrub_found == 0) {
+        if (view->unusable_snapshot != 0 && view->unusable_snapshot == view->snapshot &&
+            vitals->mended == 0 && !is_open && vitals->scrub_found == 0) {
             add_bad_snapshot(exam, view, out);
             continue;
         }

@@ -19,8 +19,7 @@ static bool is_with_leader(const struct fl__survey *survey, const struct fl__vie
 
 static bool has_expired(const struct fl__view *view)
 {
-    const uint64_t expires_s = view->vitals.certificate_expires_s;
-    return fl__remedy_has_expired(view) || (expires_s != 0 && expires_s <= view->vitals.wall_us / 1000000);
+    return fl__remedy_has_expired(view) || fl__certificate_has_expired(view);
 }
 
 static const struct fl__view *find_culprit(const struct fl__survey *survey,
@@ -52,8 +51,7 @@ static bool is_blamed(const struct fl__survey *survey, const struct fl__view *vi
 {
     if (!fl__refusal_between(survey, view < other ? view : other, view < other ? other : view, out))
         return false;
-    if (out->why == FL_REFUSAL_NONE && strstr(out->handshake, "expired") != NULL &&
-        (has_expired(view) || has_expired(other)))
+    if (out->why == FL_REFUSAL_NONE && out->fault->is_expiry && (has_expired(view) || has_expired(other)))
         return false;
     return find_culprit(survey, out) == view && !fl__survey_is_gone(survey, other);
 }
@@ -70,8 +68,7 @@ static bool find_blame(const struct fl__survey *survey, const struct fl__view *v
 bool fl__rules_refusal_blames(const struct fl__survey *survey, const struct fl__view *view)
 {
     struct fl__peer_refusal refusal;
-    return !is_explained(survey, view) &&
-           (fl__refusal_isolation(view) != NULL || find_blame(survey, view, &refusal));
+    return !is_explained(survey, view) && (view->is_refused || find_blame(survey, view, &refusal));
 }
 
 /* Only the operator knows which of two clusters has the data that is to be kept. */
@@ -171,16 +168,11 @@ void fl__rules_refusal_peers(const struct fl__exam *exam, struct fl__findings *o
 /* -------------------------------------------------------------------------------------------------- files */
 
 /* FL4023 reports a certificate that has expired. */
-static bool is_too_early(const struct fl__view *view)
-{
-    return strstr(view->certificate_problem, "is not valid yet") != NULL;
-}
-
 const char *fl__certificate_trouble(const struct fl__view *view)
 {
     if (!view->answers)
         return NULL;
-    if (is_too_early(view))
+    if (view->is_certificate_early)
         return "has a certificate that clients reject";
     if (view->certificate_fault[0] != '\0')
         return "has an invalid certificate";
@@ -194,9 +186,9 @@ void fl__rules_refusal_files(const struct fl__exam *exam, struct fl__findings *o
         if (fl__certificate_trouble(view) == NULL)
             continue;
         struct fl__finding *finding =
-            fl__finding_add(out, is_too_early(view) ? FL__PROBLEM : FL__WARNING, FL__CODE_BAD_CERTIFICATE,
-                            "%s %s", view->name, fl__certificate_trouble(view));
-        if (is_too_early(view))
+            fl__finding_add(out, view->is_certificate_early ? FL__PROBLEM : FL__WARNING,
+                            FL__CODE_BAD_CERTIFICATE, "%s %s", view->name, fl__certificate_trouble(view));
+        if (view->is_certificate_early)
             fl__finding_say(finding, "now", "%s; wait until it is, or correct the clock of %s",
                             view->certificate_problem, view->name);
         if (view->certificate_fault[0] != '\0')

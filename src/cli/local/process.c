@@ -382,7 +382,9 @@ void fl__process_say_log(const struct fl__cluster *cluster, unsigned node)
     char *text = read_log(cluster, node);
     if (text == NULL)
         return;
-    bool is_damaged = strstr(text, "put back a copy of") != NULL; /* As the log and the identity advise. */
+    char code[8];
+    snprintf(code, sizeof code, "FL%d", FL__CODE_NODE_DAMAGED);
+    const bool is_damaged = strstr(text, code) != NULL;
     char *start = text + strlen(text);
     for (unsigned lines = 0; start > text; start--) {
         if (start[-1] == '\n' && ++lines == LOG_LINES)

@@ -4,7 +4,6 @@
 #include "cli/query/survey.h"
 
 #include <stdio.h>
-#include <string.h>
 
 static const char *const reasons[] = {
     [FL_REFUSAL_VERSION] = "the version of one of them is too old",
@@ -36,7 +35,7 @@ static bool is_told(const struct fl__survey *survey, const struct fl__view *tell
     else if (fault->is_refused != FL_REFUSAL_NONE)
         *out = (struct fl__peer_refusal){.refuser = teller, .refused = other, .why = fault->is_refused};
     else if (fault->handshake[0] != '\0')
-        *out = (struct fl__peer_refusal){.refuser = other, .refused = teller, .handshake = fault->handshake};
+        *out = (struct fl__peer_refusal){.refuser = other, .refused = teller, .fault = fault};
     else
         return false;
     return true;
@@ -73,7 +72,7 @@ char *fl__refusal_text(const struct fl__peer_refusal *refusal, char out[FL__REFU
     const char *refuser = refusal->refuser->name, *refused = refusal->refused->name;
     if (refusal->why == FL_REFUSAL_NONE)
         snprintf(out, FL__REFUSAL_TEXT_SIZE, "the TLS handshake of %s with %s fails: %s", refused, refuser,
-                 refusal->handshake);
+                 refusal->fault->handshake);
     else if (refusal->why == FL_REFUSAL_ADDRESS)
         snprintf(out, FL__REFUSAL_TEXT_SIZE, "%s finds another member at the peer address of %s", refused,
                  refuser);
@@ -82,16 +81,8 @@ char *fl__refusal_text(const struct fl__peer_refusal *refusal, char out[FL__REFU
     return out;
 }
 
-const char *fl__refusal_isolation(const struct fl__view *view)
-{
-    static const char start[] = "the other members refuse it: "; /* All versions say it in these words. */
-    const bool is_so = view->answers && view->damaged && strncmp(view->damage, start, sizeof start - 1) == 0;
-    return is_so ? view->damage + sizeof start - 1 : NULL;
-}
-
 bool fl__refusal_excludes(const struct fl__survey *survey, const struct fl__view *view)
 {
-    return fl__refusal_isolation(view) != NULL ||
-           (view->answers && !view->damaged && !view->connected &&
-            fl__refusal_by(survey, view, FL_REFUSAL_DIRECTORY) != NULL);
+    return view->is_refused || (view->answers && !view->damaged && !view->connected &&
+                                fl__refusal_by(survey, view, FL_REFUSAL_DIRECTORY) != NULL);
 }

@@ -8,6 +8,7 @@
 
 #include <fairlead/io.h>
 
+struct fl__link_fault;
 struct fl__survey;
 struct fl__view;
 
@@ -17,7 +18,7 @@ enum { FL__REFUSAL_TEXT_SIZE = 512 };
 struct fl__peer_refusal {
     const struct fl__view *refuser, *refused; /* After a failed handshake, `refused` has dialled. */
     enum fl_refusal why;                      /* FL_REFUSAL_NONE: the TLS handshake failed, */
-    const char *handshake;                    /* for this reason. */
+    const struct fl__link_fault *fault;       /* as this describes. */
 };
 
 /* Whether one of the two refuses the other. */
@@ -32,9 +33,6 @@ const struct fl__view *fl__refusal_by(const struct fl__survey *survey, const str
 /* "n3 refuses n1: REASON". Returns `out`. */
 char *fl__refusal_text(const struct fl__peer_refusal *refusal, char out[FL__REFUSAL_TEXT_SIZE]);
 
-/* A node that is refused and has no connection calls itself damaged, although its disk is sound. Returns the
- * reason that it gives; NULL: it is not such a node. */
-const char *fl__refusal_isolation(const struct fl__view *view);
 /* Whether the node answers, but cannot count towards a majority because members refuse it. */
 bool fl__refusal_excludes(const struct fl__survey *survey, const struct fl__view *view);
 

@@ -3,6 +3,7 @@
 
 #include "base/json.h"
 #include "cli/common/value.h"
+#include "cli/query/older_status.h"
 #include "cli/query/survey.h"
 
 #include <stdio.h>
@@ -143,6 +144,7 @@ static void note_connection(const struct member *member, struct fl__vitals *own,
     own->faults[k].refuses = known_refusal(member->refuses);
     own->faults[k].is_refused = known_refusal(member->is_refused);
     memcpy(own->faults[k].handshake, member->handshake, sizeof member->handshake);
+    own->faults[k].is_expiry = member->is_handshake_expiry;
     own->compared[k] = member->compared;
     own->differs |= (uint32_t)(member->diverged > 0) << k;
 }
@@ -359,6 +361,7 @@ bool fl__survey_read(const char *text, struct fl__survey *survey, const char *as
         snprintf(view->address, sizeof view->address, "%s",
                  asked != NULL ? asked : fl__json_string(json, "listen"));
         read_members(json, survey, view);
+        fl__older_status_complete(view);
         if (view->peer[0] == '\0') /* It is no member yet, or no longer. */
             memcpy(view->peer, view->peer_listen, sizeof view->peer);
     }

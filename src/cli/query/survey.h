@@ -22,6 +22,7 @@ struct fl__settings;
 struct fl__link_fault {
     enum fl_refusal refuses, is_refused; /* As in struct fl_node_peer. */
     char handshake[192];                 /* Why its last TLS handshake failed; empty: none did. */
+    bool is_expiry;                      /* That was because a certificate has expired. */
 };
 
 /* Declares the member for one row of base/status_fields.inc. */

@@ -219,7 +219,11 @@ static bool is_for_cluster(const struct fl__encryption *encryption, const uint8_
 static struct fl_server_validity validity_of(const struct fl__certificate_files *files)
 {
     const struct fl__tls_facts *facts = &files->in_use.facts;
-    struct fl_server_validity validity = {.begins_s = facts->begins_s, .expires_s = facts->expires_s};
+    struct fl_server_validity validity = {.begins_s = facts->begins_s,
+                                          .expires_s = facts->expires_s,
+                                          .is_ca = facts->is_expiring_ca,
+                                          .is_for_clients =
+                                              !facts->is_expiring_ca && !facts->identity.is_member};
     snprintf(validity.expiring, sizeof validity.expiring, "%s", facts->expiring);
     return validity;
 }
@@ -235,8 +239,12 @@ static struct fl_server_validity usable_period_of(const struct fl__certificate_f
 
 static void on_dial_rejected(void *context, const char *address, const char *why)
 {
-    if (server_of(context) != NULL)
-        fl_server_handshake_failed(server_of(context), address, why);
+    const struct fl__encryption *encryption = context;
+    const enum fl__tls_fault fault = fl__tls_dial_fault(encryption->peers);
+    if (server_of(encryption) != NULL)
+        fl_server_handshake_failed(server_of(encryption), address, why,
+                                   fault == FL__TLS_EXPIRED || fault == FL__TLS_CA_EXPIRED ||
+                                       fault == FL__TLS_OWN_EXPIRED);
 }
 
 static void tell_faults(const struct fl__encryption *encryption)

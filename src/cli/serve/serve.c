@@ -424,6 +424,8 @@ static int say_open_failed(const struct fl__settings *settings, const struct fl_
     say_system(settings, report->error, text);
     if (text[first] != '\0')
         fprintf(stderr, "%s\n", text + first + 1);
+    if (report->error == FL_EDAMAGED) /* `up` and `start` look for this code in the node's log. */
+        fl__say_fact("more", "fairlead explain FL%d", FL__CODE_NODE_DAMAGED);
     return FL__EXIT_REFUSED;
 }
 

@@ -345,9 +345,7 @@ static void print_reasons(const struct fl__survey *survey, FILE *out)
             fprintf(out, "  %s: %.*s\n", view->name, (int)strcspn(view->damage, ";"), view->damage);
         else if (view->damaged)
             fprintf(out, "  %s%s: %s\n", view->name,
-                    fl__refusal_isolation(view) != NULL || view->succession == FL_SUCCESSION_STOPPED
-                        ? ""
-                        : " is damaged",
+                    view->is_refused || view->succession == FL_SUCCESSION_STOPPED ? "" : " is damaged",
                     view->damage);
     }
     if (fl__survey_is_partial(survey))

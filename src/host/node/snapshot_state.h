@@ -54,6 +54,7 @@ struct fl__snapshot_state {
     /* The only usable snapshot is damaged, and loading is tried again at this time. 0: it is not so. */
     fl_time_us reload_at;
     uint64_t repair_chunk; /* The chunk from which scrub.c repairs that snapshot. */
+    fl_index unusable;     /* The newest snapshot that was too damaged to load; 0: none. */
     struct fl__snapshot_repair repair;
     struct fl__resync resync;
 

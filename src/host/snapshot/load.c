@@ -212,7 +212,9 @@ static void reject(struct fl_node *node, int error)
 {
     const fl_index index = node->snapshot_tasks->loading->id.index;
     const bool is_damage = error == FL_EDAMAGED || error == FL_EIO || error == FL_ENOENT;
-    if (node->snapshots.reload_at == 0 && is_damage) /* As an event, so that `doctor` learns of it. */
+    if (is_damage && index > node->snapshots.unusable)
+        node->snapshots.unusable = index;
+    if (node->snapshots.reload_at == 0 && is_damage)
         fl__tell(node, FL_LOG_ERROR, &(struct fl_node_event){.kind = FL_NODE_DAMAGED, .index = index},
                  "cannot use its snapshot of entry %llu: %s", (unsigned long long)index,
                  fl_error_text(error));

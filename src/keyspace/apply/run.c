@@ -21,7 +21,6 @@
 #include "keyspace/store/database.h"
 #include "keyspace/store/effects.h"
 #include "keyspace/store/rights.h"
-#include "keyspace/store/script_cache.h"
 #include "keyspace/store/state.h"
 #include "keyspace/store/store.h"
 #include "keyspace/store/undo.h"
@@ -34,7 +33,6 @@
 #define CALL_PROGRESS 500 /* Units between two calls: a transaction may have a million small ones. */
 #define NO_DATABASE UINT32_MAX
 #define ERROR_WORD "ERR "
-#define UNCHANGED "; nothing was changed"
 #define ERROR_CODE " [FL"
 
 /* One pass over the calls that the store's reader has open. */
@@ -120,8 +118,10 @@ static void run_write(const struct pass *pass, struct fl__call *call)
 static void refuse_for_own_error(struct fl__store *store)
 {
     struct fl__work_count *work = &store->work;
-    if (!fl__work_is_refused(store) && (store->undo.is_active || store->reader.kind != FL__PAYLOAD_COMMAND))
+    if (!fl__work_is_refused(store) && (store->undo.is_active || store->reader.kind != FL__PAYLOAD_COMMAND)) {
         memcpy(work->refusal, work->own_error, sizeof work->refusal);
+        work->is_refusal_final = work->is_own_error_final;
+    }
     work->own_error[0] = '\0';
 }
 
@@ -234,12 +234,12 @@ static void reply_refusal(const struct pass *pass, size_t start)
         code = end;
     if (is_transaction && strncmp(text, ERROR_WORD, strlen(ERROR_WORD)) == 0)
         text += strlen(ERROR_WORD);
-    const bool is_complete = strstr(text, UNCHANGED) != NULL || strcmp(text, FL__SCRIPT_ERROR_MEMORY) == 0;
+    const bool is_complete = pass->store->work.is_refusal_final;
     pass->reply->size = start;
     pass->reply->failed = false;
     fl__reply_error_format(
         pass->reply, "%s%.*s%s%s", is_transaction ? "EXECABORT Transaction discarded because of: " : "",
-        (int)(code - text) - (!is_complete && code[-1] == '.'), text, is_complete ? "" : UNCHANGED, code);
+        (int)(code - text) - (!is_complete && code[-1] == '.'), text, is_complete ? "" : FL__UNCHANGED, code);
 }
 
 static void roll_back(struct fl__store *store)

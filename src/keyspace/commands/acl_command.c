@@ -69,7 +69,9 @@ static bool has_room(struct fl__call *call, const struct fl__user *before, const
     /* A rollback adds that nothing was changed. */
     fl__work_refuse(call, "ERR a user with its rules may take %u KiB, and all users %u KiB%s" FL__TOO_BIG,
                     FL__ACL_USER_SIZE_MAX >> 10, FL__ACL_SIZE_MAX >> 10,
-                    is_rolled_back(call) ? "" : "; nothing was changed");
+                    is_rolled_back(call) ? "" : FL__UNCHANGED);
+    if (!is_rolled_back(call))
+        call->store->work.is_refusal_final = true;
     return false;
 }
 
@@ -104,10 +106,12 @@ static bool leaves_somebody(struct fl__call *call, const struct fl__user *after)
     for (uint32_t k = 0; k < users->count && !is_left; k++)
         is_left = !is_gone[k] && may_set_users(users->list[k], users->table);
     free(is_gone);
-    if (!is_left)
+    if (!is_left) {
         fl__work_own_error(call->store, call->reply,
                            "ERR nobody could log in and change users any more, on no node and "
-                           "never; first make another user who can; nothing was changed");
+                           "never; first make another user who can" FL__UNCHANGED);
+        call->store->work.is_own_error_final = true;
+    }
     return is_left;
 }
 

@@ -156,6 +156,10 @@ static void settle_own_error(const struct fl__run *script, size_t reply_start)
     else if (reply != NULL && reply->size > reply_start + strlen("-\r\n") && reply->data[reply_start] == '-')
         (void)snprintf(store->work.own_error, sizeof store->work.own_error, "%.*s",
                        (int)(reply->size - reply_start - strlen("-\r\n")), reply->data + reply_start + 1);
+    /* The script may have written this text itself, so no flag can describe it. ONCE stores the reply, and
+     * all versions must make the same one. */
+    store->work.is_own_error_final = strstr(store->work.own_error, FL__UNCHANGED) != NULL ||
+                                     strcmp(store->work.own_error, FL__SCRIPT_ERROR_MEMORY) == 0;
 }
 
 /* `script` has its text, hash, function and key_count. */

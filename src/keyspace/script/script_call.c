@@ -109,12 +109,15 @@ static enum obstacle find_obstacle(const struct fl__run *run, const struct fl__c
 
 void fl__script_refuse_growth(const struct fl__call *call)
 {
-    const struct fl__store *store = call->store;
+    struct fl__store *store = call->store;
+    const bool was_refused = fl__work_is_refused(store);
     /* Earlier commands of a transaction may have written, and ONCE would repeat the error to each retry. */
     if (store->level >= FL__SCRIPT_OOM_LEVEL && (store->reader.kind != FL__PAYLOAD_COMMAND || store->is_once))
         fl__work_refuse(call, FL__SCRIPT_ERROR_MEMORY);
     else
         fl__reply_error(call->reply, FL__SCRIPT_ERROR_MEMORY);
+    if (!was_refused && fl__work_is_refused(store)) /* Clients compare this error with that of Redis. */
+        store->work.is_refusal_final = true;
 }
 
 static const struct fl__user *user_of(const struct fl__store *store)

@@ -25,6 +25,7 @@ void fl__work_begin(struct fl__store *store)
     work->steps_left = work->steps_left_reading = FL__SCRIPT_STEPS_MAX;
     work->script_read = work->script_written = 0;
     work->refusal[0] = '\0';
+    work->is_refusal_final = false;
     work->since_pause = 0;
 }
 
@@ -73,6 +74,7 @@ void fl__work_own_error(struct fl__store *store, struct fl__reply *reply, const 
     (void)vsnprintf(text, sizeof text, format, list);
     va_end(list);
     fl__reply_error(reply, text);
+    store->work.is_own_error_final = false;
     if (store->is_replicated_call && store->level >= FL__WHOLE_CALL_LEVEL)
         memcpy(store->work.own_error, text, strlen(text) + 1);
 }

@@ -16,6 +16,7 @@
 
 #define FL__SCRIPT_TIME_DEFAULT_MS 2000
 #define FL__REFUSAL_SIZE 512
+#define FL__UNCHANGED "; nothing was changed"
 /* Units for one entry or one read; the limit for scripts counts instead if that is higher. */
 #define FL__WORK_LIMIT UINT64_C(10000000000)
 /* Bytes by which one entry or read may make the keyspace and its own results grow, beyond those it brings. */
@@ -32,6 +33,8 @@ struct fl__work_count {
     uint32_t script_time_ms; /* The cluster's limit for the scripts of one entry or read, in counted time. */
     char refusal[FL__REFUSAL_SIZE];   /* The error of the first limit that the entry exceeded; empty: none. */
     char own_error[FL__REFUSAL_SIZE]; /* Of the present call: see fl__work_own_error(). Empty: none. */
+    /* The text is final: a rollback does not add FL__UNCHANGED to it. */
+    bool is_refusal_final, is_own_error_final;
     /* See fl__work_set_pause(). */
     void (*pause)(void *owner);
     void *pause_owner;

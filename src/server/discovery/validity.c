@@ -23,17 +23,19 @@ void fl_server_set_validity(struct fl_server *server, const struct fl_server_val
     fl_server_certificate(server, earliest->expires_s);
 }
 
-static void find_problem(const struct fl_server *server, char out[FL__VALIDITY_PROBLEM_SIZE])
+/* Returns whether the problem is that the certificate is not valid yet. */
+static bool find_problem(const struct fl_server *server, char out[FL__VALIDITY_PROBLEM_SIZE])
 {
     const struct fl_server_validity *clients = &server->availability.validity.clients;
     out[0] = '\0';
     if (clients->expires_s == 0)
-        return;
+        return false;
     const uint64_t now_s = server->io->vtable->wall_clock_us(server->io) / 1000000;
     if (now_s >= clients->expires_s)
         snprintf(out, FL__VALIDITY_PROBLEM_SIZE, "%.191s has expired", clients->expiring);
     else if (now_s < clients->begins_s)
         snprintf(out, FL__VALIDITY_PROBLEM_SIZE, "the certificate for clients is not valid yet");
+    return now_s < clients->expires_s && now_s < clients->begins_s;
 }
 
 static bool has_substitute(const struct fl_server *server)
@@ -46,12 +48,13 @@ static bool has_substitute(const struct fl_server *server)
     return false;
 }
 
-static void announce(struct fl_server *server, const char *problem)
+static void announce(struct fl_server *server, const char *problem, bool is_early)
 {
     if (fl_node_drain(server->node, server->availability.is_drained || problem[0] != '\0') != FL_OK)
         return;
     snprintf(server->availability.validity.problem, sizeof server->availability.validity.problem, "%s",
              problem);
+    server->availability.validity.is_early = is_early;
     server->publisher->is_due = true;
     if (problem[0] != '\0')
         fl__server_log(server, FL_LOG_ERROR, "is not ready, because clients cannot connect: %s", problem);
@@ -63,9 +66,9 @@ void fl__validity_round(struct fl_server *server)
 {
     struct fl__validity *validity = &server->availability.validity;
     char problem[FL__VALIDITY_PROBLEM_SIZE];
-    find_problem(server, problem);
+    const bool is_early = find_problem(server, problem);
     if (strcmp(problem, validity->problem) != 0)
-        announce(server, problem);
+        announce(server, problem, is_early);
     const bool steps_aside = fl__validity_is_over(validity) && has_substitute(server);
     if (steps_aside != validity->steps_aside) {
         struct fl_node_status status;

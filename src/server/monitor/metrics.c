@@ -270,7 +270,7 @@ static void add_server(struct fl__reply *out, const struct fl__overview *overvie
               "Whether the node is a preferred leader.");
     add_gauge(out, "ready",
               overview->node.ready && !overview->node.damaged && !overview->is_drained &&
-                  overview->certificate_problem[0] == '\0',
+                  overview->validity.problem[0] == '\0',
               "Whether /readyz reports ready.");
     add_gauge(out, "drained", overview->is_drained, "Whether the node is drained.");
     add_gauge(out, "damaged", overview->node.damaged,

@@ -134,10 +134,7 @@ void fl__overview_take(struct fl_server *server, struct fl__overview *out)
     out->election_timeout_us = server->options.node.election_timeout_us;
     out->heartbeat_us = server->options.node.heartbeat_us;
     out->certificate_expires_s = server->options.certificate_expires_s;
-    copy_text(out->certificate_expiring, sizeof out->certificate_expiring,
-              server->availability.validity.earliest.expiring);
-    copy_text(out->certificate_problem, sizeof out->certificate_problem,
-              server->availability.validity.problem);
+    out->validity = server->availability.validity;
     out->tls_faults = server->tls_faults;
     fl__tls_faults_expire(&out->tls_faults, server->now);
     out->wall_us = server->io->vtable->wall_clock_us(server->io);

@@ -10,6 +10,7 @@
 
 #include "keyspace/keyspace.h"
 #include "keyspace/store/database.h"
+#include "server/state/availability.h"
 #include "server/state/tls_faults.h"
 
 /* Calls of this node's clients that were answered, and in how many microseconds 50 and 99 of 100 were. */
@@ -28,8 +29,7 @@ struct fl__loss {
 /* What people look at, all of one moment. A plain value: the web port's thread has a copy. */
 struct fl__overview {
     uint64_t certificate_expires_s; /* Since 1970; 0: it has none. */
-    char certificate_expiring[192]; /* Which certificate in its chains expires then. */
-    char certificate_problem[256];  /* Why clients cannot connect; empty: they can. */
+    struct fl__validity validity;
     struct fl__tls_faults tls_faults;
     struct fl_node_status node;
     struct fl_ancestry ancestry;

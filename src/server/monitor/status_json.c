@@ -109,8 +109,8 @@ static void add_member(cJSON *json, const struct fl__overview *overview, uint32_
     const struct fl_node_peer *peer = &node->peers[place];
     const struct fl_member_placement *placement = &overview->placement.members[place];
     const struct fl__loss *loss = find_loss(overview, peer->member.id);
-    const char *handshake =
-        peer->up || peer->self ? "" : fl__tls_faults_handshake(&overview->tls_faults, peer->member.address);
+    const struct fl__failed_handshake *handshake =
+        peer->up || peer->self ? NULL : fl__tls_faults_handshake(&overview->tls_faults, peer->member.address);
     const fl_index match = peer->self ? node->durable : peer->match;
 #define WHEN if
 #define MEMBER ADD_FIELD

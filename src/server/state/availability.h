@@ -16,6 +16,7 @@ enum { FL__VALIDITY_PROBLEM_SIZE = 256 };
 struct fl__validity {
     struct fl_server_validity earliest, clients; /* As given to fl_server_set_validity(). */
     char problem[FL__VALIDITY_PROBLEM_SIZE];     /* Why clients cannot connect; empty: they can. */
+    bool is_early;                               /* The problem is that a certificate is not valid yet. */
     bool steps_aside;                            /* There is a problem, and another member takes clients. */
 };
 

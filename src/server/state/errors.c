@@ -236,20 +236,13 @@ void fl__error(struct fl__reply *reply, enum fl__code code, const char *format, 
     fl__reply_error_format(reply, "%s %s [FL%d]", fl_explain(code)->word, text, (int)code);
 }
 
-/* The status has no flag for a refusal. All versions begin the reason with these words. */
-static bool is_refused(const struct fl_node_status *status)
-{
-    static const char start[] = "the other members refuse it: ";
-    return status->damaged && strncmp(status->damage, start, sizeof start - 1) == 0;
-}
-
 static void explain_damage(struct fl__reply *reply, struct fl_server *server, const char *what)
 {
     struct fl_node_status status = {0};
     if (server->node != NULL)
         fl_node_status(server->node, &status);
     if (status.succession == FL_SUCCESSION_STOPPED ||
-        (status.succession == FL_SUCCESSION_SUCCESSOR_RUNS && is_refused(&status))) {
+        (status.succession == FL_SUCCESSION_SUCCESSOR_RUNS && status.is_refused)) {
         fl__error(reply, FL__CODE_DAMAGED,
                   "%s is out of service: `recover` has replaced its cluster by a new one; %s",
                   server->settings.name, what);
@@ -257,7 +250,7 @@ static void explain_damage(struct fl__reply *reply, struct fl_server *server, co
     }
     if (status.fatal == 0) {
         fl__error(reply, FL__CODE_DAMAGED, "%s is %s, other nodes work; %s", server->settings.name,
-                  is_refused(&status) ? "refused by the other members" : "out of service", what);
+                  status.is_refused ? "refused by the other members" : "out of service", what);
         return;
     }
     char advice[FL__SKIP_ADVICE_SIZE];

@@ -27,11 +27,13 @@ static struct fl__failed_handshake *choose_entry(struct fl__tls_faults *faults, 
     return oldest;
 }
 
-void fl_server_handshake_failed(struct fl_server *server, const char *address, const char *reason)
+void fl_server_handshake_failed(struct fl_server *server, const char *address, const char *reason,
+                                bool is_expiry)
 {
     struct fl__failed_handshake *entry = choose_entry(&server->tls_faults, address);
     snprintf(entry->address, sizeof entry->address, "%s", address);
     snprintf(entry->reason, sizeof entry->reason, "%s", reason);
+    entry->is_expiry = is_expiry;
     entry->at = server->now;
 }
 
@@ -42,10 +44,11 @@ void fl__tls_faults_expire(struct fl__tls_faults *faults, fl_time_us now)
             faults->handshakes[k].reason[0] = '\0';
 }
 
-const char *fl__tls_faults_handshake(const struct fl__tls_faults *faults, const char *address)
+const struct fl__failed_handshake *fl__tls_faults_handshake(const struct fl__tls_faults *faults,
+                                                            const char *address)
 {
     for (uint32_t k = 0; k < FL_MEMBERS_MAX; k++)
-        if (strcmp(faults->handshakes[k].address, address) == 0)
-            return faults->handshakes[k].reason;
-    return "";
+        if (faults->handshakes[k].reason[0] != '\0' && strcmp(faults->handshakes[k].address, address) == 0)
+            return &faults->handshakes[k];
+    return NULL;
 }

@@ -12,13 +12,15 @@ struct fl__tls_faults {
     char in_use[768], on_disk[768]; /* As given to fl_server_set_certificate_faults(). */
     struct fl__failed_handshake {
         char address[FL_ADDRESS_MAX], reason[192];
+        bool is_expiry;
         fl_time_us at;
     } handshakes[FL_MEMBERS_MAX];
 };
 
 /* Forgets the handshakes that failed too long ago. A node dials a missing member about once a second. */
 void fl__tls_faults_expire(struct fl__tls_faults *faults, fl_time_us now);
-/* Why the last handshake with this peer address failed; empty: none did. */
-const char *fl__tls_faults_handshake(const struct fl__tls_faults *faults, const char *address);
+/* The last failed handshake with this peer address; NULL: none has failed lately. */
+const struct fl__failed_handshake *fl__tls_faults_handshake(const struct fl__tls_faults *faults,
+                                                            const char *address);
 
 #endif

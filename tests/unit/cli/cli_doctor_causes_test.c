@@ -35,7 +35,7 @@ static void test_a_refused_node_of_an_older_version_is_not_called_damaged(void *
     (void)state;
     struct fl__exam *exam = make_exam_without_links_to_n3();
     struct fl__view *view = &exam->survey.views[2];
-    view->damaged = true;
+    view->damaged = view->is_refused = true;
     snprintf(view->damage, sizeof view->damage, "the other members refuse it: this version is too old");
     fl__survey_judge(&exam->survey);
     assert_string_equal(exam->survey.verdict, "degraded: 3 of 3 up, 1 refused, tolerates 0 more");

@@ -7,8 +7,9 @@
 static void set_period(struct world *world, int64_t begins_in_s, int64_t expires_in_s)
 {
     const int64_t now_s = (int64_t)(world_io_wall(&world->io) / 1000000);
-    const struct fl_server_validity validity = {(uint64_t)(now_s + begins_in_s),
-                                                (uint64_t)(now_s + expires_in_s), "the certificate n1.crt"};
+    const struct fl_server_validity validity = {.begins_s = (uint64_t)(now_s + begins_in_s),
+                                                .expires_s = (uint64_t)(now_s + expires_in_s),
+                                                .expiring = "the certificate n1.crt"};
     fl_server_set_validity(world->server, &validity, &validity);
     world_wait(world, 300000);
 }

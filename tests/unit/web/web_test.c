@@ -528,7 +528,7 @@ static void test_what_was_sent_and_not_answered_may_have_been_done(void **state)
         assert_true(query.is_open);
         fl__member_request_advance(&query, &names, 0, 11);
         assert_false(query.is_open);
-        assert_string_equal(query.problem, "it does not answer");
+        assert_string_equal(query.problem.text, "it does not answer");
         assert_int_equal(query.is_unknown, round == 1);
     }
     fl__member_request_close(&query);

@@ -1,0 +1,34 @@
+/* older_status.c - reads the texts of nodes before 0.5.0: see older_status.h. */
+#include "cli/query/older_status.h"
+
+#include "base/json.h"
+#include "cli/query/survey.h"
+
+#include <string.h>
+
+#define CODES_LEVEL 13 /* A node that knows this level sends the fields. */
+
+static bool begins_with(const char *text, const char *start)
+{
+    return strncmp(text, start, strlen(start)) == 0;
+}
+
+void fl__older_status_complete(struct fl__view *view)
+{
+    if (view->level_known >= CODES_LEVEL)
+        return;
+    view->is_refused = view->damaged && begins_with(view->damage, "the other members refuse it: ");
+    view->is_expiring_ca = view->expiring[0] != '\0' && !begins_with(view->expiring, "the certificate ");
+    view->is_expiring_for_clients = begins_with(view->expiring, "the certificate for clients ");
+    view->is_certificate_early = strstr(view->certificate_problem, "is not valid yet") != NULL;
+    for (struct fl__link_fault *fault = view->vitals.faults; fault < view->vitals.faults + FL_MEMBERS_MAX;
+         fault++)
+        fault->is_expiry = strstr(fault->handshake, "expired") != NULL;
+}
+
+void fl__older_status_note_event(struct fl__view *view, const cJSON *event)
+{
+    if (view->level_known < CODES_LEVEL && fl__json_integer(event, "index") == view->snapshot &&
+        strstr(fl__json_string(event, "text"), "cannot use its snapshot") != NULL)
+        view->unusable_snapshot = view->snapshot;
+}

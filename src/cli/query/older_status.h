@@ -1,0 +1,16 @@
+/* older_status.h - the only place that reads the words of a status or an event.
+ *
+ * Nodes before 0.5.0 describe some faults only in texts. These functions set the fields that later nodes send
+ * beside those texts, so that no other code depends on the version. They do nothing for a later node. */
+#ifndef FL_CLI_QUERY_OLDER_STATUS_H
+#define FL_CLI_QUERY_OLDER_STATUS_H
+
+struct cJSON;
+struct fl__view;
+
+/* Completes a view that has just been read from a node's status. */
+void fl__older_status_complete(struct fl__view *view);
+/* Completes the view from one of the node's events. */
+void fl__older_status_note_event(struct fl__view *view, const struct cJSON *event);
+
+#endif
