@@ -637,6 +637,26 @@ static void test_snapshot_and_drain_say_when_they_are_done(void **state)
     played_stop(nodes, 3);
 }
 
+/* A follower may have acknowledged entry 9, and the snapshot of entry 8 was asked for earlier. */
+static void test_a_snapshot_counts_only_after_the_leaders_whole_log(void **state)
+{
+    (void)state;
+    struct played node = {.name = "a",
+                          .leads = true,
+                          .keeps = true,
+                          .commit = 4,
+                          .terms = "111111111",
+                          .more = "\"snapshot\":8,",
+                          .later = "\"snapshot\":10,",
+                          .later_at = 6};
+    int code;
+    played_start(&node, 1);
+    char *text = RUN("snapshot", node.port, &code, "--timeout", "30s");
+    assert_says(text, "snapshot of entry 10: ");
+    free(text);
+    played_stop(&node, 1);
+}
+
 static void test_the_address_of_a_load_balancer_is_not_taken_for_a_node(void **state)
 {
     (void)state;
@@ -753,6 +773,7 @@ int main(void)
         cmocka_unit_test(test_long_work_and_who_takes_no_clients_stand_in_status),
         cmocka_unit_test(test_entries_in_a_snapshot_are_told_as_such),
         cmocka_unit_test(test_snapshot_and_drain_say_when_they_are_done),
+        cmocka_unit_test(test_a_snapshot_counts_only_after_the_leaders_whole_log),
         cmocka_unit_test(test_the_address_of_a_load_balancer_is_not_taken_for_a_node),
         cmocka_unit_test(test_drain_refuses_if_another_node_answers_at_the_address),
         cmocka_unit_test(test_events_of_one_node_the_last_of_them_as_it_told_them),
