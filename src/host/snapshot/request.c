@@ -52,6 +52,12 @@ static void begin(struct fl_node *node, fl_index behind)
 void fl__snapshot_request_make(struct fl_node *node)
 {
     const fl_index applied = node->applier.applied, marker = node->snapshots.marker;
+    /* A leader grants a request once. If this node has just applied that marker, the leader must see the old
+     * request end before the new one begins. */
+    if (node->snapshots.is_requested && node->snapshots.is_marked) {
+        node->snapshots.is_requested = false;
+        fl__peer_state_tell(node);
+    }
     begin(node, marker > applied ? marker : applied);
 }
 

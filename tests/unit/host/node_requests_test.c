@@ -7,6 +7,7 @@
 // cmocka wants the four headers above before its own.
 #include <cmocka.h>
 
+#include "host/node/host.h"
 #include "support/nodes.h"
 
 #include <string.h>
@@ -69,6 +70,34 @@ static void test_a_leader_that_is_asked_while_it_saves_takes_another_one(void **
         nodes_run(&nodes, 100);
     assert_int_equal(fl_node_ask_snapshot(nodes.hosts[n].node), FL_OK);
     nodes_run(&nodes, NODES_SECOND);
+    expect_taken(&nodes, 2);
+    nodes_end(&nodes);
+}
+
+static void ask_again(void *machine, struct fl_request *request, int outcome)
+{
+    (void)machine;
+    assert_int_equal(outcome, FL_OK);
+    assert_int_equal(fl_node_ask_snapshot(request->owner), FL_OK);
+}
+
+/* The read is answered as soon as the marker is applied, before the first request is withdrawn. */
+static void test_a_request_right_after_a_marker_gets_another_snapshot(void **state)
+{
+    struct nodes nodes;
+    (void)state;
+    begin(&nodes, 5);
+    const uint32_t leader = nodes_await_leader(&nodes), n = (leader + 1) % 3;
+    struct fl_request read = {.owner = nodes.hosts[n].node};
+    nodes.hosts[n].node->machine.answer = ask_again;
+    nodes_link(&nodes, leader, n, false);
+    assert_int_equal(fl_node_ask_snapshot(nodes.hosts[n].node), FL_OK);
+    while (nodes_status(&nodes, leader).snapshots_taken == 0)
+        nodes_run(&nodes, 100);
+    assert_int_equal(fl_node_read(nodes.hosts[n].node, &read), FL_OK);
+    nodes_run(&nodes, 5000);
+    nodes_link(&nodes, leader, n, true);
+    nodes_run(&nodes, 2 * NODES_SECOND);
     expect_taken(&nodes, 2);
     nodes_end(&nodes);
 }
@@ -153,6 +182,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_follower_has_all_take_one_snapshot),
         cmocka_unit_test(test_a_leader_that_is_asked_while_it_saves_takes_another_one),
+        cmocka_unit_test(test_a_request_right_after_a_marker_gets_another_snapshot),
         cmocka_unit_test(test_a_wish_reaches_the_next_leader),
         cmocka_unit_test(test_nobody_hands_over_to_who_takes_no_clients),
         cmocka_unit_test(test_who_listens_hears_at_once_what_is_committed),
