@@ -7,7 +7,8 @@
 
 void fl__nodes_init(struct fl__nodes *nodes, struct fl__survey *survey, const struct fl__asker *asker)
 {
-    *nodes = (struct fl__nodes){.survey = survey, .asker = asker, .led_at = fl__now()};
+    *nodes = (struct fl__nodes){
+        .survey = survey, .asker = asker, .led_at = fl__asker_until(asker) - asker->timeout};
     for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
         if (!view->answers)
             continue;

@@ -36,7 +36,6 @@ bool fl__backup_record(struct fl__nodes *nodes, const struct fl_backup *backup)
 {
     char cluster[33];
     fl__cluster_id_text(backup->cluster_id, cluster);
-    nodes->led_at = fl__now(); /* The download may have taken long. */
     if (strcmp(cluster, nodes->survey->cluster_id) == 0)
         return send_value(nodes, "SAVED", backup->wall_us / 1000000,
                           "the backup is good, but the cluster has not recorded it");

@@ -251,6 +251,7 @@ static int save(struct saving *saving)
     say_doubts(saving);
     const bool is_good = saving->has_leader && !saving->place.is_unchanged &&
                          saving->place.objection == NULL && !saving->is_disputed && !saving->has_rival;
+    saving->nodes.led_at = fl__now(); /* The download may have taken long. */
     if (is_good && !is_for_stdout(saving) && !fl__settings_flag(saving->settings, "no-record") &&
         fl__backup_may_record(&saving->nodes))
         saving->is_recorded = fl__backup_record(&saving->nodes, &saving->facts.head);
@@ -378,7 +379,7 @@ static int run_backup_save(const struct fl__command_line *call)
     if (names_stdout(call) && isatty(STDOUT_FILENO))
         return fl__say_usage("a backup is binary, and is not written to a terminal",
                              "name a file, or pipe it somewhere: fairlead backup save - | ...");
-    return fl__survey_act(call, act);
+    return fl__survey_act_in_time(call, act);
 }
 
 /* --------------------------------------------------------------------------------------------------- verb */

@@ -21,6 +21,7 @@
 
 #define PATIENCE_US 30000000u /* The fsync at the end of a large snapshot shows no progress. */
 #define SKIPPED_US 2000000u   /* A node that begins no snapshot for so long has skipped it. */
+#define EXPIRED_US 11000000u  /* A node before 0.5.0 may ignore requests until its last one has expired. */
 #define REQUESTS_MAX 4
 
 enum state { ABSENT, OPEN, DONE, FAILED, STATE_COUNT };
@@ -119,7 +120,8 @@ static int await(struct waiting *waiting)
         if ((counts[OPEN] == 0 && counts[DONE] + counts[FAILED] > 0) ||
             (idle > PATIENCE_US && idle > timeout))
             break;
-        const bool is_skipped = !waiting->is_at_work && idle > SKIPPED_US;
+        const bool is_skipped =
+            !waiting->is_at_work && idle > (waiting->requests == 1 ? SKIPPED_US : EXPIRED_US);
         if (counts[OPEN] == 0 ||
             (waiting->requests < REQUESTS_MAX && (waiting->has_new_term || is_skipped))) {
             fl__progress_end(&progress);
@@ -209,7 +211,7 @@ static int act(struct fl__survey *survey, const struct fl__asker *asker, const s
 
 static int run_snapshot(const struct fl__command_line *call)
 {
-    return fl__survey_act(call, act);
+    return fl__survey_act_in_time(call, act);
 }
 
 static const struct fl__option snapshot_options[] = {

@@ -123,19 +123,17 @@ static int run_backup_show(const struct fl__command_line *call)
 
 static bool record(const struct fl__settings *settings, const struct fl_backup *backup)
 {
-    struct fl__asker asker;
+    struct fl__asker asker = {.timeout = 0};
+    struct fl__nodes nodes = {.count = 0};
     struct fl__survey *survey = calloc(1, sizeof *survey);
     const bool may_ask = survey != NULL && fl__asker_init(&asker, settings);
-    const bool is_reached = may_ask && fl__survey_reach(survey, &asker, settings) == FL__EXIT_OK;
-    bool is_recorded = false;
-    if (is_reached) {
-        struct fl__nodes nodes;
+    asker.deadline = fl__asker_until(&asker);
+    if (may_ask && fl__survey_reach(survey, &asker, settings) == FL__EXIT_OK)
         fl__nodes_init(&nodes, survey, &asker);
-        is_recorded = fl__backup_record(&nodes, backup);
-        fl__nodes_release(&nodes);
-    } else {
+    else
         fprintf(stderr, "warning: the backup is good, but the cluster has not recorded it\n");
-    }
+    const bool is_recorded = nodes.count > 0 && fl__backup_record(&nodes, backup);
+    fl__nodes_release(&nodes);
     if (may_ask)
         fl__asker_release(&asker);
     free(survey);
