@@ -76,6 +76,9 @@ WHEN(overview->placement.zone[0] != '\0')
     NODE(char[FL_NAME_MAX], own_zone, "zone", overview->placement.zone)
 /* "log" or "disk": the node refuses writes while it leads. */
 NODE(char[8], full, "full", full_text(node->log_room))
+/* Which disks these are, as a sentence: on a leader they may be those of other members. */
+WHEN(node->log_room == FL_ENOSPC)
+    NODE(char[256], full_disks, "full_disks", full_disks)
 /* The node takes no clients, and so many are still connected. */
 NODE(bool, drained, "drained", overview->is_drained)
 NODE(uint64_t, clients_left, "clients_left", overview->clients_left)

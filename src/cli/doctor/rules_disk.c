@@ -13,14 +13,15 @@ void fl__rules_disk_full(const struct fl__exam *exam, struct fl__findings *out)
         const struct fl__view *view = &exam->survey.views[i];
         if (!view->answers || strcmp(view->full, "disk") != 0)
             continue;
-        struct fl__finding *finding = fl__finding_add(out, FL__PROBLEM, FL__CODE_DISK_FULL,
-                                                      "the disk of %s is full", fl__view_name(view));
+        const bool leads = i == exam->survey.leader, is_told = leads && view->full_disks[0] != '\0';
+        struct fl__finding *finding =
+            fl__finding_add(out, FL__PROBLEM, FL__CODE_DISK_FULL, is_told ? "%s" : "the disk of %s is full",
+                            is_told ? view->full_disks : fl__view_name(view));
         fl__finding_say(finding, "now", "there is no space for the next log file%s",
-                        strcmp(view->role, "leader") == 0 ? " on this node, or on a majority of the nodes"
-                                                          : "");
-        fl__finding_say(finding, "then", "writes are refused while this node leads. Reads work");
+                        leads && !is_told ? " on this node, or on a majority of the nodes" : "");
+        fl__finding_say(finding, "then", "writes through %s are refused. Reads work", fl__view_name(view));
         fl__finding_say(finding, "do",
-                        "free space on the disk of its data directory. The node notices automatically");
+                        "free space on the disk of the data directory. The node notices automatically");
         fl__finding_say(finding, "", "delete nothing in that directory");
     }
 }

@@ -543,7 +543,8 @@ static bool begin(struct fl__import *import)
     import->interrupts = open_interrupts();
     import->began_at = fl__now();
     if (import->interrupts < 0 || !fl__value_new_cluster_id(import->to.run)) {
-        fl__say_error(FL__CODE_SYSTEM, "the system has no file descriptor, or no random number");
+        fl__say_error(FL__CODE_SYSTEM, "the system provides no %s",
+                      import->interrupts < 0 ? "file descriptor" : "random numbers");
         return false;
     }
     return true;

@@ -48,8 +48,8 @@ static bool read_user(struct fl__import *import, const struct fl__settings *sett
     const bool is_name = url->has_one_word && file != NULL;
     const char *user = is_name ? url->password : url->user, *password = is_name ? "" : url->password;
     if ((user[0] != '\0' && option_user != NULL) || (password[0] != '\0' && file != NULL)) {
-        fl__say_error(FL__CODE_CONTRADICTION,
-                      "the URL and an option both give the source's user or password");
+        fl__say_error(FL__CODE_CONTRADICTION, "the URL and an option both give the source's %s",
+                      password[0] != '\0' && file != NULL ? "password" : "user");
         fl__say_fact("do", "leave one of them out");
         return false;
     }

@@ -227,7 +227,8 @@ bool fl__source_watch_open(struct fl__source_watch *watch, struct fl__source *so
     read_state(fl__text_at(&source->talk.answer, 0), &watch->state);
     watch->check_at = fl__now() + CHECK_US;
     if (watch->state.is_loading || watch->state.is_cut_off)
-        return fail(watch, "it is loading its keys, or is a replica without its master, and may lack keys");
+        return fail(watch, watch->state.is_loading ? "it is loading its keys, and may lack some"
+                                                   : "it is a replica without its master, and may lack keys");
     if (source->is_part) {
         if (ask(watch, source, ASK_SLOTS) != FL__ANSWERED)
             return false;

@@ -29,7 +29,7 @@ static size_t unescape(const char *line, char *out)
     return line[1] == '\0' ? 1 : 2;
 }
 
-/* Reads up to the closing quote; NULL if there is none, or no blank behind it. */
+/* Reads up to the closing quote; NULL if there is none. */
 static const char *take_quoted(const char *line, char **out)
 {
     char quote = *line++;
@@ -43,8 +43,7 @@ static const char *take_quoted(const char *line, char **out)
         else
             *(*out)++ = *line++;
     }
-    line++;
-    return *line == '\0' || isspace((unsigned char)*line) ? line : NULL;
+    return line + 1;
 }
 
 static const char *take_word(const char *line, char **out)
@@ -72,7 +71,9 @@ const char *fl__typed_split(struct fl__typed *words, const char *line)
         char *start = out;
         line = take_word(line, &out);
         if (line == NULL)
-            return "a quote is not closed, or no space follows it";
+            return "a quote is not closed";
+        if (*line != '\0' && !isspace((unsigned char)*line))
+            return "no space follows a closing quote";
         words->list[words->count++] = (struct fl__word){.text = start, .size = (size_t)(out - start)};
         *out++ = '\0';
     }

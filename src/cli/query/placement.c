@@ -44,20 +44,22 @@ char *fl__placement_preference_text(const struct fl__survey *survey, char out[FL
     return out;
 }
 
-static const char *explain_obstacle(const char *obstacle)
+static const char *explain_obstacle(const struct fl__view *view)
 {
     static const char *const texts[][2] = {
         {"down", "is down"},
-        {"no-voter", "is not a voter, or is being replaced"},
-        {"drained", "is drained or stopping"},
+        {"no-voter", "is part of a membership change"},
+        {"drained", "accepts no clients"},
         {"loading", "is loading a snapshot"},
         {"damaged", "is damaged"},
         {"disk", "is short of disk space"},
         {"behind", "lags behind"},
         {"no-quorum", "does not reach a majority"},
     };
+    if (!view->voter && strcmp(view->placement.obstacle, "no-voter") == 0)
+        return "is not a voter";
     for (size_t k = 0; k < sizeof texts / sizeof *texts; k++)
-        if (strcmp(texts[k][0], obstacle) == 0)
+        if (strcmp(texts[k][0], view->placement.obstacle) == 0)
             return texts[k][1];
     return "has not reported its health yet";
 }
@@ -67,7 +69,7 @@ static void append_candidate(char out[FL__PLACEMENT_TEXT_SIZE], const struct fl_
     const struct fl__view_placement *placement = &view->placement;
     append(out, "%s%s ", out[0] != '\0' ? "; " : "", view->name);
     if (strcmp(placement->obstacle, "none") != 0)
-        append(out, "%s", explain_obstacle(placement->obstacle));
+        append(out, "%s", explain_obstacle(view));
     else if (placement->wait_us == 0)
         append(out, "is ready to lead");
     else
@@ -76,6 +78,19 @@ static void append_candidate(char out[FL__PLACEMENT_TEXT_SIZE], const struct fl_
     if (placement->attempts > 0)
         append(out, " (%llu transfer%s to it did not last)", (unsigned long long)placement->attempts,
                placement->attempts == 1 ? "" : "s");
+}
+
+/* Why the leader starts no transfer. The causes that its status does not show last only a moment. */
+static const char *explain_hold(const struct fl__survey *survey, const struct fl__view *leader)
+{
+    if (leader->damaged || leader->vitals.unreadable != 0)
+        return "waits for its repair";
+    if (leader->full[0] != '\0')
+        return "waits for free space";
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
+        if (view->voter ? strcmp(view->kind, "voter") != 0 : view->wants_vote && view->connected)
+            return "waits for a membership change";
+    return "starts no transfer at the moment";
 }
 
 char *fl__placement_progress_text(const struct fl__survey *survey, char out[FL__PLACEMENT_TEXT_SIZE])
@@ -95,7 +110,7 @@ char *fl__placement_progress_text(const struct fl__survey *survey, char out[FL__
     if (out[0] == '\0')
         append(out, "no member matches it");
     else if (survey->placement.is_held)
-        append(out, "; the leader waits for a membership change, a transfer, a repair or free space");
+        append(out, "; the leader %s", explain_hold(survey, &survey->views[survey->leader]));
     return out;
 }
 

@@ -184,8 +184,10 @@ void fl__certificate_explain(const struct fl__certificate_use *use, const struct
     } else if (faults & (FL__FAULT_EXPIRED | FL__FAULT_NOT_YET_VALID)) {
         explain_dates(facts, faults & FL__FAULT_EXPIRED, out);
     } else if (faults & FL__FAULT_UNUSABLE) {
-        WHAT("%s has expired, or is not valid yet", facts->usable_expiring);
-        ADVICE("renew it, or correct this machine's clock");
+        const bool has_expired = (uint64_t)time(NULL) >= facts->usable_expires_s;
+        WHAT("%s %s", facts->usable_expiring,
+             has_expired ? "has expired" : "has a chain that is not valid yet");
+        ADVICE("%s, or correct this machine's clock", has_expired ? "renew it" : "wait until it is");
     } else if (faults & FL__FAULT_NO_SERVER_AUTH) {
         WHAT("%s, so no client or member can connect to this node", facts->not_for_servers);
         ADVICE("have it issued again, with serverAuth%s", use->is_clients_own ? "" : " and clientAuth");

@@ -16,16 +16,17 @@
 
 #define ASK_US 5000000u
 
-static bool is_refused(const struct fl__view *leader, const struct fl__asker *given)
+/* FL__CAUSE_NONE: the leader does not deny the login. */
+static enum fl__cause find_denial(const struct fl__view *leader, const struct fl__asker *given)
 {
     struct fl__asker asker = *given;
     struct fl__ask ask = {.words = {"FAIRLEAD", "MEMBER", "LIST"}};
     asker.timeout = ASK_US;
     memcpy(ask.address, leader->address, sizeof ask.address);
     fl__ask_all(&asker, &ask, 1);
-    const bool refuses = fl__problem_is_denial(&ask.problem);
+    const enum fl__cause cause = fl__problem_is_denial(&ask.problem) ? ask.problem.cause : FL__CAUSE_NONE;
     fl__ask_release(&ask, 1);
-    return refuses;
+    return cause;
 }
 
 /* The --password-file of the nodes, as a word for the shell. False: they have none. */
@@ -45,14 +46,15 @@ bool fl__login_advice_for_joining(const struct fl__command_line *call, const str
                                   const struct fl__survey *survey, const struct fl__asker *asker)
 {
     char file[FL__WORD_SIZE];
-    if (survey->leader >= survey->count || !is_refused(&survey->views[survey->leader], asker))
+    const enum fl__cause cause =
+        survey->leader < survey->count ? find_denial(&survey->views[survey->leader], asker) : FL__CAUSE_NONE;
+    if (cause == FL__CAUSE_NONE)
         return false;
     const char *name = survey->views[survey->leader].name;
     const bool has_file = find_password_file(cluster, file);
     fl__say_error(FL__CODE_NODE_REFUSED, "%s refuses the login with which the other nodes join", name);
-    fl__say_fact("now",
-                 "in its data the user default has another password, or fewer permissions. %s keeps running",
-                 name);
+    fl__say_fact("now", "in its data the user default has %s. %s keeps running",
+                 cause == FL__CAUSE_NOPERM ? "fewer permissions" : "another password", name);
     fl__say_fact("do", "write that password to %s. If it is lost, write a new one there, and set it:", file);
     fl__say_fact("", "%s reset-password --dir %s/%s --password-file %s", call->program, cluster->word, name,
                  file);

@@ -123,10 +123,10 @@ static void print_login(const struct up *up)
 {
     char dir[FL__WORD_SIZE] = "";
     fl__advice_option(&up->call->settings, "dir", dir, sizeof dir);
-    printf("  note   there was no test write: the user default has another password now, or fewer "
-           "permissions.\n"
+    printf("  note   there was no test write: the user default has %s now.\n"
            "         To log in: %s cli%s --user NAME --password-file FILE\n"
            "         If the password is lost: %s reset-password%s --password-file FILE\n",
+           up->refusal.cause == FL__CAUSE_NOPERM ? "fewer permissions" : "another password",
            up->call->program, dir, up->call->program, dir);
 }
 

@@ -167,22 +167,28 @@ void fl__drain_round(struct fl_server *server)
 
 /* -------------------------------------------------------------------------------------------- the command */
 
-/* Whether clients have somewhere to go. */
-static bool is_last(const struct fl_server *server)
+/* Why clients have nowhere to go; NULL: they have. */
+static const char *why_last(const struct fl_server *server)
 {
     struct fl__places places;
+    struct fl_node_status status;
     fl__places_take(server, &places);
     for (uint32_t k = 0; k < places.count; k++)
         if (k != places.self && places.list[k].up)
-            return false;
-    return true;
+            return NULL;
+    fl_node_status(server->node, &status);
+    for (uint32_t k = 0; k < status.peer_count; k++)
+        if (!status.peers[k].self && status.peers[k].up)
+            return "no other member accepts clients: they";
+    return status.peer_count > 1 ? "no other member is connected to this node: its clients"
+                                 : "this node is the only member: its clients";
 }
 
 static void begin(struct fl_server *server, struct fl__reply *reply)
 {
-    if (is_last(server)) {
-        fl__error(reply, FL__CODE_NO_SUBSTITUTE,
-                  "no other member accepts clients: they would have nowhere to go");
+    const char *why = why_last(server);
+    if (why != NULL) {
+        fl__error(reply, FL__CODE_NO_SUBSTITUTE, "%s would have nowhere to go", why);
         return;
     }
     int result = fl_node_transfer(server->node, NULL);

@@ -129,8 +129,9 @@ static void add_members(cJSON *members, const struct fl__overview *overview)
 static void add_node(cJSON *json, const struct fl__overview *overview)
 {
     const struct fl_node_status *node = &overview->node;
-    char health[FL_NAME_MAX + 64], databases[FL__CLUSTER_VALUE_SIZE];
+    char health[FL_NAME_MAX + 64], databases[FL__CLUSTER_VALUE_SIZE], full_disks[FL__FULL_DISKS_SIZE];
     fl__overview_health(overview, health, sizeof health);
+    fl__overview_full_disks(node, full_disks);
     fl__cluster_settings_print(FL__MAXMEMORY_DATABASES, overview->spared, databases);
 #define WHEN if
 #define NODE ADD_FIELD

@@ -60,7 +60,8 @@ static void test_open_quotes_are_refused(void **state)
                                         "'a'b", "\"a\\", "\"a\\\"", "a \"b"};
     for (size_t k = 0; k < sizeof lines / sizeof lines[0]; k++) {
         struct fl__typed words;
-        assert_non_null(fl__typed_split(&words, lines[k]));
+        assert_string_equal(fl__typed_split(&words, lines[k]),
+                            k == 4 || k == 5 ? "no space follows a closing quote" : "a quote is not closed");
         fl__typed_release(&words);
     }
 }

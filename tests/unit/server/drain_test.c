@@ -231,6 +231,8 @@ static void test_another_member_that_is_drained_is_no_place_for_clients(void **s
     world->node->status.peers[2].is_drained = true;
     expect(client, "FAIRLEAD DRAIN",
            "-ERR no other member accepts clients: they would have nowhere to go [FL3026]\r\n");
+    world->node->status.peers[1].up = world->node->status.peers[2].up = false;
+    expect_part(client, "FAIRLEAD DRAIN", "-ERR no other member is connected to this node");
     assert_false(world->node->is_drained);
     world_destroy(world);
 }
