@@ -129,6 +129,7 @@ async function forgottenDrain(site) {
     told,
     () => site.expect(0, /n2 is drained/, 'status'),
     () => site.finding(4030, /n2 is drained/),
+    () => site.expect(1, /n2 is drained/, 'leader', 'move', 'n2'),
     async () => (await onTerminal(site.command(await told(), 'drain').replace('drain n2 --undo', 'doctor'))).text,
   ];
   for (const advise of sources) {

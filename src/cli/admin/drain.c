@@ -6,123 +6,97 @@
 #include "cli/common/shared_options.h"
 #include "cli/common/value.h"
 #include "cli/common/verb.h"
+#include "cli/query/member_wait.h"
 #include "cli/query/remedy.h"
-#include "cli/query/status_reply.h"
+#include "cli/query/request.h"
 #include "cli/query/survey.h"
 
 #include <string.h>
 
-#define LOOK_US 50000u /* From one look at the cluster to the next. */
-
-static void say_doctor(const struct fl__survey *survey, const char *program)
+static int say_unreachable(const struct fl__survey *survey, const struct fl__view *view)
 {
     char options[FL__REMEDY_SIZE];
-    fl__say_fact("do", "%s doctor%s", program, fl__remedy_options(survey, options));
+    fl__say_error(FL__CODE_UNREACHABLE, "%s %s", view->name,
+                  view->is_up ? "is up, but this command cannot reach it" : "does not answer");
+    fl__say_fact("now", "%s: %s", view->address, view->problem.text);
+    if (view->is_up)
+        fl__say_fact("do", "add to --node an address at which this machine reaches %s", view->name);
+    else
+        fl__say_fact("do", "fairlead doctor%s", fl__remedy_options(survey, options));
+    return FL__EXIT_UNREACHABLE;
 }
 
-/* Opens the connection of `ask`, and checks that it ends at this node: the address may be a load balancer's.
- * If it does not, ask->problem says why. */
-static bool connect_to_node(const struct fl__asker *asker, const struct fl__view *node, struct fl__ask *ask)
+/* Even the address that the node announces may be a load balancer's, so its id is always checked. */
+static int request_drain(struct fl__survey *survey, const struct fl__asker *asker,
+                         const struct fl__view *node, bool ends)
 {
-    *ask = (struct fl__ask){.words = {"FAIRLEAD", "STATUS"}, .keep = true};
-    snprintf(ask->address, sizeof ask->address, "%s", node->address);
-    fl__ask_all(asker, ask, 1);
-    if (ask->problem.cause != FL__CAUSE_NONE)
-        return false;
+    char options[FL__REMEDY_SIZE];
+    struct fl__ask model = {.words = {"FAIRLEAD", "DRAIN", ends ? "UNDO" : NULL}}, ask;
     char name[FL_NAME_MAX];
-    fl__status_reply_name(fl__ask_text(ask), name);
-    if (strcmp(name, node->name) == 0)
-        return true;
-    fl__problem_set(&ask->problem, FL__CAUSE_OTHER_NODE,
-                    "%s answers at %s now; give --node the node's own address, not a load balancer's",
-                    name[0] != '\0' ? name : "another server", node->address);
-    return false;
-}
-
-static bool ask_node(const struct fl__asker *asker, const struct fl__view *node, bool ends)
-{
-    struct fl__ask ask;
-    if (connect_to_node(asker, node, &ask)) {
-        ask.words[1] = "DRAIN";
-        ask.words[2] = ends ? "UNDO" : NULL;
+    memcpy(name, node->name, sizeof name);
+    memcpy(model.address, node->address, sizeof model.address);
+    memcpy(model.node_id, node->id, sizeof model.node_id);
+    for (bool goes_on = true; goes_on;) {
+        ask = model;
         fl__ask_all(asker, &ask, 1);
+        fl__ask_release(&ask, 1);
+        goes_on = ask.problem.code == FL__REPLY_NOT_YET && fl__survey_next(survey, asker);
     }
-    bool is_taken = ask.answered && ask.problem.cause == FL__CAUSE_NONE;
-    if (!is_taken) {
-        fl__say_error(FL__CODE_NODE_REFUSED, "%s %s", node->name,
-                      ends ? "does not accept clients again" : "cannot be drained");
-        fl__say_fact("now", "%s", ask.problem.text);
-    }
-    fl__ask_release(&ask, 1);
-    return is_taken;
-}
-
-static bool is_done(const struct fl__survey *survey, unsigned node)
-{
-    const struct fl__view *view = &survey->views[node];
-    return view->answers && view->drained && view->clients_left == 0 && survey->leader != node &&
-           survey->leader < survey->count;
-}
-
-static unsigned place_of(const struct fl__survey *survey, const char *name)
-{
-    unsigned k = 0;
-    while (k < survey->count && strcmp(survey->views[k].name, name) != 0)
-        k++;
-    return k;
-}
-
-static int await(struct fl__survey *survey, const struct fl__asker *asker, const char *name,
-                 const char *program)
-{
-    char options[FL__REMEDY_SIZE];
-    fl__remedy_options(survey, options);
-    fl_time_us until = fl__now() + asker->timeout;
-    unsigned node = place_of(survey, name);
-    while (!(node < survey->count && is_done(survey, node)) && fl__now() < until) {
-        fl__pause(LOOK_US);
-        (void)fl__survey_again(survey, asker);
-        node = place_of(survey, name);
-    }
-    if (node < survey->count && is_done(survey, node)) {
-        printf("%s is drained, and has no clients; %s leads\n", name, survey->views[survey->leader].name);
-        printf("  to undo that, restart the node, or use %s drain %s --undo%s\n", program, name, options);
+    if (ask.problem.cause == FL__CAUSE_NONE)
         return FL__EXIT_OK;
-    }
-    fl__say_error(FL__CODE_NODE_REFUSED, "%s accepts no new clients, but is not drained yet", name);
-    if (node < survey->count && survey->leader == node)
-        fl__say_fact("now", "it still leads: no other node has taken over");
-    else if (node < survey->count)
-        fl__say_fact("now", "%llu clients are still connected to it",
-                     (unsigned long long)survey->views[node].clients_left);
-    fl__say_fact("do", "wait for it again: %s drain %s%s", program, name, options);
-    return FL__EXIT_REFUSED;
+    const bool is_unknown = fl__request_is_unknown(&ask);
+    if (is_unknown)
+        fl__say_error(FL__CODE_UNKNOWN, "it is not known whether %s is drained", name);
+    else
+        fl__say_error(FL__CODE_NODE_REFUSED, "%s %s", name,
+                      ends ? "does not accept clients again" : "cannot be drained");
+    fl__say_fact("now", "%s", ask.problem.text);
+    fl__say_fact("do", "fairlead doctor%s", fl__remedy_options(survey, options));
+    return is_unknown ? FL__EXIT_UNKNOWN : FL__EXIT_REFUSED;
+}
+
+/* What the drain still waits for; NULL: it is complete. */
+static const char *find_obstacle(const struct fl__survey *survey, const struct fl__view *view)
+{
+    if (view == NULL || !view->answers || !view->drained)
+        return "it has not reported the drain yet";
+    if (fl__survey_leader_seen(survey) == view)
+        return "it still leads: no other node has taken over";
+    if (view->clients_left > 0)
+        return "clients are still connected to it";
+    return fl__survey_leader_seen(survey) == NULL ? "no leader is known" : NULL;
 }
 
 static int drain(struct fl__survey *survey, const struct fl__asker *asker,
                  const struct fl__command_line *call)
 {
-    char name[FL_NAME_MAX];
-    bool ends = fl__settings_flag(&call->settings, "undo");
-    unsigned node = fl__survey_find(survey, call->arguments[0]);
+    char name[FL_NAME_MAX], options[FL__REMEDY_SIZE];
+    const bool ends = fl__settings_flag(&call->settings, "undo");
+    const unsigned node = fl__survey_find(survey, call->arguments[0]);
     if (node == survey->count)
         return FL__EXIT_USAGE;
     const struct fl__view *view = &survey->views[node];
     memcpy(name, view->name, sizeof name);
-    if (!view->answers) {
-        fl__say_error(FL__CODE_UNREACHABLE, "%s does not answer", name);
-        fl__say_fact("now", "%s: %s", view->address, view->problem.text);
-        say_doctor(survey, call->program);
-        return FL__EXIT_UNREACHABLE;
+    const int code = view->answers ? request_drain(survey, asker, view, ends) : say_unreachable(survey, view);
+    if (code == FL__EXIT_OK && ends)
+        printf("%s accepts clients\n", name);
+    if (code != FL__EXIT_OK || ends)
+        return code;
+    const char *obstacle;
+    while ((obstacle = find_obstacle(survey, fl__member_find(survey, name))) != NULL &&
+           fl__survey_next(survey, asker))
+        continue;
+    fl__remedy_options(survey, options);
+    if (obstacle == NULL) {
+        printf("%s is drained, and has no clients; %s leads\n", name, fl__survey_leader_seen(survey)->name);
+        printf("  to undo that, restart the node, or use %s drain %s --undo%s\n", call->program, name,
+               options);
+        return FL__EXIT_OK;
     }
-    if (!ask_node(asker, view, ends)) {
-        say_doctor(survey, call->program);
-        return FL__EXIT_REFUSED;
-    }
-    if (!ends)
-        return await(survey, asker, name, call->program);
-    printf("%s accepts clients\n", name);
-    return FL__EXIT_OK;
+    fl__say_error(FL__CODE_NODE_REFUSED, "%s accepts no new clients, but is not drained yet", name);
+    fl__say_fact("now", "%s", obstacle);
+    fl__say_fact("do", "wait for it again: %s drain %s%s", call->program, name, options);
+    return FL__EXIT_REFUSED;
 }
 
 static int run_drain(const struct fl__command_line *call)
@@ -153,6 +127,5 @@ const struct fl__verb fl__verb_drain = {
         "get their pending replies, and are then disconnected within a few seconds. They find another node "
         "as they do after a crash. The node stays a member of the cluster, and keeps replicating the log.\n\n"
         "To end the drain, use --undo, or restart the node.\n\n"
-        "Exit: 0 done, 1 no other node accepts clients, or the drain timed out, 4 the node does not "
-        "answer.",
+        "Exit: 0 done, 1 refused or timed out, 4 the node does not answer, 6 the outcome is unknown.",
 };

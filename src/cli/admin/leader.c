@@ -10,123 +10,146 @@
 #include "cli/common/shared_options.h"
 #include "cli/common/value.h"
 #include "cli/common/verb.h"
+#include "cli/query/member_wait.h"
 #include "cli/query/remedy.h"
 #include "cli/query/request.h"
 #include "cli/query/survey.h"
 
 #include <string.h>
 
-#define LOOK_US 20000u /* From one look at the cluster to the next. */
-
-static const struct fl__view *leader_of(const struct fl__survey *survey)
+/* A follower reports the leader's term as its own. */
+static uint64_t term_of(const struct fl__survey *survey, const struct fl__view *leader)
 {
-    return survey->leader < survey->count ? &survey->views[survey->leader] : NULL;
+    uint64_t term = 0;
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
+        if (strcmp(view->leader, leader->name) == 0 && view->term > term)
+            term = view->term;
+    return leader->answers ? leader->term : term;
 }
 
-/* `leader` is NULL if no node leads: the text form then prints nothing. */
-static int print_leader(const struct fl__view *leader, const struct fl__command_line *call)
+/* Prints the leader, or says why there is none. */
+static int print_leader(const struct fl__survey *survey, const struct fl__command_line *call)
 {
+    const struct fl__view *leader = fl__survey_leader_seen(survey);
+    const int code = leader != NULL ? FL__EXIT_OK : fl__survey_say_no_leader(survey);
+    const uint64_t term = leader != NULL ? term_of(survey, leader) : 0;
     if (!fl__json_is_wanted(&call->settings)) {
         if (leader != NULL)
-            printf("%s  %s  leads term %llu\n", leader->name, leader->address,
-                   (unsigned long long)leader->term);
-        return FL__EXIT_OK;
+            printf("%s  %s  leads term %llu\n", leader->name, leader->address, (unsigned long long)term);
+        return code;
     }
     cJSON *json = cJSON_CreateObject();
     fl__json_add_text(json, "name", leader != NULL ? leader->name : "");
     fl__json_add_text(json, "listen", leader != NULL ? leader->address : "");
     fl__json_add_text(json, "peer", leader != NULL ? leader->peer : "");
-    fl__json_add_number(json, "term", leader != NULL, leader != NULL ? leader->term : 0);
-    return fl__json_print(json, FL__EXIT_OK);
+    fl__json_add_number(json, "term", leader != NULL, term);
+    return fl__json_print(json, code);
 }
 
-static void advise(const struct fl__survey *survey, const char *program, const char *reason, const char *verb)
+static int show(struct fl__survey *survey, const struct fl__asker *asker, const struct fl__command_line *call)
+{
+    if (fl__survey_leader_seen(survey) == NULL)
+        (void)fl__survey_await_leader(survey, asker);
+    return print_leader(survey, call);
+}
+
+struct move {
+    char from[FL_NAME_MAX], to[FL_NAME_MAX]; /* An empty `to` stands for any member but `from`. */
+    struct fl__problem refusal;              /* Of the last request. */
+    uint64_t term;        /* Of the last leader that may have begun a transfer; 0: none has. */
+    fl_time_us lapses_at; /* By then that leader has given up. */
+};
+
+static bool has_moved(const struct fl__survey *survey, const struct move *move)
+{
+    const struct fl__view *leader = fl__survey_leader_seen(survey);
+    return leader != NULL && (move->to[0] != '\0' ? strcmp(leader->name, move->to) == 0
+                                                  : strcmp(leader->name, move->from) != 0);
+}
+
+/* False: the leader refuses, and will do so again. */
+static bool request_transfer(const struct fl__asker *asker, const struct fl__view *leader, struct move *move)
+{
+    struct fl__ask ask = {.words = {"FAIRLEAD", "TRANSFER", move->to[0] != '\0' ? move->to : NULL}};
+    const bool has_begun = fl__request(asker, leader, &ask) || fl__request_is_unknown(&ask);
+    const bool goes_on = has_begun || fl__request_may_pass(&ask);
+    move->refusal = ask.problem;
+    move->term = has_begun ? leader->term : 0;
+    move->lapses_at = fl__now() + 2 * leader->vitals.election_timeout_us;
+    fl__ask_release(&ask, 1);
+    return goes_on;
+}
+
+/* Each leader begins at most one transfer, because writes wait meanwhile. Afterwards move->term is 0, unless a
+ * transfer may still be under way. */
+static void transfer(struct fl__survey *survey, const struct fl__asker *asker, struct move *move)
+{
+    fl_time_us surveyed_at = 0;
+    do {
+        const struct fl__view *leader = fl__survey_leader(survey);
+        if (has_moved(survey, move) ||
+            (leader != NULL && leader->term != move->term && !request_transfer(asker, leader, move)))
+            return;
+        if (leader != NULL && move->term != 0 && surveyed_at > move->lapses_at) {
+            move->term = 0;
+            fl__problem_set(&move->refusal, FL__CAUSE_SILENT, "no other node has won an election in time");
+            return;
+        }
+        surveyed_at = fl__now();
+    } while (fl__survey_next(survey, asker));
+}
+
+/* `to` is NULL if no member was named. */
+static int say_not_moved(const struct fl__survey *survey, const struct move *move, const struct fl__view *to)
 {
     char options[FL__REMEDY_SIZE];
-    fl__say_fact("do", "%s%s %s%s", reason, program, verb, fl__remedy_options(survey, options));
-}
-
-static int say_no_leader(const struct fl__survey *survey, const struct fl__command_line *call)
-{
-    (void)print_leader(NULL, call);
-    fl__say_error(FL__CODE_NO_LEADER, "the cluster has no leader");
-    fl__say_fact("now", "%s", survey->verdict);
-    advise(survey, call->program, "", "doctor");
-    return FL__EXIT_NO_QUORUM;
-}
-
-/* Asks the leader to hand over. */
-static bool ask_to_move(const struct fl__asker *asker, const struct fl__view *leader, const char *name)
-{
-    struct fl__ask ask = {.words = {"FAIRLEAD", "TRANSFER", name}};
-    bool is_taken = fl__request(asker, leader, &ask);
-    if (!is_taken) {
-        fl__say_error(FL__CODE_NODE_REFUSED, "%s cannot transfer its leadership", leader->name);
-        fl__say_fact("now", "%s", ask.problem.text);
+    const struct fl__view *leader = fl__survey_leader(survey);
+    fl__remedy_options(survey, options);
+    if (move->term != 0) {
+        fl__say_error(FL__CODE_UNKNOWN, "it is not known whether the leadership has moved");
+        fl__say_fact("do", "see who leads: fairlead leader%s", options);
+        return FL__EXIT_UNKNOWN;
     }
-    fl__ask_release(&ask, 1);
-    return is_taken;
-}
-
-/* Until a node leads a later term, or the time is over. */
-static bool await_next(struct fl__survey *survey, const struct fl__asker *asker, uint64_t term)
-{
-    fl_time_us until = fl__now() + asker->timeout;
-    while (fl__now() < until) {
-        bool is_known = fl__survey_again(survey, asker) && leader_of(survey) != NULL;
-        if (is_known && leader_of(survey)->term > term)
-            return true;
-        fl__pause(LOOK_US);
+    if (leader == NULL)
+        return fl__survey_say_no_leader(survey);
+    fl__say_error(FL__CODE_NODE_REFUSED, "%s cannot transfer its leadership", leader->name);
+    if (to != NULL && to->voter && fl__remedy_is_drained(survey, to)) {
+        fl__say_fact("now", "%s %s", to->name,
+                     to->answers ? "is drained" : "accepts no clients, as after a drain");
+        fl__say_fact("do", "first: fairlead drain %s --undo%s", to->name, options);
+        return FL__EXIT_REFUSED;
     }
-    return false;
+    fl__say_fact("now", "%s", survey->voters < 2 ? "it is the only voter" : move->refusal.text);
+    fl__say_fact("do", survey->voters < 2 ? "add nodes first: fairlead help member add" : "fairlead doctor%s",
+                 options);
+    return FL__EXIT_REFUSED;
 }
 
-/* On stderr, so that the output stays one line. */
-static void note_return(const struct fl__survey *survey, const char *program)
+static int run_move(struct fl__survey *survey, const struct fl__asker *asker,
+                    const struct fl__command_line *call)
 {
     char text[FL__PLACEMENT_TEXT_SIZE], options[FL__REMEDY_SIZE];
-    if (!fl__placement_has_preference(survey) || leader_of(survey)->placement.is_preferred)
-        return;
-    fprintf(stderr, "note: the leadership will return to %s; to prevent that: %s leader prefer --clear%s\n",
-            fl__placement_preference_text(survey, text), program, fl__remedy_options(survey, options));
-}
-
-static int move(struct fl__survey *survey, const struct fl__asker *asker, const struct fl__command_line *call)
-{
-    const struct fl__view *leader = leader_of(survey);
-    const char *name = call->argument_count > 1 ? call->arguments[1] : NULL;
-    uint64_t term = leader->term;
-    if (name != NULL) {
-        unsigned to = fl__survey_find(survey, name);
-        if (to == survey->count)
-            return FL__EXIT_USAGE;
-        name = survey->views[to].name;
-        if (to == survey->leader)
-            return print_leader(leader, call);
+    struct move move = {.term = 0};
+    const bool is_named = call->argument_count > 1;
+    const unsigned to = is_named ? fl__survey_find(survey, call->arguments[1]) : 0;
+    if (to == survey->count)
+        return FL__EXIT_USAGE;
+    if (is_named)
+        memcpy(move.to, survey->views[to].name, sizeof move.to);
+    const struct fl__view *leader = fl__survey_await_leader(survey, asker);
+    if (leader != NULL) {
+        memcpy(move.from, leader->name, sizeof move.from);
+        transfer(survey, asker, &move);
+    } else if (fl__survey_leader_seen(survey) == NULL) {
+        return print_leader(survey, call);
     }
-    if (survey->voters < 2) {
-        fl__say_error(FL__CODE_NODE_REFUSED, "%s is the only voter, so no other node can lead", leader->name);
-        fl__say_fact("do", "add nodes first: %s help member add", call->program);
-        return FL__EXIT_REFUSED;
-    }
-    if (!ask_to_move(asker, leader, name)) {
-        advise(survey, call->program, "", "doctor");
-        return FL__EXIT_REFUSED;
-    }
-    if (!await_next(survey, asker, term)) {
-        fl__say_error(FL__CODE_NODE_REFUSED, "no other node has taken over the leadership in time");
-        advise(survey, call->program, "see why: ", "events");
-        return FL__EXIT_REFUSED;
-    }
-    note_return(survey, call->program);
-    return print_leader(leader_of(survey), call);
-}
-
-static int act(struct fl__survey *survey, const struct fl__asker *asker, const struct fl__command_line *call)
-{
-    if (leader_of(survey) == NULL)
-        return say_no_leader(survey, call);
-    return call->argument_count > 0 ? move(survey, asker, call) : print_leader(leader_of(survey), call);
+    if (!has_moved(survey, &move) || (leader == NULL && !is_named))
+        return say_not_moved(survey, &move, is_named ? fl__member_find(survey, move.to) : NULL);
+    if (fl__placement_has_preference(survey) && !fl__survey_leader_seen(survey)->placement.is_preferred)
+        fprintf(
+            stderr, "note: the leadership will return to %s; to prevent that: %s leader prefer --clear%s\n",
+            fl__placement_preference_text(survey, text), call->program, fl__remedy_options(survey, options));
+    return print_leader(survey, call);
 }
 
 static int run_leader(const struct fl__command_line *call)
@@ -142,7 +165,7 @@ static int run_leader(const struct fl__command_line *call)
         return FL__EXIT_USAGE;
     }
     if (call->argument_count == 0 || moves)
-        return fl__survey_act_in_time(call, act);
+        return fl__survey_act_in_time(call, moves ? run_move : show);
     fl__advice_cluster(&call->settings, options, sizeof options);
     fl__say_error(FL__CODE_USAGE, "`fairlead leader` does not know \"%s\"", call->arguments[0]);
     fl__say_fact("do", "%s leader move %s%s", call->program,
@@ -183,5 +206,5 @@ const struct fl__verb fl__verb_leader = {
         "`prefer` alone shows the preference, and `prefer --clear` removes it. The leadership returns to a "
         "preferred voter that has been healthy for ten election time-outs, also after `move` to another node. "
         "This wait doubles with each transfer that fails or does not last.\n\n"
-        "Exit: 0 done, 1 refused or failed, 3 there is no leader, 4 no node answers, 6 the outcome is unknown.",
+        "Exit: 0 done, 1 refused or failed, 3 there is no leader, 4 the leader cannot be reached, 6 the outcome is unknown.",
 };

@@ -17,14 +17,13 @@
 #include <string.h>
 
 #define NAMES_SIZE ((size_t)FL_MEMBERS_MAX * FL_NAME_MAX)
-#define LOOK_US 20000u
 #define REPORT_US 500000u /* The preferred members get so long to report their health. */
 
 static int show_as_json(const struct fl__survey *survey)
 {
     cJSON *json = cJSON_CreateObject();
     fl__json_add_text(json, "leader",
-                      survey->leader < survey->count ? survey->views[survey->leader].name : "");
+                      fl__survey_leader_seen(survey) != NULL ? fl__survey_leader_seen(survey)->name : "");
     fl__placement_add_preference(json, survey);
     cJSON *candidates = cJSON_AddArrayToObject(json, "candidates");
     for (unsigned i = 0; candidates != NULL && i < survey->count; i++) {
@@ -45,7 +44,8 @@ static int show_as_json(const struct fl__survey *survey)
 static int show(struct fl__survey *survey, const struct fl__asker *asker, const struct fl__command_line *call)
 {
     char text[FL__PLACEMENT_TEXT_SIZE];
-    (void)asker;
+    if (fl__survey_leader_seen(survey) == NULL)
+        (void)fl__survey_await_leader(survey, asker);
     if (fl__json_is_wanted(&call->settings))
         return show_as_json(survey);
     printf("preferred leader: %s\n", fl__placement_preference_text(survey, text));
@@ -77,26 +77,27 @@ static void say_voters(const struct fl__survey *survey)
     }
 }
 
-static int say_failure(const struct fl__survey *survey, const struct fl__command_line *call,
-                       const struct fl__ask *ask)
+static int say_failure(const struct fl__survey *survey, const struct fl__problem *problem, bool is_unknown)
 {
     char options[FL__REMEDY_SIZE];
     fl__remedy_options(survey, options);
-    if ((ask->is_sent && !ask->answered) || ask->problem.cause == FL__CAUSE_OUTCOME_UNKNOWN) {
+    if (is_unknown) {
         fl__say_error(FL__CODE_UNKNOWN, "it is unknown whether the preference has changed");
-        fl__say_fact("now", "%s", ask->problem.text);
-        fl__say_fact("do", "repeat the command, or look: %s leader prefer%s", call->program, options);
+        fl__say_fact("now", "%s", problem->text);
+        fl__say_fact("do", "repeat the command, or look: fairlead leader prefer%s", options);
         return FL__EXIT_UNKNOWN;
     }
+    if (fl__survey_leader(survey) == NULL)
+        return fl__survey_say_no_leader(survey);
     fl__say_error(FL__CODE_NODE_REFUSED, "the preference was not changed");
-    if (ask->problem.cause == FL__CAUSE_UNKNOWN_SUBCOMMAND) {
+    if (problem->cause == FL__CAUSE_UNKNOWN_SUBCOMMAND) {
         fl__say_fact("now", "the leader runs version %s, which has no preferred leader",
                      survey->views[survey->leader].version);
-        fl__say_fact("do", "upgrade all nodes first: %s upgrade check%s", call->program, options);
+        fl__say_fact("do", "upgrade all nodes first: fairlead upgrade check%s", options);
         return FL__EXIT_REFUSED;
     }
-    fl__say_fact("now", "%s", ask->problem.text);
-    if (strstr(ask->problem.text, "voter") != NULL) {
+    fl__say_fact("now", "%s", problem->text);
+    if (problem->code == FL__REPLY_NOT_VOTER) {
         say_voters(survey);
         fl__say_fact("do", "name some of these voters, or one of their zones with --zone");
     }
@@ -113,37 +114,34 @@ static bool awaits_report(const struct fl__survey *survey)
     return false;
 }
 
+/* The request is repeated also after an unknown outcome: a second one has the same effect. */
 static int change(struct fl__survey *survey, const struct fl__asker *asker,
                   const struct fl__command_line *call)
 {
-    char names[NAMES_SIZE], options[FL__REMEDY_SIZE];
+    char names[NAMES_SIZE];
     const char *zone = fl__settings_text(&call->settings, "zone");
-    if (survey->leader >= survey->count) {
-        fl__say_error(FL__CODE_NO_LEADER, "the preference was not changed: the cluster has no leader");
-        fl__say_fact("now", "%s", survey->verdict);
-        fl__say_fact("do", "%s doctor%s", call->program, fl__remedy_options(survey, options));
-        return FL__EXIT_NO_QUORUM;
+    const char *value = zone != NULL ? zone : join_names(call, names) && names[0] != '\0' ? names : NULL;
+    const char *kind = zone != NULL ? "ZONE" : value != NULL ? "MEMBERS" : "NONE";
+    struct fl__problem problem = {.cause = FL__CAUSE_NONE};
+    bool is_done = false, is_unknown = false, goes_on = true;
+    while (goes_on && fl__survey_await_leader(survey, asker) != NULL) {
+        struct fl__ask ask = {.words = {"FAIRLEAD", "PREFER", kind, value}};
+        is_done = fl__request(asker, fl__survey_leader(survey), &ask);
+        is_unknown |= fl__request_is_unknown(&ask);
+        goes_on = !is_done && fl__request_may_pass(&ask) && fl__survey_next(survey, asker);
+        problem = ask.problem;
+        fl__ask_release(&ask, 1);
     }
-    (void)join_names(call, names);
-    struct fl__ask ask = {.words = {"FAIRLEAD", "PREFER", "NONE"}};
-    if (zone != NULL || call->argument_count > 1) {
-        ask.words[2] = zone != NULL ? "ZONE" : "MEMBERS";
-        ask.words[3] = zone != NULL ? zone : names;
-    }
-    const struct fl__view *leader = &survey->views[survey->leader];
-    const int code = fl__request(asker, leader, &ask) ? FL__EXIT_OK : say_failure(survey, call, &ask);
-    fl__ask_release(&ask, 1);
-    if (code != FL__EXIT_OK)
-        return code;
+    if (!is_done)
+        return say_failure(survey, &problem, is_unknown);
     const fl_time_us until = fl__now() + REPORT_US;
-    while (fl__survey_again(survey, asker)) {
-        if (!awaits_report(survey) || fl__now() >= until)
-            return show(survey, asker, call);
-        fl__pause(LOOK_US);
+    if (!fl__survey_again(survey, asker)) {
+        fprintf(stderr, "note: the preference was changed; no node has reported its effect in time\n");
+        return FL__EXIT_OK;
     }
-    fl__survey_say_unreachable(survey);
-    fl__say_fact("now", "the preference was changed before that");
-    return FL__EXIT_UNREACHABLE;
+    while (awaits_report(survey) && fl__now() < until && fl__survey_next(survey, asker))
+        continue;
+    return show(survey, asker, call);
 }
 
 int fl__leader_prefer_run(const struct fl__command_line *call)

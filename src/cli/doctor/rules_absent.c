@@ -483,7 +483,8 @@ void fl__absence_drained(const struct fl__exam *exam, struct fl__findings *out)
         if (!fl__remedy_is_drained(&exam->survey, view))
             continue;
         struct fl__finding *finding =
-            fl__finding_add(out, FL__WARNING, FL__CODE_LEFT_DRAINED, "%s is drained", view->name);
+            fl__finding_add(out, FL__WARNING, FL__CODE_LEFT_DRAINED, "%s %s", view->name,
+                            view->answers ? "is drained" : "accepts no clients, as after a drain");
         fl__finding_say(finding, "now", "it votes, but refuses clients and does not lead");
         fl__finding_say(finding, "do", "when the maintenance is finished: %s drain %s --undo%s",
                         exam->program, view->name, exam->options);

@@ -221,7 +221,8 @@ static bool is_up(const struct fl__survey *survey, const struct fl__view *report
     if (view->ready && view->term == reporter->term && (view->connected || !is_by_leader))
         return true;
     /* A node that has another fault is counted under that one. */
-    return view->damaged || !view->founded || view->last == 0 || fl__refusal_excludes(survey, view) || fl__survey_is_gone(survey, view);
+    return view->damaged || !view->founded || view->last == 0 || fl__refusal_excludes(survey, view) ||
+           fl__survey_is_gone(survey, view);
 }
 
 /* The voters, by what keeps them from working. */
@@ -260,8 +261,10 @@ static void judge_serving(struct fl__survey *survey, const struct tally *tally, 
 {
     const struct fl__view *leader = &survey->views[survey->leader_seen],
                           *witness = fl__succession_find(survey);
-    char full[FL_NAME_MAX + 64] = "";
-    if (strcmp(leader->full, "disk") == 0)
+    char full[sizeof leader->full_disks + 32] = "";
+    if (leader->full_disks[0] != '\0')
+        snprintf(full, sizeof full, "%s, writes are refused; ", leader->full_disks);
+    else if (strcmp(leader->full, "disk") == 0) /* Before version 0.5.0, a leader does not say which. */
         snprintf(full, sizeof full, "the disk of %s or of a majority is full, writes are refused; ",
                  leader->name);
     else if (leader->full[0] != '\0')

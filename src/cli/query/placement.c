@@ -96,12 +96,9 @@ static const char *explain_hold(const struct fl__survey *survey, const struct fl
 char *fl__placement_progress_text(const struct fl__survey *survey, char out[FL__PLACEMENT_TEXT_SIZE])
 {
     out[0] = '\0';
-    if (survey->leader >= survey->count) {
-        append(out, "no node leads");
-        return out;
-    }
-    if (survey->views[survey->leader].placement.is_preferred) {
-        append(out, "%s leads", survey->views[survey->leader].name);
+    const struct fl__view *leader = fl__survey_leader_seen(survey);
+    if (leader == NULL || leader->placement.is_preferred || !leader->answers) {
+        append(out, "%s leads", leader != NULL ? leader->name : "no node");
         return out;
     }
     for (unsigned i = 0; i < survey->count; i++)
@@ -110,7 +107,7 @@ char *fl__placement_progress_text(const struct fl__survey *survey, char out[FL__
     if (out[0] == '\0')
         append(out, "no member matches it");
     else if (survey->placement.is_held)
-        append(out, "; the leader %s", explain_hold(survey, &survey->views[survey->leader]));
+        append(out, "; the leader %s", explain_hold(survey, leader));
     return out;
 }
 

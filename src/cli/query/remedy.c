@@ -135,6 +135,7 @@ bool fl__remedy_has_expired(const struct fl__view *view)
 
 bool fl__remedy_is_drained(const struct fl__survey *survey, const struct fl__view *view)
 {
-    return view->answers && view->drained && !fl__survey_is_gone(survey, view) &&
-           strcmp(view->kind, "leaving") != 0;
+    const bool is_drained =
+        view->answers ? view->drained : view->takes_no_clients && view->problem.cause != FL__CAUSE_TLS;
+    return is_drained && !fl__survey_is_gone(survey, view) && strcmp(view->kind, "leaving") != 0;
 }

@@ -28,7 +28,8 @@ char *fl__remedy_renew(const struct fl__survey *survey, const char *name, char o
 
 /* Whether the TLS handshake with the node failed because its certificate has expired. */
 bool fl__remedy_has_expired(const struct fl__view *view);
-/* Whether somebody drained the node. A node that leaves the cluster drains itself, which does not count. */
+/* Whether somebody drained the node. A node that leaves the cluster drains itself, which does not count.
+ * Of a node that does not answer, only the word of the others is known: that it accepts no clients. */
 bool fl__remedy_is_drained(const struct fl__survey *survey, const struct fl__view *view);
 
 #endif

@@ -19,3 +19,14 @@ bool fl__request(const struct fl__asker *asker, const struct fl__view *view, str
     fl__ask_all(asker, ask, 1);
     return ask->answered && ask->problem.cause == FL__CAUSE_NONE;
 }
+
+bool fl__request_is_unknown(const struct fl__ask *ask)
+{
+    return (ask->is_sent && !ask->answered) || ask->problem.cause == FL__CAUSE_OUTCOME_UNKNOWN;
+}
+
+bool fl__request_may_pass(const struct fl__ask *ask)
+{
+    return fl__problem_may_pass(&ask->problem) || ask->problem.code == FL__REPLY_NOT_LEADER ||
+           ask->problem.code == FL__REPLY_NOT_YET;
+}

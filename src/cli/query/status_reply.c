@@ -264,6 +264,7 @@ static void note_member(const struct member *member, struct fl__survey *survey, 
     if (leads || own->last > 0 || view->kind[0] == '\0') /* An empty node knows only its options. */
         note_vote(member, view, leads ? own->term : 0);
     note_loss(member, view, &own->vitals);
+    view->takes_no_clients |= member->drained;
     if (!leads || own->term < view->named_in) /* A deposed leader may not know it yet. */
         return;
     memcpy(view->id_listed, member->id, sizeof member->id);

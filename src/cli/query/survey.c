@@ -212,6 +212,18 @@ const struct fl__view *fl__survey_leader(const struct fl__survey *survey)
 }
 
 /* An election needs a majority. A leader that runs may be behind a load balancer, or slow to answer. */
+bool fl__survey_next(struct fl__survey *survey, const struct fl__asker *asker)
+{
+    fl__pause(PAUSE_US);
+    return fl__survey_again(survey, asker);
+}
+
+const struct fl__view *fl__survey_leader_seen(const struct fl__survey *survey)
+{
+    return survey->leader_seen < survey->count && survey->has_quorum ? &survey->views[survey->leader_seen]
+                                                                     : NULL;
+}
+
 static bool may_get_leader(const struct fl__survey *survey, unsigned round)
 {
     if (survey->stranger.is_rival || survey->is_new)

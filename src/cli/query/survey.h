@@ -63,7 +63,8 @@ struct fl__view {
     char announced[FL_ADDRESS_MAX];   /* Where it says that clients reach it. */
     uint16_t peer_port;               /* On which it listens; 0: it has not said. */
     char peer_listed[FL_ADDRESS_MAX]; /* Where another member looks for it; empty: none has said. */
-    uint64_t level_listed;            /* The highest level that it knew when another member last saw it. */
+    bool takes_no_clients; /* So a member says. It is drained, stops, or has no valid certificate. */
+    uint64_t level_listed; /* The highest level that it knew when another member last saw it. */
     enum fl_succession succession;
     char fatal_text[512]; /* What the entry `fatal` is, once fl__fatal_entry_describe() has asked. */
     struct fl__job jobs[FL_JOBS_MAX];
@@ -152,6 +153,8 @@ bool fl__survey_list(struct fl__survey *survey, const struct fl__asker *asker, c
 /* Asks the seeds and the members again. If none answers, or the deadline is too near, false, and the survey is as
  * it was. */
 bool fl__survey_again(struct fl__survey *survey, const struct fl__asker *asker);
+/* The same after a short pause, for a command that waits for a change. */
+bool fl__survey_next(struct fl__survey *survey, const struct fl__asker *asker);
 /* A survey anew, from answers to FAIRLEAD STATUS that the caller has got. False: there is none, and the
  * members are those of before, all silent. */
 bool fl__survey_hear(struct fl__survey *survey, const struct fl__ask *asks, unsigned count);
@@ -162,6 +165,8 @@ void fl__survey_judge(struct fl__survey *survey);
 const struct fl__view *fl__survey_leader(const struct fl__survey *survey);
 /* The same, but it surveys again while an election is under way, until the asker's time is over. */
 const struct fl__view *fl__survey_await_leader(struct fl__survey *survey, const struct fl__asker *asker);
+/* The leader of a quorum, also if this command does not reach it; otherwise NULL. */
+const struct fl__view *fl__survey_leader_seen(const struct fl__survey *survey);
 /* Says why there is no leader to ask, and returns the exit code for that cause. */
 int fl__survey_say_no_leader(const struct fl__survey *survey);
 

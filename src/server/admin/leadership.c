@@ -16,22 +16,24 @@ static const struct reason {
     enum fl__code code;
     const char *fact, *remedy;
 } reasons[] = {
-    [FL_INELIGIBLE_NO_MEMBER] = {FL__CODE_NOT_VOTER, "is not a member", "see fairlead member list"},
+    [FL_INELIGIBLE_NO_MEMBER] = {FL__CODE_NOT_VOTER, "is not a member", "check the name"},
     [FL_INELIGIBLE_LEARNER] = {FL__CODE_NOT_VOTER, "is a learner", "only voters can lead"},
     [FL_INELIGIBLE_LEAVING] = {FL__CODE_NOT_VOTER, "is being removed", "choose another voter"},
     [FL_INELIGIBLE_STARTING] = {FL__CODE_NOT_YET, "takes no part in the cluster yet", "try again later"},
-    [FL_INELIGIBLE_DOWN] = {FL__CODE_MEMBER_UNFIT, "is not connected to the leader", "see fairlead doctor"},
-    [FL_INELIGIBLE_SILENT] = {FL__CODE_MEMBER_UNFIT, "does not answer the leader", "see fairlead doctor"},
+    [FL_INELIGIBLE_DOWN] = {FL__CODE_MEMBER_UNFIT, "is not connected to the leader",
+                            "check its process and the network"},
+    [FL_INELIGIBLE_SILENT] = {FL__CODE_MEMBER_UNFIT, "does not answer the leader",
+                              "check its process and the network"},
     [FL_INELIGIBLE_VERSION] = {FL__CODE_MEMBER_UNFIT, "runs an older version", "upgrade it first"},
     [FL_INELIGIBLE_DRAINED] = {FL__CODE_MEMBER_DRAINED, "accepts no clients", "if it is drained, undo that"},
     [FL_INELIGIBLE_DISK_FULL] = {FL__CODE_MEMBER_UNFIT, "has a full disk", "free space on it"},
     [FL_INELIGIBLE_DISK_SLOW] = {FL__CODE_NOT_YET, "waits for its disk", "try again later"},
-    [FL_INELIGIBLE_DAMAGED] = {FL__CODE_MEMBER_UNFIT, "is damaged", "see fairlead doctor"},
+    [FL_INELIGIBLE_DAMAGED] = {FL__CODE_MEMBER_UNFIT, "is damaged", "choose another voter"},
     [FL_INELIGIBLE_LOST] = {FL__CODE_NOT_YET, "lacks entries that its disk has lost",
                             "try again when it has caught up with a leader"},
     [FL_INELIGIBLE_BEHIND] = {FL__CODE_NOT_YET, "is still catching up", "try again later"},
     [FL_INELIGIBLE_PROMISED] = {FL__CODE_NOT_YET, "has promised not to, for the lease of a leader",
-                                "to change a leader that works, use fairlead leader move"},
+                                "to replace a leader that works, send it FAIRLEAD TRANSFER"},
 };
 
 /* After a refusal. `name` is NULL for this node. */
