@@ -2,6 +2,7 @@
 #include "cli/serve/certificate_check.h"
 
 #include "cli/common/value.h"
+#include "client/client.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -184,7 +185,7 @@ void fl__certificate_explain(const struct fl__certificate_use *use, const struct
     } else if (faults & (FL__FAULT_EXPIRED | FL__FAULT_NOT_YET_VALID)) {
         explain_dates(facts, faults & FL__FAULT_EXPIRED, out);
     } else if (faults & FL__FAULT_UNUSABLE) {
-        const bool has_expired = (uint64_t)time(NULL) >= facts->usable_expires_s;
+        const bool has_expired = fl__wall_us() / 1000000 >= facts->usable_expires_s;
         WHAT("%s %s", facts->usable_expiring,
              has_expired ? "has expired" : "has a chain that is not valid yet");
         ADVICE("%s, or correct this machine's clock", has_expired ? "renew it" : "wait until it is");
