@@ -477,7 +477,7 @@ static bool all_ready(const struct up *up)
         if (up->is_lost[i] && !fl__member_is_settled(view))
             return false;
     }
-    return survey->health == FL__HEALTHY || survey->health == FL__DEGRADED;
+    return survey->health != FL__UNAVAILABLE && fl__survey_leader(survey) != NULL;
 }
 
 static bool all_applied(const struct up *up, uint64_t index)
