@@ -54,6 +54,28 @@ async function twoDisksAreLost(site) {
   assert.match((await site.cli('n1', 'get', 'kept')).text, /yes/);
 }
 
+// Nothing listens at the Redis address that n2 announces.
+async function oneNodeIsOutOfReach(site) {
+  await site.found();
+  const { host, port } = site.place('n2');
+  await site.restart('n2', ['--listen', `127.0.0.9:${port}`, '--advertise', host]);
+  await site.finding(4070, /n2 at [^]*add an address of each to --node/, [4001, 4002]);
+  await site.expect(0, /n2 .* not checked\n[^]*healthy: 3 of 3 up/, 'status');
+  site.places.set('n2', { host: '127.0.0.9', port });
+  await site.healthy(4070);
+}
+
+async function oneAddressIsOfAnotherCluster(site) {
+  await site.found();
+  await site.stop('n3', 'SIGTERM');
+  await execute(site.binary, ['recover', '--dir', site.path('n3'), '--yes']);
+  site.start('n3', ['--advertise', site.place('n3').host]);
+  await site.finding(4071, /n\d of cluster \w+ answers there/);
+  await site.expect(1, /two clusters, and both have a leader[^]*name only nodes/, 'snapshot');
+  site.asked = ['n3'];
+  await site.expect(0, /on n3/, 'snapshot');
+}
+
 async function oldNodesMeetRecoveredOne(site) {
   await site.found();
   await site.stop('n3', 'SIGTERM');
@@ -180,6 +202,8 @@ async function versionHasNoBackups(site) {
 }
 
 export const situations = [
+  { name: 'a node is out of reach', codes: [4070], run: oneNodeIsOutOfReach },
+  { name: 'an address is of another cluster', codes: [4071], run: oneAddressIsOfAnotherCluster },
   { name: 'two disks are lost, and the nodes start as usual', codes: [4002, 4022, 4032], run: twoDisksAreLost },
   { name: 'old nodes meet a recovered one', codes: [4050, 4051], run: oldNodesMeetRecoveredOne },
   { name: 'an old node meets a restored one', codes: [4032], run: oldNodeMeetsRestoredOne },
