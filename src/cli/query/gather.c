@@ -290,7 +290,7 @@ static void run(struct gathering *gathering)
         const unsigned count = gathering->count;
         const bool was_answered = gathering->is_answered;
         gathering->is_answered = fl__gather_read(gathering->survey, gathering->asks, count);
-        if (gathering->is_answered && !was_answered && now + 2 * (fl_time_us)SHORT_US < gathering->end)
+        if (gathering->is_answered && !was_answered && now < gathering->end)
             gathering->end -= (gathering->end - now) / 2;
         if (gathering->is_answered)
             ask_members(gathering);

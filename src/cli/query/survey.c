@@ -15,7 +15,7 @@
 #include <string.h>
 
 #define PAUSE_US 50000u   /* Between two surveys. */
-#define ROUND_US 100000u  /* A survey needs at least this time. */
+#define HURRY_US 500000u  /* With less time than this, a silence proves nothing. */
 #define BALANCER_ROUNDS 3 /* A load balancer may lead past the leader, but not so often. */
 
 /* ------------------------------------------------------------------------------------------------- asking */
@@ -96,28 +96,34 @@ bool fl__survey_list(struct fl__survey *survey, const struct fl__asker *asker, c
     return gather(survey, asker);
 }
 
-/* A later survey waits less for a silent address. The first one's time is what the user should read. */
-static void keep_silences(struct fl__survey *fresh, const struct fl__survey *survey)
+/* A later survey waits less for a silent address; the first one's time is what the user should read. Returns
+ * whether a member that had answered is silent now. */
+static bool compare_silences(struct fl__survey *fresh, const struct fl__survey *survey)
 {
-    for (struct fl__view *view = fresh->views; view < fresh->views + fresh->count; view++)
-        for (const struct fl__view *old = survey->views; old < survey->views + survey->count; old++)
-            if (strcmp(old->address, view->address) == 0 && old->problem.cause == view->problem.cause &&
-                (old->problem.cause == FL__CAUSE_SILENT || old->problem.cause == FL__CAUSE_NAME))
+    bool has_lost = false;
+    for (struct fl__view *view = fresh->views; view < fresh->views + fresh->count; view++) {
+        if (view->problem.cause != FL__CAUSE_SILENT && view->problem.cause != FL__CAUSE_NAME)
+            continue;
+        for (const struct fl__view *old = survey->views; old < survey->views + survey->count; old++) {
+            has_lost |= old->answers && strcmp(old->name, view->name) == 0;
+            if (strcmp(old->address, view->address) == 0 && old->problem.cause == view->problem.cause)
                 view->problem = old->problem;
+        }
+    }
+    return has_lost;
 }
 
 bool fl__survey_again(struct fl__survey *survey, const struct fl__asker *asker)
 {
-    struct fl__survey *fresh =
-        asker->deadline == 0 || fl__now() + ROUND_US < asker->deadline ? malloc(sizeof *fresh) : NULL;
+    const bool is_hurried = asker->deadline != 0 && asker->deadline < fl__now() + HURRY_US;
+    struct fl__survey *fresh = malloc(sizeof *fresh);
     if (fresh == NULL)
         return false;
     *fresh = *survey;
-    const bool answered = gather(fresh, asker) && fresh->health != FL__HEALTH_UNKNOWN;
-    if (answered) {
-        keep_silences(fresh, survey);
+    const bool answered = gather(fresh, asker) && fresh->health != FL__HEALTH_UNKNOWN &&
+                          !(compare_silences(fresh, survey) && is_hurried);
+    if (answered)
         *survey = *fresh;
-    }
     free(fresh);
     return answered;
 }
@@ -240,7 +246,7 @@ const struct fl__view *fl__survey_await_leader(struct fl__survey *survey, const 
     struct fl__asker brief = *asker;
     brief.deadline = fl__asker_until(asker);
     for (unsigned round = 0; fl__survey_leader(survey) == NULL && may_get_leader(survey, round) &&
-                             fl__now() + ROUND_US + PAUSE_US < brief.deadline;) {
+                             fl__now() + PAUSE_US < brief.deadline;) {
         fl__pause(PAUSE_US);
         (void)fl__survey_again(survey, &brief);
         round = survey->leader_seen < survey->count ? round + 1 : 0;
