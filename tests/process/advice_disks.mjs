@@ -16,7 +16,8 @@ async function full(site) {
   await site.found();
   for (const name of site.asked) site.fault(name, 'full');
   await fill(site, await site.leader(), (answer) => answer.includes('FL3005'));
-  await site.paste(await site.expect(5, /the disks? of n\d(, n\d)* (is|are) full, writes are refused/, 'status'), 'doctor', { code: 5 });
+  const verdict = /the disks? of n\d(, n\d)* (is|are) full, writes are refused/;
+  await site.paste(await site.expect(5, verdict, 'status'), 'doctor', { code: 5 });
   await site.finding(4018, /(is|are) full[^]*free space on the disk/);
   for (const name of site.asked) site.mend(name, 'full');
   await site.healthy(4018);

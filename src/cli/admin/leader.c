@@ -80,8 +80,8 @@ static bool request_transfer(const struct fl__asker *asker, const struct fl__vie
     return goes_on;
 }
 
-/* Each leader begins at most one transfer, because writes wait meanwhile. Afterwards move->term is 0, unless a
- * transfer may still be under way. */
+/* Each leader begins at most one transfer, because writes wait meanwhile. Afterwards move->term is 0, unless
+ * a transfer may still be under way. */
 static void transfer(struct fl__survey *survey, const struct fl__asker *asker, struct move *move)
 {
     fl_time_us surveyed_at = 0;

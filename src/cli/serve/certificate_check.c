@@ -2,7 +2,6 @@
 #include "cli/serve/certificate_check.h"
 
 #include "cli/common/value.h"
-#include "client/client.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -78,7 +77,7 @@ unsigned fl__certificate_new_faults(const struct fl__certificate_use *use,
     if (!before->is_trusted && !after->is_trusted && before->root_hash != after->root_hash)
         faults |= FL__FAULT_OTHER_ROOT;
     if (faults == 0 && is_usable(before, now_s) && !is_usable(after, now_s))
-        faults |= FL__FAULT_UNUSABLE;
+        faults |= now_s < after->usable_begins_s ? FL__FAULT_NOT_YET_USABLE : FL__FAULT_UNUSABLE;
     return faults;
 }
 
@@ -185,10 +184,10 @@ void fl__certificate_explain(const struct fl__certificate_use *use, const struct
     } else if (faults & (FL__FAULT_EXPIRED | FL__FAULT_NOT_YET_VALID)) {
         explain_dates(facts, faults & FL__FAULT_EXPIRED, out);
     } else if (faults & FL__FAULT_UNUSABLE) {
-        const bool has_expired = fl__wall_us() / 1000000 >= facts->usable_expires_s;
-        WHAT("%s %s", facts->usable_expiring,
-             has_expired ? "has expired" : "has a chain that is not valid yet");
-        ADVICE("%s, or correct this machine's clock", has_expired ? "renew it" : "wait until it is");
+        WHAT("%s has expired", facts->usable_expiring);
+        ADVICE("renew it, or correct this machine's clock");
+    } else if (faults & FL__FAULT_NOT_YET_USABLE) {
+        explain_dates(facts, false, out);
     } else if (faults & FL__FAULT_NO_SERVER_AUTH) {
         WHAT("%s, so no client or member can connect to this node", facts->not_for_servers);
         ADVICE("have it issued again, with serverAuth%s", use->is_clients_own ? "" : " and clientAuth");

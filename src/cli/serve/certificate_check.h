@@ -21,8 +21,9 @@ enum fl__certificate_fault {
     FL__FAULT_HOST = 1 << 8,        /* It is not for the host that clients are told. */
     FL__FAULT_OTHER_HOSTS = 1 << 9, /* It shares no host name with the certificate in use. */
     FL__FAULT_OTHER_ROOT = 1 << 10, /* Neither it nor the one in use can be verified, and their CAs differ. */
-    FL__FAULT_UNUSABLE =
-        1 << 11, /* Its own dates are wrong; the one in use has that only in a CA above it. */
+    /* Its own dates are wrong; the one in use has that only in a CA above it. */
+    FL__FAULT_UNUSABLE = 1 << 11,
+    FL__FAULT_NOT_YET_USABLE = 1 << 12,
 };
 
 /* What the node does with a certificate. */

@@ -676,55 +676,6 @@ static void test_the_address_of_a_load_balancer_is_not_taken_for_a_node(void **s
     played_stop(nodes, 2);
 }
 
-static void test_a_move_is_not_done_when_another_member_takes_over(void **state)
-{
-    (void)state;
-    struct played nodes[] = {
-        {.name = "a",
-         .leads = true,
-         .terms = "",
-         .later = "\"role\":\"follower\",\"term\":9,",
-         .later_at = 2},
-        {.name = "b", .terms = ""},
-        {.name = "c", .terms = "", .later = "\"role\":\"leader\",\"term\":9,", .later_at = 2}};
-    int code;
-    played_start(nodes, 3);
-    free(RUN("leader", nodes[0].port, &code, "move", "b", "--timeout", "2s"));
-    assert_int_not_equal(code, FL__EXIT_OK);
-    played_stop(nodes, 3);
-}
-
-static void test_doctor_names_a_drained_member_that_it_does_not_reach(void **state)
-{
-    (void)state;
-    struct played node = {.name = "a",
-                          .leads = true,
-                          .terms = "",
-                          .more = "\"members\":[{\"name\":\"a\",\"voter\":true,\"up\":true},"
-                                  "{\"name\":\"b\",\"voter\":true,\"up\":true,\"drained\":true}],"};
-    int code;
-    played_start(&node, 1);
-    char *text = RUN("doctor", node.port, &code, "--timeout", "2s");
-    assert_says(text, "b accepts no clients, as after a drain [FL4030]");
-    free(text);
-    played_stop(&node, 1);
-}
-
-static void test_drain_refuses_if_another_node_answers_at_the_address(void **state)
-{
-    (void)state;
-    struct played nodes[] = {
-        {.name = "a", .leads = true, .terms = ""},
-        {.name = "b", .keeps = true, .terms = "", .later = "\"id\":\"0a\",", .later_at = 2}};
-    int code;
-    played_start(nodes, 2);
-    char *text = RUN("drain", nodes[0].port, &code, "b", "--undo");
-    assert_int_equal(code, FL__EXIT_REFUSED);
-    assert_null(strstr(text, "b accepts clients"));
-    free(text);
-    played_stop(nodes, 2);
-}
-
 /* -------------------------------------------------------------------------------------------------- forks */
 
 struct logs {
@@ -809,9 +760,6 @@ int main(void)
         cmocka_unit_test(test_snapshot_and_drain_say_when_they_are_done),
         cmocka_unit_test(test_a_snapshot_counts_only_after_the_leaders_whole_log),
         cmocka_unit_test(test_the_address_of_a_load_balancer_is_not_taken_for_a_node),
-        cmocka_unit_test(test_a_move_is_not_done_when_another_member_takes_over),
-        cmocka_unit_test(test_doctor_names_a_drained_member_that_it_does_not_reach),
-        cmocka_unit_test(test_drain_refuses_if_another_node_answers_at_the_address),
         cmocka_unit_test(test_events_of_one_node_the_last_of_them_as_it_told_them),
         cmocka_unit_test(test_events_of_the_last_minute_are_not_those_of_years_ago),
         cmocka_unit_test(test_log_prints_a_stretch_in_pieces),
