@@ -273,7 +273,7 @@ static void say_range(const struct fl__option *option, const char *what, const c
                       size_t size)
 {
     char low[32], high[32];
-    void (*text)(uint64_t, char *, size_t) = fl__value_duration_text;
+    char *(*text)(uint64_t, char *, size_t) = fl__value_duration_text;
     if (option->kind == FL__SIZE || option->kind == FL__SIZE_OR_PERCENT)
         text = fl__value_size_text;
     text(option->min, low, sizeof low);
@@ -447,7 +447,7 @@ bool fl__value_check(const struct fl__option *option, const char *text, char *al
 
 /* ------------------------------------------------------------------------------------------------ to text */
 
-void fl__value_size_text(uint64_t size, char *out, size_t out_size)
+char *fl__value_size_text(uint64_t size, char *out, size_t out_size)
 {
     static const char *const units[] = {"bytes", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
     unsigned unit = 0;
@@ -462,9 +462,10 @@ void fl__value_size_text(uint64_t size, char *out, size_t out_size)
     else
         snprintf(out, out_size, "%llu.%llu %s", (unsigned long long)whole,
                  (unsigned long long)(rest * 10 / 1024), units[unit]);
+    return out;
 }
 
-void fl__value_duration_text(fl_time_us duration, char *out, size_t out_size)
+char *fl__value_duration_text(fl_time_us duration, char *out, size_t out_size)
 {
     if (duration % 1000000 == 0)
         snprintf(out, out_size, "%llu s", (unsigned long long)(duration / 1000000));
@@ -472,6 +473,7 @@ void fl__value_duration_text(fl_time_us duration, char *out, size_t out_size)
         snprintf(out, out_size, "%llu ms", (unsigned long long)(duration / 1000));
     else
         snprintf(out, out_size, "%llu us", (unsigned long long)duration);
+    return out;
 }
 
 bool fl__value_new_cluster_id(char out[33])
@@ -536,7 +538,7 @@ const char *fl__value_nearest(const char *text, const char *const *words)
     return best;
 }
 
-void fl__value_time_text(uint64_t time_us, char *out, size_t size)
+char *fl__value_time_text(uint64_t time_us, char *out, size_t size)
 {
     if (time_us < 1000)
         snprintf(out, size, "%llu us", (unsigned long long)time_us);
@@ -552,6 +554,7 @@ void fl__value_time_text(uint64_t time_us, char *out, size_t size)
         snprintf(out, size, "%.1f h", (double)time_us / 3600e6);
     else
         snprintf(out, size, "%.1f days", (double)time_us / 86400e6);
+    return out;
 }
 
 const char *fl__grouped(uint64_t value, char out[32])

@@ -79,11 +79,14 @@ unsigned fl__value_members(const char *text, struct fl_node_member out[FL_MEMBER
                            size_t size);
 
 /* Bytes as people read them: "64 MiB", "1.5 GiB", "17 bytes". */
-void fl__value_size_text(uint64_t size, char *out, size_t out_size);
-void fl__value_duration_text(fl_time_us duration, char *out, size_t out_size); /* "1 s", "250 ms" */
+char *fl__value_size_text(uint64_t size, char *out, size_t out_size);
+char *fl__value_duration_text(fl_time_us duration, char *out, size_t out_size); /* "1 s", "250 ms" */
 /* A time that was measured, as exactly as anybody wants to know it: "160 us", "1.2 ms", "20 ms", "3.4 s",
  * "5.0 min", "30.0 days". */
-void fl__value_time_text(uint64_t time_us, char *out, size_t size);
+char *fl__value_time_text(uint64_t time_us, char *out, size_t size);
+/* All three return `out`. With these macros the text lasts until the end of the enclosing block. */
+#define FL__SIZE_TEXT(size) fl__value_size_text(size, (char[32]){0}, 32)
+#define FL__TIME_TEXT(time_us) fl__value_time_text(time_us, (char[32]){0}, 32)
 /* A new random cluster id, 32 hexadecimal digits. False if the system has no randomness. */
 bool fl__value_new_cluster_id(char out[33]);
 /* The word in `words` (NULL-terminated) that `text` probably was meant to be; NULL if none is near. */

@@ -127,7 +127,8 @@ static void print_finding(const struct fl__finding *finding, bool colours)
     snprintf(title, sizeof title, "%s [FL%u]", finding->title, (unsigned)finding->code);
     print_hanging(title, (unsigned)strlen(words[finding->gravity]) + 2);
     for (unsigned k = 0; k < finding->fact_count; k++) {
-        printf("  %-6s ", finding->facts[k].label);
+        const bool is_same = k > 0 && strcmp(finding->facts[k].label, finding->facts[k - 1].label) == 0;
+        printf("  %-6s ", is_same ? "" : finding->facts[k].label);
         print_hanging(finding->facts[k].text, 9);
     }
     putchar('\n');
@@ -145,15 +146,14 @@ static void print_scrubs(const struct fl__survey *survey)
     for (unsigned i = 0; differ && i < survey->count; i++) {
         const struct fl__vitals *vitals = &survey->views[i].vitals;
         size_t used = told == 0 ? 0 : strlen(line);
-        char ago[32];
         if (!survey->views[i].answers || !vitals->known || vitals->scrub_found > 0 ||
             fl__disk_had_damage(vitals))
             continue;
-        fl__value_time_text(vitals->wall_us > vitals->scrubbed_us ? vitals->wall_us - vitals->scrubbed_us : 0,
-                            ago, sizeof ago);
         snprintf(line + used, sizeof line - used, "%s%s %s%s",
                  told == 0 ? "Disks: no damage found on " : ", ", survey->views[i].name,
-                 vitals->scrubbed_us == 0 ? "at its start" : ago, vitals->scrubbed_us == 0 ? "" : " ago");
+                 vitals->scrubbed_us == 0 ? "at its start"
+                                          : FL__TIME_TEXT(fl__vitals_age_us(vitals, vitals->scrubbed_us)),
+                 vitals->scrubbed_us == 0 ? "" : " ago");
         told++;
     }
     if (differ && told == 0)
@@ -191,11 +191,9 @@ static cJSON *finding_as_json(const struct fl__finding *finding)
     cJSON_AddStringToObject(json, "code", code);
     cJSON_AddStringToObject(json, "title", finding->title);
     cJSON *facts = cJSON_AddArrayToObject(json, "facts");
-    const char *label = "";
     for (unsigned k = 0; k < finding->fact_count; k++) {
         cJSON *fact = cJSON_CreateObject();
-        label = finding->facts[k].label[0] != '\0' ? finding->facts[k].label : label;
-        cJSON_AddStringToObject(fact, "label", label);
+        cJSON_AddStringToObject(fact, "label", finding->facts[k].label);
         cJSON_AddStringToObject(fact, "text", finding->facts[k].text);
         cJSON_AddItemToArray(facts, fact);
     }
@@ -277,7 +275,7 @@ static int examine(struct fl__exam *exam, struct fl__findings *findings, const s
     exam->differences = &differences;
     fl__rules_apply(exam, findings);
     exam->differences = NULL;
-    if (strcmp(fl__settings_text(settings, "output"), "json") == 0)
+    if (fl__json_is_wanted(settings))
         print_json(&exam->survey, findings);
     else
         print_text(exam, findings, fl__colours(settings));

@@ -53,6 +53,11 @@ struct fl__exam {
 /* The last stretch of time in which elections are counted. */
 #define FL__RECENT_US ((uint64_t)300 * 1000000)
 
+/* A rule is about the whole cluster, or is applied to each node, also to those that do not answer. */
+typedef void fl__cluster_rule(const struct fl__exam *exam, struct fl__findings *out);
+typedef void fl__node_rule(const struct fl__exam *exam, const struct fl__view *view,
+                           struct fl__findings *out);
+
 /* Applies every rule, in the order of their codes. */
 void fl__rules_apply(const struct fl__exam *exam, struct fl__findings *out);
 /* "expires in 12 days", if a node's certificate does so soon, by its own clock. */
@@ -61,23 +66,21 @@ bool fl__certificate_has_expired(const struct fl__view *view); /* By the node's 
 
 /* ---------------------------------------------------------------------------------------------- a finding */
 
-/* Adds a finding with this title. NULL: there is no room for more. */
-struct fl__finding *fl__finding_add(struct fl__findings *out, enum fl__gravity gravity, uint32_t code,
-                                    const char *format, ...) __attribute__((format(printf, 4, 5)));
-/* Adds a fact to a finding, or what to do; an empty label goes on with the one above. */
-void fl__finding_say(struct fl__finding *finding, const char *label, const char *format, ...)
+/* Adds a finding with this title, if there is room. */
+void fl__finding_add(struct fl__findings *out, enum fl__gravity gravity, uint32_t code, const char *format,
+                     ...) __attribute__((format(printf, 4, 5)));
+/* Adds a fact or a remedy to the last finding. An empty label stands for that of the line above. */
+void fl__finding_say(struct fl__findings *out, const char *label, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* "now" for the first fact, nothing for those that follow. */
-const char *fl__finding_label(const struct fl__finding *finding);
 const char *fl__view_name(const struct fl__view *view); /* Its address, where the name is not known. */
 
 /* --------------------------------------------------------------- members that are absent (rules_absent.c) */
 
-void fl__absence_silent(const struct fl__exam *exam, struct fl__findings *out);
-void fl__absence_no_leader(const struct fl__exam *exam, struct fl__findings *out);
-void fl__absence_empty(const struct fl__exam *exam, struct fl__findings *out);
-void fl__absence_drained(const struct fl__exam *exam, struct fl__findings *out);
-void fl__absence_moved(const struct fl__exam *exam, struct fl__findings *out);
+fl__cluster_rule fl__absence_silent;
+fl__cluster_rule fl__absence_no_leader;
+fl__node_rule fl__absence_empty;
+fl__node_rule fl__absence_drained;
+fl__cluster_rule fl__absence_moved;
 /* Like fl__member_is_empty(), but also while no node leads. */
 bool fl__absence_is_empty(const struct fl__survey *survey, const struct fl__view *view);
 /* Whether the others look for the node at an old address, and no leader can tell them the new one. */
@@ -86,13 +89,13 @@ bool fl__absence_has_moved(const struct fl__survey *survey, const struct fl__vie
  * be a node that was not asked, because only its refusal of the empty nodes is known. */
 const struct fl__view *fl__absence_survivor(const struct fl__survey *survey);
 /* Adds the steps by which a member begins again with an empty directory. `condition` begins the sentence. */
-void fl__absence_say_rejoin(struct fl__finding *finding, const struct fl__exam *exam,
+void fl__absence_say_rejoin(struct fl__findings *out, const struct fl__exam *exam,
                             const struct fl__view *view, const char *label, const char *condition);
 
 /* ------------------------------------------------- refused connections and certificates (rules_refusal.c) */
 
-void fl__rules_refusal_peers(const struct fl__exam *exam, struct fl__findings *out);
-void fl__rules_refusal_files(const struct fl__exam *exam, struct fl__findings *out);
+fl__node_rule fl__rules_refusal_peers;
+fl__node_rule fl__rules_refusal_files;
 /* Whether FL4032 tells the operator to change something on this node. */
 bool fl__rules_refusal_blames(const struct fl__survey *survey, const struct fl__view *view);
 /* What FL4033 says about the node, as words that follow its name; NULL: nothing. */
@@ -100,35 +103,35 @@ const char *fl__certificate_trouble(const struct fl__view *view);
 
 /* -------------------------------------------------------------------------------- memory (rules_memory.c) */
 
-void fl__rules_memory_limits(const struct fl__exam *exam, struct fl__findings *out);
+fl__cluster_rule fl__rules_memory_limits;
 /* Adds why the policy of a full cache finds no key to evict. */
-void fl__rules_memory_say_unevictable(struct fl__finding *finding, const struct fl__vitals *vitals);
+void fl__rules_memory_say_unevictable(struct fl__findings *out, const struct fl__vitals *vitals);
 
 /* ------------------------------------------------------------------------ --members (rules_member_list.c) */
 
-void fl__rules_member_list_waiting(const struct fl__exam *exam, struct fl__findings *out);
-void fl__rules_member_list_unlisted(const struct fl__exam *exam, struct fl__findings *out);
+fl__node_rule fl__rules_member_list_waiting;
+fl__node_rule fl__rules_member_list_unlisted;
 /* Whether FL4038 is about this node. Other rules then give no advice for it. */
 bool fl__rules_member_list_waits(const struct fl__view *view);
 
 /* ------------------------------------------------------------------------------ members (rules_members.c) */
 
-void fl__rules_members_passwords(const struct fl__exam *exam, struct fl__findings *out);
-void fl__rules_members_namesakes(const struct fl__exam *exam, struct fl__findings *out);
-void fl__rules_members_two_voters(const struct fl__exam *exam, struct fl__findings *out);
+fl__cluster_rule fl__rules_members_passwords;
+fl__node_rule fl__rules_members_namesakes;
+fl__cluster_rule fl__rules_members_two_voters;
 
 /* ---------------------------------------------------------------------------------- zones (rules_zones.c) */
 
-void fl__rules_zones_quorum(const struct fl__exam *exam, struct fl__findings *out);
-void fl__rules_zones_preference(const struct fl__exam *exam, struct fl__findings *out);
+fl__cluster_rule fl__rules_zones_quorum;
+fl__cluster_rule fl__rules_zones_preference;
 
 /* ------------------------------------------------------------------------------- backups (rules_backup.c) */
 
-void fl__rules_backup_age(const struct fl__exam *exam, struct fl__findings *out);
+fl__cluster_rule fl__rules_backup_age;
 
 /* -------------------------------------------------------------------------------- leases (rules_leases.c) */
 
-void fl__rules_leases_agree(const struct fl__exam *exam, struct fl__findings *out);
+fl__cluster_rule fl__rules_leases_agree;
 /* Whether the cluster is set up for leases, but the leader has none, or cannot keep it between heartbeats.
  * That is normal for a moment after an election, and during a transfer. */
 bool fl__leases_are_failing(const struct fl__survey *survey);
@@ -140,11 +143,13 @@ bool fl__rules_successor(const struct fl__exam *exam, struct fl__findings *out);
 
 /* ----------------------------------------------------------------------------------- disks (rules_disk.c) */
 
-void fl__rules_disk_full(const struct fl__exam *exam, struct fl__findings *out);
-void fl__rules_disk_damaged(const struct fl__exam *exam, struct fl__findings *out);
-void fl__rules_disk_lost(const struct fl__exam *exam, struct fl__findings *out);
-void fl__rules_disk_room(const struct fl__exam *exam, struct fl__findings *out);
-void fl__rules_disk_terms(const struct fl__exam *exam, struct fl__findings *out);
+fl__node_rule fl__rules_disk_full;
+fl__node_rule fl__rules_disk_damaged;
+fl__node_rule fl__rules_disk_lost;
+fl__node_rule fl__rules_disk_room;
+fl__cluster_rule fl__rules_disk_terms;
+/* How long ago that time was, by the node's own clock. */
+uint64_t fl__vitals_age_us(const struct fl__vitals *vitals, uint64_t wall_us);
 /* Whether the node found damage since it last read everything. */
 bool fl__disk_had_damage(const struct fl__vitals *vitals);
 /* Whether the node lacked in the last days what it had acknowledged. */

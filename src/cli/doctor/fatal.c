@@ -124,33 +124,29 @@ void fl__fatal_entry_examine(const struct fl__exam *exam, struct fl__findings *o
         return;
     fl__fatal_entry_find(&exam->survey, index, &entry);
     const char *text = fl__fatal_entry_text(&exam->survey, index);
-    struct fl__finding *finding =
-        fl__finding_add(out, FL__PROBLEM, FL__CODE_STOPPED_AT_ENTRY,
-                        "entry %" PRIu64 " cannot be applied on %s", index, entry.stopped);
+    fl__finding_add(out, FL__PROBLEM, FL__CODE_STOPPED_AT_ENTRY, "entry %" PRIu64 " cannot be applied on %s",
+                    index, entry.stopped);
     if (text[0] != '\0')
-        fl__finding_say(finding, "entry", "%s", text);
-    const char *label = "now";
+        fl__finding_say(out, "entry", "%s", text);
     for (unsigned i = 0; i < exam->survey.count; i++) {
         const struct fl__view *view = &exam->survey.views[i];
         if (view->fatal == 0)
             continue;
-        fl__finding_say(finding, label, "%s: %.*s", fl__view_name(view), (int)strcspn(view->damage, ";"),
+        fl__finding_say(out, "now", "%s: %.*s", fl__view_name(view), (int)strcspn(view->damage, ";"),
                         view->damage);
-        label = "";
     }
     if (entry.passed[0] != '\0')
-        fl__finding_say(finding, "", "%s applied it, so no write needs to be lost", entry.passed);
+        fl__finding_say(out, "", "%s applied it, so no write needs to be lost", entry.passed);
     if (entry.lacks_memory) {
-        fl__finding_say(finding, "do", MORE_MEMORY);
-        fl__finding_say(finding, "", "if they stay stopped: %s skip %" PRIu64 " --retry%s", exam->program,
-                        index, exam->options);
-        fl__finding_say(finding, "", "or, if there is no more memory%s: %s skip %" PRIu64 "%s",
+        fl__finding_say(out, "do", MORE_MEMORY);
+        fl__finding_say(out, "", "if they stay stopped: %s skip %" PRIu64 " --retry%s", exam->program, index,
+                        exam->options);
+        fl__finding_say(out, "", "or, if there is no more memory%s: %s skip %" PRIu64 "%s",
                         entry.passed[0] == '\0' ? ", discard the write" : "", exam->program, index,
                         exam->options);
         return;
     }
-    fl__finding_say(finding, "do", "%s skip %" PRIu64 "%s", exam->program, index, exam->options);
-    fl__finding_say(finding, "",
-                    "or, if the nodes were killed or lacked memory: %s skip %" PRIu64 " --retry%s",
+    fl__finding_say(out, "do", "%s skip %" PRIu64 "%s", exam->program, index, exam->options);
+    fl__finding_say(out, "", "or, if the nodes were killed or lacked memory: %s skip %" PRIu64 " --retry%s",
                     exam->program, index, exam->options);
 }

@@ -41,14 +41,13 @@ void fl__long_entry_examine(const struct fl__exam *exam, struct fl__findings *ou
     const struct fl__view *first = fl__survey_find_long_entry(survey);
     if (first == NULL)
         return;
-    struct fl__finding *finding =
-        fl__finding_add(out, FL__WARNING, FL__CODE_LONG_ENTRY, "%s", fl__long_entry_text(first, text));
+    fl__finding_add(out, FL__WARNING, FL__CODE_LONG_ENTRY, "%s", fl__long_entry_text(first, text));
     for (const struct fl__view *view = first + 1; view < survey->views + survey->count; view++)
         if (fl__survey_has_long_entry(survey, view))
-            fl__finding_say(finding, fl__finding_label(finding), "%s", fl__long_entry_text(view, text));
-    fl__finding_say(finding, "then", "reads and writes on such a node wait until the entry ends");
-    fl__finding_say(finding, "do", SERVER_LOG, fl__view_name(first), first->applying);
-    fl__finding_say(finding, "", "to see it when it has ended: " LOG_COMMAND, exam->program, first->applying,
+            fl__finding_say(out, "now", "%s", fl__long_entry_text(view, text));
+    fl__finding_say(out, "then", "reads and writes on such a node wait until the entry ends");
+    fl__finding_say(out, "do", SERVER_LOG, fl__view_name(first), first->applying);
+    fl__finding_say(out, "", "to see it when it has ended: " LOG_COMMAND, exam->program, first->applying,
                     first->applying, exam->options);
-    fl__finding_say(finding, "", "if it does not end: %s explain FL%d", exam->program, FL__CODE_LONG_ENTRY);
+    fl__finding_say(out, "", "if it does not end: %s explain FL%d", exam->program, FL__CODE_LONG_ENTRY);
 }

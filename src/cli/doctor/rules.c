@@ -29,37 +29,32 @@ typedef unsigned long long ull;
 
 /* ----------------------------------------------------------------------------------------------- findings */
 
-struct fl__finding *fl__finding_add(struct fl__findings *out, enum fl__gravity gravity, uint32_t code,
-                                    const char *format, ...)
+void fl__finding_add(struct fl__findings *out, enum fl__gravity gravity, uint32_t code, const char *format,
+                     ...)
 {
     va_list arguments;
-    if (out->count == FL__FINDINGS_MAX) {
-        out->is_cut = true;
-        return NULL;
-    }
-    struct fl__finding *finding = &out->list[out->count++];
-    *finding = (struct fl__finding){.gravity = gravity, .code = code};
-    va_start(arguments, format);
-    vsnprintf(finding->title, sizeof finding->title, format, arguments);
-    va_end(arguments);
-    return finding;
-}
-
-void fl__finding_say(struct fl__finding *finding, const char *label, const char *format, ...)
-{
-    va_list arguments;
-    if (finding == NULL || finding->fact_count == FL__FACTS_MAX)
+    out->is_cut = out->count == FL__FINDINGS_MAX;
+    if (out->is_cut)
         return;
-    const unsigned k = finding->fact_count++;
-    finding->facts[k].label = label;
+    struct fl__finding *added = &out->list[out->count++];
+    *added = (struct fl__finding){.gravity = gravity, .code = code};
     va_start(arguments, format);
-    vsnprintf(finding->facts[k].text, sizeof finding->facts[k].text, format, arguments);
+    vsnprintf(added->title, sizeof added->title, format, arguments);
     va_end(arguments);
 }
 
-const char *fl__finding_label(const struct fl__finding *finding)
+void fl__finding_say(struct fl__findings *out, const char *label, const char *format, ...)
 {
-    return finding != NULL && finding->fact_count > 0 ? "" : "now";
+    va_list arguments;
+    fl_assert(out->count > 0);
+    struct fl__finding *last = &out->list[out->count - 1];
+    if (out->is_cut || last->fact_count == FL__FACTS_MAX)
+        return;
+    const unsigned k = last->fact_count++;
+    last->facts[k].label = label[0] == '\0' && k > 0 ? last->facts[k - 1].label : label;
+    va_start(arguments, format);
+    vsnprintf(last->facts[k].text, sizeof last->facts[k].text, format, arguments);
+    va_end(arguments);
 }
 
 const char *fl__view_name(const struct fl__view *view)
@@ -97,59 +92,51 @@ static void find_cut_links(const struct fl__exam *exam, struct fl__findings *out
             if (!both || connected || has_other_cause(survey, one) || has_other_cause(survey, other) ||
                 fl__refusal_between(survey, one, other, &refusal))
                 continue;
-            struct fl__finding *finding =
-                fl__finding_add(out, FL__WARNING, FL__CODE_CUT_LINK, "%s and %s do not reach each other",
-                                fl__view_name(one), fl__view_name(other));
-            fl__finding_say(finding, "now", "both answer here. Their peer ports are %s and %s", one->peer,
+            fl__finding_add(out, FL__WARNING, FL__CODE_CUT_LINK, "%s and %s do not reach each other",
+                            fl__view_name(one), fl__view_name(other));
+            fl__finding_say(out, "now", "both answer here. Their peer ports are %s and %s", one->peer,
                             other->peer);
-            fl__finding_say(finding, "do",
+            fl__finding_say(out, "do",
                             "check firewalls and routes between these two ports, in both directions");
         }
     }
 }
 
 /* It was removed, or replaced, and nobody has stopped it. Or it has no log, and waits to be added. */
-static void find_gone(const struct fl__exam *exam, struct fl__findings *out)
+static void find_gone(const struct fl__exam *exam, const struct fl__view *view, struct fl__findings *out)
 {
-    for (unsigned i = 0; i < exam->survey.count; i++) {
-        const struct fl__view *view = &exam->survey.views[i];
-        if (!fl__survey_runs_removed(&exam->survey, i) || fl__rules_member_list_waits(view))
-            continue;
-        struct fl__finding *finding =
-            fl__finding_add(out, FL__HINT, FL__CODE_GONE, "%s is running, but is %s", fl__view_name(view),
-                            view->last > 0 ? "no longer a member" : "not a member yet");
-        fl__finding_say(finding, "do", "%s",
-                        view->last > 0 ? "stop it; to rejoin, it needs an empty data directory"
-                                       : "see in its log why the leader has not added it");
-    }
+    if (!fl__survey_runs_removed(&exam->survey, (unsigned)(view - exam->survey.views)) ||
+        fl__rules_member_list_waits(view))
+        return;
+    fl__finding_add(out, FL__HINT, FL__CODE_GONE, "%s is running, but is %s", fl__view_name(view),
+                    view->last > 0 ? "no longer a member" : "not a member yet");
+    fl__finding_say(out, "do", "%s",
+                    view->last > 0 ? "stop it; to rejoin, it needs an empty data directory"
+                                   : "see in its log why the leader has not added it");
 }
 
-static void find_damaged(const struct fl__exam *exam, struct fl__findings *out)
+static void find_damaged(const struct fl__exam *exam, const struct fl__view *view, struct fl__findings *out)
 {
-    for (unsigned i = 0; i < exam->survey.count; i++) {
-        const struct fl__view *view = &exam->survey.views[i];
-        if (!view->answers || !view->damaged || view->fatal != 0 || view->is_refused ||
-            fl__absence_is_empty(&exam->survey, view) || fl__survey_is_gone(&exam->survey, view))
-            continue;
-        struct fl__finding *finding =
-            fl__finding_add(out, FL__PROBLEM, FL__CODE_NODE_DAMAGED, "%s is damaged", fl__view_name(view));
-        fl__finding_say(finding, "now", "%s", view->damage);
-        fl__finding_say(finding, "do",
-                        "keep its data directory. Check its disk, and the kernel's messages about that disk");
-        fl__finding_say(finding, "", "when the disk works again, restart the node");
-        if (exam->survey.health != FL__UNAVAILABLE)
-            fl__absence_say_rejoin(finding, exam, view, "", "if it stays damaged, ");
-    }
+    if (!view->answers || !view->damaged || view->fatal != 0 || view->is_refused ||
+        fl__absence_is_empty(&exam->survey, view) || fl__survey_is_gone(&exam->survey, view))
+        return;
+    fl__finding_add(out, FL__PROBLEM, FL__CODE_NODE_DAMAGED, "%s is damaged", fl__view_name(view));
+    fl__finding_say(out, "now", "%s", view->damage);
+    fl__finding_say(out, "do",
+                    "keep its data directory. Check its disk, and the kernel's messages about that disk");
+    fl__finding_say(out, "", "when the disk works again, restart the node");
+    if (exam->survey.health != FL__UNAVAILABLE)
+        fl__absence_say_rejoin(out, exam, view, "", "if it stays damaged, ");
 }
 
-static void say_keys(struct fl__finding *finding, const struct fl__divergence *difference)
+static void say_keys(struct fl__findings *out, const struct fl__divergence *difference)
 {
     for (unsigned k = 0; k < difference->key_count; k++)
-        fl__finding_say(finding, k == 0 ? "keys" : "", "%s", difference->keys[k]);
+        fl__finding_say(out, "keys", "%s", difference->keys[k]);
     if (difference->key_count > 0 && difference->has_more)
-        fl__finding_say(finding, "", "there may be more");
+        fl__finding_say(out, "", "there may be more");
     if (difference->problem[0] != '\0')
-        fl__finding_say(finding, difference->key_count == 0 ? "keys" : "", "%s", difference->problem);
+        fl__finding_say(out, "keys", "%s", difference->problem);
 }
 
 static void find_different_states(const struct fl__exam *exam, struct fl__findings *out)
@@ -159,90 +146,80 @@ static void find_different_states(const struct fl__exam *exam, struct fl__findin
         const struct fl__divergence *difference = &differences->list[k];
         const char *one = fl__view_name(&exam->survey.views[difference->one]);
         const char *other = fl__view_name(&exam->survey.views[difference->other]);
-        struct fl__finding *finding = fl__finding_add(out, FL__PROBLEM, FL__CODE_DIFFERENT,
-                                                      "%s and %s have different data", one, other);
-        fl__finding_say(finding, "now",
+        fl__finding_add(out, FL__PROBLEM, FL__CODE_DIFFERENT, "%s and %s have different data", one, other);
+        fl__finding_say(out, "now",
                         "both have applied the same entries up to %llu, and their states differ there",
                         (ull)difference->index);
         if (difference->is_judged)
-            fl__finding_say(finding, "", "%u other node%s the state of %s: so %s is probably wrong",
+            fl__finding_say(out, "", "%u other node%s the state of %s: so %s is probably wrong",
                             difference->alike, difference->alike == 1 ? " has" : "s have", one, other);
         else
             fl__finding_say(
-                finding, "",
+                out, "",
                 "it is not known which is wrong: among the nodes compared, neither state is more common");
-        say_keys(finding, difference);
+        say_keys(out, difference);
         if (difference->is_in_log)
-            fl__finding_say(finding, "", "to compare the logs: %s log --diff%s", exam->program,
-                            exam->options);
-        fl__finding_say(finding, "then", "the node that is wrong can return wrong data");
+            fl__finding_say(out, "", "to compare the logs: %s log --diff%s", exam->program, exam->options);
+        fl__finding_say(out, "then", "the node that is wrong can return wrong data");
         if (difference->is_in_log && !difference->is_judged) /* The address of either may be its own. */
             fl__finding_say(
-                finding, "do",
+                out, "do",
                 "start the node that is wrong with an empty directory, --join with the address of "
                 "another member, and --replace");
         else if (difference->is_in_log)
-            fl__absence_say_rejoin(finding, exam, &exam->survey.views[difference->other], "do", "");
+            fl__absence_say_rejoin(out, exam, &exam->survey.views[difference->other], "do", "");
         else
             fl__finding_say(
-                finding, "do",
+                out, "do",
                 "write these keys again, with the right values, or delete them: then all nodes agree");
-        fl__finding_say(finding, "", "then let the nodes compare again: %s snapshot%s", exam->program,
+        fl__finding_say(out, "", "then let the nodes compare again: %s snapshot%s", exam->program,
                         exam->options);
-        fl__finding_say(finding, "", "check the memory of the machine whose node is wrong");
+        fl__finding_say(out, "", "check the memory of the machine whose node is wrong");
     }
 }
 
 /* ------------------------------------------------------------------------------------------ who is behind */
 
-static void find_behind(const struct fl__exam *exam, struct fl__findings *out)
+static void find_behind(const struct fl__exam *exam, const struct fl__view *view, struct fl__findings *out)
 {
     const struct fl__survey *survey = &exam->survey;
-    for (unsigned i = 0; i < survey->count; i++) {
-        const struct fl__view *view = &survey->views[i];
-        uint64_t behind = fl__survey_behind(survey, view);
-        bool is_late = behind >= FL__FAR_BEHIND || !view->ready;
-        if (!view->answers || survey->leader == survey->count || !is_late || has_other_cause(survey, view))
-            continue;
-        struct fl__finding *finding =
-            fl__finding_add(out, FL__WARNING, FL__CODE_BEHIND, "%s is %s", fl__view_name(view),
-                            view->ready ? "far behind the leader" : "not ready");
-        fl__finding_say(finding, "now",
-                        "it has applied %llu of %llu committed entries; %llu are not on its disk",
-                        (ull)view->applied, (ull)survey->views[survey->leader].commit, (ull)behind);
-        fl__finding_say(finding, "do", "check again in a moment: after a start this is normal");
-        fl__finding_say(
-            finding, "",
-            "if the number does not fall, compare its disk and its network with those of the others");
-    }
+    uint64_t behind = fl__survey_behind(survey, view);
+    bool is_late = behind >= FL__FAR_BEHIND || !view->ready;
+    if (!view->answers || survey->leader == survey->count || !is_late || has_other_cause(survey, view))
+        return;
+    fl__finding_add(out, FL__WARNING, FL__CODE_BEHIND, "%s is %s", fl__view_name(view),
+                    view->ready ? "far behind the leader" : "not ready");
+    fl__finding_say(out, "now", "it has applied %llu of %llu committed entries; %llu are not on its disk",
+                    (ull)view->applied, (ull)survey->views[survey->leader].commit, (ull)behind);
+    fl__finding_say(out, "do", "check again in a moment: after a start this is normal");
+    fl__finding_say(out, "",
+                    "if the number does not fall, compare its disk and its network with those of the others");
 }
 
 /* Compared with whoever leads in the highest term. */
-static void find_disagreement(const struct fl__exam *exam, struct fl__findings *out)
+static void find_disagreement(const struct fl__exam *exam, const struct fl__view *view,
+                              struct fl__findings *out)
 {
     const struct fl__survey *survey = &exam->survey;
     if (survey->leader == survey->count)
         return;
     const struct fl__view *leader = &survey->views[survey->leader];
-    for (unsigned i = 0; i < survey->count; i++) {
-        const struct fl__view *view = &survey->views[i];
-        bool other_leader = strcmp(view->leader, leader->name) != 0 || view->term != leader->term;
-        bool other_members = view->founded && view->vitals.known && leader->vitals.known &&
-                             view->vitals.members != leader->vitals.members;
-        if (!view->answers || (!other_leader && !other_members) || is_being_filled(view) ||
-            has_other_cause(survey, view))
-            continue;
-        struct fl__finding *finding = fl__finding_add(out, FL__WARNING, FL__CODE_DISAGREEMENT,
-                                                      "%s and the leader %s see the cluster differently",
-                                                      fl__view_name(view), fl__view_name(leader));
-        fl__finding_say(finding, "now", "%s: term %llu, leader %s", fl__view_name(leader), (ull)leader->term,
-                        leader->leader);
-        fl__finding_say(finding, "", "%s: term %llu, leader %s%s", fl__view_name(view), (ull)view->term,
-                        view->leader[0] != '\0' ? view->leader : "unknown",
-                        other_members ? ", and other members" : "");
-        fl__finding_say(finding, "do", "check again in a moment: after an election this is normal");
-        fl__finding_say(finding, "", "if it persists, check the network between the two");
-    }
+    bool other_leader = strcmp(view->leader, leader->name) != 0 || view->term != leader->term;
+    bool other_members = view->founded && view->vitals.known && leader->vitals.known &&
+                         view->vitals.members != leader->vitals.members;
+    if (!view->answers || (!other_leader && !other_members) || is_being_filled(view) ||
+        has_other_cause(survey, view))
+        return;
+    fl__finding_add(out, FL__WARNING, FL__CODE_DISAGREEMENT,
+                    "%s and the leader %s see the cluster differently", fl__view_name(view),
+                    fl__view_name(leader));
+    fl__finding_say(out, "now", "%s: term %llu, leader %s", fl__view_name(leader), (ull)leader->term,
+                    leader->leader);
+    fl__finding_say(out, "", "%s: term %llu, leader %s%s", fl__view_name(view), (ull)view->term,
+                    view->leader[0] != '\0' ? view->leader : "unknown",
+                    other_members ? ", and other members" : "");
+    fl__finding_say(out, "do", "check again in a moment: after an election this is normal");
+    fl__finding_say(out, "", "if it persists, check the network between the two");
 }
 
 static void find_versions(const struct fl__exam *exam, struct fl__findings *out)
@@ -258,14 +235,13 @@ static void find_versions(const struct fl__exam *exam, struct fl__findings *out)
     }
     if (!differ)
         return;
-    struct fl__finding *finding =
-        fl__finding_add(out, FL__WARNING, FL__CODE_VERSIONS, "the nodes run different versions");
+    fl__finding_add(out, FL__WARNING, FL__CODE_VERSIONS, "the nodes run different versions");
     for (unsigned i = 0; i < exam->survey.count; i++)
         if (exam->survey.views[i].answers)
-            fl__finding_say(finding, fl__finding_label(finding), "%s: %s",
-                            fl__view_name(&exam->survey.views[i]), exam->survey.views[i].version);
+            fl__finding_say(out, "now", "%s: %s", fl__view_name(&exam->survey.views[i]),
+                            exam->survey.views[i].version);
     fl__finding_say(
-        finding, "do",
+        out, "do",
         "upgrade the older nodes one at a time. Before each, wait until all others have caught up");
 }
 
@@ -280,21 +256,20 @@ static void find_upgrade(const struct fl__exam *exam, struct fl__findings *out)
             newest = &survey->views[i];
     if (leader == NULL || leader->level >= newest->level_known)
         return;
-    struct fl__finding *finding =
-        fl__finding_add(out, FL__HINT, FL__CODE_UPGRADE, "an upgrade is not complete");
-    fl__finding_say(finding, "now", "the cluster uses level %llu, and %s knows level %llu",
-                    (ull)leader->level, fl__view_name(newest), (ull)newest->level_known);
-    fl__finding_say(finding, "do", "%s upgrade check%s", exam->program, exam->options);
+    fl__finding_add(out, FL__HINT, FL__CODE_UPGRADE, "an upgrade is not complete");
+    fl__finding_say(out, "now", "the cluster uses level %llu, and %s knows level %llu", (ull)leader->level,
+                    fl__view_name(newest), (ull)newest->level_known);
+    fl__finding_say(out, "do", "%s upgrade check%s", exam->program, exam->options);
 }
 
 /* ------------------------------------------------------------------------------------------------- clocks */
 
 /* Up to level 1 the log has one clock, which follows that of the leader. */
-static void say_what_clocks_do(struct fl__finding *finding, const struct fl__survey *survey)
+static void say_what_clocks_do(struct fl__findings *out, const struct fl__survey *survey)
 {
     bool has_two = survey->leader < survey->count && survey->views[survey->leader].level > 1;
     fl__finding_say(
-        finding, "then",
+        out, "then",
         has_two
             ? "absolute expiry times follow the clocks of a majority. Relative TTLs do not depend on clocks, "
               "and no data is lost"
@@ -305,26 +280,23 @@ static void say_what_clocks_do(struct fl__finding *finding, const struct fl__sur
 static void find_clocks(const struct fl__exam *exam, struct fl__findings *out)
 {
     struct fl__clock_drift drift;
-    char apart[32];
     fl__clock_drift_measure(&exam->survey, &drift);
     if (drift.ahead != NULL) {
-        fl__value_time_text(drift.apart_us, apart, sizeof apart);
-        struct fl__finding *finding =
-            fl__finding_add(out, FL__WARNING, FL__CODE_CLOCKS, "the nodes' clocks are %s apart", apart);
-        fl__finding_say(finding, "now", "%s is ahead of %s", fl__view_name(drift.ahead),
+        fl__finding_add(out, FL__WARNING, FL__CODE_CLOCKS, "the nodes' clocks are %s apart",
+                        FL__TIME_TEXT(drift.apart_us));
+        fl__finding_say(out, "now", "%s is ahead of %s", fl__view_name(drift.ahead),
                         fl__view_name(drift.behind));
-        say_what_clocks_do(finding, &exam->survey);
-        fl__finding_say(finding, "do",
-                        "let all machines use the same time server (chrony, systemd-timesyncd)");
+        say_what_clocks_do(out, &exam->survey);
+        fl__finding_say(out, "do", "let all machines use the same time server (chrony, systemd-timesyncd)");
     }
     if (drift.leader != NULL) {
-        fl__value_time_text(drift.log_us, apart, sizeof apart);
-        struct fl__finding *finding = fl__finding_add(
-            out, FL__WARNING, FL__CODE_CLOCKS, "the cluster's wall clock is %s %s the clock of the leader %s",
-            apart, drift.is_log_ahead ? "ahead of" : "behind", fl__view_name(drift.leader));
-        say_what_clocks_do(finding, &exam->survey);
+        fl__finding_add(out, FL__WARNING, FL__CODE_CLOCKS,
+                        "the cluster's wall clock is %s %s the clock of the leader %s",
+                        FL__TIME_TEXT(drift.log_us), drift.is_log_ahead ? "ahead of" : "behind",
+                        fl__view_name(drift.leader));
+        say_what_clocks_do(out, &exam->survey);
         fl__finding_say(
-            finding, "do",
+            out, "do",
             "make sure that the clock of %s is right, and let all machines use the same time server",
             fl__view_name(drift.leader));
     }
@@ -337,103 +309,88 @@ static bool is_nearly(uint64_t used, uint64_t limit)
     return limit > 0 && (double)used * 100 >= (double)limit * NEARLY_FULL;
 }
 
-static void say_failed_snapshots(struct fl__finding *finding, const struct fl__exam *exam,
+static void say_failed_snapshots(struct fl__findings *out, const struct fl__exam *exam,
                                  const struct fl__view *view)
 {
-    fl__finding_say(finding, "do", "see why its snapshots failed: %s events %s%s", exam->program,
+    fl__finding_say(out, "do", "see why its snapshots failed: %s events %s%s", exam->program,
                     fl__view_name(view), exam->options);
     fl__finding_say(
-        finding, "",
+        out, "",
         "when the cause is gone, run this twice, because the log is compacted only up to the older of two "
         "snapshots: %s snapshot%s",
         exam->program, exam->options);
 }
 
-static void find_full_log(const struct fl__exam *exam, struct fl__findings *out)
+static void find_full_log(const struct fl__exam *exam, const struct fl__view *view, struct fl__findings *out)
 {
-    for (unsigned i = 0; i < exam->survey.count; i++) {
-        const struct fl__view *view = &exam->survey.views[i];
-        char used[32], limit[32];
-        bool is_full = strcmp(view->full, "log") == 0, has_failed = view->snapshots_failed > 0;
-        if (!view->answers || (!is_full && !is_nearly(view->vitals.log_used, view->vitals.log_max)))
-            continue;
-        fl__value_size_text(view->vitals.log_used, used, sizeof used);
-        fl__value_size_text(view->vitals.log_max, limit, sizeof limit);
-        struct fl__finding *finding = fl__finding_add(
-            out, is_full ? FL__PROBLEM : FL__WARNING, FL__CODE_LOG_NEARLY_FULL,
-            "the log of %s has %sreached its limit", fl__view_name(view), is_full ? "" : "nearly ");
-        fl__finding_say(finding, "now",
-                        "%s of %s (--log-max). Its newest snapshot is of entry %llu; the last entry is %llu",
-                        used, limit, (ull)view->snapshot, (ull)view->last);
-        fl__finding_say(finding, "then",
-                        is_full ? "writes are refused while this node leads, until the log is compacted"
-                                : "at the limit, writes are refused until the log is compacted");
-        if (view->level < view->level_known)
-            fl__finding_say(finding, "do",
-                            "finish the upgrade, which log compaction needs: %s upgrade finish%s",
-                            exam->program, exam->options);
-        else if (has_failed)
-            say_failed_snapshots(finding, exam, view);
-        else
-            fl__finding_say(
-                finding, "do",
-                "check again in a moment. If it persists, restart the nodes one at a time with a larger --log-max");
-    }
-}
-
-static void find_full_memory(const struct fl__exam *exam, struct fl__findings *out)
-{
-    for (unsigned i = 0; i < exam->survey.count; i++) {
-        const struct fl__view *view = &exam->survey.views[i];
-        char used[32], limit[32], options[FL__REMEDY_SIZE];
-        if (!view->answers || !is_nearly(view->vitals.memory, view->vitals.memory_max))
-            continue;
-        if (view->vitals.evictable > 0) /* A cache is meant to be full. */
-            continue;
-        fl__value_size_text(view->vitals.memory, used, sizeof used);
-        fl__value_size_text(view->vitals.memory_max, limit, sizeof limit);
-        struct fl__finding *finding =
-            fl__finding_add(out, FL__WARNING, FL__CODE_MEMORY_NEARLY_FULL,
-                            "keys and values on %s use %s maxmemory", fl__view_name(view),
-                            view->vitals.memory > view->vitals.memory_max ? "more than" : "nearly all of");
-        fl__finding_say(finding, "now", "%s of %s", used, limit);
-        if (view->vitals.evicts)
-            fl__rules_memory_say_unevictable(finding, &view->vitals);
-        fl__finding_say(finding, "then",
-                        "above maxmemory, writes that add data are refused (-OOM). Reads and deletes work");
-        const uint64_t higher = view->vitals.memory + view->vitals.memory / 2;
-        if (view->vitals.memory_room > 0 && higher > view->vitals.memory_room) {
-            fl__value_size_text(view->vitals.memory_room, limit, sizeof limit);
-            fl__finding_say(finding, "do",
-                            "delete keys. Or restart the node with more memory (machine, cgroup, ulimit):");
-            fl__finding_say(finding, "",
-                            "it has room for %s of data, so a higher maxmemory alone gains little", limit);
-            continue;
-        }
-        fl__finding_say(finding, "do",
-                        "delete keys. Or raise the limit, if the machine has that much memory:");
-        fl__finding_say(finding, "", "%s cli --to node%s config set maxmemory %llumb", exam->program,
-                        fl__remedy_options_at(&exam->survey, view, options), (ull)(higher >> 20) + 1);
-        fl__finding_say(finding, "", "to keep the limit after a restart, change --maxmemory too");
-    }
-}
-
-static void find_refused_clients(const struct fl__exam *exam, struct fl__findings *out)
-{
-    for (unsigned i = 0; i < exam->survey.count; i++) {
-        const struct fl__view *view = &exam->survey.views[i];
-        bool is_now = is_nearly(view->vitals.clients, view->vitals.clients_max);
-        if (!view->answers || (!is_now && view->vitals.clients_refused == 0))
-            continue;
-        struct fl__finding *finding = fl__finding_add(
-            out, is_now ? FL__WARNING : FL__HINT, FL__CODE_MANY_CLIENTS, "%s %s", fl__view_name(view),
-            is_now ? "has nearly reached its limit of clients"
-                   : "has refused connections: there were too many clients");
+    bool is_full = strcmp(view->full, "log") == 0, has_failed = view->snapshots_failed > 0;
+    if (!view->answers || (!is_full && !is_nearly(view->vitals.log_used, view->vitals.log_max)))
+        return;
+    fl__finding_add(out, is_full ? FL__PROBLEM : FL__WARNING, FL__CODE_LOG_NEARLY_FULL,
+                    "the log of %s has %sreached its limit", fl__view_name(view), is_full ? "" : "nearly ");
+    fl__finding_say(out, "now",
+                    "%s of %s (--log-max). Its newest snapshot is of entry %llu; the last entry is %llu",
+                    FL__SIZE_TEXT(view->vitals.log_used), FL__SIZE_TEXT(view->vitals.log_max),
+                    (ull)view->snapshot, (ull)view->last);
+    fl__finding_say(out, "then",
+                    is_full ? "writes are refused while this node leads, until the log is compacted"
+                            : "at the limit, writes are refused until the log is compacted");
+    if (view->level < view->level_known)
+        fl__finding_say(out, "do", "finish the upgrade, which log compaction needs: %s upgrade finish%s",
+                        exam->program, exam->options);
+    else if (has_failed)
+        say_failed_snapshots(out, exam, view);
+    else
         fl__finding_say(
-            finding, "now", "%llu of %llu clients are connected; %llu were refused since the node started",
-            (ull)view->vitals.clients, (ull)view->vitals.clients_max, (ull)view->vitals.clients_refused);
-        fl__finding_say(finding, "do", "use connection pools, and spread the clients over the nodes");
+            out, "do",
+            "check again in a moment. If it persists, restart the nodes one at a time with a larger --log-max");
+}
+
+static void find_full_memory(const struct fl__exam *exam, const struct fl__view *view,
+                             struct fl__findings *out)
+{
+    char options[FL__REMEDY_SIZE];
+    if (!view->answers || !is_nearly(view->vitals.memory, view->vitals.memory_max))
+        return;
+    if (view->vitals.evictable > 0) /* A cache is meant to be full. */
+        return;
+    fl__finding_add(out, FL__WARNING, FL__CODE_MEMORY_NEARLY_FULL, "keys and values on %s use %s maxmemory",
+                    fl__view_name(view),
+                    view->vitals.memory > view->vitals.memory_max ? "more than" : "nearly all of");
+    fl__finding_say(out, "now", "%s of %s", FL__SIZE_TEXT(view->vitals.memory),
+                    FL__SIZE_TEXT(view->vitals.memory_max));
+    if (view->vitals.evicts)
+        fl__rules_memory_say_unevictable(out, &view->vitals);
+    fl__finding_say(out, "then",
+                    "above maxmemory, writes that add data are refused (-OOM). Reads and deletes work");
+    const uint64_t higher = view->vitals.memory + view->vitals.memory / 2;
+    if (view->vitals.memory_room > 0 && higher > view->vitals.memory_room) {
+        fl__finding_say(out, "do",
+                        "delete keys. Or restart the node with more memory (machine, cgroup, ulimit):");
+        fl__finding_say(out, "", "it has room for %s of data, so a higher maxmemory alone gains little",
+                        FL__SIZE_TEXT(view->vitals.memory_room));
+        return;
     }
+    fl__finding_say(out, "do", "delete keys. Or raise the limit, if the machine has that much memory:");
+    fl__finding_say(out, "", "%s cli --to node%s config set maxmemory %llumb", exam->program,
+                    fl__remedy_options_at(&exam->survey, view, options), (ull)(higher >> 20) + 1);
+    fl__finding_say(out, "", "to keep the limit after a restart, change --maxmemory too");
+}
+
+static void find_refused_clients(const struct fl__exam *exam, const struct fl__view *view,
+                                 struct fl__findings *out)
+{
+    (void)exam;
+    bool is_now = is_nearly(view->vitals.clients, view->vitals.clients_max);
+    if (!view->answers || (!is_now && view->vitals.clients_refused == 0))
+        return;
+    fl__finding_add(out, is_now ? FL__WARNING : FL__HINT, FL__CODE_MANY_CLIENTS, "%s %s", fl__view_name(view),
+                    is_now ? "has nearly reached its limit of clients"
+                           : "has refused connections: there were too many clients");
+    fl__finding_say(
+        out, "now", "%llu of %llu clients are connected; %llu were refused since the node started",
+        (ull)view->vitals.clients, (ull)view->vitals.clients_max, (ull)view->vitals.clients_refused);
+    fl__finding_say(out, "do", "use connection pools, and spread the clients over the nodes");
 }
 
 /* ------------------------------------------------------------------------------------ disks and time-outs */
@@ -452,32 +409,26 @@ static uint64_t fastest_median(const struct fl__survey *survey)
     return fastest;
 }
 
-static void find_slow_disks(const struct fl__exam *exam, struct fl__findings *out)
+static void find_slow_disks(const struct fl__exam *exam, const struct fl__view *view,
+                            struct fl__findings *out)
 {
-    uint64_t fastest = fastest_median(&exam->survey);
-    for (unsigned i = 0; i < exam->survey.count; i++) {
-        const struct fl__view *view = &exam->survey.views[i];
-        const struct fl__vitals *vitals = &view->vitals;
-        char half[32], most[32];
-        bool is_odd = vitals->sync_p50_us >= SYNC_ODD_US && vitals->sync_p50_us / SYNC_ODD_TIMES >= fastest;
-        bool is_slow = vitals->sync_p99_us >= SYNC_SLOW_US;
-        if (!has_syncs(view) || (!is_odd && !is_slow && vitals->slow_disks == 0))
-            continue;
-        fl__value_time_text(vitals->sync_p50_us, half, sizeof half);
-        fl__value_time_text(vitals->sync_p99_us, most, sizeof most);
-        struct fl__finding *finding =
-            fl__finding_add(out, FL__WARNING, FL__CODE_SLOW_DISK, "the disk of %s is slow%s",
-                            fl__view_name(view), is_odd ? ", compared with the others" : "");
-        fl__finding_say(finding, "now",
-                        "its fsync latency is up to %s at the median, and more than %s at the 99th "
-                        "percentile",
-                        half, most);
-        if (vitals->slow_disks > 0)
-            fl__finding_say(finding, "", "because of this it stepped down %u times in the last five minutes",
-                            vitals->slow_disks);
-        fl__finding_say(finding, "then", "a write waits until a majority of the disks has stored it");
-        fl__finding_say(finding, "do", "see what else uses this disk (iostat -x 1)");
-    }
+    const uint64_t fastest = fastest_median(&exam->survey);
+    const struct fl__vitals *vitals = &view->vitals;
+    bool is_odd = vitals->sync_p50_us >= SYNC_ODD_US && vitals->sync_p50_us / SYNC_ODD_TIMES >= fastest;
+    bool is_slow = vitals->sync_p99_us >= SYNC_SLOW_US;
+    if (!has_syncs(view) || (!is_odd && !is_slow && vitals->slow_disks == 0))
+        return;
+    fl__finding_add(out, FL__WARNING, FL__CODE_SLOW_DISK, "the disk of %s is slow%s", fl__view_name(view),
+                    is_odd ? ", compared with the others" : "");
+    fl__finding_say(out, "now",
+                    "its fsync latency is up to %s at the median, and more than %s at the 99th "
+                    "percentile",
+                    FL__TIME_TEXT(vitals->sync_p50_us), FL__TIME_TEXT(vitals->sync_p99_us));
+    if (vitals->slow_disks > 0)
+        fl__finding_say(out, "", "because of this it stepped down %u times in the last five minutes",
+                        vitals->slow_disks);
+    fl__finding_say(out, "then", "a write waits until a majority of the disks has stored it");
+    fl__finding_say(out, "do", "see what else uses this disk (iostat -x 1)");
 }
 
 static void find_elections(const struct fl__exam *exam, struct fl__findings *out)
@@ -487,58 +438,51 @@ static void find_elections(const struct fl__exam *exam, struct fl__findings *out
         elections += exam->survey.views[i].vitals.elections;
     if (elections < ELECTIONS_MANY)
         return;
-    struct fl__finding *finding = fl__finding_add(
-        out, FL__WARNING, FL__CODE_ELECTIONS, "there were %u elections in the last five minutes", elections);
+    fl__finding_add(out, FL__WARNING, FL__CODE_ELECTIONS, "there were %u elections in the last five minutes",
+                    elections);
     for (unsigned i = 0; i < exam->survey.count; i++) {
         const struct fl__view *view = &exam->survey.views[i];
         if (view->vitals.elections > 0)
-            fl__finding_say(finding, fl__finding_label(finding),
+            fl__finding_say(out, "now",
                             "%s was a candidate %u times; as leader it lost its majority %u times",
                             fl__view_name(view), view->vitals.elections, view->vitals.quorums_lost);
     }
-    fl__finding_say(finding, "", "elections that followed a restart are counted too");
-    fl__finding_say(finding, "do", "%s events --since 10m%s", exam->program, exam->options);
+    fl__finding_say(out, "", "elections that followed a restart are counted too");
+    fl__finding_say(out, "do", "%s events --since 10m%s", exam->program, exam->options);
 }
 
-static uint64_t longest_round_trip(const struct fl__survey *survey, unsigned node)
+static uint64_t longest_round_trip(const struct fl__survey *survey, const struct fl__view *view)
 {
     uint64_t longest = 0;
     for (unsigned k = 0; k < survey->count; k++)
-        if (survey->views[node].vitals.round_trip_us[k] > longest)
-            longest = survey->views[node].vitals.round_trip_us[k];
+        if (view->vitals.round_trip_us[k] > longest)
+            longest = view->vitals.round_trip_us[k];
     return longest;
 }
 
 /* Beside what lies on the way there must be room for a lost message or two. */
-static void find_short_timeouts(const struct fl__exam *exam, struct fl__findings *out)
+static void find_short_timeouts(const struct fl__exam *exam, const struct fl__view *view,
+                                struct fl__findings *out)
 {
-    for (unsigned i = 0; i < exam->survey.count; i++) {
-        const struct fl__view *view = &exam->survey.views[i];
-        const struct fl__vitals *vitals = &view->vitals;
-        char timeout[32], trip[32], sync[32];
-        uint64_t longest = longest_round_trip(&exam->survey, i);
-        bool is_far = longest > 0 && vitals->election_timeout_us / TIMEOUT_ROUND_TRIPS < longest;
-        bool is_slow = has_syncs(view) && vitals->sync_p99_us >= vitals->election_timeout_us;
-        if (!view->answers || vitals->election_timeout_us == 0 || (!is_far && !is_slow))
-            continue;
-        fl__value_time_text(vitals->election_timeout_us, timeout, sizeof timeout);
-        fl__value_time_text(longest, trip, sizeof trip);
-        fl__value_time_text(vitals->sync_p99_us, sync, sizeof sync);
-        struct fl__finding *finding =
-            fl__finding_add(out, FL__WARNING, FL__CODE_SHORT_TIMEOUT, "the election time-out of %s is short",
-                            fl__view_name(view));
-        if (is_far)
-            fl__finding_say(finding, fl__finding_label(finding),
-                            "it is %s; the longest round trip to another member took %s", timeout, trip);
-        if (is_slow)
-            fl__finding_say(finding, fl__finding_label(finding),
-                            "it is %s; the 99th percentile of fsync latency is more than %s", timeout, sync);
-        fl__finding_say(finding, "then", "a leader that is only slow may be replaced");
-        const uint64_t for_trips_us = longest * TIMEOUT_ROUND_TRIPS,
-                       for_syncs_us = is_slow ? vitals->sync_p99_us : 0;
-        fl__finding_say(finding, "do", "restart the nodes one at a time, with: --election-timeout %llu",
-                        (ull)(2 * (for_trips_us > for_syncs_us ? for_trips_us : for_syncs_us) / 1000));
-    }
+    const struct fl__vitals *vitals = &view->vitals;
+    uint64_t longest = longest_round_trip(&exam->survey, view);
+    bool is_far = longest > 0 && vitals->election_timeout_us / TIMEOUT_ROUND_TRIPS < longest;
+    bool is_slow = has_syncs(view) && vitals->sync_p99_us >= vitals->election_timeout_us;
+    if (!view->answers || vitals->election_timeout_us == 0 || (!is_far && !is_slow))
+        return;
+    fl__finding_add(out, FL__WARNING, FL__CODE_SHORT_TIMEOUT, "the election time-out of %s is short",
+                    fl__view_name(view));
+    if (is_far)
+        fl__finding_say(out, "now", "it is %s; the longest round trip to another member took %s",
+                        FL__TIME_TEXT(vitals->election_timeout_us), FL__TIME_TEXT(longest));
+    if (is_slow)
+        fl__finding_say(out, "now", "it is %s; the 99th percentile of fsync latency is more than %s",
+                        FL__TIME_TEXT(vitals->election_timeout_us), FL__TIME_TEXT(vitals->sync_p99_us));
+    fl__finding_say(out, "then", "a leader that is only slow may be replaced");
+    const uint64_t for_trips_us = longest * TIMEOUT_ROUND_TRIPS,
+                   for_syncs_us = is_slow ? vitals->sync_p99_us : 0;
+    fl__finding_say(out, "do", "restart the nodes one at a time, with: --election-timeout %llu",
+                    (ull)(2 * (for_trips_us > for_syncs_us ? for_trips_us : for_syncs_us) / 1000));
 }
 
 bool fl__certificate_has_expired(const struct fl__view *view)
@@ -559,44 +503,41 @@ bool fl__certificate_says(const struct fl__view *view, char *out, size_t size)
     return true;
 }
 
-static void say_renewal(struct fl__finding *finding, const struct fl__exam *exam, const struct fl__view *view)
+static void say_renewal(struct fl__findings *out, const struct fl__exam *exam, const struct fl__view *view)
 {
     char renew[FL__REMEDY_SIZE];
     if (view->is_expiring_ca || view->problem.tls == FL__TLS_CA_EXPIRED) {
         fl__finding_say(
-            finding, "do",
+            out, "do",
             "renew the CA's certificate, and replace it in the files of all nodes and clients: docs/tls.md");
         return;
     }
     if (view->is_expiring_for_clients) /* `tls init` has not made such a certificate. */
-        fl__finding_say(finding, "do", "get a new certificate from the CA that issued it");
+        fl__finding_say(out, "do", "get a new certificate from the CA that issued it");
     else
-        fl__finding_say(finding, "do", "%s", fl__remedy_renew(&exam->survey, view->name, renew));
-    fl__finding_say(finding, "",
+        fl__finding_say(out, "do", "%s", fl__remedy_renew(&exam->survey, view->name, renew));
+    fl__finding_say(out, "",
                     "copy the new .crt file over the old one on the node. The node reads it automatically");
 }
 
-static void find_certificates(const struct fl__exam *exam, struct fl__findings *out)
+static void find_certificates(const struct fl__exam *exam, const struct fl__view *view,
+                              struct fl__findings *out)
 {
-    for (unsigned i = 0; i < exam->survey.count; i++) {
-        const struct fl__view *view = &exam->survey.views[i];
-        char when[64] = "has expired";
-        if (!fl__remedy_has_expired(view) && !fl__certificate_says(view, when, sizeof when))
-            continue;
-        const bool locks_out = !view->answers ||
-                               (view->certificate_problem[0] != '\0' && !view->is_certificate_early) ||
-                               (view->is_expiring_for_clients && fl__certificate_has_expired(view));
-        struct fl__finding *finding =
-            fl__finding_add(out, locks_out ? FL__PROBLEM : FL__WARNING, FL__CODE_CERTIFICATE,
-                            "the certificate of %s %s", fl__view_name(view), when);
-        if (!view->answers)
-            fl__finding_say(finding, "now", "%s: %s", view->address, view->problem.text);
-        else if (view->expiring[0] != '\0')
-            fl__finding_say(finding, "now", "the first to expire is %s", view->expiring);
-        fl__finding_say(finding, "then", "%s refuse new connections with an expired certificate",
-                        view->is_expiring_for_clients ? "clients" : "members and clients");
-        say_renewal(finding, exam, view);
-    }
+    char when[64] = "has expired";
+    if (!fl__remedy_has_expired(view) && !fl__certificate_says(view, when, sizeof when))
+        return;
+    const bool locks_out = !view->answers ||
+                           (view->certificate_problem[0] != '\0' && !view->is_certificate_early) ||
+                           (view->is_expiring_for_clients && fl__certificate_has_expired(view));
+    fl__finding_add(out, locks_out ? FL__PROBLEM : FL__WARNING, FL__CODE_CERTIFICATE,
+                    "the certificate of %s %s", fl__view_name(view), when);
+    if (!view->answers)
+        fl__finding_say(out, "now", "%s: %s", view->address, view->problem.text);
+    else if (view->expiring[0] != '\0')
+        fl__finding_say(out, "now", "the first to expire is %s", view->expiring);
+    fl__finding_say(out, "then", "%s refuse new connections with an expired certificate",
+                    view->is_expiring_for_clients ? "clients" : "members and clients");
+    say_renewal(out, exam, view);
 }
 
 /* ------------------------------------------------------------------------------------------------- shapes */
@@ -606,14 +547,13 @@ static void find_even(const struct fl__exam *exam, struct fl__findings *out)
     unsigned voters = exam->survey.voters;
     if (voters <= 2 || voters % 2 != 0)
         return;
-    struct fl__finding *finding =
-        fl__finding_add(out, FL__HINT, FL__CODE_EVEN, "the number of voters is even: %u", voters);
-    fl__finding_say(finding, "now", "the cluster tolerates the failure of %u, as with %u voters",
+    fl__finding_add(out, FL__HINT, FL__CODE_EVEN, "the number of voters is even: %u", voters);
+    fl__finding_say(out, "now", "the cluster tolerates the failure of %u, as with %u voters",
                     (voters - 1) / 2, voters - 1);
     if (exam->is_local)
-        fl__finding_say(finding, "do", "%s up %u%s", exam->program, voters + 1, exam->dir_option);
+        fl__finding_say(out, "do", "%s up %u%s", exam->program, voters + 1, exam->dir_option);
     else
-        fl__finding_say(finding, "do", "add a node or remove one: %s help member", exam->program);
+        fl__finding_say(out, "do", "add a node or remove one: %s help member", exam->program);
 }
 
 static void find_single(const struct fl__exam *exam, struct fl__findings *out)
@@ -621,14 +561,12 @@ static void find_single(const struct fl__exam *exam, struct fl__findings *out)
     char contact[FL_ADDRESS_MAX];
     if (exam->survey.voters != 1)
         return;
-    struct fl__finding *finding =
-        fl__finding_add(out, FL__HINT, FL__CODE_SINGLE, "the cluster has a single node");
-    fl__finding_say(finding, "then",
-                    "while it is down, nothing answers. If its disk is lost, the data is lost");
+    fl__finding_add(out, FL__HINT, FL__CODE_SINGLE, "the cluster has a single node");
+    fl__finding_say(out, "then", "while it is down, nothing answers. If its disk is lost, the data is lost");
     if (exam->is_local)
-        fl__finding_say(finding, "do", "%s up 3%s", exam->program, exam->dir_option);
+        fl__finding_say(out, "do", "%s up 3%s", exam->program, exam->dir_option);
     else
-        fl__finding_say(finding, "do", "for important data, start two more nodes with: --join %s",
+        fl__finding_say(out, "do", "for important data, start two more nodes with: --join %s",
                         fl__remedy_contact(&exam->survey, NULL, contact));
 }
 
@@ -642,62 +580,68 @@ static void find_one_machine(const struct fl__exam *exam, struct fl__findings *o
     for (unsigned i = 1; i < survey->count; i++)
         if (!fl__value_address(survey->views[i].peer, host, &port) || strcmp(first, host) != 0)
             return;
-    struct fl__finding *finding =
-        fl__finding_add(out, FL__HINT, FL__CODE_ONE_MACHINE, "all nodes run on one machine, %s", first);
-    fl__finding_say(finding, "then", "if this machine fails, all nodes fail. That is fine for testing");
+    fl__finding_add(out, FL__HINT, FL__CODE_ONE_MACHINE, "all nodes run on one machine, %s", first);
+    fl__finding_say(out, "then", "if this machine fails, all nodes fail. That is fine for testing");
 }
 
 void fl__rules_apply(const struct fl__exam *exam, struct fl__findings *out)
 {
-    static void (*const rules[])(const struct fl__exam *exam, struct fl__findings *out) = {
-        fl__absence_silent,
-        fl__absence_no_leader,
-        find_behind,
-        find_clocks,
-        find_full_log,
-        fl__rules_disk_full,
-        find_slow_disks,
-        find_elections,
-        find_gone,
-        find_damaged,
-        find_versions,
-        find_disagreement,
-        find_full_memory,
-        find_refused_clients,
-        find_even,
-        find_single,
-        find_one_machine,
-        find_short_timeouts,
-        find_cut_links,
-        find_upgrade,
-        find_different_states,
-        fl__rules_disk_damaged,
-        fl__absence_empty,
-        find_certificates,
-        fl__rules_disk_lost,
-        fl__rules_disk_room,
-        fl__rules_disk_terms,
-        fl__fatal_entry_examine,
-        fl__long_entry_examine,
-        fl__absence_drained,
-        fl__absence_moved,
-        fl__rules_refusal_peers,
-        fl__rules_refusal_files,
-        fl__rules_memory_limits,
-        fl__rules_zones_quorum,
-        fl__rules_zones_preference,
-        fl__rules_member_list_waiting,
-        fl__rules_member_list_unlisted,
-        fl__rules_backup_age,
-        fl__rules_leases_agree,
-        fl__rules_members_passwords,
-        fl__rules_members_namesakes,
-        fl__rules_members_two_voters,
+    static const struct {
+        fl__cluster_rule *of_cluster;
+        fl__node_rule *of_node;
+    } rules[] = {
+        {.of_cluster = fl__absence_silent},
+        {.of_cluster = fl__absence_no_leader},
+        {.of_node = find_behind},
+        {.of_cluster = find_clocks},
+        {.of_node = find_full_log},
+        {.of_node = fl__rules_disk_full},
+        {.of_node = find_slow_disks},
+        {.of_cluster = find_elections},
+        {.of_node = find_gone},
+        {.of_node = find_damaged},
+        {.of_cluster = find_versions},
+        {.of_node = find_disagreement},
+        {.of_node = find_full_memory},
+        {.of_node = find_refused_clients},
+        {.of_cluster = find_even},
+        {.of_cluster = find_single},
+        {.of_cluster = find_one_machine},
+        {.of_node = find_short_timeouts},
+        {.of_cluster = find_cut_links},
+        {.of_cluster = find_upgrade},
+        {.of_cluster = find_different_states},
+        {.of_node = fl__rules_disk_damaged},
+        {.of_node = fl__absence_empty},
+        {.of_node = find_certificates},
+        {.of_node = fl__rules_disk_lost},
+        {.of_node = fl__rules_disk_room},
+        {.of_cluster = fl__rules_disk_terms},
+        {.of_cluster = fl__fatal_entry_examine},
+        {.of_cluster = fl__long_entry_examine},
+        {.of_node = fl__absence_drained},
+        {.of_cluster = fl__absence_moved},
+        {.of_node = fl__rules_refusal_peers},
+        {.of_node = fl__rules_refusal_files},
+        {.of_cluster = fl__rules_memory_limits},
+        {.of_cluster = fl__rules_zones_quorum},
+        {.of_cluster = fl__rules_zones_preference},
+        {.of_node = fl__rules_member_list_waiting},
+        {.of_node = fl__rules_member_list_unlisted},
+        {.of_cluster = fl__rules_backup_age},
+        {.of_cluster = fl__rules_leases_agree},
+        {.of_cluster = fl__rules_members_passwords},
+        {.of_node = fl__rules_members_namesakes},
+        {.of_cluster = fl__rules_members_two_voters},
     };
     out->count = 0;
     out->is_cut = false;
     if (fl__rules_successor(exam, out))
         return;
-    for (size_t k = 0; k < sizeof rules / sizeof rules[0]; k++)
-        rules[k](exam, out);
+    for (size_t k = 0; k < sizeof rules / sizeof rules[0]; k++) {
+        if (rules[k].of_cluster != NULL)
+            rules[k].of_cluster(exam, out);
+        for (unsigned i = 0; rules[k].of_node != NULL && i < exam->survey.count; i++)
+            rules[k].of_node(exam, &exam->survey.views[i], out);
+    }
 }

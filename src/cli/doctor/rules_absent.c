@@ -22,50 +22,49 @@ static bool is_local(const struct fl__exam *exam, const struct fl__view *view)
     return exam->is_local && !(exam->guests >> (view - exam->survey.views) & 1);
 }
 
-void fl__absence_say_rejoin(struct fl__finding *finding, const struct fl__exam *exam,
+void fl__absence_say_rejoin(struct fl__findings *out, const struct fl__exam *exam,
                             const struct fl__view *view, const char *label, const char *condition)
 {
     char contact[FL_ADDRESS_MAX], advertise[FL__REMEDY_SIZE];
     const bool is_learner = strcmp(view->kind, "learner") == 0 && !view->wants_vote;
-    fl__finding_say(finding, label, "%sstart %s with an empty directory", condition, fl__view_name(view));
+    fl__finding_say(out, label, "%sstart %s with an empty directory", condition, fl__view_name(view));
     fl__finding_say(
-        finding, "",
+        out, "",
         "if it has --members, it needs nothing else. Otherwise leave out --bootstrap and --cluster-id, and add:");
-    fl__finding_say(finding, "", "--join %s --replace%s", fl__remedy_contact(&exam->survey, view, contact),
+    fl__finding_say(out, "", "--join %s --replace%s", fl__remedy_contact(&exam->survey, view, contact),
                     is_learner ? " --learner" : "");
-    fl__finding_say(finding, "", "%s", fl__remedy_advertise(view->peer, advertise));
+    fl__finding_say(out, "", "%s", fl__remedy_advertise(view->peer, advertise));
 }
 
 /* ------------------------------------------------------------------------------------------------ silence */
 
-static void say_local_start(struct fl__finding *finding, const struct fl__exam *exam,
+static void say_local_start(struct fl__findings *out, const struct fl__exam *exam,
                             const struct fl__view *view, bool hangs)
 {
     const char *name = fl__view_name(view);
     if (hangs) {
-        fl__finding_say(finding, "", "its process is running, but does not respond");
-        fl__finding_say(finding, "do", "read its log, %s/%s/log; then restart the node:", exam->directory,
-                        name);
-        fl__finding_say(finding, "", "%s stop %s%s", exam->program, name, exam->dir_option);
+        fl__finding_say(out, "", "its process is running, but does not respond");
+        fl__finding_say(out, "do", "read its log, %s/%s/log; then restart the node:", exam->directory, name);
+        fl__finding_say(out, "", "%s stop %s%s", exam->program, name, exam->dir_option);
     }
-    fl__finding_say(finding, hangs ? "" : "do", "%s start %s%s", exam->program, name, exam->dir_option);
+    fl__finding_say(out, "do", "%s start %s%s", exam->program, name, exam->dir_option);
 }
 
-static void say_start(struct fl__finding *finding, const struct fl__exam *exam, const struct fl__view *view)
+static void say_start(struct fl__findings *out, const struct fl__exam *exam, const struct fl__view *view)
 {
     const char *address = view->address[0] != '\0' ? view->address : view->peer;
     const bool hangs = view->problem.cause == FL__CAUSE_SILENT;
     if (is_local(exam, view)) {
-        say_local_start(finding, exam, view, hangs);
+        say_local_start(out, exam, view, hangs);
         return;
     }
-    fl__finding_say(finding, "do", "on its machine, read its log, and %s",
+    fl__finding_say(out, "do", "on its machine, read its log, and %s",
                     hangs ? "restart the node if its process hangs" : "start the node if it does not run");
     if (address[0] != '\0')
-        fl__finding_say(finding, "", "check whether a firewall or the network blocks %s", address);
+        fl__finding_say(out, "", "check whether a firewall or the network blocks %s", address);
     /* Only a leader can replace a member, and it refuses to replace one that works. */
     if (has_leader(&exam->survey) && !view->connected)
-        fl__absence_say_rejoin(finding, exam, view, "", "if its disk or its machine is lost, ");
+        fl__absence_say_rejoin(out, exam, view, "", "if its disk or its machine is lost, ");
 }
 
 /* The node's process answered with an error, or the TLS handshake with it failed. */
@@ -98,37 +97,36 @@ static const struct fl__view *find_unasked_owner(const struct fl__survey *survey
     return owner;
 }
 
-static void say_other_name(struct fl__finding *finding, const struct fl__survey *survey,
+static void say_other_name(struct fl__findings *out, const struct fl__survey *survey,
                            const struct fl__view *view)
 {
     bool is_empty = false;
     for (const struct fl__view *other = survey->views; other < survey->views + survey->count; other++)
         is_empty |= other->answers && other->last == 0 && strcmp(other->address, view->address) == 0;
-    fl__finding_say(finding, "do",
+    fl__finding_say(out, "do",
                     is_empty
                         ? "if that name is a mistake, start the node with --name %s and an empty directory"
                         : "check that %s runs, and that each node has its own --listen and --advertise",
                     view->name);
 }
 
-static void say_silence(struct fl__finding *finding, const struct fl__exam *exam, const struct fl__view *view)
+static void say_silence(struct fl__findings *out, const struct fl__exam *exam, const struct fl__view *view)
 {
-    fl__finding_say(finding, "now", "%s%s%s", view->address, view->address[0] != '\0' ? ": " : "",
+    fl__finding_say(out, "now", "%s%s%s", view->address, view->address[0] != '\0' ? ": " : "",
                     view->problem.text);
     if (view->is_up)
-        fl__finding_say(finding, "", "it runs: the cluster reaches it");
+        fl__finding_say(out, "", "it runs: the cluster reaches it");
     if (view->problem.cause == FL__CAUSE_OTHER_NODE)
-        say_other_name(finding, &exam->survey, view);
+        say_other_name(out, &exam->survey, view);
     else if (!refuses(view))
-        say_start(finding, exam, view);
+        say_start(out, exam, view);
     else if (view->problem.cause == FL__CAUSE_MAXCLIENTS)
-        fl__finding_say(finding, "do", "close connections to this node: it has reached maxclients");
+        fl__finding_say(out, "do", "close connections to this node: it has reached maxclients");
     else if (view->problem.tls == FL__TLS_NOT_YET_VALID || view->problem.tls == FL__TLS_OWN_EXPIRED)
-        fl__finding_say(finding, "do",
-                        "wait until its certificate is valid, or correct the clock that is wrong");
+        fl__finding_say(out, "do", "wait until its certificate is valid, or correct the clock that is wrong");
     else
         fl__finding_say(
-            finding, "do",
+            out, "do",
             "compare its password file and its certificates with those of the other nodes. A node with an empty directory knows only the user default: to see whether it is one, leave out --user");
 }
 
@@ -139,27 +137,25 @@ static bool is_unchecked(const struct fl__view *view)
 
 static void find_limits_of_view(const struct fl__survey *survey, struct fl__findings *out)
 {
-    struct fl__finding *finding = NULL;
+    unsigned count = 0;
     for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
-        if (is_unchecked(view) && finding == NULL)
-            finding = fl__finding_add(out, FL__HINT, FL__CODE_NOT_CHECKED,
-                                      "some nodes are up, but were not checked");
+        if (is_unchecked(view) && count++ == 0)
+            fl__finding_add(out, FL__HINT, FL__CODE_NOT_CHECKED, "some nodes are up, but were not checked");
         if (is_unchecked(view))
-            fl__finding_say(finding, fl__finding_label(finding), "%s at %s: %s", view->name, view->address,
-                            view->problem.text);
+            fl__finding_say(out, "now", "%s at %s: %s", view->name, view->address, view->problem.text);
     }
-    if (finding != NULL)
+    if (count > 0)
         fl__finding_say(
-            finding, "do",
+            out, "do",
             "run the command inside the nodes' network, or add an address of each to --node. If clients cannot reach them either, check the firewall and --advertise");
     if (survey->stranger.name[0] == '\0')
         return;
-    finding = fl__finding_add(out, FL__WARNING, FL__CODE_OTHER_CLUSTER, "%s leads to another cluster",
-                              survey->stranger.address);
-    fl__finding_say(finding, "now", "%s of cluster %s answers there; this report is about cluster %s",
+    fl__finding_add(out, FL__WARNING, FL__CODE_OTHER_CLUSTER, "%s leads to another cluster",
+                    survey->stranger.address);
+    fl__finding_say(out, "now", "%s of cluster %s answers there; this report is about cluster %s",
                     survey->stranger.name, survey->stranger.cluster_id, survey->cluster_id);
     fl__finding_say(
-        finding, "do",
+        out, "do",
         "leave that address out. To see why the node is apart, repeat this command with its address alone");
 }
 
@@ -175,9 +171,8 @@ void fl__absence_silent(const struct fl__exam *exam, struct fl__findings *out)
         if (view->answers || is_unasked || is_unchecked(view) || fl__remedy_has_expired(view) ||
             is_known_by_refusal(survey, view))
             continue;
-        say_silence(
-            fl__finding_add(out, FL__PROBLEM, FL__CODE_SILENT, "%s does not answer", fl__view_name(view)),
-            exam, view);
+        fl__finding_add(out, FL__PROBLEM, FL__CODE_SILENT, "%s does not answer", fl__view_name(view));
+        say_silence(out, exam, view);
     }
     find_limits_of_view(survey, out);
 }
@@ -196,23 +191,18 @@ bool fl__absence_is_empty(const struct fl__survey *survey, const struct fl__view
     return false;
 }
 
-void fl__absence_empty(const struct fl__exam *exam, struct fl__findings *out)
+void fl__absence_empty(const struct fl__exam *exam, const struct fl__view *view, struct fl__findings *out)
 {
-    for (unsigned i = 0; i < exam->survey.count; i++) {
-        const struct fl__view *view = &exam->survey.views[i];
-        char peer[FL_ADDRESS_MAX * 4];
-        if (!fl__absence_is_empty(&exam->survey, view) || fl__rules_member_list_waits(view))
-            continue;
-        struct fl__finding *finding =
-            fl__finding_add(out, FL__PROBLEM, FL__CODE_EMPTY, "%s has lost its data", fl__view_name(view));
-        fl__finding_say(finding, "now",
-                        "it runs with an empty directory, and the other members do not accept it");
-        fl__finding_say(finding, "do", "if its old directory still exists, start it with that one%s",
-                        has_leader(&exam->survey) ? ". Otherwise:" : "");
-        if (has_leader(&exam->survey))
-            fl__finding_say(finding, "", "%s member replace %s %s %s%s", exam->program, view->name,
-                            view->name, fl__shell_word(view->peer, peer, sizeof peer), exam->options);
-    }
+    char peer[FL_ADDRESS_MAX * 4];
+    if (!fl__absence_is_empty(&exam->survey, view) || fl__rules_member_list_waits(view))
+        return;
+    fl__finding_add(out, FL__PROBLEM, FL__CODE_EMPTY, "%s has lost its data", fl__view_name(view));
+    fl__finding_say(out, "now", "it runs with an empty directory, and the other members do not accept it");
+    fl__finding_say(out, "do", "if its old directory still exists, start it with that one%s",
+                    has_leader(&exam->survey) ? ". Otherwise:" : "");
+    if (has_leader(&exam->survey))
+        fl__finding_say(out, "", "%s member replace %s %s %s%s", exam->program, view->name, view->name,
+                        fl__shell_word(view->peer, peer, sizeof peer), exam->options);
 }
 
 /* ------------------------------------------------------------------------------------------ new addresses */
@@ -245,7 +235,7 @@ static void guess_peer(const struct fl__survey *survey, const struct fl__view *v
         snprintf(out, FL_ADDRESS_MAX, "%s", view->peer);
 }
 
-static void say_new_addresses(struct fl__finding *finding, const struct fl__survey *survey, const char *label,
+static void say_new_addresses(struct fl__findings *out, const struct fl__survey *survey, const char *label,
                               const char *condition)
 {
     char list[FL_MEMBERS_MAX * (FL_NAME_MAX + FL_ADDRESS_MAX + 1)] = "", word[FL__WORD_SIZE],
@@ -258,10 +248,10 @@ static void say_new_addresses(struct fl__finding *finding, const struct fl__surv
         snprintf(list + strlen(list), sizeof list - strlen(list), "%s%s=%s", list[0] != '\0' ? "," : "",
                  view->name, peer);
     }
-    fl__finding_say(finding, label,
+    fl__finding_say(out, label,
                     "%srestart each node with its own directory, never a copy, and add:", condition);
-    fl__finding_say(finding, "", "--new-addresses %s", fl__shell_word(list, word, sizeof word));
-    fl__finding_say(finding, "",
+    fl__finding_say(out, "", "--new-addresses %s", fl__shell_word(list, word, sizeof word));
+    fl__finding_say(out, "",
                     "a node whose --peer listens on all interfaces also needs --advertise with its new host");
 }
 
@@ -270,16 +260,14 @@ void fl__absence_moved(const struct fl__exam *exam, struct fl__findings *out)
     const struct fl__survey *survey = &exam->survey;
     if (count_moved(survey) == 0)
         return;
-    struct fl__finding *finding =
-        fl__finding_add(out, FL__PROBLEM, FL__CODE_MOVED, "the members look for each other at old addresses");
+    fl__finding_add(out, FL__PROBLEM, FL__CODE_MOVED, "the members look for each other at old addresses");
     for (unsigned i = 0; i < survey->count; i++) {
         const struct fl__view *view = &survey->views[i];
         if (fl__absence_has_moved(survey, view))
-            fl__finding_say(finding, fl__finding_label(finding),
-                            "%s has the new address %s; the others look for it at %s", view->name, view->peer,
-                            view->peer_listed);
+            fl__finding_say(out, "now", "%s has the new address %s; the others look for it at %s", view->name,
+                            view->peer, view->peer_listed);
     }
-    say_new_addresses(finding, survey, "do", "");
+    say_new_addresses(out, survey, "do", "");
 }
 
 /* ---------------------------------------------------------------------------------------------- no quorum */
@@ -328,29 +316,29 @@ const struct fl__view *fl__absence_survivor(const struct fl__survey *survey)
     return survey->health == FL__UNAVAILABLE && left <= survey->voters / 2 ? best : NULL;
 }
 
-static void say_recover(struct fl__finding *finding, const struct fl__exam *exam,
+static void say_recover(struct fl__findings *out, const struct fl__exam *exam,
                         const struct fl__view *survivor)
 {
     char word[FL__WORD_SIZE];
     const char *directory = exam->is_local ? exam->directory : exam->survivor_directory;
-    fl__finding_say(finding, "",
+    fl__finding_say(out, "",
                     "if too many disks are permanently lost, no node can join: that needs a majority too");
     if (exam->is_local) {
-        fl__finding_say(finding, "", "to continue with the data of %s, as a new cluster:", survivor->name);
-        fl__finding_say(finding, "", "%s down%s", exam->program, exam->dir_option);
+        fl__finding_say(out, "", "to continue with the data of %s, as a new cluster:", survivor->name);
+        fl__finding_say(out, "", "%s down%s", exam->program, exam->dir_option);
     } else {
         fl__finding_say(
-            finding, "",
+            out, "",
             "to continue with the data of %s, as a new cluster, stop all nodes, and run on its machine%s:",
             survivor->name,
             directory[0] == '/' || directory[0] == '\0' ? "" : ", in the node's working directory");
     }
-    fl__finding_say(finding, "", "%s recover --dir %s", exam->program,
+    fl__finding_say(out, "", "%s recover --dir %s", exam->program,
                     directory[0] != '\0' ? fl__shell_word(directory, word, sizeof word) : "DIRECTORY");
-    fl__finding_say(finding, "",
+    fl__finding_say(out, "",
                     "it shows what may be lost, and asks for confirmation. If other nodes have data too, add "
                     "a --dir for each");
-    fl__finding_say(finding, "", "to continue with a backup instead: %s help backup restore", exam->program);
+    fl__finding_say(out, "", "to continue with a backup instead: %s help backup restore", exam->program);
 }
 
 static bool is_nobody_connected(const struct fl__survey *survey)
@@ -362,7 +350,7 @@ static bool is_nobody_connected(const struct fl__survey *survey)
 }
 
 /* False: no refusal keeps the nodes apart. */
-static bool say_refusals(struct fl__finding *finding, const struct fl__survey *survey)
+static bool say_refusals(struct fl__findings *out, const struct fl__survey *survey)
 {
     const struct fl__view *owner = find_unasked_owner(survey, FL_REFUSAL_DIRECTORY);
     bool is_refused = false, is_empty = false;
@@ -372,35 +360,34 @@ static bool say_refusals(struct fl__finding *finding, const struct fl__survey *s
     }
     if (owner != NULL)
         fl__finding_say(
-            finding, "do",
+            out, "do",
             "%s runs and has the cluster's data. To see its state, repeat this command with its Redis address in --node",
             owner->name);
     else if (is_refused)
-        fl__finding_say(finding, "do", "follow FL%d: nodes refuse each other", FL__CODE_PEER_REFUSED);
+        fl__finding_say(out, "do", "follow FL%d: nodes refuse each other", FL__CODE_PEER_REFUSED);
     else if (is_empty)
-        fl__finding_say(finding, "do",
+        fl__finding_say(out, "do",
                         "start nodes with their old directories, until %u of %u nodes with data are up",
                         survey->voters / 2 + 1, survey->voters);
     return owner != NULL || is_refused || is_empty;
 }
 
-static void say_outage(struct fl__finding *finding, const struct fl__exam *exam)
+static void say_outage(struct fl__findings *out, const struct fl__exam *exam)
 {
     const struct fl__survey *survey = &exam->survey;
     const struct fl__view *survivor = fl__absence_survivor(survey);
     if (fl__survey_is_partial(survey))
         fl__finding_say(
-            finding, "",
-            "the other nodes may work, if they are only out of reach from here: check them first");
-    fl__finding_say(finding, "do",
+            out, "", "the other nodes may work, if they are only out of reach from here: check them first");
+    fl__finding_say(out, "do",
                     "start nodes or repair the network, until %u of %u nodes are up and reach each other",
                     survey->voters / 2 + 1, survey->voters);
     if (survivor != NULL && !exam->is_local)
-        fl__finding_say(finding, "",
+        fl__finding_say(out, "",
                         "if the nodes have new addresses, repeat this command with all of them in --node");
     if (survivor == NULL && is_nobody_connected(survey) &&
         !exam->is_local) /* A node may still advertise its old address. */
-        say_new_addresses(finding, survey, "",
+        say_new_addresses(out, survey, "",
                           "if the nodes are no longer at the peer addresses of the member list, ");
 }
 
@@ -435,58 +422,50 @@ void fl__absence_no_leader(const struct fl__exam *exam, struct fl__findings *out
         (survey->leader < survey->count && fl__fatal_entry_next(survey) != 0))
         return;
     const char *why = strchr(survey->verdict, ' ') + 1; /* Without its first word. */
-    struct fl__finding *finding =
-        fl__finding_add(out, FL__PROBLEM, FL__CODE_UNAVAILABLE, "nothing can be written or read: %s", why);
+    fl__finding_add(out, FL__PROBLEM, FL__CODE_UNAVAILABLE, "nothing can be written or read: %s", why);
     for (unsigned i = 0; i < survey->count; i++) {
         const struct fl__view *view = &survey->views[i];
         if (!view->answers)
             continue;
         list_reached(survey, i, reached, sizeof reached);
         if (fl__rules_member_list_waits(view) && view->last == 0)
-            fl__finding_say(finding, fl__finding_label(finding), "%s has no data, and is no member yet",
-                            fl__view_name(view));
+            fl__finding_say(out, "now", "%s has no data, and is no member yet", fl__view_name(view));
         else
-            fl__finding_say(finding, fl__finding_label(finding), "%s reaches %s", fl__view_name(view),
-                            reached);
+            fl__finding_say(out, "now", "%s reaches %s", fl__view_name(view), reached);
     }
     if (only_waits(survey)) {
-        fl__finding_say(finding, "do", "follow FL%d: it says what the nodes wait for", FL__CODE_WAITING);
+        fl__finding_say(out, "do", "follow FL%d: it says what the nodes wait for", FL__CODE_WAITING);
         return;
     }
     if (count_moved(survey) > 0) {
-        fl__finding_say(finding, "do", "follow FL%d: the members have new addresses", FL__CODE_MOVED);
+        fl__finding_say(out, "do", "follow FL%d: the members have new addresses", FL__CODE_MOVED);
         return;
     }
     if (is_only_stopped(survey)) {
-        fl__finding_say(finding, "do", "follow FL%d: nodes have stopped at an entry",
-                        FL__CODE_STOPPED_AT_ENTRY);
+        fl__finding_say(out, "do", "follow FL%d: nodes have stopped at an entry", FL__CODE_STOPPED_AT_ENTRY);
         return;
     }
-    const bool is_explained = say_refusals(finding, survey);
+    const bool is_explained = say_refusals(out, survey);
     if (!is_explained && survey->is_new) {
-        fl__finding_say(finding, "do", "start all members, each with the same --bootstrap and --cluster-id");
-        fl__finding_say(finding, "then", "after the bootstrap, %u of %u are enough", majority,
-                        survey->voters);
+        fl__finding_say(out, "do", "start all members, each with the same --bootstrap and --cluster-id");
+        fl__finding_say(out, "then", "after the bootstrap, %u of %u are enough", majority, survey->voters);
     } else if (!is_explained) {
-        say_outage(finding, exam);
+        say_outage(out, exam);
     }
     if (fl__absence_survivor(survey) != NULL)
-        say_recover(finding, exam, fl__absence_survivor(survey));
+        say_recover(out, exam, fl__absence_survivor(survey));
 }
 
 /* -------------------------------------------------------------------------------------------------- drain */
 
-void fl__absence_drained(const struct fl__exam *exam, struct fl__findings *out)
+void fl__absence_drained(const struct fl__exam *exam, const struct fl__view *view, struct fl__findings *out)
 {
-    for (unsigned i = 0; i < exam->survey.count; i++) {
-        const struct fl__view *view = &exam->survey.views[i];
-        if (!fl__remedy_is_drained(&exam->survey, view))
-            continue;
-        struct fl__finding *finding =
-            fl__finding_add(out, FL__WARNING, FL__CODE_LEFT_DRAINED, "%s %s", view->name,
-                            view->answers ? "is drained" : "accepts no clients, as after a drain");
-        fl__finding_say(finding, "now", "it votes, but refuses clients and does not lead");
-        fl__finding_say(finding, "do", "when the maintenance is finished: %s drain %s --undo%s",
-                        exam->program, view->name, exam->options);
-    }
+    if (!fl__remedy_is_drained(&exam->survey, view))
+        return;
+
+    fl__finding_add(out, FL__WARNING, FL__CODE_LEFT_DRAINED, "%s %s", view->name,
+                    view->answers ? "is drained" : "accepts no clients, as after a drain");
+    fl__finding_say(out, "now", "it votes, but refuses clients and does not lead");
+    fl__finding_say(out, "do", "when the maintenance is finished: %s drain %s --undo%s", exam->program,
+                    view->name, exam->options);
 }

@@ -18,25 +18,22 @@ static const struct fl__view *find_latest(const struct fl__survey *survey)
 void fl__rules_backup_age(const struct fl__exam *exam, struct fl__findings *out)
 {
     const struct fl__view *view = find_latest(&exam->survey);
-    char date[40], limit[32];
+    char date[40];
     if (view == NULL || view->vitals.backup_max_age_s == 0)
         return;
     const uint64_t date_s = view->vitals.backup_date_s, now_s = view->vitals.wall_us / 1000000;
     if (date_s != 0 && (now_s > date_s ? now_s - date_s : date_s - now_s) <= view->vitals.backup_max_age_s)
         return;
-    struct fl__finding *finding =
-        fl__finding_add(out, FL__WARNING, FL__CODE_BACKUP_OLD, "%s",
-                        date_s == 0      ? "backups are expected, and none was recorded"
-                        : date_s > now_s ? "the last good backup has a date in the future"
-                                         : "the last good backup is too old");
-    if (finding == NULL)
-        return;
+    fl__finding_add(out, FL__WARNING, FL__CODE_BACKUP_OLD, "%s",
+                    date_s == 0      ? "backups are expected, and none was recorded"
+                    : date_s > now_s ? "the last good backup has a date in the future"
+                                     : "the last good backup is too old");
     fl__date_text(date_s * 1000000, date, sizeof date);
-    fl__value_time_text(view->vitals.backup_max_age_s * 1000000, limit, sizeof limit);
     if (date_s != 0)
-        fl__finding_say(finding, "now", "it has the state of %s", date);
-    fl__finding_say(finding, fl__finding_label(finding), "backup-max-age is %s", limit);
-    fl__finding_say(finding, "do", "read the output of the backup job, and run it again: docs/backup.md");
-    fl__finding_say(finding, "or", "if this cluster needs no backups: %s cli%s config set backup-max-age 0",
+        fl__finding_say(out, "now", "it has the state of %s", date);
+    fl__finding_say(out, "now", "backup-max-age is %s",
+                    FL__TIME_TEXT(view->vitals.backup_max_age_s * 1000000));
+    fl__finding_say(out, "do", "read the output of the backup job, and run it again: docs/backup.md");
+    fl__finding_say(out, "or", "if this cluster needs no backups: %s cli%s config set backup-max-age 0",
                     exam->program, exam->options);
 }

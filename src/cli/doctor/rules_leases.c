@@ -12,13 +12,12 @@ static bool is_known_voter(const struct fl__survey *survey, const struct fl__vie
     return view->answers && view->voter && view->vitals.known && !fl__survey_is_gone(survey, view);
 }
 
-static void say_voters_without(struct fl__finding *finding, const struct fl__survey *survey)
+static void say_voters_without(struct fl__findings *out, const struct fl__survey *survey)
 {
     for (unsigned k = 0; k < survey->count; k++) {
         const struct fl__view *view = &survey->views[k];
         if (is_known_voter(survey, view) && view->vitals.lease_us == 0)
-            fl__finding_say(finding, fl__finding_label(finding), "%s runs without leases",
-                            fl__view_name(view));
+            fl__finding_say(out, "now", "%s runs without leases", fl__view_name(view));
     }
 }
 
@@ -67,18 +66,16 @@ bool fl__leases_are_failing(const struct fl__survey *survey)
 }
 
 /* Returns the election time-out with which all these promises would be long enough; 0: none is too short. */
-static uint64_t say_short_promises(struct fl__finding *finding, const struct fl__survey *survey)
+static uint64_t say_short_promises(struct fl__findings *out, const struct fl__survey *survey)
 {
     uint64_t timeout_us = 0;
     for (unsigned k = 0; k < survey->count; k++) {
-        char counted[32], needed[32];
         if (!promises_too_little(survey, k))
             continue;
-        fl__value_time_text(counted_us(survey, k), counted, sizeof counted);
-        fl__value_time_text(needed_us(survey, k), needed, sizeof needed);
-        fl__finding_say(finding, fl__finding_label(finding),
+        fl__finding_say(out, "now",
                         "a promise of %s counts for %s, but a heartbeat interval and a round trip take %s",
-                        fl__view_name(&survey->views[k]), counted, needed);
+                        fl__view_name(&survey->views[k]), FL__TIME_TEXT(counted_us(survey, k)),
+                        FL__TIME_TEXT(needed_us(survey, k)));
         /* A promise counts for 45 % of the time-out. The rest is a margin for slower round trips. */
         timeout_us = 4 * needed_us(survey, k) > timeout_us ? 4 * needed_us(survey, k) : timeout_us;
     }
@@ -88,24 +85,22 @@ static uint64_t say_short_promises(struct fl__finding *finding, const struct fl_
 static void report_missing_lease(const struct fl__exam *exam, struct fl__findings *out)
 {
     const struct fl__view *leader = &exam->survey.views[exam->survey.leader];
-    struct fl__finding *finding = fl__finding_add(out, FL__WARNING, FL__CODE_LEASES,
-                                                  "the leader %s cannot keep a lease", fl__view_name(leader));
-    if (finding == NULL)
-        return;
-    uint64_t timeout_us = say_short_promises(finding, &exam->survey);
+    fl__finding_add(out, FL__WARNING, FL__CODE_LEASES, "the leader %s cannot keep a lease",
+                    fl__view_name(leader));
+    uint64_t timeout_us = say_short_promises(out, &exam->survey);
     if (timeout_us == 0)
         fl__finding_say(
-            finding, "now",
+            out, "now",
             "the settings fit, so probably voters answer late, or the wall clock of %s keeps jumping",
             fl__view_name(leader));
-    fl__finding_say(finding, "then", "reads are linearizable, but wait for a round trip");
+    fl__finding_say(out, "then", "reads are linearizable, but wait for a round trip");
     if (timeout_us == 0) {
-        fl__finding_say(finding, "do", "check the voters' load and network, and the leader's time daemon");
+        fl__finding_say(out, "do", "check the voters' load and network, and the leader's time daemon");
         return;
     }
     if (timeout_us < leader->vitals.election_timeout_us)
         timeout_us = leader->vitals.election_timeout_us;
-    fl__finding_say(finding, "do", "restart the voters one at a time, all with: --election-timeout %llu",
+    fl__finding_say(out, "do", "restart the voters one at a time, all with: --election-timeout %llu",
                     (unsigned long long)(timeout_us + 99999) / 100000 * 100);
 }
 
@@ -121,22 +116,18 @@ void fl__rules_leases_agree(const struct fl__exam *exam, struct fl__findings *ou
     const bool is_too_old = level < LEASE_LEVEL;
     if (!is_too_old && without == 0)
         return;
-    struct fl__finding *finding =
-        fl__finding_add(out, FL__WARNING, FL__CODE_LEASES, "%s",
-                        is_too_old ? "the cluster's level is too low for --reads lease"
-                                   : "only some voters have --reads lease");
-    if (finding == NULL)
-        return;
+    fl__finding_add(out, FL__WARNING, FL__CODE_LEASES, "%s",
+                    is_too_old ? "the cluster's level is too low for --reads lease"
+                               : "only some voters have --reads lease");
     if (is_too_old) {
-        fl__finding_say(finding, "now", "the cluster uses level %llu, and leases need level %d",
+        fl__finding_say(out, "now", "the cluster uses level %llu, and leases need level %d",
                         (unsigned long long)level, LEASE_LEVEL);
-        fl__finding_say(finding, "then", "reads are linearizable, and each waits for a round trip");
-        fl__finding_say(finding, "do", "%s upgrade check%s", exam->program, exam->options);
+        fl__finding_say(out, "then", "reads are linearizable, and each waits for a round trip");
+        fl__finding_say(out, "do", "%s upgrade check%s", exam->program, exam->options);
         return;
     }
-    say_voters_without(finding, survey);
-    fl__finding_say(finding, "then",
-                    "reads wait for a round trip unless the leader and a majority have leases");
-    fl__finding_say(finding, "do", "restart these nodes one at a time, with: --reads lease");
-    fl__finding_say(finding, "or", "restart the other voters without it");
+    say_voters_without(out, survey);
+    fl__finding_say(out, "then", "reads wait for a round trip unless the leader and a majority have leases");
+    fl__finding_say(out, "do", "restart these nodes one at a time, with: --reads lease");
+    fl__finding_say(out, "or", "restart the other voters without it");
 }

@@ -8,32 +8,28 @@ bool fl__rules_member_list_waits(const struct fl__view *view)
 }
 
 /* The node's own sentence has the cause and the remedy. */
-void fl__rules_member_list_waiting(const struct fl__exam *exam, struct fl__findings *out)
+void fl__rules_member_list_waiting(const struct fl__exam *exam, const struct fl__view *view,
+                                   struct fl__findings *out)
 {
-    for (unsigned i = 0; i < exam->survey.count; i++) {
-        const struct fl__view *view = &exam->survey.views[i];
-        if (!fl__rules_member_list_waits(view))
-            continue;
-        struct fl__finding *finding =
-            fl__finding_add(out, FL__PROBLEM, FL__CODE_WAITING, "%s has not joined or created a cluster yet",
-                            fl__view_name(view));
-        fl__finding_say(finding, "now", "it %s", view->waiting);
-        fl__finding_say(finding, "then", "it goes on by itself when that is resolved");
-    }
+    (void)exam;
+    if (!fl__rules_member_list_waits(view))
+        return;
+    fl__finding_add(out, FL__PROBLEM, FL__CODE_WAITING, "%s has not joined or created a cluster yet",
+                    fl__view_name(view));
+    fl__finding_say(out, "now", "it %s", view->waiting);
+    fl__finding_say(out, "then", "it goes on by itself when that is resolved");
 }
 
-void fl__rules_member_list_unlisted(const struct fl__exam *exam, struct fl__findings *out)
+void fl__rules_member_list_unlisted(const struct fl__exam *exam, const struct fl__view *view,
+                                    struct fl__findings *out)
 {
-    for (unsigned i = 0; i < exam->survey.count; i++) {
-        const struct fl__view *view = &exam->survey.views[i];
-        if (!view->answers || view->unlisted[0] == '\0')
-            continue;
-        struct fl__finding *finding =
-            fl__finding_add(out, FL__WARNING, FL__CODE_UNLISTED, "--members on %s lacks %s",
-                            fl__view_name(view), view->unlisted);
-        fl__finding_say(finding, "then",
-                        "if all listed nodes lose their data while cut off from these voters, they create a "
-                        "second cluster");
-        fl__finding_say(finding, "do", "add these voters to --members on %s", fl__view_name(view));
-    }
+    (void)exam;
+    if (!view->answers || view->unlisted[0] == '\0')
+        return;
+    fl__finding_add(out, FL__WARNING, FL__CODE_UNLISTED, "--members on %s lacks %s", fl__view_name(view),
+                    view->unlisted);
+    fl__finding_say(out, "then",
+                    "if all listed nodes lose their data while cut off from these voters, they create a "
+                    "second cluster");
+    fl__finding_say(out, "do", "add these voters to --members on %s", fl__view_name(view));
 }

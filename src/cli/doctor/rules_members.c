@@ -7,28 +7,25 @@
 
 #define DROP_LEVEL 12 /* A leader that knows this level drops an abandoned successor. */
 
-void fl__rules_members_namesakes(const struct fl__exam *exam, struct fl__findings *out)
+void fl__rules_members_namesakes(const struct fl__exam *exam, const struct fl__view *view,
+                                 struct fl__findings *out)
 {
     const struct fl__survey *survey = &exam->survey;
-    for (unsigned i = 0; survey->leader < survey->count && i < survey->count; i++) {
-        const struct fl__view *view = &survey->views[i], *leader = &survey->views[survey->leader];
-        if (view->successor.id[0] == '\0')
-            continue;
-        struct fl__finding *finding =
-            fl__finding_add(out, FL__WARNING, FL__CODE_NAMESAKES, "two members are named %s", view->name);
-        fl__finding_say(finding, "now", "the original runs at %s; a new node at %s was to replace it, and %s",
-                        view->peer_listed, view->successor.peer,
-                        view->successor.connected ? "runs too" : "does not answer");
-        if (view->successor.connected) {
-            fl__finding_say(finding, "then", "the new node takes the place once it has caught up");
-            fl__finding_say(finding, "do", "to keep the original, stop the new node");
-        } else if (leader->level_known >= DROP_LEVEL) {
-            fl__finding_say(finding, "then",
-                            "the leader removes the new node once the original has caught up");
-        } else {
-            fl__finding_say(finding, "do", "send to the leader, %s: FAIRLEAD MEMBER REMOVE %s ID %s",
-                            leader->address, view->name, view->successor.id);
-        }
+    if (survey->leader >= survey->count || view->successor.id[0] == '\0')
+        return;
+    const struct fl__view *leader = &survey->views[survey->leader];
+    fl__finding_add(out, FL__WARNING, FL__CODE_NAMESAKES, "two members are named %s", view->name);
+    fl__finding_say(out, "now", "the original runs at %s; a new node at %s was to replace it, and %s",
+                    view->peer_listed, view->successor.peer,
+                    view->successor.connected ? "runs too" : "does not answer");
+    if (view->successor.connected) {
+        fl__finding_say(out, "then", "the new node takes the place once it has caught up");
+        fl__finding_say(out, "do", "to keep the original, stop the new node");
+    } else if (leader->level_known >= DROP_LEVEL) {
+        fl__finding_say(out, "then", "the leader removes the new node once the original has caught up");
+    } else {
+        fl__finding_say(out, "do", "send to the leader, %s: FAIRLEAD MEMBER REMOVE %s ID %s", leader->address,
+                        view->name, view->successor.id);
     }
 }
 
@@ -48,17 +45,16 @@ void fl__rules_members_two_voters(const struct fl__exam *exam, struct fl__findin
     if (exam->survey.voters != 2)
         return;
     const struct fl__view *learner = find_learner(&exam->survey);
-    struct fl__finding *finding =
-        fl__finding_add(out, FL__WARNING, FL__CODE_TWO_VOTERS, "the cluster has only two voters");
-    fl__finding_say(finding, "then", "if either of them fails, the cluster is unavailable");
+    fl__finding_add(out, FL__WARNING, FL__CODE_TWO_VOTERS, "the cluster has only two voters");
+    fl__finding_say(out, "then", "if either of them fails, the cluster is unavailable");
     if (learner != NULL) {
-        fl__finding_say(finding, "do", "%s member add %s %s%s", exam->program, learner->name, learner->peer,
+        fl__finding_say(out, "do", "%s member add %s %s%s", exam->program, learner->name, learner->peer,
                         exam->options);
     } else if (exam->is_local) {
-        fl__finding_say(finding, "do", "%s up 3%s", exam->program, exam->dir_option);
+        fl__finding_say(out, "do", "%s up 3%s", exam->program, exam->dir_option);
     } else {
-        fl__finding_say(finding, "do", "add a third node: %s help member", exam->program);
-        fl__finding_say(finding, "",
+        fl__finding_say(out, "do", "add a third node: %s help member", exam->program);
+        fl__finding_say(out, "",
                         "a node that is in --members only needs to be started, with an empty directory");
     }
 }
@@ -67,7 +63,7 @@ void fl__rules_members_passwords(const struct fl__exam *exam, struct fl__finding
 {
     const struct fl__survey *survey = &exam->survey;
     const struct fl__view *first = NULL;
-    struct fl__finding *finding = NULL;
+    unsigned count = 0;
     for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
         if (!view->answers || view->vitals.password_tag[0] == '\0' || fl__survey_is_gone(survey, view))
             continue;
@@ -76,17 +72,15 @@ void fl__rules_members_passwords(const struct fl__exam *exam, struct fl__finding
         /* Tags of different terms have different keys. */
         if (view->term != first->term || strcmp(view->vitals.password_tag, first->vitals.password_tag) == 0)
             continue;
-        if (finding == NULL)
-            finding =
-                fl__finding_add(out, FL__WARNING, FL__CODE_PASSWORDS, "the nodes have different passwords");
-        if (finding != NULL)
-            fl__finding_say(finding, fl__finding_label(finding), "the password of %s differs from that of %s",
-                            fl__view_name(view), fl__view_name(first));
+        if (count++ == 0)
+            fl__finding_add(out, FL__WARNING, FL__CODE_PASSWORDS, "the nodes have different passwords");
+        fl__finding_say(out, "now", "the password of %s differs from that of %s", fl__view_name(view),
+                        fl__view_name(first));
     }
-    if (finding == NULL)
+    if (count == 0)
         return;
-    fl__finding_say(finding, "then",
+    fl__finding_say(out, "then",
                     "from --password-overlap after the last change, each node accepts only its own");
-    fl__finding_say(finding, "do",
+    fl__finding_say(out, "do",
                     "put the same password into the --password-file of all nodes; they need no restart");
 }

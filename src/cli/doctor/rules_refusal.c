@@ -72,97 +72,92 @@ bool fl__rules_refusal_blames(const struct fl__survey *survey, const struct fl__
 }
 
 /* Only the operator knows which of two clusters has the data that is to be kept. */
-static void say_other_cluster(struct fl__finding *finding, const struct fl__exam *exam,
+static void say_other_cluster(struct fl__findings *out, const struct fl__exam *exam,
                               const struct fl__view *view, const struct fl__view *other)
 {
     char host[FL_ADDRESS_MAX] = "HOST", address[FL_ADDRESS_MAX + 8], word[FL__WORD_SIZE],
          advertise[FL__REMEDY_SIZE];
     if (is_with_leader(&exam->survey, other)) {
-        fl__finding_say(finding, "do",
-                        "check which cluster's data the node at %s has, and keep its directory", view->peer);
-        fl__absence_say_rejoin(finding, exam, view, "", "if this cluster is to continue, ");
+        fl__finding_say(out, "do", "check which cluster's data the node at %s has, and keep its directory",
+                        view->peer);
+        fl__absence_say_rejoin(out, exam, view, "", "if this cluster is to continue, ");
         return;
     }
     (void)!fl_address_split(other->peer, host, NULL);
     snprintf(address, sizeof address, strchr(host, ':') != NULL ? "[%s]:PORT" : "%s:PORT", host);
     fl__finding_say(
-        finding, "do",
+        out, "do",
         "if the cluster of %s was recovered or restored, start %s with an empty directory%s, without --bootstrap and --cluster-id, and with the Redis address of %s:",
         other->name, view->name, view->last > 0 ? " (keep its old one)" : "", other->name);
-    fl__finding_say(finding, "", "--join %s",
+    fl__finding_say(out, "", "--join %s",
                     fl__shell_word(other->address[0] != '\0' ? other->address : address, word, sizeof word));
-    fl__finding_say(finding, "", "%s", fl__remedy_advertise(view->peer, advertise));
+    fl__finding_say(out, "", "%s", fl__remedy_advertise(view->peer, advertise));
     fl__finding_say(
-        finding, "",
+        out, "",
         "otherwise compare --cluster-id and --dir of both, and see whether %s is still the peer address of %s",
         other->peer, other->name);
 }
 
-static void say_remedy(struct fl__finding *finding, const struct fl__exam *exam, const struct fl__view *view,
+static void say_remedy(struct fl__findings *out, const struct fl__exam *exam, const struct fl__view *view,
                        const struct fl__peer_refusal *refusal)
 {
     const char *name = view->name;
     switch (refusal->why) {
     case FL_REFUSAL_NONE:
         fl__finding_say(
-            finding, "do",
+            out, "do",
             "correct the certificate, or --tls-ca or --tls-peers, on the side that the reason names: docs/tls.md");
         break;
     case FL_REFUSAL_CLUSTER:
-        say_other_cluster(finding, exam, view,
-                          view == refusal->refused ? refusal->refuser : refusal->refused);
+        say_other_cluster(out, exam, view, view == refusal->refused ? refusal->refuser : refusal->refused);
         break;
     case FL_REFUSAL_VERSION:
-        fl__finding_say(finding, "do",
+        fl__finding_say(out, "do",
                         "start the older node with the version of the other one: docs/upgrades.md");
         break;
     case FL_REFUSAL_NO_MEMBER:
-        fl__finding_say(finding, "do", "stop %s; to rejoin, it needs an empty data directory and --join",
-                        name);
+        fl__finding_say(out, "do", "stop %s; to rejoin, it needs an empty data directory and --join", name);
         break;
     case FL_REFUSAL_DIRECTORY:
     case FL_REFUSAL_ROLLBACK:
-        fl__finding_say(finding, "do", "if the latest directory of %s still exists, start it with that one",
+        fl__finding_say(out, "do", "if the latest directory of %s still exists, start it with that one",
                         name);
         if (exam->survey.health != FL__UNAVAILABLE)
-            fl__absence_say_rejoin(finding, exam, view, "", "otherwise ");
+            fl__absence_say_rejoin(out, exam, view, "", "otherwise ");
         break;
     case FL_REFUSAL_DUPLICATE:
-        fl__finding_say(finding, "do", "stop the process that runs with the copy, and never start it again");
+        fl__finding_say(out, "do", "stop the process that runs with the copy, and never start it again");
         break;
     case FL_REFUSAL_CERTIFICATE:
-        fl__finding_say(finding, "do", "give %s a certificate with the URI fairlead://%s/member/%s", name,
+        fl__finding_say(out, "do", "give %s a certificate with the URI fairlead://%s/member/%s", name,
                         exam->survey.cluster_id, name);
         break;
     case FL_REFUSAL_ADDRESS:
         fl__finding_say(
-            finding, "do",
+            out, "do",
             "compare --peer and --advertise of %s with the address that the members have for it, %s", name,
             view->peer_listed[0] != '\0' ? view->peer_listed : view->peer);
         break;
     }
 }
 
-void fl__rules_refusal_peers(const struct fl__exam *exam, struct fl__findings *out)
+void fl__rules_refusal_peers(const struct fl__exam *exam, const struct fl__view *view,
+                             struct fl__findings *out)
 {
     const struct fl__survey *survey = &exam->survey;
-    for (unsigned i = 0; i < survey->count; i++) {
-        const struct fl__view *view = &survey->views[i];
-        struct fl__peer_refusal refusal;
-        char text[FL__REFUSAL_TEXT_SIZE];
-        if (!fl__rules_refusal_blames(survey, view))
-            continue;
-        struct fl__finding *finding =
-            fl__finding_add(out, FL__PROBLEM, FL__CODE_PEER_REFUSED,
-                            "connections between %s and other members are refused", view->name);
-        for (unsigned k = 0; k < survey->count; k++)
-            if (is_blamed(survey, view, &survey->views[k], &refusal))
-                fl__finding_say(finding, fl__finding_label(finding), "%s", fl__refusal_text(&refusal, text));
-        if (find_blame(survey, view, &refusal))
-            say_remedy(finding, exam, view, &refusal);
-        else /* An older version, or the node that refused it has gone since. This text has a remedy. */
-            fl__finding_say(finding, "now", "%s", view->damage);
-    }
+    struct fl__peer_refusal refusal;
+    char text[FL__REFUSAL_TEXT_SIZE];
+    if (!fl__rules_refusal_blames(survey, view))
+        return;
+    fl__finding_add(out, FL__PROBLEM, FL__CODE_PEER_REFUSED,
+                    "connections between %s and other members are refused", view->name);
+    for (unsigned k = 0; k < survey->count; k++)
+        if (is_blamed(survey, view, &survey->views[k], &refusal))
+            fl__finding_say(out, "now", "%s", fl__refusal_text(&refusal, text));
+    if (find_blame(survey, view, &refusal))
+        say_remedy(out, exam, view, &refusal);
+    else /* An older version, or the node that refused it has gone since. This text has a remedy. */
+        fl__finding_say(out, "now", "%s", view->damage);
 }
 
 /* -------------------------------------------------------------------------------------------------- files */
@@ -179,26 +174,23 @@ const char *fl__certificate_trouble(const struct fl__view *view)
     return view->certificate_refused[0] != '\0' ? "has refused new certificate files" : NULL;
 }
 
-void fl__rules_refusal_files(const struct fl__exam *exam, struct fl__findings *out)
+void fl__rules_refusal_files(const struct fl__exam *exam, const struct fl__view *view,
+                             struct fl__findings *out)
 {
-    for (unsigned i = 0; i < exam->survey.count; i++) {
-        const struct fl__view *view = &exam->survey.views[i];
-        if (fl__certificate_trouble(view) == NULL)
-            continue;
-        struct fl__finding *finding =
-            fl__finding_add(out, view->is_certificate_early ? FL__PROBLEM : FL__WARNING,
-                            FL__CODE_BAD_CERTIFICATE, "%s %s", view->name, fl__certificate_trouble(view));
-        if (view->is_certificate_early)
-            fl__finding_say(finding, "now", "%s; wait until it is, or correct the clock of %s",
-                            view->certificate_problem, view->name);
-        if (view->certificate_fault[0] != '\0')
-            fl__finding_say(finding, fl__finding_label(finding), "%s", view->certificate_fault);
-        if (view->certificate_refused[0] != '\0') {
-            fl__finding_say(finding, fl__finding_label(finding), "on its disk: %s",
-                            view->certificate_refused);
-            fl__finding_say(finding, "then",
-                            "it keeps using the old files, but its next start loads the new ones, or fails");
-        }
-        fl__finding_say(finding, "do", "replace them with valid files. The node reloads them automatically");
+    (void)exam;
+    if (fl__certificate_trouble(view) == NULL)
+        return;
+    fl__finding_add(out, view->is_certificate_early ? FL__PROBLEM : FL__WARNING, FL__CODE_BAD_CERTIFICATE,
+                    "%s %s", view->name, fl__certificate_trouble(view));
+    if (view->is_certificate_early)
+        fl__finding_say(out, "now", "%s; wait until it is, or correct the clock of %s",
+                        view->certificate_problem, view->name);
+    if (view->certificate_fault[0] != '\0')
+        fl__finding_say(out, "now", "%s", view->certificate_fault);
+    if (view->certificate_refused[0] != '\0') {
+        fl__finding_say(out, "now", "on its disk: %s", view->certificate_refused);
+        fl__finding_say(out, "then",
+                        "it keeps using the old files, but its next start loads the new ones, or fails");
     }
+    fl__finding_say(out, "do", "replace them with valid files. The node reloads them automatically");
 }

@@ -20,29 +20,29 @@ static const char *find_contact(const struct fl__survey *survey, const struct fl
     return "HOST:PORT";
 }
 
-static void say_joining(struct fl__finding *finding, const char *contact)
+static void say_joining(struct fl__findings *out, const char *contact)
 {
     char word[FL__WORD_SIZE], advertise[FL__REMEDY_SIZE];
     fl__finding_say(
-        finding, "do",
+        out, "do",
         "to continue the new cluster: stop the old nodes, move their directories away, and start them with empty ones");
     fl__finding_say(
-        finding, "",
+        out, "",
         "with --members they need nothing else. Otherwise leave out --bootstrap and --cluster-id, and add the Redis address of the recovered node:");
-    fl__finding_say(finding, "", "--join %s", fl__shell_word(contact, word, sizeof word));
-    fl__finding_say(finding, "", "%s", fl__remedy_advertise("", advertise));
+    fl__finding_say(out, "", "--join %s", fl__shell_word(contact, word, sizeof word));
+    fl__finding_say(out, "", "%s", fl__remedy_advertise("", advertise));
 }
 
-static void say_continuing(struct fl__finding *finding, const char *successor_id)
+static void say_continuing(struct fl__findings *out, const char *successor_id)
 {
     fl__finding_say(
-        finding, "or",
+        out, "or",
         "to continue the old cluster: stop all nodes of the new one, and restart each old node that has stopped serving with:");
-    fl__finding_say(finding, "", "--ignore-successor %s", successor_id);
+    fl__finding_say(out, "", "--ignore-successor %s", successor_id);
     fl__finding_say(
-        finding, "",
+        out, "",
         "then replace the recovered member: start it with an empty directory, and --members or --join and --replace");
-    fl__finding_say(finding, "lost",
+    fl__finding_say(out, "lost",
                     "writes that only the other cluster has. Keep its directories, or a backup of it");
 }
 
@@ -54,21 +54,21 @@ bool fl__rules_successor(const struct fl__exam *exam, struct fl__findings *out)
     if (view == NULL)
         return false;
     const bool is_old = view->succession != FL_SUCCESSION_PREDECESSOR_RUNS;
-    struct fl__finding *finding =
-        !fl__succession_both_serve(survey, view)
-            ? fl__finding_add(out, FL__PROBLEM, FL__CODE_SUCCESSOR, "this cluster has a successor")
-            : fl__finding_add(out, FL__PROBLEM, FL__CODE_TWO_CLUSTERS,
-                              "two clusters serve, and their data diverges");
-    fl__finding_say(finding, "now", "%s", fl__succession_text(view, text));
+    if (fl__succession_both_serve(survey, view))
+        fl__finding_add(out, FL__PROBLEM, FL__CODE_TWO_CLUSTERS,
+                        "two clusters serve, and their data diverges");
+    else
+        fl__finding_add(out, FL__PROBLEM, FL__CODE_SUCCESSOR, "this cluster has a successor");
+    fl__finding_say(out, "now", "%s", fl__succession_text(view, text));
     for (unsigned i = 0; i < survey->count; i++)
         if (survey->views[i].answers && survey->views[i].succession == FL_SUCCESSION_STOPPED)
-            fl__finding_say(finding, "", "%s neither votes nor serves, and keeps its data",
+            fl__finding_say(out, "", "%s neither votes nor serves, and keeps its data",
                             survey->views[i].name);
-    say_joining(finding, find_contact(survey, view));
-    say_continuing(finding, is_old ? view->other_cluster_id : survey->cluster_id);
+    say_joining(out, find_contact(survey, view));
+    say_continuing(out, is_old ? view->other_cluster_id : survey->cluster_id);
     if (!fl__succession_both_serve(survey, view))
         fl__finding_say(
-            finding, "",
+            out, "",
             "to back up the old cluster, recover a copy of a directory: `backup save` here prints the steps");
     return is_old;
 }

@@ -41,17 +41,17 @@ static void warn_of_zone(const struct fl__exam *exam, const char *zone, const st
                          struct fl__findings *out)
 {
     const unsigned voters = exam->survey.voters;
-    struct fl__finding *finding = fl__finding_add(out, FL__WARNING, FL__CODE_ZONE_QUORUM,
-                                                  "the cluster loses its quorum if the zone %s fails", zone);
-    fl__finding_say(finding, "now", "%u of %u voters %s in %s: %s", group->count, voters,
+    fl__finding_add(out, FL__WARNING, FL__CODE_ZONE_QUORUM,
+                    "the cluster loses its quorum if the zone %s fails", zone);
+    fl__finding_say(out, "now", "%u of %u voters %s in %s: %s", group->count, voters,
                     group->count == 1 ? "is" : "are", zone, group->names);
-    fl__finding_say(finding, "then", "%u would be left, and a quorum needs %u", voters - group->count,
+    fl__finding_say(out, "then", "%u would be left, and a quorum needs %u", voters - group->count,
                     voters / 2 + 1);
     if (voters == 2)
-        fl__finding_say(finding, "do", "run three voters in three zones: %s help member", exam->program);
+        fl__finding_say(out, "do", "run three voters in three zones: %s help member", exam->program);
     else
         fl__finding_say(
-            finding, "do",
+            out, "do",
             "use three zones or more, with at most %u of %u voters in each; to replace a voter by "
             "a node in another zone: %s help member",
             tolerance(&exam->survey), voters, exam->program);
@@ -83,11 +83,9 @@ void fl__rules_zones_quorum(const struct fl__exam *exam, struct fl__findings *ou
     find_voters(survey, "", &group);
     if (largest == 0 || largest > tolerance(survey) || largest + group.count <= tolerance(survey))
         return;
-    struct fl__finding *finding =
-        fl__finding_add(out, FL__HINT, FL__CODE_NO_ZONE, "no zone is known for %s", group.names);
-    fl__finding_say(finding, "then", "the failure of one zone may cost the quorum, and doctor cannot tell");
-    fl__finding_say(finding, "do", "start %s with --zone NAME",
-                    group.count == 1 ? "that node" : "these nodes");
+    fl__finding_add(out, FL__HINT, FL__CODE_NO_ZONE, "no zone is known for %s", group.names);
+    fl__finding_say(out, "then", "the failure of one zone may cost the quorum, and doctor cannot tell");
+    fl__finding_say(out, "do", "start %s with --zone NAME", group.count == 1 ? "that node" : "these nodes");
 }
 
 void fl__rules_zones_preference(const struct fl__exam *exam, struct fl__findings *out)
@@ -106,15 +104,14 @@ void fl__rules_zones_preference(const struct fl__exam *exam, struct fl__findings
     }
     if (has_hope)
         return;
-    struct fl__finding *finding =
-        fl__finding_add(out, FL__WARNING, FL__CODE_PREFERENCE, "%s",
-                        has_voter ? "the leadership does not stay with a preferred member"
-                                  : "no voter is a preferred leader");
-    fl__finding_say(finding, "now", "preferred: %s", fl__placement_preference_text(survey, text));
-    fl__finding_say(finding, "", "%s", fl__placement_progress_text(survey, text));
+    fl__finding_add(out, FL__WARNING, FL__CODE_PREFERENCE, "%s",
+                    has_voter ? "the leadership does not stay with a preferred member"
+                              : "no voter is a preferred leader");
+    fl__finding_say(out, "now", "preferred: %s", fl__placement_preference_text(survey, text));
+    fl__finding_say(out, "", "%s", fl__placement_progress_text(survey, text));
     if (has_voter)
-        fl__finding_say(finding, "do", "see why it was lost: %s events%s", exam->program, exam->options);
+        fl__finding_say(out, "do", "see why it was lost: %s events%s", exam->program, exam->options);
     else
-        fl__finding_say(finding, "do", "prefer other members, or none: %s leader prefer --clear%s",
-                        exam->program, exam->options);
+        fl__finding_say(out, "do", "prefer other members, or none: %s leader prefer --clear%s", exam->program,
+                        exam->options);
 }
