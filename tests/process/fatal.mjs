@@ -84,7 +84,7 @@ async function skipsEverywhere() {
   await expect(1, /needs a terminal/, 'skip', String(index));
   await expect(1, /NOPERM/, 'skip', String(index), '--yes', '--user', 'app', '--password-file', secret('app'));
   await cluster.must('stop', 'n3', '--dir', directory);
-  await expect(1, /applied on n3 \(down[^]*--force/, 'skip', String(index), '--yes');
+  await expect(1, /applied on n3 \(no answer[^]*--force/, 'skip', String(index), '--yes');
   await expect(0, /all nodes skip it[^]*done/, 'skip', String(index), '--yes', '--force');
   await cluster.start('n3');
   assert.match(await cli('get', 'before'), /1/);

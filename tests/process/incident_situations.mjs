@@ -1,7 +1,7 @@
 // The situations of incidents.mjs. Each has a cluster of its own, on two loopback hosts of its own.
 //
-// The nodes listen on the inner host, where the test asks them what has really happened. They announce the outer
-// host. There a relay stands before each port, so a situation decides what the commands and the peers can reach.
+// The nodes announce the outer host. Where a situation blocks a port, the node listens on the inner host instead. There
+// the test can still ask it what has really happened.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -29,7 +29,7 @@ export class Scene extends Operator {
     this.isolated = null;
   }
 
-  address(name, host = this.inner) {
+  address(name, host = this.situation.announced === 'open' ? this.outer : this.inner) {
     return `${host}:${this.places.get(name)}`;
   }
 
@@ -56,18 +56,19 @@ export class Scene extends Operator {
   place(name) {
     if (this.places.has(name)) return;
     this.places.set(name, this.port + 2 * this.places.size);
-    const { announced } = this.situation;
     // The first bytes of a connection between peers name the nodes at both its ends.
     const passes = (greeting) => this.isolated === null || !greeting.includes(this.isolated);
-    this.relays.push(relay(this.peer(name), () => this.peer(name, this.inner), passes));
-    if (announced === 'open' || announced === 'silent')
-      this.relays.push(relay(this.address(name, this.outer), () => this.address(name), () => announced === 'open'));
+    if (this.situation.cutsLinks) this.relays.push(relay(this.peer(name), () => this.peer(name, this.inner), passes));
+    if (this.situation.announced === 'silent')
+      this.relays.push(relay(this.address(name, this.outer), () => this.address(name), () => false));
   }
 
   serveLine(name, options, host = this.outer) {
     this.place(name);
-    return `fairlead serve --name ${name} --dir ${name} --listen ${this.address(name)} --advertise ${host} ` +
-      `--peer ${this.peer(name, this.inner)} --web off --busy-poll off --segment-size 256KiB --log text ${options}`;
+    const peer = this.peer(name, this.situation.cutsLinks ? this.inner : this.outer);
+    const election = this.situation.strike ? 1000 : 3000; // A busy machine must not cause elections.
+    return `fairlead serve --name ${name} --dir ${name} --listen ${this.address(name)} --peer ${peer} ` +
+      `--advertise ${host} --election-timeout ${election} --web off --busy-poll off --log text ${options}`;
   }
 
   start(name, options, host) {
@@ -131,7 +132,11 @@ export class Scene extends Operator {
   }
 
   async call(...words) {
-    const reply = await ask(this.address(this.leader), words);
+    let reply;
+    await this.until(words.join(' '), async () => {
+      reply = await ask(this.address(this.leader), words);
+      return !(reply instanceof Error && /^(CLUSTERDOWN|TIMEOUT|TRYAGAIN)/.test(reply.message));
+    });
     assert.ok(!(reply instanceof Error), `${words.join(' ')}: ${reply}`);
     return reply;
   }
@@ -196,10 +201,24 @@ async function cutOffLeader(scene) {
   keepWriting(scene);
 }
 
-async function freezeLeader(scene) {
-  await found(scene);
+function freezeLeader(scene) {
   scene.faulty = scene.leader;
   scene.jobs.get(scene.faulty).child.kill('SIGSTOP');
+}
+
+function thaw(scene) {
+  scene.jobs.get(scene.faulty).child.kill('SIGCONT');
+  scene.faulty = null;
+}
+
+function killLeader(scene) {
+  scene.faulty = scene.leader;
+  return scene.kill(scene.faulty);
+}
+
+function restartFaulty(scene) {
+  scene.start(scene.faulty, '');
+  scene.faulty = null;
 }
 
 const ofLeader = (scene) => [scene.address(scene.leader)];
@@ -210,6 +229,7 @@ const faultyFirst = (scene) => [scene.faulty, ...scene.working].map((name) => sc
 //            name server does not answer for
 // contacts   the addresses in --node
 // prepare    builds the situation
+// cutsLinks  the peers reach each other through relays
 // strike     happens just before each command, and `mend` takes it back afterwards
 export const SITUATIONS = {
   'leader-refused': { announced: 'refused', contacts: ofLeader, prepare: found },
@@ -222,21 +242,14 @@ export const SITUATIONS = {
     prepare: recoverWithoutOne,
     stranger: 'node-z',
   },
-  'cut-off': { announced: 'open', contacts: faultyFirst, prepare: cutOffLeader },
-  frozen: { announced: 'open', contacts: faultyFirst, prepare: freezeLeader },
-  election: {
+  'cut-off': { announced: 'open', contacts: faultyFirst, prepare: cutOffLeader, cutsLinks: true },
+  frozen: {
     announced: 'open',
     contacts: faultyFirst,
-    prepare: found,
-    async strike(scene) {
-      scene.faulty = scene.leader;
-      await scene.kill(scene.faulty);
-    },
-    async mend(scene) {
-      scene.start(scene.faulty, '');
-      scene.faulty = null;
-    },
+    prepare: (scene) => found(scene).then(() => freezeLeader(scene)),
   },
+  election: { announced: 'open', contacts: faultyFirst, prepare: found, strike: killLeader, mend: restartFaulty },
+  'frozen-election': { announced: 'open', contacts: faultyFirst, prepare: found, strike: freezeLeader, mend: thaw },
   'names-hang': {
     announced: 'name',
     contacts: (scene) => [scene.address(scene.followers[0], HANGING_NAME), ...ofLeader(scene)],

@@ -331,7 +331,21 @@ export const ROWS = {
   },
 };
 
-// These take no --node. They work on the processes or the data directories of this machine, or on no cluster at all.
-export const VERBS_WITHOUT_NODE = ['up', 'down', 'stop', 'start', 'reset-password', 'recover', 'backup show',
-  'backup restore', 'tls init', 'learn', 'sim fuzz', 'sim replay', 'sim run', 'sim shrink',
-  'sim explore', 'explain', 'config', 'version', 'help'];
+// These take no --node, but wait for the nodes in a directory of this machine. They run in this order on a local
+// cluster whose n3 is frozen. `runs` has the nodes whose processes exist afterwards.
+export const LOCAL_ROWS = {
+  up: { words: 'up --dir local', code: 5, says: /degraded: 2 of 3 up/, runs: 'n1,n2,n3' },
+  'reset-password': {
+    words: 'reset-password --dir local/n3 --password-file password',
+    code: 4,
+    says: /nothing was changed/,
+    runs: 'n1,n2,n3',
+  },
+  stop: { words: 'stop n2 --dir local', code: 0, says: /unavailable/, runs: 'n1,n3' },
+  start: { words: 'start n2 --dir local', code: 0, says: /degraded: 2 of 3 up/, runs: 'n1,n2,n3', elects: true },
+  down: { words: 'down --dir local', code: 1, says: /n3 has not exited/, runs: 'n3' },
+};
+
+// These ask no node, and have neither --node nor --timeout.
+export const OFFLINE_VERBS = ['recover', 'backup show', 'backup restore', 'tls init', 'learn', 'sim fuzz', 'sim replay',
+  'sim run', 'sim shrink', 'sim explore', 'explain', 'config', 'version', 'help'];

@@ -10,28 +10,34 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 
+import { Cluster } from './cluster.mjs';
 import { SITUATIONS, Scene } from './incident_situations.mjs';
-import { ROWS, VERBS_WITHOUT_NODE } from './incident_verbs.mjs';
+import { LOCAL_ROWS, OFFLINE_VERBS, ROWS } from './incident_verbs.mjs';
 
 const { values: options, positionals: [binary] } = parseArgs({
   allowPositionals: true,
   options: {
     port: { type: 'string', default: '7600' },
-    situation: { type: 'string', multiple: true, default: Object.keys(SITUATIONS) },
+    situation: { type: 'string', multiple: true, default: [...Object.keys(SITUATIONS), 'local'] },
     verb: { type: 'string', multiple: true, default: [''] },
     show: { type: 'boolean' },
     apart: { type: 'boolean' }, // The test has started itself in namespaces.
   },
 });
 
+// Other tests keep the disk busy, and a slow fsync would be one more incident.
+if (existsSync('/dev/shm')) process.env.TMPDIR = '/dev/shm';
+process.env.FAIRLEAD_SEGMENT_SIZE = '256KiB';
+
 const TIMEOUT_S = 3;
 const ELECTION_TIMEOUT_S = 10; // Enough for several split votes.
+const JOIN_S = 30; // `serve --join` has no --timeout.
 const MARGIN = 1.7; // A command that gives its --timeout to each of two steps is too late.
 const UNREACHABLE = 4;
 
@@ -40,19 +46,24 @@ const UNREACHABLE = 4;
 function checkTable() {
   const help = (...words) => execFileSync(binary, [...words, '--help'], { encoding: 'utf8' });
   const found = help().split('\nThe options')[0].matchAll(/^ {2}([a-z-]+(?: [a-z]+(?= ))?)/gm);
-  const listed = new Set([...Object.entries(ROWS).map(([name, row]) => row.verb ?? name), ...VERBS_WITHOUT_NODE]);
-  assert.deepEqual(Array.from(found, ([, verb]) => verb).sort(), [...listed].sort(), 'incident_verbs.mjs lacks a verb');
-  for (const verb of VERBS_WITHOUT_NODE)
-    assert.doesNotMatch(help(...verb.split(' ')), /^ +(-n, )?--node /m, `${verb} asks nodes, so it needs a row`);
+  const asking = new Set(Object.entries(ROWS).map(([name, row]) => row.verb ?? name));
+  const listed = [...asking, ...Object.keys(LOCAL_ROWS), ...OFFLINE_VERBS];
+  assert.deepEqual(Array.from(found, ([, verb]) => verb).sort(), listed.sort(), 'incident_verbs.mjs lacks a verb');
+  for (const [verbs, option] of [[Object.keys(LOCAL_ROWS), 'node'], [OFFLINE_VERBS, '(node|timeout)']])
+    for (const verb of verbs)
+      assert.doesNotMatch(help(...verb.split(' ')), new RegExp(`^ +(-n, )?--${option} `, 'm'), `${verb} asks nodes`);
 }
 
 // ------------------------------------------------------------------------------------------------------ one command
 
-async function run(scene, row, subject) {
+let lastTurn = Promise.resolve();
+
+async function run(scene, { row, subject, reach }) {
+  await (lastTurn = lastTurn.then(() => sleep(10))); // To start a process blocks this one, and with it the relays.
   const words = typeof row.words === 'function' ? row.words(scene, subject) : row.words;
   const line = `fairlead ${words} --node ${scene.contacts} --timeout ${scene.timeout}s ${row.last?.(subject) ?? ''}`;
   const job = scene.serve(row.line?.(scene, subject) ?? line);
-  const end = Date.now() + scene.timeout * MARGIN * 1000;
+  const end = Date.now() + (row.line && reach.reachesNeeded ? JOIN_S : scene.timeout * MARGIN) * 1000;
   let isStopped = false;
   while (job.child.exitCode === null && job.child.signalCode === null && Date.now() < end) {
     if (!isStopped && (await row.runsUntil?.(scene, job, subject))) isStopped = job.child.kill('SIGINT');
@@ -108,7 +119,7 @@ async function runTogether(scene, names) {
   await strike?.(scene);
   await Promise.all(runs.map(async (one) => {
     one.reach = findReach(scene, one.row, one.subject);
-    one.result = await run(scene, one.row, one.subject);
+    one.result = await run(scene, one);
   }));
   await scene.settle();
   const failures = [];
@@ -118,7 +129,7 @@ async function runTogether(scene, names) {
       await judge(scene, row, subject, result, reach);
       if (options.show) console.log(`${scene.name}: ${name}: exit ${result.code}\n${shown}`);
     } catch (error) {
-      const isDoubtful = result.isLate || (!strike && !row.elects && scene.term !== term);
+      const isDoubtful = result.isLate || scene.term > term + (strike ? 1 : 0) + (row.elects ? 1 : 0);
       failures.push({ name, isDoubtful, text: `${scene.name}: ${name}: ${error.message.trimEnd()}\n${shown}` });
     }
   }
@@ -153,14 +164,53 @@ async function runSituation(name, names, slowness) {
 
 // Doubtful rows get a second run, with twice the time.
 async function checkSituation(name, names) {
-  const first = await runSituation(name, names, 1);
+  const runRows = name === 'local' ? runLocal : runSituation;
+  const first = await runRows(name, names, 1);
   const doubtful = first.filter((failure) => failure.isDoubtful).map((failure) => failure.name);
   if (doubtful.length > 0) console.log(`again: ${name}: ${doubtful.join(', ')}`);
-  const second = doubtful.length > 0 ? await runSituation(name, doubtful, 2) : [];
+  const second = doubtful.length > 0 ? await runRows(name, doubtful, 2) : [];
   const failures = [...first.filter((failure) => !failure.isDoubtful), ...second];
   for (const { text } of failures) console.log(`FAILED: ${text}`);
   if (failures.length > 0) process.exitCode = 1;
-  else console.log(`ok: ${name}: ${names.length} commands`);
+  else console.log(`ok: ${name}`);
+}
+
+// -------------------------------------------------------------------------------------------------- a local cluster
+
+function isRunning(pid) {
+  try {
+    return !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));
+  } catch {
+    return false;
+  }
+}
+
+// Returns the first failure, as runSituation() does. The rows build on each other, so all of them run.
+async function runLocal(name, names, slowness) {
+  const root = mkdtempSync(join(tmpdir(), 'fairlead-incident-'));
+  const cluster = new Cluster({ binary, directory: join(root, 'local'), size: 3, port: Number(options.port) });
+  const nodes = () => JSON.parse(readFileSync(join(cluster.directory, 'cluster.json'), 'utf8')).nodes;
+  writeFileSync(join(root, 'password'), 'a new password\n');
+  await cluster.must('up', '--dir', cluster.directory, '--port', options.port, '--', '--busy-poll', 'off');
+  const frozen = nodes()[2].pid;
+  process.kill(frozen, 'SIGSTOP');
+  try {
+    for (const [verb, row] of Object.entries(LOCAL_ROWS)) {
+      const timeout = slowness * (row.elects ? ELECTION_TIMEOUT_S : TIMEOUT_S);
+      const words = row.words.split(' ').map((word) => (/^(local|password)/.test(word) ? join(root, word) : word));
+      const end = Date.now() + timeout * MARGIN * 1000;
+      const { code, stdout, stderr } = await cluster.command(...words, '--timeout', `${timeout}s`);
+      const runs = nodes().filter(({ pid }) => isRunning(pid)).map((node) => node.name).join();
+      if (Date.now() < end && code === row.code && row.says.test(stdout + stderr) && runs === row.runs) continue;
+      const facts = `exit code ${code}, ${Date.now() < end ? 'in time' : 'too late'}, with ${runs} running`;
+      return [{ name: verb, isDoubtful: true, text: `${name}: ${verb}: ${facts}\n${stdout}${stderr}` }];
+    }
+    return [];
+  } finally {
+    process.kill(frozen, 'SIGKILL');
+    await cluster.down();
+    rmSync(root, { recursive: true });
+  }
 }
 
 // ------------------------------------------------------------------------------------------------------ name server
@@ -186,10 +236,11 @@ async function runApart() {
 
 // ------------------------------------------------------------------------------------------------------------- main
 
-const usesNames = (name) => SITUATIONS[name].announced === 'name';
+const usesNames = (name) => SITUATIONS[name]?.announced === 'name';
 const names = Object.keys(ROWS).filter((name) => options.verb.some((text) => name.startsWith(text)));
 assert.ok(names.length > 0, `the rows are: ${Object.keys(ROWS).join(', ')}`);
-assert.ok(options.situation.every((name) => name in SITUATIONS), `the situations are: ${Object.keys(SITUATIONS)}`);
+for (const name of options.situation)
+  assert.ok(name in SITUATIONS || name === 'local', `the situations are: ${Object.keys(SITUATIONS).join(', ')}, local`);
 const needsNames = options.situation.some(usesNames);
 const code = needsNames && !options.apart ? await runApart() : null;
 if (code !== null) process.exit(code);

@@ -7,7 +7,7 @@
  *     health, verdict   as in `status`
  *     leader            its name, or null
  *     members           array, by name: name, id, peer, listen (Redis port), kind ("voter", "learner",
- *                       "joining", "leaving"), voter, leader, up, ready, drained, zone, preferred, successor
+ *                       "joining", "leaving"), voter, leader, up, answers (as in `status`), ready, drained, zone, preferred, successor
  *                       (the id of a new node of this name that is to replace it); what is not
  *                       known is null */
 #include "cli/common/cli.h"
@@ -44,13 +44,6 @@ static const char *say_part(const struct fl__survey *survey, const struct fl__vi
     return view->voter ? "votes" : "does not vote";
 }
 
-/* A state in a few words; what part the node has stands beside it already. */
-static char *without_part(char *state)
-{
-    state[strcspn(state, ",")] = '\0';
-    return state;
-}
-
 static cJSON *member_as_json(const struct fl__survey *survey, unsigned node)
 {
     const struct fl__view *view = &survey->views[node];
@@ -61,8 +54,9 @@ static cJSON *member_as_json(const struct fl__survey *survey, unsigned node)
     fl__json_add_text(json, "listen", view->address);
     fl__json_add_text(json, "kind", view->kind);
     cJSON_AddBoolToObject(json, "voter", view->voter);
-    cJSON_AddBoolToObject(json, "leader", node == survey->leader);
-    cJSON_AddBoolToObject(json, "up", view->answers);
+    cJSON_AddBoolToObject(json, "leader", node == survey->leader_seen);
+    cJSON_AddBoolToObject(json, "up", view->is_up);
+    cJSON_AddBoolToObject(json, "answers", view->answers);
     cJSON_AddBoolToObject(json, "ready", view->ready);
     cJSON_AddBoolToObject(json, "drained", view->drained);
     fl__placement_add_member(json, view);
@@ -77,7 +71,7 @@ static int list_as_json(const struct fl__survey *survey)
     cJSON_AddStringToObject(json, "health", fl__health_word(survey->health));
     cJSON_AddStringToObject(json, "verdict", survey->verdict);
     fl__json_add_text(json, "leader",
-                      survey->leader < survey->count ? survey->views[survey->leader].name : "");
+                      survey->leader_seen < survey->count ? survey->views[survey->leader_seen].name : "");
     cJSON *members = cJSON_AddArrayToObject(json, "members");
     fl__status_order(survey, order);
     for (unsigned k = 0; k < survey->count; k++)
@@ -111,10 +105,11 @@ static int list(struct fl__survey *survey, const struct fl__asker *asker, const 
             fl__table_add(&table, FL__PLAIN, "%s",
                           view->placement.zone[0] != '\0' ? view->placement.zone : "-");
         fl__status_state(survey, i, state, sizeof state);
-        fl__table_add(&table, view->answers ? FL__PLAIN : FL__RED, "%s",
-                      i == survey->leader                ? "leads"
+        state[strcspn(state, ",")] = '\0'; /* The node's part has a column of its own. */
+        fl__table_add(&table, view->is_up ? FL__PLAIN : FL__RED, "%s",
+                      i == survey->leader_seen           ? "leads"
                       : fl__survey_is_gone(survey, view) ? "still running"
-                                                         : without_part(state));
+                                                         : state);
     }
     fl__table_print(&table, stdout, fl__colours(&call->settings), fl__terminal_width());
     fl__table_release(&table);
@@ -129,56 +124,53 @@ static int run_member_list(const struct fl__command_line *call)
 
 /* ------------------------------------------------------------------------------------------------ changes */
 
-static int say_standstill(const struct fl__survey *survey, const struct fl__membership_request *wish,
-                          const char *program)
+static int say_standstill(const struct fl__survey *survey, const char *name)
 {
-    const char *name = wish->name;
+    char options[FL__REMEDY_SIZE];
     const struct fl__view *view = fl__member_find(survey, name);
     fl__say_error(FL__CODE_NOT_READY, "%s is a member, but does not catch up", name);
     fl__say_fact("now", "%s",
-                 view == NULL    ? "no node knows it"
-                 : view->answers ? survey->verdict
-                                 : view->problem.text);
-    fl__say_fact("do", "it keeps trying. To see its progress: %s doctor%s", program, wish->options);
+                 view == NULL                   ? "no node knows it"
+                 : view->answers || view->is_up ? survey->verdict
+                                                : view->problem.text);
+    fl__say_fact("do", "it keeps trying. To see its progress: fairlead doctor%s",
+                 fl__remedy_options(survey, options));
     return FL__EXIT_DEGRADED;
 }
 
 /* The id of the newest member of this name; empty: it is not known. */
 static void read_newest_id(const struct fl__survey *survey, const char *name, char out[24])
 {
-    const struct fl__view *view = name != NULL ? fl__member_find(survey, name) : NULL;
+    const struct fl__view *view = fl__member_find(survey, name);
     snprintf(out, 24, "%s",
              view == NULL                    ? ""
              : view->successor.id[0] != '\0' ? view->successor.id
                                              : view->id_listed);
 }
 
-static int say_abandoned(const struct fl__membership_request *wish)
+/* The change is committed. A large cluster needs long to copy, so the wait ends only at a standstill. */
+static int await_new_member(struct fl__survey *survey, const struct fl__asker *asker,
+                            const struct fl__membership_request *wish, const struct fl__settings *settings)
 {
-    fl__say_error(FL__CODE_NOT_READY, "%s was not replaced", wish->name);
-    fl__say_fact("now", "the new node stopped answering, and another node of that name is the member");
-    fl__say_fact("do", "to try again, start the new node with an empty directory, and repeat the command");
-    return FL__EXIT_DEGRADED;
-}
-
-/* Has it done, and waits until it is. */
-static int change(struct fl__survey *survey, const struct fl__asker *asker,
-                  const struct fl__membership_request *wish, const char *program)
-{
-    struct fl__outcome outcome;
-    char added[24], settled[24];
-    if (!fl__member_change_ask(survey, asker, wish, &outcome))
-        return fl__member_change_say(survey, wish, &outcome, program);
-    (void)fl__survey_again(survey, asker);
-    read_newest_id(survey, wish->name, added);
-    if (wish->name != NULL && !fl__member_wait(survey, asker, wish->name, NULL))
-        return say_standstill(survey, wish, program);
+    char added[24] = "", settled[24];
+    struct fl__asker patient = *asker;
+    patient.deadline = 0;
+    patient.timeout /=
+        4; /* The new node's address may be silent from here, which must not use up the time. */
+    if (fl__survey_again(survey, &patient))
+        read_newest_id(survey, wish->name, added);
+    if (!fl__member_wait(survey, &patient, wish->name, NULL,
+                         fl__settings_given(settings, "timeout") ? asker->timeout : FL__STANDSTILL_US))
+        return say_standstill(survey, wish->name);
     read_newest_id(survey, wish->name, settled);
-    if (wish->old != NULL && added[0] != '\0' && strcmp(added, settled) != 0)
-        return say_abandoned(wish);
-    if (wish->name == NULL)
-        printf("%s is no longer a member. Stop it; its data directory cannot be used again.\n", wish->old);
-    else if (wish->is_learner)
+    if (wish->old != NULL && added[0] != '\0' && strcmp(added, settled) != 0) {
+        fl__say_error(FL__CODE_NOT_READY, "%s was not replaced", wish->name);
+        fl__say_fact("now", "the new node stopped answering, and another node of that name is the member");
+        fl__say_fact("do",
+                     "to try again, start the new node with an empty directory, and repeat the command");
+        return FL__EXIT_DEGRADED;
+    }
+    if (wish->is_learner)
         printf("%s is a member now, and has caught up. It does not vote.\n", wish->name);
     else if (wish->old != NULL && strcmp(wish->old, wish->name) == 0)
         printf("%s votes again. It has all data.\n", wish->name);
@@ -190,59 +182,50 @@ static int change(struct fl__survey *survey, const struct fl__asker *asker,
     return FL__EXIT_OK;
 }
 
-static int add(struct fl__survey *survey, const struct fl__asker *asker, const struct fl__command_line *call)
+/* The arguments are NAME for `remove`, NAME H:P for `add`, and OLD NEW H:P for `replace`. */
+static struct fl__membership_request read_wish(const struct fl__command_line *call)
 {
-    char options[FL__REMEDY_SIZE];
-    const struct fl__membership_request wish = {.name = call->arguments[0],
-                                                .address = call->arguments[1],
-                                                .is_learner = fl__settings_flag(&call->settings, "learner"),
-                                                .is_forced = fl__settings_flag(&call->settings, "force"),
-                                                .options = fl__remedy_options(survey, options)};
-    const struct fl__view *view = fl__member_find(survey, wish.name);
-    if (view != NULL && fl__member_is_empty(survey, view)) /* For the leader the member is there already. */
-        return fl__member_change_say(
-            survey, &wish, &(struct fl__outcome){.result = "refused", .why = "exists"}, call->program);
-    return change(survey, asker, &wish, call->program);
+    const unsigned count = call->argument_count;
+    return (struct fl__membership_request){.old = count != 2 ? call->arguments[0] : NULL,
+                                           .name = count > 1 ? call->arguments[count - 2] : NULL,
+                                           .address = count > 1 ? call->arguments[count - 1] : NULL,
+                                           .is_learner =
+                                               count > 1 && fl__settings_flag(&call->settings, "learner"),
+                                           .is_forced = fl__settings_flag(&call->settings, "force")};
 }
 
-static int remove_member(struct fl__survey *survey, const struct fl__asker *asker,
-                         const struct fl__command_line *call)
+static int change(struct fl__survey *survey, const struct fl__asker *asker,
+                  const struct fl__command_line *call)
 {
-    char options[FL__REMEDY_SIZE];
-    const struct fl__membership_request wish = {.old = call->arguments[0],
-                                                .is_forced = fl__settings_flag(&call->settings, "force"),
-                                                .options = fl__remedy_options(survey, options)};
-    const struct fl__view *view = fl__member_find(survey, wish.old);
-    /* For the leader that would be done already; here it is more likely a name misspelt. */
-    if (survey->leader < survey->count && (view == NULL || fl__survey_is_gone(survey, view)))
-        return fl__member_change_say(
-            survey, &wish, &(struct fl__outcome){.result = "refused", .why = "no-member"}, call->program);
-    return change(survey, asker, &wish, call->program);
-}
-
-static int replace(struct fl__survey *survey, const struct fl__asker *asker,
-                   const struct fl__command_line *call)
-{
-    char options[FL__REMEDY_SIZE];
-    const struct fl__membership_request wish = {.old = call->arguments[0],
-                                                .name = call->arguments[1],
-                                                .address = call->arguments[2],
-                                                .is_learner = fl__settings_flag(&call->settings, "learner"),
-                                                .is_forced = fl__settings_flag(&call->settings, "force"),
-                                                .options = fl__remedy_options(survey, options)};
-    const struct fl__view *view = fl__member_find(survey, wish.old);
-    if (wish.is_learner && !wish.is_forced && strcmp(wish.old, wish.name) == 0 && view != NULL &&
-        !fl__survey_is_gone(survey, view) &&
-        (view->voter || view->wants_vote)) { /* It would keep its vote. */
+    const struct fl__membership_request wish = read_wish(call);
+    struct fl__outcome outcome = {.result = FL__CHANGE_REFUSED};
+    if (fl__survey_await_leader(survey, asker) == NULL)
+        return fl__survey_say_no_leader(survey);
+    const struct fl__view *view = fl__member_current(survey, call->arguments[0]);
+    const bool keeps_name = wish.old != NULL && wish.name != NULL && strcmp(wish.old, wish.name) == 0;
+    if (keeps_name && wish.is_learner && !wish.is_forced && view != NULL &&
+        (view->voter || view->wants_vote)) {
         fl__say_error(FL__CODE_CHANGE_WEAKENS, "%s is a voter, and would lose its vote", wish.old);
         fl__say_fact("do", "repeat the command without --learner; or with --force, for one voter less");
         return FL__EXIT_REFUSED;
     }
-    return change(survey, asker, &wish, call->program);
+    /* The leader would call these two changes done. But one is a lost disk, and the other probably a typo. */
+    if (wish.old == NULL && view != NULL && fl__member_is_empty(survey, view))
+        outcome.why = FL_CHANGE_EXISTS;
+    if (wish.name == NULL && view == NULL)
+        outcome.why = FL_CHANGE_NO_MEMBER;
+    if (outcome.why != FL_CHANGE_NOT_REFUSED || !fl__member_change_ask(survey, asker, &wish, &outcome))
+        return fl__member_change_say(survey, &wish, &outcome);
+    if (wish.name != NULL)
+        return await_new_member(survey, asker, &wish, &call->settings);
+    printf("%s is no longer a member. Stop it; its data directory cannot be used again.\n", wish.old);
+    if (fl__survey_again(survey, asker))
+        printf("%s\n", survey->verdict);
+    return FL__EXIT_OK;
 }
 
 /* The names and the address are checked here: the leader would refuse them with less to say. */
-static bool arguments_are_good(const struct fl__command_line *call)
+static int run_change(const struct fl__command_line *call)
 {
     char host[FL_ADDRESS_MAX];
     uint16_t port;
@@ -258,24 +241,9 @@ static bool arguments_are_good(const struct fl__command_line *call)
         fl__say_fact("want", "%s",
                      is_address ? "HOST:PORT of the new node's peer port, such as 10.0.0.4:7601"
                                 : "letters, digits, '-', '_', '.'");
-        return false;
+        return FL__EXIT_USAGE;
     }
-    return true;
-}
-
-static int run_member_add(const struct fl__command_line *call)
-{
-    return arguments_are_good(call) ? fl__survey_act_in_time(call, add) : FL__EXIT_USAGE;
-}
-
-static int run_member_remove(const struct fl__command_line *call)
-{
-    return arguments_are_good(call) ? fl__survey_act_in_time(call, remove_member) : FL__EXIT_USAGE;
-}
-
-static int run_member_replace(const struct fl__command_line *call)
-{
-    return arguments_are_good(call) ? fl__survey_act_in_time(call, replace) : FL__EXIT_USAGE;
+    return fl__survey_act_in_time(call, change);
 }
 
 /* -------------------------------------------------------------------------------------------------- verbs */
@@ -317,15 +285,15 @@ const struct fl__verb fl__verb_member_add = {
     .arguments_max = 2,
     .summary = "add a node that was started with serve --join",
     .options = member_add_options,
-    .run = run_member_add,
+    .run = run_change,
     .notes =
         "H:P is the peer address of the new node. A node that is started with `serve --join` requests this "
         "automatically.\n\n"
         "The node joins as a learner, and becomes a voter once it has caught up. The command shows the "
-        "progress, and returns when the change is complete. Ctrl-C stops the waiting, not the change.\n\n"
+        "progress, and returns when the change is complete. It waits as long as the node makes progress, also beyond --timeout. Ctrl-C stops the waiting, not the change.\n\n"
         "The cluster refuses a change after which it tolerates fewer failures than now, unless you give "
         "--force.\n\n"
-        "Exit: 0 done, 1 refused, 3 there is no leader, 4 no node answers, 5 the node does not catch up, 6 "
+        "Exit: 0 done, 1 refused, 3 there is no leader, 4 the leader is out of reach, 5 the node does not catch up, 6 "
         "the outcome is unknown. It is always safe to repeat the command.",
 };
 
@@ -340,7 +308,7 @@ const struct fl__verb fl__verb_member_remove = {
     .arguments_max = 1,
     .summary = "remove a node from the cluster",
     .options = member_remove_options,
-    .run = run_member_remove,
+    .run = run_change,
     .notes =
         "The node may be running or down. If it leads, it transfers its leadership first. Afterwards, stop "
         "it; its data directory cannot be used again. Exit: as for `member add`; 1 also if there is no such "
@@ -354,7 +322,7 @@ const struct fl__verb fl__verb_member_replace = {
     .arguments_max = 3,
     .summary = "replace a member, such as a lost one, with a new node",
     .options = member_add_options,
-    .run = run_member_replace,
+    .run = run_change,
     .notes =
         "H:P is the peer address of the new node. OLD and NEW may be the same name, after the loss of a "
         "disk. The cluster tolerates as many failures during the change as before. In all other respects the "

@@ -11,12 +11,10 @@
 #include "cli/common/verb.h"
 #include "cli/query/member_change.h"
 #include "cli/query/member_wait.h"
-#include "cli/query/remedy.h"
 #include "cli/query/survey.h"
 
 #include <string.h>
 
-#define LOOK_US 100000u
 #define REMOVALS_MAX (2 * FL_MEMBERS_MAX) /* Nodes may join meanwhile. */
 
 static bool is_kept(const struct fl__command_line *call, const char *name)
@@ -64,7 +62,7 @@ static bool is_safe(const struct fl__survey *survey, const struct fl__command_li
         return true;
     if (voters == 0) {
         fl__say_error(FL__CODE_CHANGE_NO_VOTER, "none of the named nodes is a voter");
-        fl__say_fact("do", "compare the names with: %s member list", call->program);
+        fl__say_fact("do", "compare the names with: fairlead member list");
         return false;
     }
     fl__say_error(FL__CODE_CHANGE_NO_QUORUM, "the members that stay would have no quorum");
@@ -89,8 +87,7 @@ static void say_leaving(const struct fl__survey *survey, const struct fl__comman
 static bool are_members(const struct fl__survey *survey, const struct fl__command_line *call)
 {
     for (unsigned k = 0; k < call->argument_count; k++) {
-        const struct fl__view *view = fl__member_find(survey, call->arguments[k]);
-        if (view != NULL && !fl__survey_is_gone(survey, view))
+        if (fl__member_current(survey, call->arguments[k]) != NULL)
             continue;
         fl__say_error(FL__CODE_CHANGE_NO_MEMBER, "%s is no member", call->arguments[k]);
         say_leaving(survey, call);
@@ -100,32 +97,19 @@ static bool are_members(const struct fl__survey *survey, const struct fl__comman
     return true;
 }
 
-/* Only a leader knows the members for certain. */
-static bool await_leader(struct fl__survey *survey, const struct fl__asker *asker, bool is_fresh)
-{
-    const fl_time_us end = fl__now() + asker->timeout;
-    while (!is_fresh || survey->leader == survey->count) {
-        if (fl__now() >= end)
-            return false;
-        fl__pause(LOOK_US);
-        is_fresh = fl__survey_again(survey, asker);
-    }
-    return true;
-}
-
 static int keep(struct fl__survey *survey, const struct fl__asker *asker, const struct fl__command_line *call)
 {
-    char options[FL__REMEDY_SIZE], name[FL_NAME_MAX] = "";
-    const struct fl__membership_request wish = {
-        .old = name, .is_forced = true, .options = fl__remedy_options(survey, options)};
+    char name[FL_NAME_MAX] = "";
+    const struct fl__membership_request wish = {.old = name, .is_forced = true};
     struct fl__outcome outcome;
     for (unsigned removed = 0; removed <= REMOVALS_MAX; removed++) {
-        if (!await_leader(survey, asker, removed == 0)) {
-            fl__say_error(FL__CODE_CHANGE_NO_QUORUM, "the cluster has no leader");
-            fl__say_fact("now", "%s", survey->verdict);
-            fl__say_fact("do", "start a majority of the members, and repeat the command");
-            return FL__EXIT_NO_QUORUM;
+        if (removed > 0 && !fl__survey_again(survey, asker)) {
+            fl__say_error(FL__CODE_UNKNOWN, "it is not known whether more members are to be removed");
+            fl__say_fact("do", "no node has answered in time; repeat the command");
+            return FL__EXIT_UNKNOWN;
         }
+        if (fl__survey_await_leader(survey, asker) == NULL) /* Only a leader knows the members for certain. */
+            return fl__survey_say_no_leader(survey);
         const struct fl__view *view = choose(survey, call);
         if (view == NULL) {
             printf("Only named nodes are members.\n%s\n", survey->verdict);
@@ -136,7 +120,7 @@ static int keep(struct fl__survey *survey, const struct fl__asker *asker, const 
             return FL__EXIT_REFUSED;
         memcpy(name, view->name, sizeof name);
         if (!fl__member_change_ask(survey, asker, &wish, &outcome))
-            return fl__member_change_say(survey, &wish, &outcome, call->program);
+            return fl__member_change_say(survey, &wish, &outcome);
         printf("%s is no longer a member. Stop it; its data directory cannot be used again.\n", name);
     }
     fl__say_error(FL__CODE_CHANGE_BUSY, "nodes join as fast as they are removed");

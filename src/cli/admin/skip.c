@@ -18,7 +18,6 @@
 #include "cli/query/survey.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -48,8 +47,7 @@ static void look_again(struct skipping *skipping)
 static void advise(const struct skipping *skipping, const char *label, const char *text, fl_index index,
                    const char *flag)
 {
-    fl__say_fact(label, "%s%s skip %" PRIu64 "%s%s", text, skipping->call->program, index, flag,
-                 skipping->options);
+    fl__say_fact(label, "%sfairlead skip %" PRIu64 "%s%s", text, index, flag, skipping->options);
 }
 
 /* False, with the reason in `problem`, if the node has not begun. */
@@ -74,7 +72,7 @@ static int say_refused(const struct skipping *skipping, const struct fl__view *v
     if (fl__problem_is_denial(problem))
         fl__say_fact("do", "give --user and --password-file of a user who may run FAIRLEAD SKIP");
     else
-        fl__say_fact("do", "%s doctor%s", skipping->call->program, skipping->options);
+        fl__say_fact("do", "fairlead doctor%s", skipping->options);
     return FL__EXIT_REFUSED;
 }
 
@@ -159,8 +157,7 @@ static bool say_still_applying(const struct skipping *skipping)
         is_said = true;
     }
     if (is_said)
-        fl__say_fact("do", "they continue automatically. Check again: %s status%s", skipping->call->program,
-                     skipping->options);
+        fl__say_fact("do", "they continue automatically. Check again: fairlead status%s", skipping->options);
     return is_said;
 }
 
@@ -170,7 +167,7 @@ static int say_outcome(struct skipping *skipping, const struct fl__view *lost)
     const fl_index next = fl__fatal_entry_next(skipping->survey);
     if (lost != NULL) {
         fl__say_error(FL__CODE_NOT_SKIPPED, "%s no longer answers: it may have crashed again", lost->name);
-        fl__say_fact("do", "start it, then: %s doctor%s", skipping->call->program, skipping->options);
+        fl__say_fact("do", "start it, then: fairlead doctor%s", skipping->options);
         return FL__EXIT_UNKNOWN;
     }
     if (entry->stopped[0] == '\0' && say_still_applying(skipping))
@@ -178,13 +175,12 @@ static int say_outcome(struct skipping *skipping, const struct fl__view *lost)
     if (entry->stopped[0] != '\0' || entry->coming[0] != '\0') {
         fl__say_error(FL__CODE_NOT_SKIPPED, "not past entry %s yet: %s", skipping->index,
                       entry->stopped[0] != '\0' ? entry->stopped : entry->coming);
-        fl__say_fact("do", "%s doctor%s", skipping->call->program, skipping->options);
+        fl__say_fact("do", "fairlead doctor%s", skipping->options);
         return FL__EXIT_UNKNOWN;
     }
     printf("done: all nodes that answer are past entry %s\n", skipping->index);
     if (next == 0)
         return FL__EXIT_OK;
-    fflush(stdout);
     fl__say_error(FL__CODE_NOT_SKIPPED, "entry %" PRIu64 " cannot be applied either", next);
     advise(skipping, "do", "", next, "");
     return FL__EXIT_DEGRADED;
@@ -265,7 +261,7 @@ static void explain_skip(const struct skipping *skipping)
     if (entry->had_applied[0] != '\0')
         printf("  risk   %s applied it before a restart\n", entry->had_applied);
     if (entry->away[0] != '\0')
-        printf("  risk   it may have been applied on %s (down or out of service)\n", entry->away);
+        printf("  risk   it may have been applied on %s (no answer, or out of service)\n", entry->away);
     if (is_risky(entry))
         printf(
             "         if its client got a reply, that write is lost, and later ones may have other results\n");
@@ -297,11 +293,22 @@ static int ask_leader(struct skipping *skipping)
             return FL__EXIT_OK;
         if (leader != NULL && (problem.cause != FL__CAUSE_UNAVAILABLE || fl__now() >= until))
             return say_refused(skipping, leader, &problem);
-        if (fl__now() >= until) {
-            fl__say_error(FL__CODE_NO_LEADER, "the cluster has lost its leader; nothing was changed");
-            return FL__EXIT_NO_QUORUM;
-        }
+        if (fl__now() >= until)
+            return fl__survey_say_no_leader(survey);
     }
+}
+
+/* Names the members that run, but that this command cannot ask. False: there is none. */
+static bool say_unchecked(const struct fl__survey *survey)
+{
+    unsigned count = 0;
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
+        if (view->is_up && !view->answers)
+            fl__say_fact(count++ == 0 ? "now" : "", "%s runs, but was not checked: %s", view->name,
+                         view->problem.text);
+    if (count > 0)
+        fl__say_fact("do", "repeat the command with an address of each node in --node");
+    return count > 0;
 }
 
 static int refuse_skip(const struct skipping *skipping)
@@ -321,10 +328,7 @@ static int refuse_skip(const struct skipping *skipping)
         advise(skipping, "do", "give the nodes more memory, or a version with a fix; then: ", entry->index,
                " --retry");
     } else if (survey->leader == survey->count) {
-        fl__say_error(FL__CODE_NO_LEADER, "the cluster has no leader, and only a leader can skip an entry");
-        fl__say_fact("do", "start a majority of the nodes: %s status%s", skipping->call->program,
-                     skipping->options);
-        return FL__EXIT_NO_QUORUM;
+        return fl__survey_say_no_leader(survey);
     } else {
         return FL__EXIT_OK;
     }
@@ -339,13 +343,12 @@ static int skip_everywhere(struct skipping *skipping)
         return code;
     explain_skip(skipping);
     if (is_risky(entry) && !fl__settings_flag(&skipping->call->settings, "force")) {
-        fflush(stdout);
         fl__say_error(FL__CODE_NOT_SKIPPED, "nothing was changed: an acknowledged write may be lost");
-        if (entry->away[0] != '\0')
-            fl__say_fact("do", "start or repair %s, and run this command again", entry->away);
-        else
+        if (entry->away[0] == '\0')
             advise(skipping, "do",
                    "go back to the memory and the version that applied it; then: ", entry->index, " --retry");
+        else if (!say_unchecked(skipping->survey))
+            fl__say_fact("do", "start or repair %s, and run this command again", entry->away);
         advise(skipping, "", "or accept the loss: ", entry->index, " --force");
         return FL__EXIT_REFUSED;
     }
@@ -361,15 +364,15 @@ static int say_other_entry(const struct skipping *skipping)
 {
     const fl_index next = fl__fatal_entry_next(skipping->survey);
     if (skipping->entry.stopped[0] == '\0')
-        fl__say_error(FL__CODE_NOT_SKIPPED, "no node has stopped at entry %s; nothing was changed",
-                      skipping->index);
+        fl__say_error(FL__CODE_NOT_SKIPPED, "no node%s has stopped at entry %s; nothing was changed",
+                      skipping->entry.away[0] != '\0' ? " that answers" : "", skipping->index);
     else
         fl__say_error(FL__CODE_NOT_SKIPPED, "a node has applied entry %s, and has stopped at a later one",
                       skipping->index);
     if (next != 0)
         advise(skipping, "do", "", next, "");
-    else
-        fl__say_fact("do", "%s status%s", skipping->call->program, skipping->options);
+    else if (!say_unchecked(skipping->survey))
+        fl__say_fact("do", "fairlead status%s", skipping->options);
     return FL__EXIT_REFUSED;
 }
 
@@ -398,17 +401,12 @@ static int choose(struct skipping *skipping)
 static int act(struct fl__survey *survey, const struct fl__asker *asker, const struct fl__command_line *call)
 {
     uint64_t index = 0;
-    struct skipping *skipping = calloc(1, sizeof *skipping);
-    if (skipping == NULL)
-        return FL__EXIT_REFUSED;
-    *skipping = (struct skipping){.call = call, .survey = survey, .asker = asker};
+    struct skipping skipping = {.call = call, .survey = survey, .asker = asker};
     (void)fl__value_count(call->arguments[0], &index);
-    snprintf(skipping->index, sizeof skipping->index, "%" PRIu64, index);
-    fl__advice_cluster(&call->settings, skipping->options, sizeof skipping->options);
-    fl__fatal_entry_find(survey, index, &skipping->entry);
-    const int code = choose(skipping);
-    free(skipping);
-    return code;
+    snprintf(skipping.index, sizeof skipping.index, "%" PRIu64, index);
+    fl__advice_cluster(&call->settings, skipping.options, sizeof skipping.options);
+    fl__fatal_entry_find(survey, index, &skipping.entry);
+    return choose(&skipping);
 }
 
 static int run_skip(const struct fl__command_line *call)

@@ -6,7 +6,7 @@
  *                  `old`)
  *     level        the one in use; level_known: the highest that a member knows
  *     old          the names of the members that do not know that one, or whose version nobody knows
- *     members      array: name, up, version, level_known; what is not known is null */
+ *     members      array: name, up, answers (as in `status`), version, level_known; what is not known is null */
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/common/json.h"
@@ -22,20 +22,6 @@
 #include <string.h>
 
 #define LOOK_US 20000u /* From one look at the cluster to the next. */
-
-static const struct fl__view *leader_of(const struct fl__survey *survey)
-{
-    return survey->leader < survey->count ? &survey->views[survey->leader] : NULL;
-}
-
-static int say_no_leader(const struct fl__survey *survey, const char *program)
-{
-    char options[FL__REMEDY_SIZE];
-    fl__say_error(FL__CODE_NO_LEADER, "the cluster has no leader, and only a leader can finish an upgrade");
-    fl__say_fact("now", "%s", survey->verdict);
-    fl__say_fact("do", "%s doctor%s", program, fl__remedy_options(survey, options));
-    return FL__EXIT_NO_QUORUM;
-}
 
 /* Of a member that does not answer: what it knew when it was last connected. 0: nobody knows. */
 static uint64_t level_known(const struct fl__view *view)
@@ -56,7 +42,7 @@ static bool is_old(const struct fl__survey *survey, const struct fl__view *view)
 {
     const uint64_t highest = highest_level(survey);
     return !fl__survey_is_gone(survey, view) && level_known(view) < highest &&
-           leader_of(survey)->level < highest;
+           fl__survey_leader(survey)->level < highest;
 }
 
 static unsigned count_old(const struct fl__survey *survey)
@@ -72,7 +58,8 @@ static int say_old_members(const struct fl__survey *survey, const struct fl__com
     char options[FL__REMEDY_SIZE];
     fl__say_error(FL__CODE_NODE_REFUSED, "the upgrade is not complete");
     fl__say_fact("now", "the cluster uses level %llu; the newest version knows level %llu",
-                 (unsigned long long)leader_of(survey)->level, (unsigned long long)highest_level(survey));
+                 (unsigned long long)fl__survey_leader(survey)->level,
+                 (unsigned long long)highest_level(survey));
     for (unsigned i = 0; i < survey->count; i++) {
         const struct fl__view *view = &survey->views[i];
         if (is_old(survey, view) && !view->answers && level_known(view) == 0)
@@ -81,14 +68,15 @@ static int say_old_members(const struct fl__survey *survey, const struct fl__com
             fl__say_fact("", "%s runs an older version, which knows level %llu only", view->name,
                          (unsigned long long)level_known(view));
     }
-    fl__say_fact("do", "start these nodes with the newest version, one at a time. Then: %s upgrade %s%s",
-                 call->program, call->arguments[0], fl__remedy_options(survey, options));
+    fl__say_fact("do",
+                 "start these nodes with the newest version, one at a time. Then: fairlead upgrade %s%s",
+                 call->arguments[0], fl__remedy_options(survey, options));
     return FL__EXIT_REFUSED;
 }
 
 static int print_json(const struct fl__survey *survey, int code)
 {
-    const uint64_t level = leader_of(survey)->level;
+    const uint64_t level = fl__survey_leader(survey)->level;
     cJSON *json = cJSON_CreateObject();
     cJSON_AddStringToObject(json, "state",
                             count_old(survey) > 0           ? "waiting"
@@ -105,7 +93,8 @@ static int print_json(const struct fl__survey *survey, int code)
             cJSON_AddItemToArray(old, cJSON_CreateString(view->name));
         cJSON *member = cJSON_CreateObject();
         fl__json_add_text(member, "name", view->name);
-        cJSON_AddBoolToObject(member, "up", view->answers);
+        cJSON_AddBoolToObject(member, "up", view->is_up);
+        cJSON_AddBoolToObject(member, "answers", view->answers);
         fl__json_add_text(member, "version", view->version);
         fl__json_add_number(member, "level_known", level_known(view) != 0, level_known(view));
         cJSON_AddItemToArray(members, member);
@@ -128,15 +117,16 @@ static int ask_leader(const struct fl__asker *asker, const struct fl__view *lead
                       FILE *out)
 {
     struct fl__ask ask = {.words = {"FAIRLEAD", "UPGRADE", what}};
-    bool is_well = fl__request(asker, leader, &ask);
+    const bool is_well = fl__request(asker, leader, &ask), is_answered = ask.answered;
     if (is_well) {
         fprintf(out, "%s\n", fl__text_at(&ask.talk.answer, 0));
     } else {
-        fl__say_error(FL__CODE_NODE_REFUSED, "the upgrade is not complete");
+        fl__say_error(is_answered ? FL__CODE_NODE_REFUSED : FL__CODE_UNREACHABLE, "%s",
+                      is_answered ? "the upgrade is not complete" : "the leader has stopped answering");
         fl__say_fact("now", "%s", ask.problem.text);
     }
     fl__ask_release(&ask, 1);
-    return is_well ? FL__EXIT_OK : FL__EXIT_REFUSED;
+    return is_well ? FL__EXIT_OK : is_answered ? FL__EXIT_REFUSED : FL__EXIT_UNREACHABLE;
 }
 
 /* A member that is up, and has not heard yet which level is in use: it still refuses what begins with that.
@@ -145,31 +135,27 @@ static const struct fl__view *find_late(const struct fl__survey *survey, uint64_
 {
     for (unsigned i = 0; i < survey->count; i++) {
         const struct fl__view *view = &survey->views[i];
-        if (view->answers && !view->damaged && !fl__survey_is_gone(survey, view) && view->level < level)
+        if (view->answers && view->is_up && !view->damaged && !fl__survey_is_gone(survey, view) &&
+            view->level < level)
             return view;
     }
     return NULL;
 }
 
 /* Until all members that are up use this level, or a higher one, or the time is over. */
-static int await_level(struct fl__survey *survey, const struct fl__asker *asker, uint64_t level,
-                       const char *program, FILE *out)
+static int await_level(struct fl__survey *survey, const struct fl__asker *asker, uint64_t level, FILE *out)
 {
     char options[FL__REMEDY_SIZE];
-    fl_time_us until = fl__now() + asker->timeout;
     uint64_t used = 0;
     const struct fl__view *late = NULL;
-    do {
-        const struct fl__view *leader = fl__survey_again(survey, asker) ? leader_of(survey) : NULL;
-        used = leader != NULL ? leader->level : 0;
+    for (; (used < level || late != NULL) && fl__now() < asker->deadline; fl__pause(LOOK_US)) {
+        (void)fl__survey_again(survey, asker);
+        used = fl__survey_leader(survey) != NULL ? fl__survey_leader(survey)->level : 0;
         late = find_late(survey, used);
-        if (used >= level && late == NULL)
-            break;
-        fl__pause(LOOK_US);
-    } while (fl__now() < until);
+    }
     if (used < level) {
         fl__say_error(FL__CODE_NODE_REFUSED, "the upgrade has not finished in time");
-        fl__say_fact("do", "see why: %s upgrade check%s", program, fl__remedy_options(survey, options));
+        fl__say_fact("do", "see why: fairlead upgrade check%s", fl__remedy_options(survey, options));
         return FL__EXIT_REFUSED;
     }
     fprintf(out, "done: the cluster uses level %llu\n", (unsigned long long)used);
@@ -182,7 +168,7 @@ static int await_level(struct fl__survey *survey, const struct fl__asker *asker,
 static int check_or_finish(struct fl__survey *survey, const struct fl__asker *asker,
                            const struct fl__command_line *call, FILE *out)
 {
-    const struct fl__view *leader = leader_of(survey);
+    const struct fl__view *leader = fl__survey_leader(survey);
     const bool finishes = strcmp(call->arguments[0], "finish") == 0,
                is_open = leader->level < leader->level_known;
     const uint64_t level = leader->level;
@@ -198,17 +184,17 @@ static int check_or_finish(struct fl__survey *survey, const struct fl__asker *as
                 fl__remedy_options(survey, options));
     if (code != FL__EXIT_OK || !finishes || (!is_open && find_late(survey, level) == NULL))
         return code;
-    return await_level(survey, asker, is_open ? level + 1 : level, call->program, out);
+    return await_level(survey, asker, is_open ? level + 1 : level, out);
 }
 
 static int upgrade(struct fl__survey *survey, const struct fl__asker *asker,
                    const struct fl__command_line *call)
 {
     const bool is_json = fl__json_is_wanted(&call->settings);
-    if (leader_of(survey) == NULL)
-        return say_no_leader(survey, call->program);
+    if (fl__survey_await_leader(survey, asker) == NULL)
+        return fl__survey_say_no_leader(survey);
     const int code = check_or_finish(survey, asker, call, is_json ? stderr : stdout);
-    return is_json && leader_of(survey) != NULL ? print_json(survey, code) : code;
+    return is_json && fl__survey_leader(survey) != NULL ? print_json(survey, code) : code;
 }
 
 static int run_upgrade(const struct fl__command_line *call)
@@ -243,6 +229,5 @@ const struct fl__verb fl__verb_upgrade = {
         "`upgrade check` shows what is still missing. `upgrade finish` waits neither for the ten minutes nor "
         "for nodes that are down. If the nodes have the setting `upgrade = manual`, only that command raises "
         "the level.\n\n"
-        "Exit: 0 done, or nothing is missing, 1 a node runs an older version, 3 there is no leader, 4 no "
-        "node answers.",
+        "Exit: 0 done, or nothing is missing, 1 a node runs an older version, 3 there is no leader, 4 the leader is out of reach.",
 };

@@ -14,13 +14,12 @@
 #include "cli/common/table.h"
 #include "cli/common/value.h"
 #include "cli/common/verb.h"
+#include "cli/query/progress.h"
 #include "cli/query/survey.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#define SECOND_NS 1000000000ull
 #define FILL_TIME (60 * 1000000ull)
 #define MEMORY_MAX (1ull << 30)
 
@@ -28,37 +27,20 @@ struct bench {
     const struct fl__settings *settings;
     struct fl__plan plan;
     struct fl__bench *load;
-    bool quiet, terminal, shows; /* Shows: a line is there to be written over. */
-    uint64_t told_at;
+    bool quiet;
+    struct fl__progress progress;
 };
 
 /* ------------------------------------------------------------------------------------------ while it runs */
-
-static void clear_line(struct bench *bench)
-{
-    if (bench->shows)
-        fputs("\r\033[K", stderr);
-    bench->shows = false;
-}
 
 static void on_tick(void *context, struct fl__bench *load)
 {
     struct bench *bench = context;
     char line[160];
-    uint64_t every = bench->terminal ? SECOND_NS : 10 * SECOND_NS;
-    if (bench->quiet || load->phase != FL__PHASE_MEASURE)
+    if (bench->quiet || load->phase != FL__PHASE_MEASURE || !fl__progress_is_due(&bench->progress, SECOND))
         return;
-    if (bench->told_at < load->begin)
-        bench->told_at = load->begin;
-    if (load->now - bench->told_at < every)
-        return;
-    fl__bench_progress(load, (double)(load->now - bench->told_at) / 1e9, line, sizeof line);
-    clear_line(bench);
-    fprintf(stderr, bench->terminal ? "%.*s" : "%.*s\n", (int)fl__text_bytes(line, fl__terminal_width() - 1),
-            line);
-    fflush(stderr);
-    bench->shows = bench->terminal;
-    bench->told_at = load->now;
+    fl__bench_progress(load, (double)(fl__now() - bench->progress.shown_at) / 1e6, line, sizeof line);
+    fl__progress_print(&bench->progress, NULL, line);
     memset(&load->interval, 0, sizeof load->interval);
 }
 
@@ -68,7 +50,7 @@ static void on_change(void *context, struct fl__bench *load)
     double at = (double)(load->now - load->begin) / 1e9;
     if (bench->quiet || load->phase != FL__PHASE_MEASURE)
         return;
-    clear_line(bench);
+    fl__progress_end(&bench->progress);
     if (load->scouts)
         fprintf(stderr, "%7.1f s  %s: %s; looking for the leader\n", at, load->leader, load->lost_word);
     else
@@ -112,7 +94,7 @@ static bool read_plan(struct fl__plan *plan, const struct fl__settings *settings
     return false;
 }
 
-/* Whether one of the targets answers, and none with an error. */
+/* Whether one of the targets answers, and none refuses the login. */
 static int try_targets(const struct fl__bench *load)
 {
     struct fl__ask asks[FL_MEMBERS_MAX] = {{.words = {NULL}}};
@@ -125,7 +107,9 @@ static int try_targets(const struct fl__bench *load)
     fl__ask_all(&load->asker, asks, load->target_count);
     for (unsigned i = 0; i < load->target_count && code != FL__EXIT_REFUSED; i++) {
         if (asks[i].answered)
-            code = asks[i].problem.cause != FL__CAUSE_NONE ? FL__EXIT_REFUSED : FL__EXIT_OK;
+            code = asks[i].problem.cause != FL__CAUSE_NONE && !fl__problem_may_pass(&asks[i].problem)
+                       ? FL__EXIT_REFUSED
+                       : FL__EXIT_OK;
         which = code == FL__EXIT_REFUSED ? i : which;
     }
     if (code != FL__EXIT_OK) {
@@ -152,36 +136,28 @@ static int take_targets(struct fl__bench *load, const struct fl__settings *setti
     return try_targets(load);
 }
 
-static int say_no_leader(const struct fl__survey *survey)
-{
-    fl__say_error(FL__CODE_NO_LEADER, "there is no leader: nothing can be written or read");
-    fl__say_fact("now", "%s", survey->verdict);
-    fl__say_fact("do", "fairlead doctor%s%s", survey->scope.directory == NULL ? "" : " --dir ",
-                 survey->scope.directory == NULL ? "" : survey->scope.directory);
-    return FL__EXIT_NO_QUORUM;
-}
-
 static int find_targets(struct fl__bench *load, const struct fl__settings *settings)
 {
     struct fl__survey *survey = load->survey;
     if (load->plan->to == FL__TO_NODE)
         return take_targets(load, settings);
-    int code = fl__survey_reach(survey, &load->asker, settings);
+    load->asker.deadline = fl__asker_until(&load->asker);
+    const int code = fl__survey_reach(survey, &load->asker, settings);
     if (code != FL__EXIT_OK)
         return code;
-    if (survey->leader == survey->count)
-        return say_no_leader(survey);
-    for (unsigned i = 0; i < survey->count; i++) {
-        if (survey->views[i].address[0] != '\0')
-            memcpy(load->nodes[load->node_count++], survey->views[i].address, FL_ADDRESS_MAX);
-    }
-    const struct fl__view *leader = &survey->views[survey->leader];
-    snprintf(load->leader, sizeof load->leader, "%s", leader->name);
-    memcpy(load->targets[0], leader->address, FL_ADDRESS_MAX);
-    load->target_count = 1;
-    if (load->plan->to == FL__TO_ALL) {
-        memcpy(load->targets, load->nodes, sizeof load->targets);
-        load->target_count = load->node_count;
+    (void)fl__survey_await_leader(survey, &load->asker);
+    load->asker.deadline = 0;
+    if (!fl__bench_aim(load))
+        return fl__survey_say_no_leader(survey);
+    if (load->plan->to == FL__TO_ALL)
+        load->target_count = 0;
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
+        if (view->address[0] == '\0')
+            continue;
+        memcpy(load->nodes[load->node_count++], view->address, FL_ADDRESS_MAX);
+        /* A node that is down may come back. One that runs out of reach from here stays so. */
+        if (load->plan->to == FL__TO_ALL && (view->answers || !view->is_up))
+            memcpy(load->targets[load->target_count++], view->address, FL_ADDRESS_MAX);
     }
     return FL__EXIT_OK;
 }
@@ -204,7 +180,8 @@ static void say_plan(const struct bench *bench)
                  100 - plan->writes);
     fprintf(stderr, "%u client%s to ", plan->clients, plan->clients == 1 ? "" : "s");
     if (plan->to == FL__TO_LEADER)
-        fprintf(stderr, "%s (leader, %s)%s\n", load->leader, load->targets[0], depth);
+        fprintf(stderr, "%s (leader, %s%s)%s\n", load->leader,
+                load->is_forwarded ? "through the follower at " : "", load->targets[0], depth);
     else
         fprintf(stderr, "%u node%s%s\n", load->target_count, load->target_count == 1 ? "" : "s", depth);
     fprintf(stderr, "%s of %s key%s %s..., ", much, fl__grouped(plan->keys, keys), plan->keys == 1 ? "" : "s",
@@ -256,7 +233,7 @@ static int measure(struct bench *bench)
     if (bench->plan.writes < 100)
         fl__bench_run(load, FL__PHASE_FILL, FILL_TIME);
     fl__bench_run(load, FL__PHASE_MEASURE, bench->plan.duration);
-    clear_line(bench);
+    fl__progress_end(&bench->progress);
     if (load->refused) {
         fl__say_error(FL__CODE_NODE_REFUSED, "the password was refused");
         fl__say_fact("do", "--password-file FILE");
@@ -274,7 +251,7 @@ static int measure(struct bench *bench)
 
 static int run_bench(const struct fl__command_line *call)
 {
-    struct bench bench = {.settings = &call->settings, .terminal = isatty(STDERR_FILENO) == 1};
+    struct bench bench = {.settings = &call->settings};
     int code = FL__EXIT_USAGE;
     bench.quiet = fl__settings_flag(&call->settings, "quiet");
     if (!read_plan(&bench.plan, &call->settings))

@@ -55,7 +55,8 @@ struct fl__bench {
     char targets[FL_MEMBERS_MAX][FL_ADDRESS_MAX]; /* Who gets the commands; of a leader: it alone. */
     unsigned target_count;
     char leader[FL_NAME_MAX];
-    void *context; /* For these two: every 10 ms; when the leader is lost, and when one is found. */
+    bool is_forwarded; /* The leader is out of reach, so the target is a follower. */
+    void *context;     /* For these two: every 10 ms; when the leader is lost, and when one is found. */
     void (*on_tick)(void *context, struct fl__bench *load);
     void (*on_change)(void *context, struct fl__bench *load);
 
@@ -78,13 +79,16 @@ struct fl__bench {
     enum fl__phase phase;
     struct client *clients;
     struct fl__ask asks[FL_MEMBERS_MAX];
-    bool asking, ending;
+    unsigned ask_count; /* 0: no question is open. */
+    bool ending;
     int poll, timer, interrupts;
     unsigned room, depth, turn, generation;
     uint64_t now, end, next_tick, scout_at, armed, random, rate, limit, in_flight;
     char *value;
 };
 
+/* Makes the leader of the survey the target, or else a follower of it. False: there is no leader. */
+bool fl__bench_aim(struct fl__bench *load);
 /* False if memory or descriptors are short; to be released either way. */
 bool fl__bench_init(struct fl__bench *load, const struct fl__plan *plan);
 void fl__bench_release(struct fl__bench *load);

@@ -11,7 +11,6 @@
 #include "cli/bench/bench.h"
 #include "cli/bench/bench_wire.h"
 #include "cli/common/node_access.h"
-#include "cli/query/status_reply.h"
 #include "cli/query/survey.h"
 #include "client/client.h"
 
@@ -179,46 +178,47 @@ static void start_connecting(struct client *client)
 
 /* ---------------------------------------------------------------------------------------------- who leads */
 
-static void end_scouting(struct fl__bench *load)
+bool fl__bench_aim(struct fl__bench *load)
 {
-    struct fl__survey *survey = load->survey;
-    fl__ask_end(&load->asker, load->asks, load->node_count);
-    survey->count = 0;
-    for (unsigned i = 0; i < load->node_count; i++) {
-        const char *text = fl__ask_text(&load->asks[i]);
-        if (text != NULL)
-            fl__survey_read(text, survey, load->asks[i].address);
-    }
-    fl__ask_release(load->asks, load->node_count);
-    fl__survey_judge(survey);
-    load->asking = false;
-    load->scout_at = load->now + RETRY_NS;
-    if (survey->leader == survey->count)
-        return;
-    const struct fl__view *view = &survey->views[survey->leader];
-    snprintf(load->targets[0], sizeof load->targets[0], "%s", view->address);
-    snprintf(load->leader, sizeof load->leader, "%s", view->name);
-    load->generation++;
-    load->scouts = false;
-    load->on_change(load->context, load);
+    const struct fl__survey *survey = load->survey;
+    if (survey->leader_seen == survey->count)
+        return false;
+    const struct fl__view *leader = &survey->views[survey->leader_seen], *target = leader;
+    for (const struct fl__view *view = survey->views;
+         !target->answers && view < survey->views + survey->count; view++)
+        target = strcmp(view->leader, leader->name) == 0 ? view : target;
+    load->is_forwarded = target != leader;
+    memcpy(load->leader, leader->name, sizeof load->leader);
+    memcpy(load->targets[0], target->address, sizeof load->targets[0]);
+    load->target_count = 1;
+    return true;
 }
 
 /* Asks all nodes at the same time who leads, without waiting for any of them. */
 static void scout(struct fl__bench *load)
 {
-    if (!load->asking && load->now >= load->scout_at) {
-        memset(load->asks, 0, sizeof load->asks);
+    if (load->ask_count == 0 && load->now >= load->scout_at) {
         for (unsigned i = 0; i < load->node_count; i++) {
-            memcpy(load->asks[i].address, load->nodes[i], sizeof load->nodes[i]);
-            load->asks[i].words[0] = "FAIRLEAD";
-            load->asks[i].words[1] = "STATUS";
+            load->asks[i] = (struct fl__ask){.words = {"FAIRLEAD", "STATUS"}};
+            memcpy(load->asks[i].address, load->nodes[i], FL_ADDRESS_MAX);
         }
-        fl__ask_begin(&load->asker, load->asks, load->node_count);
-        load->asking = true;
+        load->ask_count = load->node_count;
+        fl__ask_begin(&load->asker, load->asks, load->ask_count);
         load->scout_at = load->now + SCOUT_NS;
     }
-    if (load->asking && (!fl__ask_step(load->asks, load->node_count, 0) || load->now >= load->scout_at))
-        end_scouting(load);
+    if (load->ask_count == 0 || (fl__ask_step(load->asks, load->ask_count, 0) && load->now < load->scout_at))
+        return;
+    fl__ask_end(&load->asker, load->asks, load->ask_count);
+    (void)fl__survey_hear(load->survey, load->asks, load->ask_count);
+    fl__ask_release(load->asks, load->ask_count);
+    load->ask_count = 0;
+    load->scout_at = load->now + RETRY_NS;
+    /* A follower names a dead leader for a while, so its word counts only if the leader was out of reach before. */
+    if ((load->survey->leader == load->survey->count && !load->is_forwarded) || !fl__bench_aim(load))
+        return;
+    load->generation++;
+    load->scouts = false;
+    load->on_change(load->context, load);
 }
 
 /* ------------------------------------------------------------------------------------------------ sending */
@@ -292,13 +292,14 @@ static void send_more(struct client *client)
 static void take_error(struct client *client, const struct flight *flight)
 {
     char word[FL__BENCH_WORD];
+    struct fl__problem problem;
     struct fl__bench *load = client->load;
     const char *text = fl__text_at(&client->talk.answer, 0);
     snprintf(word, sizeof word, "%.*s", (int)strcspn(text, " "), text);
-    count_error(load, flight, word, strcmp(word, "TIMEOUT") == 0);
+    fl__problem_of_error(&problem, text);
+    count_error(load, flight, word, problem.cause == FL__CAUSE_OUTCOME_UNKNOWN);
     client->ready_at = load->now + PAUSE_NS;
-    if (strcmp(word, "MOVED") == 0 || strcmp(word, "READONLY") == 0)
-        client->leaves = true;
+    client->leaves |= problem.cause == FL__CAUSE_MOVED;
 }
 
 static void take_answer(struct client *client)
@@ -472,16 +473,6 @@ void fl__bench_run(struct fl__bench *load, enum fl__phase phase, fl_time_us dura
 
 /* ------------------------------------------------------------------------------------------- make and end */
 
-static bool make_client(struct fl__bench *load, unsigned number)
-{
-    struct client *client = &load->clients[number];
-    client->load = load;
-    client->talk.answer.size_max = ANSWER_MAX;
-    client->turn = number;
-    client->flights = malloc(load->room * sizeof *client->flights);
-    return client->flights != NULL;
-}
-
 static bool watch_for(const struct fl__bench *load, const int *file)
 {
     struct epoll_event event = {.events = EPOLLIN, .data.ptr = (void *)(uintptr_t)file};
@@ -515,7 +506,10 @@ bool fl__bench_init(struct fl__bench *load, const struct fl__plan *plan)
     for (size_t i = 0; i < plan->size; i++)
         load->value[i] = (char)('!' + draw(load, 94));
     for (unsigned i = 0; i < plan->clients; i++) {
-        if (!make_client(load, i))
+        struct client *client = &load->clients[i];
+        *client = (struct client){.load = load, .talk.answer.size_max = ANSWER_MAX, .turn = i};
+        client->flights = malloc(load->room * sizeof *client->flights);
+        if (client->flights == NULL)
             return false;
     }
     return true;
@@ -532,10 +526,7 @@ void fl__bench_release(struct fl__bench *load)
         if (file >= 0)
             close(file);
     }
-    if (load->asking) {
-        fl__ask_end(&load->asker, load->asks, load->node_count);
-        fl__ask_release(load->asks, load->node_count);
-    }
+    fl__ask_release(load->asks, load->ask_count);
     free(load->clients);
     free(load->value);
 }

@@ -15,18 +15,21 @@ struct fl__membership_request {
     const char *old, *name, *address; /* The old member; the new one and its peer port. Or NULL. */
     const char *id;                   /* Of the new member, 16 hexadecimal digits; NULL: any. */
     bool is_learner, is_forced;
-    const char *options; /* That say where the cluster is, for advice: " --node 10.0.0.1:7600"; NULL: none. */
 };
 
 struct fl__voters {
-    unsigned count, up, needed;
+    uint64_t count, up, needed;
 };
 
-/* The leader's answer to a change. */
+enum fl__change_result { FL__CHANGE_NO_LEADER, FL__CHANGE_UNKNOWN, FL__CHANGE_REFUSED, FL__CHANGE_DONE };
+
+/* What has become of a change. */
 struct fl__outcome {
-    char result[16], why[16], member[FL_NAME_MAX]; /* As FAIRLEAD MEMBER has them. */
+    enum fl__change_result result;
+    enum fl_change_refusal why; /* Of a refusal, if this version knows the reason. */
+    char member[FL_NAME_MAX];   /* The node that the reason is about. */
     struct fl__voters now, then;
-    struct fl__problem problem; /* Why there is no result. */
+    struct fl__problem problem; /* Why the last request got no usable reply. */
 };
 
 /* Asks whoever leads, for as long as the asker waits; the survey says who that is, and is kept up to date.
@@ -37,6 +40,6 @@ bool fl__member_change_ask(struct fl__survey *survey, const struct fl__asker *as
 const char *fl__member_change_reason(const struct fl__outcome *outcome);
 /* Prints the error, with the facts and what to do; returns the exit code. */
 int fl__member_change_say(const struct fl__survey *survey, const struct fl__membership_request *change,
-                          const struct fl__outcome *outcome, const char *program);
+                          const struct fl__outcome *outcome);
 
 #endif

@@ -14,21 +14,9 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #define LOOK_US 100000u
-#define STANDSTILL_US 60000000u
-#define LINE_EVERY_US 10000000u
 #define NOTHING_PART 20 /* Of what is written meanwhile. */
-
-/* What is seen of it, and when that last changed. */
-struct waiting {
-    const char *name;
-    struct fl__lag lag;            /* When that was shown last. */
-    uint64_t done;                 /* Bytes of a snapshot that it got. */
-    fl_time_us moved_at, shown_at; /* moved_at: of the newest progress. */
-    bool is_open;                  /* A line stands there that is to be written over. */
-};
 
 const struct fl__view *fl__member_find(const struct fl__survey *survey, const char *name)
 {
@@ -36,6 +24,12 @@ const struct fl__view *fl__member_find(const struct fl__survey *survey, const ch
         if (strcmp(survey->views[i].name, name) == 0)
             return &survey->views[i];
     return NULL;
+}
+
+const struct fl__view *fl__member_current(const struct fl__survey *survey, const char *name)
+{
+    const struct fl__view *view = fl__member_find(survey, name);
+    return view != NULL && !fl__survey_is_gone(survey, view) ? view : NULL;
 }
 
 struct fl__lag fl__member_lag(const struct fl__survey *survey, const struct fl__view *view)
@@ -78,12 +72,15 @@ void fl__member_progress(const struct fl__lag *before, const struct fl__lag *now
     }
 }
 
-bool fl__member_is_settled(const struct fl__view *view)
+bool fl__member_is_settled(const struct fl__survey *survey, const struct fl__view *view)
 {
     bool has_its_part = view->kind[0] == '\0' || strcmp(view->kind, "voter") == 0 ||
                         (strcmp(view->kind, "learner") == 0 && !view->wants_vote);
-    return view->named_in > 0 && has_its_part && view->answers && view->ready &&
-           view->successor.id[0] == '\0';
+    /* Of a member that this command does not reach, the leader's word has to do. */
+    const bool is_ready =
+        view->answers ? view->ready
+                      : view->is_up && view->match > 0 && fl__survey_behind(survey, view) < FL__FAR_BEHIND;
+    return view->named_in > 0 && has_its_part && is_ready && view->successor.id[0] == '\0';
 }
 
 bool fl__member_is_empty(const struct fl__survey *survey, const struct fl__view *view)
@@ -109,74 +106,61 @@ bool fl__member_has_quorum(const struct fl__survey *survey, const struct fl__ask
     return voters == 0 || answering > voters / 2;
 }
 
-/* The snapshot that it gets, and then loads. */
-static const struct fl__job *find_job(const struct fl__view *view)
+/* The snapshot that it gets, and then loads. If it is out of reach from here, its sender tells of that. */
+static const struct fl__job *find_job(const struct fl__survey *survey, const struct fl__view *member)
 {
-    for (unsigned k = 0; k < view->job_count; k++)
-        if (strcmp(view->jobs[k].kind, "get") == 0 || strcmp(view->jobs[k].kind, "load") == 0)
-            return &view->jobs[k];
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
+        for (const struct fl__job *job = view->jobs; job < view->jobs + view->job_count; job++)
+            if (view == member ? strcmp(job->kind, "get") == 0 || strcmp(job->kind, "load") == 0
+                               : !member->answers && strcmp(job->peer, member->name) == 0)
+                return job;
     return NULL;
 }
 
-/* On a terminal one line that changes, elsewhere one every ten seconds. */
-static void show(struct waiting *waiting, const struct fl__view *view, const struct fl__lag *lag,
-                 fl_time_us now)
+/* `shown` is the lag at the time of the last line. */
+static void show(struct fl__progress *progress, const struct fl__view *view, const struct fl__job *job,
+                 const struct fl__lag *shown, const struct fl__lag *lag)
 {
-    char text[FL__PROBLEM_SIZE + FL__JOB_LINE_SIZE], before[FL_NAME_MAX + 2];
-    bool is_terminal = isatty(STDERR_FILENO) == 1;
-    fl_time_us passed = now - waiting->shown_at;
-    const struct fl__job *job = find_job(view);
-    if (passed < (is_terminal ? 1000000u : LINE_EVERY_US))
-        return;
+    char text[FL__PROBLEM_SIZE + FL__JOB_LINE_SIZE];
     if (view->successor.id[0] != '\0')
         snprintf(text, sizeof text, "the new node %s",
                  view->successor.connected ? "is catching up" : "does not answer");
     else if (job != NULL)
         fl__job_line(job, text, sizeof text);
-    else if (!view->answers)
+    else if (!view->answers && !view->is_up)
         snprintf(text, sizeof text, "does not answer: %s", view->problem.text);
     else if (lag->behind == 0)
         snprintf(text, sizeof text, "has the log, and is applying it");
     else
-        fl__member_progress(&waiting->lag, lag, passed, text, sizeof text);
-    snprintf(before, sizeof before, "%s: ", waiting->name);
-    if (is_terminal)
-        fl__print_over(stderr, before, text, fl__terminal_width());
-    else
-        fprintf(stderr, "%s%s\n", before, text);
-    waiting->is_open = is_terminal;
-    waiting->shown_at = now;
-    waiting->lag = *lag;
+        fl__member_progress(shown, lag, fl__now() - progress->shown_at, text, sizeof text);
+    fl__progress_print(progress, view->name, text);
 }
 
 bool fl__member_wait(struct fl__survey *survey, const struct fl__asker *asker, const char *name,
-                     const struct fl__cluster *cluster)
+                     const struct fl__cluster *cluster, fl_time_us standstill_us)
 {
-    fl_time_us now = fl__now();
-    struct waiting waiting = {.name = name, .moved_at = now, .shown_at = now};
-    uint64_t least = UINT64_MAX;
+    struct fl__progress progress = {0};
+    struct fl__lag shown = {0};
+    uint64_t least = UINT64_MAX, received = 0;
     bool is_there = false;
-    struct fl__asker patient = *asker;
-    patient.deadline = 0;
-    while (now - waiting.moved_at < STANDSTILL_US) {
-        const struct fl__view *view = fl__member_find(survey, name);
-        is_there = view != NULL && fl__member_is_settled(view);
+    for (fl_time_us moved_at = fl__now(); fl__now() - moved_at < standstill_us; fl__pause(LOOK_US)) {
+        const struct fl__view *view = fl__survey_again(survey, asker) ? fl__member_find(survey, name) : NULL;
+        is_there = view != NULL && fl__member_is_settled(survey, view);
         if (is_there || (cluster != NULL && !fl__process_runs(cluster, cluster->count - 1)))
             break;
         if (view != NULL) {
             const struct fl__lag lag = fl__member_lag(survey, view);
-            const struct fl__job *job = find_job(view);
-            if (view->successor.connected || lag.behind < least || (job != NULL && job->done != waiting.done))
-                waiting.moved_at = now;
+            const struct fl__job *job = find_job(survey, view);
+            if (view->successor.connected || lag.behind < least || (job != NULL && job->done != received))
+                moved_at = fl__now();
             least = lag.behind < least ? lag.behind : least;
-            waiting.done = job != NULL ? job->done : 0;
-            show(&waiting, view, &lag, now);
+            received = job != NULL ? job->done : 0;
+            if (fl__progress_is_due(&progress, 1000000)) {
+                show(&progress, view, job, &shown, &lag);
+                shown = lag;
+            }
         }
-        fl__pause(LOOK_US);
-        (void)fl__survey_again(survey, &patient);
-        now = fl__now();
     }
-    if (waiting.is_open)
-        fprintf(stderr, "\r\033[K");
+    fl__progress_end(&progress);
     return is_there;
 }

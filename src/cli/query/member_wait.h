@@ -10,12 +10,15 @@ struct fl__cluster;
 struct fl__survey;
 struct fl__view;
 
-/* Waits until the new member votes, or as a learner has caught up. False: it makes no progress, or its
- * process has ended. cluster: it is the last node of this one; NULL: it is somewhere else. */
+#define FL__STANDSTILL_US 60000000u
+
+/* Waits until the new member votes, or as a learner has caught up. False: it has made no progress for
+ * `standstill_us`, or its process has ended. The asker must have no deadline. cluster: it is the last node of
+ * this one; NULL: it is somewhere else. */
 bool fl__member_wait(struct fl__survey *survey, const struct fl__asker *asker, const char *name,
-                     const struct fl__cluster *cluster);
+                     const struct fl__cluster *cluster, fl_time_us standstill_us);
 /* Whether the member has the role that it is to have, and is ready. */
-bool fl__member_is_settled(const struct fl__view *view);
+bool fl__member_is_settled(const struct fl__survey *survey, const struct fl__view *view);
 /* Whether the node there has the name of a member, and none of its data: that one's disk was lost. */
 bool fl__member_is_empty(const struct fl__survey *survey, const struct fl__view *view);
 /* Whether a majority of the voters answers, by what the nodes say of their members; true if that is not
@@ -34,5 +37,7 @@ bool fl__member_falls_behind(const struct fl__lag *before, const struct fl__lag 
 void fl__member_progress(const struct fl__lag *before, const struct fl__lag *now, fl_time_us passed,
                          char *out, size_t size);
 const struct fl__view *fl__member_find(const struct fl__survey *survey, const char *name); /* Or NULL. */
+/* The same, but NULL also for a node that is no member any more. */
+const struct fl__view *fl__member_current(const struct fl__survey *survey, const char *name);
 
 #endif

@@ -106,59 +106,58 @@ void fl__jobs_print(const struct fl__survey *survey, FILE *out, const char *befo
     }
 }
 
-/* The one that has farthest to go. */
-static const struct fl__view *slowest(const struct fl__survey *survey, const struct fl__job **job)
+bool fl__progress_is_due(struct fl__progress *progress, fl_time_us pause_us)
 {
-    const struct fl__view *found = NULL;
-    double least = 2;
-    for (unsigned i = 0; i < survey->count; i++) {
-        const struct fl__view *view = &survey->views[i];
-        for (unsigned k = 0; view->answers && k < view->job_count; k++) {
-            const struct fl__job *each = &view->jobs[k];
-            double part = each->size == 0 ? 0 : (double)each->done / (double)each->size;
-            if (part >= least)
-                continue;
-            least = part;
-            found = view;
-            *job = each;
-        }
-    }
-    return found;
+    const fl_time_us now = fl__now();
+    if (progress->shown_at == 0)
+        progress->shown_at = now;
+    return now - progress->shown_at >= (isatty(STDERR_FILENO) == 1 ? pause_us : LINE_EVERY_US);
 }
 
-/* `before` is a node's name and what stands behind that; or empty. */
-static void show(struct fl__progress *progress, const char *before, const struct fl__job *job)
+void fl__progress_print(struct fl__progress *progress, const char *name, const char *text)
+{
+    char before[FL_NAME_MAX + 2] = "";
+    if (name != NULL)
+        snprintf(before, sizeof before, "%s: ", name);
+    progress->shown_at = fl__now();
+    progress->is_open = isatty(STDERR_FILENO) == 1;
+    if (progress->is_open)
+        fl__print_over(stderr, before, text, fl__terminal_width());
+    else
+        fprintf(stderr, "%s%s\n", before, text);
+}
+
+static void show(struct fl__progress *progress, const char *name, const struct fl__job *job)
 {
     char line[FL__JOB_LINE_SIZE];
-    bool is_terminal = isatty(STDERR_FILENO) == 1;
-    fl_time_us now = fl__now();
-    if (progress->shown_at == 0 && !is_terminal)
-        progress->shown_at = now;
-    if (!is_terminal && now - progress->shown_at < LINE_EVERY_US)
+    if (job == NULL || !fl__progress_is_due(progress, 0))
         return;
-    progress->shown_at = now;
-    progress->is_open = is_terminal;
     fl__job_line(job, line, sizeof line);
-    if (is_terminal)
-        fl__print_over(stderr, before, line, fl__terminal_width());
-    else
-        fprintf(stderr, "%s%s\n", before, line);
+    fl__progress_print(progress, name, line);
 }
 
 void fl__progress_show(struct fl__progress *progress, const struct fl__survey *survey)
 {
-    char before[FL_NAME_MAX + 2];
-    const struct fl__job *job = NULL;
-    const struct fl__view *view = slowest(survey, &job);
-    if (view == NULL)
-        return;
-    snprintf(before, sizeof before, "%s: ", view->name);
-    show(progress, before, job);
+    const struct fl__job *slowest = NULL;
+    const char *name = NULL;
+    double least = 2;
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
+        for (unsigned k = 0; view->answers && k < view->job_count; k++) {
+            const struct fl__job *job = &view->jobs[k];
+            const double part = job->size == 0 ? 0 : (double)job->done / (double)job->size;
+            if (part >= least)
+                continue;
+            least = part;
+            name = view->name;
+            slowest = job;
+        }
+    }
+    show(progress, name, slowest);
 }
 
 void fl__progress_tell(struct fl__progress *progress, const struct fl__job *job)
 {
-    show(progress, "", job);
+    show(progress, NULL, job);
 }
 
 void fl__progress_end(struct fl__progress *progress)

@@ -22,6 +22,10 @@ struct fl__progress {
     bool is_open; /* A line stands there that is to be written over. */
 };
 
+/* Whether a line is to be shown now: on a terminal after `pause_us`, elsewhere every ten seconds. */
+bool fl__progress_is_due(struct fl__progress *progress, fl_time_us pause_us);
+/* Shows a line; `name` is that of the node that it is about, or NULL. */
+void fl__progress_print(struct fl__progress *progress, const char *name, const char *text);
 /* Shows the job of the nodes that has farthest to go. */
 void fl__progress_show(struct fl__progress *progress, const struct fl__survey *survey);
 /* Shows a job of this process. */

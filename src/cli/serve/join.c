@@ -232,31 +232,31 @@ static void explain(const struct fl__joiner *joiner, const struct fl__outcome *o
                     char *out, size_t size)
 {
     const char *name = joiner->name, *address = joiner->address, *old = joiner->replaces;
-    const struct fl__view *owner = strcmp(outcome->why, "exists") == 0 ? find_address_owner(joiner) : NULL;
+    const struct fl__view *owner = outcome->why == FL_CHANGE_EXISTS ? find_address_owner(joiner) : NULL;
     if (owner != NULL)
         snprintf(
             out, size,
             "it is named %s, but its peer address belongs to the member %s. If it is that member, start it "
             "with --name %s and an empty directory. Otherwise give it another --peer",
             name, owner->name, owner->name);
-    else if (joiner->is_listed && strcmp(outcome->why, "is-up") == 0)
+    else if (joiner->is_listed && outcome->why == FL_CHANGE_IS_UP)
         snprintf(out, size, "another node named %s is a working member. Stop one of the two", name);
-    else if (joiner->is_listed && strcmp(outcome->why, "weakens") == 0)
+    else if (joiner->is_listed && outcome->why == FL_CHANGE_WEAKENS)
         snprintf(out, size, "%s, because a member is down. It keeps trying; start or remove that member",
                  reason);
-    else if (joiner->is_listed && outcome->why[0] == '\0')
+    else if (joiner->is_listed && outcome->why == FL_CHANGE_NOT_REFUSED)
         snprintf(out, size, "%s. It keeps trying", reason);
-    else if (strcmp(outcome->why, "exists") == 0 && !joiner->is_listed)
+    else if (outcome->why == FL_CHANGE_EXISTS && !joiner->is_listed)
         snprintf(out, size,
                  "%s. If this is that member, and its disk is lost: fairlead member replace %s %s %s", reason,
                  name, name, address);
-    else if (strcmp(outcome->why, "unreachable") == 0 && is_out_of_reach(joiner))
+    else if (outcome->why == FL_CHANGE_UNREACHABLE && is_out_of_reach(joiner))
         snprintf(
             out, size,
             "its peer port, %s, cannot be reached from other machines. Start it with --peer HOST:PORT, an "
             "address of this machine in their network, and with certificates or --insecure",
             address);
-    else if (strcmp(outcome->why, "unreachable") == 0)
+    else if (outcome->why == FL_CHANGE_UNREACHABLE)
         snprintf(out, size, "the leader does not reach its peer port, %s. It keeps trying", address);
     else
         snprintf(out, size, "%s. It keeps trying; fairlead member %s %s%s%s %s shows details", reason,
@@ -276,7 +276,7 @@ static void say_reason(struct fl__joiner *joiner, const struct fl__outcome *outc
     say(joiner, FL_LOG_WARN, line);
     pthread_mutex_lock(&joiner->mutex);
     snprintf(joiner->waiting, sizeof joiner->waiting, "%s", line);
-    joiner->is_refused_for_log = strcmp(outcome->why, "used") == 0;
+    joiner->is_refused_for_log = outcome->why == FL_CHANGE_USED;
     pthread_mutex_unlock(&joiner->mutex);
 }
 
@@ -296,7 +296,7 @@ static void let_go(struct fl__joiner *joiner)
 static fl_time_us next_pause(const struct fl__joiner *joiner, const struct fl__outcome *outcome,
                              fl_time_us pause_us)
 {
-    if (outcome->why[0] == '\0' || strcmp(fl__member_change_reason(outcome), joiner->said) != 0)
+    if (outcome->why == FL_CHANGE_NOT_REFUSED || strcmp(fl__member_change_reason(outcome), joiner->said) != 0)
         return PAUSE_US;
     pause_us += pause_us / 2;
     const fl_time_us max_us = joiner->is_listed ? LISTED_PAUSE_MAX_US : PAUSE_MAX_US;
@@ -346,7 +346,7 @@ static void *ask_until_taken_up(void *context)
         if (is_done) {
             if (joiner->was_empty)
                 say(joiner, FL_LOG_INFO, "was added to the cluster, and is catching up");
-        } else if (wish.old != NULL && strcmp(outcome.why, "no-member") == 0) {
+        } else if (wish.old != NULL && outcome.why == FL_CHANGE_NO_MEMBER) {
             wish.old = NULL; /* It is new, after all. */
         } else {
             pause_us = next_pause(joiner, &outcome, pause_us);

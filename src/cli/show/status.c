@@ -74,8 +74,7 @@ static void add_snapshots(cJSON *json, const struct fl__view *view)
     }
 }
 
-/* Of a member that does not answer, only the others' word is known. */
-static const char *role_of(const struct fl__survey *survey, const struct fl__view *view)
+const char *fl__status_role(const struct fl__survey *survey, const struct fl__view *view)
 {
     if (view->answers || !view->is_up)
         return view->answers ? view->role : "down";
@@ -91,7 +90,7 @@ static cJSON *node_as_json(const struct fl__survey *survey, const struct fl__vie
     fl__json_add_text(json, "name", view->name);
     fl__json_add_text(json, "listen", view->address);
     fl__json_add_text(json, "kind", view->kind);
-    cJSON_AddStringToObject(json, "role", role_of(survey, view));
+    cJSON_AddStringToObject(json, "role", fl__status_role(survey, view));
     cJSON_AddBoolToObject(json, "up", view->is_up);
     cJSON_AddBoolToObject(json, "answers", up);
     fl__json_add_number(json, "term", up, view->term);
@@ -309,7 +308,7 @@ static void add_row(struct fl__table *table, const struct fl__survey *survey, un
     fl__table_add(table, FL__PLAIN, "%s", view->address[0] == '\0' ? "?" : view->address);
     if (fl__placement_has_zones(survey))
         fl__table_add(table, FL__PLAIN, "%s", view->placement.zone[0] == '\0' ? "-" : view->placement.zone);
-    fl__table_add(table, colour, "%s", only_refuses(survey, view) ? "?" : role_of(survey, view));
+    fl__table_add(table, colour, "%s", only_refuses(survey, view) ? "?" : fl__status_role(survey, view));
     add_count(table, up, view->term);
     add_count(table, up, view->last);
     add_count(table, up, view->commit);

@@ -8,7 +8,10 @@
 #include "cli/common/table.h"
 
 struct fl__survey;
+struct fl__view;
 
+/* Of a member that does not answer, only the others' word is known. */
+const char *fl__status_role(const struct fl__survey *survey, const struct fl__view *view);
 /* In a few words, what there is to say about a node besides numbers. */
 void fl__status_state(const struct fl__survey *survey, unsigned node, char *out, size_t size);
 /* The nodes' places in the order of their names, in which they are shown. */

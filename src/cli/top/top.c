@@ -127,11 +127,17 @@ static int show(struct top *top)
     return FL__EXIT_OK;
 }
 
-/* A round for the numbers of the last second, and then one for each frame. */
+/* A round for the numbers of the last second, and then one for each frame. Together with the first survey
+ * they have to fit into --timeout, so a node that stays silent gets only a quarter of it. */
 static int print(struct top *top)
 {
+    const fl_time_us timeout = top->poll.asker.timeout;
     top->look.width = fl__terminal_width();
     for (top->rounds = 0; top->rounds <= top->most && !ferror(stdout); top->rounds++) {
+        top->poll.asker.timeout = timeout;
+        for (unsigned i = 0; i < top->poll.survey.count; i++)
+            if (!top->poll.survey.views[i].answers)
+                top->poll.asker.timeout = timeout / 4;
         fl__top_poll_begin(&top->poll);
         while (fl__top_poll_step(&top->poll, top->poll.asker.timeout))
             continue;

@@ -21,6 +21,7 @@
 #include "cli/show/status.h"
 #include "cli/top/top_poll.h"
 
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -33,94 +34,51 @@
 
 /* ---------------------------------------------------------------------------------------------- the table */
 
-static void add_name(struct fl__table *table, const struct fl__view *view)
-{
-    fl__table_add(table, FL__BOLD, "%s", view->name[0] == '\0' ? "?" : view->name);
-}
+enum form { NUMBER, SIZE, TIME, TEXT };
 
-static void add_address(struct fl__table *table, const struct fl__view *view)
-{
-    fl__table_add(table, FL__PLAIN, "%s", view->address[0] == '\0' ? "?" : view->address);
-}
+#define AT(field) offsetof(struct fl__view, field)
 
-static void add_number(struct fl__table *table, const struct fl__view *view, uint64_t number)
-{
-    char text[32];
-    fl__table_add(table, FL__PLAIN, "%s", view->answers ? fl__grouped(number, text) : "-");
-}
-
-static void add_term(struct fl__table *table, const struct fl__view *view)
-{
-    add_number(table, view, view->term);
-}
-
-static void add_commit(struct fl__table *table, const struct fl__view *view)
-{
-    add_number(table, view, view->commit);
-}
-
-static void add_writes(struct fl__table *table, const struct fl__view *view)
-{
-    add_number(table, view, view->vitals.writes);
-}
-
-static void add_reads(struct fl__table *table, const struct fl__view *view)
-{
-    add_number(table, view, view->vitals.reads);
-}
-
-static void add_clients(struct fl__table *table, const struct fl__view *view)
-{
-    add_number(table, view, view->vitals.clients);
-}
-
-static void add_size(struct fl__table *table, const struct fl__view *view, uint64_t size)
-{
-    char text[32];
-    fl__value_size_text(size, text, sizeof text);
-    fl__table_add(table, FL__PLAIN, "%s", view->answers ? text : "-");
-}
-
-static void add_memory(struct fl__table *table, const struct fl__view *view)
-{
-    add_size(table, view, view->vitals.memory);
-}
-
-static void add_log(struct fl__table *table, const struct fl__view *view)
-{
-    add_size(table, view, view->vitals.log_used);
-}
-
-static void add_sync(struct fl__table *table, const struct fl__view *view)
-{
-    char text[32];
-    fl__value_time_text(view->vitals.sync_p99_us, text, sizeof text);
-    fl__table_add(table, FL__PLAIN, "%s", view->answers && view->vitals.syncs > 0 ? text : "-");
-}
-
-static void add_version(struct fl__table *table, const struct fl__view *view)
-{
-    fl__table_add(table, FL__PLAIN, "%s", view->answers && view->version[0] != '\0' ? view->version : "-");
-}
-
-/* Between the role and the state. */
+/* The columns between the role and the state. Each shows a field of the view: a uint64_t, or a text. */
 static const struct column {
     const char *title;
     unsigned rank;
-    void (*add)(struct fl__table *table, const struct fl__view *view);
+    enum form form;
+    size_t offset;
 } columns[] = {
-    {">TERM", 4, add_term},       {">COMMIT", 3, add_commit},
-    {">WRITES/S", 1, add_writes}, {">READS/S", 2, add_reads},
-    {">CLIENTS", 5, add_clients}, {">MEMORY", 6, add_memory},
-    {">LOG", 7, add_log},         {">SYNC P99", 7, add_sync},
-    {"ADDRESS", 8, add_address},  {"VERSION", RANK_MAX, add_version},
+    {">TERM", 4, NUMBER, AT(term)},
+    {">COMMIT", 3, NUMBER, AT(commit)},
+    {">WRITES/S", 1, NUMBER, AT(vitals.writes)},
+    {">READS/S", 2, NUMBER, AT(vitals.reads)},
+    {">CLIENTS", 5, NUMBER, AT(vitals.clients)},
+    {">MEMORY", 6, SIZE, AT(vitals.memory)},
+    {">LOG", 7, SIZE, AT(vitals.log_used)},
+    {">SYNC P99", 7, TIME, AT(vitals.sync_p99_us)},
+    {"ADDRESS", 8, TEXT, AT(address)},
+    {"VERSION", RANK_MAX, TEXT, AT(version)},
 };
 #define COLUMN_COUNT (sizeof columns / sizeof columns[0])
+
+static const char *format_cell(const struct column *column, const struct fl__view *view, char out[32])
+{
+    const char *field = (const char *)view + column->offset;
+    uint64_t number;
+    if (field == view->address)
+        return field[0] != '\0' ? field : "?";
+    if (column->form == TEXT)
+        return view->answers && field[0] != '\0' ? field : "-";
+    memcpy(&number, field, sizeof number);
+    if (!view->answers || (column->form == TIME && number == 0))
+        return "-";
+    if (column->form == NUMBER)
+        return fl__grouped(number, out);
+    (column->form == SIZE ? fl__value_size_text : fl__value_time_text)(number, out, 32);
+    return out;
+}
 
 static void fill_table(struct fl__table *table, const struct fl__survey *survey, unsigned rank)
 {
     const char *titles[COLUMN_COUNT + 3] = {"NAME", "ROLE"};
-    char state[FL_NAME_MAX + 32];
+    char state[FL_NAME_MAX + 32], cell[32];
     unsigned count = 2, order[FL_MEMBERS_MAX];
     for (size_t k = 0; k < COLUMN_COUNT; k++)
         if (columns[k].rank <= rank)
@@ -131,11 +89,11 @@ static void fill_table(struct fl__table *table, const struct fl__survey *survey,
     for (unsigned i = 0; i < survey->count; i++) {
         const struct fl__view *view = &survey->views[order[i]];
         enum fl__colour colour = fl__status_colour(survey, order[i]);
-        add_name(table, view);
-        fl__table_add(table, colour, "%s", view->answers ? view->role : "down");
+        fl__table_add(table, FL__BOLD, "%s", view->name[0] == '\0' ? "?" : view->name);
+        fl__table_add(table, colour, "%s", fl__status_role(survey, view));
         for (size_t k = 0; k < COLUMN_COUNT; k++)
             if (columns[k].rank <= rank)
-                columns[k].add(table, view);
+                fl__table_add(table, FL__PLAIN, "%s", format_cell(&columns[k], view, cell));
         fl__status_state(survey, order[i], state, sizeof state);
         fl__table_add(table, colour == FL__GREEN ? FL__PLAIN : colour, "%s", state);
     }

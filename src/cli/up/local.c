@@ -104,7 +104,7 @@ struct one {
     struct fl__survey survey;
     struct fl__asker asker;
     unsigned node;
-    fl_time_us timeout;
+    fl_time_us timeout, deadline;
     bool quiet;
 };
 
@@ -112,6 +112,7 @@ static int open_one(struct one *one)
 {
     const struct fl__settings *settings = &one->call->settings;
     one->timeout = fl__settings_number(settings, "timeout");
+    one->deadline = fl__now() + one->timeout;
     one->quiet = fl__settings_flag(settings, "quiet");
     one->asker.timeout = ASK_TIMEOUT;
     one->asker.is_onlooker = true;
@@ -162,7 +163,7 @@ static void wait_for_leader(struct one *one)
 {
     fl_time_us end = fl__now() + ELECTION_WAIT;
     fl__survey_local(&one->survey, &one->asker, &one->cluster);
-    while (has_quorum(one) && !is_settled(&one->survey) && fl__now() < end) {
+    while (has_quorum(one) && !is_settled(&one->survey) && fl__now() < end && fl__now() < one->deadline) {
         fl__pause(POLL_PAUSE);
         fl__survey_local(&one->survey, &one->asker, &one->cluster);
     }
@@ -226,7 +227,8 @@ static int wait_for_node(struct one *one)
             return FL__EXIT_REFUSED;
         }
         fl__survey_local(&one->survey, &one->asker, &one->cluster);
-        bool is_done = view->ready && (!one->cluster.nodes[one->node].joined || fl__member_is_settled(view));
+        bool is_done = view->ready &&
+                       (!one->cluster.nodes[one->node].joined || fl__member_is_settled(&one->survey, view));
         if (view->answers && (is_done || view->damaged || !has_quorum(one)))
             return FL__EXIT_OK;
         if (fl__now() >= end)

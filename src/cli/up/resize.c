@@ -43,7 +43,7 @@ static int take_up(struct fl__cluster *cluster, struct fl__survey *survey, const
     const char *name = cluster->nodes[node].name;
     if (!fl__process_start(cluster, node, fl__memory_room_percent(cluster->count)))
         return FL__EXIT_REFUSED;
-    if (!fl__member_wait(survey, asker, name, cluster))
+    if (!fl__member_wait(survey, asker, name, cluster, FL__STANDSTILL_US))
         return say_died(cluster, node);
     if (!is_quiet)
         printf("%s %s.\n", name, what);
@@ -93,18 +93,15 @@ static int remove_node(struct fl__cluster *cluster, struct fl__survey *survey, c
                        const struct fl__command_line *call)
 {
     unsigned node = cluster->count - 1;
-    char options[FL__ADVICE_SIZE] = "";
-    const struct fl__membership_request wish = {
-        .old = cluster->nodes[node].name,
-        .is_forced = true,
-        .options = fl__advice_option(&call->settings, "dir", options, sizeof options)};
+    const struct fl__membership_request wish = {.old = cluster->nodes[node].name, .is_forced = true};
     struct fl__asker patient = *asker;
     struct fl__outcome outcome;
     patient.timeout = CHANGE_TIMEOUT_US;
+    survey->scope.settings = &call->settings; /* For the commands in advice. */
     bool is_out =
-        fl__member_change_ask(survey, &patient, &wish, &outcome) || strcmp(outcome.why, "no-member") == 0;
+        fl__member_change_ask(survey, &patient, &wish, &outcome) || outcome.why == FL_CHANGE_NO_MEMBER;
     if (!is_out)
-        return fl__member_change_say(survey, &wish, &outcome, call->program);
+        return fl__member_change_say(survey, &wish, &outcome);
     char aside[FL_NAME_MAX + 16];
     if (!stop_node(cluster, node) || !fl__retired_nodes_add_removed(cluster, node, aside))
         return FL__EXIT_REFUSED;

@@ -474,7 +474,7 @@ static bool all_ready(const struct up *up)
             continue;
         if (!view->answers || (!view->damaged && (!view->founded || !view->ready)))
             return false;
-        if (up->is_lost[i] && !fl__member_is_settled(view))
+        if (up->is_lost[i] && !fl__member_is_settled(survey, view))
             return false;
     }
     return survey->health != FL__UNAVAILABLE && fl__survey_leader(survey) != NULL;
