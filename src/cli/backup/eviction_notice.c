@@ -33,16 +33,13 @@ bool fl__eviction_notice_warn(const struct fl_server_contents *contents, const s
     const char *option = fl__settings_text(serve, "maxmemory-policy");
     const char *policy = option != NULL ? option : contents->policy;
     const uint64_t limit = fl__serve_memory_max(serve);
-    char needed[32], allowed[32];
     if (!evicts(policy) || limit == 0 || contents->memory <= limit)
         return false;
-    fl__value_size_text(contents->memory, needed, sizeof needed);
-    fl__value_size_text(limit, allowed, sizeof allowed);
     fprintf(
         stderr,
         "warning: the keys may need up to %s, and maxmemory is %s. Under maxmemory-policy %s, the\n"
         "         first node may evict keys at its start. To keep them all, start the restored nodes with\n"
         "         --maxmemory-policy noeviction, or with a higher --maxmemory\n",
-        needed, allowed, policy);
+        FL__SIZE_TEXT(contents->memory), FL__SIZE_TEXT(limit), policy);
     return true;
 }

@@ -171,16 +171,13 @@ int fl__snapshot_take(struct fl__nodes *nodes, bool needs_leader)
 static void say_success(const struct waiting *waiting, fl_time_us took)
 {
     const struct fl__nodes *nodes = waiting->nodes;
-    char size[32], time[32];
-    fl__value_time_text(took, time, sizeof time);
     for (unsigned k = 0, told = 0; k < nodes->count; k++) {
         const struct fl__view *view = nodes->views[k];
         if (waiting->states[k] != DONE)
             continue;
-        fl__value_size_text(view->snapshot_size, size, sizeof size);
         if (told++ == 0)
-            printf("snapshot of entry %llu: %s in %s, on %s", (unsigned long long)view->snapshot, size, time,
-                   view->name);
+            printf("snapshot of entry %llu: %s in %s, on %s", (unsigned long long)view->snapshot,
+                   FL__SIZE_TEXT(view->snapshot_size), FL__TIME_TEXT(took), view->name);
         else
             printf("%s%s", told == waiting->counts[DONE] ? " and " : ", ", view->name);
     }

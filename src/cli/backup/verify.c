@@ -91,19 +91,18 @@ static void print_backup(const struct fl__backup_facts *facts)
 {
     const struct fl_backup *backup = &facts->head;
     const struct fl_server_contents *contents = &facts->contents;
-    char cluster[33], date[40], size[32], plain[32], index[32], keys[32];
+    char cluster[33], date[40], index[32], keys[32];
     fl__cluster_id_text(backup->cluster_id, cluster);
     fl__date_text(backup->wall_us, date, sizeof date);
-    fl__value_size_text(facts->stored_size, size, sizeof size);
-    fl__value_size_text(backup->file_size, plain, sizeof plain);
     printf("cluster  %s\n", cluster);
     printf("state    as of %s, after entry %s\n", date, fl__grouped(backup->index, index));
     printf("keys     %s\n", fl__grouped(contents->keys, keys));
     for (unsigned k = 0; k < 16 && contents->in_databases[0] != contents->keys; k++)
         if (contents->in_databases[k] > 0)
             printf("         %s in database %u\n", fl__grouped(contents->in_databases[k], keys), k);
-    printf("size     %s%s%s\n", size, facts->is_compressed ? ", compressed from " : "",
-           facts->is_compressed ? plain : "");
+    printf("size     %s%s%s\n", FL__SIZE_TEXT(facts->stored_size),
+           facts->is_compressed ? ", compressed from " : "",
+           facts->is_compressed ? FL__SIZE_TEXT(backup->file_size) : "");
     fl__eviction_notice_print("policy   ", contents, NULL);
     for (uint32_t k = 0; k < backup->member_count; k++)
         printf("%-8s %s  %s\n", k == 0 ? "members" : "", backup->members[k].name, backup->members[k].address);
@@ -144,7 +143,7 @@ static int run_backup_verify(const struct fl__command_line *call)
 {
     const char *path = call->arguments[0];
     struct fl__backup_facts facts;
-    char size[32], keys[32];
+    char keys[32];
     const bool is_good = fl__backup_check_file(path, temporary_directory(), &facts);
     const bool records = is_good && fl__settings_flag(&call->settings, "record");
     const bool is_recorded = records && record(&call->settings, &facts.head);
@@ -155,9 +154,8 @@ static int run_backup_verify(const struct fl__command_line *call)
             cJSON_AddBoolToObject(json, "recorded", is_recorded);
         fl__backup_json_print(json);
     } else if (is_good) {
-        fl__value_size_text(facts.stored_size, size, sizeof size);
         printf("%s is valid: all %s are as they were saved, with %s key%s\n",
-               strcmp(path, "-") == 0 ? "the backup on stdin" : path, size,
+               strcmp(path, "-") == 0 ? "the backup on stdin" : path, FL__SIZE_TEXT(facts.stored_size),
                fl__grouped(facts.contents.keys, keys), facts.contents.keys == 1 ? "" : "s");
     }
     return is_good ? FL__EXIT_OK : FL__EXIT_REFUSED;

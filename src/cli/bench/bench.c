@@ -166,10 +166,9 @@ static void say_plan(const struct bench *bench)
 {
     const struct fl__bench *load = bench->load;
     const struct fl__plan *plan = &bench->plan;
-    char size[32], keys[32], time[32], depth[48] = "", much[64];
+    char keys[32], time[32], depth[48] = "", much[64];
     if (bench->quiet)
         return;
-    fl__value_size_text(plan->size, size, sizeof size);
     fl__value_duration_text(plan->duration, time, sizeof time);
     if (plan->depth > 1)
         snprintf(depth, sizeof depth, ", %u commands in flight each", plan->depth);
@@ -187,7 +186,7 @@ static void say_plan(const struct bench *bench)
     fprintf(stderr, "%s of %s key%s %s..., ", much, fl__grouped(plan->keys, keys), plan->keys == 1 ? "" : "s",
             plan->counters ? FL__BENCH_COUNTERS : FL__BENCH_PREFIX);
     if (!plan->counters)
-        fprintf(stderr, "values of %s, ", size);
+        fprintf(stderr, "values of %s, ", FL__SIZE_TEXT(plan->size));
     if (plan->count == UINT64_MAX)
         fprintf(stderr, "for %s\n", time);
     else

@@ -368,10 +368,9 @@ static void find_keys(struct search *search)
 static void put_fact(const struct search *search, size_t k, char *out, size_t size)
 {
     const int64_t one = search->sides[0].facts[k], other = search->sides[1].facts[k];
-    char by[32];
-    fl__value_time_text((fl_time_us)(one > other ? one - other : other - one), by, sizeof by);
     if (facts[k].is_time)
-        snprintf(out, size, "%s (by %s)", facts[k].words, by);
+        snprintf(out, size, "%s (by %s)", facts[k].words,
+                 FL__TIME_TEXT((fl_time_us)(one > other ? one - other : other - one)));
     else
         snprintf(out, size, "%s (%lld and %lld)", facts[k].words, (long long)one, (long long)other);
 }

@@ -66,14 +66,10 @@ static void ask_for_events(struct fl__exam *exam, const struct fl__asker *asker)
     const struct fl__survey *survey = &exam->survey;
     struct fl__ask asks[FL_MEMBERS_MAX];
     unsigned nodes[FL_MEMBERS_MAX], count = 0;
-    memset(asks, 0, sizeof asks);
     for (unsigned i = 0; i < survey->count; i++) {
         if (!survey->views[i].answers)
             continue;
-        asks[count].words[0] = "FAIRLEAD";
-        asks[count].words[1] = "EVENTS";
-        asks[count].words[2] = "COUNT";
-        asks[count].words[3] = "1024";
+        asks[count] = (struct fl__ask){.words = {"FAIRLEAD", "EVENTS", "COUNT", "1024"}};
         fl__request_address(&asks[count], &survey->views[i]);
         nodes[count++] = i;
     }

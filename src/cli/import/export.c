@@ -140,20 +140,19 @@ static void say_exported(const struct export *export)
     const struct fl__export_report *report = fl__rdb_export_report(export->converter);
     struct fl__tally_sheet sheet = {.is_followed = false};
     FILE *out = export->path != NULL ? stdout : stderr;
-    char count[32], kinds[320], size[32], time[32], date[40];
+    char count[32], kinds[320], date[40];
     for (enum fl__rdb_kind kind = FL__RDB_KIND_STRING; fl__rdb_is_held(kind); kind++)
         sheet.copied[fl__goods_of_kind(kind)] = report->keys[kind];
     const uint64_t keys = fl__sheet_copied(&sheet);
     fl__sheet_kinds(&sheet, kinds, sizeof kinds);
-    fl__value_size_text(export->written, size, sizeof size);
-    fl__value_time_text(fl__now() - export->asked_at, time, sizeof time);
     fl__date_text(report->date_ms > 0 ? (uint64_t)report->date_ms * 1000 : 0, date, sizeof date);
     fprintf(out, "%s key%s exported to %s in %s%s%s\n", fl__grouped(keys, count), keys == 1 ? "" : "s",
-            export->path != NULL ? export->path : "stdout", time, keys > 0 ? ": " : "", kinds);
+            export->path != NULL ? export->path : "stdout", FL__TIME_TEXT(fl__now() - export->asked_at),
+            keys > 0 ? ": " : "", kinds);
     if (report->library_count > 0)
         fprintf(out, "  and %s librar%s of functions\n", fl__grouped(report->library_count, count),
                 report->library_count == 1 ? "y" : "ies");
-    fprintf(out, "  %s, as of %s\n", size, date);
+    fprintf(out, "  %s, as of %s\n", FL__SIZE_TEXT(export->written), date);
     if (report->user_count > 0)
         fprintf(out, "  users are not exported: ACL LIST shows their rules\n");
     if (report->feed_count > 0)

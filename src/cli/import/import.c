@@ -390,14 +390,13 @@ static void follow(struct fl__import *import)
 
 static void say_copied(const struct fl__import *import)
 {
-    char keys[32], time[32], kinds[320];
+    char keys[32], kinds[320];
     const uint64_t copied = fl__sheet_copied(&import->sheet);
     fl__sheet_kinds(&import->sheet, kinds, sizeof kinds);
-    fl__value_time_text(fl__now() - import->began_at, time, sizeof time);
     if (import->is_quiet)
         return;
     printf("%s key%s copied from %s in %s%s%s\n", fl__grouped(copied, keys), copied == 1 ? "" : "s",
-           import->named.address, time, copied > 0 ? ": " : "", kinds);
+           import->named.address, FL__TIME_TEXT(fl__now() - import->began_at), copied > 0 ? ": " : "", kinds);
     if (import->sheet.libraries > 0)
         printf("  and %s librar%s of functions\n", fl__grouped(import->sheet.libraries, keys),
                import->sheet.libraries == 1 ? "y" : "ies");

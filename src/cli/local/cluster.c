@@ -32,7 +32,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -215,24 +214,14 @@ static int read_state(struct fl__cluster *cluster, const cJSON *json)
 
 static int load_state(struct fl__cluster *cluster)
 {
-    char *path, *text = calloc(1, FILE_SIZE_MAX);
-    if (text == NULL || asprintf(&path, "%s/%s", cluster->directory, FL__STATE_FILE) < 0) {
-        free(text);
-        return refuse_directory(cluster->shown, "cannot be read");
-    }
-    FILE *file = fopen(path, "re");
-    int code = FL__EXIT_OK;
-    if (file != NULL) {
-        size_t size = fread(text, 1, FILE_SIZE_MAX - 1, file);
-        cJSON *json = fl__json_parse_bytes(text, size + 1);
-        code = read_state(cluster, json);
-        cJSON_Delete(json);
-        fclose(file);
-    } else if (errno != ENOENT) {
-        code = refuse_directory(cluster->shown, "cannot be read");
-    }
-    free(path);
-    free(text);
+    char text[FILE_SIZE_MAX];
+    FILE *file = fopen(fl__path_join(cluster->directory, FL__STATE_FILE).text, "re");
+    if (file == NULL)
+        return errno == ENOENT ? FL__EXIT_OK : refuse_directory(cluster->shown, "cannot be read");
+    cJSON *json = fl__json_parse_bytes(text, fread(text, 1, sizeof text, file));
+    fclose(file);
+    const int code = read_state(cluster, json);
+    cJSON_Delete(json);
     return code;
 }
 
@@ -274,36 +263,31 @@ static cJSON *state_as_json(const struct fl__cluster *cluster)
 }
 
 /* Writes text to a file that takes the name only when it is whole and on disk. */
-static bool replace_file(const char *path, const char *text)
+static bool replace_state(const char *directory, const char *text)
 {
-    char *temporary;
-    if (asprintf(&temporary, "%s.new", path) < 0)
-        return false;
-    FILE *file = fopen(temporary, "we");
+    const struct fl__path temporary = fl__path_join(directory, FL__STATE_FILE ".new");
+    FILE *file = fopen(temporary.text, "we");
     bool good =
         file != NULL && fprintf(file, "%s\n", text) > 0 && fflush(file) == 0 && fsync(fileno(file)) == 0;
     if (file != NULL)
         good = fclose(file) == 0 && good;
-    good = good && rename(temporary, path) == 0;
+    good = good && rename(temporary.text, fl__path_join(directory, FL__STATE_FILE).text) == 0;
     int error = errno;
     if (!good)
-        unlink(temporary);
-    free(temporary);
+        unlink(temporary.text);
     errno = error;
     return good;
 }
 
 bool fl__cluster_save(const struct fl__cluster *cluster)
 {
-    char *path = NULL, *text = NULL;
     cJSON *json = state_as_json(cluster);
-    bool good = json != NULL && (text = cJSON_Print(json)) != NULL &&
-                asprintf(&path, "%s/%s", cluster->directory, FL__STATE_FILE) > 0 &&
-                replace_file(path, text) && sync_directory(cluster->directory) == 0;
+    char *text = cJSON_Print(json);
+    bool good =
+        text != NULL && replace_state(cluster->directory, text) && sync_directory(cluster->directory) == 0;
     if (!good)
         refuse_directory(cluster->shown, "cannot store the state file");
     cJSON_Delete(json);
-    free(path);
     free(text);
     return good;
 }
@@ -341,12 +325,7 @@ int fl__cluster_open(struct fl__cluster *cluster, const char *directory, bool ch
 
 bool fl__directory_has(const char *directory, const char *name)
 {
-    char *path;
-    if (asprintf(&path, "%s/%s", directory, name) < 0)
-        return false;
-    const bool has = access(path, F_OK) == 0;
-    free(path);
-    return has;
+    return access(fl__path_join(directory, name).text, F_OK) == 0;
 }
 
 int fl__cluster_say_none(const char *directory)
@@ -391,25 +370,6 @@ bool fl__cluster_shape(struct fl__cluster *cluster, unsigned count, unsigned por
     return true;
 }
 
-/* Frees the path. */
-static bool remove_tree(char *path)
-{
-    bool good = path != NULL && fl__directory_remove(path);
-    free(path);
-    return good;
-}
-
-static bool remove_node(const struct fl__cluster *cluster, unsigned node)
-{
-    return remove_tree(fl__cluster_path(cluster, node, NULL));
-}
-
-static bool remove_certificates(const struct fl__cluster *cluster)
-{
-    char *path;
-    return !cluster->is_encrypted || (asprintf(&path, "%s/tls", cluster->directory) > 0 && remove_tree(path));
-}
-
 void fl__cluster_grow(struct fl__cluster *cluster)
 {
     fl_assert(cluster->count < FL__LOCAL_MAX);
@@ -422,12 +382,11 @@ bool fl__cluster_wipe(struct fl__cluster *cluster)
 {
     bool good = true;
     for (unsigned i = 0; i < cluster->count && good; i++)
-        good = remove_node(cluster, i);
-    good = good && remove_certificates(cluster);
-    char *state = NULL;
+        good = fl__directory_remove(fl__cluster_path(cluster, i, NULL).text);
+    if (cluster->is_encrypted)
+        good = good && fl__directory_remove(fl__path_join(cluster->directory, "tls").text);
     good = good && fl__retired_nodes_forget(cluster);
-    good = good && asprintf(&state, "%s/%s", cluster->directory, FL__STATE_FILE) > 0 && unlink(state) == 0;
-    free(state);
+    good = good && unlink(fl__path_join(cluster->directory, FL__STATE_FILE).text) == 0;
     if (!good)
         refuse_directory(cluster->shown, "cannot be emptied");
     cluster->exists = !good;
@@ -458,12 +417,17 @@ unsigned fl__cluster_find(const struct fl__cluster *cluster, const char *name)
     return cluster->count;
 }
 
-char *fl__cluster_path(const struct fl__cluster *cluster, unsigned node, const char *file)
+struct fl__path fl__path_join(const char *directory, const char *name)
 {
-    char *path;
-    int length = asprintf(&path, "%s/%s%s%s", cluster->directory, cluster->nodes[node].name,
-                          file == NULL ? "" : "/", file == NULL ? "" : file);
-    return length < 0 ? NULL : path;
+    struct fl__path path;
+    (void)!snprintf(path.text, sizeof path.text, "%s/%s", directory, name);
+    return path;
+}
+
+struct fl__path fl__cluster_path(const struct fl__cluster *cluster, unsigned node, const char *file)
+{
+    const struct fl__path directory = fl__path_join(cluster->directory, cluster->nodes[node].name);
+    return file == NULL ? directory : fl__path_join(directory.text, file);
 }
 
 /* With what `up --tls` has made. The certificate of the first node stands for the password of the user

@@ -10,6 +10,7 @@
 
 #include "cli/common/settings.h"
 
+#include <limits.h>
 #include <sys/types.h>
 
 struct fl__asker;
@@ -67,8 +68,14 @@ unsigned fl__cluster_port(const struct fl__cluster *cluster, unsigned node);
 void fl__cluster_address(const struct fl__cluster *cluster, unsigned node, char out[FL_ADDRESS_MAX]);
 /* The place of a node by name; cluster->count if there is none, and says so. */
 unsigned fl__cluster_find(const struct fl__cluster *cluster, const char *name);
-/* The full path of something in a node's directory; to be freed. */
-char *fl__cluster_path(const struct fl__cluster *cluster, unsigned node, const char *file);
+
+/* A text that is too long for it is still longer than PATH_MAX, so the system refuses it. */
+struct fl__path {
+    char text[PATH_MAX + 8];
+};
+struct fl__path fl__path_join(const char *directory, const char *name);
+/* The full path of a file in a node's directory; with NULL, of the directory. */
+struct fl__path fl__cluster_path(const struct fl__cluster *cluster, unsigned node, const char *file);
 
 /* Completes an asker with the password and the encryption that a local cluster's nodes were started with.
  * False: said why. */

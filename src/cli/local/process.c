@@ -105,12 +105,8 @@ static bool has_word(pid_t pid, const char *word)
 bool fl__process_runs(const struct fl__cluster *cluster, unsigned node)
 {
     const struct fl__local *local = &cluster->nodes[node];
-    if (!exists(local) || fl__process_is_exiting(local->pid))
-        return false;
-    char *path = fl__cluster_path(cluster, node, NULL);
-    bool ours = path != NULL && has_word(local->pid, path);
-    free(path);
-    return ours;
+    return exists(local) && !fl__process_is_exiting(local->pid) &&
+           has_word(local->pid, fl__cluster_path(cluster, node, NULL).text);
 }
 
 unsigned fl__process_running(const struct fl__cluster *cluster)
@@ -221,14 +217,6 @@ static void become_node(const struct words *words, int log)
     execv("/proc/self/exe", (char *const *)(uintptr_t)words->list);
 }
 
-static int open_log(const struct fl__cluster *cluster, unsigned node)
-{
-    char *path = fl__cluster_path(cluster, node, LOG_FILE);
-    int file = path == NULL ? -1 : open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
-    free(path);
-    return file;
-}
-
 /* The kernel closes a process's descriptors before it shows the new program's command line. Until then the
  * node would not be recognised, and be taken for one that has ended. */
 static void await_command_line(pid_t pid)
@@ -274,11 +262,10 @@ static bool descends_from(const void *context, const uint8_t ancestor[16])
     for (unsigned node = 0; io != NULL && node < cluster->count && !descends; node++) {
         struct fl_ancestry ancestry;
         uint8_t own[16];
-        char *directory = fl__cluster_path(cluster, node, NULL);
-        const bool is_read = directory != NULL && fl_node_ancestry_in(io, directory, own, &ancestry) == FL_OK;
+        const bool is_read =
+            fl_node_ancestry_in(io, fl__cluster_path(cluster, node, NULL).text, own, &ancestry) == FL_OK;
         for (uint32_t k = 0; is_read && k < ancestry.count; k++)
             descends |= memcmp(ancestry.cluster_ids[k], ancestor, sizeof own) == 0;
-        free(directory);
     }
     if (io != NULL)
         fl_io_uv_destroy(io);
@@ -296,24 +283,24 @@ bool fl__process_start(struct fl__cluster *cluster, unsigned node, unsigned memo
                                           .context = cluster};
     if (cluster->is_encrypted && !fl__tls_local(&owner, &words.tls))
         return false;
-    char *path = fl__cluster_path(cluster, node, NULL);
-    bool good = path != NULL && (mkdir(path, 0777) == 0 || errno == EEXIST);
-    int log = good ? open_log(cluster, node) : -1;
+    const struct fl__path path = fl__cluster_path(cluster, node, NULL);
+    bool good = mkdir(path.text, 0777) == 0 || errno == EEXIST;
+    int log =
+        good ? open(fl__path_join(path.text, LOG_FILE).text, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666)
+             : -1;
     good = log >= 0;
     if (good) {
-        make_words(&words, cluster, node, path, memory_percent);
+        make_words(&words, cluster, node, path.text, memory_percent);
         cluster->nodes[node].log_from = (long)lseek(log, 0, SEEK_END);
         good = spawn(&cluster->nodes[node], &words, log);
     }
     if (!good) {
         int error = errno;
-        fl__say_error(FL__CODE_SYSTEM, "%s cannot be started in %s", cluster->nodes[node].name,
-                      path != NULL ? path : cluster->shown);
+        fl__say_error(FL__CODE_SYSTEM, "%s cannot be started in %s", cluster->nodes[node].name, path.text);
         fl__say_cause(error);
     }
     if (log >= 0)
         close(log);
-    free(path);
     if (!good || fl__cluster_save(cluster))
         return good;
     fl__process_stop(cluster, node); /* Nobody would find it again. */
@@ -343,23 +330,21 @@ bool fl__process_wait(const struct fl__cluster *cluster, unsigned node, fl_time_
 
 /* ----------------------------------------------------------------------------------------- what it logged */
 
-/* The end of its log, from this start on; to be freed. NULL: it cannot be read. */
-static char *read_log(const struct fl__cluster *cluster, unsigned node)
+/* Reads the end of the node's log, from this start on. The text is empty if that fails. */
+static void read_log(const struct fl__cluster *cluster, unsigned node, char text[LOG_SIZE])
 {
-    char *path = fl__cluster_path(cluster, node, LOG_FILE), *text = calloc(1, LOG_SIZE);
-    FILE *file = path == NULL || text == NULL ? NULL : fopen(path, "re");
-    if (file != NULL) {
-        long from = cluster->nodes[node].log_from;
-        if (fseek(file, 0, SEEK_END) == 0 && ftell(file) - from >= LOG_SIZE)
-            from = ftell(file) - (LOG_SIZE - 1);
-        size_t size = fseek(file, from, SEEK_SET) == 0 ? fread(text, 1, LOG_SIZE - 1, file) : 0;
-        while (size > 0 && text[size - 1] == '\n')
-            size--;
-        text[size] = '\0';
-        fclose(file);
-    }
-    free(path);
-    return text;
+    FILE *file = fopen(fl__cluster_path(cluster, node, LOG_FILE).text, "re");
+    text[0] = '\0';
+    if (file == NULL)
+        return;
+    long from = cluster->nodes[node].log_from;
+    if (fseek(file, 0, SEEK_END) == 0 && ftell(file) - from >= LOG_SIZE)
+        from = ftell(file) - (LOG_SIZE - 1);
+    size_t size = fseek(file, from, SEEK_SET) == 0 ? fread(text, 1, LOG_SIZE - 1, file) : 0;
+    while (size > 0 && text[size - 1] == '\n')
+        size--;
+    text[size] = '\0';
+    fclose(file);
 }
 
 /* What is damaged beyond repair here the others have. */
@@ -379,10 +364,8 @@ static void say_how_to_replace(const struct fl__cluster *cluster, unsigned node)
 
 void fl__process_say_log(const struct fl__cluster *cluster, unsigned node)
 {
-    char *text = read_log(cluster, node);
-    if (text == NULL)
-        return;
-    char code[8];
+    char text[LOG_SIZE], code[8];
+    read_log(cluster, node, text);
     snprintf(code, sizeof code, "FL%d", FL__CODE_NODE_DAMAGED);
     const bool is_damaged = strstr(text, code) != NULL;
     char *start = text + strlen(text);
@@ -397,5 +380,4 @@ void fl__process_say_log(const struct fl__cluster *cluster, unsigned node)
     fl__say_fact("more", "%s/%s/" LOG_FILE, cluster->shown, cluster->nodes[node].name);
     if (is_damaged)
         say_how_to_replace(cluster, node);
-    free(text);
 }

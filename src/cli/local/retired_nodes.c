@@ -45,40 +45,26 @@ static void refuse(const struct fl__cluster *cluster, const char *name, const ch
 
 bool fl__retired_nodes_is_lost(const struct fl__cluster *cluster, unsigned node)
 {
-    char *path = fl__cluster_path(cluster, node, "identity");
-    bool is_missing = path != NULL && access(path, F_OK) != 0 && errno == ENOENT;
-    free(path);
-    return cluster->is_founded && is_missing;
+    return cluster->is_founded && access(fl__cluster_path(cluster, node, "identity").text, F_OK) != 0 &&
+           errno == ENOENT;
 }
 
 /* ------------------------------------------------------------------------------------------ removed nodes */
 
-static bool has_directory(const struct fl__cluster *cluster, unsigned node)
-{
-    char *path = fl__cluster_path(cluster, node, NULL);
-    bool has = path != NULL && access(path, F_OK) == 0;
-    free(path);
-    return has;
-}
-
 static bool rename_node(const struct fl__cluster *cluster, unsigned node, const char *name)
 {
-    char *from = fl__cluster_path(cluster, node, NULL), *to = NULL;
-    bool good = from != NULL && asprintf(&to, "%s/%s", cluster->directory, name) > 0 && rename(from, to) == 0;
+    bool good =
+        rename(fl__cluster_path(cluster, node, NULL).text, fl__path_join(cluster->directory, name).text) == 0;
     if (!good)
         refuse(cluster, cluster->nodes[node].name, "renamed");
-    free(from);
-    free(to);
     return good;
 }
 
 static bool remove_named(const struct fl__cluster *cluster, const char *name)
 {
-    char *path = NULL;
-    bool good = asprintf(&path, "%s/%s", cluster->directory, name) > 0 && fl__directory_remove(path);
+    bool good = fl__directory_remove(fl__path_join(cluster->directory, name).text);
     if (!good)
         refuse(cluster, name, "deleted");
-    free(path);
     return good;
 }
 
@@ -86,7 +72,7 @@ bool fl__retired_nodes_add_removed(const struct fl__cluster *cluster, unsigned n
                                    char out[FL_NAME_MAX + 16])
 {
     out[0] = '\0';
-    if (!has_directory(cluster, node))
+    if (!fl__directory_has(cluster->directory, cluster->nodes[node].name))
         return true;
     snprintf(out, FL_NAME_MAX + 16, "%s." REMOVED, cluster->nodes[node].name);
     return remove_named(cluster, out) && rename_node(cluster, node, out);
@@ -161,7 +147,7 @@ bool fl__retired_nodes_add_others(struct fl__cluster *cluster, unsigned node, co
     for (unsigned k = 0; k < cluster->count; k++) {
         char name[FL_NAME_MAX + 16];
         cluster->nodes[k].joined = true; /* Whoever has an identity starts as what it is. */
-        if (k == node || !has_directory(cluster, k))
+        if (k == node || !fl__directory_has(cluster->directory, cluster->nodes[k].name))
             continue;
         snprintf(name, sizeof name, "%s.%.*s", cluster->nodes[k].name, ID_DIGITS, cluster->id);
         bool is_renamed = rename_node(cluster, k, name);

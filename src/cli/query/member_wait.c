@@ -55,15 +55,15 @@ static uint64_t per_second(uint64_t count, fl_time_us passed)
 void fl__member_progress(const struct fl__lag *before, const struct fl__lag *now, fl_time_us passed,
                          char *out, size_t size)
 {
-    char number[32], rate[32], other[32], left[32];
+    char number[32], rate[32], other[32];
     uint64_t gain = before->commit > 0 && before->behind > now->behind ? before->behind - now->behind : 0;
     uint64_t gains = per_second(gain, passed);
     int used = snprintf(out, size, "%s behind", fl__grouped(now->behind, number));
     if (used < 0 || (size_t)used >= size)
         return;
     if (gains > 0) {
-        fl__value_time_text((uint64_t)((double)now->behind * 1e6 / (double)gains), left, sizeof left);
-        snprintf(out + used, size - (size_t)used, ", gains %s/s, %s left", fl__grouped(gains, rate), left);
+        snprintf(out + used, size - (size_t)used, ", gains %s/s, %s left", fl__grouped(gains, rate),
+                 FL__TIME_TEXT((uint64_t)((double)now->behind * 1e6 / (double)gains)));
     } else if (passed > 0 && fl__member_falls_behind(before, now)) {
         uint64_t written = now->commit - before->commit, more = now->behind - before->behind;
         uint64_t got = written > more ? written - more : 0;

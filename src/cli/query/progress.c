@@ -53,7 +53,7 @@ static void say_amount(const struct fl__job *job, uint64_t amount, char *out, si
 
 void fl__job_line(const struct fl__job *job, char *out, size_t size)
 {
-    char what[FL_NAME_MAX + 24], bar[CELLS * 4 + 1], done[32], all[32], rate[32], left[32];
+    char what[FL_NAME_MAX + 24], bar[CELLS * 4 + 1], done[32], all[32], rate[32];
     uint64_t per_second = job->time_us == 0 ? 0 : (uint64_t)((double)job->done * 1e6 / (double)job->time_us);
     say_what(job, what, sizeof what);
     say_amount(job, job->done, done, sizeof done);
@@ -68,9 +68,8 @@ void fl__job_line(const struct fl__job *job, char *out, size_t size)
     int used = snprintf(out, size, "%s  %s  %3.0f %%  %s of %s", what, bar, part * 100, done, all);
     if (per_second == 0 || used < 0 || (size_t)used >= size)
         return;
-    fl__value_time_text((uint64_t)((double)(job->size - job->done) * 1e6 / (double)per_second), left,
-                        sizeof left);
-    snprintf(out + used, size - (size_t)used, "  %s/s  %s left", rate, left);
+    snprintf(out + used, size - (size_t)used, "  %s/s  %s left", rate,
+             FL__TIME_TEXT((uint64_t)((double)(job->size - job->done) * 1e6 / (double)per_second)));
 }
 
 /* What one node gives the other one gets: told once. */

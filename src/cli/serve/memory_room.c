@@ -110,19 +110,18 @@ void fl__memory_room_share_heap(void)
 /* Returns false, and writes nothing, if the limit has room for `memory_max` bytes. */
 static bool describe_shortage(const struct fl__memory_room *room, uint64_t memory_max, char *out, size_t size)
 {
-    char left[32], wanted[32] = "unlimited";
+    char wanted[32] = "unlimited";
     const bool is_ulimit = room->process_size > 0;
     const uint64_t available = is_ulimit ? room->process_size : room->size;
     if (memory_max > 0 && memory_max <= available && (!is_ulimit || available - memory_max >= COMMAND_SIZE))
         return false;
-    fl__value_size_text(available, left, sizeof left);
     if (memory_max > 0)
         fl__value_size_text(memory_max, wanted, sizeof wanted);
     snprintf(
         out, size,
         "maxmemory is %s, but %s leaves %s for data%s: the node may run out of memory and stop before it "
         "refuses writes. Raise that limit%s%s",
-        wanted, room->limit, available > ROOM_MIN ? left : "almost nothing",
+        wanted, room->limit, available > ROOM_MIN ? FL__SIZE_TEXT(available) : "almost nothing",
         is_ulimit ? ", and one command or transaction may add 512 MiB" : "",
         is_ulimit ? " to " FL__SANDBOX_LIMIT_ADVICE : "",
         !is_ulimit || available >= COMMAND_SIZE + DATA_MIN ? ", or set maxmemory to 80%" : "");
@@ -132,7 +131,7 @@ static bool describe_shortage(const struct fl__memory_room *room, uint64_t memor
 void fl__memory_room_report(const struct fl__memory_room *room, const struct fl__settings *settings,
                             uint64_t memory_max, struct fl__serve_log *log)
 {
-    char line[400], size[32], wanted[32];
+    char line[400];
     const char *text = fl__settings_text(settings, "maxmemory");
     uint64_t percent;
     if (room->limit == NULL)
@@ -140,9 +139,7 @@ void fl__memory_room_report(const struct fl__memory_room *room, const struct fl_
     if (describe_shortage(room, memory_max, line, sizeof line)) {
         fl__serve_log_line(log, FL_LOG_WARN, line);
     } else if (fl__value_percent(text, &percent)) {
-        fl__value_size_text(room->size, size, sizeof size);
-        fl__value_size_text(memory_max, wanted, sizeof wanted);
-        fl__serve_log(log, FL_LOG_INFO, "maxmemory is %s: %s of the %s that %s leaves for data", wanted, text,
-                      size, room->limit);
+        fl__serve_log(log, FL_LOG_INFO, "maxmemory is %s: %s of the %s that %s leaves for data",
+                      FL__SIZE_TEXT(memory_max), text, FL__SIZE_TEXT(room->size), room->limit);
     }
 }

@@ -56,7 +56,7 @@ static void say_value(const struct fl__settings *settings, const struct fl__opti
 static void say_from(const struct fl__settings *settings, const struct fl__option *option, char *out,
                      size_t size)
 {
-    char memory[32], name[FL_NAME_MAX];
+    char name[FL_NAME_MAX];
     fl__settings_origin(settings, option->name, out, size);
     size_t used = strlen(out);
     if (strcmp(option->name, "name") == 0 && fl__serve_name(settings, name) == FL__NAME_OF_DIRECTORY) {
@@ -65,8 +65,7 @@ static void say_from(const struct fl__settings *settings, const struct fl__optio
     }
     if (strcmp(option->name, "maxmemory") == 0) {
         uint64_t limit = fl__serve_memory_max(settings);
-        fl__value_size_text(limit, memory, sizeof memory);
-        snprintf(out + used, size - used, " (%s)", limit == 0 ? "no limit" : memory);
+        snprintf(out + used, size - used, " (%s)", limit == 0 ? "no limit" : FL__SIZE_TEXT(limit));
     } else if (fl__settings_text(settings, option->name) == NULL && option->shown != NULL) {
         snprintf(out + used, size - used, " (%s)", option->shown);
     }

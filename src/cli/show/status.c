@@ -372,11 +372,10 @@ static void print_scrubs(const struct fl__survey *survey, FILE *out)
     for (unsigned i = 0; i < survey->count; i++) {
         const struct fl__view *view = &survey->views[i];
         const struct fl__vitals *vitals = &view->vitals;
-        char ago[32];
         if (!view->answers || vitals->scrub_found == 0 || vitals->wall_us < vitals->scrubbed_us)
             continue;
-        fl__value_time_text(vitals->wall_us - vitals->scrubbed_us, ago, sizeof ago);
-        fprintf(out, "  disks: %s scrubbed its data %s ago, and found %llu damaged parts\n", view->name, ago,
+        fprintf(out, "  disks: %s scrubbed its data %s ago, and found %llu damaged parts\n", view->name,
+                FL__TIME_TEXT(vitals->wall_us - vitals->scrubbed_us),
                 (unsigned long long)vitals->scrub_found);
     }
 }

@@ -409,14 +409,12 @@ static bool begin_with_backup(struct up *up)
 {
     struct fl__cluster *cluster = &up->cluster;
     const char *backup = fl__settings_text(&up->call->settings, "restore");
-    char address[FL_ADDRESS_MAX], *directory = backup != NULL ? fl__cluster_path(cluster, 0, NULL) : NULL;
+    char address[FL_ADDRESS_MAX];
     if (backup == NULL)
         return true;
     snprintf(address, sizeof address, "127.0.0.1:%u", fl__cluster_port(cluster, 0) + 1);
-    bool good =
-        directory != NULL && fl__backup_begin(backup, directory, cluster->nodes[0].name, address,
-                                              fl__settings_flag(&up->call->settings, "quiet"), cluster->id);
-    free(directory);
+    bool good = fl__backup_begin(backup, fl__cluster_path(cluster, 0, NULL).text, cluster->nodes[0].name,
+                                 address, fl__settings_flag(&up->call->settings, "quiet"), cluster->id);
     if (!good) {
         (void)fl__cluster_wipe(cluster);
         return false;
