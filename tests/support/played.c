@@ -132,7 +132,7 @@ static void answer(struct played *node, int connection)
         fprintf(out, ":4\r\n");
     else if (strstr(request, "SKIP") != NULL)
         answer_skip(node, out);
-    else if (strstr(request, "DRAIN") != NULL)
+    else if (strstr(request, "DRAIN") != NULL || strstr(request, "TRANSFER") != NULL)
         fprintf(out, "+OK\r\n");
     else
         fprintf(out, "-ERR unknown\r\n");

@@ -315,9 +315,13 @@ int fl__member_change_say(const struct fl__survey *survey, const struct fl__memb
         told.why = change->old == NULL ? FL_CHANGE_EXISTS : FL_CHANGE_NO_MEMBER;
     const bool is_about_later =
         told.why == FL_CHANGE_NO_QUORUM && told.now.up >= told.now.needed && told.then.up < told.then.needed;
+    const bool is_name = told.member[0] == '\0' || change->name == NULL || outcome->why != told.why ||
+                         strcmp(told.member, change->name) == 0;
     fl__say_error(refusals[told.why].code, "%s was not %s: %s", name, done,
                   is_about_later ? "afterwards no majority of the voters would be connected"
-                                 : fl__member_change_reason(&told));
+                  : told.why == FL_CHANGE_EXISTS
+                      ? (is_name ? "another member has this name" : "another member has this address")
+                      : fl__member_change_reason(&told));
     say_facts(survey, change, &told, options);
     return FL__EXIT_REFUSED;
 }

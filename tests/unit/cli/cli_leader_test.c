@@ -24,6 +24,7 @@ static void test_a_move_is_not_done_when_another_member_takes_over(void **state)
     played_start(nodes, 3);
     free(RUN("leader", nodes[0].port, &code, "move", "b", "--timeout", "2s"));
     assert_int_not_equal(code, FL__EXIT_OK);
+    assert_true(nodes[2].asked_for >= 2); /* The command has seen c lead. */
     played_stop(nodes, 3);
 }
 

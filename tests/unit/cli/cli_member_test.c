@@ -155,7 +155,9 @@ static void test_a_wrong_name_is_told_before_a_wrong_address(void **state)
     assert_int_equal(refuse(REFUSED("unreachable", ""), &ear, "member replace", 3, old), FL__EXIT_REFUSED);
     assert_says(ear.heard, "error: n9 was not replaced: there is no such member [FL2006]");
     assert_int_equal(refuse(REFUSED("unreachable", ""), &ear, "member add", 2, new), FL__EXIT_REFUSED);
-    assert_says(ear.heard, "error: n2 was not added: another member has this name or this address [FL2007]");
+    assert_says(ear.heard, "error: n2 was not added: another member has this name [FL2007]");
+    assert_int_equal(refuse(REFUSED("exists", "n1"), &ear, "member add", 2, new), FL__EXIT_REFUSED);
+    assert_says(ear.heard, "error: n2 was not added: another member has this address [FL2007]");
 }
 
 static void test_what_is_not_known_may_be_asked_again(void **state)
