@@ -76,9 +76,8 @@ static void say_leaving(const struct fl__survey *survey, const struct fl__comman
     char names[FL_MEMBERS_MAX * (FL_NAME_MAX + 2)] = "";
     for (unsigned k = 0; k < survey->count; k++) {
         const struct fl__view *view = &survey->views[k];
-        const size_t used = strlen(names);
         if (!fl__survey_is_gone(survey, view) && !is_kept(call, view->name))
-            snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "", view->name);
+            fl__text_append(names, sizeof names, ", ", "%s", view->name);
     }
     fl__say_fact("now", "the command would remove %s", names);
 }

@@ -12,6 +12,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -446,6 +447,16 @@ bool fl__value_check(const struct fl__option *option, const char *text, char *al
 }
 
 /* ------------------------------------------------------------------------------------------------ to text */
+
+void fl__text_append(char *text, size_t size, const char *separator, const char *format, ...)
+{
+    va_list arguments;
+    if (text[0] != '\0')
+        snprintf(text + strlen(text), size - strlen(text), "%s", separator);
+    va_start(arguments, format);
+    vsnprintf(text + strlen(text), size - strlen(text), format, arguments);
+    va_end(arguments);
+}
 
 char *fl__value_size_text(uint64_t size, char *out, size_t out_size)
 {

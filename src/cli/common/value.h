@@ -78,6 +78,9 @@ bool fl__value_strikes(const char *text, struct fl_sim_strikes *out);
 unsigned fl__value_members(const char *text, struct fl_node_member out[FL_MEMBERS_MAX], char *why,
                            size_t size);
 
+/* Appends to a text, after the separator unless the text is empty. What does not fit is left out. */
+void fl__text_append(char *text, size_t size, const char *separator, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
 /* Bytes as people read them: "64 MiB", "1.5 GiB", "17 bytes". */
 char *fl__value_size_text(uint64_t size, char *out, size_t out_size);
 char *fl__value_duration_text(fl_time_us duration, char *out, size_t out_size); /* "1 s", "250 ms" */

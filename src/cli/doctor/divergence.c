@@ -365,27 +365,19 @@ static void find_keys(struct search *search)
     }
 }
 
-static void put_fact(const struct search *search, size_t k, char *out, size_t size)
-{
-    const int64_t one = search->sides[0].facts[k], other = search->sides[1].facts[k];
-    if (facts[k].is_time)
-        snprintf(out, size, "%s (by %s)", facts[k].words,
-                 FL__TIME_TEXT((fl_time_us)(one > other ? one - other : other - one)));
-    else
-        snprintf(out, size, "%s (%lld and %lld)", facts[k].words, (long long)one, (long long)other);
-}
-
 /* The states are the same, and their snapshots are not. All that these say comes from the log. */
 static void say_facts(struct search *search)
 {
     struct fl__divergence *divergence = search->divergence;
-    char differing[400] = "", fact[100];
+    char differing[400] = "";
     for (size_t k = 0; k < sizeof facts / sizeof facts[0]; k++) {
-        if (search->sides[0].facts[k] == search->sides[1].facts[k])
-            continue;
-        put_fact(search, k, fact, sizeof fact);
-        size_t used = strlen(differing);
-        snprintf(differing + used, sizeof differing - used, "%s%s", used > 0 ? ", " : "", fact);
+        const long long one = search->sides[0].facts[k], other = search->sides[1].facts[k];
+        if (one != other && facts[k].is_time)
+            fl__text_append(differing, sizeof differing, ", ", "%s (by %s)", facts[k].words,
+                            FL__TIME_TEXT((fl_time_us)llabs(one - other)));
+        else if (one != other)
+            fl__text_append(differing, sizeof differing, ", ", "%s (%lld and %lld)", facts[k].words, one,
+                            other);
     }
     divergence->is_in_log = true;
     snprintf(divergence->problem, sizeof divergence->problem,

@@ -133,28 +133,23 @@ static void print_finding(const struct fl__finding *finding, bool colours)
 /* When each disk was read as a whole, if no finding tells it. A start reads the log, too. */
 static void print_scrubs(const struct fl__survey *survey)
 {
-    char line[FL_MEMBERS_MAX * (FL_NAME_MAX + 24) + 128] = "Disks: no damage found when the nodes started";
+    char nodes[FL_MEMBERS_MAX * (FL_NAME_MAX + 24)] = "", line[sizeof nodes + 128];
     bool differ = false; /* Each node has something else to say. */
-    unsigned told = 0;
-    for (unsigned i = 0; i < survey->count; i++)
-        differ |= survey->views[i].answers &&
-                  (survey->views[i].vitals.scrubbed_us > 0 || fl__disk_had_damage(&survey->views[i].vitals));
-    for (unsigned i = 0; differ && i < survey->count; i++) {
-        const struct fl__vitals *vitals = &survey->views[i].vitals;
-        size_t used = told == 0 ? 0 : strlen(line);
-        if (!survey->views[i].answers || !vitals->known || vitals->scrub_found > 0 ||
-            fl__disk_had_damage(vitals))
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
+        const struct fl__vitals *vitals = &view->vitals;
+        differ |= view->answers && (vitals->scrubbed_us > 0 || fl__disk_had_damage(vitals));
+        if (!view->answers || !vitals->known || vitals->scrub_found > 0 || fl__disk_had_damage(vitals))
             continue;
-        snprintf(line + used, sizeof line - used, "%s%s %s%s",
-                 told == 0 ? "Disks: no damage found on " : ", ", survey->views[i].name,
-                 vitals->scrubbed_us == 0 ? "at its start"
-                                          : FL__TIME_TEXT(fl__vitals_age_us(vitals, vitals->scrubbed_us)),
-                 vitals->scrubbed_us == 0 ? "" : " ago");
-        told++;
+        if (vitals->scrubbed_us == 0)
+            fl__text_append(nodes, sizeof nodes, ", ", "%s at its start", view->name);
+        else
+            fl__text_append(nodes, sizeof nodes, ", ", "%s %s ago", view->name,
+                            FL__TIME_TEXT(fl__vitals_age_us(vitals, vitals->scrubbed_us)));
     }
-    if (differ && told == 0)
+    if (differ && nodes[0] == '\0')
         return;
-    snprintf(line + strlen(line), sizeof line - strlen(line), ". They read all data once a week.");
+    snprintf(line, sizeof line, "Disks: no damage found %s%s. They read all data once a week.",
+             differ ? "on " : "when the nodes started", differ ? nodes : "");
     print_hanging(line, 0);
 }
 

@@ -3,6 +3,7 @@
 
 #include "cli/common/cli.h"
 #include "cli/common/table.h"
+#include "cli/common/value.h"
 #include "cli/doctor/doctor.h"
 #include "cli/query/entries.h"
 #include "cli/query/survey.h"
@@ -15,9 +16,7 @@
 
 static void add_name(char list[FL__NAMES_SIZE], const struct fl__view *view)
 {
-    const size_t used = strlen(list);
-    snprintf(list + used, FL__NAMES_SIZE - used, "%s%.*s", used > 0 ? ", " : "", FL_NAME_MAX - 1,
-             fl__view_name(view));
+    fl__text_append(list, FL__NAMES_SIZE, ", ", "%.*s", FL_NAME_MAX - 1, fl__view_name(view));
 }
 
 static void place(struct fl__fatal_entry *entry, const struct fl__view *view)

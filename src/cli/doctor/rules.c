@@ -451,21 +451,14 @@ static void find_elections(const struct fl__exam *exam, struct fl__findings *out
     fl__finding_say(out, "do", "%s events --since 10m%s", exam->program, exam->options);
 }
 
-static uint64_t longest_round_trip(const struct fl__survey *survey, const struct fl__view *view)
-{
-    uint64_t longest = 0;
-    for (unsigned k = 0; k < survey->count; k++)
-        if (view->vitals.round_trip_us[k] > longest)
-            longest = view->vitals.round_trip_us[k];
-    return longest;
-}
-
 /* Beside what lies on the way there must be room for a lost message or two. */
 static void find_short_timeouts(const struct fl__exam *exam, const struct fl__view *view,
                                 struct fl__findings *out)
 {
     const struct fl__vitals *vitals = &view->vitals;
-    uint64_t longest = longest_round_trip(&exam->survey, view);
+    uint64_t longest = 0;
+    for (unsigned k = 0; k < exam->survey.count; k++)
+        longest = vitals->round_trip_us[k] > longest ? vitals->round_trip_us[k] : longest;
     bool is_far = longest > 0 && vitals->election_timeout_us / TIMEOUT_ROUND_TRIPS < longest;
     bool is_slow = has_syncs(view) && vitals->sync_p99_us >= vitals->election_timeout_us;
     if (!view->answers || vitals->election_timeout_us == 0 || (!is_far && !is_slow))

@@ -3,6 +3,7 @@
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/common/settings.h"
+#include "cli/common/value.h"
 #include "cli/doctor/doctor.h"
 #include "cli/doctor/fatal.h"
 #include "cli/query/member_wait.h"
@@ -245,8 +246,7 @@ static void say_new_addresses(struct fl__findings *out, const struct fl__survey 
         if (!view->answers)
             continue;
         guess_peer(survey, view, peer);
-        snprintf(list + strlen(list), sizeof list - strlen(list), "%s%s=%s", list[0] != '\0' ? "," : "",
-                 view->name, peer);
+        fl__text_append(list, sizeof list, ",", "%s=%s", view->name, peer);
     }
     fl__finding_say(out, label,
                     "%srestart each node with its own directory, never a copy, and add:", condition);
@@ -272,17 +272,15 @@ void fl__absence_moved(const struct fl__exam *exam, struct fl__findings *out)
 
 /* ---------------------------------------------------------------------------------------------- no quorum */
 
-/* "n2, n3", or "no other node"; others than itself. */
-static void list_reached(const struct fl__survey *survey, unsigned node, char *out, size_t size)
+static void say_reached(struct fl__findings *out, const struct fl__survey *survey,
+                        const struct fl__view *view)
 {
-    size_t used = 0;
-    snprintf(out, size, "no other node");
-    for (unsigned k = 0; k < survey->count && used < size; k++) {
-        bool is_reached = k != node && (survey->views[node].vitals.reaches >> k & 1);
-        if (is_reached)
-            used += (size_t)snprintf(out + used, size - used, "%s%s", used > 0 ? ", " : "",
-                                     fl__view_name(&survey->views[k]));
-    }
+    char names[1000] = "";
+    for (unsigned k = 0; k < survey->count; k++)
+        if (&survey->views[k] != view && (view->vitals.reaches >> k & 1))
+            fl__text_append(names, sizeof names, ", ", "%s", fl__view_name(&survey->views[k]));
+    fl__finding_say(out, "now", "%s reaches %s", fl__view_name(view),
+                    names[0] != '\0' ? names : "no other node");
 }
 
 /* Whether the member's data may be gone: nothing shows that a process with that data runs. */
@@ -417,7 +415,6 @@ void fl__absence_no_leader(const struct fl__exam *exam, struct fl__findings *out
 {
     const struct fl__survey *survey = &exam->survey;
     const unsigned majority = survey->voters / 2 + 1;
-    char reached[1000];
     if (survey->health != FL__UNAVAILABLE ||
         (survey->leader < survey->count && fl__fatal_entry_next(survey) != 0))
         return;
@@ -427,11 +424,10 @@ void fl__absence_no_leader(const struct fl__exam *exam, struct fl__findings *out
         const struct fl__view *view = &survey->views[i];
         if (!view->answers)
             continue;
-        list_reached(survey, i, reached, sizeof reached);
         if (fl__rules_member_list_waits(view) && view->last == 0)
             fl__finding_say(out, "now", "%s has no data, and is no member yet", fl__view_name(view));
         else
-            fl__finding_say(out, "now", "%s reaches %s", fl__view_name(view), reached);
+            say_reached(out, survey, view);
     }
     if (only_waits(survey)) {
         fl__finding_say(out, "do", "follow FL%d: it says what the nodes wait for", FL__CODE_WAITING);

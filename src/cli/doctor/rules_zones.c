@@ -2,6 +2,7 @@
  *
  * They count all voters, also those that are down: the other nodes remember their zones. */
 #include "cli/common/cli.h"
+#include "cli/common/value.h"
 #include "cli/doctor/doctor.h"
 
 #include <string.h>
@@ -21,13 +22,13 @@ struct group {
 
 static void find_voters(const struct fl__survey *survey, const char *zone, struct group *out)
 {
-    size_t used = 0;
     *out = (struct group){.count = 0};
     for (unsigned i = 0; i < survey->count; i++) {
         const struct fl__view *view = &survey->views[i];
-        if (votes(survey, view) && strcmp(view->placement.zone, zone) == 0)
-            used += (size_t)snprintf(out->names + used, sizeof out->names - used, "%s%s",
-                                     out->count++ > 0 ? ", " : "", view->name);
+        if (votes(survey, view) && strcmp(view->placement.zone, zone) == 0) {
+            fl__text_append(out->names, sizeof out->names, ", ", "%s", view->name);
+            out->count++;
+        }
     }
 }
 

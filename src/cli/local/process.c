@@ -13,6 +13,7 @@
 #include "cli/common/file_engine.h"
 #include "cli/common/message.h"
 #include "cli/common/settings.h"
+#include "cli/common/value.h"
 #include "cli/local/cluster.h"
 #include "cli/local/retired_nodes.h"
 #include "cli/tls/tls_init.h"
@@ -138,11 +139,9 @@ static void add_word(struct words *words, const char *option, const char *value)
 /* Those that it was created with: a node's directory remembers them. */
 static void add_bootstrap(struct words *words, const struct fl__cluster *cluster)
 {
-    size_t used = 0;
     for (unsigned i = 0; i < cluster->founders; i++)
-        used +=
-            (size_t)snprintf(words->bootstrap + used, sizeof words->bootstrap - used, "%sn%u=127.0.0.1:%u",
-                             i == 0 ? "" : ",", i + 1, fl__cluster_port(cluster, i) + 1);
+        fl__text_append(words->bootstrap, sizeof words->bootstrap, ",", "n%u=127.0.0.1:%u", i + 1,
+                        fl__cluster_port(cluster, i) + 1);
     add_word(words, "--bootstrap", words->bootstrap);
     add_word(words, "--cluster-id", cluster->id);
 }
@@ -150,11 +149,10 @@ static void add_bootstrap(struct words *words, const struct fl__cluster *cluster
 /* The Redis ports of the others. */
 static void add_join(struct words *words, const struct fl__cluster *cluster, unsigned node)
 {
-    size_t used = 0;
     for (unsigned i = 0; i < cluster->count; i++)
         if (i != node)
-            used += (size_t)snprintf(words->bootstrap + used, sizeof words->bootstrap - used,
-                                     "%s127.0.0.1:%u", used == 0 ? "" : ",", fl__cluster_port(cluster, i));
+            fl__text_append(words->bootstrap, sizeof words->bootstrap, ",", "127.0.0.1:%u",
+                            fl__cluster_port(cluster, i));
     add_word(words, "--join", words->bootstrap);
     add_word(words, "--replace", NULL); /* If its disk was lost; else there is nobody of its name. */
 }

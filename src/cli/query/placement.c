@@ -2,9 +2,9 @@
 #include "cli/query/placement.h"
 
 #include "cli/common/json.h"
+#include "cli/common/value.h"
 #include "cli/query/survey.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -23,24 +23,16 @@ bool fl__placement_has_preference(const struct fl__survey *survey)
     return survey->placement.preference.zone[0] != '\0' || survey->placement.preference.name_count > 0;
 }
 
-__attribute__((format(printf, 2, 3))) static void append(char out[FL__PLACEMENT_TEXT_SIZE],
-                                                         const char *format, ...)
-{
-    const size_t used = strlen(out);
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(out + used, FL__PLACEMENT_TEXT_SIZE - used, format, arguments);
-    va_end(arguments);
-}
+#define APPEND(out, ...) fl__text_append(out, FL__PLACEMENT_TEXT_SIZE, "", __VA_ARGS__)
 
 char *fl__placement_preference_text(const struct fl__survey *survey, char out[FL__PLACEMENT_TEXT_SIZE])
 {
     const struct fl_preference *preference = &survey->placement.preference;
     snprintf(out, FL__PLACEMENT_TEXT_SIZE, "%s", fl__placement_has_preference(survey) ? "" : "none");
     if (preference->zone[0] != '\0')
-        append(out, "the zone %s", preference->zone);
+        APPEND(out, "the zone %s", preference->zone);
     for (uint32_t k = 0; k < preference->name_count; k++)
-        append(out, "%s%s", k > 0 ? ", " : "", preference->names[k]);
+        APPEND(out, "%s%s", k > 0 ? ", " : "", preference->names[k]);
     return out;
 }
 
@@ -67,16 +59,16 @@ static const char *explain_obstacle(const struct fl__view *view)
 static void append_candidate(char out[FL__PLACEMENT_TEXT_SIZE], const struct fl__view *view)
 {
     const struct fl__view_placement *placement = &view->placement;
-    append(out, "%s%s ", out[0] != '\0' ? "; " : "", view->name);
+    APPEND(out, "%s%s ", out[0] != '\0' ? "; " : "", view->name);
     if (strcmp(placement->obstacle, "none") != 0)
-        append(out, "%s", explain_obstacle(view));
+        APPEND(out, "%s", explain_obstacle(view));
     else if (placement->wait_us == 0)
-        append(out, "is ready to lead");
+        APPEND(out, "is ready to lead");
     else
-        append(out, "can lead in %llu s if it stays healthy",
+        APPEND(out, "can lead in %llu s if it stays healthy",
                (unsigned long long)((placement->wait_us + SECOND_US - 1) / SECOND_US));
     if (placement->attempts > 0)
-        append(out, " (%llu transfer%s to it did not last)", (unsigned long long)placement->attempts,
+        APPEND(out, " (%llu transfer%s to it did not last)", (unsigned long long)placement->attempts,
                placement->attempts == 1 ? "" : "s");
 }
 
@@ -98,16 +90,16 @@ char *fl__placement_progress_text(const struct fl__survey *survey, char out[FL__
     out[0] = '\0';
     const struct fl__view *leader = fl__survey_leader_seen(survey);
     if (leader == NULL || leader->placement.is_preferred || !leader->answers) {
-        append(out, "%s leads", leader != NULL ? leader->name : "no node");
+        APPEND(out, "%s leads", leader != NULL ? leader->name : "no node");
         return out;
     }
     for (unsigned i = 0; i < survey->count; i++)
         if (survey->views[i].placement.is_preferred)
             append_candidate(out, &survey->views[i]);
     if (out[0] == '\0')
-        append(out, "no member matches it");
+        APPEND(out, "no member matches it");
     else if (survey->placement.is_held)
-        append(out, "; the leader %s", explain_hold(survey, leader));
+        APPEND(out, "; the leader %s", explain_hold(survey, leader));
     return out;
 }
 

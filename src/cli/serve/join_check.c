@@ -48,11 +48,8 @@ struct fl__join_check *fl__join_check_start(const struct fl__settings *settings,
     struct fl__join_check *check = calloc(1, sizeof *check);
     if (check == NULL)
         return NULL;
-    for (uint32_t k = 0; k < plan->member_count; k++) {
-        const size_t used = strlen(check->addresses);
-        snprintf(check->addresses + used, sizeof check->addresses - used, "%s%s", k > 0 ? "," : "",
-                 plan->members[k].client);
-    }
+    for (uint32_t k = 0; k < plan->member_count; k++)
+        fl__text_append(check->addresses, sizeof check->addresses, ",", "%s", plan->members[k].client);
     check->first = plan->members[0];
     memcpy(check->cluster_id, plan->cluster_id, sizeof check->cluster_id);
     check->survey.scope.is_named = check->survey.scope.is_joining = true;

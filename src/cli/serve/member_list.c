@@ -13,6 +13,7 @@
 #include <fairlead/server.h>
 
 #include "cli/common/settings.h"
+#include "cli/common/value.h"
 #include "cli/serve/join.h"
 #include "cli/serve/join_check.h"
 #include "cli/serve/join_directory.h"
@@ -183,9 +184,8 @@ static void warn_of_unlisted(struct fl__member_list *list, const struct fl_node_
     char names[sizeof list->unlisted] = "";
     for (uint32_t k = 0; status->ready && k < status->peer_count; k++) {
         const struct fl_node_peer *peer = &status->peers[k];
-        const size_t used = strlen(names);
         if (peer->voter && !is_listed(list, peer->member.name))
-            snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "", peer->member.name);
+            fl__text_append(names, sizeof names, ", ", "%s", peer->member.name);
     }
     if (!status->ready ||
         strcmp(names, list->unlisted) == 0) /* A node that catches up sees former members. */
