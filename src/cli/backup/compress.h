@@ -7,8 +7,8 @@
 
 struct fl__part_file;
 
-/* Compresses the next bytes into `out`; `is_last` ends the frame. *zstd is NULL before the first call, and the
- * caller frees it with ZSTD_freeCCtx(). False: the error was printed. */
+/* Compresses the next bytes into `out`; `is_last` ends the frame. *zstd is NULL before the first call, and
+ * the caller frees it with ZSTD_freeCCtx(). False: the error was printed. */
 bool fl__compress(ZSTD_CCtx **zstd, struct fl__part_file *out, const void *bytes, size_t size, bool is_last);
 
 #endif

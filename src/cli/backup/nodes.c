@@ -87,18 +87,18 @@ bool fl__nodes_is_led(const struct fl__nodes *nodes, unsigned node)
     return strcmp(view->role, "leader") == 0;
 }
 
-static uint64_t rank(const struct fl__view *view)
-{
-    return 3 * view->term + (strcmp(view->role, "leader") == 0 ? 2 : view->ready);
-}
-
 unsigned fl__nodes_choose(const struct fl__nodes *nodes)
 {
     unsigned best = nodes->count;
-    for (unsigned k = 0; k < nodes->count; k++)
-        if (fl__nodes_is_led(nodes, k) &&
-            (best == nodes->count || rank(nodes->views[k]) > rank(nodes->views[best])))
-            best = k;
+    uint64_t best_rank = 0;
+    for (unsigned k = 0; k < nodes->count; k++) {
+        const struct fl__view *view = nodes->views[k];
+        if (view == NULL || !fl__nodes_is_led(nodes, k))
+            continue;
+        const uint64_t rank = 3 * view->term + (strcmp(view->role, "leader") == 0 ? 3 : 1 + view->ready);
+        best = rank > best_rank ? k : best;
+        best_rank = rank > best_rank ? rank : best_rank;
+    }
     return best;
 }
 

@@ -33,8 +33,8 @@ void fl__nodes_look(struct fl__nodes *nodes);
 bool fl__nodes_is_led(const struct fl__nodes *nodes, unsigned node);
 /* The leader, or else the best node that has one. nodes->count: there is none. */
 unsigned fl__nodes_choose(const struct fl__nodes *nodes);
-/* Sends a command that needs a quorum and may be repeated, and waits for an election if necessary. Returns the
- * node that has accepted it; or nodes->count, with a problem. FL__CAUSE_UNAVAILABLE: no node has a leader. */
+/* Sends a command that needs a quorum and may be repeated; it waits for an election. Returns the node that
+ * has accepted it; or nodes->count, with a problem. FL__CAUSE_UNAVAILABLE: no node has a leader. */
 unsigned fl__nodes_request(struct fl__nodes *nodes, const char *const words[3], struct fl__problem *problem);
 
 #endif
