@@ -86,6 +86,17 @@ struct fl__word {
     size_t size;
 };
 
+static inline struct fl__word fl__word_of(const char *text)
+{
+    return (struct fl__word){text, __builtin_strlen(text)};
+}
+
+/* The text at this place of an answer. */
+static inline struct fl__word fl__word_at(const struct fl__answer *answer, size_t place)
+{
+    return (struct fl__word){fl__text_at(answer, place), answer->parts[place].size};
+}
+
 /* Commands, before they are sent. */
 struct fl__draft {
     char *bytes;

@@ -142,7 +142,7 @@ static void say_exported(const struct export *export)
     FILE *out = export->path != NULL ? stdout : stderr;
     char count[32], kinds[320], date[40];
     for (enum fl__rdb_kind kind = FL__RDB_KIND_STRING; fl__rdb_is_held(kind); kind++)
-        sheet.copied[fl__goods_of_kind(kind)] = report->keys[kind];
+        sheet.copied[kind] = report->keys[kind];
     const uint64_t keys = fl__sheet_copied(&sheet);
     fl__sheet_kinds(&sheet, kinds, sizeof kinds);
     fl__date_text(report->date_ms > 0 ? (uint64_t)report->date_ms * 1000 : 0, date, sizeof date);

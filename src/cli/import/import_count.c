@@ -12,52 +12,34 @@
 #define ERROR_TYPE "ERR Bad data format"
 #define ERROR_VERSION "ERR DUMP payload version"
 
-enum fl__goods fl__goods_of_kind(enum fl__rdb_kind kind)
-{
-    static const unsigned char kinds[] = {
-        [FL__RDB_KIND_UNKNOWN] = FL__GOODS_OTHER,
-        [FL__RDB_KIND_STRING] = FL__GOODS_STRING,
-        [FL__RDB_KIND_LIST] = FL__GOODS_LIST,
-        [FL__RDB_KIND_SET] = FL__GOODS_SET,
-        [FL__RDB_KIND_SORTED_SET] = FL__GOODS_SORTED_SET,
-        [FL__RDB_KIND_HASH] = FL__GOODS_HASH,
-        [FL__RDB_KIND_EXPIRING_HASH] = FL__GOODS_EXPIRING_HASH,
-        [FL__RDB_KIND_STREAM] = FL__GOODS_STREAM,
-        [FL__RDB_KIND_MODULE] = FL__GOODS_MODULE,
-        [FL__RDB_KIND_ARRAY] = FL__GOODS_ARRAY,
-        [FL__RDB_KIND_ZIPMAP] = FL__GOODS_OTHER,
-    };
-    return (enum fl__goods)kinds[kind];
-}
-
-enum fl__goods fl__goods_of(const char *dump, size_t size)
+enum fl__rdb_kind fl__kind_of_dump(const char *dump, size_t size)
 {
     struct fl__rdb_value value;
     if (size == 0)
-        return FL__GOODS_OTHER;
+        return FL__RDB_KIND_UNKNOWN;
     if (!fl__rdb_value_of((struct fl__bytes){dump, size}, &value)) /* It is too short to have a version. */
         value = (struct fl__rdb_value){.type = (uint8_t)dump[0], .version = FL__RDB_REDIS_VERSION_MAX};
-    return fl__goods_of_kind(fl__rdb_kind_of(&value));
+    return fl__rdb_kind_of(&value);
 }
 
-static const char *word_of(enum fl__goods kind, bool is_one)
+static const char *word_of(enum fl__rdb_kind kind, bool is_one)
 {
     static const char *const words[][2] = {
-        [FL__GOODS_STRING] = {"strings", "string"},
-        [FL__GOODS_LIST] = {"lists", "list"},
-        [FL__GOODS_SET] = {"sets", "set"},
-        [FL__GOODS_SORTED_SET] = {"sorted sets", "sorted set"},
-        [FL__GOODS_HASH] = {"hashes", "hash"},
-        [FL__GOODS_EXPIRING_HASH] = {"hashes with field expiry", "hash with field expiry"},
-        [FL__GOODS_STREAM] = {"streams", "stream"},
-        [FL__GOODS_MODULE] = {"values of modules", "value of a module"},
-        [FL__GOODS_ARRAY] = {"arrays", "array"},
-        [FL__GOODS_OTHER] = {"values of an unknown kind", "value of an unknown kind"},
+        [FL__RDB_KIND_STRING] = {"strings", "string"},
+        [FL__RDB_KIND_LIST] = {"lists", "list"},
+        [FL__RDB_KIND_SET] = {"sets", "set"},
+        [FL__RDB_KIND_SORTED_SET] = {"sorted sets", "sorted set"},
+        [FL__RDB_KIND_HASH] = {"hashes", "hash"},
+        [FL__RDB_KIND_EXPIRING_HASH] = {"hashes with field expiry", "hash with field expiry"},
+        [FL__RDB_KIND_STREAM] = {"streams", "stream"},
+        [FL__RDB_KIND_MODULE] = {"values of modules", "value of a module"},
+        [FL__RDB_KIND_ARRAY] = {"arrays", "array"},
+        [FL__RDB_KIND_UNKNOWN] = {"values of an unknown kind", "value of an unknown kind"},
     };
-    return words[kind][is_one];
+    return words[kind == FL__RDB_KIND_ZIPMAP ? FL__RDB_KIND_UNKNOWN : kind][is_one];
 }
 
-void fl__sheet_copy(struct fl__tally_sheet *sheet, enum fl__goods kind)
+void fl__sheet_copy(struct fl__tally_sheet *sheet, enum fl__rdb_kind kind)
 {
     if (sheet->is_first_over)
         sheet->changes++;
@@ -68,7 +50,7 @@ void fl__sheet_copy(struct fl__tally_sheet *sheet, enum fl__goods kind)
 uint64_t fl__sheet_copied(const struct fl__tally_sheet *sheet)
 {
     uint64_t sum = 0;
-    for (unsigned kind = 0; kind < FL__GOODS_KINDS; kind++)
+    for (unsigned kind = 0; kind < FL__KIND_COUNT; kind++)
         sum += sheet->copied[kind];
     return sum;
 }
@@ -78,11 +60,12 @@ void fl__sheet_kinds(const struct fl__tally_sheet *sheet, char *out, size_t size
     size_t used = 0;
     char number[32];
     out[0] = '\0';
-    for (unsigned kind = 0; kind < FL__GOODS_KINDS; kind++) {
+    for (unsigned kind = 0; kind < FL__KIND_COUNT; kind++) {
         uint64_t count = sheet->copied[kind];
         if (count > 0 && used < size)
-            used += (size_t)snprintf(out + used, size - used, "%s%s %s", used > 0 ? ", " : "",
-                                     fl__grouped(count, number), word_of((enum fl__goods)kind, count == 1));
+            used +=
+                (size_t)snprintf(out + used, size - used, "%s%s %s", used > 0 ? ", " : "",
+                                 fl__grouped(count, number), word_of((enum fl__rdb_kind)kind, count == 1));
     }
 }
 
@@ -126,29 +109,17 @@ static struct fl__left_behind *row_of(struct fl__tally_sheet *sheet, const char 
     return row;
 }
 
-/* Whether a key was left behind before. */
-static bool was_told(struct fl__tally_sheet *sheet, unsigned base, struct fl__word key)
-{
-    struct fl__draft name = {.size = 0};
-    fl__draft_append(&name, &base, sizeof base);
-    fl__draft_append(&name, key.text, key.size);
-    const bool was_told =
-        !name.failed && fl__key_set_add(&sheet->told, (struct fl__word){name.bytes, name.size}) == 0;
-    fl__draft_release(&name);
-    return was_told;
-}
-
 bool fl__is_unknown_format(const char *error)
 {
     return strncmp(error, ERROR_TYPE, strlen(ERROR_TYPE)) == 0 ||
            strncmp(error, ERROR_VERSION, strlen(ERROR_VERSION)) == 0;
 }
 
-void fl__sheet_leave(struct fl__tally_sheet *sheet, unsigned base, struct fl__word key, enum fl__goods kind,
-                     const char *text)
+void fl__sheet_leave(struct fl__tally_sheet *sheet, unsigned base, struct fl__word key,
+                     enum fl__rdb_kind kind, const char *text)
 {
     char reason[FL__REASON_SIZE];
-    if (sheet->is_followed && was_told(sheet, base, key))
+    if (sheet->is_followed && fl__key_set_add(&sheet->told, base, key) == 0)
         return;
     const bool is_unknown = text == NULL || strncmp(text, ERROR_TYPE, strlen(ERROR_TYPE)) == 0;
     if (!is_unknown && fl__is_unknown_format(text))

@@ -7,20 +7,7 @@
 #include "client/client.h"
 #include "keyspace/dump/rdb_value.h"
 
-enum fl__goods {
-    FL__GOODS_STRING,
-    FL__GOODS_LIST,
-    FL__GOODS_SET,
-    FL__GOODS_SORTED_SET,
-    FL__GOODS_HASH,
-    FL__GOODS_EXPIRING_HASH, /* With times to live of single fields. */
-    FL__GOODS_STREAM,
-    FL__GOODS_MODULE,
-    FL__GOODS_ARRAY,
-    FL__GOODS_OTHER,
-    FL__GOODS_KINDS
-};
-
+#define FL__KIND_COUNT (FL__RDB_KIND_ZIPMAP + 1)
 #define FL__REASONS_MAX 16
 #define FL__REASON_SIZE 200
 #define FL__NAMES_SHOWN 5
@@ -37,7 +24,7 @@ struct fl__left_behind {
 };
 
 struct fl__tally_sheet {
-    uint64_t copied[FL__GOODS_KINDS];
+    uint64_t copied[FL__KIND_COUNT];
     struct fl__left_behind there;                    /* Keys that the cluster has already. */
     struct fl__left_behind reasons[FL__REASONS_MAX]; /* The last one takes what has no room. */
     uint64_t expired;                                /* Keys of a file whose dates had passed. */
@@ -48,27 +35,26 @@ struct fl__tally_sheet {
     bool is_followed;
     bool is_first_over;      /* All keys were read once; what comes now are changes: */
     uint64_t changes;        /* So many were copied. */
-    struct fl__key_set told; /* Keys that were left behind, each behind its database. */
+    struct fl__key_set told; /* Keys that were left behind. */
 };
 
 /* The type of a value, from its DUMP payload. */
-enum fl__goods fl__goods_of(const char *dump, size_t size);
-enum fl__goods fl__goods_of_kind(enum fl__rdb_kind kind);
+enum fl__rdb_kind fl__kind_of_dump(const char *dump, size_t size);
 /* A key as it is printed: bytes that would mean something to a terminal become \xNN. */
 void fl__show_key(struct fl__word key, unsigned base, char out[FL__NAME_SHOWN_SIZE]);
 /* Whether an error of RESTORE says that the cluster does not know the value's type or version. */
 bool fl__is_unknown_format(const char *error);
 /* Counts a key that was not copied. The text is the reason, such as a server's error; NULL: the cluster
  * cannot hold this type of value. */
-void fl__sheet_leave(struct fl__tally_sheet *sheet, unsigned base, struct fl__word key, enum fl__goods kind,
-                     const char *text);
+void fl__sheet_leave(struct fl__tally_sheet *sheet, unsigned base, struct fl__word key,
+                     enum fl__rdb_kind kind, const char *text);
 /* Counts a key that was not copied because the cluster has it already. */
 void fl__sheet_leave_there(struct fl__tally_sheet *sheet, unsigned base, struct fl__word key);
 /* Counts the keys of a database that is not read at all. */
 void fl__sheet_leave_base(struct fl__tally_sheet *sheet, unsigned base, uint64_t keys, const char *text);
 void fl__sheet_leave_library(struct fl__tally_sheet *sheet, struct fl__word name, const char *text);
 /* Counts a key of this type that was written or removed. */
-void fl__sheet_copy(struct fl__tally_sheet *sheet, enum fl__goods kind);
+void fl__sheet_copy(struct fl__tally_sheet *sheet, enum fl__rdb_kind kind);
 uint64_t fl__sheet_copied(const struct fl__tally_sheet *sheet);
 uint64_t fl__sheet_left(const struct fl__tally_sheet *sheet); /* Includes keys that the cluster had. */
 /* The copied keys by type: "3 strings, 1 hash". */

@@ -4,8 +4,6 @@
 #include "keyspace/dump/rdb_stream.h"
 #include "keyspace/feed_state/feeds.h"
 
-#include <string.h>
-
 bool fl__import_may_be_feed(struct fl__word dump)
 {
     struct fl__rdb_value value;
@@ -21,16 +19,4 @@ bool fl__import_may_be_feed(struct fl__word dump)
     const bool may_be_feed = part != FL__RDB_STREAM_HEAD || fl__is_feed_number(stream.id.seq);
     fl__rdb_stream_close(&stream);
     return may_be_feed;
-}
-
-bool fl__import_is_feed(const struct fl__answer *info)
-{
-    const uint64_t count = info->parts[0].kind == '*' ? info->parts[0].count : 0;
-    size_t place = 1;
-    for (uint64_t k = 0; k < count; k++, place = fl__part_after(info, place)) {
-        if (k % 2 == 0 && info->parts[place].kind == '$' &&
-            strcmp(fl__text_at(info, place), "feed-prefix") == 0)
-            return true;
-    }
-    return false;
 }

@@ -9,7 +9,5 @@
 
 /* Whether a payload of DUMP may be that of a feed. */
 bool fl__import_may_be_feed(struct fl__word dump);
-/* Whether a reply to XINFO STREAM is that of a feed. */
-bool fl__import_is_feed(const struct fl__answer *info);
 
 #endif

@@ -262,7 +262,7 @@ static bool copy_key(struct fl__import *import, const struct fl__rdb_record *rec
     const enum fl__rdb_kind kind = fl__rdb_kind_of(&record->value);
     const struct fl__restore restore = {.key = key,
                                         .payload_size = record->value.body.size + FL__RDB_PAYLOAD_EXTRA,
-                                        .kind = fl__goods_of_kind(kind),
+                                        .kind = kind,
                                         .time_ms = record->date_ms,
                                         .is_date = record->has_date,
                                         .replaces = import->named.replaces};

@@ -53,6 +53,13 @@ void fl__followed_close(struct fl__followed *followed)
 
 /* ------------------------------------------------------------------------------------------------ changes */
 
+static bool add_change(struct fl__followed *followed, unsigned base, struct fl__word key)
+{
+    const int added = fl__key_set_add(&followed->changed[base], base, key);
+    followed->behind += added > 0;
+    return added >= 0 || fail(followed, FL__NO_MEMORY);
+}
+
 static bool take_change(struct fl__followed *followed, const char *channel, struct fl__word key)
 {
     const struct fl__source *source = followed->source;
@@ -69,12 +76,8 @@ static bool take_change(struct fl__followed *followed, const char *channel, stru
         (strcmp(channel + event_at, "expired") == 0 || strcmp(channel + event_at, "hexpired") == 0))
         return true;
     if (base >= FL__SOURCE_BASES)
-        fl__sheet_leave(source->sheet, base, key, FL__GOODS_OTHER, FL__NO_SUCH_BASE);
-    if (base >= FL__SOURCE_BASES || followed->is_ignored[base])
-        return true;
-    const int added = fl__key_set_add(&followed->changed[base], key);
-    followed->behind += added > 0;
-    return added >= 0 || fail(followed, FL__NO_MEMORY);
+        fl__sheet_leave(source->sheet, base, key, FL__RDB_KIND_UNKNOWN, FL__NO_SUCH_BASE);
+    return base >= FL__SOURCE_BASES || followed->is_ignored[base] || add_change(followed, base, key);
 }
 
 static bool take_message(struct fl__followed *followed)
@@ -87,8 +90,7 @@ static bool take_message(struct fl__followed *followed)
         followed->pongs = (uint64_t)fl__number_at(answer, 2);
     if (!fl__part_holds(answer, 0, "$$$$") || !fl__part_is(answer, 1, "pmessage"))
         return true;
-    return take_change(followed, fl__text_at(answer, 3),
-                       (struct fl__word){fl__text_at(answer, 4), answer->parts[4].size});
+    return take_change(followed, fl__text_at(answer, 3), fl__word_at(answer, 4));
 }
 
 /* Takes all whole messages that were received; `read` is how receiving has ended. */
@@ -131,16 +133,9 @@ enum fl__source_outcome fl__followed_catch_up(struct fl__followed *followed)
 bool fl__followed_add_groups(struct fl__followed *followed)
 {
     bool is_good = true;
-    unsigned base;
-    size_t size;
-    for (char *text; is_good && (text = fl__key_set_take(&followed->source->grouped, &size)) != NULL;
-         free(text)) {
-        memcpy(&base, text, sizeof base);
-        const int added = fl__key_set_add(&followed->changed[base],
-                                          (struct fl__word){text + sizeof base, size - sizeof base});
-        followed->behind += added > 0;
-        is_good = added >= 0 || fail(followed, FL__NO_MEMORY);
-    }
+    for (struct fl__set_key *key; is_good && (key = fl__key_set_take(&followed->source->grouped)) != NULL;
+         free(key))
+        is_good = add_change(followed, key->base, (struct fl__word){key->text, key->size});
     return is_good;
 }
 
@@ -154,9 +149,8 @@ bool fl__followed_take(struct fl__followed *followed, unsigned *base)
         *base = followed->turn;
         followed->behind -= changed->count;
         bool is_good = true;
-        size_t size;
-        for (char *text; is_good && (text = fl__key_set_take(changed, &size)) != NULL; free(text))
-            is_good = fl__source_want(followed->source, (struct fl__word){text, size});
+        for (struct fl__set_key *key; is_good && (key = fl__key_set_take(changed)) != NULL; free(key))
+            is_good = fl__source_want(followed->source, (struct fl__word){key->text, key->size});
         return is_good;
     }
     return false;

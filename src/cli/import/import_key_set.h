@@ -10,10 +10,16 @@ struct fl__key_set {
     size_t count;
 };
 
+struct fl__set_key {
+    size_t size;
+    unsigned base; /* Its database. */
+    char text[];
+};
+
 /* Returns 1 if the key is new, 0 if the set had it, or FL_ENOMEM. */
-int fl__key_set_add(struct fl__key_set *set, struct fl__word key);
+int fl__key_set_add(struct fl__key_set *set, unsigned base, struct fl__word key);
 /* Removes any one key and returns it; the caller frees it. NULL: the set is empty. */
-char *fl__key_set_take(struct fl__key_set *set, size_t *size);
+struct fl__set_key *fl__key_set_take(struct fl__key_set *set);
 void fl__key_set_release(struct fl__key_set *set);
 
 #endif

@@ -36,13 +36,13 @@
 
 struct form {
     const char *type, *read, *write, *count;
-    enum fl__goods kind;
+    enum fl__rdb_kind kind;
 };
 
 struct large {
     struct fl__import *import;
     struct fl__word key;
-    enum fl__goods kind;
+    enum fl__rdb_kind kind;
     const struct form *form;  /* NULL: it is not read in pages. */
     struct fl__parcel *batch; /* Commands that are not sent yet. */
     char name[64];            /* For the time being. */
@@ -54,11 +54,6 @@ struct large {
     bool has_expiry;               /* One of its fields has a time to live. */
     char refusal[FL__REASON_SIZE]; /* Why it is left behind otherwise; empty: it is not. */
 };
-
-static struct fl__word word_of(const char *text)
-{
-    return (struct fl__word){text, strlen(text)};
-}
 
 /* ------------------------------------------------------------------------------------------------ writing */
 
@@ -81,10 +76,11 @@ static bool send(struct large *large, struct fl__draft *command)
     return is_taken(large, fl__import_command(large->import, command));
 }
 
+/* `third` may be without text. */
 static bool send_words(struct large *large, const char *first, struct fl__word second, struct fl__word third)
 {
     struct fl__draft draft = {.size = 0};
-    const struct fl__word words[] = {word_of(first), second, third};
+    const struct fl__word words[] = {fl__word_of(first), second, third};
     fl__draft_command(&draft, words, third.text != NULL ? 3 : 2);
     return send(large, &draft);
 }
@@ -94,17 +90,17 @@ static bool note_written(struct large *large)
 {
     const bool is_first = !large->is_begun;
     large->is_begun = true;
-    return !is_first || send_words(large, "PEXPIRE", word_of(large->name), word_of(LASTS));
+    return !is_first || send_words(large, "PEXPIRE", fl__word_of(large->name), fl__word_of(LASTS));
 }
 
 /* From now on progress is that of this value. Size 0: it is unknown. */
 static void tell_of_value(struct large *large, uint64_t size)
 {
-    static const char *const words[FL__GOODS_KINDS] = {
-        [FL__GOODS_STRING] = "a large string", [FL__GOODS_LIST] = "a large list",
-        [FL__GOODS_SET] = "a large set",       [FL__GOODS_SORTED_SET] = "a large sorted set",
-        [FL__GOODS_HASH] = "a large hash",     [FL__GOODS_EXPIRING_HASH] = "a large hash",
-        [FL__GOODS_STREAM] = "a large stream"};
+    static const char *const words[FL__KIND_COUNT] = {
+        [FL__RDB_KIND_STRING] = "a large string", [FL__RDB_KIND_LIST] = "a large list",
+        [FL__RDB_KIND_SET] = "a large set",       [FL__RDB_KIND_SORTED_SET] = "a large sorted set",
+        [FL__RDB_KIND_HASH] = "a large hash",     [FL__RDB_KIND_EXPIRING_HASH] = "a large hash",
+        [FL__RDB_KIND_STREAM] = "a large stream"};
     struct fl__import *import = large->import;
     import->value = (struct fl__job){.kind = "value", .size = size};
     snprintf(import->value.peer, sizeof import->value.peer, "%s", words[large->kind]);
@@ -150,7 +146,7 @@ static bool write_value(struct large *large, const struct fl__rdb_value *value)
                                               .take = take_command,
                                               .context = large};
     tell_of_value(large, 0);
-    if (!send_words(large, "DEL", word_of(large->name), (struct fl__word){0}))
+    if (!send_words(large, "DEL", fl__word_of(large->name), (struct fl__word){0}))
         return false;
     large->is_begun = false;
     const int error = fl__rdb_to_commands(value, &sink);
@@ -166,10 +162,10 @@ static bool write_value(struct large *large, const struct fl__rdb_value *value)
 
 static const struct form *form_of(const char *type)
 {
-    static const struct form forms[] = {{"list", "LRANGE", "RPUSH", "LLEN", FL__GOODS_LIST},
-                                        {"set", "SSCAN", "SADD", "SCARD", FL__GOODS_SET},
-                                        {"zset", "ZSCAN", "ZADD", "ZCARD", FL__GOODS_SORTED_SET},
-                                        {"hash", "HSCAN", "HSET", "HLEN", FL__GOODS_HASH}};
+    static const struct form forms[] = {{"list", "LRANGE", "RPUSH", "LLEN", FL__RDB_KIND_LIST},
+                                        {"set", "SSCAN", "SADD", "SCARD", FL__RDB_KIND_SET},
+                                        {"zset", "ZSCAN", "ZADD", "ZCARD", FL__RDB_KIND_SORTED_SET},
+                                        {"hash", "HSCAN", "HSET", "HLEN", FL__RDB_KIND_HASH}};
     for (size_t k = 0; k < sizeof forms / sizeof forms[0]; k++) {
         if (strcmp(type, forms[k].type) == 0)
             return &forms[k];
@@ -200,7 +196,7 @@ static bool ask(struct large *large, const struct fl__word *words, size_t count)
 static bool begin_to_tell(struct large *large)
 {
     struct fl__import *import = large->import;
-    const struct fl__word words[] = {word_of(large->form->count), large->key};
+    const struct fl__word words[] = {fl__word_of(large->form->count), large->key};
     const enum fl__source_outcome outcome = fl__source_call(import->source, words, 2);
     tell_of_value(large, outcome == FL__ANSWERED ? (uint64_t)fl__number_at(answer_of(large), 0) : 0);
     return outcome == FL__REFUSED || is_answered(large, outcome);
@@ -213,28 +209,23 @@ static bool read_page(struct large *large)
     const uint64_t first = strtoull(large->place, NULL, 10);
     snprintf(last, sizeof last, "%llu", (unsigned long long)(first + large->count - 1));
     snprintf(count, sizeof count, "%llu", (unsigned long long)large->count);
-    const bool is_list = large->kind == FL__GOODS_LIST;
-    const struct fl__word words[] = {word_of(large->form->read), large->key, word_of(large->place),
-                                     word_of(is_list ? last : "COUNT"), word_of(count)};
+    const bool is_list = large->kind == FL__RDB_KIND_LIST;
+    const struct fl__word words[] = {fl__word_of(large->form->read), large->key, fl__word_of(large->place),
+                                     fl__word_of(is_list ? last : "COUNT"), fl__word_of(count)};
     return ask(large, words, is_list ? 4 : 5);
 }
 
 /* The parts of an answer that make one element: a field and its value, or a member and its score, are two. */
 static size_t width_of(const struct large *large)
 {
-    return large->kind == FL__GOODS_HASH || large->kind == FL__GOODS_SORTED_SET ? 2 : 1;
-}
-
-static struct fl__word word_at(const struct fl__answer *page, size_t place)
-{
-    return (struct fl__word){fl__text_at(page, place), page->parts[place].size};
+    return large->kind == FL__RDB_KIND_HASH || large->kind == FL__RDB_KIND_SORTED_SET ? 2 : 1;
 }
 
 /* Notes where the next page begins, and how many elements it should have. *first is the place of this page's
  * first element. */
 static bool take_place(struct large *large, const struct fl__answer *page, size_t *first)
 {
-    const bool is_list = large->kind == FL__GOODS_LIST;
+    const bool is_list = large->kind == FL__RDB_KIND_LIST;
     *first = is_list ? 1 : 3;
     if (!fl__part_holds(page, 0, is_list ? "" : "$*") ||
         (!is_list && page->parts[1].size >= sizeof large->place) ||
@@ -275,7 +266,7 @@ static bool read_expiry(struct large *large, struct piece *piece)
     fl__draft_word(&draft, "FIELDS", 6);
     fl__draft_word(&draft, count, (size_t)snprintf(count, sizeof count, "%zu", piece->count));
     for (size_t k = 0; k < piece->count; k++) {
-        const struct fl__word field = word_at(piece->page, piece->first + 2 * k);
+        const struct fl__word field = fl__word_at(piece->page, piece->first + 2 * k);
         fl__draft_word(&draft, field.text, field.size);
     }
     const enum fl__source_outcome outcome = fl__source_request(source, &draft, 1);
@@ -300,7 +291,7 @@ static bool write_piece(struct large *large, const struct piece *piece)
 {
     struct fl__draft draft = {.size = 0};
     const size_t width = width_of(large);
-    const size_t swap = large->kind == FL__GOODS_SORTED_SET; /* ZADD wants the score first. */
+    const size_t swap = large->kind == FL__RDB_KIND_SORTED_SET; /* ZADD wants the score first. */
     large->import->value.done += piece->count;
     if (piece->gone_count == piece->count)
         return true;
@@ -308,7 +299,7 @@ static bool write_piece(struct large *large, const struct piece *piece)
     fl__draft_word(&draft, large->form->write, strlen(large->form->write));
     fl__draft_word(&draft, large->name, strlen(large->name));
     for (size_t k = 0; k < piece->count * width; k++) {
-        const struct fl__word word = word_at(piece->page, piece->first + (k ^ swap));
+        const struct fl__word word = fl__word_at(piece->page, piece->first + (k ^ swap));
         if (!piece->is_gone[k / width])
             fl__draft_word(&draft, word.text, word.size);
     }
@@ -354,7 +345,7 @@ static bool copy_page(struct large *large)
  * made a new key without the earlier elements. False: that is so, or the import is over. */
 static bool persist(struct large *large)
 {
-    return send_words(large, "PERSIST", word_of(large->name), (struct fl__word){0}) &&
+    return send_words(large, "PERSIST", fl__word_of(large->name), (struct fl__word){0}) &&
            (large->import->to.number == 1 ||
             refuse(large, "its unfinished copy was deleted in the cluster, or took more than an hour"));
 }
@@ -364,7 +355,7 @@ static bool give_name(struct large *large, const char *command, int64_t time_ms)
 {
     struct fl__import *import = large->import;
     const bool replaces = import->source->replaces;
-    const struct fl__word name = word_of(large->name);
+    const struct fl__word name = fl__word_of(large->name);
     char text[FL__NUMBER_SIZE];
     const struct fl__word time = {text, fl__number_print(time_ms, text)};
     if (!persist(large) || (command != NULL && !send_words(large, command, name, time)) ||
@@ -393,9 +384,9 @@ static bool is_free(struct large *large)
 
 static bool copy_pages(struct large *large)
 {
-    large->may_have_expiry = large->kind == FL__GOODS_HASH;
+    large->may_have_expiry = large->kind == FL__RDB_KIND_HASH;
     bool is_good =
-        begin_to_tell(large) && send_words(large, "DEL", word_of(large->name), (struct fl__word){0});
+        begin_to_tell(large) && send_words(large, "DEL", fl__word_of(large->name), (struct fl__word){0});
     while (is_good && !large->is_read)
         is_good = copy_page(large);
     return is_good;
@@ -413,7 +404,7 @@ static bool write_dump(struct large *large, struct fl__word dump)
         fl__import_fail(import, import->source);
         return false;
     }
-    large->kind = fl__goods_of(dump.text, dump.size);
+    large->kind = fl__kind_of_dump(dump.text, dump.size);
     return write_value(large, &value);
 }
 
@@ -424,7 +415,7 @@ static bool copy_dump(struct large *large)
     struct fl__answer dump = *answer_of(large); /* It is taken from the connection, which may be made anew. */
     large->import->source->talk.answer = (struct fl__answer){.size = 0};
     const bool is_gone = dump.parts[0].kind != '$';
-    const bool is_good = is_gone || write_dump(large, word_at(&dump, 0));
+    const bool is_good = is_gone || write_dump(large, fl__word_at(&dump, 0));
     large->is_begun = large->is_begun && !is_gone;
     fl__answer_release(&dump);
     return is_good;
@@ -441,19 +432,19 @@ static bool copy_elements(struct large *large)
         return false;
     const int64_t left = fl__number_at(answer_of(large), 0);
     if (left == GONE || !large->is_begun)
-        return send_words(large, "DEL", word_of(large->name), (struct fl__word){0});
+        return send_words(large, "DEL", fl__word_of(large->name), (struct fl__word){0});
     return give_name(large, left >= 0 ? "PEXPIRE" : NULL, left > 0 ? left : 1);
 }
 
 /* Counts the value, and removes what the cluster has of it. `reason` is as for fl__sheet_leave(). */
-static void leave(struct large *large, enum fl__goods kind, const char *reason)
+static void leave(struct large *large, enum fl__rdb_kind kind, const char *reason)
 {
     struct fl__import *import = large->import;
     const unsigned base = import->to.base;
     /* A key that has got another type meanwhile is copied again for its event. */
     if (!import->follows || reason == NULL || strncmp(reason, "WRONGTYPE ", 10) != 0)
         fl__sheet_leave(&import->sheet, base, large->key, kind, reason);
-    if ((large->is_begun && !fl__pile_add_removal(&import->pile, base, word_of(large->name))) ||
+    if ((large->is_begun && !fl__pile_add_removal(&import->pile, base, fl__word_of(large->name))) ||
         (import->sheet.is_first_over && !fl__pile_add_removal(&import->pile, base, large->key))) {
         (void)fl__source_fail(import->source, FL__NO_MEMORY);
         fl__import_fail(import, import->source);
@@ -467,7 +458,7 @@ static bool is_plain_stream(struct large *large)
         return true;
     if (!ask(large, (struct fl__word[]){{"XINFO", 5}, {"STREAM", 6}, large->key}, 3))
         return false;
-    const bool is_feed = fl__import_is_feed(answer_of(large));
+    const bool is_feed = fl__part_named(answer_of(large), 0, "feed-prefix") < answer_of(large)->part_count;
     large->import->sheet.feeds += is_feed;
     return !is_feed;
 }
@@ -479,20 +470,23 @@ static void copy(struct large *large)
     const char *type = fl__text_at(answer_of(large), 0);
     const bool is_stream = strcmp(type, "stream") == 0;
     large->form = form_of(type);
-    large->kind = large->form != NULL ? large->form->kind : is_stream ? FL__GOODS_STREAM : FL__GOODS_OTHER;
+    large->kind = large->form != NULL ? large->form->kind
+                  : is_stream         ? FL__RDB_KIND_STREAM
+                                      : FL__RDB_KIND_UNKNOWN;
     if (is_stream && !is_plain_stream(large))
         return;
-    if (large->kind != FL__GOODS_OTHER)
+    if (large->kind != FL__RDB_KIND_UNKNOWN)
         (void)copy_elements(large);
     else if (strcmp(type, "string") == 0)
         (void)refuse(large, FL__TOO_LARGE);
     else if (strcmp(type, "none") != 0) /* If it was deleted meanwhile, an event tells of that. */
-        leave(large, FL__GOODS_OTHER, NULL);
+        leave(large, FL__RDB_KIND_UNKNOWN, NULL);
 }
 
 static struct large begin_large(struct fl__import *import, struct fl__word key)
 {
-    struct large large = {.import = import, .key = key, .kind = FL__GOODS_OTHER, .place = "0", .count = 1};
+    struct large large = {
+        .import = import, .key = key, .kind = FL__RDB_KIND_UNKNOWN, .place = "0", .count = 1};
     snprintf(large.name, sizeof large.name, "fairlead:import:%s", import->to.run);
     return large;
 }
@@ -507,10 +501,10 @@ static bool end_large(struct large *large)
 
 bool fl__import_large(struct fl__import *import)
 {
-    size_t size;
     bool goes_on = true;
-    for (char *key; goes_on && (key = fl__key_set_take(&import->source->large, &size)) != NULL; free(key)) {
-        struct large large = begin_large(import, (struct fl__word){key, size});
+    for (struct fl__set_key *key; goes_on && (key = fl__key_set_take(&import->source->large)) != NULL;
+         free(key)) {
+        struct large large = begin_large(import, (struct fl__word){key->text, key->size});
         copy(&large);
         goes_on = end_large(&large);
     }
@@ -521,11 +515,11 @@ bool fl__import_large_record(struct fl__import *import, struct fl__word key,
                              const struct fl__rdb_record *record)
 {
     struct large large = begin_large(import, key);
-    large.kind = fl__goods_of_kind(fl__rdb_kind_of(&record->value));
+    large.kind = fl__rdb_kind_of(&record->value);
     if (is_free(&large) && write_value(&large, &record->value)) {
         if (large.is_begun && (!record->has_date || record->date_ms > (int64_t)(fl__wall_us() / 1000)))
             (void)give_name(&large, record->has_date ? "PEXPIREAT" : NULL, record->date_ms);
-        else if (send_words(&large, "DEL", word_of(large.name), (struct fl__word){0}))
+        else if (send_words(&large, "DEL", fl__word_of(large.name), (struct fl__word){0}))
             import->sheet.expired++;
     }
     return end_large(&large);

@@ -16,7 +16,7 @@
 struct fl__packed {
     size_t at, size;         /* In the draft, */
     size_t key_at, key_size; /* and its key. */
-    enum fl__goods kind;
+    enum fl__rdb_kind kind;
 };
 
 struct fl__parcel {
@@ -50,7 +50,7 @@ void fl__pile_release(struct fl__pile *pile);
 struct fl__restore {
     struct fl__word key;
     size_t payload_size; /* 0: the key is deleted. */
-    enum fl__goods kind;
+    enum fl__rdb_kind kind;
     int64_t time_ms; /* Its time to live, or its date; 0: none. */
     bool is_date, replaces;
 };

@@ -101,10 +101,8 @@ static void drop_first(struct fl__source *source)
 static void write_question(struct fl__source *source, const struct fl__wanted_key *key)
 {
     struct fl__draft *draft = &source->talk.draft;
-    const struct fl__word scan[] = {{"SCAN", 4},
-                                    {source->cursor, strlen(source->cursor)},
-                                    {"COUNT", 5},
-                                    {SCAN_COUNT, strlen(SCAN_COUNT)}};
+    const struct fl__word scan[] = {
+        {"SCAN", 4}, fl__word_of(source->cursor), {"COUNT", 5}, fl__word_of(SCAN_COUNT)};
     const struct fl__word time[] = {{"PTTL", 4}, {key->text, key->size}};
     const struct fl__word dump[] = {{"DUMP", 4}, {key->text, key->size}};
     if (key->text == NULL) {
@@ -125,15 +123,15 @@ static size_t window_of(const struct fl__source *source)
 /* For import_large.c, which copies large values and looks at streams that may be change feeds. */
 static bool put_aside(struct fl__source *source, const struct fl__wanted_key *key)
 {
-    return fl__key_set_add(&source->large, (struct fl__word){key->text, key->size}) >= 0 ||
+    return fl__key_set_add(&source->large, source->base, (struct fl__word){key->text, key->size}) >= 0 ||
            fl__source_fail(source, FL__NO_MEMORY);
 }
 
 /* All nodes stop for as long as it takes to make a value. A string is made at once, elements are not. */
 static bool is_large(struct fl__word dump)
 {
-    return dump.size >
-           (fl__goods_of(dump.text, dump.size) == FL__GOODS_STRING ? FL__DUMP_SIZE_MAX : FL__WHOLE_MAX);
+    return dump.size > (fl__kind_of_dump(dump.text, dump.size) == FL__RDB_KIND_STRING ? FL__DUMP_SIZE_MAX
+                                                                                      : FL__WHOLE_MAX);
 }
 
 /* Ends the connection. What was not answered is asked for again, in a shorter pipeline if nothing was
@@ -199,7 +197,7 @@ static bool take_names(struct fl__source *source)
     if (strcmp(source->cursor, "0") != 0 && !push(source, NULL, 0))
         return false;
     for (uint64_t k = 0; k < answer->parts[2].count; k++) {
-        const struct fl__word key = {fl__text_at(answer, 3 + k), answer->parts[3 + k].size};
+        const struct fl__word key = fl__word_at(answer, 3 + k);
         const int added = fl__seen_keys_add(&source->seen, key);
         if (added < 0 || (added > 0 && !push(source, key.text, key.size)))
             return fl__source_fail(source, FL__NO_MEMORY);
@@ -211,12 +209,12 @@ static bool take_names(struct fl__source *source)
 static bool pack(struct fl__source *source, const struct fl__wanted_key *key, const struct fl__word *dump)
 {
     struct fl__restore restore = {
-        .key = {key->text, key->size}, .kind = FL__GOODS_OTHER, .replaces = source->replaces};
+        .key = {key->text, key->size}, .kind = FL__RDB_KIND_UNKNOWN, .replaces = source->replaces};
     char *payload;
     if (dump != NULL) { /* 0 would be for ever, and stands for less than a millisecond here. */
         restore.time_ms = source->time_ms < 0 ? 0 : source->time_ms == 0 ? 1 : source->time_ms;
         restore.payload_size = dump->size;
-        restore.kind = fl__goods_of(dump->text, dump->size);
+        restore.kind = fl__kind_of_dump(dump->text, dump->size);
     }
     if (!fl__pile_pack(source->pile, source->base, &restore, &payload))
         return fl__source_fail(source, FL__NO_MEMORY);
@@ -229,26 +227,21 @@ bool fl__source_note_groups(struct fl__source *source, struct fl__word key, stru
 {
     struct fl__rdb_value value;
     struct fl__rdb_extent extent;
-    struct fl__draft name = {.size = 0};
     if (!source->sheet->is_followed || !fl__rdb_value_of((struct fl__bytes){dump.text, dump.size}, &value) ||
         fl__rdb_kind_of(&value) != FL__RDB_KIND_STREAM)
         return true;
     struct fl__bytes body = value.body;
     if (fl__rdb_take_value(&body, &value, &extent) && !extent.has_groups)
         return true;
-    fl__draft_append(&name, &source->base, sizeof source->base);
-    fl__draft_append(&name, key.text, key.size);
-    const bool is_noted =
-        !name.failed && fl__key_set_add(&source->grouped, (struct fl__word){name.bytes, name.size}) >= 0;
-    fl__draft_release(&name);
-    return is_noted || fl__source_fail(source, FL__NO_MEMORY);
+    return fl__key_set_add(&source->grouped, source->base, key) >= 0 ||
+           fl__source_fail(source, FL__NO_MEMORY);
 }
 
 /* The source has answered with an error instead of a key's value or time to live. */
 static bool leave(struct fl__source *source, struct fl__word key, const char *error)
 {
     const bool is_elsewhere = strncmp(error, "MOVED ", 6) == 0 || strncmp(error, "ASK ", 4) == 0;
-    fl__sheet_leave(source->sheet, source->base, key, FL__GOODS_OTHER,
+    fl__sheet_leave(source->sheet, source->base, key, FL__RDB_KIND_UNKNOWN,
                     is_elsewhere ? "the source redirects requests for them to another node" : error);
     return !source->sheet->is_first_over || fl__pile_add_removal(source->pile, source->base, key) ||
            fl__source_fail(source, FL__NO_MEMORY);

@@ -69,7 +69,7 @@ struct fl__source {
     struct fl__seen_keys seen;
     fl_time_us heard_at;
     struct fl__pile *pile;      /* Where the values go. */
-    struct fl__key_set grouped; /* With --follow: streams that had groups, each after its database. */
+    struct fl__key_set grouped; /* With --follow: streams that had groups. */
     struct fl__key_set large;   /* Keys whose values are too large for that. */
 };
 

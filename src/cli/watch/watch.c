@@ -25,7 +25,7 @@ enum { LISTING_ATTEMPTS_MAX = 10, KEYS_PER_FLUSH = 1024 };
 struct watch {
     struct fl__watch_feed feed;
     struct fl__watch_output output;
-    struct fl__watch_id position;
+    struct fl__stream_id position;
     bool has_position; /* False: a listing is next. */
     bool lists;
     unsigned failed_listings; /* In a row, by -COMPACTED. */
@@ -46,7 +46,7 @@ static enum fl__watch_step flush_output(struct watch *watch)
 
 /* An outage ends only when a node has served a read of the changes. A node without a quorum may still
  * describe the feed, if it serves stale reads. */
-static void maybe_end_outage(struct watch *watch, struct fl__watch_id position)
+static void maybe_end_outage(struct watch *watch, struct fl__stream_id position)
 {
     char id[FL__WATCH_ID_SIZE];
     struct fl__watch_link *link = &watch->feed.link;
@@ -115,7 +115,7 @@ static bool print_record(void *output, const struct fl__watch_record *record)
 static enum fl__watch_step follow(struct watch *watch)
 {
     struct fl__watch_feed *feed = &watch->feed;
-    const struct fl__watch_id before = watch->position;
+    const struct fl__stream_id before = watch->position;
     enum fl__watch_step step =
         fl__watch_feed_read(feed, &watch->position, NULL, print_record, &watch->output);
     if (step == FL__WATCH_COMPACTED)
@@ -125,7 +125,7 @@ static enum fl__watch_step follow(struct watch *watch)
     maybe_end_outage(watch, before);
     step = flush_output(watch);
     /* After a plain revision, XREAD waits for a dropped feed as it does for a quiet one. */
-    if (step == FL__WATCH_DONE && fl__watch_id_compare(watch->position, before) == 0)
+    if (step == FL__WATCH_DONE && fl__stream_id_compare(watch->position, before) == 0)
         step = fl__watch_feed_describe(feed);
     return step == FL__WATCH_DONE ? fl__watch_link_maybe_discover(&feed->link) : step;
 }
@@ -139,8 +139,8 @@ static enum fl__watch_step begin(struct watch *watch)
     if (fl__watch_feed_connect(feed) == FL__WATCH_ENDED)
         return FL__WATCH_ENDED;
     fl__watch_link_confirm(link);
-    const bool is_ahead = watch->has_position && fl__watch_id_compare(watch->position, feed->last) > 0;
-    if (is_ahead && watch->position.number != 0 && fl__watch_id_shares_epoch(watch->position, feed->last))
+    const bool is_ahead = watch->has_position && fl__stream_id_compare(watch->position, feed->last) > 0;
+    if (is_ahead && watch->position.seq != 0 && fl__watch_id_shares_epoch(watch->position, feed->last))
         return fl__watch_say_future(feed, watch->position);
     if (!watch->has_position && !watch->lists) {
         watch->position = feed->last;
@@ -152,10 +152,10 @@ static enum fl__watch_step begin(struct watch *watch)
                             fl__watch_id_text(watch->position, id));
     else
         fl__watch_link_note(link, "watching %s on %s", name, fl__watch_link_label(link));
-    if (is_ahead && watch->position.number == 0)
+    if (is_ahead && watch->position.seq == 0)
         fl__watch_link_note(link,
                             "the feed's last ID is %s; changes before revision %llu will not be printed",
-                            fl__watch_id_text(feed->last, id), (unsigned long long)watch->position.revision);
+                            fl__watch_id_text(feed->last, id), (unsigned long long)watch->position.ms);
     if (link->discovery == FL__WATCH_NO_DISCOVERY && link->nodes.count == 1)
         fl__watch_link_note(link, "this user may not ask for the members; for failover, name several nodes "
                                   "in --node, or allow it +cluster|shards");

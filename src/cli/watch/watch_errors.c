@@ -192,7 +192,7 @@ enum fl__watch_step fl__watch_say_no_memory(struct fl__watch_feed *feed)
     return fl__watch_link_end(&feed->link, FL__EXIT_REFUSED);
 }
 
-enum fl__watch_step fl__watch_say_compacted(struct fl__watch_feed *feed, struct fl__watch_id position)
+enum fl__watch_step fl__watch_say_compacted(struct fl__watch_feed *feed, struct fl__stream_id position)
 {
     struct wording words;
     char id[FL__WATCH_ID_SIZE], horizon[FL__WATCH_ID_SIZE];
@@ -200,7 +200,7 @@ enum fl__watch_step fl__watch_say_compacted(struct fl__watch_feed *feed, struct 
     fl__watch_id_text(feed->horizon, horizon);
     fl__say_error(FL__CODE_WATCH_GAP, "the feed %s does not have all changes after %s", words.name,
                   fl__watch_id_text(position, id));
-    if (position.number != 0 && !fl__watch_id_shares_epoch(position, feed->last))
+    if (position.seq != 0 && !fl__watch_id_shares_epoch(position, feed->last))
         fl__say_fact("now",
                      "the ID is from another feed, or from before this feed was created again or restored");
     else
@@ -221,7 +221,7 @@ enum fl__watch_step fl__watch_say_outrun(struct fl__watch_feed *feed, unsigned a
     return fl__watch_link_end(&feed->link, FL__EXIT_COMPACTED);
 }
 
-enum fl__watch_step fl__watch_say_future(struct fl__watch_feed *feed, struct fl__watch_id position)
+enum fl__watch_step fl__watch_say_future(struct fl__watch_feed *feed, struct fl__stream_id position)
 {
     char name[WORD_SIZE], id[FL__WATCH_ID_SIZE];
     fl__say_error(FL__CODE_SETTING, "the feed %s has not reached the ID %s",

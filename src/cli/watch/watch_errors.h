@@ -12,11 +12,11 @@ enum fl__watch_step fl__watch_say_refused(struct fl__watch_feed *feed, const cha
 enum fl__watch_step fl__watch_say_malformed(struct fl__watch_feed *feed, const char *command);
 enum fl__watch_step fl__watch_say_no_memory(struct fl__watch_feed *feed);
 /* The feed, as it was described after -COMPACTED, no longer has the changes after this position. */
-enum fl__watch_step fl__watch_say_compacted(struct fl__watch_feed *feed, struct fl__watch_id position);
+enum fl__watch_step fl__watch_say_compacted(struct fl__watch_feed *feed, struct fl__stream_id position);
 /* So many listings in a row were overtaken by the feed's horizon. */
 enum fl__watch_step fl__watch_say_outrun(struct fl__watch_feed *feed, unsigned attempts);
 /* The ID of --from is after the feed's last one. */
-enum fl__watch_step fl__watch_say_future(struct fl__watch_feed *feed, struct fl__watch_id position);
+enum fl__watch_step fl__watch_say_future(struct fl__watch_feed *feed, struct fl__stream_id position);
 
 /* The feed's name for a message: as a word for a shell, or in quotes with escapes if it is not printable. */
 char *fl__watch_feed_word(const struct fl__watch_feed *feed, char *out, size_t size);

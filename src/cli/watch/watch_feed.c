@@ -12,14 +12,9 @@
 
 enum { SHORT_BLOCK_MS = 1000, LONG_BLOCK_MS = 6000, QUIET_READS_PER_LONG_BLOCK = 10 };
 
-static struct fl__word word_of(const char *text)
-{
-    return (struct fl__word){text, strlen(text)};
-}
-
 enum fl__watch_step fl__watch_feed_describe(struct fl__watch_feed *feed)
 {
-    const struct fl__word words[] = {word_of("XINFO"), word_of("STREAM"), word_of(feed->name)};
+    const struct fl__word words[] = {fl__word_of("XINFO"), fl__word_of("STREAM"), fl__word_of(feed->name)};
     struct fl__watch_info info;
     const enum fl__watch_step step = fl__watch_link_ask(&feed->link, words, 3);
     if (step != FL__WATCH_DONE)
@@ -44,7 +39,7 @@ static enum fl__watch_step select_database(struct fl__watch_feed *feed)
     if (database == 0)
         return FL__WATCH_DONE;
     snprintf(number, sizeof number, "%u", (unsigned)database);
-    const struct fl__word words[] = {word_of("SELECT"), word_of(number)};
+    const struct fl__word words[] = {fl__word_of("SELECT"), fl__word_of(number)};
     const enum fl__watch_step step = fl__watch_link_ask(&feed->link, words, 2);
     if (step == FL__WATCH_DONE && fl__watch_link_has_error(&feed->link, ""))
         return fl__watch_say_refused(feed, "SELECT");
@@ -87,17 +82,17 @@ static unsigned choose_block_ms(const struct fl__watch_feed *feed)
     return is_due && feed->link.discovery != FL__WATCH_BY_STATUS ? LONG_BLOCK_MS : SHORT_BLOCK_MS;
 }
 
-enum fl__watch_step fl__watch_feed_read(struct fl__watch_feed *feed, struct fl__watch_id *position,
-                                        const struct fl__watch_id *end, fl__watch_taker take, void *context)
+enum fl__watch_step fl__watch_feed_read(struct fl__watch_feed *feed, struct fl__stream_id *position,
+                                        const struct fl__stream_id *end, fl__watch_taker take, void *context)
 {
     char id[FL__WATCH_ID_SIZE], block[16];
     const unsigned block_ms = choose_block_ms(feed);
     snprintf(block, sizeof block, "%u", block_ms);
     const struct fl__answer *answer = &feed->link.talk.answer;
-    const struct fl__word words[] = {word_of("XREAD"),     word_of("COUNT"),
-                                     word_of(BATCH_COUNT), word_of("BLOCK"),
-                                     word_of(block),       word_of("STREAMS"),
-                                     word_of(feed->name),  word_of(fl__watch_id_text(*position, id))};
+    const struct fl__word words[] = {fl__word_of("XREAD"),     fl__word_of("COUNT"),
+                                     fl__word_of(BATCH_COUNT), fl__word_of("BLOCK"),
+                                     fl__word_of(block),       fl__word_of("STREAMS"),
+                                     fl__word_of(feed->name),  fl__word_of(fl__watch_id_text(*position, id))};
     size_t place = 0;
     fl__watch_link_add(&feed->link, words, sizeof words / sizeof words[0]);
     const enum fl__watch_step step = fl__watch_link_hear(&feed->link, (fl_time_us)block_ms * 1000);
@@ -109,9 +104,9 @@ enum fl__watch_step fl__watch_feed_read(struct fl__watch_feed *feed, struct fl__
     for (; place < answer->part_count; place = fl__part_after(answer, place)) {
         struct fl__watch_record record;
         if (!fl__watch_record_parse(answer, place, &record) ||
-            fl__watch_id_compare(record.id, *position) <= 0)
+            fl__stream_id_compare(record.id, *position) <= 0)
             return explain_reply(feed);
-        if (end != NULL && fl__watch_id_compare(record.id, *end) > 0)
+        if (end != NULL && fl__stream_id_compare(record.id, *end) > 0)
             break;
         if (!take(context, &record))
             return fl__watch_say_no_memory(feed);

@@ -11,7 +11,7 @@ struct fl__watch_feed {
     const char *name;
     unsigned quiet_reads; /* Reads in a row that have timed out. */
     /* From the last fl__watch_feed_describe(). */
-    struct fl__watch_id last, horizon;
+    struct fl__stream_id last, horizon;
     char *prefix; /* Owned. NULL: no node has described the feed yet. */
     size_t prefix_size;
     bool has_values;
@@ -26,8 +26,8 @@ enum fl__watch_step fl__watch_feed_connect(struct fl__watch_feed *feed);
 enum fl__watch_step fl__watch_feed_describe(struct fl__watch_feed *feed);
 /* Reads one batch of the records after *position, gives each to `take`, and moves *position past it. If there
  * is none, it waits a short while. It takes no record after `end`, unless that is NULL. */
-enum fl__watch_step fl__watch_feed_read(struct fl__watch_feed *feed, struct fl__watch_id *position,
-                                        const struct fl__watch_id *end, fl__watch_taker take, void *context);
+enum fl__watch_step fl__watch_feed_read(struct fl__watch_feed *feed, struct fl__stream_id *position,
+                                        const struct fl__stream_id *end, fl__watch_taker take, void *context);
 void fl__watch_feed_release(struct fl__watch_feed *feed);
 
 #endif

@@ -19,7 +19,7 @@ enum { GROUP_SIZE_MAX = 32 << 10 };
 struct listing {
     struct fl__watch_feed *feed;
     struct fl__watch_copy *copy;
-    struct fl__watch_id position; /* The records up to here are merged. */
+    struct fl__stream_id position; /* The records up to here are merged. */
     struct fl__word pattern;
     struct fl__answer page; /* The last reply to SCAN: [cursor, [key, ...]]. */
     bool *is_stream;        /* For each part of the page. */
@@ -34,11 +34,6 @@ struct question {
     enum fl__watch_step (*hear)(struct listing *listing, size_t place);
 };
 
-static struct fl__word key_at(const struct listing *listing, size_t place)
-{
-    return (struct fl__word){fl__text_at(&listing->page, place), listing->page.parts[place].size};
-}
-
 static enum fl__watch_step add_key(struct listing *listing, size_t place, struct fl__bytes type,
                                    struct fl__bytes value)
 {
@@ -51,8 +46,8 @@ static enum fl__watch_step add_key(struct listing *listing, size_t place, struct
 static void ask_content(struct listing *listing, size_t place)
 {
     const struct fl__word range[] = {
-        {"GETRANGE", 8}, key_at(listing, place), {"0", 1}, {RANGE_END, sizeof RANGE_END - 1}};
-    const struct fl__word type[] = {{"TYPE", 4}, key_at(listing, place)};
+        {"GETRANGE", 8}, fl__word_at(&listing->page, place), {"0", 1}, {RANGE_END, sizeof RANGE_END - 1}};
+    const struct fl__word type[] = {{"TYPE", 4}, fl__word_at(&listing->page, place)};
     if (listing->feed->has_values)
         fl__watch_link_add(&listing->feed->link, range, 4);
     fl__watch_link_add(&listing->feed->link, type, 2);
@@ -95,7 +90,7 @@ static enum fl__watch_step hear_content(struct listing *listing, size_t place)
 /* A stream may be a feed, and no feed records another one. */
 static void ask_stream(struct listing *listing, size_t place)
 {
-    const struct fl__word words[] = {{"XINFO", 5}, {"STREAM", 6}, key_at(listing, place)};
+    const struct fl__word words[] = {{"XINFO", 5}, {"STREAM", 6}, fl__word_at(&listing->page, place)};
     if (listing->is_stream[place])
         fl__watch_link_add(&listing->feed->link, words, 3);
 }
@@ -144,7 +139,7 @@ static enum fl__watch_step scan_page(struct listing *listing)
 {
     struct fl__watch_link *link = &listing->feed->link;
     const struct fl__word cursor =
-        listing->page.part_count > 0 ? key_at(listing, CURSOR_PLACE) : (struct fl__word){"0", 1};
+        listing->page.part_count > 0 ? fl__word_at(&listing->page, CURSOR_PLACE) : (struct fl__word){"0", 1};
     const struct fl__word words[] = {{"SCAN", 4},      cursor,       {"MATCH", 5},
                                      listing->pattern, {"COUNT", 5}, {SCAN_COUNT, sizeof SCAN_COUNT - 1}};
     enum fl__watch_step step = fl__watch_link_ask(link, words, sizeof words / sizeof words[0]);
@@ -176,19 +171,19 @@ static enum fl__watch_step catch_up(struct listing *listing)
 {
     struct fl__watch_feed *feed = listing->feed;
     enum fl__watch_step step = fl__watch_feed_describe(feed);
-    const struct fl__watch_id end = feed->last;
-    while (step == FL__WATCH_DONE && fl__watch_id_compare(listing->position, end) != 0) {
-        const struct fl__watch_id before = listing->position;
+    const struct fl__stream_id end = feed->last;
+    while (step == FL__WATCH_DONE && fl__stream_id_compare(listing->position, end) != 0) {
+        const struct fl__stream_id before = listing->position;
         step = fl__watch_feed_read(feed, &listing->position, &end, merge_record, listing->copy);
         /* Without a record that leads to the end, the listing cannot be made exact. */
-        if (step == FL__WATCH_DONE && fl__watch_id_compare(listing->position, before) == 0)
+        if (step == FL__WATCH_DONE && fl__stream_id_compare(listing->position, before) == 0)
             step = FL__WATCH_COMPACTED;
     }
     return step;
 }
 
 enum fl__watch_step fl__watch_list(struct fl__watch_feed *feed, struct fl__watch_copy *copy,
-                                   struct fl__watch_id *position)
+                                   struct fl__stream_id *position)
 {
     enum fl__watch_step step = fl__watch_feed_describe(feed);
     if (step != FL__WATCH_DONE)

@@ -13,6 +13,6 @@ struct fl__watch_copy;
 /* Fills an empty copy, and finishes it. DONE: the copy is exact at *position. Otherwise the copy is of no
  * use. All reads go to one node: another node that serves stale reads may not have reached the first ID. */
 enum fl__watch_step fl__watch_list(struct fl__watch_feed *feed, struct fl__watch_copy *copy,
-                                   struct fl__watch_id *position);
+                                   struct fl__stream_id *position);
 
 #endif

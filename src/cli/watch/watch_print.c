@@ -46,7 +46,7 @@ void fl__watch_print_change(const struct fl__watch_output *output, const struct 
         fprintf(output->file, "{\"event\":\"change\",\"id\":\"%s\"", id);
         print_json_field("op", record->op, output->file);
         print_json_key(&record->key, output->file);
-        fprintf(output->file, ",\"left\":%" PRIu64 "}\n", record->left);
+        fprintf(output->file, ",\"left\":%" PRId64 "}\n", record->left);
         return;
     }
     fprintf(output->file, "%s%s  %-4s%s  %s%-7.*s%s  ", colour(output, FL__DIM), id,
@@ -83,7 +83,8 @@ void fl__watch_print_key(const struct fl__watch_output *output, const struct fl_
     print_text_key(key, output->file);
 }
 
-void fl__watch_print_list_end(const struct fl__watch_output *output, size_t key_count, struct fl__watch_id id)
+void fl__watch_print_list_end(const struct fl__watch_output *output, size_t key_count,
+                              struct fl__stream_id id)
 {
     char text[FL__WATCH_ID_SIZE];
     fl__watch_id_text(id, text);
@@ -94,7 +95,7 @@ void fl__watch_print_list_end(const struct fl__watch_output *output, size_t key_
                 key_count, key_count == 1 ? "" : "s", text, colour(output, FL__PLAIN));
 }
 
-void fl__watch_print_compacted(const struct fl__watch_output *output, struct fl__watch_id id)
+void fl__watch_print_compacted(const struct fl__watch_output *output, struct fl__stream_id id)
 {
     char text[FL__WATCH_ID_SIZE];
     fl__watch_id_text(id, text);

@@ -25,8 +25,8 @@ void fl__watch_print_list_begin(const struct fl__watch_output *output, struct fl
 void fl__watch_print_key(const struct fl__watch_output *output, const struct fl__watch_key *key);
 /* The listing is exact at `id`. */
 void fl__watch_print_list_end(const struct fl__watch_output *output, size_t key_count,
-                              struct fl__watch_id id);
+                              struct fl__stream_id id);
 /* The changes after `id` are gone, and a listing follows. */
-void fl__watch_print_compacted(const struct fl__watch_output *output, struct fl__watch_id id);
+void fl__watch_print_compacted(const struct fl__watch_output *output, struct fl__stream_id id);
 
 #endif

@@ -4,56 +4,24 @@
 #include "client/client.h"
 #include "keyspace/feed_state/feeds.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 enum { WORD_MAX = 32 };
 
-static bool parse_unsigned(struct fl__bytes text, uint64_t *out)
+bool fl__watch_position_parse(struct fl__bytes text, struct fl__stream_id *out)
 {
-    *out = 0;
-    for (size_t k = 0; k < text.size; k++) {
-        const unsigned digit = (unsigned)(unsigned char)text.data[k] - '0';
-        if (digit > 9 || *out > (UINT64_MAX - digit) / 10)
-            return false;
-        *out = *out * 10 + digit;
-    }
-    return text.size > 0;
+    return fl__stream_id_parse(text, 0, out) && (out->seq == 0 || fl__is_feed_number(out->seq));
 }
 
-bool fl__watch_id_parse(struct fl__bytes text, struct fl__watch_id *out)
+char *fl__watch_id_text(struct fl__stream_id id, char out[FL__WATCH_ID_SIZE])
 {
-    const char *dash = text.size > 0 ? memchr(text.data, '-', text.size) : NULL;
-    out->number = 0;
-    if (dash == NULL)
-        return parse_unsigned(text, &out->revision);
-    const size_t before = (size_t)(dash - text.data);
-    return parse_unsigned((struct fl__bytes){text.data, before}, &out->revision) &&
-           parse_unsigned((struct fl__bytes){dash + 1, text.size - before - 1}, &out->number);
-}
-
-bool fl__watch_position_parse(struct fl__bytes text, struct fl__watch_id *out)
-{
-    return fl__watch_id_parse(text, out) && (out->number == 0 || fl__is_feed_number(out->number));
-}
-
-char *fl__watch_id_text(struct fl__watch_id id, char out[FL__WATCH_ID_SIZE])
-{
-    snprintf(out, FL__WATCH_ID_SIZE, "%" PRIu64 "-%" PRIu64, id.revision, id.number);
+    out[fl__stream_id_print(id, out)] = '\0';
     return out;
 }
 
-int fl__watch_id_compare(struct fl__watch_id a, struct fl__watch_id b)
+bool fl__watch_id_shares_epoch(struct fl__stream_id a, struct fl__stream_id b)
 {
-    if (a.revision != b.revision)
-        return a.revision < b.revision ? -1 : 1;
-    return (a.number > b.number) - (a.number < b.number);
-}
-
-bool fl__watch_id_shares_epoch(struct fl__watch_id a, struct fl__watch_id b)
-{
-    return fl__epoch_of(a.number) == fl__epoch_of(b.number);
+    return fl__epoch_of(a.seq) == fl__epoch_of(b.seq);
 }
 
 struct fl__bytes fl__watch_bytes_at(const struct fl__answer *answer, size_t place)
@@ -98,9 +66,9 @@ bool fl__watch_record_parse(const struct fl__answer *answer, size_t place, struc
     out->key = (struct fl__watch_key){.name = find_field(answer, fields, "key"),
                                       .type = find_field(answer, fields, "type"),
                                       .value = find_field(answer, fields, "value")};
-    return fl__watch_id_parse(fl__watch_bytes_at(answer, place + 1), &out->id) &&
-           parse_unsigned(find_field(answer, fields, "left"), &out->left) && out->key.name.data != NULL &&
-           fl__watch_is_word(out->op) &&
+    return fl__stream_id_parse(fl__watch_bytes_at(answer, place + 1), 0, &out->id) &&
+           fl__number_parse(find_field(answer, fields, "left"), &out->left) && out->left >= 0 &&
+           out->key.name.data != NULL && fl__watch_is_word(out->op) &&
            (fl__bytes_is(out->op, "set") ? fl__watch_is_word(out->key.type) : out->key.type.data == NULL);
 }
 
@@ -109,6 +77,6 @@ bool fl__watch_info_parse(const struct fl__answer *answer, struct fl__watch_info
     out->prefix = find_field(answer, 0, "feed-prefix");
     out->has_values = fl__bytes_is(find_field(answer, 0, "feed-values"), "1");
     return out->prefix.data != NULL &&
-           fl__watch_id_parse(find_field(answer, 0, "last-generated-id"), &out->last) &&
-           fl__watch_id_parse(find_field(answer, 0, "feed-horizon"), &out->horizon);
+           fl__stream_id_parse(find_field(answer, 0, "last-generated-id"), 0, &out->last) &&
+           fl__stream_id_parse(find_field(answer, 0, "feed-horizon"), 0, &out->horizon);
 }

@@ -4,27 +4,20 @@
 #define FL_CLI_WATCH_WATCH_RECORD_H
 
 #include "base/number.h"
+#include "keyspace/stream/id.h"
 
 struct fl__answer;
 
-enum { FL__WATCH_ID_SIZE = 42 }; /* Two numbers of 20 digits, a dash and a terminator. */
+enum { FL__WATCH_ID_SIZE = FL__STREAM_ID_TEXT_SIZE + 1 };
 
-/* A position in a feed: REVISION-NUMBER. */
-struct fl__watch_id {
-    uint64_t revision, number;
-};
-
-/* Reads "R-N", or "R" as R-0. False: the text is neither. */
-FL_MUST_USE bool fl__watch_id_parse(struct fl__bytes text, struct fl__watch_id *out);
-/* Like fl__watch_id_parse(), but N must be 0 or a number that a feed can have. A node would take an ID that
+/* A position in a feed is the ID of a stream, REVISION-NUMBER: `ms` is the revision, and `seq` the number.
+ * This reads "R-N", or "R" as R-0. N must be 0 or a number that a feed can have: a node would take an ID that
  * has lost a digit for a plain revision, and repeat changes. */
-FL_MUST_USE bool fl__watch_position_parse(struct fl__bytes text, struct fl__watch_id *out);
+FL_MUST_USE bool fl__watch_position_parse(struct fl__bytes text, struct fl__stream_id *out);
 /* Returns `out`. */
-char *fl__watch_id_text(struct fl__watch_id id, char out[FL__WATCH_ID_SIZE]);
-/* Negative, zero or positive, as strcmp(). */
-int fl__watch_id_compare(struct fl__watch_id a, struct fl__watch_id b);
+char *fl__watch_id_text(struct fl__stream_id id, char out[FL__WATCH_ID_SIZE]);
 /* Whether both numbers count from the same epoch. The epoch changes when a feed is created or restored. */
-bool fl__watch_id_shares_epoch(struct fl__watch_id a, struct fl__watch_id b);
+bool fl__watch_id_shares_epoch(struct fl__stream_id a, struct fl__stream_id b);
 
 /* A key with what is known of its value. The bytes are borrowed. */
 struct fl__watch_key {
@@ -35,10 +28,10 @@ struct fl__watch_key {
 
 /* One change. Its bytes are borrowed from the reply. */
 struct fl__watch_record {
-    struct fl__watch_id id;
+    struct fl__stream_id id;
     struct fl__bytes op;
     struct fl__watch_key key;
-    uint64_t left; /* The records of the same transaction that follow. */
+    int64_t left; /* The records of the same transaction that follow. */
 };
 
 /* The place of the first record in a reply to XREAD of one stream; part_count if the reply is nil. Each
@@ -50,7 +43,7 @@ FL_MUST_USE bool fl__watch_record_parse(const struct fl__answer *answer, size_t 
 
 /* What XINFO STREAM says about a feed. The prefix is borrowed from the reply. */
 struct fl__watch_info {
-    struct fl__watch_id last, horizon;
+    struct fl__stream_id last, horizon;
     struct fl__bytes prefix;
     bool has_values;
 };

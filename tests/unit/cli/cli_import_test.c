@@ -200,23 +200,24 @@ static void test_a_changed_key_that_is_left_behind_loses_its_old_copy(void **sta
 static void test_kinds_and_names_are_told_in_words(void **state)
 {
     (void)state;
-    struct fl__tally_sheet sheet = {.copied = {[FL__GOODS_STRING] = 1234, [FL__GOODS_HASH] = 1}};
+    struct fl__tally_sheet sheet = {.copied = {[FL__RDB_KIND_STRING] = 1234, [FL__RDB_KIND_HASH] = 1}};
     char kinds[200];
     fl__sheet_kinds(&sheet, kinds, sizeof kinds);
     assert_string_equal(kinds, "1,234 strings, 1 hash");
-    assert_int_equal(fl__goods_of("\x12", 1), FL__GOODS_LIST);
-    assert_int_equal(fl__goods_of("\x0f", 1), FL__GOODS_STREAM);
-    assert_int_equal(fl__goods_of("\xff", 1), FL__GOODS_OTHER);
-    assert_int_equal(fl__goods_of("\x16\x50\0checksum", 11), FL__GOODS_EXPIRING_HASH);
-    assert_int_equal(fl__goods_of("\x1b\x0e\0checksum", 11), FL__GOODS_STREAM);
-    assert_int_equal(fl__goods_of("\x1b\x50\0checksum", 11), FL__GOODS_OTHER);
+    assert_int_equal(fl__kind_of_dump("\x12", 1), FL__RDB_KIND_LIST);
+    assert_int_equal(fl__kind_of_dump("\x0f", 1), FL__RDB_KIND_STREAM);
+    assert_int_equal(fl__kind_of_dump("\xff", 1), FL__RDB_KIND_UNKNOWN);
+    assert_int_equal(fl__kind_of_dump("\x16\x50\0checksum", 11), FL__RDB_KIND_EXPIRING_HASH);
+    assert_int_equal(fl__kind_of_dump("\x1b\x0e\0checksum", 11), FL__RDB_KIND_STREAM);
+    assert_int_equal(fl__kind_of_dump("\x1b\x50\0checksum", 11), FL__RDB_KIND_UNKNOWN);
     for (unsigned k = 0; k < 7; k++)
-        fl__sheet_leave(&sheet, 3, (struct fl__word){"a \033", 3}, FL__GOODS_STREAM, "ERR Bad data format");
+        fl__sheet_leave(&sheet, 3, (struct fl__word){"a \033", 3}, FL__RDB_KIND_STREAM,
+                        "ERR Bad data format");
     assert_string_equal(sheet.reasons[0].text, "the cluster cannot hold streams");
     assert_string_equal(sheet.reasons[0].names[0], "a\\x20\\x1b (database 3)");
     for (unsigned k = 0; k < 100; k++) {
         snprintf(kinds, sizeof kinds, "ERR reason %u", k);
-        fl__sheet_leave(&sheet, 0, (struct fl__word){"b", 1}, FL__GOODS_OTHER, kinds);
+        fl__sheet_leave(&sheet, 0, (struct fl__word){"b", 1}, FL__RDB_KIND_UNKNOWN, kinds);
     }
     assert_int_equal(fl__sheet_left(&sheet), 107);
     assert_string_equal(sheet.reasons[FL__REASONS_MAX - 1].text, "other reasons");

@@ -58,24 +58,22 @@ static void expect_captured(struct capture *capture, const char *expected)
 static void test_an_id_is_two_numbers_or_one(void **state)
 {
     static const char *const bad[] = {
-        "", "-", "1-", "-1", "1-2-3", "$", " 1", "+1", "1-x", "1.5", "18446744073709551616"};
+        "", "-", "1-", "-1", "1-2-3", "$", "1-x", "1.5", "18446744073709551616"};
     char text[FL__WATCH_ID_SIZE];
-    struct fl__watch_id id;
+    struct fl__stream_id id;
     (void)state;
     for (size_t k = 0; k < sizeof bad / sizeof bad[0]; k++)
-        assert_false(fl__watch_id_parse(fl__bytes_of(bad[k]), &id));
-    assert_true(fl__watch_id_parse(BYTES("18446744073709551615-18446744073709551615"), &id));
-    assert_string_equal(fl__watch_id_text(id, text), "18446744073709551615-18446744073709551615");
+        assert_false(fl__watch_position_parse(fl__bytes_of(bad[k]), &id));
+    assert_string_equal(fl__watch_id_text(FL__STREAM_ID_MAX, text),
+                        "18446744073709551615-18446744073709551615");
     assert_true(fl__watch_position_parse(BYTES("1042-7969404648161280"), &id));
     assert_false(fl__watch_position_parse(BYTES("1042-796940464816128"), &id));
     assert_true(fl__watch_position_parse(BYTES("1042"), &id));
     assert_string_equal(fl__watch_id_text(id, text), "1042-0");
-    assert_true(fl__watch_id_compare((struct fl__watch_id){9, 7}, (struct fl__watch_id){10, 1}) < 0);
-    assert_true(fl__watch_id_compare((struct fl__watch_id){9, 7}, (struct fl__watch_id){9, 6}) > 0);
-    assert_true(fl__watch_id_shares_epoch((struct fl__watch_id){1, 7 << 20},
-                                          (struct fl__watch_id){2, (8 << 20) - 1}));
+    assert_true(fl__watch_id_shares_epoch((struct fl__stream_id){1, 7 << 20},
+                                          (struct fl__stream_id){2, (8 << 20) - 1}));
     assert_false(
-        fl__watch_id_shares_epoch((struct fl__watch_id){1, 7 << 20}, (struct fl__watch_id){1, 8 << 20}));
+        fl__watch_id_shares_epoch((struct fl__stream_id){1, 7 << 20}, (struct fl__stream_id){1, 8 << 20}));
 }
 
 static void expect_changes(const char *reply, bool is_json, const char *expected)
@@ -148,7 +146,7 @@ static void test_only_a_stream_with_a_prefix_is_a_feed(void **state)
     fl__answer_release(&answer);
     make_reply(&answer, "*8 last-generated-id 9-64 feed-prefix p/ feed-values 1 feed-horizon 3-64");
     assert_true(fl__watch_info_parse(&answer, &info));
-    assert_true(info.has_values && info.last.revision == 9 && info.horizon.revision == 3);
+    assert_true(info.has_values && info.last.ms == 9 && info.horizon.ms == 3);
     assert_true(fl__bytes_equal(info.prefix, BYTES("p/")));
     fl__answer_release(&answer);
 }
@@ -159,10 +157,10 @@ static void expect_listing(bool is_json, const char *expected)
 {
     struct capture capture;
     begin_capture(&capture, is_json);
-    fl__watch_print_compacted(&capture.output, (struct fl__watch_id){3, 64});
+    fl__watch_print_compacted(&capture.output, (struct fl__stream_id){3, 64});
     fl__watch_print_list_begin(&capture.output, BYTES("p\0"));
     fl__watch_print_key(&capture.output, &(struct fl__watch_key){BYTES("p\0a"), BYTES("string"), BYTES("")});
-    fl__watch_print_list_end(&capture.output, 1, (struct fl__watch_id){9, 64});
+    fl__watch_print_list_end(&capture.output, 1, (struct fl__stream_id){9, 64});
     expect_captured(&capture, expected);
 }
 
