@@ -87,9 +87,13 @@ static void choose_cluster(struct fl__survey *survey, struct reply *replies, uns
     const struct reply *best = NULL;
     for (unsigned a = 0; a < count; a++) {
         struct reply *reply = &replies[a];
-        for (unsigned b = 0; b < count; b++)
-            reply->votes += fl__survey_find_seed(survey, replies[b].ask->address) >= 0 &&
-                            strcmp(replies[b].cluster_id, reply->cluster_id) == 0;
+        uint32_t seeds = 0; /* A seed counts once, on however many connections it has answered. */
+        for (unsigned b = 0; b < count; b++) {
+            const int seed = fl__survey_find_seed(survey, replies[b].ask->address);
+            if (seed >= 0 && strcmp(replies[b].cluster_id, reply->cluster_id) == 0)
+                seeds |= 1u << seed;
+        }
+        reply->votes = (unsigned)__builtin_popcount(seeds);
         if (is_candidate(&survey->scope, reply) && (best == NULL || is_better(reply, best)))
             best = reply;
     }
@@ -206,6 +210,7 @@ struct gathering {
     bool was_silent[ASKS_MAX];
     unsigned count;
     fl_time_us end;
+    fl_time_us first_us; /* How long the first answer took. */
     bool is_answered, is_sampled;
 };
 
@@ -262,6 +267,17 @@ static void sample_balancer(struct gathering *gathering)
     }
 }
 
+/* A hasty command waits longer only for a seed, whose answer may change the choice of the cluster. */
+static fl_time_us find_patience(const struct gathering *gathering, unsigned k)
+{
+    const struct fl__ask *ask = &gathering->asks[k];
+    if (!gathering->asker->is_hasty)
+        return gathering->was_silent[k] ? SHORT_US : ask->talk.is_connected ? REPLY_US : CONNECT_US;
+    const bool may_choose = gathering->survey->scope.cluster_id[0] == '\0' &&
+                            fl__survey_find_seed(gathering->survey, ask->address) >= 0;
+    return gathering->first_us + (may_choose && !gathering->was_silent[k] ? CONNECT_US : SHORT_US);
+}
+
 /* Until when the open questions are worth waiting for; 0: none is. */
 static fl_time_us find_end(const struct gathering *gathering)
 {
@@ -272,10 +288,8 @@ static fl_time_us find_end(const struct gathering *gathering)
         if (!fl__ask_is_open(ask) ||
             (is_complete && fl__survey_find_seed(gathering->survey, ask->address) < 0))
             continue;
-        const fl_time_us patience = gathering->was_silent[k] ? SHORT_US
-                                    : ask->talk.is_connected ? REPLY_US
-                                                             : CONNECT_US;
-        const fl_time_us own = gathering->is_answered ? gathering->asked_at[k] + patience : gathering->end;
+        const fl_time_us own =
+            gathering->is_answered ? gathering->asked_at[k] + find_patience(gathering, k) : gathering->end;
         end = own > end ? own : end;
     }
     return end < gathering->end ? end : gathering->end;
@@ -290,6 +304,8 @@ static void run(struct gathering *gathering)
         const unsigned count = gathering->count;
         const bool was_answered = gathering->is_answered;
         gathering->is_answered = fl__gather_read(gathering->survey, gathering->asks, count);
+        if (!was_answered)
+            gathering->first_us = now - gathering->asked_at[0];
         if (gathering->is_answered && !was_answered && now < gathering->end)
             gathering->end -= (gathering->end - now) / 2;
         if (gathering->is_answered)
