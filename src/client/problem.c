@@ -17,6 +17,7 @@ static const struct {
     {"NOAUTH ", "The client certificate is for the user", FL__CAUSE_CERTIFICATE_USER},
     {"NOAUTH ", NULL, FL__CAUSE_NOAUTH},
     {"WRONGPASS ", NULL, FL__CAUSE_WRONGPASS},
+    {"NOPERM ", " to access ", FL__CAUSE_NOPERM_KEY},
     {"NOPERM ", NULL, FL__CAUSE_NOPERM},
     /* A node without a quorum cannot be sure of its users. */
     {"CLUSTERDOWN ", "(its own data says NOAUTH)", FL__CAUSE_NOAUTH},
@@ -33,7 +34,14 @@ static const struct {
     {"READONLY ", NULL, FL__CAUSE_MOVED},
     {"TIMEOUT ", NULL, FL__CAUSE_OUTCOME_UNKNOWN},
     {"OOM ", NULL, FL__CAUSE_OOM},
+    {"EXECABORT ", "OOM ", FL__CAUSE_OOM},
     {"WRONGTYPE ", NULL, FL__CAUSE_WRONGTYPE},
+    {"BUSYKEY ", NULL, FL__CAUSE_EXISTS},
+    {"ERR Library ", " already exists", FL__CAUSE_EXISTS},
+    {"ERR Function ", " already exists", FL__CAUSE_EXISTS},
+    {"ERR no such key", NULL, FL__CAUSE_NO_KEY},
+    {"ERR Bad data format", NULL, FL__CAUSE_UNKNOWN_TYPE},
+    {"ERR DUMP payload version", NULL, FL__CAUSE_UNKNOWN_FORMAT},
     {"ERR this port is encrypted", NULL, FL__CAUSE_NEEDS_TLS},
     {"ERR AUTH <password> called without any password", NULL, FL__CAUSE_NEEDS_NO_PASSWORD},
     {"ERR unknown command", NULL, FL__CAUSE_UNKNOWN_COMMAND},
@@ -70,7 +78,7 @@ void fl__problem_clear(struct fl__problem *problem)
     problem->text[0] = '\0';
 }
 
-static enum fl__cause classify(const char *error)
+enum fl__cause fl__cause_of(const char *error)
 {
     for (size_t k = 0; k < sizeof errors / sizeof errors[0]; k++)
         if (strncmp(error, errors[k].start, strlen(errors[k].start)) == 0 &&
@@ -96,13 +104,29 @@ static unsigned read_code(const char *error)
 void fl__problem_of_error(struct fl__problem *problem, const char *error)
 {
     const unsigned code = read_code(error);
-    fl__problem_set(problem, classify(error), REPLIED "%s", error);
+    fl__problem_set(problem, fl__cause_of(error), REPLIED "%s", error);
     problem->code = code;
 }
 
 const char *fl__problem_reply(const struct fl__problem *problem)
 {
     return problem->text + (strncmp(problem->text, REPLIED, strlen(REPLIED)) == 0 ? strlen(REPLIED) : 0);
+}
+
+/* The forms are "MOVED SLOT HOST:PORT" and "... use HOST:PORT; ...". A host of IPv6 may lack its brackets. */
+bool fl__problem_redirect(const struct fl__problem *problem, char out[FL_ADDRESS_MAX])
+{
+    const char *error = fl__problem_reply(problem);
+    if (problem->code != FL__REPLY_DRAINED && strncmp(error, "MOVED ", strlen("MOVED ")) != 0)
+        return false;
+    const size_t size = strcspn(error, ";");
+    const char *end = error + size, *blank = memrchr(error, ' ', size), *port = memrchr(error, ':', size);
+    if (blank == NULL || port == NULL || port < blank)
+        return false;
+    const char *host = blank + 1;
+    const bool lacks_brackets = strchr(host, ':') != port && host[0] != '[';
+    return snprintf(out, FL_ADDRESS_MAX, "%s%.*s%s%.*s", lacks_brackets ? "[" : "", (int)(port - host), host,
+                    lacks_brackets ? "]" : "", (int)(end - port), port) < FL_ADDRESS_MAX;
 }
 
 bool fl__problem_is_reply(const struct fl__problem *problem)
@@ -113,7 +137,8 @@ bool fl__problem_is_reply(const struct fl__problem *problem)
 bool fl__problem_is_denial(const struct fl__problem *problem)
 {
     return problem->cause == FL__CAUSE_NOAUTH || problem->cause == FL__CAUSE_WRONGPASS ||
-           problem->cause == FL__CAUSE_NOPERM || problem->cause == FL__CAUSE_CERTIFICATE_USER;
+           problem->cause == FL__CAUSE_NOPERM || problem->cause == FL__CAUSE_NOPERM_KEY ||
+           problem->cause == FL__CAUSE_CERTIFICATE_USER;
 }
 
 bool fl__problem_may_pass(const struct fl__problem *problem)

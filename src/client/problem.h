@@ -44,7 +44,15 @@ enum fl__cause {
     FL__CAUSE_OUTCOME_UNKNOWN, /* TIMEOUT: the command may be executed now, later or never. */
     FL__CAUSE_OOM,
     FL__CAUSE_WRONGTYPE,
+    FL__CAUSE_NO_KEY,
+    FL__CAUSE_NOPERM_KEY,     /* The user may send the command, but not with this key or channel. */
+    FL__CAUSE_EXISTS,         /* The key or the library exists already. */
+    FL__CAUSE_UNKNOWN_TYPE,   /* RESTORE does not know the type of the value, */
+    FL__CAUSE_UNKNOWN_FORMAT, /* or the version of its format. */
 };
+
+/* Codes of a node's errors: see server/state/errors.h. */
+enum { FL__REPLY_DRAINED = 3017, FL__REPLY_UNCONFIRMED = 3018, FL__REPLY_NOT_BEFORE_UPGRADE = 3042 };
 
 /* All zero: there is none. */
 struct fl__problem {
@@ -57,10 +65,14 @@ struct fl__problem {
 __attribute__((format(printf, 3, 4))) void fl__problem_set(struct fl__problem *problem, enum fl__cause cause,
                                                            const char *format, ...);
 void fl__problem_clear(struct fl__problem *problem);
+/* The cause of an error reply, given without its '-'. */
+enum fl__cause fl__cause_of(const char *error);
 /* Classifies an error reply, given without its '-'. The text becomes "it replied: " and the error. */
 void fl__problem_of_error(struct fl__problem *problem, const char *error);
 /* The error reply that the problem was made of; for other problems, the whole text. */
 const char *fl__problem_reply(const struct fl__problem *problem);
+/* The address to which MOVED or a drained node sends the client. False: the problem names none. */
+bool fl__problem_redirect(const struct fl__problem *problem, char out[FL_ADDRESS_MAX]);
 
 bool fl__problem_is_reply(const struct fl__problem *problem);
 /* The node refuses the login, or the user may not send the command. */

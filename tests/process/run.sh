@@ -81,6 +81,7 @@ commands() {
         on_ports 'node "$here/leases.mjs" "$binary"'
         on_ports 'node "$here/backup_incidents.mjs" "$binary"'
         on_ports 'node "$here/full_queues.mjs" "$binary"'
+        on_ports 'node "$here/route.mjs" "$binary"'
         echo '/usr/bin/python3 "$here/../helm/render.py" "$binary"'
         echo '/usr/bin/python3 "$here/../helm/api.py"'
         echo 'node --test "$here/linearizable_test.mjs"'

@@ -174,6 +174,7 @@ async function fill() {
   await call('HSET', `${PREFIX}hash`, 'field', '1');
   await call('XADD', `${PREFIX}stream`, '*', 'field', '1');
   await call('ACL', 'SETUSER', 'reader', 'on', '>secret', '+xread', '+xinfo|stream', '%R~changes');
+  await call('ACL', 'SETUSER', 'finder', 'on', 'nopass', '+xread', '+xinfo|stream', '+cluster|shards', '%R~changes');
   writeFileSync(join(directory, 'password'), 'secret\n');
 }
 const asReader = ['--user', 'reader', '--password-file', join(directory, 'password')];
@@ -182,7 +183,8 @@ async function survivesFailures() {
   const writer = write();
   const lister = await started('changes', '--list', '--node', nodes[0].address); // It has to learn the others.
   const reader = await started('changes', ...asReader);
-  const all = [lister, reader];
+  const finder = await started('changes', '--user', 'finder', '--node', nodes[0].address);
+  const all = [lister, reader, finder];
   const leaves = async (node) => {
     all.push(watch('changes', '--list'));
     await until(`the watcher leaves ${node.name}`, () => nodeOf(lister) !== node);
@@ -194,6 +196,7 @@ async function survivesFailures() {
   await kill(node);
   await leaves(node);
   assert.match(lister.notes, /lost \S+: .*\n(.*\n)*note: resumed on/);
+  await seesNewChange(finder);
   startNode(node);
 
   node = nodeOf(lister);
@@ -207,7 +210,7 @@ async function survivesFailures() {
 
   isWriting = false;
   await writer;
-  await until('all listings end', () => all.every((each) => each === reader || count(each, 'list-end') === 1));
+  await until('all listings end', () => all.slice(3).every((each) => count(each, 'list-end') === 1));
   const middle = (await readFeed()).findLast((record) => record.left === 3).id;
   all.push(await started('changes', '--from', middle));
   await seesNewChange(lister);

@@ -43,21 +43,22 @@
 static int say_source(const struct fl__import *import)
 {
     const struct fl__source *source = import->failed;
-    const char *problem = source->problem;
-    const bool has_refused = fl__source_said(source, "");
+    const struct fl__problem *problem = &source->problem;
+    const bool has_refused = fl__problem_is_reply(problem);
     const bool is_master = import->named.is_part && source != &import->named;
     fl__say_error(FL__CODE_SOURCE, "keys cannot be read from %s%s", source->address,
                   is_master ? ", a master of the Redis Cluster" : "");
-    const char *hint = strstr(problem, "; compare the CA files"); /* The source has other advice. */
-    fl__say_fact("now", "%.*s", hint != NULL ? (int)(hint - problem) : (int)strlen(problem), problem);
+    /* The advice after the semicolon is for the nodes of a cluster. */
+    fl__say_fact("now", "%.*s", (int)strcspn(problem->text, problem->tls == FL__TLS_OTHER_CA ? ";" : ""),
+                 problem->text);
     if (source->advice != NULL)
         fl__say_fact("do", "%s", source->advice);
-    else if (fl__source_said(source, "NOPERM"))
+    else if (problem->cause == FL__CAUSE_NOPERM || problem->cause == FL__CAUSE_NOPERM_KEY)
         fl__say_fact("do",
                      "give the source's user this permission, or name another one with --from-user NAME");
-    else if (fl__source_said(source, "NOAUTH") || fl__source_said(source, "WRONGPASS"))
+    else if (fl__problem_is_denial(problem))
         fl__say_fact("do", "--from-password-file FILE, and --from-user NAME if it is not the default user's");
-    else if (strstr(problem, "another name") != NULL)
+    else if (problem->tls == FL__TLS_OTHER_NAME)
         fl__say_fact("do", "give the host name in its certificate: --from-tls-name HOST");
     else if (!has_refused && !source->is_known && is_master)
         fl__say_fact(
@@ -72,23 +73,22 @@ static int say_source(const struct fl__import *import)
     return has_refused || source->is_known ? FL__EXIT_REFUSED : FL__EXIT_UNREACHABLE;
 }
 
-/* Whether the cluster can take all kinds of values. */
-static int check_cluster(const struct fl__survey *survey, const char *program)
+/* Waits for an election, if one is under way. The cluster must be able to take all kinds of values. */
+static int open_cluster(struct fl__route *route, const struct fl__command_line *call)
 {
     char options[FL__REMEDY_SIZE];
-    fl__remedy_options(survey, options);
-    if (survey->leader == survey->count || survey->health == FL__UNAVAILABLE) {
-        fl__say_error(FL__CODE_NO_LEADER, "no node leads the cluster now, and so it takes no keys");
-        fl__say_fact("now", "%s", survey->verdict);
-        fl__say_fact("do", "%s doctor%s", program, options);
-        return FL__EXIT_NO_QUORUM;
-    }
-    const struct fl__view *leader = &survey->views[survey->leader];
-    if (leader->level == leader->level_known)
+    const fl_time_us until = fl__now() + fl__settings_number(&call->settings, "timeout");
+    route->talk.interrupts = -1;
+    const int code = fl__route_open(route, &call->settings, FL__ROUTE_TO_LEADER);
+    if (code != FL__EXIT_OK)
+        return code;
+    if (fl__route_find(route, UINT64_MAX, until) != FL__ROUTE_FOUND)
+        return fl__route_say_none(route, "the cluster takes no keys now; none was copied");
+    if (route->level == route->level_known)
         return FL__EXIT_OK;
     fl__say_error(FL__CODE_NODE_REFUSED, "the cluster may not know all kinds of values yet");
     fl__say_fact("now", "an upgrade is not complete");
-    fl__say_fact("do", "%s upgrade check%s", program, options);
+    fl__say_fact("do", "%s upgrade check%s", call->program, fl__remedy_options(&route->survey, options));
     return FL__EXIT_REFUSED;
 }
 
@@ -286,7 +286,7 @@ bool fl__import_piece(struct fl__import *import, struct fl__parcel *parcel)
 
 bool fl__import_command(struct fl__import *import, struct fl__draft *command)
 {
-    struct fl__parcel *parcel = fl__parcel_create(import->to.base);
+    struct fl__parcel *parcel = fl__parcel_create(import->to.route.database);
     if (parcel != NULL) {
         parcel->draft = *command;
         parcel->keys[parcel->count++].size = command->size;
@@ -418,7 +418,7 @@ static void say_copied(const struct fl__import *import)
 static void warn_of_evictions(struct fl__import *import)
 {
     if (!import->is_ended)
-        fl__import_evictions_warn(&import->evictions, import->to.survey, import->to.asker);
+        fl__import_evictions_warn(&import->evictions, &import->to.route.known, &import->to.route.asker);
 }
 
 static void say_followed(const struct fl__import *import)
@@ -453,7 +453,7 @@ static int say_changed(const struct fl__import *import)
 {
     fl__say_error(FL__CODE_COPY_UNSURE, "the copy may differ from %s, whose keys may have changed unseen",
                   import->failed->address);
-    fl__say_fact("now", "%s", import->failed->problem);
+    fl__say_fact("now", "%s", import->failed->problem.text);
     fl__say_fact("do", import->follows ? DO_AGAIN
                                        : "remove the copied keys (FLUSHALL, if the cluster has no "
                                          "others), and begin again");
@@ -600,31 +600,28 @@ static void release(struct fl__import *import)
     fl__import_close(import);
     fl__key_set_release(&import->sheet.told);
     fl__destination_close(&import->to);
+    fl__route_release(&import->to.route);
     fl__pile_release(&import->pile);
     fl__import_file_close(import->file);
     free(import);
 }
 
-static int act(struct fl__survey *survey, const struct fl__asker *asker, const struct fl__command_line *call)
+static int act(const struct fl__command_line *call)
 {
     struct fl__import *import = calloc(1, sizeof *import);
-    int code = check_cluster(survey, call->program);
-    if (import == NULL || code != FL__EXIT_OK) {
-        free(import);
-        return import == NULL ? FL__EXIT_REFUSED : code;
-    }
+    if (import == NULL)
+        return FL__EXIT_REFUSED;
     import->is_quiet = fl__settings_flag(&call->settings, "quiet");
     import->follows = import->sheet.is_followed = fl__settings_flag(&call->settings, "follow");
     import->named.replaces = import->follows || fl__settings_flag(&call->settings, "replace");
     import->to.sheet = &import->sheet;
     import->to.pile = &import->pile;
-    import->to.survey = survey;
-    import->to.asker = asker;
-    fl__import_evictions_begin(&import->evictions, survey);
-    if (fl__import_is_file(call->arguments[0]))
+    int code = open_cluster(&import->to.route, call);
+    fl__import_evictions_begin(&import->evictions, &import->to.route.known);
+    if (code == FL__EXIT_OK && fl__import_is_file(call->arguments[0]))
         code = copy_file(import, call->arguments[0]);
-    else if ((code = fl__import_read_login(import, call)) == FL__EXIT_OK)
-        code = fl__import_open(import, survey) ? copy_all(import) : say_source(import);
+    else if (code == FL__EXIT_OK && (code = fl__import_read_login(import, call)) == FL__EXIT_OK)
+        code = fl__import_open(import) ? copy_all(import) : say_source(import);
     release(import);
     return code;
 }
@@ -637,7 +634,7 @@ static int run_for_file(const struct fl__command_line *call)
     for (size_t k = 0; k < sizeof names / sizeof *names && option == NULL; k++)
         option = fl__settings_text(&call->settings, names[k]) != NULL ? names[k] : NULL;
     if (option == NULL)
-        return fl__survey_act(call, act);
+        return act(call);
     fl__say_error(FL__CODE_USAGE, "--%s is for a running server, and the source is a file", option);
     fl__say_fact("do", "leave the option out, or name the server as HOST:PORT");
     return FL__EXIT_USAGE;
@@ -650,7 +647,7 @@ static int run_import(const struct fl__command_line *call)
         return run_for_file(call);
     const char *problem = fl__source_url_parse(call->arguments[0], &url);
     if (problem == NULL)
-        return fl__survey_act(call, act);
+        return act(call);
     fl__say_error(FL__CODE_USAGE, "the source is not a Redis address: %s", problem);
     if (strstr(call->arguments[0], "://") == NULL) /* The name is not printed: it may hold a password. */
         fl__say_fact("now", "there is no file of that name either");

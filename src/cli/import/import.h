@@ -67,7 +67,7 @@ struct fl__import {
 /* Reads the URL and the options for the source's login. An exit code; other than 0: the error was printed. */
 int fl__import_read_login(struct fl__import *import, const struct fl__command_line *call);
 /* Connects to all servers, subscribes, and takes the first look. False: see `failed`. */
-bool fl__import_open(struct fl__import *import, const struct fl__survey *survey);
+bool fl__import_open(struct fl__import *import);
 void fl__import_close(struct fl__import *import);
 /* The problem of this source ends the import, unless something else has ended it already. */
 void fl__import_fail(struct fl__import *import, struct fl__source *source);

@@ -12,7 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SAYS "it replied: "
 #define RETRY_MIN_US 5000u
 #define RETRY_MAX_US 200000u
 #define FIRST_ATTEMPTS_MAX 8 /* At a server that has never answered: it may be no Redis, or want TLS. */
@@ -22,7 +21,8 @@ bool fl__source_fail(struct fl__source *source, const char *format, ...)
 {
     va_list values;
     va_start(values, format);
-    vsnprintf(source->problem, sizeof source->problem, format, values);
+    source->problem = (struct fl__problem){.cause = FL__CAUSE_BAD_REPLY};
+    vsnprintf(source->problem.text, sizeof source->problem.text, format, values);
     va_end(values);
     return false;
 }
@@ -45,25 +45,11 @@ const char *fl__info_field(const char *info, const char *name)
     return NULL;
 }
 
-bool fl__is_passing_error(const char *error)
+bool fl__source_take_error(struct fl__source *source, const struct fl__talk *talk)
 {
-    static const char *const beginnings[] = {"BUSY ",
-                                             "LOADING ",
-                                             "MASTERDOWN ",
-                                             "CLUSTERDOWN ",
-                                             "TRYAGAIN ",
-                                             "TIMEOUT ",
-                                             "ERR max number of clients"};
-    for (size_t k = 0; k < sizeof beginnings / sizeof beginnings[0]; k++) {
-        if (strncmp(error, beginnings[k], strlen(beginnings[k])) == 0)
-            return strstr(error, "Hash slot not served") == NULL; /* Nobody owns that slot. */
-    }
-    return false;
-}
-
-bool fl__source_said(const struct fl__source *source, const char *text)
-{
-    return strncmp(source->problem, SAYS, strlen(SAYS)) == 0 && strstr(source->problem, text) != NULL;
+    fl__problem_of_error(&source->problem, fl__text_at(&talk->answer, 0));
+    return (fl__problem_may_pass(&source->problem) && source->problem.cause != FL__CAUSE_MOVED) ||
+           source->problem.code == FL__REPLY_UNCONFIRMED;
 }
 
 void fl__source_duplicate(struct fl__source *copy, const struct fl__source *source)
@@ -79,12 +65,9 @@ void fl__source_duplicate(struct fl__source *copy, const struct fl__source *sour
 
 static enum fl__source_outcome report_unanswered(struct fl__source *source, enum fl__read read)
 {
-    if (read == FL__READ_END)
-        return report(source, FL__BROKEN, source->talk.problem.text);
-    if (read == FL__READ_SILENCE)
-        return report(source, source->is_known ? FL__BROKEN : FL__FAILED, "it does not answer in time");
-    return report(source, FL__FAILED,
-                  read == FL__READ_LONG ? FL__NO_MEMORY : "it does not speak the Redis protocol");
+    fl__talk_explain(&source->talk, read, source->asker.timeout);
+    source->problem = source->talk.problem;
+    return read == FL__READ_END || (read == FL__READ_SILENCE && source->is_known) ? FL__BROKEN : FL__FAILED;
 }
 
 /* Sends the talk's draft, and takes `count` replies. The first error among them decides. */
@@ -97,10 +80,8 @@ static enum fl__source_outcome exchange(struct fl__source *source, unsigned coun
     talk->answer.size_max = FL__ANSWER_SIZE_ANY;
     for (; count > 0 && read == FL__READ_WHOLE; count--) {
         read = fl__talk_hear(talk, until);
-        if (read != FL__READ_WHOLE || talk->answer.parts[0].kind != '-' || outcome != FL__ANSWERED)
-            continue;
-        (void)fl__source_fail(source, SAYS "%s", fl__text_at(&talk->answer, 0));
-        outcome = fl__is_passing_error(fl__text_at(&talk->answer, 0)) ? FL__BROKEN : FL__REFUSED;
+        if (read == FL__READ_WHOLE && talk->answer.parts[0].kind == '-' && outcome == FL__ANSWERED)
+            outcome = fl__source_take_error(source, talk) ? FL__BROKEN : FL__REFUSED;
     }
     return read == FL__READ_WHOLE ? outcome : report_unanswered(source, read);
 }
@@ -177,8 +158,8 @@ static enum fl__source_outcome log_in(struct fl__source *source)
         return FL__ANSWERED;
     fl__draft_command(&source->talk.draft, login, count);
     const enum fl__source_outcome outcome = exchange(source, 1);
-    if (outcome == FL__REFUSED && fl__source_said(source, "unknown command"))
-        return report(source, outcome, SAYS "ERR unknown command AUTH");
+    if (outcome == FL__REFUSED && source->problem.cause == FL__CAUSE_UNKNOWN_COMMAND)
+        fl__problem_of_error(&source->problem, "ERR unknown command AUTH");
     return outcome;
 }
 
@@ -189,9 +170,8 @@ static enum fl__source_outcome open_connection(struct fl__source *source)
     fl__talk_close(talk);
     talk->keys = source->asker.keys;
     talk->interrupts = -1;
-    enum fl__source_outcome outcome = fl__talk_dial(talk, source->address)
-                                          ? exchange(source, 0)
-                                          : report(source, FL__BROKEN, talk->problem.text);
+    enum fl__source_outcome outcome =
+        fl__talk_dial(talk, source->address) ? exchange(source, 0) : report_unanswered(source, FL__READ_END);
     if (outcome != FL__ANSWERED)
         return source->is_known ? outcome : FL__FAILED;
     outcome = log_in(source);

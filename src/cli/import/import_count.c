@@ -9,9 +9,6 @@
 
 /* ---------------------------------------------------------------------------------------------- of a kind */
 
-#define ERROR_TYPE "ERR Bad data format"
-#define ERROR_VERSION "ERR DUMP payload version"
-
 enum fl__rdb_kind fl__kind_of_dump(const char *dump, size_t size)
 {
     struct fl__rdb_value value;
@@ -109,20 +106,14 @@ static struct fl__left_behind *row_of(struct fl__tally_sheet *sheet, const char 
     return row;
 }
 
-bool fl__is_unknown_format(const char *error)
-{
-    return strncmp(error, ERROR_TYPE, strlen(ERROR_TYPE)) == 0 ||
-           strncmp(error, ERROR_VERSION, strlen(ERROR_VERSION)) == 0;
-}
-
 void fl__sheet_leave(struct fl__tally_sheet *sheet, unsigned base, struct fl__word key,
                      enum fl__rdb_kind kind, const char *text)
 {
     char reason[FL__REASON_SIZE];
     if (sheet->is_followed && fl__key_set_add(&sheet->told, base, key) == 0)
         return;
-    const bool is_unknown = text == NULL || strncmp(text, ERROR_TYPE, strlen(ERROR_TYPE)) == 0;
-    if (!is_unknown && fl__is_unknown_format(text))
+    const bool is_unknown = text == NULL || fl__cause_of(text) == FL__CAUSE_UNKNOWN_TYPE;
+    if (!is_unknown && fl__cause_of(text) == FL__CAUSE_UNKNOWN_FORMAT)
         text = FL__NEWER_FORMAT;
     if (is_unknown)
         snprintf(reason, sizeof reason, "the cluster cannot hold %s", word_of(kind, false));
@@ -196,6 +187,6 @@ void fl__sheet_complain(const struct fl__tally_sheet *sheet)
         return;
     fl__say_error(FL__CODE_NOT_COPIED, "not all libraries of functions were copied");
     say_row("now", libraries, libraries->text);
-    if (strstr(libraries->text, "already exists") != NULL)
+    if (fl__cause_of(libraries->text) == FL__CAUSE_EXISTS)
         fl__say_fact("do", "to write over what the cluster has: --replace");
 }

@@ -42,8 +42,6 @@ struct fl__tally_sheet {
 enum fl__rdb_kind fl__kind_of_dump(const char *dump, size_t size);
 /* A key as it is printed: bytes that would mean something to a terminal become \xNN. */
 void fl__show_key(struct fl__word key, unsigned base, char out[FL__NAME_SHOWN_SIZE]);
-/* Whether an error of RESTORE says that the cluster does not know the value's type or version. */
-bool fl__is_unknown_format(const char *error);
 /* Counts a key that was not copied. The text is the reason, such as a server's error; NULL: the cluster
  * cannot hold this type of value. */
 void fl__sheet_leave(struct fl__tally_sheet *sheet, unsigned base, struct fl__word key,

@@ -249,7 +249,7 @@ static bool pack(struct fl__import *import, const struct fl__restore *restore,
 {
     const size_t size_before = import->pile.size;
     char *payload;
-    if (!fl__pile_pack(&import->pile, import->to.base, restore, &payload))
+    if (!fl__pile_pack(&import->pile, import->to.route.database, restore, &payload))
         return fail(import, FL__NO_MEMORY);
     fl__rdb_write_payload(value, payload);
     return import->pile.size == size_before || fl__import_drain(import, AHEAD_SIZE);

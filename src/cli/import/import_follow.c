@@ -22,12 +22,6 @@
 
 /* ------------------------------------------------------------------------------------------ the beginning */
 
-static bool fail(struct fl__followed *followed, const char *problem)
-{
-    snprintf(followed->source->problem, sizeof followed->source->problem, "%s", problem);
-    return false;
-}
-
 /* The connection checks that it has reached the same process. Behind a load balancer it might reach another
  * server, whose events would be of no use. */
 bool fl__followed_open(struct fl__followed *followed, struct fl__source *source)
@@ -38,10 +32,12 @@ bool fl__followed_open(struct fl__followed *followed, struct fl__source *source)
     if (fl__source_query(connection, "PSUBSCRIBE " PATTERN) == FL__ANSWERED)
         return true;
     if (connection->has_changed)
-        return fail(followed, "several servers answer at this address: name the master itself");
-    if (fl__source_said(connection, "NOPERM"))
+        return fl__source_fail(followed->source,
+                               "several servers answer at this address: name the master itself");
+    if (connection->problem.cause == FL__CAUSE_NOPERM || connection->problem.cause == FL__CAUSE_NOPERM_KEY)
         source->advice = "let the user subscribe: ACL SETUSER NAME +psubscribe +ping '&" PATTERN "'";
-    return fail(followed, connection->problem);
+    source->problem = connection->problem;
+    return false;
 }
 
 void fl__followed_close(struct fl__followed *followed)
@@ -57,7 +53,7 @@ static bool add_change(struct fl__followed *followed, unsigned base, struct fl__
 {
     const int added = fl__key_set_add(&followed->changed[base], base, key);
     followed->behind += added > 0;
-    return added >= 0 || fail(followed, FL__NO_MEMORY);
+    return added >= 0 || fl__source_fail(followed->source, FL__NO_MEMORY);
 }
 
 static bool take_change(struct fl__followed *followed, const char *channel, struct fl__word key)
@@ -66,7 +62,7 @@ static bool take_change(struct fl__followed *followed, const char *channel, stru
     unsigned base;
     int event_at = 0;
     if (sscanf(channel, "__keyevent@%u__:%n", &base, &event_at) != 1 || event_at == 0)
-        return fail(followed, "its keyspace events cannot be understood");
+        return fl__source_fail(followed->source, "its keyspace events cannot be understood");
     followed->has_events = true;
     if (fl__probe_hear(followed, channel + event_at, key) ||
         (source->has_only_base && base != source->only_base))
@@ -84,8 +80,7 @@ static bool take_message(struct fl__followed *followed)
 {
     const struct fl__answer *answer = &followed->connection.talk.answer;
     if (answer->parts[0].kind == '-')
-        return fl__is_passing_error(fl__text_at(answer, 0)) ||
-               fl__source_fail(followed->source, "it replied: %s", fl__text_at(answer, 0));
+        return fl__source_take_error(followed->source, &followed->connection.talk);
     if (fl__part_holds(answer, 0, "$$") && fl__part_is(answer, 1, "pong"))
         followed->pongs = (uint64_t)fl__number_at(answer, 2);
     if (!fl__part_holds(answer, 0, "$$$$") || !fl__part_is(answer, 1, "pmessage"))
@@ -102,7 +97,7 @@ static bool take_messages(struct fl__followed *followed, enum fl__read read)
             return false;
         read = FL__READ_MORE;
     }
-    return read == FL__READ_MORE || fail(followed, EVENTS_LOST);
+    return read == FL__READ_MORE || fl__source_fail(followed->source, EVENTS_LOST);
 }
 
 bool fl__followed_hear(struct fl__followed *followed)

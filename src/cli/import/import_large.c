@@ -128,7 +128,7 @@ static bool take_command(void *context, const struct fl__rdb_command *command)
         !send_batch(large))
         return false;
     if (large->batch == NULL)
-        large->batch = fl__parcel_create(large->import->to.base);
+        large->batch = fl__parcel_create(large->import->to.route.database);
     if (large->batch == NULL)
         return refuse(large, FL__NO_MEMORY);
     struct fl__parcel *batch = large->batch;
@@ -271,9 +271,8 @@ static bool read_expiry(struct large *large, struct piece *piece)
     }
     const enum fl__source_outcome outcome = fl__source_request(source, &draft, 1);
     fl__draft_release(&draft);
-    large->may_have_expiry =
-        outcome != FL__REFUSED || !(fl__source_said(source, "unknown command") ||
-                                    fl__source_said(source, "when all nodes have this version"));
+    large->may_have_expiry = outcome != FL__REFUSED || (source->problem.cause != FL__CAUSE_UNKNOWN_COMMAND &&
+                                                        source->problem.code != FL__REPLY_NOT_BEFORE_UPGRADE);
     if (!large->may_have_expiry || !is_answered(large, outcome))
         return !large->may_have_expiry;
     if (times->part_count != 1 + piece->count)
@@ -365,7 +364,7 @@ static bool give_name(struct large *large, const char *command, int64_t time_ms)
         fl__sheet_copy(&import->sheet, large->kind);
         return true;
     }
-    fl__sheet_leave_there(&import->sheet, import->to.base, large->key);
+    fl__sheet_leave_there(&import->sheet, import->to.route.database, large->key);
     return send_words(large, "DEL", name, (struct fl__word){0});
 }
 
@@ -378,7 +377,7 @@ static bool is_free(struct large *large)
     if (!send_words(large, "EXISTS", large->key, (struct fl__word){0}))
         return false;
     if (import->to.number == 1)
-        fl__sheet_leave_there(&import->sheet, import->to.base, large->key);
+        fl__sheet_leave_there(&import->sheet, import->to.route.database, large->key);
     return import->to.number != 1;
 }
 
@@ -440,9 +439,9 @@ static bool copy_elements(struct large *large)
 static void leave(struct large *large, enum fl__rdb_kind kind, const char *reason)
 {
     struct fl__import *import = large->import;
-    const unsigned base = import->to.base;
+    const unsigned base = import->to.route.database;
     /* A key that has got another type meanwhile is copied again for its event. */
-    if (!import->follows || reason == NULL || strncmp(reason, "WRONGTYPE ", 10) != 0)
+    if (!import->follows || reason == NULL || fl__cause_of(reason) != FL__CAUSE_WRONGTYPE)
         fl__sheet_leave(&import->sheet, base, large->key, kind, reason);
     if ((large->is_begun && !fl__pile_add_removal(&import->pile, base, fl__word_of(large->name))) ||
         (import->sheet.is_first_over && !fl__pile_add_removal(&import->pile, base, large->key))) {

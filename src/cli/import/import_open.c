@@ -2,6 +2,7 @@
  *
  * Invariant: before the first key is read, every server is watched and, with --follow, subscribed to. The
  * masters of a Redis Cluster then agree on who owns each slot, and every owner is among them. */
+#include "base/json.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
 #include "cli/common/node_access.h"
@@ -84,21 +85,20 @@ static void prepare(struct fl__import *import, struct fl__source *source, const 
 }
 
 /* False: the named server is a node of the cluster that the keys go to, or cannot be asked. */
-static bool check_is_other(struct fl__source *named, const struct fl__survey *survey)
+static bool check_is_other(struct fl__source *named, const char *cluster_id)
 {
+    char own[33];
     const enum fl__source_outcome outcome =
         named->is_fairlead ? fl__source_query(named, "FAIRLEAD STATUS") : FL__REFUSED;
     if (outcome != FL__ANSWERED)
         return outcome == FL__REFUSED;
-    struct fl__survey *copy = malloc(sizeof *copy);
-    if (copy == NULL)
-        return fl__source_fail(named, FL__NO_MEMORY);
-    *copy = *survey;
-    const bool is_same = fl__survey_read(fl__text_at(&named->talk.answer, 0), copy, NULL);
-    free(copy);
-    if (is_same)
-        named->advice = "name the other one, or with --node the cluster";
-    return !is_same || fl__source_fail(named, "it is a node of the cluster that the keys were to go to");
+    cJSON *status = fl__json_parse(fl__text_at(&named->talk.answer, 0));
+    fl__status_reply_cluster(status, own);
+    cJSON_Delete(status);
+    if (strcmp(own, cluster_id) != 0)
+        return true;
+    named->advice = "name the other one, or with --node the cluster";
+    return fl__source_fail(named, "it is a node of the cluster that the keys were to go to");
 }
 
 static bool add_servers(struct fl__import *import, const struct fl__master_address *addresses, unsigned count)
@@ -122,7 +122,7 @@ static bool add_masters(struct fl__import *import)
 {
     struct fl__source *named = &import->named;
     const enum fl__source_outcome outcome = fl__source_query(named, "CLUSTER SLOTS");
-    if (outcome == FL__REFUSED && fl__source_said(named, "NOPERM"))
+    if (outcome == FL__REFUSED && named->problem.cause == FL__CAUSE_NOPERM)
         named->advice = "on each master: ACL SETUSER NAME '+cluster|slots' '+cluster|nodes'";
     if (outcome != FL__ANSWERED)
         return false;
@@ -138,12 +138,13 @@ static bool add_masters(struct fl__import *import)
     return is_added;
 }
 
-static bool find_servers(struct fl__import *import, const struct fl__survey *survey)
+static bool find_servers(struct fl__import *import)
 {
     struct fl__source *named = &import->named;
     struct fl__master_address only;
     prepare(import, named, import->url.address, import->url.host);
-    if (fl__source_query(named, "INFO server") != FL__ANSWERED || !check_is_other(named, survey))
+    if (fl__source_query(named, "INFO server") != FL__ANSWERED ||
+        !check_is_other(named, import->to.route.known.cluster_id))
         return false;
     if (named->is_part)
         return add_masters(import);
@@ -158,9 +159,9 @@ static bool may_run(struct fl__source *source, const char *command)
     const enum fl__source_outcome outcome = fl__source_query(source, command);
     if (outcome != FL__REFUSED)
         return outcome == FL__ANSWERED;
-    return (source->is_part && (fl__source_said(source, "MOVED ") || fl__source_said(source, "ASK ") ||
-                                fl__source_said(source, "CLUSTERDOWN "))) ||
-           (fl__source_said(source, "NOPERM ") && fl__source_said(source, "to access"));
+    const bool is_elsewhere = source->problem.cause == FL__CAUSE_MOVED ||
+                              fl__answer_begins_with(&source->talk.answer, "CLUSTERDOWN ");
+    return (source->is_part && is_elsewhere) || source->problem.cause == FL__CAUSE_NOPERM_KEY;
 }
 
 static bool open_server(struct fl__import *import, struct fl__import_server *server)
@@ -168,7 +169,7 @@ static bool open_server(struct fl__import *import, struct fl__import_server *ser
     struct fl__source *source = &server->source;
     bool is_open = may_run(source, "DUMP fairlead:none");
     /* Hosted clusters announce addresses, and have one certificate for the name that clients are given. */
-    if (!is_open && import->tls_name == NULL && strstr(source->problem, "another name") != NULL) {
+    if (!is_open && import->tls_name == NULL && source->problem.tls == FL__TLS_OTHER_NAME) {
         source->talk.server = import->url.host;
         fl__source_note_progress(source);
         is_open = may_run(source, "DUMP fairlead:none");
@@ -202,9 +203,9 @@ static bool check_master(struct fl__import *import, unsigned place)
     return fl__source_fail(source, "%s", problem);
 }
 
-bool fl__import_open(struct fl__import *import, const struct fl__survey *survey)
+bool fl__import_open(struct fl__import *import)
 {
-    const bool is_found = find_servers(import, survey);
+    const bool is_found = find_servers(import);
     fl__talk_close(&import->named.talk);
     if (!is_found) {
         import->failed = &import->named;

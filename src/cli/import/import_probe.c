@@ -30,7 +30,7 @@ static enum fl__source_outcome choose_key(struct fl__followed *followed, struct 
     for (unsigned k = 0; k < KEY_ATTEMPTS_MAX; k++) {
         snprintf(key, sizeof key, FL__PROBE_PREFIX "%llu", first + k);
         outcome = fl__source_call(connection, (struct fl__word[]){{"PTTL", 4}, {key, strlen(key)}}, 2);
-        if (outcome != FL__REFUSED || !fl__source_said(connection, "MOVED "))
+        if (outcome != FL__REFUSED || connection->problem.cause != FL__CAUSE_MOVED)
             break;
     }
     if (outcome == FL__ANSWERED)

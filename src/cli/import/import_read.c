@@ -151,7 +151,7 @@ static bool lose(struct fl__source *source, enum fl__read read)
 {
     const struct fl__wanted_key *key = &source->queue[source->first];
     if (read == FL__READ_END) {
-        (void)fl__source_fail(source, "%s", source->talk.problem.text);
+        source->problem = source->talk.problem;
         return ask_again(source);
     }
     if (read == FL__READ_BAD || source->count == 0 || key->text == NULL)
@@ -187,8 +187,8 @@ bool fl__source_ask(struct fl__source *source)
 static bool take_names(struct fl__source *source)
 {
     const struct fl__answer *answer = &source->talk.answer;
-    if (answer->parts[0].kind == '-')
-        return fl__source_fail(source, "it replied: %s", fl__text_at(answer, 0));
+    if (answer->parts[0].kind == '-') /* It is the source's problem already. */
+        return false;
     if (!fl__part_holds(answer, 0, "$*") || answer->parts[1].size >= sizeof source->cursor)
         return fl__source_fail(source, "its answer to SCAN cannot be understood");
     snprintf(source->cursor, sizeof source->cursor, "%s", fl__text_at(answer, 1));
@@ -240,7 +240,7 @@ bool fl__source_note_groups(struct fl__source *source, struct fl__word key, stru
 /* The source has answered with an error instead of a key's value or time to live. */
 static bool leave(struct fl__source *source, struct fl__word key, const char *error)
 {
-    const bool is_elsewhere = strncmp(error, "MOVED ", 6) == 0 || strncmp(error, "ASK ", 4) == 0;
+    const bool is_elsewhere = fl__cause_of(error) == FL__CAUSE_MOVED;
     fl__sheet_leave(source->sheet, source->base, key, FL__RDB_KIND_UNKNOWN,
                     is_elsewhere ? "the source redirects requests for them to another node" : error);
     return !source->sheet->is_first_over || fl__pile_add_removal(source->pile, source->base, key) ||
@@ -281,10 +281,8 @@ static bool take_answer(struct fl__source *source)
     if (source->asked == 0)
         return fl__source_fail(source, "it sent more replies than expected");
     const struct fl__wanted_key *key = &source->queue[source->first];
-    if (answer->parts[0].kind == '-' && fl__is_passing_error(fl__text_at(answer, 0))) {
-        (void)fl__source_fail(source, "it replied: %s", fl__text_at(answer, 0));
+    if (answer->parts[0].kind == '-' && fl__source_take_error(source, &source->talk))
         return ask_again(source);
-    }
     if (key->text == NULL)
         return take_names(source);
     if (source->has_time)

@@ -45,7 +45,7 @@ struct fl__source {
     bool has_changed;                 /* The problem is that its keys may have changed unseen. */
     uint64_t sizes[FL__SOURCE_BASES]; /* Keys of each database that is to be copied, */
     uint64_t other_keys;              /* and of all that the URL leaves out. */
-    char problem[FL__PROBLEM_SIZE];   /* Why it cannot go on, */
+    struct fl__problem problem;       /* Why it cannot go on, */
     const char *advice;               /* and what helps; NULL: nothing in particular. */
 
     /* Reconnecting. */
@@ -104,15 +104,13 @@ enum fl__source_outcome {
     FL__FAILED    /* The import cannot go on; the problem says why. */
 };
 
-/* Sets the problem, and returns false. */
+/* Sets a problem that is no error reply, and returns false. */
 bool fl__source_fail(struct fl__source *source, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* The value of the field `name` in an answer to INFO, up to the end of the text; NULL: there is none. */
 const char *fl__info_field(const char *info, const char *name);
-/* Whether a server that replies with this error may take the same command later. */
-bool fl__is_passing_error(const char *error);
-/* Whether the problem is an error of the server that contains this text. */
-bool fl__source_said(const struct fl__source *source, const char *text);
+/* Makes the error reply in the talk the source's problem. True: this server may take the same command later. */
+bool fl__source_take_error(struct fl__source *source, const struct fl__talk *talk);
 /* Prepares another connection to the same process. It is made with the first request. */
 void fl__source_duplicate(struct fl__source *copy, const struct fl__source *source);
 /* One attempt to connect, log in and select the database, if there is no connection and that is due. */

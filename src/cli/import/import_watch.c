@@ -148,16 +148,10 @@ static bool has_all_events(const struct fl__answer *answer)
 
 /* -------------------------------------------------------------------------------------------- the watcher */
 
-static bool fail(struct fl__source_watch *watch, const char *problem)
-{
-    snprintf(watch->source->problem, sizeof watch->source->problem, "%s", problem);
-    return false;
-}
-
 static bool fail_changed(struct fl__source_watch *watch, const char *problem)
 {
     watch->source->has_changed = true;
-    return fail(watch, problem);
+    return fl__source_fail(watch->source, "%s", problem);
 }
 
 /* An error in reply to a request that a look needs ends the import. */
@@ -166,8 +160,8 @@ static enum fl__source_outcome require(struct fl__source_watch *watch, const str
 {
     if (outcome == FL__ANSWERED || outcome == FL__BROKEN)
         return outcome;
-    if (connection != watch->source)
-        (void)(connection->has_changed ? fail_changed : fail)(watch, connection->problem);
+    watch->source->problem = connection->problem;
+    watch->source->has_changed |= connection->has_changed;
     return FL__FAILED;
 }
 
@@ -189,7 +183,7 @@ static enum fl__source_outcome await_events(struct fl__source_watch *watch)
         (void)fl__source_fail(watch->source, "it does not report all changes: a test caused no \"%s\" event",
                               missing);
     else if (watch->event_check == FL__EVENTS_UNCHECKED && watch->has_writes && !followed->has_events)
-        (void)fail(watch, "its keys change, and it sends no keyspace events");
+        (void)fl__source_fail(watch->source, "its keys change, and it sends no keyspace events");
     else
         return FL__ANSWERED;
     watch->source->advice = DO_EVENTS;
@@ -209,7 +203,8 @@ static bool begin_event_checks(struct fl__source_watch *watch)
         if (has_all_events(&source->talk.answer))
             return await_events(watch) != FL__FAILED;
         source->advice = DO_EVENTS;
-        return fail(watch, "it does not report all changes: CONFIG SET notify-keyspace-events EA");
+        return fl__source_fail(watch->source,
+                               "it does not report all changes: CONFIG SET notify-keyspace-events EA");
     }
     if (outcome != FL__FAILED)
         outcome = fl__probe_send(watch->followed, source);
@@ -227,8 +222,9 @@ bool fl__source_watch_open(struct fl__source_watch *watch, struct fl__source *so
     read_state(fl__text_at(&source->talk.answer, 0), &watch->state);
     watch->check_at = fl__now() + CHECK_US;
     if (watch->state.is_loading || watch->state.is_cut_off)
-        return fail(watch, watch->state.is_loading ? "it is loading its keys, and may lack some"
-                                                   : "it is a replica without its master, and may lack keys");
+        return fl__source_fail(watch->source, watch->state.is_loading
+                                                  ? "it is loading its keys, and may lack some"
+                                                  : "it is a replica without its master, and may lack keys");
     if (source->is_part) {
         if (ask(watch, source, ASK_SLOTS) != FL__ANSWERED)
             return false;
@@ -239,7 +235,7 @@ bool fl__source_watch_open(struct fl__source_watch *watch, struct fl__source *so
     if (source->is_master && !watch->state.is_replica)
         return begin_event_checks(watch);
     source->advice = "name a master; or stop all writes to the source, and leave out --follow";
-    return fail(watch, "only the master of a Redis, or a Redis Cluster, can be followed");
+    return fl__source_fail(watch->source, "only the master of a Redis, or a Redis Cluster, can be followed");
 }
 
 void fl__source_watch_close(struct fl__source_watch *watch)

@@ -10,15 +10,12 @@
 #include "cli/common/cli.h"
 #include "cli/import/import_parcel.h"
 #include "cli/import/import_source.h"
-#include "cli/query/survey.h"
 
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define CONNECT_US 2000000u
-#define SURVEY_US 500000u
-#define RETRY_US 50000u
 #define SILENCE_US 10000000u  /* A node says something after four seconds. */
 #define PATIENCE_US 60000000u /* Tokens last ten minutes. */
 #define DRAFT_KEPT (1u << 20)
@@ -37,63 +34,19 @@ static void stop(struct fl__destination *to, int code, const char *advice, const
     to->advice = advice;
 }
 
-static bool begins(const char *text, const char *word)
-{
-    return strncmp(text, word, strlen(word)) == 0;
-}
-
-/* Errors after which the same parcel is sent again. */
-static bool is_for_later(const char *error)
-{
-    static const char *const words[] = {"CLUSTERDOWN ", "TRYAGAIN ", "LOADING ",
-                                        "TIMEOUT ",     "MOVED ",    "READONLY "};
-    for (size_t k = 0; k < sizeof words / sizeof words[0]; k++) {
-        if (begins(error, words[k]))
-            return true;
-    }
-    return false;
-}
-
 /* ------------------------------------------------------------------------------------------------ leading */
 
-static bool find_leader(struct fl__destination *to)
+/* Gives the route's new connection to a lane. A cluster that was recovered meanwhile may lack earlier parcels. */
+static bool take_connection(struct fl__destination *to, struct fl__lane *lane)
 {
-    struct fl__asker brief = *to->asker;
-    const struct fl__survey *survey = to->survey;
-    brief.timeout = brief.timeout < SURVEY_US ? brief.timeout : SURVEY_US;
-    if (!to->is_leader_known)
-        to->is_leader_known = fl__survey_again(to->survey, &brief) && survey->leader < survey->count;
-    return to->is_leader_known;
-}
-
-/* Connects to the leader, and there to the database. False: not now, or never; then *refusal has an error. */
-static bool open_lane(struct fl__destination *to, struct fl__lane *lane, const char **refusal)
-{
-    char base[16];
-    struct fl__talk *talk = &lane->talk;
-    const fl_time_us until = fl__now() + CONNECT_US;
-    const struct fl__word words[] = {{"SELECT", 6},
-                                     {base, (size_t)snprintf(base, sizeof base, "%u", to->base)}};
-    *refusal = NULL;
-    talk->keys = to->asker->keys;
-    talk->interrupts = -1;
-    bool is_open = find_leader(to) &&
-                   fl__talk_open(talk, to->survey->views[to->survey->leader].address, to->asker, until);
-    if (is_open && to->base > 0) {
-        is_open = fl__talk_send(talk, words, 2, until) == FL__READ_WHOLE &&
-                  fl__talk_hear(talk, until) == FL__READ_WHOLE;
-        if (is_open && talk->answer.parts[0].kind == '-') {
-            snprintf(lane->refusal, sizeof lane->refusal, "%s", fl__text_at(&talk->answer, 0));
-            *refusal = is_for_later(lane->refusal) ? NULL : lane->refusal;
-            is_open = false;
-        }
-    }
-    if (!is_open) {
-        fl__talk_close(talk);
-        to->is_leader_known = false;
-        to->retry_at = fl__now() + RETRY_US;
-    }
-    return is_open;
+    lane->talk = to->route.talk;
+    to->route.talk = (struct fl__talk){.interrupts = -1};
+    if (to->cluster_id[0] == '\0')
+        memcpy(to->cluster_id, to->route.known.cluster_id, sizeof to->cluster_id);
+    if (strcmp(to->cluster_id, to->route.known.cluster_id) != 0)
+        stop(to, FL__EXIT_REFUSED, NULL,
+             "it was restored or recovered meanwhile, and may have lost copied keys");
+    return to->exit == FL__EXIT_OK;
 }
 
 /* Its parcel, if it has one, is the next to be sent. */
@@ -103,30 +56,22 @@ static void lose(struct fl__destination *to, struct fl__lane *lane)
     if (lane->parcel != NULL)
         fl__pile_add_first(to->pile, lane->parcel);
     lane->parcel = NULL;
-    to->is_leader_known = false;
-    to->retry_at = fl__now() + RETRY_US;
+    fl__route_fail(&to->route, &lane->talk.problem);
 }
 
 bool fl__destination_begin(struct fl__destination *to, unsigned base)
 {
-    const char *refusal = NULL;
-    if (to->base == base && to->lanes[0].talk.is_open)
+    if (to->route.database == base && to->lanes[0].talk.is_open)
         return true;
     fl__destination_close(to);
-    to->base = base;
+    to->route.database = base;
     to->moved_at = fl__now();
-    while (!open_lane(to, &to->lanes[0], &refusal)) {
-        if (refusal == NULL && fl__now() - to->moved_at < PATIENCE_US) {
-            fl__pause(RETRY_US);
-            continue;
-        }
-        if (refusal == NULL)
-            stop(to, FL__EXIT_NO_QUORUM, NULL, "no node leads it");
-        else
-            snprintf(to->problem, sizeof to->problem, "%s", refusal);
-        return false;
-    }
-    return true;
+    const enum fl__route_outcome outcome = fl__route_find(&to->route, UINT64_MAX, to->moved_at + PATIENCE_US);
+    if (outcome == FL__ROUTE_NO_DATABASE)
+        snprintf(to->problem, sizeof to->problem, "%s", fl__problem_reply(&to->route.failure));
+    else if (outcome != FL__ROUTE_FOUND)
+        stop(to, FL__EXIT_NO_QUORUM, NULL, "no node with a leader has answered for a minute");
+    return outcome == FL__ROUTE_FOUND && take_connection(to, &to->lanes[0]);
 }
 
 void fl__destination_close(struct fl__destination *to)
@@ -185,7 +130,6 @@ static void send_parcel(struct fl__destination *to, struct fl__lane *lane, struc
 
 void fl__destination_send(struct fl__destination *to)
 {
-    const char *refusal;
     const fl_time_us now = fl__now();
     for (unsigned k = 0; k < FL__LANES && to->exit == FL__EXIT_OK; k++) {
         struct fl__lane *lane = &to->lanes[k];
@@ -193,7 +137,10 @@ void fl__destination_send(struct fl__destination *to)
             lose(to, lane);
         if (lane->parcel != NULL || to->pile->first == NULL)
             continue;
-        if (!lane->talk.is_open && (now < to->retry_at || !open_lane(to, lane, &refusal)))
+        if (!lane->talk.is_open &&
+            (now < to->route.retry_at ||
+             fl__route_try(&to->route, false, fl__now() + CONNECT_US) != FL__ROUTE_FOUND ||
+             !take_connection(to, lane)))
             break;
         send_parcel(to, lane, fl__pile_take(to->pile));
     }
@@ -239,16 +186,17 @@ static void settle(struct fl__destination *to, const struct fl__parcel *parcel, 
     const struct fl__word name = fl__parcel_key(parcel, place);
     if (parcel->is_removal)
         return;
-    const bool is_done = error == NULL || begins(error, "DONE ");
+    const bool is_done = error == NULL || strncmp(error, "DONE ", strlen("DONE ")) == 0;
+    const enum fl__cause cause = is_done ? FL__CAUSE_NONE : fl__cause_of(error);
     if (parcel->is_piece && (place == 0 || to->refusal[0] == '\0'))
-        snprintf(to->refusal, sizeof to->refusal, "%s", is_done ? "" : error);
+        snprintf(to->refusal, sizeof to->refusal, "%.*s", FL__REASON_SIZE - 1, is_done ? "" : error);
     if (parcel->is_piece)
         return;
     if (is_done)
         fl__sheet_copy(to->sheet, key->kind);
-    else if (begins(error, "BUSYKEY "))
+    else if (cause == FL__CAUSE_EXISTS)
         fl__sheet_leave_there(to->sheet, parcel->base, name);
-    else if (parcel->count > 1 && !fl__is_unknown_format(error))
+    else if (parcel->count > 1 && cause != FL__CAUSE_UNKNOWN_TYPE && cause != FL__CAUSE_UNKNOWN_FORMAT)
         send_alone(to, parcel, place);
     else
         leave(to, parcel, place, error);
@@ -263,18 +211,22 @@ static void settle_parcel(struct fl__destination *to, struct fl__lane *lane)
     const char *error = part->kind != '-'          ? NULL
                         : lane->refusal[0] != '\0' ? lane->refusal
                                                    : fl__text_at(answer, 0);
-    if (error != NULL && is_for_later(error)) {
+    struct fl__problem *problem = &lane->talk.problem;
+    fl__problem_clear(problem);
+    if (error != NULL)
+        fl__problem_of_error(problem, error);
+    if (fl__problem_may_pass(problem) || problem->code == FL__REPLY_UNCONFIRMED) {
         lose(to, lane);
         return;
     }
-    if (error != NULL && strstr(error, "OOM") != NULL) {
+    if (problem->cause == FL__CAUSE_OOM) {
         stop(to, FL__EXIT_REFUSED, "free memory there, or raise maxmemory; then go on with --replace",
              "its memory is full: %s", error);
         return;
     }
-    if (error != NULL && (begins(error, "NOPERM ") || begins(error, "NOAUTH "))) {
-        stop(to, FL__EXIT_REFUSED, "use a user who may write all keys, with ONCE, MULTI and RESTORE",
-             "it replied: %s", error);
+    if (fl__problem_is_denial(problem)) {
+        stop(to, FL__EXIT_REFUSED, "use a user who may write all keys, with ONCE, MULTI and RESTORE", "%s",
+             problem->text);
         return;
     }
     to->number = part->kind == ':' ? fl__number_at(answer, 0) : 0;

@@ -6,11 +6,10 @@
 #include <fairlead/raft.h>
 
 #include "cli/import/import_count.h"
-#include "client/client.h"
+#include "cli/query/route.h"
 
 struct fl__parcel;
 struct fl__pile;
-struct fl__survey;
 
 #define FL__LANES 8
 
@@ -18,24 +17,21 @@ struct fl__survey;
 struct fl__lane {
     struct fl__talk talk;
     struct fl__parcel *parcel;
-    unsigned heard;                /* Answers to its commands. */
-    char refusal[FL__REASON_SIZE]; /* The first one that was an error, before that of EXEC. */
+    unsigned heard;                 /* Answers to its commands. */
+    char refusal[FL__PROBLEM_SIZE]; /* The first one that was an error, before that of EXEC. */
     fl_time_us since;
 };
 
 /* Where the keys go. */
 struct fl__destination {
-    struct fl__survey *survey;
-    const struct fl__asker *asker;
+    struct fl__route route; /* It makes the connections of the lanes. */
+    char cluster_id[33];
     struct fl__tally_sheet *sheet;
     struct fl__pile *pile; /* What is to be sent. */
-    unsigned base;
-    char run[33]; /* Tokens begin with it. */
+    char run[33];          /* Tokens begin with it. */
     uint64_t parcels;
     struct fl__lane lanes[FL__LANES];
-    fl_time_us moved_at; /* When a parcel was last done, or a new one sent. */
-    fl_time_us retry_at; /* Nobody is asked who leads before. */
-    bool is_leader_known;
+    fl_time_us moved_at;            /* When a parcel was last done, or a new one sent. */
     int64_t number;                 /* The last answer to a piece, if it was one, */
     char refusal[FL__REASON_SIZE];  /* or an error. */
     int exit;                       /* Other than 0: it cannot go on, */

@@ -3,7 +3,7 @@
  * The rule: what was answered is printed. What was not even sent, because the node had gone before, goes to
  * another one. What was sent and not answered is repeated if it only reads, and otherwise its outcome is
  * unknown, and said to be. What a node refuses because it does not lead, or nobody does, was not done, and
- * goes to the leader once, if there is one soon. */
+ * goes to the leader, if there is one soon. */
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
 #include "cli/common/node_access.h"
@@ -15,9 +15,8 @@
 #include "cli/prompt/prompt_docs.h"
 #include "cli/prompt/prompt_line.h"
 #include "cli/prompt/prompt_print.h"
-#include "cli/prompt/prompt_route.h"
 #include "cli/prompt/prompt_words.h"
-#include "cli/query/survey.h"
+#include "cli/query/route.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -33,11 +32,13 @@ struct session {
     struct fl__docs docs;
     enum fl__style style;
     bool colours, dim, terminal; /* Dim: notes are; terminal: somebody types. */
+    bool follows;                /* The leader; otherwise it stays with one address. */
     bool single;                 /* One command, and no more. */
     bool stateful;               /* The connection has a state that another one would not have. */
     bool queues;                 /* Between MULTI and EXEC. */
     unsigned chosen;             /* The database that the last SELECT named, perhaps not done yet. */
     enum silence silence;
+    fl_time_us began_at;
     bool unheard; /* The last command was not answered. */
 };
 
@@ -52,40 +53,41 @@ __attribute__((format(printf, 2, 3))) static void note(const struct session *ses
     va_end(arguments);
 }
 
-static const char *name_of(const struct session *session)
-{
-    return session->route.name[0] != '\0' ? session->route.name : session->route.address;
-}
-
 /* ------------------------------------------------------------------------------------------- another node */
 
-/* Goes to the node that leads now, and says so; `why`: what is the matter with the one before. */
+/* Goes to the node that leads now, and says so; `why`: what is the matter with the one before, or NULL to say
+ * nothing. From `strict_until` on, a node without a leader will do. False: the old connection stays. */
+static bool move(struct session *session, const char *why, fl_time_us strict_until, fl_time_us until)
+{
+    struct fl__route *route = &session->route;
+    char before[FL_ADDRESS_MAX];
+    const char *lost = session->stateful ? "; the state of HELLO, WATCH or MULTI is lost" : "";
+    memcpy(before, route->label, sizeof before);
+    fl__route_fail(route, &route->talk.problem);
+    if (fl__route_find(route, strict_until, until) != FL__ROUTE_FOUND)
+        return false;
+    fl__docs_forget(&session->docs);
+    if (why != NULL && strcmp(before, route->label) == 0)
+        note(session, "%s %s; reconnected to it%s", before, why, lost);
+    else if (why != NULL)
+        note(session, "%s %s; %s %s now%s", before, why, route->label,
+             route->leads ? "leads and is asked" : "is asked", lost);
+    return true;
+}
+
+/* Gives up the connection. It waits for a leader for half of the time, and leaves the rest to the command. */
 static bool go_on(struct session *session, const char *why, fl_time_us until)
 {
-    char before[FL_ADDRESS_MAX];
-    bool had_state = session->stateful;
-    snprintf(before, sizeof before, "%s", name_of(session));
+    fl__talk_close(&session->route.talk);
+    const bool is_found = move(session, why, fl__now() / 2 + until / 2, until);
     session->stateful = session->queues = false;
     session->silence = ANSWERS;
-    fl__docs_forget(&session->docs);
-    if (!fl__route_find(&session->route, until))
-        return false;
-    const char *lost = had_state ? "; the state of HELLO, WATCH or MULTI is lost" : "";
-    if (strcmp(before, name_of(session)) == 0)
-        note(session, "%s %s; reconnected to it%s", before, why, lost);
-    else
-        note(session, "%s %s; %s %s now%s", before, why, name_of(session),
-             session->route.leads ? "leads and is asked" : "is asked", lost);
-    return true;
+    return is_found;
 }
 
 static int say_unreachable(const struct session *session)
 {
-    if (session->route.follows)
-        fl__survey_say_unreachable(&session->route.survey);
-    else
-        fl__say_error(FL__CODE_UNREACHABLE, "%s no longer answers", session->route.address);
-    return FL__EXIT_UNREACHABLE;
+    return fl__route_say_none(&session->route, "no node takes the command");
 }
 
 static bool is_exec(const struct fl__typed *words)
@@ -131,7 +133,7 @@ static int settle(struct session *session, const struct fl__typed *words, enum f
     char before[FL_ADDRESS_MAX];
     bool queued = session->queues && !is_exec(words);
     bool is_done_once = fl__typed_have(words, 0, "once") && !is_exec(words);
-    snprintf(before, sizeof before, "%s", name_of(session));
+    snprintf(before, sizeof before, "%s", session->route.label);
     if (heard == FL__READ_BAD) {
         fl__say_error(FL__CODE_PROTOCOL, "%s does not speak the Redis protocol", before);
         return FL__EXIT_UNKNOWN;
@@ -164,21 +166,20 @@ static void print(struct session *session, const struct fl__typed *words)
     fflush(stdout);
 }
 
-static bool is_error(const struct session *session, const char *word)
+static bool is_error(const struct session *session)
 {
     const struct fl__answer *answer = &session->route.talk.answer;
-    size_t size = strlen(word);
-    return answer->part_count > 0 && answer->parts[0].kind == '-' && answer->parts[0].size >= size &&
-           memcmp(fl__part_text(answer, &answer->parts[0]), word, size) == 0;
+    return answer->part_count > 0 && answer->parts[0].kind == '-';
 }
 
 static int code_of(const struct session *session)
 {
-    if (!is_error(session, ""))
+    const struct fl__answer *answer = &session->route.talk.answer;
+    if (!is_error(session))
         return FL__EXIT_OK;
-    return is_error(session, "CLUSTERDOWN") ? FL__EXIT_NO_QUORUM
-           : is_error(session, "TIMEOUT")   ? FL__EXIT_UNKNOWN
-                                            : FL__EXIT_REFUSED;
+    return fl__answer_begins_with(answer, "CLUSTERDOWN") ? FL__EXIT_NO_QUORUM
+           : fl__answer_begins_with(answer, "TIMEOUT")   ? FL__EXIT_UNKNOWN
+                                                         : FL__EXIT_REFUSED;
 }
 
 /* Which database the connection has now selected: another one will have it, too. In a transaction that is so
@@ -204,7 +205,7 @@ static void keep_database(struct session *session, const struct fl__typed *words
 static void keep_state(struct session *session, const struct fl__typed *words)
 {
     static const char *const names[] = {"multi", "watch", "hello", "client", "auth", "asking", "readonly"};
-    if (is_error(session, ""))
+    if (is_error(session))
         return;
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         session->stateful = session->stateful || fl__typed_have(words, 0, names[i]);
@@ -262,8 +263,7 @@ static int print_messages(struct session *session, const struct fl__typed *words
         if (heard == FL__READ_INTERRUPT) {
             fputs(session->terminal ? "\n" : "", stdout);
             /* There is no way back from a subscription that every version of the protocol knows. */
-            fl__route_find(&session->route, fl__now() + 1000000);
-            session->silence = ANSWERS;
+            go_on(session, NULL, fl__now() + PATIENCE);
             return FL__EXIT_OK;
         }
         fl_time_us until = fl__now() + session->route.asker.timeout;
@@ -291,26 +291,26 @@ static bool is_answered(struct session *session, const struct fl__typed *words)
     return is_on || is_reset || subscribes(words) || (before == ANSWERS && session->silence == ANSWERS);
 }
 
-/* Why the answer says that the command was not done here, but may be elsewhere; NULL if it does not. */
-static const char *refusal(const struct session *session)
+/* Why the reply says that the command was not done here, but may be elsewhere; NULL if it does not. Only a node
+ * gives an error an FL code: a script may write, and then return an error that begins with TRYAGAIN. */
+static const char *refusal(struct session *session)
 {
-    if (is_error(session, "MOVED") || is_error(session, "READONLY"))
+    const struct fl__problem *problem = &session->route.talk.problem;
+    if (!is_error(session) || !session->follows || session->stateful)
+        return NULL;
+    fl__talk_explain(&session->route.talk, FL__READ_WHOLE, 0);
+    if (problem->cause == FL__CAUSE_MOVED)
         return "does not lead";
-    return is_error(session, "CLUSTERDOWN") ? "has lost its leader"
-           : is_error(session, "LOADING")   ? "is still reading its log"
-                                            : NULL;
+    const bool is_undone = problem->code != 0 && problem->cause != FL__CAUSE_OUTCOME_UNKNOWN;
+    return is_undone && fl__problem_may_pass(problem) ? "cannot take the command now" : NULL;
 }
 
 /* Somebody does not want to wait any more. The node sees it by the end of the connection. */
 static int stop_waiting(struct session *session)
 {
     fputs(session->terminal ? "\n" : "", stdout);
-    fl__talk_close(&session->route.talk);
-    session->silence = ANSWERS;
-    if (session->stateful)
-        go_on(session, "was not waited for", fl__now() + PATIENCE);
-    else if (!session->single)
-        fl__route_find(&session->route, fl__now() + PATIENCE);
+    if (!session->single)
+        go_on(session, session->stateful ? "was not waited for" : NULL, fl__now() + PATIENCE);
     return FL__EXIT_UNKNOWN;
 }
 
@@ -326,9 +326,9 @@ static int refuse_shutdown(void)
 static int run_command(struct session *session, const struct fl__typed *words)
 {
     const bool stops_node = fl__typed_have(words, 0, "shutdown") && !session->queues;
-    if (stops_node && session->route.follows)
+    if (stops_node && session->follows)
         return refuse_shutdown();
-    fl_time_us until = fl__now() + session->route.asker.timeout;
+    fl_time_us until = (session->single ? session->began_at : fl__now()) + session->route.asker.timeout;
     /* In a transaction no command waits. */
     const fl_time_us wait = session->queues ? 0 : fl__typed_wait(words);
     bool queued = session->queues, redirected = false;
@@ -350,12 +350,10 @@ static int run_command(struct session *session, const struct fl__typed *words)
         if (wait > 0) /* What follows has the usual time. */
             until = fl__now() + session->route.asker.timeout;
         const char *why = heard == FL__READ_WHOLE && !redirected ? refusal(session) : NULL;
-        if (why != NULL && session->route.follows && !session->stateful &&
-            fl__route_led(&session->route, fl__now() + PATIENCE)) {
+        if (why != NULL && fl__now() + PATIENCE < until &&
+            move(session, why, UINT64_MAX, fl__now() + PATIENCE)) {
             redirected = true;
-            if (go_on(session, why, fl__now() + PATIENCE))
-                continue;
-            return say_unreachable(session);
+            continue;
         }
         if (heard == FL__READ_WHOLE)
             break;
@@ -415,23 +413,35 @@ static bool run_line(struct session *session, struct fl__lines *lines, const cha
     return ends;
 }
 
+/* It does not search before each prompt for a leader that the last search could not reach. */
+static void follow_leader(struct session *session)
+{
+    struct fl__route *route = &session->route;
+    const bool has_led = route->leads;
+    if (fl__route_check(route, fl__now() + PATIENCE) != FL__READ_WHOLE)
+        go_on(session, "has not answered", fl__now() + PATIENCE);
+    else if (!route->leads && route->talk.problem.cause == FL__CAUSE_NONE &&
+             (has_led || route->survey.leader_seen == route->survey.count))
+        move(session, "does not lead", UINT64_MAX, fl__now() + PATIENCE);
+}
+
 /* Whom the next line goes to: "n1 leader>", and in which database: "n1[3] leader>" */
 static void make_prompt(struct session *session, char *out, size_t size)
 {
     const char *mark = session->colours ? "\1" : "";
-    if (session->route.follows && !session->queues && !fl__talk_is_there(&session->route.talk))
-        go_on(session, "is gone", fl__now() + 3000000);
-    else if (session->route.follows && fl__route_look(&session->route) && !session->stateful)
-        go_on(session, "no longer leads", fl__now() + 1000000);
+    if (session->follows && !session->queues && !fl__talk_is_there(&session->route.talk))
+        go_on(session, "is gone", fl__now() + 3 * PATIENCE);
+    else if (session->follows && !session->stateful)
+        follow_leader(session);
     char database[16] = "";
     if (session->route.database > 0)
         snprintf(database, sizeof database, "[%u]", session->route.database);
     snprintf(out, size, "%s%s%s%s%s%s%s%s%s> ", mark, fl__colour(session->colours, FL__BOLD), mark,
-             name_of(session), mark, fl__colour(session->colours, FL__PLAIN), mark, database,
-             session->queues           ? " multi"
-             : !session->route.follows ? ""
-             : session->route.leads    ? " leader"
-                                       : " follower");
+             session->route.label, mark, fl__colour(session->colours, FL__PLAIN), mark, database,
+             session->queues        ? " multi"
+             : !session->follows    ? ""
+             : session->route.leads ? " leader"
+                                    : " follower");
 }
 
 /* What a node has not done yet when its client leaves may stay undone: an answer comes after all that. */
@@ -486,30 +496,42 @@ static int run_single(struct session *session, const struct fl__command_line *ca
     return code;
 }
 
+static int open_session(struct session *session, const struct fl__settings *settings)
+{
+    struct fl__route *route = &session->route;
+    const int code =
+        fl__route_open(route, settings, session->follows ? FL__ROUTE_TO_LEADER : FL__ROUTE_TO_ADDRESS);
+    if (code != FL__EXIT_OK)
+        return code;
+    /* A node waits for an election by itself, and answers PING or INFO without a leader. */
+    const enum fl__route_outcome outcome = fl__route_find(route, 0, session->began_at + route->asker.timeout);
+    if (outcome != FL__ROUTE_NO_DATABASE)
+        return outcome == FL__ROUTE_FOUND ? FL__EXIT_OK : say_unreachable(session);
+    fl__say_error(FL__CODE_NODE_REFUSED, "the node refuses database %u", route->database);
+    fl__say_fact("now", "%s", fl__problem_reply(&route->failure));
+    return FL__EXIT_REFUSED;
+}
+
 static int run_cli(const struct fl__command_line *call)
 {
     struct session *session = calloc(1, sizeof *session);
-    if (session == NULL || !fl__asker_init(&session->route.asker, &call->settings)) {
-        free(session);
+    if (session == NULL)
         return FL__EXIT_REFUSED;
-    }
+    session->began_at = fl__now();
     session->style = style_of(&call->settings);
     session->colours = fl__colours(&call->settings);
     session->dim = session->colours && isatty(STDERR_FILENO);
     session->single = call->rest_count > 0;
     session->terminal = !session->single && isatty(STDIN_FILENO) && isatty(STDOUT_FILENO);
     session->route.database = session->chosen = (unsigned)fl__settings_number(&call->settings, "database");
-    session->route.follows = strcmp(fl__settings_text(&call->settings, "to"), "leader") == 0;
+    session->follows = strcmp(fl__settings_text(&call->settings, "to"), "leader") == 0;
     session->route.talk.interrupts = fl__interrupts();
     session->docs.route = &session->route;
-    int code = fl__route_open(&session->route, &call->settings);
+    int code = open_session(session, &call->settings);
     if (code == FL__EXIT_OK)
         code = session->single ? run_single(session, call) : run_lines(session);
-    if (session->route.talk.interrupts >= 0)
-        close(session->route.talk.interrupts);
     fl__docs_forget(&session->docs);
-    fl__talk_close(&session->route.talk);
-    fl__asker_release(&session->route.asker);
+    fl__route_release(&session->route);
     free(session);
     return code;
 }

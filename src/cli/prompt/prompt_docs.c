@@ -6,8 +6,8 @@
 #include "cli/prompt/prompt_docs.h"
 
 #include "cli/common/table.h"
-#include "cli/prompt/prompt_route.h"
 #include "cli/prompt/prompt_words.h"
+#include "cli/query/route.h"
 #include "client/client.h"
 
 #include <ctype.h>

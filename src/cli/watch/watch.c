@@ -5,6 +5,7 @@
  * gives no gap and no repeat. A listing is printed only when it is complete. */
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
+#include "cli/common/node_access.h"
 #include "cli/common/quote.h"
 #include "cli/common/settings.h"
 #include "cli/common/shared_options.h"
@@ -52,8 +53,8 @@ static void maybe_end_outage(struct watch *watch, struct fl__stream_id position)
     struct fl__watch_link *link = &watch->feed.link;
     if (link->failure_count == 0)
         return;
-    fl__watch_link_confirm(link);
-    fl__watch_link_note(link, "resumed on %s after ID %s", fl__watch_link_label(link),
+    link->failure_count = 0;
+    fl__watch_link_note(link, "resumed on %s after ID %s", link->route.label,
                         fl__watch_id_text(position, id));
 }
 
@@ -67,7 +68,7 @@ static enum fl__watch_step print_listing(struct watch *watch, const struct fl__w
             continue;
         if (flush_output(watch) == FL__WATCH_ENDED)
             return FL__WATCH_ENDED;
-        if (fl__talk_wait(&feed->link.talk, 0, 0) == FL__READ_INTERRUPT)
+        if (fl__talk_wait(&feed->link.route.talk, 0, 0) == FL__READ_INTERRUPT)
             return fl__watch_link_end(&feed->link, FL__EXIT_OK);
     }
     fl__watch_print_list_end(&watch->output, copy->count, watch->position);
@@ -127,7 +128,7 @@ static enum fl__watch_step follow(struct watch *watch)
     /* After a plain revision, XREAD waits for a dropped feed as it does for a quiet one. */
     if (step == FL__WATCH_DONE && fl__stream_id_compare(watch->position, before) == 0)
         step = fl__watch_feed_describe(feed);
-    return step == FL__WATCH_DONE ? fl__watch_link_maybe_discover(&feed->link) : step;
+    return step == FL__WATCH_DONE ? fl__watch_link_maybe_check(&feed->link) : step;
 }
 
 /* Makes the first connection, and settles the position. */
@@ -138,7 +139,8 @@ static enum fl__watch_step begin(struct watch *watch)
     struct fl__watch_link *link = &feed->link;
     if (fl__watch_feed_connect(feed) == FL__WATCH_ENDED)
         return FL__WATCH_ENDED;
-    fl__watch_link_confirm(link);
+    link->has_worked = true;
+    link->failure_count = 0;
     const bool is_ahead = watch->has_position && fl__stream_id_compare(watch->position, feed->last) > 0;
     if (is_ahead && watch->position.seq != 0 && fl__watch_id_shares_epoch(watch->position, feed->last))
         return fl__watch_say_future(feed, watch->position);
@@ -148,15 +150,15 @@ static enum fl__watch_step begin(struct watch *watch)
     }
     fl__watch_feed_word(feed, name, sizeof name);
     if (watch->has_position)
-        fl__watch_link_note(link, "watching %s on %s after ID %s", name, fl__watch_link_label(link),
+        fl__watch_link_note(link, "watching %s on %s after ID %s", name, link->route.label,
                             fl__watch_id_text(watch->position, id));
     else
-        fl__watch_link_note(link, "watching %s on %s", name, fl__watch_link_label(link));
+        fl__watch_link_note(link, "watching %s on %s", name, link->route.label);
     if (is_ahead && watch->position.seq == 0)
         fl__watch_link_note(link,
                             "the feed's last ID is %s; changes before revision %llu will not be printed",
                             fl__watch_id_text(feed->last, id), (unsigned long long)watch->position.ms);
-    if (link->discovery == FL__WATCH_NO_DISCOVERY && link->nodes.count == 1)
+    if (link->route.probe == FL__PROBE_NONE && link->route.survey.count == 1)
         fl__watch_link_note(link, "this user may not ask for the members; for failover, name several nodes "
                                   "in --node, or allow it +cluster|shards");
     return FL__WATCH_DONE;
@@ -205,7 +207,11 @@ static int run_watch(const struct fl__command_line *call)
             (struct fl__watch_output){.file = stdout,
                                       .is_json = strcmp(fl__settings_text(settings, "output"), "json") == 0,
                                       .has_colours = fl__colours(settings)};
-        code = fl__watch_link_init(&watch->feed.link, settings);
+        struct fl__route *route = &watch->feed.link.route;
+        watch->feed.link.settings = settings;
+        route->database = (unsigned)fl__settings_number(settings, "database");
+        route->talk = (struct fl__talk){.interrupts = fl__interrupts(), .is_for_reader = true};
+        code = fl__route_open(route, settings, FL__ROUTE_TO_MEMBER);
         if (code == FL__EXIT_OK)
             code = watch_until_ended(watch);
         fl__watch_feed_release(&watch->feed);

@@ -58,7 +58,7 @@ static void make_wording(const struct fl__watch_feed *feed, struct wording *out)
     fl__advice_cluster(settings, out->cluster, sizeof out->cluster);
     memcpy(out->database, out->cluster, sizeof out->database);
     fl__advice_option(settings, "database", out->database, sizeof out->database);
-    if (feed->link.asker.user == NULL) {
+    if (feed->link.route.asker.user == NULL) {
         memcpy(out->admin, out->database, sizeof out->admin);
         return;
     }
@@ -87,7 +87,7 @@ static enum fl__watch_step say_denied(struct fl__watch_feed *feed, const char *c
     char user[WORD_SIZE], feed_rule[WORD_SIZE], prefix_rule[WORD_SIZE] = "";
     const struct fl__settings *settings = feed->link.settings;
     const bool lists = fl__settings_flag(settings, "list");
-    const char *name = feed->link.asker.user;
+    const char *name = feed->link.route.asker.user;
     if (name == NULL)
         name = fl__settings_text(settings, "tls-cert") != NULL ? "USER" : "default";
     make_wording(feed, &words);
@@ -108,11 +108,11 @@ static enum fl__watch_step say_denied(struct fl__watch_feed *feed, const char *c
 
 enum fl__watch_step fl__watch_say_refused(struct fl__watch_feed *feed, const char *command)
 {
-    char reply[FL__PROBLEM_SIZE];
-    fl__watch_link_reply_text(&feed->link, reply);
-    if (fl__watch_link_has_error(&feed->link, "NOPERM"))
+    const char *reply = fl__problem_reply(&feed->link.route.talk.problem);
+    if (fl__problem_is_denial(&feed->link.route.talk.problem))
         return say_denied(feed, command, reply);
-    fl__say_error(FL__CODE_NODE_REFUSED, "%s has refused %s", fl__watch_link_label(&feed->link), command);
+    fl__say_error(FL__CODE_NODE_REFUSED, "%s has refused %s",
+                  feed->link.route.was_found ? feed->link.route.label : "the node", command);
     fl__say_fact("now", "%s", reply);
     return fl__watch_link_end(&feed->link, FL__EXIT_REFUSED);
 }
@@ -120,8 +120,8 @@ enum fl__watch_step fl__watch_say_refused(struct fl__watch_feed *feed, const cha
 static void say_old_cluster(const struct fl__watch_feed *feed, const struct wording *words)
 {
     fl__say_error(FL__CODE_NO_FEED, "this cluster has no change feeds yet");
-    if (feed->link.level > 0)
-        fl__say_fact("now", "the cluster is at level %llu", (unsigned long long)feed->link.level);
+    if (feed->link.route.level > 0)
+        fl__say_fact("now", "the cluster is at level %llu", (unsigned long long)feed->link.route.level);
     fl__say_fact("want", "level %d, which Fairlead 0.3.0 introduced", FL__FEEDS_LEVEL);
     fl__say_fact("do", "upgrade all nodes. This shows what is missing: fairlead upgrade check%s",
                  words->cluster);
@@ -143,11 +143,11 @@ static void say_missing(const struct fl__watch_feed *feed, const struct wording 
     } else {
         fl__say_error(FL__CODE_NO_FEED, "database %u has no feed %s", database, words->name);
     }
-    if (feed->link.level == 0)
+    if (feed->link.route.level == 0)
         fl__say_fact("more", "feeds need a cluster at level %d; this user may not ask for the level",
                      FL__FEEDS_LEVEL);
     fl__say_fact("do", "%s the feeds of this database: fairlead cli%s FEED LIST",
-                 feed->link.asker.user != NULL ? "as an administrator, list" : "list", words->admin);
+                 feed->link.route.asker.user != NULL ? "as an administrator, list" : "list", words->admin);
     fl__say_fact("", "or create one%s: fairlead cli%s FEED CREATE %s PREFIX %s VALUES",
                  is_taken ? "" : ", with the prefix of your keys in place of KEY_PREFIX", words->admin,
                  is_taken ? "changes" : words->name, is_taken ? words->name : "KEY_PREFIX");
@@ -156,20 +156,20 @@ static void say_missing(const struct fl__watch_feed *feed, const struct wording 
 enum fl__watch_step fl__watch_say_no_feed(struct fl__watch_feed *feed)
 {
     struct wording words;
-    char reply[FL__PROBLEM_SIZE];
     struct fl__watch_link *link = &feed->link;
-    const bool is_missing = fl__watch_link_has_error(link, "ERR no such key");
-    const bool is_taken = fl__watch_link_has_error(link, "WRONGTYPE") || !fl__watch_link_has_error(link, "");
-    const bool lacks_streams = fl__watch_link_has_error(link, "ERR unknown command") ||
-                               strstr(fl__watch_link_reply_text(link, reply), "[FL3042]") != NULL;
+    const enum fl__cause cause = fl__watch_link_error(link);
+    const bool is_taken = cause == FL__CAUSE_WRONGTYPE || cause == FL__CAUSE_NONE;
+    const bool lacks_streams =
+        cause == FL__CAUSE_UNKNOWN_COMMAND || link->route.talk.problem.code == FL__REPLY_NOT_BEFORE_UPGRADE;
     make_wording(feed, &words);
-    if (link->is_foreign) {
+    if (link->route.is_foreign) {
         fl__say_error(FL__CODE_NO_FEED, "%s is not a Fairlead node, and has no change feeds",
-                      fl__watch_link_label(link));
+                      link->route.label);
         fl__say_fact("do", "name a node of a Fairlead cluster: --node HOST:PORT");
-    } else if (lacks_streams || (link->level > 0 && link->level < FL__FEEDS_LEVEL && feed->prefix == NULL)) {
+    } else if (lacks_streams ||
+               (link->route.level > 0 && link->route.level < FL__FEEDS_LEVEL && feed->prefix == NULL)) {
         say_old_cluster(feed, &words);
-    } else if (is_missing || is_taken) {
+    } else if (cause == FL__CAUSE_NO_KEY || is_taken) {
         say_missing(feed, &words, is_taken);
     } else {
         return fl__watch_say_refused(feed, "XINFO STREAM");
@@ -179,8 +179,8 @@ enum fl__watch_step fl__watch_say_no_feed(struct fl__watch_feed *feed)
 
 enum fl__watch_step fl__watch_say_malformed(struct fl__watch_feed *feed, const char *command)
 {
-    fl__say_error(FL__CODE_PROTOCOL, "the reply of %s to %s has an unknown form",
-                  fl__watch_link_label(&feed->link), command);
+    fl__say_error(FL__CODE_PROTOCOL, "the reply of %s to %s has an unknown form", feed->link.route.label,
+                  command);
     fl__say_fact("do", "use the version of this program that the nodes run");
     return fl__watch_link_end(&feed->link, FL__EXIT_REFUSED);
 }
@@ -226,8 +226,7 @@ enum fl__watch_step fl__watch_say_future(struct fl__watch_feed *feed, struct fl_
     char name[WORD_SIZE], id[FL__WATCH_ID_SIZE];
     fl__say_error(FL__CODE_SETTING, "the feed %s has not reached the ID %s",
                   fl__watch_feed_word(feed, name, sizeof name), fl__watch_id_text(position, id));
-    fl__say_fact("now", "its last ID on %s is %s", fl__watch_link_label(&feed->link),
-                 fl__watch_id_text(feed->last, id));
+    fl__say_fact("now", "its last ID on %s is %s", feed->link.route.label, fl__watch_id_text(feed->last, id));
     fl__say_fact("do", "give --from an ID that this feed has printed, or leave out --from to start now");
     return fl__watch_link_end(&feed->link, FL__EXIT_USAGE);
 }

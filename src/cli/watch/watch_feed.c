@@ -1,7 +1,6 @@
 /* watch_feed.c - see watch_feed.h. */
 #include "cli/watch/watch_feed.h"
 
-#include "cli/common/settings.h"
 #include "cli/watch/watch_errors.h"
 
 #include <stdio.h>
@@ -19,7 +18,7 @@ enum fl__watch_step fl__watch_feed_describe(struct fl__watch_feed *feed)
     const enum fl__watch_step step = fl__watch_link_ask(&feed->link, words, 3);
     if (step != FL__WATCH_DONE)
         return step;
-    if (!fl__watch_info_parse(&feed->link.talk.answer, &info))
+    if (!fl__watch_info_parse(&feed->link.route.talk.answer, &info))
         return fl__watch_say_no_feed(feed);
     char *prefix = realloc(feed->prefix, info.prefix.size + 1);
     if (prefix == NULL)
@@ -32,27 +31,13 @@ enum fl__watch_step fl__watch_feed_describe(struct fl__watch_feed *feed)
     return FL__WATCH_DONE;
 }
 
-static enum fl__watch_step select_database(struct fl__watch_feed *feed)
-{
-    char number[24];
-    const uint64_t database = fl__settings_number(feed->link.settings, "database");
-    if (database == 0)
-        return FL__WATCH_DONE;
-    snprintf(number, sizeof number, "%u", (unsigned)database);
-    const struct fl__word words[] = {fl__word_of("SELECT"), fl__word_of(number)};
-    const enum fl__watch_step step = fl__watch_link_ask(&feed->link, words, 2);
-    if (step == FL__WATCH_DONE && fl__watch_link_has_error(&feed->link, ""))
-        return fl__watch_say_refused(feed, "SELECT");
-    return step;
-}
-
 enum fl__watch_step fl__watch_feed_connect(struct fl__watch_feed *feed)
 {
     enum fl__watch_step step = FL__WATCH_LOST;
     while (step == FL__WATCH_LOST) {
         step = fl__watch_link_connect(&feed->link);
-        if (step == FL__WATCH_DONE)
-            step = select_database(feed);
+        if (step == FL__WATCH_NO_DATABASE)
+            return fl__watch_say_refused(feed, "SELECT");
         if (step == FL__WATCH_DONE)
             step = fl__watch_feed_describe(feed);
     }
@@ -62,12 +47,13 @@ enum fl__watch_step fl__watch_feed_connect(struct fl__watch_feed *feed)
 /* The reply to XREAD has no records of a feed. The most likely cause is that another key has replaced it. */
 static enum fl__watch_step explain_reply(struct fl__watch_feed *feed)
 {
-    if (fl__watch_link_has_error(&feed->link, "COMPACTED "))
+    const struct fl__answer *answer = &feed->link.route.talk.answer;
+    const enum fl__cause cause = fl__watch_link_error(&feed->link);
+    const bool is_error = cause != FL__CAUSE_NONE;
+    if (is_error && fl__answer_begins_with(answer, "COMPACTED "))
         return FL__WATCH_COMPACTED;
-    if (fl__watch_link_has_error(&feed->link, "") && !fl__watch_link_has_error(&feed->link, "WRONGTYPE") &&
-        !fl__watch_link_has_error(&feed->link, "UNBLOCKED"))
+    if (is_error && cause != FL__CAUSE_WRONGTYPE && !fl__answer_begins_with(answer, "UNBLOCKED"))
         return fl__watch_say_refused(feed, "XREAD");
-    const bool is_error = fl__watch_link_has_error(&feed->link, "");
     const enum fl__watch_step step = fl__watch_feed_describe(feed);
     return step == FL__WATCH_DONE && !is_error ? fl__watch_say_malformed(feed, "XREAD") : step;
 }
@@ -79,7 +65,7 @@ static unsigned choose_block_ms(const struct fl__watch_feed *feed)
 {
     const bool is_due =
         feed->link.failure_count > 0 || (feed->quiet_reads + 1) % QUIET_READS_PER_LONG_BLOCK == 0;
-    return is_due && feed->link.discovery != FL__WATCH_BY_STATUS ? LONG_BLOCK_MS : SHORT_BLOCK_MS;
+    return is_due && feed->link.route.probe != FL__PROBE_STATUS ? LONG_BLOCK_MS : SHORT_BLOCK_MS;
 }
 
 enum fl__watch_step fl__watch_feed_read(struct fl__watch_feed *feed, struct fl__stream_id *position,
@@ -88,13 +74,13 @@ enum fl__watch_step fl__watch_feed_read(struct fl__watch_feed *feed, struct fl__
     char id[FL__WATCH_ID_SIZE], block[16];
     const unsigned block_ms = choose_block_ms(feed);
     snprintf(block, sizeof block, "%u", block_ms);
-    const struct fl__answer *answer = &feed->link.talk.answer;
+    const struct fl__answer *answer = &feed->link.route.talk.answer;
     const struct fl__word words[] = {fl__word_of("XREAD"),     fl__word_of("COUNT"),
                                      fl__word_of(BATCH_COUNT), fl__word_of("BLOCK"),
                                      fl__word_of(block),       fl__word_of("STREAMS"),
                                      fl__word_of(feed->name),  fl__word_of(fl__watch_id_text(*position, id))};
     size_t place = 0;
-    fl__watch_link_add(&feed->link, words, sizeof words / sizeof words[0]);
+    fl__draft_command(&feed->link.route.talk.draft, words, sizeof words / sizeof words[0]);
     const enum fl__watch_step step = fl__watch_link_hear(&feed->link, (fl_time_us)block_ms * 1000);
     if (step != FL__WATCH_DONE)
         return step;
@@ -117,6 +103,6 @@ enum fl__watch_step fl__watch_feed_read(struct fl__watch_feed *feed, struct fl__
 
 void fl__watch_feed_release(struct fl__watch_feed *feed)
 {
-    fl__watch_link_release(&feed->link);
+    fl__route_release(&feed->link.route);
     free(feed->prefix);
 }

@@ -49,19 +49,19 @@ static void ask_content(struct listing *listing, size_t place)
         {"GETRANGE", 8}, fl__word_at(&listing->page, place), {"0", 1}, {RANGE_END, sizeof RANGE_END - 1}};
     const struct fl__word type[] = {{"TYPE", 4}, fl__word_at(&listing->page, place)};
     if (listing->feed->has_values)
-        fl__watch_link_add(&listing->feed->link, range, 4);
-    fl__watch_link_add(&listing->feed->link, type, 2);
+        fl__draft_command(&listing->feed->link.route.talk.draft, range, 4);
+    fl__draft_command(&listing->feed->link.route.talk.draft, type, 2);
 }
 
 static enum fl__watch_step hear_value(struct listing *listing, struct fl__bytes *value)
 {
     struct fl__watch_link *link = &listing->feed->link;
     const enum fl__watch_step step = fl__watch_link_hear(link, 0);
-    if (step != FL__WATCH_DONE || fl__watch_link_has_error(link, "WRONGTYPE"))
+    if (step != FL__WATCH_DONE || fl__watch_link_error(link) == FL__CAUSE_WRONGTYPE)
         return step;
-    if (fl__watch_link_has_error(link, ""))
+    if (fl__watch_link_error(link) != FL__CAUSE_NONE)
         return fl__watch_say_refused(listing->feed, "GETRANGE");
-    const struct fl__bytes heard = fl__watch_bytes_at(&link->talk.answer, 0);
+    const struct fl__bytes heard = fl__watch_bytes_at(&link->route.talk.answer, 0);
     if (heard.data != NULL && heard.size <= sizeof listing->value)
         *value = (struct fl__bytes){memcpy(listing->value, heard.data, heard.size), heard.size};
     return FL__WATCH_DONE;
@@ -76,9 +76,9 @@ static enum fl__watch_step hear_content(struct listing *listing, size_t place)
         step = fl__watch_link_hear(link, 0);
     if (step != FL__WATCH_DONE)
         return step;
-    if (fl__watch_link_has_error(link, ""))
+    if (fl__watch_link_error(link) != FL__CAUSE_NONE)
         return fl__watch_say_refused(listing->feed, "TYPE");
-    const struct fl__bytes type = fl__watch_bytes_at(&link->talk.answer, 0);
+    const struct fl__bytes type = fl__watch_bytes_at(&link->route.talk.answer, 0);
     if (!fl__watch_is_word(type))
         return fl__watch_say_malformed(listing->feed, "TYPE");
     listing->is_stream[place] = fl__bytes_is(type, "stream");
@@ -92,7 +92,7 @@ static void ask_stream(struct listing *listing, size_t place)
 {
     const struct fl__word words[] = {{"XINFO", 5}, {"STREAM", 6}, fl__word_at(&listing->page, place)};
     if (listing->is_stream[place])
-        fl__watch_link_add(&listing->feed->link, words, 3);
+        fl__draft_command(&listing->feed->link.route.talk.draft, words, 3);
 }
 
 static enum fl__watch_step hear_stream(struct listing *listing, size_t place)
@@ -102,17 +102,18 @@ static enum fl__watch_step hear_stream(struct listing *listing, size_t place)
     if (!listing->is_stream[place])
         return FL__WATCH_DONE;
     const enum fl__watch_step step = fl__watch_link_hear(link, 0);
-    if (step != FL__WATCH_DONE || fl__watch_link_has_error(link, "ERR no such key") ||
-        fl__watch_link_has_error(link, "WRONGTYPE") || fl__watch_info_parse(&link->talk.answer, &info))
+    if (step != FL__WATCH_DONE || fl__watch_link_error(link) == FL__CAUSE_NO_KEY ||
+        fl__watch_link_error(link) == FL__CAUSE_WRONGTYPE ||
+        fl__watch_info_parse(&link->route.talk.answer, &info))
         return step;
-    if (fl__watch_link_has_error(link, ""))
+    if (fl__watch_link_error(link) != FL__CAUSE_NONE)
         return fl__watch_say_refused(listing->feed, "XINFO STREAM");
     return add_key(listing, place, fl__bytes_of("stream"), (struct fl__bytes){NULL, 0});
 }
 
 static enum fl__watch_step ask_page(struct listing *listing, struct question question)
 {
-    const struct fl__draft *draft = &listing->feed->link.talk.draft;
+    const struct fl__draft *draft = &listing->feed->link.route.talk.draft;
     enum fl__watch_step step = FL__WATCH_DONE;
     for (size_t heard = FIRST_KEY_PLACE, asked = heard;
          step == FL__WATCH_DONE && heard < listing->page.part_count;) {
@@ -145,14 +146,14 @@ static enum fl__watch_step scan_page(struct listing *listing)
     enum fl__watch_step step = fl__watch_link_ask(link, words, sizeof words / sizeof words[0]);
     if (step != FL__WATCH_DONE)
         return step;
-    if (fl__watch_link_has_error(link, ""))
+    if (fl__watch_link_error(link) != FL__CAUSE_NONE)
         return fl__watch_say_refused(listing->feed, "SCAN");
-    if (!is_page(&link->talk.answer))
+    if (!is_page(&link->route.talk.answer))
         return fl__watch_say_malformed(listing->feed, "SCAN");
     /* No other reply is due, so the page can take the connection's buffer. */
     fl__answer_release(&listing->page);
-    listing->page = link->talk.answer;
-    link->talk.answer = (struct fl__answer){0};
+    listing->page = link->route.talk.answer;
+    link->route.talk.answer = (struct fl__answer){0};
     free(listing->is_stream);
     listing->is_stream = calloc(listing->page.part_count, sizeof *listing->is_stream);
     if (listing->is_stream == NULL)

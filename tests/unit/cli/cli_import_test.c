@@ -39,7 +39,7 @@ static struct sides *open_sides(void)
     sides->source.sheet = sides->to.sheet = &sides->sheet;
     sides->source.pile = sides->to.pile = &sides->pile;
     sides->source.heard_at = sides->to.moved_at = fl__now();
-    sides->to.retry_at = UINT64_MAX; /* There is no leader to be found. */
+    sides->to.route.retry_at = UINT64_MAX; /* There is no leader to be found. */
     memcpy(sides->to.run, "run", 4);
     assert_true(fl__source_begin(&sides->source, 0));
     return sides;

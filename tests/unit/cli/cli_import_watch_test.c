@@ -91,8 +91,8 @@ static void test_changes_without_events_end_the_import(void **state)
     };
     for (size_t k = 0; k < sizeof cases / sizeof cases[0]; k++) {
         struct fixture *fixture = begin(cases[k][0], NULL, true);
-        if (look(fixture, cases[k][1], NULL) || strstr(fixture->source.problem, cases[k][2]) == NULL)
-            fail_msg("case %zu: \"%s\"", k, fixture->source.problem);
+        if (look(fixture, cases[k][1], NULL) || strstr(fixture->source.problem.text, cases[k][2]) == NULL)
+            fail_msg("case %zu: \"%s\"", k, fixture->source.problem.text);
         assert_true(fixture->source.has_changed);
         end(fixture);
     }
@@ -143,7 +143,7 @@ static void test_events_that_are_off_end_the_import(void **state)
     struct fixture *fixture = begin(MASTER, "AE", true);
     assert_true(look(fixture, MASTER, "AE"));
     assert_false(look(fixture, MASTER, "Eg"));
-    assert_non_null(strstr(fixture->source.problem, "CONFIG SET notify-keyspace-events EA"));
+    assert_non_null(strstr(fixture->source.problem.text, "CONFIG SET notify-keyspace-events EA"));
     end(fixture);
 }
 

@@ -3,7 +3,6 @@
 #include "base/random.h"
 #include "cli/common/quote.h"
 #include "cli/watch/watch_copy.h"
-#include "cli/watch/watch_nodes.h"
 #include "cli/watch/watch_print.h"
 #include "client/client.h"
 
@@ -300,34 +299,6 @@ static void test_a_scan_and_its_records_give_the_keys_at_the_last_record(void **
     }
 }
 
-/* -------------------------------------------------------------------------------------------------- nodes */
-
-static void test_members_are_learned_and_forgotten_but_given_addresses_stay(void **state)
-{
-    static struct fl__watch_nodes nodes = {.list = {{.address = "balancer:1", .is_given = true}}, .count = 1};
-    const fl_time_us hour = (fl_time_us)3600 * 1000000;
-    struct fl__answer answer;
-    (void)state;
-    make_reply(&answer, "*1 *4 slots *2 0 9 nodes *4 *4 port 7600 endpoint a *4 port 7610 endpoint ::1 "
-                        "*4 port 1 endpoint \x1b *2 port 2");
-    fl__watch_nodes_read_shards(&nodes, &answer, 0);
-    fl__answer_release(&answer);
-    assert_int_equal(nodes.count, 3);
-    assert_string_equal(nodes.list[1].address, "a:7600");
-    nodes.current = 2;
-    for (unsigned k = 1; k <= 3 * FL__WATCH_NODES_MAX; k++) {
-        char address[32];
-        snprintf(address, sizeof address, "b:%u", k);
-        assert_true(fl__watch_nodes_add(&nodes, address, k) < nodes.count);
-    }
-    assert_int_equal(nodes.count, FL__WATCH_NODES_MAX);
-    assert_true(fl__watch_nodes_add(&nodes, "new:1", hour) < nodes.count);
-    fl__watch_nodes_prune(&nodes, hour);
-    assert_int_equal(nodes.count, 3);
-    assert_string_equal(nodes.list[0].address, "balancer:1");
-    assert_string_equal(nodes.list[nodes.current].address, "[::1]:7610");
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -339,7 +310,6 @@ int main(void)
         cmocka_unit_test(test_controls_beyond_ascii_are_escaped),
         cmocka_unit_test(test_a_pattern_matches_exactly_the_keys_with_its_prefix),
         cmocka_unit_test(test_a_scan_and_its_records_give_the_keys_at_the_last_record),
-        cmocka_unit_test(test_members_are_learned_and_forgotten_but_given_addresses_stay),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

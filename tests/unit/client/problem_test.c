@@ -22,7 +22,9 @@ static void test_an_error_has_a_cause_and_a_code(void **state)
          FL__CAUSE_WRONGPASS, 3018, false},
         {"CLUSTERDOWN Hash slot not served", FL__CAUSE_ERROR, 0, false},
         {"TIMEOUT outcome unknown [FL3004]", FL__CAUSE_OUTCOME_UNKNOWN, 3004, true},
-        {"BUSYKEY Target key name already exists.", FL__CAUSE_ERROR, 0, false},
+        {"BUSYKEY Target key name already exists.", FL__CAUSE_EXISTS, 0, false},
+        {"ERR Library 'shop' already exists", FL__CAUSE_EXISTS, 0, false},
+        {"NOPERM No permissions to access a key", FL__CAUSE_NOPERM_KEY, 0, false},
         {"ERR unknown command 'NOAUTH [FL3001]', with args beginning with: ", FL__CAUSE_UNKNOWN_COMMAND, 0,
          false},
         {"ERR max number of clients reached", FL__CAUSE_MAXCLIENTS, 0, true},
@@ -60,10 +62,32 @@ static void test_the_middle_of_an_error_decides_nothing(void **state)
     }
 }
 
+static void test_a_redirection_names_an_address(void **state)
+{
+    static const char *const cases[][2] = {
+        {"MOVED 0 db1:7600", "db1:7600"},
+        {"MOVED 0 ::1:7600", "[::1]:7600"},
+        {"CLUSTERDOWN n1 accepts no clients now: use [::1]:7610; not done, safe to retry [FL3017]",
+         "[::1]:7610"},
+        {"CLUSTERDOWN n1 accepts no clients now; not done [FL3017]", NULL},
+        {"CLUSTERDOWN no quorum: use db1:7600; not done [FL3001]", NULL},
+        {"MOVED ", NULL}};
+    struct fl__problem problem;
+    char address[FL_ADDRESS_MAX];
+    (void)state;
+    for (size_t k = 0; k < sizeof cases / sizeof cases[0]; k++) {
+        fl__problem_of_error(&problem, cases[k][0]);
+        assert_int_equal(fl__problem_redirect(&problem, address), cases[k][1] != NULL);
+        if (cases[k][1] != NULL)
+            assert_string_equal(address, cases[k][1]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_an_error_has_a_cause_and_a_code),
+        cmocka_unit_test(test_a_redirection_names_an_address),
         cmocka_unit_test(test_the_middle_of_an_error_decides_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
