@@ -195,6 +195,9 @@ async function runLocal(name, names, slowness) {
   const frozen = nodes()[2].pid;
   process.kill(frozen, 'SIGSTOP');
   try {
+    const isMissed = async () => (await cluster.command('status', '--dir', cluster.directory)).code === 5;
+    for (const end = Date.now() + 60000; !(await isMissed()); await sleep(100))
+      assert.ok(Date.now() < end, 'the leader does not miss the frozen node');
     for (const [verb, row] of Object.entries(LOCAL_ROWS)) {
       const timeout = slowness * (row.elects ? ELECTION_TIMEOUT_S : TIMEOUT_S);
       const words = row.words.split(' ').map((word) => (/^(local|password)/.test(word) ? join(root, word) : word));

@@ -66,6 +66,7 @@ static inline struct fl__exam *make_exam(unsigned count)
     exam->survey.count = count;
     for (unsigned k = 0; k < count; k++)
         make_node(exam, k, count);
+    fl__survey_judge(&exam->survey);
     return exam;
 }
 

@@ -112,12 +112,15 @@ static int say_old_leader(const struct fl__view *leader)
     return FL__EXIT_REFUSED;
 }
 
-/* Prints what the leader says to it; `out` takes an answer that is no refusal. */
-static int ask_leader(const struct fl__asker *asker, const struct fl__view *leader, const char *what,
-                      FILE *out)
+/* Prints what the leader says to it; `out` takes an answer that is no refusal. Asking twice does no harm. */
+static int ask_leader(struct fl__survey *survey, const struct fl__asker *asker, const char *what, FILE *out)
 {
     struct fl__ask ask = {.words = {"FAIRLEAD", "UPGRADE", what}};
-    const bool is_well = fl__request(asker, leader, &ask), is_answered = ask.answered;
+    bool is_well;
+    while (!(is_well = fl__request(asker, fl__survey_leader(survey), &ask)) && fl__request_may_pass(&ask) &&
+           fl__survey_next(survey, asker) && fl__survey_await_leader(survey, asker) != NULL)
+        continue;
+    const bool is_answered = ask.answered;
     if (is_well) {
         fprintf(out, "%s\n", fl__text_at(&ask.talk.answer, 0));
     } else {
@@ -178,7 +181,7 @@ static int check_or_finish(struct fl__survey *survey, const struct fl__asker *as
     /* An old leader says that all is done: it does not know that there is a higher level. */
     if (count_old(survey) > 0)
         return say_old_members(survey, call);
-    int code = ask_leader(asker, leader, finishes ? "FINISH" : "CHECK", out);
+    int code = ask_leader(survey, asker, finishes ? "FINISH" : "CHECK", out);
     if (code == FL__EXIT_OK && !finishes && is_open)
         fprintf(out, "  to switch to it now, use %s upgrade finish%s\n", call->program,
                 fl__remedy_options(survey, options));

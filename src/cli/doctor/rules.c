@@ -88,12 +88,14 @@ static void find_cut_links(const struct fl__exam *exam, struct fl__findings *out
             bool both = one->answers && other->answers && one->vitals.known && other->vitals.known;
             bool connected = ((one->vitals.reaches >> b & 1) || is_being_filled(one)) &&
                              ((other->vitals.reaches >> a & 1) || is_being_filled(other));
+            const bool is_cut_off =
+                (a == survey->leader && !other->is_up) || (b == survey->leader && !one->is_up);
             struct fl__peer_refusal refusal;
-            if (!both || connected || has_other_cause(survey, one) || has_other_cause(survey, other) ||
-                fl__refusal_between(survey, one, other, &refusal))
+            if (!both || (connected && !is_cut_off) || has_other_cause(survey, one) ||
+                has_other_cause(survey, other) || fl__refusal_between(survey, one, other, &refusal))
                 continue;
-            fl__finding_add(out, FL__WARNING, FL__CODE_CUT_LINK, "%s and %s do not reach each other",
-                            fl__view_name(one), fl__view_name(other));
+            fl__finding_add(out, is_cut_off ? FL__PROBLEM : FL__WARNING, FL__CODE_CUT_LINK,
+                            "%s and %s do not reach each other", fl__view_name(one), fl__view_name(other));
             fl__finding_say(out, "now", "both answer here. Their peer ports are %s and %s", one->peer,
                             other->peer);
             fl__finding_say(out, "do",
@@ -185,7 +187,8 @@ static void find_behind(const struct fl__exam *exam, const struct fl__view *view
     const struct fl__survey *survey = &exam->survey;
     uint64_t behind = fl__survey_behind(survey, view);
     bool is_late = behind >= FL__FAR_BEHIND || !view->ready;
-    if (!view->answers || survey->leader == survey->count || !is_late || has_other_cause(survey, view))
+    if (!view->answers || !view->is_up || survey->leader == survey->count || !is_late ||
+        has_other_cause(survey, view))
         return;
     fl__finding_add(out, FL__WARNING, FL__CODE_BEHIND, "%s is %s", fl__view_name(view),
                     view->ready ? "far behind the leader" : "not ready");

@@ -217,7 +217,9 @@ static void print_text(const struct fl__picture *picture, const struct fl__surve
     char sentence[512];
     fl__diff_draw(picture, stdout, colours, fl__terminal_width());
     if (!picture->strips[0].leads)
-        printf("There is no leader. The others are compared with %s, the most complete log.\n",
+        printf("%s. The others are compared with %s, the most complete log.\n",
+               fl__survey_leader_seen(survey) != NULL ? "The leader's log is out of reach"
+                                                      : "There is no leader",
                picture->strips[0].name);
     for (unsigned i = 1; i < picture->count; i++) {
         fl__diff_sentence(&picture->strips[0], &picture->strips[i], sentence, sizeof sentence);

@@ -7,6 +7,7 @@
 #include "cli/doctor/fatal.h"
 #include "cli/doctor/long_entry.h"
 #include "cli/query/survey.h"
+#include "cli/show/status.h"
 #include "cli/up/serve_options.h"
 #include "cli/up/up.h"
 #include "client/client.h"
@@ -39,7 +40,7 @@ void fl__up_print_nodes(const struct fl__survey *survey)
         const struct fl__view *view = &survey->views[i];
         uint64_t behind = fl__survey_behind(survey, view);
         printf("  %-*s  %-*s  %-9s ", (int)name_width, view->name, (int)width, view->address,
-               view->answers ? view->role : "down");
+               fl__status_role(survey, view));
         if (view->fatal != 0)
             printf("stopped at entry %llu\n", (unsigned long long)view->fatal);
         else if (!view->answers || view->damaged)

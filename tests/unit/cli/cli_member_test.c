@@ -170,6 +170,16 @@ static void test_what_is_not_known_may_be_asked_again(void **state)
     assert_says(ear.heard, "repeat the command");
 }
 
+static void test_an_error_reply_means_that_nothing_was_changed(void **state)
+{
+    (void)state;
+    static const char *const words[] = {"n3"};
+    struct ear ear;
+    assert_int_equal(refuse("-NOPERM this user may not", &ear, "member remove", 1, words), FL__EXIT_REFUSED);
+    assert_says(ear.heard, "n3 was not removed: it replied: NOPERM");
+    assert_says(ear.heard, "--user");
+}
+
 static void test_names_and_addresses_are_checked_before_anybody_is_asked(void **state)
 {
     (void)state;
@@ -250,6 +260,7 @@ int main(void)
         cmocka_unit_test(test_each_refusal_has_its_code_and_says_what_to_do),
         cmocka_unit_test(test_a_wrong_name_is_told_before_a_wrong_address),
         cmocka_unit_test(test_what_is_not_known_may_be_asked_again),
+        cmocka_unit_test(test_an_error_reply_means_that_nothing_was_changed),
         cmocka_unit_test(test_names_and_addresses_are_checked_before_anybody_is_asked),
         cmocka_unit_test(test_a_node_that_joins_learns_of_the_cluster_from_any_member),
         cmocka_unit_test(test_skip_has_a_stopped_node_copy_the_state_of_the_others),
