@@ -129,7 +129,10 @@ async function rotateAndRollBack(load) {
   for (const node of [1, 2]) await awaitLine(node, /keeps its password/);
   assert.match((await ask(2, 'GET logins'))[0], /^-NOAUTH/);
   await load.change('rename', 1, 'second');
+  fs.appendFileSync(fileOf(2), 'sec');
+  await awaitLine(2, /the password file has changed/);
   await load.change('write', 2, 'second');
+  await site.until('the half-written password ends', async () => (await acceptedBy('sec')) === 0);
   await doctorSays(false);
   for (const [node, how] of ['link', 'rename', 'write'].entries()) await load.change(how, node, 'first');
   load.passwords.delete('second');
@@ -203,7 +206,7 @@ async function compareWithRedis() {
   fs.writeFileSync(site.path('old'), 'old\n');
   for (const steps of SEQUENCES) {
     site.serve(`redis-server --bind 127.0.0.1 --port ${portOf(5)} --save '' --requirepass old`);
-    serve(4, `--members n4=${address(4, 1)} --password-file old --password-overlap 0`);
+    serve(4, `--bootstrap n4=${address(4, 1)} --cluster-id ${'4'.repeat(32)} --password-file old --password-overlap 0`);
     await awaitReady(4);
     await site.until('Redis runs', () => accepts(5, 'old').catch(() => false));
     const admins = await Promise.all([4, 5].map((node) => Connection.open(address(node))));

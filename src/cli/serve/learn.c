@@ -20,92 +20,62 @@
 #include <unistd.h>
 
 #define ADDRESS_SIZE 256
+#define NAMES_SIZE 2048
 
-/* What can stand behind the # of a link: the names in an index of the page. To be deleted. */
-static cJSON *read_names(const char *path, const char *key)
+/* What can stand behind the # of a link, as two lists. */
+struct names {
+    const char *separator;
+    const char *wanted; /* May be NULL. */
+    bool has_wanted;
+    char lessons[NAMES_SIZE], scenarios[NAMES_SIZE];
+};
+
+static void add_name(struct names *names, char list[NAMES_SIZE], const char *name)
+{
+    const size_t used = strlen(list);
+    snprintf(list + used, NAMES_SIZE - used, "%s%s", used > 0 ? names->separator : "", name);
+    names->has_wanted |= names->wanted != NULL && strcmp(name, names->wanted) == 0;
+}
+
+static void add_index(struct names *names, char list[NAMES_SIZE], const char *path, const char *key)
 {
     size_t size;
     const char *text = fl_web_file(path, &size);
     cJSON *index = fl__json_parse_bytes(text, size);
-    cJSON *names = cJSON_CreateArray();
     const cJSON *one;
     cJSON_ArrayForEach(one, index)
     {
         char *name = cJSON_GetStringValue(fl__json_item(one, key));
         if (name != NULL)
-            cJSON_AddItemToArray(names, cJSON_CreateString(strtok(name, ".")));
+            add_name(names, list, strtok(name, "."));
     }
     cJSON_Delete(index);
-    return names;
 }
 
-#define LESSONS "web/learn/index.json", "id"
-#define SCENARIOS "web/scenarios/index.json", "file"
-
-/* The lessons, and the screen for logs that the reader types. To be deleted. */
-static cJSON *read_lessons(void)
+static void read_names(struct names *names)
 {
-    cJSON *names = read_names(LESSONS);
-    cJSON_AddItemToArray(names, cJSON_CreateString("own-logs"));
-    return names;
-}
-
-static void print_names(cJSON *names)
-{
-    const cJSON *name;
-    cJSON_ArrayForEach(name, names) printf("%s ", name->valuestring);
-    cJSON_Delete(names);
+    add_index(names, names->lessons, "web/learn/index.json", "id");
+    add_name(names, names->lessons, "own-logs"); /* The screen for logs that the reader types. */
+    add_index(names, names->scenarios, "web/scenarios/index.json", "file");
 }
 
 void fl__learn_print_names(void)
 {
-    print_names(read_lessons());
-    print_names(read_names(SCENARIOS));
+    struct names names = {.separator = " "};
+    read_names(&names);
+    printf("%s %s ", names.lessons, names.scenarios);
 }
 
-static bool has_name(const cJSON *names, const char *lesson)
+static bool check(const char *lesson)
 {
-    const cJSON *name;
-    cJSON_ArrayForEach(name, names)
-    {
-        if (strcmp(name->valuestring, lesson) == 0)
-            return true;
-    }
-    return false;
-}
-
-#define NAMES_SIZE 1024
-
-static void say_names(const char *label, const cJSON *names)
-{
-    char list[NAMES_SIZE] = "";
-    size_t used = 0;
-    const cJSON *name;
-    cJSON_ArrayForEach(name, names)
-    {
-        if (used < sizeof list)
-            used += (size_t)snprintf(list + used, sizeof list - used, "%s%s", used > 0 ? ", " : "",
-                                     name->valuestring);
-    }
-    fl__say_fact(label, "%s", list);
-}
-
-static bool check(const struct fl__command_line *call)
-{
-    const char *lesson = call->argument_count > 0 ? call->arguments[0] : NULL;
-    if (lesson == NULL)
+    struct names names = {.separator = ", ", .wanted = lesson};
+    read_names(&names);
+    if (lesson == NULL || names.has_wanted)
         return true;
-    cJSON *lessons = read_lessons();
-    cJSON *scenarios = read_names(SCENARIOS);
-    bool good = has_name(lessons, lesson) || has_name(scenarios, lesson);
-    if (!good) {
-        fl__say_error(FL__CODE_USAGE, "there is no lesson or scenario \"%s\"", lesson);
-        say_names("want", lessons);
-        say_names("more", scenarios);
-    }
-    cJSON_Delete(lessons);
-    cJSON_Delete(scenarios);
-    return good;
+    fl__say_error(FL__CODE_USAGE, "there is no lesson or scenario \"%s\"", lesson);
+    fl__say_fact("want", "%s", names.lessons);
+    fl__say_fact("more", "%s", names.scenarios);
+    return false;
 }
 
 /* Where somebody sits in front of it. What the browser says is of no use here. */
@@ -185,7 +155,7 @@ static int run_learn(const struct fl__command_line *call)
         return run_check(call);
     if (fl__settings_given(&call->settings, "export"))
         return run_export(call);
-    if (!check(call))
+    if (!check(lesson))
         return FL__EXIT_USAGE;
     sigemptyset(&signals);
     sigaddset(&signals, SIGINT);

@@ -79,14 +79,19 @@ static char *read_change(struct fl__password_file *file, const char *path)
         return NULL;
     fl__pause(QUIET_US);
     char *password = fl__reread_password(path);
+    struct stat facts = {0};
+    (void)stat(path, &facts);
     if (fl__file_fingerprint(path) != found) {
         free(password);
         return NULL;
     }
-    if (password != NULL)
+    if (password != NULL) {
         file->seen = found;
-    else if (found != file->unreadable)
+        file->was_unfinished = facts.st_ino == file->unfinished;
+        file->unfinished = (size_t)facts.st_size == strlen(password) ? facts.st_ino : 0;
+    } else if (found != file->unreadable) {
         fl__serve_log(file->log, FL_LOG_WARN, "keeps its password: it cannot read one from %s now", path);
+    }
     file->unreadable = found;
     return password;
 }
@@ -95,7 +100,8 @@ static void on_posted(void *context)
 {
     struct fl__password_file *file = context;
     struct fl_server *server = *file->server;
-    if (server != NULL && file->next != NULL && fl_server_change_password(server, file->next) != FL_OK)
+    if (server != NULL && file->next != NULL &&
+        fl_server_change_password(server, file->next, file->was_unfinished) != FL_OK)
         fl__serve_log(file->log, FL_LOG_ERROR, "keeps its password: the one in %s has more than 512 bytes",
                       fl__settings_text(file->settings, "password-file"));
     free(file->next);

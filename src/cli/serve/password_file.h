@@ -16,11 +16,12 @@ struct fl__password_file {
     struct fl_server **server; /* Points to NULL once the server is closed. */
 
     uint64_t seen, unreadable; /* Fingerprints of the file: when it was last read, and last reported. */
+    uint64_t unfinished;       /* The inode of the file, if its password had no line end then; else 0. */
     fl_time_us asked_at, noted_at;
     char noted[FL_PASSWORD_HASH_SIZE];
 
     /* The node's thread owns the rest while is_posted, which is atomic. */
-    bool is_posted, is_settled;
+    bool is_posted, is_settled, was_unfinished;
     char *next, settled[FL_PASSWORD_HASH_SIZE];
 };
 

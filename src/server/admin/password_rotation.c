@@ -13,7 +13,7 @@
 
 #include <string.h>
 
-#define WRITING_US 10000000u /* So long a file may take to get the rest of its password. */
+#define WRITING_US 60000000u /* So long a file may take to get the rest of its password. */
 #define RETRY_US 200000u     /* After a failed proposal; it doubles up to the next. */
 #define RETRY_MAX_US 10000000u
 
@@ -125,7 +125,7 @@ static bool has_fragment(const struct fl_server *server, const char *password)
            memcmp(password, server->settings.password, server->settings.password_size) == 0;
 }
 
-int fl_server_change_password(struct fl_server *server, const char *password)
+int fl_server_change_password(struct fl_server *server, const char *password, bool was_unfinished)
 {
     const size_t size = strlen(password);
     if (size == 0 || size > FL__PASSWORD_SIZE_MAX)
@@ -133,7 +133,8 @@ int fl_server_change_password(struct fl_server *server, const char *password)
     if (size == server->settings.password_size && memcmp(password, server->settings.password, size) == 0)
         return FL_OK;
     server->now = server->io->vtable->now(server->io);
-    struct fl__file_record old = {.kind = has_fragment(server, password) ? FL__FILE_REVOKED : FL__FILE_OLD,
+    const bool is_fragment = was_unfinished && has_fragment(server, password);
+    struct fl__file_record old = {.kind = is_fragment ? FL__FILE_REVOKED : FL__FILE_OLD,
                                   .until_s = fl__file_login_now_s(server) + overlap_s(server)};
     const bool had_password = fl__own_password_hash(server, old.hash);
     fl__login_set_password(server, fl__bytes_of(password));

@@ -52,7 +52,7 @@ static struct fl_io_stream *log_in_as_old(struct world *world)
 
 static void change(struct world *world, const char *password)
 {
-    assert_int_equal(fl_server_change_password(world->server, password), FL_OK);
+    assert_int_equal(fl_server_change_password(world->server, password, false), FL_OK);
     world_run(world);
 }
 
@@ -244,9 +244,10 @@ static void test_an_empty_or_half_written_file_lets_nobody_in(void **state)
 {
     (void)state;
     struct world *world = begin("old");
-    assert_int_equal(fl_server_change_password(world->server, ""), FL_EINVAL);
+    assert_int_equal(fl_server_change_password(world->server, "", false), FL_EINVAL);
     change(world, "n");
-    change(world, "new");
+    assert_int_equal(fl_server_change_password(world->server, "new", true), FL_OK);
+    change(world, "newer");
     assert_true(!accepts(world, "n") && accepts(world, "old") && accepts(world, "new"));
     world_destroy(world);
 }
