@@ -106,7 +106,7 @@ class Load {
 async function toolsWorkWith(node) {
   const password = fs.readFileSync(fileOf(node), 'utf8').trim();
   await site.must(`fairlead backup save ${password}-${node}.backup ${login(node)}`);
-  const headers = { Authorization: `Basic ${btoa(`default:${password}`)}` };
+  const headers = { Authorization: `Basic ${Buffer.from(`default:${password}`).toString('base64')}` };
   for (const k of NODES) {
     const response = await fetch(`http://${address(k, 2)}/live`, { headers });
     assert.equal(response.status, 200);
