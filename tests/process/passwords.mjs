@@ -181,7 +181,7 @@ async function theOverlapEnds() {
   await stop(2, 'SIGKILL');
   const printed = watcher.stdout.length;
   serveMember(2);
-  await site.until('events of n2', () => /^\S+ +n2 /m.test(watcher.stdout.slice(printed)));
+  await site.until('events of n2', () => / n2 +opened /.test(watcher.stdout.slice(printed)));
 }
 
 const SEQUENCES = [
