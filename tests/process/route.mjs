@@ -29,6 +29,7 @@ let turn = 0;
 relay(BALANCER, () => scene.address(targets[turn++ % targets.length])).on('connection', (near) => sockets.push(near));
 function balance(...names) {
   targets = names;
+  turn = 0;
   for (const socket of sockets.splice(0)) socket.destroy();
 }
 
@@ -86,6 +87,11 @@ async function eachConnectionIsChecked() {
   balance(scene.leader, 'other', 'other');
   assert.match((await finish('EXISTS placed\nSET placed 1\n')).output, /\nOK\n$/);
   assert.equal(await scene.call('EXISTS', 'placed'), 1);
+  balance(scene.leader);
+  const finishLater = await beginSession('3s');
+  balance(scene.leader, ...Array(1000).fill('other'));
+  await finishLater('EXISTS misplaced\nSET misplaced 1\n');
+  assert.equal((await direct('other', 'EXISTS misplaced')).stdout, '0\n');
 }
 
 async function writesReachTheLeaderIfFollowersRedirect() {
