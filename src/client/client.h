@@ -207,8 +207,8 @@ bool fl__talk_is_there(const struct fl__talk *talk); /* As far as is known here.
 /* One command to one node. */
 struct fl__ask {
     char address[FL_ADDRESS_MAX];
-    /* The id of the node that is meant, where the address may be a load balancer's. The command is sent only to
-     * a node that has given this id on the same connection. Empty: to whichever node answers. */
+    /* The id of the node that is meant, where the address may be a load balancer's. The command is sent only
+     * to a node that has given this id on the same connection. Empty: to whichever node answers. */
     char node_id[24];
     const char *words[FL__ASK_WORDS]; /* Up to the first NULL. */
     bool keep;                        /* The connection, for the next question. */

@@ -104,7 +104,8 @@ static void fill_refusals(const struct fl__slot *slot, struct fl_node_peer *out)
     out->is_refused = (uint16_t)slot->is_refused;
 }
 
-/* A leader and its followers exchange heartbeats. Other members ping each other once in an election time-out. */
+/* A leader and its followers exchange heartbeats. Other members ping each other once in an election
+ * time-out. */
 static bool is_silent(const struct fl_node *node, const struct fl__slot *slot)
 {
     const struct fl_node_options *options = &node->options;

@@ -213,7 +213,8 @@ static void scout(struct fl__bench *load)
     fl__ask_release(load->asks, load->ask_count);
     load->ask_count = 0;
     load->scout_at = load->now + RETRY_NS;
-    /* A follower names a dead leader for a while, so its word counts only if the leader was out of reach before. */
+    /* A follower names a dead leader for a while, so its word counts only if the leader was out of reach
+     * before. */
     if ((load->survey->leader == load->survey->count && !load->is_forwarded) || !fl__bench_aim(load))
         return;
     load->generation++;

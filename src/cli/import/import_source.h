@@ -109,7 +109,8 @@ bool fl__source_fail(struct fl__source *source, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* The value of the field `name` in an answer to INFO, up to the end of the text; NULL: there is none. */
 const char *fl__info_field(const char *info, const char *name);
-/* Makes the error reply in the talk the source's problem. True: this server may take the same command later. */
+/* Makes the error reply in the talk the source's problem. True: this server may take the same command
+ * later. */
 bool fl__source_take_error(struct fl__source *source, const struct fl__talk *talk);
 /* Prepares another connection to the same process. It is made with the first request. */
 void fl__source_duplicate(struct fl__source *copy, const struct fl__source *source);

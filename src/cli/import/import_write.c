@@ -36,7 +36,8 @@ static void stop(struct fl__destination *to, int code, const char *advice, const
 
 /* ------------------------------------------------------------------------------------------------ leading */
 
-/* Gives the route's new connection to a lane. A cluster that was recovered meanwhile may lack earlier parcels. */
+/* Gives the route's new connection to a lane. A cluster that was recovered meanwhile may lack earlier
+ * parcels. */
 static bool take_connection(struct fl__destination *to, struct fl__lane *lane)
 {
     lane->talk = to->route.talk;

@@ -291,8 +291,8 @@ static bool is_answered(struct session *session, const struct fl__typed *words)
     return is_on || is_reset || subscribes(words) || (before == ANSWERS && session->silence == ANSWERS);
 }
 
-/* Why the reply says that the command was not done here, but may be elsewhere; NULL if it does not. Only a node
- * gives an error an FL code: a script may write, and then return an error that begins with TRYAGAIN. */
+/* Why the reply says that the command was not done here, but may be elsewhere; NULL if it does not. Only a
+ * node gives an error an FL code: a script may write, and then return an error that begins with TRYAGAIN. */
 static const char *refusal(struct session *session)
 {
     const struct fl__problem *problem = &session->route.talk.problem;

@@ -18,12 +18,13 @@
 
 #define ASKS_MAX 64
 #define STEP_US 100000u     /* After this time without all answers, the next kind of address is tried. */
-#define SHORT_US 250000u    /* For an address that was silent in the last survey. */
+#define SHORT_US 250000u    /* For an address that was silent before, or whose node has answered. */
 #define CONNECT_US 1000000u /* For an address that has not accepted the connection. */
 #define REPLY_US 3000000u   /* For one that has. */
 #define SAMPLES 4           /* Connections to a load balancer for each member. */
 
-/* ------------------------------------------------------------------------------------ choosing the cluster */
+/* ------------------------------------------------------------------------------------ choosing the
+ * cluster */
 
 /* What the choice needs of one answer. */
 struct reply {
@@ -115,7 +116,8 @@ static void choose_cluster(struct fl__survey *survey, struct reply *replies, uns
         survey->ancestry = best->ancestry;
 }
 
-/* ----------------------------------------------------------------------------------------------- the views */
+/* ----------------------------------------------------------------------------------------------- the
+ * views */
 
 /* Of two answers of one node, the later one counts: that is the one from its own address. */
 static int compare_replies(const void *left, const void *right)
@@ -200,14 +202,15 @@ bool fl__gather_read(struct fl__survey *survey, const struct fl__ask *asks, unsi
     return is_answered;
 }
 
-/* -------------------------------------------------------------------------------------------------- asking */
+/* --------------------------------------------------------------------------------------------------
+ * asking */
 
 struct gathering {
     struct fl__survey *survey;
     const struct fl__asker *asker;
     struct fl__ask asks[ASKS_MAX];
     fl_time_us asked_at[ASKS_MAX];
-    bool was_silent[ASKS_MAX];
+    bool is_optional[ASKS_MAX];
     unsigned count;
     fl_time_us end;
     fl_time_us first_us; /* How long the first answer took. */
@@ -225,7 +228,7 @@ static void add_ask(struct gathering *gathering, const char *address)
     fl__ask_begin(gathering->asker, ask, 1);
 }
 
-static void ask_once(struct gathering *gathering, const char *address, bool was_silent)
+static void ask_once(struct gathering *gathering, const char *address, bool is_optional)
 {
     unsigned k = 0;
     while (k < gathering->count && strcmp(gathering->asks[k].address, address) != 0)
@@ -233,7 +236,7 @@ static void ask_once(struct gathering *gathering, const char *address, bool was_
     if (k == gathering->count && address[0] != '\0')
         add_ask(gathering, address);
     if (k < gathering->count)
-        gathering->was_silent[k] |= was_silent;
+        gathering->is_optional[k] |= is_optional;
 }
 
 static bool lacks_answer(const struct fl__survey *survey, bool only_of_running)
@@ -250,7 +253,7 @@ static void ask_members(struct gathering *gathering)
     const struct fl__survey *survey = gathering->survey;
     for (unsigned i = 0; i < survey->count && lacks_answer(survey, false); i++) {
         const struct fl__view *view = &survey->views[i];
-        ask_once(gathering, view->answers ? view->announced : view->address, false);
+        ask_once(gathering, view->answers ? view->announced : view->address, view->answers);
         if (has_namesakes_address(view))
             ask_once(gathering, view->address_listed, false);
     }
@@ -272,10 +275,10 @@ static fl_time_us find_patience(const struct gathering *gathering, unsigned k)
 {
     const struct fl__ask *ask = &gathering->asks[k];
     if (!gathering->asker->is_hasty)
-        return gathering->was_silent[k] ? SHORT_US : ask->talk.is_connected ? REPLY_US : CONNECT_US;
+        return gathering->is_optional[k] ? SHORT_US : ask->talk.is_connected ? REPLY_US : CONNECT_US;
     const bool may_choose = gathering->survey->scope.cluster_id[0] == '\0' &&
                             fl__survey_find_seed(gathering->survey, ask->address) >= 0;
-    return gathering->first_us + (may_choose && !gathering->was_silent[k] ? CONNECT_US : SHORT_US);
+    return gathering->first_us + (may_choose && !gathering->is_optional[k] ? CONNECT_US : SHORT_US);
 }
 
 /* Until when the open questions are worth waiting for; 0: none is. */

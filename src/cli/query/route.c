@@ -175,7 +175,8 @@ void fl__route_release(struct fl__route *route)
 
 /* --------------------------------------------------------------------------------------------- connecting */
 
-/* Sends a command of two words. The talk's problem is then an error reply, or the reason why there is none. */
+/* Sends a command of two words. The talk's problem is then an error reply, or the reason why there is
+ * none. */
 static enum fl__read call(struct fl__talk *talk, const char *first, const char *second, fl_time_us until)
 {
     const fl_time_us began = fl__now();
@@ -187,7 +188,8 @@ static enum fl__read call(struct fl__talk *talk, const char *first, const char *
     return read;
 }
 
-/* Asks for the members, if the user may. *own is the node's view in route->heard; NULL: it has given no status. */
+/* Asks for the members, if the user may. *own is the node's view in route->heard; NULL: it has given no
+ * status. */
 static enum fl__read probe(struct fl__route *route, struct fl__talk *talk, const char *address,
                            fl_time_us until, const struct fl__view **own)
 {

@@ -49,16 +49,16 @@ struct fl__route {
     struct fl__problem failure;  /* Why it was given up. */
 };
 
-/* Takes the login from the settings, and surveys the cluster. Returns an fl__exit; other than 0: the error was
- * printed. Release the route either way; that also closes the talk's `interrupts`. */
+/* Takes the login from the settings, and surveys the cluster. Returns an fl__exit; other than 0: the error
+ * was printed. Release the route either way; that also closes the talk's `interrupts`. */
 int fl__route_open(struct fl__route *route, const struct fl__settings *settings, enum fl__route_goal goal);
 void fl__route_release(struct fl__route *route);
 
 /* Makes one attempt to replace the connection by one that is logged in, and has the database selected. If the
  * attempt fails, the old connection stays. A node without a leader is taken only if `takes_any`. */
 enum fl__route_outcome fl__route_try(struct fl__route *route, bool takes_any, fl_time_us until);
-/* Repeats the attempt, and takes any node from `strict_until` on. Before a node was ever found, it gives up as
- * soon as no node runs. */
+/* Repeats the attempt, and takes any node from `strict_until` on. Before a node was ever found, it gives up
+ * as soon as no node runs. */
 enum fl__route_outcome fl__route_find(struct fl__route *route, fl_time_us strict_until, fl_time_us until);
 /* The node is of no use, for this reason. The next attempt surveys again, and prefers another node. */
 void fl__route_fail(struct fl__route *route, const struct fl__problem *problem);
@@ -74,7 +74,8 @@ bool fl__route_is_denied(const struct fl__route *route);
 bool fl__route_is_unready(const struct fl__route *route);
 /* Prints the problem of each node, as the facts of a message. */
 void fl__route_say_problems(const struct fl__route *route);
-/* Prints why no node was found, and returns an fl__exit. `what` is the error, unless no node was ever reached. */
+/* Prints why no node was found, and returns an fl__exit. `what` is the error, unless no node was ever
+ * reached. */
 int fl__route_say_none(const struct fl__route *route, const char *what);
 
 #endif

@@ -133,8 +133,8 @@ int fl__health_exit(enum fl__health health);
 
 /* Asks the members that --node, the local cluster in --dir or the default address lead to, and those that
  * they name. Once a node has answered, it takes about half of the asker's time at most. A local cluster's
- * password is taken over if none was given. Says what is wrong and returns an fl__exit where there is nobody to
- * ask or a setting is bad. */
+ * password is taken over if none was given. Says what is wrong and returns an fl__exit where there is nobody
+ * to ask or a setting is bad. */
 int fl__survey_take(struct fl__survey *survey, struct fl__asker *asker, const struct fl__settings *settings);
 /* Like fl__survey_take(), but it is an error if no node answers, or if two clusters may be meant. */
 int fl__survey_reach(struct fl__survey *survey, struct fl__asker *asker, const struct fl__settings *settings);
@@ -150,8 +150,8 @@ void fl__survey_local(struct fl__survey *survey, const struct fl__asker *asker,
                       const struct fl__cluster *cluster);
 /* Surveys from addresses with commas between them, into a survey without views. False: no node answers. */
 bool fl__survey_list(struct fl__survey *survey, const struct fl__asker *asker, const char *list);
-/* Asks the seeds and the members again. If none answers, or the deadline is too near, false, and the survey is as
- * it was. */
+/* Asks the seeds and the members again. If none answers, or the deadline is too near, false, and the survey
+ * is as it was. */
 bool fl__survey_again(struct fl__survey *survey, const struct fl__asker *asker);
 /* The same after a short pause, for a command that waits for a change. */
 bool fl__survey_next(struct fl__survey *survey, const struct fl__asker *asker);
