@@ -6,7 +6,8 @@
  *                  `old`)
  *     level        the one in use; level_known: the highest that a member knows
  *     old          the names of the members that do not know that one, or whose version nobody knows
- *     members      array: name, up, answers (as in `status`), version, level_known; what is not known is null */
+ *     members      array: name, up, answers (as in `status`), version, level_known;
+ *                  what is not known is null */
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/common/json.h"
