@@ -7,17 +7,18 @@
 #include "support/doctor_exam.h"
 
 /* Programs and monitoring of 0.4.0 read these. */
-#define RELEASED_FIELDS                                                                                          \
-    "name id cluster_id version role term leader founded ready damaged damage waiting unlisted fatal "           \
-    "fatal_was_applied fatal_is_tick out_of_memory skipped last durable commit applied applied_level applying "  \
-    "applying_us log_size pending level level_known health pid listen peer advertise web https uptime_us "       \
-    "clients commands writes writes_p99_us reads reads_p99_us keys memory boot wall_us syncs sync_p50_us "       \
-    "sync_p99_us commit_p99_us log_used log_max full memory_max memory_room maxmemory_policy "                   \
-    "maxmemory_databases evicts evicted evictable clients_max clients_refused election_timeout_us heartbeat_us " \
-    "lease_us has_lease drained clients_left users file_password compacted snapshot snapshot_size snapshot_due " \
-    "snapshots_failed scrubbed_us scrub_found mended damaged_us unreadable snapshots_size disk_free terms "      \
-    "backup_date_s backup_max_age_s certificate_expires_s certificate_expiring certificate_problem "             \
-    "certificate_fault certificate_refused jobs members"
+#define RELEASED_FIELDS                                                                                      \
+    "name id cluster_id version role term leader founded ready damaged damage waiting unlisted fatal "       \
+    "fatal_was_applied fatal_is_tick out_of_memory skipped last durable commit applied applied_level "       \
+    "applying applying_us log_size pending level level_known health pid listen peer advertise web https "    \
+    "uptime_us clients commands writes writes_p99_us reads reads_p99_us keys memory boot wall_us syncs "     \
+    "sync_p50_us sync_p99_us commit_p99_us log_used log_max full memory_max memory_room "                    \
+    "maxmemory_policy maxmemory_databases evicts evicted evictable clients_max clients_refused "             \
+    "election_timeout_us heartbeat_us lease_us has_lease drained clients_left users file_password "          \
+    "compacted snapshot snapshot_size snapshot_due snapshots_failed scrubbed_us scrub_found mended "         \
+    "damaged_us unreadable snapshots_size disk_free terms backup_date_s backup_max_age_s "                   \
+    "certificate_expires_s certificate_expiring certificate_problem certificate_fault "                      \
+    "certificate_refused jobs members"
 #define RELEASED_MEMBER_FIELDS                                                                               \
     "name id address client voter kind wants_vote self up match next lag round_trip_us level_known drained " \
     "compared diverged"
