@@ -173,7 +173,10 @@ async function eachSideGetsTheCertificateThatItTrusts(node) {
 
 async function badFilesOfOneKindDoNotHoldUpTheOther(node) {
   const directory = `${node.name}-member`;
+  const before = node.log.length;
   assert.match(await reload(node, directory, issueMember(node.name, 'f'.repeat(32))), /rejected.*another cluster/);
+  // The same signal reloads the other files. That line must not be taken for the next verdict.
+  await until('the other files are reloaded', async () => /reloaded.*-site/.test(node.log.slice(before)));
   assert.match(await reload(node, `${node.name}-site`, issueSite('renewed')), /reloaded/);
   assert.equal(await shownAt(node.port), 'renewed');
   await until('the web port has it', async () => (await shownAt(node.port + 2)) === 'renewed');

@@ -16,9 +16,6 @@
 #include "cli/common/value.h"
 #include "client/client.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 static const unsigned ranks[] = {500000, 900000, 990000, 999000, 1000000};
 #define RANKS (sizeof ranks / sizeof ranks[0])
 

@@ -62,7 +62,7 @@ typedef void fl__node_rule(const struct fl__exam *exam, const struct fl__view *v
 void fl__rules_apply(const struct fl__exam *exam, struct fl__findings *out);
 /* "expires in 12 days", if a node's certificate does so soon, by its own clock. */
 bool fl__certificate_says(const struct fl__view *view, char *out, size_t size);
-bool fl__certificate_has_expired(const struct fl__view *view); /* By the node's own clock. */
+bool fl__certificate_has_expired(const struct fl__view *view); /* By its own clock, or by our handshake. */
 
 /* ---------------------------------------------------------------------------------------------- a finding */
 

@@ -484,7 +484,7 @@ static void find_short_timeouts(const struct fl__exam *exam, const struct fl__vi
 bool fl__certificate_has_expired(const struct fl__view *view)
 {
     const uint64_t expires_s = view->vitals.certificate_expires_s;
-    return expires_s != 0 && expires_s <= view->vitals.wall_us / 1000000;
+    return fl__remedy_has_expired(view) || (expires_s != 0 && expires_s <= view->vitals.wall_us / 1000000);
 }
 
 bool fl__certificate_says(const struct fl__view *view, char *out, size_t size)

@@ -17,11 +17,6 @@ static bool is_with_leader(const struct fl__survey *survey, const struct fl__vie
     return survey->leader < survey->count && survey->health != FL__UNAVAILABLE && view->connected;
 }
 
-static bool has_expired(const struct fl__view *view)
-{
-    return fl__remedy_has_expired(view) || fl__certificate_has_expired(view);
-}
-
 static const struct fl__view *find_culprit(const struct fl__survey *survey,
                                            const struct fl__peer_refusal *refusal)
 {
@@ -51,7 +46,8 @@ static bool is_blamed(const struct fl__survey *survey, const struct fl__view *vi
 {
     if (!fl__refusal_between(survey, view < other ? view : other, view < other ? other : view, out))
         return false;
-    if (out->why == FL_REFUSAL_NONE && out->fault->is_expiry && (has_expired(view) || has_expired(other)))
+    if (out->why == FL_REFUSAL_NONE && out->fault->is_expiry &&
+        (fl__certificate_has_expired(view) || fl__certificate_has_expired(other)))
         return false;
     return find_culprit(survey, out) == view && !fl__survey_is_gone(survey, other);
 }
