@@ -30,6 +30,7 @@ commands() {
         # The data of these two name the same ports. Tests with the same --port take turns.
         echo 'node "$here/state_paths.mjs" "$binary" --port 25500'
         echo 'node "$here/formats.mjs" "$(dirname "$client")/fairlead_faulty" level-11-many-keys --port 25500'
+        on_ports 'node "$here/incidents.mjs" "$binary"'
         on_ports 'sh "$here/compare.sh" "$binary"'
         on_ports '/usr/bin/python3 "$here/script_clients.py" "$binary"'
         on_ports 'node "$here/cli_test.mjs" "$binary"'
