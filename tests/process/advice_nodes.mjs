@@ -185,7 +185,7 @@ async function certificatesHaveExpired(site) {
   for (const name of ['n1', 'n2']) site.signal(name, 'SIGHUP');
   await letExpire(site, ['n3']);
   const advice = await site.finding(4023, /problem: the certificate of n3 has expired/, [4001, 4030]);
-  assert.match((await site.cli('n3', 'ping')).text, /TLS handshake.*failed[^]*certificate has expired/);
+  assert.match((await site.cli('n3', 'ping')).text, /certificate has expired[^]*tls init --renew/);
   await site.paste(advice, 'tls init');
   site.signal('n3', 'SIGHUP');
   await site.healthy(4023);
