@@ -32,7 +32,9 @@ const { values: options, positionals: [binary] } = parseArgs({
 });
 
 // Other tests keep the disk busy, and a slow fsync would be one more incident.
-if (existsSync('/dev/shm')) process.env.TMPDIR = '/dev/shm';
+const scratch = mkdtempSync(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'fairlead-incidents-'));
+process.on('exit', () => rmSync(scratch, { recursive: true, force: true, maxRetries: 3 }));
+process.env.TMPDIR = scratch;
 process.env.FAIRLEAD_SEGMENT_SIZE = '256KiB';
 
 const TIMEOUT_S = 3;
