@@ -1,7 +1,7 @@
 """Runs what the Helm chart and the Compose file render, as processes in namespaces: run.py PROGRAM [SCENARIO...]
 
 No container engine and no Kubernetes take part: this folder plays their roles. The scenarios run at the same time, each
-in a process with a network of its own. They need root, helm and docker-compose. Exit status 77 says that some were
+in a process with a network of its own. They need root, helm and docker-compose. Exit status 77 says that all were
 skipped. With FL_TEST_LONG=1 there are more scenarios, and probes and rolling updates take their real time.
 
     chart_scenarios, compose_scenarios     the steps, and what must hold after each
@@ -88,10 +88,10 @@ def play_all(program: Path, names: list[str]) -> int:
     if failed := [name for name, player in zip(runnable, players) if player.exitcode != 0]:
         print(f"FAILED: {', '.join(failed)}")
         return 1
-    if skipped := [f"{name} needs {' and '.join(missing_for(name))}" for name in names if name not in runnable]:
-        print(f"skipped: {'; '.join(skipped)}")
-        return SKIPPED
-    return 0
+    for name in names:
+        if name not in runnable:
+            print(f"skipped: {name} needs {' and '.join(missing_for(name))}")
+    return 0 if runnable else SKIPPED
 
 
 def main() -> int:

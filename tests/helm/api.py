@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from control_plane import PROGRAMS, control_plane
 from support import CHART, ROOT, Object, Tools, additions, parse, run_checks, until, values
 
-tools = Tools(*PROGRAMS, remedy="`tools/install-conda-tools kubernetes` installs them")
+tools = Tools(*PROGRAMS, remedy="tools/install-conda-tools installs them")
 BACKUPS = "backup.enabled=true"
 TERM = "nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0]"
 

@@ -45,5 +45,5 @@ async function play({ name, codes, run }) {
 await checkEveryCodeHasASituation();
 for (const situation of groups[group].filter(({ name }) => name.match(pattern))) {
   if (!situation.isLong || process.env.FL_TEST_LONG === '1') await play(situation);
-  else console.log(`skipped without FL_TEST_LONG=1: ${situation.name}`);
+  else console.log(`only with FL_TEST_LONG=1: ${situation.name}`);
 }

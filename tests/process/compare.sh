@@ -1,14 +1,17 @@
 #!/bin/sh
-# compare.sh BINARY [--port N]: the same commands to a Redis 7.0 and to a cluster of three, and their answers compared, byte for
+# compare.sh BINARY [--short] [--port N]: the same commands to a Redis 7.0 and to a cluster of three, and their answers compared, byte for
 # byte; what cluster clients ask, to a Redis cluster and to a cluster of one node each; and the rights that each command needs
 # (rights.mjs), and the keys that it uses (key_use.mjs).
+# With --short, only redis_compare.mjs runs, with few random commands.
 # Ends with 77, which is skipped, if redis-server is not installed, or is another version.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 binary=$1
-port=${3:-21900}
+is_short=false
 count=1000
 [ "${FL_TEST_LONG:-0}" = 1 ] && count=20000
+[ "${2:-}" = --short ] && is_short=true count=100 && shift
+port=${3:-21900}
 case $(redis-server --version 2>/dev/null) in
 *v=7.0.*) ;;
 *)
@@ -33,9 +36,11 @@ redis-server --port $((port + 1)) --cluster-enabled yes --cluster-port $((port +
 "$binary" up 1 --port $((port + 10)) --dir "$directory/single" --quiet
 redis-cli -p $((port + 1)) cluster addslotsrange 0 16383 >/dev/null
 until redis-cli -p $((port + 1)) cluster info | grep -q cluster_state:ok; do sleep 0.1; done
-node "$here/rights.mjs" "127.0.0.1:$port" "127.0.0.1:$((port + 50))"
-node "$here/key_use.mjs" "127.0.0.1:$port" "127.0.0.1:$((port + 10))"
-node "$here/redis_newer.mjs" "127.0.0.1:$((port + 50))" $((port + 3)) $((2 * count))
-node "$here/stream_compare.mjs" "$binary" --port $((port + 20))
+if ! $is_short; then
+    node "$here/rights.mjs" "127.0.0.1:$port" "127.0.0.1:$((port + 50))"
+    node "$here/key_use.mjs" "127.0.0.1:$port" "127.0.0.1:$((port + 10))"
+    node "$here/redis_newer.mjs" "127.0.0.1:$((port + 50))" $((port + 3)) $((2 * count))
+    node "$here/stream_compare.mjs" "$binary" --port $((port + 20))
+fi
 node "$here/redis_compare.mjs" "127.0.0.1:$port" "127.0.0.1:$((port + 50))" \
     --cluster "127.0.0.1:$((port + 1)),127.0.0.1:$((port + 10))" --count $count

@@ -109,6 +109,7 @@ async function encrypts(bench, program, port) {
     if (program === 'redis-server') throw error;
     return console.log(`skipped: ${program} was built without TLS`);
   }
+  if (!hasIpv6) console.log('skipped: the kernel has no IPv6 address on the loopback interface');
   await source.set('encrypted', 1);
   const url = `rediss://${hasIpv6 ? '[::1]' : '127.0.0.1'}:${port + 1}`;
   await bench.startImport(url, ['--replace']).expect(4, /^(?![^]*--tls-ca)[^]*--from-tls-ca FILE/);

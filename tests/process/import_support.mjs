@@ -120,11 +120,10 @@ export async function runImportTest(name, test) {
     process.exit(2);
   }
   const programs = (process.env.FL_IMPORT_SERVERS ?? '').split(':').filter(Boolean);
+  if (programs.length === 0) console.log('skipped: newer servers, which tools/install-conda-tools installs');
   if (spawnSync('redis-server', ['--version']).status === 0) programs.unshift('redis-server');
-  if (programs.length === 0) {
-    console.log('skipped: there is no redis-server here to copy from');
-    process.exit(77);
-  }
+  else console.log('skipped: there is no redis-server here to copy from');
+  if (programs.length === 0) process.exit(77);
   const bench = new Bench(binary, Number(value ?? 21800));
   try {
     await bench.cluster.up();

@@ -53,10 +53,13 @@ const crews = [
     waiting: THREADS,
     repeats: 2,
   },
-].filter((crew) => crew.exists());
+].filter((crew) => {
+  if (crew.exists()) return true;
+  console.log(`skipped: ${crew.name} is not installed`);
+  return false;
+});
 
 if (crews.length === 0) {
-  console.log('skipped: neither python3-celery nor ruby-sidekiq is installed');
   rmSync(directory, { recursive: true });
   process.exit(77);
 }

@@ -202,7 +202,7 @@ async function describe(admin, node, step) {
 
 async function compareWithRedis() {
   if (!/v=7\.0\./.test(spawnSync('redis-server', ['--version']).stdout))
-    return console.log('no Redis 7.0 to compare with');
+    return console.log('skipped: the comparison with Redis, because there is no redis-server 7.0');
   fs.writeFileSync(site.path('old'), 'old\n');
   for (const steps of SEQUENCES) {
     site.serve(`redis-server --bind 127.0.0.1 --port ${portOf(5)} --save '' --requirepass old`);

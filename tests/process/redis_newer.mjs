@@ -186,7 +186,7 @@ const kinds = [['redis', 'Redis 8.8', /^Redis.* v=8\.8\./], ['valkey', 'Valkey 9
 for (const [kind, title, version] of kinds) {
   const program = programs.find((path) => version.test(String(spawnSync(path, ['--version']).stdout)));
   if (program === undefined) {
-    console.log(`skipped: the comparison with ${title}, because FL_IMPORT_SERVERS names no such server`);
+    console.log(`skipped: the comparison with ${title}, which tools/install-conda-tools installs`);
     continue;
   }
   const addresses = [`127.0.0.1:${port}`, fairlead];

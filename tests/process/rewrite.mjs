@@ -94,6 +94,8 @@ try {
   if (spawnSync('unshare', ['-rm', 'true']).status === 0) {
     const mounted = ['unshare', '-rm', 'sh', '-c', 'mount --bind "$0" "$0" && exec "$@"', alone];
     await rewriteAlone(alone, '40', ...mounted);
+  } else {
+    console.log('skipped: a file that is a mount point, because `unshare -rm` does not work here');
   }
   console.log('CONFIG REWRITE: the file stays whole, and a restart finds what was set');
 } catch (error) {

@@ -4,8 +4,8 @@
 #   run.sh list                     prints their commands
 #   run.sh BINARY CLIENTS COMMAND   runs one of these commands; CLIENTS is the folder with hiredis_client and hiredis_counter
 #
-# FL_TEST_LONG=1 lists the long ones, FL_TEST_BRIEF=1 only those in which nodes work hard and fail. A test that ends with
-# status 77 was skipped, and its last line says why. The tests need Node.js 18 or later, and `tools/npm-install tests/process`.
+# FL_TEST_LONG=1 lists the long ones, FL_TEST_BRIEF=1 only those in which nodes work hard and fail. A test prints
+# "skipped: REASON" for what it leaves out (docs/testing.md). The tests need Node.js 18 or later, and `tools/npm-install tests/process`.
 set -u
 
 # A line each, the longest first. Each that starts nodes has a hundred ports, from this script's range in tests/ports.
@@ -32,6 +32,7 @@ commands() {
         echo 'node "$here/formats.mjs" "$(dirname "$client")/fairlead_faulty" level-11-many-keys --port 25500'
         on_ports 'node "$here/incidents.mjs" "$binary"'
         on_ports 'sh "$here/compare.sh" "$binary"'
+        on_ports 'sh "$here/compare.sh" "$binary" --short'
         on_ports '/usr/bin/python3 "$here/script_clients.py" "$binary"'
         on_ports 'node "$here/cli_test.mjs" "$binary"'
         for group in nodes changes disks machines refusals deployment; do
@@ -112,6 +113,15 @@ counter=$2/hiredis_counter
 if ! command -v redis-server >/dev/null && checker=$(command -v redis-check-rdb); then
     [ -x "$2/redis-server" ] || ln -sf "$checker" "$2/redis-server"
     PATH=$2:$PATH
+fi
+
+# The programs of tools/install-conda-tools come last, so that they hide none of the system's.
+conda=$here/../../build/conda/bin
+PATH=$PATH:$conda
+if [ -z "${FL_IMPORT_SERVERS+set}" ]; then
+    for server in "$conda/redis-server-current" "$conda/valkey-server"; do
+        [ ! -x "$server" ] || export FL_IMPORT_SERVERS="${FL_IMPORT_SERVERS:+$FL_IMPORT_SERVERS:}$server"
+    done
 fi
 
 eval "exec $3"

@@ -110,7 +110,7 @@ try {
   await compareWith('redis-server', false);
   const newer = (process.env.FL_IMPORT_SERVERS ?? '').split(':').filter(Boolean).find(isRedis82);
   if (newer) await compareWith(newer, true);
-  else console.log('skipped: XDELEX, XACKDEL, DELREF and ACKED: FL_IMPORT_SERVERS names no Redis 8.2 or later');
+  else console.log('skipped: XDELEX, XACKDEL, DELREF and ACKED need the Redis that tools/install-conda-tools installs');
 } finally {
   await cluster.down();
   rmSync(directory, { recursive: true, force: true });

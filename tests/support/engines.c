@@ -10,11 +10,6 @@ int engines_create(struct fl_io **out)
     return uses_uring ? fl_io_uring_create(out) : fl_io_uv_create(out);
 }
 
-bool engines_is_uring(void)
-{
-    return uses_uring;
-}
-
 bool engines_take(bool is_uring)
 {
     struct fl_io *io;
@@ -22,7 +17,7 @@ bool engines_take(bool is_uring)
     int result = engines_create(&io);
     if (result == FL_OK)
         fl_io_uv_destroy(io);
-    else
-        printf("no tests on io_uring: %s\n", fl_error_text(result));
+    else if (is_uring)
+        printf("skipped: the kernel refuses io_uring: %s\n", fl_error_text(result));
     return result == FL_OK;
 }

@@ -7,9 +7,7 @@
 
 /* As fl_io_uv_create(), but of the engine whose turn it is. */
 int engines_create(struct fl_io **out);
-/* Whether it is io_uring's turn. */
-bool engines_is_uring(void);
-/* Makes it that one's turn. False: it is not to be had here, which is printed. */
+/* Makes it the turn of io_uring or of libuv. False: it is not to be had here, which is printed as a skip. */
 bool engines_take(bool is_uring);
 
 /* Runs the tests on both; their failures. */

@@ -3,7 +3,7 @@
 set -eu
 cd "$(dirname "$0")/../.."
 for compiler in gcc clang; do
-    command -v $compiler >/dev/null || { echo "$compiler is not installed" && exit 77; }
+    command -v $compiler >/dev/null || { echo "skipped: $compiler is not installed" && exit 77; }
 done
 status=0
 for example in examples/*.c; do

@@ -5,7 +5,7 @@ root=$(cd "$(dirname "$0")/../.." && pwd)
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 for tool in python3 git patch; do
-    command -v $tool >/dev/null || { echo "$tool is not installed" && exit 77; }
+    command -v $tool >/dev/null || { echo "skipped: $tool is not installed" && exit 77; }
 done
 
 fail() {
@@ -113,6 +113,8 @@ if command -v ninja >/dev/null; then
     says '^unnoticed +SURVIVED'
     build/one_test && build/program_test || fail "./build was not used, or has a fault now"
     rm -r build
+else
+    echo "skipped: --in-place, because ninja is not installed"
 fi
 
 # A kept build follows the sources.

@@ -33,6 +33,10 @@ shows_at_end() {
         fail "it does not show at its end that $1 said \"$2\""
 }
 
+says_skipped() { # LINE
+    sed '1,/^== what was skipped$/d' "$scratch/said" | grep -qxF -- "$1" || fail "it does not list the skip \"$1\""
+}
+
 # program PATH: what it does comes from standard input.
 program() {
     mkdir -p "$(dirname "$1")"
@@ -130,7 +134,7 @@ ran "process build-tsan/fairlead, brief: 1"
 ran "sim_some_test detect_leaks=1:detect_stack_use_after_return=0"
 ran "cmake --build build-tsan -j2 --target fairlead web_test"
 ran_not "long_test in build-"
-says "skipped: process/import on libuv: there is no Redis"
+says_skipped "process/import on libuv: there is no Redis"
 sed '1,/^== the slowest tests/d' "$scratch/said" | grep '^ *[0-9]* s, ' >slowest
 [ "$(wc -l <slowest)" = 10 ] && sort -c -s -k1,1rn slowest || fail "it does not list the ten slowest tests in their order"
 ends_with "30 passed, 0 failed, 1 skipped" 0 ./test all
@@ -145,6 +149,56 @@ ends_with "0 passed, 1 failed" 1 tools/test --unit some
 says "similar names: sim_some_test"
 ends_with "0 passed, 1 failed" 1 tools/test --only nothing
 
+# Each part that a test leaves out is one skip, with its reason: in a script that counts, in cmocka, and in Node.js.
+web 'echo "skipped: one part"; echo "skipped: another"; echo "it skipped: nothing"; echo "2 passed, 0 failed"'
+ends_with "2 passed, 0 failed, 2 skipped" 0 tools/test --only page
+says_skipped "web/page: one part"
+says_skipped "web/page: another"
+web 'echo "skipped: one part"; echo "2 passed, 0 failed, 2 skipped"'
+ends_with "2 passed, 0 failed, 2 skipped" 0 tools/test --only page
+web 'echo "# skipped: a part"; echo "ok 1 - a case # SKIP no screen"; echo "# skipped 1"; echo "1 passed, 0 failed"'
+ends_with "1 passed, 0 failed, 2 skipped" 0 tools/test --only page
+says_skipped "web/page: a case # SKIP no screen"
+web 'echo "skipped: all of it"; exit 77'
+ends_with "0 passed, 0 failed, 1 skipped" 1 tools/test --only page
+cp build/CTestTestfile.cmake all-tests
+unit build cases 'printf "[ RUN      ] %b\n" "a\nskipped: no disk\n[  SKIPPED ] a" "b\n[  SKIPPED ] b"
+    echo "[  PASSED  ] 3 test(s)."; echo "[  SKIPPED ] 2 test(s), listed below:"; echo "[  SKIPPED ] a"; echo "skipped: a group"'
+unit build script 'echo "skipped: a step"'
+ends_with "3 passed, 0 failed, 3 skipped" 0 tools/test --only cases
+for reason in "no disk" b "a group"; do says_skipped "cases: $reason"; done
+ends_with "1 passed, 0 failed, 1 skipped" 0 tools/test --only script
+mv all-tests build/CTestTestfile.cmake
+
+# In CI, a skip fails unless tests/allowed-skips names both the test and the reason. That holds for a skip in ./test too.
+echo 'echo 0000000a' | program "$scratch/bin/git"
+for script in tools/check/linters tools/check/text; do
+    echo 'echo "${0##*/} $*" >>"$NOTES"' | program $script
+done
+echo 'echo "2 passed, 0 failed"' | program tools/mutants
+echo 'echo "fairlead $*" >>"$NOTES"' | program build/fairlead
+web 'echo "skipped: the kernel is old"; echo "skipped: a program is missing"; echo "2 passed, 0 failed"'
+printf '%s\n' '# web/*' 'web/page: the kernel *' 'web/other: a program is missing' 'process/import*: there is no Redis' \
+    >tests/allowed-skips
+ends_with "10 passed, 0 failed, 2 skipped" 0 ./test
+ends_with "42 passed, 1 failed, 2 skipped" 1 tools/test ci --continue
+shows_at_end web/page "does not allow this skip: a program is missing"
+says_skipped "web/page: the kernel is old"
+for line in "linters 1 5" "linters 5 5" "fairlead sim fuzz --quiet --seeds 10..509" "fairlead sim fuzz --quiet --seeds 1510..2009"; do
+    ran "$line"
+done
+web 'echo "2 passed, 0 failed"'
+ends_with "42 passed, 0 failed, 1 skipped" 0 tools/test ci --continue
+
+# .ci/run ends at once if it cannot install what the tests need.
+mkdir .ci
+cp "$root/.ci/run" .ci
+cp "$root/tools/install-conda-tools" tools
+echo 'echo "no such package"; exit 1' | program "$scratch/bin/micromamba"
+ends_with "0 passed, 1 failed" 1 .ci/run
+says "no such package"
+says "could not be installed"
+
 # A line of tests/marks that names no test fails CI.
 echo renamed_test >>tests/marks
 ends_with "0 passed, 1 failed" 1 tools/test ci
@@ -158,7 +212,7 @@ unit build-asan leaking 'echo "[  PASSED  ] 1 test(s)."; exit 1'
 unit build-asan talking 'echo "<&> ERROR here"; seq 1 100; exit 1'
 echo 'add_test(missing "/nowhere/missing")' >>build-asan/CTestTestfile.cmake
 ends_with "12 passed, 6 failed, 1 skipped" 1 tools/test asan
-says "skipped: lacking (asan): there is no such thing here"
+says_skipped "lacking (asan): there is no such thing here"
 shows_at_end partly "2 test(s), listed below:"
 shows_at_end crashing SegFault
 shows_at_end missing "nowhere"

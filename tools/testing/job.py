@@ -14,7 +14,7 @@ IS_LONG = os.environ.get("FL_TEST_LONG") == "1"
 class Kind(enum.Enum):
     """How a job's output and exit status become numbers of passed, failed and skipped tests."""
     PREPARATION = enum.auto()  # Counts only if it fails.
-    PROGRAM = enum.auto()  # One test. Status 77 means skipped.
+    PROGRAM = enum.auto()  # One test.
     COUNTING = enum.auto()  # Prints "N passed, N failed".
     CTEST = enum.auto()  # `ctest --verbose` with one test. The cases of cmocka are counted.
 

@@ -12,10 +12,10 @@ from .marks import Marks
 PROGRAM = "build fairlead"
 UNIT_TESTS = "build the tests"
 EVERYDAY_SEEDS = "1..300"
-UNSEEN_SEEDS = 1000
-TURNS = 3
+UNSEEN_SEEDS, SEEDS_PER_JOB = 2000, 500
+LINTER_PARTS = 5  # Short jobs stay far from their time limit on a busy machine.
 MUTANTS = ["commit-older-term-by-counting", "forwarded-twice"]
-FUZZ_S = 120 if IS_LONG else 4
+FUZZ_S = 120 if IS_LONG else 6
 # A command of tests/process/run.sh: the script, the programs in quotes, the options.
 PROCESS_TEST = re.compile(r'\$here/(\.\./)?(?P<script>[\w/-]+)\.\w+"( "\$(\(.*?\))?[^"]*")*(?P<options>.*)')
 BUILD_COST, SCRIPT_COST = 1000, 50  # The unit tests have the COST that CMakeLists.txt gives them, which is lower.
@@ -186,18 +186,6 @@ class Plan:
                 jobs.append(job)
         return jobs + self._sanitized_clusters(tree, build)
 
-    def _in_turns(self, jobs: list[Job], mark: str) -> list[Job]:
-        """Of the jobs that have the mark, only a third stays. The commit decides which third."""
-        marked = sorted(job.name for job in jobs if self.marks.has(job.name.removesuffix(" (asan)"), mark))
-        chosen = marked[commit_number() % TURNS::TURNS]
-        return [job for job in jobs if job.name not in marked or job.name in chosen]
-
-    def plain_in_turns(self) -> list[Job]:
-        return self._in_turns(self.plain(), "in turns")
-
-    def asan_in_turns(self) -> list[Job]:
-        return self._in_turns(self.asan(), "asan in turns")
-
     def tsan(self) -> list[Job]:
         tree = sanitized("tsan", TSAN_OPTIONS="halt_on_error=1:second_deadlock_stack=1")
         # With much address-space randomization the thread sanitizer of Debian 12 cannot place its shadow memory.
@@ -231,10 +219,13 @@ class Plan:
             raise PlanError(f"no test matches these lines of tests/marks: {', '.join(unused)}")
         scripts = [path for path in sorted((ROOT / "tools" / "check").iterdir())
                    if path.is_file() and os.access(path, os.X_OK) and path.name != "all"]
-        jobs = [Job(f"check/{path.name}", [str(path)], variables={"FL_BUILT_BY_TESTS": "1"},
-                    needs={UNIT_TESTS, self._install("tools/lint")}, cost=2 * SCRIPT_COST) for path in scripts]
-        first = commit_number()
-        return [*jobs, self._seeds(f"{first}..{first + UNSEEN_SEEDS - 1}"),
+        commands = [[path.name] for path in scripts if path.name != "linters"]
+        commands += [["linters", str(part + 1), str(LINTER_PARTS)] for part in range(LINTER_PARTS)]
+        jobs = [Job(f"check/{' '.join([name, *words])}", [f"tools/check/{name}", *words],
+                    variables={"FL_BUILT_BY_TESTS": "1"}, needs={UNIT_TESTS, self._install("tools/lint")},
+                    cost=2 * SCRIPT_COST) for name, *words in commands]
+        firsts = range(commit_number(), commit_number() + UNSEEN_SEEDS, SEEDS_PER_JOB)
+        return [*jobs, *[self._seeds(f"{first}..{first + SEEDS_PER_JOB - 1}") for first in firsts],
                 Job("two mutants", ["tools/mutants", "--in-place", *MUTANTS], Kind.COUNTING, needs={UNIT_TESTS})]
 
     def _seeds(self, seeds: str) -> Job:

@@ -5,11 +5,13 @@ import shutil
 import sys
 import time
 from dataclasses import asdict
+from fnmatch import fnmatchcase
 
 from .job import LOGS, ROOT, Job, Kind
 from .result import Result
 
 SAVED = LOGS / "results.json"
+ALLOWED_SKIPS = "tests/allowed-skips"
 FIRST_FAILURE = re.compile(r"ERROR|FAILED|^not ok|^different: |[Ee]rror: |Sanitizer")
 BUILD_STEP = re.compile(r"^\[(?:(\d+)/(\d+)| *(\d+)%)\]", re.M)  # As Ninja and make print it.
 EXCERPT_LINES = 40
@@ -24,10 +26,14 @@ def excerpt(output: str) -> list[str]:
     return [*lines[max(first - 4, 0):first + 15], "...", *lines[-EXCERPT_LINES // 2:]]
 
 
-def reason_to_skip(output: str) -> str:
-    """The cases that cmocka skipped, or else the last line."""
-    cases = dict.fromkeys(re.findall(r"^\[ +SKIPPED +\] ([a-zA-Z].*)", output, re.M))
-    return ", ".join(cases) or output.strip().split("\n")[-1]
+def refuse_skips(result: Result) -> None:
+    """Turns each skip that tests/allowed-skips does not name into a failure."""
+    patterns = [line for line in (ROOT / ALLOWED_SKIPS).read_text().split("\n") if line and not line.startswith("#")]
+    for reason in list(result.skips):
+        if not any(fnmatchcase(f"{result.name}: {reason}", pattern) for pattern in patterns):
+            result.skips.remove(reason)
+            result.failed += 1
+            result.output += f"\nFAILED: {ALLOWED_SKIPS} does not allow this skip: {reason}"
 
 
 def describe(job: Job) -> str:
@@ -40,7 +46,8 @@ def describe(job: Job) -> str:
 
 
 class Report:
-    def __init__(self) -> None:
+    def __init__(self, is_strict: bool) -> None:
+        self.is_strict = is_strict  # A skip must be an allowed one.
         self.results: list[Result] = []
         self.jobs: dict[str, Job] = {}
         self.done = 0
@@ -48,9 +55,9 @@ class Report:
         self.is_terminal = sys.stdout.isatty()
 
     def load(self) -> None:
-        """Takes over the results of the last run's tests."""
+        """Takes over the results of the last run's tests that passed and skipped nothing."""
         results = [Result(**fields) for fields in json.loads(SAVED.read_text())]
-        self.results = [result for result in results if result.passed + result.skipped and not result.failed]
+        self.results = [result for result in results if result.passed and not result.failed and not result.skips]
 
     def say(self, text: str) -> None:
         print(("\r\033[K" if self.is_terminal else "") + text, flush=True)
@@ -69,15 +76,15 @@ class Report:
             print(line, flush=True)
 
     def add(self, result: Result) -> None:
+        if self.is_strict:
+            refuse_skips(result)
         self.results.append(result)
         self.done += 1
         if result.failed:
             self.say(f"FAILED: {result.name}")
-        elif result.skipped:
-            self.say(f"skipped: {result.name}: {reason_to_skip(result.output)}")
 
     def add_failure(self, name: str, output: str) -> None:
-        self.add(Result(name, 0, 1, 0, 0, output))
+        self.add(Result(name, 0, 1, [], 0, output))
 
     def finish(self) -> int:
         """Prints the summary, and returns the exit status."""
@@ -88,6 +95,8 @@ class Report:
             self.say("\n== the slowest tests")
             for result in sorted(tests, key=lambda result: -result.seconds)[:10]:
                 self.say(f"{result.seconds:5.0f} s, {result.cpu_seconds:3.0f} s of CPU  {result.name}")
+        if skips := [f"{result.name}: {reason}" for result in self.results for reason in result.skips]:
+            self.say("\n".join(["\n== what was skipped", *skips]))
         if failures := [result for result in self.results if result.failed]:
             self.say("\n== what failed")
             for result in failures:
@@ -96,7 +105,6 @@ class Report:
                 self.say("\n".join([f"\n-- {result.name}{place}", *excerpt(result.output)]))
         passed = sum(result.passed for result in self.results)
         failed = sum(result.failed for result in self.results)
-        skipped = sum(result.skipped for result in self.results)
         self.say(f"\nThis run took {time.monotonic() - self.begun:.0f} s.")
-        self.say(f"{passed} passed, {failed} failed" + (f", {skipped} skipped" if skipped else ""))
+        self.say(f"{passed} passed, {failed} failed" + (f", {len(skips)} skipped" if skips else ""))
         return 1 if failed or not passed else 0

@@ -9,12 +9,13 @@ import subprocess
 import time
 from collections.abc import Callable
 
-from .job import IS_LONG, JOBS, ROOT, Job
+from .job import IS_LONG, JOBS, ROOT, Job, Kind
 from .result import Result, judge
 
 COMPUTING_MAX = JOBS + 1  # One more than there are processors: these jobs also wait sometimes, for a disk or a browser.
 WAITING_MAX = 4
 LIMIT_S = float(os.environ.get("FL_TEST_LIMIT") or (14400 if IS_LONG else 1200))
+BUILD_LIMIT_S = 3 * LIMIT_S  # A build is long, and gets only the processor time that the tests beside it leave.
 GRACE_S = 10  # Between SIGTERM and SIGKILL.
 POLL_S = 0.02
 
@@ -25,6 +26,7 @@ class Running:
     def __init__(self, job: Job) -> None:
         self.job = job
         self.begun = time.monotonic()
+        self.limit_s = BUILD_LIMIT_S if job.kind == Kind.PREPARATION else LIMIT_S
         self.stopped_at: float | None = None
         job.log.parent.mkdir(parents=True, exist_ok=True)
         with job.log.open("wb") as log:
@@ -48,7 +50,7 @@ class Running:
         seconds = time.monotonic() - self.begun
         ended, status, usage = os.wait4(self.process.pid, os.WNOHANG)
         if not ended:
-            if seconds > LIMIT_S:
+            if seconds > self.limit_s:
                 self.stop()
             return None
         self.send(signal.SIGKILL)  # For processes that the job left behind.
@@ -57,7 +59,7 @@ class Running:
         result.cpu_seconds = usage.ru_utime + usage.ru_stime
         if self.stopped_at is not None:
             result.failed = result.failed or 1
-            result.output += f"\nFAILED: the job did not end within {LIMIT_S:.0f} s"
+            result.output += f"\nFAILED: the job did not end within {self.limit_s:.0f} s"
         return result
 
 

@@ -5,6 +5,7 @@
 #include "cli/serve/serve_log.h"
 #include "io/engine.h"
 #include "support/forbidden.h"
+#include "support/skips.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -85,7 +86,7 @@ static void skip_without_io_uring(void)
 {
     struct fl_io *io;
     if (fl_io_uring_create(&io) != FL_OK)
-        skip();
+        SKIP_BECAUSE("the kernel refuses io_uring");
     fl_io_uv_destroy(io);
 }
 
@@ -147,7 +148,7 @@ static void test_a_wait_is_not_counted_as_io_wait(void **state)
     skip_without_io_uring();
     close((int)syscall(SYS_io_uring_setup, 1, &params));
     if ((params.features & FEATURE_NO_IOWAIT) == 0)
-        skip();
+        SKIP_BECAUSE("the kernel's io_uring lacks IORING_FEAT_NO_IOWAIT");
     pid_t child = fork();
     if (child == 0) {
         struct fl_io *io;

@@ -1,5 +1,6 @@
 /* io_spin_test.c - when the loop polls for events, and when it sleeps at once. */
 #include "io/engine.h"
+#include "support/skips.h"
 
 #include <sched.h>
 #include <setjmp.h>
@@ -111,7 +112,7 @@ static void test_an_engine_polls_if_it_is_told_to_and_not_at_rest(void **state)
     struct fl_io *io;
     (void)state;
     if (fl_io_uring_create(&io) != FL_OK)
-        skip();
+        SKIP_BECAUSE("the kernel refuses io_uring");
     assert_int_equal(count_yields_when_busy(io), 0);
     fl_io_uring_busy_poll(io, true);
     assert_true(count_yields_when_busy(io) > 0);

@@ -293,8 +293,6 @@ static void *run(void *context)
 
 static void test_a_node_may_be_opened_run_and_closed_on_different_threads(void **state)
 {
-    if (engines_is_uring())
-        skip(); /* That one stays with its thread. */
     struct owner owner = {0};
     (void)state;
     place_make(&owner.place);
@@ -402,8 +400,6 @@ static void test_who_calls_from_another_thread_hears_what_to_do(void **state)
 {
     char words[1024];
     (void)state;
-    if (engines_is_uring())
-        skip(); /* It runs on no other thread: see the next test. */
     last_words(propose_beside_it, words, sizeof words);
     assert_non_null(strstr(words, "fl_node_propose() was called from another thread"));
     assert_non_null(strstr(words, "fl_io_uv_post()"));
@@ -424,8 +420,6 @@ static void test_an_engine_on_io_uring_stays_with_its_thread(void **state)
 {
     char words[1024];
     (void)state;
-    if (!engines_is_uring())
-        skip();
     last_words(run_there, words, sizeof words);
     assert_non_null(strstr(words, "on the thread that created it"));
     assert_non_null(strstr(words, "fl_io_uv_create()"));
@@ -449,10 +443,16 @@ int main(void)
         cmocka_unit_test(test_a_turn_runs_what_was_posted_and_the_engines_end_does_not),
         IO_TEST(test_the_engine_runs_again_after_it_was_stopped),
         cmocka_unit_test(test_what_is_posted_may_end_the_engine),
-        cmocka_unit_test(test_a_node_may_be_opened_run_and_closed_on_different_threads),
-        cmocka_unit_test(test_who_calls_from_another_thread_hears_what_to_do),
-        cmocka_unit_test(test_an_engine_on_io_uring_stays_with_its_thread),
         cmocka_unit_test(test_who_waits_within_a_callback_hears_so),
     };
-    return ENGINES_RUN(tests);
+    const struct CMUnitTest of_libuv[] = {
+        cmocka_unit_test(test_a_node_may_be_opened_run_and_closed_on_different_threads),
+        cmocka_unit_test(test_who_calls_from_another_thread_hears_what_to_do),
+    };
+    const struct CMUnitTest of_io_uring[] = {
+        cmocka_unit_test(test_an_engine_on_io_uring_stays_with_its_thread),
+    };
+    int failed = ENGINES_RUN(tests);
+    failed += engines_take(false) ? cmocka_run_group_tests(of_libuv, NULL, NULL) : 1;
+    return failed + (engines_take(true) ? cmocka_run_group_tests(of_io_uring, NULL, NULL) : 0);
 }

@@ -442,7 +442,7 @@ int main(void)
     struct fl_io *io;
     int result = fl_io_uring_create(&io);
     if (result != FL_OK) {
-        printf("no tests on io_uring: %s\n", fl_error_text(result));
+        printf("skipped: the kernel refuses io_uring: %s\n", fl_error_text(result));
         return 0;
     }
     fl_io_uv_destroy(io);

@@ -263,13 +263,11 @@ static void test_an_entry_with_too_many_changes_empties_the_feed(void **state)
     calls_end(&calls);
 }
 
-/* Each feed would get 19 MiB of values. */
+/* Each feed would get 19 MiB of values, so only the release check runs this. */
 static void test_the_records_of_one_entry_have_a_limit_in_all_feeds_together(void **state)
 {
     struct calls calls;
     (void)state;
-    if (getenv("FL_TEST_LONG") == NULL)
-        skip();
     begin(&calls, "values maxsize 1gb");
     for (uint32_t k = 1; k < FL__FEEDS_MAX; k++)
         assert_string_equal(say(&calls, "feed create g%u prefix k values maxsize 1gb", k), OK);
@@ -727,5 +725,8 @@ int main(void)
         cmocka_unit_test(test_a_feed_may_take_the_name_of_an_expired_key),
         cmocka_unit_test(test_the_section_of_a_feed_is_checked_against_its_key),
     };
+    const char *is_long = getenv("FL_TEST_LONG");
+    if (is_long == NULL || *is_long != '1')
+        cmocka_set_skip_filter("test_the_records_of_one_entry_have_a_limit_in_all_feeds_together");
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

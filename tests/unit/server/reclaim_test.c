@@ -2,6 +2,7 @@
  * worthwhile. */
 #include "io/process.h"
 #include "server/monitor/reclaim.h"
+#include "support/skips.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -42,11 +43,9 @@ static void test_a_sweep_returns_the_pages_between_live_blocks_in_small_steps(vo
 {
     (void)state;
     struct fl__sweep sweep = {0};
+    if (sysconf(_SC_PAGESIZE) != 4096) /* Larger pages are as large as the holes. */
+        SKIP_BECAUSE("the machine's pages do not have 4 KiB");
     char **blocks = make_holes();
-    if ((uintptr_t)blocks[0] > (uintptr_t)sbrk(0) || sysconf(_SC_PAGESIZE) != 4096) {
-        free_all(blocks); /* A sanitizer's allocator, or pages as large as the holes. */
-        skip();
-    }
     const uint64_t before = fl__process_resident();
     uint64_t latest = before;
     fl__sweep_begin(&sweep);
@@ -150,5 +149,8 @@ int main(void)
         cmocka_unit_test(test_sweeps_that_find_nothing_become_rare_until_more_is_freed),
         cmocka_unit_test(test_the_deletion_of_a_few_scattered_keys_begins_a_sweep),
     };
+#ifdef FL_TEST_SANITIZED /* A sanitizer has an allocator of its own, which a sweep does not reach. */
+    cmocka_set_skip_filter("test_a_sweep_returns_the_pages_between_live_blocks_in_small_steps");
+#endif
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

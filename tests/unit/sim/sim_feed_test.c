@@ -41,7 +41,7 @@ static uint32_t find_missing(const struct fl_sim_result *reached)
 static void test_readers_keep_exact_copies_through_all_faults(void **state)
 {
     (void)state;
-    const uint64_t count = seeds_count(64, 1500);
+    const uint64_t count = seeds_count(80, 1500);
     struct fl_sim_result reached = {0}, result;
     struct fl_sim_options options;
     fl_sim_options_init(&options);
