@@ -110,6 +110,16 @@ async function aScriptIsNotRepeatedForItsOwnError() {
   assert.equal(await scene.call('GET', 'calls'), '1');
 }
 
+// The connection breaks after the command was sent.
+async function aMessageIsNotPublishedTwice() {
+  const address = `${scene.inner}:${port + 51}`;
+  let count = 0;
+  relay(address, () => scene.address(scene.leader)).on('connection', (near) =>
+    near.on('data', (part) => String(part).includes('PUBLISH\r\n$4\r\nnews') && count++ === 0 && near.destroy()));
+  await expect(6, /outcome unknown/, `cli --node ${address} --timeout 60s PUBLISH news once`);
+  assert.equal(count, 1);
+}
+
 async function importReportsALostQuorum() {
   await Promise.all(scene.followers.map((name) => scene.kill(name)));
   await scene.until('the leader steps down', async () => (await scene.statusOf(scene.leader)).role !== 'leader');
@@ -123,7 +133,8 @@ try {
   scene.start('other', `--bootstrap other=${scene.peer('other')} --cluster-id ${'cd'.repeat(16)}`);
   await scene.until('the other cluster has a key', async () => (await direct('other', 'SET c/source 1')).code === 0);
   for (const test of [theGivenAddressStays, anotherClusterGetsNoWrite, eachConnectionIsChecked,
-    writesReachTheLeaderIfFollowersRedirect, aScriptIsNotRepeatedForItsOwnError, importReportsALostQuorum]) {
+    writesReachTheLeaderIfFollowersRedirect, aScriptIsNotRepeatedForItsOwnError, aMessageIsNotPublishedTwice,
+    importReportsALostQuorum]) {
     await scene.settle();
     await test();
     console.log(`ok: ${test.name}`);

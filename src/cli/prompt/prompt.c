@@ -102,12 +102,13 @@ static bool only_reads(struct session *session, const struct fl__typed *words, f
     const struct fl__word question[] = {{"COMMAND", 7}, {"INFO", 4}, words->list[0]};
     struct fl__talk *talk = &session->route.talk;
     const struct fl__answer *answer = &talk->answer;
+    const bool publishes = fl__typed_have(words, 0, "publish") || fl__typed_have(words, 0, "spublish");
     /* The answer: an array of one array of name, arity, flags, ... */
     if (fl__talk_send(talk, question, 3, until) != FL__READ_WHOLE ||
         fl__talk_hear(talk, until) != FL__READ_WHOLE || answer->part_count < 5)
         return false;
     for (size_t k = 5; k < fl__part_after(answer, 4); k++) {
-        if (fl__part_is(answer, k, "readonly") || fl__part_is(answer, k, "pubsub"))
+        if (fl__part_is(answer, k, "readonly") || (fl__part_is(answer, k, "pubsub") && !publishes))
             return true;
     }
     return false;
