@@ -71,7 +71,7 @@ async function oneAddressIsOfAnotherCluster(site) {
   await execute(site.binary, ['recover', '--dir', site.path('n3'), '--yes']);
   site.start('n3', ['--advertise', site.place('n3').host]);
   await site.finding(4071, /n\d of cluster \w+ answers there/);
-  await site.expect(1, /two clusters, and both have a leader[^]*name only nodes/, 'snapshot');
+  await site.expect(1, /two clusters, and either may be meant[^]*name only nodes/, 'snapshot');
   site.asked = ['n3'];
   await site.expect(0, /on n3/, 'snapshot');
 }

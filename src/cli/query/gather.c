@@ -31,7 +31,8 @@ struct reply {
     const struct fl__ask *ask;
     char name[FL_NAME_MAX], cluster_id[33];
     bool has_leader, is_direct;
-    unsigned votes; /* The number of seeds at which its cluster answers. */
+    unsigned votes;    /* The number of seeds at which its cluster answers. */
+    bool is_preferred; /* It has a leader, and its cluster answers at half of the seeds or more. */
     struct fl_ancestry ancestry;
 };
 
@@ -61,15 +62,20 @@ static bool descends(const struct reply *one, const char *cluster_id)
     return false;
 }
 
-/* A cluster with a leader comes first, then a recovered or restored one, then the one with more seeds. */
+/* Of a cluster and its successor, the one with a leader comes first, then the successor. Of unrelated
+ * clusters, a preferred one comes first, then the one with more seeds. In a tie, the one without a leader is
+ * chosen: the other is then its rival, and no command acts. */
 static bool is_better(const struct reply *one, const struct reply *other)
 {
-    if (one->has_leader != other->has_leader)
-        return one->has_leader;
-    if (descends(one, other->cluster_id) != descends(other, one->cluster_id))
-        return descends(one, other->cluster_id);
-    return one->votes != other->votes ? one->votes > other->votes
-                                      : strcmp(one->cluster_id, other->cluster_id) < 0;
+    const int order = strcmp(one->cluster_id, other->cluster_id);
+    const bool is_successor = descends(one, other->cluster_id);
+    if (order == 0 || is_successor || descends(other, one->cluster_id))
+        return one->has_leader != other->has_leader ? one->has_leader : is_successor;
+    if (one->is_preferred != other->is_preferred)
+        return one->is_preferred;
+    if (one->votes != other->votes)
+        return one->votes > other->votes;
+    return one->has_leader != other->has_leader ? other->has_leader : order < 0;
 }
 
 /* A command stays with its cluster, or goes on with one that was recovered from it. At first only the seeds
@@ -95,6 +101,7 @@ static void choose_cluster(struct fl__survey *survey, struct reply *replies, uns
                 seeds |= 1u << seed;
         }
         reply->votes = (unsigned)__builtin_popcount(seeds);
+        reply->is_preferred = reply->has_leader && 2 * reply->votes >= survey->scope.seed_count;
         if (is_candidate(&survey->scope, reply) && (best == NULL || is_better(reply, best)))
             best = reply;
     }

@@ -111,7 +111,7 @@ struct fl__survey {
     /* A node of another cluster that answers at a seed; without a name: there is none. */
     struct {
         char name[FL_NAME_MAX], address[FL_ADDRESS_MAX], cluster_id[33];
-        bool is_rival; /* Its cluster has a leader too, and may be the one that the user means. */
+        bool is_rival; /* Its cluster has a leader, and may be the one that the user means. */
     } stranger;
     bool is_new; /* The members have not all met yet: the cluster has not started. */
     struct fl__view views[FL_MEMBERS_MAX];

@@ -120,10 +120,29 @@ static void test_a_follower_of_a_later_term_outranks_a_deposed_leader(void **sta
 static void test_the_cluster_that_has_a_leader_is_chosen_in_any_order(void **state)
 {
     (void)state;
-    CHECK(NEW, "healthy: 3 of 3 up, tolerates 1 more", NODE("a:1", 1, 0, "+--"), NODE("b:1", 2, 0, "-+-"),
+    CHECK(NEW, "healthy: 3 of 3 up, tolerates 1 more", NODE("a:1", 1, 0, "+--"),
           NODE("c:1", 3, 3, "+++", .cluster = NEW));
     assert_string_equal(survey.stranger.cluster_id, OLD);
     assert_false(survey.stranger.is_rival);
+    CHECK(NEW, "healthy: 3 of 3 up, tolerates 1 more", NODE("a:1", 1, 0, "+--"), NODE("b:1", 2, 0, "-+-"),
+          NODE("c:1", 3, 3, "+++", .cluster = NEW, .ancestor = OLD));
+    assert_false(survey.stranger.is_rival);
+}
+
+static void test_one_wrong_address_does_not_win_during_an_election(void **state)
+{
+    (void)state;
+    struct fl__ask asks[2];
+    CHECK(NEW, "unavailable: 2 of 3 up, no leader", NODE("n1:1", 1, 0, "++-", .cluster = NEW),
+          NODE("n2:1", 2, 0, "++-", .cluster = NEW), NODE("c:1", 3, 3, "+++"));
+    assert_false(survey.stranger.is_rival);
+    /* The second of the three addresses gives no answer. */
+    answer(&asks[0], &(const struct node)NODE("n1:1", 1, 0, "+--", .cluster = NEW));
+    answer(&asks[1], &(const struct node)NODE("c:1", 3, 3, "+++"));
+    assert_true(fl__survey_hear(&survey, asks, 2));
+    fl__ask_release(asks, 2);
+    assert_string_equal(survey.cluster_id, NEW);
+    assert_true(survey.stranger.is_rival);
 }
 
 static void test_a_recovered_cluster_is_chosen_during_its_election(void **state)
@@ -185,6 +204,7 @@ int main(void)
         cmocka_unit_test(test_a_follower_tells_of_a_leader_that_the_command_cannot_reach),
         cmocka_unit_test(test_a_follower_of_a_later_term_outranks_a_deposed_leader),
         cmocka_unit_test(test_the_cluster_that_has_a_leader_is_chosen_in_any_order),
+        cmocka_unit_test(test_one_wrong_address_does_not_win_during_an_election),
         cmocka_unit_test(test_a_recovered_cluster_is_chosen_during_its_election),
         cmocka_unit_test(test_no_command_acts_if_either_of_two_clusters_may_be_meant),
         cmocka_unit_test(test_a_command_stays_with_its_cluster_or_a_successor),
