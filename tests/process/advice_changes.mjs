@@ -82,7 +82,7 @@ async function anotherChangeIsUnderWay(site) {
   const leader = await site.leader();
   const [first, second] = await site.followers();
   for (const name of [first, second]) site.fault(name, 'stuck');
-  const unknown = await site.expect(6, /FL1050/, 'member', 'remove', first, '--force', '--timeout', '300ms');
+  const unknown = await site.expect(6, /FL1050/, 'member', 'remove', first, '--force', '--timeout', '1500ms');
   const refusal = await site.expect(1, /FL2001/, 'member', 'remove', second, '--force');
   for (const name of [first, second]) site.mend(name, 'stuck');
   const isOut = new RegExp(`^${first} .*not a member`, 'm');

@@ -56,7 +56,7 @@ async function majorityIsDown(site) {
   await site.paste(await site.expect(3, /FL1051/, 'import', site.address('n2')), 'doctor', { code: 5 });
   await site.paste(await site.expect(3, /FL1051/, 'upgrade', 'check'), 'doctor', { code: 5 });
   assert.equal((await site.json('leader')).name, null);
-  const refusal = await site.expect(3, /needs a leader/, 'member', 'remove', 'n3', '--timeout', '300ms');
+  const refusal = await site.expect(3, /needs a leader/, 'member', 'remove', 'n3', '--timeout', '2s');
   await site.paste(refusal, 'doctor', { code: 5 });
   site.start('n2');
   await site.leader();
@@ -145,7 +145,7 @@ async function drainTakesLong(site) {
   const refusal = await eventually(async () => {
     await site.run('drain', 'n2', '--undo');
     await (await site.connect('n2')).ask('multi');
-    const { text } = await site.run('drain', 'n2', '--timeout', '500ms');
+    const { text } = await site.run('drain', 'n2', '--timeout', '1s');
     assert.match(text, /n2 accepts no new clients, but is not drained yet/);
     return text;
   });
