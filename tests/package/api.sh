@@ -53,7 +53,8 @@ done
 try_twice() { # PROGRAM ARGUMENT EXPECTED PACKAGE...
     program=$1 argument=$2 expected=$3
     shift 3
-    [ -f "$release/$program.c" ] && pkg-config --exists "$@" || return 0
+    [ -f "$release/$program.c" ] || return 0
+    pkg-config --exists "$@" || { echo "skipped: $program of ${release##*/}, because pkg-config lacks one of: $*" && return 0; }
     compile "$scratch/$program" "$release/$program.c" "$@"
     for run in first second; do
         echo "$run" | "$scratch/$program" "$scratch/$program-data" "$argument" >"$scratch/log" 2>&1 ||
@@ -61,7 +62,7 @@ try_twice() { # PROGRAM ARGUMENT EXPECTED PACKAGE...
     done
     grep -q "$expected" "$scratch/log" || fail "does not print '$expected': $program: $(cat "$scratch/log")"
 }
-if [ -f "$release/counter_node.c" ] && pkg-config --exists fairlead-tls; then
+if [ -f "$release/counter_node.c" ]; then
     node=$scratch/counter_node
     compile "$node" "$release/counter_node.c" fairlead-tls
     sh "$here/counter.sh" "$(pkg-config --variable=prefix fairlead)/bin/fairlead" "$node" "$node" "$node" ||

@@ -85,6 +85,8 @@ if objdump -p "$(pkg-config --variable=libdir fairlead)/libfairlead.so" | grep -
 fi
 if pkg-config --exists sqlite3; then
     cc -o "$scratch/queue" "$prefix/share/doc/fairlead/examples/queue.c" $(pkg-config --cflags --libs fairlead sqlite3)
+else
+    echo "skipped: the example queue, because libsqlite3-dev is not installed"
 fi
 for release in "$here"/api-*; do
     sh "$here/api.sh" "$release" || fail "see above"
