@@ -272,6 +272,26 @@ static void test_only_one_cluster_with_a_leader_is_joined(void **state)
     assert_waits(decide(&sightings, 0), "another process named n0");
 }
 
+/* The others may be empty only because they have lost their volumes. A namesake without data proves nothing. */
+static void test_a_node_creates_no_cluster_after_a_namesake_with_data_has_gone(void **state)
+{
+    struct fl__sightings sightings;
+    (void)state;
+    for (int has_data = 0; has_data < 2; has_data++) {
+        begin_rules(&sightings, 0);
+        struct fl__hello namesake = has_data ? member(&sightings, 0, 9) : empty_node(&sightings, 0);
+        namesake.boot++;
+        hear(&sightings, 0, namesake);
+        assert_waits(decide(&sightings, LATER_US), "another process named n0");
+        hear(&sightings, 0, empty_node(&sightings, 0));
+        assert_int_equal(fl__sightings_only_join(&sightings, LATER_US), has_data);
+        if (has_data)
+            assert_waits(decide(&sightings, LATER_US), "n0 has shown that one exists");
+        else
+            assert_int_equal(decide(&sightings, LATER_US).step, FL_DISCOVERY_BOOTSTRAP);
+    }
+}
+
 /* ---------------------------------------------------------------------------------------- with real nodes */
 
 struct seeker {
@@ -572,6 +592,7 @@ int main(void)
         cmocka_unit_test(test_empty_nodes_agree_on_a_new_id_each_time),
         cmocka_unit_test(test_members_beyond_the_list_prevent_a_second_cluster),
         cmocka_unit_test(test_a_founder_that_has_met_data_lets_nobody_adopt_its_id),
+        cmocka_unit_test(test_a_node_creates_no_cluster_after_a_namesake_with_data_has_gone),
         cmocka_unit_test(test_a_new_node_joins_and_replaces_no_living_namesake),
         cmocka_unit_test(test_a_removed_node_gets_no_advice_about_addresses),
         cmocka_unit_test(test_a_slow_name_lookup_prevents_neither_a_discovery_nor_a_join),
