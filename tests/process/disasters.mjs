@@ -6,6 +6,7 @@
 // Exit: 0 as it should be, 1 not, 77 openssl is missing.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { Operator, printedCommands } from './operator.mjs';
@@ -170,6 +171,7 @@ async function moveAll() {
   // A --join that was left in the settings names a stranger now, who must not get the password.
   let visits = 0;
   const stranger = createServer((socket) => (visits++, socket.destroy())).listen(port + 5, host(1));
+  await once(stranger, 'listening');
   const alone = shell.serve(`fairlead serve --dir db1 ${options(1)} --join ${host(1)}:${port + 5}`);
   const advice = new RegExp(`--new-addresses .*db1=${host(1)}:${port + 1}`);
   await shell.until('the advice', () => advice.test(alone.output)).finally(() => stranger.close());

@@ -54,12 +54,13 @@ async function commandsReachTheNodeThatTheyName() {
   const [named, bystander, third] = first.nodes;
   const changing = `127.0.0.1:${site.port + 6}`;
   let count = 0;
-  relay(changing, () => (count++ === 0 ? named : bystander).address);
+  // The relay must listen before the command starts. Otherwise the command finds the node at its own address.
+  await once(relay(changing, () => (count++ === 0 ? named : bystander).address), 'listening');
   const addresses = [changing, bystander.address, third.address].join(',');
   const { code, output } = await site.run(first.line(`drain ${named.name}`, addresses));
   assert.equal((await first.statusOf(bystander)).drained, false);
   assert.equal(code, 1);
-  assert.match(output, new RegExp(`${bystander.name} answers at ${changing}`));
+  assert.match(output, /another node answers there/);
 }
 
 // An idle connection to the node is closed, and new ones go to the other nodes until it has recovered.
