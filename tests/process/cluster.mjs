@@ -2,6 +2,8 @@
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
 
+import './transcript.mjs';
+
 const run = promisify(execFile);
 
 // Nodes are daemons. A test that is ended by a signal stops them, because the next run needs their ports.

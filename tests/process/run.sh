@@ -87,6 +87,7 @@ commands() {
         echo '/usr/bin/python3 "$here/../helm/render.py" "$binary"'
         echo '/usr/bin/python3 "$here/../helm/api.py"'
         echo 'node --test "$here/linearizable_test.mjs"'
+        echo 'node "$here/transcript_test.mjs"'
     fi
 }
 
@@ -123,5 +124,8 @@ if [ -z "${FL_IMPORT_SERVERS+set}" ]; then
         [ ! -x "$server" ] || export FL_IMPORT_SERVERS="${FL_IMPORT_SERVERS:+$FL_IMPORT_SERVERS:}$server"
     done
 fi
+
+# A failed assertion shows the output of the latest commands.
+export NODE_OPTIONS="${NODE_OPTIONS:-} --import \"$here/transcript.mjs\""
 
 eval "exec $3"

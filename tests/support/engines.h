@@ -3,6 +3,8 @@
 #ifndef FAIRLEAD_TEST_ENGINES_H
 #define FAIRLEAD_TEST_ENGINES_H
 
+#include "abort_on_failure.h"
+
 #include <fairlead/io.h>
 
 /* As fl_io_uv_create(), but of the engine whose turn it is. */

@@ -4,6 +4,7 @@
 #include "cli/common/settings.h"
 #include "cli/common/verb.h"
 #include "client/client.h"
+#include "transcript.h"
 
 #include <arpa/inet.h>
 #include <setjmp.h>
@@ -193,8 +194,8 @@ char *played_run(const char *verb, const char *const *words, unsigned port, int 
     char *text = calloc(1, 65536);
     assert_non_null(text);
     snprintf(node, sizeof node, "127.0.0.1:%u", port);
-    for (; *words != NULL; words++)
-        arguments[count++] = (char *)(uintptr_t)*words;
+    for (const char *const *word = words; *word != NULL; word++)
+        arguments[count++] = (char *)(uintptr_t)*word;
     assert_true(fl__call_read(&call, fl__verb_find(verb), count, arguments));
     fflush(stdout);
     assert_true(dup2(fileno(file), STDOUT_FILENO) >= 0);
@@ -205,6 +206,7 @@ char *played_run(const char *verb, const char *const *words, unsigned port, int 
     rewind(file);
     assert_true(fread(text, 1, 65535, file) > 0 || *code != 0); /* Errors go to stderr. */
     fclose(file);
+    transcript_add(verb, words, *code, text);
     fl__settings_release(&call.settings);
     return text;
 }

@@ -2,6 +2,8 @@
 #ifndef FAIRLEAD_TEST_PLAYED_H
 #define FAIRLEAD_TEST_PLAYED_H
 
+#include "abort_on_failure.h"
+
 #include <pthread.h>
 #include <stdbool.h>
 

@@ -2,6 +2,7 @@
 #ifndef FAIRLEAD_TEST_WEB_MEMBER_H
 #define FAIRLEAD_TEST_WEB_MEMBER_H
 
+#include "support/abort_on_failure.h"
 #include "support/browser.h"
 #include "support/member_view.h"
 #include "support/server_world.h"

@@ -2,6 +2,7 @@
  * the machine is, but for time-outs of minutes. */
 #include "cli/common/cli.h"
 #include "cli/local/cluster.h"
+#include "support/transcript.h"
 
 #include <stdio.h>
 
@@ -91,7 +92,9 @@ static int run(struct place *place, const char *const *words)
     place->output[used] = '\0';
     close(ends[0]);
     assert_int_equal(waitpid(pid, &status, 0), pid);
-    return WIFEXITED(status) ? WEXITSTATUS(status) : 128;
+    const int code = WIFEXITED(status) ? WEXITSTATUS(status) : 128;
+    transcript_add("fairlead", words, code, place->output);
+    return code;
 }
 
 #define RUN(place, ...) run(place, (const char *const[]){__VA_ARGS__, NULL})

@@ -1,5 +1,6 @@
 /* cli_log_writer_test.c - a log that nobody reads keeps nobody waiting, and what is read of it is whole. */
 #include "cli/serve/log_writer.h"
+#include "support/abort_on_failure.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -5,6 +5,7 @@
 #include "cli/serve/join.h"
 #include "support/command_line.h"
 #include "support/played.h"
+#include "support/transcript.h"
 
 #define NOW_AND_THEN                                                                                         \
     "\"now\":{\"voters\":3,\"up\":2,\"needed\":2},\"then\":{\"voters\":4,\"up\":3,\"needed\":3}"
@@ -94,7 +95,7 @@ static int refuse(const char *member, struct ear *ear, const char *verb, unsigne
     assert_true(fl__call_read(&call, fl__verb_find(verb), (int)count + 1, arguments));
     call.program = "fairlead";
     int code = call.verb->run(&call);
-    stop_listening(ear);
+    transcript_add(verb, NULL, code, stop_listening(ear));
     fl__settings_release(&call.settings);
     played_stop(nodes, 3);
     return code;

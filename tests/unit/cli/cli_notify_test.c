@@ -2,6 +2,7 @@
 #include <fairlead/server.h>
 
 #include "cli/serve/notify.h"
+#include "support/abort_on_failure.h"
 
 #include <stdio.h>
 

@@ -7,6 +7,7 @@
 #include "cli/common/verb.h"
 #include "cli/help/explanations.h"
 #include "cli/help/help.h"
+#include "support/transcript.h"
 
 #include <ctype.h>
 #include <setjmp.h>
@@ -39,6 +40,7 @@ static char *output_of(const char *name, const char *first, const char *second, 
     rewind(file);
     assert_true(fread(text, 1, TEXT_MAX - 1, file) < TEXT_MAX - 1);
     fclose(file);
+    transcript_add(name, (const char *const[]){first, second, third, NULL}, *code, text);
     return text;
 }
 

@@ -1,6 +1,7 @@
 /* cli_tls_test.c - encryption as people use it: the real binary makes certificates, and real processes
  * encrypt with them. */
 #include "client/client.h"
+#include "support/transcript.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -60,8 +61,9 @@ static int run(struct place *place, const char *format, ...)
     assert_non_null(pipe);
     size_t size = fread(place->output, 1, sizeof place->output - 1, pipe);
     place->output[size] = '\0';
-    int status = pclose(pipe);
-    return WIFEXITED(status) ? WEXITSTATUS(status) : 128;
+    const int status = pclose(pipe), code = WIFEXITED(status) ? WEXITSTATUS(status) : 128;
+    transcript_add(words, NULL, code, place->output);
+    return code;
 }
 
 static void expect(struct place *place, int wanted, int code, const char *said)

@@ -15,6 +15,7 @@
 #include "keyspace/store/item.h"
 #include "keyspace/store/store.h"
 #include "server/state/server.h"
+#include "support/transcript.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -282,7 +283,9 @@ static int backup(const char *words, char *said, size_t size)
     FILE *program = popen(line, "r");
     assert_non_null(program);
     said[fread(said, 1, size - 1, program)] = '\0';
-    return WEXITSTATUS(pclose(program));
+    const int status = pclose(program);
+    transcript_add(line, NULL, WEXITSTATUS(status), said);
+    return WEXITSTATUS(status);
 }
 
 static void test_a_backup_has_what_most_nodes_have(void **state)

@@ -60,24 +60,16 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *hi
 
 /* ------------------------------------------------------------------------------------------------- set-up */
 
-/* Listeners that the running test has opened, and not closed. */
-static unsigned listener_count;
-
 static int set_up(void **state)
 {
-    listener_count = 0;
     struct io_world *world = calloc(1, sizeof *world);
     *state = world;
     return engines_create(&world->io);
 }
 
-/* A failed assertion skips the rest of its test. The engine is then abandoned if it still has a listener,
- * because fl_io_uv_destroy() would wait for that listener for ever. */
 static int tear_down(void **state)
 {
     struct io_world *world = *state;
-    if (listener_count > 0)
-        return -1;
     fl_io_uv_destroy(world->io); /* Which checks that all is closed. */
     free(world);
     return 0;
@@ -109,15 +101,12 @@ static int listen_at(struct io_world *world, struct fl_io_listener **out, const 
                      struct guests *guests)
 {
     *guests = (struct guests){.world = world};
-    const int result = world->io->vtable->listen(world->io, out, address, false, on_guest, guests);
-    listener_count += result == FL_OK;
-    return result;
+    return world->io->vtable->listen(world->io, out, address, false, on_guest, guests);
 }
 
 static void stop_listening(struct io_world *world, struct fl_io_listener *listener)
 {
     world->io->vtable->close_listener(world->io, listener);
-    listener_count--;
 }
 
 static unsigned port_of(struct io_world *world, struct fl_io_listener *listener)
@@ -292,9 +281,7 @@ static int listen_patiently(struct io_world *world, struct fl_io_listener **out,
                                               .on_accept = on_guest,
                                               .log = take_line,
                                               .log_context = lines};
-    const int result = fl_listen(world->io, out, &options, report);
-    listener_count += result == FL_OK;
-    return result;
+    return fl_listen(world->io, out, &options, report);
 }
 
 /* A container is often up before the name server knows it. */

@@ -1,5 +1,6 @@
 /* io_spin_test.c - when the loop polls for events, and when it sleeps at once. */
 #include "io/engine.h"
+#include "support/abort_on_failure.h"
 #include "support/skips.h"
 
 #include <sched.h>

@@ -1,6 +1,7 @@
 /* io_uring_test.c - what the engine on io_uring does in its own way: writing past the page cache, keeping
  * locks until all is written, and receiving. The contract of fairlead/io.h is tested with that of the engine
  * on libuv. */
+#include "support/abort_on_failure.h"
 #include "support/forbidden.h"
 #include "support/io_contract.h"
 #include "support/place.h"

@@ -1,5 +1,6 @@
 /* process_test.c - what a process is told about itself, whichever thread asks. */
 #include "io/process.h"
+#include "support/abort_on_failure.h"
 
 #include <fcntl.h>
 #include <pthread.h>

@@ -1,5 +1,7 @@
 /* explore_threads_test.c - the explorer counts the same states with any number of threads. A program of its
  * own, so that the thread sanitizer has no other test to slow down. */
+#include "support/abort_on_failure.h"
+
 #include <fairlead/sim.h>
 
 #include <pthread.h>

@@ -1,5 +1,6 @@
 /* http_test.c - the web port: what its pages say, and that its thread and the server's stay out of each
  * other's way (this test is also run under the thread sanitizer). */
+#include "support/abort_on_failure.h"
 #include "support/browser.h"
 #include "support/server_world.h"
 

@@ -1,5 +1,6 @@
 /* live_test.c - the messages of the web port's stream beside views: the beat of a node that lives, and its
  * last hour. The only member with an address is played by a thread that answers as the test wants. */
+#include "support/abort_on_failure.h"
 #include "support/browser.h"
 #include "support/member_view.h"
 #include "support/server_world.h"

@@ -1,5 +1,6 @@
 /* names_test.c - members whose names a name server does not tell. This test is also run under the thread
  * sanitizer: nobody waits for the threads that look names up, and they are left to themselves. */
+#include "support/abort_on_failure.h"
 #include "support/browser.h"
 #include "support/server_world.h"
 #include "web/web.h"

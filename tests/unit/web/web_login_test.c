@@ -2,6 +2,7 @@
  * port is played by one that knows a few users, at a real port. */
 #include "keyspace/acl/acl.h"
 #include "keyspace/entry/levels.h"
+#include "support/abort_on_failure.h"
 #include "support/browser.h"
 #include "support/member_view.h"
 #include "support/server_world.h"
