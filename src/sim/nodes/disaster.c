@@ -242,8 +242,10 @@ static bool restore(struct fl_sim_life *life)
     /* A backup from before the previous disaster knows nothing of the revisions that followed it. Only the
      * clock can put the new ones above those, and nothing is promised if it is behind (decision 061). */
     if (disaster->generation > 0 && disaster->backed_up.index <= disaster->inherited.first &&
-        date_us <= disaster->checkpoints.revision_max)
+        date_us <= disaster->checkpoints.revision_max) {
         disaster->checkpoints.revision_max = 0;
+        fl__life_tell(first, "note", true, "has a clock that is behind the revisions of an earlier cluster");
+    }
     for (uint32_t n = 0; n < life->plan.count; n++) {
         life->nodes[n].joins = false;
         if (n != first->number)

@@ -227,9 +227,12 @@ static void operate(struct episode *episode)
     for (uint32_t n = 0; n < episode->life->plan.count; n++)
         if (episode->life->nodes[n].power == FL__POWER_ON)
             remove_members(episode, episode->life->nodes[n].node);
-    for (uint32_t n = 0; n < episode->life->plan.count; n++)
-        if (fl__listed_node_must_start_again(&episode->life->nodes[n]))
-            lose_volumes(episode, 1u << n);
+    for (uint32_t n = 0; n < episode->life->plan.count; n++) {
+        if (!fl__listed_node_must_start_again(&episode->life->nodes[n]))
+            continue;
+        fl__life_tell(&episode->life->nodes[n], "note", true, "was never added, and must start again");
+        lose_volumes(episode, 1u << n);
+    }
     if (episode->is_calm)
         hand_out_list(episode);
 }

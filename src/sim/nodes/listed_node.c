@@ -215,6 +215,9 @@ static void ask_leader(struct fl__life_node *node, const struct fl_node *open)
         process->is_asking = leader && !life->world->cut[node->number + 1][other->number + 1] &&
                              fl_node_change(leader, &change, on_answer, process) == FL_OK;
     }
+    if (process->is_asking)
+        fl__life_tell(node, "note", true,
+                      open->identity.is_joiner ? "asks to be added" : "asks to be added as a late founder");
 }
 
 /* A founder usually gets its log from the bootstrap. It asks only if the others have a leader without it. */

@@ -304,8 +304,10 @@ static void on_written(void *context, uint32_t list, const char *bytes, size_t s
     char text[160];
     (void)list, (void)size;
     redis->calm_term = 0;
-    if (!bytes && needs_second_login(&redis->readings[redis->calm_writes]))
+    if (!bytes && needs_second_login(&redis->readings[redis->calm_writes])) {
+        fl__life_tell(&redis->life->nodes[redis->calm_writes], "note", true, "ends a provisional login");
         return;
+    }
     snprintf(text, sizeof text,
              "V12: all servers are healed and follow one leader, and %s does not execute a write",
              redis->life->nodes[redis->calm_writes++].name);

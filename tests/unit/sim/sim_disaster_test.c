@@ -5,6 +5,8 @@
 #include "sim/durable_machine.h"
 #include "sim/nodes/disaster.h"
 #include "sim/nodes/life.h"
+#include "sim/workloads/redis.h"
+#include "support/situation.h"
 
 #include <inttypes.h>
 #include <setjmp.h>
@@ -18,6 +20,7 @@
 #include <cmocka.h>
 
 #define SEEDS_MAX 2000
+#define AHEAD_US 60000000
 #define SERVER_FAULTS                                                                                        \
     (1u << FL_SIM_RESTORE | 1u << FL_SIM_RECOVER | 1u << FL_SIM_UPGRADE | 1u << FL_SIM_REVOKE)
 
@@ -108,12 +111,32 @@ static void test_restores_and_recoveries_can_each_be_left_out(void **state)
     assert_int_equal(story.recoveries, 0);
 }
 
-/* In this run the log's date is seven seconds ahead when the cluster is recovered, and a backup from before
- * that is restored a second later. */
+static bool draws_recovery_and_restore(uint64_t seed)
+{
+    return draws(seed, FL_SIM_RECOVER, FL_SIM_RESTORE);
+}
+
+/* Sets the wall clocks of the recovered cluster ahead. Its revisions begin at that date. */
+static bool set_clocks_ahead(struct fl__life_node *node, const char *text)
+{
+    const struct fl_sim_life *life = node->life;
+    struct fl_io *clients = ((struct fl__redis *)life->home)->io;
+    (void)text;
+    for (uint32_t n = 0; n < life->plan.count && life->disaster.generation == 1; n++) {
+        struct fl_io *io = life->nodes[n].io;
+        if (io && io->vtable->wall_clock_us(io) < clients->vtable->wall_clock_us(clients) + AHEAD_US / 2)
+            fl__memory_jump_wall_clock(io, AHEAD_US);
+    }
+    return life->disaster.generation > 1;
+}
+
+/* The restored backup is from before the recovery, and so knows nothing of the recovered cluster's revisions. */
 static void test_a_restore_with_a_clock_behind_an_earlier_recovery_promises_no_higher_revisions(void **state)
 {
     (void)state;
-    (void)run(113405585, 0, NULL);
+    situation_reach(&(struct situation){.report = "has a clock that is behind",
+                                        .may_reach = draws_recovery_and_restore,
+                                        .steer = set_clocks_ahead});
 }
 
 static bool reaches(uint64_t seed, uint32_t without, struct story *story, enum fl__mark mark)

@@ -4,8 +4,11 @@
  * FL_TEST_CASES sets the number of runs, and FL_TEST_LONG=1 makes it large. */
 #include <fairlead/sim.h>
 
+#include "host/node/host.h"
 #include "sim/common/marks.h"
+#include "sim/common/sim.h"
 #include "sim/durable_machine.h"
+#include "sim/nodes/harm.h"
 #include "sim/nodes/listed_cluster.h"
 
 #include <inttypes.h>
@@ -13,11 +16,13 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 // cmocka wants the four headers above before its own.
 #include <cmocka.h>
 
 #include "support/seeds.h"
+#include "support/situation.h"
 
 #define RUNS_FOR_ALL_MARKS 400
 
@@ -68,22 +73,45 @@ static void test_one_list_serves_the_nodes_through_moves_lost_volumes_and_growth
         fail_msg("never: %s", fl_sim_mark_name(find_missing(&reached)));
 }
 
-/* Few runs have a founder that must ask to be added. The mutant sim-start-late-founder-never-asks shows
- * whether this one still has. */
 static void test_a_founder_that_comes_too_late_becomes_a_voter(void **state)
 {
     (void)state;
-    const struct fl_sim_result result = run(771, 0);
-    assert_true(fl_sim_has_mark(&result, FL__MARK_LIST_BOOTSTRAPPED));
+    situation_reach(
+        &(struct situation){.report = "as a late founder", .may_reach = fl__listed_cluster_is_drawn});
 }
 
-/* Few runs have a node that gets a snapshot from a leader whose change is then overwritten. The mutant
- * sim-start-refused-node-keeps-its-log shows whether this one still has. */
+/* A joining node with a committed configuration that does not name it. */
+static bool has_log_without_its_addition(const struct fl__life_node *node)
+{
+    const struct fl_node *open = fl__listed_cluster_open_node(node);
+    return open && node->listed->unnamed == open->identity.incarnation && !fl_discovery_needs_adding(open) &&
+           !fl__roster_find(&open->roster, open->identity.incarnation);
+}
+
+/* Cuts off the leader from the other members when a node asks to be added, and from that node too once it has a
+ * part of the log. The next leader overwrites the change. */
+static bool cut_off_leader(struct fl__life_node *node, const char *text)
+{
+    struct fl_sim_life *life = node->life;
+    const int leader = fl__life_leader(life);
+    if (life->fault_at == FL__NEVER || leader < 0 || life->plan.count < 4)
+        return false;
+    if (has_log_without_its_addition(node)) {
+        fl__harm_isolate(life, (uint32_t)leader);
+        return true;
+    }
+    if (strcmp(text, "asks to be added") == 0) {
+        fl__harm_isolate(life, (uint32_t)leader);
+        fl__harm_heal_links(life, 1u << leader | 1u << node->number);
+    }
+    return false;
+}
+
 static void test_a_node_whose_addition_was_overwritten_starts_again(void **state)
 {
     (void)state;
-    const struct fl_sim_result result = run(1410039230, 0);
-    assert_true(fl_sim_has_mark(&result, FL__MARK_LIST_BOOTSTRAPPED));
+    situation_reach(&(struct situation){
+        .report = "was never added", .may_reach = fl__listed_cluster_is_drawn, .steer = cut_off_leader});
 }
 
 static void test_such_a_run_follows_from_its_seed_and_can_be_left_out(void **state)

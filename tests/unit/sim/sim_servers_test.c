@@ -7,6 +7,7 @@
 
 #include "sim/common/marks.h"
 #include "sim/durable_machine.h"
+#include "sim/workloads/redis.h"
 
 #include <inttypes.h>
 #include <setjmp.h>
@@ -20,6 +21,7 @@
 #include <cmocka.h>
 
 #include "support/seeds.h"
+#include "support/situation.h"
 
 static struct fl_sim_result live(uint64_t seed)
 {
@@ -76,13 +78,28 @@ static void test_servers_lose_nothing_and_answer_when_a_majority_heals(void **st
         fail_msg("never: %s", fl_sim_mark_name(missing(&reached)));
 }
 
-/* In this run a client logs in at a leader without a quorum, with a password that is not committed yet. */
+static void ignore_reply(void *context, uint32_t list, const char *bytes, size_t size)
+{
+    (void)context, (void)list, (void)bytes, (void)size;
+}
+
+/* RESET logs out the client that will write for rule V12, as the failure of a provisional login does. */
+static bool end_login(struct fl__life_node *node, const char *text)
+{
+    struct fl__redis *redis = node->life->home;
+    struct fl__sim_client *client = &redis->readings[0].client;
+    (void)text;
+    if (!redis->logins.redis || !client->is_logged_in || redis->calm_writes > 0 || redis->calm_term > 0)
+        return false;
+    fl__client_ask(client, "RESET", ignore_reply, NULL);
+    fl__client_send(client);
+    return true;
+}
+
 static void test_a_provisional_login_that_fails_does_not_break_rule_v12(void **state)
 {
     (void)state;
-    const struct fl_sim_result result = live(1520004235);
-    if (result.failed)
-        fail_msg("%s", result.text);
+    situation_reach(&(struct situation){.report = "ends a provisional login", .steer = end_login});
 }
 
 static void test_a_servers_life_follows_from_its_seed(void **state)
