@@ -747,8 +747,10 @@ endforeach()
 if(NOT FL_SANITIZE)
     add_test(NAME tests_are_counted COMMAND sh ${PROJECT_SOURCE_DIR}/tests/tools/run.sh)
     add_test(NAME mutants_are_judged COMMAND sh ${PROJECT_SOURCE_DIR}/tests/tools/mutants.sh)
+    add_test(NAME release_parts_are_counted COMMAND sh ${PROJECT_SOURCE_DIR}/tests/tools/release_check.sh)
     add_test(NAME examples_have_no_warnings COMMAND sh ${PROJECT_SOURCE_DIR}/tests/tools/examples.sh)
-    set_tests_properties(tests_are_counted mutants_are_judged examples_have_no_warnings PROPERTIES LABELS unit SKIP_RETURN_CODE 77)
+    set_tests_properties(tests_are_counted mutants_are_judged release_parts_are_counted examples_have_no_warnings
+                         PROPERTIES LABELS unit SKIP_RETURN_CODE 77)
 endif()
 
 if(EXISTS ${PROJECT_SOURCE_DIR}/bench/CMakeLists.txt)

@@ -29,11 +29,11 @@ test-all:
 unit:
 	@JOBS=$(JOBS) tools/test --unit "$(T)"
 
-# All tests with large numbers. FL_TEST_CASES=N sets the number of random runs by hand.
+# The release check, which takes hours. `make test-long PARTS="deb static"` runs some parts; tools/release-check --help lists them.
 test-long:
-	@FL_TEST_LONG=1 JOBS=$(JOBS) tools/test all
+	@JOBS=$(JOBS) tools/release-check $(PARTS)
 
-# One part of it: unit tests and a cluster under a sanitizer, or the fuzzers.
+# One part of test-all: unit tests and a cluster under a sanitizer, or the fuzzers.
 asan tsan fuzz:
 	@JOBS=$(JOBS) tools/test $@
 

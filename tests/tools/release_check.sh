@@ -1,0 +1,70 @@
+#!/bin/sh
+# Does tools/release-check run its parts, go on after a failure, and count correctly? It runs in a tree of its own, where each
+# program that it calls only notes the call, and ends as this script says.
+set -eu
+root=$(cd "$(dirname "$0")/../.." && pwd)
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+cd "$scratch"
+
+mkdir -p bin build tools/check tests/package
+cp "$root/tools/release-check" tools
+for program in test tools/install-packages tools/install-conda-tools tools/tree tools/check/all tools/mutants tools/redis-suite \
+    tests/package/deb.sh tests/package/static.sh build/fairlead bin/make bin/apt-get; do
+    case $program in bin/* | build/*) ;; *) [ -f "$root/$program" ] || { echo "FAILED: there is no $program" && exit 1; } ;; esac
+    cat >"$program" <<'END'
+#!/bin/sh
+echo "${0##*/} $* long=${FL_TEST_LONG:-} jobs=${FL_TEST_JOBS:-}" >>calls
+[ ! -f "ending-${0##*/}" ] || . "./ending-${0##*/}"
+END
+    chmod +x "$program"
+done
+unset FL_TEST_LONG FL_TEST_JOBS DEB_OLDER
+export PATH="$scratch/bin:$PATH" REDIS_SOURCE="/a source" FIRST_SEED=11
+
+fail() {
+    echo "FAILED: $*"
+    cat said calls
+    exit 1
+}
+
+ends_with() { # LAST_LINE STATUS [PART...]
+    wanted=$1 wanted_status=$2 status=0
+    shift 2
+    : >calls
+    tools/release-check "$@" >said 2>&1 || status=$?
+    case $(tail -n 1 said) in $wanted) ;; *) fail "the last line is not \"$wanted\"" ;; esac
+    [ "$status" = "$wanted_status" ] || fail "it ended with $status, not with $wanted_status"
+}
+
+has() { # FILE PATTERN
+    grep -q -- "$2" "$1" || fail "$1 lacks \"$2\""
+}
+
+ends_with "8 passed, 0 failed" 0
+has calls "^test all long=1"
+has calls "^all  long=1"
+has calls "stream_applications long= jobs=100000"
+has calls "^fairlead sim fuzz --seeds 11..100010"
+has calls "^redis-suite /a source"
+
+ends_with "1 passed, 0 failed" 0 static
+! grep -q "deb\|mutants" calls || fail "another part has run"
+ends_with "*there is no part nothing*" 2 tests nothing
+[ ! -s calls ] || fail "a part has run"
+
+echo 'echo "skipped: this needs root"; exit 77' >ending-deb.sh
+echo 'echo "9 passed, 0 failed, 2 skipped"' >ending-test
+REDIS_SOURCE=
+ends_with "4 passed, 0 failed, 4 skipped" 77
+has said "^skipped  deb .* this needs root"
+has said "^skipped  tests .* 2 skipped"
+has said "^skipped  redis .* REDIS_SOURCE"
+
+echo 'echo "a mutant survived"; exit 1' >ending-mutants
+echo 'exit 2' >ending-make
+ends_with "2 passed, 3 failed, 3 skipped" 1
+has said "^failed   mutants"
+has said "^passed   campaign"
+has build/release-check/mutants.log "a mutant survived"
+! grep -q "^deb.sh" calls || fail "a package was tested although its build failed"
