@@ -50,13 +50,16 @@ async function commandsReachTheNodeThatTheyName() {
   const { nodes } = JSON.parse(await site.must(first.line('status -o json')));
   assert.deepEqual(nodes.map((node) => node.listen).sort(), first.nodes.map((node) => node.address));
 
-  // Here the command has an address for each member, and so it does not look for others.
-  const [named, bystander, third] = first.nodes;
-  const changing = `127.0.0.1:${site.port + 6}`;
+  // Each node gets a relay, and the first one leads to another node from its second connection on. The replies name only
+  // the relays: if one of these is slow, the command would otherwise find the node at its own address, and succeed.
+  const [named, bystander] = first.nodes;
+  const relayed = (text) => text.replaceAll(`:${site.port}`, `:${site.port + 6}`);
   let count = 0;
-  // The relay must listen before the command starts. Otherwise the command finds the node at its own address.
-  await once(relay(changing, () => (count++ === 0 ? named : bystander).address), 'listening');
-  const addresses = [changing, bystander.address, third.address].join(',');
+  const relays = first.nodes.map((node) => relay(relayed(node.address),
+    () => (node === named && count++ > 0 ? bystander : node).address,
+    { rewrite: (bytes) => Buffer.from(relayed(bytes.toString('latin1')), 'latin1') }));
+  await Promise.all(relays.map((server) => once(server, 'listening')));
+  const addresses = relayed(first.nodes.map((node) => node.address).join(','));
   const { code, output } = await site.run(first.line(`drain ${named.name}`, addresses));
   assert.equal((await first.statusOf(bystander)).drained, false);
   assert.equal(code, 1);

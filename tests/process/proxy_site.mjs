@@ -34,7 +34,7 @@ export async function ask(address, ...words) {
 }
 
 // Listens at an address, and passes each connection on to the address that `choose` returns.
-export function relay(address, choose, passes = () => true) {
+export function relay(address, choose, { passes = () => true, rewrite = (bytes) => bytes }) {
   const [host, port] = address.split(':');
   return createServer({ noDelay: true }, (near) => {
     const [farHost, farPort] = choose().split(':');
@@ -42,7 +42,7 @@ export function relay(address, choose, passes = () => true) {
     let greeting = '';
     near.on('data', (bytes) => (greeting += greeting.length < 200 ? bytes.toString('latin1', 0, 200) : ''));
     for (const [from, to] of [[near, far], [far, near]]) {
-      from.on('data', (bytes) => passes(greeting, near) && to.write(bytes));
+      from.on('data', (bytes) => passes(greeting, near) && to.write(rewrite(bytes)));
       from.on('error', () => {}).on('close', () => to.destroy());
     }
   }).listen(Number(port), host).unref();
@@ -67,7 +67,7 @@ class ProxiedCluster {
       return !this.brokenLinks.has(link);
     };
     for (const node of this.nodes) {
-      relay(`${node.host}:${port + 3}`, () => `${node.host}:${port + 1}`, passes);
+      relay(`${node.host}:${port + 3}`, () => `${node.host}:${port + 1}`, { passes });
       this.startNode(node);
     }
     const file = this.site.path(`${this.name}.cfg`);

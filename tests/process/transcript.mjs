@@ -7,11 +7,12 @@ import { syncBuiltinESMExports } from 'node:module';
 
 const COMMANDS_MAX = 3;
 const OUTPUT_MAX = 3000;
+const LINES_MAX = 40;
 const latest = [];
 
 // Binary output, such as a backup in a pipe, must not reach the terminal.
 function note(words, ending, output) {
-  const lines = output.slice(-OUTPUT_MAX).replace(/[^\P{Cc}\n\t]/gu, '?').trimEnd().split('\n');
+  const lines = output.slice(-OUTPUT_MAX).replace(/[^\P{Cc}\n\t]/gu, '?').trimEnd().split('\n').slice(-LINES_MAX);
   latest.unshift([`$ ${words.join(' ').slice(0, OUTPUT_MAX)}  (exit ${ending})`, ...lines].join('\n  | '));
   latest.splice(COMMANDS_MAX);
 }
