@@ -50,8 +50,8 @@ async function commandsReachTheNodeThatTheyName() {
   const { nodes } = JSON.parse(await site.must(first.line('status -o json')));
   assert.deepEqual(nodes.map((node) => node.listen).sort(), first.nodes.map((node) => node.address));
 
-  // Each node gets a relay, and the first one leads to another node from its second connection on. The replies name only
-  // the relays: if one of these is slow, the command would otherwise find the node at its own address, and succeed.
+  // Each node gets a relay, and the first one leads to another node from its second connection on. The replies name
+  // only the relays. Otherwise a slow relay lets the command find the node at its own address, and succeed.
   const [named, bystander] = first.nodes;
   const relayed = (text) => text.replaceAll(`:${site.port}`, `:${site.port + 6}`);
   let count = 0;

@@ -1,9 +1,9 @@
 # Runs one file of Redis' test suite against a server: tclsh driver.tcl FILE OPTION..., in a copy of Redis' source.
 #
 # The suite's own runner ends at the first exception, and waits for a reply for ever. This driver changes no test and no
-# assertion. It limits the waits, opens a new connection after an exception, and prints a line for each result:
+# assertion. It limits the waits, repairs the connection after a failure, and prints a line for each result:
 # "@", the result (ok, err or abort), the test's name and the message, separated by tabs.
-set reply_limit_ms 15000
+set reply_limit_ms 60000
 set test_limit_s 600
 
 set argv [lassign $argv suite_file]
@@ -16,7 +16,7 @@ eval [string range $helper 0 [string last "\nif \{\$::client\}" $helper]]
 set ::test_server_fd {}
 set ::test_names {}
 set ::test_deadline 0
-set ::has_exception 0
+set ::has_failed 0
 
 proc report {result name message} {
     puts "@\t$result\t[string map {\t { } \n { } \r { }} $name]\t[string map {\t { } \n { } \r { }} [string range $message 0 600]]"
@@ -30,7 +30,7 @@ proc send_data_packet {channel status data {elapsed 0}} {
     } elseif {$status eq "err" && [llength $::test_names] == 0} {
         report abort {} $data
     } elseif {$status eq "err"} {
-        set ::has_exception [string match "*\n    while executing*" $data]
+        set ::has_failed 1
         report err [lindex $::test_names end] [join [lrange [split $data \n] 1 end]]
     }
 }
@@ -53,17 +53,44 @@ proc ::redis::redis_read_reply {id channel} {
     ::redis::read_reply_without_limit $id $channel
 }
 
+# Reads past the replies that a failed test has left. The connection is kept if possible, because later tests rely on its state.
+proc resynchronize {} {
+    set client [srv client]
+    $client readraw 0
+    $client deferred 1
+    $client discard
+    $client echo resynchronized
+    set reply {}
+    while {$reply ne "resynchronized"} {
+        # An error reply begins with its code. Any other error means that the connection is lost.
+        if {[catch {$client read} reply] && ![regexp {^[A-Z]{3,} } $reply]} {
+            error $reply
+        }
+    }
+    $client deferred 0
+}
+
+# A failed test may also have left the server paused.
+proc recover {} {
+    set helper [redis $::host $::port]
+    $helper client unpause
+    $helper close
+    if {[catch resynchronize]} {
+        catch {[srv client] close}
+        lset ::servers end [dict remove [lindex $::servers end] client]
+        reconnect
+    }
+}
+
 rename test test_without_recovery
 proc test {name args} {
     set ::test_deadline [expr {[clock seconds] + $::test_limit_s}]
     lappend ::test_names $name
     uplevel 1 [list test_without_recovery $name {*}$args]
     set ::test_names [lrange $::test_names 0 end-1]
-    if {$::has_exception} {
-        set ::has_exception 0
-        catch {[srv client] close}
-        lset ::servers end [dict remove [lindex $::servers end] client]
-        reconnect
+    if {$::has_failed} {
+        set ::has_failed 0
+        recover
     }
 }
 

@@ -1,8 +1,8 @@
 /* situation.h - leads simulated runs of servers into a rare situation.
  *
- * A test must not name a seed for that: the next change of the code leads the seed elsewhere, and the test then
- * checks nothing. So the test steers the runs, the simulator reports the situation with fl__life_tell(), and
- * the seeds are tried until it does. */
+ * A test must not name a seed for that: the next change of the code leads the seed elsewhere, and the test
+ * then checks nothing. So the test steers the runs, the simulator reports the situation with fl__life_tell(),
+ * and seeds are tried until it does. */
 #ifndef FAIRLEAD_TEST_SITUATION_H
 #define FAIRLEAD_TEST_SITUATION_H
 

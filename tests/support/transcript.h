@@ -1,5 +1,5 @@
-/* transcript.h - prints each command that a test runs, so that a failed assertion follows the command's output
- * in the test's log. */
+/* transcript.h - prints each command that a test runs, so that a failed assertion follows the command's
+ * output in the test's log. */
 #ifndef FAIRLEAD_TEST_TRANSCRIPT_H
 #define FAIRLEAD_TEST_TRANSCRIPT_H
 

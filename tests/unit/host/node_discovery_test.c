@@ -272,7 +272,7 @@ static void test_only_one_cluster_with_a_leader_is_joined(void **state)
     assert_waits(decide(&sightings, 0), "another process named n0");
 }
 
-/* The others may be empty only because they have lost their volumes. A namesake without data proves nothing. */
+/* The others may be empty because they have lost their volumes. A namesake without data proves nothing. */
 static void test_a_node_creates_no_cluster_after_a_namesake_with_data_has_gone(void **state)
 {
     struct fl__sightings sightings;

@@ -130,7 +130,7 @@ static bool set_clocks_ahead(struct fl__life_node *node, const char *text)
     return life->disaster.generation > 1;
 }
 
-/* The restored backup is from before the recovery, and so knows nothing of the recovered cluster's revisions. */
+/* The restored backup is from before the recovery, so it lacks the recovered cluster's revisions. */
 static void test_a_restore_with_a_clock_behind_an_earlier_recovery_promises_no_higher_revisions(void **state)
 {
     (void)state;

@@ -88,8 +88,8 @@ static bool has_log_without_its_addition(const struct fl__life_node *node)
            !fl__roster_find(&open->roster, open->identity.incarnation);
 }
 
-/* Cuts off the leader from the other members when a node asks to be added, and from that node too once it has a
- * part of the log. The next leader overwrites the change. */
+/* Cuts off the leader from the other members when a node asks to be added, and from that node too once it
+ * has a part of the log. The next leader overwrites the change. */
 static bool cut_off_leader(struct fl__life_node *node, const char *text)
 {
     struct fl_sim_life *life = node->life;
