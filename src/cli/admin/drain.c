@@ -106,19 +106,13 @@ static int run_drain(const struct fl__command_line *call)
 
 static const struct fl__option drain_options[] = {
     {.name = "undo", .kind = FL__FLAG, .local = true, .help = "accept clients again"},
-    ROW_NODE,
-    ROW_CLUSTER_DIR,
-    ROW_TIMEOUT("10s"),
-    ROW_PASSWORD,
-    ROW_HELP,
-    OPTIONS_END,
+    ROWS_CLUSTER("10s"),
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_drain = {
     .name = "drain",
     .arguments = "NAME",
-    .arguments_min = 1,
-    .arguments_max = 1,
     .summary = "move a node's clients to the other nodes, before maintenance",
     .options = drain_options,
     .run = run_drain,

@@ -175,19 +175,11 @@ static int run_leader(const struct fl__command_line *call)
 
 static const struct fl__option leader_options[] = {
     /* Local: FAIRLEAD_ZONE is the zone of the node beside which this command may run. */
-    {.name = "zone",
-     .kind = FL__NAME,
-     .value = "NAME",
-     .local = true,
-     .help = "with prefer: the zone that should lead"},
+    {.name = "zone", .kind = FL__NAME, .local = true, .help = "with prefer: the zone that should lead"},
     {.name = "clear", .kind = FL__FLAG, .local = true, .help = "with prefer: remove the preference"},
     ROW_JSON,
-    ROW_NODE,
-    ROW_CLUSTER_DIR,
-    ROW_TIMEOUT("5s"),
-    ROW_PASSWORD,
-    ROW_HELP,
-    OPTIONS_END,
+    ROWS_CLUSTER("5s"),
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_leader = {

@@ -255,7 +255,10 @@ static int run_change(const struct fl__command_line *call)
     }
 
 static const struct fl__option member_options[] = {
-    ROW_JSON, ROW_NODE, ROW_CLUSTER_DIR, ROW_TIMEOUT("5s"), ROW_PASSWORD, ROW_NO_COLOR, ROW_HELP, OPTIONS_END,
+    ROW_JSON,
+    ROWS_CLUSTER("5s"),
+    ROW_NO_COLOR,
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_member_list = {
@@ -270,19 +273,13 @@ const struct fl__verb fl__verb_member_list = {
 static const struct fl__option member_add_options[] = {
     {.name = "learner", .kind = FL__FLAG, .local = true, .help = "it replicates all data, but never votes"},
     ROW_FORCE,
-    ROW_NODE,
-    ROW_CLUSTER_DIR,
-    ROW_TIMEOUT("15s"),
-    ROW_PASSWORD,
-    ROW_HELP,
-    OPTIONS_END,
+    ROWS_CLUSTER("15s"),
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_member_add = {
     .name = "member add",
     .arguments = "NAME H:P",
-    .arguments_min = 2,
-    .arguments_max = 2,
     .summary = "add a node that was started with serve --join",
     .options = member_add_options,
     .run = run_change,
@@ -298,14 +295,14 @@ const struct fl__verb fl__verb_member_add = {
 };
 
 static const struct fl__option member_remove_options[] = {
-    ROW_FORCE, ROW_NODE, ROW_CLUSTER_DIR, ROW_TIMEOUT("15s"), ROW_PASSWORD, ROW_HELP, OPTIONS_END,
+    ROW_FORCE,
+    ROWS_CLUSTER("15s"),
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_member_remove = {
     .name = "member remove",
     .arguments = "NAME",
-    .arguments_min = 1,
-    .arguments_max = 1,
     .summary = "remove a node from the cluster",
     .options = member_remove_options,
     .run = run_change,
@@ -318,8 +315,6 @@ const struct fl__verb fl__verb_member_remove = {
 const struct fl__verb fl__verb_member_replace = {
     .name = "member replace",
     .arguments = "OLD NEW H:P",
-    .arguments_min = 3,
-    .arguments_max = 3,
     .summary = "replace a member, such as a lost one, with a new node",
     .options = member_add_options,
     .run = run_change,

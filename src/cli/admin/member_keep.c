@@ -141,18 +141,13 @@ static int run_member_keep(const struct fl__command_line *call)
 
 static const struct fl__option options[] = {
     {.name = "force", .kind = FL__FLAG, .local = true, .help = "even if a named node is no member"},
-    ROW_NODE,
-    ROW_CLUSTER_DIR,
-    ROW_TIMEOUT("15s"),
-    ROW_PASSWORD,
-    ROW_HELP,
-    OPTIONS_END,
+    ROWS_CLUSTER("15s"),
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_member_keep = {
     .name = "member keep",
     .arguments = "NAME...",
-    .arguments_min = 1,
     .arguments_max = FL_MEMBERS_MAX,
     .summary = "remove all members but the named ones",
     .options = options,

@@ -282,7 +282,7 @@ static const struct fl__option reset_password_options[] = {
      .value = "PATH",
      .initial = "./fairlead-data",
      .help = "data directory of a node"},
-    {.name = "password-file", .kind = FL__PATH, .value = "FILE", .help = "file with the new password"},
+    {.name = "password-file", .kind = FL__PATH, .help = "file with the new password"},
     {.name = "user",
      .kind = FL__PATH,
      .value = "NAME",
@@ -293,8 +293,7 @@ static const struct fl__option reset_password_options[] = {
      .local = true,
      .help = "also make this user an administrator, or create it"},
     ROW_TIMEOUT("30s"),
-    ROW_HELP,
-    OPTIONS_END,
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_reset_password = {

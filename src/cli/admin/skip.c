@@ -431,19 +431,13 @@ static const struct fl__option skip_options[] = {
      .help = "do not skip: the nodes try the entry once more"},
     {.name = "force", .kind = FL__FLAG, .local = true, .help = "even if an acknowledged write may be lost"},
     {.name = "yes", .kind = FL__FLAG, .local = true, .help = "do not ask for confirmation"},
-    ROW_NODE,
-    ROW_CLUSTER_DIR,
-    ROW_TIMEOUT("30s"),
-    ROW_PASSWORD,
-    ROW_HELP,
-    OPTIONS_END,
+    ROWS_CLUSTER("30s"),
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_skip = {
     .name = "skip",
     .arguments = "ENTRY",
-    .arguments_min = 1,
-    .arguments_max = 1,
     .summary = "get past a log entry that crashes the nodes",
     .options = skip_options,
     .run = run_skip,

@@ -215,14 +215,14 @@ static int run_upgrade(const struct fl__command_line *call)
 }
 
 static const struct fl__option upgrade_options[] = {
-    ROW_JSON, ROW_NODE, ROW_CLUSTER_DIR, ROW_TIMEOUT("5s"), ROW_PASSWORD, ROW_HELP, OPTIONS_END,
+    ROW_JSON,
+    ROWS_CLUSTER("5s"),
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_upgrade = {
     .name = "upgrade",
     .arguments = "check|finish",
-    .arguments_min = 1,
-    .arguments_max = 1,
     .summary = "check or finish a rolling upgrade",
     .options = upgrade_options,
     .run = run_upgrade,

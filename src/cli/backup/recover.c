@@ -292,8 +292,7 @@ static const struct fl__option recover_options[] = {
      .kind = FL__FLAG,
      .local = true,
      .help = "only show what is left and what may be lost"},
-    ROW_HELP,
-    OPTIONS_END,
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_recover = {

@@ -391,7 +391,6 @@ static const struct fl__option backup_save_options[] = {
      .help = "save in this directory, named by date"},
     {.name = "keep",
      .kind = FL__COUNT,
-     .value = "N",
      .local = true,
      .min = 1,
      .shown = "all",
@@ -413,12 +412,8 @@ static const struct fl__option backup_save_options[] = {
      .local = true,
      .help = "do not count this as the last good backup"},
     ROW_JSON,
-    ROW_NODE,
-    ROW_CLUSTER_DIR,
-    ROW_TIMEOUT("5s"),
-    ROW_PASSWORD,
-    ROW_HELP,
-    OPTIONS_END,
+    ROWS_CLUSTER("5s"),
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_backup_save = {

@@ -212,7 +212,8 @@ static int run_snapshot(const struct fl__command_line *call)
 }
 
 static const struct fl__option snapshot_options[] = {
-    ROW_NODE, ROW_CLUSTER_DIR, ROW_TIMEOUT("5s"), ROW_PASSWORD, ROW_HELP, OPTIONS_END,
+    ROWS_CLUSTER("5s"),
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_snapshot = {

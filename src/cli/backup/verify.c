@@ -161,13 +161,11 @@ static int run_backup_verify(const struct fl__command_line *call)
     return is_good ? FL__EXIT_OK : FL__EXIT_REFUSED;
 }
 
-static const struct fl__option show_options[] = {ROW_JSON, ROW_HELP, OPTIONS_END};
+static const struct fl__option show_options[] = {ROW_JSON, ROWS_LAST};
 
 const struct fl__verb fl__verb_backup_show = {
     .name = "backup show",
     .arguments = "FILE",
-    .arguments_min = 1,
-    .arguments_max = 1,
     .summary = "show the contents and date of a backup",
     .options = show_options,
     .run = run_backup_show,
@@ -176,19 +174,13 @@ const struct fl__verb fl__verb_backup_show = {
 static const struct fl__option verify_options[] = {
     {.name = "record", .kind = FL__FLAG, .local = true, .help = "tell the cluster that this backup is good"},
     ROW_JSON,
-    ROW_NODE,
-    ROW_CLUSTER_DIR,
-    ROW_TIMEOUT("5s"),
-    ROW_PASSWORD,
-    ROW_HELP,
-    OPTIONS_END,
+    ROWS_CLUSTER("5s"),
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_backup_verify = {
     .name = "backup verify",
     .arguments = "FILE",
-    .arguments_min = 1,
-    .arguments_max = 1,
     .summary = "read a whole backup, and verify its checksums",
     .options = verify_options,
     .run = run_backup_verify,

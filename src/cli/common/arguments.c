@@ -95,7 +95,8 @@ static bool take_option(struct fl__command_line *call, int left, char *const *wo
         value = "yes";
     } else if (value == NULL) {
         if (left < 2) {
-            fl__say_error(FL__CODE_USAGE, "%s needs a value: %s %s", words[0], words[0], option->value);
+            fl__say_error(FL__CODE_USAGE, "%s needs a value: %s %s", words[0], words[0],
+                          fl__option_value(option));
             say_help(call->verb);
             return false;
         }
@@ -126,14 +127,24 @@ static bool take_host(struct fl__command_line *call)
     return fl__settings_put(settings, fl__settings_find(settings, "node"), address, FL__FROM_COMMAND_LINE, 0);
 }
 
+static unsigned count_needed(const char *arguments)
+{
+    unsigned count = 0;
+    for (const char *at = arguments; *at != '\0' && *at != '['; at++)
+        count += at == arguments || at[-1] == ' ';
+    return count;
+}
+
 static bool check_count(const struct fl__command_line *call, unsigned given)
 {
     const struct fl__verb *verb = call->verb;
-    if (given >= verb->arguments_min && given <= verb->arguments_max)
+    const unsigned min = count_needed(verb->arguments),
+                   max = verb->arguments_max > 0 ? verb->arguments_max : min;
+    if (given >= min && given <= max)
         return true;
-    if (given < verb->arguments_min)
+    if (given < min)
         fl__say_error(FL__CODE_USAGE, "`fairlead %s` needs %s", verb->name, verb->arguments);
-    else if (verb->arguments_max == 0)
+    else if (max == 0)
         fl__say_error(FL__CODE_USAGE, "`fairlead %s` takes no argument", verb->name);
     else
         fl__say_error(FL__CODE_USAGE, "too many arguments for `fairlead %s %s`", verb->name, verb->arguments);

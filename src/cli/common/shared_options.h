@@ -21,6 +21,9 @@
         .name = "help", .letter = 'h', .kind = FL__FLAG, .local = true, .help = "print this help"            \
     }
 
+/* The end of a table, with the --help that each verb must have. */
+#define ROWS_LAST ROW_HELP, OPTIONS_END
+
 /* Where -h names a host. Without a value it asks for help there too: see arguments.c. */
 #define ROW_HELP_ALONE                                                                                       \
     {                                                                                                        \
@@ -58,19 +61,19 @@
 
 #define ROW_TIMEOUT(text)                                                                                    \
     {                                                                                                        \
-        .name = "timeout", .kind = FL__SECONDS, .value = "SECONDS", .initial = text, .local = true,          \
-        .min = 10 * MS, .max = 3600 * SECOND, .help = "maximum time to wait"                                 \
+        .name = "timeout", .kind = FL__SECONDS, .initial = text, .local = true, .min = 10 * MS,              \
+        .max = 3600 * SECOND, .help = "maximum time to wait"                                                 \
     }
 
 #define ROW_NODE                                                                                             \
     {                                                                                                        \
-        .name = "node", .letter = 'n', .kind = FL__ADDRESSES, .value = "H:P[,...]",                          \
+        .name = "node", .letter = 'n', .kind = FL__ADDRESSES,                                                \
         .shown = "the cluster in --dir, or " FL__DEFAULT_ADDRESS, .help = "nodes to contact; one is enough"  \
     }
 
 /* How a node lets somebody in: five rows. */
 #define ROW_PASSWORD                                                                                         \
-    {.name = "password-file", .kind = FL__PATH, .value = "FILE", .help = "file with the nodes' password"},   \
+    {.name = "password-file", .kind = FL__PATH, .help = "file with the nodes' password"},                    \
         {.name = "user",                                                                                     \
          .kind = FL__PATH,                                                                                   \
          .value = "NAME",                                                                                    \
@@ -78,14 +81,13 @@
          .help = "ACL user of the password"},                                                                \
         {.name = "tls-ca",                                                                                   \
          .kind = FL__PATH,                                                                                   \
-         .value = "FILE",                                                                                    \
          .help = "use TLS with this certificate authority (CA), or \"system\""},                             \
-        {.name = "tls-cert",                                                                                 \
-         .kind = FL__PATH,                                                                                   \
-         .value = "FILE",                                                                                    \
-         .help = "client certificate, instead of a password"},                                               \
+        {.name = "tls-cert", .kind = FL__PATH, .help = "client certificate, instead of a password"},         \
     {                                                                                                        \
-        .name = "tls-key", .kind = FL__PATH, .value = "FILE", .help = "private key of that certificate"      \
+        .name = "tls-key", .kind = FL__PATH, .help = "private key of that certificate"                       \
     }
+
+/* The rows of a verb that asks a cluster: its nodes, the default time-out, and the login. */
+#define ROWS_CLUSTER(timeout) ROW_NODE, ROW_CLUSTER_DIR, ROW_TIMEOUT(timeout), ROW_PASSWORD
 
 #endif

@@ -353,6 +353,18 @@ static bool is_version(const char *text)
     return true;
 }
 
+const char *fl__option_value(const struct fl__option *option)
+{
+    static const char *const usual[FL__STRIKES + 1] = {
+        [FL__PATH] = "FILE",           [FL__NAME] = "NAME",       [FL__ADDRESS] = "H:P",
+        [FL__ADDRESSES] = "H:P[,...]", [FL__HOST] = "HOST",       [FL__MEMBERS] = "N=H:P,...",
+        [FL__CLUSTER_ID] = "ID",       [FL__COUNT] = "N",         [FL__SIZE] = "SIZE",
+        [FL__MILLISECONDS] = "MS",     [FL__SECONDS] = "SECONDS",
+    };
+    const char *value = option->value != NULL ? option->value : usual[option->kind];
+    return value != NULL ? value : "";
+}
+
 char *fl__value_copy(const struct fl__option *option, const char *text)
 {
     char *copy = strdup(text);

@@ -38,18 +38,21 @@ enum fl__kind {
 struct fl__option {
     const char *name; /* Without dashes. */
     enum fl__kind kind;
-    const char *value;   /* How help calls the value: PATH. A choice's words: "text|json". NULL for a flag. */
-    const char *help;    /* At most one line. */
-    const char *initial; /* The default, as text; NULL: none. */
-    const char *shown;   /* What help says of the default, where that is not its text. */
-    uint64_t min, max;   /* Of counts, sizes in bytes, durations in microseconds. max 0: no limit. */
-    const char *section; /* Heading in the help; NULL: as the one before. */
-    char letter;         /* -o; 0: none. */
-    bool local;          /* Only on the command line: not in the file, not in the environment. */
+    const char *value;     /* A choice's words: "text|json". Else see fl__option_value(). */
+    const char *help;      /* At most one line. */
+    const char *initial;   /* The default, as text; NULL: none. */
+    const char *shown;     /* What help says of the default, where that is not its text. */
+    uint64_t min, max;     /* Of counts, sizes in bytes, durations in microseconds. max 0: no limit. */
+    const char *section;   /* Heading in the help; NULL: as the one before. */
+    char letter;           /* -o; 0: none. */
+    bool local;            /* Only on the command line: not in the file, not in the environment. */
     bool environment_only; /* On the command line and in the environment, but no line of a file. */
     bool many;             /* May be given several times; its text has a line for each. */
 };
 
+/* How help calls the option's value: as the row says, or else as its kind is usually called. Empty for a
+ * flag. */
+const char *fl__option_value(const struct fl__option *option);
 /* Whether `text` is a value for the option; if not, says in `allowed` what would be. */
 bool fl__value_check(const struct fl__option *option, const char *text, char *allowed, size_t size);
 /* A value that was let through as it is kept: words in small letters, however they were written. To be freed;

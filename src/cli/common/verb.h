@@ -13,11 +13,11 @@ struct fl__command_line;
 
 struct fl__verb {
     const char *name;
-    const char *arguments; /* As help shows them: "[N]". */
+    const char *arguments; /* As help shows them: "OLD NEW", "[N]". Those before the first [ are needed. */
     const char *summary;   /* NULL: the build uses it, and no help shows it. */
     const struct fl__option *options;
     int (*run)(const struct fl__command_line *call); /* Returns an fl__exit. */
-    unsigned arguments_min, arguments_max;
+    unsigned arguments_max;                          /* 0: exactly as many as it needs. */
     bool verbatim;     /* From the first word that is no option on, all goes to `rest` as it is. */
     bool takes_url;    /* Its argument may hold a password, which usage errors and `ps` must not show. */
     const char *rest;  /* What may follow "--", as help shows it; NULL: nothing. */

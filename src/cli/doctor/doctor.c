@@ -298,7 +298,10 @@ static int run_doctor(const struct fl__command_line *call)
 /* --------------------------------------------------------------------------------------------------- verb */
 
 static const struct fl__option doctor_options[] = {
-    ROW_JSON, ROW_NODE, ROW_CLUSTER_DIR, ROW_TIMEOUT("2s"), ROW_PASSWORD, ROW_NO_COLOR, ROW_HELP, OPTIONS_END,
+    ROW_JSON,
+    ROWS_CLUSTER("2s"),
+    ROW_NO_COLOR,
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_doctor = {

@@ -252,9 +252,9 @@ static void zsh_option(const struct fl__option *option)
         printf("            '--%s[", option->name);
     print_quoted(option->help, "[]");
     printf("]");
-    if (option->value != NULL) {
+    if (option->kind != FL__FLAG) {
         printf(":");
-        print_quoted(option->value, ":");
+        print_quoted(fl__option_value(option), ":");
         printf(":");
     }
     if (option->kind == FL__CHOICE) {
@@ -424,14 +424,11 @@ static int run_completion(const struct fl__command_line *call)
 
 /* --------------------------------------------------------------------------------------------------- verb */
 
-static const struct fl__option completion_options[] = {ROW_NODE,     ROW_CLUSTER_DIR, ROW_TIMEOUT("1s"),
-                                                       ROW_PASSWORD, ROW_HELP,        OPTIONS_END};
+static const struct fl__option completion_options[] = {ROWS_CLUSTER("1s"), ROWS_LAST};
 
 const struct fl__verb fl__verb_completion = {
     .name = "completion",
     .arguments = "bash|zsh|fish",
-    .arguments_min = 1,
-    .arguments_max = 1,
     .summary = "a script that completes command lines in your shell",
     .options = completion_options,
     .run = run_completion,

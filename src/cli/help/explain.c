@@ -87,7 +87,7 @@ static int run_explain(const struct fl__command_line *call)
     return FL__EXIT_OK;
 }
 
-static const struct fl__option explain_options[] = {ROW_HELP, OPTIONS_END};
+static const struct fl__option explain_options[] = {ROWS_LAST};
 
 const struct fl__verb fl__verb_explain = {
     .name = "explain",

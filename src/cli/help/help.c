@@ -117,11 +117,11 @@ static bool has_config(const struct fl__verb *verb)
 static void help_option(const struct fl__option *option, FILE *out)
 {
     char left[64], letter[8] = "";
+    const char *value = fl__option_value(option);
     const char *initial = option->shown != NULL ? option->shown : option->initial;
     if (option->letter != 0)
         snprintf(letter, sizeof letter, "-%c, ", option->letter);
-    snprintf(left, sizeof left, "%s--%s%s%s", letter, option->name, option->value == NULL ? "" : " ",
-             option->value == NULL ? "" : option->value);
+    snprintf(left, sizeof left, "%s--%s%s%s", letter, option->name, value[0] == '\0' ? "" : " ", value);
     if (strlen(left) > HELP_COLUMN - 3)
         fprintf(out, "  %s\n%*s", left, HELP_COLUMN, "");
     else
@@ -245,7 +245,7 @@ static int run_version(const struct fl__command_line *call)
     return FL__EXIT_OK;
 }
 
-static const struct fl__option verb_options[] = {ROW_HELP, OPTIONS_END};
+static const struct fl__option verb_options[] = {ROWS_LAST};
 
 const struct fl__verb fl__verb_version = {
     .name = "version",

@@ -176,7 +176,7 @@ static void add_option(struct page *page, const struct fl__option *option)
     }
     snprintf(name, sizeof name, "--%s", option->name);
     bold(page, name);
-    value(page, " ", option->value == NULL ? "" : option->value);
+    value(page, " ", fl__option_value(option));
     sentence(page, option->help);
     if (option->initial != NULL || option->shown != NULL) {
         fl__setting_default(option, initial, sizeof initial);
@@ -323,7 +323,7 @@ static void add_setting(struct page *page, const struct fl__option *option)
     char words[512];
     macro(page, ".TP");
     bold(page, option->name);
-    value(page, " = ", option->value == NULL ? "yes|no" : option->value);
+    value(page, " = ", option->kind == FL__FLAG ? "yes|no" : fl__option_value(option));
     sentence(page, option->help);
     fl__setting_allowed(option, words, sizeof words);
     macro(page, ".br");
@@ -453,13 +453,11 @@ static int run_manual(const struct fl__command_line *call)
 
 /* --------------------------------------------------------------------------------------------------- verb */
 
-static const struct fl__option manual_options[] = {ROW_HELP, OPTIONS_END};
+static const struct fl__option manual_options[] = {ROWS_LAST};
 
 const struct fl__verb fl__verb_manual = {
     .name = "manual",
     .arguments = "PAGE",
-    .arguments_min = 1,
-    .arguments_max = 1,
     .options = manual_options,
     .run = run_manual,
 };

@@ -253,25 +253,15 @@ static int run_export(const struct fl__command_line *call)
 static const struct fl__option export_options[] = {
     {.name = "resp", .kind = FL__FLAG, .local = true, .help = "write commands for redis-cli --pipe instead"},
     {.name = "replace", .kind = FL__FLAG, .local = true, .help = "write over FILE if it exists"},
-    {.name = "from-backup",
-     .kind = FL__PATH,
-     .value = "FILE",
-     .local = true,
-     .help = "convert this backup; no node is asked"},
-    ROW_NODE,
-    ROW_CLUSTER_DIR,
-    ROW_TIMEOUT("5s"),
-    ROW_PASSWORD,
+    {.name = "from-backup", .kind = FL__PATH, .local = true, .help = "convert this backup; no node is asked"},
+    ROWS_CLUSTER("5s"),
     ROW_QUIET,
-    ROW_HELP,
-    OPTIONS_END,
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_export = {
     .name = "export",
     .arguments = "FILE",
-    .arguments_min = 1,
-    .arguments_max = 1,
     .summary = "write all keys to an RDB file for Redis",
     .options = export_options,
     .run = run_export,

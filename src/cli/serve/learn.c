@@ -179,7 +179,6 @@ static int run_learn(const struct fl__command_line *call)
 static const struct fl__option learn_options[] = {
     {.name = "web",
      .kind = FL__ADDRESS,
-     .value = "H:P",
      .initial = "127.0.0.1:7609",
      .local = true,
      .help = "address of the web page"},
@@ -194,7 +193,6 @@ static const struct fl__option learn_options[] = {
     {.section = "Your own logs",
      .name = "check",
      .kind = FL__PATH,
-     .value = "FILE",
      .local = true,
      .help = "check the logs in FILE (- for standard input): one row of terms for each server, such as "
              "\"a: 1 1 4\""},

@@ -105,10 +105,10 @@ void fl__setting_table(const struct fl__settings *settings, bool explained)
 static void print_page(const struct fl__settings *settings, const struct fl__option *option)
 {
     char text[2048], from[512];
-    const char *value = option->value == NULL ? "yes" : option->value;
+    const char *value = option->kind == FL__FLAG ? "yes" : fl__option_value(option);
     printf("%s: %s\n\n", option->name, option->help);
-    printf("  option       --%s%s%s\n", option->name, option->value == NULL ? "" : " ",
-           option->value == NULL ? "" : option->value);
+    printf("  option       --%s%s%s\n", option->name, option->kind == FL__FLAG ? "" : " ",
+           fl__option_value(option));
     fl__settings_variable(option, text, sizeof text);
     printf("  environment  %s\n", text);
     if (!option->environment_only)
@@ -179,12 +179,10 @@ static int run_config(const struct fl__command_line *call)
 static const struct fl__option config_options[] = {
     {.name = "file",
      .kind = FL__PATH,
-     .value = "FILE",
      .local = true,
      .shown = "the value of FAIRLEAD_CONFIG",
      .help = "configuration file to read"},
-    ROW_HELP,
-    OPTIONS_END,
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_config = {

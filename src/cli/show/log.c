@@ -246,13 +246,9 @@ static const struct fl__option log_options[] = {
      .shown = "the log's last",
      .help = "last entry to print"},
     ROW_JSON,
-    ROW_NODE,
-    ROW_CLUSTER_DIR,
-    ROW_TIMEOUT("2s"),
-    ROW_PASSWORD,
+    ROWS_CLUSTER("2s"),
     ROW_NO_COLOR,
-    ROW_HELP,
-    OPTIONS_END,
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_log = {

@@ -659,8 +659,7 @@ static const struct fl__option status_options[] = {
     ROW_TIMEOUT("2s"),
     ROW_PASSWORD,
     ROW_NO_COLOR,
-    ROW_HELP,
-    OPTIONS_END,
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_status = {

@@ -323,7 +323,6 @@ static const struct fl__option sim_fuzz_options[] = {
      .help = "first and last seed"},
     {.name = "for",
      .kind = FL__SECONDS,
-     .value = "SECONDS",
      .local = true,
      .min = SECOND,
      .help = "continue with more seeds for this duration"},
@@ -332,8 +331,7 @@ static const struct fl__option sim_fuzz_options[] = {
     ROW_WITHOUT,
     ROW_LEASE_DRIFT,
     ROW_QUIET,
-    ROW_HELP,
-    OPTIONS_END,
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_sim_fuzz = {

@@ -163,8 +163,8 @@ static int run_sim_explore(const struct fl__command_line *call)
 
 #define BOUND(option, usual, least, most, text)                                                              \
     {                                                                                                        \
-        .name = (option), .kind = FL__COUNT, .value = "N", .initial = (usual), .local = true,                \
-        .min = (least), .max = (most), .help = (text)                                                        \
+        .name = (option), .kind = FL__COUNT, .initial = (usual), .local = true, .min = (least),              \
+        .max = (most), .help = (text)                                                                        \
     }
 
 static const struct fl__option sim_explore_options[] = {
@@ -181,10 +181,8 @@ static const struct fl__option sim_explore_options[] = {
     BOUND("transfers", "0", 0, 64, "number of leadership transfers"),
     {.name = "leases",
      .kind = FL__COUNT,
-     .value = "N",
      .shown = "no leases",
      .local = true,
-     .min = 0,
      .max = 64,
      .help = "use lease reads, and let half a lease's time pass up to N times"},
     BOUND("others", "0", 0, 4, "nodes that are not members at the start; with --nodes, up to 5"),
@@ -203,29 +201,21 @@ static const struct fl__option sim_explore_options[] = {
      .help = "commit entries of older terms by counting, and see how this mistake is found"},
     {.name = "depth",
      .kind = FL__COUNT,
-     .value = "N",
      .local = true,
      .min = 1,
      .shown = "no limit",
      .help = "maximum number of moves from the start"},
     BOUND("states", "50000000", 1000, 4000000000,
           "maximum number of states; each needs 24 to 40 bytes of memory"),
-    {.name = "for",
-     .kind = FL__SECONDS,
-     .value = "SECONDS",
-     .local = true,
-     .min = SECOND,
-     .help = "stop after this time"},
+    {.name = "for", .kind = FL__SECONDS, .local = true, .min = SECOND, .help = "stop after this time"},
     ROW_JOBS("number of threads"),
     {.name = "out",
      .kind = FL__PATH,
-     .value = "FILE",
      .initial = "explored.txt",
      .local = true,
      .help = "scenario file to write if something fails"},
     ROW_QUIET,
-    ROW_HELP,
-    OPTIONS_END,
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_sim_explore = {

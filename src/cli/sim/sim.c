@@ -381,7 +381,6 @@ static const struct fl__option sim_replay_options[] = {
      .help = "of the instantaneous faults, inject only these (or none)"},
     {.name = "clients",
      .kind = FL__COUNT,
-     .value = "N",
      .local = true,
      .min = 1,
      .max = 1000,
@@ -389,22 +388,18 @@ static const struct fl__option sim_replay_options[] = {
      .help = "maximum number of clients, if servers are simulated"},
     {.name = "events",
      .kind = FL__COUNT,
-     .value = "N",
      .initial = "20000",
      .local = true,
      .min = 1,
      .max = 1000000000,
      .help = "length of the run; no new faults start in its second half"},
     ROW_NO_COLOR,
-    ROW_HELP,
-    OPTIONS_END,
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_sim_replay = {
     .name = "sim replay",
     .arguments = "SEED",
-    .arguments_min = 1,
-    .arguments_max = 1,
     .summary = "show one simulation run, with a column for each node",
     .options = sim_replay_options,
     .run = run_sim_replay,
@@ -412,14 +407,12 @@ const struct fl__verb fl__verb_sim_replay = {
         "The same seed gives the same run on every machine. The last line is a hash of everything that happened.",
 };
 
-static const struct fl__option sim_run_options[] = {ROW_STORY_TRACE, ROW_STORY_JSON, ROW_NO_COLOR,
-                                                    ROW_QUIET,       ROW_HELP,       OPTIONS_END};
+static const struct fl__option sim_run_options[] = {ROW_STORY_TRACE, ROW_STORY_JSON, ROW_NO_COLOR, ROW_QUIET,
+                                                    ROWS_LAST};
 
 const struct fl__verb fl__verb_sim_run = {
     .name = "sim run",
     .arguments = "FILE",
-    .arguments_min = 1,
-    .arguments_max = 1,
     .summary = "run a scenario file, and check its expectations",
     .options = sim_run_options,
     .run = run_sim_run,
@@ -431,22 +424,18 @@ const struct fl__verb fl__verb_sim_run = {
 static const struct fl__option sim_shrink_options[] = {
     {.name = "out",
      .kind = FL__PATH,
-     .value = "FILE",
      .local = true,
      .shown = "seed-SEED.txt",
      .help = "scenario file to write"},
     ROW_WHAT,
     ROW_WITHOUT,
     ROW_LEASE_DRIFT,
-    ROW_HELP,
-    OPTIONS_END,
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_sim_shrink = {
     .name = "sim shrink",
     .arguments = "SEED",
-    .arguments_min = 1,
-    .arguments_max = 1,
     .summary = "minimize a failing simulation run",
     .options = sim_shrink_options,
     .run = run_sim_shrink,

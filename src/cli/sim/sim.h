@@ -47,8 +47,8 @@ unsigned fl__processors(void); /* At most 256. */
 
 #define ROW_JOBS(HELP)                                                                                       \
     {                                                                                                        \
-        .name = "jobs", .letter = 'j', .kind = FL__COUNT, .value = "N", .shown = "one per CPU",              \
-        .local = true, .min = 1, .max = 256, .help = (HELP)                                                  \
+        .name = "jobs", .letter = 'j', .kind = FL__COUNT, .shown = "one per CPU", .local = true, .min = 1,   \
+        .max = 256, .help = (HELP)                                                                           \
     }
 
 #endif

@@ -174,7 +174,6 @@ static int run_top(const struct fl__command_line *call)
 static const struct fl__option top_options[] = {
     {.name = "interval",
      .kind = FL__SECONDS,
-     .value = "SECONDS",
      .initial = "1s",
      .local = true,
      .min = 100 * MS,
@@ -182,18 +181,13 @@ static const struct fl__option top_options[] = {
      .help = "refresh interval; + and - change it"},
     {.name = "count",
      .kind = FL__COUNT,
-     .value = "N",
      .shown = "until q; 1 if the output is not a terminal",
      .local = true,
      .min = 1,
      .help = "exit after N refreshes"},
-    ROW_NODE,
-    ROW_CLUSTER_DIR,
-    ROW_TIMEOUT("2s"),
-    ROW_PASSWORD,
+    ROWS_CLUSTER("2s"),
     ROW_NO_COLOR,
-    ROW_HELP,
-    OPTIONS_END,
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_top = {

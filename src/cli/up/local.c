@@ -289,8 +289,7 @@ static int run_start(const struct fl__command_line *call)
 
 /* -------------------------------------------------------------------------------------------------- verbs */
 
-static const struct fl__option verb_options[] = {ROW_CLUSTER_DIR, ROW_TIMEOUT("30s"), ROW_QUIET, ROW_HELP,
-                                                 OPTIONS_END};
+static const struct fl__option verb_options[] = {ROW_CLUSTER_DIR, ROW_TIMEOUT("30s"), ROW_QUIET, ROWS_LAST};
 
 const struct fl__verb fl__verb_down = {
     .name = "down",
@@ -304,8 +303,6 @@ const struct fl__verb fl__verb_down = {
 const struct fl__verb fl__verb_stop = {
     .name = "stop",
     .arguments = "NAME",
-    .arguments_min = 1,
-    .arguments_max = 1,
     .summary = "stop one local node, to see what happens",
     .options = verb_options,
     .run = run_stop,
@@ -316,8 +313,6 @@ const struct fl__verb fl__verb_stop = {
 const struct fl__verb fl__verb_start = {
     .name = "start",
     .arguments = "NAME",
-    .arguments_min = 1,
-    .arguments_max = 1,
     .summary = "start a stopped local node",
     .options = verb_options,
     .run = run_start,

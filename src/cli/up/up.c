@@ -621,7 +621,6 @@ static const struct fl__option up_options[] = {
     {.name = "fresh", .kind = FL__FLAG, .local = true, .help = "delete the data of a stopped cluster first"},
     {.name = "restore",
      .kind = FL__PATH,
-     .value = "FILE",
      .local = true,
      .help = "create the cluster with the data of a backup"},
     {.name = "port",
@@ -639,8 +638,7 @@ static const struct fl__option up_options[] = {
     ROW_CLUSTER_DIR,
     ROW_TIMEOUT("30s"),
     ROW_QUIET,
-    ROW_HELP,
-    OPTIONS_END,
+    ROWS_LAST,
 };
 
 const struct fl__verb fl__verb_up = {

@@ -246,7 +246,7 @@ static void test_every_table_is_sound(void **state)
         assert_non_null(verb->run);
         for (const struct fl__option *option = verb->options; option->name != NULL; option++, count++) {
             assert_non_null(option->help);
-            assert_true((option->kind == FL__FLAG) == (option->value == NULL));
+            assert_true((option->kind == FL__FLAG) == (fl__option_value(option)[0] == '\0'));
             if (option->initial != NULL)
                 assert_true(fl__value_check(option, option->initial, allowed, sizeof allowed));
             for (const struct fl__option *other = verb->options; other != option; other++) {
