@@ -40,17 +40,12 @@ struct recovering {
 static void name_others(const struct fl_remains *remains, char *out, size_t size)
 {
     unsigned left = 0;
-    size_t used = 0;
     out[0] = '\0';
     for (uint32_t k = 0; k < remains->member_count; k++)
         left += strcmp(remains->members[k].name, remains->name) != 0;
-    for (uint32_t k = 0, told = 0; k < remains->member_count; k++) {
-        if (strcmp(remains->members[k].name, remains->name) == 0)
-            continue;
-        const char *before = told == 0 ? "" : told + 1 == left ? " and " : ", ";
-        used += (size_t)snprintf(out + used, size - used, "%s%s", before, remains->members[k].name);
-        told++;
-    }
+    for (uint32_t k = 0; k < remains->member_count; k++)
+        if (strcmp(remains->members[k].name, remains->name) != 0)
+            fl__text_append(out, size, --left == 0 ? " and " : ", ", "%s", remains->members[k].name);
 }
 
 /* "  LABEL  text"; on a terminal, what is too long goes on below. */

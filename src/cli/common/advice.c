@@ -5,6 +5,7 @@
 #include "cli/common/advice.h"
 
 #include "cli/common/table.h"
+#include "cli/common/value.h"
 #include "cli/common/verb.h"
 
 #include <ctype.h>
@@ -142,11 +143,10 @@ char *fl__advice_option(const struct fl__settings *settings, const char *name, c
 {
     char word[FL__WORD_SIZE];
     const struct fl__option *option = fl__settings_find(settings, name);
-    size_t used = strlen(out);
     /* What the environment says holds for the next command too. */
     if (option != NULL && settings->values[option - settings->options].origin == FL__FROM_COMMAND_LINE)
-        snprintf(out + used, size - used, " --%s %s", name,
-                 fl__shell_word(fl__settings_text(settings, name), word, sizeof word));
+        fl__text_append(out, size, "", " --%s %s", name,
+                        fl__shell_word(fl__settings_text(settings, name), word, sizeof word));
     return out;
 }
 

@@ -316,18 +316,14 @@ static bool check_number(const struct fl__option *option, const char *text, char
 
 static bool check_choice(const char *words, const char *text, char *allowed, size_t size)
 {
-    size_t used = 0, text_length = strlen(text);
+    const size_t text_length = strlen(text);
     bool found = false;
+    allowed[0] = '\0';
     for (const char *word = words;; word++) {
         size_t length = strcspn(word, "|");
-        bool last = word[length] == '\0', first = word == words;
+        bool last = word[length] == '\0';
         found = found || (length == text_length && strncasecmp(word, text, length) == 0);
-        if (used < size)
-            used += (size_t)snprintf(allowed + used, size - used, "%s%.*s",
-                                     first  ? ""
-                                     : last ? " or "
-                                            : ", ",
-                                     (int)length, word);
+        fl__text_append(allowed, size, last ? " or " : ", ", "%.*s", (int)length, word);
         word += length;
         if (last)
             return found;
@@ -336,9 +332,9 @@ static bool check_choice(const char *words, const char *text, char *allowed, siz
 
 static void list_faults(char *out, size_t size)
 {
-    size_t used = (size_t)snprintf(out, size, "one or more of these, separated by commas:");
-    for (uint32_t fault = 0; fault < FL_SIM_FAULTS && used < size; fault++)
-        used += (size_t)snprintf(out + used, size - used, " %s", fl_sim_fault_name((enum fl_sim_fault)fault));
+    snprintf(out, size, "one or more of these, separated by commas:");
+    for (uint32_t fault = 0; fault < FL_SIM_FAULTS; fault++)
+        fl__text_append(out, size, " ", "%s", fl_sim_fault_name((enum fl_sim_fault)fault));
 }
 
 /* As the server reads announce-redis-version: three numbers of at most four digits. */
@@ -422,7 +418,7 @@ bool fl__value_check(const struct fl__option *option, const char *text, char *al
     case FL__MEMBERS:
         if (fl__value_members(text, members, allowed, size) != 0)
             return true;
-        snprintf(allowed + strlen(allowed), size - strlen(allowed), "; write n1=HOST:PORT,n2=HOST:PORT,...");
+        fl__text_append(allowed, size, "", "; write n1=HOST:PORT,n2=HOST:PORT,...");
         return false;
     case FL__CLUSTER_ID:
         snprintf(allowed, size, "32 hexadecimal digits, dashes allowed");

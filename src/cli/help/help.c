@@ -56,10 +56,9 @@ static void print_paragraphs(const char *notes, FILE *out)
 static void print_exits(FILE *out)
 {
     char line[256] = "";
-    size_t size = 0;
-    for (const struct fl__exit_text *row = fl__exit_texts; row->word != NULL && size < sizeof line; row++)
-        size += (size_t)snprintf(line + size, sizeof line - size, "%s%d %s", size == 0 ? "Exit: " : ", ",
-                                 (int)row->code, row->word);
+    for (const struct fl__exit_text *row = fl__exit_texts; row->word != NULL; row++)
+        fl__text_append(line, sizeof line, ", ", "%s%d %s", row == fl__exit_texts ? "Exit: " : "",
+                        (int)row->code, row->word);
     print_paragraphs(line, out);
 }
 

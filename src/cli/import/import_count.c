@@ -54,15 +54,12 @@ uint64_t fl__sheet_copied(const struct fl__tally_sheet *sheet)
 
 void fl__sheet_kinds(const struct fl__tally_sheet *sheet, char *out, size_t size)
 {
-    size_t used = 0;
-    char number[32];
     out[0] = '\0';
     for (unsigned kind = 0; kind < FL__KIND_COUNT; kind++) {
         uint64_t count = sheet->copied[kind];
-        if (count > 0 && used < size)
-            used +=
-                (size_t)snprintf(out + used, size - used, "%s%s %s", used > 0 ? ", " : "",
-                                 fl__grouped(count, number), word_of((enum fl__rdb_kind)kind, count == 1));
+        if (count > 0)
+            fl__text_append(out, size, ", ", "%s %s", fl__grouped(count, (char[32]){0}),
+                            word_of((enum fl__rdb_kind)kind, count == 1));
     }
 }
 
@@ -146,12 +143,10 @@ uint64_t fl__sheet_left(const struct fl__tally_sheet *sheet)
 static void say_row(const char *label, const struct fl__left_behind *left, const char *text)
 {
     char names[FL__NAMES_SHOWN * (FL__NAME_SHOWN_SIZE + 2) + 16] = "", number[32];
-    size_t used = 0;
     for (unsigned k = 0; k < FL__NAMES_SHOWN && left->names[k][0] != '\0'; k++)
-        used +=
-            (size_t)snprintf(names + used, sizeof names - used, "%s%s", k == 0 ? " (" : ", ", left->names[k]);
-    if (used > 0)
-        snprintf(names + used, sizeof names - used, "%s)", left->count > FL__NAMES_SHOWN ? ", ..." : "");
+        fl__text_append(names, sizeof names, "", "%s%s", k == 0 ? " (" : ", ", left->names[k]);
+    if (names[0] != '\0')
+        fl__text_append(names, sizeof names, "", "%s)", left->count > FL__NAMES_SHOWN ? ", ..." : "");
     fl__say_fact(label, "%s%s: %s", fl__grouped(left->count, number), names, text);
 }
 

@@ -6,6 +6,7 @@
 #include "cli/prompt/prompt_docs.h"
 
 #include "cli/common/table.h"
+#include "cli/common/value.h"
 #include "cli/prompt/prompt_words.h"
 #include "cli/query/route.h"
 #include "client/client.h"
@@ -87,22 +88,6 @@ static size_t find_command(const struct fl__answer *answer, const struct fl__typ
 
 /* ---------------------------------------------------------------------------------------------- arguments */
 
-struct text {
-    char *out;
-    size_t used, room;
-};
-
-__attribute__((format(printf, 2, 3))) static void add(struct text *text, const char *format, ...)
-{
-    va_list arguments;
-    va_start(arguments, format);
-    int size = vsnprintf(text->out + text->used, text->room - text->used, format, arguments);
-    va_end(arguments);
-    text->used += size > 0 ? (size_t)size : 0;
-    if (text->used >= text->room)
-        text->used = text->room - 1;
-}
-
 /* A list of arguments that is being written. */
 struct list {
     size_t next;
@@ -122,16 +107,18 @@ static bool has_flag(const struct fl__answer *answer, size_t argument, const cha
     return false;
 }
 
-static void add_part(struct text *text, const struct fl__answer *answer, size_t place, const char *behind)
+static void add_part(char *out, size_t size, const struct fl__answer *answer, size_t place,
+                     const char *behind)
 {
     if (place < answer->part_count)
-        add(text, "%.*s%s", (int)answer->parts[place].size, fl__part_text(answer, &answer->parts[place]),
-            behind);
+        fl__text_append(out, size, "", "%.*s%s", (int)answer->parts[place].size,
+                        fl__part_text(answer, &answer->parts[place]), behind);
 }
 
 /* Writes one argument. If it has arguments of its own, only what stands before them; then true, with what
  * stands behind in `inner`. */
-static bool add_argument(struct text *text, const struct fl__answer *answer, size_t place, struct list *inner)
+static bool add_argument(char *out, size_t size, const struct fl__answer *answer, size_t place,
+                         struct list *inner)
 {
     size_t token = fl__part_named(answer, place, "token"), type = fl__part_named(answer, place, "type");
     size_t children = fl__part_named(answer, place, "arguments");
@@ -140,10 +127,10 @@ static bool add_argument(struct text *text, const struct fl__answer *answer, siz
     size_t name = fl__part_named(answer, place, "display_text");
     if (name >= answer->part_count)
         name = fl__part_named(answer, place, "name");
-    add(text, "%s", optional ? "[" : "");
-    add_part(text, answer, token, pure ? "" : " ");
+    fl__text_append(out, size, "", "%s", optional ? "[" : "");
+    add_part(out, size, answer, token, pure ? "" : " ");
     if (children < answer->part_count) {
-        add(text, "%s", choice && !optional ? "<" : "");
+        fl__text_append(out, size, "", "%s", choice && !optional ? "<" : "");
         *inner = (struct list){
             .next = children + 1,
             .left = answer->parts[children].count,
@@ -155,18 +142,18 @@ static bool add_argument(struct text *text, const struct fl__answer *answer, siz
         return inner->left > 0;
     }
     if (!pure)
-        add_part(text, answer, name, "");
-    add(text, "%s%s", multiple ? " ..." : "", optional ? "]" : "");
+        add_part(out, size, answer, name, "");
+    fl__text_append(out, size, "", "%s%s", multiple ? " ..." : "", optional ? "]" : "");
     return false;
 }
 
 /* Writes the arguments of a command: "key value [NX | XX] ...". */
-static void write_arguments(const struct fl__answer *answer, size_t docs, struct text *text)
+static void write_arguments(const struct fl__answer *answer, size_t docs, char *out, size_t size)
 {
     struct list lists[ARGUMENTS_DEPTH] = {{.between = " ", .end = ""}};
     size_t arguments = fl__part_named(answer, docs, "arguments");
     unsigned depth = 1;
-    text->out[0] = '\0';
+    out[0] = '\0';
     if (arguments >= answer->part_count)
         return;
     lists[0].next = arguments + 1;
@@ -174,15 +161,15 @@ static void write_arguments(const struct fl__answer *answer, size_t docs, struct
     for (bool first = true; depth > 0;) {
         struct list *list = &lists[depth - 1];
         if (list->left == 0) {
-            add(text, "%s", list->end);
+            fl__text_append(out, size, "", "%s", list->end);
             depth--;
             continue;
         }
         size_t place = list->next;
-        add(text, "%s", first ? "" : list->between);
+        fl__text_append(out, size, "", "%s", first ? "" : list->between);
         list->next = fl__part_after(answer, place);
         list->left--;
-        first = add_argument(text, answer, place, &lists[depth < ARGUMENTS_DEPTH ? depth : depth - 1]) &&
+        first = add_argument(out, size, answer, place, &lists[depth < ARGUMENTS_DEPTH ? depth : depth - 1]) &&
                 depth < ARGUMENTS_DEPTH;
         depth += first;
     }
@@ -201,7 +188,7 @@ void fl__docs_hint(struct fl__docs *docs, const char *line, char *out, size_t si
         size_t command = find_command(answer, &words, &used);
         /* Once arguments are there, what is still to come cannot be told from outside. */
         if (command < answer->part_count && words.count == used)
-            write_arguments(answer, command, &(struct text){.out = out, .room = size});
+            write_arguments(answer, command, out, size);
     }
     fl__typed_release(&words);
 }
@@ -233,7 +220,6 @@ static void match_names(const struct fl__answer *answer, size_t map, const struc
                         struct fl__completion *out)
 {
     char names[NAMES_MAX][NAME_ROOM], *name, common[NAME_ROOM] = "";
-    struct text text = {.out = out->names, .room = sizeof out->names};
     size_t end = map < answer->part_count ? fl__part_after(answer, map) : 0;
     for (size_t key = map + 1; key < end; key = fl__part_after(answer, fl__part_after(answer, key))) {
         name = names[out->count];
@@ -247,7 +233,7 @@ static void match_names(const struct fl__answer *answer, size_t map, const struc
     }
     qsort(names, out->count, sizeof names[0], compare_names);
     for (unsigned i = 0; i < out->count; i++)
-        add(&text, "%s%s", i == 0 ? "" : "  ", names[i]);
+        fl__text_append(out->names, sizeof out->names, "  ", "%s", names[i]);
     bool small = begun->size > 0 && islower((unsigned char)begun->text[begun->size - 1]);
     for (char *c = common; *c != '\0' && small; c++)
         *c = (char)tolower((unsigned char)*c);
@@ -287,7 +273,7 @@ bool fl__docs_help(struct fl__docs *docs, const struct fl__typed *words, FILE *o
     size_t used, command = load(docs) ? find_command(answer, words, &used) : SIZE_MAX;
     if (!docs->loaded || command >= answer->part_count || used < words->count)
         return false;
-    write_arguments(answer, command, &(struct text){.out = arguments, .room = sizeof arguments});
+    write_arguments(answer, command, arguments, sizeof arguments);
     fputs(fl__colour(colours, FL__BOLD), out);
     for (size_t i = 0; i < used; i++) {
         for (size_t k = 0; k < words->list[i].size; k++)

@@ -10,6 +10,7 @@
  *   unavailable  nodes answer, but there is no majority of them, or none leads
  *   unknown      nobody answers */
 #include "cli/common/cli.h"
+#include "cli/common/value.h"
 #include "cli/query/refusal.h"
 #include "cli/query/status_reply.h"
 #include "cli/query/succession.h"
@@ -84,14 +85,11 @@ const struct fl__view *fl__survey_witness(const struct fl__survey *survey, unsig
 unsigned fl__survey_missing(const struct fl__survey *survey, char *out, size_t size)
 {
     unsigned count = 0;
-    size_t used = 0;
     out[0] = '\0';
     for (unsigned i = 0; i < survey->count; i++) {
         if (survey->views[i].answers || fl__survey_witness(survey, i) != NULL)
             continue;
-        if (used < size)
-            used += (size_t)snprintf(out + used, size - used, "%s%s", count > 0 ? ", " : "",
-                                     survey->views[i].name);
+        fl__text_append(out, size, ", ", "%s", survey->views[i].name);
         count++;
     }
     return count;
@@ -253,7 +251,7 @@ static void count_voter(const struct fl__survey *survey, const struct fl__view *
 static void append_count(char *text, size_t size, unsigned count, const char *what)
 {
     if (count > 0)
-        snprintf(text + strlen(text), size - strlen(text), ", %u %s", count, what);
+        fl__text_append(text, size, "", ", %u %s", count, what);
 }
 
 /* The cluster has a leader and a quorum. */
@@ -341,8 +339,8 @@ void fl__survey_judge(struct fl__survey *survey)
     else
         judge_unavailable(survey, &tally, extra);
     if ((is_led && !leads(reporter)) || fl__survey_is_partial(survey))
-        snprintf(survey->verdict + strlen(survey->verdict), sizeof survey->verdict - strlen(survey->verdict),
-                 ", as %s sees it", (is_led ? reporter : find_answering(survey))->name);
+        fl__text_append(survey->verdict, sizeof survey->verdict, "", ", as %s sees it",
+                        (is_led ? reporter : find_answering(survey))->name);
 }
 
 uint64_t fl__survey_behind(const struct fl__survey *survey, const struct fl__view *view)

@@ -58,17 +58,16 @@ void fl__member_progress(const struct fl__lag *before, const struct fl__lag *now
     char number[32], rate[32], other[32];
     uint64_t gain = before->commit > 0 && before->behind > now->behind ? before->behind - now->behind : 0;
     uint64_t gains = per_second(gain, passed);
-    int used = snprintf(out, size, "%s behind", fl__grouped(now->behind, number));
-    if (used < 0 || (size_t)used >= size)
-        return;
+    snprintf(out, size, "%s behind", fl__grouped(now->behind, number));
     if (gains > 0) {
-        snprintf(out + used, size - (size_t)used, ", gains %s/s, %s left", fl__grouped(gains, rate),
-                 FL__TIME_TEXT((uint64_t)((double)now->behind * 1e6 / (double)gains)));
+        fl__text_append(out, size, ", ", "gains %s/s, %s left", fl__grouped(gains, rate),
+                        FL__TIME_TEXT((uint64_t)((double)now->behind * 1e6 / (double)gains)));
     } else if (passed > 0 && fl__member_falls_behind(before, now)) {
         uint64_t written = now->commit - before->commit, more = now->behind - before->behind;
         uint64_t got = written > more ? written - more : 0;
-        snprintf(out + used, size - (size_t)used, ", falls behind: writes %s/s, link %s/s",
-                 fl__grouped(per_second(written, passed), rate), fl__grouped(per_second(got, passed), other));
+        fl__text_append(out, size, ", ", "falls behind: writes %s/s, link %s/s",
+                        fl__grouped(per_second(written, passed), rate),
+                        fl__grouped(per_second(got, passed), other));
     }
 }
 

@@ -22,9 +22,9 @@ static void draw_bar(double part, char *out, size_t size)
 {
     static const char *const eighths[] = {" ", "▏", "▎", "▍", "▌", "▋", "▊", "▉", "█"};
     unsigned full = (unsigned)(part * CELLS * 8 + 0.5);
-    size_t used = 0;
+    out[0] = '\0';
     for (unsigned cell = 0; cell < CELLS; cell++, full -= full < 8 ? full : 8)
-        used += (size_t)snprintf(out + used, size - used, "%s", eighths[full < 8 ? full : 8]);
+        fl__text_append(out, size, "", "%s", eighths[full < 8 ? full : 8]);
 }
 
 static void say_what(const struct fl__job *job, char *out, size_t size)
@@ -65,11 +65,11 @@ void fl__job_line(const struct fl__job *job, char *out, size_t size)
     }
     double part = (double)job->done / (double)job->size;
     draw_bar(part, bar, sizeof bar);
-    int used = snprintf(out, size, "%s  %s  %3.0f %%  %s of %s", what, bar, part * 100, done, all);
-    if (per_second == 0 || used < 0 || (size_t)used >= size)
-        return;
-    snprintf(out + used, size - (size_t)used, "  %s/s  %s left", rate,
-             FL__TIME_TEXT((uint64_t)((double)(job->size - job->done) * 1e6 / (double)per_second)));
+    snprintf(out, size, "%s  %s  %3.0f %%  %s of %s", what, bar, part * 100, done, all);
+    if (per_second > 0)
+        fl__text_append(
+            out, size, "", "  %s/s  %s left", rate,
+            FL__TIME_TEXT((uint64_t)((double)(job->size - job->done) * 1e6 / (double)per_second)));
 }
 
 /* What one node gives the other one gets: told once. */

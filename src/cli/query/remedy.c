@@ -4,6 +4,7 @@
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/common/settings.h"
+#include "cli/common/value.h"
 #include "cli/local/cluster.h"
 #include "cli/query/survey.h"
 
@@ -28,8 +29,7 @@ static void add_local_login(const struct fl__settings *settings, char out[FL__RE
     const bool is_open = fl__cluster_open(&cluster, directory, false, false) == FL__EXIT_OK && cluster.exists;
     if (is_open && cluster.serves_tls && fl__settings_text(settings, "tls-ca") == NULL) {
         snprintf(path, sizeof path, "%s/tls/ca.crt", directory);
-        snprintf(out + strlen(out), FL__REMEDY_SIZE - strlen(out), " --tls-ca %s",
-                 fl__shell_word(path, word, sizeof word));
+        fl__text_append(out, FL__REMEDY_SIZE, "", " --tls-ca %s", fl__shell_word(path, word, sizeof word));
     }
     const bool needs_password = is_open && fl__settings_text(settings, "password-file") == NULL;
     for (unsigned k = 0; needs_password && k < cluster.serve_count; k++) {
@@ -39,8 +39,8 @@ static void add_local_login(const struct fl__settings *settings, char out[FL__RE
         else if (strncmp(option, "--password-file=", strlen("--password-file=")) == 0)
             file = strchr(option, '=') + 1;
         if (file[0] != '\0')
-            snprintf(out + strlen(out), FL__REMEDY_SIZE - strlen(out), " --password-file %s",
-                     fl__shell_word(file, word, sizeof word));
+            fl__text_append(out, FL__REMEDY_SIZE, "", " --password-file %s",
+                            fl__shell_word(file, word, sizeof word));
     }
     fl__cluster_close(&cluster);
 }

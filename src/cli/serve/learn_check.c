@@ -7,6 +7,7 @@
 #include "cli/common/settings.h"
 #include "cli/common/table.h"
 #include "cli/common/text_file.h"
+#include "cli/common/value.h"
 #include "logcheck/logcheck.h"
 
 #include <ctype.h>
@@ -60,13 +61,11 @@ static bool read_logs(struct check *check)
 /* The number of the server with this name; -1 after an error message. */
 static int find_server(const struct fl_logs *logs, const char *option, struct fl_word name)
 {
-    char names[FL_LOGS_SERVERS_MAX * (FL_WORLD_NAME_MAX + 2)];
-    size_t size = 0;
+    char names[FL_LOGS_SERVERS_MAX * (FL_WORLD_NAME_MAX + 2)] = "";
     for (uint32_t server = 0; server < logs->count; server++) {
         if (fl_word_is(name, logs->rows[server].name))
             return (int)server;
-        size += (size_t)snprintf(names + size, sizeof names - size, "%s%s", server > 0 ? ", " : "",
-                                 logs->rows[server].name);
+        fl__text_append(names, sizeof names, ", ", "%s", logs->rows[server].name);
     }
     fl__say_error(FL__CODE_USAGE, "--%s names no server of these logs", option);
     fl__say_fact("want", "%s", names);

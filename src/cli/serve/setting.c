@@ -58,16 +58,13 @@ static void say_from(const struct fl__settings *settings, const struct fl__optio
 {
     char name[FL_NAME_MAX];
     fl__settings_origin(settings, option->name, out, size);
-    size_t used = strlen(out);
     if (strcmp(option->name, "name") == 0 && fl__serve_name(settings, name) == FL__NAME_OF_DIRECTORY) {
         snprintf(out, size, "data directory");
-        return;
-    }
-    if (strcmp(option->name, "maxmemory") == 0) {
+    } else if (strcmp(option->name, "maxmemory") == 0) {
         uint64_t limit = fl__serve_memory_max(settings);
-        snprintf(out + used, size - used, " (%s)", limit == 0 ? "no limit" : FL__SIZE_TEXT(limit));
+        fl__text_append(out, size, "", " (%s)", limit == 0 ? "no limit" : FL__SIZE_TEXT(limit));
     } else if (fl__settings_text(settings, option->name) == NULL && option->shown != NULL) {
-        snprintf(out + used, size - used, " (%s)", option->shown);
+        fl__text_append(out, size, "", " (%s)", option->shown);
     }
 }
 

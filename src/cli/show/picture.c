@@ -11,6 +11,7 @@
 #include "cli/show/picture.h"
 
 #include "cli/common/table.h"
+#include "cli/common/value.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -169,11 +170,9 @@ void fl__diff_sentence(const struct fl__strip *first, const struct fl__strip *st
     else
         snprintf(out, size, "%s: differs from %llu on: %s instead of %llu%s", strip->name, next, own,
                  (unsigned long long)lacks, fate);
-    if (extra > 0 && lacks > 0 && strip->commit > strip->agrees && first->commit > strip->agrees) {
-        size_t used = strlen(out);
-        snprintf(
-            out + used, size - used,
+    if (extra > 0 && lacks > 0 && strip->commit > strip->agrees && first->commit > strip->agrees)
+        fl__text_append(
+            out, size, "",
             "\n  THIS MUST NEVER HAPPEN: both report that entry %llu is committed; stop both and keep their data",
             next);
-    }
 }

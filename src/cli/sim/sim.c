@@ -11,6 +11,7 @@
 #include "cli/common/shared_options.h"
 #include "cli/common/table.h"
 #include "cli/common/text_file.h"
+#include "cli/common/value.h"
 #include "cli/common/verb.h"
 
 #include <errno.h>
@@ -144,18 +145,17 @@ void fl__sim_options(const struct fl__command_line *call, struct fl_sim_options 
 void fl__sim_words(const struct fl_sim_options *options, char out[FL__SIM_WORDS_SIZE])
 {
     const char *separator = " --without ";
-    size_t used = (size_t)snprintf(out, FL__SIM_WORDS_SIZE, "%" PRIu64, options->seed);
+    snprintf(out, FL__SIM_WORDS_SIZE, "%" PRIu64, options->seed);
     if (options->mode != FL_SIM_ANY)
-        used += (size_t)snprintf(out + used, FL__SIM_WORDS_SIZE - used, " --what %s",
-                                 options->mode == FL_SIM_CORES ? "cores" : "servers");
+        fl__text_append(out, FL__SIM_WORDS_SIZE, "", " --what %s",
+                        options->mode == FL_SIM_CORES ? "cores" : "servers");
     if (options->lease_drift_percent > 0)
-        used += (size_t)snprintf(out + used, FL__SIM_WORDS_SIZE - used, " --lease-drift %" PRIu32,
-                                 options->lease_drift_percent);
-    for (uint32_t fault = 0; fault < FL_SIM_FAULTS && used < FL__SIM_WORDS_SIZE; fault++) {
+        fl__text_append(out, FL__SIM_WORDS_SIZE, "", " --lease-drift %" PRIu32, options->lease_drift_percent);
+    for (uint32_t fault = 0; fault < FL_SIM_FAULTS; fault++) {
         if (!(options->without >> fault & 1))
             continue;
-        used += (size_t)snprintf(out + used, FL__SIM_WORDS_SIZE - used, "%s%s", separator,
-                                 fl_sim_fault_name((enum fl_sim_fault)fault));
+        fl__text_append(out, FL__SIM_WORDS_SIZE, separator, "%s",
+                        fl_sim_fault_name((enum fl_sim_fault)fault));
         separator = ",";
     }
 }

@@ -50,7 +50,6 @@ static int stop_all(struct fl__cluster *cluster, fl_time_us timeout, char *stopp
 {
     fl_time_us end = fl__now() + timeout;
     bool ran[FL__LOCAL_MAX];
-    size_t used = 0;
     stopped[0] = '\0';
     for (unsigned i = 0; i < cluster->count; i++) {
         ran[i] = fl__process_runs(cluster, i);
@@ -61,8 +60,7 @@ static int stop_all(struct fl__cluster *cluster, fl_time_us timeout, char *stopp
         if (!fl__process_wait(cluster, i, now < end ? end - now : 0))
             return say_not_stopped(cluster, i, timeout);
         if (ran[i])
-            used += (size_t)snprintf(stopped + used, size - used, "%s%s", used == 0 ? "" : ", ",
-                                     cluster->nodes[i].name);
+            fl__text_append(stopped, size, ", ", "%s", cluster->nodes[i].name);
         forget(cluster, i);
     }
     return FL__EXIT_OK;

@@ -95,14 +95,13 @@ static const char *fresh_command(const struct up *up, char out[FRESH_SIZE])
                               ? (unsigned)fl__settings_number(settings, "port")
                               : cluster->port;
     const bool has_tls = cluster->is_encrypted || fl__settings_flag(settings, "tls");
-    char others[64] = "";
-    if (port != strtoul(fl__settings_find(settings, "port")->initial, NULL, 10))
-        snprintf(others, sizeof others, " --port %u", port);
-    if (count != DEFAULT_COUNT)
-        snprintf(others + strlen(others), sizeof others - strlen(others), " %u", count);
     snprintf(out, FRESH_SIZE, "%s up --fresh%s", up->call->program, has_tls ? " --tls" : "");
     fl__advice_option(settings, "restore", out, FRESH_SIZE);
-    snprintf(out + strlen(out), FRESH_SIZE - strlen(out), " --dir %s%s", cluster->word, others);
+    fl__text_append(out, FRESH_SIZE, "", " --dir %s", cluster->word);
+    if (port != strtoul(fl__settings_find(settings, "port")->initial, NULL, 10))
+        fl__text_append(out, FRESH_SIZE, " ", "--port %u", port);
+    if (count != DEFAULT_COUNT)
+        fl__text_append(out, FRESH_SIZE, " ", "%u", count);
     return out;
 }
 
@@ -323,17 +322,13 @@ static int look(struct up *up, const char *what)
 /* "n2 and n3" */
 static void name_nodes(const struct up *up, bool lost, char *out, size_t size)
 {
-    unsigned left = 0, told = 0;
-    size_t used = 0;
+    unsigned left = 0;
+    out[0] = '\0';
     for (unsigned i = 0; i < up->cluster.count; i++)
         left += up->is_lost[i] == lost;
-    for (unsigned i = 0; i < up->cluster.count; i++) {
-        if (up->is_lost[i] != lost)
-            continue;
-        const char *before = told == 0 ? "" : told + 1 == left ? " and " : ", ";
-        used += (size_t)snprintf(out + used, size - used, "%s%s", before, up->cluster.nodes[i].name);
-        told++;
-    }
+    for (unsigned i = 0; i < up->cluster.count; i++)
+        if (up->is_lost[i] == lost)
+            fl__text_append(out, size, --left == 0 ? " and " : ", ", "%s", up->cluster.nodes[i].name);
 }
 
 /* Whether so many have lost their data that the others, who all answer, are no majority. */
