@@ -30,13 +30,12 @@ static int show_as_json(const struct fl__survey *survey)
         const struct fl__view_placement *placement = &survey->views[i].placement;
         if (!placement->is_preferred)
             continue;
-        cJSON *candidate = cJSON_CreateObject();
+        cJSON *candidate = fl__json_add_element(candidates);
         fl__json_add_text(candidate, "name", survey->views[i].name);
         fl__json_add_text(candidate, "zone", placement->zone);
         fl__json_add_number(candidate, "attempts", true, placement->attempts);
         fl__json_add_text(candidate, "obstacle", placement->obstacle);
         fl__json_add_number(candidate, "wait_us", placement->obstacle[0] != '\0', placement->wait_us);
-        cJSON_AddItemToArray(candidates, candidate);
     }
     return fl__json_print(json, FL__EXIT_OK);
 }

@@ -232,8 +232,7 @@ static int run_change(const struct fl__command_line *call)
     for (unsigned k = 0; k < call->argument_count; k++) {
         const char *text = call->arguments[k];
         bool is_address = call->argument_count > 1 && k + 1 == call->argument_count;
-        if (is_address ? fl__value_address(text, host, &port) && strcmp(host, "0.0.0.0") != 0 &&
-                             strcmp(host, "::") != 0
+        if (is_address ? fl__value_address(text, host, &port) && !fl__host_is_any(host)
                        : fl__value_name(text))
             continue;
         fl__say_error(FL__CODE_USAGE, "%s is not a valid %s", text,

@@ -17,14 +17,6 @@
 
 #define REMOVALS_MAX (2 * FL_MEMBERS_MAX) /* Nodes may join meanwhile. */
 
-static bool is_kept(const struct fl__command_line *call, const char *name)
-{
-    for (unsigned k = 0; k < call->argument_count; k++)
-        if (strcmp(call->arguments[k], name) == 0)
-            return true;
-    return false;
-}
-
 static bool is_working_voter(const struct fl__view *view)
 {
     return view->voter && view->connected && !view->damaged;
@@ -38,7 +30,7 @@ static const struct fl__view *choose(const struct fl__survey *survey, const stru
     for (unsigned k = 0; k < survey->count; k++) {
         const struct fl__view *view = &survey->views[k];
         const unsigned rank = is_working_voter(view) + (k == survey->leader);
-        if (fl__survey_is_gone(survey, view) || is_kept(call, view->name) ||
+        if (fl__survey_is_gone(survey, view) || fl__call_has_argument(call, view->name) ||
             (chosen != NULL && rank >= lowest))
             continue;
         chosen = view;
@@ -53,7 +45,7 @@ static bool is_safe(const struct fl__survey *survey, const struct fl__command_li
     unsigned voters = 0, working = 0;
     for (unsigned k = 0; k < survey->count; k++) {
         const struct fl__view *view = &survey->views[k];
-        if (fl__survey_is_gone(survey, view) || !is_kept(call, view->name))
+        if (fl__survey_is_gone(survey, view) || !fl__call_has_argument(call, view->name))
             continue;
         voters += view->voter || view->old_votes;
         working += is_working_voter(view);
@@ -76,7 +68,7 @@ static void say_leaving(const struct fl__survey *survey, const struct fl__comman
     char names[FL_MEMBERS_MAX * (FL_NAME_MAX + 2)] = "";
     for (unsigned k = 0; k < survey->count; k++) {
         const struct fl__view *view = &survey->views[k];
-        if (!fl__survey_is_gone(survey, view) && !is_kept(call, view->name))
+        if (!fl__survey_is_gone(survey, view) && !fl__call_has_argument(call, view->name))
             fl__text_append(names, sizeof names, ", ", "%s", view->name);
     }
     fl__say_fact("now", "the command would remove %s", names);

@@ -68,11 +68,9 @@ static int make_request(struct job *job)
     const char *user = fl__settings_text(job->settings, "user");
     const char *path = fl__settings_text(job->settings, "password-file");
     const fl_time_us timeout_us = fl__settings_number(job->settings, "timeout");
-    if (path == NULL) {
-        fl__say_error(FL__CODE_USAGE, "`fairlead reset-password` needs the new password");
-        fl__say_fact("do", "name a file with the password in its first line: --password-file FILE");
-        return FL__EXIT_USAGE;
-    }
+    if (path == NULL)
+        return fl__say_usage("`fairlead reset-password` needs the new password",
+                             "name a file with the password in its first line: --password-file FILE");
     if (strlen(user) >= sizeof request->user) {
         fl__say_error(FL__CODE_USAGE, "the name after --user is longer than %zu bytes",
                       sizeof request->user - 1);

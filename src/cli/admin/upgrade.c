@@ -92,13 +92,12 @@ static int print_json(const struct fl__survey *survey, int code)
             continue;
         if (is_old(survey, view))
             cJSON_AddItemToArray(old, cJSON_CreateString(view->name));
-        cJSON *member = cJSON_CreateObject();
+        cJSON *member = fl__json_add_element(members);
         fl__json_add_text(member, "name", view->name);
         cJSON_AddBoolToObject(member, "up", view->is_up);
         cJSON_AddBoolToObject(member, "answers", view->answers);
         fl__json_add_text(member, "version", view->version);
         fl__json_add_number(member, "level_known", level_known(view) != 0, level_known(view));
-        cJSON_AddItemToArray(members, member);
     }
     return fl__json_print(json, code);
 }

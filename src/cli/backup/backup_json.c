@@ -3,6 +3,7 @@
 
 #include "base/json.h"
 #include "cli/backup/input.h"
+#include "cli/common/json.h"
 #include "cli/common/value.h"
 
 #include <stdio.h>
@@ -38,10 +39,9 @@ cJSON *fl__backup_json(const char *file, const struct fl__backup_facts *facts)
     }
     cJSON *members = cJSON_AddArrayToObject(json, "members");
     for (uint32_t k = 0; members != NULL && k < backup->member_count; k++) {
-        cJSON *member = cJSON_CreateObject();
+        cJSON *member = fl__json_add_element(members);
         cJSON_AddStringToObject(member, "name", backup->members[k].name);
         cJSON_AddStringToObject(member, "address", backup->members[k].address);
-        cJSON_AddItemToArray(members, member);
     }
     return json;
 }

@@ -5,6 +5,7 @@
 
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
+#include "cli/common/text_file.h"
 #include "cli/query/progress.h"
 
 #include <errno.h>
@@ -92,17 +93,6 @@ bool fl__part_file_open(struct fl__part_file *part, const char *target)
     return part->is_open || say_failed(part, "written");
 }
 
-bool fl__write_all(int file, const char *bytes, size_t size)
-{
-    for (size_t done = 0; done < size;) {
-        const ssize_t written = write(file, bytes + done, size - done);
-        if (written < 0 && errno != EINTR)
-            return false;
-        done += written > 0 ? (size_t)written : 0;
-    }
-    return true;
-}
-
 bool fl__part_file_write(struct fl__part_file *part, const void *bytes, size_t size)
 {
     return fl__write_all(part->file, bytes, size) || say_failed(part, "written");
@@ -114,19 +104,6 @@ bool fl__part_file_sync(struct fl__part_file *part)
         return say_failed(part, "saved on the disk");
     (void)posix_fadvise(part->file, 0, 0, POSIX_FADV_DONTNEED);
     return true;
-}
-
-bool fl__sync_parent(const char *path)
-{
-    char *copy = strdup(path);
-    const int directory = copy != NULL ? open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
-    const bool is_synced = directory >= 0 && fsync(directory) == 0;
-    const int error = errno;
-    if (directory >= 0)
-        close(directory);
-    free(copy);
-    errno = error;
-    return is_synced;
 }
 
 /* Some file systems, such as NFS, cannot rename without replacing. They can link. Others, such as mounted
@@ -153,13 +130,10 @@ bool fl__part_file_rename(struct fl__part_file *part, const char *name, bool rep
                      part->noun);
         return false;
     }
-    if (fl__sync_parent(name))
-        return true;
-    const int error = errno;
-    fl__say_error(FL__CODE_FILE, "the directory of %s cannot be synced: a power failure may undo the %s",
-                  name, part->noun);
-    fl__say_cause(error);
-    return false;
+    return fl__sync_parent(name) ||
+           fl__say_errno(FL__CODE_FILE,
+                         "the directory of %s cannot be synced: a power failure may undo the %s", name,
+                         part->noun);
 }
 
 void fl__part_file_close(struct fl__part_file *part)

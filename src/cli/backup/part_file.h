@@ -30,10 +30,6 @@ bool fl__part_file_rename(struct fl__part_file *part, const char *name, bool rep
 /* Ends the lock, and removes an incomplete file. Also allowed if the file was never opened. */
 void fl__part_file_close(struct fl__part_file *part);
 
-/* These two return false with errno, and print nothing. */
-bool fl__write_all(int file, const char *bytes, size_t size);
-bool fl__sync_parent(const char *path); /* The directory that holds `path`. */
-
 /* These two print nothing. The first one creates a new file, and locks it. It returns the descriptor, or -1
  * with errno; EWOULDBLOCK: another run writes the file. */
 int fl__part_file_create(const char *path);

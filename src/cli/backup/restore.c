@@ -38,8 +38,7 @@ static void choose_address(const struct fl__settings *serve, char out[FL_ADDRESS
     uint16_t port = 0;
     (void)fl_address_split(fl__settings_text(serve, "peer"), own, &port);
     /* A leader replaces this one as soon as another machine tells it better. */
-    const bool is_any = strcmp(own, "0.0.0.0") == 0 || strcmp(own, "::") == 0;
-    fl_address_join(out, host != NULL ? host : is_any ? "127.0.0.1" : own, port);
+    fl_address_join(out, host != NULL ? host : fl__host_is_any(own) ? "127.0.0.1" : own, port);
 }
 
 /* Without --bootstrap the node is alone. The name and the list may also be among the options of `serve`. */
@@ -152,14 +151,13 @@ static void print_restored(const struct restoring *restoring, cJSON *backup, con
         char *command =
             is_own ? fl__start_own(&restoring->start) : fl__start_other(&restoring->start, member, false);
         char *place = is_own ? NULL : fl__start_directory(&restoring->start, member);
-        cJSON *item = cJSON_CreateObject();
+        cJSON *item = fl__json_add_element(members);
         cJSON_AddStringToObject(item, "name", member->name);
         cJSON_AddStringToObject(item, "address", member->address);
         cJSON_AddStringToObject(item, "directory", directory != NULL ? directory : "");
         if (place != NULL)
             cJSON_AddStringToObject(item, "move_to", place);
         cJSON_AddStringToObject(item, "start", command != NULL ? command : "");
-        cJSON_AddItemToArray(members, item);
         free(directory);
         free(command);
         free(place);

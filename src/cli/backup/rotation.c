@@ -5,6 +5,7 @@
 #include "cli/backup/part_file.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
+#include "cli/common/text_file.h"
 #include "cli/common/value.h"
 
 #include <dirent.h>
@@ -60,14 +61,6 @@ static bool is_named_after(const struct fl__rotation_file *file, const char *clu
     return strncmp(file->name + CLUSTER_AT, cluster_id, 8) == 0;
 }
 
-static bool say_failed(const char *what, const char *path)
-{
-    const int error = errno;
-    fl__say_error(FL__CODE_FILE, "%s cannot be %s", path, what);
-    fl__say_cause(error);
-    return false;
-}
-
 char *fl__rotation_prepare(const char *directory, const char *cluster_id)
 {
     char *path;
@@ -75,7 +68,7 @@ char *fl__rotation_prepare(const char *directory, const char *cluster_id)
     if ((mkdir(directory, 0700) == 0 ? fl__sync_parent(directory) : errno == EEXIST) &&
         asprintf(&path, "%s/fairlead-%.*s", directory, (int)(digits < 8 ? digits : 8), cluster_id) >= 0)
         return path;
-    (void)say_failed("created", directory);
+    fl__say_errno(FL__CODE_FILE, "%s cannot be created", directory);
     return NULL;
 }
 
@@ -136,7 +129,7 @@ bool fl__rotation_list(struct fl__rotation *rotation, const char *path)
         if (has_form(entry->d_name) && strcmp(entry->d_name, own) != 0 && is_regular(list, entry->d_name))
             is_listed = add_file(rotation, entry->d_name);
     if (!is_listed)
-        (void)say_failed("listed", rotation->directory);
+        fl__say_errno(FL__CODE_FILE, "%s cannot be listed", rotation->directory);
     if (list != NULL)
         closedir(list);
     return is_listed;
@@ -225,7 +218,7 @@ static bool remove_surplus(struct fl__rotation *rotation)
         snprintf(path, sizeof path, "%s/%s", rotation->directory, file->name);
         file->is_removed = file->is_surplus && unlink(path) == 0;
         if (file->is_surplus && !file->is_removed && errno != ENOENT)
-            is_done = say_failed("removed", path);
+            is_done = fl__say_errno(FL__CODE_FILE, "%s cannot be removed", path);
     }
     return is_done;
 }

@@ -2,6 +2,7 @@
 #include "cli/backup/spool.h"
 
 #include "cli/backup/part_file.h"
+#include "cli/common/text_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -7,6 +7,7 @@
 
 #include "cli/bench/bench_wire.h"
 #include "cli/common/cli.h"
+#include "cli/common/json.h"
 #include "cli/common/message.h"
 #include "cli/common/node_access.h"
 #include "cli/common/settings.h"
@@ -79,8 +80,7 @@ static bool read_plan(struct fl__plan *plan, const struct fl__settings *settings
         .keep = fl__settings_flag(settings, "keep"),
         .to = target_of(fl__settings_text(settings, "to")),
     };
-    if (fl__settings_text(settings, "rate") != NULL)
-        plan->rate = fl__settings_number(settings, "rate");
+    plan->rate = fl__settings_number_or(settings, "rate", plan->rate);
     if (fl__settings_text(settings, "count") != NULL) {
         plan->count = fl__settings_number(settings, "count");
         if (!fl__settings_given(settings, "for"))
@@ -239,7 +239,7 @@ static int measure(struct bench *bench)
         return FL__EXIT_REFUSED;
     }
     int code = exit_code(load);
-    if (strcmp(fl__settings_text(bench->settings, "output"), "json") != 0)
+    if (!fl__json_is_wanted(bench->settings))
         fl__bench_print(load, bench->settings);
     else if (!fl__bench_json(load))
         code = FL__EXIT_REFUSED;

@@ -160,12 +160,11 @@ static void add_errors(cJSON *json, const struct fl__bench *load)
 {
     cJSON *array = cJSON_AddArrayToObject(json, "errors");
     for (unsigned i = 0; i < FL__BENCH_ERRORS && load->errors[i].word[0] != '\0'; i++) {
-        cJSON *object = cJSON_CreateObject();
+        cJSON *object = fl__json_add_element(array);
         cJSON_AddStringToObject(object, "word", load->errors[i].word);
         cJSON_AddStringToObject(object, "outcome", load->errors[i].unknown ? "unknown" : "not done");
         fl__json_add_integer(object, "writes", load->errors[i].writes);
         fl__json_add_integer(object, "reads", load->errors[i].reads);
-        cJSON_AddItemToArray(array, object);
     }
 }
 

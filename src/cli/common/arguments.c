@@ -18,15 +18,10 @@ static void say_help(const struct fl__verb *verb)
 
 static bool refuse_unknown(const struct fl__verb *verb, const char *given)
 {
-    const char *words[FL__OPTIONS_MAX + 1];
-    unsigned count = 0;
-    for (const struct fl__option *option = verb->options; option->name != NULL; option++)
-        words[count++] = option->name;
-    words[count] = NULL;
     char name[64];
     const char *start = given + strspn(given, "-");
     snprintf(name, sizeof name, "%.*s", (int)strcspn(start, "="), start);
-    const char *near = fl__value_nearest(name, words);
+    const char *near = fl__settings_nearest(verb->options, FL__FROM_COMMAND_LINE, name);
     char shown[FL__WORD_SIZE];
     fl__say_error(FL__CODE_USAGE, "`fairlead %s` has no option %s", verb->name,
                   fl__without_login(given, shown, sizeof shown));

@@ -129,18 +129,11 @@ static void say_no_line(const char *path, unsigned line)
 
 static bool refuse_name(const struct reader *reader, const char *name)
 {
-    const char *words[FL__OPTIONS_MAX + 1];
-    unsigned count = 0;
     if (strchr(name, ' ') != NULL) { /* To inih, "listen 127.0.0.1:7600" is a name with a value too. */
         say_no_line(reader->path, reader->line);
         return false;
     }
-    for (const struct fl__option *option = reader->settings->options; option->name != NULL; option++) {
-        if (!option->local && !option->environment_only)
-            words[count++] = option->name;
-    }
-    words[count] = NULL;
-    const char *near = fl__value_nearest(name, words);
+    const char *near = fl__settings_nearest(reader->settings->options, FL__FROM_FILE, name);
     fl__say_error(FL__CODE_CONFIG_FILE, "%s, line %u: there is no setting \"%s\"", reader->path, reader->line,
                   name);
     if (reader->is_indented)

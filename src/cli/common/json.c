@@ -28,6 +28,13 @@ void fl__json_add_number(cJSON *object, const char *key, bool is_known, uint64_t
         cJSON_AddNullToObject(object, key);
 }
 
+cJSON *fl__json_add_element(cJSON *array)
+{
+    cJSON *object = array != NULL ? cJSON_CreateObject() : NULL;
+    cJSON_AddItemToArray(array, object);
+    return object;
+}
+
 int fl__json_print(cJSON *json, int code)
 {
     char *text = cJSON_Print(json);

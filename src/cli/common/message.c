@@ -91,3 +91,25 @@ void fl__say_cause(int error)
         if (known[k].error == error)
             fl__say_fact("do", "%s", known[k].advice);
 }
+
+bool fl__say_errno(enum fl__cli_code code, const char *format, ...)
+{
+    const int error = errno;
+    va_list arguments;
+    char text[TEXT_SIZE];
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    fl__say_error(code, "%s", text);
+    fl__say_cause(error);
+    return false;
+}
+
+bool fl__say_report(enum fl__cli_code code, const char *text)
+{
+    const size_t first = strcspn(text, "\n");
+    fl__say_error(code, "%.*s", (int)first, text);
+    if (text[first] != '\0')
+        fprintf(stderr, "%s\n", text + first + 1);
+    return text[first] != '\0';
+}

@@ -14,6 +14,11 @@ void fl__say_fact(const char *label, const char *format, ...) __attribute__((for
 int fl__say_usage(const char *problem, const char *remedy);
 /* The two facts of a system call that failed: "now", errno's own words, and "do", where there is advice. */
 void fl__say_cause(int error);
+/* An error about a system call that has just failed, with the facts of errno. Returns false. */
+bool fl__say_errno(enum fl__cli_code code, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* The first line of a report of the library is the error; the others are facts, and are printed as they are.
+ * Returns whether there were any. */
+bool fl__say_report(enum fl__cli_code code, const char *text);
 /* Copies a word of the command line for a message. If it is a URL with a login, the login is left out.
  * Returns `out`. */
 char *fl__without_login(const char *word, char *out, size_t size);

@@ -40,20 +40,12 @@ char *fl__reread_password(const char *path)
     return keep_first_line(fl__text_file_reread(path, FL__STRAYS_KEPT));
 }
 
-void fl__say_tls_problem(const char *problem)
-{
-    size_t first = strcspn(problem, "\n");
-    fl__say_error(FL__CODE_FILE, "%.*s", (int)first, problem);
-    if (problem[first] != '\0')
-        fprintf(stderr, "%s\n", problem + first + 1);
-}
-
 bool fl__read_tls_keys(struct fl_tls_keys **out, const struct fl_tls_files *files)
 {
     struct fl_error_report report;
     if (fl_tls_keys_load(out, files, &report) == FL_OK)
         return true;
-    fl__say_tls_problem(report.text);
+    fl__say_report(FL__CODE_FILE, report.text);
     return false;
 }
 

@@ -25,7 +25,5 @@ char *fl__reread_password(const char *path); /* The same by fl__text_file_reread
 
 /* Loads a certificate, its key and a CA. False: the error was printed. */
 bool fl__read_tls_keys(struct fl_tls_keys **out, const struct fl_tls_files *files);
-/* Prints a problem that src/tls has reported, as an error about a file. */
-void fl__say_tls_problem(const char *problem);
 
 #endif

@@ -44,6 +44,17 @@ const struct fl__option *fl__settings_find(const struct fl__settings *settings, 
     return NULL;
 }
 
+const char *fl__settings_nearest(const struct fl__option *options, enum fl__origin origin, const char *name)
+{
+    const char *words[FL__OPTIONS_MAX + 1] = {NULL};
+    unsigned count = 0;
+    for (const struct fl__option *option = options; option->name != NULL; option++)
+        if (option->local ? origin == FL__FROM_COMMAND_LINE
+                          : !option->environment_only || origin != FL__FROM_FILE)
+            words[count++] = option->name;
+    return fl__value_nearest(name, words);
+}
+
 /* The place of an option that must be there. */
 static unsigned place_of(const struct fl__settings *settings, const char *name)
 {
@@ -138,18 +149,11 @@ static bool is_known(const char *variable)
 
 static void warn_of(const char *variable)
 {
-    const char *words[FL__OPTIONS_MAX + 1];
-    unsigned count = 0;
     char name[128], meant[64];
-    for (const struct fl__option *option = fl__options_serve; option->name != NULL; option++) {
-        if (!option->local)
-            words[count++] = option->name;
-    }
-    words[count] = NULL;
     snprintf(name, sizeof name, "%s", variable + strlen(PREFIX));
     for (char *c = name; *c != '\0'; c++)
         *c = *c == '_' ? '-' : (char)tolower((unsigned char)*c);
-    const char *near = fl__value_nearest(name, words);
+    const char *near = fl__settings_nearest(fl__options_serve, FL__FROM_ENVIRONMENT, name);
     fprintf(stderr, "warning: there is no setting %s; it has no effect\n", variable);
     if (near == NULL)
         return;
@@ -245,4 +249,9 @@ uint64_t fl__settings_number(const struct fl__settings *settings, const char *na
         read = fl__value_size(text, &value);
     fl_assert(read);
     return value;
+}
+
+uint64_t fl__settings_number_or(const struct fl__settings *settings, const char *name, uint64_t otherwise)
+{
+    return fl__settings_text(settings, name) != NULL ? fl__settings_number(settings, name) : otherwise;
 }

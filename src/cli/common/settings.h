@@ -36,6 +36,9 @@ void fl__settings_init(struct fl__settings *settings, const struct fl__option *o
 void fl__settings_release(struct fl__settings *settings);
 /* The row of that name; NULL if there is none. */
 const struct fl__option *fl__settings_find(const struct fl__settings *settings, const char *name);
+/* The name of the row that `name` was probably meant to be, among those that can be set at `origin`; or
+ * NULL. */
+const char *fl__settings_nearest(const struct fl__option *options, enum fl__origin origin, const char *name);
 /* Sets a value, unless one of higher rank is there. Says what is wrong with it and returns false. */
 bool fl__settings_put(struct fl__settings *settings, const struct fl__option *option, const char *text,
                       enum fl__origin origin, unsigned line);
@@ -54,5 +57,7 @@ const char *fl__settings_text(const struct fl__settings *settings, const char *n
 bool fl__settings_flag(const struct fl__settings *settings, const char *name);
 /* Counts, sizes; microseconds. */
 uint64_t fl__settings_number(const struct fl__settings *settings, const char *name);
+/* The same for an option without a default: `otherwise` if it is not set. */
+uint64_t fl__settings_number_or(const struct fl__settings *settings, const char *name, uint64_t otherwise);
 
 #endif

@@ -35,10 +35,12 @@
         .name = "no-color", .kind = FL__FLAG, .local = true, .help = "no colours, as with NO_COLOR=1"        \
     }
 
-#define ROW_QUIET                                                                                            \
+#define ROW_QUIET_UNDER(heading)                                                                             \
     {                                                                                                        \
-        .name = "quiet", .letter = 'q', .kind = FL__FLAG, .local = true, .help = "print only errors"         \
+        .section = (heading), .name = "quiet", .letter = 'q', .kind = FL__FLAG, .local = true,               \
+        .help = "print only errors"                                                                          \
     }
+#define ROW_QUIET ROW_QUIET_UNDER(NULL)
 
 /* --output. The arguments are further fields of the row: at least `value` and `help`. */
 #define ROW_OUTPUT(...)                                                                                      \
@@ -65,11 +67,12 @@
         .max = 3600 * SECOND, .help = "maximum time to wait"                                                 \
     }
 
-#define ROW_NODE                                                                                             \
+#define ROW_NODE_UNDER(heading)                                                                              \
     {                                                                                                        \
-        .name = "node", .letter = 'n', .kind = FL__ADDRESSES,                                                \
+        .section = (heading), .name = "node", .letter = 'n', .kind = FL__ADDRESSES,                          \
         .shown = "the cluster in --dir, or " FL__DEFAULT_ADDRESS, .help = "nodes to contact; one is enough"  \
     }
+#define ROW_NODE ROW_NODE_UNDER(NULL)
 
 /* How a node lets somebody in: five rows. */
 #define ROW_PASSWORD                                                                                         \

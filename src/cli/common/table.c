@@ -50,6 +50,14 @@ unsigned fl__text_width(const char *text)
     return width;
 }
 
+unsigned fl__number_width(uint64_t number)
+{
+    unsigned digits = 1;
+    for (; number >= 10; number /= 10)
+        digits++;
+    return digits;
+}
+
 size_t fl__text_bytes(const char *text, unsigned width)
 {
     size_t i = 0;

@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <stdio.h>
 
 struct fl__settings;
@@ -24,6 +25,7 @@ void fl__print_wrapped(FILE *out, const char *text, unsigned indent, unsigned wi
 void fl__print_hanging(FILE *out, const char *text, unsigned left, unsigned width);
 /* Columns that UTF-8 text takes. */
 unsigned fl__text_width(const char *text);
+unsigned fl__number_width(uint64_t number); /* Its digits. */
 /* Bytes of its first `width` columns. */
 size_t fl__text_bytes(const char *text, unsigned width);
 /* Writes a line over the one that is there, as much of it as there is room for: one that goes on below would

@@ -8,10 +8,13 @@
 #include "cli/common/message.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <iconv.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define FILE_SIZE_MAX ((size_t)1 << 20)
 #define STANDARD_INPUT "/dev/stdin"
@@ -185,4 +188,28 @@ uint64_t fl__file_fingerprint(const char *path)
     for (size_t k = 0; k < sizeof parts / sizeof *parts; k++)
         sum = (sum ^ parts[k]) * 1099511628211u + 1;
     return sum;
+}
+
+bool fl__write_all(int file, const char *bytes, size_t size)
+{
+    for (size_t done = 0; done < size;) {
+        const ssize_t written = write(file, bytes + done, size - done);
+        if (written < 0 && errno != EINTR)
+            return false;
+        done += written > 0 ? (size_t)written : 0;
+    }
+    return true;
+}
+
+bool fl__sync_parent(const char *path)
+{
+    char *copy = strdup(path);
+    const int directory = copy != NULL ? open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    const bool is_synced = directory >= 0 && fsync(directory) == 0;
+    const int error = errno;
+    if (directory >= 0)
+        close(directory);
+    free(copy);
+    errno = error;
+    return is_synced;
 }

@@ -1,5 +1,6 @@
 /* text_file.h - reads text files that people write: configurations, passwords, scenarios. Whatever an editor
- * has saved (a byte-order mark, UTF-16, "\r\n"), the caller gets UTF-8 with '\n' at the ends of lines. */
+ * has saved (a byte-order mark, UTF-16, "\r\n"), the caller gets UTF-8 with '\n' at the ends of lines.
+ * It also has the two steps that all writers of files share. */
 #ifndef FL_CLI_COMMON_TEXT_FILE_H
 #define FL_CLI_COMMON_TEXT_FILE_H
 
@@ -23,5 +24,9 @@ char *fl__text_file_reread(const char *path, enum fl__strays strays);
 uint64_t fl__file_fingerprint(const char *path);
 /* The path to read for an argument in which - means standard input. */
 const char *fl__text_file_or_input(const char *path);
+
+/* These two return false with errno, and print nothing. */
+bool fl__write_all(int file, const char *bytes, size_t size);
+bool fl__sync_parent(const char *path); /* The directory that holds `path`. */
 
 #endif

@@ -7,6 +7,7 @@
 #include "cli/common/value.h"
 #include "keyspace/store/cluster_settings.h"
 
+#include <fairlead/backup.h>
 #include <fairlead/sim.h>
 
 #include <ctype.h>
@@ -136,6 +137,11 @@ static bool is_host(const char *host, bool bracketed)
 bool fl__value_address(const char *text, char host[FL_ADDRESS_MAX], uint16_t *port)
 {
     return fl_address_split(text, host, port) > 0 && is_host(host, text[0] == '[') && *port > 0;
+}
+
+bool fl__host_is_any(const char *host)
+{
+    return strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
 }
 
 static bool is_address(const char *text)
@@ -500,8 +506,7 @@ bool fl__value_new_cluster_id(char out[33])
     uint8_t bytes[16];
     if (getrandom(bytes, sizeof bytes, 0) != (ssize_t)sizeof bytes)
         return false;
-    for (unsigned i = 0; i < sizeof bytes; i++)
-        snprintf(out + 2 * (size_t)i, 3, "%02x", bytes[i]);
+    fl__cluster_id_text(bytes, out);
     return true;
 }
 
@@ -597,8 +602,17 @@ void fl__date_text(uint64_t wall_us, char *out, size_t size)
         snprintf(out, size, "an unknown time");
 }
 
-void fl__cluster_id_text(const uint8_t id[16], char out[33])
+char *fl__cluster_id_text(const uint8_t id[16], char out[33])
 {
     for (int k = 0; k < 16; k++)
         snprintf(out + (ptrdiff_t)2 * k, 3, "%02x", id[k]);
+    return out;
+}
+
+bool fl__ancestry_has(const struct fl_ancestry *ancestry, const uint8_t cluster_id[16])
+{
+    for (uint32_t k = 0; k < ancestry->count; k++)
+        if (memcmp(ancestry->cluster_ids[k], cluster_id, 16) == 0)
+            return true;
+    return false;
 }

@@ -7,6 +7,7 @@
 
 #include <fairlead/node.h>
 
+struct fl_ancestry;
 struct fl_sim_strikes;
 
 /* What an option's text may be. */
@@ -70,6 +71,8 @@ bool fl__value_flag(const char *text, bool *out);
 bool fl__value_name(const char *text);
 /* Splits HOST:PORT; the host without brackets. */
 bool fl__value_address(const char *text, char host[FL_ADDRESS_MAX], uint16_t *port);
+/* Whether the host stands for all interfaces of a machine. Nobody can connect to it. */
+bool fl__host_is_any(const char *host);
 bool fl__value_cluster_id(const char *text, uint8_t out[16]);
 /* A..B, both included, A not above B. */
 bool fl__value_span(const char *text, uint64_t *first, uint64_t *last);
@@ -101,6 +104,7 @@ const char *fl__value_nearest(const char *text, const char *const *words);
 const char *fl__grouped(uint64_t value, char out[32]); /* 1234567 -> "1,234,567" */
 /* A date as people read it: "2026-12-23 20:15:03 UTC". */
 void fl__date_text(uint64_t wall_us, char *out, size_t size);
-void fl__cluster_id_text(const uint8_t id[16], char out[33]);
+char *fl__cluster_id_text(const uint8_t id[16], char out[33]); /* Returns `out`. */
+bool fl__ancestry_has(const struct fl_ancestry *ancestry, const uint8_t cluster_id[16]);
 
 #endif

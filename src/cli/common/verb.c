@@ -56,3 +56,11 @@ bool fl__verb_is_of_group(const struct fl__verb *verb, const char *first)
     size_t length = strlen(first);
     return strncmp(verb->name, first, length) == 0 && verb->name[length] == ' ';
 }
+
+bool fl__call_has_argument(const struct fl__command_line *call, const char *word)
+{
+    for (unsigned k = 0; k < call->argument_count; k++)
+        if (strcmp(call->arguments[k], word) == 0)
+            return true;
+    return false;
+}

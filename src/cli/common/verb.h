@@ -36,6 +36,8 @@ struct fl__command_line {
     const char *program; /* See fl__program(). */
 };
 
+bool fl__call_has_argument(const struct fl__command_line *call, const char *word);
+
 /* A place in the list of verbs. */
 struct fl__listed_verb {
     const struct fl__verb *verb;

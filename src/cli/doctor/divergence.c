@@ -116,7 +116,6 @@ struct search {
 
 /* A key, in the memory of an answer. */
 struct item {
-    uint64_t offset;
     const char *hash, *key, *sum;
     size_t key_size;
     int64_t revision, deadline, size;
@@ -236,8 +235,7 @@ static bool look(const struct side *side, struct item *out)
     *out = (struct item){.key = NULL};
     if (side->left == 0)
         return false;
-    *out = (struct item){.offset = (uint64_t)fl__number_at(answer, at + 1),
-                         .hash = fl__text_at(answer, at + 2),
+    *out = (struct item){.hash = fl__text_at(answer, at + 2),
                          .key = fl__text_at(answer, at + 3),
                          .key_size = answer->parts[at + 3].size,
                          .revision = fl__number_at(answer, at + 4),

@@ -183,10 +183,9 @@ static cJSON *finding_as_json(const struct fl__finding *finding)
     cJSON_AddStringToObject(json, "title", finding->title);
     cJSON *facts = cJSON_AddArrayToObject(json, "facts");
     for (unsigned k = 0; k < finding->fact_count; k++) {
-        cJSON *fact = cJSON_CreateObject();
+        cJSON *fact = fl__json_add_element(facts);
         cJSON_AddStringToObject(fact, "label", finding->facts[k].label);
         cJSON_AddStringToObject(fact, "text", finding->facts[k].text);
-        cJSON_AddItemToArray(facts, fact);
     }
     return json;
 }

@@ -103,15 +103,6 @@ void fl__help_group(const char *first, FILE *out)
     print_paragraphs(line, out);
 }
 
-static bool has_config(const struct fl__verb *verb)
-{
-    for (const struct fl__option *option = verb->options; option->name != NULL; option++) {
-        if (strcmp(option->name, "config") == 0)
-            return true;
-    }
-    return false;
-}
-
 /* "  --dir PATH               data directory                        [./fairlead-data]" */
 static void help_option(const struct fl__option *option, FILE *out)
 {
@@ -152,7 +143,7 @@ void fl__help_verb(const struct fl__verb *verb, FILE *out)
             fprintf(out, "Options\n");
         help_option(option, out);
     }
-    if (has_config(verb)) {
+    if (verb->options == fl__options_serve) {
         fputc('\n', out);
         print_paragraphs(
             "You can also give each option as a line in the file of --config (listen = 0.0.0.0:7600) or as "

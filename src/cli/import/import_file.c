@@ -66,20 +66,12 @@ static void on_unreadable(int signal_number)
     _exit(FL__EXIT_REFUSED);
 }
 
-static bool say_unreadable(const char *path)
-{
-    const int error = errno;
-    fl__say_error(FL__CODE_FILE, "%s cannot be read", path);
-    fl__say_cause(error);
-    return false;
-}
-
 static bool map_file(struct fl__import_file *file, const char *path)
 {
     const bool is_input = strcmp(path, "-") == 0;
     file->descriptor = is_input ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (file->descriptor < 0 || fstat(file->descriptor, &file->about) != 0)
-        return say_unreadable(path);
+        return fl__say_errno(FL__CODE_FILE, "%s cannot be read", path);
     if (S_ISDIR(file->about.st_mode)) {
         fl__say_error(FL__CODE_FILE, "%s is a directory, not an RDB file", path);
         fl__say_fact(
@@ -97,7 +89,7 @@ static bool map_file(struct fl__import_file *file, const char *path)
         return true;
     void *mapping = mmap(NULL, (size_t)file->about.st_size, PROT_READ, MAP_PRIVATE, file->descriptor, 0);
     if (mapping == MAP_FAILED)
-        return say_unreadable(path);
+        return fl__say_errno(FL__CODE_FILE, "%s cannot be read", path);
     file->mapping = mapping;
     (void)madvise(mapping, (size_t)file->about.st_size, MADV_SEQUENTIAL);
     (void)signal(SIGBUS, on_unreadable);
@@ -188,7 +180,7 @@ bool fl__import_file_open(struct fl__import *import)
     const char *path = import->named.address;
     struct fl__import_file *file = import->file = calloc(1, sizeof *file);
     if (file == NULL)
-        return say_unreadable(path);
+        return fl__say_errno(FL__CODE_FILE, "%s cannot be read", path);
     if (!map_file(file, path))
         return false;
     const struct fl__bytes all = {file->mapping, (size_t)file->about.st_size};

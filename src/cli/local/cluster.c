@@ -22,8 +22,10 @@
 #include "cli/common/advice.h"
 #include "cli/common/arguments.h"
 #include "cli/common/cli.h"
+#include "cli/common/json.h"
 #include "cli/common/message.h"
 #include "cli/common/node_access.h"
+#include "cli/common/text_file.h"
 #include "cli/common/value.h"
 #include "cli/common/verb.h"
 #include "cli/local/retired_nodes.h"
@@ -54,43 +56,23 @@ static int refuse_directory(const char *shown, const char *what)
     return FL__EXIT_REFUSED;
 }
 
-/* Its names are on the disk then. One that may not be read was there before, and is somebody else's. */
-static int sync_directory(const char *path)
+/* Its name is on the disk then: what nodes keep in it is lost if power takes that. A parent that may not be
+ * read was there before, and is somebody else's. */
+static bool make_directory(const char *path)
 {
-    int directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (directory < 0)
-        return errno == EACCES ? 0 : -1;
-    int result = fsync(directory);
-    close(directory);
-    return result;
+    return (mkdir(path, 0777) == 0 || errno == EEXIST) && (fl__sync_parent(path) || errno == EACCES);
 }
 
-/* With its name: what nodes keep in it is lost if power takes that. */
-static int make_directory(const char *path)
-{
-    if (mkdir(path, 0777) != 0 && errno != EEXIST)
-        return -1;
-    char *copy = strdup(path);
-    int result = copy != NULL ? sync_directory(dirname(copy)) : -1;
-    free(copy);
-    return result;
-}
-
-static int make_directories(const char *path)
+static bool make_directories(const char *path)
 {
     char *copy = strdup(path);
-    if (copy == NULL)
-        return -1;
-    int result = 0;
-    for (char *slash = strchr(copy + 1, '/'); slash != NULL && result == 0; slash = strchr(slash + 1, '/')) {
+    bool good = copy != NULL;
+    for (char *slash = copy; good && (slash = strchr(slash + 1, '/')) != NULL; *slash = '/') {
         *slash = '\0';
-        result = make_directory(copy);
-        *slash = '/';
+        good = make_directory(copy);
     }
-    if (result == 0)
-        result = make_directory(copy);
     free(copy);
-    return result;
+    return good && make_directory(path);
 }
 
 /* Waits for the lock a while: another command may be about to end. */
@@ -251,13 +233,12 @@ static cJSON *state_as_json(const struct fl__cluster *cluster)
         cJSON_AddItemToArray(serve, cJSON_CreateString(cluster->serve[i]));
     cJSON *nodes = cJSON_AddArrayToObject(json, "nodes");
     for (unsigned i = 0; i < cluster->count; i++) {
-        cJSON *node = cJSON_CreateObject();
+        cJSON *node = fl__json_add_element(nodes);
         cJSON_AddStringToObject(node, "name", cluster->nodes[i].name);
         fl__json_add_integer(node, "pid", cluster->nodes[i].pid);
         fl__json_add_integer(node, "start_time", cluster->nodes[i].start_time);
         if (cluster->nodes[i].joined)
             cJSON_AddTrueToObject(node, "joined");
-        cJSON_AddItemToArray(nodes, node);
     }
     return json;
 }
@@ -283,8 +264,8 @@ bool fl__cluster_save(const struct fl__cluster *cluster)
 {
     cJSON *json = state_as_json(cluster);
     char *text = cJSON_Print(json);
-    bool good =
-        text != NULL && replace_state(cluster->directory, text) && sync_directory(cluster->directory) == 0;
+    bool good = text != NULL && replace_state(cluster->directory, text) &&
+                (fl__sync_parent(fl__path_join(cluster->directory, FL__STATE_FILE).text) || errno == EACCES);
     if (!good)
         refuse_directory(cluster->shown, "cannot store the state file");
     cJSON_Delete(json);
@@ -296,7 +277,7 @@ bool fl__cluster_save(const struct fl__cluster *cluster)
 
 static int find_directory(struct fl__cluster *cluster, bool create)
 {
-    if (create && make_directories(cluster->shown) != 0)
+    if (create && !make_directories(cluster->shown))
         return refuse_directory(cluster->shown, "cannot be created");
     cluster->directory = realpath(cluster->shown, NULL);
     return cluster->directory != NULL || errno == ENOENT ? FL__EXIT_OK
@@ -434,18 +415,16 @@ struct fl__path fl__cluster_path(const struct fl__cluster *cluster, unsigned nod
  * default: who can read its key owns the cluster, and need not log in. */
 static bool read_own_keys(const struct fl__cluster *cluster, struct fl__asker *asker)
 {
-    char *made[3] = {NULL};
-    bool good = asprintf(&made[0], "%s/tls/ca.crt", cluster->directory) > 0 &&
-                asprintf(&made[1], "%s/tls/%s.crt", cluster->directory, cluster->nodes[0].name) > 0 &&
-                asprintf(&made[2], "%s/tls/%s.key", cluster->directory, cluster->nodes[0].name) > 0;
-    const struct fl_tls_files own = {made[1], made[2], made[0]}, authority = {.ca = made[0]};
+    char certificate[PATH_MAX], key[PATH_MAX];
+    const struct fl__path ca = fl__path_join(cluster->directory, "tls/ca.crt");
+    const struct fl_tls_files own = {certificate, key, ca.text}, authority = {.ca = ca.text};
     struct fl_error_report report;
-    if (good && access(made[0], F_OK) == 0) /* Otherwise its first node will make it. */
-        good = fl_tls_keys_load(&asker->keys, &own, &report) == FL_OK ||
-               fl__read_tls_keys(&asker->keys, &authority);
-    for (size_t k = 0; k < 3; k++)
-        free(made[k]);
-    return good;
+    snprintf(certificate, sizeof certificate, "%s/tls/%s.crt", cluster->directory, cluster->nodes[0].name);
+    snprintf(key, sizeof key, "%s/tls/%s.key", cluster->directory, cluster->nodes[0].name);
+    if (access(ca.text, F_OK) != 0) /* Its first node will make it. */
+        return true;
+    return fl_tls_keys_load(&asker->keys, &own, &report) == FL_OK ||
+           fl__read_tls_keys(&asker->keys, &authority);
 }
 
 /* As its nodes do where they encrypt: what `up --tls` has made, or what somebody gave to `serve`. */

@@ -260,10 +260,9 @@ static bool descends_from(const void *context, const uint8_t ancestor[16])
     for (unsigned node = 0; io != NULL && node < cluster->count && !descends; node++) {
         struct fl_ancestry ancestry;
         uint8_t own[16];
-        const bool is_read =
-            fl_node_ancestry_in(io, fl__cluster_path(cluster, node, NULL).text, own, &ancestry) == FL_OK;
-        for (uint32_t k = 0; is_read && k < ancestry.count; k++)
-            descends |= memcmp(ancestry.cluster_ids[k], ancestor, sizeof own) == 0;
+        descends =
+            fl_node_ancestry_in(io, fl__cluster_path(cluster, node, NULL).text, own, &ancestry) == FL_OK &&
+            fl__ancestry_has(&ancestry, ancestor);
     }
     if (io != NULL)
         fl_io_uv_destroy(io);
@@ -292,11 +291,8 @@ bool fl__process_start(struct fl__cluster *cluster, unsigned node, unsigned memo
         cluster->nodes[node].log_from = (long)lseek(log, 0, SEEK_END);
         good = spawn(&cluster->nodes[node], &words, log);
     }
-    if (!good) {
-        int error = errno;
-        fl__say_error(FL__CODE_SYSTEM, "%s cannot be started in %s", cluster->nodes[node].name, path.text);
-        fl__say_cause(error);
-    }
+    if (!good)
+        fl__say_errno(FL__CODE_SYSTEM, "%s cannot be started in %s", cluster->nodes[node].name, path.text);
     if (log >= 0)
         close(log);
     if (!good || fl__cluster_save(cluster))
@@ -360,9 +356,10 @@ static void say_how_to_replace(const struct fl__cluster *cluster, unsigned node)
     fl__say_fact("", "fairlead start %s --dir %s", name, cluster->word);
 }
 
-void fl__process_say_log(const struct fl__cluster *cluster, unsigned node)
+int fl__process_say_died(const struct fl__cluster *cluster, unsigned node, const char *what)
 {
     char text[LOG_SIZE], code[8];
+    fl__say_error(FL__CODE_NODE_DIED, "%s %s", cluster->nodes[node].name, what);
     read_log(cluster, node, text);
     snprintf(code, sizeof code, "FL%d", FL__CODE_NODE_DAMAGED);
     const bool is_damaged = strstr(text, code) != NULL;
@@ -378,4 +375,5 @@ void fl__process_say_log(const struct fl__cluster *cluster, unsigned node)
     fl__say_fact("more", "%s/%s/" LOG_FILE, cluster->shown, cluster->nodes[node].name);
     if (is_damaged)
         say_how_to_replace(cluster, node);
+    return FL__EXIT_REFUSED;
 }

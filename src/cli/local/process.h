@@ -19,8 +19,8 @@ bool fl__process_start(struct fl__cluster *cluster, unsigned node, unsigned memo
 void fl__process_stop(const struct fl__cluster *cluster, unsigned node);
 /* Waits until it has ended; false after the time-out. */
 bool fl__process_wait(const struct fl__cluster *cluster, unsigned node, fl_time_us timeout);
-/* Prints the last lines of a node's log as facts of an error. */
-void fl__process_say_log(const struct fl__cluster *cluster, unsigned node);
+/* Prints the error "NAME WHAT" with the last lines of the node's log. Returns FL__EXIT_REFUSED. */
+int fl__process_say_died(const struct fl__cluster *cluster, unsigned node, const char *what);
 
 /* Whether the process was killed, or has begun to exit. Also true if there is no such process. */
 bool fl__process_is_exiting(pid_t pid);

@@ -36,13 +36,6 @@ bool fl__directory_remove(const char *path)
     return nftw(path, remove_one, 16, FTW_DEPTH | FTW_PHYS) == 0 || errno == ENOENT;
 }
 
-static void refuse(const struct fl__cluster *cluster, const char *name, const char *what)
-{
-    int error = errno;
-    fl__say_error(FL__CODE_SYSTEM, "the directory %s/%s cannot be %s", cluster->shown, name, what);
-    fl__say_cause(error);
-}
-
 bool fl__retired_nodes_is_lost(const struct fl__cluster *cluster, unsigned node)
 {
     return cluster->is_founded && access(fl__cluster_path(cluster, node, "identity").text, F_OK) != 0 &&
@@ -53,19 +46,16 @@ bool fl__retired_nodes_is_lost(const struct fl__cluster *cluster, unsigned node)
 
 static bool rename_node(const struct fl__cluster *cluster, unsigned node, const char *name)
 {
-    bool good =
-        rename(fl__cluster_path(cluster, node, NULL).text, fl__path_join(cluster->directory, name).text) == 0;
-    if (!good)
-        refuse(cluster, cluster->nodes[node].name, "renamed");
-    return good;
+    if (rename(fl__cluster_path(cluster, node, NULL).text, fl__path_join(cluster->directory, name).text) == 0)
+        return true;
+    return fl__say_errno(FL__CODE_SYSTEM, "the directory %s/%s cannot be renamed", cluster->shown,
+                         cluster->nodes[node].name);
 }
 
 static bool remove_named(const struct fl__cluster *cluster, const char *name)
 {
-    bool good = fl__directory_remove(fl__path_join(cluster->directory, name).text);
-    if (!good)
-        refuse(cluster, name, "deleted");
-    return good;
+    return fl__directory_remove(fl__path_join(cluster->directory, name).text) ||
+           fl__say_errno(FL__CODE_SYSTEM, "the directory %s/%s cannot be deleted", cluster->shown, name);
 }
 
 bool fl__retired_nodes_add_removed(const struct fl__cluster *cluster, unsigned node,

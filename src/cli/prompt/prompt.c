@@ -116,7 +116,6 @@ static bool only_reads(struct session *session, const struct fl__typed *words, f
 
 static int say_unknown(const struct session *session, const char *before, enum fl__read heard)
 {
-    fflush(stdout);
     fl__say_error(FL__CODE_UNKNOWN, "outcome unknown: %s %s", before,
                   heard == FL__READ_SILENCE     ? "did not answer in time"
                   : heard == FL__READ_INTERRUPT ? "had not answered yet"
@@ -318,10 +317,8 @@ static int stop_waiting(struct session *session)
 /* SHUTDOWN would stop the leader, whichever node the user has named. */
 static int refuse_shutdown(void)
 {
-    fl__say_error(FL__CODE_USAGE,
-                  "SHUTDOWN was not sent: this prompt follows the leader, and would stop that node");
-    fl__say_fact("do", "name the node to stop: fairlead cli --to node --node HOST:PORT shutdown");
-    return FL__EXIT_USAGE;
+    return fl__say_usage("SHUTDOWN was not sent: this prompt follows the leader, and would stop that node",
+                         "name the node to stop: fairlead cli --to node --node HOST:PORT shutdown");
 }
 
 static int run_command(struct session *session, const struct fl__typed *words)
@@ -398,7 +395,6 @@ static bool run_line(struct session *session, struct fl__lines *lines, const cha
     const char *problem = fl__typed_split(&words, line);
     bool ends = fl__typed_have(&words, 0, "quit") || fl__typed_have(&words, 0, "exit");
     if (problem != NULL) {
-        fflush(stdout);
         fl__say_error(FL__CODE_LINE, "this line was not sent: %s", problem);
         code = FL__EXIT_USAGE;
     } else if (fl__typed_have(&words, 0, "help") && session->terminal) {

@@ -36,21 +36,13 @@ static struct open *top_of(struct printer *printer)
     return printer->depth > 0 ? &printer->stack[printer->depth - 1] : NULL;
 }
 
-static unsigned digits_of(uint64_t number)
-{
-    unsigned digits = 1;
-    for (; number >= 10; number /= 10)
-        digits++;
-    return digits;
-}
-
 static void open_container(struct printer *printer, const struct fl__part *part)
 {
     const struct open *above = top_of(printer);
     printer->stack[printer->depth++] = (struct open){
         .kind = part->kind,
         .left = fl__part_children(part),
-        .width = digits_of(part->count),
+        .width = fl__number_width(part->count),
         .indent = above == NULL ? 0 : above->indent + above->width + 2,
     };
 }

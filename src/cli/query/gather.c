@@ -56,10 +56,7 @@ static bool read_reply(const struct fl__ask *ask, struct reply *out)
 static bool descends(const struct reply *one, const char *cluster_id)
 {
     uint8_t id[16];
-    for (uint32_t k = 0; k < one->ancestry.count && fl__value_cluster_id(cluster_id, id); k++)
-        if (memcmp(one->ancestry.cluster_ids[k], id, sizeof id) == 0)
-            return true;
-    return false;
+    return fl__value_cluster_id(cluster_id, id) && fl__ancestry_has(&one->ancestry, id);
 }
 
 /* Of a cluster and its successor, the one with a leader comes first, then the successor. Of unrelated

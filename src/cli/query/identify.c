@@ -4,6 +4,7 @@
  * address in its metrics. A peer port says nothing to strangers. */
 #include "cli/query/identify.h"
 
+#include "cli/common/value.h"
 #include "cli/query/http_get.h"
 #include "client/client.h"
 
@@ -29,7 +30,7 @@ static void name_host(const char *address, char listen[FL_ADDRESS_MAX])
     char reached[FL_ADDRESS_MAX], host[FL_ADDRESS_MAX];
     uint16_t port;
     if (fl_address_split(listen, host, &port) > 0 && fl_address_split(address, reached, NULL) > 0 &&
-        (strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0))
+        fl__host_is_any(host))
         fl_address_join(listen, reached, port);
 }
 

@@ -109,8 +109,7 @@ static bool founding_agrees(const struct fl__settings *settings)
 fl_time_us fl__serve_heartbeat(const struct fl__settings *settings)
 {
     fl_time_us election = fl__settings_number(settings, "election-timeout");
-    return fl__settings_text(settings, "heartbeat") != NULL ? fl__settings_number(settings, "heartbeat")
-                                                            : election / 10;
+    return fl__settings_number_or(settings, "heartbeat", election / 10);
 }
 
 static bool addresses_differ(const struct fl__settings *settings, const char *first, const char *second)

@@ -105,7 +105,7 @@ static const char *find_host(const struct fl__settings *settings, char out[FL_AD
         snprintf(out, FL_ADDRESS_MAX, "%s", advertised);
     else if (fl_address_split(fl__settings_text(settings, "listen"), out, NULL) == 0)
         return NULL;
-    return out[0] == '\0' || strcmp(out, "0.0.0.0") == 0 || strcmp(out, "::") == 0 ? NULL : out;
+    return out[0] == '\0' || fl__host_is_any(out) ? NULL : out;
 }
 
 /* Decides which files serve which port. */
@@ -408,7 +408,7 @@ static bool load_first(struct fl__certificate_files *files, struct fl__certifica
 {
     fl__certificate_files_load(files, load);
     if (load->report.text[0] != '\0')
-        fl__say_tls_problem(load->report.text);
+        fl__say_report(FL__CODE_FILE, load->report.text);
     return load->report.text[0] == '\0';
 }
 
@@ -475,10 +475,7 @@ static bool may_be_for_cluster(const struct fl__settings *settings, const uint8_
     fl_io_uv_destroy(io);
     if (result != FL_OK && (given == NULL || !fl__value_cluster_id(given, own)))
         return true;
-    for (uint32_t k = 0; result == FL_OK && k < ancestry.count; k++)
-        if (memcmp(id, ancestry.cluster_ids[k], sizeof own) == 0)
-            return true;
-    return memcmp(id, own, sizeof own) == 0;
+    return (result == FL_OK && fl__ancestry_has(&ancestry, id)) || memcmp(id, own, sizeof own) == 0;
 }
 
 static bool open_files(struct fl__encryption *encryption, const struct fl__settings *settings,

@@ -130,10 +130,8 @@ static bool is_certified(const struct fl__joining *joining, const struct fl__set
     struct fl_io_identity own;
     if (!read_identity(settings, &own) || !own.is_member)
         return true;
-    for (uint32_t k = 0; k < joining->ancestry.count; k++)
-        if (memcmp(own.cluster_id, joining->ancestry.cluster_ids[k], sizeof own.cluster_id) == 0)
-            return true;
-    return memcmp(own.cluster_id, joining->cluster_id, sizeof own.cluster_id) == 0;
+    return fl__ancestry_has(&joining->ancestry, own.cluster_id) ||
+           memcmp(own.cluster_id, joining->cluster_id, sizeof own.cluster_id) == 0;
 }
 
 /* A node that shows a certificate sends no password. So a demand for one means that the certificate does not

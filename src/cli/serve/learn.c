@@ -101,14 +101,11 @@ static void open_browser(const char *address)
     posix_spawn_file_actions_destroy(&files);
 }
 
-/* The report's first line is what happened; the others are facts. */
 static int say_failed(const struct fl_error_report *report)
 {
-    size_t first = strcspn(report->text, "\n");
-    fl__say_error(FL__CODE_PAGE, "%.*s", (int)first, report->text);
-    if (report->text[first] != '\0')
-        fprintf(stderr, "%s\n", report->text + first + 1);
-    else if (report->error == FL_EINVAL)
+    if (fl__say_report(FL__CODE_PAGE, report->text))
+        return FL__EXIT_REFUSED;
+    if (report->error == FL_EINVAL)
         fl__say_fact("do", "install clang and lld, and build again (tools/packages lists what is needed)");
     else
         fl__say_fact("do", "choose another port: fairlead learn --web 127.0.0.1:PORT");
@@ -117,12 +114,9 @@ static int say_failed(const struct fl_error_report *report)
 
 static int run_export(const struct fl__command_line *call)
 {
-    if (call->argument_count > 0 || fl__settings_given(&call->settings, "web")) {
-        fl__say_error(FL__CODE_USAGE,
-                      "--export takes no LESSON and no --web: it writes all lessons as files");
-        fl__say_fact("do", "fairlead learn --export DIR");
-        return FL__EXIT_USAGE;
-    }
+    if (call->argument_count > 0 || fl__settings_given(&call->settings, "web"))
+        return fl__say_usage("--export takes no LESSON and no --web: it writes all lessons as files",
+                             "fairlead learn --export DIR");
     return fl__learn_export(fl__settings_text(&call->settings, "export"),
                             fl__settings_flag(&call->settings, "quiet"));
 }
@@ -133,11 +127,10 @@ static int run_check(const struct fl__command_line *call)
     if (fl__settings_given(settings, "check") && call->argument_count == 0 &&
         !fl__settings_given(settings, "export"))
         return fl__learn_check(settings);
-    fl__say_error(FL__CODE_USAGE, fl__settings_given(settings, "check")
-                                      ? "--check takes one file, and no LESSON and no --export"
-                                      : "--leader, --history and --output are options of --check");
-    fl__say_fact("do", "fairlead learn --check FILE");
-    return FL__EXIT_USAGE;
+    return fl__say_usage(fl__settings_given(settings, "check")
+                             ? "--check takes one file, and no LESSON and no --export"
+                             : "--leader, --history and --output are options of --check",
+                         "fairlead learn --check FILE");
 }
 
 static int run_learn(const struct fl__command_line *call)

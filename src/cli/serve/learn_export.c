@@ -160,11 +160,8 @@ static bool check_no_file_is_lost(const struct site *site)
         if (lstat(locate(whole, site, path, ""), &status) != 0 || is_exported(site, path) ||
             (strcmp(path, LIST) == 0 && site->old_list != NULL))
             continue;
-        if (S_ISREG(status.st_mode) && access(whole, R_OK) != 0) {
-            fl__say_error(FL__CODE_FILE, "nothing was exported: %s cannot be read", whole);
-            fl__say_cause(errno);
-            return false;
-        }
+        if (S_ISREG(status.st_mode) && access(whole, R_OK) != 0)
+            return fl__say_errno(FL__CODE_FILE, "nothing was exported: %s cannot be read", whole);
         fl__say_error(FL__CODE_FILE, "nothing was exported: %s would be overwritten", whole);
         fl__say_fact("now", "no export wrote this file, or it was changed afterwards");
         fl__say_fact("do", "move the file away, or export into another directory");
@@ -192,9 +189,7 @@ static void remove_old_files(const struct site *site)
 
 static bool say_not_written(const char *what, const char *path)
 {
-    fl__say_error(FL__CODE_FILE, "%s: %s cannot be written", what, path);
-    fl__say_cause(errno);
-    return false;
+    return fl__say_errno(FL__CODE_FILE, "%s: %s cannot be written", what, path);
 }
 
 /* Creates the directories above the file, too. */

@@ -2,6 +2,8 @@
  * writes the other one. They are written whole, so that those of several processes in one file do not mix. */
 #include "cli/serve/log_writer.h"
 
+#include "cli/common/text_file.h"
+
 #include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -24,17 +26,6 @@ struct fl__log_writer {
     bool is_writing, is_ending;
 };
 
-static void write_all(int file, const char *data, size_t size)
-{
-    while (size > 0) {
-        ssize_t done = write(file, data, size);
-        if (done < 0 && errno != EINTR)
-            return; /* Nobody will ever read it; there is nobody to tell. */
-        data += done > 0 ? done : 0;
-        size -= done > 0 ? (size_t)done : 0;
-    }
-}
-
 static void *run(void *context)
 {
     struct fl__log_writer *writer = context;
@@ -51,7 +42,7 @@ static void *run(void *context)
         writer->size = 0;
         writer->is_writing = true;
         pthread_mutex_unlock(&writer->mutex);
-        write_all(writer->file, data, size);
+        (void)fl__write_all(writer->file, data, size); /* There is nobody to tell of a failure. */
         pthread_mutex_lock(&writer->mutex);
         writer->is_writing = false;
         pthread_cond_broadcast(&writer->changed);

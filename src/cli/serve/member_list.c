@@ -254,10 +254,7 @@ static bool is_successor(struct fl__member_list *list, const struct fl_discovery
     (void)fl__join_check_end(list->check, &ancestry, why, sizeof why);
     list->check = NULL;
     list->check_at = now_of(list) + CHECK_AGAIN_US;
-    for (uint32_t k = 0; k < ancestry.count; k++)
-        if (memcmp(ancestry.cluster_ids[k], own_id, 16) == 0)
-            return true;
-    return false;
+    return fl__ancestry_has(&ancestry, own_id);
 }
 
 /* A founder usually gets its log from the bootstrap. It asks to be added only if the others have a leader

@@ -121,14 +121,7 @@ static void print_page(const struct fl__settings *settings, const struct fl__opt
 
 static int refuse_name(const struct fl__settings *settings, const char *name)
 {
-    const char *words[FL__OPTIONS_MAX + 1];
-    unsigned count = 0;
-    for (const struct fl__option *option = settings->options; option->name != NULL; option++) {
-        if (!option->local)
-            words[count++] = option->name;
-    }
-    words[count] = NULL;
-    const char *near = fl__value_nearest(name, words);
+    const char *near = fl__settings_nearest(settings->options, FL__FROM_ENVIRONMENT, name);
     fl__say_error(FL__CODE_USAGE, "there is no setting \"%s\"", name);
     if (near != NULL)
         fl__say_fact("do", "perhaps you meant fairlead config %s", near);

@@ -14,6 +14,7 @@
 #include "cli/common/arguments.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
+#include "cli/common/value.h"
 #include "cli/serve/side_file.h"
 
 #include <ctype.h>
@@ -119,11 +120,6 @@ static struct place place_of(const char *address)
     return place;
 }
 
-static bool is_any(const struct place *place)
-{
-    return strcmp(place->host, "0.0.0.0") == 0 || strcmp(place->host, "::") == 0;
-}
-
 static bool is_self(const struct fl__start *start, const struct fl_node_member *member)
 {
     return strcmp(member->name, start->self.name) == 0;
@@ -136,8 +132,8 @@ static struct place translate(const struct fl__start *start, const struct fl_nod
 {
     const struct place from = place_of(start->self.address), to = place_of(member->address);
     struct place place = place_of(own);
-    const bool stays =
-        is_any(&place) || (fl_address_is_loopback(own) && !fl_address_is_loopback(member->address));
+    const bool stays = fl__host_is_any(place.host) ||
+                       (fl_address_is_loopback(own) && !fl_address_is_loopback(member->address));
     if (is_self(start, member))
         return place;
     if (!stays)
@@ -155,7 +151,8 @@ static struct place listen_of(const struct fl__start *start, const struct fl_nod
     if (own[0] == '\0')
         fl_address_join(own, "127.0.0.1", (uint16_t)(place_of(start->self.address).port - 1));
     const struct place place = translate(start, member, own), told = place_of(member->client);
-    const bool is_told = !is_self(start, member) && told.port != 0 && !is_any(&told) && !is_any(&place);
+    const bool is_told = !is_self(start, member) && told.port != 0 && !fl__host_is_any(told.host) &&
+                         !fl__host_is_any(place.host);
     return is_told ? told : place;
 }
 
@@ -163,7 +160,7 @@ static struct place listen_of(const struct fl__start *start, const struct fl_nod
 static void find_contact(const struct fl__start *start, char out[FL_ADDRESS_MAX])
 {
     const struct place listen = listen_of(start, &start->self), peer = place_of(start->self.address);
-    fl_address_join(out, is_any(&listen) ? peer.host : listen.host, listen.port);
+    fl_address_join(out, fl__host_is_any(listen.host) ? peer.host : listen.host, listen.port);
 }
 
 /* -------------------------------------------------------------------------------------------------- paths */
@@ -248,13 +245,13 @@ static void add_addresses(struct line *line, const struct fl__start *start,
     const struct place peer = place_of(member->address), own = place_of(setting(start, "peer"));
     const bool is_own = is_self(start, member), has_web = strcmp(setting(start, "web"), "off") != 0;
     add_place(line, "listen", listen_of(start, member));
-    if (is_any(&own))
+    if (fl__host_is_any(own.host))
         add_place(line, "peer", translate(start, member, setting(start, "peer")));
     else
         add(line, "peer", is_own && is_given(start, "peer") ? setting(start, "peer") : member->address);
     if (is_own && is_given(start, "advertise"))
         add(line, "advertise", setting(start, "advertise"));
-    else if ((is_any(&own) || is_given(start, "advertise")) && !is_any(&peer))
+    else if ((fl__host_is_any(own.host) || is_given(start, "advertise")) && !fl__host_is_any(peer.host))
         add(line, "advertise", peer.host);
     if (!has_web)
         add(line, "web", "off");

@@ -163,8 +163,7 @@ static void choose_columns(struct fl__picture *picture, const struct fl__setting
     fl_index fork = conflict != UINT64_MAX ? conflict : shortest;
     fl_index before = fork == picture->last ? TAIL : BEFORE_FORK;
     picture->first = fork >= before ? fork - before + 1 : 1;
-    if (fl__settings_text(settings, "first") != NULL)
-        picture->first = fl__settings_number(settings, "first");
+    picture->first = fl__settings_number_or(settings, "first", picture->first);
     if (fl__settings_text(settings, "last") != NULL && fl__settings_number(settings, "last") < picture->last)
         picture->last = fl__settings_number(settings, "last");
 }
@@ -243,14 +242,13 @@ static void print_json(const struct fl__picture *picture)
     cJSON *nodes = cJSON_AddArrayToObject(json, "nodes");
     for (unsigned i = 0; i < picture->count; i++) {
         const struct fl__strip *strip = &picture->strips[i];
-        cJSON *node = cJSON_CreateObject();
+        cJSON *node = fl__json_add_element(nodes);
         cJSON_AddStringToObject(node, "name", strip->name);
         fl__json_add_integer(node, "last", strip->last);
         fl__json_add_integer(node, "commit", strip->commit);
         fl__json_add_integer(node, "agrees", strip->agrees);
         fl__json_add_integer(node, "lacks", first->last - strip->agrees);
         fl__json_add_integer(node, "extra", strip->last - strip->agrees);
-        cJSON_AddItemToArray(nodes, node);
     }
     fl__json_print(json, FL__EXIT_OK);
 }
@@ -265,7 +263,7 @@ int fl__diff(const struct fl__asker *asker, const struct fl__survey *survey,
     gather(picture, asker, survey);
     if (picture->count > 0 && find_forks(picture, asker)) {
         choose_columns(picture, &call->settings);
-        if (strcmp(fl__settings_text(&call->settings, "output"), "json") == 0) {
+        if (fl__json_is_wanted(&call->settings)) {
             print_json(picture);
             code = FL__EXIT_OK;
         } else if (fetch_terms(picture, asker)) {

@@ -4,6 +4,7 @@
  *     12:03:04.310  n2  became leader of term 7 with 2 of 3 votes, its log at entry 8412
  *     12:03:09.877  n2  repaired the log of n3 from entry 41 on: sent it 5 entries, ... */
 #include "cli/common/cli.h"
+#include "cli/common/json.h"
 #include "cli/common/node_access.h"
 #include "cli/common/settings.h"
 #include "cli/common/shared_options.h"
@@ -82,14 +83,6 @@ static void print_all(struct telling *telling, uint64_t most)
 
 /* ----------------------------------------------------------------------------------------------- the verb */
 
-static bool is_wanted(const struct fl__command_line *call, const char *name)
-{
-    for (unsigned i = 0; i < call->argument_count; i++)
-        if (strcmp(call->arguments[i], name) == 0)
-            return true;
-    return call->argument_count == 0;
-}
-
 static int find_tellers(struct telling *telling, const struct fl__command_line *call)
 {
     struct fl__survey *survey = calloc(1, sizeof *survey);
@@ -102,7 +95,7 @@ static int find_tellers(struct telling *telling, const struct fl__command_line *
             code = FL__EXIT_USAGE;
     for (unsigned i = 0; code == FL__EXIT_OK && i < survey->count; i++) {
         unsigned width = fl__text_width(survey->views[i].name);
-        if (!is_wanted(call, survey->views[i].name))
+        if (call->argument_count > 0 && !fl__call_has_argument(call, survey->views[i].name))
             continue;
         fl__story_add(&telling->story, &survey->views[i]);
         telling->name_width = width > telling->name_width ? width : telling->name_width;
@@ -116,7 +109,7 @@ static void prepare(struct telling *telling, const struct fl__settings *settings
     time_t now = (time_t)(fl__wall_us() / 1000000);
     struct tm today;
     telling->settings = settings;
-    telling->as_json = strcmp(fl__settings_text(settings, "output"), "json") == 0;
+    telling->as_json = fl__json_is_wanted(settings);
     telling->colours = fl__colours(settings);
     telling->wraps = isatty(STDOUT_FILENO);
     localtime_r(&now, &today);

@@ -59,14 +59,6 @@ static const char *text_of(const struct fl__told_entry *entry)
     return entry->text;
 }
 
-static unsigned digits_of(uint64_t number)
-{
-    unsigned digits = 1;
-    for (; number >= 10; number /= 10)
-        digits++;
-    return digits;
-}
-
 /* --------------------------------------------------------------------------------------------------- text */
 
 /* Cuts the text at the terminal's edge: a line stays a line. */
@@ -86,7 +78,7 @@ static void print_entry(const struct fl__told_entry *entry, const int width[2], 
 static void print_piece(const struct listing *listing, const struct fl__entries *entries, bool with_titles)
 {
     const struct fl__view *view = &listing->survey.views[listing->node];
-    int width[2] = {(int)digits_of(listing->last), (int)digits_of(view->term)};
+    int width[2] = {(int)fl__number_width(listing->last), (int)fl__number_width(view->term)};
     bool colours = fl__colours(listing->settings);
     width[0] = width[0] < 5 ? 5 : width[0];
     width[1] = width[1] < 4 ? 4 : width[1];
@@ -206,8 +198,7 @@ static int list_entries(struct listing *listing, const struct fl__command_line *
     int code = choose_range(listing);
     if (code != FL__EXIT_OK)
         return code;
-    return strcmp(fl__settings_text(listing->settings, "output"), "json") == 0 ? print_json(listing)
-                                                                               : print_text(listing);
+    return fl__json_is_wanted(listing->settings) ? print_json(listing) : print_text(listing);
 }
 
 static int run_log(const struct fl__command_line *call)

@@ -18,22 +18,14 @@
 
 #define LABEL_MAX 24
 
-static unsigned digits_of(uint64_t number)
-{
-    unsigned digits = 1;
-    for (; number >= 10; number /= 10)
-        digits++;
-    return digits;
-}
-
 /* Columns that a cell's number takes: as many digits as the longest term has. */
 static unsigned cell_digits(const struct fl__picture *picture)
 {
     unsigned digits = 1;
     for (unsigned i = 0; i < picture->count; i++) {
         const struct fl__strip *strip = &picture->strips[i];
-        if (strip->count > 0 && digits_of(strip->terms[strip->count - 1]) > digits)
-            digits = digits_of(strip->terms[strip->count - 1]);
+        if (strip->count > 0 && fl__number_width(strip->terms[strip->count - 1]) > digits)
+            digits = fl__number_width(strip->terms[strip->count - 1]);
     }
     return digits;
 }
@@ -61,7 +53,7 @@ static void draw_indexes(const struct fl__picture *picture, FILE *out, unsigned 
     unsigned at = 0;
     for (unsigned i = 0; i < shown; i++) {
         fl_index index = picture->first + i;
-        unsigned digits = digits_of(index), end = before + (i + 1) * cell - 1;
+        unsigned digits = fl__number_width(index), end = before + (i + 1) * cell - 1;
         if (end < digits || end - digits < at + (at == 0 ? 0 : 1))
             continue;
         fprintf(out, "%*llu", (int)(end - at), (unsigned long long)index);

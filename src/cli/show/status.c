@@ -64,13 +64,12 @@ static void add_snapshots(cJSON *json, const struct fl__view *view)
     fl__json_add_number(json, "snapshot_size", up, view->snapshot_size);
     cJSON *jobs = cJSON_AddArrayToObject(json, "jobs");
     for (unsigned k = 0; up && k < view->job_count; k++) {
-        cJSON *job = cJSON_CreateObject();
+        cJSON *job = fl__json_add_element(jobs);
         cJSON_AddStringToObject(job, "kind", view->jobs[k].kind);
         fl__json_add_text(job, "peer", view->jobs[k].peer);
         fl__json_add_number(job, "done", true, view->jobs[k].done);
         fl__json_add_number(job, "size", view->jobs[k].size != 0, view->jobs[k].size);
         fl__json_add_number(job, "time_us", true, view->jobs[k].time_us);
-        cJSON_AddItemToArray(jobs, job);
     }
 }
 

@@ -273,9 +273,7 @@ static int run(struct campaign *campaign)
     for (unsigned k = 0; k < campaign->job_count; k++) {
         if (start_job(campaign, k))
             continue;
-        int error = errno;
-        fl__say_error(FL__CODE_SYSTEM, "a process for the test cannot be started");
-        fl__say_cause(error);
+        fl__say_errno(FL__CODE_SYSTEM, "a process for the test cannot be started");
         stop_jobs(campaign);
         campaign->failed = true; /* So that those stopped are not taken for failures. */
         listen_to_all(campaign);
@@ -299,9 +297,7 @@ static int run_sim_fuzz(const struct fl__command_line *call)
     fl__sim_options(call, &campaign->options);
     (void)fl__value_span(fl__settings_text(settings, "seeds"), &campaign->first, &campaign->last);
     campaign->is_quiet = fl__settings_flag(settings, "quiet");
-    campaign->job_count = fl__settings_text(settings, "jobs")
-                              ? (unsigned)fl__settings_number(settings, "jobs")
-                              : fl__processors();
+    campaign->job_count = (unsigned)fl__settings_number_or(settings, "jobs", fl__processors());
     campaign->begun_at = campaign->shown_at = fl__now();
     if (fl__settings_text(settings, "for")) {
         campaign->until = campaign->begun_at + fl__settings_number(settings, "for");

@@ -89,14 +89,12 @@ static void read_bounds(const struct fl__settings *settings, struct fl_sim_bound
     bounds->forwards = (uint32_t)fl__settings_number(settings, "forwards");
     bounds->transfers = (uint32_t)fl__settings_number(settings, "transfers");
     bounds->leases = fl__settings_text(settings, "leases") != NULL;
-    if (bounds->leases)
-        bounds->waits = (uint32_t)fl__settings_number(settings, "leases");
+    bounds->waits = (uint32_t)fl__settings_number_or(settings, "leases", bounds->waits);
     bounds->is_elected = fl__settings_flag(settings, "elected");
     bounds->slow_disks = !fl__settings_flag(settings, "fast-disks");
     bounds->pre_vote = fl__settings_flag(settings, "pre-vote");
     bounds->unsafe_commit_any_term = fl__settings_flag(settings, "figure-8");
-    if (fl__settings_text(settings, "depth"))
-        bounds->depth = (uint32_t)fl__settings_number(settings, "depth");
+    bounds->depth = (uint32_t)fl__settings_number_or(settings, "depth", bounds->depth);
     bounds->states_max = fl__settings_number(settings, "states");
 }
 
@@ -135,8 +133,7 @@ static int run_sim_explore(const struct fl__command_line *call)
     const struct fl_sim_explore_hooks hooks = {
         .context = &dig, .in_parallel = in_parallel, .go_on = go_on, .progress = progress};
     read_bounds(settings, &bounds);
-    if (fl__settings_text(settings, "jobs"))
-        dig.jobs = (unsigned)fl__settings_number(settings, "jobs");
+    dig.jobs = (unsigned)fl__settings_number_or(settings, "jobs", dig.jobs);
     if (fl__settings_text(settings, "for"))
         dig.until = dig.begun_at + fl__settings_number(settings, "for");
     if (bounds.nodes + bounds.others > NODES_MAX) {

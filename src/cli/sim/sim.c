@@ -23,8 +23,7 @@ enum { TIME_WIDTH = 11, COLUMN_MIN = 22, NODES_MAX = 16, LINE_USUAL = 2048 };
 
 struct teller {
     bool json, trace, colours;
-    unsigned columns; /* Nodes seen in the heading. */
-    unsigned width;   /* Of a column. */
+    unsigned width; /* Of a column. */
 };
 
 /* --------------------------------------------------------------------------------------------------- JSON */
@@ -115,7 +114,6 @@ static void tell(void *context, const struct fl_sim_event *event)
 static void begin_columns(struct teller *teller, unsigned count, const char names[][16])
 {
     unsigned width = fl__terminal_width();
-    teller->columns = count;
     teller->width = width > TIME_WIDTH ? (width - TIME_WIDTH) / count : 0;
     if (teller->width < COLUMN_MIN)
         teller->width = COLUMN_MIN;
@@ -136,8 +134,8 @@ void fl__sim_options(const struct fl__command_line *call, struct fl_sim_options 
     const char *what = fl__settings_text(&call->settings, "what");
     if (without)
         (void)fl__value_faults(without, &options->without);
-    if (fl__settings_text(&call->settings, "lease-drift"))
-        options->lease_drift_percent = (uint32_t)fl__settings_number(&call->settings, "lease-drift");
+    options->lease_drift_percent =
+        (uint32_t)fl__settings_number_or(&call->settings, "lease-drift", options->lease_drift_percent);
     if (strcmp(what, "any") != 0)
         options->mode = strcmp(what, "cores") == 0 ? FL_SIM_CORES : FL_SIM_SERVERS;
 }
@@ -192,8 +190,7 @@ static void read_shrunk(const struct fl__command_line *call, struct fl_sim_optio
     const char *strikes = fl__settings_text(&call->settings, "strikes");
     if (strikes)
         (void)fl__value_strikes(strikes, &options->strikes);
-    if (fl__settings_text(&call->settings, "clients"))
-        options->clients_max = (uint32_t)fl__settings_number(&call->settings, "clients");
+    options->clients_max = (uint32_t)fl__settings_number_or(&call->settings, "clients", options->clients_max);
     options->events_max = fl__settings_number(&call->settings, "events");
 }
 
@@ -291,12 +288,7 @@ bool fl__write_file(const char *path, const char *text)
     FILE *out = fopen(path, "w");
     bool is_written = out && fputs(text, out) >= 0;
     is_written = (!out || fclose(out) == 0) && is_written;
-    if (is_written)
-        return true;
-    int error = errno;
-    fl__say_error(FL__CODE_FILE, "the scenario file %s cannot be written", path);
-    fl__say_cause(error);
-    return false;
+    return is_written || fl__say_errno(FL__CODE_FILE, "the scenario file %s cannot be written", path);
 }
 
 static void print_strikes(const struct fl_sim_strikes *strikes)

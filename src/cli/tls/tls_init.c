@@ -445,17 +445,12 @@ static int run_tls_init(const struct fl__command_line *call)
     const char *id = fl__settings_text(settings, "cluster-id");
     bool has_names = call->argument_count > 0 || fl__settings_text(settings, "client") != NULL ||
                      fl__settings_text(settings, "user") != NULL;
-    if (!has_names && !making.renews) {
-        fl__say_error(FL__CODE_USAGE,
-                      "`fairlead tls init` needs the names of members, --user NAME or --client NAME");
-        fl__say_fact("do", "fairlead tls init n1 n2 n3. More: fairlead tls init --help");
-        return FL__EXIT_USAGE;
-    }
-    if ((making.ca_certificate == NULL) != (making.ca_key == NULL)) {
-        fl__say_error(FL__CODE_USAGE, "`fairlead tls init` needs both the certificate and the key of a CA");
-        fl__say_fact("do", "give --ca-cert FILE and --ca-key FILE, or neither");
-        return FL__EXIT_USAGE;
-    }
+    if (!has_names && !making.renews)
+        return fl__say_usage("`fairlead tls init` needs the names of members, --user NAME or --client NAME",
+                             "fairlead tls init n1 n2 n3. More: fairlead tls init --help");
+    if ((making.ca_certificate == NULL) != (making.ca_key == NULL))
+        return fl__say_usage("`fairlead tls init` needs both the certificate and the key of a CA",
+                             "give --ca-cert FILE and --ca-key FILE, or neither");
     int code = for_each(call, &making, NULL);
     /* The key of that CA may be readable for root alone, so it is read before root becomes another user. */
     if (code == FL__EXIT_OK && making.ca_certificate != NULL)

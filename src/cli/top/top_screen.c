@@ -96,8 +96,7 @@ struct fl__screen *fl__screen_open(void)
     sigprocmask(SIG_BLOCK, &mask, &screen->signals_before);
     screen->signals = signalfd(-1, &mask, SFD_CLOEXEC | SFD_NONBLOCK);
     if (screen->signals < 0) {
-        fl__say_error(FL__CODE_SYSTEM, "the terminal cannot be used");
-        fl__say_cause(errno);
+        fl__say_errno(FL__CODE_SYSTEM, "the terminal cannot be used");
         sigprocmask(SIG_SETMASK, &screen->signals_before, NULL);
         free(screen);
         return NULL;

@@ -219,11 +219,8 @@ static int wait_for_node(struct one *one)
     fl_time_us end = fl__now() + one->timeout;
     const struct fl__view *view = &one->survey.views[one->node];
     for (;;) {
-        if (!fl__process_runs(&one->cluster, one->node)) {
-            fl__say_error(FL__CODE_NODE_DIED, "%s exited during startup", one->cluster.nodes[one->node].name);
-            fl__process_say_log(&one->cluster, one->node);
-            return FL__EXIT_REFUSED;
-        }
+        if (!fl__process_runs(&one->cluster, one->node))
+            return fl__process_say_died(&one->cluster, one->node, "exited during startup");
         fl__survey_local(&one->survey, &one->asker, &one->cluster);
         bool is_done = view->ready &&
                        (!one->cluster.nodes[one->node].joined || fl__member_is_settled(&one->survey, view));

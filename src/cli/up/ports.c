@@ -35,9 +35,8 @@ static bool port_is_free(unsigned port)
 /* Who has taken a port: a Fairlead node says so. */
 static void say_who_listens(const struct fl__asker *asker, unsigned port)
 {
-    struct fl__survey survey;
+    struct fl__survey survey = {.count = 0};
     struct fl__ask ask = {.words = {"FAIRLEAD", "STATUS"}};
-    memset(&survey, 0, sizeof survey);
     snprintf(ask.address, sizeof ask.address, "127.0.0.1:%u", port);
     fl__ask_all(asker, &ask, 1);
     const char *text = fl__ask_text(&ask);

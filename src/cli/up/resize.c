@@ -29,13 +29,6 @@
 #define LOOK_TIMEOUT_US ((fl_time_us)3000000) /* Of the last look: nodes are busy after a change. */
 #define STOP_TIMEOUT_US ((fl_time_us)30000000)
 
-static int say_died(const struct fl__cluster *cluster, unsigned node)
-{
-    fl__say_error(FL__CODE_NODE_DIED, "%s did not join the others", cluster->nodes[node].name);
-    fl__process_say_log(cluster, node);
-    return FL__EXIT_REFUSED;
-}
-
 /* Its process starts, and it becomes a member. */
 static int take_up(struct fl__cluster *cluster, struct fl__survey *survey, const struct fl__asker *asker,
                    unsigned node, const char *what, bool is_quiet)
@@ -44,7 +37,7 @@ static int take_up(struct fl__cluster *cluster, struct fl__survey *survey, const
     if (!fl__process_start(cluster, node, fl__memory_room_percent(cluster->count)))
         return FL__EXIT_REFUSED;
     if (!fl__member_wait(survey, asker, name, cluster, FL__STANDSTILL_US))
-        return say_died(cluster, node);
+        return fl__process_say_died(cluster, node, "did not join the others");
     if (!is_quiet)
         printf("%s %s.\n", name, what);
     return FL__EXIT_OK;

@@ -106,15 +106,10 @@ static const char *fresh_command(const struct up *up, char out[FRESH_SIZE])
 }
 
 /* What deletes data names the directory, whatever the default is: somebody will paste it. */
-static int refuse_other(const struct up *up, const char *what, unsigned is, unsigned wanted)
+static int say_how_to_go_on(const struct up *up)
 {
-    const struct fl__cluster *cluster = &up->cluster;
-    const char *program = up->call->program, *dir = cluster->word;
-    fl__say_error(FL__CODE_OTHER_SHAPE, "the cluster in %s has another %s", cluster->shown, what);
-    fl__say_fact("now", "%s: %u", what, is);
-    fl__say_fact("given", "%s: %u", what, wanted);
-    fl__say_fact("do", "to start it as it is: %s up --dir %s", program, dir);
     char fresh[FRESH_SIZE];
+    fl__say_fact("do", "to start it as it is: %s up --dir %s", up->call->program, up->cluster.word);
     fl__say_fact("", "to delete its data and create a new one: %s", fresh_command(up, fresh));
     return FL__EXIT_REFUSED;
 }
@@ -122,19 +117,19 @@ static int refuse_other(const struct up *up, const char *what, unsigned is, unsi
 /* An existing cluster keeps its ports. */
 static int check_shape(const struct up *up)
 {
-    if (fl__settings_flag(&up->call->settings, "tls") && !up->cluster.is_encrypted) {
-        fl__say_error(FL__CODE_OTHER_SHAPE, "the cluster in %s was created without --tls", up->cluster.shown);
-        fl__say_fact("do", "to start it as it is: %s up --dir %s", up->call->program, up->cluster.word);
-        char fresh[FRESH_SIZE];
-        fl__say_fact("", "to delete its data and create a new one: %s", fresh_command(up, fresh));
-        return FL__EXIT_REFUSED;
-    }
     const struct fl__cluster *cluster = &up->cluster;
     const struct fl__settings *settings = &up->call->settings;
-    unsigned port = (unsigned)fl__settings_number(settings, "port");
-    if (fl__settings_given(settings, "port") && port != cluster->port)
-        return refuse_other(up, "first port", cluster->port, port);
-    return FL__EXIT_OK;
+    const unsigned port = (unsigned)fl__settings_number(settings, "port");
+    if (fl__settings_flag(settings, "tls") && !cluster->is_encrypted) {
+        fl__say_error(FL__CODE_OTHER_SHAPE, "the cluster in %s was created without --tls", cluster->shown);
+        return say_how_to_go_on(up);
+    }
+    if (!fl__settings_given(settings, "port") || port == cluster->port)
+        return FL__EXIT_OK;
+    fl__say_error(FL__CODE_OTHER_SHAPE, "the cluster in %s has another first port", cluster->shown);
+    fl__say_fact("now", "first port: %u", cluster->port);
+    fl__say_fact("given", "first port: %u", port);
+    return say_how_to_go_on(up);
 }
 
 static bool wipe(struct up *up)
@@ -219,13 +214,6 @@ static bool read_asker(struct fl__asker *asker, const struct fl__cluster *cluste
     return fl__cluster_asker(cluster, asker);
 }
 
-static int say_died(const struct fl__cluster *cluster, unsigned node)
-{
-    fl__say_error(FL__CODE_NODE_DIED, "%s exited during startup", cluster->nodes[node].name);
-    fl__process_say_log(cluster, node);
-    return FL__EXIT_REFUSED;
-}
-
 /* A command that failed leaves nothing behind that it started. */
 static void stop_what_was_started(struct up *up)
 {
@@ -292,7 +280,7 @@ static int lose_node(struct up *up, unsigned node)
         stop_what_was_started(up);
         return FL__EXIT_REFUSED;
     }
-    int code = say_died(&up->cluster, node);
+    int code = fl__process_say_died(&up->cluster, node, "exited during startup");
     up->has_died[node] = up->cluster.is_founded && fl__process_running(&up->cluster) > up->cluster.count / 2;
     if (up->has_died[node])
         return FL__EXIT_OK;

@@ -4,6 +4,7 @@
  * of the end of the last listing. Each node has the same records, so reading after the position on any node
  * gives no gap and no repeat. A listing is printed only when it is complete. */
 #include "cli/common/cli.h"
+#include "cli/common/json.h"
 #include "cli/common/message.h"
 #include "cli/common/node_access.h"
 #include "cli/common/quote.h"
@@ -37,11 +38,9 @@ static enum fl__watch_step flush_output(struct watch *watch)
 {
     if (fflush(stdout) == 0 && !ferror(stdout))
         return FL__WATCH_DONE;
-    const int error = errno;
-    if (error == EPIPE)
+    if (errno == EPIPE)
         return fl__watch_link_end(&watch->feed.link, FL__EXIT_OK);
-    fl__say_error(FL__CODE_SYSTEM, "the output cannot be written");
-    fl__say_cause(error);
+    fl__say_errno(FL__CODE_SYSTEM, "the output cannot be written");
     return fl__watch_link_end(&watch->feed.link, FL__EXIT_REFUSED);
 }
 
@@ -203,10 +202,8 @@ static int run_watch(const struct fl__command_line *call)
     if (read_position(watch, fl__settings_text(settings, "from"))) {
         watch->feed.name = call->arguments[0];
         watch->lists = fl__settings_flag(settings, "list");
-        watch->output =
-            (struct fl__watch_output){.file = stdout,
-                                      .is_json = strcmp(fl__settings_text(settings, "output"), "json") == 0,
-                                      .has_colours = fl__colours(settings)};
+        watch->output = (struct fl__watch_output){
+            .file = stdout, .is_json = fl__json_is_wanted(settings), .has_colours = fl__colours(settings)};
         struct fl__route *route = &watch->feed.link.route;
         watch->feed.link.settings = settings;
         route->database = (unsigned)fl__settings_number(settings, "database");
