@@ -101,7 +101,7 @@ static int drain(struct fl__survey *survey, const struct fl__asker *asker,
 
 static int run_drain(const struct fl__command_line *call)
 {
-    return fl__survey_act_in_time(call, drain);
+    return fl__survey_act(call, FL__SURVEY_IN_TIME, drain);
 }
 
 static const struct fl__option drain_options[] = {

@@ -165,7 +165,7 @@ static int run_leader(const struct fl__command_line *call)
         return FL__EXIT_USAGE;
     }
     if (call->argument_count == 0 || moves)
-        return fl__survey_act_in_time(call, moves ? run_move : show);
+        return fl__survey_act(call, FL__SURVEY_IN_TIME, moves ? run_move : show);
     fl__advice_cluster(&call->settings, options, sizeof options);
     fl__say_error(FL__CODE_USAGE, "`fairlead leader` does not know \"%s\"", call->arguments[0]);
     fl__say_fact("do", "%s leader move %s%s", call->program,

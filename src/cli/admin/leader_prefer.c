@@ -149,7 +149,7 @@ int fl__leader_prefer_run(const struct fl__command_line *call)
     const int wishes = (call->argument_count > 1) + (fl__settings_text(&call->settings, "zone") != NULL) +
                        fl__settings_flag(&call->settings, "clear");
     if (wishes <= 1 && join_names(call, names))
-        return fl__survey_act_in_time(call, wishes == 0 ? show : change);
+        return fl__survey_act(call, FL__SURVEY_IN_TIME, wishes == 0 ? show : change);
     fl__say_error(FL__CODE_USAGE, "`fairlead leader prefer` takes one of: names of members, --zone, --clear");
     fl__say_fact("do", "%s help leader", call->program);
     return FL__EXIT_USAGE;

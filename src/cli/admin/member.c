@@ -119,7 +119,7 @@ static int list(struct fl__survey *survey, const struct fl__asker *asker, const 
 
 static int run_member_list(const struct fl__command_line *call)
 {
-    return fl__survey_act_in_time(call, list);
+    return fl__survey_act(call, FL__SURVEY_IN_TIME, list);
 }
 
 /* ------------------------------------------------------------------------------------------------ changes */
@@ -242,7 +242,7 @@ static int run_change(const struct fl__command_line *call)
                                 : "letters, digits, '-', '_', '.'");
         return FL__EXIT_USAGE;
     }
-    return fl__survey_act_in_time(call, change);
+    return fl__survey_act(call, FL__SURVEY_IN_TIME, change);
 }
 
 /* -------------------------------------------------------------------------------------------------- verbs */

@@ -128,7 +128,7 @@ static int run_member_keep(const struct fl__command_line *call)
         fl__say_fact("want", "letters, digits, '-', '_', '.'; spaces between the names");
         return FL__EXIT_USAGE;
     }
-    return fl__survey_act_in_time(call, keep);
+    return fl__survey_act(call, FL__SURVEY_IN_TIME, keep);
 }
 
 static const struct fl__option options[] = {

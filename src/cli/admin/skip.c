@@ -287,8 +287,7 @@ static int ask_leader(struct skipping *skipping)
             fl__say_fact("do", "run this command again");
             return FL__EXIT_REFUSED;
         }
-        const struct fl__view *leader =
-            survey->leader < survey->count ? &survey->views[survey->leader] : NULL;
+        const struct fl__view *leader = fl__survey_leading(survey);
         if (leader != NULL && ask_node(skipping, leader, way, &problem))
             return FL__EXIT_OK;
         if (leader != NULL && (problem.cause != FL__CAUSE_UNAVAILABLE || fl__now() >= until))
@@ -419,7 +418,7 @@ static int run_skip(const struct fl__command_line *call)
         fl__say_fact("do", "to see the index: %s doctor%s", call->program, options);
         return FL__EXIT_USAGE;
     }
-    return fl__survey_act(call, act);
+    return fl__survey_act(call, 0, act);
 }
 
 /* --------------------------------------------------------------------------------------------------- verb */

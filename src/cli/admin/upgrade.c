@@ -210,7 +210,7 @@ static int run_upgrade(const struct fl__command_line *call)
         fl__say_fact("do", "%s upgrade check%s", call->program, options);
         return FL__EXIT_USAGE;
     }
-    return fl__survey_act_in_time(call, upgrade);
+    return fl__survey_act(call, FL__SURVEY_IN_TIME, upgrade);
 }
 
 static const struct fl__option upgrade_options[] = {

@@ -69,10 +69,8 @@ void fl__nodes_look(struct fl__nodes *nodes)
         char name[FL_NAME_MAX] = "";
         if (nodes->asks[k].problem.cause == FL__CAUSE_NONE)
             fl__status_reply_name(fl__ask_text(&nodes->asks[k]), name);
-        nodes->views[k] = NULL;
-        for (unsigned i = 0; i < survey->count; i++)
-            if (survey->views[i].answers && strcmp(survey->views[i].name, name) == 0)
-                nodes->views[k] = &survey->views[i];
+        const struct fl__view *view = fl__member_find(survey, name);
+        nodes->views[k] = view != NULL && view->answers ? view : NULL;
     }
 }
 

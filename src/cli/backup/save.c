@@ -378,7 +378,7 @@ static int run_backup_save(const struct fl__command_line *call)
     if (names_stdout(call) && isatty(STDOUT_FILENO))
         return fl__say_usage("a backup is binary, and is not written to a terminal",
                              "name a file, or pipe it somewhere: fairlead backup save - | ...");
-    return fl__survey_act_in_time(call, act);
+    return fl__survey_act(call, FL__SURVEY_IN_TIME, act);
 }
 
 /* --------------------------------------------------------------------------------------------------- verb */

@@ -208,7 +208,7 @@ static int act(struct fl__survey *survey, const struct fl__asker *asker, const s
 
 static int run_snapshot(const struct fl__command_line *call)
 {
-    return fl__survey_act_in_time(call, act);
+    return fl__survey_act(call, FL__SURVEY_IN_TIME, act);
 }
 
 static const struct fl__option snapshot_options[] = {

@@ -227,15 +227,10 @@ static void find_disagreement(const struct fl__exam *exam, const struct fl__view
 
 static void find_versions(const struct fl__exam *exam, struct fl__findings *out)
 {
-    const struct fl__view *first = NULL;
+    const struct fl__view *first = fl__survey_first_answering(&exam->survey);
     bool differ = false;
-    for (unsigned i = 0; i < exam->survey.count; i++) {
-        const struct fl__view *view = &exam->survey.views[i];
-        if (!view->answers)
-            continue;
-        first = first != NULL ? first : view;
-        differ |= strcmp(first->version, view->version) != 0;
-    }
+    for (unsigned i = 0; i < exam->survey.count; i++)
+        differ |= exam->survey.views[i].answers && strcmp(first->version, exam->survey.views[i].version) != 0;
     if (!differ)
         return;
     fl__finding_add(out, FL__WARNING, FL__CODE_VERSIONS, "the nodes run different versions");
@@ -251,7 +246,7 @@ static void find_versions(const struct fl__exam *exam, struct fl__findings *out)
 static void find_upgrade(const struct fl__exam *exam, struct fl__findings *out)
 {
     const struct fl__survey *survey = &exam->survey;
-    const struct fl__view *leader = survey->leader < survey->count ? &survey->views[survey->leader] : NULL;
+    const struct fl__view *leader = fl__survey_leading(survey);
     const struct fl__view *newest = leader; /* An old leader knows no higher level than the one in use. */
     for (unsigned i = 0; leader != NULL && i < survey->count; i++)
         if (survey->views[i].level_known > newest->level_known &&

@@ -14,10 +14,8 @@ static const char *find_contact(const struct fl__survey *survey, const struct fl
 {
     if (witness->succession == FL_SUCCESSION_PREDECESSOR_RUNS)
         return witness->address;
-    for (unsigned i = 0; i < survey->count; i++)
-        if (strcmp(survey->views[i].name, witness->other_member) == 0 && survey->views[i].address[0] != '\0')
-            return survey->views[i].address;
-    return "HOST:PORT";
+    const struct fl__view *view = fl__member_find(survey, witness->other_member);
+    return view != NULL && view->address[0] != '\0' ? view->address : "HOST:PORT";
 }
 
 static void say_joining(struct fl__findings *out, const char *contact)

@@ -385,29 +385,22 @@ static void print_fish(void)
 /* -------------------------------------------------------------------------------------------------- nodes */
 
 /* Also those that do not answer, as far as the others or the local cluster's directory name them. */
-static int print_nodes(const struct fl__command_line *call)
+static int print_nodes(struct fl__survey *survey, const struct fl__asker *asker,
+                       const struct fl__command_line *call)
 {
-    struct fl__asker asker;
-    struct fl__survey *survey = calloc(1, sizeof *survey);
-    if (survey == NULL || !fl__asker_init(&asker, &call->settings)) {
-        free(survey);
-        return FL__EXIT_REFUSED;
-    }
-    int code = fl__survey_take(survey, &asker, &call->settings);
-    for (unsigned k = 0; code == FL__EXIT_OK && k < survey->count; k++) {
+    (void)asker;
+    (void)call;
+    for (unsigned k = 0; k < survey->count; k++)
         if (survey->views[k].name[0] != '\0')
             printf("%s\n", survey->views[k].name);
-    }
-    fl__asker_release(&asker);
-    free(survey);
-    return code;
+    return FL__EXIT_OK;
 }
 
 static int run_completion(const struct fl__command_line *call)
 {
     const char *what = call->arguments[0];
     if (strcmp(what, "nodes") == 0)
-        return print_nodes(call);
+        return fl__survey_act(call, FL__SURVEY_ANY, print_nodes);
     if (strcmp(what, "bash") == 0) {
         print_bash();
     } else if (strcmp(what, "zsh") == 0) {

@@ -244,7 +244,7 @@ static int run_export(const struct fl__command_line *call)
         return FL__EXIT_USAGE;
     }
     if (backup == NULL)
-        return fl__survey_act_in_time(call, export_cluster);
+        return fl__survey_act(call, FL__SURVEY_IN_TIME, export_cluster);
     return end(&export, begin(&export, call) ? read_backup(&export, backup) : FL__EXIT_REFUSED);
 }
 

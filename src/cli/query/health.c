@@ -30,6 +30,27 @@ int fl__health_exit(enum fl__health health)
     return codes[health];
 }
 
+const struct fl__view *fl__survey_leading(const struct fl__survey *survey)
+{
+    return survey->leader < survey->count ? &survey->views[survey->leader] : NULL;
+}
+
+const struct fl__view *fl__survey_first_answering(const struct fl__survey *survey)
+{
+    for (unsigned i = 0; i < survey->count; i++)
+        if (survey->views[i].answers)
+            return &survey->views[i];
+    return NULL;
+}
+
+const struct fl__view *fl__member_find(const struct fl__survey *survey, const char *name)
+{
+    for (unsigned i = 0; i < survey->count; i++)
+        if (strcmp(survey->views[i].name, name) == 0)
+            return &survey->views[i];
+    return NULL;
+}
+
 bool fl__survey_is_gone(const struct fl__survey *survey, const struct fl__view *view)
 {
     return survey->leader < survey->count && view->named_in < survey->views[survey->leader].named_in;
@@ -134,20 +155,10 @@ static void judge_new(struct fl__survey *survey)
                  "unavailable: the bootstrap needs all %u members connected to each other", survey->voters);
 }
 
-static const struct fl__view *find_answering(const struct fl__survey *survey)
-{
-    for (unsigned i = 0; i < survey->count; i++)
-        if (survey->views[i].answers)
-            return &survey->views[i];
-    return NULL;
-}
-
 /* Of members whose Redis address nobody knows: members tell it to each other when they meet. */
 static void explain_silence(struct fl__survey *survey)
 {
-    const struct fl__view *asked = NULL;
-    for (unsigned i = 0; i < survey->count && asked == NULL; i++)
-        asked = survey->views[i].answers ? &survey->views[i] : NULL;
+    const struct fl__view *asked = fl__survey_first_answering(survey);
     for (unsigned i = 0; i < survey->count; i++) {
         struct fl__view *view = &survey->views[i];
         const struct fl__view *witness = fl__survey_witness(survey, i);
@@ -280,7 +291,7 @@ static void judge_serving(struct fl__survey *survey, const struct tally *tally, 
 
 static void judge_unavailable(struct fl__survey *survey, const struct tally *tally, const char *extra)
 {
-    const struct fl__view *guest = find_answering(survey);
+    const struct fl__view *guest = fl__survey_first_answering(survey);
     survey->health = FL__UNAVAILABLE;
     if (guest == NULL || (tally->running == 0 && survey->voters > 0)) {
         survey->health = FL__HEALTH_UNKNOWN;
@@ -340,7 +351,7 @@ void fl__survey_judge(struct fl__survey *survey)
         judge_unavailable(survey, &tally, extra);
     if ((is_led && !leads(reporter)) || fl__survey_is_partial(survey))
         fl__text_append(survey->verdict, sizeof survey->verdict, "", ", as %s sees it",
-                        (is_led ? reporter : find_answering(survey))->name);
+                        (is_led ? reporter : fl__survey_first_answering(survey))->name);
 }
 
 uint64_t fl__survey_behind(const struct fl__survey *survey, const struct fl__view *view)

@@ -18,14 +18,6 @@
 #define LOOK_US 100000u
 #define NOTHING_PART 20 /* Of what is written meanwhile. */
 
-const struct fl__view *fl__member_find(const struct fl__survey *survey, const char *name)
-{
-    for (unsigned i = 0; i < survey->count; i++)
-        if (strcmp(survey->views[i].name, name) == 0)
-            return &survey->views[i];
-    return NULL;
-}
-
 const struct fl__view *fl__member_current(const struct fl__survey *survey, const char *name)
 {
     const struct fl__view *view = fl__member_find(survey, name);

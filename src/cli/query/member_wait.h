@@ -36,7 +36,6 @@ bool fl__member_falls_behind(const struct fl__lag *before, const struct fl__lag 
  * `passed` lies between the two moments. */
 void fl__member_progress(const struct fl__lag *before, const struct fl__lag *now, fl_time_us passed,
                          char *out, size_t size);
-const struct fl__view *fl__member_find(const struct fl__survey *survey, const char *name); /* Or NULL. */
 /* The same, but NULL also for a node that is no member any more. */
 const struct fl__view *fl__member_current(const struct fl__survey *survey, const char *name);
 

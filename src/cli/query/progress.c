@@ -75,19 +75,14 @@ void fl__job_line(const struct fl__job *job, char *out, size_t size)
 /* What one node gives the other one gets: told once. */
 static bool is_told_by_peer(const struct fl__survey *survey, const struct fl__job *job)
 {
-    if (strcmp(job->kind, "give") != 0)
+    const struct fl__view *view = fl__member_find(survey, job->peer);
+    if (strcmp(job->kind, "give") != 0 || view == NULL || !view->answers)
         return false;
-    for (unsigned i = 0; i < survey->count; i++) {
-        const struct fl__view *view = &survey->views[i];
-        if (!view->answers || strcmp(view->name, job->peer) != 0)
-            continue;
-        if (job->size > 0 &&
-            job->done >= job->size) /* It has all, and whoever gave it has not forgotten yet. */
+    if (job->size > 0 && job->done >= job->size) /* It has all, and whoever gave it has not forgotten yet. */
+        return true;
+    for (unsigned k = 0; k < view->job_count; k++)
+        if (strcmp(view->jobs[k].kind, "get") == 0)
             return true;
-        for (unsigned k = 0; k < view->job_count; k++)
-            if (strcmp(view->jobs[k].kind, "get") == 0)
-                return true;
-    }
     return false;
 }
 

@@ -182,31 +182,24 @@ int fl__survey_reach(struct fl__survey *survey, struct fl__asker *asker, const s
     return fl__survey_say_no_leader(survey);
 }
 
-static int reach_and_act(const struct fl__command_line *call, bool has_deadline, fl__survey_action *act)
+int fl__survey_act(const struct fl__command_line *call, unsigned mode, fl__survey_action *act)
 {
-    struct fl__asker asker;
+    struct fl__asker asker = {.password = NULL};
     struct fl__survey *survey = calloc(1, sizeof *survey);
     if (survey == NULL || !fl__asker_init(&asker, &call->settings)) {
+        fl__asker_release(&asker);
         free(survey);
         return FL__EXIT_REFUSED;
     }
-    asker.deadline = has_deadline ? fl__asker_until(&asker) : 0;
-    int code = fl__survey_reach(survey, &asker, &call->settings);
+    /* Who names a user or a password wants to know whether it is right. */
+    asker.is_onlooker = (mode & FL__SURVEY_LOOK_ON) && asker.user == NULL && asker.password == NULL;
+    asker.deadline = mode & FL__SURVEY_IN_TIME ? fl__asker_until(&asker) : 0;
+    int code = (mode & FL__SURVEY_ANY ? fl__survey_take : fl__survey_reach)(survey, &asker, &call->settings);
     if (code == FL__EXIT_OK)
         code = act(survey, &asker, call);
     fl__asker_release(&asker);
     free(survey);
     return code;
-}
-
-int fl__survey_act(const struct fl__command_line *call, fl__survey_action *act)
-{
-    return reach_and_act(call, false, act);
-}
-
-int fl__survey_act_in_time(const struct fl__command_line *call, fl__survey_action *act)
-{
-    return reach_and_act(call, true, act);
 }
 
 /* ------------------------------------------------------------------------------------------- the leader */

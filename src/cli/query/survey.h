@@ -140,11 +140,15 @@ int fl__survey_take(struct fl__survey *survey, struct fl__asker *asker, const st
 int fl__survey_reach(struct fl__survey *survey, struct fl__asker *asker, const struct fl__settings *settings);
 typedef int fl__survey_action(struct fl__survey *survey, const struct fl__asker *asker,
                               const struct fl__command_line *call);
+enum fl__survey_mode {
+    FL__SURVEY_IN_TIME =
+        1,              /* --timeout limits the whole command, not each question: the asker has a deadline. */
+    FL__SURVEY_ANY = 2, /* As by fl__survey_take(): it is no error if no node answers. */
+    FL__SURVEY_LOOK_ON = 4, /* Without a login, the web ports of a local cluster are enough. */
+};
 /* Calls fl__survey_reach(), and then `act` with what was found; returns its exit code, or that of what went
- * wrong before. --timeout limits each question. */
-int fl__survey_act(const struct fl__command_line *call, fl__survey_action *act);
-/* The same, but --timeout limits the whole command: the asker has a deadline. */
-int fl__survey_act_in_time(const struct fl__command_line *call, fl__survey_action *act);
+ * wrong before. `mode` has bits of enum fl__survey_mode. */
+int fl__survey_act(const struct fl__command_line *call, unsigned mode, fl__survey_action *act);
 /* Surveys the nodes of a local cluster. The first views are theirs, in their order. */
 void fl__survey_local(struct fl__survey *survey, const struct fl__asker *asker,
                       const struct fl__cluster *cluster);
@@ -170,6 +174,10 @@ const struct fl__view *fl__survey_leader_seen(const struct fl__survey *survey);
 /* Says why there is no leader to ask, and returns the exit code for that cause. */
 int fl__survey_say_no_leader(const struct fl__survey *survey);
 
+/* The view at `leader`, with or without a quorum; NULL: no leader answers. */
+const struct fl__view *fl__survey_leading(const struct fl__survey *survey);
+const struct fl__view *fl__survey_first_answering(const struct fl__survey *survey); /* NULL: none does. */
+const struct fl__view *fl__member_find(const struct fl__survey *survey, const char *name); /* Or NULL. */
 /* The node that the name or address means; survey->count, having said so, if none. */
 unsigned fl__survey_find(const struct fl__survey *survey, const char *name);
 /* Says that no node answers, with each one's reason. */

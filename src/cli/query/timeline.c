@@ -187,14 +187,6 @@ static void remove_teller(struct fl__story *story, unsigned k)
     story->asks[story->count] = (struct fl__ask){.keep = false};
 }
 
-static const struct fl__view *view_of(const struct fl__survey *survey, const struct fl__storyteller *teller)
-{
-    for (unsigned i = 0; i < survey->count; i++)
-        if (strcmp(survey->views[i].name, teller->name) == 0)
-            return &survey->views[i];
-    return NULL;
-}
-
 static bool is_told(const struct fl__story *story, const struct fl__view *view)
 {
     for (unsigned k = 0; k < story->count; k++)
@@ -206,7 +198,7 @@ static bool is_told(const struct fl__story *story, const struct fl__view *view)
 void fl__story_follow(struct fl__story *story, const struct fl__survey *survey)
 {
     for (unsigned k = story->count; k-- > 0;) {
-        const struct fl__view *view = view_of(survey, &story->tellers[k]);
+        const struct fl__view *view = fl__member_find(survey, story->tellers[k].name);
         if (view == NULL) {
             remove_teller(story, k);
         } else if (strcmp(view->address, story->asks[k].address) != 0) { /* It has moved. */

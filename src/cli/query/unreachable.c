@@ -205,9 +205,7 @@ void fl__survey_say_unreachable(const struct fl__survey *survey)
 
 static int say_two_clusters(const struct fl__survey *survey)
 {
-    const struct fl__view *own = survey->views;
-    while (!own->answers)
-        own++;
+    const struct fl__view *own = fl__survey_first_answering(survey);
     fl__say_error(FL__CODE_OTHER_CLUSTER, "the addresses lead to two clusters, and either may be meant");
     fl__say_fact("now", "%s at %s is of cluster %s", own->name, own->address, survey->cluster_id);
     fl__say_fact("", "%s at %s is of cluster %s", survey->stranger.name, survey->stranger.address,

@@ -27,7 +27,6 @@
 /* How the story is told. */
 struct telling {
     const struct fl__settings *settings;
-    struct fl__asker asker;
     struct fl__story story;
     unsigned name_width;
     bool as_json, colours, wraps;
@@ -83,28 +82,19 @@ static void print_all(struct telling *telling, uint64_t most)
 
 /* ----------------------------------------------------------------------------------------------- the verb */
 
-static int find_tellers(struct telling *telling, const struct fl__command_line *call)
+static void add_tellers(struct telling *telling, const struct fl__survey *survey,
+                        const struct fl__command_line *call)
 {
-    struct fl__survey *survey = calloc(1, sizeof *survey);
-    if (survey == NULL)
-        return FL__EXIT_REFUSED;
-    telling->asker.deadline = fl__asker_until(&telling->asker);
-    int code = fl__survey_reach(survey, &telling->asker, telling->settings);
-    for (unsigned i = 0; code == FL__EXIT_OK && i < call->argument_count; i++)
-        if (fl__survey_find(survey, call->arguments[i]) == survey->count)
-            code = FL__EXIT_USAGE;
-    for (unsigned i = 0; code == FL__EXIT_OK && i < survey->count; i++) {
+    for (unsigned i = 0; i < survey->count; i++) {
         unsigned width = fl__text_width(survey->views[i].name);
         if (call->argument_count > 0 && !fl__call_has_argument(call, survey->views[i].name))
             continue;
         fl__story_add(&telling->story, &survey->views[i]);
         telling->name_width = width > telling->name_width ? width : telling->name_width;
     }
-    free(survey);
-    return code;
 }
 
-static void prepare(struct telling *telling, const struct fl__settings *settings)
+static void prepare(struct telling *telling, const struct fl__settings *settings, fl_time_us began_at)
 {
     time_t now = (time_t)(fl__wall_us() / 1000000);
     struct tm today;
@@ -115,7 +105,8 @@ static void prepare(struct telling *telling, const struct fl__settings *settings
     localtime_r(&now, &today);
     (void)strftime(telling->day, sizeof telling->day, "%Y-%m-%d", &today);
     if (fl__settings_text(settings, "since") != NULL)
-        telling->story.not_before = fl__wall_us() - fl__settings_number(settings, "since");
+        telling->story.not_before =
+            fl__wall_us() - (fl__now() - began_at) - fl__settings_number(settings, "since");
 }
 
 /* Waits a while; false as soon as whoever reads the story has gone, as head(1) has when it saw enough. */
@@ -125,36 +116,37 @@ static bool pause_for_reader(void)
     return poll(&out, 1, PAUSE_MS) <= 0 && !ferror(stdout);
 }
 
-static int tell(struct telling *telling)
+static int tell(struct telling *telling, struct fl__asker asker)
 {
-    bool answers = fl__story_ask(&telling->story, &telling->asker) > 0;
+    bool answers = fl__story_ask(&telling->story, &asker) > 0;
     print_all(telling, fl__settings_number(telling->settings, "count"));
-    telling->asker.deadline = 0;
+    asker.deadline = 0;
     /* One node that hangs must not keep the others' news for long. */
     if (!fl__settings_given(telling->settings, "timeout"))
-        telling->asker.timeout = FOLLOWING_TIMEOUT_US;
+        asker.timeout = FOLLOWING_TIMEOUT_US;
     while (fl__settings_flag(telling->settings, "follow") && pause_for_reader()) {
-        (void)fl__story_ask(&telling->story, &telling->asker);
+        (void)fl__story_ask(&telling->story, &asker);
         print_all(telling, UINT64_MAX);
     }
     return answers ? FL__EXIT_OK : FL__EXIT_UNREACHABLE;
 }
 
+static int show(struct fl__survey *survey, const struct fl__asker *asker, const struct fl__command_line *call)
+{
+    for (unsigned i = 0; i < call->argument_count; i++)
+        if (fl__survey_find(survey, call->arguments[i]) == survey->count)
+            return FL__EXIT_USAGE;
+    struct telling telling = {.name_width = 0};
+    prepare(&telling, &call->settings, asker->deadline - asker->timeout);
+    add_tellers(&telling, survey, call);
+    const int code = tell(&telling, *asker);
+    fl__story_release(&telling.story);
+    return code;
+}
+
 static int run_events(const struct fl__command_line *call)
 {
-    struct telling *telling = calloc(1, sizeof *telling);
-    int code = FL__EXIT_REFUSED;
-    if (telling == NULL)
-        return code;
-    prepare(telling, &call->settings);
-    if (fl__asker_init(&telling->asker, &call->settings))
-        code = find_tellers(telling, call);
-    if (code == FL__EXIT_OK)
-        code = tell(telling);
-    fl__story_release(&telling->story);
-    fl__asker_release(&telling->asker);
-    free(telling);
-    return code;
+    return fl__survey_act(call, FL__SURVEY_IN_TIME, show);
 }
 
 /* --------------------------------------------------------------------------------------------------- verb */

@@ -31,11 +31,21 @@
 /* What is to be printed, and how. */
 struct listing {
     const struct fl__settings *settings;
-    struct fl__asker asker;
-    struct fl__survey survey;
-    unsigned node;
+    const struct fl__asker *asker;
+    const struct fl__view *view;
     fl_index first, last;
 };
+
+/* False: the error was printed. */
+static bool get_entries(const struct listing *listing, fl_index first, fl_index last, struct fl__entries *out)
+{
+    char problem[FL__PROBLEM_SIZE];
+    if (fl__entries_get(listing->asker, listing->view, first, last, out, problem))
+        return true;
+    fl__say_error(FL__CODE_NODE_REFUSED, "%s does not return its log", listing->view->name);
+    fl__say_fact("now", "%s", problem);
+    return false;
+}
 
 static const char *state_of(const struct fl__told_entry *entry)
 {
@@ -77,7 +87,7 @@ static void print_entry(const struct fl__told_entry *entry, const int width[2], 
 
 static void print_piece(const struct listing *listing, const struct fl__entries *entries, bool with_titles)
 {
-    const struct fl__view *view = &listing->survey.views[listing->node];
+    const struct fl__view *view = listing->view;
     int width[2] = {(int)fl__number_width(listing->last), (int)fl__number_width(view->term)};
     bool colours = fl__colours(listing->settings);
     width[0] = width[0] < 5 ? 5 : width[0];
@@ -91,8 +101,7 @@ static void print_piece(const struct listing *listing, const struct fl__entries 
 
 static int print_text(const struct listing *listing)
 {
-    const struct fl__view *view = &listing->survey.views[listing->node];
-    char problem[FL__PROBLEM_SIZE];
+    const struct fl__view *view = listing->view;
     if (view->last == 0)
         printf("The log of %s is empty.\n", view->name);
     for (fl_index first = listing->first, last; first <= listing->last; first = last + 1) {
@@ -100,11 +109,8 @@ static int print_text(const struct listing *listing)
         /* All that are in a snapshot are one line. */
         fl_index from = first <= view->compacted ? view->compacted + 1 : first;
         last = listing->last < from + PIECE ? listing->last : from + PIECE - 1;
-        if (!fl__entries_get(&listing->asker, view, first, last, &entries, problem)) {
-            fl__say_error(FL__CODE_NODE_REFUSED, "%s does not return its log", view->name);
-            fl__say_fact("now", "%s", problem);
+        if (!get_entries(listing, first, last, &entries))
             return FL__EXIT_UNREACHABLE;
-        }
         print_piece(listing, &entries, first == listing->first);
         fl__entries_release(&entries);
     }
@@ -129,16 +135,11 @@ static cJSON *entry_as_json(const struct fl__told_entry *entry)
  * b"}]} */
 static int print_json(const struct listing *listing)
 {
-    const struct fl__view *view = &listing->survey.views[listing->node];
     struct fl__entries entries;
-    char problem[FL__PROBLEM_SIZE];
-    if (!fl__entries_get(&listing->asker, view, listing->first, listing->last, &entries, problem)) {
-        fl__say_error(FL__CODE_NODE_REFUSED, "%s does not return its log", view->name);
-        fl__say_fact("now", "%s", problem);
+    if (!get_entries(listing, listing->first, listing->last, &entries))
         return FL__EXIT_UNREACHABLE;
-    }
     cJSON *json = cJSON_CreateObject();
-    cJSON_AddStringToObject(json, "node", view->name);
+    cJSON_AddStringToObject(json, "node", listing->view->name);
     cJSON *array = cJSON_AddArrayToObject(json, "entries");
     for (size_t i = 0; i < entries.count; i++)
         cJSON_AddItemToArray(array, entry_as_json(&entries.list[i]));
@@ -150,23 +151,19 @@ static int print_json(const struct listing *listing)
 /* ------------------------------------------------------------------------------------------- what to show */
 
 /* The node that was named, else the leader, else the first that answers. */
-static bool choose_node(struct listing *listing, const struct fl__command_line *call)
+static const struct fl__view *choose_node(const struct fl__survey *survey,
+                                          const struct fl__command_line *call)
 {
-    struct fl__survey *survey = &listing->survey;
-    listing->node = survey->leader;
-    if (call->argument_count > 0)
-        listing->node = fl__survey_find(survey, call->arguments[0]);
-    for (unsigned i = 0; listing->node == survey->count && call->argument_count == 0 && i < survey->count;
-         i++) {
-        if (survey->views[i].answers)
-            listing->node = i;
-    }
-    return listing->node < survey->count;
+    const unsigned node =
+        call->argument_count > 0 ? fl__survey_find(survey, call->arguments[0]) : survey->leader;
+    if (node < survey->count)
+        return &survey->views[node];
+    return call->argument_count > 0 ? NULL : fl__survey_first_answering(survey);
 }
 
 static int choose_range(struct listing *listing)
 {
-    const struct fl__view *view = &listing->survey.views[listing->node];
+    const struct fl__view *view = listing->view;
     const struct fl__settings *settings = listing->settings;
     bool first = fl__settings_text(settings, "first") != NULL,
          last = fl__settings_text(settings, "last") != NULL;
@@ -185,37 +182,28 @@ static int choose_range(struct listing *listing)
     return FL__EXIT_REFUSED;
 }
 
-static int list_entries(struct listing *listing, const struct fl__command_line *call)
+static int show(struct fl__survey *survey, const struct fl__asker *asker, const struct fl__command_line *call)
 {
-    if (!choose_node(listing, call))
+    if (fl__settings_flag(&call->settings, "diff"))
+        return fl__diff(asker, survey, call);
+    const struct fl__view *view = choose_node(survey, call);
+    struct listing listing = {.settings = &call->settings, .asker = asker, .view = view};
+    if (view == NULL)
         return FL__EXIT_USAGE;
-    const struct fl__view *view = &listing->survey.views[listing->node];
     if (!view->answers) {
         fl__say_error(FL__CODE_UNREACHABLE, "%s does not answer", view->name);
         fl__say_fact("now", "%s: %s", view->address, view->problem.text);
         return FL__EXIT_UNREACHABLE;
     }
-    int code = choose_range(listing);
+    int code = choose_range(&listing);
     if (code != FL__EXIT_OK)
         return code;
-    return fl__json_is_wanted(listing->settings) ? print_json(listing) : print_text(listing);
+    return fl__json_is_wanted(&call->settings) ? print_json(&listing) : print_text(&listing);
 }
 
 static int run_log(const struct fl__command_line *call)
 {
-    struct listing *listing = calloc(1, sizeof *listing);
-    if (listing == NULL)
-        return FL__EXIT_REFUSED;
-    listing->settings = &call->settings;
-    int code = FL__EXIT_REFUSED;
-    if (fl__asker_init(&listing->asker, &call->settings))
-        code = fl__survey_reach(&listing->survey, &listing->asker, &call->settings);
-    if (code == FL__EXIT_OK)
-        code = fl__settings_flag(&call->settings, "diff") ? fl__diff(&listing->asker, &listing->survey, call)
-                                                          : list_entries(listing, call);
-    fl__asker_release(&listing->asker);
-    free(listing);
-    return code;
+    return fl__survey_act(call, 0, show);
 }
 
 /* --------------------------------------------------------------------------------------------------- verb */

@@ -154,16 +154,16 @@ static const struct fl__view *find_lease_leader(const struct fl__survey *survey)
 
 static int print_json(const struct fl__survey *survey)
 {
-    bool led = survey->leader < survey->count;
+    const struct fl__view *leader = fl__survey_leading(survey);
     cJSON *json = cJSON_CreateObject();
     cJSON_AddStringToObject(json, "health", fl__health_word(survey->health));
     cJSON_AddStringToObject(json, "verdict", survey->verdict);
     fl__json_add_text(json, "cluster_id", survey->cluster_id);
     fl__json_add_text(json, "leader",
                       survey->leader_seen < survey->count ? survey->views[survey->leader_seen].name : "");
-    fl__json_add_number(json, "term", led, led ? survey->views[survey->leader].term : 0);
-    fl__json_add_number(json, "level", led && survey->views[survey->leader].level != 0,
-                        led ? survey->views[survey->leader].level : 0);
+    fl__json_add_number(json, "term", leader != NULL, leader != NULL ? leader->term : 0);
+    fl__json_add_number(json, "level", leader != NULL && leader->level != 0,
+                        leader != NULL ? leader->level : 0);
     const struct fl__view *holder = find_lease_leader(survey);
     cJSON_AddItemToObject(json, "has_lease",
                           holder != NULL ? cJSON_CreateBool(holder->vitals.has_lease) : cJSON_CreateNull());
@@ -622,30 +622,20 @@ static int print_twice(struct fl__survey *survey, const struct fl__asker *asker,
     return code;
 }
 
+static int show(struct fl__survey *survey, const struct fl__asker *asker, const struct fl__command_line *call)
+{
+    const char *output = fl__settings_text(&call->settings, "output");
+    fl__fatal_entry_describe(survey, asker);
+    if (strcmp(output, "json") == 0)
+        return print_json(survey);
+    if (survey->health == FL__HEALTH_UNKNOWN)
+        return fl__survey_say_no_leader(survey);
+    return print_twice(survey, asker, &call->settings, strcmp(output, "wide") == 0);
+}
+
 static int run_status(const struct fl__command_line *call)
 {
-    struct fl__asker asker;
-    struct fl__survey *survey = calloc(1, sizeof *survey);
-    if (survey == NULL || !fl__asker_init(&asker, &call->settings)) {
-        free(survey);
-        return FL__EXIT_REFUSED;
-    }
-    /* Who names a user or a password wants to know whether it is right. */
-    asker.is_onlooker = asker.user == NULL && asker.password == NULL;
-    asker.deadline = fl__asker_until(&asker);
-    int code = fl__survey_take(survey, &asker, &call->settings);
-    const char *output = fl__settings_text(&call->settings, "output");
-    if (code == FL__EXIT_OK)
-        fl__fatal_entry_describe(survey, &asker);
-    if (code == FL__EXIT_OK && strcmp(output, "json") == 0)
-        code = print_json(survey);
-    else if (code == FL__EXIT_OK && survey->health == FL__HEALTH_UNKNOWN)
-        code = fl__survey_say_no_leader(survey);
-    else if (code == FL__EXIT_OK)
-        code = print_twice(survey, &asker, &call->settings, strcmp(output, "wide") == 0);
-    fl__asker_release(&asker);
-    free(survey);
-    return code;
+    return fl__survey_act(call, FL__SURVEY_IN_TIME | FL__SURVEY_ANY | FL__SURVEY_LOOK_ON, show);
 }
 
 /* --------------------------------------------------------------------------------------------------- verb */

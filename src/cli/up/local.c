@@ -169,11 +169,10 @@ static void wait_for_leader(struct one *one)
 
 static void print_verdict(const struct one *one)
 {
-    const struct fl__survey *survey = &one->survey;
-    if (survey->leader < survey->count)
-        printf("  %s leads in term %llu\n", survey->views[survey->leader].name,
-               (unsigned long long)survey->views[survey->leader].term);
-    printf("  %s\n", survey->verdict);
+    const struct fl__view *leader = fl__survey_leading(&one->survey);
+    if (leader != NULL)
+        printf("  %s leads in term %llu\n", leader->name, (unsigned long long)leader->term);
+    printf("  %s\n", one->survey.verdict);
 }
 
 static int stop_one(struct one *one)

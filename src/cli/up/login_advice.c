@@ -46,11 +46,11 @@ bool fl__login_advice_for_joining(const struct fl__command_line *call, const str
                                   const struct fl__survey *survey, const struct fl__asker *asker)
 {
     char file[FL__WORD_SIZE];
-    const enum fl__cause cause =
-        survey->leader < survey->count ? find_denial(&survey->views[survey->leader], asker) : FL__CAUSE_NONE;
+    const struct fl__view *leader = fl__survey_leading(survey);
+    const enum fl__cause cause = leader != NULL ? find_denial(leader, asker) : FL__CAUSE_NONE;
     if (cause == FL__CAUSE_NONE)
         return false;
-    const char *name = survey->views[survey->leader].name;
+    const char *name = leader->name;
     const bool has_file = find_password_file(cluster, file);
     fl__say_error(FL__CODE_NODE_REFUSED, "%s refuses the login with which the other nodes join", name);
     fl__say_fact("now", "in its data the user default has %s. %s keeps running",
