@@ -15,14 +15,13 @@
 
 static int say_unreachable(const struct fl__survey *survey, const struct fl__view *view)
 {
-    char options[FL__REMEDY_SIZE];
     fl__say_error(FL__CODE_UNREACHABLE, "%s %s", view->name,
                   view->is_up ? "is up, but this command cannot reach it" : "does not answer");
     fl__say_fact("now", "%s: %s", view->address, view->problem.text);
     if (view->is_up)
         fl__say_fact("do", "add to --node an address at which this machine reaches %s", view->name);
     else
-        fl__say_fact("do", "fairlead doctor%s", fl__remedy_options(survey, options));
+        fl__say_fact("do", "fairlead doctor%s", FL__REMEDY_OPTIONS(survey));
     return FL__EXIT_UNREACHABLE;
 }
 
@@ -30,7 +29,6 @@ static int say_unreachable(const struct fl__survey *survey, const struct fl__vie
 static int request_drain(struct fl__survey *survey, const struct fl__asker *asker,
                          const struct fl__view *node, bool ends)
 {
-    char options[FL__REMEDY_SIZE];
     struct fl__ask model = {.words = {"FAIRLEAD", "DRAIN", ends ? "UNDO" : NULL}}, ask;
     char name[FL_NAME_MAX];
     memcpy(name, node->name, sizeof name);
@@ -51,7 +49,7 @@ static int request_drain(struct fl__survey *survey, const struct fl__asker *aske
         fl__say_error(FL__CODE_NODE_REFUSED, "%s %s", name,
                       ends ? "does not accept clients again" : "cannot be drained");
     fl__say_fact("now", "%s", ask.problem.text);
-    fl__say_fact("do", "fairlead doctor%s", fl__remedy_options(survey, options));
+    fl__say_fact("do", "fairlead doctor%s", FL__REMEDY_OPTIONS(survey));
     return is_unknown ? FL__EXIT_UNKNOWN : FL__EXIT_REFUSED;
 }
 

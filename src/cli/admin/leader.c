@@ -102,9 +102,8 @@ static void transfer(struct fl__survey *survey, const struct fl__asker *asker, s
 /* `to` is NULL if no member was named. */
 static int say_not_moved(const struct fl__survey *survey, const struct move *move, const struct fl__view *to)
 {
-    char options[FL__REMEDY_SIZE];
     const struct fl__view *leader = fl__survey_leader(survey);
-    fl__remedy_options(survey, options);
+    const char *options = FL__REMEDY_OPTIONS(survey);
     if (move->term != 0) {
         fl__say_error(FL__CODE_UNKNOWN, "it is not known whether the leadership has moved");
         fl__say_fact("do", "see who leads: fairlead leader%s", options);
@@ -128,7 +127,7 @@ static int say_not_moved(const struct fl__survey *survey, const struct move *mov
 static int run_move(struct fl__survey *survey, const struct fl__asker *asker,
                     const struct fl__command_line *call)
 {
-    char text[FL__PLACEMENT_TEXT_SIZE], options[FL__REMEDY_SIZE];
+    char text[FL__PLACEMENT_TEXT_SIZE];
     struct move move = {.term = 0};
     const bool is_named = call->argument_count > 1;
     const unsigned to = is_named ? fl__survey_find(survey, call->arguments[1]) : 0;
@@ -146,15 +145,14 @@ static int run_move(struct fl__survey *survey, const struct fl__asker *asker,
     if (!has_moved(survey, &move) || (leader == NULL && !is_named))
         return say_not_moved(survey, &move, is_named ? fl__member_find(survey, move.to) : NULL);
     if (fl__placement_has_preference(survey) && !fl__survey_leader_seen(survey)->placement.is_preferred)
-        fprintf(
-            stderr, "note: the leadership will return to %s; to prevent that: %s leader prefer --clear%s\n",
-            fl__placement_preference_text(survey, text), call->program, fl__remedy_options(survey, options));
+        fprintf(stderr,
+                "note: the leadership will return to %s; to prevent that: %s leader prefer --clear%s\n",
+                fl__placement_preference_text(survey, text), call->program, FL__REMEDY_OPTIONS(survey));
     return print_leader(survey, call);
 }
 
 static int run_leader(const struct fl__command_line *call)
 {
-    char options[FL__ADVICE_SIZE] = "", word[FL__WORD_SIZE];
     const bool moves = call->argument_count > 0 && strcmp(call->arguments[0], "move") == 0;
     if (call->argument_count > 0 && strcmp(call->arguments[0], "prefer") == 0)
         return fl__leader_prefer_run(call);
@@ -166,10 +164,9 @@ static int run_leader(const struct fl__command_line *call)
     }
     if (call->argument_count == 0 || moves)
         return fl__survey_act(call, FL__SURVEY_IN_TIME, moves ? run_move : show);
-    fl__advice_cluster(&call->settings, options, sizeof options);
     fl__say_error(FL__CODE_USAGE, "`fairlead leader` does not know \"%s\"", call->arguments[0]);
-    fl__say_fact("do", "%s leader move %s%s", call->program,
-                 fl__shell_word(call->arguments[0], word, sizeof word), options);
+    fl__say_fact("do", "%s leader move %s%s", call->program, FL__SHELL_WORD(call->arguments[0]),
+                 FL__CLUSTER_OPTIONS(&call->settings));
     return FL__EXIT_USAGE;
 }
 

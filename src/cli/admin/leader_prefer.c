@@ -78,8 +78,7 @@ static void say_voters(const struct fl__survey *survey)
 
 static int say_failure(const struct fl__survey *survey, const struct fl__problem *problem, bool is_unknown)
 {
-    char options[FL__REMEDY_SIZE];
-    fl__remedy_options(survey, options);
+    const char *options = FL__REMEDY_OPTIONS(survey);
     if (is_unknown) {
         fl__say_error(FL__CODE_UNKNOWN, "it is unknown whether the preference has changed");
         fl__say_fact("now", "%s", problem->text);

@@ -126,15 +126,13 @@ static int run_member_list(const struct fl__command_line *call)
 
 static int say_standstill(const struct fl__survey *survey, const char *name)
 {
-    char options[FL__REMEDY_SIZE];
     const struct fl__view *view = fl__member_find(survey, name);
     fl__say_error(FL__CODE_NOT_READY, "%s is a member, but does not catch up", name);
     fl__say_fact("now", "%s",
                  view == NULL                   ? "no node knows it"
                  : view->answers || view->is_up ? survey->verdict
                                                 : view->problem.text);
-    fl__say_fact("do", "it keeps trying. To see its progress: fairlead doctor%s",
-                 fl__remedy_options(survey, options));
+    fl__say_fact("do", "it keeps trying. To see its progress: fairlead doctor%s", FL__REMEDY_OPTIONS(survey));
     return FL__EXIT_DEGRADED;
 }
 

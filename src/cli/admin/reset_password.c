@@ -190,11 +190,9 @@ static int ask(struct job *job)
 
 static void say_command(const struct job *job, const char *start, const char *user)
 {
-    char path[FL__WORD_SIZE], file[FL__WORD_SIZE], name[FL__WORD_SIZE];
     (void)printf("%s\n  fairlead reset-password --dir %s --password-file %s --user %s --all-rights\n", start,
-                 fl__shell_word(job->path, path, sizeof path),
-                 fl__shell_word(fl__settings_text(job->settings, "password-file"), file, sizeof file),
-                 fl__shell_word(user, name, sizeof name));
+                 FL__SHELL_WORD(job->path), FL__SHELL_WORD(fl__settings_text(job->settings, "password-file")),
+                 FL__SHELL_WORD(user));
 }
 
 static int say_done(const struct job *job, int result)

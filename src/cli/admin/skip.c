@@ -413,9 +413,8 @@ static int run_skip(const struct fl__command_line *call)
     uint64_t index;
     if (!fl__value_count(call->arguments[0], &index) || index == 0) {
         fl__say_error(FL__CODE_USAGE, "\"%s\" is not the index of an entry", call->arguments[0]);
-        char options[FL__ADVICE_SIZE] = "";
-        fl__advice_cluster(&call->settings, options, sizeof options);
-        fl__say_fact("do", "to see the index: %s doctor%s", call->program, options);
+        fl__say_fact("do", "to see the index: %s doctor%s", call->program,
+                     FL__CLUSTER_OPTIONS(&call->settings));
         return FL__EXIT_USAGE;
     }
     return fl__survey_act(call, 0, act);

@@ -56,7 +56,6 @@ static unsigned count_old(const struct fl__survey *survey)
 
 static int say_old_members(const struct fl__survey *survey, const struct fl__command_line *call)
 {
-    char options[FL__REMEDY_SIZE];
     fl__say_error(FL__CODE_NODE_REFUSED, "the upgrade is not complete");
     fl__say_fact("now", "the cluster uses level %llu; the newest version knows level %llu",
                  (unsigned long long)fl__survey_leader(survey)->level,
@@ -71,7 +70,7 @@ static int say_old_members(const struct fl__survey *survey, const struct fl__com
     }
     fl__say_fact("do",
                  "start these nodes with the newest version, one at a time. Then: fairlead upgrade %s%s",
-                 call->arguments[0], fl__remedy_options(survey, options));
+                 call->arguments[0], FL__REMEDY_OPTIONS(survey));
     return FL__EXIT_REFUSED;
 }
 
@@ -148,7 +147,6 @@ static const struct fl__view *find_late(const struct fl__survey *survey, uint64_
 /* Until all members that are up use this level, or a higher one, or the time is over. */
 static int await_level(struct fl__survey *survey, const struct fl__asker *asker, uint64_t level, FILE *out)
 {
-    char options[FL__REMEDY_SIZE];
     uint64_t used = 0;
     const struct fl__view *late = NULL;
     for (; (used < level || late != NULL) && fl__now() < asker->deadline; fl__pause(LOOK_US)) {
@@ -158,7 +156,7 @@ static int await_level(struct fl__survey *survey, const struct fl__asker *asker,
     }
     if (used < level) {
         fl__say_error(FL__CODE_NODE_REFUSED, "the upgrade has not finished in time");
-        fl__say_fact("do", "see why: fairlead upgrade check%s", fl__remedy_options(survey, options));
+        fl__say_fact("do", "see why: fairlead upgrade check%s", FL__REMEDY_OPTIONS(survey));
         return FL__EXIT_REFUSED;
     }
     fprintf(out, "done: the cluster uses level %llu\n", (unsigned long long)used);
@@ -175,7 +173,6 @@ static int check_or_finish(struct fl__survey *survey, const struct fl__asker *as
     const bool finishes = strcmp(call->arguments[0], "finish") == 0,
                is_open = leader->level < leader->level_known;
     const uint64_t level = leader->level;
-    char options[FL__REMEDY_SIZE];
     if (level == 0)
         return say_old_leader(leader);
     /* An old leader says that all is done: it does not know that there is a higher level. */
@@ -184,7 +181,7 @@ static int check_or_finish(struct fl__survey *survey, const struct fl__asker *as
     int code = ask_leader(survey, asker, finishes ? "FINISH" : "CHECK", out);
     if (code == FL__EXIT_OK && !finishes && is_open)
         fprintf(out, "  to switch to it now, use %s upgrade finish%s\n", call->program,
-                fl__remedy_options(survey, options));
+                FL__REMEDY_OPTIONS(survey));
     if (code != FL__EXIT_OK || !finishes || (!is_open && find_late(survey, level) == NULL))
         return code;
     return await_level(survey, asker, is_open ? level + 1 : level, out);
@@ -205,9 +202,7 @@ static int run_upgrade(const struct fl__command_line *call)
     const char *what = call->arguments[0];
     if (strcmp(what, "check") != 0 && strcmp(what, "finish") != 0) {
         fl__say_error(FL__CODE_USAGE, "`fairlead upgrade` does not know \"%s\"", what);
-        char options[FL__ADVICE_SIZE] = "";
-        fl__advice_cluster(&call->settings, options, sizeof options);
-        fl__say_fact("do", "%s upgrade check%s", call->program, options);
+        fl__say_fact("do", "%s upgrade check%s", call->program, FL__CLUSTER_OPTIONS(&call->settings));
         return FL__EXIT_USAGE;
     }
     return fl__survey_act(call, FL__SURVEY_IN_TIME, upgrade);

@@ -115,12 +115,10 @@ void fl__backup_file_choose(const char *target, const struct fl__backup_facts *f
 
 static void say_summary(const char *label, const char *path, const struct fl__backup_facts *summary)
 {
-    char cluster[33], date[40], index[32], keys[32];
     const uint64_t count = summary->has_keys ? summary->contents.keys : 0;
-    fl__cluster_id_text(summary->head.cluster_id, cluster);
-    fl__date_text(summary->head.wall_us, date, sizeof date);
-    fl__say_fact(label, "%s: %s key%s, as of %s, entry %s of cluster %.8s", path, fl__grouped(count, keys),
-                 count == 1 ? "" : "s", date, fl__grouped(summary->head.index, index), cluster);
+    fl__say_fact(label, "%s: %s key%s, as of %s, entry %s of cluster %.8s", path, FL__COUNT_TEXT(count),
+                 count == 1 ? "" : "s", FL__DATE_TEXT(summary->head.wall_us),
+                 FL__COUNT_TEXT(summary->head.index), FL__ID_TEXT(summary->head.cluster_id));
 }
 
 /* The new backup is an older state of the same log: it comes from nodes that have been away. */
@@ -133,7 +131,6 @@ static bool is_behind(const struct fl_backup *existing, const struct fl_backup *
 void fl__backup_file_say_kept(const char *target, const struct fl__backup_facts *fetched,
                               const struct fl__backup_place *place)
 {
-    char from[FL__WORD_SIZE], to[FL__WORD_SIZE];
     fl__say_error(FL__CODE_BACKUP_KEPT, "%s was not replaced: %s", target, place->objection);
     if (place->has_existing)
         say_summary("kept", target, &place->existing);
@@ -143,6 +140,6 @@ void fl__backup_file_say_kept(const char *target, const struct fl__backup_facts 
         return;
     }
     fl__say_fact("do", "if you still need %s, move it away; the next run then uses that name again", target);
-    fl__say_fact("or", "if you do not need it: mv -- %s %s", fl__shell_word(place->path, from, sizeof from),
-                 fl__shell_word(target, to, sizeof to));
+    fl__say_fact("or", "if you do not need it: mv -- %s %s", FL__SHELL_WORD(place->path),
+                 FL__SHELL_WORD(target));
 }

@@ -10,15 +10,14 @@
 
 cJSON *fl__backup_json(const char *file, const struct fl__backup_facts *facts)
 {
-    char id[33], number[24];
+    char number[24];
     cJSON *json = cJSON_CreateObject();
     cJSON_AddStringToObject(json, "file", file);
     if (facts == NULL)
         return json;
     const struct fl_backup *backup = &facts->head;
     const struct fl_server_contents *contents = &facts->contents;
-    fl__cluster_id_text(backup->cluster_id, id);
-    cJSON_AddStringToObject(json, "cluster_id", id);
+    cJSON_AddStringToObject(json, "cluster_id", FL__ID_TEXT(backup->cluster_id));
     fl__json_add_integer(json, "index", backup->index);
     fl__json_add_integer(json, "term", backup->term);
     fl__json_add_integer(json, "wall_us", backup->wall_us);

@@ -132,12 +132,12 @@ static bool begins_with(const char start[START_SIZE], const char *magic)
 static int check_kind(struct fl_error_report *report, const char *name, const char start[START_SIZE])
 {
     const struct fl__file_wrapper *wrapper = fl__file_wrapper_find(start, START_SIZE);
-    char why[400], word[FL__WORD_SIZE];
+    char why[400];
     if (begins_with(start, "REDIS") || begins_with(start, "VALKEY"))
         snprintf(why, sizeof why,
                  "it is an RDB file, not a backup of Fairlead\n"
                  "  do     start a cluster, and copy the keys into it: fairlead import %.260s",
-                 name == stdin_name ? "FILE" : fl__shell_word(name, word, sizeof word));
+                 name == stdin_name ? "FILE" : FL__SHELL_WORD(name));
     else if (wrapper != NULL && !begins_with(start, FL__SNAPSHOT_MAGIC)) /* A value may look like tar. */
         snprintf(why, sizeof why, "it is %s\n  do     unpack it with %s, and use the result", wrapper->what,
                  wrapper->command);

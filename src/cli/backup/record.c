@@ -34,8 +34,7 @@ static bool send_value(struct fl__nodes *nodes, const char *what, uint64_t secon
 
 bool fl__backup_record(struct fl__nodes *nodes, const struct fl_backup *backup)
 {
-    char cluster[33];
-    fl__cluster_id_text(backup->cluster_id, cluster);
+    const char *cluster = FL__ID_TEXT(backup->cluster_id);
     if (strcmp(cluster, nodes->survey->cluster_id) == 0)
         return send_value(nodes, "SAVED", backup->wall_us / 1000000,
                           "the backup is good, but the cluster has not recorded it");

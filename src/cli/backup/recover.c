@@ -68,12 +68,11 @@ static void tell(const char *label, const char *format, ...)
 /* Of several nodes, what each has, and that this one has the most. */
 static void compare(const struct fl__recover_choice *choice)
 {
-    char last[32];
     for (unsigned k = 0; k < choice->count; k++) {
         const struct fl__recover_candidate *found = &choice->list[k];
         if (found->is_readable)
             tell(NULL, "%s: %s has entries up to %s, of term %llu", found->directory, found->remains.name,
-                 fl__grouped(found->remains.last, last), (unsigned long long)found->remains.last_term);
+                 FL__COUNT_TEXT(found->remains.last), (unsigned long long)found->remains.last_term);
         else
             tell(NULL, "%s: cannot be used: %.*s", found->directory, (int)strcspn(found->report.text, "\n"),
                  found->report.text);
@@ -86,19 +85,16 @@ static void compare(const struct fl__recover_choice *choice)
 
 static void explain_entries(const struct fl_remains *remains)
 {
-    char date[40], last[32], count[32];
     uint64_t open = remains->last > remains->commit ? remains->last - remains->commit : 0;
-    fl__date_text(remains->wall_us, date, sizeof date);
-    tell("has", "all entries up to %s, of term %llu%s%s", fl__grouped(remains->last, last),
+    tell("has", "all entries up to %s, of term %llu%s%s", FL__COUNT_TEXT(remains->last),
          (unsigned long long)remains->last_term, remains->wall_us > 0 ? ", written " : "",
-         remains->wall_us > 0 ? date : "");
+         remains->wall_us > 0 ? FL__DATE_TEXT(remains->wall_us) : "");
     if (open == 1)
         tell("", "the last one is not known to be committed here; it is kept");
     else if (open > 0)
-        tell("", "the last %s are not known to be committed here; they are kept", fl__grouped(open, count));
+        tell("", "the last %s are not known to be committed here; they are kept", FL__COUNT_TEXT(open));
     if (remains->damaged > 0)
-        tell("lost", "entry %s and all after it: they are damaged here",
-             fl__grouped(remains->damaged, count));
+        tell("lost", "entry %s and all after it: they are damaged here", FL__COUNT_TEXT(remains->damaged));
 }
 
 static void explain(const struct recovering *recovering, const struct fl_remains *remains)
@@ -150,7 +146,6 @@ static bool agrees(void *context, const struct fl_remains *remains)
 /* `up` gives the other nodes of a local cluster the data again. */
 static int say_local(struct recovering *recovering, const char *id)
 {
-    char word[FL__WORD_SIZE];
     struct fl__cluster *local = &recovering->local;
     struct fl__ownership ownership;
     const bool is_done = fl__ownership_begin(&ownership, local->directory, FL__STATE_FILE) &&
@@ -158,7 +153,7 @@ static int say_local(struct recovering *recovering, const char *id)
     fl__ownership_end(&ownership);
     if (!is_done)
         return FL__EXIT_REFUSED;
-    fl__shell_word(local->shown, word, sizeof word);
+    const char *word = FL__SHELL_WORD(local->shown);
     printf("  start  %s%s up --dir %s\n", recovering->start->ownership.is_borrowed ? ownership.prefix : "",
            recovering->call->program, word);
     printf("  next   %s backup save recovered-%.8s.backup --dir %s\n", recovering->call->program, id, word);
@@ -206,8 +201,7 @@ static void say_commands(const struct recovering *recovering, const char *id)
 
 static int say_recovered(struct recovering *recovering, const uint8_t cluster_id[16])
 {
-    char id[33];
-    fl__cluster_id_text(cluster_id, id);
+    const char *id = FL__ID_TEXT(cluster_id);
     printf("%s is the only node of the new cluster %s.\n", recovering->name, id);
     fl__start_print_level();
     if (recovering->local.exists)

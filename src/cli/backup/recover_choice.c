@@ -101,12 +101,9 @@ static int choose(struct fl__recover_choice *choice)
         const struct fl__recover_candidate *best =
             choice->best < choice->count ? &choice->list[choice->best] : NULL;
         if (best != NULL && memcmp(found->remains.cluster_id, best->remains.cluster_id, 16) != 0) {
-            char one[33], other[33];
-            fl__cluster_id_text(best->remains.cluster_id, one);
-            fl__cluster_id_text(found->remains.cluster_id, other);
             fl__say_error(FL__CODE_CONTRADICTION, "these directories are of different clusters");
-            fl__say_fact("now", "%s: %s", best->directory, one);
-            fl__say_fact("", "%s: %s", found->directory, other);
+            fl__say_fact("now", "%s: %s", best->directory, FL__ID_TEXT(best->remains.cluster_id));
+            fl__say_fact("", "%s: %s", found->directory, FL__ID_TEXT(found->remains.cluster_id));
             fl__say_fact("do", "name only directories of the cluster to recover");
             return FL__EXIT_REFUSED;
         }

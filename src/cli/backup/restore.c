@@ -113,16 +113,15 @@ static void say_other(const struct restoring *restoring, const struct fl_node_me
 static void say_restored(const struct restoring *restoring, const struct fl_backup *backup,
                          const struct fl_server_contents *contents, const char *id)
 {
-    char date[40], keys[32], word[FL__WORD_SIZE];
     char *own = fl__start_own(&restoring->start), *check = fl__start_ask(&restoring->start, "status");
-    fl__date_text(backup->wall_us, date, sizeof date);
     printf("%s has %s key%s, as of %s. It is the first node of the new cluster\n%s.\n", restoring->name,
-           fl__grouped(contents->keys, keys), contents->keys == 1 ? "" : "s", date, id);
+           FL__COUNT_TEXT(contents->keys), contents->keys == 1 ? "" : "s", FL__DATE_TEXT(backup->wall_us),
+           id);
     printf("  users  are those of the backup: revoke again the passwords and permissions that were revoked "
            "since\n"
            "         if the password of that time is lost, start this node, and before the others:\n"
            "         %s reset-password --dir %s --password-file FILE\n",
-           restoring->start.program, fl__shell_word(restoring->start.directory, word, sizeof word));
+           restoring->start.program, FL__SHELL_WORD(restoring->start.directory));
     fl__eviction_notice_print("  policy ", contents, &restoring->start.serve.settings);
     fl__start_print_level();
     fl__start_print_notes(&restoring->start);

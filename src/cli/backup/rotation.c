@@ -32,12 +32,12 @@ static void write_stem(const struct fl_backup *backup, char out[STEM_SIZE])
 {
     const uint64_t last_s = 253402300799; /* Later years have five digits. */
     const time_t seconds = (time_t)(backup->wall_us / 1000000 < last_s ? backup->wall_us / 1000000 : last_s);
-    char date[20] = "", cluster[33];
+    char date[20] = "";
     struct tm parts;
     if (gmtime_r(&seconds, &parts) != NULL)
         (void)strftime(date, sizeof date, "%Y%m%dT%H%M%SZ", &parts);
-    fl__cluster_id_text(backup->cluster_id, cluster);
-    snprintf(out, STEM_SIZE, "fairlead-%s-%.8s-%llu", date, cluster, (unsigned long long)backup->index);
+    snprintf(out, STEM_SIZE, "fairlead-%s-%.8s-%llu", date, FL__ID_TEXT(backup->cluster_id),
+             (unsigned long long)backup->index);
 }
 
 /* Whether this may follow the index in the name of a backup that is not disputed. */
@@ -252,11 +252,9 @@ static void say_kept(const struct fl__rotation *rotation, const struct fl__backu
 
 bool fl__rotation_run(struct fl__rotation *rotation, const struct fl__backup_facts *fresh, uint64_t keep)
 {
-    char cluster[33];
-    fl__cluster_id_text(fresh->head.cluster_id, cluster);
     fflush(stdout);
     for (size_t k = 0; k < rotation->count; k++) {
-        if (is_named_after(&rotation->files[k], cluster))
+        if (is_named_after(&rotation->files[k], FL__ID_TEXT(fresh->head.cluster_id)))
             examine(rotation->directory, &rotation->files[k], &fresh->head);
         else
             rotation->files[k].kind = FL__ROTATION_FOREIGN;

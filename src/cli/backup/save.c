@@ -179,11 +179,10 @@ static bool finish(struct saving *saving)
 static void say_saved(const struct saving *saving)
 {
     const struct fl__backup_facts *facts = &saving->facts;
-    char date[40], keys[32];
-    fl__date_text(facts->head.wall_us, date, sizeof date);
     printf("%s: %s key%s, as of %s, in %s; saved and checked in %s\n", saving->place.path,
-           fl__grouped(facts->contents.keys, keys), facts->contents.keys == 1 ? "" : "s", date,
-           FL__SIZE_TEXT(facts->stored_size), FL__TIME_TEXT(fl__now() - saving->asked_at));
+           FL__COUNT_TEXT(facts->contents.keys), facts->contents.keys == 1 ? "" : "s",
+           FL__DATE_TEXT(facts->head.wall_us), FL__SIZE_TEXT(facts->stored_size),
+           FL__TIME_TEXT(fl__now() - saving->asked_at));
 }
 
 static void say_doubts(const struct saving *saving)

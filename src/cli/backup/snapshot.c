@@ -135,9 +135,8 @@ static int await(struct waiting *waiting)
 
 static int take(struct waiting *waiting, bool needs_leader)
 {
-    char options[FL__REMEDY_SIZE];
     const int code = await(waiting);
-    fl__remedy_options(waiting->nodes->survey, options);
+    const char *options = FL__REMEDY_OPTIONS(waiting->nodes->survey);
     if (code == FL__EXIT_NO_QUORUM && needs_leader) {
         fl__say_error(FL__CODE_NO_LEADER,
                       "no snapshot can be taken: no working node that answers has a leader");

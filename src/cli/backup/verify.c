@@ -91,15 +91,13 @@ static void print_backup(const struct fl__backup_facts *facts)
 {
     const struct fl_backup *backup = &facts->head;
     const struct fl_server_contents *contents = &facts->contents;
-    char cluster[33], date[40], index[32], keys[32];
-    fl__cluster_id_text(backup->cluster_id, cluster);
-    fl__date_text(backup->wall_us, date, sizeof date);
-    printf("cluster  %s\n", cluster);
-    printf("state    as of %s, after entry %s\n", date, fl__grouped(backup->index, index));
-    printf("keys     %s\n", fl__grouped(contents->keys, keys));
+    printf("cluster  %s\n", FL__ID_TEXT(backup->cluster_id));
+    printf("state    as of %s, after entry %s\n", FL__DATE_TEXT(backup->wall_us),
+           FL__COUNT_TEXT(backup->index));
+    printf("keys     %s\n", FL__COUNT_TEXT(contents->keys));
     for (unsigned k = 0; k < 16 && contents->in_databases[0] != contents->keys; k++)
         if (contents->in_databases[k] > 0)
-            printf("         %s in database %u\n", fl__grouped(contents->in_databases[k], keys), k);
+            printf("         %s in database %u\n", FL__COUNT_TEXT(contents->in_databases[k]), k);
     printf("size     %s%s%s\n", FL__SIZE_TEXT(facts->stored_size),
            facts->is_compressed ? ", compressed from " : "",
            facts->is_compressed ? FL__SIZE_TEXT(backup->file_size) : "");
@@ -143,7 +141,6 @@ static int run_backup_verify(const struct fl__command_line *call)
 {
     const char *path = call->arguments[0];
     struct fl__backup_facts facts;
-    char keys[32];
     const bool is_good = fl__backup_check_file(path, temporary_directory(), &facts);
     const bool records = is_good && fl__settings_flag(&call->settings, "record");
     const bool is_recorded = records && record(&call->settings, &facts.head);
@@ -156,7 +153,7 @@ static int run_backup_verify(const struct fl__command_line *call)
     } else if (is_good) {
         printf("%s is valid: all %s are as they were saved, with %s key%s\n",
                strcmp(path, "-") == 0 ? "the backup on stdin" : path, FL__SIZE_TEXT(facts.stored_size),
-               fl__grouped(facts.contents.keys, keys), facts.contents.keys == 1 ? "" : "s");
+               FL__COUNT_TEXT(facts.contents.keys), facts.contents.keys == 1 ? "" : "s");
     }
     return is_good ? FL__EXIT_OK : FL__EXIT_REFUSED;
 }

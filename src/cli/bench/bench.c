@@ -166,10 +166,9 @@ static void say_plan(const struct bench *bench)
 {
     const struct fl__bench *load = bench->load;
     const struct fl__plan *plan = &bench->plan;
-    char keys[32], time[32], depth[48] = "", much[64];
+    char depth[48] = "", much[64];
     if (bench->quiet)
         return;
-    fl__value_duration_text(plan->duration, time, sizeof time);
     if (plan->depth > 1)
         snprintf(depth, sizeof depth, ", %u commands in flight each", plan->depth);
     if (plan->writes == 0 || plan->writes == 100)
@@ -183,14 +182,14 @@ static void say_plan(const struct bench *bench)
                 load->is_forwarded ? "through the follower at " : "", load->targets[0], depth);
     else
         fprintf(stderr, "%u node%s%s\n", load->target_count, load->target_count == 1 ? "" : "s", depth);
-    fprintf(stderr, "%s of %s key%s %s..., ", much, fl__grouped(plan->keys, keys), plan->keys == 1 ? "" : "s",
+    fprintf(stderr, "%s of %s key%s %s..., ", much, FL__COUNT_TEXT(plan->keys), plan->keys == 1 ? "" : "s",
             plan->counters ? FL__BENCH_COUNTERS : FL__BENCH_PREFIX);
     if (!plan->counters)
         fprintf(stderr, "values of %s, ", FL__SIZE_TEXT(plan->size));
     if (plan->count == UINT64_MAX)
-        fprintf(stderr, "for %s\n", time);
+        fprintf(stderr, "for %s\n", FL__DURATION_TEXT(plan->duration));
     else
-        fprintf(stderr, "%s command%s\n", fl__grouped(plan->count, keys), plan->count == 1 ? "" : "s");
+        fprintf(stderr, "%s command%s\n", FL__COUNT_TEXT(plan->count), plan->count == 1 ? "" : "s");
 }
 
 /* ------------------------------------------------------------------------------------------------- ending */

@@ -52,17 +52,17 @@ static void time_text(uint64_t ns, char *out, size_t size)
 
 void fl__bench_progress(const struct fl__bench *load, double seconds, char *out, size_t size)
 {
-    char rate[32], middle[32], high[32], errors[32];
+    char middle[32], high[32];
     const struct fl__tally *interval = &load->interval;
     uint64_t failed = load->sides[0].errors + load->sides[1].errors;
     time_text(fl__tally_at(interval, 500000), middle, sizeof middle);
     time_text(fl__tally_at(interval, 990000), high, sizeof high);
-    fl__grouped((uint64_t)((double)interval->count / seconds + 0.5), rate);
-    fl__grouped(failed, errors);
     if (interval->count == 0)
         snprintf(middle, sizeof middle, "-"), snprintf(high, sizeof high, "-");
     snprintf(out, size, "%7.0f s  %9s ops/s   p50 %7s   p99 %7s   %s error%s",
-             (double)(load->now - load->begin) / 1e9, rate, middle, high, errors, failed == 1 ? "" : "s");
+             (double)(load->now - load->begin) / 1e9,
+             FL__COUNT_TEXT((uint64_t)((double)interval->count / seconds + 0.5)), middle, high,
+             FL__COUNT_TEXT(failed), failed == 1 ? "" : "s");
 }
 
 /* --------------------------------------------------------------------------------------------------- text */
@@ -70,14 +70,13 @@ void fl__bench_progress(const struct fl__bench *load, double seconds, char *out,
 static void add_row(struct fl__table *table, const struct fl__bench *load, const char *name,
                     const struct fl__bench_side *side)
 {
-    char number[32], time[32];
+    char time[32];
     double seconds = seconds_of(load);
     fl__table_add(table, FL__BOLD, "%s", name);
-    fl__table_add(table, FL__PLAIN, "%s", fl__grouped(side->latency.count, number));
-    fl__table_add(
-        table, FL__BOLD, "%s",
-        fl__grouped(seconds > 0 ? (uint64_t)((double)side->latency.count / seconds + 0.5) : 0, number));
-    fl__table_add(table, side->errors > 0 ? FL__RED : FL__PLAIN, "%s", fl__grouped(side->errors, number));
+    fl__table_add(table, FL__PLAIN, "%s", FL__COUNT_TEXT(side->latency.count));
+    fl__table_add(table, FL__BOLD, "%s",
+                  FL__COUNT_TEXT(seconds > 0 ? (uint64_t)((double)side->latency.count / seconds + 0.5) : 0));
+    fl__table_add(table, side->errors > 0 ? FL__RED : FL__PLAIN, "%s", FL__COUNT_TEXT(side->errors));
     for (unsigned i = 0; i < RANKS; i++) {
         time_text(fl__tally_at(&side->latency, ranks[i]), time, sizeof time);
         fl__table_add(table, FL__PLAIN, "%s", side->latency.count == 0 ? "-" : time);
@@ -100,17 +99,15 @@ static void print_gaps(const struct fl__bench *load)
 
 static void print_errors(const struct fl__bench *load, bool colours)
 {
-    char number[32];
     for (unsigned i = 0; i < FL__BENCH_ERRORS && load->errors[i].word[0] != '\0'; i++) {
         const struct fl__bench_error *row = &load->errors[i];
         if (row->writes > 0)
             printf("  %s%-16s%s  %8s write%s %s\n", fl__colour(colours, row->unknown ? FL__RED : FL__YELLOW),
-                   row->word, fl__colour(colours, FL__PLAIN), fl__grouped(row->writes, number),
+                   row->word, fl__colour(colours, FL__PLAIN), FL__COUNT_TEXT(row->writes),
                    row->writes == 1 ? ": " : "s:", row->unknown ? "outcome unknown" : "not done");
         if (row->reads > 0)
             printf("  %s%-16s%s  %8s read%s\n", fl__colour(colours, FL__YELLOW), row->word,
-                   fl__colour(colours, FL__PLAIN), fl__grouped(row->reads, number),
-                   row->reads == 1 ? "" : "s");
+                   fl__colour(colours, FL__PLAIN), FL__COUNT_TEXT(row->reads), row->reads == 1 ? "" : "s");
     }
 }
 
@@ -120,7 +117,6 @@ void fl__bench_print(const struct fl__bench *load, const struct fl__settings *se
                                          ">P90", ">P99", ">P99.9", ">MAX"};
     struct fl__table table;
     bool colours = fl__colours(settings);
-    char number[32];
     fl__table_init(&table, sizeof titles / sizeof titles[0], titles);
     if (load->plan->writes > 0)
         add_row(&table, load, "writes", &load->sides[1]);
@@ -131,7 +127,7 @@ void fl__bench_print(const struct fl__bench *load, const struct fl__settings *se
     print_gaps(load);
     print_errors(load, colours);
     if (load->unsent > 0)
-        printf("  %s due and never sent: no client was free\n", fl__grouped(load->unsent, number));
+        printf("  %s due and never sent: no client was free\n", FL__COUNT_TEXT(load->unsent));
 }
 
 /* --------------------------------------------------------------------------------------------------- JSON */

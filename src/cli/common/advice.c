@@ -141,19 +141,18 @@ void fl__print_advice(FILE *out, const char *text, unsigned left, unsigned width
 
 char *fl__advice_option(const struct fl__settings *settings, const char *name, char *out, size_t size)
 {
-    char word[FL__WORD_SIZE];
     const struct fl__option *option = fl__settings_find(settings, name);
     /* What the environment says holds for the next command too. */
     if (option != NULL && settings->values[option - settings->options].origin == FL__FROM_COMMAND_LINE)
-        fl__text_append(out, size, "", " --%s %s", name,
-                        fl__shell_word(fl__settings_text(settings, name), word, sizeof word));
+        fl__text_append(out, size, "", " --%s %s", name, FL__SHELL_WORD(fl__settings_text(settings, name)));
     return out;
 }
 
-void fl__advice_cluster(const struct fl__settings *settings, char *out, size_t size)
+char *fl__advice_cluster(const struct fl__settings *settings, char *out, size_t size)
 {
     static const char *const names[] = {"node",   "dir",      "password-file", "user",
                                         "tls-ca", "tls-cert", "tls-key"};
     for (size_t k = 0; k < sizeof names / sizeof names[0]; k++)
         fl__advice_option(settings, names[k], out, size);
+    return out;
 }

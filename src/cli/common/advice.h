@@ -14,11 +14,16 @@ void fl__program(char out[FL__WORD_SIZE]);
 char *fl__advice(const char *text, char *out, size_t size);
 /* A text as one word for a shell: quoted if it has to be. Returns `out`. */
 char *fl__shell_word(const char *text, char *out, size_t size);
+/* The same; the word lasts until the end of the enclosing block. */
+#define FL__SHELL_WORD(text) fl__shell_word(text, (char[FL__WORD_SIZE]){0}, FL__WORD_SIZE)
 /* Appends " --NAME VALUE" if the option stood on the command line: the next command needs it again. Returns
  * `out`. */
 char *fl__advice_option(const struct fl__settings *settings, const char *name, char *out, size_t size);
 /* Like fl__advice_option(), for all options that say where the cluster is, and how to log in. */
-void fl__advice_cluster(const struct fl__settings *settings, char *out, size_t size);
+char *fl__advice_cluster(const struct fl__settings *settings, char *out, size_t size);
+#define FL__DIR_OPTION(settings) fl__advice_option(settings, "dir", (char[FL__WORD_SIZE]){0}, FL__WORD_SIZE)
+#define FL__CLUSTER_OPTIONS(settings)                                                                        \
+    fl__advice_cluster(settings, (char[FL__ADVICE_SIZE]){0}, FL__ADVICE_SIZE)
 
 /* Like fl__print_hanging(), but a command with options at the end of the text stays in one line, so that it
  * can be pasted. */

@@ -260,7 +260,7 @@ static void print_own_command(const char *prefix)
 
 void fl__ownership_warn(const char *directory, const char *anchor)
 {
-    char name[LOGIN_NAME_MAX], word[FL__WORD_SIZE];
+    char name[LOGIN_NAME_MAX];
     struct stat model;
     struct fl__ownership work = {.anchor = anchor};
     if (geteuid() != 0 || !open_place(&work, directory, &model))
@@ -277,6 +277,6 @@ void fl__ownership_warn(const char *directory, const char *anchor)
             directory, name);
     fprintf(stderr, "  do     to run as that user instead, stop all nodes in that directory, and then:\n");
     fprintf(stderr, "         chown -R %u:%u %s\n", (unsigned)work.user, (unsigned)work.group,
-            fl__shell_word(directory, word, sizeof word));
+            FL__SHELL_WORD(directory));
     print_own_command(work.prefix);
 }

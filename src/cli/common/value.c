@@ -594,12 +594,13 @@ const char *fl__grouped(uint64_t value, char out[32])
     return out;
 }
 
-void fl__date_text(uint64_t wall_us, char *out, size_t size)
+char *fl__date_text(uint64_t wall_us, char *out, size_t size)
 {
     const time_t seconds = (time_t)(wall_us / 1000000);
     struct tm parts;
     if (gmtime_r(&seconds, &parts) == NULL || strftime(out, size, "%Y-%m-%d %H:%M:%S UTC", &parts) == 0)
         snprintf(out, size, "an unknown time");
+    return out;
 }
 
 char *fl__cluster_id_text(const uint8_t id[16], char out[33])

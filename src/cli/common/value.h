@@ -93,9 +93,6 @@ char *fl__value_duration_text(fl_time_us duration, char *out, size_t out_size); 
 /* A time that was measured, as exactly as anybody wants to know it: "160 us", "1.2 ms", "20 ms", "3.4 s",
  * "5.0 min", "30.0 days". */
 char *fl__value_time_text(uint64_t time_us, char *out, size_t size);
-/* All three return `out`. With these macros the text lasts until the end of the enclosing block. */
-#define FL__SIZE_TEXT(size) fl__value_size_text(size, (char[32]){0}, 32)
-#define FL__TIME_TEXT(time_us) fl__value_time_text(time_us, (char[32]){0}, 32)
 /* A new random cluster id, 32 hexadecimal digits. False if the system has no randomness. */
 bool fl__value_new_cluster_id(char out[33]);
 /* The word in `words` (NULL-terminated) that `text` probably was meant to be; NULL if none is near. */
@@ -103,8 +100,16 @@ const char *fl__value_nearest(const char *text, const char *const *words);
 
 const char *fl__grouped(uint64_t value, char out[32]); /* 1234567 -> "1,234,567" */
 /* A date as people read it: "2026-12-23 20:15:03 UTC". */
-void fl__date_text(uint64_t wall_us, char *out, size_t size);
-char *fl__cluster_id_text(const uint8_t id[16], char out[33]); /* Returns `out`. */
+char *fl__date_text(uint64_t wall_us, char *out, size_t size);
+char *fl__cluster_id_text(const uint8_t id[16], char out[33]);
+/* The functions above return `out`. With these macros the text lasts until the end of the enclosing block. */
+#define FL__SIZE_TEXT(size) fl__value_size_text(size, (char[32]){0}, 32)
+#define FL__TIME_TEXT(time_us) fl__value_time_text(time_us, (char[32]){0}, 32)
+#define FL__DURATION_TEXT(duration) fl__value_duration_text(duration, (char[32]){0}, 32)
+#define FL__COUNT_TEXT(count) fl__grouped(count, (char[32]){0})
+#define FL__DATE_TEXT(wall_us) fl__date_text(wall_us, (char[40]){0}, 40)
+#define FL__ID_TEXT(id) fl__cluster_id_text(id, (char[33]){0})
+
 bool fl__ancestry_has(const struct fl_ancestry *ancestry, const uint8_t cluster_id[16]);
 
 #endif

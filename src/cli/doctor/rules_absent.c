@@ -317,7 +317,6 @@ const struct fl__view *fl__absence_survivor(const struct fl__survey *survey)
 static void say_recover(struct fl__findings *out, const struct fl__exam *exam,
                         const struct fl__view *survivor)
 {
-    char word[FL__WORD_SIZE];
     const char *directory = exam->is_local ? exam->directory : exam->survivor_directory;
     fl__finding_say(out, "",
                     "if too many disks are permanently lost, no node can join: that needs a majority too");
@@ -332,7 +331,7 @@ static void say_recover(struct fl__findings *out, const struct fl__exam *exam,
             directory[0] == '/' || directory[0] == '\0' ? "" : ", in the node's working directory");
     }
     fl__finding_say(out, "", "%s recover --dir %s", exam->program,
-                    directory[0] != '\0' ? fl__shell_word(directory, word, sizeof word) : "DIRECTORY");
+                    directory[0] != '\0' ? FL__SHELL_WORD(directory) : "DIRECTORY");
     fl__finding_say(out, "",
                     "it shows what may be lost, and asks for confirmation. If other nodes have data too, add "
                     "a --dir for each");

@@ -18,7 +18,6 @@ static const struct fl__view *find_latest(const struct fl__survey *survey)
 void fl__rules_backup_age(const struct fl__exam *exam, struct fl__findings *out)
 {
     const struct fl__view *view = find_latest(&exam->survey);
-    char date[40];
     if (view == NULL || view->vitals.backup_max_age_s == 0)
         return;
     const uint64_t date_s = view->vitals.backup_date_s, now_s = view->vitals.wall_us / 1000000;
@@ -28,9 +27,8 @@ void fl__rules_backup_age(const struct fl__exam *exam, struct fl__findings *out)
                     date_s == 0      ? "backups are expected, and none was recorded"
                     : date_s > now_s ? "the last good backup has a date in the future"
                                      : "the last good backup is too old");
-    fl__date_text(date_s * 1000000, date, sizeof date);
     if (date_s != 0)
-        fl__finding_say(out, "now", "it has the state of %s", date);
+        fl__finding_say(out, "now", "it has the state of %s", FL__DATE_TEXT(date_s * 1000000));
     fl__finding_say(out, "now", "backup-max-age is %s",
                     FL__TIME_TEXT(view->vitals.backup_max_age_s * 1000000));
     fl__finding_say(out, "do", "read the output of the backup job, and run it again: docs/backup.md");

@@ -20,14 +20,14 @@ static const char *find_contact(const struct fl__survey *survey, const struct fl
 
 static void say_joining(struct fl__findings *out, const char *contact)
 {
-    char word[FL__WORD_SIZE], advertise[FL__REMEDY_SIZE];
+    char advertise[FL__REMEDY_SIZE];
     fl__finding_say(
         out, "do",
         "to continue the new cluster: stop the old nodes, move their directories away, and start them with empty ones");
     fl__finding_say(
         out, "",
         "with --members they need nothing else. Otherwise leave out --bootstrap and --cluster-id, and add the Redis address of the recovered node:");
-    fl__finding_say(out, "", "--join %s", fl__shell_word(contact, word, sizeof word));
+    fl__finding_say(out, "", "--join %s", FL__SHELL_WORD(contact));
     fl__finding_say(out, "", "%s", fl__remedy_advertise("", advertise));
 }
 

@@ -140,24 +140,24 @@ static void say_exported(const struct export *export)
     const struct fl__export_report *report = fl__rdb_export_report(export->converter);
     struct fl__tally_sheet sheet = {.is_followed = false};
     FILE *out = export->path != NULL ? stdout : stderr;
-    char count[32], kinds[320], date[40];
+    char kinds[320];
     for (enum fl__rdb_kind kind = FL__RDB_KIND_STRING; fl__rdb_is_held(kind); kind++)
         sheet.copied[kind] = report->keys[kind];
     const uint64_t keys = fl__sheet_copied(&sheet);
     fl__sheet_kinds(&sheet, kinds, sizeof kinds);
-    fl__date_text(report->date_ms > 0 ? (uint64_t)report->date_ms * 1000 : 0, date, sizeof date);
-    fprintf(out, "%s key%s exported to %s in %s%s%s\n", fl__grouped(keys, count), keys == 1 ? "" : "s",
+    fprintf(out, "%s key%s exported to %s in %s%s%s\n", FL__COUNT_TEXT(keys), keys == 1 ? "" : "s",
             export->path != NULL ? export->path : "stdout", FL__TIME_TEXT(fl__now() - export->asked_at),
             keys > 0 ? ": " : "", kinds);
     if (report->library_count > 0)
-        fprintf(out, "  and %s librar%s of functions\n", fl__grouped(report->library_count, count),
+        fprintf(out, "  and %s librar%s of functions\n", FL__COUNT_TEXT(report->library_count),
                 report->library_count == 1 ? "y" : "ies");
-    fprintf(out, "  %s, as of %s\n", FL__SIZE_TEXT(export->written), date);
+    fprintf(out, "  %s, as of %s\n", FL__SIZE_TEXT(export->written),
+            FL__DATE_TEXT(report->date_ms > 0 ? (uint64_t)report->date_ms * 1000 : 0));
     if (report->user_count > 0)
         fprintf(out, "  users are not exported: ACL LIST shows their rules\n");
     if (report->feed_count > 0)
         fprintf(out, "  %s change feed%s not exported: a copy would not follow its keys\n",
-                fl__grouped(report->feed_count, count), report->feed_count == 1 ? " is" : "s are");
+                FL__COUNT_TEXT(report->feed_count), report->feed_count == 1 ? " is" : "s are");
 }
 
 static bool begin(struct export *export, const struct fl__command_line *call)

@@ -76,7 +76,6 @@ static int say_source(const struct fl__import *import)
 /* Waits for an election, if one is under way. The cluster must be able to take all kinds of values. */
 static int open_cluster(struct fl__route *route, const struct fl__command_line *call)
 {
-    char options[FL__REMEDY_SIZE];
     const fl_time_us until = fl__now() + fl__settings_number(&call->settings, "timeout");
     route->talk.interrupts = -1;
     const int code = fl__route_open(route, &call->settings, FL__ROUTE_TO_LEADER);
@@ -88,7 +87,7 @@ static int open_cluster(struct fl__route *route, const struct fl__command_line *
         return FL__EXIT_OK;
     fl__say_error(FL__CODE_NODE_REFUSED, "the cluster may not know all kinds of values yet");
     fl__say_fact("now", "an upgrade is not complete");
-    fl__say_fact("do", "%s upgrade check%s", call->program, fl__remedy_options(&route->survey, options));
+    fl__say_fact("do", "%s upgrade check%s", call->program, FL__REMEDY_OPTIONS(&route->survey));
     return FL__EXIT_REFUSED;
 }
 
@@ -390,22 +389,22 @@ static void follow(struct fl__import *import)
 
 static void say_copied(const struct fl__import *import)
 {
-    char keys[32], kinds[320];
+    char kinds[320];
     const uint64_t copied = fl__sheet_copied(&import->sheet);
     fl__sheet_kinds(&import->sheet, kinds, sizeof kinds);
     if (import->is_quiet)
         return;
-    printf("%s key%s copied from %s in %s%s%s\n", fl__grouped(copied, keys), copied == 1 ? "" : "s",
+    printf("%s key%s copied from %s in %s%s%s\n", FL__COUNT_TEXT(copied), copied == 1 ? "" : "s",
            import->named.address, FL__TIME_TEXT(fl__now() - import->began_at), copied > 0 ? ": " : "", kinds);
     if (import->sheet.libraries > 0)
-        printf("  and %s librar%s of functions\n", fl__grouped(import->sheet.libraries, keys),
+        printf("  and %s librar%s of functions\n", FL__COUNT_TEXT(import->sheet.libraries),
                import->sheet.libraries == 1 ? "y" : "ies");
     if (import->sheet.expired > 0)
-        printf("  %s key%s had expired, and %s left out\n", fl__grouped(import->sheet.expired, keys),
+        printf("  %s key%s had expired, and %s left out\n", FL__COUNT_TEXT(import->sheet.expired),
                import->sheet.expired == 1 ? "" : "s", import->sheet.expired == 1 ? "was" : "were");
     if (import->sheet.feeds > 0)
         printf("  %s change feed%s left out: FEED LIST in the source shows what to create here\n",
-               fl__grouped(import->sheet.feeds, keys), import->sheet.feeds == 1 ? " was" : "s were");
+               FL__COUNT_TEXT(import->sheet.feeds), import->sheet.feeds == 1 ? " was" : "s were");
     if (import->named.is_part)
         printf("  the source is a Redis Cluster with %u master%s\n", import->server_count,
                import->server_count == 1 ? "" : "s");
@@ -423,10 +422,9 @@ static void warn_of_evictions(struct fl__import *import)
 
 static void say_followed(const struct fl__import *import)
 {
-    char changes[32];
     if (import->sheet.is_first_over && !import->is_quiet)
         printf("%s change%s copied since: the cluster has all that the source has%s%s\n",
-               fl__grouped(import->sheet.changes, changes), import->sheet.changes == 1 ? "" : "s",
+               FL__COUNT_TEXT(import->sheet.changes), import->sheet.changes == 1 ? "" : "s",
                import->url.has_database ? " in that database" : "",
                import->evictions.count > 0 ? ", except the evicted keys" : "");
 }
@@ -435,15 +433,15 @@ static void say_followed(const struct fl__import *import)
 static int say_stopped(const struct fl__import *import)
 {
     const struct fl__tally_sheet *sheet = &import->sheet;
-    char copied[32], all[32], changes[32], behind[32];
+    char copied[32];
     const char *keys = fl__grouped(fl__sheet_copied(sheet), copied);
     if (sheet->is_first_over) {
         fl__say_error(FL__CODE_NOT_COPIED, "changes are copied no more, and the last ones may be missing");
         fl__say_fact("now", "it was stopped after %s keys and %s changes; %s more changes are known", keys,
-                     fl__grouped(sheet->changes, changes), fl__grouped(count_behind(import), behind));
+                     FL__COUNT_TEXT(sheet->changes), FL__COUNT_TEXT(count_behind(import)));
     } else {
         fl__say_error(FL__CODE_NOT_COPIED, "not all keys were read, and so not all were copied");
-        fl__say_fact("now", "it was stopped after %s of %s keys", keys, fl__grouped(import->total, all));
+        fl__say_fact("now", "it was stopped after %s of %s keys", keys, FL__COUNT_TEXT(import->total));
     }
     fl__say_fact("do", import->follows ? DO_AGAIN : "run it again, with --replace");
     return FL__EXIT_REFUSED;
@@ -513,7 +511,6 @@ static int open_interrupts(void)
 /* What the user should know about the source before the copy begins. */
 static void say_notes(const struct fl__import *import)
 {
-    char keys[32];
     uint64_t other_keys = 0;
     bool is_probed = false, lacks_statistics = false;
     for (unsigned k = 0; k < import->server_count; k++) {
@@ -526,7 +523,7 @@ static void say_notes(const struct fl__import *import)
     if (other_keys > 0)
         fprintf(stderr,
                 "warning: the URL names database %u, so %s key%s in other databases will not be copied\n",
-                import->url.database, fl__grouped(other_keys, keys), other_keys == 1 ? "" : "s");
+                import->url.database, FL__COUNT_TEXT(other_keys), other_keys == 1 ? "" : "s");
     if (lacks_statistics)
         fprintf(stderr,
                 "warning: the source has no INFO commandstats, so FLUSHALL, FLUSHDB or SWAPDB during the "

@@ -58,7 +58,7 @@ void fl__sheet_kinds(const struct fl__tally_sheet *sheet, char *out, size_t size
     for (unsigned kind = 0; kind < FL__KIND_COUNT; kind++) {
         uint64_t count = sheet->copied[kind];
         if (count > 0)
-            fl__text_append(out, size, ", ", "%s %s", fl__grouped(count, (char[32]){0}),
+            fl__text_append(out, size, ", ", "%s %s", FL__COUNT_TEXT(count),
                             word_of((enum fl__rdb_kind)kind, count == 1));
     }
 }
@@ -154,10 +154,9 @@ static void complain_of_keys(const struct fl__tally_sheet *sheet)
 {
     const uint64_t left = fl__sheet_left(sheet);
     const char *label = "now";
-    char number[32];
     if (left == 0)
         return;
-    fl__say_error(FL__CODE_NOT_COPIED, "%s key%s not copied", fl__grouped(left, number),
+    fl__say_error(FL__CODE_NOT_COPIED, "%s key%s not copied", FL__COUNT_TEXT(left),
                   left == 1 ? " was" : "s were");
     if (sheet->there.count > 0) {
         say_row(label, &sheet->there,

@@ -36,7 +36,6 @@ static uint64_t count_evicted(const struct fl__import_evictions *evictions, cons
 void fl__import_evictions_warn(struct fl__import_evictions *evictions, struct fl__survey *survey,
                                const struct fl__asker *asker)
 {
-    char keys[32];
     struct fl__asker brief = *asker;
     brief.timeout = ASK_TIMEOUT;
     if (!evictions->is_possible || !fl__survey_again(survey, &brief))
@@ -49,5 +48,5 @@ void fl__import_evictions_warn(struct fl__import_evictions *evictions, struct fl
         stderr,
         "warning: the cluster reached maxmemory and evicted %s key%s during the import, so copied keys may "
         "be gone. To keep all keys, raise maxmemory on each node, and import again with --replace\n",
-        fl__grouped(count, keys), count == 1 ? "" : "s");
+        FL__COUNT_TEXT(count), count == 1 ? "" : "s");
 }

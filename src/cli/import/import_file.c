@@ -100,7 +100,6 @@ static bool map_file(struct fl__import_file *file, const char *path)
 static void say_other_kind(const char *path, struct fl__bytes all)
 {
     const struct fl__file_wrapper *wrapper = fl__file_wrapper_find(all.data, all.size);
-    char word[FL__WORD_SIZE];
     if (wrapper != NULL) {
         fl__say_fact("now", "it is %s", wrapper->what);
         fl__say_fact("do", "unpack it with %s, and import the result", wrapper->command);
@@ -108,13 +107,12 @@ static void say_other_kind(const char *path, struct fl__bytes all)
         fl__say_fact("now", "it is a backup of Fairlead");
         fl__say_fact("do", "to begin a new cluster with it, see fairlead backup restore --help");
         fl__say_fact("or", "convert it, and import the result: fairlead export dump.rdb --from-backup %s",
-                     fl__shell_word(path, word, sizeof word));
+                     FL__SHELL_WORD(path));
     } else if (fl__rdb_begins_with(all, "*") || fl__rdb_begins_with(all, "#TS:")) {
         fl__say_fact("now",
                      "it holds commands: it is an append-only file (AOF), or was written by export --resp");
         fl__say_fact("do", "start Redis on it, and import from there: fairlead import HOST:PORT");
-        fl__say_fact("or", "if export wrote it: redis-cli -p PORT --pipe < %s",
-                     fl__shell_word(path, word, sizeof word));
+        fl__say_fact("or", "if export wrote it: redis-cli -p PORT --pipe < %s", FL__SHELL_WORD(path));
     } else if (fl__rdb_begins_with(all, "file ")) {
         fl__say_fact("now", "it is the manifest of append-only files (AOF)");
         fl__say_fact("do", "start Redis on them, and import from there: fairlead import HOST:PORT");

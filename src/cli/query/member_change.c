@@ -293,10 +293,9 @@ static void say_facts(const struct fl__survey *survey, const struct fl__membersh
 int fl__member_change_say(const struct fl__survey *survey, const struct fl__membership_request *change,
                           const struct fl__outcome *outcome)
 {
-    char options[FL__REMEDY_SIZE];
     const char *name = change->old != NULL ? change->old : change->name;
     const char *done = change->old == NULL ? "added" : change->name == NULL ? "removed" : "replaced";
-    fl__remedy_options(survey, options);
+    const char *options = FL__REMEDY_OPTIONS(survey);
     if (outcome->result == FL__CHANGE_NO_LEADER && fl__survey_leader(survey) == NULL)
         return fl__survey_say_no_leader(survey);
     if (outcome->result != FL__CHANGE_REFUSED) {

@@ -47,19 +47,17 @@ static uint64_t per_second(uint64_t count, fl_time_us passed)
 void fl__member_progress(const struct fl__lag *before, const struct fl__lag *now, fl_time_us passed,
                          char *out, size_t size)
 {
-    char number[32], rate[32], other[32];
     uint64_t gain = before->commit > 0 && before->behind > now->behind ? before->behind - now->behind : 0;
     uint64_t gains = per_second(gain, passed);
-    snprintf(out, size, "%s behind", fl__grouped(now->behind, number));
+    snprintf(out, size, "%s behind", FL__COUNT_TEXT(now->behind));
     if (gains > 0) {
-        fl__text_append(out, size, ", ", "gains %s/s, %s left", fl__grouped(gains, rate),
+        fl__text_append(out, size, ", ", "gains %s/s, %s left", FL__COUNT_TEXT(gains),
                         FL__TIME_TEXT((uint64_t)((double)now->behind * 1e6 / (double)gains)));
     } else if (passed > 0 && fl__member_falls_behind(before, now)) {
         uint64_t written = now->commit - before->commit, more = now->behind - before->behind;
         uint64_t got = written > more ? written - more : 0;
         fl__text_append(out, size, ", ", "falls behind: writes %s/s, link %s/s",
-                        fl__grouped(per_second(written, passed), rate),
-                        fl__grouped(per_second(got, passed), other));
+                        FL__COUNT_TEXT(per_second(written, passed)), FL__COUNT_TEXT(per_second(got, passed)));
     }
 }
 

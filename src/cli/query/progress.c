@@ -43,10 +43,9 @@ static void say_what(const struct fl__job *job, char *out, size_t size)
 /* Keys and elements are counted; all else is bytes. */
 static void say_amount(const struct fl__job *job, uint64_t amount, char *out, size_t size)
 {
-    char number[32];
     if (strcmp(job->kind, "import") == 0 || strcmp(job->kind, "changes") == 0 ||
         strcmp(job->kind, "value") == 0)
-        snprintf(out, size, "%s", fl__grouped(amount, number));
+        snprintf(out, size, "%s", FL__COUNT_TEXT(amount));
     else
         fl__value_size_text(amount, out, size);
 }

@@ -24,12 +24,12 @@ char *fl__remedy_options(const struct fl__survey *survey, char out[FL__REMEDY_SI
 static void add_local_login(const struct fl__settings *settings, char out[FL__REMEDY_SIZE])
 {
     struct fl__cluster cluster;
-    char path[PATH_MAX], word[FL__WORD_SIZE];
+    char path[PATH_MAX];
     const char *directory = fl__settings_text(settings, "dir");
     const bool is_open = fl__cluster_open(&cluster, directory, false, false) == FL__EXIT_OK && cluster.exists;
     if (is_open && cluster.serves_tls && fl__settings_text(settings, "tls-ca") == NULL) {
         snprintf(path, sizeof path, "%s/tls/ca.crt", directory);
-        fl__text_append(out, FL__REMEDY_SIZE, "", " --tls-ca %s", fl__shell_word(path, word, sizeof word));
+        fl__text_append(out, FL__REMEDY_SIZE, "", " --tls-ca %s", FL__SHELL_WORD(path));
     }
     const bool needs_password = is_open && fl__settings_text(settings, "password-file") == NULL;
     for (unsigned k = 0; needs_password && k < cluster.serve_count; k++) {
@@ -39,8 +39,7 @@ static void add_local_login(const struct fl__settings *settings, char out[FL__RE
         else if (strncmp(option, "--password-file=", strlen("--password-file=")) == 0)
             file = strchr(option, '=') + 1;
         if (file[0] != '\0')
-            fl__text_append(out, FL__REMEDY_SIZE, "", " --password-file %s",
-                            fl__shell_word(file, word, sizeof word));
+            fl__text_append(out, FL__REMEDY_SIZE, "", " --password-file %s", FL__SHELL_WORD(file));
     }
     fl__cluster_close(&cluster);
 }

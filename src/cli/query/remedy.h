@@ -14,6 +14,8 @@ enum { FL__REMEDY_SIZE = 4096 };
 
 /* The options with which the next command finds this cluster and logs in: see fl__advice_cluster(). */
 char *fl__remedy_options(const struct fl__survey *survey, char out[FL__REMEDY_SIZE]);
+/* The same; the text lasts until the end of the enclosing block. */
+#define FL__REMEDY_OPTIONS(survey) fl__remedy_options(survey, (char[FL__REMEDY_SIZE]){0})
 /* The options with which the next command logs in at this one node. */
 char *fl__remedy_options_at(const struct fl__survey *survey, const struct fl__view *view,
                             char out[FL__REMEDY_SIZE]);

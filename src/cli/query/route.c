@@ -383,7 +383,6 @@ void fl__route_say_problems(const struct fl__route *route)
 
 int fl__route_say_none(const struct fl__route *route, const char *what)
 {
-    char options[FL__REMEDY_SIZE];
     const bool is_unready = fl__route_is_unready(route);
     if (fl__route_is_denied(route) || (!is_unready && !route->was_found)) {
         fl__survey_say_unreachable(&route->survey);
@@ -391,6 +390,6 @@ int fl__route_say_none(const struct fl__route *route, const char *what)
     }
     fl__say_error(is_unready ? FL__CODE_NO_LEADER : FL__CODE_UNREACHABLE, "%s", what);
     fl__route_say_problems(route);
-    fl__say_fact("do", "find the cause: fairlead doctor%s", fl__remedy_options(&route->survey, options));
+    fl__say_fact("do", "find the cause: fairlead doctor%s", FL__REMEDY_OPTIONS(&route->survey));
     return is_unready ? FL__EXIT_NO_QUORUM : FL__EXIT_UNREACHABLE;
 }

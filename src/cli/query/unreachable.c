@@ -67,7 +67,7 @@ static void say_wrong_port(const struct fl__survey *survey)
 /* What else there is to do if nobody answers. */
 static void say_how_to_reach(const struct fl__survey *survey)
 {
-    char word[FL__WORD_SIZE], renew[FL__REMEDY_SIZE];
+    char renew[FL__REMEDY_SIZE];
     if (has_cause(survey, FL__CAUSE_TLS, FL__TLS_EXPIRED) &&
         !has_cause(survey, FL__CAUSE_TLS, FL__TLS_CA_EXPIRED)) {
         fl__say_fact("do", "%s", fl__remedy_renew(survey, NULL, renew));
@@ -106,9 +106,8 @@ static void say_how_to_reach(const struct fl__survey *survey)
                      survey->scope.is_joining ? "--join" : "--node");
         return;
     }
-    fl__say_fact(
-        "do", "fairlead up%s%s", survey->scope.directory == NULL ? "" : " --dir ",
-        survey->scope.directory == NULL ? "" : fl__shell_word(survey->scope.directory, word, sizeof word));
+    fl__say_fact("do", "fairlead up%s%s", survey->scope.directory == NULL ? "" : " --dir ",
+                 survey->scope.directory == NULL ? "" : FL__SHELL_WORD(survey->scope.directory));
     fl__say_fact("", "or name a running node: --node HOST:PORT");
 }
 
@@ -123,7 +122,6 @@ static void say_problems(const struct fl__survey *survey)
 /* The nodes answer, but the user may not ask them. False: they give another reason. */
 static bool say_user_is_refused(const struct fl__survey *survey)
 {
-    char options[FL__REMEDY_SIZE];
     const bool is_revoked = has_cause(survey, FL__CAUSE_CERTIFICATE_USER, 0);
     if (!is_revoked && !has_cause(survey, FL__CAUSE_NOPERM, 0))
         return false;
@@ -139,7 +137,7 @@ static bool say_user_is_refused(const struct fl__survey *survey)
             "do", "log in as another user, or have an administrator run: ACL SETUSER NAME +fairlead|status");
         if (survey->scope.is_named)
             fl__say_fact("", "to check only the login: fairlead cli --to node%s PING",
-                         fl__remedy_options(survey, options));
+                         FL__REMEDY_OPTIONS(survey));
     }
     return true;
 }
@@ -154,11 +152,10 @@ static const char *login_option(const struct fl__survey *survey, const char *nam
 
 static void say_how_to_reset(const char *user)
 {
-    char word[FL__WORD_SIZE];
     fl__say_fact("",
                  "if the password is lost, set a new one on the machine of a running node: "
                  "fairlead reset-password --dir DATA_DIRECTORY --password-file FILE%s%s",
-                 user != NULL ? " --user " : "", user != NULL ? fl__shell_word(user, word, sizeof word) : "");
+                 user != NULL ? " --user " : "", user != NULL ? FL__SHELL_WORD(user) : "");
 }
 
 void fl__survey_say_unreachable(const struct fl__survey *survey)
@@ -216,7 +213,6 @@ static int say_two_clusters(const struct fl__survey *survey)
 
 int fl__survey_say_no_leader(const struct fl__survey *survey)
 {
-    char options[FL__REMEDY_SIZE];
     if (survey->health == FL__HEALTH_UNKNOWN) {
         fl__survey_say_unreachable(survey);
         return FL__EXIT_UNREACHABLE;
@@ -237,6 +233,6 @@ int fl__survey_say_no_leader(const struct fl__survey *survey)
                   fl__survey_is_partial(survey) ? "the nodes that answer have no leader"
                                                 : "the cluster has no leader");
     fl__say_fact("now", "%s", survey->verdict);
-    fl__say_fact("do", "fairlead doctor%s", fl__remedy_options(survey, options));
+    fl__say_fact("do", "fairlead doctor%s", FL__REMEDY_OPTIONS(survey));
     return FL__EXIT_NO_QUORUM;
 }

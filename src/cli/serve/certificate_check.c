@@ -131,9 +131,8 @@ static void explain_owner(const struct fl__certificate_use *use, const struct fl
 static void explain_cluster(const struct fl__certificate_use *use, const struct fl_io_identity *identity,
                             struct fl__certificate_words *out)
 {
-    char id[33];
-    fl__cluster_id_text(identity->cluster_id, id);
-    WHAT("the certificate %.300s is for another cluster, %s", use->files.certificate, id);
+    WHAT("the certificate %.300s is for another cluster, %s", use->files.certificate,
+         FL__ID_TEXT(identity->cluster_id));
     ADVICE("have it issued with the cluster id that `fairlead status -o json` shows");
 }
 
@@ -160,8 +159,7 @@ static void explain_trust(const struct fl__certificate_use *use, const struct fl
 static void explain_dates(const struct fl__tls_facts *facts, bool has_expired,
                           struct fl__certificate_words *out)
 {
-    char date[32];
-    fl__date_text((has_expired ? facts->expires_s : facts->begins_s) * 1000000, date, sizeof date);
+    const char *date = FL__DATE_TEXT((has_expired ? facts->expires_s : facts->begins_s) * 1000000);
     if (has_expired) {
         WHAT("%s has expired, on %s", facts->expiring, date);
         ADVICE("%srenew it and replace the file; the node needs no restart",

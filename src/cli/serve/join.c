@@ -105,13 +105,11 @@ static bool read_identity(const struct fl__settings *settings, struct fl_io_iden
 /* `cluster_id` is that of the cluster to join, or empty if no node has told it. */
 static void say_certificate(const struct fl__settings *settings, const char *name, const char *cluster_id)
 {
-    char id[33];
     struct fl_io_identity own;
     fl__say_error(FL__CODE_FILE, "the cluster at %s does not accept the certificate %s",
                   fl__settings_text(settings, "join"), fl__settings_text(settings, "tls-cert"));
     if (read_identity(settings, &own) && own.is_member) {
-        fl__cluster_id_text(own.cluster_id, id);
-        fl__say_fact("now", "the certificate is for another cluster, %s%s%s", id,
+        fl__say_fact("now", "the certificate is for another cluster, %s%s%s", FL__ID_TEXT(own.cluster_id),
                      cluster_id[0] != '\0' ? "; the one to join is " : "", cluster_id);
     } else {
         fl__say_fact("now", "it is not a member's certificate for that cluster");

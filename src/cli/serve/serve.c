@@ -248,12 +248,10 @@ static void set_log(struct serving *serving)
 static bool directory_is_ours(const struct fl__settings *settings)
 {
     const char *dir = fl__settings_text(settings, "dir");
-    char word[FL__WORD_SIZE];
     const bool local = fl__directory_has(dir, FL__STATE_FILE);
     if (local) {
         fl__say_error(FL__CODE_NOT_A_CLUSTER, "%s contains a local cluster, not the data of one node", dir);
-        fl__say_fact("do", "to start that cluster: fairlead up --dir %s",
-                     fl__shell_word(dir, word, sizeof word));
+        fl__say_fact("do", "to start that cluster: fairlead up --dir %s", FL__SHELL_WORD(dir));
         fl__say_fact("", "to run another node, choose another directory: --dir PATH");
     }
     return !local;
@@ -380,14 +378,12 @@ static void say_start(const struct serving *serving)
 static void warn_of_other_successor(struct serving *serving)
 {
     struct fl_node_status status;
-    char given[33], recorded[33];
     fl_node_status(fl_server_node(serving->server), &status);
     if (serving->options.node.ignored_successor == NULL || status.succession != FL_SUCCESSION_STOPPED)
         return;
-    fl__cluster_id_text(serving->ignored_successor, given);
-    fl__cluster_id_text(status.other_cluster_id, recorded);
     fl__serve_log(&serving->log, FL_LOG_WARN,
-                  "--ignore-successor %s has no effect: the id of the successor is %s", given, recorded);
+                  "--ignore-successor %s has no effect: the id of the successor is %s",
+                  FL__ID_TEXT(serving->ignored_successor), FL__ID_TEXT(status.other_cluster_id));
 }
 
 /* Where the setting of Redis stands that the server refused, if that is what the text speaks of. */

@@ -222,9 +222,8 @@ static void begin_line(struct line *line, const struct fl__start *start, const c
 
 static void add(struct line *line, const char *name, const char *value)
 {
-    char word[FL__WORD_SIZE];
     if (line->out != NULL)
-        fprintf(line->out, " --%s %s", name, fl__shell_word(value, word, sizeof word));
+        fprintf(line->out, " --%s %s", name, FL__SHELL_WORD(value));
 }
 
 static void add_place(struct line *line, const char *name, struct place place)
@@ -371,7 +370,6 @@ void fl__start_print_level(void)
 
 void fl__start_print_notes(const struct fl__start *start)
 {
-    char word[FL__WORD_SIZE];
     const struct fl__settings *settings = &start->serve.settings;
     if (!start->is_known) {
         printf(
@@ -379,7 +377,7 @@ void fl__start_print_notes(const struct fl__start *start)
     } else if (is_given(start, "config") &&
                (is_in_file(settings, "bootstrap") || is_in_file(settings, "cluster-id"))) {
         printf("  first  sed -i --follow-symlinks -E '/^\\s*(bootstrap|cluster-id)\\b/d' -- %s\n",
-               fl__shell_word(setting(start, "config"), word, sizeof word));
+               FL__SHELL_WORD(setting(start, "config")));
     }
     print_shared_certificates(start);
     if (is_given(start, "zone"))

@@ -424,17 +424,13 @@ static void print_differences(const struct fl__survey *survey, const char *progr
 static void print_drift(const struct fl__survey *survey, FILE *out)
 {
     struct fl__clock_drift drift;
-    char apart[32];
     fl__clock_drift_measure(survey, &drift);
-    if (drift.ahead != NULL) {
-        fl__value_time_text(drift.apart_us, apart, sizeof apart);
-        fprintf(out, "  clocks: %s is %s ahead of %s\n", drift.ahead->name, apart, drift.behind->name);
-    }
-    if (drift.leader != NULL) {
-        fl__value_time_text(drift.log_us, apart, sizeof apart);
-        fprintf(out, "  clocks: the cluster's wall clock is %s %s %s\n", apart,
+    if (drift.ahead != NULL)
+        fprintf(out, "  clocks: %s is %s ahead of %s\n", drift.ahead->name, FL__TIME_TEXT(drift.apart_us),
+                drift.behind->name);
+    if (drift.leader != NULL)
+        fprintf(out, "  clocks: the cluster's wall clock is %s %s %s\n", FL__TIME_TEXT(drift.log_us),
                 drift.is_log_ahead ? "ahead of" : "behind", drift.leader->name);
-    }
     if (drift.ahead != NULL || drift.leader != NULL)
         fprintf(
             out,

@@ -127,16 +127,15 @@ static unsigned count_marks(const struct fl_sim_result *reached, unsigned *all)
 
 static void show(struct campaign *campaign, FILE *out)
 {
-    char lives[32], events[32], rate[32], lived[32];
     fl_time_us spent = fl__now() - campaign->begun_at + 1;
     unsigned all, reached = count_marks(&campaign->reached, &all);
     fprintf(out,
             "%s runs, %s events, %s s of simulated time in %.1f s: %.0f runs/s, %s events/s; %u of %u "
             "coverage points",
-            fl__grouped(campaign->lives, lives), fl__grouped(campaign->events, events),
-            fl__grouped(campaign->lived_us / 1000000, lived), (double)spent / 1e6,
+            FL__COUNT_TEXT(campaign->lives), FL__COUNT_TEXT(campaign->events),
+            FL__COUNT_TEXT(campaign->lived_us / 1000000), (double)spent / 1e6,
             (double)campaign->lives * 1e6 / (double)spent,
-            fl__grouped((uint64_t)((double)campaign->events * 1e6 / (double)spent), rate), reached, all);
+            FL__COUNT_TEXT((uint64_t)((double)campaign->events * 1e6 / (double)spent)), reached, all);
 }
 
 /* On a terminal the line is written over, twice a second; elsewhere there is one every ten seconds. */

@@ -58,11 +58,9 @@ static bool go_on(void *context)
 
 static void print_so_far(const struct dig *dig, const struct fl_sim_explore_result *so_far)
 {
-    char states[32], moves[32], rate[32];
     double spent = (double)(fl__now() - dig->begun_at + 1) / 1e6;
-    printf("%5" PRIu32 "  %14s  %15s  %8.1f s  %11s/s\n", so_far->depth, fl__grouped(so_far->states, states),
-           fl__grouped(so_far->moves, moves), spent,
-           fl__grouped((uint64_t)((double)so_far->moves / spent), rate));
+    printf("%5" PRIu32 "  %14s  %15s  %8.1f s  %11s/s\n", so_far->depth, FL__COUNT_TEXT(so_far->states),
+           FL__COUNT_TEXT(so_far->moves), spent, FL__COUNT_TEXT((uint64_t)((double)so_far->moves / spent)));
     fflush(stdout);
 }
 

@@ -355,10 +355,8 @@ static void say_next(const struct making *making)
             "and with the same list of all members and their peer ports:\n"
             "  --members NAME=HOST:PORT,NAME=HOST:PORT,...\n"
             "A new cluster takes its id from the certificates. Only nodes with --bootstrap instead of --members need:\n"
-            "  --cluster-id ");
-        for (int k = 0; k < 16; k++)
-            printf("%02x", making->cluster_id[k]);
-        printf("\n");
+            "  --cluster-id %s\n",
+            FL__ID_TEXT(making->cluster_id));
     }
     if (making->clients > making->users)
         printf("\n"

@@ -147,16 +147,14 @@ static void print_curve(FILE *out, const struct fl__top_poll *poll, bool is_read
 static void print_sum(FILE *out, const struct fl__top_poll *poll, const struct fl__look *look, bool is_reads)
 {
     uint64_t sum = 0, p99_us = 0;
-    char number[32], time[32];
     for (unsigned i = 0; i < poll->survey.count; i++) {
         const struct fl__view *view = &poll->survey.views[i];
         uint64_t each = is_reads ? view->vitals.reads_p99_us : view->vitals.writes_p99_us;
         sum += !view->answers ? 0 : is_reads ? view->vitals.reads : view->vitals.writes;
         p99_us = view->answers && each > p99_us ? each : p99_us;
     }
-    fl__value_time_text(p99_us, time, sizeof time);
-    fprintf(out, "%-6s %10s/s  p99 %7s", is_reads ? "reads" : "writes", fl__grouped(sum, number),
-            p99_us > 0 ? time : "-");
+    fprintf(out, "%-6s %10s/s  p99 %7s", is_reads ? "reads" : "writes", FL__COUNT_TEXT(sum),
+            p99_us > 0 ? FL__TIME_TEXT(p99_us) : "-");
     if (look->height > 0 && look->width > 40) {
         fprintf(out, "  %s", fl__colour(look->colours, FL__GREEN));
         print_curve(out, poll, is_reads, look->width - 36);
@@ -223,12 +221,12 @@ static void print_events(FILE *out, const struct fl__top_poll *poll, struct fl__
 
 static void print_keys(FILE *out, const struct fl__look *look)
 {
-    char interval[32], newer[64] = "";
-    fl__value_duration_text(look->interval, interval, sizeof interval);
+    char newer[64] = "";
     if (look->back > 0)
         snprintf(newer, sizeof newer, " (%llu newer)", (unsigned long long)look->back);
     fprintf(out, "%sq quit  ↑ ↓ events%s  space %s  + - every %s%s\n", fl__colour(look->colours, FL__DIM),
-            newer, look->is_paused ? "resume" : "pause", interval, fl__colour(look->colours, FL__PLAIN));
+            newer, look->is_paused ? "resume" : "pause", FL__DURATION_TEXT(look->interval),
+            fl__colour(look->colours, FL__PLAIN));
 }
 
 /* ---------------------------------------------------------------------------------------------- the frame */

@@ -28,9 +28,8 @@
 
 static int say_not_stopped(const struct fl__cluster *cluster, unsigned node, fl_time_us timeout)
 {
-    char time[32];
-    fl__value_duration_text(timeout, time, sizeof time);
-    fl__say_error(FL__CODE_NOT_STOPPED, "%s has not exited within %s", cluster->nodes[node].name, time);
+    fl__say_error(FL__CODE_NOT_STOPPED, "%s has not exited within %s", cluster->nodes[node].name,
+                  FL__DURATION_TEXT(timeout));
     fl__say_fact("now", "it was asked to stop, but its process %d still runs", (int)cluster->nodes[node].pid);
     fl__say_fact("do", "wait, or run kill -9 %d. What the node acknowledged is safe on its disk",
                  (int)cluster->nodes[node].pid);
@@ -69,9 +68,8 @@ static int stop_all(struct fl__cluster *cluster, fl_time_us timeout, char *stopp
 static void say_stopped(const struct fl__command_line *call, const struct fl__cluster *cluster,
                         const char *stopped)
 {
-    char dir[FL__WORD_SIZE] = "";
     printf("Stopped %s. The data is kept in %s.\n  undo   %s up%s\n", stopped, cluster->shown, call->program,
-           fl__advice_option(&call->settings, "dir", dir, sizeof dir));
+           FL__DIR_OPTION(&call->settings));
 }
 
 static int run_down(const struct fl__command_line *call)
@@ -196,17 +194,14 @@ static int stop_one(struct one *one)
     print_verdict(one);
     if (!has_quorum(one))
         printf("  until more nodes run, commands wait for 4 s and are then refused\n");
-    char dir[FL__WORD_SIZE] = "";
-    printf("  undo   %s start %s%s\n", one->call->program, name,
-           fl__advice_option(&one->call->settings, "dir", dir, sizeof dir));
+    printf("  undo   %s start %s%s\n", one->call->program, name, FL__DIR_OPTION(&one->call->settings));
     return FL__EXIT_OK;
 }
 
 static int say_start_failed(struct one *one, const struct fl__view *view)
 {
-    char time[32];
-    fl__value_duration_text(one->timeout, time, sizeof time);
-    fl__say_error(FL__CODE_NOT_READY, "%s runs, but has not caught up within %s", view->name, time);
+    fl__say_error(FL__CODE_NOT_READY, "%s runs, but has not caught up within %s", view->name,
+                  FL__DURATION_TEXT(one->timeout));
     fl__say_fact("now", "%s", view->answers ? one->survey.verdict : view->problem.text);
     fl__say_fact("do", "it is still catching up. Check again: fairlead status --dir %s", one->cluster.word);
     return FL__EXIT_NO_QUORUM;

@@ -20,7 +20,6 @@ static bool is_given_again(const struct fl__command_line *call, const char *opti
 
 static bool find_dropped(struct up *up)
 {
-    char word[FL__WORD_SIZE];
     size_t size;
     bool is_dropped = false; /* The option to which the current word belongs. */
     FILE *out = open_memstream(&up->dropped, &size);
@@ -31,7 +30,7 @@ static bool find_dropped(struct up *up)
         if (strncmp(text, "--", 2) == 0)
             is_dropped = !is_given_again(up->call, text);
         if (is_dropped)
-            fprintf(out, " %s", fl__shell_word(text, word, sizeof word));
+            fprintf(out, " %s", FL__SHELL_WORD(text));
     }
     return fclose(out) == 0;
 }
@@ -71,15 +70,14 @@ void fl__serve_options_print_dropped(const struct up *up)
 void fl__serve_options_print_unsaved(const struct up *up)
 {
     const struct fl__command_line *call = up->call;
-    char dir[FL__WORD_SIZE] = "", word[FL__WORD_SIZE];
     if (call->rest_count == 0 && !has_dropped(up))
         return;
-    fl__advice_option(&call->settings, "dir", dir, sizeof dir);
+    const char *dir = FL__DIR_OPTION(&call->settings);
     printf("  note   the options after -- were not saved, because the nodes run. To restart with them:\n"
            "         %s down%s && %s up%s --",
            call->program, dir, call->program, dir);
     for (unsigned i = 0; i < call->rest_count; i++)
-        printf(" %s", fl__shell_word(call->rest[i], word, sizeof word));
+        printf(" %s", FL__SHELL_WORD(call->rest[i]));
     printf("\n");
     if (has_dropped(up))
         printf("         That drops these earlier options, unless you add them:%s\n", up->dropped);

@@ -255,9 +255,7 @@ static int say_stopped(struct up *up)
 
 static int say_not_ready(struct up *up, const char *what)
 {
-    char time[32];
-    fl__value_duration_text(up->end - up->begun, time, sizeof time);
-    fl__say_error(FL__CODE_NOT_READY, "%s within %s", what, time);
+    fl__say_error(FL__CODE_NOT_READY, "%s within %s", what, FL__DURATION_TEXT(up->end - up->begun));
     fl__say_fact("now", "%s", up->survey.verdict);
     for (unsigned i = 0; i < up->survey.count; i++) {
         const struct fl__view *view = &up->survey.views[i];

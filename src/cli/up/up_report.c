@@ -57,20 +57,19 @@ void fl__up_print_nodes(const struct fl__survey *survey)
 /* The cluster's options of `serve` but this one and its value: what follows "--" replaces them all. */
 static void print_other_options(const struct fl__cluster *cluster, const char *option)
 {
-    char word[FL__WORD_SIZE];
     const size_t size = strlen(option);
     for (unsigned i = 0; i < cluster->serve_count; i++) {
         const char *text = cluster->serve[i];
         if (strcmp(text, option) == 0)
             i++;
         else if (strncmp(text, option, size) != 0 || text[size] != '=')
-            printf(" %s", fl__shell_word(text, word, sizeof word));
+            printf(" %s", FL__SHELL_WORD(text));
     }
 }
 
 static void print_encryption(const struct up *up)
 {
-    char file[PATH_MAX], word[FL__WORD_SIZE];
+    char file[PATH_MAX];
     if (!up->cluster.is_encrypted)
         return;
     if (up->asker.keys == NULL) {
@@ -84,7 +83,7 @@ static void print_encryption(const struct up *up)
     }
     snprintf(file, sizeof file, "%s/tls/ca.crt", up->cluster.shown);
     printf("  tls    between the nodes, and for clients: redis-cli -p %u --tls --cacert %s\n",
-           up->cluster.port, fl__shell_word(file, word, sizeof word));
+           up->cluster.port, FL__SHELL_WORD(file));
 }
 
 static void print_hints(const struct up *up)
@@ -122,8 +121,7 @@ static void print_hints(const struct up *up)
 /* The password that `up` knows is not that of the user default any more: users belong to the data. */
 static void print_login(const struct up *up)
 {
-    char dir[FL__WORD_SIZE] = "";
-    fl__advice_option(&up->call->settings, "dir", dir, sizeof dir);
+    const char *dir = FL__DIR_OPTION(&up->call->settings);
     printf("  note   there was no test write: the user default has %s now.\n"
            "         To log in: %s cli%s --user NAME --password-file FILE\n"
            "         If the password is lost: %s reset-password%s --password-file FILE\n",

@@ -48,13 +48,11 @@ static enum fl__watch_step flush_output(struct watch *watch)
  * describe the feed, if it serves stale reads. */
 static void maybe_end_outage(struct watch *watch, struct fl__stream_id position)
 {
-    char id[FL__WATCH_ID_SIZE];
     struct fl__watch_link *link = &watch->feed.link;
     if (link->failure_count == 0)
         return;
     link->failure_count = 0;
-    fl__watch_link_note(link, "resumed on %s after ID %s", link->route.label,
-                        fl__watch_id_text(position, id));
+    fl__watch_link_note(link, "resumed on %s after ID %s", link->route.label, FL__WATCH_ID_TEXT(position));
 }
 
 static enum fl__watch_step print_listing(struct watch *watch, const struct fl__watch_copy *copy)
@@ -133,7 +131,7 @@ static enum fl__watch_step follow(struct watch *watch)
 /* Makes the first connection, and settles the position. */
 static enum fl__watch_step begin(struct watch *watch)
 {
-    char name[FL__WORD_SIZE], id[FL__WATCH_ID_SIZE];
+    char name[FL__WORD_SIZE];
     struct fl__watch_feed *feed = &watch->feed;
     struct fl__watch_link *link = &feed->link;
     if (fl__watch_feed_connect(feed) == FL__WATCH_ENDED)
@@ -150,13 +148,13 @@ static enum fl__watch_step begin(struct watch *watch)
     fl__watch_feed_word(feed, name, sizeof name);
     if (watch->has_position)
         fl__watch_link_note(link, "watching %s on %s after ID %s", name, link->route.label,
-                            fl__watch_id_text(watch->position, id));
+                            FL__WATCH_ID_TEXT(watch->position));
     else
         fl__watch_link_note(link, "watching %s on %s", name, link->route.label);
     if (is_ahead && watch->position.seq == 0)
         fl__watch_link_note(link,
                             "the feed's last ID is %s; changes before revision %llu will not be printed",
-                            fl__watch_id_text(feed->last, id), (unsigned long long)watch->position.ms);
+                            FL__WATCH_ID_TEXT(feed->last), (unsigned long long)watch->position.ms);
     if (link->route.probe == FL__PROBE_NONE && link->route.survey.count == 1)
         fl__watch_link_note(link, "this user may not ask for the members; for failover, name several nodes "
                                   "in --node, or allow it +cluster|shards");
@@ -179,7 +177,6 @@ static bool read_position(struct watch *watch, const char *from)
 
 static int watch_until_ended(struct watch *watch)
 {
-    char id[FL__WATCH_ID_SIZE];
     enum fl__watch_step step = begin(watch);
     const bool has_begun = step == FL__WATCH_DONE;
     while (step != FL__WATCH_ENDED)
@@ -188,7 +185,7 @@ static int watch_until_ended(struct watch *watch)
                                       : list(watch);
     const int code = watch->feed.link.exit_code;
     if (has_begun && watch->has_position && (code == FL__EXIT_NO_QUORUM || code == FL__EXIT_UNREACHABLE))
-        fl__say_fact("", "then resume with --from %s", fl__watch_id_text(watch->position, id));
+        fl__say_fact("", "then resume with --from %s", FL__WATCH_ID_TEXT(watch->position));
     return code;
 }
 

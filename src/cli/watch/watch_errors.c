@@ -195,11 +195,10 @@ enum fl__watch_step fl__watch_say_no_memory(struct fl__watch_feed *feed)
 enum fl__watch_step fl__watch_say_compacted(struct fl__watch_feed *feed, struct fl__stream_id position)
 {
     struct wording words;
-    char id[FL__WATCH_ID_SIZE], horizon[FL__WATCH_ID_SIZE];
     make_wording(feed, &words);
-    fl__watch_id_text(feed->horizon, horizon);
+    const char *horizon = FL__WATCH_ID_TEXT(feed->horizon);
     fl__say_error(FL__CODE_WATCH_GAP, "the feed %s does not have all changes after %s", words.name,
-                  fl__watch_id_text(position, id));
+                  FL__WATCH_ID_TEXT(position));
     if (position.seq != 0 && !fl__watch_id_shares_epoch(position, feed->last))
         fl__say_fact("now",
                      "the ID is from another feed, or from before this feed was created again or restored");
@@ -223,10 +222,10 @@ enum fl__watch_step fl__watch_say_outrun(struct fl__watch_feed *feed, unsigned a
 
 enum fl__watch_step fl__watch_say_future(struct fl__watch_feed *feed, struct fl__stream_id position)
 {
-    char name[WORD_SIZE], id[FL__WATCH_ID_SIZE];
+    char name[WORD_SIZE];
     fl__say_error(FL__CODE_SETTING, "the feed %s has not reached the ID %s",
-                  fl__watch_feed_word(feed, name, sizeof name), fl__watch_id_text(position, id));
-    fl__say_fact("now", "its last ID on %s is %s", feed->link.route.label, fl__watch_id_text(feed->last, id));
+                  fl__watch_feed_word(feed, name, sizeof name), FL__WATCH_ID_TEXT(position));
+    fl__say_fact("now", "its last ID on %s is %s", feed->link.route.label, FL__WATCH_ID_TEXT(feed->last));
     fl__say_fact("do", "give --from an ID that this feed has printed, or leave out --from to start now");
     return fl__watch_link_end(&feed->link, FL__EXIT_USAGE);
 }

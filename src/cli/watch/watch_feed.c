@@ -71,14 +71,14 @@ static unsigned choose_block_ms(const struct fl__watch_feed *feed)
 enum fl__watch_step fl__watch_feed_read(struct fl__watch_feed *feed, struct fl__stream_id *position,
                                         const struct fl__stream_id *end, fl__watch_taker take, void *context)
 {
-    char id[FL__WATCH_ID_SIZE], block[16];
+    char block[16];
     const unsigned block_ms = choose_block_ms(feed);
     snprintf(block, sizeof block, "%u", block_ms);
     const struct fl__answer *answer = &feed->link.route.talk.answer;
     const struct fl__word words[] = {fl__word_of("XREAD"),     fl__word_of("COUNT"),
                                      fl__word_of(BATCH_COUNT), fl__word_of("BLOCK"),
                                      fl__word_of(block),       fl__word_of("STREAMS"),
-                                     fl__word_of(feed->name),  fl__word_of(fl__watch_id_text(*position, id))};
+                                     fl__word_of(feed->name),  fl__word_of(FL__WATCH_ID_TEXT(*position))};
     size_t place = 0;
     fl__draft_command(&feed->link.route.talk.draft, words, sizeof words / sizeof words[0]);
     const enum fl__watch_step step = fl__watch_link_hear(&feed->link, (fl_time_us)block_ms * 1000);

@@ -40,8 +40,7 @@ static void print_text_key(const struct fl__watch_key *key, FILE *file)
 
 void fl__watch_print_change(const struct fl__watch_output *output, const struct fl__watch_record *record)
 {
-    char id[FL__WATCH_ID_SIZE];
-    fl__watch_id_text(record->id, id);
+    const char *id = FL__WATCH_ID_TEXT(record->id);
     if (output->is_json) {
         fprintf(output->file, "{\"event\":\"change\",\"id\":\"%s\"", id);
         print_json_field("op", record->op, output->file);
@@ -86,8 +85,7 @@ void fl__watch_print_key(const struct fl__watch_output *output, const struct fl_
 void fl__watch_print_list_end(const struct fl__watch_output *output, size_t key_count,
                               struct fl__stream_id id)
 {
-    char text[FL__WATCH_ID_SIZE];
-    fl__watch_id_text(id, text);
+    const char *text = FL__WATCH_ID_TEXT(id);
     if (output->is_json)
         fprintf(output->file, "{\"event\":\"list-end\",\"id\":\"%s\",\"keys\":%zu}\n", text, key_count);
     else
@@ -97,8 +95,7 @@ void fl__watch_print_list_end(const struct fl__watch_output *output, size_t key_
 
 void fl__watch_print_compacted(const struct fl__watch_output *output, struct fl__stream_id id)
 {
-    char text[FL__WATCH_ID_SIZE];
-    fl__watch_id_text(id, text);
+    const char *text = FL__WATCH_ID_TEXT(id);
     if (output->is_json)
         fprintf(output->file, "{\"event\":\"compacted\",\"after\":\"%s\"}\n", text);
     else

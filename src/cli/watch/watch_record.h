@@ -16,6 +16,7 @@ enum { FL__WATCH_ID_SIZE = FL__STREAM_ID_TEXT_SIZE + 1 };
 FL_MUST_USE bool fl__watch_position_parse(struct fl__bytes text, struct fl__stream_id *out);
 /* Returns `out`. */
 char *fl__watch_id_text(struct fl__stream_id id, char out[FL__WATCH_ID_SIZE]);
+#define FL__WATCH_ID_TEXT(id) fl__watch_id_text(id, (char[FL__WATCH_ID_SIZE]){0}) /* Lasts for the block. */
 /* Whether both numbers count from the same epoch. The epoch changes when a feed is created or restored. */
 bool fl__watch_id_shares_epoch(struct fl__stream_id a, struct fl__stream_id b);
 
