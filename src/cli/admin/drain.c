@@ -103,7 +103,7 @@ static int run_drain(const struct fl__command_line *call)
 }
 
 static const struct fl__option drain_options[] = {
-    {.name = "undo", .kind = FL__FLAG, .local = true, .help = "accept clients again"},
+    {.name = "undo", .kind = FL__FLAG, .help = "accept clients again"},
     ROWS_CLUSTER("10s"),
     ROWS_LAST,
 };

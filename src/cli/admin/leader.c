@@ -172,8 +172,8 @@ static int run_leader(const struct fl__command_line *call)
 
 static const struct fl__option leader_options[] = {
     /* Local: FAIRLEAD_ZONE is the zone of the node beside which this command may run. */
-    {.name = "zone", .kind = FL__NAME, .local = true, .help = "with prefer: the zone that should lead"},
-    {.name = "clear", .kind = FL__FLAG, .local = true, .help = "with prefer: remove the preference"},
+    {.name = "zone", .kind = FL__NAME, .help = "with prefer: the zone that should lead"},
+    {.name = "clear", .kind = FL__FLAG, .help = "with prefer: remove the preference"},
     ROW_JSON,
     ROWS_CLUSTER("5s"),
     ROWS_LAST,

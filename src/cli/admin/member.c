@@ -247,8 +247,7 @@ static int run_change(const struct fl__command_line *call)
 
 #define ROW_FORCE                                                                                            \
     {                                                                                                        \
-        .name = "force", .kind = FL__FLAG, .local = true,                                                    \
-        .help = "even if the cluster then tolerates fewer failures"                                          \
+        .name = "force", .kind = FL__FLAG, .help = "even if the cluster then tolerates fewer failures"       \
     }
 
 static const struct fl__option member_options[] = {
@@ -268,7 +267,7 @@ const struct fl__verb fl__verb_member_list = {
 };
 
 static const struct fl__option member_add_options[] = {
-    {.name = "learner", .kind = FL__FLAG, .local = true, .help = "it replicates all data, but never votes"},
+    {.name = "learner", .kind = FL__FLAG, .help = "it replicates all data, but never votes"},
     ROW_FORCE,
     ROWS_CLUSTER("15s"),
     ROWS_LAST,

@@ -132,7 +132,7 @@ static int run_member_keep(const struct fl__command_line *call)
 }
 
 static const struct fl__option options[] = {
-    {.name = "force", .kind = FL__FLAG, .local = true, .help = "even if a named node is no member"},
+    {.name = "force", .kind = FL__FLAG, .help = "even if a named node is no member"},
     ROWS_CLUSTER("15s"),
     ROWS_LAST,
 };

@@ -423,12 +423,9 @@ static int run_skip(const struct fl__command_line *call)
 /* --------------------------------------------------------------------------------------------------- verb */
 
 static const struct fl__option skip_options[] = {
-    {.name = "retry",
-     .kind = FL__FLAG,
-     .local = true,
-     .help = "do not skip: the nodes try the entry once more"},
-    {.name = "force", .kind = FL__FLAG, .local = true, .help = "even if an acknowledged write may be lost"},
-    {.name = "yes", .kind = FL__FLAG, .local = true, .help = "do not ask for confirmation"},
+    {.name = "retry", .kind = FL__FLAG, .help = "do not skip: the nodes try the entry once more"},
+    {.name = "force", .kind = FL__FLAG, .help = "even if an acknowledged write may be lost"},
+    {.name = "yes", .kind = FL__FLAG, .help = "do not ask for confirmation"},
     ROWS_CLUSTER("30s"),
     ROWS_LAST,
 };

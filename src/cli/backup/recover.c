@@ -273,14 +273,10 @@ static const struct fl__option recover_options[] = {
     {.name = "dir",
      .kind = FL__PATH,
      .value = "PATH",
-     .local = true,
      .many = true,
      .help = "data directory of a node; may be given several times"},
-    {.name = "yes", .kind = FL__FLAG, .local = true, .help = "do not ask for confirmation"},
-    {.name = "dry-run",
-     .kind = FL__FLAG,
-     .local = true,
-     .help = "only show what is left and what may be lost"},
+    {.name = "yes", .kind = FL__FLAG, .help = "do not ask for confirmation"},
+    {.name = "dry-run", .kind = FL__FLAG, .help = "only show what is left and what may be lost"},
     ROWS_LAST,
 };
 

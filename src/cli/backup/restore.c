@@ -290,15 +290,10 @@ static int run_backup_restore(const struct fl__command_line *call)
 /* --------------------------------------------------------------------------------------------------- verb */
 
 static const struct fl__option restore_options[] = {
-    {.name = "dir", .kind = FL__PATH, .value = "PATH", .local = true, .help = "data directory to create"},
-    {.name = "name",
-     .kind = FL__NAME,
-     .local = true,
-     .shown = "n1, or as in --bootstrap",
-     .help = "name of the node in it"},
+    {.name = "dir", .kind = FL__PATH, .value = "PATH", .help = "data directory to create"},
+    {.name = "name", .kind = FL__NAME, .shown = "n1, or as in --bootstrap", .help = "name of the node in it"},
     {.name = "bootstrap",
      .kind = FL__MEMBERS,
-     .local = true,
      .shown = "this node alone",
      .help = "members of the new cluster; H:P is the --peer of each"},
     ROW_JSON,

@@ -231,7 +231,7 @@ static bool take_value(struct reader *reader, const char *name, const char *text
     const struct fl__option *option = fl__settings_find(reader->settings, name);
     if (strncmp(name, REDIS_PREFIX, strlen(REDIS_PREFIX)) == 0)
         return take_redis(reader, name + strlen(REDIS_PREFIX), text);
-    if (option == NULL || option->local || option->environment_only)
+    if (option == NULL || !fl__option_allows(reader->settings->options, option, FL__FROM_FILE))
         return refuse_name(reader, name);
     const char *joined = join(reader, option, text);
     size_t length = joined == NULL ? 0 : strlen(joined);

@@ -44,13 +44,21 @@ const struct fl__option *fl__settings_find(const struct fl__settings *settings, 
     return NULL;
 }
 
+bool fl__option_allows(const struct fl__option *table, const struct fl__option *option,
+                       enum fl__origin origin)
+{
+    if (option->scope == FL__SCOPE_USUAL && table == fl__options_serve)
+        return true;
+    return origin == FL__FROM_COMMAND_LINE ||
+           (origin == FL__FROM_ENVIRONMENT && option->scope == FL__SCOPE_ENVIRONMENT);
+}
+
 const char *fl__settings_nearest(const struct fl__option *options, enum fl__origin origin, const char *name)
 {
     const char *words[FL__OPTIONS_MAX + 1] = {NULL};
     unsigned count = 0;
     for (const struct fl__option *option = options; option->name != NULL; option++)
-        if (option->local ? origin == FL__FROM_COMMAND_LINE
-                          : !option->environment_only || origin != FL__FROM_FILE)
+        if (fl__option_allows(options, option, origin))
             words[count++] = option->name;
     return fl__value_nearest(name, words);
 }
@@ -125,7 +133,8 @@ static bool take_environment(struct fl__settings *settings)
     char variable[64];
     for (const struct fl__option *option = settings->options; option->name != NULL; option++) {
         fl__settings_variable(option, variable, sizeof variable);
-        const char *text = option->local ? NULL : getenv(variable);
+        const char *text =
+            fl__option_allows(settings->options, option, FL__FROM_ENVIRONMENT) ? getenv(variable) : NULL;
         if (text != NULL && text[0] != '\0' &&
             !fl__settings_put(settings, option, text, FL__FROM_ENVIRONMENT, 0))
             return false;
@@ -140,7 +149,8 @@ static bool is_known(const char *variable)
     for (const struct fl__verb *verb = fl__verb_first(); verb != NULL; verb = fl__verb_next(verb)) {
         for (const struct fl__option *option = verb->options; option->name != NULL; option++) {
             fl__settings_variable(option, known, sizeof known);
-            if (!option->local && strcmp(known, variable) == 0)
+            if (fl__option_allows(verb->options, option, FL__FROM_ENVIRONMENT) &&
+                strcmp(known, variable) == 0)
                 return true;
         }
     }

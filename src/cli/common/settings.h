@@ -36,6 +36,9 @@ void fl__settings_init(struct fl__settings *settings, const struct fl__option *o
 void fl__settings_release(struct fl__settings *settings);
 /* The row of that name; NULL if there is none. */
 const struct fl__option *fl__settings_find(const struct fl__settings *settings, const char *name);
+/* Whether this row of `table` may get its value from `origin`. */
+bool fl__option_allows(const struct fl__option *table, const struct fl__option *option,
+                       enum fl__origin origin);
 /* The name of the row that `name` was probably meant to be, among those that can be set at `origin`; or
  * NULL. */
 const char *fl__settings_nearest(const struct fl__option *options, enum fl__origin origin, const char *name);

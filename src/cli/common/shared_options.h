@@ -18,7 +18,8 @@
 
 #define ROW_HELP                                                                                             \
     {                                                                                                        \
-        .name = "help", .letter = 'h', .kind = FL__FLAG, .local = true, .help = "print this help"            \
+        .name = "help", .letter = 'h', .kind = FL__FLAG, .scope = FL__SCOPE_COMMAND_LINE,                    \
+        .help = "print this help"                                                                            \
     }
 
 /* The end of a table, with the --help that each verb must have. */
@@ -27,25 +28,24 @@
 /* Where -h names a host. Without a value it asks for help there too: see arguments.c. */
 #define ROW_HELP_ALONE                                                                                       \
     {                                                                                                        \
-        .name = "help", .kind = FL__FLAG, .local = true, .help = "print this help, as does -h alone"         \
+        .name = "help", .kind = FL__FLAG, .help = "print this help, as does -h alone"                        \
     }
 
 #define ROW_NO_COLOR                                                                                         \
     {                                                                                                        \
-        .name = "no-color", .kind = FL__FLAG, .local = true, .help = "no colours, as with NO_COLOR=1"        \
+        .name = "no-color", .kind = FL__FLAG, .help = "no colours, as with NO_COLOR=1"                       \
     }
 
 #define ROW_QUIET_UNDER(heading)                                                                             \
     {                                                                                                        \
-        .section = (heading), .name = "quiet", .letter = 'q', .kind = FL__FLAG, .local = true,               \
-        .help = "print only errors"                                                                          \
+        .section = (heading), .name = "quiet", .letter = 'q', .kind = FL__FLAG, .help = "print only errors"  \
     }
 #define ROW_QUIET ROW_QUIET_UNDER(NULL)
 
 /* --output. The arguments are further fields of the row: at least `value` and `help`. */
 #define ROW_OUTPUT(...)                                                                                      \
     {                                                                                                        \
-        .name = "output", .letter = 'o', .kind = FL__CHOICE, .local = true, __VA_ARGS__                      \
+        .name = "output", .letter = 'o', .kind = FL__CHOICE, __VA_ARGS__                                     \
     }
 
 /* --output text|json, as the first row under a heading of the help. */
@@ -58,37 +58,36 @@
 #define ROW_CLUSTER_DIR                                                                                      \
     {                                                                                                        \
         .name = "dir", .kind = FL__PATH, .value = "PATH", .initial = "./fairlead-data",                      \
-        .help = "the local cluster's directory"                                                              \
+        .scope = FL__SCOPE_ENVIRONMENT, .help = "the local cluster's directory"                              \
     }
 
 #define ROW_TIMEOUT(text)                                                                                    \
     {                                                                                                        \
-        .name = "timeout", .kind = FL__SECONDS, .initial = text, .local = true, .min = 10 * MS,              \
-        .max = 3600 * SECOND, .help = "maximum time to wait"                                                 \
+        .name = "timeout", .kind = FL__SECONDS, .initial = text, .min = 10 * MS, .max = 3600 * SECOND,       \
+        .help = "maximum time to wait"                                                                       \
     }
 
 #define ROW_NODE_UNDER(heading)                                                                              \
     {                                                                                                        \
         .section = (heading), .name = "node", .letter = 'n', .kind = FL__ADDRESSES,                          \
-        .shown = "the cluster in --dir, or " FL__DEFAULT_ADDRESS, .help = "nodes to contact; one is enough"  \
+        .shown = "the cluster in --dir, or " FL__DEFAULT_ADDRESS, .scope = FL__SCOPE_ENVIRONMENT,            \
+        .help = "nodes to contact; one is enough"                                                            \
     }
 #define ROW_NODE ROW_NODE_UNDER(NULL)
 
+/* A part of the login, which the environment may give. The arguments are further fields of the row. */
+#define ROW_LOGIN(option, ...)                                                                               \
+    {                                                                                                        \
+        .name = (option), .kind = FL__PATH, .scope = FL__SCOPE_ENVIRONMENT, __VA_ARGS__                      \
+    }
+
 /* How a node lets somebody in: five rows. */
 #define ROW_PASSWORD                                                                                         \
-    {.name = "password-file", .kind = FL__PATH, .help = "file with the nodes' password"},                    \
-        {.name = "user",                                                                                     \
-         .kind = FL__PATH,                                                                                   \
-         .value = "NAME",                                                                                    \
-         .shown = "default",                                                                                 \
-         .help = "ACL user of the password"},                                                                \
-        {.name = "tls-ca",                                                                                   \
-         .kind = FL__PATH,                                                                                   \
-         .help = "use TLS with this certificate authority (CA), or \"system\""},                             \
-        {.name = "tls-cert", .kind = FL__PATH, .help = "client certificate, instead of a password"},         \
-    {                                                                                                        \
-        .name = "tls-key", .kind = FL__PATH, .help = "private key of that certificate"                       \
-    }
+    ROW_LOGIN("password-file", .help = "file with the nodes' password"),                                     \
+        ROW_LOGIN("user", .value = "NAME", .shown = "default", .help = "ACL user of the password"),          \
+        ROW_LOGIN("tls-ca", .help = "use TLS with this certificate authority (CA), or \"system\""),          \
+        ROW_LOGIN("tls-cert", .help = "client certificate, instead of a password"),                          \
+        ROW_LOGIN("tls-key", .help = "private key of that certificate")
 
 /* The rows of a verb that asks a cluster: its nodes, the default time-out, and the login. */
 #define ROWS_CLUSTER(timeout) ROW_NODE, ROW_CLUSTER_DIR, ROW_TIMEOUT(timeout), ROW_PASSWORD

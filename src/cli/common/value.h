@@ -36,19 +36,25 @@ enum fl__kind {
     FL__STRIKES,         /* Numbers of its faults: 3,17,40 */
 };
 
+/* Where an option may be given. See fl__option_allows(). */
+enum fl__scope {
+    FL__SCOPE_USUAL, /* An option of `serve`: anywhere, also in the file. Any other: on the command line. */
+    FL__SCOPE_COMMAND_LINE,
+    FL__SCOPE_ENVIRONMENT, /* There, and on the command line. */
+};
+
 struct fl__option {
     const char *name; /* Without dashes. */
     enum fl__kind kind;
-    const char *value;     /* A choice's words: "text|json". Else see fl__option_value(). */
-    const char *help;      /* At most one line. */
-    const char *initial;   /* The default, as text; NULL: none. */
-    const char *shown;     /* What help says of the default, where that is not its text. */
-    uint64_t min, max;     /* Of counts, sizes in bytes, durations in microseconds. max 0: no limit. */
-    const char *section;   /* Heading in the help; NULL: as the one before. */
-    char letter;           /* -o; 0: none. */
-    bool local;            /* Only on the command line: not in the file, not in the environment. */
-    bool environment_only; /* On the command line and in the environment, but no line of a file. */
-    bool many;             /* May be given several times; its text has a line for each. */
+    const char *value;   /* A choice's words: "text|json". Else see fl__option_value(). */
+    const char *help;    /* At most one line. */
+    const char *initial; /* The default, as text; NULL: none. */
+    const char *shown;   /* What help says of the default, where that is not its text. */
+    uint64_t min, max;   /* Of counts, sizes in bytes, durations in microseconds. max 0: no limit. */
+    const char *section; /* Heading in the help; NULL: as the one before. */
+    char letter;         /* -o; 0: none. */
+    enum fl__scope scope;
+    bool many; /* May be given several times; its text has a line for each. */
 };
 
 /* How help calls the option's value: as the row says, or else as its kind is usually called. Empty for a

@@ -104,7 +104,7 @@ static void print_argument_words(enum argument argument)
         printf("FL%u ", (unsigned)page->code);
     for (const struct fl__option *option = fl__options_serve; argument == SETTING && option->name != NULL;
          option++) {
-        if (!option->local)
+        if (fl__option_allows(fl__options_serve, option, FL__FROM_ENVIRONMENT))
             printf("%s ", option->name);
     }
     for (const struct fl__verb *verb = first_shown(); verb != NULL; verb = next_shown(verb)) {

@@ -183,8 +183,6 @@ static void add_option(struct page *page, const struct fl__option *option)
         macro(page, ".br");
         labelled(page, "Default:", initial);
     }
-    if (!option->local)
-        variable(page, option);
 }
 
 static void add_verb(struct page *page, const struct fl__verb *verb)
@@ -202,6 +200,8 @@ static void add_verb(struct page *page, const struct fl__verb *verb)
     for (const struct fl__option *option = verb->options; option->name != NULL; option++) {
         if (strcmp(option->name, "help") != 0)
             add_option(page, option);
+        if (fl__option_allows(verb->options, option, FL__FROM_ENVIRONMENT))
+            variable(page, option);
     }
 }
 
@@ -210,7 +210,8 @@ static bool is_first_use(const struct fl__verb *verb, const struct fl__option *o
 {
     for (const struct fl__verb *other = fl__verb_first(); other != verb; other = fl__verb_next(other)) {
         for (const struct fl__option *row = other->options; row->name != NULL; row++) {
-            if (!row->local && strcmp(row->name, option->name) == 0)
+            if (fl__option_allows(other->options, row, FL__FROM_ENVIRONMENT) &&
+                strcmp(row->name, option->name) == 0)
                 return false;
         }
     }
@@ -226,7 +227,8 @@ static void add_environment(struct page *page)
     for (const struct fl__verb *verb = fl__verb_first(); verb != NULL; verb = fl__verb_next(verb)) {
         for (const struct fl__option *option = verb->options; option->name != NULL; option++) {
             char name[64];
-            if (option->local || !is_first_use(verb, option))
+            if (!fl__option_allows(verb->options, option, FL__FROM_ENVIRONMENT) ||
+                !is_first_use(verb, option))
                 continue;
             fl__settings_variable(option, name, sizeof name);
             tag(page, name);
@@ -371,7 +373,7 @@ static void print_settings_page(struct page *page)
         "explains one setting.");
     section(page, "SETTINGS");
     for (const struct fl__option *option = fl__options_serve; option->name != NULL; option++) {
-        bool is_line = !option->local && !option->environment_only;
+        bool is_line = fl__option_allows(fl__options_serve, option, FL__FROM_FILE);
         if (option->section != NULL && is_line) {
             end_line(page);
             fprintf(page->out, ".SS %s\n", option->section);

@@ -251,9 +251,9 @@ static int run_export(const struct fl__command_line *call)
 /* --------------------------------------------------------------------------------------------------- verb */
 
 static const struct fl__option export_options[] = {
-    {.name = "resp", .kind = FL__FLAG, .local = true, .help = "write commands for redis-cli --pipe instead"},
-    {.name = "replace", .kind = FL__FLAG, .local = true, .help = "write over FILE if it exists"},
-    {.name = "from-backup", .kind = FL__PATH, .local = true, .help = "convert this backup; no node is asked"},
+    {.name = "resp", .kind = FL__FLAG, .help = "write commands for redis-cli --pipe instead"},
+    {.name = "replace", .kind = FL__FLAG, .help = "write over FILE if it exists"},
+    {.name = "from-backup", .kind = FL__PATH, .help = "convert this backup; no node is asked"},
     ROWS_CLUSTER("5s"),
     ROW_QUIET,
     ROWS_LAST,

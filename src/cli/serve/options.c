@@ -224,11 +224,11 @@ const struct fl__option fl__options_serve[] = {
     {.section = "Other",
      .name = "config",
      .kind = FL__PATH,
-     .environment_only = true,
+     .scope = FL__SCOPE_ENVIRONMENT,
      .help = "configuration file of NAME = VALUE lines"},
     {.name = "check",
      .kind = FL__FLAG,
-     .local = true,
+     .scope = FL__SCOPE_COMMAND_LINE,
      .help = "print every setting and where it comes from, then exit"},
     ROWS_LAST,
 };

@@ -76,7 +76,7 @@ void fl__setting_table(const struct fl__settings *settings, bool explained)
     fl__table_init(&table, columns, titles);
     for (const struct fl__option *option = settings->options; option->name != NULL; option++) {
         char value[2048], from[512];
-        if (option->local)
+        if (!fl__option_allows(settings->options, option, FL__FROM_ENVIRONMENT))
             continue;
         say_value(settings, option, value, sizeof value);
         say_from(settings, option, from, sizeof from);
@@ -108,7 +108,7 @@ static void print_page(const struct fl__settings *settings, const struct fl__opt
            fl__option_value(option));
     fl__settings_variable(option, text, sizeof text);
     printf("  environment  %s\n", text);
-    if (!option->environment_only)
+    if (fl__option_allows(settings->options, option, FL__FROM_FILE))
         printf("  file         %s = %s\n", option->name, value);
     fl__setting_allowed(option, text, sizeof text);
     printf("  allowed      %s\n", text);
@@ -137,7 +137,7 @@ static const struct fl__option *find_setting(const struct fl__settings *settings
     for (const struct fl__option *option = settings->options; option->name != NULL; option++) {
         fl__settings_variable(option, variable, sizeof variable);
         bool is_named = strcmp(name, option->name) == 0 || strcmp(name, variable) == 0;
-        if (is_named && !option->local)
+        if (is_named && fl__option_allows(settings->options, option, FL__FROM_ENVIRONMENT))
             return option;
     }
     return NULL;
@@ -169,7 +169,6 @@ static int run_config(const struct fl__command_line *call)
 static const struct fl__option config_options[] = {
     {.name = "file",
      .kind = FL__PATH,
-     .local = true,
      .shown = "the value of FAIRLEAD_CONFIG",
      .help = "configuration file to read"},
     ROWS_LAST,

@@ -209,18 +209,16 @@ static int run_log(const struct fl__command_line *call)
 /* --------------------------------------------------------------------------------------------------- verb */
 
 static const struct fl__option log_options[] = {
-    {.name = "diff", .kind = FL__FLAG, .local = true, .help = "show where the nodes' logs differ"},
+    {.name = "diff", .kind = FL__FLAG, .help = "show where the nodes' logs differ"},
     {.name = "first",
      .kind = FL__COUNT,
      .value = "INDEX",
-     .local = true,
      .min = 1,
      .shown = "20 before the last",
      .help = "first entry to print"},
     {.name = "last",
      .kind = FL__COUNT,
      .value = "INDEX",
-     .local = true,
      .min = 1,
      .shown = "the log's last",
      .help = "last entry to print"},

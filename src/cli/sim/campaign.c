@@ -310,17 +310,8 @@ static int run_sim_fuzz(const struct fl__command_line *call)
 /* --------------------------------------------------------------------------------------------------- verb */
 
 static const struct fl__option sim_fuzz_options[] = {
-    {.name = "seeds",
-     .kind = FL__SPAN,
-     .value = "A..B",
-     .initial = "1..2000",
-     .local = true,
-     .help = "first and last seed"},
-    {.name = "for",
-     .kind = FL__SECONDS,
-     .local = true,
-     .min = SECOND,
-     .help = "continue with more seeds for this duration"},
+    {.name = "seeds", .kind = FL__SPAN, .value = "A..B", .initial = "1..2000", .help = "first and last seed"},
+    {.name = "for", .kind = FL__SECONDS, .min = SECOND, .help = "continue with more seeds for this duration"},
     ROW_JOBS("number of parallel simulations"),
     ROW_WHAT,
     ROW_WITHOUT,

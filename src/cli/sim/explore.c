@@ -158,8 +158,8 @@ static int run_sim_explore(const struct fl__command_line *call)
 
 #define BOUND(option, usual, least, most, text)                                                              \
     {                                                                                                        \
-        .name = (option), .kind = FL__COUNT, .initial = (usual), .local = true, .min = (least),              \
-        .max = (most), .help = (text)                                                                        \
+        .name = (option), .kind = FL__COUNT, .initial = (usual), .min = (least), .max = (most),              \
+        .help = (text)                                                                                       \
     }
 
 static const struct fl__option sim_explore_options[] = {
@@ -177,37 +177,27 @@ static const struct fl__option sim_explore_options[] = {
     {.name = "leases",
      .kind = FL__COUNT,
      .shown = "no leases",
-     .local = true,
      .max = 64,
      .help = "use lease reads, and let half a lease's time pass up to N times"},
     BOUND("others", "0", 0, 4, "nodes that are not members at the start; with --nodes, up to 5"),
-    {.name = "fast-disks",
-     .kind = FL__FLAG,
-     .local = true,
-     .help = "disk writes complete at once, not at any time"},
-    {.name = "elected",
-     .kind = FL__FLAG,
-     .local = true,
-     .help = "start after the first election, to search deeper"},
-    {.name = "pre-vote", .kind = FL__FLAG, .local = true, .help = "elections begin with pre-votes"},
+    {.name = "fast-disks", .kind = FL__FLAG, .help = "disk writes complete at once, not at any time"},
+    {.name = "elected", .kind = FL__FLAG, .help = "start after the first election, to search deeper"},
+    {.name = "pre-vote", .kind = FL__FLAG, .help = "elections begin with pre-votes"},
     {.name = "figure-8",
      .kind = FL__FLAG,
-     .local = true,
      .help = "commit entries of older terms by counting, and see how this mistake is found"},
     {.name = "depth",
      .kind = FL__COUNT,
-     .local = true,
      .min = 1,
      .shown = "no limit",
      .help = "maximum number of moves from the start"},
     BOUND("states", "50000000", 1000, 4000000000,
           "maximum number of states; each needs 24 to 40 bytes of memory"),
-    {.name = "for", .kind = FL__SECONDS, .local = true, .min = SECOND, .help = "stop after this time"},
+    {.name = "for", .kind = FL__SECONDS, .min = SECOND, .help = "stop after this time"},
     ROW_JOBS("number of threads"),
     {.name = "out",
      .kind = FL__PATH,
      .initial = "explored.txt",
-     .local = true,
      .help = "scenario file to write if something fails"},
     ROW_QUIET,
     ROWS_LAST,

@@ -351,12 +351,12 @@ static int run_sim_shrink(const struct fl__command_line *call)
 
 #define ROW_STORY_JSON                                                                                       \
     {                                                                                                        \
-        .name = "json", .kind = FL__FLAG, .local = true, .help = "one JSON object per line; see events.md"   \
+        .name = "json", .kind = FL__FLAG, .help = "one JSON object per line; see events.md"                  \
     }
 
 #define ROW_STORY_TRACE                                                                                      \
     {                                                                                                        \
-        .name = "trace", .kind = FL__FLAG, .local = true, .help = "also show every message and write"        \
+        .name = "trace", .kind = FL__FLAG, .help = "also show every message and write"                       \
     }
 
 static const struct fl__option sim_replay_options[] = {
@@ -368,12 +368,10 @@ static const struct fl__option sim_replay_options[] = {
     {.name = "strikes",
      .kind = FL__STRIKES,
      .value = "N,...",
-     .local = true,
      .shown = "all",
      .help = "of the instantaneous faults, inject only these (or none)"},
     {.name = "clients",
      .kind = FL__COUNT,
-     .local = true,
      .min = 1,
      .max = 1000,
      .shown = "chosen by the seed",
@@ -381,7 +379,6 @@ static const struct fl__option sim_replay_options[] = {
     {.name = "events",
      .kind = FL__COUNT,
      .initial = "20000",
-     .local = true,
      .min = 1,
      .max = 1000000000,
      .help = "length of the run; no new faults start in its second half"},
@@ -414,11 +411,7 @@ const struct fl__verb fl__verb_sim_run = {
 };
 
 static const struct fl__option sim_shrink_options[] = {
-    {.name = "out",
-     .kind = FL__PATH,
-     .local = true,
-     .shown = "seed-SEED.txt",
-     .help = "scenario file to write"},
+    {.name = "out", .kind = FL__PATH, .shown = "seed-SEED.txt", .help = "scenario file to write"},
     ROW_WHAT,
     ROW_WITHOUT,
     ROW_LEASE_DRIFT,

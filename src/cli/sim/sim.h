@@ -28,27 +28,27 @@ unsigned fl__processors(void); /* At most 256. */
 /* Rows of options that several of these verbs have. */
 #define ROW_WITHOUT                                                                                          \
     {                                                                                                        \
-        .name = "without", .kind = FL__FAULTS, .value = "FAULT,...", .local = true,                          \
+        .name = "without", .kind = FL__FAULTS, .value = "FAULT,...",                                         \
         .help = "leave out these faults; everything else stays the same"                                     \
     }
 
 #define ROW_LEASE_DRIFT                                                                                      \
     {                                                                                                        \
-        .name = "lease-drift", .kind = FL__COUNT, .value = "PERCENT", .local = true, .min = 1, .max = 75,    \
+        .name = "lease-drift", .kind = FL__COUNT, .value = "PERCENT", .min = 1, .max = 75,                   \
         .shown = "up to 10",                                                                                 \
         .help = "nodes use lease reads, and some clocks are this much slower; above 10, expect stale reads"  \
     }
 
 #define ROW_WHAT                                                                                             \
     {                                                                                                        \
-        .name = "what", .kind = FL__CHOICE, .value = "any|cores|servers", .initial = "any", .local = true,   \
+        .name = "what", .kind = FL__CHOICE, .value = "any|cores|servers", .initial = "any",                  \
         .help = "what to simulate; any: servers in one seed of five"                                         \
     }
 
 #define ROW_JOBS(HELP)                                                                                       \
     {                                                                                                        \
-        .name = "jobs", .letter = 'j', .kind = FL__COUNT, .shown = "one per CPU", .local = true, .min = 1,   \
-        .max = 256, .help = (HELP)                                                                           \
+        .name = "jobs", .letter = 'j', .kind = FL__COUNT, .shown = "one per CPU", .min = 1, .max = 256,      \
+        .help = (HELP)                                                                                       \
     }
 
 #endif

@@ -295,7 +295,7 @@ static void test_config_and_check_list_every_setting(void **state)
     char *check = output_of("serve", "--check", "--name", "n1", &code);
     assert_int_equal(code, FL__EXIT_OK);
     for (const struct fl__option *option = fl__options_serve; option->name != NULL; option++) {
-        if (option->local)
+        if (!fl__option_allows(fl__options_serve, option, FL__FROM_ENVIRONMENT))
             continue;
         expect_format("config", config, "\n%s ", option->name);
         expect("config", config, option->help);
@@ -353,8 +353,9 @@ static void test_the_manual_has_every_verb_with_its_options(void **state)
             expect_format(heading, part, "--%s ", option->name);
             fl__settings_variable(option, variable, sizeof variable);
             snprintf(line, sizeof line, "\nEnvironment: %s\n", variable);
-            assert_int_equal(strstr(part, line) != NULL, !option->local);
-            if (!option->local)
+            assert_int_equal(strstr(part, line) != NULL,
+                             fl__option_allows(verb->options, option, FL__FROM_ENVIRONMENT));
+            if (fl__option_allows(verb->options, option, FL__FROM_ENVIRONMENT))
                 expect_format("ENVIRONMENT", page, "\n.TP\n%s\n", variable);
         }
         free(part);
@@ -369,7 +370,7 @@ static void test_the_manual_has_every_setting_and_every_code(void **state)
     (void)state;
     char *settings = page_of("fairlead.conf.5"), *codes = page_of("fairlead-errors.7");
     for (const struct fl__option *option = fl__options_serve; option->name != NULL; option++) {
-        bool is_a_line = !option->local && !option->environment_only;
+        bool is_a_line = fl__option_allows(fl__options_serve, option, FL__FROM_FILE);
         if (is_a_line)
             expect_format("fairlead.conf.5", settings, "\n.TP\n%s = ", option->name);
     }
