@@ -1,6 +1,5 @@
 /* main.c - the binary: finds the verb on the command line and runs it. */
 #include "cli/common/advice.h"
-#include "cli/common/arguments.h"
 #include "cli/common/cli.h"
 #include "cli/common/settings.h"
 #include "cli/common/verb.h"

@@ -2,7 +2,6 @@
 #ifndef FAIRLEAD_TEST_COMMAND_LINE_H
 #define FAIRLEAD_TEST_COMMAND_LINE_H
 
-#include "cli/common/arguments.h"
 #include "cli/common/settings.h"
 #include "cli/common/value.h"
 #include "cli/common/verb.h"

@@ -1,6 +1,5 @@
 /* played.c - nodes played by threads, each of which answers from the log and the events that it was given. */
 #include "played.h"
-#include "cli/common/arguments.h"
 #include "cli/common/settings.h"
 #include "cli/common/verb.h"
 #include "client/client.h"

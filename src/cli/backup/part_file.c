@@ -98,6 +98,32 @@ bool fl__part_file_write(struct fl__part_file *part, const void *bytes, size_t s
     return fl__write_all(part->file, bytes, size) || say_failed(part, "written");
 }
 
+static bool say_not_compressed(struct fl__part_file *out, const char *why)
+{
+    fl__progress_end(out->progress);
+    fl__say_error(FL__CODE_SYSTEM, "the backup cannot be compressed: %s", why);
+    return false;
+}
+
+bool fl__compress(ZSTD_CCtx **zstd, struct fl__part_file *out, const void *bytes, size_t size, bool is_last)
+{
+    if (*zstd == NULL && ((*zstd = ZSTD_createCCtx()) == NULL ||
+                          ZSTD_isError(ZSTD_CCtx_setParameter(*zstd, ZSTD_c_checksumFlag, 1))))
+        return say_not_compressed(out, "there is not enough memory");
+    char buffer[64 << 10];
+    ZSTD_inBuffer in = {bytes, size, 0};
+    size_t pending;
+    do {
+        ZSTD_outBuffer packed = {buffer, sizeof buffer, 0};
+        pending = ZSTD_compressStream2(*zstd, &packed, &in, is_last ? ZSTD_e_end : ZSTD_e_continue);
+        if (ZSTD_isError(pending))
+            return say_not_compressed(out, ZSTD_getErrorName(pending));
+        if (!fl__part_file_write(out, buffer, packed.pos))
+            return false;
+    } while (is_last ? pending > 0 : in.pos < in.size);
+    return true;
+}
+
 bool fl__part_file_sync(struct fl__part_file *part)
 {
     if (fsync(part->file) != 0)

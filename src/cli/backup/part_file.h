@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <zstd.h>
 
 struct fl__progress;
 
@@ -35,5 +36,9 @@ void fl__part_file_close(struct fl__part_file *part);
 int fl__part_file_create(const char *path);
 /* False, with errno: EWOULDBLOCK as above, or ESTALE if `file` is not the file `path` any more. */
 bool fl__part_file_lock(int file, const char *path);
+
+/* Writes the next bytes as part of one Zstandard frame with a checksum, which the program zstd can unpack;
+ * `is_last` ends the frame. *zstd is NULL at first, and the caller frees it with ZSTD_freeCCtx(). */
+bool fl__compress(ZSTD_CCtx **zstd, struct fl__part_file *out, const void *bytes, size_t size, bool is_last);
 
 #endif

@@ -7,7 +7,6 @@
  * Without a leader, no new snapshot can be taken. Then the newest one that a node has is better than none. */
 #include "cli/backup/backup_file.h"
 #include "cli/backup/backup_json.h"
-#include "cli/backup/compress.h"
 #include "cli/backup/fetch.h"
 #include "cli/backup/nodes.h"
 #include "cli/backup/part_file.h"

@@ -1,12 +1,11 @@
 /* arguments.c - reads a verb's arguments: --name value, --name=value, -n value, flags, words, and what
  * follows "--". */
-#include "cli/common/arguments.h"
+#include "cli/common/verb.h"
 
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
 #include "cli/common/settings.h"
 #include "cli/common/value.h"
-#include "cli/common/verb.h"
 
 #include <string.h>
 #include <unistd.h>

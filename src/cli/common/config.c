@@ -8,11 +8,10 @@
  *
  * inih takes ; for a comment within quotes too, and any line that begins with a blank for one that goes on.
  * So it is given the lines without comments and such blanks, and each ; that is left as HIDDEN. */
-#include "cli/common/config.h"
+#include "cli/common/settings.h"
 
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
-#include "cli/common/settings.h"
 #include "cli/common/text_file.h"
 #include "cli/common/value.h"
 

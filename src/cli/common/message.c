@@ -13,6 +13,8 @@
 #include "cli/common/table.h"
 
 #include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -112,4 +114,17 @@ bool fl__say_report(enum fl__cli_code code, const char *text)
     if (text[first] != '\0')
         fprintf(stderr, "%s\n", text + first + 1);
     return text[first] != '\0';
+}
+
+bool fl__question_ask(const char *format, ...)
+{
+    char answer[16];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vfprintf(stderr, format, arguments);
+    va_end(arguments);
+    (void)fputs(" [y/N] ", stderr);
+    if (fgets(answer, sizeof answer, stdin) == NULL)
+        return false;
+    return strcmp(answer, "y\n") == 0 || strcmp(answer, "Y\n") == 0 || strcmp(answer, "yes\n") == 0;
 }

@@ -23,4 +23,8 @@ bool fl__say_report(enum fl__cli_code code, const char *text);
  * Returns `out`. */
 char *fl__without_login(const char *word, char *out, size_t size);
 
+/* Prints the question and " [y/N] " on standard error, and reads a line from standard input. True only for
+ * "y", "Y" and "yes". The caller handles --yes and a missing terminal. */
+bool fl__question_ask(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
 #endif

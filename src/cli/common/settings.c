@@ -6,7 +6,6 @@
 #include "cli/common/settings.h"
 
 #include "cli/common/cli.h"
-#include "cli/common/config.h"
 #include "cli/common/message.h"
 #include "cli/common/value.h"
 #include "cli/common/verb.h"

@@ -63,4 +63,8 @@ uint64_t fl__settings_number(const struct fl__settings *settings, const char *na
 /* The same for an option without a default: `otherwise` if it is not set. */
 uint64_t fl__settings_number_or(const struct fl__settings *settings, const char *name, uint64_t otherwise);
 
+/* In config.c. Reads `name = value` lines into settings whose origin is lower. Says what is wrong and
+ * returns false. */
+bool fl__config_read(struct fl__settings *settings, const char *path);
+
 #endif

@@ -60,4 +60,9 @@ const struct fl__verb *fl__verb_of(unsigned count, const char *const *words, uns
 /* Whether the verb's name has two words, and begins with this one. */
 bool fl__verb_is_of_group(const struct fl__verb *verb, const char *first);
 
+/* In arguments.c. Reads a verb's arguments. Says what is wrong and returns false. The caller releases
+ * call->settings either way. */
+bool fl__call_read(struct fl__command_line *call, const struct fl__verb *verb, int count,
+                   char *const *arguments);
+
 #endif

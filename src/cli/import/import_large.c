@@ -14,7 +14,6 @@
  * payload, like a value in a file, is converted into commands (rdb_commands.h). */
 #include "cli/import/import.h"
 #include "cli/import/import_count.h"
-#include "cli/import/import_feeds.h"
 #include "cli/import/import_key_set.h"
 #include "cli/import/import_parcel.h"
 #include "cli/import/import_source.h"

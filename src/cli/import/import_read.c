@@ -8,12 +8,13 @@
  * The source holds the answers in its memory until they are taken. So the larger values are, the fewer are
  * asked for at the same time. */
 #include "cli/import/import_count.h"
-#include "cli/import/import_feeds.h"
 #include "cli/import/import_key_set.h"
 #include "cli/import/import_parcel.h"
 #include "cli/import/import_seen.h"
 #include "cli/import/import_source.h"
 #include "client/client.h"
+#include "keyspace/dump/rdb_stream.h"
+#include "keyspace/feed_state/feeds.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -247,6 +248,26 @@ static bool leave(struct fl__source *source, struct fl__word key, const char *er
            fl__source_fail(source, FL__NO_MEMORY);
 }
 
+/* DUMP of a change feed gives an ordinary stream, which would never get another record. Its IDs show that
+ * it may be a feed, but an application can give a stream the same IDs. Only XINFO STREAM tells the two
+ * apart. */
+static bool is_like_feed(struct fl__word dump)
+{
+    struct fl__rdb_value value;
+    struct fl__rdb_stream stream;
+    enum fl__rdb_stream_part part;
+    if (!fl__rdb_value_of((struct fl__bytes){dump.text, dump.size}, &value) ||
+        fl__rdb_kind_of(&value) != FL__RDB_KIND_STREAM)
+        return false;
+    fl__rdb_stream_open(&stream, &value);
+    do
+        part = fl__rdb_stream_next(&stream);
+    while (part == FL__RDB_STREAM_ENTRY || part == FL__RDB_STREAM_MORE);
+    const bool may_be_feed = part != FL__RDB_STREAM_HEAD || fl__is_feed_number(stream.id.seq);
+    fl__rdb_stream_close(&stream);
+    return may_be_feed;
+}
+
 static bool take_value(struct fl__source *source, const struct fl__wanted_key *key)
 {
     const struct fl__answer *answer = &source->talk.answer;
@@ -258,7 +279,7 @@ static bool take_value(struct fl__source *source, const struct fl__wanted_key *k
     else if (part->kind == '$' ? dump.size == 0 : part->kind != '_')
         is_good = fl__source_fail(source, "its answer to DUMP cannot be understood");
     else if (part->kind == '$' && source->time_ms != GONE &&
-             (is_large(dump) || (source->is_fairlead && fl__import_may_be_feed(dump))))
+             (is_large(dump) || (source->is_fairlead && is_like_feed(dump))))
         is_good = put_aside(source, key);
     else if (part->kind == '$' && source->time_ms != GONE)
         is_good = pack(source, key, &dump);

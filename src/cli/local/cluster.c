@@ -20,7 +20,6 @@
 
 #include "base/json.h"
 #include "cli/common/advice.h"
-#include "cli/common/arguments.h"
 #include "cli/common/cli.h"
 #include "cli/common/json.h"
 #include "cli/common/message.h"
@@ -396,6 +395,14 @@ unsigned fl__cluster_find(const struct fl__cluster *cluster, const char *name)
     for (unsigned i = 0; i < cluster->count; i++)
         fl__say_fact(i == 0 ? "now" : "", "%s", cluster->nodes[i].name);
     return cluster->count;
+}
+
+struct fl_io *fl__file_engine_create(void)
+{
+    struct fl_io *io = NULL;
+    if (fl_io_uv_create(&io) != FL_OK)
+        fl__say_error(FL__CODE_SYSTEM, "cannot access files: not enough memory or file descriptors");
+    return io;
 }
 
 struct fl__path fl__path_join(const char *directory, const char *name)

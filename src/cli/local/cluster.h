@@ -81,4 +81,8 @@ struct fl__path fl__cluster_path(const struct fl__cluster *cluster, unsigned nod
  * False: said why. */
 bool fl__cluster_asker(const struct fl__cluster *cluster, struct fl__asker *asker);
 
+/* The I/O engine for work on a data directory without running a node. The caller ends it with
+ * fl_io_uv_destroy(). NULL: the error was printed. */
+struct fl_io *fl__file_engine_create(void);
+
 #endif

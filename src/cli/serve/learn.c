@@ -8,8 +8,6 @@
 #include "cli/common/shared_options.h"
 #include "cli/common/value.h"
 #include "cli/common/verb.h"
-#include "cli/serve/learn_check.h"
-#include "cli/serve/learn_export.h"
 
 #include <errno.h>
 #include <pthread.h>

@@ -1,5 +1,5 @@
 /* learn_check.c - prints the report about typed logs for a terminal, or one of their histories. */
-#include "cli/serve/learn_check.h"
+#include "cli/serve/learn.h"
 
 #include "cli/common/cli.h"
 #include "cli/common/json.h"

@@ -3,7 +3,7 @@
  * The file fairlead-export.sha256 lists what was written, in the format of sha256sum: for each file 64
  * hexadecimal digits, two spaces, its path and a line end. The next export knows its own files by this list.
  * All files are first written under temporary names, so a full disk leaves an earlier export as it was. */
-#include "cli/serve/learn_export.h"
+#include "cli/serve/learn.h"
 
 #include "base/sha256.h"
 #include "cli/common/message.h"

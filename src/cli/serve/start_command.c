@@ -11,10 +11,10 @@
 #include "cli/serve/start_command.h"
 
 #include "cli/common/advice.h"
-#include "cli/common/arguments.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
 #include "cli/common/value.h"
+#include "cli/common/verb.h"
 #include "cli/serve/side_file.h"
 
 #include <ctype.h>

@@ -3,7 +3,6 @@
 #include "cli/up/login_advice.h"
 
 #include "cli/common/advice.h"
-#include "cli/common/arguments.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
 #include "cli/common/node_access.h"

@@ -11,7 +11,6 @@
 
 #include "cli/backup/restore.h"
 #include "cli/common/advice.h"
-#include "cli/common/arguments.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
 #include "cli/common/node_access.h"

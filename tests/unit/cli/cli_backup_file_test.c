@@ -1,6 +1,5 @@
 /* cli_backup_file_test.c - which files `backup save` may replace or remove, and compressed backups. */
 #include "cli/backup/backup_file.h"
-#include "cli/backup/compress.h"
 #include "cli/backup/input.h"
 #include "cli/backup/part_file.h"
 #include "cli/backup/rotation.h"

@@ -1,6 +1,6 @@
 /* The configuration file, and other text files, as people write and save them. */
-#include "cli/common/config.h"
 #include "cli/common/node_access.h"
+#include "cli/common/settings.h"
 #include "support/command_line.h"
 
 /* Reads a file with this text; what was said is in ear->heard. */

@@ -1,6 +1,5 @@
 /* cli_reference_test.c - what tells people about Fairlead is whole: each code has a page; the manual's pages,
  * the completion scripts and `config` have every verb, option and setting. */
-#include "cli/common/arguments.h"
 #include "cli/common/cli.h"
 #include "cli/common/settings.h"
 #include "cli/common/table.h"
