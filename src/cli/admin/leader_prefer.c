@@ -8,13 +8,10 @@
 #include "cli/common/json.h"
 #include "cli/common/message.h"
 #include "cli/common/settings.h"
-#include "cli/common/value.h"
 #include "cli/common/verb.h"
 #include "cli/query/remedy.h"
 #include "cli/query/request.h"
 #include "cli/query/survey.h"
-
-#include <string.h>
 
 #define NAMES_SIZE ((size_t)FL_MEMBERS_MAX * FL_NAME_MAX)
 #define REPORT_US 500000u /* The preferred members get so long to report their health. */

@@ -24,7 +24,6 @@
 #include "cli/query/survey.h"
 #include "cli/show/status.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* --------------------------------------------------------------------------------------------------- list */

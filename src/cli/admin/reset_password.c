@@ -11,7 +11,6 @@
 #include "cli/common/shared_options.h"
 #include "cli/common/value.h"
 #include "cli/common/verb.h"
-#include "cli/local/cluster.h"
 
 #include <errno.h>
 #include <fcntl.h>

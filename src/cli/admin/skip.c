@@ -5,7 +5,6 @@
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
-#include "cli/common/node_access.h"
 #include "cli/common/settings.h"
 #include "cli/common/shared_options.h"
 #include "cli/common/value.h"

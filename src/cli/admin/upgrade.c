@@ -12,7 +12,6 @@
 #include "cli/common/cli.h"
 #include "cli/common/json.h"
 #include "cli/common/message.h"
-#include "cli/common/settings.h"
 #include "cli/common/shared_options.h"
 #include "cli/common/value.h"
 #include "cli/common/verb.h"

@@ -9,7 +9,6 @@
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
-#include "cli/common/settings.h"
 #include "cli/common/value.h"
 
 #include <errno.h>

@@ -2,7 +2,6 @@
 #include "cli/backup/record.h"
 
 #include "cli/backup/nodes.h"
-#include "cli/common/cli.h"
 #include "cli/common/message.h"
 #include "cli/common/value.h"
 #include "keyspace/entry/levels.h"

@@ -12,7 +12,6 @@
 #include "cli/common/node_access.h"
 #include "cli/common/settings.h"
 #include "cli/common/shared_options.h"
-#include "cli/common/table.h"
 #include "cli/common/value.h"
 #include "cli/common/verb.h"
 #include "cli/query/progress.h"

@@ -14,7 +14,6 @@
 #include "cli/query/survey.h"
 #include "client/client.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -7,8 +7,6 @@
 #include "cli/query/succession.h"
 #include "cli/query/survey.h"
 
-#include <string.h>
-
 /* The Redis address of the recovered node, as far as this cluster knows it. */
 static const char *find_contact(const struct fl__survey *survey, const struct fl__view *witness)
 {

@@ -5,7 +5,6 @@
  * of use to people's own scripts. */
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
-#include "cli/common/node_access.h"
 #include "cli/common/shared_options.h"
 #include "cli/common/value.h"
 #include "cli/common/verb.h"
@@ -13,7 +12,6 @@
 #include "cli/query/survey.h"
 #include "cli/serve/learn.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* What a verb's argument is, by the word that the help has for it. */

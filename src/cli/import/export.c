@@ -9,7 +9,6 @@
 #include "cli/backup/input.h"
 #include "cli/backup/part_file.h"
 #include "cli/backup/verify.h"
-#include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
 #include "cli/common/shared_options.h"
@@ -21,7 +20,6 @@
 #include "keyspace/dump/rdb_export.h"
 
 #include <limits.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>

@@ -19,8 +19,6 @@
 #include "cli/import/import_probe.h"
 #include "cli/query/remedy.h"
 
-#include <errno.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>

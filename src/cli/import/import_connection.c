@@ -9,7 +9,6 @@
 #include "client/client.h"
 
 #include <stdarg.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define RETRY_MIN_US 5000u

@@ -2,7 +2,6 @@
 #include "cli/import/import_evictions.h"
 
 #include "cli/common/value.h"
-#include "cli/query/member_wait.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -17,7 +17,6 @@
 #include "keyspace/store/snapshot_format.h"
 #include "resp/limits.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>

@@ -17,7 +17,6 @@
 #include "cli/import/import_write.h"
 #include "cli/query/status_reply.h"
 
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -7,9 +7,7 @@
 
 #include "cli/import/import_cluster.h"
 #include "cli/import/import_follow.h"
-#include "client/client.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define KEY_ATTEMPTS_MAX (20 * FL__CLUSTER_SLOTS) /* Enough for a master that owns a single slot. */

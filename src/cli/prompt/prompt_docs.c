@@ -9,10 +9,8 @@
 #include "cli/common/value.h"
 #include "cli/prompt/prompt_words.h"
 #include "cli/query/route.h"
-#include "client/client.h"
 
 #include <ctype.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -12,7 +12,6 @@
 #include "cli/query/status_reply.h"
 #include "cli/query/survey.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

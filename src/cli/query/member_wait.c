@@ -4,7 +4,6 @@
  * waiting stops nothing: the change is in the log, and goes on whoever leads. */
 #include "cli/query/member_wait.h"
 
-#include "cli/common/table.h"
 #include "cli/common/value.h"
 #include "cli/local/cluster.h"
 #include "cli/local/process.h"

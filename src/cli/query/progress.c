@@ -10,7 +10,6 @@
 #include "cli/query/survey.h"
 #include "client/client.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

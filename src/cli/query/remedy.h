@@ -5,8 +5,6 @@
 
 #include <fairlead/io.h>
 
-#include <stdio.h>
-
 struct fl__survey;
 struct fl__view;
 

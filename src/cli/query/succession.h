@@ -3,7 +3,6 @@
 #define FL_CLI_QUERY_SUCCESSION_H
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdio.h>
 
 struct fl__survey;

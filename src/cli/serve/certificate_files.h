@@ -7,7 +7,6 @@
 #define FL_CLI_SERVE_CERTIFICATE_FILES_H
 
 #include "cli/serve/certificate_check.h"
-#include "tls/tls.h"
 
 /* Each port has keys of its own, so that none resumes a session that another one has begun. */
 enum fl__keys_slot {

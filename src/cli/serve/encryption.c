@@ -8,7 +8,6 @@
 
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
-#include "cli/common/node_access.h"
 #include "cli/common/settings.h"
 #include "cli/common/value.h"
 #include "cli/serve/serve_log.h"

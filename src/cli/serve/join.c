@@ -9,7 +9,6 @@
  * answer. So it owns what it works with; the last who lets go of that frees it. */
 #include "cli/serve/join.h"
 
-#include "base/json.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
 #include "cli/common/node_access.h"

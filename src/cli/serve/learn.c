@@ -9,7 +9,6 @@
 #include "cli/common/value.h"
 #include "cli/common/verb.h"
 
-#include <errno.h>
 #include <pthread.h>
 #include <signal.h>
 #include <spawn.h>

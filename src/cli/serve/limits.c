@@ -10,7 +10,6 @@
 #include "cli/common/value.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 

@@ -4,7 +4,6 @@
 
 #include "cli/common/text_file.h"
 
-#include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>

@@ -7,7 +7,6 @@
 #ifndef FL_CLI_SERVE_MEMORY_ROOM_H
 #define FL_CLI_SERVE_MEMORY_ROOM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct fl__serve_log;

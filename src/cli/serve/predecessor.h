@@ -3,9 +3,6 @@
 #ifndef FL_CLI_SERVE_PREDECESSOR_H
 #define FL_CLI_SERVE_PREDECESSOR_H
 
-#include <stdbool.h>
-#include <sys/types.h>
-
 struct fl__serve_log;
 struct fl__settings;
 

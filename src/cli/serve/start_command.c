@@ -14,7 +14,6 @@
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
 #include "cli/common/value.h"
-#include "cli/common/verb.h"
 #include "cli/serve/side_file.h"
 
 #include <ctype.h>

@@ -5,7 +5,6 @@
  *     12:03:09.877  n2  repaired the log of n3 from entry 41 on: sent it 5 entries, ... */
 #include "cli/common/cli.h"
 #include "cli/common/json.h"
-#include "cli/common/node_access.h"
 #include "cli/common/settings.h"
 #include "cli/common/shared_options.h"
 #include "cli/common/table.h"
@@ -15,7 +14,6 @@
 #include "cli/query/timeline.h"
 
 #include <poll.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>

@@ -12,7 +12,6 @@
 #include "cli/common/cli.h"
 #include "cli/common/json.h"
 #include "cli/common/message.h"
-#include "cli/common/node_access.h"
 #include "cli/common/settings.h"
 #include "cli/common/shared_options.h"
 #include "cli/common/table.h"
@@ -22,7 +21,6 @@
 #include "cli/query/survey.h"
 #include "cli/show/picture.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define SHOWN 20

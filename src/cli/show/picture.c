@@ -13,7 +13,6 @@
 #include "cli/common/table.h"
 #include "cli/common/value.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define LABEL_MAX 24

@@ -30,9 +30,7 @@
 #include "cli/show/status.h"
 
 #include "cli/common/advice.h"
-#include "cli/common/cli.h"
 #include "cli/common/json.h"
-#include "cli/common/node_access.h"
 #include "cli/common/settings.h"
 #include "cli/common/shared_options.h"
 #include "cli/common/value.h"

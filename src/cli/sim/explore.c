@@ -10,7 +10,6 @@
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum { JOBS_MAX = 256, NODES_MAX = 5 };
 

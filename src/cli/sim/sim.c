@@ -11,10 +11,8 @@
 #include "cli/common/shared_options.h"
 #include "cli/common/table.h"
 #include "cli/common/text_file.h"
-#include "cli/common/value.h"
 #include "cli/common/verb.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>

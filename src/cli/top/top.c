@@ -15,7 +15,6 @@
 #include "cli/top/top_screen.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define KEY_WAIT_US ((fl_time_us)20000) /* While nodes are asked. */
 

@@ -9,7 +9,6 @@
 #include "cli/common/cli.h"
 #include "cli/common/node_access.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define TIMEOUT_US                                                                                           \

@@ -20,7 +20,6 @@
 #include "cli/up/ports.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define ASK_TIMEOUT 500000u
 #define POLL_PAUSE 20000u

@@ -8,7 +8,6 @@
  * is interrupted, the same command goes on from there. */
 #include "cli/up/resize.h"
 
-#include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
 #include "cli/common/settings.h"

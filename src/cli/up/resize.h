@@ -3,8 +3,6 @@
 #ifndef FL_CLI_UP_RESIZE_H
 #define FL_CLI_UP_RESIZE_H
 
-#include <stdbool.h>
-
 struct fl__asker;
 struct fl__cluster;
 struct fl__command_line;

@@ -1,6 +1,5 @@
 /* up_report.c - what `up` prints of a cluster that runs: its nodes, and commands to try. */
 #include "cli/common/advice.h"
-#include "cli/common/node_access.h"
 #include "cli/common/settings.h"
 #include "cli/common/verb.h"
 #include "cli/doctor/fatal.h"

@@ -20,7 +20,6 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum { LISTING_ATTEMPTS_MAX = 10, KEYS_PER_FLUSH = 1024 };
 

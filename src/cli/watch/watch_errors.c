@@ -9,7 +9,6 @@
 #include "cli/watch/watch_copy.h"
 #include "keyspace/entry/levels.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 enum { WORD_SIZE = 1024 };
