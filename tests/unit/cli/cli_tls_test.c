@@ -346,7 +346,7 @@ static void test_new_certificate_files_are_used_without_a_restart(void **state)
     /* What cannot be used changes nothing. */
     expect(place, 0, run(place, "echo nonsense >fairlead-data/tls/n1.crt"), "");
     assert_int_equal(kill(pid, SIGHUP), 0);
-    for (int k = 0; k < 600 && run(place, "grep 'are not used' fairlead-data/n1/log") != 0; k++)
+    for (int k = 0; k < 600 && run(place, "grep 'rejected the new' fairlead-data/n1/log") != 0; k++)
         fl__pause(100000);
     expect(place, 0, run(place, "cat fairlead-data/n1/log"), "rejected the new certificate files");
     expect(place, 0, run(place, "fairlead status"), "healthy: 1 of 1 up");
