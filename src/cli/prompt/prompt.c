@@ -292,14 +292,18 @@ static bool is_answered(struct session *session, const struct fl__typed *words)
 }
 
 /* Why the reply says that the command was not done here, but may be elsewhere; NULL if it does not. Only a
- * node gives an error an FL code: a script may write, and then return an error that begins with TRYAGAIN. */
-static const char *refusal(struct session *session)
+ * node gives an error an FL code: a script may write, and then return an error that begins with MOVED. */
+static const char *refusal(struct session *session, const struct fl__typed *words)
 {
+    static const char *const scripts[] = {"eval", "evalsha", "fcall"};
     const struct fl__problem *problem = &session->route.talk.problem;
     if (!is_error(session) || !session->follows || session->stateful)
         return NULL;
     fl__talk_explain(&session->route.talk, FL__READ_WHOLE, 0);
-    if (problem->cause == FL__CAUSE_MOVED)
+    bool is_script = false;
+    for (size_t k = 0; k < sizeof scripts / sizeof scripts[0]; k++)
+        is_script |= fl__typed_have(words, 0, scripts[k]);
+    if (problem->cause == FL__CAUSE_MOVED && !is_script)
         return "does not lead";
     const bool is_undone = problem->code != 0 && problem->cause != FL__CAUSE_OUTCOME_UNKNOWN;
     return is_undone && fl__problem_may_pass(problem) ? "cannot take the command now" : NULL;
@@ -347,7 +351,7 @@ static int run_command(struct session *session, const struct fl__typed *words)
             return stop_waiting(session);
         if (wait > 0) /* What follows has the usual time. */
             until = fl__now() + session->route.asker.timeout;
-        const char *why = heard == FL__READ_WHOLE && !redirected ? refusal(session) : NULL;
+        const char *why = heard == FL__READ_WHOLE && !redirected ? refusal(session, words) : NULL;
         if (why != NULL && fl__now() + PATIENCE < until &&
             move(session, why, UINT64_MAX, fl__now() + PATIENCE)) {
             redirected = true;

@@ -44,17 +44,32 @@ bool fl__file_records_find(const struct fl__text_list *records, const char hash[
     return fl__file_record_parse(found, out);
 }
 
-/* Removes the record of a hash; with NULL, the oldest record. */
 static void remove_record(struct fl__text_list *records, const char *hash)
 {
     char mark;
     struct fl__bytes text;
     for (size_t at = 0; fl__text_list_next(records, &at, &mark, &text);) {
-        if (hash == NULL || fl__sha256_text_equal(text.data, hash)) {
+        if (fl__sha256_text_equal(text.data, hash)) {
             fl__text_list_remove(records, &at);
             return;
         }
     }
+}
+
+/* The newest records may belong to a change that is still under way. */
+static void make_room(struct fl__text_list *records)
+{
+    struct fl__file_record record, chosen = {.kind = FL__FILE_REVOKED};
+    struct fl__bytes text;
+    char mark;
+    size_t at = 0;
+    for (unsigned k = 0; k < FL__FILE_RECORDS_MAX - 4 && fl__text_list_next(records, &at, &mark, &text);
+         k++) {
+        if (fl__file_record_parse(text, &record) && chosen.kind == FL__FILE_REVOKED &&
+            (k == 0 || record.kind != FL__FILE_REVOKED))
+            chosen = record;
+    }
+    remove_record(records, chosen.hash);
 }
 
 bool fl__file_records_put(struct fl__text_list *records, struct fl__file_record record)
@@ -62,16 +77,26 @@ bool fl__file_records_put(struct fl__text_list *records, struct fl__file_record 
     struct fl__file_record known;
     char text[FL__FILE_RECORD_SIZE];
     if (fl__file_records_find(records, record.hash, &known)) {
-        if (known.kind == FL__FILE_REVOKED && record.kind != FL__FILE_NEW)
+        if (known.kind == FL__FILE_REVOKED)
             return true;
         record.until_s = known.until_s > record.until_s ? known.until_s : record.until_s;
         remove_record(records, record.hash);
     }
     if (records->count == FL__FILE_RECORDS_MAX)
-        remove_record(records, NULL);
+        make_room(records);
     if (record.kind == FL__FILE_REVOKED)
         record.until_s = 0;
     return fl__text_list_add(records, 0, print_record(&record, text));
+}
+
+bool fl__file_records_end_revocation(struct fl__text_list *records, const char hash[FL__SHA256_TEXT_SIZE])
+{
+    struct fl__file_record record;
+    if (!fl__file_records_find(records, hash, &record) || record.kind != FL__FILE_REVOKED)
+        return true;
+    remove_record(records, hash);
+    record.kind = FL__FILE_OLD;
+    return fl__file_records_put(records, record);
 }
 
 bool fl__file_record_is_valid(const struct fl__file_record *record, int64_t now_s)

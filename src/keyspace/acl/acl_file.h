@@ -14,7 +14,7 @@
 
 struct fl__user;
 
-#define FL__FILE_RECORDS_MAX 16 /* A further record displaces the oldest one. */
+#define FL__FILE_RECORDS_MAX 16 /* A further record displaces an old one, if possible no revocation. */
 #define FL__FILE_RECORD_SIZE (FL__SHA256_TEXT_SIZE + sizeof ":revoked:" + FL__NUMBER_SIZE)
 
 /* The node that receives ACL SETUSER appends these to the hash of a rule, if it has a password file. */
@@ -24,7 +24,7 @@ struct fl__user;
 enum fl__file_kind {
     FL__FILE_NEW,     /* A file has got this password. */
     FL__FILE_OLD,     /* It was replaced in a file. */
-    FL__FILE_REVOKED, /* No node accepts it, even from its own file, until a file gets it again. */
+    FL__FILE_REVOKED, /* No node accepts it, even from its own file, until ACL SETUSER adds it again. */
 };
 
 struct fl__file_record {
@@ -37,9 +37,12 @@ bool fl__file_record_parse(struct fl__bytes text, struct fl__file_record *out); 
 /* The record of a hash. False: there is none. The time does not depend on the hash. */
 bool fl__file_records_find(const struct fl__text_list *records, const char hash[FL__SHA256_TEXT_SIZE],
                            struct fl__file_record *out);
-/* Merges a record with the one of the same hash: the later date counts, and only FL__FILE_NEW ends a
- * revocation. False: no memory. */
+/* Merges a record with the one of the same hash: the later date counts. A revocation stays, because a
+ * stale file looks like a changed one. False: no memory. */
 FL_MUST_USE bool fl__file_records_put(struct fl__text_list *records, struct fl__file_record record);
+/* Turns the revocation of a hash, if there is one, into the record of an old password. False: no memory. */
+FL_MUST_USE bool fl__file_records_end_revocation(struct fl__text_list *records,
+                                                 const char hash[FL__SHA256_TEXT_SIZE]);
 bool fl__file_record_is_valid(const struct fl__file_record *record, int64_t now_s);
 
 /* Lists the hashes of all passwords that a node accepts for the user. `own` is the hash of the password in

@@ -292,7 +292,7 @@ static const char *add_password(struct fl__user *user, struct fl__bytes hash, bo
     user->needs_no_password = false;
     if (!keeps_files)
         forget_files(user);
-    return NULL;
+    return fl__file_records_end_revocation(&user->file_records, hash.data) ? NULL : FL__ACL_NO_MEMORY;
 }
 
 /* False: the user has no such password beside those of the files. */

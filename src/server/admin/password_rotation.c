@@ -107,6 +107,12 @@ static void record_change(struct fl_server *server, struct fl__file_record old)
                                   .until_s = fl__file_login_now_s(server) + overlap_s(server)};
     if (!fl__own_password_hash(server, own.hash))
         return;
+    struct fl__file_record known;
+    if (fl__file_records_find(&server->users->plain->file_records, own.hash, &known) &&
+        known.kind == FL__FILE_REVOKED)
+        fl__server_log(
+            server, FL_LOG_WARN,
+            "the file has a password that was revoked, and no node accepts it. Put another one there, or add it again with ACL SETUSER default");
     if (!fl__file_records_put(&server->logins->rotation.unshared, old) ||
         !fl__file_records_put(&server->logins->rotation.unshared, own))
         fl__server_log(server, FL_LOG_ERROR, "cannot keep the old password valid: out of memory");

@@ -157,7 +157,7 @@ static void test_all_nodes_accept_both_passwords_until_the_overlap_ends(void **s
     world_destroy(first);
 }
 
-static void test_a_revoked_password_ends_at_once_until_a_file_gets_it_again(void **state)
+static void test_a_revoked_password_ends_at_once_until_it_is_added_again(void **state)
 {
     (void)state;
     struct world *first = begin("old"), *late = begin("old");
@@ -175,9 +175,31 @@ static void test_a_revoked_password_ends_at_once_until_a_file_gets_it_again(void
     assert_true(!accepts(first, "old") && !accepts(late, "old"));
     change(first, "old");
     replicate(first, late);
-    assert_true(accepts(late, "old") && accepts(first, "new"));
+    assert_true(!accepts(first, "old") && !accepts(late, "old") && accepts(first, "new"));
+    client_send(admin, "ACL SETUSER default >old\r\n");
+    replicate(late, first);
+    expect_text(admin, OK);
+    assert_true(accepts(first, "old") && accepts(late, "old"));
+    client_send(admin, "ACL SETUSER default <old\r\n");
+    replicate(late, first);
+    expect_text(admin, OK);
+    assert_true(!accepts(first, "old") && !accepts(late, "old"));
     world_destroy(late);
     world_destroy(first);
+}
+
+static void test_a_revocation_outlasts_many_changes(void **state)
+{
+    (void)state;
+    struct world *world = begin("old");
+    struct fl_io_stream *admin = log_in_as_old(world);
+    change(world, "new");
+    expect(admin, "ACL SETUSER default <old", OK);
+    for (char letter = 'a'; letter <= 'z'; letter++)
+        change(world, (const char[]){letter, '!', '\0'});
+    change(world, "old");
+    assert_true(!accepts(world, "old") && accepts(world, "z!"));
+    world_destroy(world);
 }
 
 static void test_an_added_password_ends_when_it_leaves_the_file(void **state)
@@ -293,7 +315,8 @@ int main(void)
         cmocka_unit_test(test_an_added_password_closes_a_node_without_a_file),
         cmocka_unit_test(test_clients_cannot_send_the_rules_of_nodes),
         cmocka_unit_test(test_all_nodes_accept_both_passwords_until_the_overlap_ends),
-        cmocka_unit_test(test_a_revoked_password_ends_at_once_until_a_file_gets_it_again),
+        cmocka_unit_test(test_a_revocation_outlasts_many_changes),
+        cmocka_unit_test(test_a_revoked_password_ends_at_once_until_it_is_added_again),
         cmocka_unit_test(test_an_added_password_ends_when_it_leaves_the_file),
         cmocka_unit_test(test_a_change_is_kept_until_the_log_takes_it),
         cmocka_unit_test(test_the_overlap_of_a_restarted_node_counts_from_its_last_run),
