@@ -73,6 +73,7 @@ static void begin(struct fl__ask *ask, const struct fl__asker *asker)
     struct fl__word login[3];
     const bool is_new = !ask->talk.is_open, must_check = is_new && ask->node_id[0] != '\0';
     ask->asker = must_check ? asker : NULL;
+    ask->check_end = fl__now() + (FL__CHECK_US << ask->silences);
     ask->talk.keys = asker->keys;
     write_command(ask, must_check ? status : ask->words, login, is_new ? fl__asker_login(asker, login) : 0);
     fl__ask_dial(ask);
@@ -129,8 +130,12 @@ void fl__ask_advance(struct fl__ask *ask)
         if (read == FL__READ_MORE)
             read = take_answers(ask);
     }
-    if (read != FL__READ_MORE && read != FL__READ_WHOLE)
-        fail(ask, read, 0);
+    if (read == FL__READ_MORE || read == FL__READ_WHOLE)
+        return;
+    fail(ask, read, 0);
+    /* A balancer closes the connection if it has chosen a node that is down. */
+    if (ask->asker != NULL && ask->problem.cause == FL__CAUSE_CLOSED && ++ask->attempts < ATTEMPTS_MAX)
+        begin(ask, ask->asker);
 }
 
 /* -------------------------------------------------------------------------------------- to many at a time */
@@ -139,9 +144,24 @@ void fl__ask_begin(const struct fl__asker *asker, struct fl__ask *asks, size_t c
 {
     fl_assert(count <= ASKS_MAX);
     for (size_t i = 0; i < count; i++) {
-        asks[i].attempts = 0;
+        asks[i].attempts = asks[i].silences = 0;
         begin(&asks[i], asker);
     }
+}
+
+/* A balancer may have chosen a node that hangs. The next connection gets twice the time, because the link may
+ * only be slow. Returns how long the caller may wait. */
+static fl_time_us limit_check(struct fl__ask *ask, fl_time_us wait)
+{
+    if (ask->asker == NULL || !fl__ask_is_open(ask) || !ask->talk.is_connected)
+        return wait;
+    const fl_time_us now = fl__now();
+    if (now < ask->check_end)
+        return ask->check_end - now < wait ? ask->check_end - now : wait;
+    fl__talk_close(&ask->talk);
+    ask->silences += ask->silences < 16;
+    begin(ask, ask->asker);
+    return wait;
 }
 
 bool fl__ask_step(struct fl__ask *asks, size_t count, fl_time_us wait)
@@ -150,6 +170,7 @@ bool fl__ask_step(struct fl__ask *asks, size_t count, fl_time_us wait)
     struct fl__ask *asked[ASKS_MAX];
     nfds_t open = 0;
     for (size_t i = 0; i < count; i++) {
+        wait = limit_check(&asks[i], wait);
         if (!fl__ask_is_open(&asks[i]))
             continue;
         polls[open] = (struct pollfd){.fd = asks[i].talk.socket, .events = fl__talk_events(&asks[i].talk)};

@@ -203,6 +203,7 @@ bool fl__talk_is_there(const struct fl__talk *talk); /* As far as is known here.
 /* -------------------------------------------------------------------------------------------------- ask.c */
 
 #define FL__ASK_WORDS 12
+#define FL__CHECK_US ((fl_time_us)150000) /* The first wait for the id of a node behind a load balancer. */
 
 /* One command to one node. */
 struct fl__ask {
@@ -218,7 +219,8 @@ struct fl__ask {
     struct fl__problem problem;    /* Why there is no answer, or the error that it was. */
     unsigned due;                  /* Answers still to come, to the password too. */
     const struct fl__asker *asker; /* While the node is asked for its id; borrowed. */
-    unsigned attempts;             /* Connections that have led to other nodes. */
+    unsigned attempts, silences;   /* Connections that have led to other nodes, or to a silent one. */
+    fl_time_us check_end;          /* When the node counts as silent. */
     uint64_t asked_us;             /* When the question left, by the wall clock, */
     uint64_t heard_us;             /* and when the answer came. */
 };

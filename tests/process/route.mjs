@@ -94,6 +94,24 @@ async function eachConnectionIsChecked() {
   assert.equal((await direct('other', 'EXISTS misplaced')).stdout, '0\n');
 }
 
+// The balancer has no health checks, and chooses the bad node first.
+async function aBadNodeBehindTheBalancerIsPassedOver() {
+  const [bad, good] = scene.followers;
+  const { child } = scene.jobs.get(bad);
+  child.kill('SIGSTOP');
+  scene.place('dead');
+  for (const first of [bad, 'dead']) {
+    for (const [code, pattern, line] of [[5, /2 of 3 up/, 'status'], [0, /OK/, 'cli SET passed 1'],
+      [0, /accepts clients/, `drain ${good} --undo`]]) {
+      await scene.until('the leader misses the node', async () => /"silent"|"up":false/.test(
+        (await direct(scene.leader, 'FAIRLEAD STATUS')).stdout.replace(/\s/g, '')));
+      balance(first, scene.leader, first, good);
+      await expect(code, pattern, line.replace(/^\w+/, `$& ${through}`));
+    }
+  }
+  child.kill('SIGCONT');
+}
+
 async function writesReachTheLeaderIfFollowersRedirect() {
   for (const name of VOTERS) assert.equal((await direct(name, 'CONFIG SET follower moved')).code, 0);
   balance(scene.followers[0]);
@@ -107,7 +125,8 @@ async function aScriptIsNotRepeatedForItsOwnError() {
   balance(scene.leader);
   const script = 'redis.call("INCR", KEYS[1]) return redis.error_reply("CLUSTERDOWN of its own")';
   await expect(3, /of its own/, `cli ${through} EVAL '${script}' 1 calls`);
-  assert.equal(await scene.call('GET', 'calls'), '1');
+  await expect(1, /MOVED/, `cli ${through} EVAL '${script.replace('CLUSTERDOWN', 'MOVED')}' 1 calls`);
+  assert.equal(await scene.call('GET', 'calls'), '2');
 }
 
 // The connection breaks after the command was sent.
@@ -133,6 +152,7 @@ try {
   scene.start('other', `--bootstrap other=${scene.peer('other')} --cluster-id ${'cd'.repeat(16)}`);
   await scene.until('the other cluster has a key', async () => (await direct('other', 'SET c/source 1')).code === 0);
   for (const test of [theGivenAddressStays, anotherClusterGetsNoWrite, eachConnectionIsChecked,
+    aBadNodeBehindTheBalancerIsPassedOver,
     writesReachTheLeaderIfFollowersRedirect, aScriptIsNotRepeatedForItsOwnError, aMessageIsNotPublishedTwice,
     importReportsALostQuorum]) {
     await scene.settle();

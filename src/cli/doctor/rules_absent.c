@@ -117,6 +117,8 @@ static void say_silence(struct fl__findings *out, const struct fl__exam *exam, c
                     view->problem.text);
     if (view->is_up)
         fl__finding_say(out, "", "it runs: the cluster reaches it");
+    else if (exam->survey.leader < exam->survey.count)
+        fl__finding_say(out, "", "the leader does not hear from it either");
     if (view->problem.cause == FL__CAUSE_OTHER_NODE)
         say_other_name(out, &exam->survey, view);
     else if (!refuses(view))

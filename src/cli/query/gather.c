@@ -20,6 +20,7 @@
 #define SHORT_US 250000u    /* For an address that was silent before, or whose node has answered. */
 #define CONNECT_US 1000000u /* For an address that has not accepted the connection. */
 #define REPLY_US 3000000u   /* For one that has. */
+#define RETRIES 6           /* Connections to a seed that does not answer. */
 #define SAMPLES 4           /* Connections to a load balancer for each member. */
 
 /* ------------------------------------------------------------------------------------ choosing the
@@ -197,7 +198,7 @@ bool fl__gather_read(struct fl__survey *survey, const struct fl__ask *asks, unsi
         for (unsigned k = 0; k < reply_count && has_namesakes_address(view); k++)
             if (strcmp(replies[k].ask->address, view->address_listed) == 0)
                 (void)take_reply(survey, &replies[k]);
-        for (unsigned k = 0; k < count && !view->answers; k++)
+        for (unsigned k = count; k-- > 0 && !view->answers;) /* The first question has waited longest. */
             if (strcmp(asks[k].address, view->address) == 0)
                 explain(survey, &asks[k], &view->problem);
     }
@@ -217,7 +218,8 @@ struct gathering {
     unsigned count;
     fl_time_us end;
     fl_time_us first_us; /* How long the first answer took. */
-    bool is_answered, is_sampled;
+    uint32_t sampled;    /* Seeds, as bits. */
+    bool is_answered;
 };
 
 static void add_ask(struct gathering *gathering, const char *address)
@@ -262,15 +264,39 @@ static void ask_members(struct gathering *gathering)
     }
 }
 
-static void sample_balancer(struct gathering *gathering)
+/* The seed may be a load balancer, which leads to another node on each connection. It is asked again while it
+ * only leads to nodes that hang or are down, and several times at once if its answer is not enough. */
+static void probe_seed(struct gathering *gathering, unsigned seed, fl_time_us now)
 {
     const struct fl__survey *survey = gathering->survey;
-    for (unsigned i = 0; i < survey->count && !gathering->is_sampled && lacks_answer(survey, true); i++) {
-        const struct fl__view *view = &survey->views[i];
-        gathering->is_sampled = view->answers && strcmp(view->address, view->announced) != 0;
-        for (unsigned k = 0; gathering->is_sampled && k < SAMPLES * survey->count; k++)
-            add_ask(gathering, view->address);
+    const char *address = survey->scope.seeds[seed];
+    unsigned count = 0, last = 0;
+    struct reply reply = {.ask = NULL};
+    bool is_answered = false;
+    for (unsigned k = 0; k < gathering->count; k++) {
+        if (strcmp(gathering->asks[k].address, address) != 0)
+            continue;
+        count++;
+        last = k;
+        is_answered |= gathering->asks[k].answered;
+        if (reply.ask == NULL && !read_reply(&gathering->asks[k], &reply))
+            reply.ask = NULL;
     }
+    const struct fl__ask *ask = &gathering->asks[last];
+    const bool hangs = fl__ask_is_open(ask) && ask->talk.is_connected &&
+                       now > gathering->asked_at[last] + (fl_time_us)count * STEP_US;
+    if (!is_answered && count < RETRIES && (hangs || ask->problem.cause == FL__CAUSE_CLOSED)) {
+        add_ask(gathering, address);
+        gathering->is_optional[gathering->count - 1] = true;
+    }
+    if (reply.ask == NULL || reply.is_direct || (gathering->sampled >> seed & 1) ||
+        (reply.has_leader && !lacks_answer(survey, true)))
+        return;
+    gathering->sampled |= 1u << seed;
+    for (unsigned k = 0; k < SAMPLES * (survey->count > 3 ? survey->count : 3); k++)
+        add_ask(gathering, address);
+    for (unsigned k = 0; k < gathering->count; k++)
+        gathering->is_optional[k] |= strcmp(gathering->asks[k].address, address) == 0;
 }
 
 /* A hasty command waits longer only for a seed, whose answer may change the choice of the cluster. */
@@ -278,7 +304,9 @@ static fl_time_us find_patience(const struct gathering *gathering, unsigned k)
 {
     const struct fl__ask *ask = &gathering->asks[k];
     if (!gathering->asker->is_hasty)
-        return gathering->is_optional[k] ? SHORT_US : ask->talk.is_connected ? REPLY_US : CONNECT_US;
+        return gathering->is_optional[k] ? SHORT_US + gathering->first_us
+               : ask->talk.is_connected  ? REPLY_US
+                                         : CONNECT_US;
     const bool may_choose = gathering->survey->scope.cluster_id[0] == '\0' &&
                             fl__survey_find_seed(gathering->survey, ask->address) >= 0;
     return gathering->first_us + (may_choose && !gathering->is_optional[k] ? CONNECT_US : SHORT_US);
@@ -316,8 +344,9 @@ static void run(struct gathering *gathering)
             gathering->end -= (gathering->end - now) / 2;
         if (gathering->is_answered)
             ask_members(gathering);
-        if (gathering->count == count)
-            sample_balancer(gathering);
+        for (unsigned seed = 0; seed < gathering->survey->scope.seed_count && gathering->count == count;
+             seed++)
+            probe_seed(gathering, seed, now);
         end = gathering->count == count ? find_end(gathering) : gathering->end;
     }
 }
@@ -342,7 +371,7 @@ bool fl__gather(struct fl__survey *survey, const struct fl__asker *asker)
         const struct fl__asker waited = {.timeout =
                                              (fl__now() - gathering->asked_at[k] + 25000) / 50000 * 50000};
         const int seed = fl__survey_find_seed(survey, gathering->asks[k].address);
-        if (seed >= 0 && fl__ask_is_open(&gathering->asks[k]))
+        if (seed >= 0 && fl__ask_is_open(&gathering->asks[k]) && !(gathering->sampled >> seed & 1))
             scope->silent_seeds |= 1u << seed;
         fl__ask_end(&waited, &gathering->asks[k], 1);
     }

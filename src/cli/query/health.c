@@ -162,6 +162,8 @@ static void explain_silence(struct fl__survey *survey)
     for (unsigned i = 0; i < survey->count; i++) {
         struct fl__view *view = &survey->views[i];
         const struct fl__view *witness = fl__survey_witness(survey, i);
+        if (!view->answers && view->problem.cause == FL__CAUSE_NONE)
+            snprintf(view->problem.text, sizeof view->problem.text, "it has not answered yet");
         if (view->answers || view->address[0] != '\0')
             continue;
         char problem[FL__PROBLEM_SIZE] = "its address is not known"; /* What it is made of lies beside it. */

@@ -76,6 +76,9 @@ char *fl__remedy_contact(const struct fl__survey *survey, const struct fl__view 
     uint16_t port;
     const struct fl__view *contact = find_contact(survey, joiner);
     snprintf(address, sizeof address, "%s", contact != NULL ? contact->address : "HOST:PORT");
+    if (contact != NULL && contact->announced[0] != '\0' && !fl_address_is_loopback(contact->announced) &&
+        fl_address_is_loopback(address))
+        return fl__shell_word(contact->announced, out, FL_ADDRESS_MAX); /* The operator uses a tunnel. */
     /* An operator on the node's machine asks at 127.0.0.1, which leads elsewhere on the joiner's machine. */
     if (contact != NULL && fl_address_is_loopback(address) && !fl_address_is_loopback(contact->peer) &&
         fl_address_split(contact->peer, host, NULL) > 0 && fl_address_split(address, NULL, &port) > 0)

@@ -248,18 +248,26 @@ enum fl__read fl__route_check(struct fl__route *route, fl_time_us until)
 
 /* The talk's problem says why the outcome is not FL__ROUTE_FOUND. */
 static enum fl__route_outcome connect_to(struct fl__route *route, struct fl__talk *talk, const char *address,
-                                         const char *id, fl_time_us until)
+                                         const char *id, bool is_indirect, fl_time_us until)
 {
     char number[16];
     const struct fl__view *own = NULL;
     enum fl__read read = FL__READ_WHOLE;
     bool is_elsewhere = true;
-    for (unsigned k = 0; k < CONNECTIONS_MAX && is_elsewhere; k++) {
-        if (!fl__talk_open(talk, address, &route->asker, until))
-            return talk->problem.cause == FL__CAUSE_NONE ? FL__ROUTE_INTERRUPTED : FL__ROUTE_NONE;
-        read = probe(route, talk, address, until, &own);
-        is_elsewhere =
-            own != NULL ? strcmp(own->id, id) != 0 : talk->problem.cause == FL__CAUSE_OTHER_CLUSTER;
+    fl_time_us patience = FL__CHECK_US; /* A load balancer may choose a node that hangs, or is down. */
+    for (unsigned k = 0; k < CONNECTIONS_MAX && is_elsewhere && (k == 0 || fl__now() < until); k++) {
+        const fl_time_us end = is_indirect && fl__now() + patience < until ? fl__now() + patience : until;
+        own = NULL;
+        if (fl__talk_open(talk, address, &route->asker, end))
+            read = probe(route, talk, address, end, &own);
+        else
+            read = talk->problem.cause == FL__CAUSE_NONE ? FL__READ_INTERRUPT : FL__READ_END;
+        const enum fl__cause cause = talk->problem.cause;
+        patience *= cause == FL__CAUSE_SILENT ? 2 : 1;
+        is_elsewhere = own != NULL
+                           ? strcmp(own->id, id) != 0
+                           : cause == FL__CAUSE_OTHER_CLUSTER ||
+                                 (is_indirect && (cause == FL__CAUSE_SILENT || cause == FL__CAUSE_CLOSED));
     }
     if (read == FL__READ_WHOLE && talk->problem.cause == FL__CAUSE_NONE && route->database > 0) {
         snprintf(number, sizeof number, "%u", route->database);
@@ -317,7 +325,8 @@ enum fl__route_outcome fl__route_try(struct fl__route *route, bool takes_any, fl
     memcpy(address, view->address, sizeof address); /* The probe may replace the views. */
     const fl_time_us own_until = fl__asker_until(&route->asker);
     const enum fl__route_outcome outcome =
-        connect_to(route, &talk, address, view->id, own_until < until ? own_until : until);
+        connect_to(route, &talk, address, view->id, view->answers && strcmp(address, view->announced) != 0,
+                   own_until < until ? own_until : until);
     if (outcome != FL__ROUTE_FOUND) {
         fail_at(route, address, &talk.problem);
         fl__talk_close(&talk);

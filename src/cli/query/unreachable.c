@@ -39,8 +39,9 @@ static bool say_port(const struct fl__view *view, const char *label, char listen
     case FL__PORT_OTHER:
         break;
     }
-    fl__say_fact(label, "%s is not a Redis port: %s. It may be the peer port of a node", view->address,
-                 view->problem.text);
+    fl__say_fact(
+        label, "%s is not a Redis port: %s. It may be the peer port of a node, or a proxy whose node is down",
+        view->address, view->problem.text);
     return false;
 }
 

@@ -314,7 +314,7 @@ static const char *put_record(struct fl__user *user, struct fl__file_record reco
 {
     if (!user->has_file_password)
         return NULL;
-    if (record.kind == FL__FILE_OLD)
+    if (record.kind != FL__FILE_NEW)
         (void)remove_added(user, (struct fl__bytes){record.hash, sizeof record.hash});
     return fl__file_records_put(&user->file_records, record) ? NULL : FL__ACL_NO_MEMORY;
 }
