@@ -34,7 +34,7 @@ export async function ask(address, ...words) {
 }
 
 // Listens at an address, and passes each connection on to the address that `choose` returns.
-export function relay(address, choose, { passes = () => true, rewrite = (bytes) => bytes }) {
+export function relay(address, choose, { passes = () => true, rewrite = (bytes) => bytes } = {}) {
   const [host, port] = address.split(':');
   return createServer({ noDelay: true }, (near) => {
     const [farHost, farPort] = choose().split(':');
