@@ -58,7 +58,8 @@ export class Scene extends Operator {
     this.places.set(name, this.port + 2 * this.places.size);
     // The first bytes of a connection between peers name the nodes at both its ends.
     const passes = (greeting) => this.isolated === null || !greeting.includes(this.isolated);
-    if (this.situation.cutsLinks) this.relays.push(relay(this.peer(name), () => this.peer(name, this.inner), { passes }));
+    if (this.situation.cutsLinks)
+      this.relays.push(relay(this.peer(name), () => this.peer(name, this.inner), { passes }));
     if (this.situation.announced === 'silent')
       this.relays.push(relay(this.address(name, this.outer), () => this.address(name), { passes: () => false }));
   }
