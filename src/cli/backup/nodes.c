@@ -1,7 +1,7 @@
 /* nodes.c - kept connections to the nodes that answer: see nodes.h. */
 #include "cli/backup/nodes.h"
 
-#include "cli/query/status_reply.h"
+#include "base/json.h"
 
 #include <string.h>
 
@@ -66,10 +66,9 @@ void fl__nodes_look(struct fl__nodes *nodes)
     fl__nodes_ask(nodes, FL__NODES_ALL, (const char *[3]){"STATUS"});
     (void)fl__survey_hear(nodes->survey, nodes->asks, nodes->count);
     for (unsigned k = 0; k < nodes->count; k++) {
-        char name[FL_NAME_MAX] = "";
-        if (nodes->asks[k].problem.cause == FL__CAUSE_NONE)
-            fl__status_reply_name(fl__ask_text(&nodes->asks[k]), name);
-        const struct fl__view *view = fl__member_find(survey, name);
+        cJSON *status = fl__json_parse(fl__ask_text(&nodes->asks[k]));
+        const struct fl__view *view = fl__member_find(survey, fl__json_string(status, "name"));
+        cJSON_Delete(status);
         nodes->views[k] = view != NULL && view->answers ? view : NULL;
     }
 }

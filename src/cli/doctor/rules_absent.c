@@ -157,9 +157,7 @@ static void find_limits_of_view(const struct fl__survey *survey, struct fl__find
                     survey->stranger.address);
     fl__finding_say(out, "now", "%s of cluster %s answers there; this report is about cluster %s",
                     survey->stranger.name, survey->stranger.cluster_id, survey->cluster_id);
-    fl__finding_say(
-        out, "do",
-        "leave that address out. To see why the node is apart, repeat this command with its address alone");
+    fl__finding_say(out, "do", "name only nodes of the cluster that you mean");
 }
 
 void fl__absence_silent(const struct fl__exam *exam, struct fl__findings *out)

@@ -119,14 +119,10 @@ unsigned fl__survey_missing(const struct fl__survey *survey, char *out, size_t s
 /* A log has its first entry as soon as all members have met. */
 static bool is_new(const struct fl__survey *survey)
 {
-    bool is_known = false;
-    for (unsigned i = 0; i < survey->count; i++) {
-        const struct fl__view *view = &survey->views[i];
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
         if (view->answers && (view->founded || view->damaged || view->last > 0))
             return false;
-        is_known |= view->answers;
-    }
-    return is_known;
+    return fl__survey_first_answering(survey) != NULL;
 }
 
 static bool find_refusal(const struct fl__survey *survey, struct fl__peer_refusal *out)
@@ -166,18 +162,20 @@ static void explain_silence(struct fl__survey *survey)
             snprintf(view->problem.text, sizeof view->problem.text, "it has not answered yet");
         if (view->answers || view->address[0] != '\0')
             continue;
-        char problem[FL__PROBLEM_SIZE] = "its address is not known"; /* What it is made of lies beside it. */
         struct fl__peer_refusal refusal;
         char text[FL__REFUSAL_TEXT_SIZE];
+        const enum fl__cause cause = FL__CAUSE_NO_ADDRESS;
         if (witness != NULL)
-            snprintf(problem, sizeof problem,
-                     "%s is connected to it, but does not know its Redis address yet", witness->name);
+            fl__problem_set(&view->problem, cause,
+                            "%s is connected to it, but does not know its Redis address yet", witness->name);
         else if (fl__refusal_find(survey, view, &refusal))
-            snprintf(problem, sizeof problem, "its Redis address is not known; %.*s",
-                     (int)sizeof problem - 40, fl__refusal_text(&refusal, text));
+            fl__problem_set(&view->problem, cause, "its Redis address is not known; %s",
+                            fl__refusal_text(&refusal, text));
         else if (asked != NULL && view->peer[0] != '\0')
-            snprintf(problem, sizeof problem, "%s does not reach its peer port, %s", asked->name, view->peer);
-        fl__problem_set(&view->problem, FL__CAUSE_NO_ADDRESS, "%s", problem);
+            fl__problem_set(&view->problem, cause, "%s does not reach its peer port, %s", asked->name,
+                            view->peer);
+        else
+            fl__problem_set(&view->problem, cause, "its address is not known");
     }
 }
 

@@ -72,16 +72,16 @@ static const struct fl__view *find_contact(const struct fl__survey *survey, cons
 char *fl__remedy_contact(const struct fl__survey *survey, const struct fl__view *joiner,
                          char out[FL_ADDRESS_MAX])
 {
+    const struct fl__view *contact = find_contact(survey, joiner);
+    if (contact == NULL)
+        return fl__shell_word("HOST:PORT", out, FL_ADDRESS_MAX);
     char host[FL_ADDRESS_MAX], address[FL_ADDRESS_MAX];
     uint16_t port;
-    const struct fl__view *contact = find_contact(survey, joiner);
-    snprintf(address, sizeof address, "%s", contact != NULL ? contact->address : "HOST:PORT");
-    if (contact != NULL && contact->announced[0] != '\0' && !fl_address_is_loopback(contact->announced) &&
-        fl_address_is_loopback(address))
-        return fl__shell_word(contact->announced, out, FL_ADDRESS_MAX); /* The operator uses a tunnel. */
-    /* An operator on the node's machine asks at 127.0.0.1, which leads elsewhere on the joiner's machine. */
-    if (contact != NULL && fl_address_is_loopback(address) && !fl_address_is_loopback(contact->peer) &&
-        fl_address_split(contact->peer, host, NULL) > 0 && fl_address_split(address, NULL, &port) > 0)
+    memcpy(address, contact->address, sizeof address);
+    /* An operator with a tunnel, or on the node's machine, asks at 127.0.0.1: the joiner cannot. */
+    if (fl_address_is_loopback(address) && !fl_address_is_loopback(contact->peer) &&
+        fl_address_split(contact->peer, host, NULL) > 0 &&
+        fl_address_split(contact->announced[0] != '\0' ? contact->announced : address, NULL, &port) > 0)
         fl_address_join(address, host, port);
     return fl__shell_word(address, out, FL_ADDRESS_MAX);
 }

@@ -127,7 +127,8 @@ static void take_survey(struct fl__route *route)
         route->known = *survey;
     if (is_answered)
         route->survey_us = SURVEY_US;
-    else if (fl__route_has_cause(route, FL__CAUSE_SILENT) && route->survey_us < route->asker.timeout)
+    else if (fl__survey_has_cause(&route->survey, FL__CAUSE_SILENT) &&
+             route->survey_us < route->asker.timeout)
         route->survey_us *= 2;
 }
 
@@ -350,20 +351,13 @@ enum fl__route_outcome fl__route_find(struct fl__route *route, fl_time_us strict
 
 /* ------------------------------------------------------------------------------------------------ outages */
 
-bool fl__route_has_cause(const struct fl__route *route, enum fl__cause cause)
-{
-    for (unsigned k = 0; k < route->survey.count; k++)
-        if (route->survey.views[k].problem.cause == cause)
-            return true;
-    return false;
-}
-
 bool fl__route_is_denied(const struct fl__route *route)
 {
     return !fl__route_is_unready(route) &&
-           (fl__route_has_cause(route, FL__CAUSE_WRONGPASS) || fl__route_has_cause(route, FL__CAUSE_NOAUTH) ||
-            fl__route_has_cause(route, FL__CAUSE_CERTIFICATE_USER) ||
-            fl__route_has_cause(route, FL__CAUSE_NEEDS_NO_PASSWORD));
+           (fl__survey_has_cause(&route->survey, FL__CAUSE_WRONGPASS) ||
+            fl__survey_has_cause(&route->survey, FL__CAUSE_NOAUTH) ||
+            fl__survey_has_cause(&route->survey, FL__CAUSE_CERTIFICATE_USER) ||
+            fl__survey_has_cause(&route->survey, FL__CAUSE_NEEDS_NO_PASSWORD));
 }
 
 bool fl__route_is_unready(const struct fl__route *route)

@@ -66,8 +66,6 @@ void fl__route_fail(struct fl__route *route, const struct fl__problem *problem);
  * and the talk has no problem, another node is needed. */
 enum fl__read fl__route_check(struct fl__route *route, fl_time_us until);
 
-/* Whether one of the nodes was last of no use for this cause. */
-bool fl__route_has_cause(const struct fl__route *route, enum fl__cause cause);
 /* Whether a node refuses the login, and no other node accepts it. */
 bool fl__route_is_denied(const struct fl__route *route);
 /* Whether a node runs, and cannot take commands at the moment. */

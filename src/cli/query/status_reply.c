@@ -369,10 +369,3 @@ bool fl__survey_read(const char *text, struct fl__survey *survey, const char *as
     cJSON_Delete(json);
     return view != NULL;
 }
-
-void fl__status_reply_name(const char *text, char name[FL_NAME_MAX])
-{
-    cJSON *json = fl__json_parse(text);
-    fl__json_copy_string(json, "name", name, FL_NAME_MAX);
-    cJSON_Delete(json);
-}

@@ -18,8 +18,6 @@ struct fl__view *fl__survey_view(struct fl__survey *survey, const char *name);
 bool fl__survey_read(const char *json, struct fl__survey *survey, const char *asked);
 /* The cluster of a parsed answer; empty if the node does not know it yet. */
 void fl__status_reply_cluster(const cJSON *json, char cluster[33]);
-/* The name of the node that gave this answer; empty if `json` is NULL or no such answer. */
-void fl__status_reply_name(const char *json, char name[FL_NAME_MAX]);
 
 /* Once all answers are read: sets `peer` of each view to the address at which members reach it. */
 void fl__survey_choose_peers(struct fl__survey *survey);

@@ -27,28 +27,19 @@ static void look_on(struct fl__survey *survey, const struct fl__asker *asker,
     fl_time_us end = fl__asker_until(asker);
     for (unsigned i = 0; asker->is_onlooker && i < cluster->count; i++) {
         struct fl__view *view = &survey->views[i];
-        char address[FL_ADDRESS_MAX], web[FL_ADDRESS_MAX];
+        char web[FL_ADDRESS_MAX];
         if (view->answers || !fl__problem_is_denial(&view->problem))
             continue;
-        fl__cluster_address(cluster, i, address);
         snprintf(web, sizeof web, "127.0.0.1:%u", fl__cluster_port(cluster, i) + 2);
         char *text = fl__http_get_body(web, "/status.json", NULL, end);
         if (text == NULL && asker->keys != NULL)
             text = fl__http_get_body(web, "/status.json", asker->keys, end);
-        if (text != NULL && fl__survey_read(text, survey, address)) {
+        if (text != NULL && fl__survey_read(text, survey, survey->scope.seeds[i])) {
             view->vitals.heard_us = fl__wall_us();
             fl__problem_clear(&view->problem);
         }
         free(text);
     }
-}
-
-static bool has_silent_member(const struct fl__survey *survey)
-{
-    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
-        if (view->is_up && !view->answers && view->problem.cause == FL__CAUSE_SILENT)
-            return true;
-    return false;
 }
 
 /* The first answers are old when the wait for a silent member is over. Only new ones tell whether that member
@@ -58,7 +49,8 @@ static bool gather(struct fl__survey *survey, const struct fl__asker *asker)
     const bool is_answered = fl__gather(survey, asker);
     if (survey->leader_seen < survey->count && !survey->stranger.is_rival)
         memcpy(survey->scope.cluster_id, survey->cluster_id, sizeof survey->cluster_id);
-    if (survey->scope.round == 1 && has_silent_member(survey))
+    if (survey->scope.round == 1 && survey->health != FL__HEALTH_UNKNOWN &&
+        fl__survey_has_cause(survey, FL__CAUSE_SILENT))
         (void)fl__survey_again(survey, asker);
     return is_answered;
 }

@@ -180,6 +180,7 @@ const struct fl__view *fl__survey_first_answering(const struct fl__survey *surve
 const struct fl__view *fl__member_find(const struct fl__survey *survey, const char *name); /* Or NULL. */
 /* The node that the name or address means; survey->count, having said so, if none. */
 unsigned fl__survey_find(const struct fl__survey *survey, const char *name);
+bool fl__survey_has_cause(const struct fl__survey *survey, enum fl__cause cause); /* Of any view. */
 /* Says that no node answers, with each one's reason. */
 void fl__survey_say_unreachable(const struct fl__survey *survey);
 

@@ -9,10 +9,10 @@
 
 #include <string.h>
 
-static bool has_cause(const struct fl__survey *survey, enum fl__cause cause, enum fl__tls_fault tls)
+bool fl__survey_has_cause(const struct fl__survey *survey, enum fl__cause cause)
 {
     for (unsigned i = 0; i < survey->count; i++)
-        if (survey->views[i].problem.cause == cause && survey->views[i].problem.tls == tls)
+        if (survey->views[i].problem.cause == cause)
             return true;
     return false;
 }
@@ -68,36 +68,37 @@ static void say_wrong_port(const struct fl__survey *survey)
 /* What else there is to do if nobody answers. */
 static void say_how_to_reach(const struct fl__survey *survey)
 {
+    unsigned faults = 0; /* Of TLS, as bits. */
+    for (unsigned i = 0; i < survey->count; i++)
+        faults |= 1u << survey->views[i].problem.tls;
     char renew[FL__REMEDY_SIZE];
-    if (has_cause(survey, FL__CAUSE_TLS, FL__TLS_EXPIRED) &&
-        !has_cause(survey, FL__CAUSE_TLS, FL__TLS_CA_EXPIRED)) {
+    if ((faults >> FL__TLS_EXPIRED & 1) && !(faults >> FL__TLS_CA_EXPIRED & 1)) {
         fl__say_fact("do", "%s", fl__remedy_renew(survey, NULL, renew));
         fl__say_fact(
             "", "copy the new .crt files over the old ones on the nodes. The nodes read them automatically");
         return;
     }
-    if (has_cause(survey, FL__CAUSE_TLS, FL__TLS_CA_EXPIRED)) {
+    if (faults >> FL__TLS_CA_EXPIRED & 1) {
         fl__say_fact(
             "do",
             "renew the CA's certificate, and replace it in the files of all nodes and clients: docs/tls.md");
         return;
     }
-    if (has_cause(survey, FL__CAUSE_TLS, FL__TLS_NOT_YET_VALID)) {
+    if (faults >> FL__TLS_NOT_YET_VALID & 1) {
         fl__say_fact(
             "do", "compare the clocks of this machine and the nodes, or wait until the certificate is valid");
         return;
     }
-    if (has_cause(survey, FL__CAUSE_NEEDS_TLS, 0)) {
+    if (fl__survey_has_cause(survey, FL__CAUSE_NEEDS_TLS)) {
         fl__say_fact("do", "give the certificate authority (CA) of the nodes' certificates: --tls-ca FILE");
         return;
     }
-    if (has_cause(survey, FL__CAUSE_TLS, FL__TLS_OTHER_CA) ||
-        has_cause(survey, FL__CAUSE_TLS, FL__TLS_OWN_OTHER_CA)) {
+    if ((faults >> FL__TLS_OTHER_CA & 1) || (faults >> FL__TLS_OWN_OTHER_CA & 1)) {
         fl__say_fact("do", "name the ca.crt that was made for this cluster: --tls-ca FILE");
         fl__say_fact("", "for a public certificate: --tls-ca system");
         return;
     }
-    if (has_cause(survey, FL__CAUSE_TLS, FL__TLS_OTHER_NAME)) {
+    if (faults >> FL__TLS_OTHER_NAME & 1) {
         fl__say_fact("do",
                      "use a host name that the node's certificate has, or the cluster's own CA as --tls-ca");
         return;
@@ -123,8 +124,8 @@ static void say_problems(const struct fl__survey *survey)
 /* The nodes answer, but the user may not ask them. False: they give another reason. */
 static bool say_user_is_refused(const struct fl__survey *survey)
 {
-    const bool is_revoked = has_cause(survey, FL__CAUSE_CERTIFICATE_USER, 0);
-    if (!is_revoked && !has_cause(survey, FL__CAUSE_NOPERM, 0))
+    const bool is_revoked = fl__survey_has_cause(survey, FL__CAUSE_CERTIFICATE_USER);
+    if (!is_revoked && !fl__survey_has_cause(survey, FL__CAUSE_NOPERM))
         return false;
     fl__say_error(FL__CODE_UNREACHABLE, is_revoked ? "the user of this certificate does not exist or is off"
                                                    : "this user may not ask for the status of the nodes");
@@ -161,9 +162,9 @@ static void say_how_to_reset(const char *user)
 
 void fl__survey_say_unreachable(const struct fl__survey *survey)
 {
-    bool is_wrong = has_cause(survey, FL__CAUSE_WRONGPASS, 0),
-         is_missing = has_cause(survey, FL__CAUSE_NOAUTH, 0);
-    bool is_needless = has_cause(survey, FL__CAUSE_NEEDS_NO_PASSWORD, 0);
+    bool is_wrong = fl__survey_has_cause(survey, FL__CAUSE_WRONGPASS),
+         is_missing = fl__survey_has_cause(survey, FL__CAUSE_NOAUTH);
+    bool is_needless = fl__survey_has_cause(survey, FL__CAUSE_NEEDS_NO_PASSWORD);
     const char *user = login_option(survey, "user");
     if (!survey->scope.is_joining && say_user_is_refused(survey))
         return;

@@ -113,7 +113,9 @@ static fl_time_us patience_us(const struct fl__watch_link *link)
         return fl__settings_number(link->settings, "retry-for");
     if (link->has_worked)
         return UINT64_MAX;
-    return fl__route_is_unready(route) || fl__route_has_cause(route, FL__CAUSE_SILENT) ? FIRST_CONTACT_US : 0;
+    return fl__route_is_unready(route) || fl__survey_has_cause(&route->survey, FL__CAUSE_SILENT)
+               ? FIRST_CONTACT_US
+               : 0;
 }
 
 /* Gives up, or reports the outage if that is due. Without a survey, each attempt reaches only one node. */
