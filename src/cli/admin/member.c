@@ -152,8 +152,7 @@ static int await_new_member(struct fl__survey *survey, const struct fl__asker *a
     char added[24] = "", settled[24];
     struct fl__asker patient = *asker;
     patient.deadline = 0;
-    patient.timeout /=
-        4; /* The new node's address may be silent from here, which must not use up the time. */
+    patient.timeout /= 4; /* The new node's address may be silent from here, and must not use up the time. */
     if (fl__survey_again(survey, &patient))
         read_newest_id(survey, wish->name, added);
     if (!fl__member_wait(survey, &patient, wish->name, NULL,

@@ -68,7 +68,8 @@ bool fl__member_is_settled(const struct fl__survey *survey, const struct fl__vie
     const bool is_ready =
         view->answers ? view->ready
                       : view->is_up && view->match > 0 && fl__survey_behind(survey, view) < FL__FAR_BEHIND;
-    return view->named_in > 0 && has_its_part && is_ready && view->successor.id[0] == '\0';
+    return view->named_in > 0 && has_its_part && is_ready && !view->is_replacing &&
+           view->successor.id[0] == '\0';
 }
 
 bool fl__member_is_empty(const struct fl__survey *survey, const struct fl__view *view)

@@ -271,6 +271,7 @@ static void note_member(const struct member *member, struct fl__survey *survey, 
     memcpy(view->address_listed, member->client, sizeof member->client);
     fill_host(view->address_listed, view->peer_listed);
     view->connected = member->up;
+    view->is_replacing = member->replaces[0] != '\0';
     view->has_match = member->has_match;
     view->match = member->match;
 }

@@ -239,8 +239,6 @@ const struct fl__view *fl__survey_await_leader(struct fl__survey *survey, const 
     return fl__survey_leader(survey);
 }
 
-/* --------------------------------------------------------------------------------------------- looking up */
-
 unsigned fl__survey_find(const struct fl__survey *survey, const char *name)
 {
     for (unsigned i = 0; i < survey->count; i++) {

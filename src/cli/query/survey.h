@@ -72,6 +72,7 @@ struct fl__view {
     /* From the leader's answer. */
     char kind[12]; /* "voter", "learner", "joining", "leaving"; empty: it is too old to say. */
     bool voter, wants_vote, connected, has_match;
+    bool is_replacing; /* It is to take the place of another member, which has not left yet. */
     bool old_votes; /* A member of the same name, whose place this one is about to take, counts as a voter. */
     /* The view is of a member that is connected, and a new node of its name is to take its place. */
     struct {
