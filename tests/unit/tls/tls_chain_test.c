@@ -46,7 +46,7 @@ static const char *call(const char *certificate, const char *key, const char *au
         result = fl__tls_line_greet(client);
         (void)!fl__tls_line_greet(server);
     }
-    const char *verdict = result == FL_OK ? "accepted" : fl__tls_line_problem(client);
+    const char *verdict = result == FL_OK ? "accepted" : fl__tls_line_problem(client).text;
     fl__tls_line_close(client);
     fl__tls_line_close(server);
     close(files[0]);

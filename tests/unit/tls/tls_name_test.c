@@ -52,7 +52,7 @@ static const char *call(const struct fl_tls_keys *keys, const char *name)
         result = fl__tls_line_greet(client);
         (void)!fl__tls_line_greet(server);
     }
-    const char *problem = result == FL_OK ? NULL : fl__tls_line_problem(client);
+    const char *problem = result == FL_OK ? NULL : fl__tls_line_problem(client).text;
     fl__tls_line_close(client);
     fl__tls_line_close(server);
     close(files[0]);

@@ -73,7 +73,7 @@ static struct guest greet(const struct site *site, const char *request)
     while (sent == FL_EBUSY)
         sent = fl__tls_line_send(guest.line, request, strlen(request));
     if (sent != (int64_t)strlen(request))
-        fail_msg("not sent: %s", fl__tls_line_problem(guest.line));
+        fail_msg("not sent: %s", fl__tls_line_problem(guest.line).text);
     return guest;
 }
 
@@ -226,7 +226,7 @@ static void test_new_keys_count_for_new_connections(void **state)
         int file = dial(&site);
         struct fl__tls_line *line = fl__tls_line_open(site.client_keys, file);
         if (fl__tls_line_greet(line) == FL_ECLOSED)
-            why = fl__tls_line_problem(line);
+            why = fl__tls_line_problem(line).text;
         fl__tls_line_close(line);
         close(file);
     }
