@@ -9,8 +9,8 @@
  * leader's clock runs at least 9/10 as fast as the voter's. While a majority's promises count, every majority
  * contains a replica that will not vote (invariant I17). The leader itself steps down before it votes.
  *
- * A promise depends on time alone. It outlasts a change of term, a reset connection and a restart. The one
- * exception is a campaign that the leader has asked for (transfer.c). That request may take effect at any
+ * A promise depends on time alone. It outlasts a change of term, a reset connection and a restart. It does
+ * not hold against a campaign that the leader has asked for (transfer.c). That request may take effect at any
  * later time, so the leader then has no lease until it has committed an entry which the invited candidate
  * lacks: from then on, that candidate cannot win. */
 #include "core.h"
@@ -67,14 +67,20 @@ void fl_raft_forget_lease(struct fl_raft *raft, fl_time_us now)
 
 /* -------------------------------------------------------------------------------------------------- voter */
 
-/* A replica that has never known a term has promised nothing. A sole voter was the last leader itself, unless
- * damage or a loss hides a later configuration. */
+/* A replica that has never known a term has promised nothing. */
 void fl__lease_start(struct fl_raft *raft, const struct fl_raft_start *start)
 {
     fl_time_us promised = fl__max(raft->config.lease_us, start->promised_us);
-    bool is_sole_voter = raft->is_voter && raft->voter_count == 1 && !start->damaged && !start->lost;
-    if (promised > 0 && start->term > 0 && !is_sole_voter)
+    if (promised > 0 && start->term > 0)
         raft->promised_until = raft->now + promised;
+}
+
+/* A sole voter may elect itself at once: another leader has a lease only after it has committed an entry on
+ * this disk, and this log would then name that leader as a voter. The promise still holds against other
+ * candidates, because such a commit may follow later. */
+bool fl__lease_forbids_campaign(const struct fl_raft *raft)
+{
+    return fl__lease_is_promised(raft) && !(raft->is_voter && raft->voter_count == 1);
 }
 
 void fl__lease_on_request(struct fl_raft *raft, const struct fl_message *message)

@@ -2,15 +2,11 @@
  *
  * Replica 1 is the one looked at; its peers are written by hand. CheckQuorum is off, so that only a promise
  * keeps the replica from voting. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <string.h>
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
 
 #include "support/single.h"
+#include "support/test.h"
 
 #define TERM 6
 #define HEARTBEAT ((fl_time_us)100000)
@@ -69,10 +65,9 @@ static bool grants(struct single *single, enum fl_message_type type, fl_term ter
     return reply && reply->granted;
 }
 
-static void test_a_voter_keeps_its_promise_to_the_last_microsecond(void **state)
+TEST(test_a_voter_keeps_its_promise_to_the_last_microsecond)
 {
     struct single single;
-    (void)state;
     promise(&single);
     const struct fl_message *reply = single_sent(&single, FL_MSG_LEASE_REPLY, 2, 0);
     assert_int_equal(reply->number, 4711);
@@ -86,10 +81,9 @@ static void test_a_voter_keeps_its_promise_to_the_last_microsecond(void **state)
     single_release(&single);
 }
 
-static void test_a_promise_outlasts_a_change_of_term(void **state)
+TEST(test_a_promise_outlasts_a_change_of_term)
 {
     struct single single;
-    (void)state;
     promise(&single);
     receive(&single, (struct fl_message){.type = FL_MSG_FETCH, .from = 3, .term = TERM + 1});
     assert_int_equal(single_look(&single).term, TERM + 1);
@@ -97,10 +91,9 @@ static void test_a_promise_outlasts_a_change_of_term(void **state)
     single_release(&single);
 }
 
-static void test_after_a_reset_connection_the_campaign_begins_when_the_promise_ends(void **state)
+TEST(test_after_a_reset_connection_the_campaign_begins_when_the_promise_ends)
 {
     struct single single;
-    (void)state;
     promise(&single);
     const fl_time_us promised_at = single.now;
     fl_raft_peer_down(single.raft, single.now, 2);
@@ -111,11 +104,10 @@ static void test_after_a_reset_connection_the_campaign_begins_when_the_promise_e
     single_release(&single);
 }
 
-static void test_a_restarted_voter_keeps_the_longer_of_its_old_and_new_promise(void **state)
+TEST(test_a_restarted_voter_keeps_the_longer_of_its_old_and_new_promise)
 {
     const fl_time_us cases[][3] = {{LEASE, 0, LEASE}, {0, LEASE, LEASE}, {LEASE, 2 * LEASE, 2 * LEASE}};
     struct single single;
-    (void)state;
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
         start(&single, 3, TERM, cases[k][0], cases[k][1]);
         single.now += cases[k][2] - 1;
@@ -126,10 +118,9 @@ static void test_a_restarted_voter_keeps_the_longer_of_its_old_and_new_promise(v
     }
 }
 
-static void test_a_new_replica_and_a_sole_voter_start_without_a_promise(void **state)
+TEST(test_a_new_replica_and_a_sole_voter_campaign_at_once)
 {
     struct single single;
-    (void)state;
     start(&single, 3, 0, LEASE, 0);
     assert_int_equal(fl_raft_campaign(single.raft, single.now), FL_OK);
     single_release(&single);
@@ -138,34 +129,17 @@ static void test_a_new_replica_and_a_sole_voter_start_without_a_promise(void **s
     single_release(&single);
 }
 
-static void test_a_sole_voter_whose_log_may_hide_other_voters_starts_with_a_promise(void **state)
+TEST(test_a_restarted_sole_voter_keeps_its_promise_against_other_candidates)
 {
-    const struct fl_member member = {1, FL_VOTER};
-    struct fl_raft_config config;
     struct single single;
-    (void)state;
-    fl_raft_config_init(&config);
-    config.id = 1;
-    config.lease_us = LEASE;
-    for (int has_lost = 0; has_lost < 2; has_lost++) {
-        const struct fl_raft_start disk = {.term = TERM,
-                                           .runs = old_runs,
-                                           .run_count = 1,
-                                           .last = 2,
-                                           .members = {.count = 1, .list = &member},
-                                           .damaged = has_lost ? 0 : 2,
-                                           .lost = has_lost ? 5 : 0,
-                                           .lost_term = has_lost ? TERM : 0};
-        single_init_with(&single, &config, &disk);
-        assert_false(grants(&single, FL_MSG_VOTE, TERM + 1, false));
-        single_release(&single);
-    }
+    start(&single, 1, TERM, LEASE, 0);
+    assert_false(grants(&single, FL_MSG_VOTE, TERM + 1, false));
+    single_release(&single);
 }
 
-static void test_only_a_follower_with_leases_promises_and_only_to_its_leader(void **state)
+TEST(test_only_a_follower_with_leases_promises_and_only_to_its_leader)
 {
     struct single single;
-    (void)state;
     start(&single, 3, TERM, 0, 0);
     receive(&single, single_append(2, TERM, 2, 2, 0));
     receive(&single, (struct fl_message){.type = FL_MSG_LEASE, .from = 2});
@@ -180,21 +154,19 @@ static void test_only_a_follower_with_leases_promises_and_only_to_its_leader(voi
     single_release(&single);
 }
 
-static void test_a_transfer_overrides_a_promise(void **state)
+TEST(test_a_transfer_overrides_a_promise)
 {
     struct single single;
-    (void)state;
     promise(&single);
     assert_true(grants(&single, FL_MSG_VOTE, TERM + 1, true));
     single_release(&single);
 }
 
 /* The leader may have a lease again by then: it has committed the entry that this candidate fetches. */
-static void test_an_invited_candidate_that_fetches_entries_is_bound_by_its_promise_again(void **state)
+TEST(test_an_invited_candidate_that_fetches_entries_is_bound_by_its_promise_again)
 {
     const struct fl_run runs[] = {{TERM, 3}}, later_runs[] = {{TERM, 4}};
     struct single single;
-    (void)state;
     promise(&single);
     receive(&single, (struct fl_message){.type = FL_MSG_APPEND,
                                          .from = 2,
@@ -273,10 +245,9 @@ static bool reads_at_once(struct single *single)
     return true;
 }
 
-static void test_b42_a_lease_counts_from_the_request_with_a_margin_for_drift(void **state)
+TEST(test_b42_a_lease_counts_from_the_request_with_a_margin_for_drift)
 {
     struct single single;
-    (void)state;
     lead(&single, 3);
     const fl_time_us asked_at = single.now;
     assert_false(reads_at_once(&single));
@@ -294,10 +265,9 @@ static void test_b42_a_lease_counts_from_the_request_with_a_margin_for_drift(voi
     single_release(&single);
 }
 
-static void test_a_lease_needs_a_majority_and_ends_with_its_shortest_promise(void **state)
+TEST(test_a_lease_needs_a_majority_and_ends_with_its_shortest_promise)
 {
     struct single single;
-    (void)state;
     lead(&single, 5);
     get_promise(&single, 2, single.now, LEASE);
     get_promise(&single, 4, single.now + 1, LEASE); /* It was never asked for. */
@@ -310,10 +280,9 @@ static void test_a_lease_needs_a_majority_and_ends_with_its_shortest_promise(voi
     single_release(&single);
 }
 
-static void test_a_lease_needs_a_committed_entry_of_the_leaders_term(void **state)
+TEST(test_a_lease_needs_a_committed_entry_of_the_leaders_term)
 {
     struct single single;
-    (void)state;
     win(&single, 3);
     receive(&single,
             (struct fl_message){.type = FL_MSG_LEASE_REPLY, .from = 2, .number = single.now, .last = LEASE});
@@ -323,14 +292,13 @@ static void test_a_lease_needs_a_committed_entry_of_the_leaders_term(void **stat
     single_release(&single);
 }
 
-static void test_a_lease_needs_a_majority_of_the_new_voters_at_once(void **state)
+TEST(test_a_lease_needs_a_majority_of_the_new_voters_at_once)
 {
     const struct fl_member list[] = {{1, FL_VOTER}, {2, FL_LEAVING}, {3, FL_VOTER}, {4, FL_JOINING}};
     const struct fl_members members = {.count = 4, .list = list};
     struct single single;
     fl_index index;
     fl_term term;
-    (void)state;
     lead(&single, 3);
     get_promise(&single, 2, single.now, LEASE);
     assert_int_equal(fl_raft_change(single.raft, single.now, &members, &index, &term), FL_OK);
@@ -341,11 +309,10 @@ static void test_a_lease_needs_a_majority_of_the_new_voters_at_once(void **state
     single_release(&single);
 }
 
-static void test_b41_after_a_failed_transfer_the_lease_returns_with_the_next_commit(void **state)
+TEST(test_b41_after_a_failed_transfer_the_lease_returns_with_the_next_commit)
 {
     struct single single;
     fl_index first;
-    (void)state;
     lead(&single, 3);
     get_promise(&single, 2, single.now, LEASE);
     assert_int_equal(fl_raft_transfer(single.raft, single.now, 3), FL_OK);
@@ -361,10 +328,9 @@ static void test_b41_after_a_failed_transfer_the_lease_returns_with_the_next_com
     single_release(&single);
 }
 
-static void test_a_forgotten_lease_does_not_return_with_a_late_reply(void **state)
+TEST(test_a_forgotten_lease_does_not_return_with_a_late_reply)
 {
     struct single single;
-    (void)state;
     lead(&single, 3);
     get_promise(&single, 2, single.now, LEASE);
     fl_raft_forget_lease(single.raft, single.now);
@@ -376,11 +342,10 @@ static void test_a_forgotten_lease_does_not_return_with_a_late_reply(void **stat
     single_release(&single);
 }
 
-static void test_a_lease_read_waits_for_an_announced_entry_and_stops_further_announcements(void **state)
+TEST(test_a_lease_read_waits_for_an_announced_entry_and_stops_further_announcements)
 {
     struct single single;
     fl_index first;
-    (void)state;
     lead(&single, 3);
     get_promise(&single, 2, single.now, LEASE);
     assert_int_equal(single_propose(&single, 2, &first), FL_OK);
@@ -402,37 +367,12 @@ static void test_a_lease_read_waits_for_an_announced_entry_and_stops_further_ann
     single_release(&single);
 }
 
-static void test_a_leader_asks_for_no_promise_before_that_is_allowed(void **state)
+TEST(test_a_leader_asks_for_no_promise_before_that_is_allowed)
 {
     struct single single;
-    (void)state;
     start(&single, 3, TERM - 1, LEASE, 0);
     single.now += LEASE;
     single_win(&single, NULL);
     assert_null(single_sent(&single, FL_MSG_LEASE, 2, 0));
     single_release(&single);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_voter_keeps_its_promise_to_the_last_microsecond),
-        cmocka_unit_test(test_a_promise_outlasts_a_change_of_term),
-        cmocka_unit_test(test_after_a_reset_connection_the_campaign_begins_when_the_promise_ends),
-        cmocka_unit_test(test_a_restarted_voter_keeps_the_longer_of_its_old_and_new_promise),
-        cmocka_unit_test(test_a_new_replica_and_a_sole_voter_start_without_a_promise),
-        cmocka_unit_test(test_a_sole_voter_whose_log_may_hide_other_voters_starts_with_a_promise),
-        cmocka_unit_test(test_only_a_follower_with_leases_promises_and_only_to_its_leader),
-        cmocka_unit_test(test_a_transfer_overrides_a_promise),
-        cmocka_unit_test(test_an_invited_candidate_that_fetches_entries_is_bound_by_its_promise_again),
-        cmocka_unit_test(test_b42_a_lease_counts_from_the_request_with_a_margin_for_drift),
-        cmocka_unit_test(test_a_lease_needs_a_majority_and_ends_with_its_shortest_promise),
-        cmocka_unit_test(test_a_lease_needs_a_committed_entry_of_the_leaders_term),
-        cmocka_unit_test(test_a_lease_needs_a_majority_of_the_new_voters_at_once),
-        cmocka_unit_test(test_b41_after_a_failed_transfer_the_lease_returns_with_the_next_commit),
-        cmocka_unit_test(test_a_forgotten_lease_does_not_return_with_a_late_reply),
-        cmocka_unit_test(test_a_lease_read_waits_for_an_announced_entry_and_stops_further_announcements),
-        cmocka_unit_test(test_a_leader_asks_for_no_promise_before_that_is_allowed),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }
