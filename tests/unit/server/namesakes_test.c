@@ -4,6 +4,7 @@
 #include "server/monitor/status.h"
 #include "server/state/server.h"
 #include "support/places_world.h"
+#include "support/test.h"
 
 #define SUCCESSOR "10.0.0.9"
 
@@ -37,9 +38,8 @@ static void expect_one_series(struct world *world)
     fl__reply_release(&text);
 }
 
-static void test_the_original_stands_for_the_name_while_it_is_connected(void **state)
+TEST(test_the_original_stands_for_the_name_while_it_is_connected)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_node_status *status = &world->node->status;
     struct fl_node_peer *original = &status->peers[1], *successor = &status->peers[status->peer_count++];
@@ -61,10 +61,16 @@ static void test_the_original_stands_for_the_name_while_it_is_connected(void **s
     world_destroy(world);
 }
 
-int main(void)
+TEST(test_a_successor_whose_log_names_only_the_original_sends_no_client_there)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_original_stands_for_the_name_while_it_is_connected),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    struct world *world = create_world();
+    struct fl_node_status *status = &world->node->status;
+    struct fl_io_stream *client = client_connect(world);
+    status->peers[0].self = false;
+    status->peers[0].member.id = 0xabc9;
+    status->peers[0].member.id_known = true;
+    give_address(world, 1, SUCCESSOR ":7600");
+    notice(world);
+    expect_count(client, "CLUSTER NODES\r\n", SUCCESSOR, 0);
+    world_destroy(world);
 }
