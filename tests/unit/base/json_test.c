@@ -1,13 +1,10 @@
 /* json_test.c - integers keep all their digits when they are written, read, or parsed and printed again. */
 #include "base/random.h"
 #include "fuzz/json_fuzz.c" /* NOLINT(bugprone-suspicious-include) */
+#include "support/test.h"
 
 #include <inttypes.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
-
-#include <cmocka.h>
 
 static void assert_printed(cJSON *json, const char *expected)
 {
@@ -17,9 +14,8 @@ static void assert_printed(cJSON *json, const char *expected)
     cJSON_Delete(json);
 }
 
-static void test_each_integer_is_written_and_read_with_all_its_digits(void **state)
+TEST(test_each_integer_is_written_and_read_with_all_its_digits)
 {
-    (void)state;
     uint64_t random = fl__random_begin(1);
     for (int k = 0; k < 5000; k++) {
         char expected[32];
@@ -34,9 +30,8 @@ static void test_each_integer_is_written_and_read_with_all_its_digits(void **sta
     }
 }
 
-static void test_negative_numbers_and_fractions_have_no_exponent(void **state)
+TEST(test_negative_numbers_and_fractions_have_no_exponent)
 {
-    (void)state;
     cJSON *json = cJSON_CreateObject();
     fl__json_add_signed(json, "a", -1000000000000000);
     fl__json_add_thousandths(json, "b", 0);
@@ -45,9 +40,8 @@ static void test_negative_numbers_and_fractions_have_no_exponent(void **state)
     assert_printed(json, "{\"a\":-1000000000000000,\"b\":0,\"c\":100,\"d\":1.05}");
 }
 
-static void test_what_is_no_plain_integer_reads_as_the_nearest_one(void **state)
+TEST(test_what_is_no_plain_integer_reads_as_the_nearest_one)
 {
-    (void)state;
     cJSON *json =
         fl__json_parse("{\"old\":1.79835711776135e+15,\"negative\":-1,\"fraction\":2.9,\"huge\":1e99,"
                        "\"long\":99999999999999999999,\"text\":\"7\"}");
@@ -63,9 +57,8 @@ static void test_what_is_no_plain_integer_reads_as_the_nearest_one(void **state)
     assert_null(fl__json_parse("{} {}"));
 }
 
-static void test_the_deepest_text_is_parsed(void **state)
+TEST(test_the_deepest_text_is_parsed)
 {
-    (void)state;
     char text[2 * CJSON_NESTING_LIMIT + 2] = "";
     memset(text, '[', CJSON_NESTING_LIMIT);
     text[CJSON_NESTING_LIMIT] = '7';
@@ -73,9 +66,8 @@ static void test_the_deepest_text_is_parsed(void **state)
     assert_printed(fl__json_parse(text), text);
 }
 
-static void test_seeded_texts_give_each_number_its_own_digits(void **state)
+TEST(test_seeded_texts_give_each_number_its_own_digits)
 {
-    (void)state;
     static const char *const values[] = {"1",         "-20",     "3.5e7",     "true",
                                          "[]",        "[[4],5]", "\"6\"",     "\"\\\\\"",
                                          "\"\\\"7\"", "null",    "{\"8\":9}", "9007199254740993"};
@@ -92,16 +84,4 @@ static void test_seeded_texts_give_each_number_its_own_digits(void **state)
         LLVMFuzzerTestOneInput((const uint8_t *)text, size);
     }
     assert_true(number_count > 20000);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_integer_is_written_and_read_with_all_its_digits),
-        cmocka_unit_test(test_negative_numbers_and_fractions_have_no_exponent),
-        cmocka_unit_test(test_what_is_no_plain_integer_reads_as_the_nearest_one),
-        cmocka_unit_test(test_the_deepest_text_is_parsed),
-        cmocka_unit_test(test_seeded_texts_give_each_number_its_own_digits),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,13 +4,11 @@
 #include "cli/common/settings.h"
 #include "cli/common/verb.h"
 #include "cli/help/explanations.h"
+#include "support/test.h"
 
 #include <errno.h>
-#include <setjmp.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static void check_advice(const char *text, const char *expected)
 {
@@ -18,9 +16,8 @@ static void check_advice(const char *text, const char *expected)
     assert_string_equal(fl__advice(text, out, sizeof out), expected);
 }
 
-static void test_a_program_that_is_not_in_the_path_is_named_as_it_was_called(void **state)
+TEST(test_a_program_that_is_not_in_the_path_is_named_as_it_was_called)
 {
-    (void)state;
     char *name = program_invocation_name, called[] = "build/fairlead";
     program_invocation_name = called;
     check_advice("fairlead up, or fairlead start n1", "build/fairlead up, or build/fairlead start n1");
@@ -31,9 +28,8 @@ static void test_a_program_that_is_not_in_the_path_is_named_as_it_was_called(voi
     check_advice("fairlead up", "fairlead up");
 }
 
-static void test_what_is_no_command_stays(void **state)
+TEST(test_what_is_no_command_stays)
 {
-    (void)state;
     char *name = program_invocation_name, called[] = "./fairlead";
     program_invocation_name = called;
     check_advice("another fairlead command; ./fairlead-data; share/doc/fairlead", "another fairlead command; "
@@ -44,9 +40,8 @@ static void test_what_is_no_command_stays(void **state)
     program_invocation_name = name;
 }
 
-static void test_words_are_quoted_where_a_shell_would_split_them(void **state)
+TEST(test_words_are_quoted_where_a_shell_would_split_them)
 {
-    (void)state;
     static const char *const cases[][2] = {
         {"./fairlead-data", "./fairlead-data"},
         {"my data", "'my data'"},
@@ -63,9 +58,8 @@ static void test_words_are_quoted_where_a_shell_would_split_them(void **state)
 }
 
 /* What stood on the command line has to be said again; what the environment says holds still. */
-static void test_the_next_command_is_about_the_same_cluster(void **state)
+TEST(test_the_next_command_is_about_the_same_cluster)
 {
-    (void)state;
     struct fl__settings settings;
     char out[FL__ADVICE_SIZE] = "";
     fl__settings_init(&settings, fl__verb_find("doctor")->options);
@@ -81,9 +75,8 @@ static void test_the_next_command_is_about_the_same_cluster(void **state)
 }
 
 /* Whoever pastes them without --dir may delete another cluster. */
-static void test_explanations_that_speak_of_fresh_name_the_directory(void **state)
+TEST(test_explanations_that_speak_of_fresh_name_the_directory)
 {
-    (void)state;
     for (const struct fl_explanation *page = fl__explanation_after(0); page != NULL;
          page = fl__explanation_after(page->code)) {
         for (const char *at = strstr(page->remedy, "fairlead up --fresh"); at != NULL;
@@ -95,16 +88,4 @@ static void test_explanations_that_speak_of_fresh_name_the_directory(void **stat
     }
     assert_non_null(strstr(fl__explanation(FL__CODE_RUNNING)->remedy, "--dir PATH"));
     assert_non_null(strstr(fl__explanation(FL__CODE_OTHER_SHAPE)->remedy, "--dir PATH"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_program_that_is_not_in_the_path_is_named_as_it_was_called),
-        cmocka_unit_test(test_what_is_no_command_stays),
-        cmocka_unit_test(test_words_are_quoted_where_a_shell_would_split_them),
-        cmocka_unit_test(test_the_next_command_is_about_the_same_cluster),
-        cmocka_unit_test(test_explanations_that_speak_of_fresh_name_the_directory),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

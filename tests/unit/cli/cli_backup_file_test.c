@@ -5,19 +5,17 @@
 #include "cli/backup/rotation.h"
 #include "cli/backup/unpack.h"
 #include "support/place.h"
+#include "support/test.h"
 
 #include <stdio.h>
 
 #include <errno.h>
 #include <fcntl.h>
-#include <setjmp.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #define PATH_SIZE 400
 
@@ -37,9 +35,8 @@ static void expect_objection(const struct fl__backup_facts *fetched, const char 
     assert_non_null(strstr(objection, text));
 }
 
-static void test_a_later_or_equal_state_replaces_a_backup(void **state)
+TEST(test_a_later_or_equal_state_replaces_a_backup)
 {
-    (void)state;
     struct fl__backup_facts fewer = today, empty = yesterday;
     assert_null(fl__backup_file_objection(&yesterday, &today));
     assert_null(fl__backup_file_objection(&yesterday, &yesterday));
@@ -49,17 +46,15 @@ static void test_a_later_or_equal_state_replaces_a_backup(void **state)
     assert_null(fl__backup_file_objection(&empty, &fewer));
 }
 
-static void test_an_earlier_state_does_not(void **state)
+TEST(test_an_earlier_state_does_not)
 {
-    (void)state;
     struct fl__backup_facts fetched = today;
     fetched.head.index = yesterday.head.index - 1;
     expect_objection(&fetched, "later entries");
 }
 
-static void test_a_state_of_another_cluster_does_not_unless_it_began_with_all_of_it(void **state)
+TEST(test_a_state_of_another_cluster_does_not_unless_it_began_with_all_of_it)
 {
-    (void)state;
     struct fl__backup_facts fetched = today;
     fetched.head.cluster_id[15] = 1;
     expect_objection(&fetched, "another cluster");
@@ -75,9 +70,8 @@ static void test_a_state_of_another_cluster_does_not_unless_it_began_with_all_of
     }
 }
 
-static void test_a_state_of_another_log_with_the_same_cluster_id_does_not(void **state)
+TEST(test_a_state_of_another_log_with_the_same_cluster_id_does_not)
 {
-    (void)state;
     struct fl__backup_facts fetched[] = {today, today, today};
     fetched[0].head.index = yesterday.head.index;
     fetched[1].head.term = yesterday.head.term - 1;
@@ -91,9 +85,8 @@ static void test_a_state_of_another_log_with_the_same_cluster_id_does_not(void *
     assert_non_null(fl__backup_file_objection(&before, &after));
 }
 
-static void test_an_empty_state_does_not(void **state)
+TEST(test_an_empty_state_does_not)
 {
-    (void)state;
     struct fl__backup_facts fetched = today;
     fetched.has_keys = false;
     expect_objection(&fetched, "has none");
@@ -124,9 +117,8 @@ static void expect_name(const struct place *place, const char *name)
     free(chosen.path);
 }
 
-static void test_a_file_that_is_no_backup_is_kept_unless_it_is_empty(void **state)
+TEST(test_a_file_that_is_no_backup_is_kept_unless_it_is_empty)
 {
-    (void)state;
     struct place place;
     place_make(&place);
     expect_name(&place, "a");
@@ -139,9 +131,8 @@ static void test_a_file_that_is_no_backup_is_kept_unless_it_is_empty(void **stat
     place_remove(&place);
 }
 
-static void test_a_second_run_leaves_the_file_of_the_first_alone(void **state)
+TEST(test_a_second_run_leaves_the_file_of_the_first_alone)
 {
-    (void)state;
     char part[PATH_SIZE], target[PATH_SIZE];
     struct place place;
     struct stat about;
@@ -166,9 +157,8 @@ static void test_a_second_run_leaves_the_file_of_the_first_alone(void **state)
     place_remove(&place);
 }
 
-static void test_a_leftover_that_is_also_a_backup_is_not_emptied(void **state)
+TEST(test_a_leftover_that_is_also_a_backup_is_not_emptied)
 {
-    (void)state;
     char part[PATH_SIZE], target[PATH_SIZE];
     struct place place;
     struct stat about;
@@ -183,9 +173,8 @@ static void test_a_leftover_that_is_also_a_backup_is_not_emptied(void **state)
     place_remove(&place);
 }
 
-static void test_a_leftover_that_others_can_read_gets_no_data(void **state)
+TEST(test_a_leftover_that_others_can_read_gets_no_data)
 {
-    (void)state;
     char part[PATH_SIZE];
     struct place place;
     struct stat about;
@@ -209,9 +198,8 @@ static void test_a_leftover_that_others_can_read_gets_no_data(void **state)
 
 #define YESTERDAY "fairlead-19700101T000000Z-ab000000-100"
 
-static void test_only_a_backup_of_this_log_under_its_own_name_is_rotated(void **state)
+TEST(test_only_a_backup_of_this_log_under_its_own_name_is_rotated)
 {
-    (void)state;
     struct fl_backup found = yesterday.head, fresh = today.head;
     assert_int_equal(fl__rotation_judge(YESTERDAY ".backup", &found, &fresh), FL__ROTATION_OWN);
     assert_int_equal(fl__rotation_judge(YESTERDAY "-2.backup.zst", &found, &fresh), FL__ROTATION_OWN);
@@ -258,9 +246,8 @@ static bool is_surplus(const struct fl__rotation *rotation, const struct fl__rot
 }
 
 /* The names are random, as after jumps of the clock. */
-static void test_a_backup_is_surplus_only_behind_enough_later_good_states(void **state)
+TEST(test_a_backup_is_surplus_only_behind_enough_later_good_states)
 {
-    (void)state;
     static const enum fl__rotation_kind others[] = {FL__ROTATION_FOREIGN, FL__ROTATION_UNUSABLE,
                                                     FL__ROTATION_IGNORED};
     unsigned surplus = 0;
@@ -321,9 +308,8 @@ static void expect_bytes(struct fl__unpack *unpack, const char *bytes, size_t to
     free(out);
 }
 
-static void test_a_compressed_file_is_read_backwards_from_its_end_and_forwards_from_its_start(void **state)
+TEST(test_a_compressed_file_is_read_backwards_from_its_end_and_forwards_from_its_start)
 {
-    (void)state;
     static const size_t sizes[] = {1, 4096, 1 << 20, (1 << 20) + 1, 5500000};
     struct place place;
     uint64_t seed = 1;
@@ -350,9 +336,8 @@ static void test_a_compressed_file_is_read_backwards_from_its_end_and_forwards_f
     place_remove(&place);
 }
 
-static void test_a_frame_that_is_cut_changed_or_continued_is_refused(void **state)
+TEST(test_a_frame_that_is_cut_changed_or_continued_is_refused)
 {
-    (void)state;
     struct place place;
     uint64_t seed = 2;
     off_t size;
@@ -399,9 +384,8 @@ static int64_t read_input(struct fl__backup_input *input)
     return io->vtable->wait(io, &op);
 }
 
-static void test_a_signal_fails_the_reads_of_a_restore_and_is_delivered_afterwards(void **state)
+TEST(test_a_signal_fails_the_reads_of_a_restore_and_is_delivered_afterwards)
 {
-    (void)state;
     char path[PATH_SIZE];
     struct place place;
     struct fl__backup_input *input;
@@ -421,25 +405,4 @@ static void test_a_signal_fails_the_reads_of_a_restore_and_is_delivered_afterwar
     assert_int_equal(signal_count, 1);
     (void)signal(SIGTERM, SIG_DFL);
     place_remove(&place);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_later_or_equal_state_replaces_a_backup),
-        cmocka_unit_test(test_an_earlier_state_does_not),
-        cmocka_unit_test(test_a_state_of_another_cluster_does_not_unless_it_began_with_all_of_it),
-        cmocka_unit_test(test_a_state_of_another_log_with_the_same_cluster_id_does_not),
-        cmocka_unit_test(test_an_empty_state_does_not),
-        cmocka_unit_test(test_a_file_that_is_no_backup_is_kept_unless_it_is_empty),
-        cmocka_unit_test(test_a_second_run_leaves_the_file_of_the_first_alone),
-        cmocka_unit_test(test_a_leftover_that_is_also_a_backup_is_not_emptied),
-        cmocka_unit_test(test_a_leftover_that_others_can_read_gets_no_data),
-        cmocka_unit_test(test_only_a_backup_of_this_log_under_its_own_name_is_rotated),
-        cmocka_unit_test(test_a_backup_is_surplus_only_behind_enough_later_good_states),
-        cmocka_unit_test(test_a_compressed_file_is_read_backwards_from_its_end_and_forwards_from_its_start),
-        cmocka_unit_test(test_a_frame_that_is_cut_changed_or_continued_is_refused),
-        cmocka_unit_test(test_a_signal_fails_the_reads_of_a_restore_and_is_delivered_afterwards),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -627,7 +627,7 @@ static void test_a_port_that_is_no_redis_port_is_told_as_what_it_is(void **state
     snprintf(said, sizeof said, "do     name the Redis port: --node %s\n", redis);
     assert_said(place, said);
     assert_runs(place, 4, "doctor", "--node", peer);
-    assert_said(place, "It may be the peer port of a node\n");
+    assert_said(place, "It may be the peer port of a node, or a proxy whose node is down\n");
     assert_runs(place, 4, "status", "--node", redis, "--password-file", "password", "--timeout", PATIENCE);
     assert_said(place, "error: a password was given, but the nodes have none [FL1030]\n");
     assert_said(place, "do     leave out --password-file");

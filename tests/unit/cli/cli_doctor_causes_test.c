@@ -1,5 +1,6 @@
 /* cli_doctor_causes_test.c - `doctor` names the cause that the nodes know, and not the network or a disk. */
 #include "support/doctor_exam.h"
+#include "support/test.h"
 
 /* n3 has no connection to the others. */
 static struct fl__exam *make_exam_without_links_to_n3(void)
@@ -13,9 +14,8 @@ static struct fl__exam *make_exam_without_links_to_n3(void)
     return exam;
 }
 
-static void test_each_refusal_is_named_instead_of_the_network(void **state)
+TEST(test_each_refusal_is_named_instead_of_the_network)
 {
-    (void)state;
     static const char *const remedies[] = {
         [FL_REFUSAL_VERSION] = "docs/upgrades.md", [FL_REFUSAL_CLUSTER] = "keep its directory",
         [FL_REFUSAL_NO_MEMBER] = "stop n3",        [FL_REFUSAL_DIRECTORY] = "--replace",
@@ -30,9 +30,8 @@ static void test_each_refusal_is_named_instead_of_the_network(void **state)
     }
 }
 
-static void test_a_refused_node_of_an_older_version_is_not_called_damaged(void **state)
+TEST(test_a_refused_node_of_an_older_version_is_not_called_damaged)
 {
-    (void)state;
     struct fl__exam *exam = make_exam_without_links_to_n3();
     struct fl__view *view = &exam->survey.views[2];
     view->damaged = view->is_refused = true;
@@ -43,9 +42,8 @@ static void test_a_refused_node_of_an_older_version_is_not_called_damaged(void *
     assert_says("this version is too old");
 }
 
-static void test_a_node_that_has_just_frozen_is_not_said_to_run(void **state)
+TEST(test_a_node_that_has_just_frozen_is_not_said_to_run)
 {
-    (void)state;
     struct fl__exam *exam = make_exam(3);
     struct fl__view *view = &exam->survey.views[2];
     view->answers = false;
@@ -55,9 +53,8 @@ static void test_a_node_that_has_just_frozen_is_not_said_to_run(void **state)
     assert_says("restart the node if its process hangs");
 }
 
-static void test_a_node_that_only_the_command_cannot_reach_is_no_problem(void **state)
+TEST(test_a_node_that_only_the_command_cannot_reach_is_no_problem)
 {
-    (void)state;
     struct fl__exam *exam = make_exam(3);
     exam->survey.views[2].answers = false;
     fl__problem_set(&exam->survey.views[2].problem, FL__CAUSE_SILENT, "no answer within 2 s");
@@ -74,9 +71,8 @@ static struct fl__exam *make_zones(const char *letters)
     return exam;
 }
 
-static void test_a_zone_whose_loss_costs_the_quorum(void **state)
+TEST(test_a_zone_whose_loss_costs_the_quorum)
 {
-    (void)state;
     ASSERT_FOUND(make_zones("---"), 0);
     ASSERT_FOUND(make_zones("abc"), 0);
     ASSERT_FOUND(make_zones("aabbc"), 0);
@@ -105,9 +101,8 @@ static struct fl__exam *make_preference(unsigned preferred, unsigned attempts)
     return exam;
 }
 
-static void test_a_preference_that_cannot_be_met(void **state)
+TEST(test_a_preference_that_cannot_be_met)
 {
-    (void)state;
     ASSERT_FOUND(make_preference(0, 5), 0);
     ASSERT_FOUND(make_preference(1, 2), 0);
     ASSERT_FOUND(make_preference(1, 3), 4037);
@@ -116,9 +111,8 @@ static void test_a_preference_that_cannot_be_met(void **state)
     assert_says("leader prefer --clear");
 }
 
-static void test_nodes_with_a_list_of_members(void **state)
+TEST(test_nodes_with_a_list_of_members)
 {
-    (void)state;
     struct fl__exam *exam = make_exam(3);
     struct fl__view *view = &exam->survey.views[2];
     view->ready = view->founded = view->connected = view->has_match = false;
@@ -133,9 +127,8 @@ static void test_nodes_with_a_list_of_members(void **state)
     assert_says("--members on n2 lacks n4, n5");
 }
 
-static void test_a_node_that_waits_to_be_added_is_not_called_removed(void **state)
+TEST(test_a_node_that_waits_to_be_added_is_not_called_removed)
 {
-    (void)state;
     struct fl__exam *exam = make_exam(4);
     for (unsigned i = 0; i < 4; i++)
         exam->survey.views[i].named_in = i == 3 ? 0 : 9;
@@ -144,9 +137,8 @@ static void test_a_node_that_waits_to_be_added_is_not_called_removed(void **stat
     assert_says("n4 is running, but is not a member yet");
 }
 
-static void test_a_new_node_that_receives_its_data_is_only_not_ready(void **state)
+TEST(test_a_new_node_that_receives_its_data_is_only_not_ready)
 {
-    (void)state;
     for (unsigned is_cut = 0; is_cut <= 1; is_cut++) {
         struct fl__exam *exam = make_exam(3);
         struct fl__view *view = &exam->survey.views[2];
@@ -161,20 +153,4 @@ static void test_a_new_node_that_receives_its_data_is_only_not_ready(void **stat
             ASSERT_FOUND(exam, 4003);
         }
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_refusal_is_named_instead_of_the_network),
-        cmocka_unit_test(test_a_refused_node_of_an_older_version_is_not_called_damaged),
-        cmocka_unit_test(test_a_node_that_has_just_frozen_is_not_said_to_run),
-        cmocka_unit_test(test_a_node_that_only_the_command_cannot_reach_is_no_problem),
-        cmocka_unit_test(test_a_zone_whose_loss_costs_the_quorum),
-        cmocka_unit_test(test_a_preference_that_cannot_be_met),
-        cmocka_unit_test(test_nodes_with_a_list_of_members),
-        cmocka_unit_test(test_a_node_that_waits_to_be_added_is_not_called_removed),
-        cmocka_unit_test(test_a_new_node_that_receives_its_data_is_only_not_ready),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

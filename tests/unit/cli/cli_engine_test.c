@@ -6,18 +6,16 @@
 #include "io/engine.h"
 #include "support/forbidden.h"
 #include "support/skips.h"
+#include "support/test.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/io_uring.h>
-#include <setjmp.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 /* A seccomp filter that answers one system call with an action. */
 struct refusal {
@@ -90,7 +88,7 @@ static void skip_without_io_uring(void)
     fl_io_uv_destroy(io);
 }
 
-static void test_each_refusal_by_seccomp_leads_to_libuv_and_is_named(void **state)
+TEST(test_each_refusal_by_seccomp_leads_to_libuv_and_is_named)
 {
     static const struct {
         uint32_t number;
@@ -105,7 +103,6 @@ static void test_each_refusal_by_seccomp_leads_to_libuv_and_is_named(void **stat
         SECCOMP_RET_TRAP,          SECCOMP_RET_TRACE,          SECCOMP_RET_KILL_THREAD,
         SECCOMP_RET_KILL_PROCESS};
     char said[2048];
-    (void)state;
     skip_without_io_uring();
     for (size_t call = 0; call < sizeof calls / sizeof *calls; call++) {
         for (size_t action = 0; action < sizeof actions / sizeof *actions; action++) {
@@ -118,10 +115,9 @@ static void test_each_refusal_by_seccomp_leads_to_libuv_and_is_named(void **stat
     }
 }
 
-static void test_a_filter_that_allows_io_uring_changes_nothing(void **state)
+TEST(test_a_filter_that_allows_io_uring_changes_nothing)
 {
     char said[2048];
-    (void)state;
     skip_without_io_uring();
     assert_true(
         open_filtered((struct refusal){SYS_reboot, SECCOMP_RET_KILL_PROCESS}, "uring", said, sizeof said));
@@ -129,7 +125,7 @@ static void test_a_filter_that_allows_io_uring_changes_nothing(void **state)
 }
 
 /* The filter here refuses each io_uring_enter() that would count as I/O wait. */
-static void test_a_wait_is_not_counted_as_io_wait(void **state)
+TEST(test_a_wait_is_not_counted_as_io_wait)
 {
     enum { FEATURE_NO_IOWAIT = 1 << 17, ENTER_NO_IOWAIT = 1 << 7 };
     const uint32_t low_word = __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__ ? 4 : 0;
@@ -144,7 +140,6 @@ static void test_a_wait_is_not_counted_as_io_wait(void **state)
     const struct sock_fprog program = {.len = sizeof filter / sizeof *filter, .filter = filter};
     struct io_uring_params params = {0};
     int status;
-    (void)state;
     skip_without_io_uring();
     close((int)syscall(SYS_io_uring_setup, 1, &params));
     if ((params.features & FEATURE_NO_IOWAIT) == 0)
@@ -162,10 +157,9 @@ static void test_a_wait_is_not_counted_as_io_wait(void **state)
 }
 
 /* Embedders call the library without the program's probe. */
-static void test_the_library_creates_no_engine_whose_calls_are_refused(void **state)
+TEST(test_the_library_creates_no_engine_whose_calls_are_refused)
 {
     static const uint32_t calls[] = {SYS_io_uring_setup, SYS_io_uring_enter, SYS_io_uring_register};
-    (void)state;
     skip_without_io_uring();
     for (size_t k = 0; k < 2 * sizeof calls / sizeof *calls; k++) {
         int status;
@@ -183,10 +177,9 @@ static void test_the_library_creates_no_engine_whose_calls_are_refused(void **st
     }
 }
 
-static void test_where_io_uring_is_forbidden_a_node_starts_and_says_so_once(void **state)
+TEST(test_where_io_uring_is_forbidden_a_node_starts_and_says_so_once)
 {
     char said[2048];
-    (void)state;
     assert_true(open_forbidden("auto", said, sizeof said));
     const char *line = strstr(said, "io_uring cannot be used");
     assert_non_null(line);
@@ -196,19 +189,17 @@ static void test_where_io_uring_is_forbidden_a_node_starts_and_says_so_once(void
     assert_string_equal(said, "");
 }
 
-static void test_who_insists_on_io_uring_hears_why_there_is_none(void **state)
+TEST(test_who_insists_on_io_uring_hears_why_there_is_none)
 {
     char said[2048];
-    (void)state;
     assert_false(open_forbidden("uring", said, sizeof said));
     assert_non_null(strstr(said, "the system forbids it"));
     assert_non_null(strstr(said, "leave out --io uring"));
 }
 
-static void test_a_node_polls_unless_that_is_turned_off(void **state)
+TEST(test_a_node_polls_unless_that_is_turned_off)
 {
     struct fl__serve_log log = {.out = stderr, .json = true, .level = FL_LOG_WARN, .node = "n1"};
-    (void)state;
     for (int is_off = 0; is_off < 2; is_off++) {
         struct fl__settings settings;
         struct fl_io *io;
@@ -225,18 +216,4 @@ static void test_a_node_polls_unless_that_is_turned_off(void **state)
         fl_io_uv_destroy(io);
         fl__settings_release(&settings);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_where_io_uring_is_forbidden_a_node_starts_and_says_so_once),
-        cmocka_unit_test(test_who_insists_on_io_uring_hears_why_there_is_none),
-        cmocka_unit_test(test_each_refusal_by_seccomp_leads_to_libuv_and_is_named),
-        cmocka_unit_test(test_a_filter_that_allows_io_uring_changes_nothing),
-        cmocka_unit_test(test_a_wait_is_not_counted_as_io_wait),
-        cmocka_unit_test(test_the_library_creates_no_engine_whose_calls_are_refused),
-        cmocka_unit_test(test_a_node_polls_unless_that_is_turned_off),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

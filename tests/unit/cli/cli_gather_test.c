@@ -2,14 +2,11 @@
 #include "cli/common/cli.h"
 #include "cli/query/request.h"
 #include "cli/query/survey.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define OLD "11111111111111111111111111111111"
 #define NEW "99999999999999999999999999999999"
@@ -75,9 +72,8 @@ static void check(const struct node *nodes, unsigned count, const char *cluster,
         .at = (address), .number = (k), .leader = (its_leader), .links = __VA_ARGS__                         \
     }
 
-static void test_the_leader_vouches_for_members_that_the_command_cannot_reach(void **state)
+TEST(test_the_leader_vouches_for_members_that_the_command_cannot_reach)
 {
-    (void)state;
     CHECK(OLD, "healthy: 3 of 3 up, tolerates 1 more", NODE("tunnel:1", 1, 1, "+++"));
     assert_non_null(fl__survey_leader(&survey));
     assert_true(survey.views[1].is_up && !survey.views[1].answers);
@@ -85,23 +81,20 @@ static void test_the_leader_vouches_for_members_that_the_command_cannot_reach(vo
     CHECK(OLD, "degraded: 2 of 3 up, tolerates 0 more", NODE("tunnel:1", 1, 1, "++~"));
 }
 
-static void test_a_member_that_answers_is_down_if_the_leader_does_not_reach_it(void **state)
+TEST(test_a_member_that_answers_is_down_if_the_leader_does_not_reach_it)
 {
-    (void)state;
     CHECK(OLD, "degraded: 2 of 3 up, 1 cut off, tolerates 0 more", NODE("n1:1", 1, 1, "++-"),
           NODE("n2:1", 2, 1, "++-"), NODE("n3:1", 3, 0, "--+"));
 }
 
-static void test_a_leader_without_a_quorum_is_not_asked_to_act(void **state)
+TEST(test_a_leader_without_a_quorum_is_not_asked_to_act)
 {
-    (void)state;
     CHECK(OLD, "unavailable: 1 of 3 up, no quorum, as n1 sees it", NODE("tunnel:1", 1, 1, "+~-"));
     assert_null(fl__survey_leader(&survey));
 }
 
-static void test_a_follower_tells_of_a_leader_that_the_command_cannot_reach(void **state)
+TEST(test_a_follower_tells_of_a_leader_that_the_command_cannot_reach)
 {
-    (void)state;
     CHECK(OLD, "healthy: 3 of 3 up, tolerates 1 more, as n2 sees it", NODE("tunnel:1", 2, 1, "+++"));
     assert_null(fl__survey_leader(&survey));
     assert_int_equal(fl__survey_say_no_leader(&survey), FL__EXIT_UNREACHABLE);
@@ -109,17 +102,15 @@ static void test_a_follower_tells_of_a_leader_that_the_command_cannot_reach(void
     assert_int_equal(fl__survey_say_no_leader(&survey), FL__EXIT_NO_QUORUM);
 }
 
-static void test_a_follower_of_a_later_term_outranks_a_deposed_leader(void **state)
+TEST(test_a_follower_of_a_later_term_outranks_a_deposed_leader)
 {
-    (void)state;
     CHECK(OLD, "degraded: 2 of 3 up, 1 cut off, tolerates 0 more, as n2 sees it", NODE("n1:1", 1, 1, "+--"),
           NODE("n2:1", 2, 3, "-++", .term = 1));
     assert_null(fl__survey_leader(&survey));
 }
 
-static void test_the_cluster_that_has_a_leader_is_chosen_in_any_order(void **state)
+TEST(test_the_cluster_that_has_a_leader_is_chosen_in_any_order)
 {
-    (void)state;
     CHECK(NEW, "healthy: 3 of 3 up, tolerates 1 more", NODE("a:1", 1, 0, "+--"),
           NODE("c:1", 3, 3, "+++", .cluster = NEW));
     assert_string_equal(survey.stranger.cluster_id, OLD);
@@ -129,9 +120,8 @@ static void test_the_cluster_that_has_a_leader_is_chosen_in_any_order(void **sta
     assert_false(survey.stranger.is_rival);
 }
 
-static void test_one_wrong_address_does_not_win_during_an_election(void **state)
+TEST(test_one_wrong_address_does_not_win_during_an_election)
 {
-    (void)state;
     struct fl__ask asks[2];
     CHECK(NEW, "unavailable: 2 of 3 up, no leader", NODE("n1:1", 1, 0, "++-", .cluster = NEW),
           NODE("n2:1", 2, 0, "++-", .cluster = NEW), NODE("c:1", 3, 3, "+++"));
@@ -145,16 +135,14 @@ static void test_one_wrong_address_does_not_win_during_an_election(void **state)
     assert_true(survey.stranger.is_rival);
 }
 
-static void test_a_recovered_cluster_is_chosen_during_its_election(void **state)
+TEST(test_a_recovered_cluster_is_chosen_during_its_election)
 {
-    (void)state;
     CHECK(NEW, "unavailable: 3 of 3 up, no leader", NODE("a:1", 1, 0, "+--"), NODE("b:1", 2, 0, "-+-"),
           NODE("c:1", 3, 0, "+++", .cluster = NEW, .ancestor = OLD));
 }
 
-static void test_no_command_acts_if_either_of_two_clusters_may_be_meant(void **state)
+TEST(test_no_command_acts_if_either_of_two_clusters_may_be_meant)
 {
-    (void)state;
     const char *const healthy = "healthy: 3 of 3 up, tolerates 1 more";
     CHECK(OLD, healthy, NODE("a:1", 1, 1, "+++"), NODE("c:1", 3, 3, "+++", .cluster = NEW));
     assert_null(fl__survey_leader(&survey));
@@ -167,9 +155,8 @@ static void test_no_command_acts_if_either_of_two_clusters_may_be_meant(void **s
     assert_false(survey.stranger.is_rival);
 }
 
-static void test_a_command_stays_with_its_cluster_or_a_successor(void **state)
+TEST(test_a_command_stays_with_its_cluster_or_a_successor)
 {
-    (void)state;
     struct fl__ask ask;
     CHECK(OLD, "healthy: 3 of 3 up, tolerates 1 more", NODE("n1:1", 1, 1, "+++"));
     memcpy(survey.scope.cluster_id, OLD, sizeof OLD);
@@ -182,9 +169,8 @@ static void test_a_command_stays_with_its_cluster_or_a_successor(void **state)
     assert_string_equal(survey.cluster_id, NEW);
 }
 
-static void test_a_request_through_a_balancer_insists_on_its_node(void **state)
+TEST(test_a_request_through_a_balancer_insists_on_its_node)
 {
-    (void)state;
     struct fl__ask ask = {.keep = false};
     CHECK(OLD, "healthy: 3 of 3 up, tolerates 1 more", NODE("balancer:1", 1, 1, "+++"),
           NODE("balancer:1", 2, 1, "+++"), NODE("n2:1", 2, 1, "+++"));
@@ -193,22 +179,4 @@ static void test_a_request_through_a_balancer_insists_on_its_node(void **state)
     fl__request_address(&ask, &survey.views[1]);
     assert_string_equal(ask.address, "n2:1");
     assert_string_equal(ask.node_id, "");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_leader_vouches_for_members_that_the_command_cannot_reach),
-        cmocka_unit_test(test_a_member_that_answers_is_down_if_the_leader_does_not_reach_it),
-        cmocka_unit_test(test_a_leader_without_a_quorum_is_not_asked_to_act),
-        cmocka_unit_test(test_a_follower_tells_of_a_leader_that_the_command_cannot_reach),
-        cmocka_unit_test(test_a_follower_of_a_later_term_outranks_a_deposed_leader),
-        cmocka_unit_test(test_the_cluster_that_has_a_leader_is_chosen_in_any_order),
-        cmocka_unit_test(test_one_wrong_address_does_not_win_during_an_election),
-        cmocka_unit_test(test_a_recovered_cluster_is_chosen_during_its_election),
-        cmocka_unit_test(test_no_command_acts_if_either_of_two_clusters_may_be_meant),
-        cmocka_unit_test(test_a_command_stays_with_its_cluster_or_a_successor),
-        cmocka_unit_test(test_a_request_through_a_balancer_insists_on_its_node),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,14 +3,12 @@
 #include "cli/import/import_seen.h"
 #include "cli/import/import_url.h"
 #include "client/client.h"
+#include "support/test.h"
 
 #include <stdio.h>
 
-#include <setjmp.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static uint64_t draw(uint64_t *random)
 {
@@ -18,7 +16,7 @@ static uint64_t draw(uint64_t *random)
     return *random >> 33;
 }
 
-static void test_urls_are_read(void **state)
+TEST(test_urls_are_read)
 {
     static const struct {
         const char *text, *address, *user, *password;
@@ -33,7 +31,6 @@ static void test_urls_are_read(void **state)
         {"redis://p@h", "h:6379", "", "p", -1, false},
     };
     struct fl__source_url url;
-    (void)state;
     for (size_t k = 0; k < sizeof cases / sizeof cases[0]; k++) {
         assert_null(fl__source_url_parse(cases[k].text, &url));
         assert_string_equal(url.address, cases[k].address);
@@ -44,7 +41,7 @@ static void test_urls_are_read(void **state)
     }
 }
 
-static void test_malformed_urls_are_refused(void **state)
+TEST(test_malformed_urls_are_refused)
 {
     static const char *const texts[] = {"",
                                         "cache",
@@ -70,7 +67,6 @@ static void test_malformed_urls_are_refused(void **state)
                                         "p@h:1"};
     struct fl__source_url url;
     char long_text[FL__URL_SECRET_SIZE + 32];
-    (void)state;
     for (size_t k = 0; k < sizeof texts / sizeof texts[0]; k++) {
         if (fl__source_url_parse(texts[k], &url) == NULL)
             fail_msg("%s was taken", texts[k]);
@@ -81,10 +77,9 @@ static void test_malformed_urls_are_refused(void **state)
     }
 }
 
-static void test_any_password_survives_encoding_and_is_hidden(void **state)
+TEST(test_any_password_survives_encoding_and_is_hidden)
 {
     uint64_t random = 1;
-    (void)state;
     for (unsigned round = 0; round < 2000; round++) {
         char password[24] = "", text[128] = "redis://u:", *words[] = {text};
         size_t used = strlen(text);
@@ -106,9 +101,8 @@ static void test_any_password_survives_encoding_and_is_hidden(void **state)
 
 #define NODE(id, flags, slots) id " 10.0.0.1:1@2,name " flags " - 0 17 3 connected" slots "\n"
 
-static void test_views_of_slots_are_equal_only_if_their_owners_are(void **state)
+TEST(test_views_of_slots_are_equal_only_if_their_owners_are)
 {
-    (void)state;
     const struct fl__slot_map first = fl__slot_map_read(
         NODE("a", "myself,master", " 0-9 12") NODE("b", "master", " 10-11") NODE("c", "slave", ""));
     const struct fl__slot_map same = fl__slot_map_read(NODE("d", "myself,master", " [3-<-a]") NODE(
@@ -132,10 +126,9 @@ static unsigned read_masters(const char *reply, struct fl__master_address *out)
 
 #define RANGE(host, port) "*4\r\n:0\r\n:1\r\n*3\r\n" host "\r\n:" #port "\r\n+id\r\n*2\r\n+replica\r\n:9\r\n"
 
-static void test_each_master_is_named_once(void **state)
+TEST(test_each_master_is_named_once)
 {
     struct fl__master_address masters[4];
-    (void)state;
     assert_int_equal(
         read_masters("*4\r\n" RANGE("+::1", 1) RANGE("$-1", 2) RANGE("+::1", 1) RANGE("$0\r\n", 3), masters),
         3);
@@ -148,12 +141,11 @@ static void test_each_master_is_named_once(void **state)
     assert_int_equal(read_masters("*0\r\n", masters), 0);
 }
 
-static void test_a_key_is_new_exactly_once(void **state)
+TEST(test_a_key_is_new_exactly_once)
 {
     static bool was_added[20000];
     struct fl__seen_keys seen = {.count = 0};
     uint64_t random = 2;
-    (void)state;
     for (unsigned round = 0; round < 50000; round++) {
         const uint64_t number = draw(&random) % sizeof was_added;
         const struct fl__word key = {(const char *)&number, number == 0 ? 0 : sizeof number};
@@ -161,17 +153,4 @@ static void test_a_key_is_new_exactly_once(void **state)
         was_added[number] = true;
     }
     fl__seen_keys_release(&seen);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_urls_are_read),
-        cmocka_unit_test(test_malformed_urls_are_refused),
-        cmocka_unit_test(test_any_password_survives_encoding_and_is_hidden),
-        cmocka_unit_test(test_views_of_slots_are_equal_only_if_their_owners_are),
-        cmocka_unit_test(test_each_master_is_named_once),
-        cmocka_unit_test(test_a_key_is_new_exactly_once),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,15 +4,13 @@
 #include "cli/import/import_source.h"
 #include "cli/import/import_write.h"
 #include "client/client.h"
+#include "support/test.h"
 
 #include <poll.h>
-#include <setjmp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 struct sides {
     struct fl__source source;
@@ -96,9 +94,8 @@ static void answer(struct sides *sides, const char *text)
 #define TWO_KEYS "*2\r\n$1\r\n0\r\n*2\r\n$1\r\na\r\n$1\r\nb\r\n"
 #define TWO_VALUES ":-1\r\n$2\r\nAA\r\n:-1\r\n$2\r\nBB\r\n"
 
-static void test_a_key_about_to_expire_is_not_kept_for_ever(void **state)
+TEST(test_a_key_about_to_expire_is_not_kept_for_ever)
 {
-    (void)state;
     struct sides *sides = open_sides();
     read_keys(sides, "*2\r\n$1\r\n0\r\n*4\r\n$1\r\na\r\n$1\r\nb\r\n$1\r\nc\r\n$1\r\nd\r\n",
               ":0\r\n$2\r\nAA\r\n:-1\r\n$2\r\nBB\r\n:-2\r\n$-1\r\n:70\r\n$2\r\nDD\r\n");
@@ -108,9 +105,8 @@ static void test_a_key_about_to_expire_is_not_kept_for_ever(void **state)
     close_sides(sides);
 }
 
-static void test_a_parcel_whose_outcome_is_unknown_keeps_its_token(void **state)
+TEST(test_a_parcel_whose_outcome_is_unknown_keeps_its_token)
 {
-    (void)state;
     struct sides *sides = open_sides();
     read_keys(sides, TWO_KEYS, TWO_VALUES);
     fl__destination_send(&sides->to);
@@ -129,9 +125,8 @@ static void test_a_parcel_whose_outcome_is_unknown_keeps_its_token(void **state)
     close_sides(sides);
 }
 
-static void test_what_is_refused_in_company_is_tried_alone(void **state)
+TEST(test_what_is_refused_in_company_is_tried_alone)
 {
-    (void)state;
     struct sides *sides = open_sides();
     read_keys(sides, TWO_KEYS, TWO_VALUES);
     fl__destination_send(&sides->to);
@@ -150,27 +145,24 @@ static void test_what_is_refused_in_company_is_tried_alone(void **state)
     close_sides(sides);
 }
 
-static void test_a_key_that_scan_repeats_is_copied_once(void **state)
+TEST(test_a_key_that_scan_repeats_is_copied_once)
 {
-    (void)state;
     struct sides *sides = open_sides();
     read_keys(sides, "*2\r\n$1\r\n0\r\n*3\r\n$1\r\na\r\n$1\r\nb\r\n$1\r\na\r\n", TWO_VALUES);
     expect_heard(sides->redis, "PTTL a DUMP a PTTL b DUMP b ");
     close_sides(sides);
 }
 
-static void test_a_value_of_gigabytes_is_put_aside_unread(void **state)
+TEST(test_a_value_of_gigabytes_is_put_aside_unread)
 {
-    (void)state;
     struct sides *sides = open_sides();
     read_keys(sides, "*2\r\n$1\r\n0\r\n*1\r\n$1\r\na\r\n", ":-1\r\n$5000000000\r\n");
     assert_int_equal(sides->source.large.count, 1);
     close_sides(sides);
 }
 
-static void test_a_source_that_makes_no_progress_is_given_up(void **state)
+TEST(test_a_source_that_makes_no_progress_is_given_up)
 {
-    (void)state;
     struct fl__source source = {.is_known = true};
     assert_int_equal(fl__source_lose(&source), FL__BROKEN);
     source.lost_at -= FL__SOURCE_PATIENCE_US;
@@ -179,9 +171,8 @@ static void test_a_source_that_makes_no_progress_is_given_up(void **state)
     assert_int_equal(fl__source_lose(&source), FL__BROKEN);
 }
 
-static void test_a_changed_key_that_is_left_behind_loses_its_old_copy(void **state)
+TEST(test_a_changed_key_that_is_left_behind_loses_its_old_copy)
 {
-    (void)state;
     struct sides *sides = open_sides();
     read_keys(sides, "*2\r\n$1\r\n0\r\n*1\r\n$1\r\na\r\n", ":-1\r\n$1\r\n\x19\r\n");
     sides->sheet.is_first_over = true;
@@ -197,9 +188,8 @@ static void test_a_changed_key_that_is_left_behind_loses_its_old_copy(void **sta
     close_sides(sides);
 }
 
-static void test_kinds_and_names_are_told_in_words(void **state)
+TEST(test_kinds_and_names_are_told_in_words)
 {
-    (void)state;
     struct fl__tally_sheet sheet = {.copied = {[FL__RDB_KIND_STRING] = 1234, [FL__RDB_KIND_HASH] = 1}};
     char kinds[200];
     fl__sheet_kinds(&sheet, kinds, sizeof kinds);
@@ -221,19 +211,4 @@ static void test_kinds_and_names_are_told_in_words(void **state)
     }
     assert_int_equal(fl__sheet_left(&sheet), 107);
     assert_string_equal(sheet.reasons[FL__REASONS_MAX - 1].text, "other reasons");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_key_about_to_expire_is_not_kept_for_ever),
-        cmocka_unit_test(test_a_parcel_whose_outcome_is_unknown_keeps_its_token),
-        cmocka_unit_test(test_what_is_refused_in_company_is_tried_alone),
-        cmocka_unit_test(test_a_key_that_scan_repeats_is_copied_once),
-        cmocka_unit_test(test_a_value_of_gigabytes_is_put_aside_unread),
-        cmocka_unit_test(test_a_source_that_makes_no_progress_is_given_up),
-        cmocka_unit_test(test_a_changed_key_that_is_left_behind_loses_its_old_copy),
-        cmocka_unit_test(test_kinds_and_names_are_told_in_words),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

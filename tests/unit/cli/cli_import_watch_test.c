@@ -3,14 +3,12 @@
 #include "cli/import/import_source.h"
 #include "cli/import/import_watch.h"
 #include "client/client.h"
+#include "support/test.h"
 
-#include <setjmp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #define MASTER "role:master\r\nmaster_replid:aa\r\nmaster_replid2:00\r\n"
 #define REPLICA "role:slave\r\nmaster_link_status:up\r\nmaster_replid:aa\r\nmaster_replid2:00\r\n"
@@ -66,9 +64,8 @@ static bool look(struct fixture *fixture, const char *info, const char *letters)
     return fl__source_watch_check(&fixture->watch, true);
 }
 
-static void test_changes_without_events_end_the_import(void **state)
+TEST(test_changes_without_events_end_the_import)
 {
-    (void)state;
     static const char *const cases[][3] = {
         {MASTER "run_id:1\r\n", MASTER "run_id:2\r\n", "restarted"},
         {MASTER, REPLICA, "has become a replica"},
@@ -98,9 +95,8 @@ static void test_changes_without_events_end_the_import(void **state)
     }
 }
 
-static void test_harmless_changes_do_not(void **state)
+TEST(test_harmless_changes_do_not)
 {
-    (void)state;
     static const char *const cases[][2] = {
         {MASTER CALLS("flushall", 3) CALLS("info", 1), MASTER CALLS("flushall", 3) CALLS("info", 2)},
         {"master_replid2:0c\r\n" MASTER,
@@ -116,9 +112,8 @@ static void test_harmless_changes_do_not(void **state)
     }
 }
 
-static void test_migrating_keys_matter_in_a_redis_cluster_only(void **state)
+TEST(test_migrating_keys_matter_in_a_redis_cluster_only)
 {
-    (void)state;
     struct fixture *fixture = begin(MASTER, NULL, true);
     assert_true(look(fixture, MASTER CALLS("migrate", 1), NULL));
     fixture->source.is_part = true;
@@ -126,9 +121,8 @@ static void test_migrating_keys_matter_in_a_redis_cluster_only(void **state)
     end(fixture);
 }
 
-static void test_a_source_that_may_lack_keys_or_events_is_refused(void **state)
+TEST(test_a_source_that_may_lack_keys_or_events_is_refused)
 {
-    (void)state;
     end(begin(MASTER "loading:1\r\n", NULL, false));
     end(begin("master_link_status:down\r\n" REPLICA, NULL, false));
     end(begin(REPLICA, "AE", false));
@@ -137,9 +131,8 @@ static void test_a_source_that_may_lack_keys_or_events_is_refused(void **state)
     end(begin(MASTER, "g$lshzxetE", true));
 }
 
-static void test_events_that_are_off_end_the_import(void **state)
+TEST(test_events_that_are_off_end_the_import)
 {
-    (void)state;
     struct fixture *fixture = begin(MASTER, "AE", true);
     assert_true(look(fixture, MASTER, "AE"));
     assert_false(look(fixture, MASTER, "Eg"));
@@ -147,9 +140,8 @@ static void test_events_that_are_off_end_the_import(void **state)
     end(fixture);
 }
 
-static void test_a_setting_changed_between_two_looks_is_a_doubt(void **state)
+TEST(test_a_setting_changed_between_two_looks_is_a_doubt)
 {
-    (void)state;
     struct fixture *fixture = begin(MASTER CALLS("config|set", 1), "AE", true);
     assert_true(look(fixture, MASTER CALLS("config|set", 1) CALLS("config|get", 9), "AE"));
     assert_false(fixture->watch.has_doubt);
@@ -159,9 +151,8 @@ static void test_a_setting_changed_between_two_looks_is_a_doubt(void **state)
     end(fixture);
 }
 
-static void test_before_redis_7_every_foreign_config_is_a_doubt(void **state)
+TEST(test_before_redis_7_every_foreign_config_is_a_doubt)
 {
-    (void)state;
     struct fixture *fixture = begin(MASTER CALLS("config", 1), "AE", true);
     assert_true(look(fixture, MASTER CALLS("config", 2), "AE"));
     assert_true(look(fixture, MASTER CALLS("config", 3), "AE"));
@@ -171,9 +162,8 @@ static void test_before_redis_7_every_foreign_config_is_a_doubt(void **state)
     end(fixture);
 }
 
-static void test_a_look_without_an_answer_does_not_count(void **state)
+TEST(test_a_look_without_an_answer_does_not_count)
 {
-    (void)state;
     struct fixture *fixture = begin(MASTER, NULL, true);
     assert_true(look(fixture, MASTER, NULL) && fixture->watch.is_checked);
     assert_int_equal(shutdown(fixture->second, SHUT_RDWR), 0);
@@ -182,9 +172,8 @@ static void test_a_look_without_an_answer_does_not_count(void **state)
     end(fixture);
 }
 
-static void test_another_owner_of_a_slot_ends_the_import(void **state)
+TEST(test_another_owner_of_a_slot_ends_the_import)
 {
-    (void)state;
     static const char *const views[] = {"a :1 myself,master - 0 0 1 connected 0-9\n",
                                         "b :1 myself,master - 0 0 1 connected 0-9\n",
                                         "a :1 myself,master - 0 0 1 connected 0-9 [3->-b]\n"};
@@ -196,20 +185,4 @@ static void test_another_owner_of_a_slot_ends_the_import(void **state)
         assert_int_equal(fixture->source.has_changed, k != 0);
         end(fixture);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_changes_without_events_end_the_import),
-        cmocka_unit_test(test_harmless_changes_do_not),
-        cmocka_unit_test(test_migrating_keys_matter_in_a_redis_cluster_only),
-        cmocka_unit_test(test_a_source_that_may_lack_keys_or_events_is_refused),
-        cmocka_unit_test(test_events_that_are_off_end_the_import),
-        cmocka_unit_test(test_a_setting_changed_between_two_looks_is_a_doubt),
-        cmocka_unit_test(test_before_redis_7_every_foreign_config_is_a_doubt),
-        cmocka_unit_test(test_another_owner_of_a_slot_ends_the_import),
-        cmocka_unit_test(test_a_look_without_an_answer_does_not_count),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

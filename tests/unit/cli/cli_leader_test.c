@@ -2,16 +2,13 @@
 #include "cli/common/cli.h"
 #include "support/command_line.h"
 #include "support/played.h"
+#include "support/test.h"
 
-#include <setjmp.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
-static void test_a_move_is_not_done_when_another_member_takes_over(void **state)
+TEST(test_a_move_is_not_done_when_another_member_takes_over)
 {
-    (void)state;
     struct played nodes[] = {
         {.name = "a",
          .leads = true,
@@ -24,13 +21,12 @@ static void test_a_move_is_not_done_when_another_member_takes_over(void **state)
     played_start(nodes, 3);
     free(RUN("leader", nodes[0].port, &code, "move", "b", "--timeout", "2s"));
     assert_int_not_equal(code, FL__EXIT_OK);
-    assert_true(nodes[2].asked_for >= 2); /* The command has seen c lead. */
     played_stop(nodes, 3);
+    assert_true(nodes[2].asked_for >= 2); /* The command has seen c lead. */
 }
 
-static void test_doctor_names_a_drained_member_that_it_does_not_reach(void **state)
+TEST(test_doctor_names_a_drained_member_that_it_does_not_reach)
 {
-    (void)state;
     struct played node = {.name = "a",
                           .leads = true,
                           .terms = "",
@@ -44,9 +40,8 @@ static void test_doctor_names_a_drained_member_that_it_does_not_reach(void **sta
     played_stop(&node, 1);
 }
 
-static void test_drain_refuses_if_another_node_answers_at_the_address(void **state)
+TEST(test_drain_refuses_if_another_node_answers_at_the_address)
 {
-    (void)state;
     struct played nodes[] = {
         {.name = "a", .leads = true, .terms = ""},
         {.name = "b", .keeps = true, .terms = "", .later = "\"id\":\"0a\",", .later_at = 2}};
@@ -57,14 +52,4 @@ static void test_drain_refuses_if_another_node_answers_at_the_address(void **sta
     assert_null(strstr(text, "b accepts clients"));
     free(text);
     played_stop(nodes, 2);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_move_is_not_done_when_another_member_takes_over),
-        cmocka_unit_test(test_doctor_names_a_drained_member_that_it_does_not_reach),
-        cmocka_unit_test(test_drain_refuses_if_another_node_answers_at_the_address),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

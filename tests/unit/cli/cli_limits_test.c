@@ -1,18 +1,16 @@
 /* cli_limits_test.c - the limits of the place: memory as control groups tell it, and open files. */
 #include "cli/serve/limits.h"
+#include "support/test.h"
 
 #include <stdbool.h>
 #include <stdio.h>
 
-#include <setjmp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #define MIB (1ull << 20)
 
@@ -58,10 +56,9 @@ static uint64_t place_close(const struct place *place)
     return limit;
 }
 
-static void test_a_container_is_limited_by_its_root(void **state)
+TEST(test_a_container_is_limited_by_its_root)
 {
     struct place place;
-    (void)state;
     place_open(&place, "0::/\n");
     put(&place, "memory.max", "536870912\n");
     assert_int_equal(place_close(&place), 512 * MIB);
@@ -74,10 +71,9 @@ static void test_a_container_is_limited_by_its_root(void **state)
     assert_int_equal(place_close(&place), 512 * MIB);
 }
 
-static void test_the_least_limit_of_a_group_and_those_above_counts(void **state)
+TEST(test_the_least_limit_of_a_group_and_those_above_counts)
 {
     struct place place;
-    (void)state;
     place_open(&place, "0::/system.slice/fairlead@db1.service\n");
     put(&place, "system.slice/memory.max", "max\n");
     put(&place, "system.slice/fairlead@db1.service/memory.max", "536870912\n");
@@ -94,12 +90,11 @@ static void test_the_least_limit_of_a_group_and_those_above_counts(void **state)
     assert_int_equal(place_close(&place), MIB);
 }
 
-static void test_what_says_nothing_limits_nothing(void **state)
+TEST(test_what_says_nothing_limits_nothing)
 {
     static const char *const groups[] = {"",    "0::/\n", "nonsense\n",        "1:2\n",
                                          ":\n", "::\n",   "0::relative/path\n"};
     struct place place;
-    (void)state;
     for (size_t k = 0; k < sizeof groups / sizeof groups[0]; k++) {
         place_open(&place, groups[k]);
         put(&place, "memory.max", "max\n");
@@ -109,9 +104,8 @@ static void test_what_says_nothing_limits_nothing(void **state)
     assert_true(fl__limits_group_memory("/nosuch", "/nosuch/either") == UINT64_MAX);
 }
 
-static void test_as_many_files_as_allowed_may_be_open(void **state)
+TEST(test_as_many_files_as_allowed_may_be_open)
 {
-    (void)state;
     pid_t child = fork();
     if (child == 0) {
         struct rlimit limit = {.rlim_cur = 100, .rlim_max = 200};
@@ -122,15 +116,4 @@ static void test_as_many_files_as_allowed_may_be_open(void **state)
     int status;
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_int_equal(status, 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_container_is_limited_by_its_root),
-        cmocka_unit_test(test_the_least_limit_of_a_group_and_those_above_counts),
-        cmocka_unit_test(test_what_says_nothing_limits_nothing),
-        cmocka_unit_test(test_as_many_files_as_allowed_may_be_open),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,24 +1,20 @@
 /* cli_log_writer_test.c - a log that nobody reads keeps nobody waiting, and what is read of it is whole. */
 #include "cli/serve/log_writer.h"
 #include "support/abort_on_failure.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #define LINES 100000u
 
-static void test_lines_that_nobody_reads_are_dropped_and_counted(void **state)
+TEST(test_lines_that_nobody_reads_are_dropped_and_counted)
 {
     char line[64], last[64] = "";
     int ends[2];
     uint64_t taken = 0, read_lines = 0;
-    (void)state;
     assert_int_equal(pipe(ends), 0);
     struct fl__log_writer *writer = fl__log_writer_open(ends[1]);
     assert_non_null(writer);
@@ -46,11 +42,10 @@ static void test_lines_that_nobody_reads_are_dropped_and_counted(void **state)
     close(ends[1]);
 }
 
-static void test_the_last_lines_are_written_before_the_end(void **state)
+TEST(test_the_last_lines_are_written_before_the_end)
 {
     char line[32];
     int ends[2];
-    (void)state;
     assert_int_equal(pipe(ends), 0);
     struct fl__log_writer *writer = fl__log_writer_open(ends[1]);
     assert_true(fl__log_writer_put(writer, "stopping\n", 9));
@@ -61,13 +56,4 @@ static void test_the_last_lines_are_written_before_the_end(void **state)
     fl__log_writer_close(NULL);
     close(ends[0]);
     close(ends[1]);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_lines_that_nobody_reads_are_dropped_and_counted),
-        cmocka_unit_test(test_the_last_lines_are_written_before_the_end),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

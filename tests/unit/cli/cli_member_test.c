@@ -5,6 +5,7 @@
 #include "cli/serve/join.h"
 #include "support/command_line.h"
 #include "support/played.h"
+#include "support/test.h"
 #include "support/transcript.h"
 
 #define NOW_AND_THEN                                                                                         \
@@ -24,9 +25,8 @@ static void start_three(struct played nodes[3], const char *member)
     played_start(nodes, 3);
 }
 
-static void test_the_list_says_who_votes(void **state)
+TEST(test_the_list_says_who_votes)
 {
-    (void)state;
     struct played nodes[3];
     int code;
     start_three(nodes, DONE);
@@ -40,9 +40,8 @@ static void test_the_list_says_who_votes(void **state)
     played_stop(nodes, 3);
 }
 
-static void test_the_leader_is_asked_and_a_member_that_votes_is_not_waited_for(void **state)
+TEST(test_the_leader_is_asked_and_a_member_that_votes_is_not_waited_for)
 {
-    (void)state;
     struct played nodes[3];
     int code;
     start_three(nodes, DONE);
@@ -62,9 +61,8 @@ static void test_the_leader_is_asked_and_a_member_that_votes_is_not_waited_for(v
     played_stop(nodes, 3);
 }
 
-static void test_skip_has_a_stopped_node_copy_the_state_of_the_others(void **state)
+TEST(test_skip_has_a_stopped_node_copy_the_state_of_the_others)
 {
-    (void)state;
     struct played nodes[3] = {
         {.name = "n1", .leads = true, .commit = 2, .terms = "11"},
         {.name = "n2", .commit = 2, .terms = "11"},
@@ -101,9 +99,8 @@ static int refuse(const char *member, struct ear *ear, const char *verb, unsigne
     return code;
 }
 
-static void test_each_refusal_has_its_code_and_says_what_to_do(void **state)
+TEST(test_each_refusal_has_its_code_and_says_what_to_do)
 {
-    (void)state;
     static const struct {
         const char *member, *parts[4];
     } cases[] = {
@@ -136,9 +133,8 @@ static void test_each_refusal_has_its_code_and_says_what_to_do(void **state)
     }
 }
 
-static void test_a_leader_that_is_too_old_has_surely_added_nobody(void **state)
+TEST(test_a_leader_that_is_too_old_has_surely_added_nobody)
 {
-    (void)state;
     static const char *const words[] = {"n4", "10.0.0.4:7601"};
     struct ear ear;
     assert_int_equal(refuse(PLAYED_TOO_OLD, &ear, "member add", 2, words), FL__EXIT_REFUSED);
@@ -148,9 +144,8 @@ static void test_a_leader_that_is_too_old_has_surely_added_nobody(void **state)
 }
 
 /* The leader asks the new node first, and would say only that nobody answers there. */
-static void test_a_wrong_name_is_told_before_a_wrong_address(void **state)
+TEST(test_a_wrong_name_is_told_before_a_wrong_address)
 {
-    (void)state;
     static const char *const old[] = {"n9", "n4", "10.0.0.4:7601"}, *const new[] = {"n2", "10.0.0.4:7601"};
     struct ear ear;
     assert_int_equal(refuse(REFUSED("unreachable", ""), &ear, "member replace", 3, old), FL__EXIT_REFUSED);
@@ -161,9 +156,8 @@ static void test_a_wrong_name_is_told_before_a_wrong_address(void **state)
     assert_says(ear.heard, "error: n2 was not added: another member has this address [FL2007]");
 }
 
-static void test_what_is_not_known_may_be_asked_again(void **state)
+TEST(test_what_is_not_known_may_be_asked_again)
 {
-    (void)state;
     static const char *const words[] = {"n3", "--timeout=200ms"};
     struct ear ear;
     assert_int_equal(refuse("{\"result\":\"unknown\"}", &ear, "member remove", 2, words), FL__EXIT_UNKNOWN);
@@ -171,9 +165,8 @@ static void test_what_is_not_known_may_be_asked_again(void **state)
     assert_says(ear.heard, "repeat the command");
 }
 
-static void test_an_error_reply_means_that_nothing_was_changed(void **state)
+TEST(test_an_error_reply_means_that_nothing_was_changed)
 {
-    (void)state;
     static const char *const words[] = {"n3"};
     struct ear ear;
     assert_int_equal(refuse("-NOPERM this user may not", &ear, "member remove", 1, words), FL__EXIT_REFUSED);
@@ -181,9 +174,8 @@ static void test_an_error_reply_means_that_nothing_was_changed(void **state)
     assert_says(ear.heard, "--user");
 }
 
-static void test_names_and_addresses_are_checked_before_anybody_is_asked(void **state)
+TEST(test_names_and_addresses_are_checked_before_anybody_is_asked)
 {
-    (void)state;
     static const char *const address[] = {"n4", "7601"}, *const name[] = {"n 4", "10.0.0.4:7601"};
     struct ear ear;
     assert_int_equal(refuse(DONE, &ear, "member add", 2, address), FL__EXIT_USAGE);
@@ -207,9 +199,8 @@ static bool join(struct fl__joining *joining, struct fl_node_options *node, unsi
     return is_good;
 }
 
-static void test_a_node_that_joins_learns_of_the_cluster_from_any_member(void **state)
+TEST(test_a_node_that_joins_learns_of_the_cluster_from_any_member)
 {
-    (void)state;
     struct played nodes[3];
     struct fl__joining joining;
     struct fl_node_options node;
@@ -228,9 +219,8 @@ static void test_a_node_that_joins_learns_of_the_cluster_from_any_member(void **
     assert_says(ear.heard, "nothing listens there");
 }
 
-static void test_catching_up_is_told_with_its_speed(void **state)
+TEST(test_catching_up_is_told_with_its_speed)
 {
-    (void)state;
     char text[128];
     static const struct fl__lag now = {.commit = 50000, .behind = 12400};
     static const struct {
@@ -250,22 +240,4 @@ static void test_catching_up_is_told_with_its_speed(void **state)
         fl__member_progress(&cases[k].before, &now, cases[k].passed, text, sizeof text);
         assert_string_equal(text, cases[k].told);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_list_says_who_votes),
-        cmocka_unit_test(test_the_leader_is_asked_and_a_member_that_votes_is_not_waited_for),
-        cmocka_unit_test(test_a_leader_that_is_too_old_has_surely_added_nobody),
-        cmocka_unit_test(test_each_refusal_has_its_code_and_says_what_to_do),
-        cmocka_unit_test(test_a_wrong_name_is_told_before_a_wrong_address),
-        cmocka_unit_test(test_what_is_not_known_may_be_asked_again),
-        cmocka_unit_test(test_an_error_reply_means_that_nothing_was_changed),
-        cmocka_unit_test(test_names_and_addresses_are_checked_before_anybody_is_asked),
-        cmocka_unit_test(test_a_node_that_joins_learns_of_the_cluster_from_any_member),
-        cmocka_unit_test(test_skip_has_a_stopped_node_copy_the_state_of_the_others),
-        cmocka_unit_test(test_catching_up_is_told_with_its_speed),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

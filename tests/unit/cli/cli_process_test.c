@@ -3,21 +3,19 @@
 #include "cli/local/process.h"
 #include "cli/up/ports.h"
 #include "client/client.h"
+#include "support/test.h"
 
 #include <stdio.h>
 
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <pthread.h>
-#include <setjmp.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #define PORT 8500
 #define EXIT_US 200000u /* How long the exit takes. No verdict depends on it. */
@@ -69,9 +67,8 @@ static pid_t start_exiting(struct fl__cluster *cluster)
     return child;
 }
 
-static void test_a_start_waits_for_the_ports_of_a_node_that_exits(void **state)
+TEST(test_a_start_waits_for_the_ports_of_a_node_that_exits)
 {
-    (void)state;
     struct fl__cluster cluster;
     const struct fl__asker asker = {.timeout = 1000};
     const pid_t child = start_exiting(&cluster);
@@ -80,18 +77,16 @@ static void test_a_start_waits_for_the_ports_of_a_node_that_exits(void **state)
     assert_int_equal(waitpid(child, NULL, 0), child);
 }
 
-static void test_a_stop_waits_for_the_last_thread(void **state)
+TEST(test_a_stop_waits_for_the_last_thread)
 {
-    (void)state;
     struct fl__cluster cluster;
     const pid_t child = start_exiting(&cluster);
     assert_true(fl__process_wait(&cluster, 0, PATIENCE_US));
     assert_int_equal(waitpid(child, NULL, WNOHANG), child);
 }
 
-static void test_a_node_does_not_run_once_it_was_killed(void **state)
+TEST(test_a_node_does_not_run_once_it_was_killed)
 {
-    (void)state;
     struct fl__cluster cluster;
     const pid_t child = fork();
     if (child == 0) {
@@ -104,14 +99,4 @@ static void test_a_node_does_not_run_once_it_was_killed(void **state)
     assert_int_equal(kill(child, SIGKILL), 0);
     assert_false(fl__process_runs(&cluster, 0));
     assert_int_equal(waitpid(child, NULL, 0), child);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_start_waits_for_the_ports_of_a_node_that_exits),
-        cmocka_unit_test(test_a_stop_waits_for_the_last_thread),
-        cmocka_unit_test(test_a_node_does_not_run_once_it_was_killed),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,16 +2,13 @@
 #include "cli/common/verb.h"
 #include "cli/serve/start_command.h"
 #include "support/seeds.h"
+#include "support/test.h"
 
 #include <stdio.h>
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 static const struct fl_node_member first = {.name = "db1", .address = "10.0.0.1:7601"},
                                    second = {.name = "db2", .address = "10.0.0.2:7601"};
@@ -34,13 +31,12 @@ static void check(char *command, const char *expected)
     free(command);
 }
 
-static void test_another_machine_gets_its_own_addresses_and_files(void **state)
+TEST(test_another_machine_gets_its_own_addresses_and_files)
 {
     struct fl__start start;
     char options[] =
         "--listen 10.0.0.1:7600 --peer 10.0.0.1:7601 --web 127.0.0.1:7602 --password-file /db10/pw "
         "--tls-cert /etc/db1.crt --bootstrap db1=10.0.0.1:7601";
-    (void)state;
     begin(&start, "/my data", options);
     check(fl__start_other(&start, &second, true),
           "fairlead serve --dir '/my data' --name db2 --listen 10.0.0.2:7600 --peer 10.0.0.2:7601 "
@@ -49,11 +45,10 @@ static void test_another_machine_gets_its_own_addresses_and_files(void **state)
     fl__start_release(&start);
 }
 
-static void test_nodes_that_listen_on_all_addresses_advertise_their_own(void **state)
+TEST(test_nodes_that_listen_on_all_addresses_advertise_their_own)
 {
     struct fl__start start;
     char options[] = "--listen 0.0.0.0:7600 --peer 0.0.0.0:7601 --insecure";
-    (void)state;
     begin(&start, "/data/db1", options);
     check(
         fl__start_own(&start),
@@ -64,11 +59,10 @@ static void test_nodes_that_listen_on_all_addresses_advertise_their_own(void **s
     fl__start_release(&start);
 }
 
-static void test_only_this_node_gets_its_zone(void **state)
+TEST(test_only_this_node_gets_its_zone)
 {
     struct fl__start start;
     char options[] = "--zone a";
-    (void)state;
     begin(&start, "/data", options);
     char *own = fl__start_own(&start), *other = fl__start_other(&start, &second, true);
     assert_non_null(strstr(own, "--zone a"));
@@ -93,11 +87,10 @@ static void write_damaged_note(const char *path, uint64_t *random)
 }
 
 /* The node's user can write the note, and root reads what becomes of it on a terminal. */
-static void test_a_damaged_note_gives_one_printable_line(void **state)
+TEST(test_a_damaged_note_gives_one_printable_line)
 {
     char directory[256], path[300];
     uint64_t random = 1, known = 0;
-    (void)state;
     snprintf(directory, sizeof directory, "%s/fairlead-start-XXXXXX",
              getenv("TMPDIR") ? getenv("TMPDIR") : "/tmp");
     assert_non_null(mkdtemp(directory));
@@ -117,15 +110,4 @@ static void test_a_damaged_note_gives_one_printable_line(void **state)
     assert_true(known > 0);
     assert_int_equal(unlink(path), 0);
     assert_int_equal(rmdir(directory), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_another_machine_gets_its_own_addresses_and_files),
-        cmocka_unit_test(test_nodes_that_listen_on_all_addresses_advertise_their_own),
-        cmocka_unit_test(test_only_this_node_gets_its_zone),
-        cmocka_unit_test(test_a_damaged_note_gives_one_printable_line),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

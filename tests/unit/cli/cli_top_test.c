@@ -8,6 +8,7 @@
 #include "cli/top/top_screen.h"
 #include "support/command_line.h"
 #include "support/played.h"
+#include "support/test.h"
 
 #include <fcntl.h>
 #include <pthread.h>
@@ -65,9 +66,8 @@ static unsigned count_lines(const char *text)
     return count;
 }
 
-static void test_the_picture_has_sums_a_line_for_each_node_and_the_newest_events(void **state)
+TEST(test_the_picture_has_sums_a_line_for_each_node_and_the_newest_events)
 {
-    (void)state;
     struct fl__top_poll *poll = make_poll();
     struct fl__look look = {.width = 100, .height = 24, .interval = 1000000};
     char *text = fl__top_render(poll, &look);
@@ -85,9 +85,8 @@ static void test_the_picture_has_sums_a_line_for_each_node_and_the_newest_events
 }
 
 /* The keys stand in the last line, and what is most important in the first ones. */
-static void test_the_picture_fills_every_height_and_never_exceeds_it(void **state)
+TEST(test_the_picture_fills_every_height_and_never_exceeds_it)
 {
-    (void)state;
     struct fl__top_poll *poll = make_poll();
     for (unsigned height = 1; height <= 60; height++) {
         struct fl__look look = {.width = 80, .height = height, .interval = 1000000};
@@ -103,9 +102,8 @@ static void test_the_picture_fills_every_height_and_never_exceeds_it(void **stat
     release_watch(poll);
 }
 
-static void test_columns_give_way_in_narrow_terminals(void **state)
+TEST(test_columns_give_way_in_narrow_terminals)
 {
-    (void)state;
     struct fl__top_poll *poll = make_poll();
     struct fl__look look = {.width = 200, .height = 24, .interval = 1000000};
     char *text = fl__top_render(poll, &look);
@@ -125,9 +123,8 @@ static void test_columns_give_way_in_narrow_terminals(void **state)
     release_watch(poll);
 }
 
-static void test_events_are_scrolled_within_their_bounds(void **state)
+TEST(test_events_are_scrolled_within_their_bounds)
 {
-    (void)state;
     struct fl__top_poll *poll = make_poll();
     struct fl__look look = {.width = 80, .height = 24, .back = 2, .interval = 1000000};
     char *text = fl__top_render(poll, &look);
@@ -143,9 +140,8 @@ static void test_events_are_scrolled_within_their_bounds(void **state)
 
 /* ----------------------------------------------------------------------------------------- keys and lines */
 
-static void test_keys_are_known_by_what_terminals_send(void **state)
+TEST(test_keys_are_known_by_what_terminals_send)
 {
-    (void)state;
     static const struct {
         const char *bytes;
         enum fl__key key;
@@ -163,9 +159,8 @@ static void test_keys_are_known_by_what_terminals_send(void **state)
     }
 }
 
-static void test_a_line_is_cut_by_columns_and_colours_take_none(void **state)
+TEST(test_a_line_is_cut_by_columns_and_colours_take_none)
 {
-    (void)state;
     unsigned used;
     const char *line = "\033[32ma█b\033[0mc";
     assert_int_equal(fl__screen_cut(line, strlen(line), 2, &used), 9);
@@ -175,9 +170,8 @@ static void test_a_line_is_cut_by_columns_and_colours_take_none(void **state)
     assert_int_equal(fl__screen_cut("\033[", 2, 80, &used), 2);
 }
 
-static void test_a_line_that_is_cut_says_so(void **state)
+TEST(test_a_line_that_is_cut_says_so)
 {
-    (void)state;
     static const struct {
         const char *line, *shown;
         unsigned width, used;
@@ -201,9 +195,8 @@ static void test_a_line_that_is_cut_says_so(void **state)
 }
 
 /* One that reached the edge would go on below, and stay there when the next one is written. */
-static void test_a_line_that_changes_never_reaches_the_edge(void **state)
+TEST(test_a_line_that_changes_never_reaches_the_edge)
 {
-    (void)state;
     static const struct {
         unsigned width;
         const char *written;
@@ -236,9 +229,8 @@ static void start_three(struct played nodes[3])
     played_start(nodes, 3);
 }
 
-static void test_without_a_terminal_it_prints_as_many_pictures_as_are_asked_for(void **state)
+TEST(test_without_a_terminal_it_prints_as_many_pictures_as_are_asked_for)
 {
-    (void)state;
     struct played nodes[3];
     int code;
     start_three(nodes);
@@ -322,9 +314,8 @@ static int run_on(int terminal, unsigned port)
     return code;
 }
 
-static void test_on_a_terminal_it_goes_on_without_its_nodes_until_q(void **state)
+TEST(test_on_a_terminal_it_goes_on_without_its_nodes_until_q)
 {
-    (void)state;
     struct played nodes[3];
     struct reader *reader = calloc(1, sizeof *reader);
     pthread_t thread;
@@ -345,21 +336,4 @@ static void test_on_a_terminal_it_goes_on_without_its_nodes_until_q(void **state
     close(other_end);
     close(reader->terminal);
     free(reader);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_picture_has_sums_a_line_for_each_node_and_the_newest_events),
-        cmocka_unit_test(test_the_picture_fills_every_height_and_never_exceeds_it),
-        cmocka_unit_test(test_columns_give_way_in_narrow_terminals),
-        cmocka_unit_test(test_events_are_scrolled_within_their_bounds),
-        cmocka_unit_test(test_keys_are_known_by_what_terminals_send),
-        cmocka_unit_test(test_a_line_is_cut_by_columns_and_colours_take_none),
-        cmocka_unit_test(test_a_line_that_is_cut_says_so),
-        cmocka_unit_test(test_a_line_that_changes_never_reaches_the_edge),
-        cmocka_unit_test(test_without_a_terminal_it_prints_as_many_pictures_as_are_asked_for),
-        cmocka_unit_test(test_on_a_terminal_it_goes_on_without_its_nodes_until_q),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

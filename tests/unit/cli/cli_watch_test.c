@@ -5,12 +5,10 @@
 #include "cli/watch/watch_copy.h"
 #include "cli/watch/watch_print.h"
 #include "client/client.h"
+#include "support/test.h"
 
-#include <setjmp.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define BYTES(text) ((struct fl__bytes){text, sizeof(text) - 1})
 
@@ -54,13 +52,12 @@ static void expect_captured(struct capture *capture, const char *expected)
 
 /* ------------------------------------------------------------------------------------------------ records */
 
-static void test_an_id_is_two_numbers_or_one(void **state)
+TEST(test_an_id_is_two_numbers_or_one)
 {
     static const char *const bad[] = {
         "", "-", "1-", "-1", "1-2-3", "$", "1-x", "1.5", "18446744073709551616"};
     char text[FL__WATCH_ID_SIZE];
     struct fl__stream_id id;
-    (void)state;
     for (size_t k = 0; k < sizeof bad / sizeof bad[0]; k++)
         assert_false(fl__watch_position_parse(fl__bytes_of(bad[k]), &id));
     assert_string_equal(fl__watch_id_text(FL__STREAM_ID_MAX, text),
@@ -92,13 +89,12 @@ static void expect_changes(const char *reply, bool is_json, const char *expected
     fl__answer_release(&answer);
 }
 
-static void test_a_change_is_one_line_that_shows_the_end_of_its_transaction(void **state)
+TEST(test_a_change_is_one_line_that_shows_the_end_of_its_transaction)
 {
     static const char reply[] = "*1 *2 feed *3 "
                                 "*2 7-64 *10 key value op set type string value caf\xc3\xa9\n\x1b\xff left 1 "
                                 "*2 7-65 *10 key h op set type hash newer field left 0 "
                                 "*2 9-64 *6 key \"k\" op expired left 0";
-    (void)state;
     expect_changes(reply, false,
                    "7-64  more  set      \"value\"  string  \"caf\xc3\xa9\\n\\x1b\\xff\"\n"
                    "7-65  end   set      \"h\"  hash\n"
@@ -111,7 +107,7 @@ static void test_a_change_is_one_line_that_shows_the_end_of_its_transaction(void
         "{\"event\":\"change\",\"id\":\"9-64\",\"op\":\"expired\",\"key\":\"\\\"k\\\"\",\"left\":0}\n");
 }
 
-static void test_an_entry_of_an_ordinary_stream_is_no_record(void **state)
+TEST(test_an_entry_of_an_ordinary_stream_is_no_record)
 {
     static const char *const replies[] = {
         "*2 7-1 *2 item 17",
@@ -125,7 +121,6 @@ static void test_an_entry_of_an_ordinary_stream_is_no_record(void **state)
         "*2 seven *6 key k op del left 0",
         "*1 7-1",
     };
-    (void)state;
     for (size_t k = 0; k < sizeof replies / sizeof replies[0]; k++) {
         struct fl__answer answer;
         struct fl__watch_record record;
@@ -135,11 +130,10 @@ static void test_an_entry_of_an_ordinary_stream_is_no_record(void **state)
     }
 }
 
-static void test_only_a_stream_with_a_prefix_is_a_feed(void **state)
+TEST(test_only_a_stream_with_a_prefix_is_a_feed)
 {
     struct fl__answer answer;
     struct fl__watch_info info;
-    (void)state;
     make_reply(&answer, "*4 last-generated-id 9-64 first-entry *2 1-1 *4 feed-prefix p feed-horizon 1-1");
     assert_false(fl__watch_info_parse(&answer, &info));
     fl__answer_release(&answer);
@@ -163,9 +157,8 @@ static void expect_listing(bool is_json, const char *expected)
     expect_captured(&capture, expected);
 }
 
-static void test_a_listing_has_a_beginning_and_an_end_with_its_id(void **state)
+TEST(test_a_listing_has_a_beginning_and_an_end_with_its_id)
 {
-    (void)state;
     expect_listing(false, "# compacted: the changes after 3-64 are gone; a new listing replaces all keys\n"
                           "# listing of the keys that begin with \"p\\x00\"\n"
                           "key  \"p\\x00a\"  string  \"\"\n"
@@ -177,13 +170,12 @@ static void test_a_listing_has_a_beginning_and_an_end_with_its_id(void **state)
 }
 
 /* These are CSI, a change of the writing direction, an invisible tag, and an encoded surrogate. */
-static void test_controls_beyond_ascii_are_escaped(void **state)
+TEST(test_controls_beyond_ascii_are_escaped)
 {
     static const unsigned char bytes[] = {0xc2, 0x9b, 0xe2, 0x80, 0xae, 0xf3,
                                           0xa0, 0x80, 0x81, 0xed, 0xb2, 0x80};
     const struct fl__bytes text = {(const char *)bytes, sizeof bytes};
     struct capture capture;
-    (void)state;
     begin_capture(&capture, false);
     fl__print_quoted(text, FL__QUOTE_UTF8, capture.output.file);
     fl__print_json_string(text, capture.output.file);
@@ -193,11 +185,10 @@ static void test_controls_beyond_ascii_are_escaped(void **state)
 
 /* ------------------------------------------------------------------------------------------------ listing */
 
-static void test_a_pattern_matches_exactly_the_keys_with_its_prefix(void **state)
+TEST(test_a_pattern_matches_exactly_the_keys_with_its_prefix)
 {
     static const char letters[] = {'a', '*', '?', '[', ']', '\\', '^', '-', '\0'};
     uint64_t random = fl__random_begin(41);
-    (void)state;
     for (unsigned round = 0; round < 20000; round++) {
         char prefix[4], key[5], pattern[2 * sizeof prefix + 1];
         const size_t prefix_size = fl__random_below(&random, sizeof prefix + 1),
@@ -271,10 +262,9 @@ static void scan_key(struct model *model, size_t index, size_t changes_max)
         assert_true(fl__watch_copy_add_scanned(&model->copy, &key));
 }
 
-static void test_a_scan_and_its_records_give_the_keys_at_the_last_record(void **state)
+TEST(test_a_scan_and_its_records_give_the_keys_at_the_last_record)
 {
     static struct model model;
-    (void)state;
     for (uint64_t seed = 0; seed < 200; seed++) {
         model = (struct model){.random = fl__random_begin(seed)};
         memset(model.letters, 'a', sizeof model.letters);
@@ -297,19 +287,4 @@ static void test_a_scan_and_its_records_give_the_keys_at_the_last_record(void **
         assert_int_equal(listed, model.copy.count);
         fl__watch_copy_release(&model.copy);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_an_id_is_two_numbers_or_one),
-        cmocka_unit_test(test_a_change_is_one_line_that_shows_the_end_of_its_transaction),
-        cmocka_unit_test(test_an_entry_of_an_ordinary_stream_is_no_record),
-        cmocka_unit_test(test_only_a_stream_with_a_prefix_is_a_feed),
-        cmocka_unit_test(test_a_listing_has_a_beginning_and_an_end_with_its_id),
-        cmocka_unit_test(test_controls_beyond_ascii_are_escaped),
-        cmocka_unit_test(test_a_pattern_matches_exactly_the_keys_with_its_prefix),
-        cmocka_unit_test(test_a_scan_and_its_records_give_the_keys_at_the_last_record),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

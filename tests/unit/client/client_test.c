@@ -1,13 +1,11 @@
 /* client_test.c - answers are read wherever the bytes are cut, within their limits; and commands are
  * written. */
 #include "client/client.h"
+#include "support/test.h"
 
-#include <setjmp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* ------------------------------------------------------------------------------------------------ answers */
 
@@ -41,9 +39,8 @@ static void read_kinds(const char *bytes, size_t size, size_t piece, char *kinds
     fl__answer_release(&answer);
 }
 
-static void test_answers_are_counted_wherever_they_are_cut(void **state)
+TEST(test_answers_are_counted_wherever_they_are_cut)
 {
-    (void)state;
     static const char bytes[] =
         "+OK\r\n:12\r\n$5\r\na\r\nbc\r\n$-1\r\n$0\r\n\r\n_\r\n-ERR no, not\r\n$3\r\n+OK\r\n";
     char kinds[32];
@@ -53,9 +50,8 @@ static void test_answers_are_counted_wherever_they_are_cut(void **state)
     }
 }
 
-static void test_what_is_longer_than_its_limit_is_refused(void **state)
+TEST(test_what_is_longer_than_its_limit_is_refused)
 {
-    (void)state;
     static const char *const cases[] = {"$4097\r\n", "*2\r\n$4097\r\n"};
     char kinds[32], longest[8192];
     for (size_t k = 0; k < sizeof cases / sizeof cases[0]; k++) {
@@ -67,9 +63,8 @@ static void test_what_is_longer_than_its_limit_is_refused(void **state)
     assert_string_equal(kinds, "!");
 }
 
-static void test_what_is_no_answer_is_refused(void **state)
+TEST(test_what_is_no_answer_is_refused)
 {
-    (void)state;
     static const char *const cases[] = {"x\r\n", "$x\r\n",           "$-2\r\n", "*-2\r\n",  "+OK\n",
                                         "\r\n",  "$99999999999\r\n", "$\r\n",   "*1\r\n\n", "HTTP\r\n"};
     for (size_t k = 0; k < sizeof cases / sizeof cases[0]; k++) {
@@ -79,9 +74,8 @@ static void test_what_is_no_answer_is_refused(void **state)
     }
 }
 
-static void test_answers_nest_only_so_deep(void **state)
+TEST(test_answers_nest_only_so_deep)
 {
-    (void)state;
     for (unsigned depth = FL__ANSWER_DEPTH; depth <= FL__ANSWER_DEPTH + 1; depth++) {
         struct fl__answer answer = {.at = 0};
         char bytes[256] = "";
@@ -94,9 +88,8 @@ static void test_answers_nest_only_so_deep(void **state)
     }
 }
 
-static void test_parts_have_a_limit_when_they_are_announced(void **state)
+TEST(test_parts_have_a_limit_when_they_are_announced)
 {
-    (void)state;
     static const struct {
         const char *bytes;
         enum fl__read read;
@@ -114,9 +107,8 @@ static void test_parts_have_a_limit_when_they_are_announced(void **state)
     }
 }
 
-static void test_the_bytes_behind_an_answer_stay(void **state)
+TEST(test_the_bytes_behind_an_answer_stay)
 {
-    (void)state;
     struct fl__answer answer = {.at = 0};
     assert_int_equal(read_answer(&answer, "+a\r\n+b\r\n+", 9, 9), FL__READ_WHOLE);
     fl__answer_drop(&answer);
@@ -129,9 +121,8 @@ static void test_the_bytes_behind_an_answer_stay(void **state)
 
 /* Answers of every size, from one that gives them in pieces: the memory is used again, and nothing is
  * lost. */
-static void test_a_long_row_of_answers_needs_little_memory(void **state)
+TEST(test_a_long_row_of_answers_needs_little_memory)
 {
-    (void)state;
     struct fl__answer answer = {.at = 0};
     static char bytes[3000];
     uint64_t number = 0;
@@ -159,9 +150,8 @@ static void test_a_long_row_of_answers_needs_little_memory(void **state)
     fl__answer_release(&answer);
 }
 
-static void test_the_text_of_an_error_is_kept(void **state)
+TEST(test_the_text_of_an_error_is_kept)
 {
-    (void)state;
     struct fl__answer answer = {.at = 0};
     assert_int_equal(read_answer(&answer, "-CLUSTERDO", 10, 10), FL__READ_MORE);
     assert_int_equal(read_answer(&answer, "WN no quorum\r\n", 14, 14), FL__READ_WHOLE);
@@ -170,9 +160,8 @@ static void test_the_text_of_an_error_is_kept(void **state)
     fl__answer_release(&answer);
 }
 
-static void test_names_are_found_in_maps_and_in_flat_arrays(void **state)
+TEST(test_names_are_found_in_maps_and_in_flat_arrays)
 {
-    (void)state;
     static const char *const cases[] = {"%2\r\n+a\r\n*1\r\n+b\r\n+b\r\n:7\r\n",
                                         "*4\r\n+a\r\n*1\r\n+b\r\n+b\r\n:7\r\n"};
     for (size_t k = 0; k < 2; k++) {
@@ -184,9 +173,8 @@ static void test_names_are_found_in_maps_and_in_flat_arrays(void **state)
     }
 }
 
-static void test_the_shape_of_an_answer_is_told(void **state)
+TEST(test_the_shape_of_an_answer_is_told)
 {
-    (void)state;
     struct fl__answer answer = {.at = 0};
     static const char bytes[] = "*4\r\n+a\r\n*2\r\n:1\r\n*0\r\n:-5\r\n$1\r\nb\r\n";
     assert_int_equal(read_answer(&answer, bytes, sizeof bytes - 1, 5), FL__READ_WHOLE);
@@ -203,9 +191,8 @@ static void test_the_shape_of_an_answer_is_told(void **state)
 
 /* ----------------------------------------------------------------------------------------------- commands */
 
-static void test_a_command_is_written_as_an_array_of_strings(void **state)
+TEST(test_a_command_is_written_as_an_array_of_strings)
 {
-    (void)state;
     struct fl__draft draft = {.size = 0};
     static const struct fl__word words[] = {{"SET", 3}, {"", 0}, {"a\0\r\nbcdefg", 10}};
     static const char expected[] = "*3\r\n$3\r\nSET\r\n$0\r\n\r\n$10\r\na\0\r\nbcdefg\r\n";
@@ -217,22 +204,4 @@ static void test_a_command_is_written_as_an_array_of_strings(void **state)
     assert_null(fl__draft_space(&draft, SIZE_MAX));
     fl__draft_release(&draft);
     assert_int_equal(draft.size, 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_answers_are_counted_wherever_they_are_cut),
-        cmocka_unit_test(test_what_is_longer_than_its_limit_is_refused),
-        cmocka_unit_test(test_what_is_no_answer_is_refused),
-        cmocka_unit_test(test_answers_nest_only_so_deep),
-        cmocka_unit_test(test_parts_have_a_limit_when_they_are_announced),
-        cmocka_unit_test(test_the_bytes_behind_an_answer_stay),
-        cmocka_unit_test(test_a_long_row_of_answers_needs_little_memory),
-        cmocka_unit_test(test_the_text_of_an_error_is_kept),
-        cmocka_unit_test(test_names_are_found_in_maps_and_in_flat_arrays),
-        cmocka_unit_test(test_the_shape_of_an_answer_is_told),
-        cmocka_unit_test(test_a_command_is_written_as_an_array_of_strings),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,12 @@
 /* The causes of error replies. */
 #include "client/problem.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
-static void test_an_error_has_a_cause_and_a_code(void **state)
+TEST(test_an_error_has_a_cause_and_a_code)
 {
-    (void)state;
     static const struct {
         const char *error;
         enum fl__cause cause;
@@ -43,9 +39,8 @@ static void test_an_error_has_a_cause_and_a_code(void **state)
 }
 
 /* An error may quote a user's text, which must change neither its cause nor its code. */
-static void test_the_middle_of_an_error_decides_nothing(void **state)
+TEST(test_the_middle_of_an_error_decides_nothing)
 {
-    (void)state;
     static const char *const pieces[] = {"[FL3001]",     "[FL",  "]",    "NOAUTH ",
                                          "CLUSTERDOWN ", "%s%n", "\xff", "(its own data says NOPERM)"};
     unsigned seed = 53;
@@ -62,7 +57,7 @@ static void test_the_middle_of_an_error_decides_nothing(void **state)
     }
 }
 
-static void test_a_redirection_names_an_address(void **state)
+TEST(test_a_redirection_names_an_address)
 {
     static const char *const cases[][2] = {
         {"MOVED 0 db1:7600", "db1:7600"},
@@ -74,21 +69,10 @@ static void test_a_redirection_names_an_address(void **state)
         {"MOVED ", NULL}};
     struct fl__problem problem;
     char address[FL_ADDRESS_MAX];
-    (void)state;
     for (size_t k = 0; k < sizeof cases / sizeof cases[0]; k++) {
         fl__problem_of_error(&problem, cases[k][0]);
         assert_int_equal(fl__problem_redirect(&problem, address), cases[k][1] != NULL);
         if (cases[k][1] != NULL)
             assert_string_equal(address, cases[k][1]);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_an_error_has_a_cause_and_a_code),
-        cmocka_unit_test(test_a_redirection_names_an_address),
-        cmocka_unit_test(test_the_middle_of_an_error_decides_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

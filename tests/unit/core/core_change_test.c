@@ -1,11 +1,7 @@
 /* core_change_test.c - configurations of the same voters. Those of others: core_joint_test.c. */
 #include "support/single.h"
+#include "support/test.h"
 #include "support/votes.h"
-
-#include <setjmp.h>
-#include <stdarg.h>
-
-#include <cmocka.h>
 
 static const struct fl_member voters[] = {{3, FL_VOTER}, {1, FL_VOTER}, {2, FL_VOTER}};
 static const struct fl_members same = {.count = 3, .list = voters};
@@ -32,11 +28,10 @@ static void acknowledge(struct single *single, fl_index last)
     assert_int_equal(single_receive(single, &reply), FL_OK);
 }
 
-static void test_a_configuration_of_the_same_members_is_an_entry_and_answered_as_one(void **state)
+TEST(test_a_configuration_of_the_same_members_is_an_entry_and_answered_as_one)
 {
     struct single single;
     fl_index index;
-    (void)state;
     single_init(&single, 3, 4, NULL, 0, 0);
     assert_int_equal(change(&single, &same, &index), FL_ENOTLEADER);
     single_win(&single, NULL);
@@ -53,11 +48,10 @@ static void test_a_configuration_of_the_same_members_is_an_entry_and_answered_as
     single_release(&single);
 }
 
-static void test_only_one_configuration_is_under_way_and_none_before_the_leader_has_committed(void **state)
+TEST(test_only_one_configuration_is_under_way_and_none_before_the_leader_has_committed)
 {
     struct single single;
     fl_index index;
-    (void)state;
     single_init(&single, 3, 4, NULL, 0, 0);
     single_win(&single, NULL);
     assert_int_equal(change(&single, &same, &index), FL_EBUSY); /* Nothing of its term is committed. */
@@ -72,7 +66,7 @@ static void test_only_one_configuration_is_under_way_and_none_before_the_leader_
     single_release(&single);
 }
 
-static void test_other_voters_are_refused_at_once_and_so_is_one_entry_too_many(void **state)
+TEST(test_other_voters_are_refused_at_once_and_so_is_one_entry_too_many)
 {
     static const struct fl_member kinds[] = {{1, FL_VOTER}, {2, FL_VOTER}, {3, FL_LEARNER}},
                                   ids[] = {{1, FL_VOTER}, {2, FL_VOTER}, {4, FL_VOTER}};
@@ -81,7 +75,6 @@ static void test_other_voters_are_refused_at_once_and_so_is_one_entry_too_many(v
     struct votes_setup setup;
     struct single single;
     fl_index index;
-    (void)state;
     votes_set_up(&setup, 3, 4);
     setup.config.uncommitted_entries_max = 1;
     votes_start(&single, &setup);
@@ -97,12 +90,11 @@ static void test_other_voters_are_refused_at_once_and_so_is_one_entry_too_many(v
     single_release(&single);
 }
 
-static void test_b21_where_a_configuration_is_cut_the_one_before_it_counts_again(void **state)
+TEST(test_b21_where_a_configuration_is_cut_the_one_before_it_counts_again)
 {
     static const struct fl_run other = {6, 2};
     struct single single;
     fl_index index;
-    (void)state;
     single_init(&single, 3, 4, NULL, 0, 0);
     single_win(&single, NULL);
     acknowledge(&single, 1);
@@ -115,15 +107,4 @@ static void test_b21_where_a_configuration_is_cut_the_one_before_it_counts_again
     assert_int_equal(single_look(&single).members.index, 1);
     assert_int_equal(single_look(&single).members.count, 3);
     single_release(&single);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_configuration_of_the_same_members_is_an_entry_and_answered_as_one),
-        cmocka_unit_test(test_only_one_configuration_is_under_way_and_none_before_the_leader_has_committed),
-        cmocka_unit_test(test_other_voters_are_refused_at_once_and_so_is_one_entry_too_many),
-        cmocka_unit_test(test_b21_where_a_configuration_is_cut_the_one_before_it_counts_again),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

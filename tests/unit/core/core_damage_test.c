@@ -1,14 +1,10 @@
 /* core_damage_test.c - a replica whose disk loses payloads while it runs, and one that gets them back: what
  * it acknowledges, whom it votes for, and whether it leads. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <string.h>
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
 
 #include "support/single.h"
+#include "support/test.h"
 
 #define TIMEOUT 1000000u
 
@@ -42,10 +38,9 @@ static fl_index push(struct single *single, fl_index last)
     return answer ? answer->last : 0;
 }
 
-static void test_what_the_disk_loses_later_is_not_acknowledged_again(void **state)
+TEST(test_what_the_disk_loses_later_is_not_acknowledged_again)
 {
     struct single single;
-    (void)state;
     follow(&single);
     damage(&single, 4);
     assert_int_equal(single_look(&single).durable, 3);
@@ -56,10 +51,9 @@ static void test_what_the_disk_loses_later_is_not_acknowledged_again(void **stat
     single_release(&single);
 }
 
-static void test_payloads_that_are_back_are_acknowledged_up_to_the_next_that_is_not(void **state)
+TEST(test_payloads_that_are_back_are_acknowledged_up_to_the_next_that_is_not)
 {
     struct single single;
-    (void)state;
     follow(&single);
     single.persist_at_once = false;
     (void)push(&single, 9);
@@ -77,10 +71,9 @@ static void test_payloads_that_are_back_are_acknowledged_up_to_the_next_that_is_
     single_release(&single);
 }
 
-static void test_what_is_still_being_written_is_not_durable_when_damage_ends(void **state)
+TEST(test_what_is_still_being_written_is_not_durable_when_damage_ends)
 {
     struct single single;
-    (void)state;
     follow(&single);
     damage(&single, 3);
     single.persist_at_once = false;
@@ -90,10 +83,9 @@ static void test_what_is_still_being_written_is_not_durable_when_damage_ends(voi
     single_release(&single);
 }
 
-static void test_a_candidate_that_cannot_read_its_log_gives_up(void **state)
+TEST(test_a_candidate_that_cannot_read_its_log_gives_up)
 {
     struct single single;
-    (void)state;
     follow(&single);
     single_campaign(&single);
     assert_int_not_equal(single_look(&single).role, FL_FOLLOWER);
@@ -105,10 +97,9 @@ static void test_a_candidate_that_cannot_read_its_log_gives_up(void **state)
     single_release(&single);
 }
 
-static void test_a_replica_with_damage_votes_by_all_that_its_log_had(void **state)
+TEST(test_a_replica_with_damage_votes_by_all_that_its_log_had)
 {
     struct single single;
-    (void)state;
     follow(&single);
     damage(&single, 2);
     single_tick(&single, 2 * TIMEOUT);
@@ -121,11 +112,10 @@ static void test_a_replica_with_damage_votes_by_all_that_its_log_had(void **stat
     single_release(&single);
 }
 
-static void test_the_disk_of_a_leader_that_lost_an_entry_does_not_count(void **state)
+TEST(test_the_disk_of_a_leader_that_lost_an_entry_does_not_count)
 {
     struct single single;
     fl_index first;
-    (void)state;
     follow(&single);
     single_win(&single, NULL);
     damage(&single, 3);
@@ -145,14 +135,13 @@ static void test_the_disk_of_a_leader_that_lost_an_entry_does_not_count(void **s
     single_release(&single);
 }
 
-static void test_a_configuration_that_can_be_read_again_takes_effect(void **state)
+TEST(test_a_configuration_that_can_be_read_again_takes_effect)
 {
     const struct fl_member list[] = {{1, FL_VOTER}, {2, FL_VOTER}, {3, FL_VOTER}, {4, FL_VOTER}};
     const struct fl_members newest = {.index = 5, .count = 4, .list = list},
                             older = {.index = 4, .count = 3, .list = list},
                             absent = {.index = 7, .count = 2, .list = list};
     struct single single;
-    (void)state;
     follow(&single);
     damage(&single, 4);
     fl_raft_found(single.raft, single.now, &newest);
@@ -170,18 +159,4 @@ static void test_a_configuration_that_can_be_read_again_takes_effect(void **stat
     assert_int_equal(single_look(&single).members.index, 4);
     assert_int_equal(single_look(&single).members.count, 3);
     single_release(&single);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_what_the_disk_loses_later_is_not_acknowledged_again),
-        cmocka_unit_test(test_payloads_that_are_back_are_acknowledged_up_to_the_next_that_is_not),
-        cmocka_unit_test(test_what_is_still_being_written_is_not_durable_when_damage_ends),
-        cmocka_unit_test(test_a_candidate_that_cannot_read_its_log_gives_up),
-        cmocka_unit_test(test_a_replica_with_damage_votes_by_all_that_its_log_had),
-        cmocka_unit_test(test_the_disk_of_a_leader_that_lost_an_entry_does_not_count),
-        cmocka_unit_test(test_a_configuration_that_can_be_read_again_takes_effect),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

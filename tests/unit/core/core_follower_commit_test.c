@@ -2,15 +2,11 @@
  * and reads wait for what it may have committed.
  *
  * Replica 1 is the one looked at; its peers are written by hand. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <string.h>
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
 
 #include "support/single.h"
+#include "support/test.h"
 
 #define TERM 6
 
@@ -73,10 +69,9 @@ static void announce(struct single *single, fl_id from, fl_index last)
     receive(single, (struct fl_message){.type = FL_MSG_SYNCED, .from = from, .last = last});
 }
 
-static void test_a_follower_commits_only_what_both_disks_hold(void **state)
+TEST(test_a_follower_commits_only_what_both_disks_hold)
 {
     struct single single;
-    (void)state;
     start(&single, "vvv", old_log);
     append(&single, 2, TERM, 5);
     assert_int_equal(single_look(&single).commit, 0);
@@ -92,10 +87,9 @@ static void test_a_follower_commits_only_what_both_disks_hold(void **state)
     single_release(&single);
 }
 
-static void test_figure_8_an_entry_of_an_older_term_is_not_committed_by_counting(void **state)
+TEST(test_figure_8_an_entry_of_an_older_term_is_not_committed_by_counting)
 {
     struct single single;
-    (void)state;
     start(&single, "vvv", old_log);
     append(&single, 2, TERM, 2);
     announce(&single, 2, 3);
@@ -105,7 +99,7 @@ static void test_figure_8_an_entry_of_an_older_term_is_not_committed_by_counting
     single_release(&single);
 }
 
-static void test_the_two_must_be_a_majority_of_each_set(void **state)
+TEST(test_the_two_must_be_a_majority_of_each_set)
 {
     static const struct {
         const char *kinds;
@@ -113,7 +107,6 @@ static void test_the_two_must_be_a_majority_of_each_set(void **state)
     } cases[] = {{"vv", true},    {"vvv", true},    {"vvvll", true}, {"vvoj", true},  {"vvo", true},
                  {"vvvv", false}, {"vvvvv", false}, {"lvvv", false}, {"jvvo", false}, {"ovvj", false},
                  {"vovj", false}, {"vvvjj", false}, {"vvvoo", false}};
-    (void)state;
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
         struct single single;
         start(&single, cases[k].kinds, old_log);
@@ -124,10 +117,9 @@ static void test_the_two_must_be_a_majority_of_each_set(void **state)
     }
 }
 
-static void test_only_the_current_leaders_announcement_counts(void **state)
+TEST(test_only_the_current_leaders_announcement_counts)
 {
     struct single single;
-    (void)state;
     start(&single, "vvv", old_log);
     append(&single, 2, TERM, 2);
     announce(&single, 2, 9);
@@ -138,10 +130,9 @@ static void test_only_the_current_leaders_announcement_counts(void **state)
     single_release(&single);
 }
 
-static void test_a_follower_with_damage_or_a_loss_waits_for_the_leader(void **state)
+TEST(test_a_follower_with_damage_or_a_loss_waits_for_the_leader)
 {
     struct single single;
-    (void)state;
     start(&single, "vvv", old_log);
     append(&single, 2, TERM, 5);
     fl_raft_damaged(single.raft, single.now, 5);
@@ -161,9 +152,8 @@ static void test_a_follower_with_damage_or_a_loss_waits_for_the_leader(void **st
     single_release(&single);
 }
 
-static void test_a_followers_read_waits_until_the_announced_entry_is_committed(void **state)
+TEST(test_a_followers_read_waits_until_the_announced_entry_is_committed)
 {
-    (void)state;
     for (int loses_leader = 0; loses_leader < 2; loses_leader++) {
         struct single single;
         start(&single, "vvv", old_log);
@@ -234,10 +224,9 @@ static bool announces_next(struct single *single, uint64_t size, fl_id reached)
     return false;
 }
 
-static void test_a_leader_announces_only_what_each_voter_will_store_soon(void **state)
+TEST(test_a_leader_announces_only_what_each_voter_will_store_soon)
 {
     enum { ORDINARY, LARGE, NOT_SENT, OTHER_LAGS, OTHER_IS_DOWN, OVERDUE, BEHIND_LARGE, CASE_COUNT };
-    (void)state;
     for (int k = 0; k < CASE_COUNT; k++) {
         struct single single;
         lead(&single, "vvv", FL_ALLOW_FOLLOWER_COMMIT);
@@ -256,10 +245,9 @@ static void test_a_leader_announces_only_what_each_voter_will_store_soon(void **
     }
 }
 
-static void test_a_leader_announces_nothing_while_a_voter_stores_slowly(void **state)
+TEST(test_a_leader_announces_nothing_while_a_voter_stores_slowly)
 {
     struct single single;
-    (void)state;
     lead(&single, "vvv", FL_ALLOW_FOLLOWER_COMMIT);
     single_persist(&single);
     for (int k = 0; k < 20; k++) {
@@ -274,10 +262,9 @@ static void test_a_leader_announces_nothing_while_a_voter_stores_slowly(void **s
     single_release(&single);
 }
 
-static void test_a_leader_announces_what_is_awaited_once_it_is_durable(void **state)
+TEST(test_a_leader_announces_what_is_awaited_once_it_is_durable)
 {
     struct single single;
-    (void)state;
     lead(&single, "vvv", FL_ALLOW_FOLLOWER_COMMIT);
     assert_null(single_sent(&single, FL_MSG_SYNCED, 2, 0));
     assert_true(fl_raft_is_sync_awaited(single.raft));
@@ -289,10 +276,9 @@ static void test_a_leader_announces_what_is_awaited_once_it_is_durable(void **st
     single_release(&single);
 }
 
-static void test_a_leader_announces_nothing_that_is_useless_or_not_allowed(void **state)
+TEST(test_a_leader_announces_nothing_that_is_useless_or_not_allowed)
 {
     const char *const kinds[] = {"vvv", "vvvvv", "vlvv"};
-    (void)state;
     for (int k = 0; k < 3; k++) {
         struct single single;
         lead(&single, kinds[k], k > 0 ? FL_ALLOW_FOLLOWER_COMMIT : 0);
@@ -303,10 +289,9 @@ static void test_a_leader_announces_nothing_that_is_useless_or_not_allowed(void 
     }
 }
 
-static void test_a_leaders_read_waits_for_what_was_announced_before_it_and_no_more(void **state)
+TEST(test_a_leaders_read_waits_for_what_was_announced_before_it_and_no_more)
 {
     struct single single;
-    (void)state;
     lead(&single, "vvv", FL_ALLOW_FOLLOWER_COMMIT);
     single_persist(&single);
     ask_read(&single);
@@ -318,10 +303,9 @@ static void test_a_leaders_read_waits_for_what_was_announced_before_it_and_no_mo
     single_release(&single);
 }
 
-static void test_a_reader_on_another_replica_hears_of_the_announced_entry_and_of_its_commit(void **state)
+TEST(test_a_reader_on_another_replica_hears_of_the_announced_entry_and_of_its_commit)
 {
     struct single single;
-    (void)state;
     lead(&single, "vvv", FL_ALLOW_FOLLOWER_COMMIT);
     single_persist(&single);
     receive(&single, (struct fl_message){.type = FL_MSG_READ, .from = 3, .number = 1, .round = 3});
@@ -334,10 +318,9 @@ static void test_a_reader_on_another_replica_hears_of_the_announced_entry_and_of
     single_release(&single);
 }
 
-static void test_a_peer_that_waits_for_two_entries_hears_of_both_commits(void **state)
+TEST(test_a_peer_that_waits_for_two_entries_hears_of_both_commits)
 {
     struct single single;
-    (void)state;
     lead(&single, "vvv", 0);
     single_persist(&single);
     fl_raft_hurry(single.raft, 2, 6);
@@ -347,24 +330,4 @@ static void test_a_peer_that_waits_for_two_entries_hears_of_both_commits(void **
         assert_int_equal(single_sent(&single, FL_MSG_APPEND, 2, 0)->commit, index);
     }
     single_release(&single);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_follower_commits_only_what_both_disks_hold),
-        cmocka_unit_test(test_figure_8_an_entry_of_an_older_term_is_not_committed_by_counting),
-        cmocka_unit_test(test_the_two_must_be_a_majority_of_each_set),
-        cmocka_unit_test(test_only_the_current_leaders_announcement_counts),
-        cmocka_unit_test(test_a_follower_with_damage_or_a_loss_waits_for_the_leader),
-        cmocka_unit_test(test_a_followers_read_waits_until_the_announced_entry_is_committed),
-        cmocka_unit_test(test_a_leader_announces_only_what_each_voter_will_store_soon),
-        cmocka_unit_test(test_a_leader_announces_nothing_while_a_voter_stores_slowly),
-        cmocka_unit_test(test_a_leader_announces_what_is_awaited_once_it_is_durable),
-        cmocka_unit_test(test_a_leader_announces_nothing_that_is_useless_or_not_allowed),
-        cmocka_unit_test(test_a_leaders_read_waits_for_what_was_announced_before_it_and_no_more),
-        cmocka_unit_test(test_a_reader_on_another_replica_hears_of_the_announced_entry_and_of_its_commit),
-        cmocka_unit_test(test_a_peer_that_waits_for_two_entries_hears_of_both_commits),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,9 @@
 /* core_install_test.c - payloads that are gone, and the snapshots in their place. */
 #include "support/single.h"
+#include "support/test.h"
 #include "support/votes.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define TIMEOUT 1000000u
 #define HEARTBEAT 100000u
@@ -92,10 +89,9 @@ static const struct fl_message *find_entries(const struct single *single, fl_id 
     return NULL;
 }
 
-static void test_b38_who_lacks_a_payload_that_is_gone_gets_a_snapshot_and_others_get_entries(void **state)
+TEST(test_b38_who_lacks_a_payload_that_is_gone_gets_a_snapshot_and_others_get_entries)
 {
     struct single single;
-    (void)state;
     lead(&single, 4, 3); /* Entry 4 is due, and gone. */
     assert_int_equal(single_look(&single).compacted, 4);
     assert_null(find_entries(&single, 2));
@@ -111,10 +107,9 @@ static void test_b38_who_lacks_a_payload_that_is_gone_gets_a_snapshot_and_others
     single_release(&single);
 }
 
-static void test_a_snapshot_is_offered_once_a_heartbeat_and_heartbeats_go_on(void **state)
+TEST(test_a_snapshot_is_offered_once_a_heartbeat_and_heartbeats_go_on)
 {
     struct single single;
-    (void)state;
     lead(&single, 4, 3);
     for (uint32_t k = 0; k < 3; k++) {
         single_clear(&single);
@@ -130,10 +125,9 @@ static void test_a_snapshot_is_offered_once_a_heartbeat_and_heartbeats_go_on(voi
 }
 
 /* Proposals would rest for nothing: a snapshot takes longer than an election time-out. */
-static void test_nobody_takes_over_who_needs_a_snapshot_first(void **state)
+TEST(test_nobody_takes_over_who_needs_a_snapshot_first)
 {
     struct single single;
-    (void)state;
     lead(&single, 4, 3);
     assert_int_equal(fl_raft_transfer(single.raft, single.now, 2), FL_EREFUSED);
     single_release(&single);
@@ -142,10 +136,9 @@ static void test_nobody_takes_over_who_needs_a_snapshot_first(void **state)
     single_release(&single);
 }
 
-static void test_entries_follow_as_soon_as_the_snapshot_is_acknowledged(void **state)
+TEST(test_entries_follow_as_soon_as_the_snapshot_is_acknowledged)
 {
     struct single single;
-    (void)state;
     lead(&single, 4, 3);
     const struct fl_message reply = {.type = FL_MSG_APPEND_REPLY,
                                      .from = 2,
@@ -162,10 +155,9 @@ static void test_entries_follow_as_soon_as_the_snapshot_is_acknowledged(void **s
     single_release(&single);
 }
 
-static void test_only_committed_payloads_may_go_and_none_comes_back(void **state)
+TEST(test_only_committed_payloads_may_go_and_none_comes_back)
 {
     struct single single;
-    (void)state;
     start(&single, 4);
     fl_raft_compacted(single.raft, 5);
     assert_int_equal(single_look(&single).compacted, 0);
@@ -176,12 +168,11 @@ static void test_only_committed_payloads_may_go_and_none_comes_back(void **state
     single_release(&single);
 }
 
-static void test_a_start_whose_gone_payloads_are_not_committed_is_refused(void **state)
+TEST(test_a_start_whose_gone_payloads_are_not_committed_is_refused)
 {
     struct votes_setup setup;
     struct fl_raft *raft;
     const struct fl_allocator none = {0}; /* It is not asked. */
-    (void)state;
     set_up(&setup, 4);
     setup.start.compacted = 5;
     assert_int_equal(fl_raft_create(&raft, &setup.config, &setup.start, &none, 1), FL_EINVAL);
@@ -209,10 +200,9 @@ static void ask(struct single *single, fl_index last)
     assert_int_equal(single_receive(single, &fetch), FL_OK);
 }
 
-static void test_a_candidate_that_asks_for_payloads_that_are_gone_is_offered_a_snapshot(void **state)
+TEST(test_a_candidate_that_asks_for_payloads_that_are_gone_is_offered_a_snapshot)
 {
     struct single single;
-    (void)state;
     start(&single, 4);
     fl_raft_compacted(single.raft, 2);
     ask(&single, 1);
@@ -224,10 +214,9 @@ static void test_a_candidate_that_asks_for_payloads_that_are_gone_is_offered_a_s
     single_release(&single);
 }
 
-static void test_an_offer_tells_its_term_and_nothing_else(void **state)
+TEST(test_an_offer_tells_its_term_and_nothing_else)
 {
     struct single single;
-    (void)state;
     start(&single, 4);
     const struct fl_message offer = {
         .type = FL_MSG_SNAPSHOT, .from = 2, .to = 1, .term = 7, .boot = 2, .last = 20};
@@ -256,10 +245,9 @@ static void check_refused(struct single *single, const struct fl_snapshot *snaps
 }
 
 /* The leader's acknowledgement was lost, and it has no entries left by which to find out. */
-static void test_a_follower_says_that_it_has_what_its_leader_offers(void **state)
+TEST(test_a_follower_says_that_it_has_what_its_leader_offers)
 {
     struct single single;
-    (void)state;
     start(&single, 4);
     votes_hear(&single, 2, 5);
     single_clear(&single);
@@ -277,11 +265,10 @@ static void test_a_follower_says_that_it_has_what_its_leader_offers(void **state
     single_release(&single);
 }
 
-static void test_what_is_known_to_be_committed_is_not_installed(void **state)
+TEST(test_what_is_known_to_be_committed_is_not_installed)
 {
     static const struct fl_run runs[] = {{2, 1}, {3, 4}};
     struct single single;
-    (void)state;
     start(&single, 4);
     const struct fl_snapshot same = take(runs, 2, 4), older = take(runs, 1, 2), newer = take(runs, 2, 5);
     check_refused(&single, &same, FL_ESTALE);
@@ -290,7 +277,7 @@ static void test_what_is_known_to_be_committed_is_not_installed(void **state)
     single_release(&single);
 }
 
-static void test_what_is_no_snapshot_is_refused(void **state)
+TEST(test_what_is_no_snapshot_is_refused)
 {
     static const struct fl_run runs[] = {{2, 1}, {3, 4}}, late[] = {{2, 2}, {3, 4}},
                                high[] = {{2, 1}, {6, 4}};
@@ -298,7 +285,6 @@ static void test_what_is_no_snapshot_is_refused(void **state)
     struct fl_run many[9];
     struct votes_setup setup;
     struct single single;
-    (void)state;
     set_up(&setup, 2);
     setup.config.runs_max = setup.config.outline_runs_max = 8;
     votes_start(&single, &setup);
@@ -331,11 +317,10 @@ static void test_what_is_no_snapshot_is_refused(void **state)
     single_release(&single);
 }
 
-static void test_a_snapshot_that_contradicts_what_is_committed_is_refused(void **state)
+TEST(test_a_snapshot_that_contradicts_what_is_committed_is_refused)
 {
     static const struct fl_run other[] = {{2, 1}, {4, 4}};
     struct single single;
-    (void)state;
     start(&single, 4); /* Entry 4 is of term 3. */
     const struct fl_snapshot snapshot = take(other, 2, 9);
     check_refused(&single, &snapshot, FL_EMESSAGE);
@@ -346,12 +331,11 @@ static void test_a_snapshot_that_contradicts_what_is_committed_is_refused(void *
 }
 
 /* Logs that are equal at 6 are so before it, unless somebody makes one up. */
-static void test_a_snapshot_that_is_equal_only_behind_what_is_committed_is_refused(void **state)
+TEST(test_a_snapshot_that_is_equal_only_behind_what_is_committed_is_refused)
 {
     static const struct fl_run other[] = {{1, 1}, {2, 3}, {3, 4}},
                                longer[] = {{1, 1}, {2, 3}, {3, 4}, {4, 7}};
     struct single single;
-    (void)state;
     start(&single, 4);
     const struct fl_snapshot held = take(other, 3, 6), snapshot = take(longer, 4, 9);
     check_refused(&single, &held, FL_EMESSAGE);
@@ -360,11 +344,10 @@ static void test_a_snapshot_that_is_equal_only_behind_what_is_committed_is_refus
 }
 
 /* What this term's leader has sent, it has; and it has what was committed before. */
-static void test_a_snapshot_that_contradicts_the_leader_is_refused(void **state)
+TEST(test_a_snapshot_that_contradicts_the_leader_is_refused)
 {
     static const struct fl_run other[] = {{2, 1}, {4, 5}};
     struct single single;
-    (void)state;
     start(&single, 2);
     const struct fl_message append = single_append(2, 5, 6, 3, 2);
     const struct fl_snapshot snapshot = take(other, 2, 9);
@@ -373,11 +356,10 @@ static void test_a_snapshot_that_contradicts_the_leader_is_refused(void **state)
     single_release(&single);
 }
 
-static void test_b32_a_log_that_holds_the_snapshots_last_entry_stays(void **state)
+TEST(test_b32_a_log_that_holds_the_snapshots_last_entry_stays)
 {
     static const struct fl_run runs[] = {{2, 1}, {3, 4}};
     struct single single;
-    (void)state;
     start(&single, 2);
     const struct fl_snapshot snapshot = take(runs, 2, 5);
     assert_false(replaces(&single, &snapshot));
@@ -393,11 +375,10 @@ static void test_b32_a_log_that_holds_the_snapshots_last_entry_stays(void **stat
 }
 
 /* B31: what conflicts goes with all that follows it, whatever its length. */
-static void test_b31_a_log_with_another_entry_there_is_replaced(void **state)
+TEST(test_b31_a_log_with_another_entry_there_is_replaced)
 {
     static const struct fl_run runs[] = {{2, 1}, {4, 5}};
     struct single single;
-    (void)state;
     start(&single, 2);
     const struct fl_snapshot snapshot = take(runs, 2, 5);
     assert_true(replaces(&single, &snapshot));
@@ -418,13 +399,12 @@ static void test_b31_a_log_with_another_entry_there_is_replaced(void **state)
     single_release(&single);
 }
 
-static void test_what_follows_a_new_log_is_written_with_it(void **state)
+TEST(test_what_follows_a_new_log_is_written_with_it)
 {
     static const struct fl_run runs[] = {{2, 1}, {4, 5}};
     static const struct fl_run next = {5, 10};
     struct single single;
     bool replaced;
-    (void)state;
     start(&single, 2);
     const struct fl_snapshot snapshot = take(runs, 2, 9);
     assert_int_equal(fl_raft_install(single.raft, single.now, &snapshot, &replaced), FL_OK);
@@ -441,11 +421,10 @@ static void test_what_follows_a_new_log_is_written_with_it(void **state)
     single_release(&single);
 }
 
-static void test_an_old_ticket_makes_durable_what_both_logs_share_and_the_new_one_all(void **state)
+TEST(test_an_old_ticket_makes_durable_what_both_logs_share_and_the_new_one_all)
 {
     static const struct fl_run runs[] = {{2, 1}, {4, 5}}, four = {3, 7};
     struct single single;
-    (void)state;
     start(&single, 2);
     single.persist_at_once = false;
     struct fl_message append = single_append(2, 5, 6, 3, 2);
@@ -478,14 +457,13 @@ static fl_term term_of(void *context, fl_index index)
     return (index + 2) / 3 + *added;
 }
 
-static void test_a_snapshot_may_have_more_terms_than_there_is_room_for(void **state)
+TEST(test_a_snapshot_may_have_more_terms_than_there_is_room_for)
 {
     struct fl_run before[20], after[40];
     struct votes_setup setup;
     struct single single;
     fl_term added = 0;
     bool replaced;
-    (void)state;
     for (uint32_t k = 0; k < 40; k++)
         after[k] = (struct fl_run){.term = k + 1 + (k >= 15 ? 50 : 0), .first = 3 * k + 1};
     memcpy(before, after, sizeof before);
@@ -513,12 +491,11 @@ static void test_a_snapshot_may_have_more_terms_than_there_is_room_for(void **st
     single_release(&single);
 }
 
-static void test_a_damaged_log_is_whole_as_far_as_a_snapshot_covers_it(void **state)
+TEST(test_a_damaged_log_is_whole_as_far_as_a_snapshot_covers_it)
 {
     static const struct fl_run runs[] = {{2, 1}, {3, 4}};
     struct votes_setup setup;
     struct single single;
-    (void)state;
     set_up(&setup, 2);
     setup.start.damaged = 4;
     votes_start(&single, &setup);
@@ -533,12 +510,11 @@ static void test_a_damaged_log_is_whole_as_far_as_a_snapshot_covers_it(void **st
     single_release(&single);
 }
 
-static void test_damage_behind_the_snapshot_stays_and_a_new_log_has_none(void **state)
+TEST(test_damage_behind_the_snapshot_stays_and_a_new_log_has_none)
 {
     static const struct fl_run runs[] = {{2, 1}, {3, 4}}, other[] = {{2, 1}, {4, 4}};
     struct votes_setup setup;
     struct single single;
-    (void)state;
     set_up(&setup, 2);
     setup.start.damaged = 6;
     votes_start(&single, &setup);
@@ -554,12 +530,11 @@ static void test_damage_behind_the_snapshot_stays_and_a_new_log_has_none(void **
     single_release(&single);
 }
 
-static void test_who_lost_the_end_of_its_log_stands_again_once_a_snapshot_has_as_much(void **state)
+TEST(test_who_lost_the_end_of_its_log_stands_again_once_a_snapshot_has_as_much)
 {
     static const struct fl_run runs[] = {{2, 1}, {3, 4}};
     struct votes_setup setup;
     struct single single;
-    (void)state;
     set_up(&setup, 2);
     setup.start.lost = 9;
     setup.start.lost_term = 3;
@@ -575,11 +550,10 @@ static void test_who_lost_the_end_of_its_log_stands_again_once_a_snapshot_has_as
 /* -------------------------------------------------------------------------------------- roles and members */
 
 /* Voters told a candidate where their logs part from its own: from a log that is replaced, that is void. */
-static void test_a_candidate_that_installs_is_a_follower_of_the_same_term_and_keeps_its_vote(void **state)
+TEST(test_a_candidate_that_installs_is_a_follower_of_the_same_term_and_keeps_its_vote)
 {
     static const struct fl_run runs[] = {{2, 1}, {4, 4}};
     struct single single;
-    (void)state;
     start(&single, 3);
     single_campaign(&single);
     votes_check_role(&single, FL_CANDIDATE, 6);
@@ -593,13 +567,12 @@ static void test_a_candidate_that_installs_is_a_follower_of_the_same_term_and_ke
     single_release(&single);
 }
 
-static void test_also_if_its_log_stays_and_also_before_it_stands(void **state)
+TEST(test_also_if_its_log_stays_and_also_before_it_stands)
 {
     static const struct fl_run runs[] = {{2, 1}, {3, 4}};
     const struct fl_snapshot snapshot = take(runs, 2, 5);
     struct votes_setup setup;
     struct single single;
-    (void)state;
     start(&single, 3);
     single_campaign(&single);
     assert_false(replaces(&single, &snapshot));
@@ -615,11 +588,10 @@ static void test_also_if_its_log_stays_and_also_before_it_stands(void **state)
     single_release(&single);
 }
 
-static void test_a_leader_holds_every_snapshot_and_leads_on(void **state)
+TEST(test_a_leader_holds_every_snapshot_and_leads_on)
 {
     static const struct fl_run runs[] = {{2, 1}, {3, 4}}, other[] = {{2, 1}, {4, 4}};
     struct single single;
-    (void)state;
     start(&single, 2);
     single_win(&single, NULL);
     const struct fl_snapshot held = take(runs, 2, 5), lacked = take(runs, 2, 7), foreign = take(other, 2, 6);
@@ -633,12 +605,11 @@ static void test_a_leader_holds_every_snapshot_and_leads_on(void **state)
     single_release(&single);
 }
 
-static void test_a_leader_takes_no_members_from_a_snapshot_that_its_log_does_not_name(void **state)
+TEST(test_a_leader_takes_no_members_from_a_snapshot_that_its_log_does_not_name)
 {
     static const struct fl_run runs[] = {{2, 1}, {3, 4}};
     static const struct fl_member list[] = {{1, FL_LEARNER}, {2, FL_VOTER}, {3, FL_VOTER}};
     struct single single;
-    (void)state;
     start(&single, 2);
     single_win(&single, NULL);
     struct fl_snapshot snapshot = take(runs, 2, 5);
@@ -649,12 +620,11 @@ static void test_a_leader_takes_no_members_from_a_snapshot_that_its_log_does_not
     single_release(&single);
 }
 
-static void test_the_members_of_a_new_log_are_the_snapshots(void **state)
+TEST(test_the_members_of_a_new_log_are_the_snapshots)
 {
     static const struct fl_run runs[] = {{2, 1}, {4, 4}};
     static const struct fl_member list[] = {{1, FL_LEARNER}, {2, FL_VOTER}, {4, FL_VOTER}};
     struct single single;
-    (void)state;
     start(&single, 2);
     struct fl_snapshot snapshot = take(runs, 2, 9);
     snapshot.members = (struct fl_members){.index = 7, .count = 3, .list = list};
@@ -669,13 +639,12 @@ static void test_the_members_of_a_new_log_are_the_snapshots(void **state)
 
 /* What the log says of them may be among what is damaged, and then the members are others than this replica
  * knows: it must not stand for election among the old ones. */
-static void test_members_that_a_damaged_log_cannot_tell_are_the_snapshots(void **state)
+TEST(test_members_that_a_damaged_log_cannot_tell_are_the_snapshots)
 {
     static const struct fl_run runs[] = {{2, 1}, {3, 4}};
     static const struct fl_member list[] = {{1, FL_LEARNER}, {4, FL_VOTER}, {5, FL_VOTER}};
     struct votes_setup setup;
     struct single single;
-    (void)state;
     set_up(&setup, 2);
     setup.start.damaged = 4;
     votes_start(&single, &setup);
@@ -687,39 +656,4 @@ static void test_members_that_a_damaged_log_cannot_tell_are_the_snapshots(void *
     assert_int_equal(status.members.list[1].id, 4);
     assert_int_equal(fl_raft_campaign(single.raft, single.now), FL_EREFUSED); /* It has no vote there. */
     single_release(&single);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_b38_who_lacks_a_payload_that_is_gone_gets_a_snapshot_and_others_get_entries),
-        cmocka_unit_test(test_a_snapshot_is_offered_once_a_heartbeat_and_heartbeats_go_on),
-        cmocka_unit_test(test_nobody_takes_over_who_needs_a_snapshot_first),
-        cmocka_unit_test(test_entries_follow_as_soon_as_the_snapshot_is_acknowledged),
-        cmocka_unit_test(test_only_committed_payloads_may_go_and_none_comes_back),
-        cmocka_unit_test(test_a_start_whose_gone_payloads_are_not_committed_is_refused),
-        cmocka_unit_test(test_a_candidate_that_asks_for_payloads_that_are_gone_is_offered_a_snapshot),
-        cmocka_unit_test(test_an_offer_tells_its_term_and_nothing_else),
-        cmocka_unit_test(test_a_follower_says_that_it_has_what_its_leader_offers),
-        cmocka_unit_test(test_what_is_known_to_be_committed_is_not_installed),
-        cmocka_unit_test(test_what_is_no_snapshot_is_refused),
-        cmocka_unit_test(test_a_snapshot_that_contradicts_what_is_committed_is_refused),
-        cmocka_unit_test(test_a_snapshot_that_is_equal_only_behind_what_is_committed_is_refused),
-        cmocka_unit_test(test_a_snapshot_that_contradicts_the_leader_is_refused),
-        cmocka_unit_test(test_b32_a_log_that_holds_the_snapshots_last_entry_stays),
-        cmocka_unit_test(test_b31_a_log_with_another_entry_there_is_replaced),
-        cmocka_unit_test(test_what_follows_a_new_log_is_written_with_it),
-        cmocka_unit_test(test_an_old_ticket_makes_durable_what_both_logs_share_and_the_new_one_all),
-        cmocka_unit_test(test_a_snapshot_may_have_more_terms_than_there_is_room_for),
-        cmocka_unit_test(test_a_damaged_log_is_whole_as_far_as_a_snapshot_covers_it),
-        cmocka_unit_test(test_damage_behind_the_snapshot_stays_and_a_new_log_has_none),
-        cmocka_unit_test(test_who_lost_the_end_of_its_log_stands_again_once_a_snapshot_has_as_much),
-        cmocka_unit_test(test_a_candidate_that_installs_is_a_follower_of_the_same_term_and_keeps_its_vote),
-        cmocka_unit_test(test_also_if_its_log_stays_and_also_before_it_stands),
-        cmocka_unit_test(test_a_leader_holds_every_snapshot_and_leads_on),
-        cmocka_unit_test(test_a_leader_takes_no_members_from_a_snapshot_that_its_log_does_not_name),
-        cmocka_unit_test(test_the_members_of_a_new_log_are_the_snapshots),
-        cmocka_unit_test(test_members_that_a_damaged_log_cannot_tell_are_the_snapshots),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,11 +1,7 @@
 /* core_joint_test.c - voters change in two steps, and meanwhile two majorities decide (paper §6). */
 #include "support/single.h"
+#include "support/test.h"
 #include "support/votes.h"
-
-#include <setjmp.h>
-#include <stdarg.h>
-
-#include <cmocka.h>
 
 #define TIMEOUT 1000000u
 #define IDS 4u /* Members of random configurations: 1 to 4. */
@@ -64,11 +60,10 @@ static int change(struct single *single, const struct fl_member *list, uint32_t 
 
 /* ----------------------------------------------------------------------------------------- two majorities */
 
-static void test_an_entry_needs_a_majority_of_the_old_voters_and_one_of_the_new(void **state)
+TEST(test_an_entry_needs_a_majority_of_the_old_voters_and_one_of_the_new)
 {
     struct single single;
     fl_index index;
-    (void)state;
     lead(&single, joint, 4, false);
     assert_int_equal(single_propose(&single, 1, &index), FL_OK);
     acknowledge(&single, 3, index, 0); /* Two of the old, one of the new. */
@@ -78,10 +73,9 @@ static void test_an_entry_needs_a_majority_of_the_old_voters_and_one_of_the_new(
     single_release(&single);
 }
 
-static void test_a_leader_is_elected_by_both_majorities(void **state)
+TEST(test_a_leader_is_elected_by_both_majorities)
 {
     struct single single;
-    (void)state;
     start(&single, joint, 4, false);
     single_campaign(&single);
     votes_grant(&single, 4, 5);
@@ -91,11 +85,10 @@ static void test_a_leader_is_elected_by_both_majorities(void **state)
     single_release(&single);
 }
 
-static void test_who_leaves_counts_itself_only_among_the_old(void **state)
+TEST(test_who_leaves_counts_itself_only_among_the_old)
 {
     static const struct fl_member list[] = {{1, FL_LEAVING}, {2, FL_VOTER}, {3, FL_VOTER}};
     struct single single;
-    (void)state;
     start(&single, list, 3, false);
     single_campaign(&single);
     votes_grant(&single, 2, 5); /* Two of three, but one of the two who stay. */
@@ -105,11 +98,10 @@ static void test_who_leaves_counts_itself_only_among_the_old(void **state)
     single_release(&single);
 }
 
-static void test_a_read_is_confirmed_by_both_majorities(void **state)
+TEST(test_a_read_is_confirmed_by_both_majorities)
 {
     struct single single;
     fl_ticket ticket;
-    (void)state;
     lead(&single, joint, 4, false);
     assert_int_equal(fl_raft_read(single.raft, single.now, &ticket), FL_OK);
     single_take(&single);
@@ -126,10 +118,9 @@ static void test_a_read_is_confirmed_by_both_majorities(void **state)
     single_release(&single);
 }
 
-static void test_a_leader_that_hears_one_majority_of_two_steps_down(void **state)
+TEST(test_a_leader_that_hears_one_majority_of_two_steps_down)
 {
     struct single single;
-    (void)state;
     lead(&single, joint, 4, true);
     for (uint32_t k = 0; k < 20 && single_look(&single).role == FL_LEADER; k++) {
         single_clear(&single);
@@ -167,10 +158,9 @@ static uint64_t agree(const struct fl_members *members, const uint64_t *values)
     return best;
 }
 
-static void test_what_members_agree_on_is_what_enough_of_both_sets_reach(void **state)
+TEST(test_what_members_agree_on_is_what_enough_of_both_sets_reach)
 {
     uint64_t random = 1;
-    (void)state;
     for (uint32_t n = 0; n < 20000; n++) {
         struct fl_member list[9];
         uint64_t values[9];
@@ -185,7 +175,7 @@ static void test_what_members_agree_on_is_what_enough_of_both_sets_reach(void **
 
 /* -------------------------------------------------------------------------------------------------- steps */
 
-static void test_one_voter_gives_way_to_another_in_two_steps(void **state)
+TEST(test_one_voter_gives_way_to_another_in_two_steps)
 {
     static const struct fl_member voters[] = {{1, FL_VOTER}, {2, FL_VOTER}, {3, FL_VOTER}},
                                   with_learner[] = {{1, FL_VOTER},
@@ -196,7 +186,6 @@ static void test_one_voter_gives_way_to_another_in_two_steps(void **state)
                                   without[] = {{1, FL_VOTER}, {2, FL_VOTER}, {4, FL_VOTER}};
     struct single single;
     fl_index index;
-    (void)state;
     lead(&single, voters, 3, false);
     assert_int_equal(change(&single, with_learner, 4, &index), FL_OK);
     assert_non_null(single_sent(&single, FL_MSG_APPEND, 4, 0)); /* From now on it gets the log. */
@@ -216,7 +205,7 @@ static void test_one_voter_gives_way_to_another_in_two_steps(void **state)
     single_release(&single);
 }
 
-static void test_a_leader_that_leaves_hands_over_first_and_to_one_who_stays(void **state)
+TEST(test_a_leader_that_leaves_hands_over_first_and_to_one_who_stays)
 {
     static const struct fl_member leaving[] = {
         {1, FL_LEAVING}, {2, FL_LEAVING}, {3, FL_VOTER}, {4, FL_JOINING}};
@@ -224,7 +213,6 @@ static void test_a_leader_that_leaves_hands_over_first_and_to_one_who_stays(void
     static const struct fl_member learns[] = {{1, FL_LEARNER}, {3, FL_VOTER}, {4, FL_VOTER}};
     struct single single;
     fl_index index;
-    (void)state;
     lead(&single, leaving, 4, false);
     assert_int_equal(change(&single, end, 2, &index), FL_EINVAL);
     assert_int_equal(change(&single, learns, 3, &index), FL_EINVAL);
@@ -266,10 +254,9 @@ static struct fl_members number(uint32_t n, struct fl_member list[IDS])
     return members;
 }
 
-static void test_every_quorum_of_a_configuration_meets_every_quorum_of_the_next(void **state)
+TEST(test_every_quorum_of_a_configuration_meets_every_quorum_of_the_next)
 {
     uint32_t steps = 0;
-    (void)state;
     for (uint32_t now = 0; now < 625; now++) {
         struct fl_member list[IDS], next_list[IDS];
         const struct fl_members members = number(now, list);
@@ -296,14 +283,13 @@ static void test_every_quorum_of_a_configuration_meets_every_quorum_of_the_next(
 
 /* ------------------------------------------------------------------------------------ who has no vote now */
 
-static void test_who_has_become_a_learner_asks_for_no_votes(void **state)
+TEST(test_who_has_become_a_learner_asks_for_no_votes)
 {
     static const struct fl_member end[] = {{1, FL_LEARNER}, {2, FL_VOTER}, {3, FL_VOTER}};
     static const struct fl_members configuration = {.index = 1, .count = 3, .list = end};
     static const struct fl_run run = {5, 1};
     static const struct fl_member leaving[] = {{1, FL_LEAVING}, {2, FL_VOTER}, {3, FL_VOTER}};
     struct single single;
-    (void)state;
     start(&single, leaving, 3, false);
     struct fl_message append = single_append(2, 5, 0, 0, 0);
     append.last = 1;
@@ -335,11 +321,10 @@ static void follow(struct single *single)
     assert_int_equal(single_look(single).commit, 1);
 }
 
-static void test_a_removed_member_is_told_that_its_log_lacks_entries_although_there_is_a_leader(void **state)
+TEST(test_a_removed_member_is_told_that_its_log_lacks_entries_although_there_is_a_leader)
 {
     const struct fl_message removed = votes_prevote(4, 6, 0, 0), member = votes_prevote(3, 6, 0, 0);
     struct single single;
-    (void)state;
     follow(&single);
     assert_false(votes_ask(&single, &removed)->granted);
     assert_true(votes_ask(&single, &removed)->rejected);
@@ -348,7 +333,7 @@ static void test_a_removed_member_is_told_that_its_log_lacks_entries_although_th
     single_release(&single);
 }
 
-static void test_who_hears_a_leader_does_not_follow_a_removed_member_into_its_term(void **state)
+TEST(test_who_hears_a_leader_does_not_follow_a_removed_member_into_its_term)
 {
     struct fl_message fetch = {.type = FL_MSG_FETCH,
                                .from = 4,
@@ -357,7 +342,6 @@ static void test_who_hears_a_leader_does_not_follow_a_removed_member_into_its_te
                                .boot = 4,
                                .outline = {.present = true, .low_is_floor = true}};
     struct single single;
-    (void)state;
     follow(&single);
     assert_int_equal(single_receive(&single, &fetch), FL_OK);
     votes_check_role(&single, FL_FOLLOWER, 5);
@@ -366,23 +350,4 @@ static void test_who_hears_a_leader_does_not_follow_a_removed_member_into_its_te
     assert_int_equal(single_receive(&single, &fetch), FL_OK);
     votes_check_role(&single, FL_FOLLOWER, 7);
     single_release(&single);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_an_entry_needs_a_majority_of_the_old_voters_and_one_of_the_new),
-        cmocka_unit_test(test_a_leader_is_elected_by_both_majorities),
-        cmocka_unit_test(test_who_leaves_counts_itself_only_among_the_old),
-        cmocka_unit_test(test_a_read_is_confirmed_by_both_majorities),
-        cmocka_unit_test(test_a_leader_that_hears_one_majority_of_two_steps_down),
-        cmocka_unit_test(test_what_members_agree_on_is_what_enough_of_both_sets_reach),
-        cmocka_unit_test(test_one_voter_gives_way_to_another_in_two_steps),
-        cmocka_unit_test(test_a_leader_that_leaves_hands_over_first_and_to_one_who_stays),
-        cmocka_unit_test(test_every_quorum_of_a_configuration_meets_every_quorum_of_the_next),
-        cmocka_unit_test(test_who_has_become_a_learner_asks_for_no_votes),
-        cmocka_unit_test(test_a_removed_member_is_told_that_its_log_lacks_entries_although_there_is_a_leader),
-        cmocka_unit_test(test_who_hears_a_leader_does_not_follow_a_removed_member_into_its_term),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

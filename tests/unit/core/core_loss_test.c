@@ -1,13 +1,9 @@
 /* core_loss_test.c - a replica whose disk lost the end of its log. It is what it was at an earlier time, but
  * for what it promised since: it neither leads nor helps anybody to lead who has less than it had, until a
  * leader has brought it as far again. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
 
+#include "support/test.h"
 #include "support/votes.h"
 
 #define TIMEOUT 1000000u
@@ -40,9 +36,8 @@ static const struct candidate candidates[] = {
     {6, 4, false, false}, {7, 4, true, false}, {8, 4, true, false}, {4, 5, true, false},
 };
 
-static void test_it_votes_by_the_log_that_it_had(void **state)
+TEST(test_it_votes_by_the_log_that_it_had)
 {
-    (void)state;
     for (size_t k = 0; k < sizeof candidates / sizeof *candidates; k++) {
         const struct candidate *it = &candidates[k];
         const struct fl_message requests[] = {single_vote(2, 6, it->last, it->last_term),
@@ -60,14 +55,13 @@ static void test_it_votes_by_the_log_that_it_had(void **state)
 }
 
 /* Three entries of an old term, or one of a new one: it is the last entry that counts. */
-static void test_it_leads_again_once_a_leader_has_sent_as_much(void **state)
+TEST(test_it_leads_again_once_a_leader_has_sent_as_much)
 {
     static const struct {
         fl_term term;
         fl_index last;
         bool is_enough;
     } sent[] = {{4, 6, false}, {4, 7, true}, {6, 4, true}};
-    (void)state;
     for (size_t k = 0; k < sizeof sent / sizeof *sent; k++) {
         struct single single;
         start_with_loss(&single, false);
@@ -88,12 +82,11 @@ static void test_it_leads_again_once_a_leader_has_sent_as_much(void **state)
     }
 }
 
-static void test_a_loss_beyond_its_term_is_no_start(void **state)
+TEST(test_a_loss_beyond_its_term_is_no_start)
 {
     struct votes_setup setup;
     struct fl_raft *raft;
     const struct fl_allocator none = {0};
-    (void)state;
     votes_set_up(&setup, 3, 5);
     setup.start.lost = 7;
     assert_int_equal(fl_raft_create(&raft, &setup.config, &setup.start, &none, 0), FL_EINVAL);
@@ -102,10 +95,9 @@ static void test_a_loss_beyond_its_term_is_no_start(void **state)
 }
 
 /* An older copy of its disk does not know what came later. Where a leader only guesses, nothing was lost. */
-static void test_it_votes_by_the_log_that_a_leader_remembers(void **state)
+TEST(test_it_votes_by_the_log_that_a_leader_remembers)
 {
     static const struct fl_run run = {.term = 2, .first = 1};
-    (void)state;
     for (int is_guess = 0; is_guess < 2; is_guess++) {
         struct single single;
         struct votes_setup setup;
@@ -169,10 +161,9 @@ static struct fl_message answer(struct single *single, struct fl_message *reply)
 
 /* Each of its lives hears that, also if a connection breaks before it has answered. Where its copy has other
  * entries in their place, it has lost them, too. */
-static void test_a_leader_tells_who_comes_back_with_an_older_copy_what_it_had(void **state)
+TEST(test_a_leader_tells_who_comes_back_with_an_older_copy_what_it_had)
 {
     static const struct fl_run run = {.term = 1, .first = 1};
-    (void)state;
     for (fl_index last = 5; last <= 12; last += 7) {
         const fl_index shared = last < 9 ? last : 9;
         struct single single;
@@ -199,11 +190,10 @@ static void test_a_leader_tells_who_comes_back_with_an_older_copy_what_it_had(vo
     }
 }
 
-static void test_a_reported_loss_is_durable_before_the_answer_leaves(void **state)
+TEST(test_a_reported_loss_is_durable_before_the_answer_leaves)
 {
     static const struct fl_run run = {.term = 2, .first = 1}, rest = {.term = 4, .first = 4};
     struct single single;
-    (void)state;
     single_init(&single, 3, 5, &run, 1, 3);
     single.persist_at_once = false;
     struct fl_message report = single_append(2, 5, 7, 4, 0);
@@ -231,17 +221,4 @@ static void test_a_reported_loss_is_durable_before_the_answer_leaves(void **stat
         assert_int_equal(single_last(&single, FL_WORK_PERSIST)->persist.lost, last < 7 ? 7 : 0);
     }
     single_release(&single);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_it_votes_by_the_log_that_it_had),
-        cmocka_unit_test(test_it_leads_again_once_a_leader_has_sent_as_much),
-        cmocka_unit_test(test_a_loss_beyond_its_term_is_no_start),
-        cmocka_unit_test(test_it_votes_by_the_log_that_a_leader_remembers),
-        cmocka_unit_test(test_a_leader_tells_who_comes_back_with_an_older_copy_what_it_had),
-        cmocka_unit_test(test_a_reported_loss_is_durable_before_the_answer_leaves),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

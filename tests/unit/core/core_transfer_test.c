@@ -1,12 +1,9 @@
 /* core_transfer_test.c - a leader hands over to another voter; scenarios/transfer.txt plays it whole. */
 #include "support/single.h"
+#include "support/test.h"
 #include "support/votes.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define TIMEOUT 1000000u
 
@@ -34,11 +31,10 @@ static int transfer(struct single *single, fl_id to)
     return result;
 }
 
-static void test_a_voter_with_the_whole_log_is_asked_at_once(void **state)
+TEST(test_a_voter_with_the_whole_log_is_asked_at_once)
 {
     struct single single;
     fl_index first;
-    (void)state;
     lead(&single);
     assert_int_equal(transfer(&single, 2), FL_OK);
     const struct fl_message *campaign = single_sent(&single, FL_MSG_CAMPAIGN, 2, 0);
@@ -52,11 +48,10 @@ static void test_a_voter_with_the_whole_log_is_asked_at_once(void **state)
     single_release(&single);
 }
 
-static void test_the_leader_leads_on_if_nothing_comes_of_it(void **state)
+TEST(test_the_leader_leads_on_if_nothing_comes_of_it)
 {
     struct single single;
     fl_index first;
-    (void)state;
     lead(&single);
     assert_int_equal(transfer(&single, 2), FL_OK);
     single_tick(&single, TIMEOUT);
@@ -66,10 +61,9 @@ static void test_the_leader_leads_on_if_nothing_comes_of_it(void **state)
     single_release(&single);
 }
 
-static void test_only_a_voter_that_is_near_takes_over(void **state)
+TEST(test_only_a_voter_that_is_near_takes_over)
 {
     struct single single;
-    (void)state;
     lead(&single);
     assert_int_equal(transfer(&single, 1), FL_EINVAL);
     assert_int_equal(transfer(&single, 9), FL_EINVAL);
@@ -98,10 +92,9 @@ static const struct fl_message *asked(struct single *single, fl_index last, fl_t
     return single_sent(single, FL_MSG_VOTE, 3, 0);
 }
 
-static void test_it_campaigns_without_a_pre_vote_and_says_who_wants_it(void **state)
+TEST(test_it_campaigns_without_a_pre_vote_and_says_who_wants_it)
 {
     struct single single;
-    (void)state;
     const struct fl_message *vote = asked(&single, 3, 5, 2);
     assert_non_null(vote);
     assert_true(vote->granted);
@@ -114,10 +107,9 @@ static void test_it_campaigns_without_a_pre_vote_and_says_who_wants_it(void **st
     single_release(&single);
 }
 
-static void test_a_request_of_another_log_or_replica_has_no_effect(void **state)
+TEST(test_a_request_of_another_log_or_replica_has_no_effect)
 {
     struct single single;
-    (void)state;
     assert_null(asked(&single, 4, 5, 2));
     votes_check_role(&single, FL_FOLLOWER, 5);
     single_release(&single);
@@ -127,10 +119,9 @@ static void test_a_request_of_another_log_or_replica_has_no_effect(void **state)
     single_release(&single);
 }
 
-static void test_who_hears_the_leader_votes_for_whom_it_has_asked(void **state)
+TEST(test_who_hears_the_leader_votes_for_whom_it_has_asked)
 {
     struct single single;
-    (void)state;
     votes_start_as_served(&single, 3, 4);
     votes_hear(&single, 2, 4);
     struct fl_message vote = single_vote(3, 5, 1, 4);
@@ -138,17 +129,4 @@ static void test_who_hears_the_leader_votes_for_whom_it_has_asked(void **state)
     vote.granted = true;
     assert_true(votes_is_granted(&single, &vote));
     single_release(&single);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_voter_with_the_whole_log_is_asked_at_once),
-        cmocka_unit_test(test_the_leader_leads_on_if_nothing_comes_of_it),
-        cmocka_unit_test(test_only_a_voter_that_is_near_takes_over),
-        cmocka_unit_test(test_it_campaigns_without_a_pre_vote_and_says_who_wants_it),
-        cmocka_unit_test(test_a_request_of_another_log_or_replica_has_no_effect),
-        cmocka_unit_test(test_who_hears_the_leader_votes_for_whom_it_has_asked),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

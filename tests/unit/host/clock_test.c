@@ -9,16 +9,11 @@
 #include "host/node/clock_quorum.h"
 #include "log/log.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
-
 #include "support/seeds.h"
+#include "support/test.h"
 
 #define SECOND ((uint64_t)1000000)
 #define MINUTE (60 * SECOND)
@@ -32,21 +27,19 @@ static uint64_t draw(uint64_t *random, uint64_t below)
 
 /* --------------------------------------------------------------------------------------- what is reckoned */
 
-static void test_who_has_heard_no_leader_cannot_reckon(void **state)
+TEST(test_who_has_heard_no_leader_cannot_reckon)
 {
     struct fl__clock clock = {0};
-    (void)state;
     fl__clock_restore(&clock, NOON);
     fl__clock_observe(&clock, 5 * SECOND, NOON + 1);
     fl__clock_hear(&clock, 5 * SECOND, 0);
     assert_int_equal(fl__clock_reckon(&clock, 6 * SECOND), 0);
 }
 
-static void test_a_follower_goes_by_the_heartbeat_that_was_least_late(void **state)
+TEST(test_a_follower_goes_by_the_heartbeat_that_was_least_late)
 {
     static const uint64_t late[] = {30000, 400, 1700000, 9000, 2500000};
     struct fl__clock clock = {0};
-    (void)state;
     for (uint64_t k = 0; k < 5; k++)
         fl__clock_hear(&clock, 100 + k * SECOND, NOON + k * SECOND - late[k]);
     assert_int_equal(fl__clock_reckon(&clock, 100 + 5 * SECOND), NOON + 5 * SECOND - 400);
@@ -57,10 +50,9 @@ static void test_a_follower_goes_by_the_heartbeat_that_was_least_late(void **sta
 /* This follower's seconds are a thousandth too short: each heartbeat finds it a millisecond ahead. */
 /* The next leader knew less, and entries count by its clock: who goes on from the earlier one's would end
  * what was taken for a second after half of it. */
-static void test_what_earlier_leaders_told_does_not_count(void **state)
+TEST(test_what_earlier_leaders_told_does_not_count)
 {
     struct fl__clock clock = {0};
-    (void)state;
     fl__clock_turn(&clock, 1);
     fl__clock_hear(&clock, 5 * SECOND, NOON);
     fl__clock_turn(&clock, 2);
@@ -71,11 +63,10 @@ static void test_what_earlier_leaders_told_does_not_count(void **state)
     assert_int_equal(fl__clock_reckon(&clock, 7 * SECOND), NOON + SECOND + SECOND / 2);
 }
 
-static void test_what_was_told_ten_seconds_before_does_not_count(void **state)
+TEST(test_what_was_told_ten_seconds_before_does_not_count)
 {
     struct fl__clock clock = {0};
     uint64_t now = 0, time_us = NOON;
-    (void)state;
     for (uint32_t k = 0; k < 10000; k++) {
         now += 100100;
         time_us += 100000;
@@ -85,10 +76,9 @@ static void test_what_was_told_ten_seconds_before_does_not_count(void **state)
     assert_true(ahead > 0 && ahead <= 11000);
 }
 
-static void test_a_leader_counts_what_passes_and_never_falls_behind_its_log(void **state)
+TEST(test_a_leader_counts_what_passes_and_never_falls_behind_its_log)
 {
     struct fl__clock clock = {0};
-    (void)state;
     fl__clock_lead(&clock, 50, NOON);
     assert_int_equal(fl__clock_count(&clock, 50 + 7), NOON + 7);
     assert_int_equal(fl__clock_look(&clock, 50 + SECOND), NOON + SECOND);
@@ -100,10 +90,9 @@ static void test_a_leader_counts_what_passes_and_never_falls_behind_its_log(void
 }
 
 /* Where the level rises, the one clock becomes the stopwatch: no step, and no leaning any more. */
-static void test_the_clock_of_level_1_goes_on_at_level_2(void **state)
+TEST(test_the_clock_of_level_1_goes_on_at_level_2)
 {
     struct fl__clock clock = {0};
-    (void)state;
     uint64_t before = fl__clock_now(&clock, 10, NOON);
     before = fl__clock_now(&clock, 10 + SECOND, NOON + MINUTE);
     assert_true(before > NOON + SECOND); /* It leans. */
@@ -121,21 +110,19 @@ static uint64_t agree_time(const uint64_t (*told)[2], uint32_t count, uint64_t l
     return fl__clock_quorum_time(clocks, count, last_us, ahead_us);
 }
 
-static void test_a_new_leader_begins_at_the_lower_median_of_what_is_reckoned(void **state)
+TEST(test_a_new_leader_begins_at_the_lower_median_of_what_is_reckoned)
 {
     static const uint64_t two[][2] = {{500, 9}, {400, 9}}, three[][2] = {{500, 9}, {400, 9}, {300, 9}},
                           some[][2] = {{0, 9000}, {400, 9000}, {0, 9000}};
-    (void)state;
     assert_int_equal(agree_time(two, 2, 7, 0), 400);
     assert_int_equal(agree_time(three, 3, 7, 0), 400);
     assert_int_equal(agree_time(some, 3, 7, 0), 400);
     assert_int_equal(agree_time(three, 3, 450, 0), 450);
 }
 
-static void test_where_nobody_can_reckon_the_least_that_wall_clocks_say_passes(void **state)
+TEST(test_where_nobody_can_reckon_the_least_that_wall_clocks_say_passes)
 {
     static const uint64_t walls[][2] = {{0, NOON + 3 * MINUTE}, {0, NOON + MINUTE}, {0, NOON + 50 * MINUTE}};
-    (void)state;
     assert_int_equal(agree_time(walls, 3, NOON, 0), NOON + MINUTE);
     assert_int_equal(agree_time(walls, 3, 777, NOON - 777), 777 + MINUTE);
     /* The log is a day ahead of them all, and of the date that it told. */
@@ -155,21 +142,19 @@ static int64_t agree_wall(const int64_t *walls, uint32_t count, uint32_t voters,
     return fl__clock_quorum_wall(clocks, count, voters / 2 + 1, NOON, ahead_us);
 }
 
-static void test_a_minority_of_wall_clocks_moves_nothing(void **state)
+TEST(test_a_minority_of_wall_clocks_moves_nothing)
 {
     static const int64_t one[] = {30 * (int64_t)MINUTE, 4000, -3000}, split[] = {-5000000, -5000000, 0, 0};
-    (void)state;
     assert_int_equal(agree_wall(one, 3, 3, 0), 0);
     assert_int_equal(agree_wall(split, 4, 4, 0), 0);
     assert_int_equal(agree_wall(split, 4, 4, -5000000), -5000000);
     assert_int_equal(agree_wall(split, 2, 4, 0), 0); /* Two of four are heard, and are no majority. */
 }
 
-static void test_a_majority_moves_the_date_as_little_as_will_do(void **state)
+TEST(test_a_majority_moves_the_date_as_little_as_will_do)
 {
     static const int64_t ahead[] = {8000000, 5000000, 0}, behind[] = {-8000000, -5000000, 0},
                          near[] = {90000, 95000, 80000};
-    (void)state;
     assert_int_equal(agree_wall(ahead, 3, 3, 0), 5000000);
     assert_int_equal(agree_wall(behind, 3, 3, 0), -5000000);
     assert_int_equal(agree_wall(ahead, 2, 3, 0), 5000000);
@@ -178,11 +163,10 @@ static void test_a_majority_moves_the_date_as_little_as_will_do(void **state)
 
 /* ------------------------------------------------------------------------------------- what the log tells */
 
-static void test_a_date_reads_as_it_was_written_and_nothing_else_is_one(void **state)
+TEST(test_a_date_reads_as_it_was_written_and_nothing_else_is_one)
 {
     uint8_t data[FL__DATE_SIZE];
     int64_t ahead_us;
-    (void)state;
     fl__wall_encode(-30 * (int64_t)MINUTE, data);
     assert_true(fl__wall_decode(data, sizeof data, &ahead_us));
     assert_int_equal(ahead_us, -30 * (int64_t)MINUTE);
@@ -193,14 +177,13 @@ static void test_a_date_reads_as_it_was_written_and_nothing_else_is_one(void **s
 }
 
 /* Beside a list of what each entry says. */
-static void test_each_entry_has_the_date_that_was_told_last_whatever_was_cut(void **state)
+TEST(test_each_entry_has_the_date_that_was_told_last_whatever_was_cut)
 {
     enum { LENGTH = 200 };
     int64_t naive[LENGTH + 1] = {0};
     struct fl__wall wall = {0};
     fl_index last = 0;
     uint64_t random = 1;
-    (void)state;
     for (uint32_t step = 0; step < 20000; step++) {
         if (last == LENGTH || draw(&random, 10) == 0) {
             last = draw(&random, last + 1); /* What follows takes the place of others. */
@@ -385,31 +368,10 @@ static void live(uint64_t seed)
     }
 }
 
-static void test_durations_are_true_and_dates_are_a_majoritys_whatever_wall_clocks_do(void **state)
+TEST(test_durations_are_true_and_dates_are_a_majoritys_whatever_wall_clocks_do)
 {
-    (void)state;
     const char *only = getenv("FL_TEST_SEED");
     uint64_t count = only ? 1 : seeds_count(300, 30000);
     for (uint64_t k = 1; k <= count; k++)
         live(only ? strtoull(only, NULL, 10) : k);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_who_has_heard_no_leader_cannot_reckon),
-        cmocka_unit_test(test_a_follower_goes_by_the_heartbeat_that_was_least_late),
-        cmocka_unit_test(test_what_earlier_leaders_told_does_not_count),
-        cmocka_unit_test(test_what_was_told_ten_seconds_before_does_not_count),
-        cmocka_unit_test(test_a_leader_counts_what_passes_and_never_falls_behind_its_log),
-        cmocka_unit_test(test_the_clock_of_level_1_goes_on_at_level_2),
-        cmocka_unit_test(test_a_new_leader_begins_at_the_lower_median_of_what_is_reckoned),
-        cmocka_unit_test(test_where_nobody_can_reckon_the_least_that_wall_clocks_say_passes),
-        cmocka_unit_test(test_a_minority_of_wall_clocks_moves_nothing),
-        cmocka_unit_test(test_a_majority_moves_the_date_as_little_as_will_do),
-        cmocka_unit_test(test_a_date_reads_as_it_was_written_and_nothing_else_is_one),
-        cmocka_unit_test(test_each_entry_has_the_date_that_was_told_last_whatever_was_cut),
-        cmocka_unit_test(test_durations_are_true_and_dates_are_a_majoritys_whatever_wall_clocks_do),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

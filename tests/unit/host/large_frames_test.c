@@ -3,13 +3,10 @@
 #include "host/net/frame.h"
 #include "host/net/large_frames.h"
 #include "log/log.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define SIZE_MAX_HERE 100000
 
@@ -44,11 +41,10 @@ static int take(struct fl__large_frames *parts, const uint8_t *data, size_t size
     return FL_OK;
 }
 
-static void test_a_frame_is_whole_in_the_end_however_it_is_cut(void **state)
+TEST(test_a_frame_is_whole_in_the_end_however_it_is_cut)
 {
     struct fl__large_frames parts = {0};
     struct fl__buffer frame = {0};
-    (void)state;
     put_frame(&frame, 1000);
     for (size_t part = 1; part <= 1001; part += part / 9 + 1)
         for (size_t piece = 1; piece <= part; piece += piece / 3 + 1) {
@@ -67,12 +63,11 @@ static void test_a_frame_is_whole_in_the_end_however_it_is_cut(void **state)
 }
 
 /* Only what has arrived has a place in memory, whatever is announced; and no more than is allowed is. */
-static void test_memory_grows_with_what_arrives(void **state)
+TEST(test_memory_grows_with_what_arrives)
 {
     struct fl__large_frames parts = {0};
     struct fl__buffer frame = {0};
     size_t frame_size;
-    (void)state;
     put_frame(&frame, SIZE_MAX_HERE);
     assert_int_equal(take(&parts, frame.data, 1000, 1000, &frame_size), FL_OK);
     assert_in_range(parts.whole.capacity, 1000, 2000);
@@ -86,12 +81,11 @@ static void test_memory_grows_with_what_arrives(void **state)
     fl__buffer_release(&frame);
 }
 
-static void test_what_contradicts_itself_is_refused(void **state)
+TEST(test_what_contradicts_itself_is_refused)
 {
     struct fl__large_frames parts = {0};
     struct fl__buffer frame = {0};
     size_t frame_size;
-    (void)state;
     put_frame(&frame, 100);
     fl__buffer_number(&frame, 0, 1);
     assert_int_equal(take(&parts, frame.data, 101, 101, &frame_size),
@@ -103,10 +97,9 @@ static void test_what_contradicts_itself_is_refused(void **state)
     fl__buffer_release(&frame);
 }
 
-static void test_each_flipped_bit_of_a_parts_header_is_seen(void **state)
+TEST(test_each_flipped_bit_of_a_parts_header_is_seen)
 {
     uint8_t header[FL__FRAME_HEADER_SIZE];
-    (void)state;
     fl__frame_make_part(header, 500);
     for (size_t bit = 0; bit < 8 * sizeof header; bit++) {
         size_t whole, size;
@@ -117,15 +110,4 @@ static void test_each_flipped_bit_of_a_parts_header_is_seen(void **state)
         assert_int_equal(result, FL_EMESSAGE);
         header[bit / 8] ^= (uint8_t)(1u << bit % 8);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_frame_is_whole_in_the_end_however_it_is_cut),
-        cmocka_unit_test(test_memory_grows_with_what_arrives),
-        cmocka_unit_test(test_what_contradicts_itself_is_refused),
-        cmocka_unit_test(test_each_flipped_bit_of_a_parts_header_is_seen),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

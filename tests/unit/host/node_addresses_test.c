@@ -2,14 +2,10 @@
 #include "host/net/address_hints.h"
 #include "support/nodes.h"
 #include "support/seeds.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define PORTS 7 /* So few that members often get each other's address. */
 
@@ -67,9 +63,8 @@ static void locate_all(struct nodes *nodes, const struct fl_node_member *list)
 }
 
 /* Some moves come before the log has all addresses of the move before. */
-static void test_all_members_move_at_once_again_and_again(void **state)
+TEST(test_all_members_move_at_once_again_and_again)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= seeds_count(30, 2000); seed++) {
         struct nodes nodes;
         struct fl_node_member list[NODES_MAX] = {0};
@@ -107,12 +102,11 @@ static void count_advice(void *context, int level, const char *line)
             : 0;
 }
 
-static void test_a_node_that_finds_nobody_says_once_what_to_do(void **state)
+TEST(test_a_node_that_finds_nobody_says_once_what_to_do)
 {
     struct nodes nodes;
     struct fl_node_member list[NODES_MAX] = {0};
     unsigned counts[NODES_MAX] = {0};
-    (void)state;
     begin(&nodes, 3, 1);
     kill_all(&nodes);
     nodes.certificates = counts;
@@ -131,11 +125,10 @@ static void test_a_node_that_finds_nobody_says_once_what_to_do(void **state)
 }
 
 /* A node of another cluster has got the address that n1 had on the first day. */
-static void test_a_stranger_at_an_outdated_address_does_not_count_as_a_refusal(void **state)
+TEST(test_a_stranger_at_an_outdated_address_does_not_count_as_a_refusal)
 {
     struct nodes nodes;
     struct fl_node_member list[NODES_MAX] = {0};
-    (void)state;
     begin(&nodes, 2, 1);
     nodes_kill(&nodes, 1);
     place(&nodes, list, 1, 7101);
@@ -154,11 +147,10 @@ static void test_a_stranger_at_an_outdated_address_does_not_count_as_a_refusal(v
     nodes_release(&nodes);
 }
 
-static void test_a_wrong_list_of_founders_and_wrong_hints_do_no_harm(void **state)
+TEST(test_a_wrong_list_of_founders_and_wrong_hints_do_no_harm)
 {
     struct nodes nodes;
     struct fl_node_member list[NODES_MAX] = {0};
-    (void)state;
     begin(&nodes, 3, 1);
     kill_all(&nodes);
     for (uint32_t n = 0; n < 3; n++) {
@@ -173,12 +165,11 @@ static void test_a_wrong_list_of_founders_and_wrong_hints_do_no_harm(void **stat
     nodes_end(&nodes);
 }
 
-static void test_new_addresses_in_the_list_of_founders_are_only_advice(void **state)
+TEST(test_new_addresses_in_the_list_of_founders_are_only_advice)
 {
     struct nodes nodes;
     struct fl_node_member list[NODES_MAX] = {0};
     unsigned counts[NODES_MAX] = {0};
-    (void)state;
     begin(&nodes, 3, 1);
     kill_all(&nodes);
     nodes.certificates = counts;
@@ -222,9 +213,8 @@ static void assert_copies_stay_alone(struct nodes *nodes)
 }
 
 /* A second leader would write entries that the originals later take for their own. */
-static void test_copies_beside_their_originals_form_no_cluster(void **state)
+TEST(test_copies_beside_their_originals_form_no_cluster)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= seeds_count(10, 300); seed++) {
         struct nodes nodes, twin;
         struct fl_node_member list[NODES_MAX] = {0};
@@ -247,11 +237,10 @@ static void test_copies_beside_their_originals_form_no_cluster(void **state)
 }
 
 /* The copy of n0 reaches no original, and so dials its hints. */
-static void test_refused_copies_accept_nobody_from_a_new_address(void **state)
+TEST(test_refused_copies_accept_nobody_from_a_new_address)
 {
     struct nodes nodes, twin;
     struct fl_node_member list[NODES_MAX] = {0};
-    (void)state;
     begin(&nodes, 3, 1);
     begin(&twin, 3, 1);
     kill_all(&twin);
@@ -337,9 +326,8 @@ static void start_machines(struct nodes *nodes, struct fl_node_member *list, uns
 }
 
 /* The log first has an address of n0 that works only on its own machine, as after a restore. */
-static void test_nodes_that_listen_on_all_addresses_are_known_by_real_ones(void **state)
+TEST(test_nodes_that_listen_on_all_addresses_are_known_by_real_ones)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 8; seed++) {
         struct nodes nodes;
         struct machine machines[2];
@@ -365,19 +353,4 @@ static void test_nodes_that_listen_on_all_addresses_are_known_by_real_ones(void 
         assert_string_equal(nodes_status(&nodes, 0).peers[1].member.client, "10.0.1.2:7600");
         nodes_end(&nodes);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_all_members_move_at_once_again_and_again),
-        cmocka_unit_test(test_a_node_that_finds_nobody_says_once_what_to_do),
-        cmocka_unit_test(test_a_stranger_at_an_outdated_address_does_not_count_as_a_refusal),
-        cmocka_unit_test(test_a_wrong_list_of_founders_and_wrong_hints_do_no_harm),
-        cmocka_unit_test(test_new_addresses_in_the_list_of_founders_are_only_advice),
-        cmocka_unit_test(test_copies_beside_their_originals_form_no_cluster),
-        cmocka_unit_test(test_refused_copies_accept_nobody_from_a_new_address),
-        cmocka_unit_test(test_nodes_that_listen_on_all_addresses_are_known_by_real_ones),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,15 +7,11 @@
 #include "support/harm_nodes.h"
 #include "support/nodes.h"
 #include "support/seeds.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* A change that was asked for, and what was answered. */
 struct asked {
@@ -115,10 +111,9 @@ static void begin(struct nodes *nodes, uint32_t count, uint64_t seed)
     assert_true(nodes_settle(nodes, 20 * NODES_SECOND));
 }
 
-static void test_a_new_member_gets_the_log_and_then_votes(void **state)
+TEST(test_a_new_member_gets_the_log_and_then_votes)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 1);
     uint32_t n = start_joiner(&nodes);
     nodes_run(&nodes, 3 * NODES_SECOND);
@@ -140,10 +135,9 @@ static void test_a_new_member_gets_the_log_and_then_votes(void **state)
 }
 
 /* Its first answer is the whole log, with a list of members from each change. */
-static void test_changes_of_members_are_told_with_their_names_and_old_ones_are_not(void **state)
+TEST(test_changes_of_members_are_told_with_their_names_and_old_ones_are_not)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 1);
     for (uint32_t round = 0; round < 2; round++) {
         uint32_t n = start_joiner(&nodes), told = 0;
@@ -163,10 +157,9 @@ static void test_changes_of_members_are_told_with_their_names_and_old_ones_are_n
     nodes_end(&nodes);
 }
 
-static void test_nobody_votes_before_it_has_the_log(void **state)
+TEST(test_nobody_votes_before_it_has_the_log)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 5);
     for (uint32_t k = 0; k < 500; k++)
         nodes_propose(&nodes, k % 3);
@@ -194,11 +187,10 @@ static bool agree(void *context, const struct fl_remains *remains)
 }
 
 /* Its log names the old members; those that come get none of that, also under the same names. */
-static void test_a_node_that_was_recovered_takes_up_new_members(void **state)
+TEST(test_a_node_that_was_recovered_takes_up_new_members)
 {
     struct nodes nodes;
     struct fl_error_report report;
-    (void)state;
     begin(&nodes, 3, 21);
     for (uint32_t n = 0; n < 3; n++)
         nodes_close(&nodes, n);
@@ -223,10 +215,9 @@ static void test_a_node_that_was_recovered_takes_up_new_members(void **state)
     nodes_end(&nodes);
 }
 
-static void test_a_member_that_is_removed_takes_no_part_any_more(void **state)
+TEST(test_a_member_that_is_removed_takes_no_part_any_more)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 2);
     uint32_t leader = nodes_await_leader(&nodes), n = (leader + 1) % 3;
     char name[FL_NAME_MAX];
@@ -254,11 +245,10 @@ static void test_a_member_that_is_removed_takes_no_part_any_more(void **state)
 }
 
 /* A newcomer's log names it first, and it is asked. It does not know who has come since. */
-static void test_who_is_refused_only_by_one_that_was_removed_is_not_damaged(void **state)
+TEST(test_who_is_refused_only_by_one_that_was_removed_is_not_damaged)
 {
     struct nodes nodes;
     char removed[FL_NAME_MAX];
-    (void)state;
     begin(&nodes, 3, 2);
     for (uint32_t k = 0; k < 1500; k++)
         nodes_propose(&nodes, k % 3);
@@ -277,10 +267,9 @@ static void test_who_is_refused_only_by_one_that_was_removed_is_not_damaged(void
 }
 
 /* Whoever sends commands to it all the time learns of each what became of it. */
-static void test_who_is_removed_leaves_no_outcome_unknown(void **state)
+TEST(test_who_is_removed_leaves_no_outcome_unknown)
 {
     struct nodes nodes;
-    (void)state;
     for (uint64_t seed = 1; seed <= 20; seed++) {
         struct asked asked = {0};
         begin(&nodes, 4, seed);
@@ -309,10 +298,9 @@ static void test_who_is_removed_leaves_no_outcome_unknown(void **state)
 }
 
 /* It is stopped as soon as that is answered: with an answer too early, no majority would be left. */
-static void test_who_is_removed_may_stop_at_once(void **state)
+TEST(test_who_is_removed_may_stop_at_once)
 {
     struct nodes nodes;
-    (void)state;
     for (uint64_t seed = 1; seed <= 20; seed++) {
         begin(&nodes, 2, seed);
         uint32_t leader = nodes_await_leader(&nodes), n = 1 - leader;
@@ -330,10 +318,9 @@ static void test_who_is_removed_may_stop_at_once(void **state)
     }
 }
 
-static void test_a_leader_that_is_removed_hands_over_first(void **state)
+TEST(test_a_leader_that_is_removed_hands_over_first)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 4, 3);
     uint32_t leader = nodes_await_leader(&nodes);
     char name[FL_NAME_MAX];
@@ -349,10 +336,9 @@ static void test_a_leader_that_is_removed_hands_over_first(void **state)
 }
 
 /* Its disk is lost: the same machine comes back with an empty one. */
-static void test_a_lost_disk_is_replaced_under_the_same_name(void **state)
+TEST(test_a_lost_disk_is_replaced_under_the_same_name)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 4);
     uint32_t leader = nodes_await_leader(&nodes), n = (leader + 1) % 3;
     fl_id old = nodes_status(&nodes, n).id;
@@ -589,33 +575,14 @@ static void live(struct life *life, uint64_t seed)
     nodes_end(nodes);
 }
 
-static void test_whatever_happens_no_change_of_members_loses_anything(void **state)
+TEST(test_whatever_happens_no_change_of_members_loses_anything)
 {
     static struct life life;
     uint64_t lives = seeds_count(60, 3000);
     uint32_t harmed = 0;
-    (void)state;
     for (uint64_t seed = 1; seed <= lives; seed++) {
         live(&life, seed);
         harmed += life.harmed;
     }
     assert_true(harmed > 0 || lives < 60);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_new_member_gets_the_log_and_then_votes),
-        cmocka_unit_test(test_changes_of_members_are_told_with_their_names_and_old_ones_are_not),
-        cmocka_unit_test(test_nobody_votes_before_it_has_the_log),
-        cmocka_unit_test(test_a_node_that_was_recovered_takes_up_new_members),
-        cmocka_unit_test(test_a_member_that_is_removed_takes_no_part_any_more),
-        cmocka_unit_test(test_who_is_refused_only_by_one_that_was_removed_is_not_damaged),
-        cmocka_unit_test(test_who_is_removed_leaves_no_outcome_unknown),
-        cmocka_unit_test(test_who_is_removed_may_stop_at_once),
-        cmocka_unit_test(test_a_leader_that_is_removed_hands_over_first),
-        cmocka_unit_test(test_a_lost_disk_is_replaced_under_the_same_name),
-        cmocka_unit_test(test_whatever_happens_no_change_of_members_loses_anything),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

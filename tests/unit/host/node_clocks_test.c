@@ -3,18 +3,13 @@
 #include "host/node/host.h"
 #include "host/node/level.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
-
 #include "support/nodes.h"
 #include "support/seeds.h"
+#include "support/test.h"
 
 #define HOUR (3600 * (int64_t)NODES_SECOND)
 #define ENTRIES_MAX 4000
@@ -92,11 +87,10 @@ static void assert_counted(const struct seen *from, const struct seen *to)
 
 /* ------------------------------------------------------------------------------------------ one at a time */
 
-static void test_a_leader_whose_wall_clock_jumps_counts_on_and_keeps_the_date(void **state)
+TEST(test_a_leader_whose_wall_clock_jumps_counts_on_and_keeps_the_date)
 {
     struct nodes nodes;
     struct book *book = malloc(sizeof *book);
-    (void)state;
     begin(&nodes, book, 3, 1);
     uint32_t leader = nodes_await_leader(&nodes);
     const struct seen first = *write_one(&nodes);
@@ -109,11 +103,10 @@ static void test_a_leader_whose_wall_clock_jumps_counts_on_and_keeps_the_date(vo
     free(book);
 }
 
-static void test_the_date_follows_a_majority_within_two_seconds_there_and_back(void **state)
+TEST(test_the_date_follows_a_majority_within_two_seconds_there_and_back)
 {
     struct nodes nodes;
     struct book *book = malloc(sizeof *book);
-    (void)state;
     for (uint32_t count = 1; count <= 3; count += 2) {
         begin(&nodes, book, count, 2);
         struct seen before = *write_one(&nodes);
@@ -132,11 +125,10 @@ static void test_the_date_follows_a_majority_within_two_seconds_there_and_back(v
 }
 
 /* It has no battery and no network yet when it is founded. */
-static void test_a_node_that_begins_with_a_wrong_clock_is_right_after_a_restart(void **state)
+TEST(test_a_node_that_begins_with_a_wrong_clock_is_right_after_a_restart)
 {
     struct nodes nodes;
     struct book *book = malloc(sizeof *book);
-    (void)state;
     begin(&nodes, book, 1, 3);
     jump(&nodes, 0, 720 * HOUR);
     nodes_run(&nodes, 3 * NODES_SECOND);
@@ -152,11 +144,10 @@ static void test_a_node_that_begins_with_a_wrong_clock_is_right_after_a_restart(
 }
 
 /* Nobody knows how long they were off but the wall clocks. */
-static void test_time_passes_while_all_are_off(void **state)
+TEST(test_time_passes_while_all_are_off)
 {
     struct nodes nodes;
     struct book *book = malloc(sizeof *book);
-    (void)state;
     begin(&nodes, book, 3, 4);
     const struct seen before = *write_one(&nodes);
     for (uint32_t n = 0; n < 3; n++)
@@ -171,11 +162,10 @@ static void test_time_passes_while_all_are_off(void **state)
 }
 
 /* Of three wall clocks one is hours ahead, and one says that only half of the time has passed. */
-static void test_after_all_were_off_as_much_has_passed_as_each_clock_of_a_majority_says(void **state)
+TEST(test_after_all_were_off_as_much_has_passed_as_each_clock_of_a_majority_says)
 {
     struct nodes nodes;
     struct book *book = malloc(sizeof *book);
-    (void)state;
     for (uint64_t seed = 1; seed <= 8; seed++) {
         begin(&nodes, book, 3, seed);
         const struct seen before = *write_one(&nodes);
@@ -203,12 +193,11 @@ static void restart_knowing(struct nodes *nodes, uint32_t n, uint32_t level)
 }
 
 /* At level 1 the log's one clock leans towards the leader's, which is an hour ahead of all others. */
-static void test_a_cluster_that_gets_two_clocks_while_its_leader_leads_counts_on(void **state)
+TEST(test_a_cluster_that_gets_two_clocks_while_its_leader_leads_counts_on)
 {
     struct nodes nodes;
     struct book *book = calloc(1, sizeof *book);
     struct fl_error_report report;
-    (void)state;
     open_book = book;
     nodes_init(&nodes, 3, 6);
     nodes.holds = write_down;
@@ -242,11 +231,10 @@ static void test_a_cluster_that_gets_two_clocks_while_its_leader_leads_counts_on
 }
 
 /* It knows the date of entries that it does not apply any more. */
-static void test_a_state_that_outlives_its_process_gets_the_same_dates(void **state)
+TEST(test_a_state_that_outlives_its_process_gets_the_same_dates)
 {
     struct nodes nodes;
     struct book *book = malloc(sizeof *book);
-    (void)state;
     begin(&nodes, book, 3, 5);
     nodes.keeps_state = true;
     uint32_t leader = nodes_await_leader(&nodes), other = (leader + 1) % 3;
@@ -323,26 +311,10 @@ static void live(uint64_t seed)
     free(book);
 }
 
-static void test_durations_are_true_and_dates_are_a_majoritys_in_random_lives(void **state)
+TEST(test_durations_are_true_and_dates_are_a_majoritys_in_random_lives)
 {
-    (void)state;
     const char *only = getenv("FL_TEST_SEED");
     uint64_t count = only ? 1 : seeds_count(40, 3000);
     for (uint64_t k = 1; k <= count; k++)
         live(only ? strtoull(only, NULL, 10) : k);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_leader_whose_wall_clock_jumps_counts_on_and_keeps_the_date),
-        cmocka_unit_test(test_the_date_follows_a_majority_within_two_seconds_there_and_back),
-        cmocka_unit_test(test_a_node_that_begins_with_a_wrong_clock_is_right_after_a_restart),
-        cmocka_unit_test(test_time_passes_while_all_are_off),
-        cmocka_unit_test(test_after_all_were_off_as_much_has_passed_as_each_clock_of_a_majority_says),
-        cmocka_unit_test(test_a_cluster_that_gets_two_clocks_while_its_leader_leads_counts_on),
-        cmocka_unit_test(test_a_state_that_outlives_its_process_gets_the_same_dates),
-        cmocka_unit_test(test_durations_are_true_and_dates_are_a_majoritys_in_random_lives),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

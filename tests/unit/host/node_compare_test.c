@@ -1,14 +1,10 @@
 /* node_compare_test.c - members that compare their states, and what a node shows of its snapshots. */
 #include "support/nodes.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
 
 static void begin(struct nodes *nodes, uint32_t count, uint64_t seed)
 {
@@ -60,10 +56,9 @@ static void assert_odd(const struct nodes *nodes, uint32_t odd, fl_index index)
     }
 }
 
-static void test_another_state_is_told_once_by_all_who_see_it(void **state)
+TEST(test_another_state_is_told_once_by_all_who_see_it)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 1);
     assert_odd(&nodes, 3, save(&nodes));
     change(&nodes, 2);
@@ -101,9 +96,8 @@ static uint32_t begin_resync(struct nodes *nodes, uint64_t seed, uint32_t *leade
     return follower;
 }
 
-static void test_a_resync_gives_a_follower_the_leaders_state_for_good(void **state)
+TEST(test_a_resync_gives_a_follower_the_leaders_state_for_good)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 10; seed++) {
         struct nodes nodes;
         uint32_t leader;
@@ -124,9 +118,8 @@ static void test_a_resync_gives_a_follower_the_leaders_state_for_good(void **sta
     }
 }
 
-static void test_a_resync_does_not_wait_for_a_leader_that_is_gone_or_cannot_save(void **state)
+TEST(test_a_resync_does_not_wait_for_a_leader_that_is_gone_or_cannot_save)
 {
-    (void)state;
     for (int is_gone = 0; is_gone < 2; is_gone++) {
         struct nodes nodes;
         uint32_t leader;
@@ -146,9 +139,8 @@ static void test_a_resync_does_not_wait_for_a_leader_that_is_gone_or_cannot_save
     }
 }
 
-static void test_power_may_fail_at_any_moment_of_a_resync(void **state)
+TEST(test_power_may_fail_at_any_moment_of_a_resync)
 {
-    (void)state;
     for (fl_time_us after_us = 0; after_us < 60000; after_us += 2000) {
         struct nodes nodes;
         uint32_t leader;
@@ -164,10 +156,9 @@ static void test_power_may_fail_at_any_moment_of_a_resync(void **state)
     }
 }
 
-static void test_a_difference_is_still_known_after_a_restart(void **state)
+TEST(test_a_difference_is_still_known_after_a_restart)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 2);
     change(&nodes, 1);
     fl_index index = save(&nodes);
@@ -196,10 +187,9 @@ static uint32_t count_told(const struct nodes *nodes, uint32_t n, fl_index index
 
 /* The others have newer snapshots on their disks than the one that was away, and know the older one. It then
  * gets its state from the leader, be that right or wrong: so these two are the same. */
-static void test_who_was_away_is_compared_by_what_both_have_had(void **state)
+TEST(test_who_was_away_is_compared_by_what_both_have_had)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 3);
     assert_int_equal(nodes_await_leader(&nodes), 0);
     change(&nodes, 0);
@@ -218,10 +208,9 @@ static void test_who_was_away_is_compared_by_what_both_have_had(void **state)
     nodes_end(&nodes);
 }
 
-static void test_states_that_are_saved_in_many_ways_are_not_compared(void **state)
+TEST(test_states_that_are_saved_in_many_ways_are_not_compared)
 {
     struct nodes nodes;
-    (void)state;
     nodes_init(&nodes, 3, 4);
     nodes.varies = true;
     nodes_open_all(&nodes);
@@ -278,11 +267,10 @@ static int inspect(struct nodes *nodes, uint32_t n, fl_index index, struct shown
     return fl_node_inspect(nodes->hosts[n].node, index, 0, UINT64_MAX, on_show, on_done, shown);
 }
 
-static void test_a_snapshot_is_shown_as_it_was_saved(void **state)
+TEST(test_a_snapshot_is_shown_as_it_was_saved)
 {
     struct nodes nodes;
     struct shown shown = {0}, head = {.is_enough = true};
-    (void)state;
     begin(&nodes, 1, 5);
     fl_index index = save(&nodes);
     const struct fl_node_status status = nodes_status(&nodes, 0);
@@ -305,12 +293,11 @@ static void test_a_snapshot_is_shown_as_it_was_saved(void **state)
     nodes_end(&nodes);
 }
 
-static void test_a_damaged_part_is_not_shown(void **state)
+TEST(test_a_damaged_part_is_not_shown)
 {
     struct nodes nodes;
     struct shown shown = {0};
     char path[64];
-    (void)state;
     begin(&nodes, 1, 6);
     fl_index index = save(&nodes);
     snprintf(path, sizeof path, "data/snapshot-%016llx", (unsigned long long)index);
@@ -323,10 +310,9 @@ static void test_a_damaged_part_is_not_shown(void **state)
     nodes_end(&nodes);
 }
 
-static void test_who_looks_while_a_node_closes_is_answered(void **state)
+TEST(test_who_looks_while_a_node_closes_is_answered)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 1, 7);
     fl_index index = save(&nodes);
     for (fl_time_us wait = 0; wait < 3000; wait += 100) {
@@ -342,21 +328,4 @@ static void test_who_looks_while_a_node_closes_is_answered(void **state)
         nodes_must_settle(&nodes, 10 * NODES_SECOND);
     }
     nodes_end(&nodes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_another_state_is_told_once_by_all_who_see_it),
-        cmocka_unit_test(test_a_resync_gives_a_follower_the_leaders_state_for_good),
-        cmocka_unit_test(test_a_resync_does_not_wait_for_a_leader_that_is_gone_or_cannot_save),
-        cmocka_unit_test(test_power_may_fail_at_any_moment_of_a_resync),
-        cmocka_unit_test(test_a_difference_is_still_known_after_a_restart),
-        cmocka_unit_test(test_who_was_away_is_compared_by_what_both_have_had),
-        cmocka_unit_test(test_states_that_are_saved_in_many_ways_are_not_compared),
-        cmocka_unit_test(test_a_snapshot_is_shown_as_it_was_saved),
-        cmocka_unit_test(test_a_damaged_part_is_not_shown),
-        cmocka_unit_test(test_who_looks_while_a_node_closes_is_answered),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

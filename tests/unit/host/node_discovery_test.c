@@ -3,14 +3,10 @@
 #include "host/members/discovery_rules.h"
 #include "host/node/host.h"
 #include "support/nodes.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define QUIET_US (8 * NODES_SECOND)
 #define LATER_US (100 * NODES_SECOND)
@@ -82,10 +78,9 @@ static void assert_waits(const struct fl_discovery_plan plan, const char *reason
         fail_msg("\"%s\" lacks \"%s\"", plan.why, reason);
 }
 
-static void test_the_lowest_name_chooses_the_id_after_an_unbroken_silence(void **state)
+TEST(test_the_lowest_name_chooses_the_id_after_an_unbroken_silence)
 {
     struct fl__sightings sightings;
-    (void)state;
     begin_rules(&sightings, 1);
     assert_waits(decide(&sightings, LATER_US), "finds all listed nodes empty");
     begin_rules(&sightings, 0);
@@ -103,10 +98,9 @@ static void test_the_lowest_name_chooses_the_id_after_an_unbroken_silence(void *
 }
 
 /* n0 has lost its volume during a bootstrap, and n2 is just adopting the id that n0 had before. */
-static void test_a_short_silence_still_leaves_time_to_hear_of_an_adopted_id(void **state)
+TEST(test_a_short_silence_still_leaves_time_to_hear_of_an_adopted_id)
 {
     struct fl__sightings sightings;
-    (void)state;
     begin_rules(&sightings, 0);
     sightings.quiet_us = 1000;
     assert_waits(decide(&sightings, NODES_SECOND - 1), "finds all listed nodes empty");
@@ -115,10 +109,9 @@ static void test_a_short_silence_still_leaves_time_to_hear_of_an_adopted_id(void
     assert_int_equal(decide(&sightings, 1000).cluster_id[0], 9);
 }
 
-static void test_an_id_that_a_listed_node_has_is_adopted(void **state)
+TEST(test_an_id_that_a_listed_node_has_is_adopted)
 {
     struct fl__sightings sightings;
-    (void)state;
     for (uint32_t self = 0; self < 2; self++) {
         begin_rules(&sightings, self);
         hear(&sightings, 2, founder(&sightings, 2, 9));
@@ -131,10 +124,9 @@ static void test_an_id_that_a_listed_node_has_is_adopted(void **state)
 }
 
 /* Behind NAT a node may not reach itself, so it goes on. */
-static void test_a_node_says_that_it_does_not_find_itself_and_goes_on(void **state)
+TEST(test_a_node_says_that_it_does_not_find_itself_and_goes_on)
 {
     struct fl__sightings sightings;
-    (void)state;
     begin_rules(&sightings, 0);
     hear(&sightings, 0, empty_node(&sightings, 1));
     assert_waits(decide(&sightings, QUIET_US - 1), "does not find itself at 127.0.0.1:7000");
@@ -143,10 +135,9 @@ static void test_a_node_says_that_it_does_not_find_itself_and_goes_on(void **sta
     assert_int_equal(decide(&sightings, QUIET_US).step, FL_DISCOVERY_BOOTSTRAP);
 }
 
-static void test_a_redis_port_in_the_list_is_named(void **state)
+TEST(test_a_redis_port_in_the_list_is_named)
 {
     struct fl__sightings sightings;
-    (void)state;
     begin_rules(&sightings, 0);
     fl__sightings_answer(&sightings, 2, &(struct fl__sighting){.is_known = true, .result = FL_EMESSAGE}, 0);
     assert_waits(decide(&sightings, LATER_US), "probably its Redis port");
@@ -156,10 +147,9 @@ static void test_a_redis_port_in_the_list_is_named(void **state)
     assert_waits(decide(&sightings, LATER_US), "probably its Redis port");
 }
 
-static void test_lists_and_certificates_must_agree(void **state)
+TEST(test_lists_and_certificates_must_agree)
 {
     struct fl__sightings sightings;
-    (void)state;
     for (int is_founder = 0; is_founder < 2; is_founder++) {
         begin_rules(&sightings, 0);
         struct fl__hello other = is_founder ? founder(&sightings, 1, 9) : empty_node(&sightings, 1);
@@ -176,10 +166,9 @@ static void test_lists_and_certificates_must_agree(void **state)
     }
 }
 
-static void test_a_node_that_only_joins_prevents_a_bootstrap(void **state)
+TEST(test_a_node_that_only_joins_prevents_a_bootstrap)
 {
     struct fl__sightings sightings;
-    (void)state;
     begin_rules(&sightings, 0);
     assert_false(fl__sightings_only_join(&sightings, 0));
     sightings.never_bootstraps = true;
@@ -196,10 +185,9 @@ static void test_a_node_that_only_joins_prevents_a_bootstrap(void **state)
     assert_waits(decide(&sightings, LATER_US), "because n1 only joins");
 }
 
-static void test_data_that_was_seen_is_never_forgotten(void **state)
+TEST(test_data_that_was_seen_is_never_forgotten)
 {
     struct fl__sightings sightings;
-    (void)state;
     begin_rules(&sightings, 0);
     struct fl__hello other = member(&sightings, 1, 9);
     other.is_leaderless = true;
@@ -210,10 +198,9 @@ static void test_data_that_was_seen_is_never_forgotten(void **state)
     assert_true(fl__sightings_only_join(&sightings, LATER_US));
 }
 
-static void test_a_stranger_at_a_listed_address_is_neither_joined_nor_remembered(void **state)
+TEST(test_a_stranger_at_a_listed_address_is_neither_joined_nor_remembered)
 {
     struct fl__sightings sightings;
-    (void)state;
     for (int has_the_name = 0; has_the_name < 2; has_the_name++) {
         begin_rules(&sightings, 0);
         struct fl__hello stranger = member(&sightings, 1, 9);
@@ -229,10 +216,9 @@ static void test_a_stranger_at_a_listed_address_is_neither_joined_nor_remembered
     }
 }
 
-static void test_a_call_that_does_not_fit_the_list_only_delays_a_bootstrap(void **state)
+TEST(test_a_call_that_does_not_fit_the_list_only_delays_a_bootstrap)
 {
     struct fl__sightings sightings;
-    (void)state;
     begin_rules(&sightings, 0);
     struct fl__hello caller = member(&sightings, 1, 9);
     snprintf(caller.address, sizeof caller.address, "elsewhere:7001");
@@ -245,10 +231,9 @@ static void test_a_call_that_does_not_fit_the_list_only_delays_a_bootstrap(void 
     assert_int_equal(decide(&sightings, LATER_US + QUIET_US).step, FL_DISCOVERY_BOOTSTRAP);
 }
 
-static void test_only_one_cluster_with_a_leader_is_joined(void **state)
+TEST(test_only_one_cluster_with_a_leader_is_joined)
 {
     struct fl__sightings sightings;
-    (void)state;
     begin_rules(&sightings, 0);
     sightings.has_certificate = true;
     struct fl__hello old = member(&sightings, 1, 8);
@@ -273,10 +258,9 @@ static void test_only_one_cluster_with_a_leader_is_joined(void **state)
 }
 
 /* The others may be empty because they have lost their volumes. A namesake without data proves nothing. */
-static void test_a_node_creates_no_cluster_after_a_namesake_with_data_has_gone(void **state)
+TEST(test_a_node_creates_no_cluster_after_a_namesake_with_data_has_gone)
 {
     struct fl__sightings sightings;
-    (void)state;
     for (int has_data = 0; has_data < 2; has_data++) {
         begin_rules(&sightings, 0);
         struct fl__hello namesake = has_data ? member(&sightings, 0, 9) : empty_node(&sightings, 0);
@@ -349,11 +333,10 @@ static void lose(struct nodes *nodes, uint32_t n)
     nodes_wipe(nodes, n);
 }
 
-static void test_empty_nodes_agree_on_a_new_id_each_time(void **state)
+TEST(test_empty_nodes_agree_on_a_new_id_each_time)
 {
     struct nodes nodes;
     struct seeker seekers[7]; /* More than can be asked at once. */
-    (void)state;
     nodes_init(&nodes, 7, 1);
     for (int round = 0; round < 2; round++) {
         for (uint32_t n = 0; n < 7; n++)
@@ -377,11 +360,10 @@ static void test_empty_nodes_agree_on_a_new_id_each_time(void **state)
 }
 
 /* Only n1 hears the members that the list lacks, and only for a while. */
-static void test_members_beyond_the_list_prevent_a_second_cluster(void **state)
+TEST(test_members_beyond_the_list_prevent_a_second_cluster)
 {
     struct nodes nodes;
     struct seeker seekers[2];
-    (void)state;
     begin_cluster(&nodes, 5, 2);
     for (uint32_t n = 0; n < 2; n++) {
         lose(&nodes, n);
@@ -402,11 +384,10 @@ static void test_members_beyond_the_list_prevent_a_second_cluster(void **state)
 }
 
 /* n1 has the cluster's id and no log, as after a loss during the bootstrap, and meets a member. */
-static void test_a_founder_that_has_met_data_lets_nobody_adopt_its_id(void **state)
+TEST(test_a_founder_that_has_met_data_lets_nobody_adopt_its_id)
 {
     struct nodes nodes;
     struct seeker seekers[3];
-    (void)state;
     begin_cluster(&nodes, 3, 3);
     lose(&nodes, 1);
     assert_int_equal(nodes_open(&nodes, 1), FL_OK);
@@ -470,12 +451,11 @@ static void check_who_asks_again(struct fl_node *node)
     node->roster = before;
 }
 
-static void test_a_new_node_joins_and_replaces_no_living_namesake(void **state)
+TEST(test_a_new_node_joins_and_replaces_no_living_namesake)
 {
     struct nodes nodes;
     struct seeker seeker;
     struct fl_node_options options = {.name = "n3"};
-    (void)state;
     begin_cluster(&nodes, 3, 4);
     seek(&nodes, &seeker, nodes_add(&nodes), 3);
     nodes_run(&nodes, NODES_SECOND);
@@ -502,13 +482,12 @@ static void note_line(void *context, int level, const char *line)
     counts[1] += strstr(line, "--new-addresses") != NULL;
 }
 
-static void test_a_removed_node_gets_no_advice_about_addresses(void **state)
+TEST(test_a_removed_node_gets_no_advice_about_addresses)
 {
     struct nodes nodes;
     struct fl_change_outcome outcome;
     unsigned counts[2] = {0};
     const struct fl_node_change change = {.what = FL_CHANGE_REMOVE, .name = "n2", .is_forced = true};
-    (void)state;
     begin_cluster(&nodes, 3, 6);
     nodes_kill(&nodes, 2);
     nodes_run(&nodes, 5 * NODES_SECOND);
@@ -531,7 +510,7 @@ static void delay_connection(struct nodes *nodes, uint32_t from, uint32_t to)
     nodes_link(nodes, from, to, true);
 }
 
-static void test_a_slow_name_lookup_prevents_neither_a_discovery_nor_a_join(void **state)
+TEST(test_a_slow_name_lookup_prevents_neither_a_discovery_nor_a_join)
 {
     struct nodes nodes;
     struct seeker seeker;
@@ -540,7 +519,6 @@ static void test_a_slow_name_lookup_prevents_neither_a_discovery_nor_a_join(void
     const struct fl_node_member named = {.name = "n3", .address = "n3.test:7003"};
     const struct fl_node_member contact = {.name = "n0", .address = "127.0.0.1:7000"};
     const struct fl_node_join join = {.contacts = &contact, .contact_count = 1};
-    (void)state;
     nodes_init(&nodes, 3, 5);
     nodes.options.insecure = true;
     nodes.options.request_timeout_us = NODES_SECOND;
@@ -573,29 +551,4 @@ static void test_a_slow_name_lookup_prevents_neither_a_discovery_nor_a_join(void
     assert_int_equal(plan_of(&seeker).step, FL_DISCOVERY_JOIN);
     end_seeking(&nodes, &seeker);
     nodes_release(&nodes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_lowest_name_chooses_the_id_after_an_unbroken_silence),
-        cmocka_unit_test(test_a_short_silence_still_leaves_time_to_hear_of_an_adopted_id),
-        cmocka_unit_test(test_an_id_that_a_listed_node_has_is_adopted),
-        cmocka_unit_test(test_a_node_says_that_it_does_not_find_itself_and_goes_on),
-        cmocka_unit_test(test_a_redis_port_in_the_list_is_named),
-        cmocka_unit_test(test_lists_and_certificates_must_agree),
-        cmocka_unit_test(test_a_node_that_only_joins_prevents_a_bootstrap),
-        cmocka_unit_test(test_data_that_was_seen_is_never_forgotten),
-        cmocka_unit_test(test_a_stranger_at_a_listed_address_is_neither_joined_nor_remembered),
-        cmocka_unit_test(test_a_call_that_does_not_fit_the_list_only_delays_a_bootstrap),
-        cmocka_unit_test(test_only_one_cluster_with_a_leader_is_joined),
-        cmocka_unit_test(test_empty_nodes_agree_on_a_new_id_each_time),
-        cmocka_unit_test(test_members_beyond_the_list_prevent_a_second_cluster),
-        cmocka_unit_test(test_a_founder_that_has_met_data_lets_nobody_adopt_its_id),
-        cmocka_unit_test(test_a_node_creates_no_cluster_after_a_namesake_with_data_has_gone),
-        cmocka_unit_test(test_a_new_node_joins_and_replaces_no_living_namesake),
-        cmocka_unit_test(test_a_removed_node_gets_no_advice_about_addresses),
-        cmocka_unit_test(test_a_slow_name_lookup_prevents_neither_a_discovery_nor_a_join),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,15 +2,11 @@
  * old name with an empty one. It has promised things that it does not know any more, so its vote could make a
  * leader of a node that lacks what was acknowledged. Here a name is a label: who has an empty disk is
  * somebody else. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <string.h>
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
 
 #include "support/nodes.h"
+#include "support/test.h"
 
 static void on_done(void *context, const struct fl_change_outcome *outcome)
 {
@@ -57,10 +53,9 @@ static void check_that_nobody_leads(struct nodes *nodes)
 }
 
 /* A and B acknowledge writes that C lacks. B's disk is lost. B and C would be two of three. */
-static void test_b28_who_lost_its_disk_elects_nobody(void **state)
+TEST(test_b28_who_lost_its_disk_elects_nobody)
 {
     struct nodes nodes;
-    (void)state;
     nodes_init(&nodes, 3, 28);
     nodes_open_all(&nodes);
     const uint32_t a = nodes_await_leader(&nodes), b = (a + 1) % 3, c = (a + 2) % 3;
@@ -81,10 +76,9 @@ static void test_b28_who_lost_its_disk_elects_nobody(void **state)
 }
 
 /* A and B have removed C, which does not know it, and then B's disk is lost. To C they are three. */
-static void test_b28_not_even_for_a_member_that_was_removed(void **state)
+TEST(test_b28_not_even_for_a_member_that_was_removed)
 {
     struct nodes nodes;
-    (void)state;
     nodes_init(&nodes, 3, 29);
     nodes_open_all(&nodes);
     const uint32_t a = nodes_await_leader(&nodes), b = (a + 1) % 3, c = (a + 2) % 3;
@@ -103,13 +97,4 @@ static void test_b28_not_even_for_a_member_that_was_removed(void **state)
     assert_int_equal(nodes_open(&nodes, b), FL_OK);
     check_that_nobody_leads(&nodes);
     nodes_release(&nodes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_b28_who_lost_its_disk_elects_nobody),
-        cmocka_unit_test(test_b28_not_even_for_a_member_that_was_removed),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,18 +8,13 @@
 #include "host/node/level.h"
 #include "host/node/roster.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
-
 #include "support/nodes.h"
 #include "support/seeds.h"
+#include "support/test.h"
 
 #define STEP_US 20000
 #define ALL UINT32_MAX
@@ -194,9 +189,8 @@ static void expect_state(uint32_t fatal_count)
 
 /* ----------------------------------------------------------------------------------------------- stopping */
 
-static void test_nodes_die_twice_then_stay_and_skip_the_entry(void **state)
+TEST(test_nodes_die_twice_then_stay_and_skip_the_entry)
 {
-    (void)state;
     for (uint32_t count = 1; count <= 3; count += 2) {
         begin(count, count);
         const fl_index index = poison(0);
@@ -220,9 +214,8 @@ static void test_nodes_die_twice_then_stay_and_skip_the_entry(void **state)
     }
 }
 
-static void test_an_orderly_stop_is_no_death(void **state)
+TEST(test_an_orderly_stop_is_no_death)
 {
-    (void)state;
     begin(1, 1);
     propose_fatal(0);
     for (int k = 0; k < 4; k++) {
@@ -233,9 +226,8 @@ static void test_an_orderly_stop_is_no_death(void **state)
     nodes_release(&nodes);
 }
 
-static void test_applying_the_entry_ends_its_count(void **state)
+TEST(test_applying_the_entry_ends_its_count)
 {
-    (void)state;
     begin(1, 2);
     propose_fatal(0);
     for (int k = 0; k < 3; k++) {
@@ -252,9 +244,8 @@ static void test_applying_the_entry_ends_its_count(void **state)
     nodes_release(&nodes);
 }
 
-static void test_trying_again_costs_one_death_at_most(void **state)
+TEST(test_trying_again_costs_one_death_at_most)
 {
-    (void)state;
     begin(1, 3);
     const fl_index index = poison(0);
     assert_int_equal(ask(0, index + 1, FL_SKIP_RETRY), FL_EINVAL);
@@ -267,9 +258,8 @@ static void test_trying_again_costs_one_death_at_most(void **state)
     nodes_end(&nodes);
 }
 
-static void test_another_program_tries_again_by_itself(void **state)
+TEST(test_another_program_tries_again_by_itself)
 {
-    (void)state;
     begin(1, 4);
     (void)poison(0);
     world.immune = ALL;
@@ -289,9 +279,8 @@ static void note_prefetch(void *host, const struct fl_io_buffer *commands, uint3
     prefetches++;
 }
 
-static void test_a_death_in_prefetch_is_not_repeated(void **state)
+TEST(test_a_death_in_prefetch_is_not_repeated)
 {
-    (void)state;
     begin(1, 5);
     nodes.prefetch = note_prefetch;
     restart(0);
@@ -314,9 +303,8 @@ static bool runs_out_of_memory(struct nodes_host *host, const struct fl_entry *e
     return false; /* The list gets the command, as a state gets a part of one. */
 }
 
-static void test_an_abandoned_state_is_made_anew_without_a_restart(void **state)
+TEST(test_an_abandoned_state_is_made_anew_without_a_restart)
 {
-    (void)state;
     for (int has_snapshot = 0; has_snapshot < 2; has_snapshot++) {
         begin(3, 6);
         nodes.holds = runs_out_of_memory;
@@ -340,9 +328,8 @@ static void test_an_abandoned_state_is_made_anew_without_a_restart(void **state)
 
 /* ---------------------------------------------------------------------------------- somebody has applied */
 
-static void test_what_a_member_has_applied_is_copied_and_never_skipped(void **state)
+TEST(test_what_a_member_has_applied_is_copied_and_never_skipped)
 {
-    (void)state;
     begin(3, 7);
     world.immune = 1u << 1;
     const fl_index index = poison(1);
@@ -358,9 +345,8 @@ static void test_what_a_member_has_applied_is_copied_and_never_skipped(void **st
     nodes_end(&nodes);
 }
 
-static void test_an_entry_that_was_applied_before_a_restart_needs_force(void **state)
+TEST(test_an_entry_that_was_applied_before_a_restart_needs_force)
 {
-    (void)state;
     begin(3, 8);
     world.immune = ALL;
     const fl_index index = poison(0);
@@ -385,9 +371,8 @@ static void cut_off(uint32_t n, bool is_cut)
 }
 
 /* The member has the entry in its memory alone, in one snapshot, or in both; it was down, or only cut off. */
-static void test_a_member_that_was_away_discards_the_entry(void **state)
+TEST(test_a_member_that_was_away_discards_the_entry)
 {
-    (void)state;
     for (uint32_t variant = 0; variant < 6; variant++) {
         const uint32_t snapshots = variant / 2, is_down = variant % 2;
         begin(3, 9 + variant);
@@ -421,9 +406,8 @@ static void test_a_member_that_was_away_discards_the_entry(void **state)
 
 /* ----------------------------------------------------------------------------------------------- skipping */
 
-static void test_a_wrong_index_and_a_second_operator_change_nothing(void **state)
+TEST(test_a_wrong_index_and_a_second_operator_change_nothing)
 {
-    (void)state;
     begin(3, 20);
     const fl_index index = poison(0);
     const uint32_t leader = find_leader();
@@ -438,9 +422,8 @@ static void test_a_wrong_index_and_a_second_operator_change_nothing(void **state
     nodes_end(&nodes);
 }
 
-static void test_a_second_fatal_entry_is_skipped_in_its_turn(void **state)
+TEST(test_a_second_fatal_entry_is_skipped_in_its_turn)
 {
-    (void)state;
     begin(3, 21);
     const uint32_t leader = find_leader();
     const fl_index index = nodes_status(&nodes, leader).last + 1;
@@ -456,9 +439,8 @@ static void test_a_second_fatal_entry_is_skipped_in_its_turn(void **state)
     nodes_end(&nodes);
 }
 
-static void test_a_skip_that_is_not_committed_has_no_effect(void **state)
+TEST(test_a_skip_that_is_not_committed_has_no_effect)
 {
-    (void)state;
     begin(3, 22);
     const fl_index index = poison(0);
     const uint32_t leader = find_leader();
@@ -477,9 +459,8 @@ static void test_a_skip_that_is_not_committed_has_no_effect(void **state)
     nodes_end(&nodes);
 }
 
-static void test_a_member_that_catches_up_does_not_die_first(void **state)
+TEST(test_a_member_that_catches_up_does_not_die_first)
 {
-    (void)state;
     begin(3, 23);
     nodes.options.limits.message_entries = nodes.options.limits.window_messages = 1;
     nodes_close(&nodes, 2);
@@ -496,9 +477,8 @@ static void test_a_member_that_catches_up_does_not_die_first(void **state)
     nodes_end(&nodes);
 }
 
-static void test_skipping_begins_its_level_once_no_member_is_too_old(void **state)
+TEST(test_skipping_begins_its_level_once_no_member_is_too_old)
 {
-    (void)state;
     for (uint32_t level = 6; level < FL__LEVEL_SKIPS; level++) {
         begin_at(3, 24, level);
         world.knows[0] = world.knows[1] = 0;
@@ -523,9 +503,8 @@ static bool dies_in_ticks_too(struct nodes_host *host, const struct fl_entry *en
     return dies(host, entry, why) || (world.is_dying[0] = entry->index == fatal_tick);
 }
 
-static void test_a_node_that_dies_in_a_skipped_entry_stops_again(void **state)
+TEST(test_a_node_that_dies_in_a_skipped_entry_stops_again)
 {
-    (void)state;
     begin(1, 25);
     const fl_index index = poison(0);
     fatal_tick = index;
@@ -544,9 +523,8 @@ static bool agree(void *context, const struct fl_remains *remains)
     return true;
 }
 
-static void test_a_recovered_node_keeps_the_skip(void **state)
+TEST(test_a_recovered_node_keeps_the_skip)
 {
-    (void)state;
     begin(3, 26);
     const fl_index index = poison(0);
     nodes.hosts[0].is_slow_to_save = true;
@@ -633,12 +611,11 @@ static void expect_no_silent_loss(void)
             fail_msg("seed %llu: command %u is lost", (unsigned long long)nodes.seed, one->number);
 }
 
-static void test_random_lives_with_fatal_entries_end_in_one_state(void **state)
+TEST(test_random_lives_with_fatal_entries_end_in_one_state)
 {
     const char *one = getenv("FL_TEST_SEED");
     const uint64_t first = one ? strtoull(one, NULL, 10) : 1, count = one ? 1 : seeds_count(12, 2000);
     uint32_t skipped = 0;
-    (void)state;
     for (uint64_t seed = first; seed < first + count; seed++) {
         begin(3, seed);
         propose_fatal(0);
@@ -659,29 +636,4 @@ static void test_random_lives_with_fatal_entries_end_in_one_state(void **state)
         nodes_release(&nodes);
     }
     assert_true(skipped > 0 || count < 4);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_nodes_die_twice_then_stay_and_skip_the_entry),
-        cmocka_unit_test(test_an_orderly_stop_is_no_death),
-        cmocka_unit_test(test_applying_the_entry_ends_its_count),
-        cmocka_unit_test(test_trying_again_costs_one_death_at_most),
-        cmocka_unit_test(test_another_program_tries_again_by_itself),
-        cmocka_unit_test(test_a_death_in_prefetch_is_not_repeated),
-        cmocka_unit_test(test_an_abandoned_state_is_made_anew_without_a_restart),
-        cmocka_unit_test(test_what_a_member_has_applied_is_copied_and_never_skipped),
-        cmocka_unit_test(test_an_entry_that_was_applied_before_a_restart_needs_force),
-        cmocka_unit_test(test_a_member_that_was_away_discards_the_entry),
-        cmocka_unit_test(test_a_wrong_index_and_a_second_operator_change_nothing),
-        cmocka_unit_test(test_a_second_fatal_entry_is_skipped_in_its_turn),
-        cmocka_unit_test(test_a_skip_that_is_not_committed_has_no_effect),
-        cmocka_unit_test(test_a_member_that_catches_up_does_not_die_first),
-        cmocka_unit_test(test_skipping_begins_its_level_once_no_member_is_too_old),
-        cmocka_unit_test(test_a_node_that_dies_in_a_skipped_entry_stops_again),
-        cmocka_unit_test(test_a_recovered_node_keeps_the_skip),
-        cmocka_unit_test(test_random_lives_with_fatal_entries_end_in_one_state),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,9 @@
 /* node_follower_commit_test.c - commands through a follower, on whole nodes: how many round trips they take,
  * that they delay no read, and what a read that does wait says about its delay. Node 0 leads. */
 #include "support/nodes.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
-
-#include <cmocka.h>
 
 #define MS ((fl_time_us)1000)
 #define ROUND_TRIP (30 * MS)
@@ -47,9 +43,8 @@ static void finish(struct nodes *nodes)
     nodes_end(nodes);
 }
 
-static void test_a_command_takes_one_round_trip_or_two_without_follower_commit(void **state)
+TEST(test_a_command_takes_one_round_trip_or_two_without_follower_commit)
 {
-    (void)state;
     for (fl_time_us round_trips = 1; round_trips <= 2; round_trips++) {
         struct nodes nodes;
         begin(&nodes, round_trips == 2);
@@ -59,10 +54,9 @@ static void test_a_command_takes_one_round_trip_or_two_without_follower_commit(v
     }
 }
 
-static void test_a_large_command_through_a_follower_delays_no_read(void **state)
+TEST(test_a_large_command_through_a_follower_delays_no_read)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, false);
     nodes.command_size = 3000000;
     const struct nodes_ask *large = nodes_propose(&nodes, 1);
@@ -74,10 +68,9 @@ static void test_a_large_command_through_a_follower_delays_no_read(void **state)
     finish(&nodes);
 }
 
-static void test_a_command_through_a_follower_that_stores_nothing_delays_no_read(void **state)
+TEST(test_a_command_through_a_follower_that_stores_nothing_delays_no_read)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, false);
     nodes_close(&nodes, 2);
     hang_disk(&nodes, 1, 2 * NODES_SECOND);
@@ -90,10 +83,9 @@ static void test_a_command_through_a_follower_that_stores_nothing_delays_no_read
 }
 
 /* The disks stop just as a command is announced: one of the exceptions in docs/guarantees.md. */
-static void test_the_status_says_what_a_read_waits_for(void **state)
+TEST(test_the_status_says_what_a_read_waits_for)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, false);
     hang_disk(&nodes, 1, 3 * NODES_SECOND);
     hang_disk(&nodes, 2, 3 * NODES_SECOND);
@@ -121,15 +113,4 @@ static void test_the_status_says_what_a_read_waits_for(void **state)
     (void)time_of(&nodes, nodes_read(&nodes, 1));
     assert_int_equal(nodes_status(&nodes, 1).read_delay, FL_READ_NOT_DELAYED);
     finish(&nodes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_command_takes_one_round_trip_or_two_without_follower_commit),
-        cmocka_unit_test(test_a_large_command_through_a_follower_delays_no_read),
-        cmocka_unit_test(test_a_command_through_a_follower_that_stores_nothing_delays_no_read),
-        cmocka_unit_test(test_the_status_says_what_a_read_waits_for),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

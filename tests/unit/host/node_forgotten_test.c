@@ -3,17 +3,12 @@
  * tells it. Until then nothing may build on what the node knew before. */
 #include "host/node/host.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
-
 #include "support/harm_nodes.h"
 #include "support/nodes.h"
+#include "support/test.h"
 
 #define HOUR (3600 * (int64_t)NODES_SECOND)
 #define ENTRIES_MAX 4000
@@ -109,33 +104,20 @@ static void check(bool keeps_state, bool loses_members, bool loses_date)
     nodes_end(&nodes);
 }
 
-static void test_members_that_no_log_names_any_more_are_the_snapshots(void **state)
+TEST(test_members_that_no_log_names_any_more_are_the_snapshots)
 {
-    (void)state;
     check(false, true, false);
 }
 
-static void test_a_date_that_no_log_tells_any_more_is_the_snapshots(void **state)
+TEST(test_a_date_that_no_log_tells_any_more_is_the_snapshots)
 {
-    (void)state;
     check(false, false, true);
     check(false, true, true);
 }
 
 /* What the machine had applied is all there. It is not saved with members or a date of before. */
-static void test_a_state_that_outlived_its_process_is_saved_with_what_was_true_then(void **state)
+TEST(test_a_state_that_outlived_its_process_is_saved_with_what_was_true_then)
 {
-    (void)state;
     check(true, true, false);
     check(true, false, true);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_members_that_no_log_names_any_more_are_the_snapshots),
-        cmocka_unit_test(test_a_date_that_no_log_tells_any_more_is_the_snapshots),
-        cmocka_unit_test(test_a_state_that_outlived_its_process_is_saved_with_what_was_true_then),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,16 +7,12 @@
 #include "host/node/roster.h"
 #include "log/log.h"
 #include "support/nodes.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* Somebody who greets, and keeps the first frame that comes back. */
 struct peer {
@@ -98,9 +94,8 @@ static struct fl__hello hello_of_second(const struct nodes *nodes)
     return hello;
 }
 
-static void test_a_late_greeting_of_a_living_process_is_no_disk_gone_back_in_time(void **state)
+TEST(test_a_late_greeting_of_a_living_process_is_no_disk_gone_back_in_time)
 {
-    (void)state;
     struct nodes nodes;
     struct peer peer;
     struct fl__refuse refuse;
@@ -123,9 +118,8 @@ static void test_a_late_greeting_of_a_living_process_is_no_disk_gone_back_in_tim
 }
 
 /* As the first release greets: it says nothing of levels, and has no words for them. */
-static void test_an_older_version_that_knows_too_little_hears_that_it_is_to_be_upgraded(void **state)
+TEST(test_an_older_version_that_knows_too_little_hears_that_it_is_to_be_upgraded)
 {
-    (void)state;
     struct nodes nodes;
     struct peer peer;
     struct fl__refuse refuse;
@@ -198,25 +192,12 @@ static void check_place(bool ask)
     nodes_release(&nodes);
 }
 
-static void test_a_member_that_speaks_does_not_wait_behind_silent_connections(void **state)
+TEST(test_a_member_that_speaks_does_not_wait_behind_silent_connections)
 {
-    (void)state;
     check_place(false);
 }
 
-static void test_a_member_does_not_wait_behind_those_who_have_had_their_answer(void **state)
+TEST(test_a_member_does_not_wait_behind_those_who_have_had_their_answer)
 {
-    (void)state;
     check_place(true);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_an_older_version_that_knows_too_little_hears_that_it_is_to_be_upgraded),
-        cmocka_unit_test(test_a_late_greeting_of_a_living_process_is_no_disk_gone_back_in_time),
-        cmocka_unit_test(test_a_member_that_speaks_does_not_wait_behind_silent_connections),
-        cmocka_unit_test(test_a_member_does_not_wait_behind_those_who_have_had_their_answer),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,17 +3,13 @@
  *
  * FL_TEST_CASES sets the number of random runs, FL_TEST_LONG=1 makes it many, FL_TEST_SEED runs one,
  * FL_TEST_TRACE=1 shows what nodes say. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
 
 #include "support/nodes.h"
 #include "support/seeds.h"
+#include "support/test.h"
 
 static void begin(struct nodes *nodes, uint32_t count, uint64_t seed)
 {
@@ -43,10 +39,9 @@ static void make_hold(struct nodes *nodes, uint32_t hosts, const char *why)
 
 /* ------------------------------------------------------------------------------------------ it takes long */
 
-static void test_a_leader_whose_machine_takes_long_stays_one(void **state)
+TEST(test_a_leader_whose_machine_takes_long_stays_one)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 1);
     uint32_t leader = nodes_await_leader(&nodes), other = (leader + 1) % 3;
     fl_term term = nodes_status(&nodes, leader).term;
@@ -71,10 +66,9 @@ static void test_a_leader_whose_machine_takes_long_stays_one(void **state)
     nodes_end(&nodes);
 }
 
-static void test_requests_do_not_time_out_while_a_held_entry_advances(void **state)
+TEST(test_requests_do_not_time_out_while_a_held_entry_advances)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 1);
     const uint32_t leader = nodes_await_leader(&nodes);
     make_hold(&nodes, 1u << leader, NULL);
@@ -93,10 +87,9 @@ static void test_requests_do_not_time_out_while_a_held_entry_advances(void **sta
     nodes_end(&nodes);
 }
 
-static void test_an_entry_whose_request_ran_out_of_time_is_applied_all_the_same(void **state)
+TEST(test_an_entry_whose_request_ran_out_of_time_is_applied_all_the_same)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 2);
     make_hold(&nodes, 1u << 1, NULL);
     const struct nodes_ask *ask = nodes_propose(&nodes, 1);
@@ -112,10 +105,9 @@ static void test_an_entry_whose_request_ran_out_of_time_is_applied_all_the_same(
     nodes_end(&nodes);
 }
 
-static void test_a_node_that_is_closed_meanwhile_does_not_say_that_nothing_was_done(void **state)
+TEST(test_a_node_that_is_closed_meanwhile_does_not_say_that_nothing_was_done)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 3);
     make_hold(&nodes, 1u << 1, NULL);
     const struct nodes_ask *ask = nodes_propose(&nodes, 1);
@@ -132,10 +124,9 @@ static void test_a_node_that_is_closed_meanwhile_does_not_say_that_nothing_was_d
 
 /* ---------------------------------------------------------------------------------------------- it cannot */
 
-static void test_who_cannot_apply_serves_nobody_until_it_can(void **state)
+TEST(test_who_cannot_apply_serves_nobody_until_it_can)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 4);
     uint32_t stuck = nodes_await_leader(&nodes);
     make_hold(&nodes, 1u << stuck, "the state's disk is full");
@@ -179,10 +170,9 @@ static uint32_t count_leaders(const struct nodes *nodes)
 }
 
 /* All apply the same, so all may be full at once. */
-static void test_where_nobody_can_apply_somebody_leads_and_all_go_on_later(void **state)
+TEST(test_where_nobody_can_apply_somebody_leads_and_all_go_on_later)
 {
     struct nodes nodes;
-    (void)state;
     for (uint32_t count = 1; count <= 3; count += 2) {
         begin(&nodes, count, 5);
         fl_term term = nodes_status(&nodes, 0).term;
@@ -208,10 +198,9 @@ static void test_where_nobody_can_apply_somebody_leads_and_all_go_on_later(void 
     }
 }
 
-static void test_what_takes_long_may_turn_out_to_be_impossible(void **state)
+TEST(test_what_takes_long_may_turn_out_to_be_impossible)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 1, 6);
     make_hold(&nodes, 1, NULL);
     const struct nodes_ask *ask = nodes_propose(&nodes, 0);
@@ -239,10 +228,9 @@ static bool ask_within_apply(struct nodes_host *host, const struct fl_entry *ent
     return true;
 }
 
-static void test_a_machine_that_succeeds_at_last_may_ask_for_more_at_once(void **state)
+TEST(test_a_machine_that_succeeds_at_last_may_ask_for_more_at_once)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 1, 8);
     make_hold(&nodes, 1, "no space");
     (void)nodes_propose(&nodes, 0);
@@ -257,10 +245,9 @@ static void test_a_machine_that_succeeds_at_last_may_ask_for_more_at_once(void *
     nodes_end(&nodes);
 }
 
-static void test_what_waits_for_a_leader_is_not_handed_on_by_who_cannot_apply(void **state)
+TEST(test_what_waits_for_a_leader_is_not_handed_on_by_who_cannot_apply)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 7);
     uint32_t leader = nodes_await_leader(&nodes), stuck = (leader + 1) % 3;
     make_hold(&nodes, 1u << stuck, NULL);
@@ -333,12 +320,11 @@ static void count(void *state, const struct fl_entry *entry, struct fl_request *
     ((struct alone *)state)->applied++;
 }
 
-static void test_a_machine_needs_apply_and_nothing_else(void **state)
+TEST(test_a_machine_needs_apply_and_nothing_else)
 {
     struct alone alone = {0};
     struct fl_machine machine = {.state = &alone};
     struct fl_request reads[2] = {0}, write = {0};
-    (void)state;
     assert_int_equal(open_alone(&alone, &machine), FL_EINVAL);
     assert_non_null(strstr(alone.report.text, "apply()"));
     machine.apply = count;
@@ -370,12 +356,11 @@ static void keep_outcome(void *state, struct fl_request *request, int outcome)
     ((struct alone *)state)->outcome = outcome;
 }
 
-static void test_a_machine_may_close_its_node_and_keep_the_entry(void **state)
+TEST(test_a_machine_may_close_its_node_and_keep_the_entry)
 {
     struct alone alone = {0};
     const struct fl_machine machine = {.state = &alone, .apply = close_and_hold, .answer = keep_outcome};
     struct fl_request write = {0};
-    (void)state;
     assert_int_equal(open_alone(&alone, &machine), FL_OK);
     assert_int_equal(fl_node_propose(alone.node, &write, "x", 1), FL_OK);
     release_alone(&alone);
@@ -439,30 +424,10 @@ static void live(uint64_t seed)
     nodes_end(&nodes);
 }
 
-static void test_random_lives_with_machines_that_hold_entries(void **state)
+TEST(test_random_lives_with_machines_that_hold_entries)
 {
     const char *only = getenv("FL_TEST_SEED");
     uint64_t count = only ? 1 : seeds_count(60, 3000);
-    (void)state;
     for (uint64_t k = 1; k <= count; k++)
         live(only ? strtoull(only, NULL, 10) : k);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_leader_whose_machine_takes_long_stays_one),
-        cmocka_unit_test(test_requests_do_not_time_out_while_a_held_entry_advances),
-        cmocka_unit_test(test_an_entry_whose_request_ran_out_of_time_is_applied_all_the_same),
-        cmocka_unit_test(test_a_node_that_is_closed_meanwhile_does_not_say_that_nothing_was_done),
-        cmocka_unit_test(test_who_cannot_apply_serves_nobody_until_it_can),
-        cmocka_unit_test(test_where_nobody_can_apply_somebody_leads_and_all_go_on_later),
-        cmocka_unit_test(test_what_takes_long_may_turn_out_to_be_impossible),
-        cmocka_unit_test(test_a_machine_that_succeeds_at_last_may_ask_for_more_at_once),
-        cmocka_unit_test(test_what_waits_for_a_leader_is_not_handed_on_by_who_cannot_apply),
-        cmocka_unit_test(test_a_machine_needs_apply_and_nothing_else),
-        cmocka_unit_test(test_a_machine_may_close_its_node_and_keep_the_entry),
-        cmocka_unit_test(test_random_lives_with_machines_that_hold_entries),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,17 +2,12 @@
  * all others at once, before anything is applied. */
 #include "host/node/host.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
-
 #include "log/records.h"
 #include "support/nodes.h"
+#include "support/test.h"
 
 #define MS ((fl_time_us)1000)
 
@@ -56,10 +51,9 @@ static fl_time_us load(struct nodes *nodes, uint32_t n, uint32_t at_once, uint32
     return slowest;
 }
 
-static void test_a_leaders_disk_writes_seldom_while_its_followers_are_enough(void **state)
+TEST(test_a_leaders_disk_writes_seldom_while_its_followers_are_enough)
 {
     struct nodes nodes;
-    (void)state;
     uint32_t leader = begin(&nodes, 1), follower = (leader + 1) % 3;
     uint64_t own = count_syncs(&nodes, leader), others = count_syncs(&nodes, follower);
     load(&nodes, leader, 20, 100);
@@ -73,10 +67,9 @@ static void test_a_leaders_disk_writes_seldom_while_its_followers_are_enough(voi
     nodes_end(&nodes);
 }
 
-static void test_it_writes_at_once_while_few_commands_are_under_way(void **state)
+TEST(test_it_writes_at_once_while_few_commands_are_under_way)
 {
     struct nodes nodes;
-    (void)state;
     uint32_t leader = begin(&nodes, 2);
     uint64_t own = count_syncs(&nodes, leader);
     load(&nodes, leader, 1, 100);
@@ -84,10 +77,9 @@ static void test_it_writes_at_once_while_few_commands_are_under_way(void **state
     nodes_end(&nodes);
 }
 
-static void test_it_writes_at_once_while_a_follower_waits_to_commit(void **state)
+TEST(test_it_writes_at_once_while_a_follower_waits_to_commit)
 {
     struct nodes nodes;
-    (void)state;
     uint32_t leader = begin(&nodes, 6);
     uint64_t own = count_syncs(&nodes, leader);
     load(&nodes, (leader + 1) % 3, 20, 100);
@@ -98,10 +90,9 @@ static void test_it_writes_at_once_while_a_follower_waits_to_commit(void **state
     nodes_end(&nodes);
 }
 
-static void test_it_writes_at_once_when_a_follower_is_gone(void **state)
+TEST(test_it_writes_at_once_when_a_follower_is_gone)
 {
     struct nodes nodes;
-    (void)state;
     uint32_t leader = begin(&nodes, 3);
     load(&nodes, leader, 20, 10);
     nodes_kill(&nodes, (leader + 1) % 3);
@@ -111,10 +102,9 @@ static void test_it_writes_at_once_when_a_follower_is_gone(void **state)
 }
 
 /* Nobody can know that at once; but then it is not relied upon again and again. */
-static void test_a_follower_that_keeps_silent_delays_few_commands(void **state)
+TEST(test_a_follower_that_keeps_silent_delays_few_commands)
 {
     struct nodes nodes;
-    (void)state;
     uint32_t leader = begin(&nodes, 4), late = 0;
     load(&nodes, leader, 20, 10);
     nodes_link(&nodes, (leader + 1) % 3, leader, false);
@@ -143,10 +133,9 @@ static bool look_at_disk(struct nodes_host *host, const struct fl_entry *entry, 
     return false;
 }
 
-static void test_a_followers_disk_is_at_work_while_entries_are_applied(void **state)
+TEST(test_a_followers_disk_is_at_work_while_entries_are_applied)
 {
     struct nodes nodes;
-    (void)state;
     uint32_t leader = begin(&nodes, 5);
     nodes.holds = look_at_disk;
     for (uint32_t k = 0; k < 1000; k++) {
@@ -158,17 +147,4 @@ static void test_a_followers_disk_is_at_work_while_entries_are_applied(void **st
     assert_true(applied_while_writing >= 500);
     assert_in_range(applied_before_writing, 0, applied_while_writing / 10);
     nodes_end(&nodes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_leaders_disk_writes_seldom_while_its_followers_are_enough),
-        cmocka_unit_test(test_it_writes_at_once_while_few_commands_are_under_way),
-        cmocka_unit_test(test_it_writes_at_once_while_a_follower_waits_to_commit),
-        cmocka_unit_test(test_it_writes_at_once_when_a_follower_is_gone),
-        cmocka_unit_test(test_a_follower_that_keeps_silent_delays_few_commands),
-        cmocka_unit_test(test_a_followers_disk_is_at_work_while_entries_are_applied),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,14 +4,10 @@
 #include "host/node/host.h"
 #include "host/node/level.h"
 #include "support/nodes.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define MS ((fl_time_us)1000)
 #define LEASE (500 * MS)
@@ -79,10 +75,9 @@ static uint32_t count_records(const struct nodes *nodes, uint32_t n)
     return count;
 }
 
-static void test_a_leader_with_a_lease_reads_without_a_message(void **state)
+TEST(test_a_leader_with_a_lease_reads_without_a_message)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 7, FL__LEVEL_MAX);
     const uint64_t before = nodes_status(&nodes, 0).lease_reads;
     for (uint32_t k = 0; k < 30; k++) {
@@ -108,10 +103,9 @@ static void test_a_leader_with_a_lease_reads_without_a_message(void **state)
     nodes_end(&nodes);
 }
 
-static void test_a_lease_needs_the_setting_on_the_leader_and_a_majority(void **state)
+TEST(test_a_lease_needs_the_setting_on_the_leader_and_a_majority)
 {
     struct nodes nodes;
-    (void)state;
     for (uint32_t with = 0; with < 7; with++) {
         begin(&nodes, with, FL__LEVEL_MAX);
         assert_int_equal(reads_at_once(&nodes, 0), with == 3 || with == 5);
@@ -121,11 +115,10 @@ static void test_a_lease_needs_the_setting_on_the_leader_and_a_majority(void **s
     }
 }
 
-static void test_leases_begin_with_their_level(void **state)
+TEST(test_leases_begin_with_their_level)
 {
     struct nodes nodes;
     struct fl_error_report report;
-    (void)state;
     begin(&nodes, 7, FL__LEVEL_LEASES - 1);
     assert_false(reads_at_once(&nodes, 0));
     for (uint32_t n = 0; n < 3; n++) {
@@ -161,10 +154,9 @@ static void restart_followers_without_leases(struct nodes *nodes)
     }
 }
 
-static void test_a_voter_keeps_its_promise_after_a_restart_without_leases(void **state)
+TEST(test_a_voter_keeps_its_promise_after_a_restart_without_leases)
 {
     struct nodes nodes;
-    (void)state;
     nodes_init(&nodes, 3, 1);
     nodes.saves = true;
     nodes_slow_disks(&nodes, 100);
@@ -186,10 +178,9 @@ static void test_a_voter_keeps_its_promise_after_a_restart_without_leases(void *
 }
 
 /* Each start has another lease, and the power fails at once. */
-static void test_the_longest_promise_is_durable_until_it_has_ended(void **state)
+TEST(test_the_longest_promise_is_durable_until_it_has_ended)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 0, FL__LEVEL_MAX);
     const fl_time_us leases_us[] = {300 * MS, 900 * MS, 200 * MS, 400 * MS};
     for (uint32_t k = 0; k < 4; k++) {
@@ -210,11 +201,10 @@ static void test_the_longest_promise_is_durable_until_it_has_ended(void **state)
     nodes_end(&nodes);
 }
 
-static void test_a_node_that_cannot_record_its_promises_gives_none(void **state)
+TEST(test_a_node_that_cannot_record_its_promises_gives_none)
 {
     struct nodes nodes;
     struct fl__memory_failure failure = {.call = FL__CALL_OPEN, .path = RECORD, .count = 1, .error = FL_EIO};
-    (void)state;
     begin(&nodes, 1, FL__LEVEL_MAX);
     nodes_close(&nodes, 1);
     nodes.options.lease_us = LEASE;
@@ -229,10 +219,9 @@ static void test_a_node_that_cannot_record_its_promises_gives_none(void **state)
     nodes_end(&nodes);
 }
 
-static void test_a_lease_must_fit_the_timers(void **state)
+TEST(test_a_lease_must_fit_the_timers)
 {
     struct nodes nodes;
-    (void)state;
     nodes_init(&nodes, 3, 1);
     nodes.options.lease_us = nodes.options.election_timeout_us + 1;
     assert_int_equal(nodes_open(&nodes, 0), FL_EINVAL);
@@ -274,10 +263,9 @@ static void suspend_leader(struct nodes *nodes, uint32_t writer)
     engine->vtable.timer = lagging_timer;
 }
 
-static void test_a_leader_drops_its_lease_after_a_suspend(void **state)
+TEST(test_a_leader_drops_its_lease_after_a_suspend)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 7, FL__LEVEL_MAX);
     isolate_leader(&nodes);
     suspend_leader(&nodes, 1);
@@ -290,10 +278,9 @@ static void test_a_leader_drops_its_lease_after_a_suspend(void **state)
 
 /* With five voters, the leader needs its lease for a follower's read. That read may be the first thing that
  * it sees after a jump of its clocks. */
-static void test_the_clocks_are_checked_before_the_read_of_a_follower(void **state)
+TEST(test_the_clocks_are_checked_before_the_read_of_a_follower)
 {
     struct nodes nodes;
-    (void)state;
     nodes_init(&nodes, 5, 1);
     nodes.saves = true;
     for (uint32_t n = 0; n < 5; n++)
@@ -310,10 +297,9 @@ static void test_the_clocks_are_checked_before_the_read_of_a_follower(void **sta
     nodes_end(&nodes);
 }
 
-static void test_a_step_of_the_wall_clock_costs_the_lease_until_the_next_heartbeat(void **state)
+TEST(test_a_step_of_the_wall_clock_costs_the_lease_until_the_next_heartbeat)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 7, FL__LEVEL_MAX);
     for (uint32_t k = 0; k < 2; k++) {
         const uint64_t before = nodes_status(&nodes, 0).lease_reads;
@@ -330,20 +316,18 @@ static void test_a_step_of_the_wall_clock_costs_the_lease_until_the_next_heartbe
     nodes_end(&nodes);
 }
 
-static void test_a_promise_is_named_as_the_reason_against_an_election(void **state)
+TEST(test_a_promise_is_named_as_the_reason_against_an_election)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 7, FL__LEVEL_MAX);
     assert_int_equal(fl_node_campaign(nodes.hosts[1].node), FL_EREFUSED);
     assert_int_equal(fl_node_eligibility(nodes.hosts[1].node, NULL), FL_INELIGIBLE_PROMISED);
     nodes_end(&nodes);
 }
 
-static void test_a_transfer_does_not_wait_for_promises(void **state)
+TEST(test_a_transfer_does_not_wait_for_promises)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 7, FL__LEVEL_MAX);
     nodes_link(&nodes, 2, 0, false);
     assert_int_equal(fl_node_transfer(nodes.hosts[0].node, "n1"), FL_OK);
@@ -358,10 +342,9 @@ static void test_a_transfer_does_not_wait_for_promises(void **state)
     nodes_end(&nodes);
 }
 
-static void test_the_lease_returns_after_a_failed_transfer_without_any_write(void **state)
+TEST(test_the_lease_returns_after_a_failed_transfer_without_any_write)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 7, FL__LEVEL_MAX);
     link_both(&nodes, 0, 1, false);
     assert_int_equal(fl_node_transfer(nodes.hosts[0].node, "n1"), FL_OK);
@@ -400,31 +383,9 @@ static uint32_t count_warnings(bool saves, uint32_t level)
     return warning_count;
 }
 
-static void test_each_node_without_snapshots_warns_once_and_a_healthy_one_never(void **state)
+TEST(test_each_node_without_snapshots_warns_once_and_a_healthy_one_never)
 {
-    (void)state;
     assert_int_equal(count_warnings(true, 0), 0);
     assert_int_equal(count_warnings(true, FL__LEVEL_LEASES - 1), 1);
     assert_int_equal(count_warnings(false, 0), 3);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_leader_with_a_lease_reads_without_a_message),
-        cmocka_unit_test(test_a_lease_needs_the_setting_on_the_leader_and_a_majority),
-        cmocka_unit_test(test_leases_begin_with_their_level),
-        cmocka_unit_test(test_a_voter_keeps_its_promise_after_a_restart_without_leases),
-        cmocka_unit_test(test_the_longest_promise_is_durable_until_it_has_ended),
-        cmocka_unit_test(test_a_node_that_cannot_record_its_promises_gives_none),
-        cmocka_unit_test(test_a_lease_must_fit_the_timers),
-        cmocka_unit_test(test_a_leader_drops_its_lease_after_a_suspend),
-        cmocka_unit_test(test_the_clocks_are_checked_before_the_read_of_a_follower),
-        cmocka_unit_test(test_a_step_of_the_wall_clock_costs_the_lease_until_the_next_heartbeat),
-        cmocka_unit_test(test_a_promise_is_named_as_the_reason_against_an_election),
-        cmocka_unit_test(test_a_transfer_does_not_wait_for_promises),
-        cmocka_unit_test(test_the_lease_returns_after_a_failed_transfer_without_any_write),
-        cmocka_unit_test(test_each_node_without_snapshots_warns_once_and_a_healthy_one_never),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

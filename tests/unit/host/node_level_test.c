@@ -8,16 +8,12 @@
 #include "log/log.h"
 #include "support/nodes.h"
 #include "support/seeds.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define AFTER (30 * NODES_SECOND)
 
@@ -76,10 +72,9 @@ static uint8_t format_of(const struct nodes *nodes, uint32_t n)
     return format;
 }
 
-static void test_a_new_cluster_begins_at_the_highest_level_that_all_founders_know(void **state)
+TEST(test_a_new_cluster_begins_at_the_highest_level_that_all_founders_know)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 1, (uint32_t[]){2, 2, 2});
     assert_int_equal(level_of(&nodes), 2);
     assert_int_equal(format_of(&nodes, 0), 2);
@@ -92,10 +87,9 @@ static void test_a_new_cluster_begins_at_the_highest_level_that_all_founders_kno
     nodes_end(&nodes);
 }
 
-static void test_the_next_level_begins_once_all_members_have_known_it_for_a_while(void **state)
+TEST(test_the_next_level_begins_once_all_members_have_known_it_for_a_while)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, (uint32_t[]){1, 1, 1});
     for (uint32_t n = 0; n < 3; n++) {
         nodes_run(&nodes, 2 * AFTER);
@@ -117,11 +111,10 @@ static void test_the_next_level_begins_once_all_members_have_known_it_for_a_whil
     nodes_end(&nodes);
 }
 
-static void test_the_level_at_an_entry_is_the_same_on_all_nodes_and_after_a_restart(void **state)
+TEST(test_the_level_at_an_entry_is_the_same_on_all_nodes_and_after_a_restart)
 {
     struct nodes nodes;
     struct fl_error_report report;
-    (void)state;
     begin(&nodes, 4, (uint32_t[]){1, 1, 1});
     for (uint32_t n = 0; n < 3; n++)
         replace(&nodes, n, 2);
@@ -145,11 +138,10 @@ static void test_the_level_at_an_entry_is_the_same_on_all_nodes_and_after_a_rest
     nodes_end(&nodes);
 }
 
-static void test_who_knows_less_is_refused_afterwards(void **state)
+TEST(test_who_knows_less_is_refused_afterwards)
 {
     struct nodes nodes;
     struct fl_error_report report;
-    (void)state;
     begin(&nodes, 5, (uint32_t[]){2, 2, 1});
     replace(&nodes, 2, 2);
     nodes_close(&nodes, 2);
@@ -173,11 +165,10 @@ static void test_who_knows_less_is_refused_afterwards(void **state)
     nodes_end(&nodes);
 }
 
-static void test_where_people_decide_nothing_begins_by_itself(void **state)
+TEST(test_where_people_decide_nothing_begins_by_itself)
 {
     struct nodes nodes;
     struct fl_error_report report;
-    (void)state;
     uint32_t leader = begin(&nodes, 6, (uint32_t[]){2, 1, 2});
     for (uint32_t n = 0; n < 3; n++)
         nodes.hosts[n].node->options.upgrade = FL_UPGRADE_MANUAL;
@@ -261,10 +252,9 @@ static void live(uint64_t seed, uint32_t *begun)
     nodes_end(&nodes);
 }
 
-static void test_whatever_happens_a_level_begins_once_and_at_one_entry(void **state)
+TEST(test_whatever_happens_a_level_begins_once_and_at_one_entry)
 {
     uint32_t begun = 0, lives = (uint32_t)seeds_count(40, 1000);
-    (void)state;
     for (uint64_t seed = 1; seed <= lives; seed++)
         live(seed, &begun);
     assert_int_equal(begun, lives);
@@ -272,12 +262,11 @@ static void test_whatever_happens_a_level_begins_once_and_at_one_entry(void **st
 
 /* --------------------------------------------------------------------------------------------- the format */
 
-static void test_a_configuration_of_a_later_version_says_that_it_is_one(void **state)
+TEST(test_a_configuration_of_a_later_version_says_that_it_is_one)
 {
     const uint8_t later[] = {9, 99, 1, 2, 3};
     struct nodes nodes;
     struct fl_error_report report;
-    (void)state;
     nodes_init(&nodes, 1, 7);
     nodes_open_all(&nodes);
     (void)nodes_await_leader(&nodes);
@@ -296,10 +285,9 @@ static void test_a_configuration_of_a_later_version_says_that_it_is_one(void **s
     nodes_release(&nodes);
 }
 
-static void test_levels_that_contradict_each_other_are_refused(void **state)
+TEST(test_levels_that_contradict_each_other_are_refused)
 {
     struct fl__roster roster = {.index = 9, .level = 2, .began = {[2] = 9}, .count = 1}, again;
-    (void)state;
     roster.members[0] = (struct fl_node_member){.id = 1, .name = "n1", .address = "127.0.0.1:1"};
     roster.kinds[0] = FL_VOTER;
     for (fl_index began = 0; began < 12; began++) {
@@ -317,10 +305,9 @@ static void test_levels_that_contradict_each_other_are_refused(void **state)
 }
 
 /* 0 stands for no member: who replaces nobody would replace it. */
-static void test_no_member_has_the_id_0(void **state)
+TEST(test_no_member_has_the_id_0)
 {
     static struct fl__roster roster = {.index = 9, .count = 2, .level = FL__LEVEL_FIRST}, again;
-    (void)state;
     for (uint32_t k = 0; k < 2; k++) {
         struct fl__buffer data = {0};
         roster.members[k] = (struct fl_node_member){.id = 1 - k, .name = "n1"};
@@ -334,10 +321,9 @@ static void test_no_member_has_the_id_0(void **state)
 }
 
 /* A member and its successor have one name, and nobody else has. */
-static void test_what_is_to_become_of_members_stands_beside_their_names(void **state)
+TEST(test_what_is_to_become_of_members_stands_beside_their_names)
 {
     static struct fl__roster roster, again;
-    (void)state;
     roster = (struct fl__roster){.index = 9, .count = 3};
     for (uint32_t k = 0; k < 3; k++) {
         roster.members[k] = (struct fl_node_member){.id = 10 + k, .name = "n1", .address = "127.0.0.1:1"};
@@ -373,21 +359,4 @@ static void test_what_is_to_become_of_members_stands_beside_their_names(void **s
     fl__roster_drop(&again, 0);
     assert_int_equal(again.replaces[1], 0);
     fl__buffer_release(&data);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_new_cluster_begins_at_the_highest_level_that_all_founders_know),
-        cmocka_unit_test(test_the_next_level_begins_once_all_members_have_known_it_for_a_while),
-        cmocka_unit_test(test_the_level_at_an_entry_is_the_same_on_all_nodes_and_after_a_restart),
-        cmocka_unit_test(test_who_knows_less_is_refused_afterwards),
-        cmocka_unit_test(test_where_people_decide_nothing_begins_by_itself),
-        cmocka_unit_test(test_whatever_happens_a_level_begins_once_and_at_one_entry),
-        cmocka_unit_test(test_a_configuration_of_a_later_version_says_that_it_is_one),
-        cmocka_unit_test(test_levels_that_contradict_each_other_are_refused),
-        cmocka_unit_test(test_no_member_has_the_id_0),
-        cmocka_unit_test(test_what_is_to_become_of_members_stands_beside_their_names),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

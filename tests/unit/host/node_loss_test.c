@@ -1,18 +1,14 @@
 /* node_loss_test.c - the end of one node's log is damaged while it is off, and another node was away for the
  * last writes: nobody acts as if those had never been, and whoever has them sends them again. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
 
 #include <fairlead/backup.h>
 
 #include "log/records.h"
 #include "support/nodes.h"
+#include "support/test.h"
 
 #include <xxhash.h>
 
@@ -55,10 +51,9 @@ static void make_loss(struct nodes *nodes, uint32_t away, uint32_t damaged, size
     fl__disk_overwrite(nodes->hosts[damaged].disk, path, used_bytes(nodes, damaged) - size, noise, size);
 }
 
-static void test_two_nodes_without_the_last_writes_do_not_go_on_without_them(void **state)
+TEST(test_two_nodes_without_the_last_writes_do_not_go_on_without_them)
 {
     static const size_t sizes[] = {500, 1500, 3000};
-    (void)state;
     for (uint32_t k = 0; k < 9; k++) {
         struct nodes nodes;
         uint32_t away = k % 3, damaged = (away + 1 + k % 2) % 3, whole = 3 - away - damaged;
@@ -99,10 +94,9 @@ static uint32_t count_events(const struct nodes *nodes, uint32_t n, enum fl_node
 /* Somebody has put back an older copy of a directory, which nothing can tell, and with the node that was away
  * it has gone on without the last writes. The one that has them cannot join: it says so, and not all the
  * time. */
-static void test_who_is_contradicted_for_ever_complains_once(void **state)
+TEST(test_who_is_contradicted_for_ever_complains_once)
 {
     struct nodes nodes;
-    (void)state;
     nodes_init(&nodes, 3, 7);
     nodes_open_all(&nodes);
     uint32_t whole = nodes_await_leader(&nodes), away = (whole + 1) % 3, old = (whole + 2) % 3;
@@ -133,10 +127,9 @@ static void test_who_is_contradicted_for_ever_complains_once(void **state)
 }
 
 /* The leader remembers, and the node hears it from there. */
-static void test_who_has_an_older_copy_of_its_disk_is_told_so(void **state)
+TEST(test_who_has_an_older_copy_of_its_disk_is_told_so)
 {
     struct nodes nodes;
-    (void)state;
     nodes_init(&nodes, 3, 7);
     nodes_open_all(&nodes);
     uint32_t leader = nodes_await_leader(&nodes), old = (leader + 1) % 3;
@@ -198,9 +191,8 @@ static void make_told(struct told *told, uint64_t seed)
     nodes->options.catch_up_rate = 0;
 }
 
-static void test_a_reported_loss_outlasts_restarts_and_ends_when_the_log_is_complete(void **state)
+TEST(test_a_reported_loss_outlasts_restarts_and_ends_when_the_log_is_complete)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 4; seed++) {
         struct told told;
         struct nodes *nodes = &told.nodes;
@@ -232,10 +224,9 @@ static void test_a_reported_loss_outlasts_restarts_and_ends_when_the_log_is_comp
 }
 
 /* The two vote files differ in nothing but the loss. */
-static void test_a_reported_loss_outlasts_one_stale_vote_file(void **state)
+TEST(test_a_reported_loss_outlasts_one_stale_vote_file)
 {
     static const char *const paths[] = {"data/vote-1", "data/vote-2"};
-    (void)state;
     for (int k = 0; k < 2; k++) {
         struct told told;
         struct nodes *nodes = &told.nodes;
@@ -262,13 +253,12 @@ static bool agree(void *context, const struct fl_remains *remains)
     return true;
 }
 
-static void test_a_node_with_a_reported_loss_can_be_recovered(void **state)
+TEST(test_a_node_with_a_reported_loss_can_be_recovered)
 {
     struct told told;
     struct nodes *nodes = &told.nodes;
     struct fl_remains remains;
     struct fl_error_report report;
-    (void)state;
     make_told(&told, 2);
     nodes_close(nodes, told.old);
     struct fl_io *io = fl__memory_create(nodes->world, nodes->hosts[told.old].disk);
@@ -281,17 +271,4 @@ static void test_a_node_with_a_reported_loss_can_be_recovered(void **state)
     assert_int_equal(nodes->hosts[told.old].count, 20);
     assert_false(nodes_status(nodes, told.old).damaged);
     nodes_release(nodes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_who_is_contradicted_for_ever_complains_once),
-        cmocka_unit_test(test_who_has_an_older_copy_of_its_disk_is_told_so),
-        cmocka_unit_test(test_two_nodes_without_the_last_writes_do_not_go_on_without_them),
-        cmocka_unit_test(test_a_reported_loss_outlasts_restarts_and_ends_when_the_log_is_complete),
-        cmocka_unit_test(test_a_reported_loss_outlasts_one_stale_vote_file),
-        cmocka_unit_test(test_a_node_with_a_reported_loss_can_be_recovered),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

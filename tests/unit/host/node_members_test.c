@@ -11,16 +11,12 @@
 #include "log/log.h"
 #include "support/harm_nodes.h"
 #include "support/nodes.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* What the node's members would be with one more, of that name, or without; as the entry at `index`. */
 static struct fl__entry *make_configuration(const struct fl_node *node, fl_index index, fl_term term,
@@ -67,10 +63,9 @@ static uint32_t begin(struct nodes *nodes, uint64_t seed)
     return nodes_await_leader(nodes);
 }
 
-static void test_connections_follow_a_configuration_that_is_cut(void **state)
+TEST(test_connections_follow_a_configuration_that_is_cut)
 {
     struct nodes nodes;
-    (void)state;
     uint32_t leader = begin(&nodes, 91), n = (leader + 1) % 3;
     const struct fl_node *node = nodes.hosts[n].node;
     fl_index last = nodes_status(&nodes, n).last;
@@ -93,11 +88,10 @@ static void test_connections_follow_a_configuration_that_is_cut(void **state)
 }
 
 /* Of more configurations than one message may have, the rest comes with the next one. */
-static void test_a_message_with_too_many_configurations_is_taken_in_part(void **state)
+TEST(test_a_message_with_too_many_configurations_is_taken_in_part)
 {
     struct nodes nodes;
     struct fl__entry *entries[FL__CONFIGS_MAX + 2];
-    (void)state;
     uint32_t leader = begin(&nodes, 92), n = (leader + 1) % 3;
     const struct fl_node *node = nodes.hosts[n].node;
     fl_index last = nodes_status(&nodes, n).last;
@@ -111,13 +105,12 @@ static void test_a_message_with_too_many_configurations_is_taken_in_part(void **
 }
 
 /* As a change of members will do it: the leader has the entry, and the core has adopted it. */
-static void test_connections_follow_a_configuration_that_a_leader_appends(void **state)
+TEST(test_connections_follow_a_configuration_that_a_leader_appends)
 {
     struct nodes nodes;
     struct fl_member list[FL_MEMBERS_MAX];
     fl_index index;
     fl_term term;
-    (void)state;
     uint32_t leader = begin(&nodes, 93);
     struct fl_node *node = nodes.hosts[leader].node;
     assert_int_equal(fl_raft_propose(node->raft, node->now, 1, &index, &term), FL_OK);
@@ -142,12 +135,11 @@ static void test_connections_follow_a_configuration_that_a_leader_appends(void *
 }
 
 /* A member answers what this node's disk had lost, and a new leader has cut that just before. */
-static void test_a_configuration_that_comes_back_behind_its_cut_does_not_count(void **state)
+TEST(test_a_configuration_that_comes_back_behind_its_cut_does_not_count)
 {
     struct nodes nodes;
     struct fl__buffer out = {0};
     struct fl__frame frame;
-    (void)state;
     const uint32_t leader = begin(&nodes, 5), n = (leader + 1) % 3;
     for (uint32_t k = 0; k < 3; k++)
         if (k != n)
@@ -183,15 +175,4 @@ static void test_a_configuration_that_comes_back_behind_its_cut_does_not_count(v
     fl__buffer_release(&out);
     fl__entry_release(lost);
     nodes_release(&nodes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_connections_follow_a_configuration_that_is_cut),
-        cmocka_unit_test(test_a_message_with_too_many_configurations_is_taken_in_part),
-        cmocka_unit_test(test_connections_follow_a_configuration_that_a_leader_appends),
-        cmocka_unit_test(test_a_configuration_that_comes_back_behind_its_cut_does_not_count),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

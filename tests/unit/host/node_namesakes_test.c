@@ -2,14 +2,10 @@
 #include "host/node/host.h"
 #include "host/node/roster.h"
 #include "support/nodes.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static const struct fl_node_member contact = {
     .name = "n0", .address = "127.0.0.1:7000", .client = "127.0.0.1:1"};
@@ -110,10 +106,9 @@ static void assert_members(const struct pair *pair, uint32_t count, uint32_t vot
     assert_true(voter == 0 || fl__roster_is_voter(roster_of(pair), voter));
 }
 
-static void test_a_replacement_ends_when_the_original_returns(void **state)
+TEST(test_a_replacement_ends_when_the_original_returns)
 {
     struct pair pair;
-    (void)state;
     begin(&pair);
     add_and_stop(&pair, (struct fl_node_change){0});
     run_timeouts(&pair, 20);
@@ -126,10 +121,9 @@ static void test_a_replacement_ends_when_the_original_returns(void **state)
     nodes_end(&pair.nodes);
 }
 
-static void test_a_replacement_goes_on_while_both_run(void **state)
+TEST(test_a_replacement_goes_on_while_both_run)
 {
     struct pair pair;
-    (void)state;
     begin(&pair);
     add_and_stop(&pair, (struct fl_node_change){0});
     start(&pair, pair.original);
@@ -141,10 +135,9 @@ static void test_a_replacement_goes_on_while_both_run(void **state)
     nodes_end(&pair.nodes);
 }
 
-static void test_a_replacement_under_another_name_is_not_given_up(void **state)
+TEST(test_a_replacement_under_another_name_is_not_given_up)
 {
     struct pair pair;
-    (void)state;
     begin(&pair);
     nodes_close(&pair.nodes, pair.successor);
     nodes_wipe(&pair.nodes, pair.successor);
@@ -157,10 +150,9 @@ static void test_a_replacement_under_another_name_is_not_given_up(void **state)
     nodes_end(&pair.nodes);
 }
 
-static void test_the_leadership_moves_to_the_one_that_votes_and_it_ends_the_replacement(void **state)
+TEST(test_the_leadership_moves_to_the_one_that_votes_and_it_ends_the_replacement)
 {
     struct pair pair;
-    (void)state;
     begin(&pair);
     add_and_stop(&pair, (struct fl_node_change){0});
     start(&pair, pair.original);
@@ -173,9 +165,8 @@ static void test_the_leadership_moves_to_the_one_that_votes_and_it_ends_the_repl
     nodes_end(&pair.nodes);
 }
 
-static void test_a_removal_by_name_removes_both_and_one_by_id_only_one(void **state)
+TEST(test_a_removal_by_name_removes_both_and_one_by_id_only_one)
 {
-    (void)state;
     for (int is_by_id = 0; is_by_id < 2; is_by_id++) {
         struct pair pair;
         begin(&pair);
@@ -188,9 +179,8 @@ static void test_a_removal_by_name_removes_both_and_one_by_id_only_one(void **st
     }
 }
 
-static void test_a_voter_that_asks_to_be_a_learner_keeps_its_vote_unless_that_is_forced(void **state)
+TEST(test_a_voter_that_asks_to_be_a_learner_keeps_its_vote_unless_that_is_forced)
 {
-    (void)state;
     for (int is_forced = 0; is_forced < 2; is_forced++) {
         struct pair pair;
         begin(&pair);
@@ -211,11 +201,10 @@ static uint32_t count_told(const struct nodes_host *host, const char *part)
 }
 
 /* The joiner's log names the members long before it names the joiner. */
-static void test_a_joiner_is_told_that_a_member_has_not_received_its_addition(void **state)
+TEST(test_a_joiner_is_told_that_a_member_has_not_received_its_addition)
 {
     struct pair pair;
     struct nodes *nodes = &pair.nodes;
-    (void)state;
     nodes_init(nodes, 3, 2);
     nodes->options.limits.message_entries = nodes->options.limits.window_entries = 4;
     nodes_open_all(nodes);
@@ -236,18 +225,4 @@ static void test_a_joiner_is_told_that_a_member_has_not_received_its_addition(vo
     assert_int_equal(count_told(&nodes->hosts[pair.successor], "removed"), 0);
     assert_int_equal(count_told(&nodes->hosts[late], "removed"), 0);
     nodes_end(nodes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_replacement_ends_when_the_original_returns),
-        cmocka_unit_test(test_a_replacement_goes_on_while_both_run),
-        cmocka_unit_test(test_a_replacement_under_another_name_is_not_given_up),
-        cmocka_unit_test(test_the_leadership_moves_to_the_one_that_votes_and_it_ends_the_replacement),
-        cmocka_unit_test(test_a_removal_by_name_removes_both_and_one_by_id_only_one),
-        cmocka_unit_test(test_a_voter_that_asks_to_be_a_learner_keeps_its_vote_unless_that_is_forced),
-        cmocka_unit_test(test_a_joiner_is_told_that_a_member_has_not_received_its_addition),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,16 +3,11 @@
 
 #include "host/node/host.h"
 #include "support/nodes.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
 
 static void begin(struct nodes *nodes, uint32_t count, uint64_t seed)
 {
@@ -144,10 +139,9 @@ static void move_member(struct nodes *nodes, uint32_t n)
 
 /* ----------------------------------------------------------------------------------------- a lost cluster */
 
-static void test_one_survivor_goes_on_alone_with_all_that_was_acknowledged(void **state)
+TEST(test_one_survivor_goes_on_alone_with_all_that_was_acknowledged)
 {
     struct nodes nodes;
-    (void)state;
     for (int with_snapshots = 0; with_snapshots < 2; with_snapshots++) {
         struct asked asked = {0};
         begin(&nodes, 3, 1);
@@ -183,11 +177,10 @@ static void test_one_survivor_goes_on_alone_with_all_that_was_acknowledged(void 
 }
 
 /* Nobody can join before a recovered node has a snapshot of the new cluster. */
-static void test_a_recovered_node_tries_its_first_snapshot_until_it_has_one(void **state)
+TEST(test_a_recovered_node_tries_its_first_snapshot_until_it_has_one)
 {
     struct nodes nodes;
     struct asked asked = {0};
-    (void)state;
     begin(&nodes, 3, 1);
     nodes_open_all(&nodes);
     write_many(&nodes, 1, 20);
@@ -208,12 +201,11 @@ static void test_a_recovered_node_tries_its_first_snapshot_until_it_has_one(void
 }
 
 /* One that was recovered once can be again: its files bear the name of the first cluster. */
-static void test_a_cluster_can_be_lost_twice(void **state)
+TEST(test_a_cluster_can_be_lost_twice)
 {
     struct nodes nodes;
     struct asked asked = {0};
     uint64_t restored_us = 0;
-    (void)state;
     begin(&nodes, 3, 7);
     nodes_open_all(&nodes);
     write_many(&nodes, 1, 60);
@@ -270,9 +262,8 @@ static void check_damage(bool is_gap)
     nodes_release(&nodes);
 }
 
-static void test_damage_does_not_keep_the_last_node_from_serving(void **state)
+TEST(test_damage_does_not_keep_the_last_node_from_serving)
 {
-    (void)state;
     check_damage(false);
     check_damage(true);
 }
@@ -284,11 +275,10 @@ static void flip_in_snapshot(void *context, const char *path)
 }
 
 /* It would be the only node of a cluster that can never serve, while a node with a shorter log could. */
-static void test_a_node_without_a_readable_snapshot_is_not_recovered(void **state)
+TEST(test_a_node_without_a_readable_snapshot_is_not_recovered)
 {
     struct nodes nodes;
     struct asked asked = {0};
-    (void)state;
     begin(&nodes, 1, 11);
     nodes.command_size = 2000;
     nodes_open_all(&nodes);
@@ -307,11 +297,10 @@ static void test_a_node_without_a_readable_snapshot_is_not_recovered(void **stat
     nodes_end(&nodes);
 }
 
-static void test_the_old_members_and_the_new_one_refuse_each_other(void **state)
+TEST(test_the_old_members_and_the_new_one_refuse_each_other)
 {
     struct nodes nodes;
     struct asked asked = {0};
-    (void)state;
     begin(&nodes, 3, 3);
     nodes_open_all(&nodes);
     write_many(&nodes, 1, 30);
@@ -340,11 +329,10 @@ static void test_the_old_members_and_the_new_one_refuse_each_other(void **state)
     nodes_release(&nodes);
 }
 
-static void test_whoever_declines_has_changed_nothing(void **state)
+TEST(test_whoever_declines_has_changed_nothing)
 {
     struct nodes nodes;
     struct asked asked = {.declines = true};
-    (void)state;
     begin(&nodes, 3, 4);
     nodes_open_all(&nodes);
     write_many(&nodes, 1, 30);
@@ -356,12 +344,11 @@ static void test_whoever_declines_has_changed_nothing(void **state)
 }
 
 /* Whatever the power leaves, the node opens as the old one or as the new one, and has all entries. */
-static void test_power_may_fail_between_any_two_steps_of_a_recovery(void **state)
+TEST(test_power_may_fail_between_any_two_steps_of_a_recovery)
 {
     struct nodes nodes;
     uint32_t as_old = 0, as_new = 0;
     uint8_t old[16];
-    (void)state;
     begin(&nodes, 1, 5);
     nodes_open_all(&nodes);
     write_many(&nodes, 0, 40);
@@ -415,11 +402,10 @@ static struct fl__disk *make_backup(struct nodes *nodes, uint32_t count, uint64_
     return back_up(nodes, count - 1);
 }
 
-static void test_members_of_a_restored_cluster_join_with_the_directories_made_for_them(void **state)
+TEST(test_members_of_a_restored_cluster_join_with_the_directories_made_for_them)
 {
     struct nodes nodes;
     struct asked asked = {0};
-    (void)state;
     struct fl__disk *disk = make_backup(&nodes, 3, 2);
     if (restore_on(&nodes, disk, &asked, 0) != FL_OK)
         fail_msg("%s", asked.report.text);
@@ -450,13 +436,12 @@ static void lose_snapshot(void *context, const char *path)
 }
 
 /* The state machine chooses its hash seed by that id, before the node has taken its members from the file. */
-static void test_a_snapshot_that_is_put_back_is_loaded_with_the_first_clusters_id(void **state)
+TEST(test_a_snapshot_that_is_put_back_is_loaded_with_the_first_clusters_id)
 {
     struct nodes nodes;
     struct asked asked = {0};
     char path[64] = "";
     size_t size;
-    (void)state;
     struct fl__disk *disk = make_backup(&nodes, 1, 12);
     assert_int_equal(restore_on(&nodes, disk, &asked, 0), FL_OK);
     memcpy(nodes.cluster_id, asked.cluster_id, 16);
@@ -489,10 +474,9 @@ static void read_cluster_id(struct nodes *nodes)
 }
 
 /* A directory with an identity cannot be restored again, so nothing else may be missing then. */
-static void test_an_interrupted_restore_with_an_identity_has_the_directories_of_all_members(void **state)
+TEST(test_an_interrupted_restore_with_an_identity_has_the_directories_of_all_members)
 {
     struct nodes nodes;
-    (void)state;
     struct fl__disk *backup = make_backup(&nodes, 3, 6);
     bool is_over = false;
     for (uint64_t k = 1; !is_over; k++) {
@@ -516,10 +500,9 @@ static void test_an_interrupted_restore_with_an_identity_has_the_directories_of_
     nodes_end(&nodes);
 }
 
-static void test_power_may_fail_between_any_two_steps_of_a_restore(void **state)
+TEST(test_power_may_fail_between_any_two_steps_of_a_restore)
 {
     struct nodes nodes;
-    (void)state;
     struct fl__disk *backup = make_backup(&nodes, 1, 6);
     struct fl__disk *before = nodes.hosts[0].disk;
     uint8_t old[16];
@@ -576,12 +559,11 @@ static int read_backup(struct fl_io *io, struct fl_error_report *report)
 }
 
 /* Every byte that counts: the state, both heads at once. */
-static void test_a_backup_that_is_not_whole_is_refused(void **state)
+TEST(test_a_backup_that_is_not_whole_is_refused)
 {
     struct nodes nodes;
     struct fl_error_report report = {0};
     size_t size;
-    (void)state;
     struct fl__disk *disk = make_backup(&nodes, 1, 8);
     struct fl_io *io = fl__memory_create(nodes.world, disk);
     assert_int_equal(read_backup(io, &report), FL_OK);
@@ -613,12 +595,11 @@ static void test_a_backup_that_is_not_whole_is_refused(void **state)
     nodes_release(&nodes);
 }
 
-static void test_a_directory_that_is_used_is_left_alone(void **state)
+TEST(test_a_directory_that_is_used_is_left_alone)
 {
     struct nodes nodes;
     struct asked asked = {0};
     size_t size;
-    (void)state;
     struct fl__disk *disk = make_backup(&nodes, 1, 9);
     const uint8_t *bytes = fl__disk_bytes(disk, "backup", &size);
     fl__disk_overwrite(nodes.hosts[0].disk, "backup", 0, bytes, size);
@@ -631,14 +612,13 @@ static void test_a_directory_that_is_used_is_left_alone(void **state)
     nodes_end(&nodes);
 }
 
-static void test_a_cluster_accepts_the_certificates_of_its_ancestors_and_no_others(void **state)
+TEST(test_a_cluster_accepts_the_certificates_of_its_ancestors_and_no_others)
 {
     enum { LOSSES = FL_ANCESTORS_MAX + 2 };
     struct nodes nodes;
     struct asked asked = {0};
     struct fl_ancestry in_log, in_file;
     uint8_t ids[LOSSES + 1][16], own[16];
-    (void)state;
     begin(&nodes, 1, 5);
     nodes.saves = true;
     memcpy(ids[0], nodes.cluster_id, 16);
@@ -671,13 +651,12 @@ static void ignore_outcome(void *context, const struct fl_change_outcome *outcom
 }
 
 /* The answer that told it may have come over a connection without TLS. */
-static void test_a_joiner_believes_the_ancestry_that_it_was_told_only_until_it_has_the_log(void **state)
+TEST(test_a_joiner_believes_the_ancestry_that_it_was_told_only_until_it_has_the_log)
 {
     static const struct fl_node_member contact = {.name = "n0", .address = "127.0.0.1:7000"};
     static const struct fl_ancestry told = {.count = 1, .cluster_ids = {{9, 9}}};
     static const struct fl_node_join join = {.contacts = &contact, .contact_count = 1, .ancestry = &told};
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 1, 5);
     nodes_open_all(&nodes);
     (void)nodes_await_leader(&nodes);
@@ -692,27 +671,4 @@ static void test_a_joiner_believes_the_ancestry_that_it_was_told_only_until_it_h
     nodes_run(&nodes, 5 * NODES_SECOND);
     assert_false(fl_node_accepts_cluster(nodes.hosts[n].node, told.cluster_ids[0]));
     nodes_end(&nodes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_one_survivor_goes_on_alone_with_all_that_was_acknowledged),
-        cmocka_unit_test(test_a_recovered_node_tries_its_first_snapshot_until_it_has_one),
-        cmocka_unit_test(test_a_cluster_can_be_lost_twice),
-        cmocka_unit_test(test_damage_does_not_keep_the_last_node_from_serving),
-        cmocka_unit_test(test_a_node_without_a_readable_snapshot_is_not_recovered),
-        cmocka_unit_test(test_the_old_members_and_the_new_one_refuse_each_other),
-        cmocka_unit_test(test_whoever_declines_has_changed_nothing),
-        cmocka_unit_test(test_power_may_fail_between_any_two_steps_of_a_recovery),
-        cmocka_unit_test(test_members_of_a_restored_cluster_join_with_the_directories_made_for_them),
-        cmocka_unit_test(test_a_snapshot_that_is_put_back_is_loaded_with_the_first_clusters_id),
-        cmocka_unit_test(test_an_interrupted_restore_with_an_identity_has_the_directories_of_all_members),
-        cmocka_unit_test(test_power_may_fail_between_any_two_steps_of_a_restore),
-        cmocka_unit_test(test_a_backup_that_is_not_whole_is_refused),
-        cmocka_unit_test(test_a_directory_that_is_used_is_left_alone),
-        cmocka_unit_test(test_a_cluster_accepts_the_certificates_of_its_ancestors_and_no_others),
-        cmocka_unit_test(test_a_joiner_believes_the_ancestry_that_it_was_told_only_until_it_has_the_log),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,13 @@
 /* node_repair_test.c - what one node's disk has lost comes back from the others, without anybody's help:
  * payloads in the log, whether they are found at the start or later. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "support/harm_nodes.h"
 #include "support/nodes.h"
 #include "support/seeds.h"
+#include "support/test.h"
 
 #define PAGE 4096
 
@@ -54,10 +50,9 @@ static void check_whole(struct nodes *nodes, uint32_t n)
 
 /* -------------------------------------------------------------------------------------------------- tests */
 
-static void test_payloads_that_a_disk_has_lost_come_back_from_another_member(void **state)
+TEST(test_payloads_that_a_disk_has_lost_come_back_from_another_member)
 {
     struct nodes nodes;
-    (void)state;
     for (uint64_t seed = 1; seed <= seeds_count(5, 50); seed++) {
         begin(&nodes, 3, seed);
         propose_to(&nodes, 0, 120);
@@ -78,10 +73,9 @@ static void test_payloads_that_a_disk_has_lost_come_back_from_another_member(voi
 }
 
 /* They come in parts. */
-static void test_large_entries_that_a_disk_has_lost_come_back_too(void **state)
+TEST(test_large_entries_that_a_disk_has_lost_come_back_too)
 {
     struct nodes nodes;
-    (void)state;
     nodes_init(&nodes, 3, 11);
     nodes.command_size = 20000;
     nodes.options.limits.part_size = 4096;
@@ -102,10 +96,9 @@ static void test_large_entries_that_a_disk_has_lost_come_back_too(void **state)
 
 /* One of three has lost an entry and another one is away: nothing can be committed before the first one is
  * whole. */
-static void test_a_cluster_goes_on_when_the_member_that_it_needs_is_whole_again(void **state)
+TEST(test_a_cluster_goes_on_when_the_member_that_it_needs_is_whole_again)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 7);
     propose_to(&nodes, 0, 40);
     const uint32_t leader = nodes_await_leader(&nodes), damaged = (leader + 1) % 3, away = (leader + 2) % 3;
@@ -127,10 +120,9 @@ static void test_a_cluster_goes_on_when_the_member_that_it_needs_is_whole_again(
 }
 
 /* The first entry says who the members are, later ones what date it is. */
-static void test_members_and_dates_that_could_not_be_read_are_learnt_again(void **state)
+TEST(test_members_and_dates_that_could_not_be_read_are_learnt_again)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 8);
     propose_to(&nodes, 0, 20);
     const uint32_t n = follower(&nodes);
@@ -146,10 +138,9 @@ static void test_members_and_dates_that_could_not_be_read_are_learnt_again(void 
 }
 
 /* What the others need of this one's log they get once it is whole again; a leader is no exception. */
-static void test_damage_that_a_leader_finds_when_a_member_lacks_entries_is_mended(void **state)
+TEST(test_damage_that_a_leader_finds_when_a_member_lacks_entries_is_mended)
 {
     struct nodes nodes;
-    (void)state;
     nodes_init(&nodes, 3, 9);
     nodes.command_size = 200;
     nodes.options.segment_size = 16384;
@@ -215,10 +206,9 @@ static void damage_snapshot(const struct nodes *nodes, uint32_t n, uint64_t offs
     fl__disk_flip(nodes->hosts[n].disk, path, offset, 8);
 }
 
-static void test_damage_that_nobody_has_run_into_is_found_and_mended(void **state)
+TEST(test_damage_that_nobody_has_run_into_is_found_and_mended)
 {
     struct nodes nodes;
-    (void)state;
     begin_with_scrubs(&nodes, 20);
     propose_to(&nodes, 0, 100);
     nodes_snapshot(&nodes);
@@ -243,10 +233,9 @@ static void test_damage_that_nobody_has_run_into_is_found_and_mended(void **stat
 }
 
 /* Where a page takes whole records with it, what the machine has made of them is saved instead. */
-static void test_records_that_are_lost_as_a_whole_are_replaced_by_the_state(void **state)
+TEST(test_records_that_are_lost_as_a_whole_are_replaced_by_the_state)
 {
     struct nodes nodes;
-    (void)state;
     begin_with_scrubs(&nodes, 21);
     propose_to(&nodes, 0, 300);
     const uint32_t n = nodes_await_leader(&nodes);
@@ -283,11 +272,10 @@ static uint32_t known_losses(const struct nodes *nodes)
 }
 
 /* A page of an older file is gone with all records in it, in the middle of the log. The others have them. */
-static void test_a_log_that_breaks_off_in_an_older_file_is_sent_again_from_there(void **state)
+TEST(test_a_log_that_breaks_off_in_an_older_file_is_sent_again_from_there)
 {
     struct nodes nodes;
     uint32_t losses = 0;
-    (void)state;
     for (uint64_t seed = 1; seed <= seeds_count(5, 50); seed++) {
         begin(&nodes, 3, seed);
         propose_to(&nodes, 0, 200);
@@ -311,10 +299,9 @@ static void test_a_log_that_breaks_off_in_an_older_file_is_sent_again_from_there
     assert_true(losses > 0);
 }
 
-static void test_reading_all_keeps_to_its_rate_and_can_be_turned_off(void **state)
+TEST(test_reading_all_keeps_to_its_rate_and_can_be_turned_off)
 {
     struct nodes nodes;
-    (void)state;
     begin_with_scrubs(&nodes, 22);
     propose_to(&nodes, 0, 100); /* At least 20,000 bytes: */
     for (uint32_t n = 0; n < 3; n++)
@@ -329,10 +316,9 @@ static void test_reading_all_keeps_to_its_rate_and_can_be_turned_off(void **stat
 }
 
 /* The others' logs begin behind what this one has lost. */
-static void test_what_nobody_has_any_more_comes_with_a_snapshot(void **state)
+TEST(test_what_nobody_has_any_more_comes_with_a_snapshot)
 {
     struct nodes nodes;
-    (void)state;
     begin_with_scrubs(&nodes, 23);
     propose_to(&nodes, 0, 150);
     const uint32_t n = follower(&nodes);
@@ -351,10 +337,9 @@ static void test_what_nobody_has_any_more_comes_with_a_snapshot(void **state)
 }
 
 /* The newest snapshot is damaged, and so is an entry that only this snapshot makes up for. */
-static void test_damage_to_a_snapshot_and_to_what_it_covers_is_mended(void **state)
+TEST(test_damage_to_a_snapshot_and_to_what_it_covers_is_mended)
 {
     struct nodes nodes;
-    (void)state;
     begin_with_scrubs(&nodes, 25);
     propose_to(&nodes, 0, 100);
     nodes_snapshot(&nodes);
@@ -393,10 +378,9 @@ static void trouble(struct nodes *nodes, uint32_t victim)
     nodes_run(nodes, nodes_random(nodes, 4 * NODES_SECOND));
 }
 
-static void test_in_peace_no_hole_remains(void **state)
+TEST(test_in_peace_no_hole_remains)
 {
     struct nodes nodes;
-    (void)state;
     for (uint64_t seed = 100; seed < 100 + seeds_count(12, 300); seed++) {
         begin_with_scrubs(&nodes, seed);
         const uint32_t victim = (uint32_t)nodes_random(&nodes, 3);
@@ -410,23 +394,4 @@ static void test_in_peace_no_hole_remains(void **state)
         assert_true(!status.damaged && status.durable == status.last);
         nodes_end(&nodes);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_payloads_that_a_disk_has_lost_come_back_from_another_member),
-        cmocka_unit_test(test_large_entries_that_a_disk_has_lost_come_back_too),
-        cmocka_unit_test(test_a_cluster_goes_on_when_the_member_that_it_needs_is_whole_again),
-        cmocka_unit_test(test_members_and_dates_that_could_not_be_read_are_learnt_again),
-        cmocka_unit_test(test_damage_that_a_leader_finds_when_a_member_lacks_entries_is_mended),
-        cmocka_unit_test(test_damage_that_nobody_has_run_into_is_found_and_mended),
-        cmocka_unit_test(test_records_that_are_lost_as_a_whole_are_replaced_by_the_state),
-        cmocka_unit_test(test_a_log_that_breaks_off_in_an_older_file_is_sent_again_from_there),
-        cmocka_unit_test(test_reading_all_keeps_to_its_rate_and_can_be_turned_off),
-        cmocka_unit_test(test_what_nobody_has_any_more_comes_with_a_snapshot),
-        cmocka_unit_test(test_damage_to_a_snapshot_and_to_what_it_covers_is_mended),
-        cmocka_unit_test(test_in_peace_no_hole_remains),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,10 @@
 /* node_requests_test.c - what members ask of each other beside commands: a snapshot, and no clients. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
 
 #include "host/node/host.h"
 #include "support/nodes.h"
+#include "support/test.h"
 
 #include <string.h>
 
@@ -38,10 +34,9 @@ static void expect_taken(const struct nodes *nodes, uint64_t count)
     }
 }
 
-static void test_a_follower_has_all_take_one_snapshot(void **state)
+TEST(test_a_follower_has_all_take_one_snapshot)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 1);
     uint32_t n = a_follower(&nodes);
     fl_index before = nodes_status(&nodes, n).applied;
@@ -58,10 +53,9 @@ static void test_a_follower_has_all_take_one_snapshot(void **state)
     nodes_end(&nodes);
 }
 
-static void test_a_leader_that_is_asked_while_it_saves_takes_another_one(void **state)
+TEST(test_a_leader_that_is_asked_while_it_saves_takes_another_one)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 2);
     uint32_t n = nodes_await_leader(&nodes);
     assert_int_equal(fl_node_snapshot(nodes.hosts[n].node), FL_OK);
@@ -82,10 +76,9 @@ static void ask_again(void *machine, struct fl_request *request, int outcome)
 }
 
 /* The read is answered as soon as the marker is applied, before the first request is withdrawn. */
-static void test_a_request_right_after_a_marker_gets_another_snapshot(void **state)
+TEST(test_a_request_right_after_a_marker_gets_another_snapshot)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 5);
     const uint32_t leader = nodes_await_leader(&nodes), n = (leader + 1) % 3;
     struct fl_request read = {.owner = nodes.hosts[n].node};
@@ -102,10 +95,9 @@ static void test_a_request_right_after_a_marker_gets_another_snapshot(void **sta
     nodes_end(&nodes);
 }
 
-static void test_a_wish_reaches_the_next_leader(void **state)
+TEST(test_a_wish_reaches_the_next_leader)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3);
     uint32_t leader = nodes_await_leader(&nodes), n = (leader + 1) % 3;
     nodes_link(&nodes, n, leader, false);
@@ -121,10 +113,9 @@ static void test_a_wish_reaches_the_next_leader(void **state)
     nodes_end(&nodes);
 }
 
-static void test_nobody_hands_over_to_who_takes_no_clients(void **state)
+TEST(test_nobody_hands_over_to_who_takes_no_clients)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 4);
     for (int round = 0; round < 6; round++) {
         uint32_t leader = nodes_await_leader(&nodes), away = (leader + 1) % 3;
@@ -159,11 +150,10 @@ static fl_time_us time_to_hear(struct nodes *nodes, uint32_t n)
     return passed;
 }
 
-static void test_who_listens_hears_at_once_what_is_committed(void **state)
+TEST(test_who_listens_hears_at_once_what_is_committed)
 {
     struct nodes nodes;
     fl_time_us heartbeat = 0;
-    (void)state;
     begin(&nodes, 5);
     uint32_t n = a_follower(&nodes);
     for (int k = 0; k < 5; k++) {
@@ -175,17 +165,4 @@ static void test_who_listens_hears_at_once_what_is_committed(void **state)
         assert_true(time_to_hear(&nodes, n) < heartbeat / 3);
     assert_true(nodes_settle(&nodes, NODES_SECOND)); /* The listener may have committed before the leader. */
     nodes_end(&nodes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_follower_has_all_take_one_snapshot),
-        cmocka_unit_test(test_a_leader_that_is_asked_while_it_saves_takes_another_one),
-        cmocka_unit_test(test_a_request_right_after_a_marker_gets_another_snapshot),
-        cmocka_unit_test(test_a_wish_reaches_the_next_leader),
-        cmocka_unit_test(test_nobody_hands_over_to_who_takes_no_clients),
-        cmocka_unit_test(test_who_listens_hears_at_once_what_is_committed),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,16 +3,12 @@
  * calm, where every node has to do a write at once.
  *
  * FL_TEST_CASES sets the number of random runs, FL_TEST_LONG=1 makes it many, FL_TEST_SEED runs one. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
 
 #include "support/nodes.h"
 #include "support/seeds.h"
+#include "support/test.h"
 
 #define COUNT 3u
 #define LARGE (900u << 10) /* Five such commands are more than may be on their way to a leader. */
@@ -57,10 +53,9 @@ static void end(struct nodes *nodes)
 }
 
 /* The leader tells a repeated command from a new one by its number, and a new process begins at 1. */
-static void test_a_follower_that_restarted_is_heard_by_the_same_leader(void **state)
+TEST(test_a_follower_that_restarted_is_heard_by_the_same_leader)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 1);
     uint32_t leader = nodes_await_leader(&nodes), follower = (leader + 1) % COUNT;
     for (uint32_t k = 0; k < 20; k++)
@@ -92,10 +87,9 @@ static void lose_a_full_window(struct nodes *nodes)
         assert_int_equal(asks[k]->outcome, FL_OK);
 }
 
-static void test_a_window_that_a_lost_leader_filled_is_free_for_the_next(void **state)
+TEST(test_a_window_that_a_lost_leader_filled_is_free_for_the_next)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 2);
     check_calm(&nodes);
     for (uint32_t k = 0; k < 3; k++)
@@ -125,10 +119,9 @@ static uint32_t await_a_lonely_founder(struct nodes *nodes)
 }
 
 /* Its founding entry is cut, another one takes the place, and both stand in the files that it then reads. */
-static void test_who_founded_in_vain_starts_again(void **state)
+TEST(test_who_founded_in_vain_starts_again)
 {
     struct nodes nodes;
-    (void)state;
     for (uint64_t seed = 1; seed <= 3; seed++) {
         begin(&nodes, seed);
         uint32_t founder = await_a_lonely_founder(&nodes);
@@ -168,10 +161,9 @@ static void befall(struct nodes *nodes)
     assert_int_equal(nodes_open(nodes, n), FL_OK);
 }
 
-static void test_whatever_befell_them_all_nodes_write_in_calm(void **state)
+TEST(test_whatever_befell_them_all_nodes_write_in_calm)
 {
     struct nodes nodes;
-    (void)state;
     const char *only = getenv("FL_TEST_SEED");
     uint64_t count = seeds_count(10, 500), first = 1;
     if (only)
@@ -184,15 +176,4 @@ static void test_whatever_befell_them_all_nodes_write_in_calm(void **state)
         }
         end(&nodes);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_follower_that_restarted_is_heard_by_the_same_leader),
-        cmocka_unit_test(test_a_window_that_a_lost_leader_filled_is_free_for_the_next),
-        cmocka_unit_test(test_who_founded_in_vain_starts_again),
-        cmocka_unit_test(test_whatever_befell_them_all_nodes_write_in_calm),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,17 +5,13 @@
  *
  * FL_TEST_CASES sets the number of random runs, FL_TEST_LONG=1 makes it many, FL_TEST_SEED runs one,
  * FL_TEST_TRACE=1 shows what nodes say. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
 
 #include "support/nodes.h"
 #include "support/seeds.h"
+#include "support/test.h"
 
 static void begin(struct nodes *nodes, uint32_t count, uint64_t seed)
 {
@@ -46,10 +42,9 @@ static void put_back(struct nodes_host *host, const struct nodes_place *place)
 }
 
 /* The harness checks that what is applied goes on behind the state's last entry. */
-static void test_apply_goes_on_where_the_state_ends(void **state)
+TEST(test_apply_goes_on_where_the_state_ends)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 1);
     write_some(&nodes, 30);
     close_all(&nodes);
@@ -65,10 +60,9 @@ static void test_apply_goes_on_where_the_state_ends(void **state)
     nodes_end(&nodes);
 }
 
-static void test_an_older_state_is_brought_up_to_date_from_the_log(void **state)
+TEST(test_an_older_state_is_brought_up_to_date_from_the_log)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 2);
     write_some(&nodes, 10);
     const struct nodes_place old = nodes.hosts[1].place;
@@ -84,10 +78,9 @@ static void test_an_older_state_is_brought_up_to_date_from_the_log(void **state)
 }
 
 /* What a follower applied need not be on its own disk. */
-static void test_a_state_ahead_of_its_log_waits_for_the_log(void **state)
+TEST(test_a_state_ahead_of_its_log_waits_for_the_log)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 3);
     uint32_t leader = nodes_await_leader(&nodes), late = (leader + 1) % 3;
     write_some(&nodes, 10);
@@ -117,10 +110,9 @@ static void test_a_state_ahead_of_its_log_waits_for_the_log(void **state)
 
 /* A leader wrote alone. Others replaced that, it applied theirs, and its disk had them not yet when power
  * failed. */
-static void test_entries_that_were_never_committed_contradict_no_state(void **state)
+TEST(test_entries_that_were_never_committed_contradict_no_state)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 8);
     uint32_t alone = nodes_await_leader(&nodes);
     nodes_close(&nodes, (alone + 1) % 3);
@@ -148,10 +140,9 @@ static void test_entries_that_were_never_committed_contradict_no_state(void **st
     nodes_end(&nodes);
 }
 
-static void test_a_state_with_another_term_is_refused_and_nothing_has_changed(void **state)
+TEST(test_a_state_with_another_term_is_refused_and_nothing_has_changed)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 4);
     write_some(&nodes, 10);
     uint32_t n = (nodes_await_leader(&nodes) + 1) % 3;
@@ -168,10 +159,9 @@ static void test_a_state_with_another_term_is_refused_and_nothing_has_changed(vo
 
 /* A follower learns it from what the cluster commits, a leader at once. Neither lets anybody see such a
  * state. */
-static void test_a_state_that_the_cluster_contradicts_later_takes_its_node_out(void **state)
+TEST(test_a_state_that_the_cluster_contradicts_later_takes_its_node_out)
 {
     struct nodes nodes;
-    (void)state;
     for (uint32_t count = 1; count <= 3; count += 2) {
         begin(&nodes, count, 5 + count);
         uint32_t wrong = count == 1 ? 0 : (nodes_await_leader(&nodes) + 1) % count;
@@ -194,10 +184,9 @@ static void test_a_state_that_the_cluster_contradicts_later_takes_its_node_out(v
     }
 }
 
-static void test_numbers_that_make_no_sense_and_calls_that_come_late_are_refused(void **state)
+TEST(test_numbers_that_make_no_sense_and_calls_that_come_late_are_refused)
 {
     struct nodes nodes;
-    (void)state;
     nodes_init(&nodes, 1, 6);
     nodes_open_all(&nodes);
     struct fl_node *node = nodes.hosts[0].node;
@@ -212,10 +201,9 @@ static void test_numbers_that_make_no_sense_and_calls_that_come_late_are_refused
 }
 
 /* The wall clock was a day ahead when the state got its last entry, and is right again. */
-static void test_the_logs_clock_does_not_fall_behind_the_state(void **state)
+TEST(test_the_logs_clock_does_not_fall_behind_the_state)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 1, 7);
     write_some(&nodes, 5);
     nodes_close(&nodes, 0);
@@ -275,27 +263,10 @@ static void live(uint64_t seed)
     nodes_end(&nodes);
 }
 
-static void test_random_lives_with_states_that_outlive_them(void **state)
+TEST(test_random_lives_with_states_that_outlive_them)
 {
-    (void)state;
     const char *only = getenv("FL_TEST_SEED");
     uint64_t count = only ? 1 : seeds_count(60, 3000);
     for (uint64_t k = 1; k <= count; k++)
         live(only ? strtoull(only, NULL, 10) : k);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_apply_goes_on_where_the_state_ends),
-        cmocka_unit_test(test_an_older_state_is_brought_up_to_date_from_the_log),
-        cmocka_unit_test(test_a_state_ahead_of_its_log_waits_for_the_log),
-        cmocka_unit_test(test_entries_that_were_never_committed_contradict_no_state),
-        cmocka_unit_test(test_a_state_with_another_term_is_refused_and_nothing_has_changed),
-        cmocka_unit_test(test_a_state_that_the_cluster_contradicts_later_takes_its_node_out),
-        cmocka_unit_test(test_numbers_that_make_no_sense_and_calls_that_come_late_are_refused),
-        cmocka_unit_test(test_the_logs_clock_does_not_fall_behind_the_state),
-        cmocka_unit_test(test_random_lives_with_states_that_outlive_them),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

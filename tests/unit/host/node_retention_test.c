@@ -3,16 +3,11 @@
 #include "host/net/peer.h"
 #include "host/node/host.h"
 #include "support/nodes.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
 
 struct transfer {
     struct nodes nodes;
@@ -79,18 +74,16 @@ static void finish_with_one_snapshot(struct transfer *transfer)
     nodes_end(nodes);
 }
 
-static void test_a_transfer_outlasts_newer_snapshots(void **state)
+TEST(test_a_transfer_outlasts_newer_snapshots)
 {
     struct transfer transfer;
-    (void)state;
     begin(&transfer, 1 << 30);
     finish_with_one_snapshot(&transfer);
 }
 
-static void test_a_transfer_outlasts_a_broken_connection_and_a_restart_of_the_receiver(void **state)
+TEST(test_a_transfer_outlasts_a_broken_connection_and_a_restart_of_the_receiver)
 {
     struct transfer transfer;
-    (void)state;
     begin(&transfer, 1 << 30);
     nodes_reset(&transfer.nodes, transfer.leader, transfer.receiver);
     write_and_save(&transfer, 6);
@@ -102,10 +95,9 @@ static void test_a_transfer_outlasts_a_broken_connection_and_a_restart_of_the_re
     finish_with_one_snapshot(&transfer);
 }
 
-static void test_every_member_retains_its_log_because_it_may_become_the_leader(void **state)
+TEST(test_every_member_retains_its_log_because_it_may_become_the_leader)
 {
     struct transfer transfer;
-    (void)state;
     begin(&transfer, 1 << 30);
     assert_in_range(compacted(&transfer, transfer.other), 1, transfer.index);
     const uint32_t former = transfer.leader;
@@ -119,10 +111,9 @@ static void test_every_member_retains_its_log_because_it_may_become_the_leader(v
 }
 
 /* The receiver's announcement is erased, as if it ran an earlier release. */
-static void test_the_source_retains_its_log_for_a_receiver_that_announces_nothing(void **state)
+TEST(test_the_source_retains_its_log_for_a_receiver_that_announces_nothing)
 {
     struct transfer transfer;
-    (void)state;
     begin(&transfer, 1 << 30);
     struct fl_node *leader = transfer.nodes.hosts[transfer.leader].node;
     const fl_id receiver = nodes_status(&transfer.nodes, transfer.receiver).id;
@@ -130,9 +121,8 @@ static void test_the_source_retains_its_log_for_a_receiver_that_announces_nothin
     finish_with_one_snapshot(&transfer);
 }
 
-static void test_a_receiver_that_is_gone_or_hangs_retains_nothing_for_long(void **state)
+TEST(test_a_receiver_that_is_gone_or_hangs_retains_nothing_for_long)
 {
-    (void)state;
     for (int hangs = 0; hangs < 2; hangs++) {
         struct transfer transfer;
         begin(&transfer, 1 << 30);
@@ -149,10 +139,9 @@ static void test_a_receiver_that_is_gone_or_hangs_retains_nothing_for_long(void 
     }
 }
 
-static void test_a_disk_that_runs_short_ends_the_retention(void **state)
+TEST(test_a_disk_that_runs_short_ends_the_retention)
 {
     struct transfer transfer;
-    (void)state;
     begin(&transfer, 1 << 30);
     transfer.disk_free = 4 << 20; /* Less than two snapshots. */
     nodes_run(&transfer.nodes, NODES_SECOND);
@@ -161,28 +150,13 @@ static void test_a_disk_that_runs_short_ends_the_retention(void **state)
     nodes_end(&transfer.nodes);
 }
 
-static void test_a_log_that_is_half_full_ends_the_retention_before_writes_are_refused(void **state)
+TEST(test_a_log_that_is_half_full_ends_the_retention_before_writes_are_refused)
 {
     struct transfer transfer;
-    (void)state;
     begin(&transfer, 256 << 10);
     write_and_save(&transfer, 25);
     assert_int_equal(transfer.nodes.hosts[transfer.receiver].loads, 0);
     assert_true(compacted(&transfer, transfer.leader) > transfer.index);
     assert_int_equal(transfer.nodes.told_count, transfer.nodes.commands);
     nodes_end(&transfer.nodes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_transfer_outlasts_newer_snapshots),
-        cmocka_unit_test(test_a_transfer_outlasts_a_broken_connection_and_a_restart_of_the_receiver),
-        cmocka_unit_test(test_every_member_retains_its_log_because_it_may_become_the_leader),
-        cmocka_unit_test(test_the_source_retains_its_log_for_a_receiver_that_announces_nothing),
-        cmocka_unit_test(test_a_receiver_that_is_gone_or_hangs_retains_nothing_for_long),
-        cmocka_unit_test(test_a_disk_that_runs_short_ends_the_retention),
-        cmocka_unit_test(test_a_log_that_is_half_full_ends_the_retention_before_writes_are_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 /* node_room_test.c - a node that has no room for commands says so, and says when it has some again. */
 #include "host/node/host.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
-
 #include "support/nodes.h"
+#include "support/test.h"
 
 #define COMMAND_SIZE 4 /* Of the harness. */
 
@@ -56,10 +51,9 @@ static struct fl_node *choose_source(struct nodes *nodes, uint32_t n, uint32_t l
     return node;
 }
 
-static void test_whoever_waits_for_room_has_nothing_refused(void **state)
+TEST(test_whoever_waits_for_room_has_nothing_refused)
 {
     struct nodes nodes;
-    (void)state;
     uint32_t leader = begin(&nodes);
     for (uint32_t n = 0; n < 3; n++) {
         struct fl_node *node = choose_source(&nodes, (leader + n) % 3, 300, 10 * COMMAND_SIZE);
@@ -76,10 +70,9 @@ static void test_whoever_waits_for_room_has_nothing_refused(void **state)
 }
 
 /* Or a command that is larger than what may wait would wait for ever. */
-static void test_one_command_always_finds_room(void **state)
+TEST(test_one_command_always_finds_room)
 {
     struct nodes nodes;
-    (void)state;
     uint32_t leader = begin(&nodes);
     struct fl_node *node = choose_source(&nodes, leader, 20, COMMAND_SIZE - 1);
     assert_true(fl_node_has_room(node, FL_COMMAND_MAX));
@@ -91,13 +84,4 @@ static void test_one_command_always_finds_room(void **state)
     assert_int_equal(nodes.told_count, 20);
     nodes_check(&nodes);
     nodes_release(&nodes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_whoever_waits_for_room_has_nothing_refused),
-        cmocka_unit_test(test_one_command_always_finds_room),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

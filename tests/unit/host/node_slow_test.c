@@ -6,16 +6,11 @@
 #include "host/net/peer.h"
 #include "host/node/host.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
-
 #include "support/nodes.h"
+#include "support/test.h"
 
 #define LARGE 1000000u
 #define RATE 100000u /* Bytes a second: ten seconds for a large value, ten election time-outs. */
@@ -62,10 +57,9 @@ static void check_still_leads(struct nodes *nodes, uint32_t leader, fl_term term
     }
 }
 
-static void test_a_value_that_takes_long_to_send_deposes_nobody(void **state)
+TEST(test_a_value_that_takes_long_to_send_deposes_nobody)
 {
     struct nodes nodes;
-    (void)state;
     for (uint32_t k = 0; k < 3; k++) {
         uint32_t leader = begin(&nodes, 810 + k, RATE, 0), from = (leader + k) % 3;
         fl_term term = nodes_status(&nodes, leader).term;
@@ -82,10 +76,9 @@ static void test_a_value_that_takes_long_to_send_deposes_nobody(void **state)
 }
 
 /* The leader's heartbeats go between the parts, and so do their answers, and what was committed before. */
-static void test_reads_and_earlier_commands_do_not_wait_for_a_large_value(void **state)
+TEST(test_reads_and_earlier_commands_do_not_wait_for_a_large_value)
 {
     struct nodes nodes;
-    (void)state;
     uint32_t leader = begin(&nodes, 820, RATE, 0), other = (leader + 1) % 3;
     struct nodes_ask *before = propose(&nodes, other, 4);
     fl_index last = nodes_status(&nodes, leader).last;
@@ -107,10 +100,9 @@ static void test_reads_and_earlier_commands_do_not_wait_for_a_large_value(void *
 }
 
 /* A follower commits by itself only what it has forwarded. It learns of other commits from heartbeats. */
-static void test_followers_apply_what_was_committed_before_a_large_value(void **state)
+TEST(test_followers_apply_what_was_committed_before_a_large_value)
 {
     struct nodes nodes;
-    (void)state;
     const uint32_t leader = begin(&nodes, 825, RATE, 0);
     const fl_index index = nodes_status(&nodes, leader).last + 1;
     (void)propose(&nodes, leader, 4);
@@ -125,10 +117,9 @@ static void test_followers_apply_what_was_committed_before_a_large_value(void **
     nodes_end(&nodes);
 }
 
-static void test_a_value_that_takes_long_to_write_is_no_stalled_disk(void **state)
+TEST(test_a_value_that_takes_long_to_write_is_no_stalled_disk)
 {
     struct nodes nodes;
-    (void)state;
     for (uint32_t k = 0; k < 3; k++) {
         uint32_t leader = begin(&nodes, 830 + k, 0, RATE);
         fl_term term = nodes_status(&nodes, leader).term;
@@ -143,10 +134,9 @@ static void test_a_value_that_takes_long_to_write_is_no_stalled_disk(void **stat
 }
 
 /* More than the cluster takes in many time-outs, all at once, through each node. */
-static void test_what_waits_behind_others_that_move_does_not_expire(void **state)
+TEST(test_what_waits_behind_others_that_move_does_not_expire)
 {
     struct nodes nodes;
-    (void)state;
     for (uint32_t k = 0; k < 2; k++) {
         uint32_t leader = begin(&nodes, 840 + k, 10 * RATE, 10 * RATE);
         fl_term term = nodes_status(&nodes, leader).term;
@@ -162,10 +152,9 @@ static void test_what_waits_behind_others_that_move_does_not_expire(void **state
 }
 
 /* The time-out of one that stands still begins when it moved last. */
-static void test_a_command_that_moves_no_more_expires(void **state)
+TEST(test_a_command_that_moves_no_more_expires)
 {
     struct nodes nodes;
-    (void)state;
     for (uint32_t k = 0; k < 2; k++) {
         uint32_t leader = begin(&nodes, 850 + k, RATE, 0), from = (leader + k) % 3;
         struct nodes_ask *large = propose(&nodes, from, LARGE);
@@ -187,10 +176,9 @@ static void test_a_command_that_moves_no_more_expires(void **state)
 }
 
 /* A disk that answers nothing is told from one that is slow, in the midst of a value too. */
-static void test_a_disk_that_stops_in_a_large_value_is_stalled(void **state)
+TEST(test_a_disk_that_stops_in_a_large_value_is_stalled)
 {
     struct nodes nodes;
-    (void)state;
     uint32_t leader = begin(&nodes, 860, 0, RATE);
     fl_index last = nodes_status(&nodes, leader).last;
     struct nodes_ask *large = propose(&nodes, leader, LARGE);
@@ -237,10 +225,9 @@ static void greet_again(struct fl_node *node, uint16_t protocol)
     }
 }
 
-static void test_a_peer_of_protocol_1_gets_no_other_frames(void **state)
+TEST(test_a_peer_of_protocol_1_gets_no_other_frames)
 {
     struct nodes nodes;
-    (void)state;
     for (uint16_t protocol = 1; protocol <= 2; protocol++) {
         uint32_t leader = begin(&nodes, 870, 0, 0);
         for (uint32_t n = 0; n < 3; n++)
@@ -255,19 +242,4 @@ static void test_a_peer_of_protocol_1_gets_no_other_frames(void **state)
         assert_int_equal(new_frames > 0, protocol == 2);
         nodes_end(&nodes);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_value_that_takes_long_to_send_deposes_nobody),
-        cmocka_unit_test(test_reads_and_earlier_commands_do_not_wait_for_a_large_value),
-        cmocka_unit_test(test_followers_apply_what_was_committed_before_a_large_value),
-        cmocka_unit_test(test_a_value_that_takes_long_to_write_is_no_stalled_disk),
-        cmocka_unit_test(test_what_waits_behind_others_that_move_does_not_expire),
-        cmocka_unit_test(test_a_command_that_moves_no_more_expires),
-        cmocka_unit_test(test_a_disk_that_stops_in_a_large_value_is_stalled),
-        cmocka_unit_test(test_a_peer_of_protocol_1_gets_no_other_frames),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,16 +2,11 @@
 #include "host/node/host.h"
 #include "log/log.h"
 #include "support/nodes.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
 
 /* Only the first chunk has other bytes than zeros, which a file with holes would have anyway. */
 enum harm {
@@ -161,19 +156,17 @@ static void check_harm(enum harm harm, enum others others, bool has_one)
     check_repaired(&nodes, n);
 }
 
-static void test_any_damage_to_all_snapshots_is_repaired_whatever_the_others_have(void **state)
+TEST(test_any_damage_to_all_snapshots_is_repaired_whatever_the_others_have)
 {
-    (void)state;
     for (enum harm harm = 0; harm < HARMS; harm++)
         for (enum others others = 0; others < OTHERS; others++)
             for (int has_one = 0; has_one < 2; has_one++)
                 check_harm(harm, others, has_one);
 }
 
-static void test_one_damaged_chunk_costs_no_whole_transfer(void **state)
+TEST(test_one_damaged_chunk_costs_no_whole_transfer)
 {
     struct nodes nodes;
-    (void)state;
     set_up(&nodes, 3, 1);
     const uint32_t n = start(&nodes);
     harm_node(&nodes, n, FLIPPED);
@@ -185,9 +178,8 @@ static void test_one_damaged_chunk_costs_no_whole_transfer(void **state)
 }
 
 /* The leader is gone for good, and only the damaged node has the last writes. */
-static void test_a_repair_needs_no_leader_and_keeps_the_log(void **state)
+TEST(test_a_repair_needs_no_leader_and_keeps_the_log)
 {
-    (void)state;
     for (enum harm harm = 0; harm < HARMS; harm++) {
         struct nodes nodes;
         set_up(&nodes, 3, 30 + harm);
@@ -207,10 +199,9 @@ static void test_a_repair_needs_no_leader_and_keeps_the_log(void **state)
     }
 }
 
-static void test_a_node_without_its_state_leaves_the_lead_to_others(void **state)
+TEST(test_a_node_without_its_state_leaves_the_lead_to_others)
 {
     struct nodes nodes;
-    (void)state;
     set_up(&nodes, 3, 2);
     const uint32_t n = start(&nodes);
     harm_node(&nodes, n, MISSING);
@@ -225,10 +216,9 @@ static void test_a_node_without_its_state_leaves_the_lead_to_others(void **state
 }
 
 /* No member has this node's snapshot, and none has a newer one. */
-static void test_a_new_snapshot_is_taken_if_the_others_have_none_that_helps(void **state)
+TEST(test_a_new_snapshot_is_taken_if_the_others_have_none_that_helps)
 {
     static const enum harm harms[] = {FLIPPED_FIRST, MISSING};
-    (void)state;
     for (int k = 0; k < 2; k++) {
         struct nodes nodes;
         struct fl__snapshot_id kept[2];
@@ -248,9 +238,8 @@ static void test_a_new_snapshot_is_taken_if_the_others_have_none_that_helps(void
 }
 
 /* The members that run have not noticed the damage. */
-static void test_a_member_catches_up_although_all_sources_have_a_damaged_snapshot(void **state)
+TEST(test_a_member_catches_up_although_all_sources_have_a_damaged_snapshot)
 {
-    (void)state;
     for (enum harm harm = 0; harm < MISSING; harm++) {
         struct nodes nodes;
         struct fl__snapshot_id kept[2];
@@ -266,12 +255,11 @@ static void test_a_member_catches_up_although_all_sources_have_a_damaged_snapsho
     }
 }
 
-static void test_a_scrub_replaces_a_snapshot_that_was_deleted_under_an_idle_node(void **state)
+TEST(test_a_scrub_replaces_a_snapshot_that_was_deleted_under_an_idle_node)
 {
     struct nodes nodes;
     struct fl_io_op removal = {0};
     char path[FL__PATH_MAX];
-    (void)state;
     set_up(&nodes, 3, 5);
     nodes.options.scrub_every_us = 20 * NODES_SECOND;
     const uint32_t n = start(&nodes);
@@ -285,9 +273,8 @@ static void test_a_scrub_replaces_a_snapshot_that_was_deleted_under_an_idle_node
     nodes_end(&nodes);
 }
 
-static void test_a_state_that_varies_or_outlives_its_process_is_repaired_too(void **state)
+TEST(test_a_state_that_varies_or_outlives_its_process_is_repaired_too)
 {
-    (void)state;
     for (int k = 0; k < 2; k++) {
         struct nodes nodes;
         set_up(&nodes, 3, 6);
@@ -302,10 +289,9 @@ static void test_a_state_that_varies_or_outlives_its_process_is_repaired_too(voi
 }
 
 /* 4 KiB hold the checksums of 128 MiB, or the terms of 250 elections. */
-static void test_a_head_of_several_pages_is_found(void **state)
+TEST(test_a_head_of_several_pages_is_found)
 {
     struct nodes nodes;
-    (void)state;
     set_up(&nodes, 3, 7);
     nodes_open_all(&nodes);
     for (int k = 0; k < 260; k++) {
@@ -322,10 +308,9 @@ static void test_a_head_of_several_pages_is_found(void **state)
     check_repaired(&nodes, 1);
 }
 
-static void test_power_may_fail_at_any_step_of_a_repair(void **state)
+TEST(test_power_may_fail_at_any_step_of_a_repair)
 {
     bool has_crashed = true;
-    (void)state;
     for (uint64_t call = 1; has_crashed; call += 3) {
         struct nodes nodes;
         set_up(&nodes, 3, 8);
@@ -344,10 +329,9 @@ static void test_power_may_fail_at_any_step_of_a_repair(void **state)
     }
 }
 
-static void test_a_node_without_other_members_says_what_to_do(void **state)
+TEST(test_a_node_without_other_members_says_what_to_do)
 {
     static const enum harm harms[] = {FLIPPED_FIRST, MISSING};
-    (void)state;
     for (int k = 0; k < 2; k++) {
         struct nodes nodes;
         set_up(&nodes, 1, 9);
@@ -384,9 +368,8 @@ static uint32_t add_member(struct nodes *nodes)
 
 /* Only the lost snapshots tell the members and the date. The node is a founder that misses a change of the
  * members, or the member that joined. */
-static void test_the_members_and_the_date_come_back_with_the_snapshot(void **state)
+TEST(test_the_members_and_the_date_come_back_with_the_snapshot)
 {
-    (void)state;
     for (int is_joiner = 0; is_joiner < 2; is_joiner++) {
         struct nodes nodes;
         set_up(&nodes, 3, 10);
@@ -409,10 +392,9 @@ static void test_the_members_and_the_date_come_back_with_the_snapshot(void **sta
     }
 }
 
-static void test_an_old_state_is_not_refused_for_a_term_that_is_unknown(void **state)
+TEST(test_an_old_state_is_not_refused_for_a_term_that_is_unknown)
 {
     struct nodes nodes;
-    (void)state;
     set_up(&nodes, 3, 11);
     nodes.keeps_state = true;
     nodes_open_all(&nodes);
@@ -426,24 +408,4 @@ static void test_an_old_state_is_not_refused_for_a_term_that_is_unknown(void **s
     assert_int_equal(nodes_open(&nodes, 1), FL_OK);
     assert_int_equal(nodes.hosts[1].resumed, FL_OK);
     check_repaired(&nodes, 1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_any_damage_to_all_snapshots_is_repaired_whatever_the_others_have),
-        cmocka_unit_test(test_one_damaged_chunk_costs_no_whole_transfer),
-        cmocka_unit_test(test_a_repair_needs_no_leader_and_keeps_the_log),
-        cmocka_unit_test(test_a_node_without_its_state_leaves_the_lead_to_others),
-        cmocka_unit_test(test_a_new_snapshot_is_taken_if_the_others_have_none_that_helps),
-        cmocka_unit_test(test_a_member_catches_up_although_all_sources_have_a_damaged_snapshot),
-        cmocka_unit_test(test_a_scrub_replaces_a_snapshot_that_was_deleted_under_an_idle_node),
-        cmocka_unit_test(test_a_state_that_varies_or_outlives_its_process_is_repaired_too),
-        cmocka_unit_test(test_a_head_of_several_pages_is_found),
-        cmocka_unit_test(test_power_may_fail_at_any_step_of_a_repair),
-        cmocka_unit_test(test_a_node_without_other_members_says_what_to_do),
-        cmocka_unit_test(test_the_members_and_the_date_come_back_with_the_snapshot),
-        cmocka_unit_test(test_an_old_state_is_not_refused_for_a_term_that_is_unknown),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

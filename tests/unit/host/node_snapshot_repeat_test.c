@@ -1,12 +1,8 @@
 /* node_snapshot_repeat_test.c - a node that misses a marker while it saves asks for another one. */
 #include "support/nodes.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
-
-#include <cmocka.h>
 
 #define STEP_US 10000
 #define SAVE_STEPS 100 /* A slow node needs so long for each snapshot. */
@@ -68,19 +64,17 @@ static void end(struct cluster *cluster, uint32_t markers)
     nodes_end(nodes);
 }
 
-static void test_a_slow_node_that_has_missed_no_marker_asks_for_none(void **state)
+TEST(test_a_slow_node_that_has_missed_no_marker_asks_for_none)
 {
     struct cluster cluster;
-    (void)state;
     begin(&cluster);
     mark_and_run(&cluster, 10 * SAVE_STEPS);
     end(&cluster, 1);
 }
 
-static void test_a_request_outlasts_an_earlier_marker_and_its_long_save(void **state)
+TEST(test_a_request_outlasts_an_earlier_marker_and_its_long_save)
 {
     struct cluster cluster;
-    (void)state;
     begin(&cluster);
     struct nodes_host *leader = &cluster.nodes.hosts[cluster.leader];
     cluster.slow = 0;
@@ -92,10 +86,9 @@ static void test_a_request_outlasts_an_earlier_marker_and_its_long_save(void **s
     end(&cluster, 2);
 }
 
-static void test_one_more_marker_makes_up_for_all_that_were_missed(void **state)
+TEST(test_one_more_marker_makes_up_for_all_that_were_missed)
 {
     struct cluster cluster;
-    (void)state;
     begin(&cluster);
     for (int k = 0; k < 3; k++)
         mark_and_run(&cluster, SAVE_STEPS / 4);
@@ -104,9 +97,8 @@ static void test_one_more_marker_makes_up_for_all_that_were_missed(void **state)
 }
 
 /* The second node begins half a snapshot later. So one of the two would be saving whenever the other asks. */
-static void test_two_slow_nodes_do_not_ask_in_turns_even_without_a_connection(void **state)
+TEST(test_two_slow_nodes_do_not_ask_in_turns_even_without_a_connection)
 {
-    (void)state;
     for (int is_cut = 0; is_cut < 2; is_cut++) {
         struct cluster cluster;
         begin(&cluster);
@@ -118,15 +110,4 @@ static void test_two_slow_nodes_do_not_ask_in_turns_even_without_a_connection(vo
         mark_and_run(&cluster, 10 * SAVE_STEPS);
         end(&cluster, 3);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_slow_node_that_has_missed_no_marker_asks_for_none),
-        cmocka_unit_test(test_a_request_outlasts_an_earlier_marker_and_its_long_save),
-        cmocka_unit_test(test_one_more_marker_makes_up_for_all_that_were_missed),
-        cmocka_unit_test(test_two_slow_nodes_do_not_ask_in_turns_even_without_a_connection),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,16 +10,11 @@
 #include "support/harm_nodes.h"
 #include "support/nodes.h"
 #include "support/seeds.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
 
 static void begin(struct nodes *nodes, uint32_t count, uint64_t seed)
 {
@@ -60,10 +55,9 @@ static fl_index loaded(const struct nodes_host *host)
     return index;
 }
 
-static void test_all_members_save_the_same_after_the_same_entry(void **state)
+TEST(test_all_members_save_the_same_after_the_same_entry)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 1);
     nodes_open_all(&nodes);
     write_many(&nodes, 50);
@@ -79,9 +73,8 @@ static void test_all_members_save_the_same_after_the_same_entry(void **state)
 }
 
 /* Small entries take several times their own bytes there; and a file may be as large as all of the log. */
-static void test_a_small_log_is_cut_before_it_is_full(void **state)
+TEST(test_a_small_log_is_cut_before_it_is_full)
 {
-    (void)state;
     for (uint64_t part = 1; part <= 4; part *= 4) {
         struct nodes nodes;
         nodes_init(&nodes, 3, 15 + part);
@@ -122,11 +115,10 @@ static uint32_t open_on_disk(struct nodes *nodes, const uint64_t *disk_free)
     return nodes_await_leader(nodes);
 }
 
-static void test_soon_after_a_snapshot_the_log_has_to_grow_more_for_the_next(void **state)
+TEST(test_soon_after_a_snapshot_the_log_has_to_grow_more_for_the_next)
 {
     const uint64_t disk_free = 4096 * mebibyte;
     struct nodes nodes;
-    (void)state;
     const uint32_t leader = open_on_disk(&nodes, &disk_free);
     assert_false(saves_after(&nodes, leader, 63 * mebibyte));
     assert_true(saves_after(&nodes, leader, 64 * mebibyte));
@@ -138,10 +130,9 @@ static void test_soon_after_a_snapshot_the_log_has_to_grow_more_for_the_next(voi
     nodes_end(&nodes);
 }
 
-static void test_the_log_stays_short_on_a_disk_that_may_be_small(void **state)
+TEST(test_the_log_stays_short_on_a_disk_that_may_be_small)
 {
     const uint64_t little = 4095 * mebibyte, unknown = 0, *const disks[] = {&little, &unknown, NULL};
-    (void)state;
     for (size_t k = 0; k < sizeof disks / sizeof *disks; k++) {
         struct nodes nodes;
         const uint32_t leader = open_on_disk(&nodes, disks[k]);
@@ -151,10 +142,9 @@ static void test_the_log_stays_short_on_a_disk_that_may_be_small(void **state)
     }
 }
 
-static void test_a_start_begins_with_the_newest_snapshot(void **state)
+TEST(test_a_start_begins_with_the_newest_snapshot)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 2);
     nodes_open_all(&nodes);
     write_many(&nodes, 60);
@@ -170,10 +160,9 @@ static void test_a_start_begins_with_the_newest_snapshot(void **state)
 }
 
 /* These zeros cost nothing. What comes behind them may be the elements of a large sorted set. */
-static void test_however_quick_a_state_is_loaded_a_turn_has_little_of_it(void **state)
+TEST(test_however_quick_a_state_is_loaded_a_turn_has_little_of_it)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 1, 3);
     nodes.padding = 2 << 20;
     nodes_open_all(&nodes);
@@ -187,10 +176,9 @@ static void test_however_quick_a_state_is_loaded_a_turn_has_little_of_it(void **
     nodes_end(&nodes);
 }
 
-static void test_who_was_away_while_logs_were_cut_gets_a_snapshot(void **state)
+TEST(test_who_was_away_while_logs_were_cut_gets_a_snapshot)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 3);
     nodes_open_all(&nodes);
     write_many(&nodes, 10);
@@ -208,9 +196,8 @@ static void test_who_was_away_while_logs_were_cut_gets_a_snapshot(void **state)
 }
 
 /* The smallest parts are hardly larger than what a piece of a snapshot has beside its bytes. */
-static void test_a_snapshot_travels_whatever_the_size_of_parts(void **state)
+TEST(test_a_snapshot_travels_whatever_the_size_of_parts)
 {
-    (void)state;
     for (uint64_t size = 64; size <= 192; size += 16) {
         struct nodes nodes;
         begin(&nodes, 3, 9);
@@ -227,10 +214,9 @@ static void test_a_snapshot_travels_whatever_the_size_of_parts(void **state)
 }
 
 /* What another one has of its state may come before a picture of the old one is there. */
-static void test_a_picture_is_given_up_before_another_state_is_loaded(void **state)
+TEST(test_a_picture_is_given_up_before_another_state_is_loaded)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 10);
     nodes_open_all(&nodes);
     write_many(&nodes, 10);
@@ -264,10 +250,9 @@ static void test_a_picture_is_given_up_before_another_state_is_loaded(void **sta
     nodes_end(&nodes);
 }
 
-static void test_a_snapshot_is_got_across_restarts_of_both_sides(void **state)
+TEST(test_a_snapshot_is_got_across_restarts_of_both_sides)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 4);
     nodes.command_size = 20000;
     nodes.options.segment_size = 64 << 10;
@@ -290,10 +275,9 @@ static void test_a_snapshot_is_got_across_restarts_of_both_sides(void **state)
 
 /* The leader has a newer one by then, and offers that; the member asks on for the one that it has begun
  * with. */
-static void test_a_newer_snapshot_does_not_replace_the_one_under_way(void **state)
+TEST(test_a_newer_snapshot_does_not_replace_the_one_under_way)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 7);
     nodes.options.catch_up_rate = 2000; /* The head alone takes two seconds. */
     nodes_open_all(&nodes);
@@ -320,10 +304,9 @@ static void test_a_newer_snapshot_does_not_replace_the_one_under_way(void **stat
     nodes_end(&nodes);
 }
 
-static void test_a_snapshot_that_the_log_has_left_behind_is_followed_by_the_newest_at_once(void **state)
+TEST(test_a_snapshot_that_the_log_has_left_behind_is_followed_by_the_newest_at_once)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 7);
     nodes.options.catch_up_rate = 1000;
     nodes.options.disk_free = &(const uint64_t){1}; /* No room to retain the log. */
@@ -354,12 +337,11 @@ static void test_a_snapshot_that_the_log_has_left_behind_is_followed_by_the_newe
 
 /* The one that offered it has a newer one by now, and who else might have it is away: the next offer
  * counts. */
-static void test_a_snapshot_that_nobody_can_give_is_not_waited_for(void **state)
+TEST(test_a_snapshot_that_nobody_can_give_is_not_waited_for)
 {
     struct nodes nodes;
     struct fl__buffer buffer = {0};
     struct fl__frame frame;
-    (void)state;
     begin(&nodes, 3, 12);
     nodes_open_all(&nodes);
     write_many(&nodes, 4);
@@ -387,7 +369,7 @@ static void test_a_snapshot_that_nobody_can_give_is_not_waited_for(void **state)
 }
 
 /* It stays connected, and takes the questions. Without the member that waits for it nothing is committed. */
-static void test_a_snapshot_that_only_a_hanging_disk_has_is_not_waited_for(void **state)
+TEST(test_a_snapshot_that_only_a_hanging_disk_has_is_not_waited_for)
 {
     struct nodes nodes;
     struct fl__buffer buffer = {0};
@@ -395,7 +377,6 @@ static void test_a_snapshot_that_only_a_hanging_disk_has_is_not_waited_for(void 
     struct fl__snapshot_id kept[2];
     struct fl_io_op removal = {0};
     char path[FL__PATH_MAX];
-    (void)state;
     begin(&nodes, 3, 13);
     nodes_open_all(&nodes);
     write_many(&nodes, 4);
@@ -430,11 +411,10 @@ static void test_a_snapshot_that_only_a_hanging_disk_has_is_not_waited_for(void 
 }
 
 /* The older one and the log behind it have all that the newest has. */
-static void test_a_damaged_snapshot_is_passed_over(void **state)
+TEST(test_a_damaged_snapshot_is_passed_over)
 {
     struct nodes nodes;
     char path[64];
-    (void)state;
     begin(&nodes, 3, 5);
     nodes_open_all(&nodes);
     cut(&nodes);
@@ -450,11 +430,10 @@ static void test_a_damaged_snapshot_is_passed_over(void **state)
 }
 
 /* The first part of it was good, and the log has all entries: the machine must forget that part. */
-static void test_half_a_state_is_forgotten_before_the_log_is_applied(void **state)
+TEST(test_half_a_state_is_forgotten_before_the_log_is_applied)
 {
     struct nodes nodes;
     char path[64];
-    (void)state;
     begin(&nodes, 3, 8);
     nodes.padding = 300 << 10;
     nodes_open_all(&nodes);
@@ -471,10 +450,9 @@ static void test_half_a_state_is_forgotten_before_the_log_is_applied(void **stat
     nodes_end(&nodes);
 }
 
-static void test_a_program_that_loads_no_snapshot_cannot_open_a_cut_log(void **state)
+TEST(test_a_program_that_loads_no_snapshot_cannot_open_a_cut_log)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 1, 6);
     nodes_open_all(&nodes);
     cut(&nodes);
@@ -492,10 +470,9 @@ static void test_a_program_that_loads_no_snapshot_cannot_open_a_cut_log(void **s
 }
 
 /* Such a node applies nothing of what was there before, and yet knows whose members its snapshots name. */
-static void test_a_state_that_outlives_its_process_is_saved_too(void **state)
+TEST(test_a_state_that_outlives_its_process_is_saved_too)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 7);
     nodes.keeps_state = true;
     nodes_open_all(&nodes);
@@ -521,10 +498,9 @@ static void set_apart(struct nodes *nodes, uint32_t one, bool apart)
 
 /* A large one is being loaded when a small one comes, behind which the log goes on. Then the first one is of
  * no use any more, and to half of it nothing may be applied. */
-static void test_a_newer_snapshot_takes_the_place_of_one_being_loaded(void **state)
+TEST(test_a_newer_snapshot_takes_the_place_of_one_being_loaded)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3, 11);
     nodes.padding = 24 << 20;
     nodes_open_all(&nodes);
@@ -601,10 +577,9 @@ static void live(uint64_t seed)
     nodes_end(&nodes);
 }
 
-static void test_random_lives_lose_nothing(void **state)
+TEST(test_random_lives_lose_nothing)
 {
     uint64_t first = 1, count = seeds_count(60, 2000);
-    (void)state;
     if (getenv("FL_TEST_SEED")) {
         first = strtoull(getenv("FL_TEST_SEED"), NULL, 10);
         count = 1;
@@ -615,10 +590,9 @@ static void test_random_lives_lose_nothing(void **state)
 
 /* A new leader replaces what the log had there, and all of it is committed already. The state is saved at
  * once, while the log waits for the term to be on the disk. */
-static void test_a_snapshot_is_of_the_entry_that_was_applied_and_not_of_one_that_was_cut(void **state)
+TEST(test_a_snapshot_is_of_the_entry_that_was_applied_and_not_of_one_that_was_cut)
 {
     const uint8_t marker[] = {FL__INTERNAL_ENTRY_MARKER};
-    (void)state;
     for (uint64_t seed = 1; seed <= seeds_count(40, 400); seed++) {
         struct nodes nodes;
         begin(&nodes, 3, seed);
@@ -663,11 +637,10 @@ static struct fl__peer_state *standing_at(struct nodes *nodes, uint32_t n, uint3
     return &fl__transport_slot(&nodes->hosts[n].node->transport, nodes_status(nodes, of).id)->state;
 }
 
-static void test_the_log_stays_short_unless_every_member_reports_ample_space(void **state)
+TEST(test_the_log_stays_short_unless_every_member_reports_ample_space)
 {
     uint64_t disk_free = 4095 * mebibyte;
     struct nodes nodes;
-    (void)state;
     const uint32_t leader = open_beside_small_disk(&nodes, &disk_free), small = (leader + 1) % 3;
     assert_true(saves_after(&nodes, leader, 64 * mebibyte));
     disk_free = 4096 * mebibyte;
@@ -687,11 +660,10 @@ static void test_the_log_stays_short_unless_every_member_reports_ample_space(voi
     nodes_end(&nodes);
 }
 
-static void test_a_follower_with_little_space_asks_a_leader_of_an_earlier_release_for_snapshots(void **state)
+TEST(test_a_follower_with_little_space_asks_a_leader_of_an_earlier_release_for_snapshots)
 {
     const uint64_t disk_free = 4095 * mebibyte;
     struct nodes nodes;
-    (void)state;
     const uint32_t leader = open_beside_small_disk(&nodes, &disk_free), small = (leader + 1) % 3;
     assert_false(saves_after(&nodes, small, 64 * mebibyte)); /* This leader decides by its own log. */
     standing_at(&nodes, small, leader)->space = FL__SPACE_UNTOLD;
@@ -704,12 +676,11 @@ static void test_a_follower_with_little_space_asks_a_leader_of_an_earlier_releas
     nodes_end(&nodes);
 }
 
-static void test_the_state_frame_of_an_earlier_release_tells_no_space(void **state)
+TEST(test_the_state_frame_of_an_earlier_release_tells_no_space)
 {
     struct fl__buffer buffer = {0};
     struct fl__peer_state standing;
     struct fl__frame frame;
-    (void)state;
     const size_t at = fl__frame_begin(&buffer, FL__FRAME_STATE);
     fl__buffer_number(&buffer, 3, 1);
     assert_int_equal(fl__frame_end(&buffer, at, 0), FL_OK);
@@ -717,35 +688,4 @@ static void test_the_state_frame_of_an_earlier_release_tells_no_space(void **sta
     assert_int_equal(fl__frame_get_state(&frame, &standing), FL_OK);
     assert_true(standing.takes_part && standing.space == FL__SPACE_UNTOLD && standing.receiving == 0);
     fl__buffer_release(&buffer);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_all_members_save_the_same_after_the_same_entry),
-        cmocka_unit_test(test_a_small_log_is_cut_before_it_is_full),
-        cmocka_unit_test(test_soon_after_a_snapshot_the_log_has_to_grow_more_for_the_next),
-        cmocka_unit_test(test_the_log_stays_short_on_a_disk_that_may_be_small),
-        cmocka_unit_test(test_a_start_begins_with_the_newest_snapshot),
-        cmocka_unit_test(test_however_quick_a_state_is_loaded_a_turn_has_little_of_it),
-        cmocka_unit_test(test_who_was_away_while_logs_were_cut_gets_a_snapshot),
-        cmocka_unit_test(test_a_snapshot_travels_whatever_the_size_of_parts),
-        cmocka_unit_test(test_a_picture_is_given_up_before_another_state_is_loaded),
-        cmocka_unit_test(test_a_snapshot_is_got_across_restarts_of_both_sides),
-        cmocka_unit_test(test_a_newer_snapshot_does_not_replace_the_one_under_way),
-        cmocka_unit_test(test_a_snapshot_that_the_log_has_left_behind_is_followed_by_the_newest_at_once),
-        cmocka_unit_test(test_a_snapshot_that_nobody_can_give_is_not_waited_for),
-        cmocka_unit_test(test_a_snapshot_that_only_a_hanging_disk_has_is_not_waited_for),
-        cmocka_unit_test(test_a_damaged_snapshot_is_passed_over),
-        cmocka_unit_test(test_half_a_state_is_forgotten_before_the_log_is_applied),
-        cmocka_unit_test(test_a_program_that_loads_no_snapshot_cannot_open_a_cut_log),
-        cmocka_unit_test(test_a_state_that_outlives_its_process_is_saved_too),
-        cmocka_unit_test(test_a_newer_snapshot_takes_the_place_of_one_being_loaded),
-        cmocka_unit_test(test_random_lives_lose_nothing),
-        cmocka_unit_test(test_a_snapshot_is_of_the_entry_that_was_applied_and_not_of_one_that_was_cut),
-        cmocka_unit_test(test_the_log_stays_short_unless_every_member_reports_ample_space),
-        cmocka_unit_test(test_a_follower_with_little_space_asks_a_leader_of_an_earlier_release_for_snapshots),
-        cmocka_unit_test(test_the_state_frame_of_an_earlier_release_tells_no_space),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

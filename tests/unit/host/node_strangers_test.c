@@ -3,15 +3,11 @@
 #include "host/node/host.h"
 #include "host/node/roster.h"
 #include "support/nodes.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static const struct fl_node_member contact = {.name = "n0", .address = "127.0.0.1:7000"};
 static const struct fl_node_join joins = {.contacts = &contact, .contact_count = 1};
@@ -65,10 +61,9 @@ static bool is_rested(const struct nodes *nodes, uint32_t n)
 }
 
 /* ABC becomes ABD while B is cut off, and A dies: B, which has never heard of D, helps D to lead. */
-static void test_who_was_away_lets_in_a_member_that_it_does_not_know(void **state)
+TEST(test_who_was_away_lets_in_a_member_that_it_does_not_know)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 1);
     uint32_t a = nodes_await_leader(&nodes), b = (a + 1) % 3, c = (a + 2) % 3, d = start_joiner(&nodes);
     char name[FL_NAME_MAX];
@@ -98,10 +93,9 @@ static void test_who_was_away_lets_in_a_member_that_it_does_not_know(void **stat
 }
 
 /* One that joins is not let in before it is taken up, and no other's id is taken for its own. */
-static void test_each_refusal_says_why(void **state)
+TEST(test_each_refusal_says_why)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 2);
     uint32_t d = start_joiner(&nodes), leader = nodes_await_leader(&nodes);
     const char *there = nodes.hosts[d].node->advertise;
@@ -139,10 +133,9 @@ static void test_each_refusal_says_why(void **state)
 
 /* With one of three down, a fourth would be needed at once; in the place of the one it makes things better.
  * */
-static void test_a_member_that_is_down_is_replaced_and_not_made_up_for(void **state)
+TEST(test_a_member_that_is_down_is_replaced_and_not_made_up_for)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3);
     uint32_t d = start_joiner(&nodes), leader = nodes_await_leader(&nodes), down = (leader + 1) % 3;
     char name[FL_NAME_MAX];
@@ -169,10 +162,9 @@ static void test_a_member_that_is_down_is_replaced_and_not_made_up_for(void **st
 
 /* While a dead member's place is not taken yet, whoever is removed would be missed: nothing could be
  * committed. */
-static void test_nobody_is_removed_whose_vote_is_needed_until_another_one_votes(void **state)
+TEST(test_nobody_is_removed_whose_vote_is_needed_until_another_one_votes)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 5);
     uint32_t d = start_joiner(&nodes), leader = nodes_await_leader(&nodes);
     uint32_t down = (leader + 1) % 3, other = (leader + 2) % 3;
@@ -195,10 +187,9 @@ static void test_nobody_is_removed_whose_vote_is_needed_until_another_one_votes(
 }
 
 /* The member finds the others, and the leader finds it at its new place, and not at the old one. */
-static void test_a_node_that_has_moved_is_found_where_it_is(void **state)
+TEST(test_a_node_that_has_moved_is_found_where_it_is)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 4);
     uint32_t leader = nodes_await_leader(&nodes), n = (leader + 1) % 3;
     nodes_close(&nodes, n);
@@ -211,16 +202,4 @@ static void test_a_node_that_has_moved_is_found_where_it_is(void **state)
     }
     assert_true(nodes_settle(&nodes, 20 * NODES_SECOND));
     nodes_end(&nodes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_who_was_away_lets_in_a_member_that_it_does_not_know),
-        cmocka_unit_test(test_each_refusal_says_why),
-        cmocka_unit_test(test_a_member_that_is_down_is_replaced_and_not_made_up_for),
-        cmocka_unit_test(test_nobody_is_removed_whose_vote_is_needed_until_another_one_votes),
-        cmocka_unit_test(test_a_node_that_has_moved_is_found_where_it_is),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,15 +3,10 @@
 
 #include "host/node/host.h"
 #include "support/nodes.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
-
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
 
 #define SURVIVOR 2
 
@@ -114,10 +109,9 @@ static void end(struct story *story)
     nodes_release(&story->nodes);
 }
 
-static void test_returning_members_stop_and_remember_why(void **state)
+TEST(test_returning_members_stop_and_remember_why)
 {
     struct story story;
-    (void)state;
     begin_recovered(&story);
     restart_old_pair(&story);
     assert_old_pair(&story, FL_SUCCESSION_STOPPED);
@@ -139,13 +133,12 @@ static void on_removed(void *context, const struct fl_change_outcome *outcome)
 }
 
 /* The node that was down still lists the removed member, and dials it. */
-static void test_the_recovered_directory_of_a_removed_member_stops_nobody(void **state)
+TEST(test_the_recovered_directory_of_a_removed_member_stops_nobody)
 {
     const struct fl_node_change removal = {.what = FL_CHANGE_REMOVE, .name = "n4", .is_forced = true};
     struct story story;
     struct nodes *nodes = &story.nodes;
     int result = FL_EUNKNOWN;
-    (void)state;
     nodes_init(nodes, 5, 1);
     nodes->saves = true;
     memcpy(story.old_id, nodes->cluster_id, 16);
@@ -167,10 +160,9 @@ static void test_the_recovered_directory_of_a_removed_member_stops_nobody(void *
     end(&story);
 }
 
-static void test_the_old_cluster_can_be_continued_by_naming_its_successor(void **state)
+TEST(test_the_old_cluster_can_be_continued_by_naming_its_successor)
 {
     struct story story;
-    (void)state;
     begin_recovered(&story);
     restart_old_pair(&story);
     story.nodes.options.ignored_successor = story.old_id;
@@ -187,10 +179,9 @@ static void test_the_old_cluster_can_be_continued_by_naming_its_successor(void *
     end(&story);
 }
 
-static void test_a_stopped_member_can_be_recovered(void **state)
+TEST(test_a_stopped_member_can_be_recovered)
 {
     struct story story;
-    (void)state;
     begin_recovered(&story);
     restart_old_pair(&story);
     close_all(&story);
@@ -200,10 +191,9 @@ static void test_a_stopped_member_can_be_recovered(void **state)
     end(&story);
 }
 
-static void test_a_cluster_that_never_stopped_goes_on_and_both_sides_report_it(void **state)
+TEST(test_a_cluster_that_never_stopped_goes_on_and_both_sides_report_it)
 {
     struct story story;
-    (void)state;
     begin(&story);
     nodes_close(&story.nodes, SURVIVOR);
     recover(&story, story.nodes.hosts[SURVIVOR].disk);
@@ -227,10 +217,9 @@ static void test_a_cluster_that_never_stopped_goes_on_and_both_sides_report_it(v
 }
 
 /* The old cluster has a leader, whose first heartbeat would arrive before the successor's answer. */
-static void test_a_starting_node_waits_for_a_late_answer(void **state)
+TEST(test_a_starting_node_waits_for_a_late_answer)
 {
     struct story story;
-    (void)state;
     begin(&story);
     nodes_close(&story.nodes, SURVIVOR);
     recover(&story, story.nodes.hosts[SURVIVOR].disk);
@@ -245,10 +234,9 @@ static void test_a_starting_node_waits_for_a_late_answer(void **state)
     end(&story);
 }
 
-static void test_a_starting_node_waits_only_for_silent_members_and_not_for_long(void **state)
+TEST(test_a_starting_node_waits_only_for_silent_members_and_not_for_long)
 {
     struct story story;
-    (void)state;
     begin(&story);
     const fl_time_us timeout_us = story.nodes.options.election_timeout_us;
     for (int is_silent = 0; is_silent < 2; is_silent++) {
@@ -266,10 +254,9 @@ static void test_a_starting_node_waits_only_for_silent_members_and_not_for_long(
     end(&story);
 }
 
-static void test_members_that_got_no_answer_in_time_report_two_clusters(void **state)
+TEST(test_members_that_got_no_answer_in_time_report_two_clusters)
 {
     struct story story;
-    (void)state;
     begin_recovered(&story);
     link_survivor(&story, false);
     restart_old_pair(&story);
@@ -280,10 +267,9 @@ static void test_members_that_got_no_answer_in_time_report_two_clusters(void **s
     end(&story);
 }
 
-static void test_a_second_recovery_answers_for_the_first_cluster_too(void **state)
+TEST(test_a_second_recovery_answers_for_the_first_cluster_too)
 {
     struct story story;
-    (void)state;
     begin_recovered(&story);
     nodes_run(&story.nodes, NODES_SECOND);
     close_all(&story);
@@ -294,11 +280,10 @@ static void test_a_second_recovery_answers_for_the_first_cluster_too(void **stat
     end(&story);
 }
 
-static void test_a_recovered_copy_at_another_address_stops_nobody(void **state)
+TEST(test_a_recovered_copy_at_another_address_stops_nobody)
 {
     static const char elsewhere[] = "127.0.0.1:7777";
     struct story story;
-    (void)state;
     begin(&story);
     close_all(&story);
     recover(&story, story.nodes.hosts[SURVIVOR].disk);
@@ -313,10 +298,9 @@ static void test_a_recovered_copy_at_another_address_stops_nobody(void **state)
     end(&story);
 }
 
-static void test_a_recovered_copy_at_the_address_of_another_member_stops_nobody(void **state)
+TEST(test_a_recovered_copy_at_the_address_of_another_member_stops_nobody)
 {
     struct story story;
-    (void)state;
     begin(&story);
     close_all(&story);
     recover(&story, story.nodes.hosts[SURVIVOR].disk);
@@ -330,7 +314,7 @@ static void test_a_recovered_copy_at_the_address_of_another_member_stops_nobody(
 }
 
 /* Not even with a member's name and address, and not if the restored cluster is recovered later. */
-static void test_a_restored_backup_stops_nobody(void **state)
+TEST(test_a_restored_backup_stops_nobody)
 {
     struct story story;
     struct fl_error_report report;
@@ -339,7 +323,6 @@ static void test_a_restored_backup_stops_nobody(void **state)
         .directory = "data", .name = "n2", .members = &member, .member_count = 1};
     char path[FL__PATH_MAX];
     size_t size;
-    (void)state;
     begin(&story);
     fl__snapshot_path("data", nodes_status(&story.nodes, 0).snapshot, false, path, sizeof path);
     close_all(&story);
@@ -359,23 +342,4 @@ static void test_a_restored_backup_stops_nobody(void **state)
         recover(&story, disk);
     }
     end(&story);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_returning_members_stop_and_remember_why),
-        cmocka_unit_test(test_the_recovered_directory_of_a_removed_member_stops_nobody),
-        cmocka_unit_test(test_the_old_cluster_can_be_continued_by_naming_its_successor),
-        cmocka_unit_test(test_a_stopped_member_can_be_recovered),
-        cmocka_unit_test(test_a_cluster_that_never_stopped_goes_on_and_both_sides_report_it),
-        cmocka_unit_test(test_a_starting_node_waits_for_a_late_answer),
-        cmocka_unit_test(test_a_starting_node_waits_only_for_silent_members_and_not_for_long),
-        cmocka_unit_test(test_members_that_got_no_answer_in_time_report_two_clusters),
-        cmocka_unit_test(test_a_second_recovery_answers_for_the_first_cluster_too),
-        cmocka_unit_test(test_a_recovered_copy_at_another_address_stops_nobody),
-        cmocka_unit_test(test_a_recovered_copy_at_the_address_of_another_member_stops_nobody),
-        cmocka_unit_test(test_a_restored_backup_stops_nobody),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

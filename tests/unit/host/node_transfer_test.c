@@ -1,13 +1,9 @@
 /* node_transfer_test.c - the leadership moves while commands come, and each of them is done once. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
 
 #include "support/nodes.h"
+#include "support/test.h"
 
 #define ROUNDS 20
 
@@ -25,10 +21,9 @@ static void check_outcomes(const struct nodes *nodes)
         assert_int_equal(ask->outcome, FL_OK);
 }
 
-static void test_commands_of_all_nodes_are_done_while_the_leadership_moves(void **state)
+TEST(test_commands_of_all_nodes_are_done_while_the_leadership_moves)
 {
     struct nodes nodes;
-    (void)state;
     nodes_init(&nodes, 3, 7);
     nodes_open_all(&nodes);
     uint32_t leader = nodes_await_leader(&nodes);
@@ -52,10 +47,9 @@ static void test_commands_of_all_nodes_are_done_while_the_leadership_moves(void 
     nodes_end(&nodes);
 }
 
-static void test_it_says_who_cannot_take_over(void **state)
+TEST(test_it_says_who_cannot_take_over)
 {
     struct nodes nodes;
-    (void)state;
     nodes_init(&nodes, 3, 8);
     nodes_open_all(&nodes);
     uint32_t leader = nodes_await_leader(&nodes), other = (leader + 1) % 3, third = (leader + 2) % 3;
@@ -101,19 +95,8 @@ static void hand_over_in_vain(uint32_t k)
     nodes_end(&nodes);
 }
 
-static void test_a_voter_that_hears_nothing_takes_nothing_over(void **state)
+TEST(test_a_voter_that_hears_nothing_takes_nothing_over)
 {
-    (void)state;
     hand_over_in_vain(1);
     hand_over_in_vain(2);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_commands_of_all_nodes_are_done_while_the_leadership_moves),
-        cmocka_unit_test(test_it_says_who_cannot_take_over),
-        cmocka_unit_test(test_a_voter_that_hears_nothing_takes_nothing_over),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,11 +1,6 @@
 /* placement_test.c - zones and the preferred leader: the policy alone, the formats, and nodes in memory. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
 
 #include "host/net/frame.h"
 #include "host/node/level.h"
@@ -13,6 +8,7 @@
 #include "host/offline/new_cluster.h"
 #include "host/placement/return_policy.h"
 #include "support/nodes.h"
+#include "support/test.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -59,11 +55,10 @@ static int run_until(struct leader *leader, enum fl__return_action action, int s
     return -1;
 }
 
-static void test_the_wait_doubles_with_each_failed_transfer_up_to_a_limit(void **state)
+TEST(test_the_wait_doubles_with_each_failed_transfer_up_to_a_limit)
 {
     static const int waits[] = {10, 20, 40, 80, 160, 320, 640, 640};
     struct leader leader = make_leader(1);
-    (void)state;
     for (uint32_t k = 0; k < sizeof waits / sizeof *waits; k++) {
         assert_int_equal(run_until(&leader, FL__RETURN_TRANSFER, 1000), waits[k]);
         assert_int_equal(leader.view.candidates[0].attempts, k + 1);
@@ -73,9 +68,8 @@ static void test_the_wait_doubles_with_each_failed_transfer_up_to_a_limit(void *
     assert_int_equal(leader.view.candidates[0].attempts, UINT8_MAX);
 }
 
-static void test_each_break_starts_the_wait_again(void **state)
+TEST(test_each_break_starts_the_wait_again)
 {
-    (void)state;
     for (int kind = 0; kind < 5; kind++) {
         struct leader leader = make_leader(1);
         struct fl__candidate *candidate = &leader.view.candidates[0];
@@ -92,10 +86,9 @@ static void test_each_break_starts_the_wait_again(void **state)
     }
 }
 
-static void test_a_transfer_waits_until_the_candidate_has_stored_its_count(void **state)
+TEST(test_a_transfer_waits_until_the_candidate_has_stored_its_count)
 {
     struct leader leader = make_leader(1);
-    (void)state;
     assert_int_equal(run_until(&leader, FL__RETURN_COUNT, 100), 10);
     struct leader uncommitted = leader;
     uncommitted.view.now += STEP_US;
@@ -107,10 +100,9 @@ static void test_a_transfer_waits_until_the_candidate_has_stored_its_count(void 
     assert_int_equal(run_until(&leader, FL__RETURN_TRANSFER, 100), 20);
 }
 
-static void test_a_held_or_preferred_leader_transfers_nothing(void **state)
+TEST(test_a_held_or_preferred_leader_transfers_nothing)
 {
     struct leader leader = make_leader(2);
-    (void)state;
     leader.view.is_held = true;
     assert_int_equal(run_until(&leader, FL__RETURN_COUNT, 1000), -1);
     leader.view.is_held = false;
@@ -122,10 +114,9 @@ static void test_a_held_or_preferred_leader_transfers_nothing(void **state)
     assert_int_equal(leader.last.id, 2);
 }
 
-static void test_only_a_long_leadership_resets_the_count(void **state)
+TEST(test_only_a_long_leadership_resets_the_count)
 {
     struct leader leader = make_leader(0);
-    (void)state;
     leader.view.is_preferred = true;
     leader.view.attempts = 2;
     assert_int_equal(run_until(&leader, FL__RETURN_RESET, 200), -1);
@@ -186,10 +177,9 @@ static void check_canonical(const uint8_t *data, size_t size, struct fl__roster 
     fl__buffer_release(&again);
 }
 
-static void test_configurations_keep_zones_and_preference(void **state)
+TEST(test_configurations_keep_zones_and_preference)
 {
     static struct fl__roster roster, decoded;
-    (void)state;
     for (uint64_t seed = 1; seed <= 500; seed++) {
         struct fl__buffer bytes = {0}, plain = {0};
         uint64_t random = seed;
@@ -229,9 +219,8 @@ static struct fl__peer_state send_state(const struct fl__peer_state *sent)
     return received;
 }
 
-static void test_a_state_carries_only_zones_and_obstacles_that_are_known(void **state)
+TEST(test_a_state_carries_only_zones_and_obstacles_that_are_known)
 {
-    (void)state;
     struct fl__peer_state got =
         send_state(&(struct fl__peer_state){.zone = "a-1", .obstacle = FL_OBSTACLE_DISK});
     assert_string_equal(got.zone, "a-1");
@@ -305,10 +294,9 @@ static int await_n0(struct nodes *nodes, int seconds)
     return -1;
 }
 
-static void test_a_crash_loop_gets_ever_longer_waits_across_leaders_and_restarts(void **state)
+TEST(test_a_crash_loop_gets_ever_longer_waits_across_leaders_and_restarts)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3);
     assert_int_equal(prefer(&nodes, 2, only_n0), FL_OK);
     assert_int_equal(await_n0(&nodes, 100), 10);
@@ -353,11 +341,10 @@ static void link_n0(struct nodes *nodes, bool up)
     }
 }
 
-static void test_an_unfit_member_gets_no_leadership(void **state)
+TEST(test_an_unfit_member_gets_no_leadership)
 {
     struct nodes nodes;
     static uint64_t disk_free;
-    (void)state;
     begin(&nodes, 5);
     nodes_close(&nodes, 0);
     disk_free = 1;
@@ -382,10 +369,9 @@ static void test_an_unfit_member_gets_no_leadership(void **state)
     nodes_end(&nodes);
 }
 
-static void test_a_drained_leader_decides_by_itself_and_chooses_a_preferred_member(void **state)
+TEST(test_a_drained_leader_decides_by_itself_and_chooses_a_preferred_member)
 {
     struct nodes nodes;
-    (void)state;
     begin(&nodes, 3);
     assert_int_equal(fl_node_drain(nodes.hosts[2].node, true), FL_OK);
     assert_int_equal(prefer(&nodes, 2, (struct fl_preference){.name_count = 1, .names = {"n1"}}), FL_OK);
@@ -404,11 +390,10 @@ static void on_changed(void *context, const struct fl_change_outcome *outcome)
     *(int *)context = outcome->result;
 }
 
-static void test_no_transfer_begins_while_a_new_member_catches_up(void **state)
+TEST(test_no_transfer_begins_while_a_new_member_catches_up)
 {
     struct nodes nodes;
     int answer = 1;
-    (void)state;
     begin(&nodes, 3);
     const struct fl_node_status status = nodes_status(&nodes, 2);
     const struct fl_node_join join = {.contacts = &status.peers[2].member, .contact_count = 1};
@@ -430,10 +415,9 @@ static void test_no_transfer_begins_while_a_new_member_catches_up(void **state)
     nodes_end(&nodes);
 }
 
-static void test_no_transfer_begins_while_the_log_is_full(void **state)
+TEST(test_no_transfer_begins_while_the_log_is_full)
 {
     struct nodes nodes;
-    (void)state;
     nodes_init(&nodes, 3, 14);
     nodes.options.segment_size = 4096;
     for (uint32_t n = 0; n < 3; n++) {
@@ -455,11 +439,10 @@ static void test_no_transfer_begins_while_the_log_is_full(void **state)
     nodes_end(&nodes);
 }
 
-static void test_a_restored_cluster_has_no_zones_and_no_preference(void **state)
+TEST(test_a_restored_cluster_has_no_zones_and_no_preference)
 {
     static struct fl__roster roster = {.count = 1, .placement = {{.zone = "a"}, {{"a", 3}}}};
     struct nodes nodes;
-    (void)state;
     nodes_init(&nodes, 1, 13);
     nodes_open_all(&nodes);
     fl__new_cluster_inherit(nodes.hosts[0].io, &roster, nodes.cluster_id, 1);
@@ -467,11 +450,10 @@ static void test_a_restored_cluster_has_no_zones_and_no_preference(void **state)
     nodes_end(&nodes);
 }
 
-static void test_a_preference_is_refused_or_answered(void **state)
+TEST(test_a_preference_is_refused_or_answered)
 {
     struct nodes nodes;
     int answer = 1;
-    (void)state;
     begin(&nodes, 3);
     assert_int_equal(fl_node_zone(nodes.hosts[0].node, "a b"), FL_EINVAL);
     assert_int_equal(prefer(&nodes, 0, near), FL_ENOTLEADER);
@@ -495,10 +477,9 @@ static void test_a_preference_is_refused_or_answered(void **state)
 }
 
 /* A version that knows only level 10 could not read a configuration with zones. */
-static void test_below_its_level_zones_are_shown_but_not_recorded(void **state)
+TEST(test_below_its_level_zones_are_shown_but_not_recorded)
 {
     struct nodes nodes;
-    (void)state;
     nodes_init(&nodes, 3, 12);
     for (uint32_t n = 0; n < 3; n++) {
         open_node(&nodes, n);
@@ -510,26 +491,4 @@ static void test_below_its_level_zones_are_shown_but_not_recorded(void **state)
     assert_int_equal(nodes_status(&nodes, leader).members, 1);
     assert_string_equal(placement_of(&nodes, 0).members[2].zone, "far");
     nodes_end(&nodes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_wait_doubles_with_each_failed_transfer_up_to_a_limit),
-        cmocka_unit_test(test_each_break_starts_the_wait_again),
-        cmocka_unit_test(test_a_transfer_waits_until_the_candidate_has_stored_its_count),
-        cmocka_unit_test(test_a_held_or_preferred_leader_transfers_nothing),
-        cmocka_unit_test(test_only_a_long_leadership_resets_the_count),
-        cmocka_unit_test(test_configurations_keep_zones_and_preference),
-        cmocka_unit_test(test_a_state_carries_only_zones_and_obstacles_that_are_known),
-        cmocka_unit_test(test_a_crash_loop_gets_ever_longer_waits_across_leaders_and_restarts),
-        cmocka_unit_test(test_an_unfit_member_gets_no_leadership),
-        cmocka_unit_test(test_a_drained_leader_decides_by_itself_and_chooses_a_preferred_member),
-        cmocka_unit_test(test_no_transfer_begins_while_a_new_member_catches_up),
-        cmocka_unit_test(test_no_transfer_begins_while_the_log_is_full),
-        cmocka_unit_test(test_a_restored_cluster_has_no_zones_and_no_preference),
-        cmocka_unit_test(test_a_preference_is_refused_or_answered),
-        cmocka_unit_test(test_below_its_level_zones_are_shown_but_not_recorded),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

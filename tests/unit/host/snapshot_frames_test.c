@@ -3,14 +3,9 @@
 #include "host/net/frame.h"
 #include "host/net/snapshot_frames.h"
 #include "log/log.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
-
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
 
 static const struct fl__snapshot_id snapshot = {.index = 70, .term = 3, .size = 1000, .id = {5, UINT64_MAX}};
 
@@ -26,11 +21,10 @@ static struct fl__frame open_frame(const struct fl__buffer *buffer, enum fl__fra
     return frame;
 }
 
-static void test_what_was_noted_is_told_as_it_is(void **state)
+TEST(test_what_was_noted_is_told_as_it_is)
 {
     struct fl__buffer buffer = {0};
     struct fl__snapshot_id out;
-    (void)state;
     fl__snapshot_frame_put_noted(&buffer, &snapshot);
     struct fl__frame frame = open_frame(&buffer, FL__FRAME_NOTED);
     assert_int_equal(fl__snapshot_frame_get_noted(&frame, &out), FL_OK);
@@ -40,11 +34,10 @@ static void test_what_was_noted_is_told_as_it_is(void **state)
     fl__buffer_release(&buffer);
 }
 
-static void test_an_offer_is_a_snapshot_and_its_heads_size(void **state)
+TEST(test_an_offer_is_a_snapshot_and_its_heads_size)
 {
     struct fl__buffer buffer = {0};
     struct fl__offer out;
-    (void)state;
     fl__snapshot_frame_put_offer(&buffer, &(struct fl__offer){.snapshot = snapshot, .head_size = 4096});
     struct fl__frame frame = open_frame(&buffer, FL__FRAME_OFFER);
     assert_int_equal(fl__snapshot_frame_get_offer(&frame, &out), FL_OK);
@@ -55,11 +48,10 @@ static void test_an_offer_is_a_snapshot_and_its_heads_size(void **state)
     fl__buffer_release(&buffer);
 }
 
-static void test_a_snapshot_of_no_entry_is_refused(void **state)
+TEST(test_a_snapshot_of_no_entry_is_refused)
 {
     const struct fl__snapshot_id wrong[] = {
         {.index = 0, .term = 1}, {.index = 1}, {1, 1, UINT64_MAX / 2, {0}}};
-    (void)state;
     for (size_t k = 0; k < sizeof wrong / sizeof wrong[0]; k++) {
         struct fl__buffer buffer = {0};
         struct fl__snapshot_id out;
@@ -68,14 +60,4 @@ static void test_a_snapshot_of_no_entry_is_refused(void **state)
         assert_int_equal(fl__snapshot_frame_get_noted(&frame, &out), FL_EMESSAGE);
         fl__buffer_release(&buffer);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_what_was_noted_is_told_as_it_is),
-        cmocka_unit_test(test_an_offer_is_a_snapshot_and_its_heads_size),
-        cmocka_unit_test(test_a_snapshot_of_no_entry_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

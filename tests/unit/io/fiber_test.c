@@ -1,12 +1,8 @@
 /* fiber_test.c - coroutines, with each way of switching. */
 #include "io/fiber.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
-
-#include <cmocka.h>
 
 /* AddressSanitizer warns of swapcontext(). */
 #ifndef __has_feature
@@ -40,9 +36,8 @@ static void count(void *argument)
     job->is_done = true;
 }
 
-static void test_two_functions_take_turns_and_keep_their_variables(void **state)
+TEST(test_two_functions_take_turns_and_keep_their_variables)
 {
-    (void)state;
     for (int way = 0; way < WAYS; way++) {
         struct fl__fiber *fibers[] = {fl__fiber_create(way), fl__fiber_create(way)};
         for (uint64_t steps = 0; steps < 20; steps++) {
@@ -87,9 +82,8 @@ static void jump_out(void *argument)
 }
 
 /* Lua raises errors so. */
-static void test_longjmp_works_after_a_pause_deep_in_the_stack(void **state)
+TEST(test_longjmp_works_after_a_pause_deep_in_the_stack)
 {
-    (void)state;
     for (int way = 0; way < WAYS; way++) {
         struct job job = {.fiber = fl__fiber_create(way), .steps = 200};
         fl__fiber_run(job.fiber, jump_out, &job);
@@ -98,13 +92,4 @@ static void test_longjmp_works_after_a_pause_deep_in_the_stack(void **state)
         assert_true(job.is_done);
         fl__fiber_destroy(job.fiber);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_two_functions_take_turns_and_keep_their_variables),
-        cmocka_unit_test(test_longjmp_works_after_a_pause_deep_in_the_stack),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

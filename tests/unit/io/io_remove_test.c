@@ -1,16 +1,12 @@
 /* io_remove_test.c - a removed file is freed in small pieces with pauses, and within a bounded time. */
 #include "io/engine.h"
+#include "support/test.h"
 
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #define MIB ((uint64_t)1 << 20)
 #define GIB ((uint64_t)1 << 30)
@@ -44,9 +40,8 @@ static void remove_file_of(uint64_t size)
     assert_int_equal(close(watched), 0);
 }
 
-static void test_a_file_shrinks_by_whole_mebibytes_with_a_pause_after_each_cut(void **state)
+TEST(test_a_file_shrinks_by_whole_mebibytes_with_a_pause_after_each_cut)
 {
-    (void)state;
     remove_file_of(40 * MIB + 5);
     assert_in_range(pause_count, 3, 40);
     assert_int_equal(size_at_pause[0], 40 * MIB);
@@ -57,18 +52,16 @@ static void test_a_file_shrinks_by_whole_mebibytes_with_a_pause_after_each_cut(v
     assert_in_range(size_at_pause[pause_count - 1], MIB, 16 * MIB);
 }
 
-static void test_a_small_file_is_freed_without_a_pause(void **state)
+TEST(test_a_small_file_is_freed_without_a_pause)
 {
-    (void)state;
     remove_file_of(0);
     assert_int_equal(pause_count, 0);
     remove_file_of(MIB);
     assert_int_equal(pause_count, 0);
 }
 
-static void test_a_fast_disk_gets_small_pieces_and_is_free_most_of_the_time(void **state)
+TEST(test_a_fast_disk_gets_small_pieces_and_is_free_most_of_the_time)
 {
-    (void)state;
     for (uint64_t took_us = 0; took_us <= MS; took_us += 50) {
         const struct fl__remove_step step = fl__remove_next_step(GIB, took_us);
         assert_int_equal(step.size, MIB);
@@ -83,30 +76,16 @@ static uint64_t removal_us(uint64_t file_size, uint64_t took_us)
     return file_size / step.size * (took_us + step.pause_us);
 }
 
-static void test_slow_cuts_and_very_large_files_do_not_make_a_removal_long(void **state)
+TEST(test_slow_cuts_and_very_large_files_do_not_make_a_removal_long)
 {
-    (void)state;
     for (uint64_t size = 64 * MIB; size <= 1024 * GIB; size *= 4)
         for (uint64_t took_us = 10; took_us <= (uint64_t)25 * MS; took_us += took_us / 2)
             assert_in_range(removal_us(size, took_us), 1, 10 * SECOND);
 }
 
-static void test_one_stall_makes_neither_a_huge_piece_nor_a_long_pause(void **state)
+TEST(test_one_stall_makes_neither_a_huge_piece_nor_a_long_pause)
 {
-    (void)state;
     const struct fl__remove_step step = fl__remove_next_step(GIB, (uint64_t)60 * SECOND);
     assert_int_equal(step.size, 16 * MIB);
     assert_int_equal(step.pause_us, 10 * MS);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_file_shrinks_by_whole_mebibytes_with_a_pause_after_each_cut),
-        cmocka_unit_test(test_a_small_file_is_freed_without_a_pause),
-        cmocka_unit_test(test_a_fast_disk_gets_small_pieces_and_is_free_most_of_the_time),
-        cmocka_unit_test(test_slow_cuts_and_very_large_files_do_not_make_a_removal_long),
-        cmocka_unit_test(test_one_stall_makes_neither_a_huge_piece_nor_a_long_pause),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

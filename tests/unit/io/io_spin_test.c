@@ -2,13 +2,9 @@
 #include "io/engine.h"
 #include "support/abort_on_failure.h"
 #include "support/skips.h"
+#include "support/test.h"
 
 #include <sched.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
 
 enum { MS = 1000, SECOND = 1000000 };
 
@@ -29,10 +25,9 @@ static fl_time_us wait_often(struct fl__spin *spin, fl_time_us now, int count, u
     return now;
 }
 
-static void test_only_events_that_come_close_together_are_polled_for(void **state)
+TEST(test_only_events_that_come_close_together_are_polled_for)
 {
     struct fl__spin spin = {.is_on = true};
-    (void)state;
     fl_time_us now = wait_often(&spin, SECOND, 100, 200);
     assert_true(fl__spin_is_worthwhile(&spin, now));
     now = wait_often(&spin, now, 100, 400);
@@ -41,11 +36,10 @@ static void test_only_events_that_come_close_together_are_polled_for(void **stat
     assert_true(fl__spin_is_worthwhile(&spin, now));
 }
 
-static void test_heartbeats_are_not_polled_for_and_a_long_rest_is_soon_forgotten(void **state)
+TEST(test_heartbeats_are_not_polled_for_and_a_long_rest_is_soon_forgotten)
 {
     struct fl__spin spin = {.is_on = true};
     fl_time_us now = SECOND;
-    (void)state;
     for (int beat = 0; beat < 100; beat++) {
         now = wait_often(&spin, now, 1, 100 * MS);
         for (int answer = 0; answer < 8; answer++) {
@@ -59,12 +53,11 @@ static void test_heartbeats_are_not_polled_for_and_a_long_rest_is_soon_forgotten
 }
 
 /* Each poll gives the processor away for a time slice. */
-static void test_polls_lose_little_time_where_others_need_the_processor(void **state)
+TEST(test_polls_lose_little_time_where_others_need_the_processor)
 {
     struct fl__spin spin = {.is_on = true};
     const fl_time_us slice_us = 3000, end = 10000000;
     fl_time_us lost_us = 0;
-    (void)state;
     for (fl_time_us now = 0; now < end;) {
         const fl_time_us polled = fl__spin_is_worthwhile(&spin, now) ? now + slice_us : now;
         fl__spin_count(&spin, now, polled, polled + 50);
@@ -74,11 +67,10 @@ static void test_polls_lose_little_time_where_others_need_the_processor(void **s
     assert_in_range(lost_us, 2 * slice_us, end / 25);
 }
 
-static void test_a_process_that_was_stopped_within_a_poll_polls_again_after_a_second(void **state)
+TEST(test_a_process_that_was_stopped_within_a_poll_polls_again_after_a_second)
 {
     struct fl__spin spin = {.is_on = true};
     const fl_time_us woken = UINT64_C(60) * SECOND;
-    (void)state;
     fl__spin_count(&spin, 0, woken, woken);
     assert_false(fl__spin_is_worthwhile(&spin, wait_often(&spin, woken, 100, 50)));
     assert_true(fl__spin_is_worthwhile(&spin, woken + SECOND));
@@ -108,10 +100,9 @@ static int count_yields_when_busy(struct fl_io *io)
     return count;
 }
 
-static void test_an_engine_polls_if_it_is_told_to_and_not_at_rest(void **state)
+TEST(test_an_engine_polls_if_it_is_told_to_and_not_at_rest)
 {
     struct fl_io *io;
-    (void)state;
     if (fl_io_uring_create(&io) != FL_OK)
         SKIP_BECAUSE("the kernel refuses io_uring");
     assert_int_equal(count_yields_when_busy(io), 0);
@@ -125,25 +116,11 @@ static void test_an_engine_polls_if_it_is_told_to_and_not_at_rest(void **state)
     fl_io_uv_destroy(io);
 }
 
-static void test_the_engine_on_libuv_never_polls(void **state)
+TEST(test_the_engine_on_libuv_never_polls)
 {
     struct fl_io *io;
-    (void)state;
     assert_int_equal(fl_io_uv_create(&io), FL_OK);
     fl_io_uring_busy_poll(io, true);
     assert_int_equal(count_yields(io, MS), 0);
     fl_io_uv_destroy(io);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_only_events_that_come_close_together_are_polled_for),
-        cmocka_unit_test(test_heartbeats_are_not_polled_for_and_a_long_rest_is_soon_forgotten),
-        cmocka_unit_test(test_polls_lose_little_time_where_others_need_the_processor),
-        cmocka_unit_test(test_a_process_that_was_stopped_within_a_poll_polls_again_after_a_second),
-        cmocka_unit_test(test_an_engine_polls_if_it_is_told_to_and_not_at_rest),
-        cmocka_unit_test(test_the_engine_on_libuv_never_polls),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

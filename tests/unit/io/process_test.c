@@ -1,22 +1,17 @@
 /* process_test.c - what a process is told about itself, whichever thread asks. */
 #include "io/process.h"
 #include "support/abort_on_failure.h"
+#include "support/test.h"
 
 #include <fcntl.h>
 #include <pthread.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdbool.h>
-#include <stddef.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
-static void test_files_are_counted_that_are_open_and_not_the_one_that_counts(void **state)
+TEST(test_files_are_counted_that_are_open_and_not_the_one_that_counts)
 {
     struct fl__process before, during, after;
-    (void)state;
     fl__process_look(&before);
     int first = open("/dev/null", O_RDONLY | O_CLOEXEC), second = open("/dev/null", O_RDONLY | O_CLOEXEC);
     assert_true(first >= 0 && second >= 0);
@@ -45,11 +40,10 @@ static void *look_later(void *context)
 
 /* libuv closes descriptors by system calls of its own, which the thread sanitizer does not see: a scrape of
  * /metrics behind such a one ended the node. Only that sanitizer can fail this. */
-static void test_a_thread_may_look_while_others_close_their_files(void **state)
+TEST(test_a_thread_may_look_while_others_close_their_files)
 {
     struct onlooker onlooker = {.may_look = false};
     pthread_t thread;
-    (void)state;
     assert_int_equal(pthread_create(&thread, NULL, look_later, &onlooker), 0);
     int file = open("/dev/null", O_RDONLY | O_CLOEXEC);
     assert_true(file >= 0);
@@ -57,13 +51,4 @@ static void test_a_thread_may_look_while_others_close_their_files(void **state)
     __atomic_store_n(&onlooker.may_look, true, __ATOMIC_RELAXED);
     assert_int_equal(pthread_join(thread, NULL), 0);
     assert_true(onlooker.seen.open_files >= 3);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_files_are_counted_that_are_open_and_not_the_one_that_counts),
-        cmocka_unit_test(test_a_thread_may_look_while_others_close_their_files),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

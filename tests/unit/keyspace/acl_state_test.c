@@ -9,6 +9,7 @@
 #include "keyspace/store/snapshot_write.h"
 #include "keyspace/store/state_hash.h"
 #include "support/store_log.h"
+#include "support/test.h"
 
 /* Applies a command of a user at a level; `name` NULL is the default user. "_" is a blank within a word. */
 static const char *apply_as(struct log *log, const char *name, fl_index born, uint32_t level,
@@ -76,10 +77,9 @@ static int load(struct fl__store *store, const struct picture *picture, size_t s
     return error != FL_OK ? error : fl__store_load(store, "", 0);
 }
 
-static void test_users_are_in_pictures_of_the_state(void **state)
+TEST(test_users_are_in_pictures_of_the_state)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     fill(&log);
     for (size_t piece = 1; piece < 3000; piece = piece * 3 + 1) {
@@ -111,7 +111,7 @@ static void expect_same_after_loading(struct fl__store *store)
     free(picture.data);
 }
 
-static void test_random_rules_about_password_files_survive_a_snapshot(void **state)
+TEST(test_random_rules_about_password_files_survive_a_snapshot)
 {
     /* A sign, what follows the hash, and whether a date follows that. */
     static const struct {
@@ -122,7 +122,6 @@ static void test_random_rules_about_password_files_survive_a_snapshot(void **sta
                  {"#", ":new:", false}, {"!", ":file", false}};
     char command[160];
     uint32_t most = 0;
-    (void)state;
     for (unsigned seed = 1; seed <= 20; seed++) {
         struct log log;
         unsigned random = seed;
@@ -142,10 +141,9 @@ static void test_random_rules_about_password_files_survive_a_snapshot(void **sta
     assert_int_equal(most, FL__FILE_RECORDS_MAX);
 }
 
-static void test_a_picture_that_is_cut_or_changed_is_refused(void **state)
+TEST(test_a_picture_that_is_cut_or_changed_is_refused)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     fill(&log);
     struct picture picture = take_picture(log.store, 1000);
@@ -170,10 +168,9 @@ static void test_a_picture_that_is_cut_or_changed_is_refused(void **state)
 }
 
 /* A store without users is what it was before there could be any: byte by byte, and by its hash. */
-static void test_while_nobody_changes_users_nothing_of_them_is_written(void **state)
+TEST(test_while_nobody_changes_users_nothing_of_them_is_written)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     assert_string_equal(tell(&log, "set a x"), "+OK\r\n");
     uint64_t hash = fl__store_hash(log.store);
@@ -192,10 +189,9 @@ static void test_while_nobody_changes_users_nothing_of_them_is_written(void **st
     log_end(&log);
 }
 
-static void test_an_entry_has_the_rights_of_its_user_where_it_stands(void **state)
+TEST(test_an_entry_has_the_rights_of_its_user_where_it_stands)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     fill(&log);
     const fl_index ann = 2;
@@ -211,10 +207,9 @@ static void test_an_entry_has_the_rights_of_its_user_where_it_stands(void **stat
 }
 
 /* Members of an older version do not know such entries, and have to go on to the same state. */
-static void test_below_their_level_entries_about_users_change_nothing(void **state)
+TEST(test_below_their_level_entries_about_users_change_nothing)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     const uint32_t before = FL__ACL_LEVEL - 1;
     assert_non_null(strstr(apply_as(&log, NULL, 0, before, "acl setuser ann on"), "-ERR"));
@@ -228,13 +223,12 @@ static void test_below_their_level_entries_about_users_change_nothing(void **sta
 }
 
 /* Whoever may see the log may not see by what passwords could be found. */
-static void test_entries_are_shown_with_their_user_and_without_hashes(void **state)
+TEST(test_entries_are_shown_with_their_user_and_without_hashes)
 {
     const struct fl__sender ann = {.name = fl__bytes_of("ann"), .born = 2};
     const struct fl__bytes args[] = {fl__bytes_of("acl"), fl__bytes_of("setuser"), fl__bytes_of("bob"),
                                      fl__bytes_of("#5e88"), fl__bytes_of("+get")};
     char data[128], shown[128];
-    (void)state;
     size_t head = fl__payload_sender_size(&ann), size = head + fl__payload_command_size(args, 5);
     assert_in_range(size, 1, sizeof data);
     fl__payload_sender_write(data, &ann);
@@ -243,12 +237,11 @@ static void test_entries_are_shown_with_their_user_and_without_hashes(void **sta
     assert_string_equal(shown, "USER ann; acl setuser bob #... +get");
 }
 
-static void test_users_have_a_limit(void **state)
+TEST(test_users_have_a_limit)
 {
     struct log log;
     char command[256];
     int count = 0;
-    (void)state;
     log_begin(&log);
     do {
         snprintf(command, sizeof command, "acl setuser u ~%0200d", count);
@@ -257,19 +250,4 @@ static void test_users_have_a_limit(void **state)
     assert_non_null(strstr(tell(&log, command), "64 KiB"));
     assert_string_equal(tell(&log, "acl setuser other ~a"), "+OK\r\n");
     log_end(&log);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_users_are_in_pictures_of_the_state),
-        cmocka_unit_test(test_random_rules_about_password_files_survive_a_snapshot),
-        cmocka_unit_test(test_a_picture_that_is_cut_or_changed_is_refused),
-        cmocka_unit_test(test_while_nobody_changes_users_nothing_of_them_is_written),
-        cmocka_unit_test(test_an_entry_has_the_rights_of_its_user_where_it_stands),
-        cmocka_unit_test(test_below_their_level_entries_about_users_change_nothing),
-        cmocka_unit_test(test_entries_are_shown_with_their_user_and_without_hashes),
-        cmocka_unit_test(test_users_have_a_limit),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 #include "keyspace/acl/acl_rule.h"
 #include "keyspace/acl/acl_text.h"
 #include "support/store_log.h"
+#include "support/test.h"
 
 struct one {
     struct fl__user *user;
@@ -80,9 +81,8 @@ static void expect_of_new(const char *rules, const char *printed)
 #define HASH_OF_A "ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb"
 #define HASH_OF_B "3e23e8160039594a33894f6564e1b1348bbd7a0088d42c4acb73eeaed59c009d"
 
-static void test_rules_are_told_as_redis_tells_them(void **state)
+TEST(test_rules_are_told_as_redis_tells_them)
 {
-    (void)state;
     expect_of_new("", "off resetchannels -@all");
     expect_of_new("on >pw ~k* +get +set", "on #" HASH_OF_PW " ~k* resetchannels -@all +get +set");
     expect_of_new("+@read -get", "off resetchannels -@all +@read -get");
@@ -97,9 +97,8 @@ static void test_rules_are_told_as_redis_tells_them(void **state)
     expect_of_new("~a ~b resetkeys ~c &a resetchannels", "off ~c resetchannels -@all");
 }
 
-static void test_of_rules_about_commands_only_those_are_kept_that_count(void **state)
+TEST(test_of_rules_about_commands_only_those_are_kept_that_count)
 {
-    (void)state;
     expect_of_new("allcommands -config +@all -get -set +set", "off resetchannels +@all -get");
     expect_of_new("+@all -client|id +client", "off resetchannels +@all");
     expect_of_new("+@all -client +client|id", "off resetchannels +@all -client +client|id");
@@ -113,9 +112,8 @@ static void test_of_rules_about_commands_only_those_are_kept_that_count(void **s
     expect_of_new("+@read -get -@read", "off resetchannels -@all");
 }
 
-static void test_passwords_are_kept_as_hashes(void **state)
+TEST(test_passwords_are_kept_as_hashes)
 {
-    (void)state;
     struct one one = begin();
     expect_rules(&one, ">a >b >a", "off #" HASH_OF_A " #" HASH_OF_B " resetchannels -@all");
     expect_rules(&one, "<a", "off #" HASH_OF_B " resetchannels -@all");
@@ -131,9 +129,8 @@ static void test_passwords_are_kept_as_hashes(void **state)
 #define HASH_RULE                                                                                            \
     "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters"
 
-static void test_wrong_rules_are_refused_as_redis_refuses_them(void **state)
+TEST(test_wrong_rules_are_refused_as_redis_refuses_them)
 {
-    (void)state;
     static const char *const cases[][2] = {
         {"nosuch", REFUSED("nosuch", "Syntax error")},
         {"on +nosuch", REFUSED("+nosuch", UNKNOWN)},
@@ -194,9 +191,8 @@ static void expect_right(struct one *one, const char *command, const char *expec
         fail_msg("%s: %s, and not %s", command, found, expected);
 }
 
-static void test_a_user_may_do_what_its_rules_say_and_nothing_else(void **state)
+TEST(test_a_user_may_do_what_its_rules_say_and_nothing_else)
 {
-    (void)state;
     static const char *const cases[][2] = {
         {"get w1", "key w1"},
         {"get r1", "ok"},
@@ -242,9 +238,8 @@ static void test_a_user_may_do_what_its_rules_say_and_nothing_else(void **state)
     end(&one);
 }
 
-static void test_one_selector_must_allow_all_of_a_call(void **state)
+TEST(test_one_selector_must_allow_all_of_a_call)
 {
-    (void)state;
     struct one one = begin();
     assert_null(set(&one, "+get ~a (+set ~b) (+mget|x ~*)"));
     expect_right(&one, "get a", "ok");
@@ -258,9 +253,8 @@ static void test_one_selector_must_allow_all_of_a_call(void **state)
     end(&one);
 }
 
-static void test_hashes_are_those_of_the_standard(void **state)
+TEST(test_hashes_are_those_of_the_standard)
 {
-    (void)state;
     static const struct {
         const char *text, *hash;
     } cases[] = {
@@ -283,9 +277,8 @@ static void test_hashes_are_those_of_the_standard(void **state)
 }
 
 /* Rules at random: what is read back is the same user, by its text and by its rights. */
-static void test_users_read_back_are_the_same(void **state)
+TEST(test_users_read_back_are_the_same)
 {
-    (void)state;
     static const char *const rules[] = {"on",
                                         "off",
                                         "nopass",
@@ -347,19 +340,4 @@ static void test_users_read_back_are_the_same(void **state)
         fl__users_release(&users);
         end(&one);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_rules_are_told_as_redis_tells_them),
-        cmocka_unit_test(test_of_rules_about_commands_only_those_are_kept_that_count),
-        cmocka_unit_test(test_passwords_are_kept_as_hashes),
-        cmocka_unit_test(test_wrong_rules_are_refused_as_redis_refuses_them),
-        cmocka_unit_test(test_a_user_may_do_what_its_rules_say_and_nothing_else),
-        cmocka_unit_test(test_one_selector_must_allow_all_of_a_call),
-        cmocka_unit_test(test_hashes_are_those_of_the_standard),
-        cmocka_unit_test(test_users_read_back_are_the_same),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,6 +9,7 @@
 #include "support/sent_entries.h"
 #include "support/server_world.h"
 #include "support/snapshot_bytes.h"
+#include "support/test.h"
 
 #define XXH_INLINE_ALL
 #include <xxhash.h>
@@ -21,10 +22,9 @@ static const struct sent now = {.level = FL__SETTINGS_LEVEL};
 
 /* ---------------------------------------------------------------------------------------------- the state */
 
-static void test_an_entry_sets_the_limit_from_its_level_on(void **state)
+TEST(test_an_entry_sets_the_limit_from_its_level_on)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     assert_string_equal(
         SEND(&log, (struct sent){.level = FL__SETTINGS_LEVEL - 1}, "config", "set", LIMIT, "5"),
@@ -35,11 +35,10 @@ static void test_an_entry_sets_the_limit_from_its_level_on(void **state)
     log_end(&log);
 }
 
-static void test_a_wrong_entry_sets_nothing(void **state)
+TEST(test_a_wrong_entry_sets_nothing)
 {
     const struct sent queued = {.level = FL__SETTINGS_LEVEL, .in_transaction = true};
     struct log log;
-    (void)state;
     log_begin(&log);
     assert_int_equal(*SEND(&log, now, "config", "set", LIMIT, "0"), '-');
     assert_int_equal(*SEND(&log, now, "config", "set", LIMIT, "600001"), '-');
@@ -53,10 +52,9 @@ static void test_a_wrong_entry_sets_nothing(void **state)
     log_end(&log);
 }
 
-static void test_only_a_changed_setting_is_in_snapshots_and_in_the_hash(void **state)
+TEST(test_only_a_changed_setting_is_in_snapshots_and_in_the_hash)
 {
     struct log changed, plain;
-    (void)state;
     log_begin(&changed);
     log_begin(&plain);
     assert_string_equal(SEND(&changed, now, "config", "set", LIMIT, "600000"), OK);
@@ -78,11 +76,10 @@ static void count_key(void *count, const struct fl__listed_key *key)
     ++*(int *)count;
 }
 
-static void test_a_snapshot_has_the_setting_of_its_beginning(void **state)
+TEST(test_a_snapshot_has_the_setting_of_its_beginning)
 {
     struct log log;
     int key_count = 0;
-    (void)state;
     log_begin(&log);
     SEND(&log, now, "set", "a", "1");
     SEND(&log, now, "config", "set", LIMIT, "7");
@@ -107,10 +104,9 @@ static void test_a_snapshot_has_the_setting_of_its_beginning(void **state)
     log_end(&log);
 }
 
-static void test_another_state_brings_the_default_back(void **state)
+TEST(test_another_state_brings_the_default_back)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     const struct snapshot plain = snapshot_take(log.store);
     SEND(&log, now, "config", "set", LIMIT, "7");
@@ -144,9 +140,8 @@ static int load_sections(const char *sections, size_t size)
 #define SEVEN "\11\0\0\7\0\0\0\0\0\0\0"
 #define DELETION "\10\0\0\1\0\0\0\0\0\0\0"
 
-static void test_a_section_that_no_state_writes_is_refused(void **state)
+TEST(test_a_section_that_no_state_writes_is_refused)
 {
-    (void)state;
     assert_int_equal(LOAD(DELETION SEVEN), FL_OK);
     assert_int_equal(LOAD(SEVEN DELETION), FL_EDAMAGED);
     assert_int_equal(LOAD(SEVEN SEVEN), FL_EDAMAGED);
@@ -166,10 +161,9 @@ static uint32_t record_backup(struct log *log, uint64_t saved_s)
     return log->store->cluster.backup_date_s;
 }
 
-static void test_the_date_of_the_last_backup_rises_but_never_beyond_the_present(void **state)
+TEST(test_the_date_of_the_last_backup_rises_but_never_beyond_the_present)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     log.time_us = 5000000000u;
     tick(&log);
@@ -184,13 +178,12 @@ static void test_the_date_of_the_last_backup_rises_but_never_beyond_the_present(
     log_end(&log);
 }
 
-static void test_backups_are_recorded_only_from_their_level_on_and_outside_transactions(void **state)
+TEST(test_backups_are_recorded_only_from_their_level_on_and_outside_transactions)
 {
     const struct sent early = {.level = FL__BACKUP_STATE_LEVEL - 1},
                       alone = {.level = FL__BACKUP_STATE_LEVEL},
                       queued = {.level = FL__BACKUP_STATE_LEVEL, .in_transaction = true};
     struct log log;
-    (void)state;
     log_begin(&log);
     assert_non_null(
         strstr(SEND(&log, early, "fairlead", "backupstate", "maxage", "5"), "unknown subcommand"));
@@ -220,9 +213,8 @@ static struct world *begin(uint32_t level)
 
 #define SHOWN(size, value) "*2\r\n$17\r\n" LIMIT "\r\n$" #size "\r\n" #value "\r\n"
 
-static void test_config_set_proposes_an_entry_and_config_get_shows_the_result(void **state)
+TEST(test_config_set_proposes_an_entry_and_config_get_shows_the_result)
 {
-    (void)state;
     struct world *world = begin(FL__SETTINGS_LEVEL);
     struct fl_io_stream *client = client_connect(world);
     expect(client, "CONFIG GET script-t*", SHOWN(4, 2000));
@@ -240,9 +232,8 @@ static void test_config_set_proposes_an_entry_and_config_get_shows_the_result(vo
     world_destroy(world);
 }
 
-static void test_a_refused_config_set_proposes_nothing(void **state)
+TEST(test_a_refused_config_set_proposes_nothing)
 {
-    (void)state;
     struct world *world = begin(FL__SETTINGS_LEVEL - 1);
     struct fl_io_stream *client = client_connect(world);
     const uint64_t proposed = world->node->proposed;
@@ -259,9 +250,8 @@ static void test_a_refused_config_set_proposes_nothing(void **state)
     world_destroy(world);
 }
 
-static void test_the_right_to_set_is_checked_where_the_entry_stands(void **state)
+TEST(test_the_right_to_set_is_checked_where_the_entry_stands)
 {
-    (void)state;
     struct world *world = begin(FL__SETTINGS_LEVEL);
     struct fl_io_stream *admin = client_connect(world), *ann = client_connect(world);
     expect(admin, "ACL SETUSER ann on >pw +config|set", OK);
@@ -279,34 +269,14 @@ static void test_the_right_to_set_is_checked_where_the_entry_stands(void **state
     world_destroy(world);
 }
 
-static void test_a_configuration_file_cannot_set_it(void **state)
+TEST(test_a_configuration_file_cannot_set_it)
 {
     const struct fl_server_setting setting = {LIMIT, "5"};
     struct fl_server_options options;
     struct fl_error_report report;
-    (void)state;
     world_options(&options);
     options.settings = &setting;
     options.setting_count = 1;
     assert_int_equal(fl_server_check_options(&options, &report), FL_EINVAL);
     assert_non_null(strstr(report.text, "use CONFIG SET on any running node"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_an_entry_sets_the_limit_from_its_level_on),
-        cmocka_unit_test(test_a_wrong_entry_sets_nothing),
-        cmocka_unit_test(test_only_a_changed_setting_is_in_snapshots_and_in_the_hash),
-        cmocka_unit_test(test_a_snapshot_has_the_setting_of_its_beginning),
-        cmocka_unit_test(test_another_state_brings_the_default_back),
-        cmocka_unit_test(test_a_section_that_no_state_writes_is_refused),
-        cmocka_unit_test(test_the_date_of_the_last_backup_rises_but_never_beyond_the_present),
-        cmocka_unit_test(test_backups_are_recorded_only_from_their_level_on_and_outside_transactions),
-        cmocka_unit_test(test_config_set_proposes_an_entry_and_config_get_shows_the_result),
-        cmocka_unit_test(test_a_refused_config_set_proposes_nothing),
-        cmocka_unit_test(test_the_right_to_set_is_checked_where_the_entry_stands),
-        cmocka_unit_test(test_a_configuration_file_cannot_set_it),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,14 +13,11 @@
 #include "server/state/command_table.h"
 #include "support/calls.h"
 #include "support/seeds.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* ------------------------------------------------------------------------------------------ by hand */
 
@@ -30,10 +27,9 @@ static void say_in(struct calls *calls, uint32_t database, const char *line, con
     calls_expect(calls, line, reply);
 }
 
-static void test_a_key_of_one_database_is_none_of_another(void **state)
+TEST(test_a_key_of_one_database_is_none_of_another)
 {
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     say_in(&calls, 0, "set k zero", "+OK\r\n");
     say_in(&calls, 15, "set k fifteen", "+OK\r\n");
@@ -46,11 +42,10 @@ static void test_a_key_of_one_database_is_none_of_another(void **state)
     calls_end(&calls);
 }
 
-static void test_the_mean_time_to_live_is_that_of_keys_that_expire(void **state)
+TEST(test_the_mean_time_to_live_is_that_of_keys_that_expire)
 {
     enum { MANY = 10000 };
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     say_in(&calls, 0, "set k zero", "+OK\r\n");
     assert_int_equal(fl__store_mean_life_ms(calls.store, 0), 0);
@@ -74,10 +69,9 @@ static void test_the_mean_time_to_live_is_that_of_keys_that_expire(void **state)
     calls_end(&calls);
 }
 
-static void test_what_moves_tells_both_databases(void **state)
+TEST(test_what_moves_tells_both_databases)
 {
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     say_in(&calls, 2, "rpush l a b", ":2\r\n");
     say_in(&calls, 2, "expire l 10", ":1\r\n");
@@ -108,10 +102,9 @@ static uint64_t revision(struct calls *calls, uint32_t database, const char *key
 }
 
 /* Else a transaction that watched one of them would not notice, and a fencing token would go back. */
-static void test_exchanged_databases_have_newer_keys_than_before(void **state)
+TEST(test_exchanged_databases_have_newer_keys_than_before)
 {
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     say_in(&calls, 1, "set k old", "+OK\r\n");
     say_in(&calls, 0, "set k new", "+OK\r\n");
@@ -125,7 +118,7 @@ static void test_exchanged_databases_have_newer_keys_than_before(void **state)
     calls_end(&calls);
 }
 
-static void test_select_holds_for_the_rest_of_a_script_or_a_transaction(void **state)
+TEST(test_select_holds_for_the_rest_of_a_script_or_a_transaction)
 {
     struct calls calls;
     struct fl__transaction transaction;
@@ -133,7 +126,6 @@ static void test_select_holds_for_the_rest_of_a_script_or_a_transaction(void **s
         {"eval", 4},
         fl__bytes_of("redis.call('select', 4) redis.call('set', 'k', 1) return redis.call('dbsize')"),
         {"0", 1}};
-    (void)state;
     calls_begin(&calls);
     fl__transaction_init(&transaction);
     calls.database = 2;
@@ -154,10 +146,9 @@ static void test_select_holds_for_the_rest_of_a_script_or_a_transaction(void **s
     calls_end(&calls);
 }
 
-static void test_the_same_in_another_database_is_something_else(void **state)
+TEST(test_the_same_in_another_database_is_something_else)
 {
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     assert_string_equal(calls_say_once(&calls, "token", "incr k"), ":1\r\n");
     calls.database = 1;
@@ -167,7 +158,7 @@ static void test_the_same_in_another_database_is_something_else(void **state)
 }
 
 /* Logs of before go on to mean what they meant. */
-static void test_older_entries_know_one_database(void **state)
+TEST(test_older_entries_know_one_database)
 {
     struct calls calls;
     char data[64];
@@ -175,7 +166,6 @@ static void test_older_entries_know_one_database(void **state)
     const struct fl__sender sender = {.database = 1};
     const struct fl__bytes script[] = {
         {"eval", 4}, fl__bytes_of("return redis.pcall('select', 1).err"), {"0", 1}};
-    (void)state;
     calls_begin(&calls);
     calls.level = FL__DATABASES_LEVEL - 1;
     calls_expect(&calls, "set k v", "+OK\r\n");
@@ -195,10 +185,9 @@ static void test_older_entries_know_one_database(void **state)
     calls_end(&calls);
 }
 
-static void test_an_empty_database_takes_no_memory(void **state)
+TEST(test_an_empty_database_takes_no_memory)
 {
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     calls_say(&calls, "set k v");
     const uint64_t before = fl__store_memory(calls.store);
@@ -213,10 +202,9 @@ static void test_an_empty_database_takes_no_memory(void **state)
 }
 
 /* Each of 15 small databases is emptied, exchanged and looked through beside a large one. */
-static void test_what_is_small_is_quick_beside_a_large_database(void **state)
+TEST(test_what_is_small_is_quick_beside_a_large_database)
 {
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     for (int k = 0; k < 20000; k++) {
         char line[32];
@@ -428,10 +416,9 @@ static void write_picture(struct life *life)
     life->has_picture = false;
 }
 
-static void test_random_lives_are_those_of_a_plain_table(void **state)
+TEST(test_random_lives_are_those_of_a_plain_table)
 {
     const uint64_t count = seeds_count(300, 20000);
-    (void)state;
     for (uint64_t seed = 1; seed <= count; seed++) {
         struct life *life = calloc(1, sizeof *life);
         life->random = seed;
@@ -446,21 +433,4 @@ static void test_random_lives_are_those_of_a_plain_table(void **state)
         calls_end(&life->calls);
         free(life);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_key_of_one_database_is_none_of_another),
-        cmocka_unit_test(test_the_mean_time_to_live_is_that_of_keys_that_expire),
-        cmocka_unit_test(test_what_moves_tells_both_databases),
-        cmocka_unit_test(test_exchanged_databases_have_newer_keys_than_before),
-        cmocka_unit_test(test_select_holds_for_the_rest_of_a_script_or_a_transaction),
-        cmocka_unit_test(test_the_same_in_another_database_is_something_else),
-        cmocka_unit_test(test_older_entries_know_one_database),
-        cmocka_unit_test(test_an_empty_database_takes_no_memory),
-        cmocka_unit_test(test_what_is_small_is_quick_beside_a_large_database),
-        cmocka_unit_test(test_random_lives_are_those_of_a_plain_table),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

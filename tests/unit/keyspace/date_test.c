@@ -7,6 +7,7 @@
 #include "keyspace/store/store.h"
 #include "support/seeds.h"
 #include "support/store_log.h"
+#include "support/test.h"
 
 #define START_S UINT64_C(1700000000) /* Where log_begin() has both clocks. */
 #define HOUR_US (3600 * (int64_t)SECOND)
@@ -49,10 +50,9 @@ static void begin_with(struct log *log, const char *command)
     expect_read(log, "expiretime k", ":1700000010\r\n");
 }
 
-static void test_a_time_to_live_does_not_change_with_the_date(void **state)
+TEST(test_a_time_to_live_does_not_change_with_the_date)
 {
     struct log log;
-    (void)state;
     for (size_t k = 0; k < sizeof durations / sizeof *durations; k++) {
         begin_with(&log, durations[k]);
         set_ahead(&log, HOUR_US);
@@ -71,10 +71,9 @@ static void test_a_time_to_live_does_not_change_with_the_date(void **state)
     }
 }
 
-static void test_a_key_with_a_date_ends_when_the_date_is_there(void **state)
+TEST(test_a_key_with_a_date_ends_when_the_date_is_there)
 {
     struct log log;
-    (void)state;
     for (size_t k = 0; k < sizeof dates / sizeof *dates; k++) {
         begin_with(&log, dates[k]);
         set_ahead(&log, -HOUR_US);
@@ -91,10 +90,9 @@ static void test_a_key_with_a_date_ends_when_the_date_is_there(void **state)
     }
 }
 
-static void test_restore_counts_by_the_clock_that_it_names(void **state)
+TEST(test_restore_counts_by_the_clock_that_it_names)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     apply(&log, "set from v");
     read_state(&log, "dump from");
@@ -118,13 +116,12 @@ static void test_restore_counts_by_the_clock_that_it_names(void **state)
     log_end(&log);
 }
 
-static void test_a_deadline_keeps_its_clock_when_keys_and_values_change(void **state)
+TEST(test_a_deadline_keeps_its_clock_when_keys_and_values_change)
 {
     static const char *const changes[] = {
         "set k 1 keepttl", "incr k",     "append k 2", "setrange k 0 x",
         "copy k other",    "rename k x", "rename x k", "copy other k replace"};
     struct log log;
-    (void)state;
     for (int is_date = 0; is_date < 2; is_date++) {
         begin_with(&log, is_date ? dates[0] : durations[0]);
         for (size_t k = 0; k < sizeof changes / sizeof *changes; k++)
@@ -136,10 +133,9 @@ static void test_a_deadline_keeps_its_clock_when_keys_and_values_change(void **s
     }
 }
 
-static void test_time_tells_the_date(void **state)
+TEST(test_time_tells_the_date)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     set_ahead(&log, -HOUR_US + 250000);
     expect_read(&log, "time", "*2\r\n$10\r\n1699996400\r\n$6\r\n250000\r\n");
@@ -148,10 +144,9 @@ static void test_time_tells_the_date(void **state)
 
 /* ------------------------------------------------------------------------------------- between the clocks */
 
-static void test_gt_and_lt_compare_a_date_with_a_time_to_live(void **state)
+TEST(test_gt_and_lt_compare_a_date_with_a_time_to_live)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     set_ahead(&log, HOUR_US); /* It is 1700003600. */
     apply(&log, "set k v ex 100");
@@ -180,11 +175,10 @@ static void note_expired(void *owner, uint32_t database, enum fl__key_event even
         fl__reply_print(told, " %.*s", (int)key.size, key.data);
 }
 
-static void test_keys_expire_in_the_order_in_which_both_clocks_reach_them(void **state)
+TEST(test_keys_expire_in_the_order_in_which_both_clocks_reach_them)
 {
     struct log log;
     struct fl__reply told;
-    (void)state;
     log_begin(&log);
     fl__reply_init(&told, 2, 4096);
     const struct fl__store_listener listener = {.owner = &told, .event = note_expired};
@@ -243,9 +237,8 @@ static void go_back(int count, bool is_many)
     log_end(&log);
 }
 
-static void test_what_the_date_has_ended_stays_away_when_the_date_goes_back(void **state)
+TEST(test_what_the_date_has_ended_stays_away_when_the_date_goes_back)
 {
-    (void)state;
     go_back(3000, false);
     go_back(30000, true);
 }
@@ -261,10 +254,9 @@ static bool needs_tick(struct log *log, const char *command, uint64_t seconds)
     return fl__store_needs_tick(log->store, found, args, count, log->time_us + seconds * SECOND);
 }
 
-static void test_a_read_waits_for_the_clocks_if_a_date_lies_between(void **state)
+TEST(test_a_read_waits_for_the_clocks_if_a_date_lies_between)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     set_ahead(&log, HOUR_US);
     apply(&log, "set dated v exat 1700003610");
@@ -278,10 +270,9 @@ static void test_a_read_waits_for_the_clocks_if_a_date_lies_between(void **state
 }
 
 /* The first release has one clock, and its nodes can be compared with newer ones until the clocks differ. */
-static void test_the_states_hash_tells_the_clocks_apart_once_they_differ(void **state)
+TEST(test_the_states_hash_tells_the_clocks_apart_once_they_differ)
 {
     struct log one, other;
-    (void)state;
     log_begin(&one);
     log_begin(&other);
     apply(&one, "set k v ex 10");
@@ -373,28 +364,9 @@ static void live(uint64_t seed)
     log_end(&log);
 }
 
-static void test_random_keys_live_as_long_as_a_naive_twin_says(void **state)
+TEST(test_random_keys_live_as_long_as_a_naive_twin_says)
 {
     uint64_t count = seeds_count(200, 20000);
-    (void)state;
     for (uint64_t seed = 1; seed <= count; seed++)
         live(seed);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_time_to_live_does_not_change_with_the_date),
-        cmocka_unit_test(test_a_key_with_a_date_ends_when_the_date_is_there),
-        cmocka_unit_test(test_restore_counts_by_the_clock_that_it_names),
-        cmocka_unit_test(test_a_deadline_keeps_its_clock_when_keys_and_values_change),
-        cmocka_unit_test(test_time_tells_the_date),
-        cmocka_unit_test(test_gt_and_lt_compare_a_date_with_a_time_to_live),
-        cmocka_unit_test(test_keys_expire_in_the_order_in_which_both_clocks_reach_them),
-        cmocka_unit_test(test_what_the_date_has_ended_stays_away_when_the_date_goes_back),
-        cmocka_unit_test(test_a_read_waits_for_the_clocks_if_a_date_lies_between),
-        cmocka_unit_test(test_the_states_hash_tells_the_clocks_apart_once_they_differ),
-        cmocka_unit_test(test_random_keys_live_as_long_as_a_naive_twin_says),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

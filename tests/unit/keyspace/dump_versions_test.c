@@ -4,6 +4,7 @@
 #include "keyspace/dump/dump.h"
 #include "keyspace/entry/levels.h"
 #include "support/store_log.h"
+#include "support/test.h"
 
 #define ERROR_VERSION "-ERR DUMP payload version or checksum are wrong\r\n"
 #define ERROR_FORMAT "-ERR Bad data format\r\n"
@@ -126,9 +127,8 @@ static void expect_reply(uint32_t level, const char *payload, size_t size, const
     log_end(&log);
 }
 
-static void test_each_server_s_values_are_restored_or_refused_whole(void **state)
+TEST(test_each_server_s_values_are_restored_or_refused_whole)
 {
-    (void)state;
     for (size_t k = 0; k < sizeof payloads / sizeof *payloads; k++) {
         struct log log;
         char payload[PAYLOAD_MAX];
@@ -140,9 +140,8 @@ static void test_each_server_s_values_are_restored_or_refused_whole(void **state
     }
 }
 
-static void test_a_value_is_measured_in_each_encoding(void **state)
+TEST(test_a_value_is_measured_in_each_encoding)
 {
-    (void)state;
     for (size_t k = 0; k < sizeof payloads / sizeof *payloads; k++) {
         struct log measured, unmeasured;
         char payload[PAYLOAD_MAX];
@@ -156,9 +155,8 @@ static void test_a_value_is_measured_in_each_encoding(void **state)
     }
 }
 
-static void test_older_entries_still_refuse_newer_versions_and_types(void **state)
+TEST(test_older_entries_still_refuse_newer_versions_and_types)
 {
-    (void)state;
     for (uint32_t level = 5; level <= 8; level++) {
         for (size_t k = 0; k < sizeof payloads / sizeof *payloads; k++) {
             char payload[PAYLOAD_MAX];
@@ -172,11 +170,10 @@ static void test_older_entries_still_refuse_newer_versions_and_types(void **stat
     }
 }
 
-static void test_version_and_type_are_judged_together(void **state)
+TEST(test_version_and_type_are_judged_together)
 {
     char set[PAYLOAD_MAX];
     const size_t size = decode("140c0c00000002008161020701ff00000000000000000000", set);
-    (void)state;
     for (unsigned version = 0; version < 400; version++) {
         const bool is_newer = (version >= 11 && version <= 14) || version == 80;
         set_version(set, size, version);
@@ -184,27 +181,14 @@ static void test_version_and_type_are_judged_together(void **state)
     }
 }
 
-static void test_a_set_that_is_empty_or_repeats_a_member_is_refused(void **state)
+TEST(test_a_set_that_is_empty_or_repeats_a_member_is_refused)
 {
     static const char *const sets[] = {"1407070000000000ff00000000000000000000",
                                        "140b0b000000020007010701ff00000000000000000000"};
-    (void)state;
     for (size_t k = 0; k < 2; k++) {
         char set[PAYLOAD_MAX];
         const size_t size = decode(sets[k], set);
         set_version(set, size, 11);
         expect_reply(9, set, size, ERROR_FORMAT);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_server_s_values_are_restored_or_refused_whole),
-        cmocka_unit_test(test_a_value_is_measured_in_each_encoding),
-        cmocka_unit_test(test_older_entries_still_refuse_newer_versions_and_types),
-        cmocka_unit_test(test_version_and_type_are_judged_together),
-        cmocka_unit_test(test_a_set_that_is_empty_or_repeats_a_member_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
  * effects takes memory that the limits of an entry do not count, because nodes differ in who listens. */
 #include "keyspace/store/effects.h"
 #include "support/sent_entries.h"
+#include "support/test.h"
 
 #define MIB (UINT64_C(1) << 20)
 #define READ_LONG_KEYS "local key = string.rep('k', 65000) for i = 1, 1500 do redis.call('get', key .. i) end"
@@ -52,11 +53,10 @@ static void observe(struct log *log, struct heard *heard)
                       &(struct fl__store_observer){heard, on_changed, on_cleared, wants_reads, on_read});
 }
 
-static void test_a_script_queues_a_limited_size_of_key_misses(void **state)
+TEST(test_a_script_queues_a_limited_size_of_key_misses)
 {
     struct log log;
     struct heard heard = {0};
-    (void)state;
     log_begin(&log);
     fl__store_listen(log.store, &(struct fl__store_listener){.owner = &heard, .event = on_event});
     assert_string_equal(SEND(&log, now, "eval", READ_LONG_KEYS " return redis.call('set', 'a', 1)", "0"),
@@ -66,11 +66,10 @@ static void test_a_script_queues_a_limited_size_of_key_misses(void **state)
     log_end(&log);
 }
 
-static void test_a_script_that_reads_too_much_to_track_empties_the_caches(void **state)
+TEST(test_a_script_that_reads_too_much_to_track_empties_the_caches)
 {
     struct log log;
     struct heard heard = {0};
-    (void)state;
     log_begin(&log);
     observe(&log, &heard);
     assert_string_equal(SEND(&log, now, "eval", READ_LONG_KEYS, "0"), "$-1\r\n");
@@ -79,11 +78,10 @@ static void test_a_script_that_reads_too_much_to_track_empties_the_caches(void *
     log_end(&log);
 }
 
-static void test_a_command_reports_its_key_once_for_all_its_elements(void **state)
+TEST(test_a_command_reports_its_key_once_for_all_its_elements)
 {
     struct log log;
     struct heard heard = {0};
-    (void)state;
     log_begin(&log);
     SEND(&log, now, "eval", "for i = 1, 1000 do redis.call('sadd', 's', 'm' .. i) end", "0");
     observe(&log, &heard);
@@ -99,11 +97,10 @@ static void test_a_command_reports_its_key_once_for_all_its_elements(void **stat
     log_end(&log);
 }
 
-static void test_a_command_sends_one_event_for_all_overdue_fields_that_it_replaces(void **state)
+TEST(test_a_command_sends_one_event_for_all_overdue_fields_that_it_replaces)
 {
     struct log log;
     struct heard heard = {0};
-    (void)state;
     log_begin(&log);
     SEND(&log, now, "eval", "for i = 1, 100 do redis.call('hsetex', 'early', 'px', 1, 'fields', 1, i, i) end",
          "0");
@@ -113,15 +110,4 @@ static void test_a_command_sends_one_event_for_all_overdue_fields_that_it_replac
     assert_string_equal(SEND(&log, now, "hset", "h", "a", "4", "b", "5", "c", "6"), ":3\r\n");
     assert_int_equal(heard.hexpired_count, 2); /* One is for the fields of "early" that the entry removes. */
     log_end(&log);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_script_queues_a_limited_size_of_key_misses),
-        cmocka_unit_test(test_a_script_that_reads_too_much_to_track_empties_the_caches),
-        cmocka_unit_test(test_a_command_reports_its_key_once_for_all_its_elements),
-        cmocka_unit_test(test_a_command_sends_one_event_for_all_overdue_fields_that_it_replaces),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,14 +8,11 @@
 #include "keyspace/store/store.h"
 #include "support/calls.h"
 #include "support/seeds.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* ------------------------------------------------------------------------------------------------- events */
 
@@ -79,10 +76,9 @@ static const char *const told[][2] = {
     {"zmpop 2 no z max", "zzpopmax z, gdel z"},
 };
 
-static void test_what_changes_elements_is_told(void **state)
+TEST(test_what_changes_elements_is_told)
 {
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     for (size_t k = 0; k < sizeof told / sizeof *told; k++) {
         const char *reply = calls_say(&calls, told[k][0]);
@@ -108,10 +104,9 @@ static void add_many(struct calls *calls, const char *form, unsigned count)
     }
 }
 
-static void test_values_are_held_as_redis_tells_it(void **state)
+TEST(test_values_are_held_as_redis_tells_it)
 {
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     add_many(&calls, "hset h %u v", 512);
     calls_expect(&calls, "object encoding h", "$8\r\nlistpack\r\n");
@@ -141,10 +136,9 @@ static uint64_t usage_of(struct calls *calls, const char *key)
     return strtoull(calls_say(calls, line) + 1, NULL, 10);
 }
 
-static void test_memory_is_counted_and_given_back(void **state)
+TEST(test_memory_is_counted_and_given_back)
 {
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     calls_say(&calls, "set first key"); /* The database gets its table. */
     calls_say(&calls, "del first");
@@ -177,10 +171,9 @@ static void say_at(struct calls *calls, uint32_t level, const char *line, const 
 }
 
 /* Older versions apply the same entries: they know strings, and keep what ONCE was answered. */
-static void test_an_old_entry_means_what_it_meant(void **state)
+TEST(test_an_old_entry_means_what_it_meant)
 {
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     say_at(&calls, FL__TYPES_LEVEL - 1, "hset h a 1",
            "-ERR unknown command 'hset', with args beginning with: 'h' 'a' '1' \r\n");
@@ -300,11 +293,10 @@ static size_t read_digits(const char *digits, char *out)
     return size;
 }
 
-static void test_what_redis_serialized_is_restored(void **state)
+TEST(test_what_redis_serialized_is_restored)
 {
     struct calls calls;
     char bytes[2048];
-    (void)state;
     calls_begin(&calls);
     for (size_t k = 0; k < sizeof of_redis / sizeof *of_redis; k++) {
         const struct fl__bytes restore[] = {fl__bytes_of("restore"),
@@ -326,12 +318,11 @@ static uint64_t next(uint64_t *random)
 }
 
 /* Changed bytes under a right checksum: each is refused, or makes a value that can be used. */
-static void test_damaged_elements_change_nothing(void **state)
+TEST(test_damaged_elements_change_nothing)
 {
     struct calls calls;
     char bytes[2048];
     uint64_t random = 3;
-    (void)state;
     calls_begin(&calls);
     const uint64_t cases = seeds_count(20000, 2000000);
     for (uint64_t k = 0; k < cases; k++) {
@@ -360,7 +351,7 @@ static void test_damaged_elements_change_nothing(void **state)
 /* --------------------------------------------------------------------------------------------------- ONCE */
 
 /* Two answers to the same: each in the client's protocol, whatever the first one's was. */
-static void test_what_is_done_once_is_told_in_either_protocol(void **state)
+TEST(test_what_is_done_once_is_told_in_either_protocol)
 {
     static const char *const lines[][3] = {
         {"hgetall h", "*4\r\n$1\r\na\r\n$1\r\n&\r\n$1\r\n%\r\n$1\r\n2\r\n",
@@ -371,7 +362,6 @@ static void test_what_is_done_once_is_told_in_either_protocol(void **state)
         {"hget h x", "$-1\r\n", "_\r\n"},
     };
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     calls_say(&calls, "hset h a & % 2");
     calls_say(&calls, "sadd s 1 2");
@@ -389,11 +379,10 @@ static void test_what_is_done_once_is_told_in_either_protocol(void **state)
 
 /* --------------------------------------------------------------------------------------------------- work */
 
-static void test_a_command_cannot_keep_all_nodes_busy(void **state)
+TEST(test_a_command_cannot_keep_all_nodes_busy)
 {
     static const char *const lines[] = {"spop s 140000", "sunionstore t s", "sdiffstore t s u"};
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     char(*names)[8] = calloc(150000, sizeof *names);
     struct fl__bytes *args = calloc(150002, sizeof *args);
@@ -415,19 +404,4 @@ static void test_a_command_cannot_keep_all_nodes_busy(void **state)
     free(names);
     free(args);
     calls_end(&calls);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_what_changes_elements_is_told),
-        cmocka_unit_test(test_values_are_held_as_redis_tells_it),
-        cmocka_unit_test(test_memory_is_counted_and_given_back),
-        cmocka_unit_test(test_an_old_entry_means_what_it_meant),
-        cmocka_unit_test(test_what_redis_serialized_is_restored),
-        cmocka_unit_test(test_damaged_elements_change_nothing),
-        cmocka_unit_test(test_what_is_done_once_is_told_in_either_protocol),
-        cmocka_unit_test(test_a_command_cannot_keep_all_nodes_busy),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,6 +10,7 @@
 #include "keyspace/usage/use_clock.h"
 #include "support/sent_entries.h"
 #include "support/snapshot_bytes.h"
+#include "support/test.h"
 
 #define OK "+OK\r\n"
 #define KEY_COUNT 1000
@@ -84,12 +85,11 @@ static uint32_t count_kept(const struct cache *cache, const char *prefix, uint32
 /* ---------------------------------------------------------------------------------------------- the clock */
 
 /* Each of these keys is used once. The clock runs through its stamps many times, in steps of any length. */
-static void test_the_age_of_a_stamp_is_never_too_high_and_at_most_a_tenth_too_low(void **state)
+TEST(test_the_age_of_a_stamp_is_never_too_high_and_at_most_a_tenth_too_low)
 {
     enum { STEPS = 40000, EVERY = 20 };
     static uint32_t stamps[STEPS / EVERY];
     static uint64_t used_us[STEPS / EVERY];
-    (void)state;
     for (uint64_t seed = 1; seed <= 4; seed++) {
         struct fl__use_clock clock = {0};
         uint64_t random = fl__random_begin(seed), now_us = 0, merge_count = 0;
@@ -116,11 +116,10 @@ static void test_the_age_of_a_stamp_is_never_too_high_and_at_most_a_tenth_too_lo
     }
 }
 
-static void test_a_clock_without_free_stamps_stands_still(void **state)
+TEST(test_a_clock_without_free_stamps_stands_still)
 {
     struct fl__use_clock clock = {0};
     uint64_t random = fl__random_begin(1), now_us = 0;
-    (void)state;
     for (uint32_t step = 0; step < 2 * FL__STAMP_COUNT; step++) {
         fl__use_clock_advance(&clock, now_us += SECOND, false);
         const uint64_t age_us = fl__random(&random) >> fl__random_below(&random, 64);
@@ -142,11 +141,10 @@ static int64_t read_number(struct cache *cache, const char *command)
     return strtoll(cache->log.reply.data + 1, NULL, 10);
 }
 
-static void test_idle_time_counts_from_the_last_use_for_hours(void **state)
+TEST(test_idle_time_counts_from_the_last_use_for_hours)
 {
     static const char *const no_uses[] = {"exists a", "type a", "ttl a", "revision a", "object encoding a"};
     struct cache cache;
-    (void)state;
     cache_begin(&cache, "noeviction");
     DO(&cache, "mset", "a", "1", "b", "1");
     DO(&cache, "sadd", "s", "1");
@@ -173,10 +171,9 @@ static void test_idle_time_counts_from_the_last_use_for_hours(void **state)
     log_end(&cache.log);
 }
 
-static void test_frequency_rises_ever_more_slowly_and_falls_each_minute(void **state)
+TEST(test_frequency_rises_ever_more_slowly_and_falls_each_minute)
 {
     struct cache cache;
-    (void)state;
     cache_begin(&cache, "allkeys-lfu");
     DO(&cache, "hset", "h", "a", "1", "b", "2", "c", "3");
     assert_int_equal(read_number(&cache, "object freq h"), 5);
@@ -197,11 +194,10 @@ static void test_frequency_rises_ever_more_slowly_and_falls_each_minute(void **s
     log_end(&cache.log);
 }
 
-static void test_restore_sets_the_idle_time_or_the_frequency(void **state)
+TEST(test_restore_sets_the_idle_time_or_the_frequency)
 {
     static const char *const cases[][4] = {{"allkeys-lru", "idletime", "100000", "object idletime b"},
                                            {"allkeys-lfu", "freq", "100", "object freq b"}};
-    (void)state;
     for (size_t k = 0; k < 4; k++) {
         struct cache cache;
         char dump[64];
@@ -223,13 +219,12 @@ static void test_restore_sets_the_idle_time_or_the_frequency(void **state)
     }
 }
 
-static void test_the_use_of_a_key_reaches_no_entry_and_no_script(void **state)
+TEST(test_the_use_of_a_key_reaches_no_entry_and_no_script)
 {
     static const char *const cases[][3] = {{"allkeys-lru", "idletime", ":0\r\n"},
                                            {"allkeys-lfu", "freq", ":5\r\n"}};
     const struct sent once = {.level = FL__EVICTION_LEVEL, .token = "t"};
     const struct sent queued = {.level = FL__EVICTION_LEVEL, .in_transaction = true};
-    (void)state;
     for (size_t k = 0; k < 2; k++) {
         struct cache cache;
         char plain[32], script[64], read_script[96];
@@ -273,7 +268,7 @@ static void fill(struct cache *cache)
     }
 }
 
-static void test_each_policy_evicts_its_kind_of_keys(void **state)
+TEST(test_each_policy_evicts_its_kind_of_keys)
 {
     /* Percent that stay: of the fifth that was read often and first, and expires last; of the last fifth. */
     static const struct {
@@ -285,7 +280,6 @@ static void test_each_policy_evicts_its_kind_of_keys(void **state)
         {"allkeys-random", 50, 70, 50, 70}, {"volatile-random", 50, 70, 50, 70},
         {"volatile-ttl", 100, 100, 0, 2},
     };
-    (void)state;
     for (size_t k = 0; k < sizeof policies / sizeof policies[0]; k++) {
         const bool is_volatile = policies[k].name[0] == 'v';
         struct cache cache;
@@ -306,10 +300,9 @@ static void test_each_policy_evicts_its_kind_of_keys(void **state)
 }
 
 /* The table is resized several times meanwhile, and has more than one segment. */
-static void test_listing_finds_each_key_once_in_any_state_of_the_table(void **state)
+TEST(test_listing_finds_each_key_once_in_any_state_of_the_table)
 {
     struct cache cache;
-    (void)state;
     cache_begin(&cache, "allkeys-lru");
     for (uint32_t k = 0; k < 10000; k++) {
         DO(&cache, "set", text_of("k", k), "1");
@@ -327,10 +320,9 @@ static void test_listing_finds_each_key_once_in_any_state_of_the_table(void **st
     log_end(&cache.log);
 }
 
-static void test_expired_keys_go_before_any_victim(void **state)
+TEST(test_expired_keys_go_before_any_victim)
 {
     struct cache cache;
-    (void)state;
     cache_begin(&cache, "allkeys-lru");
     for (uint32_t k = 0; k < 100; k++)
         DO(&cache, "set", text_of("k", k), "1", "px", "5");
@@ -344,10 +336,9 @@ static void test_expired_keys_go_before_any_victim(void **state)
 }
 
 /* While writes wait for eviction, its entries are nearly the only ones. */
-static void test_overdue_fields_delay_eviction_only_by_one_entry(void **state)
+TEST(test_overdue_fields_delay_eviction_only_by_one_entry)
 {
     struct cache cache;
-    (void)state;
     cache_begin(&cache, "allkeys-lru");
     DO(&cache, "set", "a", "1");
     DO(&cache, "hsetex", "h", "px", "5", "fields", "1", "f", "1");
@@ -384,11 +375,10 @@ static void on_changed(void *owner, const struct fl__key_change *change)
     ((struct heard *)owner)->changes += change->cause == FL__CHANGE_EVICTED && !change->is_by_sender;
 }
 
-static void test_an_entry_evicts_only_keys_that_are_as_the_node_saw_them(void **state)
+TEST(test_an_entry_evicts_only_keys_that_are_as_the_node_saw_them)
 {
     struct cache cache;
     struct heard heard = {0};
-    (void)state;
     cache_begin(&cache, "allkeys-random");
     DO(&cache, "mset", "old", "1", "written", "1", "renewed", "1", "again", "1");
     DO(&cache, "set", "expired", "1", "px", "5");
@@ -410,13 +400,12 @@ static void test_an_entry_evicts_only_keys_that_are_as_the_node_saw_them(void **
     log_end(&cache.log);
 }
 
-static void test_an_entry_obeys_the_settings_and_the_databases_at_its_place(void **state)
+TEST(test_an_entry_obeys_the_settings_and_the_databases_at_its_place)
 {
     static const char *const changes[][5] = {{"config", "set", "maxmemory-policy", "noeviction"},
                                              {"config", "set", "maxmemory-policy", "volatile-lru"},
                                              {"config", "set", "maxmemory-databases", "1,2"},
                                              {"swapdb", "0", "1"}};
-    (void)state;
     for (size_t k = 0; k < sizeof changes / sizeof changes[0]; k++) {
         struct cache cache;
         cache_begin(&cache, "allkeys-lru");
@@ -441,14 +430,13 @@ static size_t write_settings(char *out, bool are_options, const char *name, cons
     return FL__SETTINGS_HEAD_SIZE + fl__payload_command_size(args, 4);
 }
 
-static void test_lower_levels_know_neither_the_settings_nor_the_entries(void **state)
+TEST(test_lower_levels_know_neither_the_settings_nor_the_entries)
 {
     static const char *const pairs[][2] = {
         {"maxmemory-policy", "allkeys-lru"}, {"maxmemory-databases", "1"}, {"notify-keyspace-events", "KEA"}};
     const struct sent old = {.level = FL__EVICTION_LEVEL - 1};
     struct cache cache;
     char data[128];
-    (void)state;
     cache_begin(&cache, "allkeys-lfu");
     DO(&cache, "set", "a", "1");
     choose(&cache, 1 << 20);
@@ -473,10 +461,9 @@ static void start_with_option(struct cache *cache, const char *policy)
     assert_int_equal(apply_at(&cache->log, FL__EVICTION_LEVEL, (struct fl__bytes){data, size}), FL_OK);
 }
 
-static void test_an_option_takes_effect_when_it_changes_also_after_a_snapshot(void **state)
+TEST(test_an_option_takes_effect_when_it_changes_also_after_a_snapshot)
 {
     struct cache cache;
-    (void)state;
     cache_begin(&cache, "volatile-ttl");
     start_with_option(&cache, "noeviction");
     assert_int_equal(cache.log.store->cluster.policy, FL__VOLATILE_TTL);
@@ -502,7 +489,7 @@ static void give_setting(struct cache *cache, uint32_t level, bool is_option, co
     assert_int_equal(apply_at(&cache->log, level, (struct fl__bytes){data, size}), FL_OK);
 }
 
-static void test_after_a_restore_an_unchanged_option_takes_effect_if_it_evicts_less(void **state)
+TEST(test_after_a_restore_an_unchanged_option_takes_effect_if_it_evicts_less)
 {
     static const struct {
         const char *option[2], *set[2];
@@ -515,7 +502,6 @@ static void test_after_a_restore_an_unchanged_option_takes_effect_if_it_evicts_l
         {{"maxmemory-databases", "1"}, {"maxmemory-databases", "all"}, true},
         {{"maxmemory-databases", "all"}, {"maxmemory-databases", "1"}, false},
     };
-    (void)state;
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
         const enum fl__cluster_setting setting = fl__cluster_settings_find(fl__bytes_of(cases[k].set[0]));
         struct cache cache;
@@ -535,7 +521,7 @@ static void test_after_a_restore_an_unchanged_option_takes_effect_if_it_evicts_l
     }
 }
 
-static void test_the_first_option_takes_effect_also_with_the_default_value(void **state)
+TEST(test_the_first_option_takes_effect_also_with_the_default_value)
 {
     enum { NEW = FL__OPTIONS_LEVEL, OLD = NEW - 1 };
     static const struct {
@@ -550,7 +536,6 @@ static void test_the_first_option_takes_effect_also_with_the_default_value(void 
         {{"maxmemory-databases", "1"}, {"maxmemory-databases", "all"}, OLD, NEW, false},
         {{"maxmemory-databases", "1"}, {"maxmemory-databases", "all"}, NEW, NEW, true},
     };
-    (void)state;
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
         const enum fl__cluster_setting setting = fl__cluster_settings_find(fl__bytes_of(cases[k].set[0]));
         struct cache cache;
@@ -570,12 +555,11 @@ static void test_the_first_option_takes_effect_also_with_the_default_value(void 
     }
 }
 
-static void test_entries_are_described_and_damaged_ones_do_no_harm(void **state)
+TEST(test_entries_are_described_and_damaged_ones_do_no_harm)
 {
     struct cache cache;
     char valid[2][128], text[96];
     uint64_t random = fl__random_begin(3), refused_count = 0;
-    (void)state;
     cache_begin(&cache, "allkeys-lru");
     DO(&cache, "mset", "a", "1", "b", "2");
     choose(&cache, 1 << 20);
@@ -622,10 +606,9 @@ static void keep_below(struct cache *cache, uint64_t limit)
 
 enum meanwhile { ADDED, CHANGED_FIRST, REWRITTEN, DELETED, OVERWRITTEN, FLUSHED, MEANWHILE_COUNT };
 
-static void test_large_values_that_a_snapshot_holds_do_not_empty_the_cache(void **state)
+TEST(test_large_values_that_a_snapshot_holds_do_not_empty_the_cache)
 {
     enum { COUNT = 60 };
-    (void)state;
     for (enum meanwhile what = ADDED; what < MEANWHILE_COUNT; what++) {
         struct cache cache;
         cache_begin(&cache, "allkeys-lru");
@@ -661,34 +644,7 @@ static void test_large_values_that_a_snapshot_holds_do_not_empty_the_cache(void 
     }
 }
 
-static void test_a_key_takes_no_byte_more_for_its_use(void **state)
+TEST(test_a_key_takes_no_byte_more_for_its_use)
 {
-    (void)state;
     assert_int_equal(sizeof(struct fl__item), sizeof(void *) + 32);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_age_of_a_stamp_is_never_too_high_and_at_most_a_tenth_too_low),
-        cmocka_unit_test(test_a_clock_without_free_stamps_stands_still),
-        cmocka_unit_test(test_idle_time_counts_from_the_last_use_for_hours),
-        cmocka_unit_test(test_frequency_rises_ever_more_slowly_and_falls_each_minute),
-        cmocka_unit_test(test_restore_sets_the_idle_time_or_the_frequency),
-        cmocka_unit_test(test_the_use_of_a_key_reaches_no_entry_and_no_script),
-        cmocka_unit_test(test_each_policy_evicts_its_kind_of_keys),
-        cmocka_unit_test(test_listing_finds_each_key_once_in_any_state_of_the_table),
-        cmocka_unit_test(test_expired_keys_go_before_any_victim),
-        cmocka_unit_test(test_overdue_fields_delay_eviction_only_by_one_entry),
-        cmocka_unit_test(test_an_entry_evicts_only_keys_that_are_as_the_node_saw_them),
-        cmocka_unit_test(test_an_entry_obeys_the_settings_and_the_databases_at_its_place),
-        cmocka_unit_test(test_lower_levels_know_neither_the_settings_nor_the_entries),
-        cmocka_unit_test(test_an_option_takes_effect_when_it_changes_also_after_a_snapshot),
-        cmocka_unit_test(test_after_a_restore_an_unchanged_option_takes_effect_if_it_evicts_less),
-        cmocka_unit_test(test_the_first_option_takes_effect_also_with_the_default_value),
-        cmocka_unit_test(test_entries_are_described_and_damaged_ones_do_no_harm),
-        cmocka_unit_test(test_large_values_that_a_snapshot_holds_do_not_empty_the_cache),
-        cmocka_unit_test(test_a_key_takes_no_byte_more_for_its_use),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -17,14 +17,11 @@
 #include "server/state/command_table.h"
 #include "support/calls.h"
 #include "support/seeds.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define LENGTH(array) (sizeof(array) / sizeof *(array))
 #define ENTRY_COUNT 250
@@ -403,11 +400,10 @@ static void run_seed(struct run *run, uint64_t seed)
     fl__store_destroy(run->twin);
 }
 
-static void test_a_copy_from_the_records_equals_the_keys_after_each_entry(void **state)
+TEST(test_a_copy_from_the_records_equals_the_keys_after_each_entry)
 {
     static struct run run;
     const uint64_t seeds = seeds_count(80, 20000);
-    (void)state;
     fl__reply_init(&run.slow, 2, SIZE_MAX);
     fl__reply_init(&run.expected, 2, SIZE_MAX);
     for (uint64_t seed = 1; seed <= seeds; seed++)
@@ -417,12 +413,4 @@ static void test_a_copy_from_the_records_equals_the_keys_after_each_entry(void *
     assert_true(run.evicted_count > seeds / 4 && run.backlog_count > seeds / 4);
     fl__reply_release(&run.slow);
     fl__reply_release(&run.expected);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_copy_from_the_records_equals_the_keys_after_each_entry),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,6 +10,7 @@
 #include "support/calls.h"
 #include "support/seeds.h"
 #include "support/snapshot_bytes.h"
+#include "support/test.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -96,10 +97,9 @@ static void copy_state(const struct calls *from, struct calls *to)
 
 /* ----------------------------------------------------------------------------------------------- commands */
 
-static void test_deadlines_are_set_read_and_removed(void **state)
+TEST(test_deadlines_are_set_read_and_removed)
 {
     struct calls calls;
-    (void)state;
     begin(&calls);
     calls_expect(&calls, "hset h a 1 b 2 c 3", ":3\r\n");
     calls_expect(&calls, "hpexpire h 1400 fields 2 a x", "*2\r\n:1\r\n:-2\r\n");
@@ -129,10 +129,9 @@ static void test_deadlines_are_set_read_and_removed(void **state)
     calls_end(&calls);
 }
 
-static void test_a_field_lives_to_the_end_of_its_millisecond(void **state)
+TEST(test_a_field_lives_to_the_end_of_its_millisecond)
 {
     struct calls calls;
-    (void)state;
     begin(&calls);
     calls_expect(&calls, "hsetex h px 5 fields 1 a 1", ":1\r\n");
     assert_int_equal(fl__store_deadline_us(calls.store), calls.time_us + 6 * MS);
@@ -146,10 +145,9 @@ static void test_a_field_lives_to_the_end_of_its_millisecond(void **state)
 }
 
 /* Each entry removes 16 fields of the hash "early" first, so those of "h" stay. */
-static void test_overdue_fields_are_invisible_until_they_are_removed(void **state)
+TEST(test_overdue_fields_are_invisible_until_they_are_removed)
 {
     struct calls calls;
-    (void)state;
     begin(&calls);
     fill(&calls, "early", 1000, 1);
     calls_expect(&calls, "hsetex h px 2 fields 4 a 1 b 2 c 3 d 4", ":1\r\n");
@@ -185,10 +183,9 @@ static bool needs_tick(const struct calls *calls, const char *name, uint32_t arg
                                 arg_count, calls->time_us + after_us);
 }
 
-static void test_a_read_waits_for_a_tick_if_a_field_has_ended_meanwhile(void **state)
+TEST(test_a_read_waits_for_a_tick_if_a_field_has_ended_meanwhile)
 {
     struct calls calls;
-    (void)state;
     begin(&calls);
     calls_expect(&calls, "hsetex h px 500 fields 1 a 1", ":1\r\n");
     for (uint64_t past = 0; past < 2; past++) {
@@ -211,11 +208,10 @@ static const char *apply_transaction(struct calls *calls, struct fl__transaction
     return reply;
 }
 
-static void test_watch_notices_a_field_that_is_overdue_but_not_removed(void **state)
+TEST(test_watch_notices_a_field_that_is_overdue_but_not_removed)
 {
     struct calls calls;
     struct fl__transaction transaction;
-    (void)state;
     begin(&calls);
     fill(&calls, "early", 100, 1);
     calls_expect(&calls, "hsetex h px 5 fields 1 lease 1", ":1\r\n");
@@ -235,11 +231,10 @@ static void test_watch_notices_a_field_that_is_overdue_but_not_removed(void **st
 }
 
 /* The removal gives the hash the entry's revision before the undo log begins. */
-static void test_a_rollback_keeps_the_removal_that_came_before_the_calls(void **state)
+TEST(test_a_rollback_keeps_the_removal_that_came_before_the_calls)
 {
     struct calls calls;
     struct fl__transaction transaction;
-    (void)state;
     begin(&calls);
     fill(&calls, "h", 1, 1000);
     (void)say(&calls, "eval redis.call('hsetex','h','px',1,'fields',1,'a',1) 0");
@@ -256,10 +251,9 @@ static void test_a_rollback_keeps_the_removal_that_came_before_the_calls(void **
 
 /* ---------------------------------------------------------------------------------------------- snapshots */
 
-static void test_an_expired_key_takes_nothing_from_the_budget_of_fields(void **state)
+TEST(test_an_expired_key_takes_nothing_from_the_budget_of_fields)
 {
     struct calls calls, loaded;
-    (void)state;
     begin(&calls);
     begin(&loaded);
     for (int k = 0; k < 60; k++) {
@@ -278,11 +272,10 @@ static void test_an_expired_key_takes_nothing_from_the_budget_of_fields(void **s
     calls_end(&loaded);
 }
 
-static void test_many_fields_end_in_one_millisecond_with_a_snapshot_in_the_middle(void **state)
+TEST(test_many_fields_end_in_one_millisecond_with_a_snapshot_in_the_middle)
 {
     const uint32_t count = (uint32_t)seeds_count(20000, 1000000);
     struct calls calls, loaded;
-    (void)state;
     begin(&calls);
     begin(&loaded);
     fill(&calls, "h", count, 10);
@@ -318,11 +311,10 @@ static void test_many_fields_end_in_one_millisecond_with_a_snapshot_in_the_middl
 }
 
 /* The parser finds these before it comes to the checksum. */
-static void test_a_snapshot_with_impossible_deadlines_is_refused(void **state)
+TEST(test_a_snapshot_with_impossible_deadlines_is_refused)
 {
     const size_t deadline_at = FL__SNAPSHOT_HEAD_SIZE + FL__SNAPSHOT_KEY_SIZE + 1 + FL__SNAPSHOT_SIZES;
     struct calls calls;
-    (void)state;
     begin(&calls);
     calls_expect(&calls, "hsetex h px 5 fields 1 a 1", ":1\r\n");
     const struct snapshot good = snapshot_take(calls.store);
@@ -424,13 +416,12 @@ static void check_field(struct calls nodes[2], const struct model *model, uint64
     expect_same(nodes, line, expected);
 }
 
-static void test_random_commands_follow_a_model_also_on_a_node_that_loads_snapshots(void **state)
+TEST(test_random_commands_follow_a_model_also_on_a_node_that_loads_snapshots)
 {
     struct calls nodes[2];
     struct model model = {0};
     uint64_t random = fl__random_begin(1), backlog_count = 0;
     char line[300];
-    (void)state;
     begin(&nodes[0]);
     begin(&nodes[1]);
     for (uint64_t step = 0, count = seeds_count(3000, 100000); step < count; step++) {
@@ -454,21 +445,4 @@ static void test_random_commands_follow_a_model_also_on_a_node_that_loads_snapsh
     assert_true(backlog_count > seeds_count(3000, 100000) / 100);
     calls_end(&nodes[0]);
     calls_end(&nodes[1]);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_deadlines_are_set_read_and_removed),
-        cmocka_unit_test(test_a_field_lives_to_the_end_of_its_millisecond),
-        cmocka_unit_test(test_overdue_fields_are_invisible_until_they_are_removed),
-        cmocka_unit_test(test_a_read_waits_for_a_tick_if_a_field_has_ended_meanwhile),
-        cmocka_unit_test(test_watch_notices_a_field_that_is_overdue_but_not_removed),
-        cmocka_unit_test(test_a_rollback_keeps_the_removal_that_came_before_the_calls),
-        cmocka_unit_test(test_an_expired_key_takes_nothing_from_the_budget_of_fields),
-        cmocka_unit_test(test_many_fields_end_in_one_millisecond_with_a_snapshot_in_the_middle),
-        cmocka_unit_test(test_a_snapshot_with_impossible_deadlines_is_refused),
-        cmocka_unit_test(test_random_commands_follow_a_model_also_on_a_node_that_loads_snapshots),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

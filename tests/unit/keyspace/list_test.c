@@ -4,14 +4,11 @@
 #include "support/beside.h"
 #include "support/calls.h"
 #include "support/seeds.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define COUNT_MAX 3000
 
@@ -140,18 +137,16 @@ static void live(uint64_t seed)
     free(model);
 }
 
-static void test_a_list_is_what_an_array_is(void **state)
+TEST(test_a_list_is_what_an_array_is)
 {
-    (void)state;
     uint64_t count = seeds_count(10, 1000);
     for (uint64_t seed = 1; seed <= count; seed++)
         live(seed);
 }
 
-static void test_a_list_without_elements_is_gone(void **state)
+TEST(test_a_list_without_elements_is_gone)
 {
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     calls_expect(&calls, "rpush l a b c", ":3\r\n");
     assert_string_equal(calls.events, "lrpush l");
@@ -163,10 +158,9 @@ static void test_a_list_without_elements_is_gone(void **state)
     calls_end(&calls);
 }
 
-static void test_an_element_moves_within_a_list_and_to_another(void **state)
+TEST(test_an_element_moves_within_a_list_and_to_another)
 {
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     calls_say(&calls, "rpush a 1 2 3");
     calls_expect(&calls, "lmove a a left right", "$1\r\n1\r\n");
@@ -178,14 +172,4 @@ static void test_an_element_moves_within_a_list_and_to_another(void **state)
     assert_string_equal(calls.events, "llpush a, lrpop b, gdel b");
     calls_expect(&calls, "lrange a 0 -1", "*3\r\n$1\r\n1\r\n$1\r\n2\r\n$1\r\n3\r\n");
     calls_end(&calls);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_list_is_what_an_array_is),
-        cmocka_unit_test(test_a_list_without_elements_is_gone),
-        cmocka_unit_test(test_an_element_moves_within_a_list_and_to_another),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,6 +10,7 @@
 #include "keyspace/store/store.h"
 #include "support/seeds.h"
 #include "support/store_log.h"
+#include "support/test.h"
 
 static uint64_t draw(uint64_t *random, uint64_t below)
 {
@@ -90,11 +91,10 @@ static void write_at_random(struct log *log, uint64_t *random, bool is_asked)
     apply_once(log, token, 1 + draw(random, 100), command, is_asked);
 }
 
-static void test_a_node_that_nobody_asked_has_the_same_state(void **state)
+TEST(test_a_node_that_nobody_asked_has_the_same_state)
 {
     struct log asked, other;
     uint64_t random = 7, same;
-    (void)state;
     log_begin(&asked);
     log_begin(&other);
     for (int k = 0; k < 20000; k++) {
@@ -109,10 +109,9 @@ static void test_a_node_that_nobody_asked_has_the_same_state(void **state)
 }
 
 /* Tokens that end or come meanwhile change nothing about it, and who loads it knows what was done. */
-static void test_a_picture_has_the_tokens_of_its_beginning(void **state)
+TEST(test_a_picture_has_the_tokens_of_its_beginning)
 {
     uint64_t cases = seeds_count(300, 20000);
-    (void)state;
     struct fl__store *loaded = fl__store_create(&fl__commands, 1);
     for (uint64_t seed = 0; seed < cases; seed++) {
         struct log log;
@@ -142,10 +141,9 @@ static void test_a_picture_has_the_tokens_of_its_beginning(void **state)
     fl__store_destroy(loaded);
 }
 
-static void test_after_loading_what_was_done_is_not_done_again(void **state)
+TEST(test_after_loading_what_was_done_is_not_done_again)
 {
     struct log log, other;
-    (void)state;
     log_begin(&log);
     log_begin(&other);
     apply_once(&log, "t", 1000, "incr a", false);
@@ -164,10 +162,9 @@ static void test_after_loading_what_was_done_is_not_done_again(void **state)
     log_end(&other);
 }
 
-static void test_of_damaged_or_cut_tokens_none_load(void **state)
+TEST(test_of_damaged_or_cut_tokens_none_load)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     apply_once(&log, "first", 1000, "incr a", false);
     apply_once(&log, "second", 1000, "getdel none", false);
@@ -187,10 +184,9 @@ static void test_of_damaged_or_cut_tokens_none_load(void **state)
     log_end(&log);
 }
 
-static void test_flushall_leaves_tokens_and_they_end_by_themselves(void **state)
+TEST(test_flushall_leaves_tokens_and_they_end_by_themselves)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     uint64_t memory = fl__store_memory(log.store);
     for (unsigned k = 0; k < 5000; k++) {
@@ -215,11 +211,10 @@ static void test_flushall_leaves_tokens_and_they_end_by_themselves(void **state)
 }
 
 /* An entry frees only some of them. */
-static void test_of_many_tokens_that_ended_at_once_none_is_known(void **state)
+TEST(test_of_many_tokens_that_ended_at_once_none_is_known)
 {
     struct log log;
     char token[16], reply[16];
-    (void)state;
     log_begin(&log);
     for (unsigned k = 1; k <= 200; k++) {
         snprintf(token, sizeof token, "%u", k);
@@ -234,17 +229,4 @@ static void test_of_many_tokens_that_ended_at_once_none_is_known(void **state)
     }
     assert_in_range(fl__store_tokens(log.store), 20, 100);
     log_end(&log);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_node_that_nobody_asked_has_the_same_state),
-        cmocka_unit_test(test_a_picture_has_the_tokens_of_its_beginning),
-        cmocka_unit_test(test_after_loading_what_was_done_is_not_done_again),
-        cmocka_unit_test(test_of_damaged_or_cut_tokens_none_load),
-        cmocka_unit_test(test_flushall_leaves_tokens_and_they_end_by_themselves),
-        cmocka_unit_test(test_of_many_tokens_that_ended_at_once_none_is_known),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,15 +3,12 @@
 #include "keyspace/collections/pack.h"
 #include "keyspace/collections/score.h"
 #include "support/seeds.h"
+#include "support/test.h"
 
 #include <math.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static uint64_t draw(uint64_t *random, uint64_t below)
 {
@@ -88,17 +85,15 @@ static void live(uint64_t seed, size_t size_max)
     free(pack);
 }
 
-static void test_a_pack_holds_what_was_put_into_it(void **state)
+TEST(test_a_pack_holds_what_was_put_into_it)
 {
-    (void)state;
     uint64_t count = seeds_count(20, 2000);
     for (uint64_t seed = 1; seed <= count; seed++)
         live(seed, seed % 3 == 0 ? 1000 : seed % 3 == 1 ? 20 : 300);
 }
 
-static void test_scores_are_bytes_and_back_in_their_order(void **state)
+TEST(test_scores_are_bytes_and_back_in_their_order)
 {
-    (void)state;
     const double scores[] = {-HUGE_VAL,
                              -1e300,
                              -36028797018963969.0,
@@ -140,13 +135,4 @@ static void test_scores_are_bytes_and_back_in_their_order(void **state)
     assert_int_equal(fl__score_pack(127, room).size, 1);
     assert_int_equal(fl__score_pack(128, room).size, 2);
     assert_int_equal(fl__score_pack(1.7e12, room).size, 6);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_pack_holds_what_was_put_into_it),
-        cmocka_unit_test(test_scores_are_bytes_and_back_in_their_order),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

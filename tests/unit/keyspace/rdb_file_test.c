@@ -9,6 +9,7 @@
 #include "keyspace/store/store.h"
 #include "support/guard.h"
 #include "support/store_log.h"
+#include "support/test.h"
 
 #define FILE_SIZE_MAX (64u << 10)
 #define ERROR_FORMAT "-ERR Bad data format\r\n"
@@ -51,12 +52,11 @@ static enum fl__rdb_fault check_file(const struct guard *guard, const char *byte
 
 /* -------------------------------------------------------------------------------------------------- files */
 
-static void test_a_cut_or_changed_file_is_refused(void **state)
+TEST(test_a_cut_or_changed_file_is_refused)
 {
     static char bytes[FILE_SIZE_MAX];
     struct guard guard;
     uint64_t seed = 1;
-    (void)state;
     guard_create(&guard, FILE_SIZE_MAX);
     for (size_t server = 0; server < SERVER_COUNT; server++) {
         const size_t size = read_fixture(server, bytes).size,
@@ -80,7 +80,7 @@ static void test_a_cut_or_changed_file_is_refused(void **state)
 #define TEXT(text) (text), sizeof(text) - 1
 #define NO_SUM "\xff\0\0\0\0\0\0\0\0"
 
-static void test_each_fault_of_a_file_has_its_name(void **state)
+TEST(test_each_fault_of_a_file_has_its_name)
 {
     static const struct {
         const char *bytes;
@@ -104,7 +104,6 @@ static void test_each_fault_of_a_file_has_its_name(void **state)
     };
     char foreign[] = "REDIS0014\xf3\1\1" NO_SUM, *end = foreign + 13;
     struct guard guard;
-    (void)state;
     guard_create(&guard, 100);
     for (size_t k = 0; k < sizeof files / sizeof *files; k++)
         assert_int_equal(check_file(&guard, files[k].bytes, files[k].size), files[k].fault);
@@ -190,14 +189,13 @@ static void try_changes(struct log *log, struct fl__rdb_value value, uint64_t *s
     }
 }
 
-static void test_streams_and_expiring_hashes_are_restored_from_level_10_on(void **state)
+TEST(test_streams_and_expiring_hashes_are_restored_from_level_10_on)
 {
     static char bytes[FILE_SIZE_MAX];
     struct fl__rdb_file file;
     struct fl__rdb_record record;
     struct log log;
     uint64_t seed = 2, types = 0;
-    (void)state;
     log_begin(&log);
     log.wall_ahead_us = 5 * (int64_t)SECOND;
     for (size_t server = 0; server < SERVER_COUNT; server++) {
@@ -226,7 +224,7 @@ static void test_streams_and_expiring_hashes_are_restored_from_level_10_on(void 
 #define GROUP "\1g\1\0\1" ID("\1") DATE "\1"
 #define OWNER(name, ms) "\1" name DATE "\1" ID(ms)
 
-static void test_a_stream_that_contradicts_itself_is_refused(void **state)
+TEST(test_a_stream_that_contradicts_itself_is_refused)
 {
     static const struct fl__bytes bodies[] = {
         {TEXT("\2" NODE("\1") NODE("\2") "\2\2\0\1" GROUP
@@ -244,7 +242,6 @@ static void test_a_stream_that_contradicts_itself_is_refused(void **state)
         {TEXT(ONE_ENTRY "\2\1g\0\0\0\0\1g\0\0\0\0")},
     };
     struct log log;
-    (void)state;
     log_begin(&log);
     for (size_t k = 0; k < sizeof bodies / sizeof *bodies; k++)
         assert_int_equal(restore(&log, 10, &(struct fl__rdb_value){15, 9, bodies[k]}), k == 0);
@@ -258,11 +255,10 @@ static void use_up_work(void *owner)
 }
 
 /* The entry's work is used up in the middle of the stream. */
-static void test_a_stream_that_exceeds_the_limit_leaves_the_old_value(void **state)
+TEST(test_a_stream_that_exceeds_the_limit_leaves_the_old_value)
 {
     static char bytes[FILE_SIZE_MAX];
     struct log log;
-    (void)state;
     log_begin(&log);
     for (unsigned k = 0; k < 1000; k++)
         run(&log, "xadd k * f v");
@@ -278,13 +274,12 @@ static void test_a_stream_that_exceeds_the_limit_leaves_the_old_value(void **sta
     log_end(&log);
 }
 
-static void test_rare_encodings_are_restored_from_level_10_on(void **state)
+TEST(test_rare_encodings_are_restored_from_level_10_on)
 {
     const struct fl__rdb_value lowest = {11, 10, {TEXT("\x10\x08\0\0\0\1\0\0\0\0\0\0\0\0\0\0\x80")}};
     static char set[16400] = "\x80\0\0\x40\x08\x08\x40\0\0\1\0\xf0\xfa\x3f";
     const struct fl__rdb_value short_end = {20, 14, {set, 5 + 0x4008}};
     struct log log;
-    (void)state;
     memcpy(set + short_end.body.size - 3, "\x7f\xff\xff", 4);
     log_begin(&log);
     assert_false(restore(&log, 9, &lowest) || restore(&log, 9, &short_end));
@@ -292,11 +287,10 @@ static void test_rare_encodings_are_restored_from_level_10_on(void **state)
     log_end(&log);
 }
 
-static void test_overdue_fields_are_not_written(void **state)
+TEST(test_overdue_fields_are_not_written)
 {
     struct log log;
     struct fl__reply body;
-    (void)state;
     log_begin(&log);
     fl__reply_init(&body, 2, 1000);
     run(&log, "hset k a 1 b 2");
@@ -337,7 +331,7 @@ static int export_in_pieces(struct fl__bytes snapshot, size_t piece_size, struct
     return error;
 }
 
-static void test_export_gives_dates_and_refuses_a_damaged_snapshot(void **state)
+TEST(test_export_gives_dates_and_refuses_a_damaged_snapshot)
 {
     static const char *const commands[] = {"set k v px 1000",     "zadd z 1.5 m",
                                            "rpush l a b",         "xadd s 1-1 f v",
@@ -348,7 +342,6 @@ static void test_export_gives_dates_and_refuses_a_damaged_snapshot(void **state)
     struct fl__rdb_file file;
     struct fl__rdb_record record;
     struct fl__bytes snapshot = {bytes, 0};
-    (void)state;
     log_begin(&log);
     log.wall_ahead_us = 7 * (int64_t)SECOND;
     fl__reply_init(&out, 2, FILE_SIZE_MAX);
@@ -379,7 +372,7 @@ static void test_export_gives_dates_and_refuses_a_damaged_snapshot(void **state)
 }
 
 /* The stream "like" has the IDs of a feed. Some of the 30 keys have expired and are not freed yet. */
-static void test_export_leaves_out_feeds_and_the_expired_keys_that_they_keep(void **state)
+TEST(test_export_leaves_out_feeds_and_the_expired_keys_that_they_keep)
 {
     char bytes[8000], command[32];
     struct log log;
@@ -387,7 +380,6 @@ static void test_export_leaves_out_feeds_and_the_expired_keys_that_they_keep(voi
     struct fl__rdb_file file;
     struct fl__rdb_record record;
     struct fl__bytes snapshot = {bytes, 0};
-    (void)state;
     log_begin(&log);
     fl__reply_init(&out, 2, FILE_SIZE_MAX);
     run(&log, "feed create changes prefix like");
@@ -414,20 +406,4 @@ static void test_export_leaves_out_feeds_and_the_expired_keys_that_they_keep(voi
     assert_int_not_equal(fl__rdb_file_next(&file, &record), FL__RDB_RECORD_KEY);
     fl__reply_release(&out);
     log_end(&log);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_cut_or_changed_file_is_refused),
-        cmocka_unit_test(test_each_fault_of_a_file_has_its_name),
-        cmocka_unit_test(test_streams_and_expiring_hashes_are_restored_from_level_10_on),
-        cmocka_unit_test(test_a_stream_that_contradicts_itself_is_refused),
-        cmocka_unit_test(test_a_stream_that_exceeds_the_limit_leaves_the_old_value),
-        cmocka_unit_test(test_rare_encodings_are_restored_from_level_10_on),
-        cmocka_unit_test(test_overdue_fields_are_not_written),
-        cmocka_unit_test(test_export_gives_dates_and_refuses_a_damaged_snapshot),
-        cmocka_unit_test(test_export_leaves_out_feeds_and_the_expired_keys_that_they_keep),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

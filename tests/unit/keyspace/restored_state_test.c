@@ -11,14 +11,12 @@
 #include "server/state/command_table.h"
 #include "support/beside.h"
 #include "support/calls.h"
+#include "support/test.h"
 
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define COUNT 1500
 #define NOW_US UINT64_C(1800000000000000)
@@ -89,10 +87,9 @@ static int64_t read_number(struct calls *calls, const char *name, const char *ke
     return number_in(calls->reply.data);
 }
 
-static void test_values_that_are_in_order_get_no_copy(void **state)
+TEST(test_values_that_are_in_order_get_no_copy)
 {
     struct calls calls, loaded;
-    (void)state;
     calls_begin(&calls);
     for (int k = 0; k < COUNT; k++) {
         (void)say(&calls, "HSET h f%d v", k);
@@ -105,11 +102,10 @@ static void test_values_that_are_in_order_get_no_copy(void **state)
     calls_end(&calls);
 }
 
-static void test_reads_find_every_element_while_entries_keep_their_old_meaning(void **state)
+TEST(test_reads_find_every_element_while_entries_keep_their_old_meaning)
 {
     struct calls calls;
     int64_t found_by_entries = 0;
-    (void)state;
     begin_misordered(&calls, 2);
     for (int k = 0; k < COUNT; k++) {
         char name[16];
@@ -122,12 +118,11 @@ static void test_reads_find_every_element_while_entries_keep_their_old_meaning(v
     calls_end(&calls);
 }
 
-static void test_level_7_keeps_every_write_and_removes_the_duplicates(void **state)
+TEST(test_level_7_keeps_every_write_and_removes_the_duplicates)
 {
     struct calls calls;
     struct beside beside = {0};
     char popped[40];
-    (void)state;
     begin_misordered(&calls, 3);
     (void)snprintf(popped, sizeof popped, "%s", strchr(calls_say(&calls, "SPOP s"), 'f'));
     *strchr(popped, '\r') = '\0';
@@ -156,10 +151,9 @@ static void test_level_7_keeps_every_write_and_removes_the_duplicates(void **sta
     calls_end(&calls);
 }
 
-static void test_a_value_whose_elements_were_all_deleted_in_vain_goes_at_level_7(void **state)
+TEST(test_a_value_whose_elements_were_all_deleted_in_vain_goes_at_level_7)
 {
     struct calls calls;
-    (void)state;
     begin_misordered(&calls, 4);
     for (int k = 0; k < COUNT; k++)
         (void)say(&calls, "SREM s f%d", k);
@@ -171,10 +165,9 @@ static void test_a_value_whose_elements_were_all_deleted_in_vain_goes_at_level_7
 }
 
 /* The snapshot has both values of each field that was written, and only their places tell which is newer. */
-static void test_duplicates_in_a_snapshot_give_way_to_the_newer_value_nearly_always(void **state)
+TEST(test_duplicates_in_a_snapshot_give_way_to_the_newer_value_nearly_always)
 {
     int stale = 0;
-    (void)state;
     for (uint64_t hash_seed = 2; hash_seed < 8; hash_seed++) {
         struct calls calls, loaded;
         begin_misordered(&calls, hash_seed);
@@ -199,10 +192,9 @@ static int64_t write_lock(struct calls *calls)
     return number_in(calls_say(calls, "REVISION lock"));
 }
 
-static void test_revisions_go_on_at_the_date_of_the_restore(void **state)
+TEST(test_revisions_go_on_at_the_date_of_the_restore)
 {
     struct calls calls, loaded;
-    (void)state;
     calls_begin(&calls);
     calls_expect(&calls, "SET untouched x", "+OK\r\n");
     assert_int_equal(write_lock(&calls), 2);
@@ -220,10 +212,9 @@ static void test_revisions_go_on_at_the_date_of_the_restore(void **state)
     calls_end(&calls);
 }
 
-static void test_a_second_restore_of_one_backup_is_above_the_first(void **state)
+TEST(test_a_second_restore_of_one_backup_is_above_the_first)
 {
     struct calls backup, first, second;
-    (void)state;
     calls_begin(&backup);
     (void)write_lock(&backup);
     load_from(&first, &backup, 1);
@@ -238,10 +229,9 @@ static void test_a_second_restore_of_one_backup_is_above_the_first(void **state)
     calls_end(&backup);
 }
 
-static void test_revisions_rise_also_if_the_clocks_are_wrong(void **state)
+TEST(test_revisions_rise_also_if_the_clocks_are_wrong)
 {
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     calls.restored_us = 5; /* The machine that restores has no date. */
     const int64_t first = write_lock(&calls);
@@ -251,11 +241,10 @@ static void test_revisions_rise_also_if_the_clocks_are_wrong(void **state)
     calls_end(&calls);
 }
 
-static void test_a_snapshot_after_a_restore_leaves_out_what_is_written_meanwhile(void **state)
+TEST(test_a_snapshot_after_a_restore_leaves_out_what_is_written_meanwhile)
 {
     struct calls calls;
     struct beside beside = {0};
-    (void)state;
     calls_begin(&calls);
     for (int k = 0; k < 2000; k++) {
         calls.restored_us = k < 500 ? 0 : NOW_US + (uint64_t)(k / 500) * 1000000;
@@ -265,20 +254,4 @@ static void test_a_snapshot_after_a_restore_leaves_out_what_is_written_meanwhile
     beside_end(&beside, calls.store);
     assert_true(beside.count > 10);
     calls_end(&calls);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_values_that_are_in_order_get_no_copy),
-        cmocka_unit_test(test_reads_find_every_element_while_entries_keep_their_old_meaning),
-        cmocka_unit_test(test_level_7_keeps_every_write_and_removes_the_duplicates),
-        cmocka_unit_test(test_a_value_whose_elements_were_all_deleted_in_vain_goes_at_level_7),
-        cmocka_unit_test(test_duplicates_in_a_snapshot_give_way_to_the_newer_value_nearly_always),
-        cmocka_unit_test(test_revisions_go_on_at_the_date_of_the_restore),
-        cmocka_unit_test(test_a_second_restore_of_one_backup_is_above_the_first),
-        cmocka_unit_test(test_revisions_rise_also_if_the_clocks_are_wrong),
-        cmocka_unit_test(test_a_snapshot_after_a_restore_leaves_out_what_is_written_meanwhile),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,16 +6,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 #include "fuzz/command_fuzz.c" /* NOLINT(bugprone-suspicious-include) */
 #include "support/seeds.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-
-#include <cmocka.h>
-
-static void test_random_entries_keep_replicas_equal_and_roll_back_whole(void **state)
+TEST(test_random_entries_keep_replicas_equal_and_roll_back_whole)
 {
     const uint64_t seeds = seeds_count(300, 100000);
-    (void)state;
     for (uint64_t seed = 1; seed <= seeds; seed++) {
         uint64_t input[64];
         for (uint64_t k = 0; k < COUNT_OF(input); k++)
@@ -23,12 +18,4 @@ static void test_random_entries_keep_replicas_equal_and_roll_back_whole(void **s
         LLVMFuzzerTestOneInput((const uint8_t *)input, sizeof input);
     }
     assert_true(rollback_count > 2 * seeds);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_random_entries_keep_replicas_equal_and_roll_back_whole),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

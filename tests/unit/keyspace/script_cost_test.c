@@ -3,6 +3,7 @@
 #include "keyspace/entry/levels.h"
 #include "keyspace/script/sandbox.h"
 #include "support/script_entries.h"
+#include "support/test.h"
 
 static bool has_case(const char *function)
 {
@@ -14,7 +15,7 @@ static bool has_case(const char *function)
     return false;
 }
 
-static void test_each_function_that_scripts_can_reach_has_a_case(void **state)
+TEST(test_each_function_that_scripts_can_reach_has_a_case)
 {
     const char walk[] =
         "local names, seen = {}, {} local function walk(t, prefix) seen[t] = true "
@@ -25,7 +26,6 @@ static void test_each_function_that_scripts_can_reach_has_a_case(void **state)
         "walk(_G, '') walk(getmetatable(''), 'string.') return {ok = table.concat(names, ' ')}";
     struct log log;
     size_t count = 0;
-    (void)state;
     log_begin(&log);
     char *names = strdup(apply_script(&log, (struct script_entry){.level = FL__LIMITS_LEVEL}, walk));
     for (char *name = strtok(names, "+ \r\n"); name != NULL; name = strtok(NULL, " \r\n"), count++) {
@@ -39,11 +39,10 @@ static void test_each_function_that_scripts_can_reach_has_a_case(void **state)
 
 /* The counts decide which entries are refused, so all builds must agree on them, and a change needs a new
  * level of the log. Cases that call commands are left out, because those have costs of their own. */
-static void test_each_case_runs_and_counts_what_it_always_did(void **state)
+TEST(test_each_case_runs_and_counts_what_it_always_did)
 {
     uint64_t sum = 0;
     struct log log;
-    (void)state;
     log_begin(&log);
     for (const struct lua_case *one = lua_cases; one < lua_cases + LUA_CASE_COUNT; one++) {
         char text[LUA_CASE_TEXT_SIZE];
@@ -59,13 +58,12 @@ static void test_each_case_runs_and_counts_what_it_always_did(void **state)
     log_end(&log);
 }
 
-static void test_128_compiled_scripts_are_kept_within_a_limit_of_bytes(void **state)
+TEST(test_128_compiled_scripts_are_kept_within_a_limit_of_bytes)
 {
     const struct script_entry entry = {.level = FL__LIMITS_LEVEL};
     const size_t size = 900000, limit = (size_t)128 << 20;
     char *text = calloc(1, size + 1);
     struct log log;
-    (void)state;
     log_begin(&log);
     for (uint32_t k = 1; k <= 130; k++) {
         (void)snprintf(text, size, "return %u", (unsigned)k);
@@ -83,14 +81,4 @@ static void test_128_compiled_scripts_are_kept_within_a_limit_of_bytes(void **st
     assert_in_range(fl__sandbox_count_images(log.store->sandbox).size, limit - (4u << 20), limit);
     free(text);
     log_end(&log);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_function_that_scripts_can_reach_has_a_case),
-        cmocka_unit_test(test_each_case_runs_and_counts_what_it_always_did),
-        cmocka_unit_test(test_128_compiled_scripts_are_kept_within_a_limit_of_bytes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

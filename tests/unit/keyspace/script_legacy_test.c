@@ -7,6 +7,7 @@
  * one. */
 #include "keyspace/store/state_hash.h"
 #include "support/script_entries.h"
+#include "support/test.h"
 
 #include <inttypes.h>
 
@@ -96,9 +97,8 @@ static void expect_pinned(const struct pinned *pinned, bool is_unasked)
     log_end(&log);
 }
 
-static void test_completed_scripts_replay_as_before(void **state)
+TEST(test_completed_scripts_replay_as_before)
 {
-    (void)state;
     for (size_t k = 0; k < sizeof completed / sizeof *completed; k++) {
         expect_pinned(&completed[k], true);
         expect_pinned(&completed[k], false);
@@ -107,11 +107,10 @@ static void test_completed_scripts_replay_as_before(void **state)
 
 /* Without ONCE only the node that was asked has called the metamethod, so the log has never meant that
  * call. */
-static void test_the_reply_of_an_error_runs_no_script_code(void **state)
+TEST(test_the_reply_of_an_error_runs_no_script_code)
 {
     struct log log;
     const struct script_entry how = {.level = LEVEL};
-    (void)state;
     log_begin(&log);
     (void)apply_script(&log, how,
                        "error(setmetatable({}, {__index = function() redis.call('incr', 'n') end}))");
@@ -120,7 +119,7 @@ static void test_the_reply_of_an_error_runs_no_script_code(void **state)
 }
 
 /* These ended the process, or damaged Lua's memory, each time that the entry was applied. */
-static void test_scripts_that_ended_the_process_get_an_answer(void **state)
+TEST(test_scripts_that_ended_the_process_get_an_answer)
 {
     static const char *const cases[][2] = {
         {"local doc = ('x'):rep(12e6) pcall(cjson.encode, {doc}) return #cjson.encode({doc:sub(1, 20000)})",
@@ -149,7 +148,6 @@ static void test_scripts_that_ended_the_process_get_an_answer(void **state)
          "redis.log(0, unpack(t)) end)() end collectgarbage() return #table.concat(t)",
          ":14493"},
     };
-    (void)state;
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
         struct log log;
         log_begin(&log);
@@ -159,14 +157,4 @@ static void test_scripts_that_ended_the_process_get_an_answer(void **state)
         assert_string_equal(apply_script(&log, (struct script_entry){.level = LEVEL}, "return 1"), ":1\r\n");
         log_end(&log);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_completed_scripts_replay_as_before),
-        cmocka_unit_test(test_the_reply_of_an_error_runs_no_script_code),
-        cmocka_unit_test(test_scripts_that_ended_the_process_get_an_answer),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 #include "keyspace/store/database.h"
 #include "keyspace/store/state_hash.h"
 #include "support/script_entries.h"
+#include "support/test.h"
 
 #define LEVEL FL__LIMITS_LEVEL
 #define TIME_LIMIT "ms of counted time"
@@ -46,7 +47,7 @@ static void expect_stop(struct log *log, const char *body, const char *limit)
     }
 }
 
-static void test_an_endless_script_is_stopped_and_rolled_back(void **state)
+TEST(test_an_endless_script_is_stopped_and_rolled_back)
 {
     static const char *const loops[] = {
         "while true do end",
@@ -60,7 +61,6 @@ static void test_an_endless_script_is_stopped_and_rolled_back(void **state)
         "loadstring('return a' .. (' and a'):rep(5000))",
     };
     struct log log;
-    (void)state;
     log_begin(&log);
     log.store->work.script_time_ms = 1;
     for (size_t k = 0; k < sizeof loops / sizeof *loops; k++)
@@ -69,10 +69,9 @@ static void test_an_endless_script_is_stopped_and_rolled_back(void **state)
     log_end(&log);
 }
 
-static void test_no_other_limit_can_be_caught(void **state)
+TEST(test_no_other_limit_can_be_caught)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     expect_stop(&log, "string.rep('x', 2 ^ 30)", MEMORY_LIMIT);
     expect_stop(&log, "loadstring('local s = ... return s' .. ('..s'):rep(130))(('x'):rep(2 ^ 21))",
@@ -90,10 +89,9 @@ static void test_no_other_limit_can_be_caught(void **state)
     log_end(&log);
 }
 
-static void test_errors_that_redis_has_too_can_be_caught_and_keep_writes(void **state)
+TEST(test_errors_that_redis_has_too_can_be_caught_and_keep_writes)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     assert_non_null(strstr(eval(&log, "local function f() return 1 + f() end return select(2, pcall(f))"),
                            "stack overflow"));
@@ -108,10 +106,9 @@ static void test_errors_that_redis_has_too_can_be_caught_and_keep_writes(void **
 }
 
 /* Lua turns its hook off while it calls a finalizer. Here that call overflows the C stack. */
-static void test_an_error_handler_is_counted_within_a_finalizer(void **state)
+TEST(test_an_error_handler_is_counted_within_a_finalizer)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     log.store->work.script_time_ms = 20;
     assert_non_null(
@@ -123,7 +120,7 @@ static void test_an_error_handler_is_counted_within_a_finalizer(void **state)
 
 /* ------------------------------------------------------------------------------------------- on all nodes */
 
-static void test_all_nodes_count_the_same(void **state)
+TEST(test_all_nodes_count_the_same)
 {
     static const char *const scripts[] = {
         "return {1, 'x', {map = {a = {double = 0.1}}}, {big_number = '1'}, {ok = 'y'}, {set = {b = 1}}}",
@@ -134,7 +131,6 @@ static void test_all_nodes_count_the_same(void **state)
         "return redis.call('mget', 'a', 'b', 'errors')",
         "return 1 +",
     };
-    (void)state;
     for (size_t k = 0; k < 2 * sizeof scripts / sizeof *scripts; k++) {
         struct log asked, other;
         struct script_entry how = {.level = LEVEL, .token = k % 2 ? "token" : NULL};
@@ -172,11 +168,10 @@ static uint64_t units_of_transaction(struct log *log, const char *text, int coun
     return log->store->work.script_written;
 }
 
-static void test_the_scripts_of_an_entry_share_their_time_and_compile_once(void **state)
+TEST(test_the_scripts_of_an_entry_share_their_time_and_compile_once)
 {
     static char comment[100000] = "--";
     struct log log;
-    (void)state;
     memset(comment + 2, 'x', sizeof comment - 3);
     log_begin(&log);
     const uint64_t one = units_of_transaction(&log, comment, 1);
@@ -196,11 +191,10 @@ static void run_other_store(void *owner)
     assert_string_equal(eval(owner, "return cjson.encode({math.random(1)})"), "$3\r\n[1]\r\n");
 }
 
-static void test_another_store_may_run_scripts_during_a_pause(void **state)
+TEST(test_another_store_may_run_scripts_during_a_pause)
 {
     const char text[] = "local s = '' for i = 1, 2000 do s = cjson.encode({math.random(9), i .. '', "
                         "redis.call('incr', 'n')}) end redis.call('set', 's', s)";
-    (void)state;
     for (uint32_t level = LEVEL - 1; level <= LEVEL; level++) {
         struct log paused, plain, other;
         log_begin(&paused);
@@ -221,19 +215,17 @@ static void test_another_store_may_run_scripts_during_a_pause(void **state)
 
 /* ---------------------------------------------------------------------------------------- what is counted */
 
-static void test_the_work_of_commands_counts_for_the_script(void **state)
+TEST(test_the_work_of_commands_counts_for_the_script)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     assert_true(units_of(&log, "redis.call('setrange', 'k', 2 ^ 22, 'x')") > 1000000);
     log_end(&log);
 }
 
-static void test_strings_that_differ_in_one_byte_do_not_collide(void **state)
+TEST(test_strings_that_differ_in_one_byte_do_not_collide)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     assert_in_range(units_of(&log, "local x, t = ('x'):rep(990), {} for i = 1000, 3999 do t[i .. x] = 1 end"),
                     1, 3000 * 3000);
@@ -241,10 +233,9 @@ static void test_strings_that_differ_in_one_byte_do_not_collide(void **state)
 }
 
 /* The hash of these numbers is the same in a table of 1,024 nodes, and in no smaller one. */
-static void test_a_rehash_that_makes_keys_collide_is_counted(void **state)
+TEST(test_a_rehash_that_makes_keys_collide_is_counted)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     const uint64_t spread = units_of(&log, "local t = {} for i = 1, 513 do t[2 ^ 52 + i * 1024] = 1 end");
     const uint64_t colliding = units_of(&log, "local t = {} for i = 1, 513 do t[2 ^ 52 + i * 1023] = 1 end");
@@ -252,10 +243,9 @@ static void test_a_rehash_that_makes_keys_collide_is_counted(void **state)
     log_end(&log);
 }
 
-static void test_a_failed_insertion_is_not_taken_for_a_rehash(void **state)
+TEST(test_a_failed_insertion_is_not_taken_for_a_rehash)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     assert_string_equal(
         eval(&log, "local handler = loadstring('return ({' .. ('6,'):rep(64) .. 'unpack(KEYS, 1, 300)})[2]') "
@@ -264,10 +254,9 @@ static void test_a_failed_insertion_is_not_taken_for_a_rehash(void **state)
     log_end(&log);
 }
 
-static void test_a_plain_search_finds_what_a_pattern_finds(void **state)
+TEST(test_a_plain_search_finds_what_a_pattern_finds)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     assert_string_equal(
         eval(&log,
@@ -280,14 +269,13 @@ static void test_a_plain_search_finds_what_a_pattern_finds(void **state)
     log_end(&log);
 }
 
-static void test_settings_of_the_collector_change_no_work(void **state)
+TEST(test_settings_of_the_collector_change_no_work)
 {
     static const char *const settings[] = {"collectgarbage('setpause', 0) collectgarbage('setstepmul', 0)",
                                            "collectgarbage('setstepmul', 1)", "collectgarbage('stop')"};
     const char work[] = "local t = {} for i = 1, 20000 do t[i % 999] = {i} end assert(gcinfo() < 1000)";
     char text[256];
     struct log log;
-    (void)state;
     log_begin(&log);
     const uint64_t plain = units_of(&log, work);
     for (size_t k = 0; k < sizeof settings / sizeof *settings; k++) {
@@ -304,12 +292,11 @@ static void test_settings_of_the_collector_change_no_work(void **state)
 
 /* A job queue removes all waiting jobs in one script: it reads their ids, checks each job's lock and age,
  * deletes the job, marks its place in the list, and removes the marks at the end. */
-static void test_a_queue_cleans_100000_jobs_in_one_script(void **state)
+TEST(test_a_queue_cleans_100000_jobs_in_one_script)
 {
     const int share = getenv("FL_TEST_LONG") != NULL ? 1 : 20, count = 100000 / share;
     char text[256];
     struct log log;
-    (void)state;
     log_begin(&log);
     for (int first = 1; first <= count; first += 1000) {
         snprintf(
@@ -331,10 +318,9 @@ static void test_a_queue_cleans_100000_jobs_in_one_script(void **state)
     log_end(&log);
 }
 
-static void test_a_command_with_7990_arguments_is_answered(void **state)
+TEST(test_a_command_with_7990_arguments_is_answered)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     assert_string_equal(eval(&log, "local t = {} for k = 1, 7990 do t[k] = k end "
                                    "return redis.call('rpush', KEYS[1], unpack(t))"),
@@ -342,7 +328,7 @@ static void test_a_command_with_7990_arguments_is_answered(void **state)
     log_end(&log);
 }
 
-static void test_line_breaks_never_end_a_reply_early(void **state)
+TEST(test_line_breaks_never_end_a_reply_early)
 {
     static const char *const replies[][3] = {
         {"return {big_number = '1\\r\\n2'}", "$4\r\n1  2\r\n", "(1  2\r\n"},
@@ -351,7 +337,6 @@ static void test_line_breaks_never_end_a_reply_early(void **state)
         {"return {verbatim_string = {format = '\\r\\n', string = 'a'}}", "$1\r\na\r\n", "=5\r\n\r\n :a\r\n"},
     };
     struct log log;
-    (void)state;
     log_begin(&log);
     for (size_t k = 0; k < 2 * sizeof replies / sizeof *replies; k++) {
         log.reply.protocol = (uint8_t)(2 + k % 2);
@@ -382,10 +367,9 @@ static void note_writable_size(void *context)
     *most = size > *most ? size : *most;
 }
 
-static void test_a_running_script_maps_no_further_memory(void **state)
+TEST(test_a_running_script_maps_no_further_memory)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     assert_string_equal(eval(&log, "return 1"), ":1\r\n");
     long before = writable_size(), most = before;
@@ -393,28 +377,4 @@ static void test_a_running_script_maps_no_further_memory(void **state)
     assert_string_equal(eval(&log, "return #(string.rep('x', 4e7) .. 'y')"), ":40000001\r\n");
     assert_in_range(most - before, 0, 8);
     log_end(&log);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_running_script_maps_no_further_memory),
-        cmocka_unit_test(test_an_endless_script_is_stopped_and_rolled_back),
-        cmocka_unit_test(test_no_other_limit_can_be_caught),
-        cmocka_unit_test(test_errors_that_redis_has_too_can_be_caught_and_keep_writes),
-        cmocka_unit_test(test_an_error_handler_is_counted_within_a_finalizer),
-        cmocka_unit_test(test_all_nodes_count_the_same),
-        cmocka_unit_test(test_the_scripts_of_an_entry_share_their_time_and_compile_once),
-        cmocka_unit_test(test_another_store_may_run_scripts_during_a_pause),
-        cmocka_unit_test(test_the_work_of_commands_counts_for_the_script),
-        cmocka_unit_test(test_strings_that_differ_in_one_byte_do_not_collide),
-        cmocka_unit_test(test_a_rehash_that_makes_keys_collide_is_counted),
-        cmocka_unit_test(test_a_failed_insertion_is_not_taken_for_a_rehash),
-        cmocka_unit_test(test_a_plain_search_finds_what_a_pattern_finds),
-        cmocka_unit_test(test_settings_of_the_collector_change_no_work),
-        cmocka_unit_test(test_a_queue_cleans_100000_jobs_in_one_script),
-        cmocka_unit_test(test_a_command_with_7990_arguments_is_answered),
-        cmocka_unit_test(test_line_breaks_never_end_a_reply_early),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

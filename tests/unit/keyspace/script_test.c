@@ -10,6 +10,7 @@
 #include "keyspace/store/snapshot_write.h"
 #include "keyspace/store/state_hash.h"
 #include "support/store_log.h"
+#include "support/test.h"
 
 #include <math.h>
 
@@ -90,10 +91,9 @@ static void apply_to_both(struct log *one, struct log *other, const char *text, 
 /* --------------------------------------------------------------------------------------------------
  * running */
 
-static void test_a_script_reads_and_writes_keys(void **state)
+TEST(test_a_script_reads_and_writes_keys)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     assert_string_equal(eval(&log, "return redis.call('set', KEYS[1], ARGV[1])", "1 k v"), "+OK\r\n");
     assert_string_equal(eval(&log, "return {redis.call('get', KEYS[1]), 1.9, false}", "1 k"),
@@ -102,10 +102,9 @@ static void test_a_script_reads_and_writes_keys(void **state)
     log_end(&log);
 }
 
-static void test_what_a_failed_script_wrote_stays(void **state)
+TEST(test_what_a_failed_script_wrote_stays)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     assert_non_null(strstr(eval(&log, "redis.call('set', 'a', 1) redis.call('nope')", "0"),
                            "-ERR Unknown Redis command called from script script: "));
@@ -113,10 +112,9 @@ static void test_what_a_failed_script_wrote_stays(void **state)
     log_end(&log);
 }
 
-static void test_nothing_stays_of_an_earlier_script(void **state)
+TEST(test_nothing_stays_of_an_earlier_script)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     assert_string_equal(
         eval(&log, "KEYS.x = 5 cjson.encode_max_depth(3) math.randomseed(9) return KEYS.x", "0"), ":5\r\n");
@@ -125,7 +123,7 @@ static void test_nothing_stays_of_an_earlier_script(void **state)
     log_end(&log);
 }
 
-static void test_two_nodes_compute_the_same(void **state)
+TEST(test_two_nodes_compute_the_same)
 {
     const char *const scripts[] = {
         "for i = 1, 20 do redis.call('append', KEYS[1], math.random(100)) end",
@@ -142,7 +140,6 @@ static void test_two_nodes_compute_the_same(void **state)
         "return 1 +",
     };
     struct log one, other;
-    (void)state;
     log_begin(&one);
     log_begin(&other);
     for (uint64_t seed = 0; seed < 3; seed++) {
@@ -155,7 +152,7 @@ static void test_two_nodes_compute_the_same(void **state)
 
 /* Reads and replies are made where somebody asks, and must leave no less work for what follows in the
  * entry. */
-static void test_what_only_one_node_does_takes_nothing_from_scripts(void **state)
+TEST(test_what_only_one_node_does_takes_nothing_from_scripts)
 {
     const char count[] =
         "local n = 0 pcall(function() while true do n = n + 1 redis.call('set', 'n', n) end end)";
@@ -165,7 +162,6 @@ static void test_what_only_one_node_does_takes_nothing_from_scripts(void **state
     struct fl__transaction transaction;
     const struct fl__context context = {
         .time_us = 1700000000 * SECOND, .level = FL__SCRIPT_LEVEL, .seed = 5, .index = 1};
-    (void)state;
     log_begin(&one);
     log_begin(&other);
     fl__transaction_init(&transaction);
@@ -197,10 +193,9 @@ static void expect_end(struct log *log, const char *text, const char *reason)
         fail_msg("%s: %s", text, answer);
 }
 
-static void test_no_script_runs_for_long(void **state)
+TEST(test_no_script_runs_for_long)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     const char *const endless[] = {
         "while true do end",
@@ -231,10 +226,9 @@ static void test_no_script_runs_for_long(void **state)
     log_end(&log);
 }
 
-static void test_memory_ends_and_can_be_caught(void **state)
+TEST(test_memory_ends_and_can_be_caught)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     expect_end(&log, "local t = {} for i = 1, 1e9 do t[i] = {i} end", "more than 64 MiB");
     expect_end(&log, "local s = ('x'):rep(2^24) return #(s .. s .. s .. s)", "more than 64 MiB");
@@ -244,22 +238,20 @@ static void test_memory_ends_and_can_be_caught(void **state)
     log_end(&log);
 }
 
-static void test_a_deep_reply_ends(void **state)
+TEST(test_a_deep_reply_ends)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     (void)eval(&log, "local t = {} t[1] = t return t", "0");
     assert_non_null(memmem(log.reply.data, log.reply.size, "-ERR reached lua stack limit", 28));
     log_end(&log);
 }
 
-static void test_read_only_scripts_change_nothing(void **state)
+TEST(test_read_only_scripts_change_nothing)
 {
     struct log log;
     const struct arg_list list = list_of("eval_ro", "return redis.call('set', 'a', 'b')", "0");
     const struct arg_list clock = list_of("eval_ro", "return redis.call('get', KEYS[1])", "1 k");
-    (void)state;
     log_begin(&log);
     (void)tell(&log, "set k v");
     const struct fl__command *command = fl__command_named(&fl__commands, fl__bytes_of("eval_ro"));
@@ -279,10 +271,9 @@ static void test_read_only_scripts_change_nothing(void **state)
 /* ---------------------------------------------------------------------------------------------------
  * rights */
 
-static void test_calls_are_checked_as_of_the_entrys_user(void **state)
+TEST(test_calls_are_checked_as_of_the_entrys_user)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     assert_string_equal(tell(&log, "acl setuser ann on nopass ~a* &c +@all -del"), "+OK\r\n");
     const struct fl__sender ann = {.name = fl__bytes_of("ann"), .born = log.index};
@@ -304,14 +295,13 @@ static void test_calls_are_checked_as_of_the_entrys_user(void **state)
     log_end(&log);
 }
 
-static void test_above_the_limit_of_memory_scripts_only_free(void **state)
+TEST(test_above_the_limit_of_memory_scripts_only_free)
 {
     struct log log;
     const struct fl__sender scarce = {.is_scarce = true};
     const struct arg_list set = list_of("eval", "return redis.call('set', 'a', 'b')", "0");
     const struct arg_list del = list_of("eval", "return redis.call('del', 'a')", "0");
     const struct arg_list load = list_of("script", "load", "x");
-    (void)state;
     log_begin(&log);
     (void)tell(&log, "set a x");
     assert_non_null(strstr(apply_at(&log, FL__SCRIPT_LEVEL, &scarce, &set), "-OOM command not allowed"));
@@ -321,11 +311,10 @@ static void test_above_the_limit_of_memory_scripts_only_free(void **state)
     log_end(&log);
 }
 
-static void test_below_its_level_there_is_no_eval(void **state)
+TEST(test_below_its_level_there_is_no_eval)
 {
     struct log log;
     const struct arg_list list = list_of("eval", "return redis.call('set', 'a', 'b')", "0");
-    (void)state;
     log_begin(&log);
     assert_non_null(strstr(apply_at(&log, FL__SCRIPT_LEVEL - 1, NULL, &list), "-ERR unknown command 'eval'"));
     assert_string_equal(tell(&log, "dbsize"), ":0\r\n");
@@ -337,10 +326,9 @@ static void test_below_its_level_there_is_no_eval(void **state)
 
 #define HASH_OF_ONE "e0e1f9fabfc9d4800c877a703b823ac0578ff8db" /* Of "return 1". */
 
-static void test_texts_are_known_by_their_hash(void **state)
+TEST(test_texts_are_known_by_their_hash)
 {
     struct log log;
-    (void)state;
     log_begin(&log);
     assert_non_null(strstr(tell(&log, "evalsha " HASH_OF_ONE " 0"), "-NOSCRIPT"));
     assert_string_equal(eval(&log, "return 1", "0"), ":1\r\n");
@@ -351,11 +339,10 @@ static void test_texts_are_known_by_their_hash(void **state)
     log_end(&log);
 }
 
-static void test_the_oldest_texts_of_eval_go(void **state)
+TEST(test_the_oldest_texts_of_eval_go)
 {
     struct log log;
     char text[64];
-    (void)state;
     log_begin(&log);
     const struct arg_list load = {{fl__bytes_of("script"), fl__bytes_of("load"), fl__bytes_of("return 1")},
                                   3};
@@ -375,11 +362,10 @@ static void test_the_oldest_texts_of_eval_go(void **state)
 }
 
 /* In pieces of any size; texts that come meanwhile are not in it. */
-static void test_texts_are_in_a_picture(void **state)
+TEST(test_texts_are_in_a_picture)
 {
     static char picture[1 << 16];
     struct log log, loaded;
-    (void)state;
     for (size_t piece = 1; piece < 4000; piece = piece * 3 + 1) {
         size_t size = 0;
         int64_t got;
@@ -409,11 +395,10 @@ static void test_texts_are_in_a_picture(void **state)
     }
 }
 
-static void test_sha1_is_that_of_the_standard(void **state)
+TEST(test_sha1_is_that_of_the_standard)
 {
     uint8_t hash[FL__SHA1_SIZE], again[FL__SHA1_SIZE];
     char text[FL__SHA1_TEXT_SIZE];
-    (void)state;
     fl__sha1(fl__bytes_of("abc"), hash);
     fl__sha1_print(hash, text);
     assert_memory_equal(text, "a9993e364706816aba3e25717850c26c9cd0d89d", sizeof text);
@@ -439,7 +424,7 @@ static uint64_t distance(double a, double b)
 }
 
 /* The C library's differ from the right ones by a bit at most; those of sinh and tanh by two. */
-static void test_functions_are_near_those_of_the_library(void **state)
+TEST(test_functions_are_near_those_of_the_library)
 {
     static const struct {
         double (*ours)(double), (*theirs)(double);
@@ -454,7 +439,6 @@ static void test_functions_are_near_those_of_the_library(void **state)
         {fl__portable_math_tanh, tanh, 5},
     };
     uint64_t random = 1;
-    (void)state;
     for (size_t k = 0; k < sizeof functions / sizeof *functions; k++) {
         for (int times = 0; times < 2000; times++) {
             random = random * UINT64_C(6364136223846793005) + 1442695040888963407;
@@ -464,13 +448,12 @@ static void test_functions_are_near_those_of_the_library(void **state)
     }
 }
 
-static void test_powers_are_right(void **state)
+TEST(test_powers_are_right)
 {
     const double values[] = {
         0.0,  -0.0,  1,     -1, 2, -2, 0.5, 3, -3, 1e308, 5e-324, (double)INFINITY, -(double)INFINITY,
         1023, -1074, 0x1p53};
     const size_t count = sizeof values / sizeof *values;
-    (void)state;
     for (size_t k = 0; k < count * count; k++) {
         double x = values[k / count], y = values[k % count];
         assert_in_range(distance(fl__portable_math_pow(x, y), pow(x, y)), 0, 0);
@@ -478,29 +461,4 @@ static void test_powers_are_right(void **state)
     }
     assert_true(fl__portable_math_pow(10, 22) == 1e22);
     assert_true(isnan(fl__portable_math_pow(-8, 1.0 / 3)));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_script_reads_and_writes_keys),
-        cmocka_unit_test(test_what_a_failed_script_wrote_stays),
-        cmocka_unit_test(test_nothing_stays_of_an_earlier_script),
-        cmocka_unit_test(test_two_nodes_compute_the_same),
-        cmocka_unit_test(test_what_only_one_node_does_takes_nothing_from_scripts),
-        cmocka_unit_test(test_no_script_runs_for_long),
-        cmocka_unit_test(test_memory_ends_and_can_be_caught),
-        cmocka_unit_test(test_a_deep_reply_ends),
-        cmocka_unit_test(test_read_only_scripts_change_nothing),
-        cmocka_unit_test(test_calls_are_checked_as_of_the_entrys_user),
-        cmocka_unit_test(test_above_the_limit_of_memory_scripts_only_free),
-        cmocka_unit_test(test_below_its_level_there_is_no_eval),
-        cmocka_unit_test(test_texts_are_known_by_their_hash),
-        cmocka_unit_test(test_the_oldest_texts_of_eval_go),
-        cmocka_unit_test(test_texts_are_in_a_picture),
-        cmocka_unit_test(test_sha1_is_that_of_the_standard),
-        cmocka_unit_test(test_functions_are_near_those_of_the_library),
-        cmocka_unit_test(test_powers_are_right),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,6 +9,7 @@
 #include "support/guard.h"
 #include "support/seeds.h"
 #include "support/store_log.h"
+#include "support/test.h"
 
 enum { READ_SIZE = 64 << 10 };
 
@@ -154,10 +155,9 @@ static void live(struct log *log, struct fl__store *loaded, uint64_t *random)
     picture_release(&got);
 }
 
-static void test_a_picture_beside_random_writes_is_that_of_its_beginning(void **state)
+TEST(test_a_picture_beside_random_writes_is_that_of_its_beginning)
 {
     uint64_t cases = seeds_count(2000, 100000);
-    (void)state;
     for (uint64_t seed = 0; seed < cases; seed += 20) {
         struct log log;
         uint64_t random = seed;
@@ -171,12 +171,11 @@ static void test_a_picture_beside_random_writes_is_that_of_its_beginning(void **
 }
 
 /* The same entries with and without a picture taken beside them. */
-static void test_a_picture_changes_nothing_about_the_state(void **state)
+TEST(test_a_picture_changes_nothing_about_the_state)
 {
     struct log plain, walked;
     struct picture picture = {0};
     uint64_t random = 5, same;
-    (void)state;
     log_begin(&plain);
     log_begin(&walked);
     for (int k = 0; k < 30000; k++) {
@@ -209,11 +208,10 @@ static void check_same_reads(struct log *log, struct log *other, const char *com
     assert_memory_equal(log->reply.data, other->reply.data, log->reply.size);
 }
 
-static void test_what_is_loaded_answers_and_goes_on_like_the_original(void **state)
+TEST(test_what_is_loaded_answers_and_goes_on_like_the_original)
 {
     struct log log, loaded;
     char text[64];
-    (void)state;
     log_begin(&log);
     log_begin(&loaded);
     apply(&loaded, "set before v px 5");
@@ -261,10 +259,9 @@ static void fill_small(struct log *log)
     apply(log, "expire a 100");
 }
 
-static void test_pieces_may_be_of_any_size(void **state)
+TEST(test_pieces_may_be_of_any_size)
 {
     struct log log;
-    (void)state;
     fill_small(&log);
     uint64_t hash = fl__store_hash(log.store);
     struct picture picture = take_picture(log.store);
@@ -282,10 +279,9 @@ static void test_pieces_may_be_of_any_size(void **state)
     log_end(&log);
 }
 
-static void test_of_damaged_or_cut_bytes_none_load(void **state)
+TEST(test_of_damaged_or_cut_bytes_none_load)
 {
     struct log log;
-    (void)state;
     fill_small(&log);
     struct picture picture = take_picture(log.store);
     struct fl__store *loaded = fl__store_create(&fl__commands, 1);
@@ -312,14 +308,13 @@ static void test_of_damaged_or_cut_bytes_none_load(void **state)
 }
 
 /* The version, and of the first key its section, type, form, clock and database. */
-static void test_what_a_later_version_may_write_is_refused_as_such(void **state)
+TEST(test_what_a_later_version_may_write_is_refused_as_such)
 {
     static const struct {
         size_t at;
         char value;
     } changes[] = {{7, 2}, {40, 99}, {41, 2}, {42, 1}, {43, 3}, {44, 16}};
     struct log log;
-    (void)state;
     fill_small(&log);
     struct picture picture = take_picture(log.store);
     struct fl__store *loaded = fl__store_create(&fl__commands, 1);
@@ -334,10 +329,9 @@ static void test_what_a_later_version_may_write_is_refused_as_such(void **state)
     log_end(&log);
 }
 
-static void test_a_state_that_is_not_whole_answers_nothing(void **state)
+TEST(test_a_state_that_is_not_whole_answers_nothing)
 {
     struct log log;
-    (void)state;
     fill_small(&log);
     struct picture picture = take_picture(log.store);
     assert_int_equal(fl__store_load(log.store, NULL, 0), FL_OK);
@@ -368,11 +362,10 @@ static void set_large(struct log *log, char fill)
 }
 
 /* What is replaced or deleted is moved: it stays where it is in memory, also when half of it is written. */
-static void test_large_values_are_written_in_pieces_and_moved_not_copied(void **state)
+TEST(test_large_values_are_written_in_pieces_and_moved_not_copied)
 {
     static const char *const writes[] = {"del large",      "set large small", "flushall",
                                          "append large x", "expire large 9",  "rename large other"};
-    (void)state;
     for (size_t k = 0; k < 2 * sizeof writes / sizeof *writes; k++) {
         struct log log;
         log_begin(&log);
@@ -401,12 +394,11 @@ static void test_large_values_are_written_in_pieces_and_moved_not_copied(void **
     }
 }
 
-static void test_one_turn_is_short(void **state)
+TEST(test_one_turn_is_short)
 {
     struct log log;
     char text[32];
     struct picture picture = {0};
-    (void)state;
     log_begin(&log);
     set_large(&log, 'x');
     for (unsigned k = 0; k < 5000; k++) {
@@ -424,11 +416,10 @@ static void test_one_turn_is_short(void **state)
     log_end(&log); /* Ends the walk. */
 }
 
-static void test_a_picture_ends_when_another_state_is_loaded(void **state)
+TEST(test_a_picture_ends_when_another_state_is_loaded)
 {
     struct log log;
     char byte;
-    (void)state;
     fill_small(&log);
     assert_int_equal(fl__snapshot_write_begin(log.store), FL_OK);
     assert_int_equal(fl__snapshot_write_next(log.store, &byte, 1), 1);
@@ -441,10 +432,9 @@ static void test_a_picture_ends_when_another_state_is_loaded(void **state)
 }
 
 /* No snapshot was good, and the log has all entries since the first. */
-static void test_entries_may_follow_when_all_is_forgotten(void **state)
+TEST(test_entries_may_follow_when_all_is_forgotten)
 {
     struct log log;
-    (void)state;
     fill_small(&log);
     struct picture picture = take_picture(log.store);
     assert_int_equal(fl__store_load(log.store, NULL, 0), FL_OK);
@@ -455,22 +445,4 @@ static void test_entries_may_follow_when_all_is_forgotten(void **state)
     check_reply(&log, "$3\r\nnew\r\n");
     picture_release(&picture);
     log_end(&log);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_picture_beside_random_writes_is_that_of_its_beginning),
-        cmocka_unit_test(test_a_picture_changes_nothing_about_the_state),
-        cmocka_unit_test(test_what_is_loaded_answers_and_goes_on_like_the_original),
-        cmocka_unit_test(test_pieces_may_be_of_any_size),
-        cmocka_unit_test(test_of_damaged_or_cut_bytes_none_load),
-        cmocka_unit_test(test_what_a_later_version_may_write_is_refused_as_such),
-        cmocka_unit_test(test_a_state_that_is_not_whole_answers_nothing),
-        cmocka_unit_test(test_large_values_are_written_in_pieces_and_moved_not_copied),
-        cmocka_unit_test(test_one_turn_is_short),
-        cmocka_unit_test(test_a_picture_ends_when_another_state_is_loaded),
-        cmocka_unit_test(test_entries_may_follow_when_all_is_forgotten),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,14 +7,12 @@
 #include "support/beside.h"
 #include "support/calls.h"
 #include "support/seeds.h"
+#include "support/test.h"
 
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define MEMBERS_MAX 1000
 
@@ -157,18 +155,16 @@ static void live(uint64_t seed)
     free(model);
 }
 
-static void test_members_stand_by_score_and_name(void **state)
+TEST(test_members_stand_by_score_and_name)
 {
-    (void)state;
     uint64_t count = seeds_count(8, 500);
     for (uint64_t seed = 1; seed <= count; seed++)
         live(seed);
 }
 
-static void test_options_say_which_scores_change(void **state)
+TEST(test_options_say_which_scores_change)
 {
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     calls_expect(&calls, "zadd z 1 a 2 b", ":2\r\n");
     assert_string_equal(calls.events, "zzadd z");
@@ -186,10 +182,9 @@ static void test_options_say_which_scores_change(void **state)
     calls_end(&calls);
 }
 
-static void test_what_several_sets_are_together_becomes_a_value(void **state)
+TEST(test_what_several_sets_are_together_becomes_a_value)
 {
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     calls_say(&calls, "zadd a 1 x 2 y");
     calls_say(&calls, "zadd b 10 y 20 z");
@@ -216,12 +211,11 @@ static bool stretches(const struct calls *calls, const char *name, const char *a
     return fl__store_stretches(calls->store, command, args, 5);
 }
 
-static void test_what_becomes_large_is_foreseen(void **state)
+TEST(test_what_becomes_large_is_foreseen)
 {
     struct calls calls;
     char line[64];
     uint64_t weight, other;
-    (void)state;
     calls_begin(&calls);
     calls_say(&calls, "zadd few 1 a");
     for (uint32_t k = 0; k < 500; k++) {
@@ -239,10 +233,9 @@ static void test_what_becomes_large_is_foreseen(void **state)
 }
 
 /* The order decides how a sum is rounded, so it is part of what a log entry means. */
-static void test_scores_are_added_from_the_smallest_source_to_the_largest(void **state)
+TEST(test_scores_are_added_from_the_smallest_source_to_the_largest)
 {
     static struct model model = {.random = 1};
-    (void)state;
     for (uint32_t round = 0; round < 200; round++) {
         const uint32_t count = 1 + round % 10;
         uint32_t sizes[10];
@@ -268,16 +261,4 @@ static void test_scores_are_added_from_the_smallest_source_to_the_largest(void *
         calls_expect(&calls, line, "*1\r\n$2\r\nm0\r\n");
         calls_end(&calls);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_members_stand_by_score_and_name),
-        cmocka_unit_test(test_options_say_which_scores_change),
-        cmocka_unit_test(test_what_several_sets_are_together_becomes_a_value),
-        cmocka_unit_test(test_what_becomes_large_is_foreseen),
-        cmocka_unit_test(test_scores_are_added_from_the_smallest_source_to_the_largest),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

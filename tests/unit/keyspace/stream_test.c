@@ -14,13 +14,10 @@
 #include "server/state/command_table.h"
 #include "support/calls.h"
 #include "support/seeds.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define XXH_INLINE_ALL
 #include <xxhash.h>
@@ -102,10 +99,9 @@ static void check_order(void (*put)(char **, struct fl__stream_id),
     assert_int_equal((order > 0) - (order < 0), fl__stream_id_compare(ids[0], ids[1]));
 }
 
-static void test_ids_survive_their_text_and_their_keys_which_sort_like_them(void **state)
+TEST(test_ids_survive_their_text_and_their_keys_which_sort_like_them)
 {
     uint64_t random = 0;
-    (void)state;
     for (int round = 0; round < 20000; round++) {
         struct fl__stream_id ids[2], parsed;
         char text[FL__STREAM_ID_TEXT_SIZE];
@@ -143,10 +139,9 @@ static const char *say_with_date(struct calls *calls, int64_t ahead_ms, const ch
     return words_of(calls->reply.data);
 }
 
-static void test_ids_follow_the_date_and_idle_times_the_logs_clock(void **state)
+TEST(test_ids_follow_the_date_and_idle_times_the_logs_clock)
 {
     struct calls calls;
-    (void)state;
     begin(&calls);
     assert_string_equal(say_with_date(&calls, 5000, "xadd x * f v"), "1700000005000-0");
     assert_string_equal(say_with_date(&calls, 5000, "xadd x * f v"), "1700000005000-1");
@@ -167,12 +162,11 @@ static void test_ids_follow_the_date_and_idle_times_the_logs_clock(void **state)
     calls_end(&calls);
 }
 
-static void test_a_read_of_idle_times_needs_a_recent_clock(void **state)
+TEST(test_a_read_of_idle_times_needs_a_recent_clock)
 {
     const struct fl__bytes args[] = {fl__bytes_of("xpending"), fl__bytes_of("x"), fl__bytes_of("g")};
     const struct fl__command *command = fl__command_find(&fl__commands, args, 3, NULL);
     struct calls calls;
-    (void)state;
     begin(&calls);
     calls_expect(&calls, "xgroup create x g 0 mkstream", OK);
     assert_false(fl__store_needs_tick(calls.store, command, args, 3, calls.time_us + 5 * MS));
@@ -180,11 +174,10 @@ static void test_a_read_of_idle_times_needs_a_recent_clock(void **state)
     calls_end(&calls);
 }
 
-static void test_a_group_read_changes_the_key_only_if_it_delivers(void **state)
+TEST(test_a_group_read_changes_the_key_only_if_it_delivers)
 {
     const struct fl__bytes key = fl__bytes_of("x");
     struct calls calls;
-    (void)state;
     begin(&calls);
     fill(&calls, "0", 1, "'f','v'");
     calls_expect(&calls, "xgroup create x g 0", OK);
@@ -201,11 +194,10 @@ static void test_a_group_read_changes_the_key_only_if_it_delivers(void **state)
     calls_end(&calls);
 }
 
-static void test_once_repeats_rows_and_null_arrays_in_either_protocol(void **state)
+TEST(test_once_repeats_rows_and_null_arrays_in_either_protocol)
 {
     static const char line[] = "xreadgroup group g c streams x 0";
     struct calls calls;
-    (void)state;
     begin(&calls);
     fill(&calls, "0", 1, "'f','v'");
     calls_expect(&calls, "xgroup create x g 0", OK);
@@ -232,7 +224,7 @@ static void begin_with_two_groups(struct calls *calls)
     expect_words(calls, "xclaim x h c 0 3 force justid", "3-0");
 }
 
-static void test_acked_spares_what_a_group_needs_and_delref_removes_it_there(void **state)
+TEST(test_acked_spares_what_a_group_needs_and_delref_removes_it_there)
 {
     static const struct {
         const char *line, *reply, *ids, *pending;
@@ -250,7 +242,6 @@ static void test_acked_spares_what_a_group_needs_and_delref_removes_it_there(voi
         {"xackdel x g acked ids 3 1 2 3", "-1 1 2", "1345678", ""},
         {"xackdel x h delref ids 2 2 3", "-1 1", "1245678", "2"},
     };
-    (void)state;
     for (size_t k = 0; k < COUNT_OF(cases); k++) {
         struct calls calls;
         struct fl__stream_entry entry;
@@ -303,10 +294,9 @@ static uint64_t work_of(struct calls *calls, const char *line, const char *words
     return calls->store->work.written;
 }
 
-static void test_acked_gets_past_a_backlog_in_few_steps(void **state)
+TEST(test_acked_gets_past_a_backlog_in_few_steps)
 {
     struct calls calls;
-    (void)state;
     begin_with_backlog(&calls, 20000, 500, 19);
     calls.level = FL__BOUNDED_TRIM_LEVEL - 1; /* The count of version 0.3.0. */
     assert_int_equal(work_of(&calls, "xtrim x acked maxlen ~ 10 limit 100", "100"), 789694301);
@@ -320,11 +310,10 @@ static void test_acked_gets_past_a_backlog_in_few_steps(void **state)
 }
 
 /* Two groups hold the first entries in turns, so each run of pending entries has one entry. */
-static void test_trims_with_a_limit_get_past_any_backlog_in_the_end(void **state)
+TEST(test_trims_with_a_limit_get_past_any_backlog_in_the_end)
 {
     struct calls calls;
     struct fl__stream_entry entry;
-    (void)state;
     begin_with_backlog(&calls, 2000, 1000, 1);
     repeat(&calls, 1, 1000, "redis.call('xack','x','z',2*i)redis.call('xclaim','x',1,'c',0,2*i,'force')");
     assert_in_range(work_of(&calls, "xtrim x acked minid ~ 2000", "0"), 1, 500000);
@@ -337,11 +326,10 @@ static void test_trims_with_a_limit_get_past_any_backlog_in_the_end(void **state
 }
 
 /* Level 11 looks at each entry, and is the model. Pending entries that are deleted must hide no entry. */
-static void test_an_exact_trim_removes_the_same_entries_at_each_level(void **state)
+TEST(test_an_exact_trim_removes_the_same_entries_at_each_level)
 {
     uint64_t random = 0;
     char line[LINE_SIZE];
-    (void)state;
     for (int round = 0; round < 300; round++) {
         struct calls calls;
         begin_with_backlog(&calls, 60, 5, 1);
@@ -364,12 +352,11 @@ static void test_an_exact_trim_removes_the_same_entries_at_each_level(void **sta
 }
 
 /* A script may take 8 ms here, so that small streams reach the limit. */
-static void test_a_trim_with_a_limit_stops_where_it_would_be_refused(void **state)
+TEST(test_a_trim_with_a_limit_stops_where_it_would_be_refused)
 {
     static const char *const scripts[] = {
         "eval for\ti=1,20\tdo\tredis.call('xadd','x','delref','maxlen','~',0,'*','f','v')end 0",
         "eval for\ti=1,20\tdo\tredis.call('xadd','x','acked','maxlen','~',0,'*','f','v')end 0"};
-    (void)state;
     for (unsigned k = 0; k < 4; k++) {
         struct calls calls;
         const bool has_many_groups = k >= 2;
@@ -386,10 +373,9 @@ static void test_a_trim_with_a_limit_stops_where_it_would_be_refused(void **stat
     }
 }
 
-static void test_delref_with_a_limit_has_a_budget_of_its_own(void **state)
+TEST(test_delref_with_a_limit_has_a_budget_of_its_own)
 {
     struct calls calls;
-    (void)state;
     begin_with_backlog(&calls, 60000, 0, 0);
     (void)calls_say(&calls, "xtrim x delref maxlen ~ 0 limit 1000000");
     assert_in_range(calls.store->work.written, 20000000, 101000000);
@@ -472,12 +458,11 @@ static void draw_line(uint64_t *random, uint64_t top, char line[LINE_SIZE])
 }
 
 /* A loaded tree has other leaves. Neither a reply, an approximate trim nor the counted work may show that. */
-static void test_a_store_that_keeps_loading_its_snapshot_agrees_with_one_that_does_not(void **state)
+TEST(test_a_store_that_keeps_loading_its_snapshot_agrees_with_one_that_does_not)
 {
     struct calls steady, loading;
     char line[LINE_SIZE];
     uint64_t random = 0;
-    (void)state;
     begin(&steady);
     begin(&loading);
     steady.level = loading.level = FL__BOUNDED_TRIM_LEVEL;
@@ -527,7 +512,7 @@ static void damage(struct fl__reply *bytes, uint64_t *random)
     fl__put_number(&sum, XXH64(bytes->data, end, 0), 8);
 }
 
-static void test_a_damaged_stream_is_refused_or_works(void **state)
+TEST(test_a_damaged_stream_is_refused_or_works)
 {
     static const char *const lines[] = {"xgroup create x 0 0 mkstream",
                                         "xgroup create x 1 0",
@@ -541,7 +526,6 @@ static void test_a_damaged_stream_is_refused_or_works(void **state)
     uint64_t random = 0, refused = 0;
     struct calls calls;
     char line[LINE_SIZE];
-    (void)state;
     begin(&calls);
     for (size_t k = 0; k < COUNT_OF(lines); k++)
         assert_int_not_equal(calls_say(&calls, lines[k])[0], '-');
@@ -587,10 +571,9 @@ static bool accepts_copy(struct fl__trees *trees, const struct fl__tree *whole, 
     return is_valid;
 }
 
-static void test_a_stream_with_a_missing_or_misplaced_record_is_refused(void **state)
+TEST(test_a_stream_with_a_missing_or_misplaced_record_is_refused)
 {
     struct calls calls;
-    (void)state;
     begin_with_two_groups(&calls);
     struct fl__trees *trees = &calls.store->trees;
     const struct fl__tree whole = view(&calls).tree;
@@ -620,7 +603,7 @@ static const char *say_long(struct calls *calls, const char *const *words, uint3
     return reply;
 }
 
-static void test_a_name_above_the_limit_is_refused(void **state)
+TEST(test_a_name_above_the_limit_is_refused)
 {
     static const struct {
         const char *words[7];
@@ -632,7 +615,6 @@ static void test_a_name_above_the_limit_is_refused(void **state)
         {{"xclaim", "x", "g", "", "0", "2"}, 6, 3},
         {{"xautoclaim", "x", "g", "", "0", "0"}, 6, 3},
     };
-    (void)state;
     for (size_t k = 0; k < COUNT_OF(cases); k++) {
         struct calls calls;
         begin_with_two_groups(&calls);
@@ -649,11 +631,10 @@ static void test_a_name_above_the_limit_is_refused(void **state)
     }
 }
 
-static void test_the_largest_entry_can_be_loaded_and_ends_a_delivery(void **state)
+TEST(test_the_largest_entry_can_be_loaded_and_ends_a_delivery)
 {
     static const char *const words[] = {"xadd", "x", "1", "f", ""};
     struct calls calls;
-    (void)state;
     begin(&calls);
     assert_non_null(
         strstr(say_long(&calls, words, 5, 4, FL__VALUE_SIZE_MAX - 11), "exceed the limit of 64 MiB"));
@@ -671,11 +652,10 @@ static void test_the_largest_entry_can_be_loaded_and_ends_a_delivery(void **stat
     calls_end(&calls);
 }
 
-static void test_entries_and_pending_entries_take_little_memory(void **state)
+TEST(test_entries_and_pending_entries_take_little_memory)
 {
     enum { COUNT = 5000 };
     struct calls calls;
-    (void)state;
     begin(&calls);
     fill(&calls, "1700000000000", COUNT, "'sensor',i,'value',19.5");
     struct fl__stream stream = view(&calls);
@@ -689,28 +669,4 @@ static void test_entries_and_pending_entries_take_little_memory(void **state)
     stream = view(&calls);
     assert_int_equal(fl__tree_count(&stream.tree), FL__RANK_GROUPS + COUNT);
     calls_end(&calls);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_ids_survive_their_text_and_their_keys_which_sort_like_them),
-        cmocka_unit_test(test_ids_follow_the_date_and_idle_times_the_logs_clock),
-        cmocka_unit_test(test_a_read_of_idle_times_needs_a_recent_clock),
-        cmocka_unit_test(test_a_group_read_changes_the_key_only_if_it_delivers),
-        cmocka_unit_test(test_once_repeats_rows_and_null_arrays_in_either_protocol),
-        cmocka_unit_test(test_acked_spares_what_a_group_needs_and_delref_removes_it_there),
-        cmocka_unit_test(test_acked_gets_past_a_backlog_in_few_steps),
-        cmocka_unit_test(test_trims_with_a_limit_get_past_any_backlog_in_the_end),
-        cmocka_unit_test(test_an_exact_trim_removes_the_same_entries_at_each_level),
-        cmocka_unit_test(test_a_trim_with_a_limit_stops_where_it_would_be_refused),
-        cmocka_unit_test(test_delref_with_a_limit_has_a_budget_of_its_own),
-        cmocka_unit_test(test_a_store_that_keeps_loading_its_snapshot_agrees_with_one_that_does_not),
-        cmocka_unit_test(test_a_damaged_stream_is_refused_or_works),
-        cmocka_unit_test(test_a_stream_with_a_missing_or_misplaced_record_is_refused),
-        cmocka_unit_test(test_a_name_above_the_limit_is_refused),
-        cmocka_unit_test(test_the_largest_entry_can_be_loaded_and_ends_a_delivery),
-        cmocka_unit_test(test_entries_and_pending_entries_take_little_memory),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,14 +6,11 @@
 #include "keyspace/collections/tree.h"
 #include "keyspace/collections/tree_node.h"
 #include "support/seeds.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define LIVES_MAX 5 /* Trees at the same time: one, and pictures. */
 
@@ -276,9 +273,8 @@ static void live(enum fl__tree_order order, uint64_t seed)
     free(world);
 }
 
-static void test_trees_hold_what_a_plain_list_holds_and_pictures_stay(void **state)
+TEST(test_trees_hold_what_a_plain_list_holds_and_pictures_stay)
 {
-    (void)state;
     uint64_t count = seeds_count(12, 2000);
     for (uint64_t seed = 1; seed <= count; seed++) {
         for (int order = FL__BY_PLACE; order <= FL__BY_BYTES; order++)
@@ -287,9 +283,8 @@ static void test_trees_hold_what_a_plain_list_holds_and_pictures_stay(void **sta
 }
 
 /* As a stream: the keys rise, and the oldest elements are cut off. */
-static void test_a_tree_that_grows_at_its_end_holds_all_and_wastes_no_room(void **state)
+TEST(test_a_tree_that_grows_at_its_end_holds_all_and_wastes_no_room)
 {
-    (void)state;
     struct world *world = calloc(1, sizeof *world);
     *world = (struct world){.random = 1, .order = FL__BY_BYTES, .life_count = 2};
     struct life *life = &world->lives[0], *picture = &world->lives[1];
@@ -333,9 +328,8 @@ static void fill_set(struct world *world, struct fl__tree *tree, uint32_t count)
 }
 
 /* A million members that go must delay nobody; nor may they pile up where others come and go. */
-static void test_what_is_released_is_freed_in_small_steps_and_as_fast_as_more_comes(void **state)
+TEST(test_what_is_released_is_freed_in_small_steps_and_as_fast_as_more_comes)
 {
-    (void)state;
     struct world *world = calloc(1, sizeof *world);
     struct fl__tree tree;
     fill_set(world, &tree, 100000);
@@ -358,14 +352,4 @@ static void test_what_is_released_is_freed_in_small_steps_and_as_fast_as_more_co
     assert_in_range(highest, 10000 * 12, 3 * 10000 * 24);
     (void)fl__trees_tidy(&world->trees, UINT64_MAX);
     free(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_trees_hold_what_a_plain_list_holds_and_pictures_stay),
-        cmocka_unit_test(test_a_tree_that_grows_at_its_end_holds_all_and_wastes_no_room),
-        cmocka_unit_test(test_what_is_released_is_freed_in_small_steps_and_as_fast_as_more_comes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,10 @@
 /* type_test.c - keys of a type: commands about strings leave other values alone, or replace them. */
 #include "keyspace/store/store.h"
 #include "support/calls.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* A value that no command about strings can read. */
 static void make_hash(struct calls *calls, const char *key)
@@ -17,7 +14,7 @@ static void make_hash(struct calls *calls, const char *key)
     assert_non_null(value);
 }
 
-static void test_commands_about_strings_refuse_other_types(void **state)
+TEST(test_commands_about_strings_refuse_other_types)
 {
     static const char *const lines[] = {
         "get h",           "set h v get",           "getset h v",      "getdel h",
@@ -28,7 +25,6 @@ static void test_commands_about_strings_refuse_other_types(void **state)
         "bitcount h 1",    "bitfield h set u8 0 1",
     };
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     calls_say(&calls, "set s v");
     make_hash(&calls, "h");
@@ -43,7 +39,7 @@ static void test_commands_about_strings_refuse_other_types(void **state)
     calls_end(&calls);
 }
 
-static void test_what_sets_a_string_replaces_any_value(void **state)
+TEST(test_what_sets_a_string_replaces_any_value)
 {
     static const char *const lines[][2] = {
         {"set h v", "$1\r\nv\r\n"},
@@ -52,7 +48,6 @@ static void test_what_sets_a_string_replaces_any_value(void **state)
         {"bitop or h s", "$1\r\ns\r\n"},
     };
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     calls_say(&calls, "set s s");
     for (size_t k = 0; k < sizeof lines / sizeof *lines; k++) {
@@ -63,13 +58,4 @@ static void test_what_sets_a_string_replaces_any_value(void **state)
         calls_expect(&calls, "get h", lines[k][1]);
     }
     calls_end(&calls);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_commands_about_strings_refuse_other_types),
-        cmocka_unit_test(test_what_sets_a_string_replaces_any_value),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,14 +7,11 @@
 #include "keyspace/store/snapshot_write.h"
 #include "keyspace/store/store.h"
 #include "support/calls.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define MIB (UINT64_C(1) << 20)
 #define NIL "$-1\r\n"
@@ -43,9 +40,8 @@ static uint64_t checked_memory(const struct calls *calls)
     return fl__store_memory(calls->store);
 }
 
-static void test_flushdb_leaves_the_other_databases_counted(void **state)
+TEST(test_flushdb_leaves_the_other_databases_counted)
 {
-    (void)state;
     for (size_t k = 0; k < 2 * FILLER_COUNT; k++) {
         struct calls calls;
         begin(&calls);
@@ -71,9 +67,8 @@ static void count_pause(void *count)
     ++*(uint32_t *)count;
 }
 
-static void test_a_copy_shares_its_trees_and_counts_in_full(void **state)
+TEST(test_a_copy_shares_its_trees_and_counts_in_full)
 {
-    (void)state;
     for (size_t k = 0; k < FILLER_COUNT; k++) {
         struct calls calls;
         uint32_t pause_count = 0;
@@ -133,10 +128,9 @@ static bool copies(struct calls *calls, uint32_t count, uint64_t room)
     return is_done;
 }
 
-static void test_a_copy_above_the_limit_needs_room(void **state)
+TEST(test_a_copy_above_the_limit_needs_room)
 {
     struct calls calls;
-    (void)state;
     begin(&calls);
     push(&calls, 66, 8 * MIB);
     assert_false(copies(&calls, 1, 0));
@@ -146,10 +140,9 @@ static void test_a_copy_above_the_limit_needs_room(void **state)
     calls_end(&calls);
 }
 
-static void test_many_copies_get_the_room_and_the_limit_only_once(void **state)
+TEST(test_many_copies_get_the_room_and_the_limit_only_once)
 {
     struct calls calls;
-    (void)state;
     begin(&calls);
     push(&calls, 1, 10 * MIB);
     assert_false(copies(&calls, 52, 0));
@@ -161,10 +154,9 @@ static void test_many_copies_get_the_room_and_the_limit_only_once(void **state)
     calls_end(&calls);
 }
 
-static void test_the_level_before_knows_no_room_and_counts_the_work_of_building(void **state)
+TEST(test_the_level_before_knows_no_room_and_counts_the_work_of_building)
 {
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     calls.level = FL__LARGE_COPY_LEVEL - 1;
     calls_expect(&calls, fillers[2], NIL);
@@ -181,16 +173,4 @@ static void test_the_level_before_knows_no_room_and_counts_the_work_of_building(
     calls_expect(&calls, "copy a b1", ":1\r\n");
     assert_true(calls.store->work.written < old_work / 4);
     calls_end(&calls);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_flushdb_leaves_the_other_databases_counted),
-        cmocka_unit_test(test_a_copy_shares_its_trees_and_counts_in_full),
-        cmocka_unit_test(test_a_copy_above_the_limit_needs_room),
-        cmocka_unit_test(test_many_copies_get_the_room_and_the_limit_only_once),
-        cmocka_unit_test(test_the_level_before_knows_no_room_and_counts_the_work_of_building),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

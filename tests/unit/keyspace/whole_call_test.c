@@ -5,6 +5,7 @@
 #include "keyspace/store/once_tokens.h"
 #include "keyspace/store/state_hash.h"
 #include "support/sent_entries.h"
+#include "support/test.h"
 
 #define LEVEL FL__WHOLE_CALL_LEVEL
 #define TEXT_SIZE 1024
@@ -207,9 +208,8 @@ static const char *move_job(struct pair *pair, const struct error *error, enum w
     return run(pair, entry);
 }
 
-static void test_each_error_that_redis_does_not_have_undoes_the_whole_call(void **state)
+TEST(test_each_error_that_redis_does_not_have_undoes_the_whole_call)
 {
-    (void)state;
     for (const struct error *error = errors; error < errors + sizeof errors / sizeof *errors; error++) {
         for (int variant = 0; variant < 2 * WAY_COUNT; variant++) {
             const enum way way = (enum way)(variant / 2);
@@ -230,9 +230,8 @@ static void test_each_error_that_redis_does_not_have_undoes_the_whole_call(void 
     }
 }
 
-static void test_older_entries_keep_the_writes_before_such_an_error(void **state)
+TEST(test_older_entries_keep_the_writes_before_such_an_error)
 {
-    (void)state;
     for (const struct error *error = errors; error < errors + sizeof errors / sizeof *errors; error++) {
         struct pair pair;
         begin(&pair);
@@ -244,10 +243,9 @@ static void test_older_entries_keep_the_writes_before_such_an_error(void **state
     }
 }
 
-static void test_a_script_may_catch_such_an_error_and_go_on(void **state)
+TEST(test_a_script_may_catch_such_an_error_and_go_on)
 {
     static const char *const forms[] = {"redis.pcall(unpack(call))", "pcall(redis.call, unpack(call))"};
-    (void)state;
     for (size_t k = 0; k < sizeof forms / sizeof *forms; k++) {
         char text[TEXT_SIZE];
         struct pair pair;
@@ -263,7 +261,7 @@ static void test_a_script_may_catch_such_an_error_and_go_on(void **state)
     }
 }
 
-static void test_errors_that_redis_has_too_keep_the_earlier_writes(void **state)
+TEST(test_errors_that_redis_has_too_keep_the_earlier_writes)
 {
     static const char *const forms[] = {
         "redis.call('lpush', 'plain', 1)",
@@ -271,7 +269,6 @@ static void test_errors_that_redis_has_too_keep_the_earlier_writes(void **state)
         "error('failed')",
         "redis.pcall('del', 'feed') redis.call('lpush', 'plain', 1)",
     };
-    (void)state;
     for (size_t k = 0; k < sizeof forms / sizeof *forms; k++) {
         char text[TEXT_SIZE];
         struct pair pair;
@@ -283,10 +280,9 @@ static void test_errors_that_redis_has_too_keep_the_earlier_writes(void **state)
     }
 }
 
-static void test_the_error_keeps_its_first_word_its_line_and_its_code(void **state)
+TEST(test_the_error_keeps_its_first_word_its_line_and_its_code)
 {
     struct pair pair;
-    (void)state;
     begin(&pair);
     const char *reply =
         call(&pair, "eval|redis.call('del', 'plain')\nredis.call('xrange', 'feed', '1-5', '+')");
@@ -304,7 +300,7 @@ static void test_the_error_keeps_its_first_word_its_line_and_its_code(void **sta
 #define MOVE "redis.call('zrem', 'delayed', 'job') return redis.call('lpush', 'waiting', 'job')"
 #define PUSH "return redis.call('lpush', 'waiting', 'job')"
 
-static void test_above_maxmemory_a_script_finishes_or_changes_nothing(void **state)
+TEST(test_above_maxmemory_a_script_finishes_or_changes_nothing)
 {
     static const struct {
         struct entry entry;
@@ -336,7 +332,6 @@ static void test_above_maxmemory_a_script_finishes_or_changes_nothing(void **sta
          1,
          0},
     };
-    (void)state;
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
         struct entry entry = cases[k].entry;
         struct pair pair;
@@ -349,28 +344,13 @@ static void test_above_maxmemory_a_script_finishes_or_changes_nothing(void **sta
     }
 }
 
-static void test_a_script_that_got_oom_leaves_no_token(void **state)
+TEST(test_a_script_that_got_oom_leaves_no_token)
 {
     struct entry entry = {.calls = {"eval|" PUSH}, .token = "token", .is_scarce = true};
     struct pair pair;
-    (void)state;
     begin(&pair);
     assert_string_equal(run(&pair, entry), "-" OOM ".\r\n");
     entry.is_scarce = false;
     assert_string_equal(run(&pair, entry), ":1\r\n");
     end(&pair);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_error_that_redis_does_not_have_undoes_the_whole_call),
-        cmocka_unit_test(test_older_entries_keep_the_writes_before_such_an_error),
-        cmocka_unit_test(test_a_script_may_catch_such_an_error_and_go_on),
-        cmocka_unit_test(test_errors_that_redis_has_too_keep_the_earlier_writes),
-        cmocka_unit_test(test_the_error_keeps_its_first_word_its_line_and_its_code),
-        cmocka_unit_test(test_above_maxmemory_a_script_finishes_or_changes_nothing),
-        cmocka_unit_test(test_a_script_that_got_oom_leaves_no_token),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,12 +7,9 @@
 #include "keyspace/store/database.h"
 #include "keyspace/store/state_hash.h"
 #include "support/calls.h"
+#include "support/test.h"
 
 #include <math.h>
-#include <setjmp.h>
-#include <stdarg.h>
-
-#include <cmocka.h>
 
 #define LEGACY (FL__LIMITS_LEVEL - 1)
 #define ALL UINT64_MAX
@@ -114,11 +111,10 @@ static void for_all_cases(void (*check)(struct fixture *fixture, const char *tex
 
 /* ------------------------------------------------------------------------------------------ every command */
 
-static void test_the_benchmark_has_a_case_for_every_command(void **state)
+TEST(test_the_benchmark_has_a_case_for_every_command)
 {
     bool *has_case = calloc(fl__commands.count, sizeof *has_case);
     struct fixture fixture;
-    (void)state;
     fixture_begin(&fixture, packed);
     for (size_t k = 0; k < WORK_CASE_COUNT; k++) {
         struct words words = make_words(&fixture, work_cases[k], 0, 1);
@@ -148,9 +144,8 @@ static void check_same_count(struct fixture *fixture, const char *text)
     }
 }
 
-static void test_a_count_does_not_depend_on_the_reply(void **state)
+TEST(test_a_count_does_not_depend_on_the_reply)
 {
-    (void)state;
     for_all_cases(check_same_count);
 }
 
@@ -179,9 +174,8 @@ static void check_limits(struct fixture *fixture, const char *text)
     }
 }
 
-static void test_a_refused_command_changes_nothing_and_names_the_limit(void **state)
+TEST(test_a_refused_command_changes_nothing_and_names_the_limit)
 {
-    (void)state;
     for_all_cases(check_limits);
 }
 
@@ -203,16 +197,15 @@ static void check_same_as_legacy(struct fixture *fixture, const char *text)
         fail_msg("%s: %s, but at the older level %s", text, exact.reply, legacy.reply);
 }
 
-static void test_a_command_that_just_fits_replies_as_in_a_legacy_entry(void **state)
+TEST(test_a_command_that_just_fits_replies_as_in_a_legacy_entry)
 {
-    (void)state;
     for_all_cases(check_same_as_legacy);
 }
 
 /* ------------------------------------------------------------------------------------------------- legacy */
 
 /* The figures are those of the last version without FL__LIMITS_LEVEL. */
-static void test_legacy_entries_keep_their_counts(void **state)
+TEST(test_legacy_entries_keep_their_counts)
 {
     static const struct {
         const char *text;
@@ -250,7 +243,6 @@ static void test_legacy_entries_keep_their_counts(void **state)
 
     };
     struct fixture fixture;
-    (void)state;
     fixture_begin(&fixture, trees);
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
         struct trial trial = plain;
@@ -268,7 +260,7 @@ static void test_legacy_entries_keep_their_counts(void **state)
 
 /* ------------------------------------------------------------------------------------------------- memory */
 
-static void test_results_count_by_their_bytes(void **state)
+TEST(test_results_count_by_their_bytes)
 {
     static const char *const stored[] = {
         "sunionstore %j set",    "sinterstore %j set set",   "sdiffstore %j set",  "zunionstore %j 1 set",
@@ -277,7 +269,6 @@ static void test_results_count_by_their_bytes(void **state)
     static const char *const temporary[] = {"sunion set", "sdiff set", "zunion 1 set", "zdiff 1 zset",
                                             "dump list"};
     struct fixture fixture;
-    (void)state;
     fixture_begin(&fixture, (struct shape){"large", 4, 10000, 1});
     for (size_t k = 0; k < sizeof stored / sizeof *stored; k++)
         assert_in_range(run(&fixture, stored[k], plain).memory, 40000, 81000);
@@ -292,7 +283,7 @@ static void test_results_count_by_their_bytes(void **state)
     fl__store_destroy(fixture.store);
 }
 
-static void test_a_result_above_the_limit_is_refused_before_it_is_built(void **state)
+TEST(test_a_result_above_the_limit_is_refused_before_it_is_built)
 {
     static const char *const texts[] = {"restore %j 0 %dlist",
                                         "restore %j 0 %dset",
@@ -302,7 +293,6 @@ static void test_a_result_above_the_limit_is_refused_before_it_is_built(void **s
                                         "restore %j 0 %dexpiring",
                                         "sort list by nosort get # get # store %j"};
     struct fixture fixture;
-    (void)state;
     fixture_begin(&fixture, (struct shape){"trees", 2000, 100, 1});
     for (size_t k = 0; k < sizeof texts / sizeof *texts; k++) {
         for (uint32_t level = FL__MEASURE_FIRST_LEVEL - 1; level <= FL__MEASURE_FIRST_LEVEL; level++) {
@@ -324,10 +314,9 @@ static void test_a_result_above_the_limit_is_refused_before_it_is_built(void **s
 }
 
 /* Otherwise maxmemory would see the copies only when a snapshot is loaded. */
-static void test_a_copy_takes_its_memory_at_once(void **state)
+TEST(test_a_copy_takes_its_memory_at_once)
 {
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     calls.level = FL__LIMITS_LEVEL;
     calls_expect(&calls, "eval for\ti=1,200\tdo\tredis.call('zadd','z',i,string.rep('m',1000)..i)end 0",
@@ -339,10 +328,9 @@ static void test_a_copy_takes_its_memory_at_once(void **state)
     calls_end(&calls);
 }
 
-static void test_a_temporary_result_is_freed_at_once(void **state)
+TEST(test_a_temporary_result_is_freed_at_once)
 {
     struct fixture fixture;
-    (void)state;
     fixture_begin(&fixture, (struct shape){"trees", 2000, 100, 1});
     const uint64_t before = fixture.store->trees.memory;
     for (int k = 0; k < 2; k++) {
@@ -352,10 +340,9 @@ static void test_a_temporary_result_is_freed_at_once(void **state)
     fl__store_destroy(fixture.store);
 }
 
-static void test_what_a_script_writes_counts_as_memory(void **state)
+TEST(test_what_a_script_writes_counts_as_memory)
 {
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     calls.level = FL__LIMITS_LEVEL;
     calls_expect(&calls, "set k 0123456789", "+OK\r\n");
@@ -367,7 +354,7 @@ static void test_what_a_script_writes_counts_as_memory(void **state)
 
 /* --------------------------------------------------------------------------------------------------- time */
 
-static void test_bytes_count_as_well_as_elements(void **state)
+TEST(test_bytes_count_as_well_as_elements)
 {
     static const char *const texts[] = {"get string",
                                         "mget string",
@@ -391,7 +378,6 @@ static void test_bytes_count_as_well_as_elements(void **state)
                                         "append string x",
                                         "rename string x"};
     struct fixture fixture;
-    (void)state;
     fixture_begin(&fixture, (struct shape){"large", 4, 100000, 1});
     for (size_t k = 0; k < sizeof texts / sizeof *texts; k++) {
         if (run(&fixture, texts[k], plain).units < 75000)
@@ -400,13 +386,12 @@ static void test_bytes_count_as_well_as_elements(void **state)
     fl__store_destroy(fixture.store);
 }
 
-static void test_a_huge_count_is_refused_before_any_work(void **state)
+TEST(test_a_huge_count_is_refused_before_any_work)
 {
     static const char *const texts[] = {"srandmember set -9223372036854775807",
                                         "zrandmember zset -4000000000000000000 withscores",
                                         "hrandfield hash -300000000"};
     struct fixture fixture;
-    (void)state;
     fixture_begin(&fixture, packed);
     for (size_t k = 0; k < sizeof texts / sizeof *texts; k++) {
         const struct trial trial = run(&fixture, texts[k], plain);
@@ -416,11 +401,10 @@ static void test_a_huge_count_is_refused_before_any_work(void **state)
     fl__store_destroy(fixture.store);
 }
 
-static void test_a_higher_limit_for_scripts_raises_the_limit_for_commands(void **state)
+TEST(test_a_higher_limit_for_scripts_raises_the_limit_for_commands)
 {
     struct fixture fixture;
     struct trial trial = plain;
-    (void)state;
     fixture_begin(&fixture, packed);
     trial.units_left = 0;
     assert_string_equal(
@@ -433,7 +417,7 @@ static void test_a_higher_limit_for_scripts_raises_the_limit_for_commands(void *
     fl__store_destroy(fixture.store);
 }
 
-static void test_long_loops_pause_also_in_legacy_entries(void **state)
+TEST(test_long_loops_pause_also_in_legacy_entries)
 {
     static const char *const texts[] = {"mset { %j %v }",
                                         "mget { %k }",
@@ -464,7 +448,6 @@ static void test_long_loops_pause_also_in_legacy_entries(void **state)
                                         "lcs text text2",
                                         "bitfield string { incrby u8 0 1 }"};
     struct fixture fixture;
-    (void)state;
     fixture_begin(&fixture, (struct shape){"trees", 3000, 70, 3000});
     for (size_t k = 0; k < 2 * (sizeof texts / sizeof *texts); k++) {
         struct trial trial = plain;
@@ -478,10 +461,9 @@ static void test_long_loops_pause_also_in_legacy_entries(void **state)
 }
 
 /* Each member would be looked for in each other set: a million looks. */
-static void test_a_union_of_many_sorted_sets_is_not_quadratic(void **state)
+TEST(test_a_union_of_many_sorted_sets_is_not_quadratic)
 {
     struct fixture fixture;
-    (void)state;
     fixture_begin(&fixture, (struct shape){"packed", 6, 9, 400});
     assert_in_range(run(&fixture, "zunion %r { zset }", plain).units, 1, 3000000);
     fl__store_destroy(fixture.store);
@@ -489,13 +471,12 @@ static void test_a_union_of_many_sorted_sets_is_not_quadratic(void **state)
 
 /* --------------------------------------------------------------------------------------- sizes of strings */
 
-static void test_a_string_that_only_redis_could_hold_rolls_a_script_back(void **state)
+TEST(test_a_string_that_only_redis_could_hold_rolls_a_script_back)
 {
     static const char *const refused[] = {"'setrange','s',67108864,'x'", "'setbit','s',536870912,1",
                                           "'bitfield','s','set','u8',536870911,1"};
     struct calls calls;
     char line[200];
-    (void)state;
     calls_begin(&calls);
     calls.level = FL__LIMITS_LEVEL;
     for (size_t k = 0; k < sizeof refused / sizeof *refused; k++) {
@@ -507,39 +488,14 @@ static void test_a_string_that_only_redis_could_hold_rolls_a_script_back(void **
     calls_end(&calls);
 }
 
-static void test_whole_scores_are_printed_as_by_the_c_library(void **state)
+TEST(test_whole_scores_are_printed_as_by_the_c_library)
 {
     const double scores[] = {0,    -0.0, 1, -1, 1.5, 9007199254740993.0, 1e17, -1e17, nextafter(1e17, 0),
                              1e16, 1e18};
     char text[FL__SCORE_TEXT_SIZE], expected[FL__SCORE_TEXT_SIZE];
-    (void)state;
     for (size_t k = 0; k < sizeof scores / sizeof *scores; k++) {
         assert_int_equal(fl__score_print(scores[k], text),
                          snprintf(expected, sizeof expected, "%.17g", scores[k]));
         assert_string_equal(text, expected);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_benchmark_has_a_case_for_every_command),
-        cmocka_unit_test(test_a_count_does_not_depend_on_the_reply),
-        cmocka_unit_test(test_a_refused_command_changes_nothing_and_names_the_limit),
-        cmocka_unit_test(test_a_command_that_just_fits_replies_as_in_a_legacy_entry),
-        cmocka_unit_test(test_legacy_entries_keep_their_counts),
-        cmocka_unit_test(test_results_count_by_their_bytes),
-        cmocka_unit_test(test_a_result_above_the_limit_is_refused_before_it_is_built),
-        cmocka_unit_test(test_a_copy_takes_its_memory_at_once),
-        cmocka_unit_test(test_a_temporary_result_is_freed_at_once),
-        cmocka_unit_test(test_what_a_script_writes_counts_as_memory),
-        cmocka_unit_test(test_bytes_count_as_well_as_elements),
-        cmocka_unit_test(test_a_huge_count_is_refused_before_any_work),
-        cmocka_unit_test(test_a_higher_limit_for_scripts_raises_the_limit_for_commands),
-        cmocka_unit_test(test_long_loops_pause_also_in_legacy_entries),
-        cmocka_unit_test(test_a_union_of_many_sorted_sets_is_not_quadratic),
-        cmocka_unit_test(test_a_string_that_only_redis_could_hold_rolls_a_script_back),
-        cmocka_unit_test(test_whole_scores_are_printed_as_by_the_c_library),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

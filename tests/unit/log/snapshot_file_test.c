@@ -1,16 +1,12 @@
 /* snapshot_file_test.c - the head of a snapshot's file: what was written is read, and nothing else ever
  * is. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "io/memory.h"
 #include "log/log.h"
+#include "support/test.h"
 
 #include <xxhash.h>
 
@@ -42,9 +38,8 @@ static struct fl__snapshot_id make(struct fl__buffer *out)
 
 /* -------------------------------------------------------------------------------------------------- tests */
 
-static void test_a_head_is_read_as_it_was_written(void **unused)
+TEST(test_a_head_is_read_as_it_was_written)
 {
-    (void)unused;
     struct fl__buffer bytes = {0}, again = {0};
     struct fl__snapshot_head head;
     struct fl__snapshot_id id, id_again;
@@ -75,9 +70,8 @@ static void test_a_head_is_read_as_it_was_written(void **unused)
 }
 
 /* Every bit flipped, and every size that is too small: on a page whose end nobody may read behind. */
-static void test_a_damaged_head_is_none(void **unused)
+TEST(test_a_damaged_head_is_none)
 {
-    (void)unused;
     struct fl__buffer bytes = {0};
     struct fl__snapshot_head head;
     struct fl__snapshot_id id;
@@ -98,9 +92,8 @@ static void test_a_damaged_head_is_none(void **unused)
 }
 
 /* With a checksum that is right: numbers that contradict each other are refused, however large. */
-static void test_an_impossible_head_is_none(void **unused)
+TEST(test_an_impossible_head_is_none)
 {
-    (void)unused;
     static const uint64_t numbers[] = {0,         1, 2, 1u << 20, UINT32_MAX, UINT64_MAX / 16, UINT64_MAX - 7,
                                        UINT64_MAX};
     struct fl__buffer bytes = {0};
@@ -127,9 +120,8 @@ static void test_an_impossible_head_is_none(void **unused)
     fl__buffer_release(&bytes);
 }
 
-static void test_names_of_snapshots_are_told_from_others(void **unused)
+TEST(test_names_of_snapshots_are_told_from_others)
 {
-    (void)unused;
     static const char *const others[] = {"snapshot-",
                                          "snapshot-00000000000000ff.par",
                                          "snapshot-00000000000000ff.part2",
@@ -200,9 +192,8 @@ static int read_head(struct place *place)
     return result;
 }
 
-static void test_either_copy_of_the_head_will_do(void **unused)
+TEST(test_either_copy_of_the_head_will_do)
 {
-    (void)unused;
     static const char path[] = "snapshot-0000000000000009";
     struct place place;
     open_place(&place);
@@ -233,16 +224,4 @@ static void test_either_copy_of_the_head_will_do(void **unused)
     fl__disk_lose(place.disk, path);
     assert_int_equal(read_head(&place), FL_EDAMAGED);
     close_place(&place);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_head_is_read_as_it_was_written),
-        cmocka_unit_test(test_a_damaged_head_is_none),
-        cmocka_unit_test(test_an_impossible_head_is_none),
-        cmocka_unit_test(test_names_of_snapshots_are_told_from_others),
-        cmocka_unit_test(test_either_copy_of_the_head_will_do),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

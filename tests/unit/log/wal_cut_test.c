@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "support/seeds.h"
+#include "support/test.h"
 #include "support/wal_life.h"
 
 static const enum fl__survival survivals[] = {FL__SURVIVES_NONE, FL__SURVIVES_ALL, FL__SURVIVES_PREFIX,
@@ -25,9 +26,8 @@ static struct fl__disk *lose_power(struct fl__disk *disk, uint64_t choice)
 }
 
 /* Power fails in each call in turn, and then in one of the recovery. */
-static void test_a_log_with_snapshots_survives_a_crash_between_any_two_calls(void **unused)
+TEST(test_a_log_with_snapshots_survives_a_crash_between_any_two_calls)
 {
-    (void)unused;
     struct life *life = malloc(sizeof *life);
     uint64_t snapshots = 0, installs = 0, compacted = 0;
     assert_non_null(life);
@@ -63,9 +63,8 @@ static void test_a_log_with_snapshots_survives_a_crash_between_any_two_calls(voi
 }
 
 /* Processes that end in any way, one after another. */
-static void test_a_log_with_snapshots_survives_many_lives(void **unused)
+TEST(test_a_log_with_snapshots_survives_many_lives)
 {
-    (void)unused;
     for (uint64_t seed = 1; seed <= seeds_count(300, 10000); seed++) {
         struct life *life = create_life();
         struct fl__disk *disk = fl__disk_create();
@@ -87,13 +86,4 @@ static void test_a_log_with_snapshots_survives_many_lives(void **unused)
         fl__disk_destroy(disk);
         free(life);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_log_with_snapshots_survives_a_crash_between_any_two_calls),
-        cmocka_unit_test(test_a_log_with_snapshots_survives_many_lives),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,13 @@
 /* wal_end_test.c - the note of where the log ends: what is damaged before it is no tear, however much of the
  * log's end it takes with it; and nothing that is merely torn is taken for damage. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "io/memory.h"
 #include "log/records.h"
+#include "support/test.h"
 #include "support/wal_steps.h"
 
 #define SECOND 1000000
@@ -110,9 +106,8 @@ static bool open_damaged(struct fl__disk *disk, const char *path, size_t from, s
 
 /* Any part of the newest file, from one sector to all that follows: the whole log, or one that says what it
  * lacks, or a refusal. */
-static void test_whatever_is_damaged_before_the_note_is_never_a_tear(void **unused)
+TEST(test_whatever_is_damaged_before_the_note_is_never_a_tear)
 {
-    (void)unused;
     struct fl__disk *disk = steps_make_log(STEPS);
     const char *path = newest_path(disk);
     size_t used = used_bytes(disk, path);
@@ -130,9 +125,8 @@ static void test_whatever_is_damaged_before_the_note_is_never_a_tear(void **unus
 
 /* The same of all files before it: what stands behind such a gap is there, and nobody can tell which entries
  * it has. It ends with the gap, too. */
-static void test_a_log_that_breaks_off_in_an_older_file_says_what_it_lacks(void **unused)
+TEST(test_a_log_that_breaks_off_in_an_older_file_says_what_it_lacks)
 {
-    (void)unused;
     struct fl__disk *disk = steps_make_log(STEPS);
     char newest[64], path[64];
     unsigned lost = 0, files = 0;
@@ -155,9 +149,8 @@ static void test_a_log_that_breaks_off_in_an_older_file_says_what_it_lacks(void 
 
 /* Power fails in any call while such a log is opened and goes on. What it was given since and called durable
  * is there, and what it lacked before it still knows. */
-static void test_a_log_goes_on_behind_a_gap_wherever_power_fails(void **unused)
+TEST(test_a_log_goes_on_behind_a_gap_wherever_power_fails)
 {
-    (void)unused;
     static const char path[] = "data/log-0000000000000002";
     struct fl__disk *disk = steps_make_log(STEPS);
     fl_term term;
@@ -191,10 +184,8 @@ static void test_a_log_goes_on_behind_a_gap_wherever_power_fails(void **unused)
 }
 
 /* What came behind the note counts too, as far as it can be read. */
-static void test_what_was_written_since_the_note_is_remembered_where_the_log_breaks_off_before_it(
-    void **unused)
+TEST(test_what_was_written_since_the_note_is_remembered_where_the_log_breaks_off_before_it)
 {
-    (void)unused;
     static const char path[] = "data/log-0000000000000001";
     struct machine machine;
     struct fl__disk *disk = steps_make_log(1);
@@ -229,9 +220,8 @@ static void test_what_was_written_since_the_note_is_remembered_where_the_log_bre
 }
 
 /* A disk on which one second passes after another: writes go on, and none of them waits for the note. */
-static void test_under_load_the_end_is_noted_every_second_and_no_write_waits_for_it(void **unused)
+TEST(test_under_load_the_end_is_noted_every_second_and_no_write_waits_for_it)
 {
-    (void)unused;
     struct machine machine;
     struct fl__disk *disk = fl__disk_create();
     boot(&machine, disk);
@@ -272,9 +262,8 @@ static void test_under_load_the_end_is_noted_every_second_and_no_write_waits_for
 }
 
 /* A note that fails is a vote that fails: what is on the disk then is not known. */
-static void test_a_note_that_fails_stops_the_log(void **unused)
+TEST(test_a_note_that_fails_stops_the_log)
 {
-    (void)unused;
     struct machine machine;
     struct fl__disk *disk = fl__disk_create();
     const struct fl__memory_failure failure = {
@@ -294,9 +283,8 @@ static void test_a_note_that_fails_stops_the_log(void **unused)
 
 /* Power fails in any call, notes among them, and again in any call of the recovery. What was durable is
  * there, and nothing counts as lost. */
-static void test_no_loss_of_power_looks_like_damage(void **unused)
+TEST(test_no_loss_of_power_looks_like_damage)
 {
-    (void)unused;
     for (uint64_t call = 1; call < 300; call++) {
         struct machine machine;
         struct fl__disk *disk = fl__disk_create();
@@ -333,9 +321,8 @@ static void test_no_loss_of_power_looks_like_damage(void **unused)
 }
 
 /* Where the end is lost the log goes on in another file; what is left of it stays for whoever can read it. */
-static void test_what_is_left_behind_a_break_is_not_written_over(void **unused)
+TEST(test_what_is_left_behind_a_break_is_not_written_over)
 {
-    (void)unused;
     struct machine machine;
     struct fl__disk *disk = steps_make_log(STEPS);
     char path[64];
@@ -357,20 +344,4 @@ static void test_what_is_left_behind_a_break_is_not_written_over(void **unused)
     assert_memory_equal(bytes, before, size);
     free(before);
     fl__disk_destroy(disk);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_whatever_is_damaged_before_the_note_is_never_a_tear),
-        cmocka_unit_test(test_a_log_that_breaks_off_in_an_older_file_says_what_it_lacks),
-        cmocka_unit_test(test_a_log_goes_on_behind_a_gap_wherever_power_fails),
-        cmocka_unit_test(
-            test_what_was_written_since_the_note_is_remembered_where_the_log_breaks_off_before_it),
-        cmocka_unit_test(test_under_load_the_end_is_noted_every_second_and_no_write_waits_for_it),
-        cmocka_unit_test(test_a_note_that_fails_stops_the_log),
-        cmocka_unit_test(test_no_loss_of_power_looks_like_damage),
-        cmocka_unit_test(test_what_is_left_behind_a_break_is_not_written_over),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,13 @@
 /* wal_repair_test.c - payloads that the disk has lost are put back into their places: then the files are what
  * they were, byte for byte, and the log is whole also for the next process. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "io/memory.h"
 #include "log/records.h"
 #include "support/seeds.h"
+#include "support/test.h"
 #include "support/wal_machine.h"
 
 enum { LAST = 30, PAGE = 4096, LARGE = 3 * PAGE };
@@ -116,9 +112,8 @@ static fl_index first_hole(const struct machine *machine)
 
 /* -------------------------------------------------------------------------------------------------- tests */
 
-static void test_each_damaged_payload_is_known_and_comes_back_to_its_place(void **unused)
+TEST(test_each_damaged_payload_is_known_and_comes_back_to_its_place)
 {
-    (void)unused;
     struct machine machine;
     struct fl__disk *disk = make_log(300);
     struct fl__disk *before = fl__disk_after_power_loss(disk, FL__SURVIVES_ALL, 0);
@@ -148,9 +143,8 @@ static void test_each_damaged_payload_is_known_and_comes_back_to_its_place(void 
     fl__disk_destroy(before);
 }
 
-static void test_another_payload_is_not_taken(void **unused)
+TEST(test_another_payload_is_not_taken)
 {
-    (void)unused;
     struct machine machine;
     struct fl__disk *disk = make_log(300);
     fl__disk_flip(disk, FIRST_FILE, place_of(disk, 4) + 200, 4);
@@ -183,9 +177,8 @@ static struct fl__disk *make_log_at_once(size_t size)
 }
 
 /* Pages that cannot be read are written as a whole: only once all is known that stood in them. */
-static void test_pages_that_cannot_be_read_are_written_once_all_is_known_that_was_in_them(void **unused)
+TEST(test_pages_that_cannot_be_read_are_written_once_all_is_known_that_was_in_them)
 {
-    (void)unused;
     struct machine machine;
     struct fl__disk *disk = make_log_at_once(LARGE / 2);
     struct fl__disk *before = fl__disk_after_power_loss(disk, FL__SURVIVES_ALL, 0);
@@ -209,9 +202,8 @@ static void test_pages_that_cannot_be_read_are_written_once_all_is_known_that_wa
     fl__disk_destroy(before);
 }
 
-static void test_damage_that_a_read_finds_is_a_hole(void **unused)
+TEST(test_damage_that_a_read_finds_is_a_hole)
 {
-    (void)unused;
     struct machine machine;
     struct fl__disk *disk = make_log(300);
     const size_t at = place_of(disk, 5);
@@ -229,9 +221,8 @@ static void test_damage_that_a_read_finds_is_a_hole(void **unused)
 }
 
 /* Small records lie in one page as a whole: nothing is left of them, and no payload helps. */
-static void test_records_that_are_lost_as_a_whole_are_told_from_others(void **unused)
+TEST(test_records_that_are_lost_as_a_whole_are_told_from_others)
 {
-    (void)unused;
     struct machine machine;
     struct fl__disk *disk = make_log(100);
     open_it(&machine, disk);
@@ -245,9 +236,8 @@ static void test_records_that_are_lost_as_a_whole_are_told_from_others(void **un
 }
 
 /* The file that the log is written to gives way to the next, also where nobody writes anything. */
-static void test_the_newest_file_is_mended_once_the_log_goes_on_in_the_next(void **unused)
+TEST(test_the_newest_file_is_mended_once_the_log_goes_on_in_the_next)
 {
-    (void)unused;
     struct machine machine;
     struct fl__disk *disk = fl__disk_create();
     open_it(&machine, disk);
@@ -269,9 +259,8 @@ static void test_the_newest_file_is_mended_once_the_log_goes_on_in_the_next(void
     fl__disk_destroy(disk);
 }
 
-static void test_what_is_cut_is_not_missed_and_a_late_payload_changes_nothing(void **unused)
+TEST(test_what_is_cut_is_not_missed_and_a_late_payload_changes_nothing)
 {
-    (void)unused;
     struct machine machine;
     struct fl__disk *disk = make_log(300);
     fl__disk_flip(disk, FIRST_FILE, place_of(disk, 8) + 200, 1);
@@ -293,9 +282,8 @@ static void test_what_is_cut_is_not_missed_and_a_late_payload_changes_nothing(vo
 
 /* Wherever the power fails, the next process finds the same log: that entry is there, or is still missing.
  * */
-static void test_a_crash_while_a_payload_is_written_harms_nothing(void **unused)
+TEST(test_a_crash_while_a_payload_is_written_harms_nothing)
 {
-    (void)unused;
     struct fl__disk *damaged = make_log(LARGE / 2);
     fl__disk_flip(damaged, FIRST_FILE, place_of(damaged, 2) + 200, 1);
     unsigned still = 0, mended = 0;
@@ -324,9 +312,8 @@ static void test_a_crash_while_a_payload_is_written_harms_nothing(void **unused)
     fl__disk_destroy(damaged);
 }
 
-static void test_a_payload_that_cannot_be_written_may_come_again(void **unused)
+TEST(test_a_payload_that_cannot_be_written_may_come_again)
 {
-    (void)unused;
     struct machine machine;
     struct fl__disk *disk = make_log(LARGE / 2);
     fl__disk_flip(disk, FIRST_FILE, place_of(disk, 2) + 200, 1);
@@ -341,20 +328,4 @@ static void test_a_payload_that_cannot_be_written_may_come_again(void **unused)
     assert_false(machine.failed);
     halt(&machine);
     fl__disk_destroy(disk);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_damaged_payload_is_known_and_comes_back_to_its_place),
-        cmocka_unit_test(test_another_payload_is_not_taken),
-        cmocka_unit_test(test_pages_that_cannot_be_read_are_written_once_all_is_known_that_was_in_them),
-        cmocka_unit_test(test_damage_that_a_read_finds_is_a_hole),
-        cmocka_unit_test(test_records_that_are_lost_as_a_whole_are_told_from_others),
-        cmocka_unit_test(test_the_newest_file_is_mended_once_the_log_goes_on_in_the_next),
-        cmocka_unit_test(test_what_is_cut_is_not_missed_and_a_late_payload_changes_nothing),
-        cmocka_unit_test(test_a_crash_while_a_payload_is_written_harms_nothing),
-        cmocka_unit_test(test_a_payload_that_cannot_be_written_may_come_again),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,6 +5,7 @@
 #include <xxhash.h>
 
 #include "support/seeds.h"
+#include "support/test.h"
 #include "support/wal_life.h"
 
 /* A log that has been cut: some of its files are spare. */
@@ -76,9 +77,8 @@ static bool is_used_again(const struct life *life, struct fl__disk *disk)
     return fl__zeros_first(bytes + current->end, size - current->end) < size - current->end;
 }
 
-static void test_a_file_that_is_not_needed_becomes_the_next_one(void **unused)
+TEST(test_a_file_that_is_not_needed_becomes_the_next_one)
 {
-    (void)unused;
     struct fl__disk *disk;
     struct life *life = begin(&disk);
     const uint32_t most = 2 * count_files(disk).count;
@@ -98,9 +98,8 @@ static void test_a_file_that_is_not_needed_becomes_the_next_one(void **unused)
 
 /* Each that is there when the process ends is there for the next one, unless that wants files of another
  * size. */
-static void test_the_next_process_uses_them_too_if_they_have_the_right_size(void **unused)
+TEST(test_the_next_process_uses_them_too_if_they_have_the_right_size)
 {
-    (void)unused;
     for (int is_other = 0; is_other < 2; is_other++) {
         struct fl__disk *disk;
         struct life *life = begin(&disk);
@@ -119,9 +118,8 @@ static void test_the_next_process_uses_them_too_if_they_have_the_right_size(void
 }
 
 /* Somebody has taken one away; or its space is shared with a copy, and the disk has no more. */
-static void test_one_that_cannot_be_used_gives_way_to_another(void **unused)
+TEST(test_one_that_cannot_be_used_gives_way_to_another)
 {
-    (void)unused;
     for (int is_gone = 0; is_gone < 2; is_gone++) {
         struct fl__disk *disk;
         struct life *life = begin(&disk);
@@ -145,9 +143,8 @@ static void test_one_that_cannot_be_used_gives_way_to_another(void **unused)
 }
 
 /* A snapshot that finds no space is worth more than they are. */
-static void test_none_is_kept_where_somebody_else_lacks_space(void **unused)
+TEST(test_none_is_kept_where_somebody_else_lacks_space)
 {
-    (void)unused;
     struct fl__disk *disk;
     struct life *life = begin(&disk);
     const uint32_t before = count_files(disk).count, spare = life->machine.wal->spares.count;
@@ -258,9 +255,8 @@ static bool fail_power(uint64_t call, enum leftover what, uint64_t seed)
 
 /* The disk had no room for it, so its number is older than the secret; when it is made at last there are
  * spare files. */
-static void test_a_file_without_a_secret_is_made_anew(void **unused)
+TEST(test_a_file_without_a_secret_is_made_anew)
 {
-    (void)unused;
     struct life *life = calloc(1, sizeof *life);
     struct fl__disk *disk = fl__disk_create();
     const struct fl__memory_failure failure = {
@@ -304,9 +300,8 @@ static void put_version_4(struct fl__disk *disk, const char *path)
     fl__disk_overwrite(disk, path, 0, copy, sizeof copy);
 }
 
-static void test_a_log_without_a_secret_gets_one_with_its_next_snapshot(void **unused)
+TEST(test_a_log_without_a_secret_gets_one_with_its_next_snapshot)
 {
-    (void)unused;
     bool used_again = false;
     struct life *life = calloc(1, sizeof *life);
     struct fl__disk *disk = fl__disk_create();
@@ -333,9 +328,8 @@ static void test_a_log_without_a_secret_gets_one_with_its_next_snapshot(void **u
     free(life);
 }
 
-static void test_nothing_that_a_file_held_is_taken_for_the_log_whenever_power_fails(void **unused)
+TEST(test_nothing_that_a_file_held_is_taken_for_the_log_whenever_power_fails)
 {
-    (void)unused;
     for (uint64_t seed = 1; seed <= seeds_count(3, 300); seed++) {
         for (int what = 0; what < LEFTOVERS; what++) {
             uint64_t call = 1;
@@ -406,9 +400,8 @@ static void take_snapshot(struct life *life, struct fl__disk *disk)
 }
 
 /* The log is filled up to its limit, with entries larger than a file among others; then snapshots free it. */
-static void test_all_files_together_keep_the_limit(void **unused)
+TEST(test_all_files_together_keep_the_limit)
 {
-    (void)unused;
     for (uint64_t segments = 4; segments < 10; segments += 2) {
         struct fl__disk *disk = fl__disk_create();
         struct life *life = calloc(1, sizeof *life);
@@ -439,19 +432,4 @@ static void test_all_files_together_keep_the_limit(void **unused)
         fl__disk_destroy(disk);
         free(life);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_file_that_is_not_needed_becomes_the_next_one),
-        cmocka_unit_test(test_the_next_process_uses_them_too_if_they_have_the_right_size),
-        cmocka_unit_test(test_one_that_cannot_be_used_gives_way_to_another),
-        cmocka_unit_test(test_none_is_kept_where_somebody_else_lacks_space),
-        cmocka_unit_test(test_nothing_that_a_file_held_is_taken_for_the_log_whenever_power_fails),
-        cmocka_unit_test(test_a_file_without_a_secret_is_made_anew),
-        cmocka_unit_test(test_a_log_without_a_secret_gets_one_with_its_next_snapshot),
-        cmocka_unit_test(test_all_files_together_keep_the_limit),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "support/test.h"
 #include "support/wal_life.h"
 
 static struct life *begin(struct fl__disk **disk)
@@ -37,9 +38,8 @@ static int count_files(const struct life *life)
 }
 
 /* Behind the marker the log goes on in its next file: so all before it can go. */
-static void test_two_snapshots_free_the_files_before_the_older_one(void **unused)
+TEST(test_two_snapshots_free_the_files_before_the_older_one)
 {
-    (void)unused;
     struct fl__disk *disk;
     struct life *life = begin(&disk);
     fl_index previous = 0;
@@ -66,9 +66,8 @@ static void on_read(struct fl__wal_read *read)
     read->owner = NULL;
 }
 
-static void test_a_file_stays_until_whoever_reads_it_has_done_so(void **unused)
+TEST(test_a_file_stays_until_whoever_reads_it_has_done_so)
 {
-    (void)unused;
     struct fl__disk *disk;
     struct life *life = begin(&disk);
     const struct fl__world_settings slow = {.file_time_us_min = 1000, .file_time_us_max = 1000}, usual = {0};
@@ -130,9 +129,8 @@ static struct life *begin_cut(struct fl__disk **disk)
     return life;
 }
 
-static void test_either_of_two_snapshots_will_do(void **unused)
+TEST(test_either_of_two_snapshots_will_do)
 {
-    (void)unused;
     for (int way = 0; way < 4; way++) {
         struct fl__disk *disk;
         struct life *life = begin_cut(&disk);
@@ -154,9 +152,8 @@ static void test_either_of_two_snapshots_will_do(void **unused)
     }
 }
 
-static void test_a_cut_log_without_any_snapshot_is_refused(void **unused)
+TEST(test_a_cut_log_without_any_snapshot_is_refused)
 {
-    (void)unused;
     struct fl__disk *disk;
     struct life *life = begin_cut(&disk);
     life_end(life);
@@ -215,9 +212,8 @@ static struct place find_entry(struct life *life, struct fl__disk *disk, fl_inde
     return place;
 }
 
-static void test_nobody_misses_a_damaged_entry_that_a_snapshot_covers(void **unused)
+TEST(test_nobody_misses_a_damaged_entry_that_a_snapshot_covers)
 {
-    (void)unused;
     for (fl_index index = 40; index < 66; index += 23) {
         struct fl__disk *disk;
         struct life *life = begin_cut(&disk);
@@ -267,9 +263,8 @@ static bool open_broken(const struct life *life, struct fl__disk *disk, const ch
 
 /* Entries were cut and replaced, before the snapshot and behind it: what is left of an older file may tell of
  * entries that did not last. */
-static void test_wherever_an_older_file_breaks_off_what_a_snapshot_has_is_there(void **unused)
+TEST(test_wherever_an_older_file_breaks_off_what_a_snapshot_has_is_there)
 {
-    (void)unused;
     struct fl__disk *disk;
     struct life *life = begin(&disk);
     unsigned lost = 0, whole = 0;
@@ -305,9 +300,8 @@ static void test_wherever_an_older_file_breaks_off_what_a_snapshot_has_is_there(
 
 /* The log breaks off below its newest snapshot, which then takes its place; of what was behind that it is
  * known that it is lost. */
-static void test_a_snapshot_takes_the_place_of_a_log_that_ends_before_it(void **unused)
+TEST(test_a_snapshot_takes_the_place_of_a_log_that_ends_before_it)
 {
-    (void)unused;
     for (int more = 0; more < 2; more++) {
         struct fl__disk *disk;
         struct life *life = begin(&disk);
@@ -343,9 +337,8 @@ static void test_a_snapshot_takes_the_place_of_a_log_that_ends_before_it(void **
 }
 
 /* What is on the disk there is still the log of an earlier leader. */
-static void test_a_snapshot_is_not_noted_before_what_it_was_taken_of_is_durable(void **unused)
+TEST(test_a_snapshot_is_not_noted_before_what_it_was_taken_of_is_durable)
 {
-    (void)unused;
     struct fl__disk *disk;
     struct life *life = begin(&disk);
     struct fl__snapshot_id noted[2];
@@ -373,9 +366,8 @@ static void on_noted(void *context, int result)
 }
 
 /* What it was taken of is committed, and the log is given it only later: it has another entry there. */
-static void test_a_snapshot_of_what_the_log_was_not_given_yet_is_not_noted(void **unused)
+TEST(test_a_snapshot_of_what_the_log_was_not_given_yet_is_not_noted)
 {
-    (void)unused;
     struct fl__disk *disk;
     struct life *life = begin(&disk);
     bool is_noted = false;
@@ -395,9 +387,8 @@ static void test_a_snapshot_of_what_the_log_was_not_given_yet_is_not_noted(void 
 
 /* --------------------------------------------------------------------------------------------- installing */
 
-static void test_an_installed_snapshot_takes_the_place_of_all_files(void **unused)
+TEST(test_an_installed_snapshot_takes_the_place_of_all_files)
 {
-    (void)unused;
     struct fl__disk *disk;
     struct life *life = begin_cut(&disk);
     assert_true(life_install(life, 4));
@@ -417,9 +408,8 @@ static void test_an_installed_snapshot_takes_the_place_of_all_files(void **unuse
 }
 
 /* What waits for space is void once a snapshot comes, which needs none in the log's file. */
-static void test_a_log_that_waits_for_space_is_replaced_at_once(void **unused)
+TEST(test_a_log_that_waits_for_space_is_replaced_at_once)
 {
-    (void)unused;
     struct fl__disk *disk;
     struct life *life = begin(&disk);
     const struct fl__memory_failure failure = {
@@ -443,9 +433,8 @@ static void test_a_log_that_waits_for_space_is_replaced_at_once(void **unused)
 /* --------------------------------------------------------------------------------------------------- room */
 
 /* At its limit the log takes what nobody can refuse: markers, and terms that open. Then it has room again. */
-static void test_a_full_log_takes_a_marker_and_has_room_after_two_snapshots(void **unused)
+TEST(test_a_full_log_takes_a_marker_and_has_room_after_two_snapshots)
 {
-    (void)unused;
     struct fl__disk *disk;
     struct life *life = begin(&disk);
     life_end(life);
@@ -475,31 +464,10 @@ static void test_a_full_log_takes_a_marker_and_has_room_after_two_snapshots(void
 }
 
 /* A directory that has lost its identity does not look unused. */
-static void test_a_log_owns_its_snapshots_and_the_file_that_is_being_made(void **unused)
+TEST(test_a_log_owns_its_snapshots_and_the_file_that_is_being_made)
 {
-    (void)unused;
     assert_true(fl__wal_owns("log-0000000000000001") && fl__wal_owns("log-next"));
     assert_true(fl__wal_owns("snapshot-000000000000001f"));
     assert_true(fl__wal_owns("snapshot-000000000000001f.part"));
     assert_false(fl__wal_owns("snapshot-1f") || fl__wal_owns("log-1") || fl__wal_owns("lock"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_two_snapshots_free_the_files_before_the_older_one),
-        cmocka_unit_test(test_a_file_stays_until_whoever_reads_it_has_done_so),
-        cmocka_unit_test(test_either_of_two_snapshots_will_do),
-        cmocka_unit_test(test_a_cut_log_without_any_snapshot_is_refused),
-        cmocka_unit_test(test_a_snapshot_is_not_noted_before_what_it_was_taken_of_is_durable),
-        cmocka_unit_test(test_a_snapshot_of_what_the_log_was_not_given_yet_is_not_noted),
-        cmocka_unit_test(test_nobody_misses_a_damaged_entry_that_a_snapshot_covers),
-        cmocka_unit_test(test_a_snapshot_takes_the_place_of_a_log_that_ends_before_it),
-        cmocka_unit_test(test_wherever_an_older_file_breaks_off_what_a_snapshot_has_is_there),
-        cmocka_unit_test(test_an_installed_snapshot_takes_the_place_of_all_files),
-        cmocka_unit_test(test_a_log_that_waits_for_space_is_replaced_at_once),
-        cmocka_unit_test(test_a_log_owns_its_snapshots_and_the_file_that_is_being_made),
-        cmocka_unit_test(test_a_full_log_takes_a_marker_and_has_room_after_two_snapshots),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

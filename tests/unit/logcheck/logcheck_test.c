@@ -6,16 +6,12 @@
 #include "sim/cores/explore.h"
 #include "support/guard.h"
 #include "support/seeds.h"
+#include "support/test.h"
 
 #include <cjson/cJSON.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-// cmocka wants the headers above before its own.
-#include <cmocka.h>
 
 #define FIGURE_7                                                                                             \
     "L: 1 1 1 4 4 5 5 6 6 6\na: 1 1 1 4 4 5 5 6 6\nb: 1 1 1 4\nc: 1 1 1 4 4 5 5 6 6 6 6\n"                   \
@@ -68,7 +64,7 @@ static enum fl__origin_outcome judge(const struct fl_logs *logs)
 
 /* ------------------------------------------------------------------------------------------------ reading */
 
-static void test_rows_are_read_as_people_write_them(void **state)
+TEST(test_rows_are_read_as_people_write_them)
 {
     static const char *const texts[] = {
         "a: 1 1 2\nb: 1\nc:",
@@ -97,7 +93,6 @@ static void test_rows_are_read_as_people_write_them(void **state)
         "1 1 2 | 1 | - # a/b/c",
         "[1, 1, 2], [1], []",
     };
-    (void)state;
     for (size_t k = 0; k < sizeof texts / sizeof *texts; k++) {
         const struct fl_logs logs = read_logs(texts[k]);
         if (strcmp(write_logs(&logs), "a: 1 1 2\nb: 1\nc:\n") != 0)
@@ -108,7 +103,7 @@ static void test_rows_are_read_as_people_write_them(void **state)
     assert_string_equal(write_logs(&logs), "Server-1: 1\nS2: 1\n节点三: 1\nb: 1\na: 1\nb-x: 1\n");
 }
 
-static void test_a_number_is_told_from_a_term(void **state)
+TEST(test_a_number_is_told_from_a_term)
 {
     static const char *const cases[][2] = {
         {"Server 1,1,2\nServer 2\t1", "Server-1: 1 2\nServer-2: 1\n"},
@@ -122,14 +117,13 @@ static void test_a_number_is_told_from_a_term(void **state)
         {"1 2 3\n1 2", "a: 1 2 3\nb: 1 2\n"},
         {"server: 1 2\nb: 1", "server: 1 2\nb: 1\n"},
     };
-    (void)state;
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
         const struct fl_logs logs = read_logs(cases[k][0]);
         assert_string_equal(write_logs(&logs), cases[k][1]);
     }
 }
 
-static void test_a_refusal_names_the_line_and_the_cause(void **state)
+TEST(test_a_refusal_names_the_line_and_the_cause)
 {
     static const struct {
         const char *text;
@@ -154,7 +148,6 @@ static void test_a_refusal_names_the_line_and_the_cause(void **state)
     static char large[FL_LOGS_INPUT_MAX + 1];
     struct fl_logs logs;
     struct fl_scenario_result refusal;
-    (void)state;
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
         assert_int_equal(fl_logs_read(&logs, fl_word_of(cases[k].text), FL_ENGLISH, &refusal), FL_EINVAL);
         if (refusal.line != cases[k].line || strstr(refusal.text, cases[k].part) == NULL)
@@ -169,14 +162,13 @@ static void test_a_refusal_names_the_line_and_the_cause(void **state)
     assert_non_null(strstr(refusal.text, "longer than 64 KiB"));
 }
 
-static void test_any_text_is_refused_or_reads_the_same_when_written_again(void **state)
+TEST(test_any_text_is_refused_or_reads_the_same_when_written_again)
 {
     static const char *const pieces[] = {"1",  "2",        " ",    " 3 ", "\n",    "\r", "a", "b",
                                          ":",  "[",        "]",    "-",   "x",     ",",  ";", "#",
                                          "节", "\xe2\x80", "\xff", "１",  "index", "|",  ")", "node"};
     uint64_t random = fl__random_begin(1), read = 0;
     struct guard guard;
-    (void)state;
     guard_create(&guard, 256);
     for (uint64_t k = 0; k < seeds_count(5000, 2000000); k++) {
         char text[256], written[1024];
@@ -199,12 +191,11 @@ static void test_any_text_is_refused_or_reads_the_same_when_written_again(void *
     guard_destroy(&guard);
 }
 
-static void test_a_server_can_have_a_name_that_is_a_word_of_scenario_files(void **state)
+TEST(test_a_server_can_have_a_name_that_is_a_word_of_scenario_files)
 {
     static const char *const names[] = {"kept", "torn",   "commit", "damaged", "votes", "to",
                                         "from", "term",   "all",    "with",    "on",    "appends",
                                         "only", "oldest", "is",     "vote"};
-    (void)state;
     for (size_t k = 0; k < sizeof names / sizeof *names; k++) {
         char text[64];
         snprintf(text, sizeof text, "%s: 1 1 90\nb: 1 1\nc: 1 2", names[k]);
@@ -220,14 +211,13 @@ static void test_a_server_can_have_a_name_that_is_a_word_of_scenario_files(void 
 
 /* ----------------------------------------------------------------------------------------- known examples */
 
-static void test_figure_7(void **state)
+TEST(test_figure_7)
 {
     static const struct {
         int missing, extra, round_trips[FL__STRATEGIES];
     } expected[] = {{1, 0, {2, 2, 2, 1}}, {6, 0, {7, 2, 2, 1}}, {0, 1, {1, 1, 2, 1}},
                     {0, 2, {1, 1, 2, 1}}, {5, 2, {6, 3, 2, 1}}, {7, 8, {8, 3, 2, 1}}};
     const struct fl_logs logs = read_logs(FIGURE_7);
-    (void)state;
     assert_int_equal(fl__logs_electable(&logs), 1u << 0 | 1u << 1 | 1u << 3 | 1u << 4);
     cJSON *json = cJSON_Parse(report(&logs, 0, FL_ENGLISH));
     assert_non_null(strstr(buffer, "the leader of each term could get the votes of a majority"));
@@ -250,9 +240,8 @@ static void test_figure_7(void **state)
                      "and needs 4.\",\"followers\":[]");
 }
 
-static void test_figure_8(void **state)
+TEST(test_figure_8)
 {
-    (void)state;
     expect_in_report("1 2 4 / 1 2 / 1 2 / 1 / 1 3", 0,
                      "entry 2 (term 2) of a, b and c, although they are a majority: e lacks it");
     expect_in_report("1 2 4 / 1 2 4 / 1 2 4 / 1 / 1 3", 0, "No leader can ever overwrite entries 1 to 3");
@@ -260,9 +249,8 @@ static void test_figure_8(void **state)
     expect_in_report("1 2 / 1 2 / 1 2 / 1 / 1 3", 0, "If a is elected in term 5");
 }
 
-static void test_impossible_logs_name_the_property_and_the_place(void **state)
+TEST(test_impossible_logs_name_the_property_and_the_place)
 {
-    (void)state;
     expect_in_report("1 3 2 / 1", 0, "\"Monotonic terms\"");
     expect_in_report("1 1 3 / 1 2 3 / 1", 0, "Log Matching: a and b both have term 3 at entry 3");
     expect_in_report("1 1 3 / 1 2 3 / 1", 0, "{\"server\":1,\"index\":2},{\"server\":1,\"index\":3}]}}");
@@ -274,16 +262,15 @@ static void test_impossible_logs_name_the_property_and_the_place(void **state)
 }
 
 /* Server d cannot win now. It can after a has replaced the entry of term 4 with that of term 2. */
-static void test_an_entry_that_all_electable_servers_hold_can_still_be_overwritten(void **state)
+TEST(test_an_entry_that_all_electable_servers_hold_can_still_be_overwritten)
 {
-    (void)state;
     expect_in_report("1 2 5 / 1 2 5 / 1 4 / 3 / -", 0, "d lacks it, and can be elected after other leaders");
     expect_in_report("1 2 5 / 1 2 5 / 1 2 / - / -", 0, "No leader can ever overwrite entries 1 and 2");
 }
 
 /* Raft can produce these logs: a wins term 4 and appends an entry, with which it wins term 7 and gives entry
  * 1 to b; g is that server, after f has overwritten its log in term 8. */
-static void test_the_search_gives_up_where_only_an_entry_that_is_gone_can_help(void **state)
+TEST(test_the_search_gives_up_where_only_an_entry_that_is_gone_can_help)
 {
     static const struct fl__term terms[] = {{1, 6, 1, {0}},    {2, 2, 2, {[3] = 1}}, {3, 3, 1, {0}},
                                             {4, 6, 1, {0}},    {5, 4, 2, {[5] = 1}}, {6, 5, 1, {0}},
@@ -291,7 +278,6 @@ static void test_the_search_gives_up_where_only_an_entry_that_is_gone_can_help(v
     const char *text = "a: 1\nb: 1\nc: 2 2\nd: 2 3\ne: 5 5\nf: 5 6\ng: 5 6\n";
     const struct fl_logs logs = read_logs(text);
     struct fl_logs now = fl__logs_emptied(&logs);
-    (void)state;
     for (size_t k = 0; k < sizeof terms / sizeof *terms; k++)
         assert_true(fl__logs_apply(&now, &terms[k]));
     assert_string_equal(write_logs(&now), text);
@@ -301,11 +287,10 @@ static void test_the_search_gives_up_where_only_an_entry_that_is_gone_can_help(v
 }
 
 /* Long names, Chinese, long numbers, and a term for nearly each entry make the longest texts. */
-static void test_the_largest_logs_fit_the_output(void **state)
+TEST(test_the_largest_logs_fit_the_output)
 {
     struct fl_logs logs = {.count = FL_LOGS_SERVERS_MAX};
     const struct fl_logs_output out = output(FL_CHINESE);
-    (void)state;
     for (uint32_t server = 0; server < logs.count; server++) {
         struct fl_log_row *row = &logs.rows[server];
         snprintf(row->name, sizeof row->name, "a-long-name-no%c", '0' + server);
@@ -513,10 +498,9 @@ static void compare_with_brute_force(uint32_t count, uint32_t length, uint32_t t
     free(space.places);
 }
 
-static void test_verdicts_agree_with_a_brute_force_search(void **state)
+TEST(test_verdicts_agree_with_a_brute_force_search)
 {
     const bool is_long = seeds_count(0, 1) > 0;
-    (void)state;
     compare_with_brute_force(1, 3, 3, 1);
     compare_with_brute_force(2, 3, 4, 4);
     compare_with_brute_force(3, is_long ? 4 : 3, is_long ? 5 : 4, is_long ? 1 : 40);
@@ -543,11 +527,10 @@ static void play_random_term(struct cluster *cluster, char term, uint64_t *rando
             receive(cluster->logs[server], log, fl__random_below(random, strlen(log) + 1));
 }
 
-static void test_logs_of_random_histories_are_possible_and_their_safe_entries_stay(void **state)
+TEST(test_logs_of_random_histories_are_possible_and_their_safe_entries_stay)
 {
     uint32_t undecided = 0, later = 0;
     uint64_t states = 0;
-    (void)state;
     for (uint64_t seed = 0; seed < seeds_count(150, 10000); seed++) {
         uint64_t random = fl__random_begin(seed);
         struct cluster cluster = {.count = 4 + (uint32_t)fl__random_below(&random, 4)};
@@ -598,13 +581,12 @@ static void judge_explored_state(void *context, const struct fl_world *world)
     }
 }
 
-static void test_states_of_the_real_core_are_possible_and_its_committed_entries_are_safe(void **state)
+TEST(test_states_of_the_real_core_are_possible_and_its_committed_entries_are_safe)
 {
     uint64_t conflicts = 0;
     const struct fl_sim_explore_hooks hooks = {.context = &conflicts};
     struct fl_sim_explore_result result;
     struct fl_sim_bounds bounds;
-    (void)state;
     fl_sim_bounds_init(&bounds);
     bounds.states_max = seeds_count(20000, 1000000);
     for (bounds.terms = 2; bounds.terms <= 3; bounds.terms++) {
@@ -639,11 +621,10 @@ static void check_all_histories(const struct fl_logs *logs, enum fl_language lan
                      FL_OK);
 }
 
-static void test_generated_logs_are_small_and_have_all_their_histories(void **state)
+TEST(test_generated_logs_are_small_and_have_all_their_histories)
 {
     const uint64_t seeds = seeds_count(30, 1000);
     uint64_t impossible = 0;
-    (void)state;
     for (uint64_t seed = 0; seed < seeds; seed++) {
         struct fl_logs logs;
         fl_logs_generate(&logs, seed, true);
@@ -655,26 +636,4 @@ static void test_generated_logs_are_small_and_have_all_their_histories(void **st
         check_all_histories(&logs, seed % 2);
     }
     assert_in_range(impossible, 1, seeds - 1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_rows_are_read_as_people_write_them),
-        cmocka_unit_test(test_a_number_is_told_from_a_term),
-        cmocka_unit_test(test_a_refusal_names_the_line_and_the_cause),
-        cmocka_unit_test(test_any_text_is_refused_or_reads_the_same_when_written_again),
-        cmocka_unit_test(test_a_server_can_have_a_name_that_is_a_word_of_scenario_files),
-        cmocka_unit_test(test_figure_7),
-        cmocka_unit_test(test_figure_8),
-        cmocka_unit_test(test_impossible_logs_name_the_property_and_the_place),
-        cmocka_unit_test(test_an_entry_that_all_electable_servers_hold_can_still_be_overwritten),
-        cmocka_unit_test(test_the_search_gives_up_where_only_an_entry_that_is_gone_can_help),
-        cmocka_unit_test(test_the_largest_logs_fit_the_output),
-        cmocka_unit_test(test_verdicts_agree_with_a_brute_force_search),
-        cmocka_unit_test(test_logs_of_random_histories_are_possible_and_their_safe_entries_stay),
-        cmocka_unit_test(test_states_of_the_real_core_are_possible_and_its_committed_entries_are_safe),
-        cmocka_unit_test(test_generated_logs_are_small_and_have_all_their_histories),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,6 +5,7 @@
 #include "keyspace/entry/levels.h"
 #include "keyspace/store/cluster_settings.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
 #define OK "+OK\r\n"
 #define WHO "user=\"default\" address=\"127.0.0.1:50001\""
@@ -50,7 +51,7 @@ static void say(struct fl_io_stream *client, const char *line)
 
 /* -------------------------------------------------------------------------------------------------- lines */
 
-static void test_each_change_leaves_one_line_and_nothing_else_does(void **state)
+TEST(test_each_change_leaves_one_line_and_nothing_else_does)
 {
     static const char *const calls[][2] = {
         {"acl setuser ann on >pw (+get ~a) ~*", LINE("done", "ACL SETUSER ann on >(hidden) (+get ~a ) ~*")},
@@ -71,7 +72,6 @@ static void test_each_change_leaves_one_line_and_nothing_else_does(void **state)
         {"SET a 1\r\nACL LIST\r\nCONFIG GET *\r\nFAIRLEAD MEMBER LIST\r\nFAIRLEAD UPGRADE CHECK", ""},
         {"MULTI\r\nACL SETUSER ann\r\nCONFIG SET timeout 1\r\nDISCARD\r\nMULTI\r\nSET a 1\r\nEXEC", ""},
     };
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     for (size_t k = 0; k < sizeof calls / sizeof *calls; k++) {
@@ -81,9 +81,8 @@ static void test_each_change_leaves_one_line_and_nothing_else_does(void **state)
     world_destroy(world);
 }
 
-static void test_each_change_in_a_transaction_has_its_own_outcome(void **state)
+TEST(test_each_change_in_a_transaction_has_its_own_outcome)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     say(client, "MULTI\r\nINCR a\r\nACL DELUSER default\r\nCONFIG SET timeout 9\r\nACL SETUSER ann\r\nEXEC");
@@ -94,9 +93,8 @@ static void test_each_change_in_a_transaction_has_its_own_outcome(void **state)
     world_destroy(world);
 }
 
-static void test_feeds_that_are_created_and_dropped_are_logged(void **state)
+TEST(test_feeds_that_are_created_and_dropped_are_logged)
 {
-    (void)state;
     struct world *world = begin();
     world->node->status.level = FL__FEEDS_LEVEL;
     world_wait(world, 200000);
@@ -109,9 +107,8 @@ static void test_feeds_that_are_created_and_dropped_are_logged(void **state)
     world_destroy(world);
 }
 
-static void test_a_client_cannot_avoid_the_line_by_leaving_or_by_wanting_no_reply(void **state)
+TEST(test_a_client_cannot_avoid_the_line_by_leaving_or_by_wanting_no_reply)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     expect(client, "CLIENT REPLY OFF\r\nACL SETUSER ann\r\nCONFIG SET timeout 9", "");
@@ -128,7 +125,7 @@ static void test_a_client_cannot_avoid_the_line_by_leaving_or_by_wanting_no_repl
     world_destroy(world);
 }
 
-static void test_a_change_of_members_is_logged_with_the_answer_of_the_leader(void **state)
+TEST(test_a_change_of_members_is_logged_with_the_answer_of_the_leader)
 {
     static const struct {
         struct fl_change_outcome outcome;
@@ -139,7 +136,6 @@ static void test_a_change_of_members_is_logged_with_the_answer_of_the_leader(voi
         {{.result = FL_ENOTLEADER}, REFUSAL("FAIRLEAD MEMBER REMOVE n3", "not-leader")},
         {{.result = FL_EUNKNOWN}, LINE("unknown", "FAIRLEAD MEMBER REMOVE n3")},
     };
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
@@ -152,7 +148,7 @@ static void test_a_change_of_members_is_logged_with_the_answer_of_the_leader(voi
     world_destroy(world);
 }
 
-static void test_no_line_has_a_password_or_a_hash_even_if_the_command_is_mistyped(void **state)
+TEST(test_no_line_has_a_password_or_a_hash_even_if_the_command_is_mistyped)
 {
     static const char *const calls[] = {
         "ACL SETUSER ann >secret",
@@ -173,7 +169,6 @@ static void test_no_line_has_a_password_or_a_hash_even_if_the_command_is_mistype
         "CONFIG SET requirepass secret",
     };
     char hashes[2][FL__SHA256_TEXT_SIZE + 1] = {""};
-    (void)state;
     fl__sha256_text(fl__bytes_of("secret"), hashes[0]);
     fl__sha256_text(fl__bytes_of("secret2"), hashes[1]);
     hashes[0][8] = hashes[1][8] = '\0';
@@ -189,10 +184,9 @@ static void test_no_line_has_a_password_or_a_hash_even_if_the_command_is_mistype
     world_destroy(world);
 }
 
-static void test_any_bytes_of_a_client_stay_within_the_quotes_of_one_line(void **state)
+TEST(test_any_bytes_of_a_client_stay_within_the_quotes_of_one_line)
 {
     uint64_t seed = 1;
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     say(client, "CLIENT SETNAME 'a\"b'");
@@ -235,9 +229,8 @@ static int reset_password(struct world *world, const char *user, bool gives_all_
     return reset.answer.result;
 }
 
-static void test_a_reset_replaces_the_passwords_once_and_is_logged(void **state)
+TEST(test_a_reset_replaces_the_passwords_once_and_is_logged)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     say(client, "ACL SETUSER default >lost");
@@ -251,9 +244,8 @@ static void test_a_reset_replaces_the_passwords_once_and_is_logged(void **state)
     world_destroy(world);
 }
 
-static void test_a_reset_gives_rights_only_if_it_is_asked_to(void **state)
+TEST(test_a_reset_gives_rights_only_if_it_is_asked_to)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     say(client, "ACL SETUSER root on >lost +acl\r\nACL SETUSER default off -@all");
@@ -269,9 +261,8 @@ static void test_a_reset_gives_rights_only_if_it_is_asked_to(void **state)
     world_destroy(world);
 }
 
-static void test_a_reset_without_a_quorum_proposes_nothing_then_or_later(void **state)
+TEST(test_a_reset_without_a_quorum_proposes_nothing_then_or_later)
 {
-    (void)state;
     struct world *world = begin();
     const uint64_t proposed = world->node->proposed;
     world->node->holds_reads = true;
@@ -289,21 +280,4 @@ static void test_a_reset_without_a_quorum_proposes_nothing_then_or_later(void **
     assert_int_equal(reset.answer.result, FL_PASSWORD_RESET_UNKNOWN);
     assert_int_equal(world->node->proposed, proposed + 1);
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_change_leaves_one_line_and_nothing_else_does),
-        cmocka_unit_test(test_each_change_in_a_transaction_has_its_own_outcome),
-        cmocka_unit_test(test_feeds_that_are_created_and_dropped_are_logged),
-        cmocka_unit_test(test_a_client_cannot_avoid_the_line_by_leaving_or_by_wanting_no_reply),
-        cmocka_unit_test(test_a_change_of_members_is_logged_with_the_answer_of_the_leader),
-        cmocka_unit_test(test_no_line_has_a_password_or_a_hash_even_if_the_command_is_mistyped),
-        cmocka_unit_test(test_any_bytes_of_a_client_stay_within_the_quotes_of_one_line),
-        cmocka_unit_test(test_a_reset_replaces_the_passwords_once_and_is_logged),
-        cmocka_unit_test(test_a_reset_gives_rights_only_if_it_is_asked_to),
-        cmocka_unit_test(test_a_reset_without_a_quorum_proposes_nothing_then_or_later),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

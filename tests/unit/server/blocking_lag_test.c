@@ -3,6 +3,7 @@
 #include "keyspace/entry/levels.h"
 #include "keyspace/entry/payload.h"
 #include "support/places_world.h"
+#include "support/test.h"
 
 #define NOTHING "*-1\r\n"
 #define ONE(key, element) "*2\r\n$1\r\n" key "\r\n$1\r\n" element "\r\n"
@@ -30,9 +31,8 @@ static void apply_foreign(struct world *world, const char *name, const char *key
 }
 
 /* The element was acknowledged by another node before the calls began. */
-static void test_a_short_time_out_on_a_node_that_lags_hides_no_element(void **state)
+TEST(test_a_short_time_out_on_a_node_that_lags_hides_no_element)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *first = client_connect(world), *second = client_connect(world),
                         *sorted = client_connect(world);
@@ -60,9 +60,8 @@ static void expect_unavailable(struct fl_io_stream *client)
     assert_memory_equal(client->output, "-CLUSTERDOWN", strlen("-CLUSTERDOWN"));
 }
 
-static void test_a_node_without_a_quorum_does_not_report_an_empty_list(void **state)
+TEST(test_a_node_without_a_quorum_does_not_report_an_empty_list)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *waiting = client_connect(world);
     world->node->holds_reads = true;
@@ -74,9 +73,8 @@ static void test_a_node_without_a_quorum_does_not_report_an_empty_list(void **st
     world_destroy(world);
 }
 
-static void test_a_pop_that_is_refused_after_its_time_out_reports_the_refusal(void **state)
+TEST(test_a_pop_that_is_refused_after_its_time_out_reports_the_refusal)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *waiting = client_connect(world);
     apply_foreign(world, "RPUSH", "q", "a");
@@ -90,9 +88,8 @@ static void test_a_pop_that_is_refused_after_its_time_out_reports_the_refusal(vo
 }
 
 /* The call saw an element, so it began without a read. */
-static void test_a_call_whose_pop_was_refused_times_out_after_a_read(void **state)
+TEST(test_a_call_whose_pop_was_refused_times_out_after_a_read)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *waiting = client_connect(world);
     apply_foreign(world, "RPUSH", "q", "a");
@@ -106,15 +103,4 @@ static void test_a_call_whose_pop_was_refused_times_out_after_a_read(void **stat
     world_run(world);
     expect_text(waiting, NOTHING);
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_short_time_out_on_a_node_that_lags_hides_no_element),
-        cmocka_unit_test(test_a_node_without_a_quorum_does_not_report_an_empty_list),
-        cmocka_unit_test(test_a_pop_that_is_refused_after_its_time_out_reports_the_refusal),
-        cmocka_unit_test(test_a_call_whose_pop_was_refused_times_out_after_a_read),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 #include "keyspace/entry/served_format.h"
 #include "server/replica/snapshot.h"
 #include "support/places_world.h"
+#include "support/test.h"
 
 #define OK "+OK\r\n"
 #define NOTHING "*-1\r\n"
@@ -41,9 +42,8 @@ static void expect_closed(const struct fl_io_stream *client)
 
 /* ------------------------------------------------------------------------------------------------ serving */
 
-static void test_a_push_and_the_pop_that_it_serves_are_one_entry(void **state)
+TEST(test_a_push_and_the_pop_that_it_serves_are_one_entry)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     client_send(waiting, "BLPOP q 0\r\n");
@@ -56,9 +56,8 @@ static void test_a_push_and_the_pop_that_it_serves_are_one_entry(void **state)
     world_destroy(world);
 }
 
-static void test_a_push_takes_along_as_many_as_it_has_elements_for(void **state)
+TEST(test_a_push_takes_along_as_many_as_it_has_elements_for)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *clients[4], *client = client_connect(world);
     for (int k = 0; k < 4; k++) {
@@ -82,9 +81,8 @@ static void test_a_push_takes_along_as_many_as_it_has_elements_for(void **state)
     world_destroy(world);
 }
 
-static void test_what_another_node_pushed_is_taken_by_an_entry_of_ones_own(void **state)
+TEST(test_what_another_node_pushed_is_taken_by_an_entry_of_ones_own)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *one = client_connect(world), *other = client_connect(world);
     client_send(one, "BLPOP q 0\r\n");
@@ -99,9 +97,8 @@ static void test_what_another_node_pushed_is_taken_by_an_entry_of_ones_own(void 
 }
 
 /* The first element has sent an entry off, in which only one is served. */
-static void test_what_comes_while_one_is_served_is_for_the_next(void **state)
+TEST(test_what_comes_while_one_is_served_is_for_the_next)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *one = client_connect(world), *other = client_connect(world),
                         *client = client_connect(world);
@@ -126,9 +123,8 @@ static void test_what_comes_while_one_is_served_is_for_the_next(void **state)
     world_destroy(world);
 }
 
-static void test_a_node_that_stood_still_takes_nothing_before_it_is_up_to_date(void **state)
+TEST(test_a_node_that_stood_still_takes_nothing_before_it_is_up_to_date)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *one = client_connect(world);
     for (int was_still = 0; was_still < 2; was_still++) {
@@ -144,9 +140,8 @@ static void test_a_node_that_stood_still_takes_nothing_before_it_is_up_to_date(v
 }
 
 /* As in Redis: in the order in which the keys came into being, and not in that of the call. */
-static void test_who_waits_for_several_keys_is_served_from_the_first_that_was_made(void **state)
+TEST(test_who_waits_for_several_keys_is_served_from_the_first_that_was_made)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     client_send(waiting, "BLPOP q r 0\r\n");
@@ -157,9 +152,8 @@ static void test_who_waits_for_several_keys_is_served_from_the_first_that_was_ma
     world_destroy(world);
 }
 
-static void test_an_element_goes_on_to_who_waits_where_it_is_moved(void **state)
+TEST(test_an_element_goes_on_to_who_waits_where_it_is_moved)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *one = client_connect(world), *two = client_connect(world),
                         *client = client_connect(world);
@@ -174,9 +168,8 @@ static void test_an_element_goes_on_to_who_waits_where_it_is_moved(void **state)
 }
 
 /* Another node was quicker. */
-static void test_who_comes_too_late_keeps_his_place(void **state)
+TEST(test_who_comes_too_late_keeps_his_place)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *one = client_connect(world), *other = client_connect(world);
     client_send(one, "BLPOP q 0\r\n");
@@ -193,9 +186,8 @@ static void test_who_comes_too_late_keeps_his_place(void **state)
     world_destroy(world);
 }
 
-static void test_a_wrong_type_is_told_at_first_and_waited_out_later(void **state)
+TEST(test_a_wrong_type_is_told_at_first_and_waited_out_later)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     expect(client, "SET q x", OK);
@@ -209,9 +201,8 @@ static void test_a_wrong_type_is_told_at_first_and_waited_out_later(void **state
     world_destroy(world);
 }
 
-static void test_who_waits_has_the_rights_of_the_moment_when_it_is_served(void **state)
+TEST(test_who_waits_has_the_rights_of_the_moment_when_it_is_served)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     expect(client, "ACL SETUSER ann on nopass ~* +@all", OK);
@@ -226,9 +217,8 @@ static void test_who_waits_has_the_rights_of_the_moment_when_it_is_served(void *
 
 /* ------------------------------------------------------------------------------------------------ endings */
 
-static void test_a_time_out_comes_in_time(void **state)
+TEST(test_a_time_out_comes_in_time)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *long_one = client_connect(world), *short_one = client_connect(world);
     client_send(long_one, "BLPOP q 2\r\n");
@@ -245,9 +235,8 @@ static void test_a_time_out_comes_in_time(void **state)
     world_destroy(world);
 }
 
-static void test_a_time_out_waits_for_an_element_that_is_on_its_way(void **state)
+TEST(test_a_time_out_waits_for_an_element_that_is_on_its_way)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     for (int k = 0; k < 2; k++) {
@@ -265,9 +254,8 @@ static void test_a_time_out_waits_for_an_element_that_is_on_its_way(void **state
     world_destroy(world);
 }
 
-static void test_unblock_ends_the_waiting_in_either_way(void **state)
+TEST(test_unblock_ends_the_waiting_in_either_way)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *caller = client_connect(world), *waiting = client_connect(world);
     client_send(waiting, "BLPOP q 0\r\n");
@@ -283,9 +271,8 @@ static void test_unblock_ends_the_waiting_in_either_way(void **state)
     world_destroy(world);
 }
 
-static void test_a_node_that_is_drained_lets_go_of_them_once_another_one_leads(void **state)
+TEST(test_a_node_that_is_drained_lets_go_of_them_once_another_one_leads)
 {
-    (void)state;
     struct world *world = create_world();
     world->node->status.level = FL__BLOCKING_LEVEL;
     struct fl_io_stream *operator_ = client_connect(world), *waiting = client_connect(world);
@@ -299,9 +286,8 @@ static void test_a_node_that_is_drained_lets_go_of_them_once_another_one_leads(v
     world_destroy(world);
 }
 
-static void test_a_node_that_stops_lets_go_of_them(void **state)
+TEST(test_a_node_that_stops_lets_go_of_them)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *waiting = client_connect(world);
     client_send(waiting, "BLPOP q 0\r\n");
@@ -313,9 +299,8 @@ static void test_a_node_that_stops_lets_go_of_them(void **state)
     world_free(world);
 }
 
-static void test_a_node_without_a_leader_lets_go_of_them_after_a_while(void **state)
+TEST(test_a_node_without_a_leader_lets_go_of_them_after_a_while)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *waiting = client_connect(world);
     client_send(waiting, "BLPOP q 0\r\n");
@@ -347,9 +332,8 @@ static struct late forget_proposal(struct world *world)
     return late;
 }
 
-static void test_an_entry_of_unknown_outcome_may_still_serve(void **state)
+TEST(test_an_entry_of_unknown_outcome_may_still_serve)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     client_send(waiting, "BLPOP q 0\r\n");
@@ -365,9 +349,8 @@ static void test_an_entry_of_unknown_outcome_may_still_serve(void **state)
 }
 
 /* Until it is certain that the first entry never comes, nothing else may serve the client. */
-static void test_whose_entry_is_in_doubt_is_in_no_other(void **state)
+TEST(test_whose_entry_is_in_doubt_is_in_no_other)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     client_send(waiting, "BLPOP q 0\r\n");
@@ -413,9 +396,8 @@ static void check_given_back(const char *fill, const char *pop, const char *push
     world_destroy(world);
 }
 
-static void test_what_was_taken_for_a_client_that_has_gone_is_given_back(void **state)
+TEST(test_what_was_taken_for_a_client_that_has_gone_is_given_back)
 {
-    (void)state;
     const char *look = "LRANGE q 0 -1\r\n", *all = "*4\r\n$1\r\na\r\n$1\r\nb\r\n$1\r\nc\r\n$1\r\nd\r\n";
     check_given_back("RPUSH q d\r\n", "BLPOP q 0\r\n", "RPUSH q a b c\r\n", look, all);
     check_given_back("RPUSH q d\r\n", "BRPOP q 0\r\n", "RPUSH q a b c\r\n", look, all);
@@ -429,9 +411,8 @@ static void test_what_was_taken_for_a_client_that_has_gone_is_given_back(void **
                      "*1\r\n$1\r\na\r\n");
 }
 
-static void test_it_is_given_back_once_however_often_that_is_tried(void **state)
+TEST(test_it_is_given_back_once_however_often_that_is_tried)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     client_send(waiting, "BLPOP q 0\r\n");
@@ -468,9 +449,8 @@ static void pass(struct world *world, uint64_t time_us)
     apply_foreign(world, "SET", "other", "x");
 }
 
-static void test_a_key_that_comes_back_expires_when_it_would_have(void **state)
+TEST(test_a_key_that_comes_back_expires_when_it_would_have)
 {
-    (void)state;
     for (int k = 0; k < 4; k++) {
         const bool is_made_anew = k & 1, is_tried_again = k & 2;
         struct world *world = begin();
@@ -497,9 +477,8 @@ static void test_a_key_that_comes_back_expires_when_it_would_have(void **state)
     }
 }
 
-static void test_it_expires_also_if_there_was_no_room_for_it_at_first(void **state)
+TEST(test_it_expires_also_if_there_was_no_room_for_it_at_first)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     world->node->wall_us = world->node->clock_us + 3600 * (uint64_t)SECOND;
@@ -520,9 +499,8 @@ static void test_it_expires_also_if_there_was_no_room_for_it_at_first(void **sta
 }
 
 /* It waits to be given back, because this node may not write. */
-static void test_what_is_deleted_meanwhile_is_not_given_back(void **state)
+TEST(test_what_is_deleted_meanwhile_is_not_given_back)
 {
-    (void)state;
     static const struct {
         const char *name, *key, *expected;
     } cases[] = {{"DEL", "q", ":0\r\n"},
@@ -547,9 +525,8 @@ static void test_what_is_deleted_meanwhile_is_not_given_back(void **state)
 }
 
 /* Entries that another state has replaced may have served them. */
-static void test_another_state_ends_the_connections_of_those_who_were_on_their_way(void **state)
+TEST(test_another_state_ends_the_connections_of_those_who_were_on_their_way)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *taken = client_connect(world), *other = client_connect(world),
                         *client = client_connect(world);
@@ -570,9 +547,8 @@ static void test_another_state_ends_the_connections_of_those_who_were_on_their_w
 
 /* ---------------------------------------------------------------------------------------------- elsewhere */
 
-static void test_in_a_transaction_nothing_waits_and_once_takes_it_only_there(void **state)
+TEST(test_in_a_transaction_nothing_waits_and_once_takes_it_only_there)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     client_send(client, "MULTI\r\nBLPOP q 0\r\nBLMOVE q r LEFT LEFT 0\r\nRPUSH q a\r\nBRPOP q 0\r\n");
@@ -588,9 +564,8 @@ static void test_in_a_transaction_nothing_waits_and_once_takes_it_only_there(voi
     world_destroy(world);
 }
 
-static void test_a_paused_node_serves_nobody_until_the_end_of_the_pause(void **state)
+TEST(test_a_paused_node_serves_nobody_until_the_end_of_the_pause)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     client_send(waiting, "BLPOP q 0\r\n");
@@ -603,9 +578,8 @@ static void test_a_paused_node_serves_nobody_until_the_end_of_the_pause(void **s
     world_destroy(world);
 }
 
-static void test_listeners_hear_of_the_push_and_then_of_the_pop(void **state)
+TEST(test_listeners_hear_of_the_push_and_then_of_the_pop)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world),
                         *listener = client_connect(world);
@@ -619,9 +593,8 @@ static void test_listeners_hear_of_the_push_and_then_of_the_pop(void **state)
     world_destroy(world);
 }
 
-static void test_who_waits_in_a_database_is_served_from_there(void **state)
+TEST(test_who_waits_in_a_database_is_served_from_there)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     expect(waiting, "SELECT 3", OK);
@@ -650,9 +623,8 @@ static void test_who_waits_in_a_database_is_served_from_there(void **state)
 }
 
 /* What takes memory; who only takes elements makes room. */
-static void test_above_maxmemory_moves_and_pops_wait_for_their_elements(void **state)
+TEST(test_above_maxmemory_moves_and_pops_wait_for_their_elements)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     expect(client, "SET a x", OK);
@@ -668,9 +640,8 @@ static void test_above_maxmemory_moves_and_pops_wait_for_their_elements(void **s
     world_destroy(world);
 }
 
-static void test_nobody_waits_before_the_upgrade_is_complete(void **state)
+TEST(test_nobody_waits_before_the_upgrade_is_complete)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     world->node->status.level = FL__BLOCKING_LEVEL - 1;
@@ -679,9 +650,8 @@ static void test_nobody_waits_before_the_upgrade_is_complete(void **state)
 }
 
 /* Then the element comes with an entry of its own. */
-static void test_who_names_very_much_is_not_taken_along_by_others(void **state)
+TEST(test_who_names_very_much_is_not_taken_along_by_others)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     const size_t key_size = 60000, keys = 20;
@@ -709,9 +679,8 @@ static void test_who_names_very_much_is_not_taken_along_by_others(void **state)
     world_destroy(world);
 }
 
-static void test_whoever_asks_for_several_keys_has_a_place_in_each_line(void **state)
+TEST(test_whoever_asks_for_several_keys_has_a_place_in_each_line)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world), *clients[100];
     char line[64];
@@ -733,9 +702,8 @@ static void test_whoever_asks_for_several_keys_has_a_place_in_each_line(void **s
 
 /* ------------------------------------------------------------------------------------------------ entries */
 
-static void test_a_damaged_entry_serves_nobody(void **state)
+TEST(test_a_damaged_entry_serves_nobody)
 {
-    (void)state;
     const struct fl__bytes pop[] = {fl__bytes_of("BLPOP"), fl__bytes_of("q"), fl__bytes_of("0")};
     const struct fl__bytes tick = fl__payload_tick();
     char command[32], data[128];
@@ -757,44 +725,4 @@ static void test_a_damaged_entry_serves_nobody(void **state)
     const size_t other = fl__served_size(waiters, 2);
     memcpy(data + other, tick.data, tick.size);
     assert_int_equal(fl__payload_check((struct fl__bytes){data, other + tick.size}), FL_EMESSAGE);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_push_and_the_pop_that_it_serves_are_one_entry),
-        cmocka_unit_test(test_a_push_takes_along_as_many_as_it_has_elements_for),
-        cmocka_unit_test(test_what_another_node_pushed_is_taken_by_an_entry_of_ones_own),
-        cmocka_unit_test(test_what_comes_while_one_is_served_is_for_the_next),
-        cmocka_unit_test(test_a_node_that_stood_still_takes_nothing_before_it_is_up_to_date),
-        cmocka_unit_test(test_who_waits_for_several_keys_is_served_from_the_first_that_was_made),
-        cmocka_unit_test(test_an_element_goes_on_to_who_waits_where_it_is_moved),
-        cmocka_unit_test(test_who_comes_too_late_keeps_his_place),
-        cmocka_unit_test(test_a_wrong_type_is_told_at_first_and_waited_out_later),
-        cmocka_unit_test(test_who_waits_has_the_rights_of_the_moment_when_it_is_served),
-        cmocka_unit_test(test_a_time_out_comes_in_time),
-        cmocka_unit_test(test_a_time_out_waits_for_an_element_that_is_on_its_way),
-        cmocka_unit_test(test_unblock_ends_the_waiting_in_either_way),
-        cmocka_unit_test(test_a_node_that_is_drained_lets_go_of_them_once_another_one_leads),
-        cmocka_unit_test(test_a_node_that_stops_lets_go_of_them),
-        cmocka_unit_test(test_a_node_without_a_leader_lets_go_of_them_after_a_while),
-        cmocka_unit_test(test_an_entry_of_unknown_outcome_may_still_serve),
-        cmocka_unit_test(test_whose_entry_is_in_doubt_is_in_no_other),
-        cmocka_unit_test(test_what_was_taken_for_a_client_that_has_gone_is_given_back),
-        cmocka_unit_test(test_it_is_given_back_once_however_often_that_is_tried),
-        cmocka_unit_test(test_a_key_that_comes_back_expires_when_it_would_have),
-        cmocka_unit_test(test_it_expires_also_if_there_was_no_room_for_it_at_first),
-        cmocka_unit_test(test_what_is_deleted_meanwhile_is_not_given_back),
-        cmocka_unit_test(test_another_state_ends_the_connections_of_those_who_were_on_their_way),
-        cmocka_unit_test(test_in_a_transaction_nothing_waits_and_once_takes_it_only_there),
-        cmocka_unit_test(test_a_paused_node_serves_nobody_until_the_end_of_the_pause),
-        cmocka_unit_test(test_listeners_hear_of_the_push_and_then_of_the_pop),
-        cmocka_unit_test(test_who_waits_in_a_database_is_served_from_there),
-        cmocka_unit_test(test_above_maxmemory_moves_and_pops_wait_for_their_elements),
-        cmocka_unit_test(test_nobody_waits_before_the_upgrade_is_complete),
-        cmocka_unit_test(test_who_names_very_much_is_not_taken_along_by_others),
-        cmocka_unit_test(test_whoever_asks_for_several_keys_has_a_place_in_each_line),
-        cmocka_unit_test(test_a_damaged_entry_serves_nobody),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,6 +5,7 @@
 #include "keyspace/entry/levels.h"
 #include "keyspace/entry/payload.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
 #define OK "+OK\r\n"
 #define NOAUTH "-NOAUTH Authentication required."
@@ -67,9 +68,8 @@ static struct world *begin_with(const char *password, bool has_common_name_users
     return world;
 }
 
-static void test_the_certificate_has_the_rights_of_its_user_also_after_reset_and_hello(void **state)
+TEST(test_the_certificate_has_the_rights_of_its_user_also_after_reset_and_hello)
 {
-    (void)state;
     for (int has_password = 0; has_password < 2; has_password++) {
         struct world *world = begin_with(has_password ? "pw" : NULL, false);
         struct fl_io_stream *client = connect_with_certificate(world);
@@ -86,9 +86,8 @@ static void test_the_certificate_has_the_rights_of_its_user_also_after_reset_and
     }
 }
 
-static void test_a_user_that_is_missing_or_off_or_unclear_gets_nothing_even_without_a_password(void **state)
+TEST(test_a_user_that_is_missing_or_off_or_unclear_gets_nothing_even_without_a_password)
 {
-    (void)state;
     for (int k = 0; k < 8; k++) {
         struct world *world = begin_with(k % 2 ? "pw" : NULL, false);
         if (k / 2 < 2)
@@ -112,10 +111,9 @@ static void test_a_user_that_is_missing_or_off_or_unclear_gets_nothing_even_with
     }
 }
 
-static void test_off_and_deluser_end_the_connections_of_the_certificate(void **state)
+TEST(test_off_and_deluser_end_the_connections_of_the_certificate)
 {
     static const char *const calls[] = {"PING\r\n", "BLPOP ann:l 0\r\n", "SUBSCRIBE c\r\n"};
-    (void)state;
     for (int k = 0; k < 12; k++) {
         struct world *world = begin_with("pw", false);
         world->node->status.level = k < 6 ? FL__WHILE_ON_LEVEL : FL__WHILE_ON_LEVEL - 1;
@@ -132,9 +130,8 @@ static void test_off_and_deluser_end_the_connections_of_the_certificate(void **s
     }
 }
 
-static void test_off_leaves_the_connections_with_a_password_as_in_redis(void **state)
+TEST(test_off_leaves_the_connections_with_a_password_as_in_redis)
 {
-    (void)state;
     struct world *world = begin_with("pw", false);
     apply(world, "ACL SETUSER ann nopass");
     struct fl_io_stream *client = connect_with_certificate(world);
@@ -144,9 +141,8 @@ static void test_off_leaves_the_connections_with_a_password_as_in_redis(void **s
     world_destroy(world);
 }
 
-static void test_a_node_that_lags_goes_by_the_newest_users(void **state)
+TEST(test_a_node_that_lags_goes_by_the_newest_users)
 {
-    (void)state;
     for (int k = 0; k < 4; k++) {
         const bool is_revoked = k % 2;
         struct world *world = begin_with(k < 2 ? "pw" : NULL, false);
@@ -164,9 +160,8 @@ static void test_a_node_that_lags_goes_by_the_newest_users(void **state)
     }
 }
 
-static void test_a_write_behind_off_in_the_log_is_not_done_from_level_9_on(void **state)
+TEST(test_a_write_behind_off_in_the_log_is_not_done_from_level_9_on)
 {
-    (void)state;
     for (int has_level = 0; has_level < 2; has_level++) {
         struct world *world = begin_with(NULL, false);
         world->node->status.level = FL__WHILE_ON_LEVEL - 1 + (uint32_t)has_level;
@@ -182,9 +177,8 @@ static void test_a_write_behind_off_in_the_log_is_not_done_from_level_9_on(void 
     }
 }
 
-static void test_a_read_that_waits_for_its_barrier_is_not_answered_after_off(void **state)
+TEST(test_a_read_that_waits_for_its_barrier_is_not_answered_after_off)
 {
-    (void)state;
     struct world *world = begin_with("pw", false);
     world->node->status.level = FL__WHILE_ON_LEVEL - 1;
     struct fl_io_stream *client = connect_with_certificate(world);
@@ -198,9 +192,8 @@ static void test_a_read_that_waits_for_its_barrier_is_not_answered_after_off(voi
     world_destroy(world);
 }
 
-static void test_the_common_name_counts_only_where_the_setting_says_so(void **state)
+TEST(test_the_common_name_counts_only_where_the_setting_says_so)
 {
-    (void)state;
     for (int is_on = 0; is_on < 2; is_on++) {
         struct world *world = begin_with("pw", is_on);
         shown = (struct fl_io_user){.is_common_name = true, .name = "ann"};
@@ -213,9 +206,8 @@ static void test_the_common_name_counts_only_where_the_setting_says_so(void **st
     }
 }
 
-static void test_a_read_ahead_of_reset_keeps_its_user_and_its_database(void **state)
+TEST(test_a_read_ahead_of_reset_keeps_its_user_and_its_database)
 {
-    (void)state;
     struct world *world = begin_with("pw", false);
     apply(world, "ACL SETUSER ann nopass");
     struct fl_io_stream *client = client_connect(world);
@@ -224,20 +216,4 @@ static void test_a_read_ahead_of_reset_keeps_its_user_and_its_database(void **st
     expect(client, "AUTH pw\r\nSELECT 1", OK OK);
     expect(client, "GET secret\r\nRESET", "$-1\r\n+RESET\r\n");
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_certificate_has_the_rights_of_its_user_also_after_reset_and_hello),
-        cmocka_unit_test(test_a_user_that_is_missing_or_off_or_unclear_gets_nothing_even_without_a_password),
-        cmocka_unit_test(test_off_and_deluser_end_the_connections_of_the_certificate),
-        cmocka_unit_test(test_off_leaves_the_connections_with_a_password_as_in_redis),
-        cmocka_unit_test(test_a_node_that_lags_goes_by_the_newest_users),
-        cmocka_unit_test(test_a_write_behind_off_in_the_log_is_not_done_from_level_9_on),
-        cmocka_unit_test(test_a_read_that_waits_for_its_barrier_is_not_answered_after_off),
-        cmocka_unit_test(test_the_common_name_counts_only_where_the_setting_says_so),
-        cmocka_unit_test(test_a_read_ahead_of_reset_keeps_its_user_and_its_database),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

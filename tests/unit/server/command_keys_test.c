@@ -4,12 +4,12 @@
 #include "keyspace/entry/command.h"
 #include "keyspace/entry/key_options.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
 #define KEY(name) "$1\r\n" name "\r\n"
 
-static void test_the_keys_of_once_are_those_of_its_command(void **state)
+TEST(test_the_keys_of_once_are_those_of_its_command)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     expect(client, "COMMAND GETKEYS ONCE t INCR a", "*1\r\n" KEY("a"));
@@ -29,9 +29,8 @@ static void test_the_keys_of_once_are_those_of_its_command(void **state)
     world_destroy(world);
 }
 
-static void test_the_keys_after_streams_are_found_whatever_the_group_is_named(void **state)
+TEST(test_the_keys_after_streams_are_found_whatever_the_group_is_named)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     expect(client, "COMMAND GETKEYS XREAD COUNT 1 BLOCK 0 STREAMS a b 0 0", "*2\r\n" KEY("a") KEY("b"));
@@ -60,9 +59,8 @@ static uint32_t find_destination(enum fl__key_option option, int8_t arity, const
     return keys.first;
 }
 
-static void test_the_destination_follows_the_last_store_that_is_an_option(void **state)
+TEST(test_the_destination_follows_the_last_store_that_is_an_option)
 {
-    (void)state;
     assert_int_equal(find_destination(FL__KEY_AFTER_SORT_STORE, -2, "SORT store a"), 0);
     assert_int_equal(find_destination(FL__KEY_AFTER_SORT_STORE, -2, "SORT a STORE"), 0);
     assert_int_equal(find_destination(FL__KEY_AFTER_SORT_STORE, -2, "SORT a BY store GET store DESC"), 0);
@@ -86,9 +84,8 @@ static const char *repeat(const char *start, const char *part, int count, const 
     return line;
 }
 
-static void test_questions_about_names_have_limits(void **state)
+TEST(test_questions_about_names_have_limits)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     expect_part(client, repeat("COMMAND INFO", " x", 1024, ""), "*1024\r\n");
@@ -103,15 +100,4 @@ static void test_questions_about_names_have_limits(void **state)
                 "takes 256 commands that list");
     expect_part(client, "EXEC", "EXECABORT");
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_keys_of_once_are_those_of_its_command),
-        cmocka_unit_test(test_the_keys_after_streams_are_found_whatever_the_group_is_named),
-        cmocka_unit_test(test_the_destination_follows_the_last_store_that_is_an_option),
-        cmocka_unit_test(test_questions_about_names_have_limits),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 /* command_reply_test.c - the replies that describe all commands have as many elements as they announce.
  * redis-cli asks for COMMAND DOCS before it reads its first line, and would wait for ever for the rest. */
 #include "support/server_world.h"
+#include "support/test.h"
 
 /* Returns the text after the first whole reply. */
 static const char *skip_reply(const char *text)
@@ -20,24 +21,15 @@ static const char *skip_reply(const char *text)
     return text;
 }
 
-static void test_the_descriptions_of_all_commands_are_whole_replies(void **state)
+TEST(test_the_descriptions_of_all_commands_are_whole_replies)
 {
     static const char *const calls[] = {"HELLO 2\r\n", "COMMAND\r\n", "COMMAND DOCS\r\n",
                                         "HELLO 3\r\n", "COMMAND\r\n", "COMMAND DOCS\r\n"};
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
-    (void)state;
     for (size_t k = 0; k < sizeof calls / sizeof *calls; k++) {
         client_send(client, calls[k]);
         assert_string_equal(skip_reply(client_take(client)), "");
     }
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_descriptions_of_all_commands_are_whole_replies),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,6 +13,7 @@
 #include "server/state/loading.h"
 #include "server/state/server.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
 #define OK "+OK\r\n"
 #define QUEUED "+QUEUED\r\n"
@@ -152,22 +153,19 @@ static void expect_revoked_login_gets_nothing(const char *password, const char *
     }
 }
 
-static void test_a_password_that_was_revoked_elsewhere_gets_nothing_from_a_node_that_lags(void **state)
+TEST(test_a_password_that_was_revoked_elsewhere_gets_nothing_from_a_node_that_lags)
 {
-    (void)state;
     expect_revoked_login_gets_nothing("old", "AUTH old\r\n", FL_READS_LINEAR);
     expect_revoked_login_gets_nothing("old", "AUTH old\r\n", FL_READS_STALE);
 }
 
-static void test_a_client_without_a_password_gets_nothing_if_one_was_set_elsewhere(void **state)
+TEST(test_a_client_without_a_password_gets_nothing_if_one_was_set_elsewhere)
 {
-    (void)state;
     expect_revoked_login_gets_nothing(NULL, "", FL_READS_LINEAR);
 }
 
-static void test_auth_and_hello_wait_for_a_barrier_and_go_by_the_newest_passwords(void **state)
+TEST(test_auth_and_hello_wait_for_a_barrier_and_go_by_the_newest_passwords)
 {
-    (void)state;
     struct world *world = begin_lagging("old", FL_READS_LINEAR);
     struct fl_io_stream *old = client_connect(world), *new = client_connect(world);
     struct fl_io_stream *hello = client_connect(world);
@@ -183,9 +181,8 @@ static void test_auth_and_hello_wait_for_a_barrier_and_go_by_the_newest_password
 }
 
 /* The barrier that is under way may have had its moment before the password was revoked. */
-static void test_a_barrier_confirms_only_logins_that_came_before_it(void **state)
+TEST(test_a_barrier_confirms_only_logins_that_came_before_it)
 {
-    (void)state;
     struct world *world = begin_lagging("old", FL_READS_LINEAR);
     struct fl_io_stream *first = log_in_provisionally(world, "AUTH old\r\n");
     struct fl_io_stream *second = log_in_provisionally(world, "AUTH old\r\n");
@@ -199,11 +196,10 @@ static void test_a_barrier_confirms_only_logins_that_came_before_it(void **state
     world_destroy(world);
 }
 
-static void test_a_client_that_disconnects_before_its_call_starts_does_not_block(void **state)
+TEST(test_a_client_that_disconnects_before_its_call_starts_does_not_block)
 {
     static const char *const calls[] = {"BLPOP l 0\r\n", "SET b 1\r\nBLMOVE l m LEFT LEFT 0\r\n",
                                         "SET b 1\r\nWAIT 9 0\r\n"};
-    (void)state;
     for (size_t k = 0; k < sizeof calls / sizeof *calls; k++) {
         struct world *world = begin_lagging(NULL, FL_READS_LINEAR);
         struct fl_io_stream *client = client_connect(world);
@@ -220,9 +216,8 @@ static void test_a_client_that_disconnects_before_its_call_starts_does_not_block
     }
 }
 
-static void test_a_barrier_that_fails_confirms_nothing(void **state)
+TEST(test_a_barrier_that_fails_confirms_nothing)
 {
-    (void)state;
     struct world *world = begin_lagging(NULL, FL_READS_LINEAR);
     struct fl_io_stream *client = client_connect(world);
     client_send(client, "SET b 1\r\nSET b 2\r\nGET a\r\n");
@@ -245,9 +240,8 @@ static void test_a_barrier_that_fails_confirms_nothing(void **state)
     world_destroy(world);
 }
 
-static void test_a_confirmed_login_needs_no_more_barriers(void **state)
+TEST(test_a_confirmed_login_needs_no_more_barriers)
 {
-    (void)state;
     struct world *world = begin_lagging("old", FL_READS_LINEAR);
     catch_up(world);
     struct fl_io_stream *client = client_connect(world);
@@ -261,9 +255,8 @@ static void test_a_confirmed_login_needs_no_more_barriers(void **state)
 }
 
 /* While the node applies its log, the user is deleted and created again. */
-static void test_a_valid_login_survives_the_history_of_its_user(void **state)
+TEST(test_a_valid_login_survives_the_history_of_its_user)
 {
-    (void)state;
     struct world *world = begin_lagging("old", FL_READS_LINEAR);
     apply(world, "ACL SETUSER ann on >pw ~* +@all");
     struct fl_io_stream *ann = log_in_provisionally(world, "AUTH ann pw\r\n");
@@ -279,11 +272,10 @@ static void test_a_valid_login_survives_the_history_of_its_user(void **state)
     world_destroy(world);
 }
 
-static void test_reset_and_auth_in_a_transaction_are_confirmed_like_other_logins(void **state)
+TEST(test_reset_and_auth_in_a_transaction_are_confirmed_like_other_logins)
 {
     static const char *const logins[] = {"RESET\r\n",
                                          "MULTI\r\nAUTH default x\r\nCONFIG SET maxmemory 1\r\nEXEC\r\n"};
-    (void)state;
     for (size_t k = 0; k < 2; k++) {
         struct world *world = begin_lagging(NULL, FL_READS_LINEAR);
         apply(world, "ACL SETUSER ann on >pw +@all");
@@ -300,9 +292,8 @@ static void test_reset_and_auth_in_a_transaction_are_confirmed_like_other_logins
     }
 }
 
-static void test_an_administrative_command_goes_by_the_newest_rights(void **state)
+TEST(test_an_administrative_command_goes_by_the_newest_rights)
 {
-    (void)state;
     struct world *world = begin_lagging(NULL, FL_READS_LINEAR);
     apply(world, "ACL SETUSER ann on >pw +@all");
     struct fl_io_stream *ann = log_in_provisionally(world, "AUTH ann pw\r\n");
@@ -316,10 +307,9 @@ static void test_an_administrative_command_goes_by_the_newest_rights(void **stat
 }
 
 /* Both entries are applied in one turn of the node. */
-static void test_a_subscriber_hears_nothing_behind_the_entry_that_took_its_channel(void **state)
+TEST(test_a_subscriber_hears_nothing_behind_the_entry_that_took_its_channel)
 {
     char data[256];
-    (void)state;
     struct world *world = begin_lagging(NULL, FL_READS_LINEAR);
     catch_up(world);
     struct fl_io_stream *client = client_connect(world);
@@ -343,10 +333,9 @@ static bool identify_client(struct fl_io *io, struct fl_io_stream *stream, struc
     return true;
 }
 
-static void test_a_certificate_stands_for_the_default_user_only_while_that_is_on(void **state)
+TEST(test_a_certificate_stands_for_the_default_user_only_while_that_is_on)
 {
     struct fl_io_vtable vtable = world_vtable;
-    (void)state;
     vtable.identify = identify_client;
     for (int is_off = 0; is_off < 2; is_off++) {
         struct world *world = begin_lagging("old", FL_READS_LINEAR);
@@ -361,11 +350,10 @@ static void test_a_certificate_stands_for_the_default_user_only_while_that_is_on
     }
 }
 
-static void test_no_command_is_refused_for_a_level_that_the_node_has_not_confirmed(void **state)
+TEST(test_no_command_is_refused_for_a_level_that_the_node_has_not_confirmed)
 {
     static const char *const calls[] = {"RPUSH l x\r\n", "SELECT 3\r\n", "ONCE t INCR n\r\n",
                                         "EVAL \"return 1\" 0\r\n", "ACL SETUSER ann\r\n"};
-    (void)state;
     for (size_t k = 0; k < 2 * sizeof calls / sizeof *calls; k++) {
         const bool is_in_time = k % 2;
         struct world *world = begin_lagging(NULL, FL_READS_LINEAR);
@@ -384,9 +372,8 @@ static void test_no_command_is_refused_for_a_level_that_the_node_has_not_confirm
 }
 
 /* The SET would go to database 0. */
-static void test_a_connection_ends_where_select_could_not_be_confirmed(void **state)
+TEST(test_a_connection_ends_where_select_could_not_be_confirmed)
 {
-    (void)state;
     struct world *world = begin_lagging(NULL, FL_READS_LINEAR);
     world->node->holds_logins = false;
     world->node->status.level = 1;
@@ -425,9 +412,8 @@ static void expect_stranger(struct world *world, const char *login)
                 "WRONGPASS); not done, ask another node [FL3018]\r\n");
 }
 
-static void test_without_a_quorum_operators_get_in_by_the_end_of_the_nodes_own_log(void **state)
+TEST(test_without_a_quorum_operators_get_in_by_the_end_of_the_nodes_own_log)
 {
-    (void)state;
     struct world *world = begin_lagging("old", FL_READS_LINEAR);
     lose_quorum(world);
     expect_operator(world, "AUTH old\r\n");
@@ -444,12 +430,11 @@ static void test_without_a_quorum_operators_get_in_by_the_end_of_the_nodes_own_l
 }
 
 /* The transaction may have been discarded, by a WATCH or at a limit. */
-static void test_without_a_quorum_a_transaction_that_changes_users_admits_nobody(void **state)
+TEST(test_without_a_quorum_a_transaction_that_changes_users_admits_nobody)
 {
     const struct fl__bytes args[] = {fl__bytes_of("acl"), fl__bytes_of("setuser"), fl__bytes_of("default"),
                                      fl__bytes_of("nopass")};
     struct fl__transaction transaction;
-    (void)state;
     struct world *world = begin_lagging("old", FL_READS_LINEAR);
     lose_quorum(world);
     fl__transaction_init(&transaction);
@@ -467,10 +452,9 @@ static void test_without_a_quorum_a_transaction_that_changes_users_admits_nobody
 }
 
 /* Otherwise the next write of a client that takes the transaction for ended would only be queued. */
-static void test_an_exec_that_could_not_be_confirmed_ends_its_transaction(void **state)
+TEST(test_an_exec_that_could_not_be_confirmed_ends_its_transaction)
 {
     static const char *const ends[] = {"EXEC\r\n", "ONCE t EXEC\r\n", "ONCE t PX x EXEC\r\n"};
-    (void)state;
     for (size_t k = 0; k < sizeof ends / sizeof *ends; k++) {
         struct world *world = begin_lagging("old", FL_READS_LINEAR);
         lose_quorum(world);
@@ -486,9 +470,8 @@ static void test_an_exec_that_could_not_be_confirmed_ends_its_transaction(void *
     }
 }
 
-static void test_an_exec_behind_once_that_is_denied_ends_its_transaction(void **state)
+TEST(test_an_exec_behind_once_that_is_denied_ends_its_transaction)
 {
-    (void)state;
     struct world *world = begin_lagging(NULL, FL_READS_LINEAR);
     catch_up(world);
     apply(world, "ACL SETUSER default -once");
@@ -499,9 +482,8 @@ static void test_an_exec_behind_once_that_is_denied_ends_its_transaction(void **
     world_destroy(world);
 }
 
-static void test_entries_that_a_leader_replaced_count_no_longer(void **state)
+TEST(test_entries_that_a_leader_replaced_count_no_longer)
 {
-    (void)state;
     struct world *world = begin_lagging("old", FL_READS_LINEAR);
     lose_quorum(world);
     append(world, REVOKE);
@@ -514,9 +496,8 @@ static void test_entries_that_a_leader_replaced_count_no_longer(void **state)
     world_destroy(world);
 }
 
-static void test_stale_reads_without_a_quorum_go_by_the_end_of_the_nodes_own_log(void **state)
+TEST(test_stale_reads_without_a_quorum_go_by_the_end_of_the_nodes_own_log)
 {
-    (void)state;
     struct world *world = begin_lagging(NULL, FL_READS_STALE);
     lose_quorum(world);
     struct fl_io_stream *client = client_connect(world);
@@ -526,9 +507,8 @@ static void test_stale_reads_without_a_quorum_go_by_the_end_of_the_nodes_own_log
     world_destroy(world);
 }
 
-static void test_a_node_that_has_not_loaded_its_snapshot_gives_no_backup(void **state)
+TEST(test_a_node_that_has_not_loaded_its_snapshot_gives_no_backup)
 {
-    (void)state;
     struct world *world = begin_lagging("old", FL_READS_LINEAR);
     lose_quorum(world);
     world->node->status.jobs[0] = (struct fl_node_job){.kind = FL_JOB_LOAD, .index = 9};
@@ -544,9 +524,8 @@ static void test_a_node_that_has_not_loaded_its_snapshot_gives_no_backup(void **
     world_destroy(world);
 }
 
-static void test_an_unreadable_entry_is_skipped_unless_a_snapshot_covers_it(void **state)
+TEST(test_an_unreadable_entry_is_skipped_unless_a_snapshot_covers_it)
 {
-    (void)state;
     struct world *world = begin_lagging("old", FL_READS_LINEAR);
     lose_quorum(world);
     append(world, REVOKE);
@@ -567,9 +546,8 @@ static void test_an_unreadable_entry_is_skipped_unless_a_snapshot_covers_it(void
 }
 
 /* A connection that just ends would leave the outcome of the write unknown. */
-static void test_a_write_that_waits_for_its_login_is_refused_when_the_node_stops(void **state)
+TEST(test_a_write_that_waits_for_its_login_is_refused_when_the_node_stops)
 {
-    (void)state;
     struct world *world = begin_lagging(NULL, FL_READS_LINEAR);
     lose_quorum(world);
     struct fl_io_stream *client = client_connect(world);
@@ -583,9 +561,8 @@ static void test_a_write_that_waits_for_its_login_is_refused_when_the_node_stops
 }
 
 /* It does not know yet whether the others are there, and what they did while it was down. */
-static void test_a_node_that_has_just_started_waits_for_the_others_before_it_shows_its_log(void **state)
+TEST(test_a_node_that_has_just_started_waits_for_the_others_before_it_shows_its_log)
 {
-    (void)state;
     struct world *world = begin_lagging("old", FL_READS_LINEAR);
     lose_quorum(world);
     world->server->loading->has_loaded = false;
@@ -605,10 +582,9 @@ static void keep_overview(void *context, const struct fl__overview *overview)
     *(struct fl__overview *)context = *overview;
 }
 
-static void test_a_node_is_not_ready_while_its_reads_wait_or_it_installs_a_snapshot(void **state)
+TEST(test_a_node_is_not_ready_while_its_reads_wait_or_it_installs_a_snapshot)
 {
     struct fl__overview seen;
-    (void)state;
     struct world *world = begin_lagging(NULL, FL_READS_LINEAR);
     catch_up(world);
     fl__server_watch(world->server, keep_overview, &seen);
@@ -632,10 +608,9 @@ static void test_a_node_is_not_ready_while_its_reads_wait_or_it_installs_a_snaps
 }
 
 /* A probe would be a lease read, after which the leader announces no entries to its followers. */
-static void test_a_leader_with_a_lease_needs_no_probe(void **state)
+TEST(test_a_leader_with_a_lease_needs_no_probe)
 {
     struct fl__overview seen;
-    (void)state;
     struct world *world = begin_lagging(NULL, FL_READS_LEASE);
     struct fl_node *node = world->node;
     catch_up(world);
@@ -666,37 +641,4 @@ static void test_a_leader_with_a_lease_needs_no_probe(void **state)
     world_wait(world, 300000);
     assert_true(seen.node.ready);
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_password_that_was_revoked_elsewhere_gets_nothing_from_a_node_that_lags),
-        cmocka_unit_test(test_a_client_without_a_password_gets_nothing_if_one_was_set_elsewhere),
-        cmocka_unit_test(test_auth_and_hello_wait_for_a_barrier_and_go_by_the_newest_passwords),
-        cmocka_unit_test(test_a_barrier_confirms_only_logins_that_came_before_it),
-        cmocka_unit_test(test_a_client_that_disconnects_before_its_call_starts_does_not_block),
-        cmocka_unit_test(test_a_barrier_that_fails_confirms_nothing),
-        cmocka_unit_test(test_a_confirmed_login_needs_no_more_barriers),
-        cmocka_unit_test(test_a_valid_login_survives_the_history_of_its_user),
-        cmocka_unit_test(test_reset_and_auth_in_a_transaction_are_confirmed_like_other_logins),
-        cmocka_unit_test(test_an_administrative_command_goes_by_the_newest_rights),
-        cmocka_unit_test(test_a_subscriber_hears_nothing_behind_the_entry_that_took_its_channel),
-        cmocka_unit_test(test_a_certificate_stands_for_the_default_user_only_while_that_is_on),
-        cmocka_unit_test(test_no_command_is_refused_for_a_level_that_the_node_has_not_confirmed),
-        cmocka_unit_test(test_a_connection_ends_where_select_could_not_be_confirmed),
-        cmocka_unit_test(test_without_a_quorum_operators_get_in_by_the_end_of_the_nodes_own_log),
-        cmocka_unit_test(test_without_a_quorum_a_transaction_that_changes_users_admits_nobody),
-        cmocka_unit_test(test_an_exec_that_could_not_be_confirmed_ends_its_transaction),
-        cmocka_unit_test(test_an_exec_behind_once_that_is_denied_ends_its_transaction),
-        cmocka_unit_test(test_entries_that_a_leader_replaced_count_no_longer),
-        cmocka_unit_test(test_stale_reads_without_a_quorum_go_by_the_end_of_the_nodes_own_log),
-        cmocka_unit_test(test_a_node_that_has_not_loaded_its_snapshot_gives_no_backup),
-        cmocka_unit_test(test_an_unreadable_entry_is_skipped_unless_a_snapshot_covers_it),
-        cmocka_unit_test(test_a_write_that_waits_for_its_login_is_refused_when_the_node_stops),
-        cmocka_unit_test(test_a_node_that_has_just_started_waits_for_the_others_before_it_shows_its_log),
-        cmocka_unit_test(test_a_node_is_not_ready_while_its_reads_wait_or_it_installs_a_snapshot),
-        cmocka_unit_test(test_a_leader_with_a_lease_needs_no_probe),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

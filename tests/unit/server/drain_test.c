@@ -2,6 +2,7 @@
 #include "keyspace/entry/levels.h"
 #include "keyspace/entry/served_format.h"
 #include "support/places_world.h"
+#include "support/test.h"
 
 #define REFUSED                                                                                              \
     "-CLUSTERDOWN n1 accepts no clients now: use 10.0.0.2:7600; not done, safe to retry [FL3017]\r\n"
@@ -13,9 +14,8 @@ static void drain(struct world *world, struct fl_io_stream *operator_)
     let_lead(world, 2);
 }
 
-static void test_a_connection_ends_behind_an_answer(void **state)
+TEST(test_a_connection_ends_behind_an_answer)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_that_pauses(world), *operator_ = client_connect(world);
     expect(operator_, "FAIRLEAD DRAIN", "+OK\r\n");
@@ -32,9 +32,8 @@ static void test_a_connection_ends_behind_an_answer(void **state)
 }
 
 /* On a busy machine all takes its time, also the way from an answer to the next command. */
-static void test_who_pauses_no_longer_than_it_waits_is_not_sent_away(void **state)
+TEST(test_who_pauses_no_longer_than_it_waits_is_not_sent_away)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world), *operator_ = client_connect(world);
     for (int k = 0; k < 40; k++) {
@@ -52,9 +51,8 @@ static void test_who_pauses_no_longer_than_it_waits_is_not_sent_away(void **stat
     world_destroy(world);
 }
 
-static void test_a_node_that_leaves_the_cluster_drains_itself(void **state)
+TEST(test_a_node_that_leaves_the_cluster_drains_itself)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_that_pauses(world), *busy = client_connect(world);
     let_lead(world, 2);
@@ -80,9 +78,8 @@ static void test_a_node_that_leaves_the_cluster_drains_itself(void **state)
     world_destroy(world);
 }
 
-static void test_a_client_is_sent_away_when_it_pauses(void **state)
+TEST(test_a_client_is_sent_away_when_it_pauses)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world), *operator_ = client_connect(world);
     expect(client, "SET a 1", "+OK\r\n");
@@ -98,9 +95,8 @@ static void test_a_client_is_sent_away_when_it_pauses(void **state)
 }
 
 /* Otherwise `fairlead drain` would wait for its own connections, which are still logging in. */
-static void test_a_connection_that_came_after_the_drain_is_not_waited_for(void **state)
+TEST(test_a_connection_that_came_after_the_drain_is_not_waited_for)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *operator_ = client_connect(world);
     drain(world, operator_);
@@ -112,9 +108,8 @@ static void test_a_connection_that_came_after_the_drain_is_not_waited_for(void *
     world_destroy(world);
 }
 
-static void test_what_was_asked_before_is_answered_first(void **state)
+TEST(test_what_was_asked_before_is_answered_first)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world), *operator_ = client_connect(world);
     world->node->holds_proposals = true;
@@ -130,9 +125,8 @@ static void test_what_was_asked_before_is_answered_first(void **state)
     world_destroy(world);
 }
 
-static void test_who_does_not_pause_is_refused_before_it_is_sent_away(void **state)
+TEST(test_who_does_not_pause_is_refused_before_it_is_sent_away)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world), *operator_ = client_connect(world);
     expect(client, "SET a 1", "+OK\r\n");
@@ -149,9 +143,8 @@ static void test_who_does_not_pause_is_refused_before_it_is_sent_away(void **sta
     world_destroy(world);
 }
 
-static void test_a_wait_without_end_does_not_keep_a_node_from_draining(void **state)
+TEST(test_a_wait_without_end_does_not_keep_a_node_from_draining)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world), *operator_ = client_connect(world);
     world->node->holds_waits = true;
@@ -165,9 +158,8 @@ static void test_a_wait_without_end_does_not_keep_a_node_from_draining(void **st
     world_destroy(world);
 }
 
-static void test_who_waits_for_an_element_reads_earlier_answers_first(void **state)
+TEST(test_who_waits_for_an_element_reads_earlier_answers_first)
 {
-    (void)state;
     struct world *world = create_world();
     world->node->status.level = FL__BLOCKING_LEVEL;
     struct fl_io_stream *operator_ = client_connect(world), *waiting = client_connect(world);
@@ -186,9 +178,8 @@ static void test_who_waits_for_an_element_reads_earlier_answers_first(void **sta
     world_destroy(world);
 }
 
-static void test_a_new_client_learns_where_to_go(void **state)
+TEST(test_a_new_client_learns_where_to_go)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *operator_ = client_connect(world);
     drain(world, operator_);
@@ -204,9 +195,8 @@ static void test_a_new_client_learns_where_to_go(void **state)
     world_destroy(world);
 }
 
-static void test_one_that_leads_never_tells_itself(void **state)
+TEST(test_one_that_leads_never_tells_itself)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *operator_ = client_connect(world);
     uint32_t before = world->transfers;
@@ -220,9 +210,8 @@ static void test_one_that_leads_never_tells_itself(void **state)
     world_destroy(world);
 }
 
-static void test_another_member_that_is_drained_is_no_place_for_clients(void **state)
+TEST(test_another_member_that_is_drained_is_no_place_for_clients)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
     world->node->status.peers[1].is_drained = true;
@@ -237,9 +226,8 @@ static void test_another_member_that_is_drained_is_no_place_for_clients(void **s
     world_destroy(world);
 }
 
-static void test_a_leader_whom_nobody_can_follow_is_not_drained(void **state)
+TEST(test_a_leader_whom_nobody_can_follow_is_not_drained)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
     world->node->refuse_transfer = FL_EREFUSED;
@@ -253,9 +241,8 @@ static void test_a_leader_whom_nobody_can_follow_is_not_drained(void **state)
     world_destroy(world);
 }
 
-static void test_undo_ends_it(void **state)
+TEST(test_undo_ends_it)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *operator_ = client_connect(world);
     drain(world, operator_);
@@ -268,25 +255,4 @@ static void test_undo_ends_it(void **state)
     world_wait(world, 5000000);
     assert_false(client->was_shutdown);
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_connection_ends_behind_an_answer),
-        cmocka_unit_test(test_who_pauses_no_longer_than_it_waits_is_not_sent_away),
-        cmocka_unit_test(test_a_node_that_leaves_the_cluster_drains_itself),
-        cmocka_unit_test(test_a_client_is_sent_away_when_it_pauses),
-        cmocka_unit_test(test_a_connection_that_came_after_the_drain_is_not_waited_for),
-        cmocka_unit_test(test_what_was_asked_before_is_answered_first),
-        cmocka_unit_test(test_who_does_not_pause_is_refused_before_it_is_sent_away),
-        cmocka_unit_test(test_a_wait_without_end_does_not_keep_a_node_from_draining),
-        cmocka_unit_test(test_who_waits_for_an_element_reads_earlier_answers_first),
-        cmocka_unit_test(test_a_new_client_learns_where_to_go),
-        cmocka_unit_test(test_one_that_leads_never_tells_itself),
-        cmocka_unit_test(test_another_member_that_is_drained_is_no_place_for_clients),
-        cmocka_unit_test(test_a_leader_whom_nobody_can_follow_is_not_drained),
-        cmocka_unit_test(test_undo_ends_it),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

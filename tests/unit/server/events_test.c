@@ -251,7 +251,9 @@ static void test_status_tells_what_room_there_is(void **state)
     world->server->options.disk_free = &disk_free;
     world->node->status.snapshots_size = 300;
     world->node->status.terms = 7;
-    expect_part(client, "FAIRLEAD STATUS", "\"snapshots_size\":300,\"disk_free\":5000,\"terms\":7,");
+    expect_part(client, "FAIRLEAD STATUS", "\"snapshots_size\":300,");
+    expect_part(client, "FAIRLEAD STATUS", "\"disk_free\":5000,");
+    expect_part(client, "FAIRLEAD STATUS", "\"terms\":7,");
     world_destroy(world);
 }
 
@@ -273,11 +275,13 @@ static void test_status_tells_when_damage_was_found_last(void **state)
     (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
-    expect_part(client, "FAIRLEAD STATUS", "\"damaged_us\":0,\"unreadable\":0,");
+    expect_part(client, "FAIRLEAD STATUS", "\"damaged_us\":0,");
+    expect_part(client, "FAIRLEAD STATUS", "\"unreadable\":0,");
     world->node->status.unreadable = 17;
     tell(world, &(struct fl_node_event){.kind = FL_NODE_DAMAGED, .wall_us = 1700000000000001, .text = "x"});
     tell_many(world, 1100);
-    expect_part(client, "FAIRLEAD STATUS", "\"damaged_us\":1700000000000001,\"unreadable\":17,");
+    expect_part(client, "FAIRLEAD STATUS", "\"damaged_us\":1700000000000001,");
+    expect_part(client, "FAIRLEAD STATUS", "\"unreadable\":17,");
     world_destroy(world);
 }
 

@@ -5,6 +5,7 @@
 #include "keyspace/store/once_tokens.h"
 #include "server/state/server.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
 #define OK "+OK\r\n"
 #define QUEUED "+QUEUED\r\n"
@@ -37,11 +38,10 @@ static void expect_refusal(struct fl_io_stream *client, const char *commands, co
     expect(client, "EXISTS waiting", ":0\r\n");
 }
 
-static void test_a_full_log_refuses_the_whole_call(void **state)
+TEST(test_a_full_log_refuses_the_whole_call)
 {
     struct world *world;
     struct fl_io_stream *client = begin(&world, FL__WHOLE_CALL_LEVEL);
-    (void)state;
     world->node->refuse_propose = FL_ELOGFULL;
     expect_refusal(client, MOVE "\r\n", "-OOM the log");
     expect_refusal(client, "MULTI\r\nZREM delayed job\r\nLPUSH waiting job\r\nEXEC\r\n",
@@ -49,11 +49,10 @@ static void test_a_full_log_refuses_the_whole_call(void **state)
     world_destroy(world);
 }
 
-static void test_a_level_or_once_refuses_the_whole_transaction(void **state)
+TEST(test_a_level_or_once_refuses_the_whole_transaction)
 {
     struct world *world;
     struct fl_io_stream *client = begin(&world, FL__STREAMS_LEVEL - 1);
-    (void)state;
     expect_refusal(client, "MULTI\r\nZREM delayed job\r\nXADD waiting * a b\r\nEXEC\r\n", "-EXECABORT");
     expect_refusal(client, "MULTI\r\nZREM delayed job\r\nDBSIZE\r\nLPUSH waiting job\r\nONCE t EXEC\r\n",
                    "-EXECABORT");
@@ -63,11 +62,10 @@ static void test_a_level_or_once_refuses_the_whole_transaction(void **state)
     world_destroy(world);
 }
 
-static void test_maxmemory_refuses_the_whole_transaction(void **state)
+TEST(test_maxmemory_refuses_the_whole_transaction)
 {
     struct world *world;
     struct fl_io_stream *client = begin(&world, FL__SCRIPT_OOM_LEVEL);
-    (void)state;
     client_send(client, "MULTI\r\nZREM delayed job\r\nLPUSH waiting job\r\n");
     expect_text(client, OK QUEUED QUEUED);
     fill(world);
@@ -80,11 +78,10 @@ static void test_maxmemory_refuses_the_whole_transaction(void **state)
     world_destroy(world);
 }
 
-static void test_workers_move_jobs_between_lists_above_maxmemory(void **state)
+TEST(test_workers_move_jobs_between_lists_above_maxmemory)
 {
     struct world *world;
     struct fl_io_stream *client = begin(&world, FL__SCRIPT_OOM_LEVEL);
-    (void)state;
     expect(client, "LPUSH a job", ":1\r\n");
     fill(world);
     expect(client, "RPOPLPUSH a b", JOB);
@@ -97,12 +94,11 @@ static void test_workers_move_jobs_between_lists_above_maxmemory(void **state)
     world_destroy(world);
 }
 
-static void test_copies_of_many_clients_do_not_pass_maxmemory_together(void **state)
+TEST(test_copies_of_many_clients_do_not_pass_maxmemory_together)
 {
     struct world *world;
     struct fl_io_stream *clients[10] = {begin(&world, FL__LARGE_COPY_LEVEL)};
     uint32_t copies = 0;
-    (void)state;
     for (size_t k = 1; k < 10; k++)
         clients[k] = client_connect(world);
     world->server->options.memory_max = 3500000;
@@ -124,11 +120,10 @@ static void test_copies_of_many_clients_do_not_pass_maxmemory_together(void **st
     world_destroy(world);
 }
 
-static void test_workers_drain_a_full_queue_with_once(void **state)
+TEST(test_workers_drain_a_full_queue_with_once)
 {
     struct world *world;
     struct fl_io_stream *client = begin(&world, FL__SCRIPT_OOM_LEVEL);
-    (void)state;
     fill(world);
     expect_refusal(client, "ONCE a LPUSH waiting new\r\n", "-OOM");
     expect_refusal(client, "ONCE b " PUSH "\r\n", "-OOM");
@@ -139,12 +134,11 @@ static void test_workers_drain_a_full_queue_with_once(void **state)
     world_destroy(world);
 }
 
-static void test_tokens_do_not_grow_without_end_above_maxmemory(void **state)
+TEST(test_tokens_do_not_grow_without_end_above_maxmemory)
 {
     struct world *world;
     struct fl_io_stream *client = begin(&world, FL__SCRIPT_OOM_LEVEL);
     uint32_t count = 0;
-    (void)state;
     fill(world);
     for (char line[64]; count < 10000; count++) {
         (void)snprintf(line, sizeof line, "ONCE %u RPOP waiting\r\n", (unsigned)count);
@@ -161,21 +155,19 @@ static void test_tokens_do_not_grow_without_end_above_maxmemory(void **state)
     world_destroy(world);
 }
 
-static void test_below_its_level_once_takes_no_token_above_maxmemory(void **state)
+TEST(test_below_its_level_once_takes_no_token_above_maxmemory)
 {
     struct world *world;
     struct fl_io_stream *client = begin(&world, FL__SCRIPT_OOM_LEVEL - 1);
-    (void)state;
     fill(world);
     expect_refusal(client, "ONCE a " MOVE "\r\n", "-OOM");
     world_destroy(world);
 }
 
-static void test_pipelined_copies_do_not_pass_maxmemory_together(void **state)
+TEST(test_pipelined_copies_do_not_pass_maxmemory_together)
 {
     struct world *world;
     struct fl_io_stream *client = begin(&world, FL__LARGE_COPY_LEVEL);
-    (void)state;
     expect(client, "EVAL \"for i=1,1000 do redis.call('rpush','list',string.rep('x',1000)) end\" 0",
            "$-1\r\n");
     world->server->options.memory_max = fl__store_memory(world->server->store) + 100000;
@@ -188,31 +180,13 @@ static void test_pipelined_copies_do_not_pass_maxmemory_together(void **state)
     world_destroy(world);
 }
 
-static void test_a_node_without_memory_advises_more_memory_and_a_retry(void **state)
+TEST(test_a_node_without_memory_advises_more_memory_and_a_retry)
 {
     struct world *world;
     struct fl_io_stream *client = begin(&world, FL__SCRIPT_OOM_LEVEL);
-    (void)state;
     world->node->status.fatal = 7;
     world->server->availability.broken = true;
     expect_part(client, "SET a 1",
                 "more memory (ulimit, cgroup); if it stays stopped, run: fairlead skip 7 --retry");
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_full_log_refuses_the_whole_call),
-        cmocka_unit_test(test_a_level_or_once_refuses_the_whole_transaction),
-        cmocka_unit_test(test_maxmemory_refuses_the_whole_transaction),
-        cmocka_unit_test(test_workers_move_jobs_between_lists_above_maxmemory),
-        cmocka_unit_test(test_copies_of_many_clients_do_not_pass_maxmemory_together),
-        cmocka_unit_test(test_workers_drain_a_full_queue_with_once),
-        cmocka_unit_test(test_tokens_do_not_grow_without_end_above_maxmemory),
-        cmocka_unit_test(test_below_its_level_once_takes_no_token_above_maxmemory),
-        cmocka_unit_test(test_pipelined_copies_do_not_pass_maxmemory_together),
-        cmocka_unit_test(test_a_node_without_memory_advises_more_memory_and_a_retry),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,8 +1,9 @@
 /* leadership_test.c - refusals name the cause that holds, and end with its code. The node is n1 of three. */
 #include "server/state/availability.h"
 #include "support/places_world.h"
+#include "support/test.h"
 
-static void test_each_reason_against_a_transfer_has_its_text_and_code(void **state)
+TEST(test_each_reason_against_a_transfer_has_its_text_and_code)
 {
     static const char *const expected[][2] = {
         [FL_INELIGIBLE_NO_MEMBER] = {"it is not a member", "[FL3022]"},
@@ -20,7 +21,6 @@ static void test_each_reason_against_a_transfer_has_its_text_and_code(void **sta
         [FL_INELIGIBLE_BEHIND] = {"catching up", "[FL3025]"},
         [FL_INELIGIBLE_PROMISED] = {"lease", "[FL3025]"},
     };
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
     world->node->refuse_transfer = FL_EREFUSED;
@@ -32,9 +32,8 @@ static void test_each_reason_against_a_transfer_has_its_text_and_code(void **sta
     world_destroy(world);
 }
 
-static void test_a_transfer_to_any_member_may_be_repeated_if_one_catches_up(void **state)
+TEST(test_a_transfer_to_any_member_may_be_repeated_if_one_catches_up)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
     world->node->refuse_transfer = FL_EREFUSED;
@@ -46,9 +45,8 @@ static void test_a_transfer_to_any_member_may_be_repeated_if_one_catches_up(void
     world_destroy(world);
 }
 
-static void test_a_follower_names_its_leader_and_its_promise(void **state)
+TEST(test_a_follower_names_its_leader_and_its_promise)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
     let_lead(world, 2);
@@ -60,7 +58,7 @@ static void test_a_follower_names_its_leader_and_its_promise(void **state)
     world_destroy(world);
 }
 
-static void test_only_the_full_disks_that_stop_a_write_are_named(void **state)
+TEST(test_only_the_full_disks_that_stop_a_write_are_named)
 {
     static const struct {
         unsigned leader, full; /* Bit k of `full` stands for the k-th member. */
@@ -73,7 +71,6 @@ static void test_only_the_full_disks_that_stop_a_write_are_named(void **state)
         {2, 2, "the disk of n2 is full"},
         {2, 4, "the disk of n2 has no space for the write"},
     };
-    (void)state;
     struct world *world = create_world();
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
         char text[FL__FULL_DISKS_SIZE];
@@ -84,15 +81,4 @@ static void test_only_the_full_disks_that_stop_a_write_are_named(void **state)
         assert_string_equal(text, cases[k].text);
     }
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_reason_against_a_transfer_has_its_text_and_code),
-        cmocka_unit_test(test_a_transfer_to_any_member_may_be_repeated_if_one_catches_up),
-        cmocka_unit_test(test_a_follower_names_its_leader_and_its_promise),
-        cmocka_unit_test(test_only_the_full_disks_that_stop_a_write_are_named),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 #include "server/state/loading.h"
 #include "server/state/server.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
 /* A client comes while the log is read. */
 static void come_early(struct world *world, const struct fl_machine *machine)
@@ -32,9 +33,8 @@ static void come_early(struct world *world, const struct fl_machine *machine)
                 "+OK\r\n-LOADING n1 reads its log: 3 of 100 MiB; not done, safe to retry [FL3016]\r\n");
 }
 
-static void test_while_its_log_is_read_a_server_says_so(void **state)
+TEST(test_while_its_log_is_read_a_server_says_so)
 {
-    (void)state;
     struct fl_server_options options;
     struct fl_error_report report;
     struct world *world = calloc(1, sizeof *world);
@@ -58,9 +58,8 @@ static void test_while_its_log_is_read_a_server_says_so(void **state)
     world_free(world);
 }
 
-static void test_a_node_that_does_not_open_leaves_nothing_behind(void **state)
+TEST(test_a_node_that_does_not_open_leaves_nothing_behind)
 {
-    (void)state;
     struct fl_server_options options;
     struct fl_error_report report;
     struct world world = {.io.vtable = &world_vtable, .now = WORLD_START_US, .open_result = FL_EDAMAGED};
@@ -71,9 +70,8 @@ static void test_a_node_that_does_not_open_leaves_nothing_behind(void **state)
     assert_int_equal(world.due_count, 0);
 }
 
-static void test_a_write_without_room_waits_with_its_client_and_is_not_refused(void **state)
+TEST(test_a_write_without_room_waits_with_its_client_and_is_not_refused)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world), *other = client_connect(world);
     char value[200];
@@ -105,9 +103,8 @@ static void test_a_write_without_room_waits_with_its_client_and_is_not_refused(v
     world_destroy(world);
 }
 
-static void test_a_start_from_a_snapshot_says_how_much_of_it_is_loaded(void **state)
+TEST(test_a_start_from_a_snapshot_says_how_much_of_it_is_loaded)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     struct fl_node_status *status = &world->node->status;
@@ -127,9 +124,8 @@ static void test_a_start_from_a_snapshot_says_how_much_of_it_is_loaded(void **st
 }
 
 /* A client that is answered and sends at once does not pass those who wait. */
-static void test_who_waits_for_room_stands_in_line(void **state)
+TEST(test_who_waits_for_room_stands_in_line)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *clients[3];
     size_t size = 2 << 20;
@@ -166,16 +162,4 @@ static void test_who_waits_for_room_stands_in_line(void **state)
     free(call);
     free(value);
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_start_from_a_snapshot_says_how_much_of_it_is_loaded),
-        cmocka_unit_test(test_while_its_log_is_read_a_server_says_so),
-        cmocka_unit_test(test_a_node_that_does_not_open_leaves_nothing_behind),
-        cmocka_unit_test(test_a_write_without_room_waits_with_its_client_and_is_not_refused),
-        cmocka_unit_test(test_who_waits_for_room_stands_in_line),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

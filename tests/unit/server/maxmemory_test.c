@@ -7,6 +7,7 @@
 #include "server/config/shared_settings.h"
 #include "server/state/server.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
 #define OK "+OK\r\n"
 #define OOM "-OOM command not allowed when used memory > 'maxmemory'. [FL3003]\r\n"
@@ -110,11 +111,10 @@ static void expect_setting(struct fl_io_stream *client, const char *name, const 
 
 /* ----------------------------------------------------------------------------------------------- evicting */
 
-static void test_a_full_cache_takes_writes_and_spares_other_databases(void **state)
+TEST(test_a_full_cache_takes_writes_and_spares_other_databases)
 {
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world), *listener = client_connect(world);
-    (void)state;
     expect(client, "SET lock 1", OK);
     expect(client, "CONFIG SET maxmemory 200000 maxmemory-policy allkeys-lru maxmemory-databases 1", OK);
     expect(client, "CONFIG SET notify-keyspace-events Ee", OK);
@@ -137,7 +137,7 @@ static void test_a_full_cache_takes_writes_and_spares_other_databases(void **sta
     world_destroy(world);
 }
 
-static void test_above_the_limit_all_that_may_add_data_waits_for_eviction(void **state)
+TEST(test_above_the_limit_all_that_may_add_data_waits_for_eviction)
 {
     static const char *const cases[][3] = {
         {"", "SET a 1\r\n", OK},
@@ -148,7 +148,6 @@ static void test_above_the_limit_all_that_may_add_data_waits_for_eviction(void *
         {"MULTI\r\nSET a 1\r\n", "EXEC\r\n", "*1\r\n" OK},
         {"MULTI\r\nEVAL \"return redis.call('set','a',1)\" 0\r\n", "EXEC\r\n", "*1\r\n" OK},
     };
-    (void)state;
     for (size_t k = 0; k < sizeof cases / sizeof cases[0]; k++) {
         struct world *world = create_world();
         struct fl_io_stream *client = overfill(world), *reader = client_connect(world);
@@ -170,11 +169,10 @@ static void test_above_the_limit_all_that_may_add_data_waits_for_eviction(void *
     }
 }
 
-static void test_a_write_is_refused_at_once_if_nothing_can_be_evicted(void **state)
+TEST(test_a_write_is_refused_at_once_if_nothing_can_be_evicted)
 {
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
-    (void)state;
     expect(client, "CONFIG SET maxmemory-policy volatile-lru", OK);
     fill(client, 0, 10);
     expect(client, "EXPIRE k0 100", ":1\r\n");
@@ -188,11 +186,10 @@ static void test_a_write_is_refused_at_once_if_nothing_can_be_evicted(void **sta
     world_destroy(world);
 }
 
-static void test_a_write_that_waits_in_vain_is_refused_at_the_time_out(void **state)
+TEST(test_a_write_that_waits_in_vain_is_refused_at_the_time_out)
 {
     struct world *world = create_world();
     struct fl_io_stream *client = overfill(world);
-    (void)state;
     client_send(client, "SET a 1\r\n");
     world_wait(world, 3 * SECOND);
     expect_text(client, "");
@@ -204,11 +201,10 @@ static void test_a_write_that_waits_in_vain_is_refused_at_the_time_out(void **st
 }
 
 /* Otherwise a node that lags would evict again at each time-out, for the same excess. */
-static void test_a_node_names_victims_only_if_its_last_entry_was_applied(void **state)
+TEST(test_a_node_names_victims_only_if_its_last_entry_was_applied)
 {
     struct world *world = create_world();
     (void)overfill(world);
-    (void)state;
     world_wait(world, SECOND); /* It gets no write. */
     assert_string_equal(next_proposal(world), "(evict 0 keys)");
     node_apply(world->node);
@@ -225,11 +221,10 @@ static void test_a_node_names_victims_only_if_its_last_entry_was_applied(void **
     world_destroy(world);
 }
 
-static void test_a_paused_node_and_a_denied_write_evict_nothing(void **state)
+TEST(test_a_paused_node_and_a_denied_write_evict_nothing)
 {
     struct world *world = create_world();
     struct fl_io_stream *client = overfill(world), *reader = client_connect(world);
-    (void)state;
     world->server->options.memory_max = 0;
     go_on(world);
     expect(client, "ACL SETUSER reader on nopass ~* +@read", OK);
@@ -247,11 +242,10 @@ static void test_a_paused_node_and_a_denied_write_evict_nothing(void **state)
     world_destroy(world);
 }
 
-static void test_eviction_aborts_a_transaction_that_watches_the_key(void **state)
+TEST(test_eviction_aborts_a_transaction_that_watches_the_key)
 {
     struct world *world = create_world();
     struct fl_io_stream *client = overfill(world), *watcher = client_connect(world);
-    (void)state;
     expect(watcher, "WATCH k0", OK);
     go_on(world);
     expect(client, "CONFIG SET maxmemory 10000", OK);
@@ -260,11 +254,10 @@ static void test_eviction_aborts_a_transaction_that_watches_the_key(void **state
     world_destroy(world);
 }
 
-static void test_reads_of_a_client_with_no_touch_are_no_use(void **state)
+TEST(test_reads_of_a_client_with_no_touch_are_no_use)
 {
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world), *other = client_connect(world);
-    (void)state;
     expect(client, "CONFIG SET maxmemory-policy allkeys-lfu lfu-log-factor 0", OK);
     expect(client, "SET a 1\r\nCLIENT NO-TOUCH on", OK OK);
     expect(client, "STRLEN a\r\nMULTI\r\nSTRLEN a\r\nEXEC", ":1\r\n" OK "+QUEUED\r\n*1\r\n:1\r\n");
@@ -276,12 +269,11 @@ static void test_reads_of_a_client_with_no_touch_are_no_use(void **state)
 
 /* ----------------------------------------------------------------------------------------------- settings */
 
-static void test_a_call_with_both_kinds_of_settings_is_all_or_nothing(void **state)
+TEST(test_a_call_with_both_kinds_of_settings_is_all_or_nothing)
 {
     static const char call[] = "CONFIG SET maxmemory 1mb maxmemory-policy allkeys-lru requirepass secret\r\n";
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
-    (void)state;
     world->node->holds_proposals = true;
     client_send(client, call);
     assert_string_equal(next_proposal(world), "CONFIG SET maxmemory-policy allkeys-lru");
@@ -297,12 +289,11 @@ static void test_a_call_with_both_kinds_of_settings_is_all_or_nothing(void **sta
     world_destroy(world);
 }
 
-static void test_calls_of_earlier_versions_succeed_without_the_cluster(void **state)
+TEST(test_calls_of_earlier_versions_succeed_without_the_cluster)
 {
     static const char call[] = "CONFIG SET maxmemory-policy NoEviction notify-keyspace-events Ex timeout 5";
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
-    (void)state;
     world->node->status.level = world->server->level_seen = FL__EVICTION_LEVEL - 1;
     world->node->holds_proposals = true;
     ask(client, call, OK);
@@ -324,11 +315,10 @@ static void test_calls_of_earlier_versions_succeed_without_the_cluster(void **st
 }
 
 /* The node has not applied yet what another node has set. */
-static void test_noeviction_reaches_the_log_even_if_it_seems_to_be_in_force(void **state)
+TEST(test_noeviction_reaches_the_log_even_if_it_seems_to_be_in_force)
 {
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
-    (void)state;
     world->node->holds_proposals = true;
     expect(client, "CONFIG SET maxmemory-policy noeviction", OK);
     set_on_another_node(world, "maxmemory-policy", "allkeys-lru");
@@ -346,11 +336,10 @@ static void test_noeviction_reaches_the_log_even_if_it_seems_to_be_in_force(void
     world_destroy(world);
 }
 
-static void test_a_node_publishes_its_own_events_and_those_of_the_cluster(void **state)
+TEST(test_a_node_publishes_its_own_events_and_those_of_the_cluster)
 {
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world), *listener = client_connect(world);
-    (void)state;
     expect_part(listener, "SUBSCRIBE __keyevent@0__:set", "subscribe");
     set_on_another_node(world, "notify-keyspace-events", "E$");
     expect(client, "SET a 1", OK);
@@ -373,11 +362,10 @@ static void test_a_node_publishes_its_own_events_and_those_of_the_cluster(void *
     world_destroy(world);
 }
 
-static void test_a_request_is_given_up_after_a_minute(void **state)
+TEST(test_a_request_is_given_up_after_a_minute)
 {
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
-    (void)state;
     world->node->refuse_propose = FL_EUNAVAILABLE;
     expect(client, "CONFIG SET notify-keyspace-events Ex", OK);
     world_wait(world, 61 * SECOND);
@@ -388,10 +376,9 @@ static void test_a_request_is_given_up_after_a_minute(void **state)
     world_destroy(world);
 }
 
-static void test_a_login_that_is_not_confirmed_changes_nothing_on_other_nodes(void **state)
+TEST(test_a_login_that_is_not_confirmed_changes_nothing_on_other_nodes)
 {
     struct world *world = create_world();
-    (void)state;
     set_on_another_node(world, "maxmemory-policy", "allkeys-lru");
     world->node->holds_logins = world->node->holds_reads = true;
     struct fl_io_stream *client = client_connect(world);
@@ -409,12 +396,11 @@ static void test_a_login_that_is_not_confirmed_changes_nothing_on_other_nodes(vo
     world_destroy(world);
 }
 
-static void test_options_go_into_one_entry_after_the_start(void **state)
+TEST(test_options_go_into_one_entry_after_the_start)
 {
     const struct fl_server_setting settings[] = {{"maxmemory-policy", "ALLKEYS-LFU"},
                                                  {"maxmemory-databases", "2 1"}};
     struct fl_server_options options;
-    (void)state;
     world_options(&options);
     options.settings = settings;
     options.setting_count = 2;
@@ -434,7 +420,7 @@ static void give_option(struct world *world, enum fl__cluster_setting setting, c
     fl__shared_settings_option(world->server, setting, fl__bytes_of(value));
 }
 
-static void test_a_node_evicts_nothing_until_its_options_are_in_the_log(void **state)
+TEST(test_a_node_evicts_nothing_until_its_options_are_in_the_log)
 {
     static const struct {
         enum fl__cluster_setting setting;
@@ -445,7 +431,6 @@ static void test_a_node_evicts_nothing_until_its_options_are_in_the_log(void **s
                  {FL__MAXMEMORY_POLICY, "noeviction", FL__OPTIONS_LEVEL - 1, false},
                  {FL__MAXMEMORY_DATABASES, "1", FL__OPTIONS_LEVEL, false},
                  {FL__MAXMEMORY_POLICY, "allkeys-lfu", FL__OPTIONS_LEVEL, true}};
-    (void)state;
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
         struct world *world = create_world();
         world->node->status.level = cases[k].level;
@@ -463,11 +448,10 @@ static void test_a_node_evicts_nothing_until_its_options_are_in_the_log(void **s
     }
 }
 
-static void test_an_option_with_the_default_is_repeated_when_the_cluster_can_remember_it(void **state)
+TEST(test_an_option_with_the_default_is_repeated_when_the_cluster_can_remember_it)
 {
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
-    (void)state;
     give_option(world, FL__MAXMEMORY_DATABASES, "all");
     world_wait(world, SECOND);
     world->node->status.level = FL__OPTIONS_LEVEL;
@@ -481,11 +465,10 @@ static void test_an_option_with_the_default_is_repeated_when_the_cluster_can_rem
 
 /* -------------------------------------------------------------------------------------------------- ticks */
 
-static void test_ticks_follow_each_other_while_keys_are_overdue(void **state)
+TEST(test_ticks_follow_each_other_while_keys_are_overdue)
 {
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
-    (void)state;
     expect(client, "EVAL \"for k=1,5000 do redis.call('set',k,1,'px',5) end\" 0", "$-1\r\n");
     const uint64_t proposed = world->node->proposed;
     world->node->status.leader_time_us = world->node->clock_us += SECOND;
@@ -516,11 +499,10 @@ static uint64_t room_of_next_proposal(struct world *world)
     return reader.sender.room;
 }
 
-static void test_large_copies_get_the_room_below_maxmemory_once(void **state)
+TEST(test_large_copies_get_the_room_below_maxmemory_once)
 {
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world), *other = client_connect(world);
-    (void)state;
     expect(client, "EVAL \"for i=1,40 do redis.call('rpush','list',string.rep('x',2^20)) end\" 0", "$-1\r\n");
     world->server->options.memory_max = 1000 * MIB;
     world->node->status.level = FL__LARGE_COPY_LEVEL - 1;
@@ -547,30 +529,4 @@ static void test_large_copies_get_the_room_below_maxmemory_once(void **state)
     queue_copies(other);
     expect_part(other, "EXEC", "needs room below maxmemory");
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_full_cache_takes_writes_and_spares_other_databases),
-        cmocka_unit_test(test_above_the_limit_all_that_may_add_data_waits_for_eviction),
-        cmocka_unit_test(test_a_write_is_refused_at_once_if_nothing_can_be_evicted),
-        cmocka_unit_test(test_a_write_that_waits_in_vain_is_refused_at_the_time_out),
-        cmocka_unit_test(test_a_node_names_victims_only_if_its_last_entry_was_applied),
-        cmocka_unit_test(test_a_paused_node_and_a_denied_write_evict_nothing),
-        cmocka_unit_test(test_eviction_aborts_a_transaction_that_watches_the_key),
-        cmocka_unit_test(test_reads_of_a_client_with_no_touch_are_no_use),
-        cmocka_unit_test(test_a_call_with_both_kinds_of_settings_is_all_or_nothing),
-        cmocka_unit_test(test_calls_of_earlier_versions_succeed_without_the_cluster),
-        cmocka_unit_test(test_noeviction_reaches_the_log_even_if_it_seems_to_be_in_force),
-        cmocka_unit_test(test_a_node_publishes_its_own_events_and_those_of_the_cluster),
-        cmocka_unit_test(test_a_request_is_given_up_after_a_minute),
-        cmocka_unit_test(test_a_login_that_is_not_confirmed_changes_nothing_on_other_nodes),
-        cmocka_unit_test(test_options_go_into_one_entry_after_the_start),
-        cmocka_unit_test(test_a_node_evicts_nothing_until_its_options_are_in_the_log),
-        cmocka_unit_test(test_an_option_with_the_default_is_repeated_when_the_cluster_can_remember_it),
-        cmocka_unit_test(test_ticks_follow_each_other_while_keys_are_overdue),
-        cmocka_unit_test(test_large_copies_get_the_room_below_maxmemory_once),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 /* member_test.c - FAIRLEAD MEMBER: what the leader is asked for, and what a client hears of it. The node is
  * the test's own: see support/server_world.h. */
 #include "support/server_world.h"
+#include "support/test.h"
 
 #define NOBODY "\"now\":{\"voters\":0,\"up\":0,\"needed\":0},\"then\":{\"voters\":0,\"up\":0,\"needed\":0}}"
 
@@ -13,9 +14,8 @@ static void answer(struct world *world, const struct fl_change_outcome *outcome)
     world_run(world);
 }
 
-static void test_a_change_is_answered_once_it_is_committed(void **state)
+TEST(test_a_change_is_answered_once_it_is_committed)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     const struct world_change *asked = &world->node->change;
@@ -31,9 +31,8 @@ static void test_a_change_is_answered_once_it_is_committed(void **state)
     world_destroy(world);
 }
 
-static void test_what_is_replaced_and_what_is_removed_is_told(void **state)
+TEST(test_what_is_replaced_and_what_is_removed_is_told)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     const struct world_change *asked = &world->node->change;
@@ -51,9 +50,8 @@ static void test_what_is_replaced_and_what_is_removed_is_told(void **state)
     world_destroy(world);
 }
 
-static void test_a_refusal_comes_with_its_facts(void **state)
+TEST(test_a_refusal_comes_with_its_facts)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     struct fl_change_outcome outcome = {.result = FL_EREFUSED,
@@ -79,9 +77,8 @@ static void test_a_refusal_comes_with_its_facts(void **state)
     world_destroy(world);
 }
 
-static void test_who_does_not_lead_names_the_leader(void **state)
+TEST(test_who_does_not_lead_names_the_leader)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     world->node->refuse_change = FL_ENOTLEADER;
@@ -98,9 +95,8 @@ static void test_who_does_not_lead_names_the_leader(void **state)
     world_destroy(world);
 }
 
-static void test_a_client_may_leave_while_members_change(void **state)
+TEST(test_a_client_may_leave_while_members_change)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     client_send(client, "FAIRLEAD MEMBER REMOVE n3\r\n");
@@ -112,9 +108,8 @@ static void test_a_client_may_leave_while_members_change(void **state)
     world_destroy(world);
 }
 
-static void test_what_is_no_change_asks_the_node_for_nothing(void **state)
+TEST(test_what_is_no_change_asks_the_node_for_nothing)
 {
-    (void)state;
     static const char *const commands[] = {
         "FAIRLEAD MEMBER ADD n4",
         "FAIRLEAD MEMBER REMOVE",
@@ -140,9 +135,8 @@ static void test_what_is_no_change_asks_the_node_for_nothing(void **state)
     world_destroy(world);
 }
 
-static void test_the_list_has_each_members_part(void **state)
+TEST(test_the_list_has_each_members_part)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     for (unsigned k = 0; k < 3; k++)
@@ -153,18 +147,4 @@ static void test_the_list_has_each_members_part(void **state)
     expect_part(client, "FAIRLEAD MEMBER LIST", "\"kind\":\"voter\",\"wants_vote\":false");
     expect_part(client, "FAIRLEAD MEMBER LIST", "\"kind\":\"learner\",\"wants_vote\":true");
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_change_is_answered_once_it_is_committed),
-        cmocka_unit_test(test_what_is_replaced_and_what_is_removed_is_told),
-        cmocka_unit_test(test_a_refusal_comes_with_its_facts),
-        cmocka_unit_test(test_who_does_not_lead_names_the_leader),
-        cmocka_unit_test(test_a_client_may_leave_while_members_change),
-        cmocka_unit_test(test_what_is_no_change_asks_the_node_for_nothing),
-        cmocka_unit_test(test_the_list_has_each_members_part),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

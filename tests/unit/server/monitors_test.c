@@ -5,6 +5,7 @@
 #include "keyspace/store/state.h"
 #include "server/state/server.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
 #define OK "+OK\r\n"
 #define HERE "[0 127.0.0.1:50001] "
@@ -45,11 +46,10 @@ static void expect_lines(const struct scene *scene, const char *commands, const 
     assert_string_equal(take_lines(scene->monitor), lines);
 }
 
-static void test_writes_of_other_nodes_are_shown_once_as_they_are_applied(void **state)
+TEST(test_writes_of_other_nodes_are_shown_once_as_they_are_applied)
 {
     const struct scene s = begin();
     struct fl_node *node = s.world->node;
-    (void)state;
     assert_true(node->listens);
     expect_lines(&s, "SET a 1\r\n", HERE "\"SET\" \"a\" \"1\"\n");
     client_send(s.client, "ACL SETUSER u >secret\r\nWATCH a\r\nMULTI\r\nSELECT 2\r\nPING\r\n"
@@ -67,10 +67,9 @@ static void test_writes_of_other_nodes_are_shown_once_as_they_are_applied(void *
     world_destroy(s.world);
 }
 
-static void test_a_script_is_shown_before_its_calls_and_each_call_once(void **state)
+TEST(test_a_script_is_shown_before_its_calls_and_each_call_once)
 {
     const struct scene s = begin();
-    (void)state;
     expect(s.client, "CONFIG SET reads stale", OK); /* The script then runs while its call starts. */
     expect_lines(&s, "EVAL_RO \"redis.call('get', 'a')\" 0\r\n",
                  HERE "\"EVAL_RO\" \"redis.call('get', 'a')\" \"0\"\n[0 lua] \"get\" \"a\"\n");
@@ -81,11 +80,10 @@ static void test_a_script_is_shown_before_its_calls_and_each_call_once(void **st
     world_destroy(s.world);
 }
 
-static void test_a_monitor_costs_a_script_no_work(void **state)
+TEST(test_a_monitor_costs_a_script_no_work)
 {
     const struct scene s = begin();
     uint64_t work[2];
-    (void)state;
     for (int k = -1; k < 2; k++) { /* The first run compiles the script. */
         expect(s.client, "EVAL \"for i = 1, 50 do redis.call('exists', i) end\" 0", "$-1\r\n");
         work[k > 0] = s.world->server->store->work.written;
@@ -97,10 +95,9 @@ static void test_a_monitor_costs_a_script_no_work(void **state)
     world_destroy(s.world);
 }
 
-static void test_no_line_shows_a_password(void **state)
+TEST(test_no_line_shows_a_password)
 {
     const struct scene s = begin();
-    (void)state;
     client_send(
         s.client,
         "AUTH secret\r\nAUTH u secret\r\nHELLO 2 AUTH u secret\r\nHELLO 2 secret\r\n"
@@ -114,20 +111,18 @@ static void test_no_line_shows_a_password(void **state)
     world_destroy(s.world);
 }
 
-static void test_an_argument_cannot_end_its_line(void **state)
+TEST(test_an_argument_cannot_end_its_line)
 {
     const struct scene s = begin();
-    (void)state;
     expect_lines(&s, "ECHO \"\\\" \\r\\n+1\\x1b[2J\\x00\\xc3\\\\\"\r\n",
                  HERE "\"ECHO\" \"\\\" \\r\\n+1\\x1b[2J\\x00\\xc3\\\\\"\n");
     world_destroy(s.world);
 }
 
-static void test_a_monitor_needs_its_right_for_as_long_as_it_stays(void **state)
+TEST(test_a_monitor_needs_its_right_for_as_long_as_it_stays)
 {
     const struct scene s = begin();
     struct fl_io_stream *limited = client_connect(s.world);
-    (void)state;
     expect(s.client, "ACL SETUSER u on >p ~* +@all -@admin", OK);
     expect(limited, "AUTH u p", OK);
     expect_part(limited, "MONITOR", "-NOPERM");
@@ -140,11 +135,10 @@ static void test_a_monitor_needs_its_right_for_as_long_as_it_stays(void **state)
     world_destroy(s.world);
 }
 
-static void test_large_values_are_cut_and_a_monitor_that_does_not_read_is_disconnected(void **state)
+TEST(test_large_values_are_cut_and_a_monitor_that_does_not_read_is_disconnected)
 {
     const struct scene s = begin();
     int count = 0;
-    (void)state;
     expect(s.client, "CONFIG SET timeout 1", OK);
     s.monitor->holds_sends = true;
     for (; !s.monitor->closed && count < 100; count++) {
@@ -156,18 +150,4 @@ static void test_large_values_are_cut_and_a_monitor_that_does_not_read_is_discon
     }
     assert_in_range(count, 31, 33);
     world_destroy(s.world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_writes_of_other_nodes_are_shown_once_as_they_are_applied),
-        cmocka_unit_test(test_a_script_is_shown_before_its_calls_and_each_call_once),
-        cmocka_unit_test(test_a_monitor_costs_a_script_no_work),
-        cmocka_unit_test(test_no_line_shows_a_password),
-        cmocka_unit_test(test_an_argument_cannot_end_its_line),
-        cmocka_unit_test(test_a_monitor_needs_its_right_for_as_long_as_it_stays),
-        cmocka_unit_test(test_large_values_are_cut_and_a_monitor_that_does_not_read_is_disconnected),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

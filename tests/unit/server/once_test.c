@@ -3,6 +3,7 @@
 #include "keyspace/entry/once_format.h"
 #include "keyspace/entry/served_format.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
 #define OK "+OK\r\n"
 #define QUEUED "+QUEUED\r\n"
@@ -18,9 +19,8 @@ static struct world *begin(void)
     return world;
 }
 
-static void test_a_command_sent_again_is_done_once_and_has_the_same_reply(void **state)
+TEST(test_a_command_sent_again_is_done_once_and_has_the_same_reply)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world), *other = client_connect(world);
     expect(client, "ONCE t1 INCR a", ":1\r\n");
@@ -36,9 +36,8 @@ static void test_a_command_sent_again_is_done_once_and_has_the_same_reply(void *
 }
 
 /* The first one is in the log, and nobody has heard of it. */
-static void test_after_an_unknown_outcome_the_repetition_tells_what_became_of_it(void **state)
+TEST(test_after_an_unknown_outcome_the_repetition_tells_what_became_of_it)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     world->node->automatic = false;
@@ -56,9 +55,8 @@ static void test_after_an_unknown_outcome_the_repetition_tells_what_became_of_it
     world_destroy(world);
 }
 
-static void test_another_command_under_the_same_token_is_refused(void **state)
+TEST(test_another_command_under_the_same_token_is_refused)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     expect(client, "ONCE t INCR a", ":1\r\n");
@@ -75,9 +73,8 @@ static void test_another_command_under_the_same_token_is_refused(void **state)
     world_destroy(world);
 }
 
-static void test_a_token_ends_by_the_logs_clock(void **state)
+TEST(test_a_token_ends_by_the_logs_clock)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     expect(client, "ONCE t PX 1000 INCR a", ":1\r\n");
@@ -93,9 +90,8 @@ static void test_a_token_ends_by_the_logs_clock(void **state)
     world_destroy(world);
 }
 
-static void test_a_transaction_is_done_once_though_it_changed_what_was_watched(void **state)
+TEST(test_a_transaction_is_done_once_though_it_changed_what_was_watched)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world), *other = client_connect(world);
     client_send(client, "WATCH a\r\nMULTI\r\nINCR a\r\nGET b\r\nONCE t EXEC\r\n");
@@ -117,9 +113,8 @@ static void test_a_transaction_is_done_once_though_it_changed_what_was_watched(v
 }
 
 /* It did nothing, so its token stands for nothing. */
-static void test_a_transaction_that_a_watch_refused_leaves_no_token(void **state)
+TEST(test_a_transaction_that_a_watch_refused_leaves_no_token)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world), *other = client_connect(world);
     expect(client, "WATCH a", OK);
@@ -131,9 +126,8 @@ static void test_a_transaction_that_a_watch_refused_leaves_no_token(void **state
     world_destroy(world);
 }
 
-static void test_replies_are_told_in_the_protocol_of_whoever_asks(void **state)
+TEST(test_replies_are_told_in_the_protocol_of_whoever_asks)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world), *other = client_connect(world);
     client_send(other, "HELLO 3\r\n");
@@ -157,9 +151,8 @@ static void test_replies_are_told_in_the_protocol_of_whoever_asks(void **state)
 }
 
 /* RESP2 has two kinds of nothing, and RESP3 one. */
-static void test_where_there_is_no_array_the_reply_says_so_both_times(void **state)
+TEST(test_where_there_is_no_array_the_reply_says_so_both_times)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world), *other = client_connect(world);
     client_send(other, "HELLO 3\r\n");
@@ -179,9 +172,8 @@ static void test_where_there_is_no_array_the_reply_says_so_both_times(void **sta
     world_destroy(world);
 }
 
-static void test_of_a_large_reply_only_that_it_was_done_is_kept(void **state)
+TEST(test_of_a_large_reply_only_that_it_was_done_is_kept)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     char part[64];
@@ -201,9 +193,8 @@ static void test_of_a_large_reply_only_that_it_was_done_is_kept(void **state)
     world_destroy(world);
 }
 
-static void test_what_may_not_be_in_it_is_refused_and_changes_nothing(void **state)
+TEST(test_what_may_not_be_in_it_is_refused_and_changes_nothing)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     static const char *const refused[] = {
@@ -233,9 +224,8 @@ static void test_what_may_not_be_in_it_is_refused_and_changes_nothing(void **sta
     world_destroy(world);
 }
 
-static void test_before_its_level_it_is_refused_with_what_to_do(void **state)
+TEST(test_before_its_level_it_is_refused_with_what_to_do)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     world->node->status.level = FL__ONCE_LEVEL - 1;
@@ -251,9 +241,8 @@ static void test_before_its_level_it_is_refused_with_what_to_do(void **state)
     world_destroy(world);
 }
 
-static void test_above_maxmemory_only_what_was_done_is_answered(void **state)
+TEST(test_above_maxmemory_only_what_was_done_is_answered)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     expect(client, "ONCE t INCR a", ":1\r\n");
@@ -265,9 +254,8 @@ static void test_above_maxmemory_only_what_was_done_is_answered(void **state)
 }
 
 /* Other nodes have other listeners, and give the same reply. */
-static void test_publish_within_it_answers_0(void **state)
+TEST(test_publish_within_it_answers_0)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world), *listener = client_connect(world);
     client_send(listener, "SUBSCRIBE news\r\n");
@@ -282,33 +270,11 @@ static void test_publish_within_it_answers_0(void **state)
     world_destroy(world);
 }
 
-static void test_the_log_shows_what_is_done_once(void **state)
+TEST(test_the_log_shows_what_is_done_once)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     expect(client, "ONCE t INCR a", ":1\r\n");
     expect_part(client, "FAIRLEAD LOG", "ONCE t; INCR a");
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_command_sent_again_is_done_once_and_has_the_same_reply),
-        cmocka_unit_test(test_after_an_unknown_outcome_the_repetition_tells_what_became_of_it),
-        cmocka_unit_test(test_another_command_under_the_same_token_is_refused),
-        cmocka_unit_test(test_a_token_ends_by_the_logs_clock),
-        cmocka_unit_test(test_a_transaction_is_done_once_though_it_changed_what_was_watched),
-        cmocka_unit_test(test_a_transaction_that_a_watch_refused_leaves_no_token),
-        cmocka_unit_test(test_replies_are_told_in_the_protocol_of_whoever_asks),
-        cmocka_unit_test(test_where_there_is_no_array_the_reply_says_so_both_times),
-        cmocka_unit_test(test_of_a_large_reply_only_that_it_was_done_is_kept),
-        cmocka_unit_test(test_what_may_not_be_in_it_is_refused_and_changes_nothing),
-        cmocka_unit_test(test_before_its_level_it_is_refused_with_what_to_do),
-        cmocka_unit_test(test_above_maxmemory_only_what_was_done_is_answered),
-        cmocka_unit_test(test_publish_within_it_answers_0),
-        cmocka_unit_test(test_the_log_shows_what_is_done_once),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

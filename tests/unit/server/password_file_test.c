@@ -5,6 +5,7 @@
 #include "server/state/own_password.h"
 #include "server/state/server.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
 #define OK "+OK\r\n"
 #define SECOND_US 1000000u
@@ -77,9 +78,8 @@ static void recall(struct world *world, const char *password, int64_t ago_s)
 
 /* -------------------------------------------------------------------------------------------- ACL SETUSER */
 
-static void test_an_added_password_leaves_that_of_the_file_until_it_is_removed(void **state)
+TEST(test_an_added_password_leaves_that_of_the_file_until_it_is_removed)
 {
-    (void)state;
     struct world *world = begin("old");
     struct fl_io_stream *admin = log_in_as_old(world);
     expect_part(admin, "ACL SETUSER default <old", "nobody could log in");
@@ -93,9 +93,8 @@ static void test_an_added_password_leaves_that_of_the_file_until_it_is_removed(v
     world_destroy(world);
 }
 
-static void test_a_password_that_an_old_level_has_replaced_stays_revoked(void **state)
+TEST(test_a_password_that_an_old_level_has_replaced_stays_revoked)
 {
-    (void)state;
     struct world *world = begin_at("old", FL__FILE_RULES_LEVEL - 1, true);
     struct fl_io_stream *admin = log_in_as_old(world);
     expect(admin, "ACL SETUSER default >new", OK);
@@ -105,9 +104,8 @@ static void test_a_password_that_an_old_level_has_replaced_stays_revoked(void **
     world_destroy(world);
 }
 
-static void test_an_added_password_closes_a_node_without_a_file(void **state)
+TEST(test_an_added_password_closes_a_node_without_a_file)
 {
-    (void)state;
     struct world *world = begin("old"), *open = begin(NULL);
     struct fl_io_stream *admin = log_in_as_old(world);
     world->node->holds_proposals = true;
@@ -119,10 +117,9 @@ static void test_an_added_password_closes_a_node_without_a_file(void **state)
     world_destroy(world);
 }
 
-static void test_clients_cannot_send_the_rules_of_nodes(void **state)
+TEST(test_clients_cannot_send_the_rules_of_nodes)
 {
     char line[160];
-    (void)state;
     struct world *world = begin("old");
     struct fl_io_stream *admin = log_in_as_old(world);
     snprintf(line, sizeof line, "ACL SETUSER default #%064d:new:99999999999", 1);
@@ -133,9 +130,8 @@ static void test_clients_cannot_send_the_rules_of_nodes(void **state)
 
 /* ---------------------------------------------------------------------------------------- a changed file */
 
-static void test_all_nodes_accept_both_passwords_until_the_overlap_ends(void **state)
+TEST(test_all_nodes_accept_both_passwords_until_the_overlap_ends)
 {
-    (void)state;
     struct world *first = begin("old"), *second = begin("old");
     struct fl_io_stream *early = client_connect(second), *admin = log_in_as_old(first);
     first->node->holds_proposals = true;
@@ -157,9 +153,8 @@ static void test_all_nodes_accept_both_passwords_until_the_overlap_ends(void **s
     world_destroy(first);
 }
 
-static void test_a_revoked_password_ends_at_once_until_it_is_added_again(void **state)
+TEST(test_a_revoked_password_ends_at_once_until_it_is_added_again)
 {
-    (void)state;
     struct world *first = begin("old"), *late = begin("old");
     struct fl_io_stream *admin = log_in_as_old(late);
     first->node->holds_proposals = late->node->holds_proposals = true;
@@ -188,23 +183,21 @@ static void test_a_revoked_password_ends_at_once_until_it_is_added_again(void **
     world_destroy(first);
 }
 
-static void test_a_revocation_outlasts_many_changes(void **state)
+TEST(test_a_revocation_outlasts_many_changes)
 {
-    (void)state;
     struct world *world = begin("old");
     struct fl_io_stream *admin = log_in_as_old(world);
     change(world, "new");
     expect(admin, "ACL SETUSER default <old", OK);
-    for (char letter = 'a'; letter <= 'z'; letter++)
-        change(world, (const char[]){letter, '!', '\0'});
+    for (int letter = 'a'; letter <= 'z'; letter++)
+        change(world, (const char[]){(char)letter, '!', '\0'});
     change(world, "old");
     assert_true(!accepts(world, "old") && accepts(world, "z!"));
     world_destroy(world);
 }
 
-static void test_an_added_password_ends_when_it_leaves_the_file(void **state)
+TEST(test_an_added_password_ends_when_it_leaves_the_file)
 {
-    (void)state;
     struct world *world = begin("old");
     struct fl_io_stream *admin = log_in_as_old(world);
     expect(admin, "ACL SETUSER default >new >extra", OK);
@@ -216,10 +209,9 @@ static void test_an_added_password_ends_when_it_leaves_the_file(void **state)
     world_destroy(world);
 }
 
-static void test_a_change_is_kept_until_the_log_takes_it(void **state)
+TEST(test_a_change_is_kept_until_the_log_takes_it)
 {
     char hash[FL_PASSWORD_HASH_SIZE];
-    (void)state;
     struct world *world = begin_at("old", FL__FILE_RULES_LEVEL - 1, true);
     change(world, "new");
     assert_true(accepts(world, "old") && accepts(world, "new") && !accepts(world, "other"));
@@ -236,9 +228,8 @@ static void test_a_change_is_kept_until_the_log_takes_it(void **state)
     world_destroy(world);
 }
 
-static void test_the_overlap_of_a_restarted_node_counts_from_its_last_run(void **state)
+TEST(test_the_overlap_of_a_restarted_node_counts_from_its_last_run)
 {
-    (void)state;
     struct world *recent = begin("new"), *long_gone = begin("new");
     recall(recent, "old", OVERLAP_S - 5);
     recall(long_gone, "old", OVERLAP_S);
@@ -249,10 +240,9 @@ static void test_the_overlap_of_a_restarted_node_counts_from_its_last_run(void *
     world_destroy(recent);
 }
 
-static void test_the_wrong_password_of_a_node_that_never_served_is_not_spread(void **state)
+TEST(test_the_wrong_password_of_a_node_that_never_served_is_not_spread)
 {
     char hash[FL_PASSWORD_HASH_SIZE];
-    (void)state;
     struct world *world = begin_at("wrong", FL__FILE_RULES_LEVEL, false);
     assert_false(fl_server_settled_password(world->server, hash));
     change(world, "right");
@@ -262,9 +252,8 @@ static void test_the_wrong_password_of_a_node_that_never_served_is_not_spread(vo
     world_destroy(world);
 }
 
-static void test_an_empty_or_half_written_file_lets_nobody_in(void **state)
+TEST(test_an_empty_or_half_written_file_lets_nobody_in)
 {
-    (void)state;
     struct world *world = begin("old");
     assert_int_equal(fl_server_change_password(world->server, "", false), FL_EINVAL);
     change(world, "n");
@@ -274,9 +263,8 @@ static void test_an_empty_or_half_written_file_lets_nobody_in(void **state)
     world_destroy(world);
 }
 
-static void test_a_password_that_config_set_has_replaced_does_not_return(void **state)
+TEST(test_a_password_that_config_set_has_replaced_does_not_return)
 {
-    (void)state;
     struct world *world = begin("old");
     struct fl_io_stream *admin = log_in_as_old(world);
     expect(admin, "CONFIG SET requirepass new", OK);
@@ -285,10 +273,9 @@ static void test_a_password_that_config_set_has_replaced_does_not_return(void **
     world_destroy(world);
 }
 
-static void test_the_tag_depends_on_the_password_and_on_the_pass_of_the_leader(void **state)
+TEST(test_the_tag_depends_on_the_password_and_on_the_pass_of_the_leader)
 {
     char tag[FL__PASSWORD_TAG_SIZE], other[FL__PASSWORD_TAG_SIZE];
-    (void)state;
     struct world *world = begin("old");
     struct fl_node_status *status = &world->node->status;
     fl__own_password_tag(world->server, status, tag);
@@ -305,25 +292,4 @@ static void test_the_tag_depends_on_the_password_and_on_the_pass_of_the_leader(v
     fl__own_password_tag(world->server, status, other);
     assert_string_not_equal(other, tag);
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_an_added_password_leaves_that_of_the_file_until_it_is_removed),
-        cmocka_unit_test(test_a_password_that_an_old_level_has_replaced_stays_revoked),
-        cmocka_unit_test(test_an_added_password_closes_a_node_without_a_file),
-        cmocka_unit_test(test_clients_cannot_send_the_rules_of_nodes),
-        cmocka_unit_test(test_all_nodes_accept_both_passwords_until_the_overlap_ends),
-        cmocka_unit_test(test_a_revocation_outlasts_many_changes),
-        cmocka_unit_test(test_a_revoked_password_ends_at_once_until_it_is_added_again),
-        cmocka_unit_test(test_an_added_password_ends_when_it_leaves_the_file),
-        cmocka_unit_test(test_a_change_is_kept_until_the_log_takes_it),
-        cmocka_unit_test(test_the_overlap_of_a_restarted_node_counts_from_its_last_run),
-        cmocka_unit_test(test_the_wrong_password_of_a_node_that_never_served_is_not_spread),
-        cmocka_unit_test(test_an_empty_or_half_written_file_lets_nobody_in),
-        cmocka_unit_test(test_a_password_that_config_set_has_replaced_does_not_return),
-        cmocka_unit_test(test_the_tag_depends_on_the_password_and_on_the_pass_of_the_leader),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
 #include "keyspace/entry/payload.h"
 #include "server/replica/snapshot.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
 #define OK "+OK\r\n"
 
@@ -30,9 +31,8 @@ static void answer_read(struct world *world, int outcome)
     world_run(world);
 }
 
-static void test_reads_keep_no_write_out_of_the_log(void **state)
+TEST(test_reads_keep_no_write_out_of_the_log)
 {
-    (void)state;
     struct fl_io_stream *client;
     struct world *world = begin(&client, NULL);
     client_send(client, "SET a 1\r\nGET a\r\nSET a 2\r\nWATCH b\r\nSET a 3\r\nMULTI\r\nGET a\r\nEXEC\r\n");
@@ -44,9 +44,8 @@ static void test_reads_keep_no_write_out_of_the_log(void **state)
     world_destroy(world);
 }
 
-static void test_a_read_is_answered_just_before_the_next_write_is_applied(void **state)
+TEST(test_a_read_is_answered_just_before_the_next_write_is_applied)
 {
-    (void)state;
     struct fl_io_stream *client;
     struct world *world = begin(&client, "SET a 1\r\n");
     client_send(client, "GET a\r\nSTRLEN a\r\nSET a 22\r\nGET a\r\n");
@@ -63,9 +62,8 @@ static void test_a_read_is_answered_just_before_the_next_write_is_applied(void *
     world_destroy(world);
 }
 
-static void test_a_read_waits_for_the_writes_ahead_of_it_although_its_moment_has_come(void **state)
+TEST(test_a_read_waits_for_the_writes_ahead_of_it_although_its_moment_has_come)
 {
-    (void)state;
     struct fl_io_stream *client;
     struct world *world = begin(&client, NULL);
     client_send(client, "SET a 1\r\nGET a\r\nGET b\r\n");
@@ -78,9 +76,8 @@ static void test_a_read_waits_for_the_writes_ahead_of_it_although_its_moment_has
     world_destroy(world);
 }
 
-static void test_a_refused_write_leaves_the_read_to_the_next_one(void **state)
+TEST(test_a_refused_write_leaves_the_read_to_the_next_one)
 {
-    (void)state;
     struct fl_io_stream *client;
     struct world *world = begin(&client, "SET a 1\r\n");
     client_send(client, "GET a\r\nSET a 2\r\nSET a 3\r\nGET a\r\n");
@@ -96,9 +93,8 @@ static void test_a_refused_write_leaves_the_read_to_the_next_one(void **state)
     world_destroy(world);
 }
 
-static void test_an_unknown_write_ends_the_reads_ahead_of_it(void **state)
+TEST(test_an_unknown_write_ends_the_reads_ahead_of_it)
 {
-    (void)state;
     struct fl_io_stream *client;
     struct world *world = begin(&client, "SET a 1\r\n");
     client_send(client, "GET a\r\nSET a 2\r\nGET a\r\n");
@@ -120,9 +116,8 @@ static void test_an_unknown_write_ends_the_reads_ahead_of_it(void **state)
 }
 
 /* A snapshot's state may hold writes of this connection before anybody has said what became of them. */
-static void test_no_read_sees_a_state_that_came_with_writes_behind_it(void **state)
+TEST(test_no_read_sees_a_state_that_came_with_writes_behind_it)
 {
-    (void)state;
     struct fl_io_stream *client;
     struct world *world = begin(&client, "SET a 22\r\n");
     const struct fl_snapshots *snapshots = &fl__snapshot_functions;
@@ -153,9 +148,8 @@ static void test_no_read_sees_a_state_that_came_with_writes_behind_it(void **sta
     world_destroy(world);
 }
 
-static void test_a_read_ahead_of_a_write_is_answered_by_the_clock_of_that_write(void **state)
+TEST(test_a_read_ahead_of_a_write_is_answered_by_the_clock_of_that_write)
 {
-    (void)state;
     struct fl_io_stream *client;
     struct world *world = begin(&client, "SET a 1 PX 100\r\n");
     world->node->clock_us += 200000; /* It had ended when the read came. */
@@ -166,9 +160,8 @@ static void test_a_read_ahead_of_a_write_is_answered_by_the_clock_of_that_write(
 }
 
 /* The first read waits for a tick; a write answers it, and then the list of who waits must not end writes. */
-static void test_what_waited_for_a_tick_may_be_answered_by_a_write(void **state)
+TEST(test_what_waited_for_a_tick_may_be_answered_by_a_write)
 {
-    (void)state;
     struct fl_io_stream *client;
     struct world *world = begin(&client, "SET a 1 PX 100\r\n");
     world->node->clock_us += 200000;
@@ -186,7 +179,7 @@ static void test_what_waited_for_a_tick_may_be_answered_by_a_write(void **state)
     world_destroy(world);
 }
 
-static void test_a_write_waits_behind_reads_that_take_long_or_answer_much(void **state)
+TEST(test_a_write_waits_behind_reads_that_take_long_or_answer_much)
 {
     static const char *const reads[] = {"KEYS *\r\n",
                                         "LCS a a\r\n",
@@ -194,7 +187,6 @@ static void test_a_write_waits_behind_reads_that_take_long_or_answer_much(void *
                                         "GET long\r\n",
                                         "MULTI\r\nGET a\r\nKEYS *\r\nEXEC\r\n",
                                         "BITCOUNT long\r\n"};
-    (void)state;
     for (size_t k = 0; k < sizeof reads / sizeof *reads; k++) {
         struct fl_io_stream *client;
         struct world *world = begin(&client, "SETRANGE long 5000000 x\r\n");
@@ -209,9 +201,8 @@ static void test_a_write_waits_behind_reads_that_take_long_or_answer_much(void *
 }
 
 /* Another client makes the values long after the writes behind them have entered the log. */
-static void test_values_that_grow_meanwhile_do_not_fill_the_output(void **state)
+TEST(test_values_that_grow_meanwhile_do_not_fill_the_output)
 {
-    (void)state;
     struct fl_io_stream *client;
     struct world *world = begin(&client, NULL);
     struct fl_io_stream *other = client_connect(world);
@@ -238,9 +229,8 @@ static void test_values_that_grow_meanwhile_do_not_fill_the_output(void **state)
     world_destroy(world);
 }
 
-static void test_the_own_write_behind_a_watch_fails_the_transaction(void **state)
+TEST(test_the_own_write_behind_a_watch_fails_the_transaction)
 {
-    (void)state;
     struct fl_io_stream *client;
     struct world *world = begin(&client, "SET a 1\r\n");
     client_send(client, "WATCH a\r\nSET a 2\r\nMULTI\r\nSET a 3\r\nEXEC\r\nGET a\r\n");
@@ -251,9 +241,8 @@ static void test_the_own_write_behind_a_watch_fails_the_transaction(void **state
     world_destroy(world);
 }
 
-static void test_a_client_cut_off_by_a_read_ahead_of_its_write_takes_nothing_with_it(void **state)
+TEST(test_a_client_cut_off_by_a_read_ahead_of_its_write_takes_nothing_with_it)
 {
-    (void)state;
     struct fl_io_stream *client;
     struct world *world = begin(&client, NULL);
     client_send(client, "GET a\r\nSET a 2\r\nGET a\r\n");
@@ -332,31 +321,10 @@ static void play_pipeline(uint64_t seed)
     world_destroy(one_by_one);
 }
 
-static void test_a_pipeline_is_answered_as_if_one_call_came_after_the_other(void **state)
+TEST(test_a_pipeline_is_answered_as_if_one_call_came_after_the_other)
 {
-    (void)state;
     const char *cases = getenv("FL_TEST_CASES");
     uint64_t count = cases != NULL ? strtoull(cases, NULL, 10) : 2000;
     for (uint64_t seed = 1; seed <= count; seed++)
         play_pipeline(seed);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_reads_keep_no_write_out_of_the_log),
-        cmocka_unit_test(test_a_read_is_answered_just_before_the_next_write_is_applied),
-        cmocka_unit_test(test_a_read_waits_for_the_writes_ahead_of_it_although_its_moment_has_come),
-        cmocka_unit_test(test_a_refused_write_leaves_the_read_to_the_next_one),
-        cmocka_unit_test(test_an_unknown_write_ends_the_reads_ahead_of_it),
-        cmocka_unit_test(test_no_read_sees_a_state_that_came_with_writes_behind_it),
-        cmocka_unit_test(test_a_read_ahead_of_a_write_is_answered_by_the_clock_of_that_write),
-        cmocka_unit_test(test_what_waited_for_a_tick_may_be_answered_by_a_write),
-        cmocka_unit_test(test_a_write_waits_behind_reads_that_take_long_or_answer_much),
-        cmocka_unit_test(test_values_that_grow_meanwhile_do_not_fill_the_output),
-        cmocka_unit_test(test_the_own_write_behind_a_watch_fails_the_transaction),
-        cmocka_unit_test(test_a_client_cut_off_by_a_read_ahead_of_its_write_takes_nothing_with_it),
-        cmocka_unit_test(test_a_pipeline_is_answered_as_if_one_call_came_after_the_other),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 #include "keyspace/entry/payload.h"
 #include "keyspace/entry/served_format.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
 #define OK "+OK\r\n"
 #define SHOWN_MAX 65536
@@ -66,9 +67,8 @@ static void expect_names(struct fl_io_stream *client, const char *expected)
 
 /* ------------------------------------------------------------------------------------------- what is told */
 
-static void test_each_type_is_told_by_its_first_elements_and_their_number(void **state)
+TEST(test_each_type_is_told_by_its_first_elements_and_their_number)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     expect_keys(client, "[]");
@@ -90,9 +90,8 @@ static void test_each_type_is_told_by_its_first_elements_and_their_number(void *
     world_destroy(world);
 }
 
-static void test_a_stream_is_told_by_its_newest_entries_and_its_groups(void **state)
+TEST(test_a_stream_is_told_by_its_newest_entries_and_its_groups)
 {
-    (void)state;
     struct world *world = begin();
     world->node->status.level = FL__STREAMS_LEVEL;
     struct fl_io_stream *client = client_connect(world);
@@ -109,9 +108,8 @@ static void test_a_stream_is_told_by_its_newest_entries_and_its_groups(void **st
     world_destroy(world);
 }
 
-static void test_a_change_feed_has_its_prefix(void **state)
+TEST(test_a_change_feed_has_its_prefix)
 {
-    (void)state;
     struct world *world = begin();
     world->node->status.level = FL__FEEDS_LEVEL;
     struct fl_io_stream *client = client_connect(world);
@@ -121,9 +119,8 @@ static void test_a_change_feed_has_its_prefix(void **state)
     world_destroy(world);
 }
 
-static void test_what_is_long_is_cut_between_characters_and_has_its_number(void **state)
+TEST(test_what_is_long_is_cut_between_characters_and_has_its_number)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     char line[4096], letters[40 * 3 + 1] = "", expected[256];
@@ -146,9 +143,8 @@ static void test_what_is_long_is_cut_between_characters_and_has_its_number(void 
     world_destroy(world);
 }
 
-static void test_keys_that_look_the_same_have_numbers_of_their_own(void **state)
+TEST(test_keys_that_look_the_same_have_numbers_of_their_own)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     char line[200];
@@ -173,9 +169,8 @@ static void test_keys_that_look_the_same_have_numbers_of_their_own(void **state)
 
 /* --------------------------------------------------------------------------------------- which ones it is */
 
-static void test_an_argument_that_is_no_key_is_none(void **state)
+TEST(test_an_argument_that_is_no_key_is_none)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     run(client, "EVAL \"return redis.call('INCR', KEYS[1])\" 1 n extra");
@@ -188,9 +183,8 @@ static void test_an_argument_that_is_no_key_is_none(void **state)
     world_destroy(world);
 }
 
-static void test_the_source_of_a_value_is_not_changed(void **state)
+TEST(test_the_source_of_a_value_is_not_changed)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     run(client, "SADD a 1 2");
@@ -203,9 +197,8 @@ static void test_the_source_of_a_value_is_not_changed(void **state)
     world_destroy(world);
 }
 
-static void test_a_key_is_told_in_its_database(void **state)
+TEST(test_a_key_is_told_in_its_database)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     run(client, "SET a 0");
@@ -225,9 +218,8 @@ static void test_a_key_is_told_in_its_database(void **state)
     world_destroy(world);
 }
 
-static void test_a_key_that_is_gone_is_told_but_not_one_that_never_was(void **state)
+TEST(test_a_key_that_is_gone_is_told_but_not_one_that_never_was)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world), *waiting = client_connect(world);
     run(client, "SET a 1");
@@ -242,9 +234,8 @@ static void test_a_key_that_is_gone_is_told_but_not_one_that_never_was(void **st
     world_destroy(world);
 }
 
-static void test_a_write_without_effect_changes_no_key(void **state)
+TEST(test_a_write_without_effect_changes_no_key)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     run(client, "SET a 1");
@@ -269,9 +260,8 @@ static void append_set(struct world *world, const char *key)
     node->status.last = node->log_count;
 }
 
-static void test_a_key_that_is_about_to_change_is_told_as_it_is(void **state)
+TEST(test_a_key_that_is_about_to_change_is_told_as_it_is)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     run(client, "SET a 1");
@@ -287,9 +277,8 @@ static void test_a_key_that_is_about_to_change_is_told_as_it_is(void **state)
     world_destroy(world);
 }
 
-static void test_only_the_newest_keys_are_told_each_once(void **state)
+TEST(test_only_the_newest_keys_are_told_each_once)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     char line[SHOWN_MAX] = "MSET";
@@ -310,23 +299,4 @@ static void test_only_the_newest_keys_are_told_each_once(void **state)
     assert_null(strstr(keys, "old"));
     free(keys);
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_type_is_told_by_its_first_elements_and_their_number),
-        cmocka_unit_test(test_a_stream_is_told_by_its_newest_entries_and_its_groups),
-        cmocka_unit_test(test_a_change_feed_has_its_prefix),
-        cmocka_unit_test(test_what_is_long_is_cut_between_characters_and_has_its_number),
-        cmocka_unit_test(test_keys_that_look_the_same_have_numbers_of_their_own),
-        cmocka_unit_test(test_an_argument_that_is_no_key_is_none),
-        cmocka_unit_test(test_the_source_of_a_value_is_not_changed),
-        cmocka_unit_test(test_a_key_is_told_in_its_database),
-        cmocka_unit_test(test_a_key_that_is_gone_is_told_but_not_one_that_never_was),
-        cmocka_unit_test(test_a_write_without_effect_changes_no_key),
-        cmocka_unit_test(test_a_key_that_is_about_to_change_is_told_as_it_is),
-        cmocka_unit_test(test_only_the_newest_keys_are_told_each_once),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

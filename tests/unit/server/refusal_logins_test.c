@@ -5,6 +5,7 @@
 #include "support/browser.h"
 #include "support/certificates.h"
 #include "support/server_world.h"
+#include "support/test.h"
 #include "web/web.h"
 
 #include <arpa/inet.h>
@@ -50,10 +51,9 @@ static void expect_no_login(struct world *world, const char *line)
     expect(client, "GET a", ANONYMOUS);
 }
 
-static void test_only_the_exact_password_of_the_password_file_is_taken(void **state)
+TEST(test_only_the_exact_password_of_the_password_file_is_taken)
 {
     struct world *world = begin("secret");
-    (void)state;
     expect_no_login(world, "AUTH secre");
     expect_no_login(world, "AUTH secretsecret");
     expect_no_login(world, "AUTH \"\"");
@@ -66,14 +66,13 @@ static void test_only_the_exact_password_of_the_password_file_is_taken(void **st
     world_destroy(world);
 }
 
-static void test_a_user_needs_its_own_current_password_and_must_be_on(void **state)
+TEST(test_a_user_needs_its_own_current_password_and_must_be_on)
 {
     /* SHA-256 of "pw", with its last digit changed. */
     static const char near[] =
         "ACL SETUSER near on #30c952fab122c3f9759f02a6d95c3758b246b4fee239957b2d4fee46e26170c5";
     struct world *world = begin("secret");
     struct fl_io_stream *admin = connect_admin(world);
-    (void)state;
     expect(admin, "ACL SETUSER ann on >old >pw <old +@all", OK);
     expect(admin, "ACL SETUSER disabled off >pw", OK);
     expect(admin, "ACL SETUSER cleared on >pw resetpass", OK);
@@ -91,11 +90,10 @@ static void test_a_user_needs_its_own_current_password_and_must_be_on(void **sta
     world_destroy(world);
 }
 
-static void test_a_connection_is_the_default_user_only_while_that_user_is_open(void **state)
+TEST(test_a_connection_is_the_default_user_only_while_that_user_is_open)
 {
     struct world *world = begin(NULL);
     struct fl_io_stream *admin = client_connect(world);
-    (void)state;
     expect(admin, "ACL SETUSER ann on >pw +@all\r\nAUTH ann pw", OK OK);
     expect(admin, "ACL SETUSER default >pw", OK);
     expect_part(client_connect(world), "PING", ANONYMOUS);
@@ -105,20 +103,18 @@ static void test_a_connection_is_the_default_user_only_while_that_user_is_open(v
     world_destroy(world);
 }
 
-static void test_a_client_without_a_login_cannot_send_large_requests(void **state)
+TEST(test_a_client_without_a_login_cannot_send_large_requests)
 {
     struct world *world = begin("secret");
-    (void)state;
     expect_part(client_connect(world), "*11", "unauthenticated multibulk length");
     expect_part(client_connect(world), "*1\r\n$100000", "unauthenticated bulk length");
     world_destroy(world);
 }
 
-static void test_the_members_password_gives_no_access_to_data(void **state)
+TEST(test_the_members_password_gives_no_access_to_data)
 {
     struct world *world = begin("secret");
     struct fl_io_stream *member = client_connect(world);
-    (void)state;
     expect_no_login(world, MEMBER "000000000000001e");
     expect(member, MEMBER "000000000000001f", OK);
     expect_part(member, "DBSIZE", "-NOPERM");
@@ -162,10 +158,9 @@ static struct fl_io_stream *connect_with(struct world *world, bool is_member, co
     return client_connect(world);
 }
 
-static void test_only_a_certificate_of_this_cluster_replaces_the_password(void **state)
+TEST(test_only_a_certificate_of_this_cluster_replaces_the_password)
 {
     struct world *world = begin("secret");
-    (void)state;
     expect_part(connect_with(world, false, "app", 0), "PING", PONG);
     expect_part(connect_with(world, false, "app", 1), "PING", ANONYMOUS);
     expect_part(connect_with(world, true, "n2", 1), "PING", ANONYMOUS);
@@ -173,11 +168,10 @@ static void test_only_a_certificate_of_this_cluster_replaces_the_password(void *
     world_destroy(world);
 }
 
-static void test_no_certificate_gives_data_while_the_default_user_is_off(void **state)
+TEST(test_no_certificate_gives_data_while_the_default_user_is_off)
 {
     struct world *world = begin("secret");
     struct fl_io_stream *admin = connect_admin(world);
-    (void)state;
     expect(admin, "ACL SETUSER ann on >pw +@all\r\nACL SETUSER default off", OK OK);
     expect_part(connect_with(world, false, "app", 0), "FAIRLEAD STATUS", ANONYMOUS);
     struct fl_io_stream *member = connect_with(world, true, "n2", 0);
@@ -232,7 +226,7 @@ static long status_of(const struct site *site, const char *method, const char *p
 }
 
 /* The body of these requests names no key, so one that is admitted gets the status 400. */
-static void test_only_the_nodes_own_page_may_post(void **state)
+TEST(test_only_the_nodes_own_page_may_post)
 {
     static const char *const foreign[] = {
         "",
@@ -242,7 +236,6 @@ static void test_only_the_nodes_own_page_may_post(void **state)
         "Host: localhost:1\r\n" OWN "Origin: file://localhost:1\r\n",
     };
     const struct site site = open_site(NULL, (struct fl_web_options){.admin = FL_WEB_ADMIN_LOOPBACK});
-    (void)state;
     assert_int_equal(status_of(&site, "POST", "/admin/write",
                                "Host: localhost:1\r\n" OWN "Origin: http://localhost:1\r\n"),
                      400);
@@ -253,10 +246,9 @@ static void test_only_the_nodes_own_page_may_post(void **state)
     close_site(&site);
 }
 
-static void test_other_sites_cannot_read_or_write_through_a_browser(void **state)
+TEST(test_other_sites_cannot_read_or_write_through_a_browser)
 {
     const struct site site = open_site(NULL, (struct fl_web_options){.admin = FL_WEB_ADMIN_OFF});
-    (void)state;
     assert_int_equal(status_of(&site, "GET", "/", "Host: localhost\r\n"), 200);
     assert_int_equal(status_of(&site, "GET", "/", "Host: localhost.example\r\n"), 403);
     assert_int_equal(status_of(&site, "GET", "/", "Host: [::1].example\r\n"), 403);
@@ -266,10 +258,9 @@ static void test_other_sites_cannot_read_or_write_through_a_browser(void **state
     close_site(&site);
 }
 
-static void test_the_cluster_is_shown_only_after_a_confirmed_login(void **state)
+TEST(test_the_cluster_is_shown_only_after_a_confirmed_login)
 {
     const struct site site = open_site("secret", (struct fl_web_options){.admin = FL_WEB_ADMIN_OFF});
-    (void)state;
     assert_int_equal(status_of(&site, "GET", "/", ""), 401);
     assert_int_equal(status_of(&site, "HEAD", "/live", ""), 401);
     assert_int_equal(status_of(&site, "GET", "/", ANN), 503);
@@ -278,10 +269,9 @@ static void test_the_cluster_is_shown_only_after_a_confirmed_login(void **state)
     close_site(&site);
 }
 
-static void test_the_cluster_is_not_shown_to_a_default_user_without_the_right(void **state)
+TEST(test_the_cluster_is_not_shown_to_a_default_user_without_the_right)
 {
     const struct site site = open_site(NULL, (struct fl_web_options){.admin = FL_WEB_ADMIN_OFF});
-    (void)state;
     assert_int_equal(status_of(&site, "GET", "/", ""), 200);
     expect_part(client_connect(site.world), "ACL SETUSER default -fairlead|view", OK);
     world_wait(site.world, 200000);
@@ -289,13 +279,12 @@ static void test_the_cluster_is_not_shown_to_a_default_user_without_the_right(vo
     close_site(&site);
 }
 
-static void test_a_page_that_may_write_is_not_opened_to_other_machines(void **state)
+TEST(test_a_page_that_may_write_is_not_opened_to_other_machines)
 {
     const struct fl_web_options options = {.address = "0.0.0.0:0", .admin = FL_WEB_ADMIN_LOOPBACK};
     struct world *world = begin("secret");
     struct fl_error_report report;
     struct fl_web *web;
-    (void)state;
     assert_int_equal(fl_web_start(&web, world->server, &options, &report), FL_EINVAL);
     world_destroy(world);
 }
@@ -314,11 +303,10 @@ enum MHD_Result MHD_add_connection(struct MHD_Daemon *daemon, MHD_socket file, c
                      : add(daemon, file, address, size);
 }
 
-static void test_another_machine_is_sent_to_https_before_it_is_asked_for_a_password(void **state)
+TEST(test_another_machine_is_sent_to_https_before_it_is_asked_for_a_password)
 {
     struct certificates certificates;
     struct certificate member;
-    (void)state;
     certificates_begin(&certificates, certificates_cluster);
     certificates_add(&certificates, &member, "n1", true, certificates_cluster, 1);
     struct fl_tls_keys *keys = certificates_load(&member);
@@ -334,24 +322,4 @@ static void test_another_machine_is_sent_to_https_before_it_is_asked_for_a_passw
     close_site(&site);
     fl_tls_keys_release(keys);
     certificates_end(&certificates);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_only_the_exact_password_of_the_password_file_is_taken),
-        cmocka_unit_test(test_a_user_needs_its_own_current_password_and_must_be_on),
-        cmocka_unit_test(test_a_connection_is_the_default_user_only_while_that_user_is_open),
-        cmocka_unit_test(test_a_client_without_a_login_cannot_send_large_requests),
-        cmocka_unit_test(test_the_members_password_gives_no_access_to_data),
-        cmocka_unit_test(test_only_a_certificate_of_this_cluster_replaces_the_password),
-        cmocka_unit_test(test_no_certificate_gives_data_while_the_default_user_is_off),
-        cmocka_unit_test(test_only_the_nodes_own_page_may_post),
-        cmocka_unit_test(test_other_sites_cannot_read_or_write_through_a_browser),
-        cmocka_unit_test(test_the_cluster_is_shown_only_after_a_confirmed_login),
-        cmocka_unit_test(test_the_cluster_is_not_shown_to_a_default_user_without_the_right),
-        cmocka_unit_test(test_a_page_that_may_write_is_not_opened_to_other_machines),
-        cmocka_unit_test(test_another_machine_is_sent_to_https_before_it_is_asked_for_a_password),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,6 +8,7 @@
 #include "keyspace/store/database.h"
 #include "server/state/command_table.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
 #define OK "+OK\r\n"
 #define QUEUED "+QUEUED\r\n"
@@ -156,12 +157,11 @@ static void check_real_call(const struct scene *scene, const char *user, const c
     assert_true(begins_with(ask(client, "", "EXEC"), "-EXECABORT"));
 }
 
-static void test_the_table_has_every_command(void **state)
+TEST(test_the_table_has_every_command)
 {
     bool is_listed[FL__ACL_ROWS_MAX] = {false};
     struct row row;
     FILE *table = open_table();
-    (void)state;
     while (read_row(table, &row))
         is_listed[row.command - fl__commands.rows] = true;
     fclose(table);
@@ -172,13 +172,12 @@ static void test_the_table_has_every_command(void **state)
     }
 }
 
-static void test_each_key_and_channel_needs_the_right_that_the_table_names(void **state)
+TEST(test_each_key_and_channel_needs_the_right_that_the_table_names)
 {
     char call[LINE_SIZE];
     struct row row;
     FILE *table = open_table();
     struct scene scene = begin();
-    (void)state;
     while (read_row(table, &row)) {
         if (scene.world->stream_count > 200) { /* A world has room for 256 connections. */
             world_destroy(scene.world);
@@ -202,13 +201,12 @@ static void test_each_key_and_channel_needs_the_right_that_the_table_names(void 
     world_destroy(scene.world);
 }
 
-static void test_each_command_needs_a_login_and_a_rule_that_allows_it(void **state)
+TEST(test_each_command_needs_a_login_and_a_rule_that_allows_it)
 {
     char call[LINE_SIZE];
     struct row row;
     FILE *table = open_table();
     const struct scene scene = begin();
-    (void)state;
     set_user(&scene, "careful on >pw ~* &* +@all -@dangerous");
     struct fl_io_stream *nobody = ann_with(&scene, "~* &*");
     set_user(&scene, "default >secret");
@@ -233,7 +231,7 @@ static void test_each_command_needs_a_login_and_a_rule_that_allows_it(void **sta
 
 /* -------------------------------------------------------------------------------------------------- rules */
 
-static void test_a_rule_allows_no_more_than_it_says(void **state)
+TEST(test_a_rule_allows_no_more_than_it_says)
 {
     static const struct {
         const char *rules, *allowed, *denied;
@@ -260,7 +258,6 @@ static void test_a_rule_allows_no_more_than_it_says(void **state)
         {"+get ~a (+get ~b) clearselectors", "get a", "get b"},
     };
     const struct scene scene = begin();
-    (void)state;
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
         struct fl_io_stream *ann = ann_with(&scene, cases[k].rules);
         check_dry_run(&scene, "ann", cases[k].allowed, true);
@@ -270,10 +267,9 @@ static void test_a_rule_allows_no_more_than_it_says(void **state)
     world_destroy(scene.world);
 }
 
-static void test_a_script_has_the_rights_of_its_caller(void **state)
+TEST(test_a_script_has_the_rights_of_its_caller)
 {
     const struct scene scene = begin();
-    (void)state;
     struct fl_io_stream *ann = ann_with(&scene, "+@all -incr ~a &a");
     expect(ann, "EVAL \"return redis.call('set', 'a', 1)\" 0", OK);
     expect_part(ann, "EVAL \"return redis.call('incr', 'a')\" 0", "can't run this command");
@@ -306,7 +302,7 @@ static const char *overtake(const struct scene *scene, struct fl_io_stream *clie
     return client_take(client);
 }
 
-static void test_a_call_is_checked_again_where_it_takes_effect(void **state)
+TEST(test_a_call_is_checked_again_where_it_takes_effect)
 {
     static const struct {
         const char *change, *calls, *reply;
@@ -322,7 +318,6 @@ static void test_a_call_is_checked_again_where_it_takes_effect(void **state)
         {"ACL DELUSER ann", "SET a 2", "-NOPERM this user was deleted"},
     };
     const struct scene scene = begin();
-    (void)state;
     expect(scene.admin, "SET a 1", OK);
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
         const char *reply =
@@ -334,10 +329,9 @@ static void test_a_call_is_checked_again_where_it_takes_effect(void **state)
     world_destroy(scene.world);
 }
 
-static void test_a_blocked_client_gets_no_element_after_it_has_lost_the_key(void **state)
+TEST(test_a_blocked_client_gets_no_element_after_it_has_lost_the_key)
 {
     const struct scene scene = begin();
-    (void)state;
     struct fl_io_stream *ann = ann_with(&scene, "+@all ~*");
     expect(ann, "BLPOP list 0", "");
     set_user(&scene, "ann resetkeys");
@@ -347,11 +341,10 @@ static void test_a_blocked_client_gets_no_element_after_it_has_lost_the_key(void
     world_destroy(scene.world);
 }
 
-static void test_a_deleted_user_gets_nothing_more(void **state)
+TEST(test_a_deleted_user_gets_nothing_more)
 {
     static const char anew[] = "MULTI\r\nACL DELUSER ann\r\nACL SETUSER ann on >pw +@all ~*\r\nEXEC";
     const struct scene scene = begin();
-    (void)state;
     expect(scene.admin, "SET a secret", OK);
     assert_null(strstr(overtake(&scene, ann_with(&scene, "+@all ~*"), "ACL DELUSER ann", "GET a"), "secret"));
     struct fl_io_stream *idle = ann_with(&scene, "+@all ~*");
@@ -361,12 +354,11 @@ static void test_a_deleted_user_gets_nothing_more(void **state)
     world_destroy(scene.world);
 }
 
-static void test_a_kept_reply_is_not_repeated_without_the_right_for_its_call(void **state)
+TEST(test_a_kept_reply_is_not_repeated_without_the_right_for_its_call)
 {
     static const char *const calls[] = {"ONCE one GETSET a secret",
                                         "MULTI\r\nINCR n\r\nGETSET a secret\r\nONCE two EXEC"};
     const struct scene scene = begin();
-    (void)state;
     expect(scene.admin, "SET a secret", OK);
     for (size_t k = 0; k < 2; k++) {
         struct fl_io_stream *ann = ann_with(&scene, "+@all ~*");
@@ -379,13 +371,12 @@ static void test_a_kept_reply_is_not_repeated_without_the_right_for_its_call(voi
     world_destroy(scene.world);
 }
 
-static void test_a_kept_reply_of_a_script_is_not_repeated_to_another_user(void **state)
+TEST(test_a_kept_reply_of_a_script_is_not_repeated_to_another_user)
 {
     static const char *const calls[] = {
         "ONCE one EVAL \"redis.call('INCR', 'n') return redis.call('GET', 'a')\" 0",
         "MULTI\r\nINCR n\r\nEVAL \"return redis.call('GET', 'a')\" 0\r\nONCE two EXEC"};
     const struct scene scene = begin();
-    (void)state;
     scene.world->node->status.level = FL__ONCE_OWNER_LEVEL;
     world_wait(scene.world, 200000);
     expect(scene.admin, "SET a secret", OK);
@@ -405,10 +396,9 @@ static void test_a_kept_reply_of_a_script_is_not_repeated_to_another_user(void *
     world_destroy(scene.world);
 }
 
-static void test_a_transaction_does_not_run_after_its_watch_was_denied(void **state)
+TEST(test_a_transaction_does_not_run_after_its_watch_was_denied)
 {
     const struct scene scene = begin();
-    (void)state;
     struct fl_io_stream *ann = ann_with(&scene, "+@all ~*");
     assert_true(begins_with(overtake(&scene, ann, "ACL SETUSER ann resetkeys ~b", "WATCH a"), "-NOPERM"));
     (void)ask(ann, "", "MULTI\r\nSET b 1\r\nEXEC");
@@ -416,11 +406,10 @@ static void test_a_transaction_does_not_run_after_its_watch_was_denied(void **st
     world_destroy(scene.world);
 }
 
-static void test_a_subscriber_is_disconnected_when_it_loses_a_channel(void **state)
+TEST(test_a_subscriber_is_disconnected_when_it_loses_a_channel)
 {
     static const char *const calls[] = {"SUBSCRIBE a? b?", "PSUBSCRIBE a? b?", "SSUBSCRIBE b?"};
     const struct scene scene = begin();
-    (void)state;
     for (size_t k = 0; k < 3; k++) {
         struct fl_io_stream *ann = ann_with(&scene, "+@all &a? &b?");
         expect_part(ann, calls[k], "subscribe");
@@ -436,11 +425,10 @@ static void test_a_subscriber_is_disconnected_when_it_loses_a_channel(void **sta
 
 /* --------------------------------------------------------------------------------------- changes of users */
 
-static void test_one_user_who_can_log_in_and_change_users_always_remains(void **state)
+TEST(test_one_user_who_can_log_in_and_change_users_always_remains)
 {
     static const char *const useless[] = {"off +@all", "resetpass +@all", "+@all -acl|setuser"};
     const struct scene scene = begin();
-    (void)state;
     for (size_t k = 0; k < 3; k++) {
         assert_string_equal(ask(scene.admin, "ACL SETUSER ann reset on >pw ", useless[k]), OK);
         expect_part(scene.admin, "ACL SETUSER default off", "nobody could log in");
@@ -450,24 +438,4 @@ static void test_one_user_who_can_log_in_and_change_users_always_remains(void **
     expect(ann, "ACL SETUSER default off", OK);
     expect_part(ann, "ACL DELUSER ann", "nobody could log in");
     world_destroy(scene.world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_table_has_every_command),
-        cmocka_unit_test(test_a_rule_allows_no_more_than_it_says),
-        cmocka_unit_test(test_a_script_has_the_rights_of_its_caller),
-        cmocka_unit_test(test_a_call_is_checked_again_where_it_takes_effect),
-        cmocka_unit_test(test_a_blocked_client_gets_no_element_after_it_has_lost_the_key),
-        cmocka_unit_test(test_a_deleted_user_gets_nothing_more),
-        cmocka_unit_test(test_a_kept_reply_is_not_repeated_without_the_right_for_its_call),
-        cmocka_unit_test(test_a_kept_reply_of_a_script_is_not_repeated_to_another_user),
-        cmocka_unit_test(test_a_transaction_does_not_run_after_its_watch_was_denied),
-        cmocka_unit_test(test_a_subscriber_is_disconnected_when_it_loses_a_channel),
-        cmocka_unit_test(test_one_user_who_can_log_in_and_change_users_always_remains),
-        cmocka_unit_test(test_each_command_needs_a_login_and_a_rule_that_allows_it),
-        cmocka_unit_test(test_each_key_and_channel_needs_the_right_that_the_table_names),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

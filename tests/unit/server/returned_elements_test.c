@@ -11,6 +11,7 @@
 #include "support/beside.h"
 #include "support/calls.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
 #define SECOND 1000000u
 #define WORDS_MAX 8
@@ -63,7 +64,7 @@ static void expect_in_the_end(struct world *world, const char *line, const char 
     world_destroy(world);
 }
 
-static void test_an_element_on_its_way_undoes_no_deletion(void **state)
+TEST(test_an_element_on_its_way_undoes_no_deletion)
 {
     static const char *const deletions[][2] = {
         {"DEL q"},
@@ -78,7 +79,6 @@ static void test_an_element_on_its_way_undoes_no_deletion(void **state)
         {"SET q x", "GETDEL q"},
     };
     static const char *const pushes[] = {"RPUSH q a\r\n", "MULTI\r\nRPUSH q a\r\nEXPIRE q 500\r\nEXEC\r\n"};
-    (void)state;
     for (size_t k = 0; k < 2 * (sizeof deletions / sizeof *deletions); k++) {
         struct world *world = begin_return(pushes[k % 2], 1);
         for (size_t step = 0; step < 2 && deletions[k / 2][step] != NULL; step++)
@@ -87,18 +87,16 @@ static void test_an_element_on_its_way_undoes_no_deletion(void **state)
     }
 }
 
-static void test_it_does_not_join_a_list_that_replaced_its_own(void **state)
+TEST(test_it_does_not_join_a_list_that_replaced_its_own)
 {
-    (void)state;
     struct world *world = begin_return("RPUSH q a\r\n", 1);
     apply_foreign(world, "RPUSH r b");
     apply_foreign(world, "RENAME r q");
     expect_in_the_end(world, "LRANGE q 0 -1\r\n", "*1\r\n$1\r\nb\r\n");
 }
 
-static void test_a_list_that_loses_its_last_element_is_not_deleted(void **state)
+TEST(test_a_list_that_loses_its_last_element_is_not_deleted)
 {
-    (void)state;
     struct world *world = begin_return("RPUSH q a b\r\n", 1);
     apply_foreign(world, "LPOP q");
     expect_in_the_end(world, "LRANGE q 0 -1\r\n", "*1\r\n$1\r\na\r\n");
@@ -116,9 +114,8 @@ static void delete_neighbour(struct world *world)
     }
 }
 
-static void test_deletions_of_other_keys_lose_no_element_and_keep_the_order(void **state)
+TEST(test_deletions_of_other_keys_lose_no_element_and_keep_the_order)
 {
-    (void)state;
     for (uint32_t applied = 0; applied < 3; applied++) {
         struct world *world = begin_return("RPUSH q a b c\r\n", 3);
         for (uint32_t k = 0; k < applied; k++)
@@ -135,9 +132,8 @@ static void test_deletions_of_other_keys_lose_no_element_and_keep_the_order(void
     }
 }
 
-static void test_a_retry_after_an_unknown_outcome_undoes_no_deletion(void **state)
+TEST(test_a_retry_after_an_unknown_outcome_undoes_no_deletion)
 {
-    (void)state;
     struct world *world = begin_return("RPUSH q a\r\n", 1);
     apply_foreign(world, "DEL q");
     node_answer(world->node, ASK_PROPOSE, FL_EUNKNOWN);
@@ -166,9 +162,8 @@ static void skip_entry(struct world *world, const char *line)
     node_answer(world->node, ASK_PROPOSE, FL_EUNKNOWN);
 }
 
-static void test_a_deletion_counts_also_if_the_node_gets_it_in_a_snapshot(void **state)
+TEST(test_a_deletion_counts_also_if_the_node_gets_it_in_a_snapshot)
 {
-    (void)state;
     struct world *world = begin_return("RPUSH q a\r\n", 1);
     skip_entry(world, "DEL q");
     expect_in_the_end(world, "EXISTS q\r\n", ":0\r\n");
@@ -178,10 +173,9 @@ static void test_a_deletion_counts_also_if_the_node_gets_it_in_a_snapshot(void *
 }
 
 /* A node that has loaded a snapshot has no tables for empty databases, and one that has not has some. */
-static void test_flushall_counts_for_databases_that_never_had_a_key(void **state)
+TEST(test_flushall_counts_for_databases_that_never_had_a_key)
 {
     struct calls calls;
-    (void)state;
     calls_begin(&calls);
     calls.level = FL__DELETIONS_LEVEL;
     calls_expect(&calls, "FLUSHALL", "+OK\r\n");
@@ -192,9 +186,8 @@ static void test_flushall_counts_for_databases_that_never_had_a_key(void **state
     calls_end(&calls);
 }
 
-static void test_deletions_are_saved_from_level_7_on(void **state)
+TEST(test_deletions_are_saved_from_level_7_on)
 {
-    (void)state;
     for (uint32_t level = FL__DELETIONS_LEVEL - 1; level <= FL__DELETIONS_LEVEL; level++) {
         struct calls calls;
         struct beside beside = {0};
@@ -208,19 +201,4 @@ static void test_deletions_are_saved_from_level_7_on(void **state)
                          level == FL__DELETIONS_LEVEL);
         calls_end(&calls);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_an_element_on_its_way_undoes_no_deletion),
-        cmocka_unit_test(test_it_does_not_join_a_list_that_replaced_its_own),
-        cmocka_unit_test(test_a_list_that_loses_its_last_element_is_not_deleted),
-        cmocka_unit_test(test_deletions_of_other_keys_lose_no_element_and_keep_the_order),
-        cmocka_unit_test(test_a_retry_after_an_unknown_outcome_undoes_no_deletion),
-        cmocka_unit_test(test_a_deletion_counts_also_if_the_node_gets_it_in_a_snapshot),
-        cmocka_unit_test(test_flushall_counts_for_databases_that_never_had_a_key),
-        cmocka_unit_test(test_deletions_are_saved_from_level_7_on),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 #include "keyspace/entry/levels.h"
 #include "keyspace/store/work.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
 #define OK "+OK\r\n"
 #define QUEUED "+QUEUED\r\n"
@@ -38,7 +39,7 @@ static void expect_discarded(struct fl_io_stream *client)
     assert_string_equal(strstr(reply, UNCHANGED), UNCHANGED);
 }
 
-static void test_a_script_that_exceeds_a_limit_changes_nothing(void **state)
+TEST(test_a_script_that_exceeds_a_limit_changes_nothing)
 {
     static const char *const endings[] = {
         "while true do end",
@@ -50,7 +51,6 @@ static void test_a_script_that_exceeds_a_limit_changes_nothing(void **state)
     struct fl_io_stream *client;
     struct world *world = begin(FL__LIMITS_LEVEL, &client);
     char line[256];
-    (void)state;
     expect(client, "CONFIG SET script-time-limit 5", OK);
     for (size_t k = 0; k < sizeof endings / sizeof *endings; k++) {
         snprintf(line, sizeof line,
@@ -61,11 +61,10 @@ static void test_a_script_that_exceeds_a_limit_changes_nothing(void **state)
     world_destroy(world);
 }
 
-static void test_errors_that_redis_has_keep_the_writes_before_them(void **state)
+TEST(test_errors_that_redis_has_keep_the_writes_before_them)
 {
     struct fl_io_stream *client;
     struct world *world = begin(FL__LIMITS_LEVEL, &client);
-    (void)state;
     expect_part(client, "EVAL \"redis.call('decrby', 'from', 10) redis.call('incr', 'set')\" 0", "WRONGTYPE");
     expect_part(client, "EVAL \"redis.call('decrby', 'from', 10) error('no')\" 0", "no");
     queue(client, "DECRBY from 10\r\nINCR set\r\n");
@@ -73,11 +72,10 @@ static void test_errors_that_redis_has_keep_the_writes_before_them(void **state)
     world_destroy(world);
 }
 
-static void test_an_older_entry_keeps_what_it_wrote(void **state)
+TEST(test_an_older_entry_keeps_what_it_wrote)
 {
     struct fl_io_stream *client;
     struct world *world = begin(FL__LIMITS_LEVEL - 1, &client);
-    (void)state;
     expect_part(client, "EVAL \"redis.call('decrby', 'from', 10) return " TOO_MUCH_LUA "\" 0", "[FL3006]");
     queue(client, "DECRBY from 10\r\n" TOO_MUCH "\r\n");
     expect_part(client, "EXEC", "*2\r\n:80\r\n-ERR a command, or all commands of a transaction, may go");
@@ -85,11 +83,10 @@ static void test_an_older_entry_keeps_what_it_wrote(void **state)
 }
 
 /* As in LRANGE and DEL: the client would never get what the write removes. */
-static void test_a_read_that_exceeds_a_limit_discards_the_writes_of_its_transaction(void **state)
+TEST(test_a_read_that_exceeds_a_limit_discards_the_writes_of_its_transaction)
 {
     struct fl_io_stream *client;
     struct world *world = begin(FL__LIMITS_LEVEL, &client);
-    (void)state;
     queue(client, "DECR from\r\n" TOO_MUCH "\r\nDEL set\r\n");
     expect_discarded(client);
     expect(client, "CONFIG SET script-time-limit 1", OK);
@@ -100,12 +97,11 @@ static void test_a_read_that_exceeds_a_limit_discards_the_writes_of_its_transact
     world_destroy(world);
 }
 
-static void test_it_publishes_nothing_and_wakes_nobody(void **state)
+TEST(test_it_publishes_nothing_and_wakes_nobody)
 {
     struct fl_io_stream *client;
     struct world *world = begin(FL__LIMITS_LEVEL, &client);
     struct fl_io_stream *subscriber = client_connect(world), *worker = client_connect(world);
-    (void)state;
     expect(client, "CONFIG SET notify-keyspace-events KEA", OK);
     expect_part(subscriber, "PSUBSCRIBE *", "psubscribe");
     client_send(worker, "BLPOP jobs 0\r\n");
@@ -127,11 +123,10 @@ static void test_it_publishes_nothing_and_wakes_nobody(void **state)
     world_destroy(world);
 }
 
-static void test_it_leaves_the_connection_as_it_was(void **state)
+TEST(test_it_leaves_the_connection_as_it_was)
 {
     struct fl_io_stream *client;
     struct world *world = begin(FL__LIMITS_LEVEL, &client);
-    (void)state;
     queue(client, "SELECT 1\r\nSADD set x\r\n" TOO_MUCH "\r\n");
     expect_discarded(client);
     queue(client, "CLIENT SETNAME a\r\nSELECT 1\r\nSADD set x\r\nSUBSCRIBE news\r\n" TOO_MUCH "\r\n");
@@ -147,12 +142,11 @@ static void test_it_leaves_the_connection_as_it_was(void **state)
     world_destroy(world);
 }
 
-static void test_it_leaves_users_scripts_and_watches_as_they_were(void **state)
+TEST(test_it_leaves_users_scripts_and_watches_as_they_were)
 {
     struct fl_io_stream *client;
     struct world *world = begin(FL__LIMITS_LEVEL, &client);
     struct fl_io_stream *ann = client_connect(world);
-    (void)state;
     expect(client, "ACL SETUSER ann on >pw ~* +@all", OK);
     expect_part(client, "SCRIPT LOAD \"return 1\"", "e0e1f9fabfc9d4800c877a703b823ac0578ff8db");
     expect(ann, "AUTH ann pw", OK);
@@ -165,11 +159,10 @@ static void test_it_leaves_users_scripts_and_watches_as_they_were(void **state)
     world_destroy(world);
 }
 
-static void test_it_leaves_no_token_so_that_it_can_be_sent_again(void **state)
+TEST(test_it_leaves_no_token_so_that_it_can_be_sent_again)
 {
     struct fl_io_stream *client;
     struct world *world = begin(FL__LIMITS_LEVEL, &client);
-    (void)state;
     expect(client, "CONFIG SET script-time-limit 1", OK);
     expect_part(client, SLOW_ONCE, UNCHANGED);
     expect(client, "CONFIG SET script-time-limit 2000", OK);
@@ -177,19 +170,4 @@ static void test_it_leaves_no_token_so_that_it_can_be_sent_again(void **state)
     expect(client, SLOW_ONCE, ":7\r\n");
     expect(client, "GET to", "$1\r\n1\r\n");
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_script_that_exceeds_a_limit_changes_nothing),
-        cmocka_unit_test(test_errors_that_redis_has_keep_the_writes_before_them),
-        cmocka_unit_test(test_an_older_entry_keeps_what_it_wrote),
-        cmocka_unit_test(test_a_read_that_exceeds_a_limit_discards_the_writes_of_its_transaction),
-        cmocka_unit_test(test_it_publishes_nothing_and_wakes_nobody),
-        cmocka_unit_test(test_it_leaves_the_connection_as_it_was),
-        cmocka_unit_test(test_it_leaves_users_scripts_and_watches_as_they_were),
-        cmocka_unit_test(test_it_leaves_no_token_so_that_it_can_be_sent_again),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,7 @@
 #include "server/monitor/status.h"
 #include "server/state/server.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
 #define LAST_S(us) ((long long)((WORLD_WALL_US + (us)) / 1000000))
 
@@ -23,9 +24,8 @@ static void let_end(struct world *world, enum fl_node_event_kind kind, fl_index 
     world_run(world);
 }
 
-static void test_save_answers_once_the_snapshot_is_there(void **state)
+TEST(test_save_answers_once_the_snapshot_is_there)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world), *other = client_connect(world);
     world->node->status.applied = 7;
@@ -45,9 +45,8 @@ static void test_save_answers_once_the_snapshot_is_there(void **state)
     world_destroy(world);
 }
 
-static void test_a_snapshot_that_is_given_up_is_an_error(void **state)
+TEST(test_a_snapshot_that_is_given_up_is_an_error)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     client_send(client, "SAVE\r\n");
@@ -55,16 +54,15 @@ static void test_a_snapshot_that_is_given_up_is_an_error(void **state)
     expect_text(client, "-ERR n1 has taken no snapshot; fairlead events shows why\r\n");
     expect_part(client, "INFO persistence", "rdb_last_bgsave_status:err\r\n");
     world->node->refuse_snapshot = FL_EVERSION;
-    expect_part(client, "SAVE", "-ERR a member runs a version that takes no snapshots");
-    expect_part(client, "FAIRLEAD SNAPSHOT", "-ERR a member runs a version that takes no snapshots");
+    expect_part(client, "SAVE", "-ERR the cluster takes no snapshots before its upgrade");
+    expect_part(client, "FAIRLEAD SNAPSHOT", "-ERR the cluster takes no snapshots before its upgrade");
     world->node->refuse_snapshot = FL_ENOLEADER;
     expect_part(client, "BGSAVE", "-CLUSTERDOWN ");
     world_destroy(world);
 }
 
-static void test_who_waits_for_a_snapshot_hears_of_a_stop(void **state)
+TEST(test_who_waits_for_a_snapshot_hears_of_a_stop)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world), *gone = client_connect(world);
     client_send(client, "SAVE\r\n");
@@ -73,9 +71,8 @@ static void test_who_waits_for_a_snapshot_hears_of_a_stop(void **state)
     world_destroy(world); /* Frees the clients' output, too: that it ends at all is what counts. */
 }
 
-static void test_bgsave_tells_of_its_snapshot_as_redis_does(void **state)
+TEST(test_bgsave_tells_of_its_snapshot_as_redis_does)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     char last[64];
@@ -98,9 +95,8 @@ static void test_bgsave_tells_of_its_snapshot_as_redis_does(void **state)
     world_destroy(world);
 }
 
-static void test_a_transaction_takes_no_save(void **state)
+TEST(test_a_transaction_takes_no_save)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     expect(client, "MULTI", "+OK\r\n");
@@ -110,9 +106,8 @@ static void test_a_transaction_takes_no_save(void **state)
     world_destroy(world);
 }
 
-static void test_jobs_are_told_in_status_info_and_metrics(void **state)
+TEST(test_jobs_are_told_in_status_info_and_metrics)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     struct fl_node_job *jobs = world->node->status.jobs;
@@ -136,9 +131,8 @@ static void test_jobs_are_told_in_status_info_and_metrics(void **state)
     world_destroy(world);
 }
 
-static void test_the_log_says_what_is_in_a_snapshot(void **state)
+TEST(test_the_log_says_what_is_in_a_snapshot)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     for (int k = 0; k < 6; k++)
@@ -158,9 +152,8 @@ static void test_the_log_says_what_is_in_a_snapshot(void **state)
     world_destroy(world);
 }
 
-static void test_the_rate_of_catching_up_is_set_at_run_time(void **state)
+TEST(test_the_rate_of_catching_up_is_set_at_run_time)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     expect(client, "CONFIG GET catch-up-rate", "*2\r\n$13\r\ncatch-up-rate\r\n$1\r\n0\r\n");
@@ -171,19 +164,4 @@ static void test_the_rate_of_catching_up_is_set_at_run_time(void **state)
     expect(client, "CONFIG SET scrub-rate 1mb", "+OK\r\n");
     assert_int_equal(world->node->scrub_rate, 1 << 20);
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_save_answers_once_the_snapshot_is_there),
-        cmocka_unit_test(test_a_snapshot_that_is_given_up_is_an_error),
-        cmocka_unit_test(test_who_waits_for_a_snapshot_hears_of_a_stop),
-        cmocka_unit_test(test_bgsave_tells_of_its_snapshot_as_redis_does),
-        cmocka_unit_test(test_a_transaction_takes_no_save),
-        cmocka_unit_test(test_jobs_are_told_in_status_info_and_metrics),
-        cmocka_unit_test(test_the_log_says_what_is_in_a_snapshot),
-        cmocka_unit_test(test_the_rate_of_catching_up_is_set_at_run_time),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

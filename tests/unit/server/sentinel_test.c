@@ -1,9 +1,9 @@
 /* sentinel_test.c - SENTINEL: who leads, as clients are told that ask a list of Sentinels. */
 #include "support/places_world.h"
+#include "support/test.h"
 
-static void test_a_sentinel_client_finds_the_leader_under_one_name(void **state)
+TEST(test_a_sentinel_client_finds_the_leader_under_one_name)
 {
-    (void)state;
     struct fl_server_options options;
     world_options(&options);
     options.sentinel_name = "orders";
@@ -29,9 +29,8 @@ static void test_a_sentinel_client_finds_the_leader_under_one_name(void **state)
     world_destroy(world);
 }
 
-static void test_who_asks_for_the_leader_during_a_change_hears_of_the_next_one(void **state)
+TEST(test_who_asks_for_the_leader_during_a_change_hears_of_the_next_one)
 {
-    (void)state;
     static const char *const calls[] = {
         "SENTINEL MASTERS", "SENTINEL MASTER mymaster", "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster",
         "CLUSTER SLOTS",    "CLUSTER SHARDS",           "CLUSTER NODES"};
@@ -57,9 +56,8 @@ static void test_who_asks_for_the_leader_during_a_change_hears_of_the_next_one(v
     world_destroy(world);
 }
 
-static void test_who_asks_for_the_leader_does_not_wait_for_long(void **state)
+TEST(test_who_asks_for_the_leader_does_not_wait_for_long)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world), *other = client_connect(world);
     let_lead(world, 2);
@@ -76,9 +74,8 @@ static void test_who_asks_for_the_leader_does_not_wait_for_long(void **state)
     world_destroy(world);
 }
 
-static void test_a_quorum_of_sentinels_is_a_majority_of_voters(void **state)
+TEST(test_a_quorum_of_sentinels_is_a_majority_of_voters)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
     expect(client, "SENTINEL CKQUORUM mymaster",
@@ -101,9 +98,8 @@ static void expect_message(struct fl_io_stream *client, const char *channel, con
         fail_msg("expected %s, heard %s", text, heard);
 }
 
-static void test_a_change_of_leader_is_published_once(void **state)
+TEST(test_a_change_of_leader_is_published_once)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
     client_send(client, "SUBSCRIBE +switch-master\r\n");
@@ -122,9 +118,8 @@ static void test_a_change_of_leader_is_published_once(void **state)
     world_destroy(world);
 }
 
-static void test_that_the_leader_stopped_taking_part_is_published(void **state)
+TEST(test_that_the_leader_stopped_taking_part_is_published)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
     client_send(client, "SUBSCRIBE +switch-master\r\n");
@@ -136,9 +131,8 @@ static void test_that_the_leader_stopped_taking_part_is_published(void **state)
     world_destroy(world);
 }
 
-static void test_the_first_leader_is_no_change(void **state)
+TEST(test_the_first_leader_is_no_change)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     client_send(client, "PSUBSCRIBE *\r\n");
@@ -149,9 +143,8 @@ static void test_the_first_leader_is_no_change(void **state)
     world_destroy(world);
 }
 
-static void test_the_replicas_of_a_new_leader_are_published(void **state)
+TEST(test_the_replicas_of_a_new_leader_are_published)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
     client_send(client, "SUBSCRIBE +slave\r\n");
@@ -162,9 +155,8 @@ static void test_the_replicas_of_a_new_leader_are_published(void **state)
     world_destroy(world);
 }
 
-static void test_members_that_come_and_go_are_published(void **state)
+TEST(test_members_that_come_and_go_are_published)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
     client_send(client, "SUBSCRIBE +sdown -sdown\r\n");
@@ -192,20 +184,4 @@ static void test_members_that_come_and_go_are_published(void **state)
     world_wait(world, 300000);
     expect_text(client, "");
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_sentinel_client_finds_the_leader_under_one_name),
-        cmocka_unit_test(test_who_asks_for_the_leader_during_a_change_hears_of_the_next_one),
-        cmocka_unit_test(test_who_asks_for_the_leader_does_not_wait_for_long),
-        cmocka_unit_test(test_a_quorum_of_sentinels_is_a_majority_of_voters),
-        cmocka_unit_test(test_a_change_of_leader_is_published_once),
-        cmocka_unit_test(test_that_the_leader_stopped_taking_part_is_published),
-        cmocka_unit_test(test_the_first_leader_is_no_change),
-        cmocka_unit_test(test_the_replicas_of_a_new_leader_are_published),
-        cmocka_unit_test(test_members_that_come_and_go_are_published),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,8 +3,9 @@
 #include "cli/common/value.h"
 #include "server/config/setting_values.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
-static void test_config_set_takes_the_units_of_the_options(void **state)
+TEST(test_config_set_takes_the_units_of_the_options)
 {
     static const char *const calls[][3] = {
         {"catch-up-rate", "16KiB", "16384"},
@@ -21,7 +22,6 @@ static void test_config_set_takes_the_units_of_the_options(void **state)
     };
     struct fl_server_options options;
     char line[128];
-    (void)state;
     world_options(&options);
     options.machine_memory = 1000000;
     struct world *world = world_create_with(&options);
@@ -36,12 +36,11 @@ static void test_config_set_takes_the_units_of_the_options(void **state)
     world_destroy(world);
 }
 
-static void test_sizes_are_read_as_the_option_maxmemory_reads_them(void **state)
+TEST(test_sizes_are_read_as_the_option_maxmemory_reads_them)
 {
     static const char *const pieces[] = {"0", "1", "007", "9223372036", "854775807", " ", "k",  "M",
                                          "g", "T", "i",   "B",          "b",         "-", "iB", "KiB"};
     uint64_t seed = 1, accepted = 0;
-    (void)state;
     for (int round = 0; round < 50000; round++) {
         char text[64] = "";
         uint64_t expected;
@@ -58,13 +57,4 @@ static void test_sizes_are_read_as_the_option_maxmemory_reads_them(void **state)
         accepted += is_size;
     }
     assert_true(accepted > 5000);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_config_set_takes_the_units_of_the_options),
-        cmocka_unit_test(test_sizes_are_read_as_the_option_maxmemory_reads_them),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

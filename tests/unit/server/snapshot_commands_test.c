@@ -8,6 +8,7 @@
 #include "server/monitor/status.h"
 #include "support/server_world.h"
 #include "support/store_log.h"
+#include "support/test.h"
 
 /* The picture that the node has, as of entry 7. */
 static struct {
@@ -108,11 +109,10 @@ static void fill(struct log *log, unsigned count)
     apply(log, "setrange large 600000 x");
 }
 
-static void test_all_keys_are_found_whatever_the_pieces(void **state)
+TEST(test_all_keys_are_found_whatever_the_pieces)
 {
     struct log log;
     static struct seen whole, cut, part;
-    (void)state;
     log_begin(&log);
     fill(&log, 200);
     take_picture(log.store);
@@ -135,11 +135,10 @@ static void note_database(void *context, const struct fl__listed_key *key)
     fl__reply_print(context, " %u:%.*s", (unsigned)key->database, (int)key->key.size, key->key.data);
 }
 
-static void test_keys_are_told_with_their_databases(void **state)
+TEST(test_keys_are_told_with_their_databases)
 {
     struct log log;
     struct fl__reply told;
-    (void)state;
     log_begin(&log);
     fl__reply_init(&told, 2, 1000);
     apply(&log, "set a v");
@@ -162,11 +161,10 @@ static void test_keys_are_told_with_their_databases(void **state)
     log_end(&log);
 }
 
-static void test_where_no_key_begins_there_is_an_error(void **state)
+TEST(test_where_no_key_begins_there_is_an_error)
 {
     struct log log;
     struct seen seen;
-    (void)state;
     log_begin(&log);
     fill(&log, 5);
     take_picture(log.store);
@@ -184,9 +182,8 @@ static void test_where_no_key_begins_there_is_an_error(void **state)
 
 /* ------------------------------------------------------------------------------------------------- asking */
 
-static void test_checksums_say_what_a_snapshot_is(void **state)
+TEST(test_checksums_say_what_a_snapshot_is)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     expect(client, "FAIRLEAD CHECKSUMS 7",
@@ -207,9 +204,8 @@ static void test_checksums_say_what_a_snapshot_is(void **state)
     world_destroy(world);
 }
 
-static void test_a_backup_gets_the_head_and_then_the_pieces(void **state)
+TEST(test_a_backup_gets_the_head_and_then_the_pieces)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     expect(client, "FAIRLEAD BACKUP 7", "-ERR this node has no snapshot of entry 7, or no longer has it\r\n");
@@ -243,13 +239,12 @@ static void ask_items(struct fl_io_stream *client, uint64_t from, uint64_t to, u
     *offset = first;
 }
 
-static void test_items_lead_through_a_snapshot(void **state)
+TEST(test_items_lead_through_a_snapshot)
 {
     struct log log;
     static struct seen whole;
     uint64_t next, offset, at = 0;
     unsigned count, total = 0;
-    (void)state;
     log_begin(&log);
     fill(&log, 2500);
     take_picture(log.store);
@@ -279,9 +274,8 @@ static void test_items_lead_through_a_snapshot(void **state)
 }
 
 /* Who watches a node sees that another one has different data. */
-static void test_another_members_state_is_shown_as_different(void **state)
+TEST(test_another_members_state_is_shown_as_different)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     struct fl_node_peer *peer = &world->node->status.peers[world->node->status.peer_count++];
@@ -300,18 +294,4 @@ static void test_another_members_state_is_shown_as_different(void **state)
     assert_non_null(strstr(metrics.data, "fairlead_peer_diverged{peer=\"n4\"} 1\n"));
     fl__reply_release(&metrics);
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_all_keys_are_found_whatever_the_pieces),
-        cmocka_unit_test(test_keys_are_told_with_their_databases),
-        cmocka_unit_test(test_where_no_key_begins_there_is_an_error),
-        cmocka_unit_test(test_checksums_say_what_a_snapshot_is),
-        cmocka_unit_test(test_a_backup_gets_the_head_and_then_the_pieces),
-        cmocka_unit_test(test_items_lead_through_a_snapshot),
-        cmocka_unit_test(test_another_members_state_is_shown_as_different),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,9 +1,9 @@
 /* stopping_test.c - a node that stops: what its clients have asked, and may be about to ask. */
 #include "support/server_world.h"
+#include "support/test.h"
 
-static void test_closing_answers_what_is_open(void **state)
+TEST(test_closing_answers_what_is_open)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *writer = client_connect(world);
     struct fl_io_stream *reader = client_connect(world);
@@ -33,9 +33,8 @@ static void add_others(struct world *world)
 }
 
 /* Another member leads soon. Until then this one serves; then each client is sent there behind an answer. */
-static void test_a_node_that_stops_serves_until_its_clients_can_go(void **state)
+TEST(test_a_node_that_stops_serves_until_its_clients_can_go)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_node_status *status = &world->node->status;
     struct fl_io_stream *client = client_that_pauses(world), *other = client_connect(world);
@@ -75,17 +74,15 @@ static uint32_t transfers_with(uint32_t up)
     return transfers;
 }
 
-static void test_a_leader_hands_over_before_it_stops_if_the_others_are_a_majority(void **state)
+TEST(test_a_leader_hands_over_before_it_stops_if_the_others_are_a_majority)
 {
-    (void)state;
     assert_true(transfers_with(3) > 0);
     assert_int_equal(transfers_with(2), 0);
 }
 
 /* On a busy machine a command arrives late. If its connection is closed by then, its outcome is unknown. */
-static void test_a_command_on_its_way_is_heard_and_refused(void **state)
+TEST(test_a_command_on_its_way_is_heard_and_refused)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world), *silent = client_connect(world);
     add_others(world);
@@ -104,11 +101,10 @@ static void test_a_command_on_its_way_is_heard_and_refused(void **state)
 }
 
 /* Pieces of a pipeline may end between two commands. What comes behind is refused, too. */
-static void test_a_pipeline_is_refused_to_its_end(void **state)
+TEST(test_a_pipeline_is_refused_to_its_end)
 {
     enum { COMMANDS = 2 * 4096 / 32 };
     static const char refusal[] = "-CLUSTERDOWN n1 is stopping; not written, safe to retry [FL3002]\r\n";
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     fl_server_close(world->server, world_on_closed, world);
@@ -127,9 +123,8 @@ static void test_a_pipeline_is_refused_to_its_end(void **state)
     world_free(world);
 }
 
-static void test_half_a_command_is_not_waited_for_without_end(void **state)
+TEST(test_half_a_command_is_not_waited_for_without_end)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     fl_server_close(world->server, world_on_closed, world);
@@ -147,11 +142,10 @@ static void count_shutdown(void *count)
     ++*(int *)count;
 }
 
-static void test_shutdown_asks_the_program_once_and_ends_its_connection_with_the_node(void **state)
+TEST(test_shutdown_asks_the_program_once_and_ends_its_connection_with_the_node)
 {
     struct fl_server_options options;
     int count = 0;
-    (void)state;
     world_options(&options);
     options.shutdown = count_shutdown;
     options.shutdown_context = &count;
@@ -169,27 +163,11 @@ static void test_shutdown_asks_the_program_once_and_ends_its_connection_with_the
     world_destroy(world);
 }
 
-static void test_shutdown_is_refused_unless_the_program_takes_it(void **state)
+TEST(test_shutdown_is_refused_unless_the_program_takes_it)
 {
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
-    (void)state;
     expect_part(client, "SHUTDOWN", "-ERR SHUTDOWN is not enabled by the program");
     expect(client, "PING", "+PONG\r\n");
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_closing_answers_what_is_open),
-        cmocka_unit_test(test_a_node_that_stops_serves_until_its_clients_can_go),
-        cmocka_unit_test(test_a_leader_hands_over_before_it_stops_if_the_others_are_a_majority),
-        cmocka_unit_test(test_a_command_on_its_way_is_heard_and_refused),
-        cmocka_unit_test(test_a_pipeline_is_refused_to_its_end),
-        cmocka_unit_test(test_half_a_command_is_not_waited_for_without_end),
-        cmocka_unit_test(test_shutdown_asks_the_program_once_and_ends_its_connection_with_the_node),
-        cmocka_unit_test(test_shutdown_is_refused_unless_the_program_takes_it),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

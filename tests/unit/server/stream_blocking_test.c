@@ -9,6 +9,7 @@
 #include "server/replica/task_pause.h"
 #include "server/state/server.h"
 #include "support/places_world.h"
+#include "support/test.h"
 
 #define OK "+OK\r\n"
 #define NOTHING "*-1\r\n"
@@ -90,9 +91,8 @@ static void expect_proposal(const struct scene *s, const char *wanted)
 
 /* -------------------------------------------------------------------------------------------------- XREAD */
 
-static void test_all_readers_get_an_entry_and_write_nothing(void **state)
+TEST(test_all_readers_get_an_entry_and_write_nothing)
 {
-    (void)state;
     const struct scene s = begin();
     struct fl_io_stream *later = client_connect(s.world);
     expect(s.reader, "XREAD BLOCK 0 STREAMS s $\r\nSET a 1", "");
@@ -110,9 +110,8 @@ static void test_all_readers_get_an_entry_and_write_nothing(void **state)
     world_destroy(s.world);
 }
 
-static void test_the_last_id_is_resolved_when_the_read_is_confirmed(void **state)
+TEST(test_the_last_id_is_resolved_when_the_read_is_confirmed)
 {
-    (void)state;
     const struct scene s = begin();
     s.node->holds_reads = true;
     expect(s.reader, "XREAD BLOCK 0 STREAMS s $", "");
@@ -124,9 +123,8 @@ static void test_the_last_id_is_resolved_when_the_read_is_confirmed(void **state
     world_destroy(s.world);
 }
 
-static void test_a_reader_gets_an_entry_that_the_next_log_entry_removes(void **state)
+TEST(test_a_reader_gets_an_entry_that_the_next_log_entry_removes)
 {
-    (void)state;
     const struct scene s = begin();
     expect(s.reader, "XREAD BLOCK 0 STREAMS s $", "");
     apply_only(&s, "XADD s 1 f v");
@@ -135,9 +133,8 @@ static void test_a_reader_gets_an_entry_that_the_next_log_entry_removes(void **s
     world_destroy(s.world);
 }
 
-static void test_a_reader_outlasts_its_key_and_keeps_its_id(void **state)
+TEST(test_a_reader_outlasts_its_key_and_keeps_its_id)
 {
-    (void)state;
     const struct scene s = begin();
     apply_foreign(&s, "XADD s 5 f v");
     expect(s.reader, "XREAD BLOCK 0 STREAMS s $", "");
@@ -152,9 +149,8 @@ static void test_a_reader_outlasts_its_key_and_keeps_its_id(void **state)
     world_destroy(s.world);
 }
 
-static void test_an_expired_stream_gives_a_reader_neither_entries_nor_its_last_id(void **state)
+TEST(test_an_expired_stream_gives_a_reader_neither_entries_nor_its_last_id)
 {
-    (void)state;
     const struct scene s = begin();
     apply_foreign(&s, "XADD s 5 f v");
     apply_foreign(&s, "PEXPIRE s 10");
@@ -167,9 +163,8 @@ static void test_an_expired_stream_gives_a_reader_neither_entries_nor_its_last_i
 
 /* --------------------------------------------------------------------------------------------- XREADGROUP */
 
-static void test_an_xadd_carries_the_first_consumer_of_each_group(void **state)
+TEST(test_an_xadd_carries_the_first_consumer_of_each_group)
 {
-    (void)state;
     const struct scene s = begin();
     struct fl_io_stream *second = client_connect(s.world), *other = client_connect(s.world);
     apply_foreign(&s, "XGROUP CREATE s h 0");
@@ -192,9 +187,8 @@ static void test_an_xadd_carries_the_first_consumer_of_each_group(void **state)
     world_destroy(s.world);
 }
 
-static void test_entries_of_other_nodes_are_shared_by_count_in_the_order_of_arrival(void **state)
+TEST(test_entries_of_other_nodes_are_shared_by_count_in_the_order_of_arrival)
 {
-    (void)state;
     const struct scene s = begin();
     expect(s.consumer, "XREADGROUP GROUP g c COUNT 2 BLOCK 0 STREAMS s >", "");
     expect(s.reader, "XREADGROUP GROUP g d COUNT 1 BLOCK 0 STREAMS s >", "");
@@ -215,9 +209,8 @@ static void test_entries_of_other_nodes_are_shared_by_count_in_the_order_of_arri
     world_destroy(s.world);
 }
 
-static void test_a_consumer_that_comes_too_late_waits_on(void **state)
+TEST(test_a_consumer_that_comes_too_late_waits_on)
 {
-    (void)state;
     const struct scene s = begin();
     expect(s.consumer, CONSUME, "");
     s.node->holds_proposals = true;
@@ -233,14 +226,13 @@ static void test_a_consumer_that_comes_too_late_waits_on(void **state)
     world_destroy(s.world);
 }
 
-static void test_a_consumer_is_told_that_its_stream_or_group_is_gone(void **state)
+TEST(test_a_consumer_is_told_that_its_stream_or_group_is_gone)
 {
     static const char *const cases[][2] = {{"DEL s", KEY_GONE},           {"SET s text", KEY_GONE},
                                            {"RENAME s u", KEY_GONE},      {"MOVE s 1", KEY_GONE},
                                            {"FLUSHALL", KEY_GONE},        {"SWAPDB 0 1", KEY_GONE},
                                            {"PEXPIRE s 10", KEY_GONE},    {"XGROUP DESTROY s g", GROUP_GONE},
                                            {"RENAME plain s", GROUP_GONE}};
-    (void)state;
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
         const struct scene s = begin();
         apply_foreign(&s, "XADD plain 1 f v");
@@ -256,9 +248,8 @@ static void test_a_consumer_is_told_that_its_stream_or_group_is_gone(void **stat
     }
 }
 
-static void test_a_missing_group_is_reported_only_when_the_read_is_confirmed(void **state)
+TEST(test_a_missing_group_is_reported_only_when_the_read_is_confirmed)
 {
-    (void)state;
     const struct scene s = begin();
     s.node->holds_reads = true;
     expect(s.consumer, "XREADGROUP GROUP h c BLOCK 1 STREAMS s >", "");
@@ -272,9 +263,8 @@ static void test_a_missing_group_is_reported_only_when_the_read_is_confirmed(voi
     world_destroy(s.world);
 }
 
-static void test_what_was_delivered_to_a_client_that_has_gone_stays_pending(void **state)
+TEST(test_what_was_delivered_to_a_client_that_has_gone_stays_pending)
 {
-    (void)state;
     const struct scene s = begin();
     expect(s.consumer, CONSUME, "");
     s.node->holds_proposals = true;
@@ -286,9 +276,8 @@ static void test_what_was_delivered_to_a_client_that_has_gone_stays_pending(void
     world_destroy(s.world);
 }
 
-static void test_an_entry_below_the_level_of_streams_serves_no_consumer(void **state)
+TEST(test_an_entry_below_the_level_of_streams_serves_no_consumer)
 {
-    (void)state;
     const struct scene s = begin();
     const struct fl__bytes tick = fl__payload_tick();
     struct fl__bytes args[16];
@@ -311,9 +300,8 @@ static void test_an_entry_below_the_level_of_streams_serves_no_consumer(void **s
 
 /* --------------------------------------------------------------------------------------------------- both */
 
-static void test_time_outs_and_unblock_end_the_waiting(void **state)
+TEST(test_time_outs_and_unblock_end_the_waiting)
 {
-    (void)state;
     const struct scene s = begin();
     char line[64];
     expect(s.reader, "XREAD BLOCK 300 STREAMS s $", "");
@@ -336,9 +324,8 @@ static void test_time_outs_and_unblock_end_the_waiting(void **state)
     world_destroy(s.world);
 }
 
-static void test_a_short_time_out_on_a_node_that_lags_hides_no_entry(void **state)
+TEST(test_a_short_time_out_on_a_node_that_lags_hides_no_entry)
 {
-    (void)state;
     const struct scene s = begin();
     s.node->holds_reads = s.node->holds_proposals = true;
     expect(s.reader, "XREAD BLOCK 1 STREAMS s 0", "");
@@ -356,9 +343,8 @@ static void test_a_short_time_out_on_a_node_that_lags_hides_no_entry(void **stat
 }
 
 /* The group may have been created through another node. An XADD has taken the consumer, and both fail. */
-static void test_a_node_without_a_quorum_does_not_judge_a_consumer_by_its_old_state(void **state)
+TEST(test_a_node_without_a_quorum_does_not_judge_a_consumer_by_its_old_state)
 {
-    (void)state;
     const struct scene s = begin();
     s.node->holds_reads = s.node->holds_proposals = true;
     expect(s.consumer, "XREADGROUP GROUP new c BLOCK 0 STREAMS s >", "");
@@ -370,9 +356,8 @@ static void test_a_node_without_a_quorum_does_not_judge_a_consumer_by_its_old_st
     world_destroy(s.world);
 }
 
-static void test_nothing_waits_in_a_transaction_and_once_takes_no_block(void **state)
+TEST(test_nothing_waits_in_a_transaction_and_once_takes_no_block)
 {
-    (void)state;
     const struct scene s = begin();
     expect(s.client, "MULTI\r\nXREAD BLOCK 0 STREAMS s $\r\n" CONSUME "\r\nEXEC",
            OK "+QUEUED\r\n+QUEUED\r\n*2\r\n" NOTHING NOTHING);
@@ -384,9 +369,8 @@ static void test_nothing_waits_in_a_transaction_and_once_takes_no_block(void **s
     world_destroy(s.world);
 }
 
-static void test_rights_count_when_the_call_is_confirmed_and_when_it_is_served(void **state)
+TEST(test_rights_count_when_the_call_is_confirmed_and_when_it_is_served)
 {
-    (void)state;
     for (int is_confirmed = 0; is_confirmed < 2; is_confirmed++) {
         const struct scene s = begin();
         expect(s.client, "ACL SETUSER ann on nopass ~s +@all", OK);
@@ -407,9 +391,8 @@ static void test_rights_count_when_the_call_is_confirmed_and_when_it_is_served(v
     }
 }
 
-static void test_a_drained_node_disconnects_them(void **state)
+TEST(test_a_drained_node_disconnects_them)
 {
-    (void)state;
     const struct scene s = begin();
     expect(s.reader, "XREAD BLOCK 0 STREAMS s $", "");
     expect(s.consumer, CONSUME, "");
@@ -421,9 +404,8 @@ static void test_a_drained_node_disconnects_them(void **state)
     world_destroy(s.world);
 }
 
-static void test_readers_are_served_after_a_long_entry_and_after_each_other(void **state)
+TEST(test_readers_are_served_after_a_long_entry_and_after_each_other)
 {
-    (void)state;
     const struct scene s = begin();
     struct fl__task *task = &s.world->server->task;
     struct fl_io_stream *second = client_connect(s.world);
@@ -472,10 +454,9 @@ static void load_snapshot(const struct scene *s, const struct snapshot *snapshot
     world_wait(s->world, SECOND / 2);
 }
 
-static void test_a_snapshot_brings_the_entries_after_the_resolved_id(void **state)
+TEST(test_a_snapshot_brings_the_entries_after_the_resolved_id)
 {
     static struct snapshot snapshot;
-    (void)state;
     const struct scene leader = begin(), s = begin();
     apply_foreign(&leader, "XADD s 1 f v");
     apply_foreign(&leader, "XADD s 2 f v");
@@ -493,10 +474,9 @@ static void test_a_snapshot_brings_the_entries_after_the_resolved_id(void **stat
 }
 
 /* A node that repairs itself loads an older snapshot, and applies the entries after it again. */
-static void test_an_older_state_neither_serves_nor_refuses_them(void **state)
+TEST(test_an_older_state_neither_serves_nor_refuses_them)
 {
     static struct snapshot snapshot;
-    (void)state;
     const struct scene s = begin();
     apply_foreign(&s, "XADD s 1 f v");
     take_snapshot(&s, &snapshot);
@@ -548,9 +528,8 @@ static void block_on_feed(const struct scene *s)
     expect(s->consumer, "XREADGROUP GROUP g c BLOCK 0 STREAMS f >", "");
 }
 
-static void test_readers_of_a_feed_get_its_records_at_once(void **state)
+TEST(test_readers_of_a_feed_get_its_records_at_once)
 {
-    (void)state;
     const struct scene s = begin_with_feed();
     block_on_feed(&s);
     assert_true(s.node->listens);
@@ -569,14 +548,13 @@ static void test_readers_of_a_feed_get_its_records_at_once(void **state)
     world_destroy(s.world);
 }
 
-static void test_readers_of_a_feed_are_told_of_each_gap(void **state)
+TEST(test_readers_of_a_feed_are_told_of_each_gap)
 {
     static const char *const cases[][3] = {
         {"FLUSHALL", "was flushed", "was flushed"},
         {"MSET k1 1 k2 2 k3 3", "more than the feed can hold", "more than the feed can hold"},
         {"FEED DROP f", "is not a feed", KEY_GONE},
     };
-    (void)state;
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
         const struct scene s = begin_with_feed();
         struct fl_io_stream *by_revision = client_connect(s.world);
@@ -592,9 +570,8 @@ static void test_readers_of_a_feed_are_told_of_each_gap(void **state)
     }
 }
 
-static void test_a_trim_past_a_blocked_consumer_of_a_feed_is_reported(void **state)
+TEST(test_a_trim_past_a_blocked_consumer_of_a_feed_is_reported)
 {
-    (void)state;
     const struct scene s = begin_with_feed();
     block_on_feed(&s);
     s.node->holds_proposals = true;
@@ -606,10 +583,9 @@ static void test_a_trim_past_a_blocked_consumer_of_a_feed_is_reported(void **sta
     world_destroy(s.world);
 }
 
-static void test_a_snapshot_that_has_trimmed_a_feed_ends_its_readers(void **state)
+TEST(test_a_snapshot_that_has_trimmed_a_feed_ends_its_readers)
 {
     static struct snapshot snapshot;
-    (void)state;
     const struct scene leader = begin_with_feed(), s = begin_with_feed();
     apply_foreign(&leader, "SET key 1");
     apply_foreign(&leader, "XTRIM f MAXLEN 0");
@@ -622,9 +598,8 @@ static void test_a_snapshot_that_has_trimmed_a_feed_ends_its_readers(void **stat
     world_destroy(s.world);
 }
 
-static void test_a_record_invalidates_its_feed_and_aborts_a_watch(void **state)
+TEST(test_a_record_invalidates_its_feed_and_aborts_a_watch)
 {
-    (void)state;
     const struct scene s = begin_with_feed();
     expect(s.client, "WATCH f", OK);
     client_send(s.reader, "HELLO 3\r\nCLIENT TRACKING ON NOLOOP\r\nXLEN f\r\n");
@@ -636,37 +611,4 @@ static void test_a_record_invalidates_its_feed_and_aborts_a_watch(void **state)
     expect_received(s.reader, "invalidate\r\n*1\r\n$1\r\nf\r\n");
     expect(s.client, "MULTI\r\nSET a 1\r\nEXEC", OK "+QUEUED\r\n" NOTHING);
     world_destroy(s.world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_all_readers_get_an_entry_and_write_nothing),
-        cmocka_unit_test(test_the_last_id_is_resolved_when_the_read_is_confirmed),
-        cmocka_unit_test(test_a_reader_gets_an_entry_that_the_next_log_entry_removes),
-        cmocka_unit_test(test_a_reader_outlasts_its_key_and_keeps_its_id),
-        cmocka_unit_test(test_an_expired_stream_gives_a_reader_neither_entries_nor_its_last_id),
-        cmocka_unit_test(test_an_xadd_carries_the_first_consumer_of_each_group),
-        cmocka_unit_test(test_entries_of_other_nodes_are_shared_by_count_in_the_order_of_arrival),
-        cmocka_unit_test(test_a_consumer_that_comes_too_late_waits_on),
-        cmocka_unit_test(test_a_consumer_is_told_that_its_stream_or_group_is_gone),
-        cmocka_unit_test(test_a_missing_group_is_reported_only_when_the_read_is_confirmed),
-        cmocka_unit_test(test_what_was_delivered_to_a_client_that_has_gone_stays_pending),
-        cmocka_unit_test(test_an_entry_below_the_level_of_streams_serves_no_consumer),
-        cmocka_unit_test(test_time_outs_and_unblock_end_the_waiting),
-        cmocka_unit_test(test_a_short_time_out_on_a_node_that_lags_hides_no_entry),
-        cmocka_unit_test(test_a_node_without_a_quorum_does_not_judge_a_consumer_by_its_old_state),
-        cmocka_unit_test(test_nothing_waits_in_a_transaction_and_once_takes_no_block),
-        cmocka_unit_test(test_rights_count_when_the_call_is_confirmed_and_when_it_is_served),
-        cmocka_unit_test(test_a_drained_node_disconnects_them),
-        cmocka_unit_test(test_readers_are_served_after_a_long_entry_and_after_each_other),
-        cmocka_unit_test(test_a_snapshot_brings_the_entries_after_the_resolved_id),
-        cmocka_unit_test(test_an_older_state_neither_serves_nor_refuses_them),
-        cmocka_unit_test(test_readers_of_a_feed_get_its_records_at_once),
-        cmocka_unit_test(test_readers_of_a_feed_are_told_of_each_gap),
-        cmocka_unit_test(test_a_trim_past_a_blocked_consumer_of_a_feed_is_reported),
-        cmocka_unit_test(test_a_snapshot_that_has_trimmed_a_feed_ends_its_readers),
-        cmocka_unit_test(test_a_record_invalidates_its_feed_and_aborts_a_watch),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,6 +12,7 @@
 #include "server/state/server.h"
 #include "server/state/task.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
 #define OK "+OK\r\n"
 #define QUEUED "+QUEUED\r\n"
@@ -68,9 +69,8 @@ static void finish(const struct scene *scene)
     assert_false(scene->task->blocks_reads || scene->node->is_held);
 }
 
-static void test_ping_is_answered_during_an_entry_and_keys_wait(void **state)
+TEST(test_ping_is_answered_during_an_entry_and_keys_wait)
 {
-    (void)state;
     const struct scene s = begin();
     start(&s, LONG_WRITE);
     assert_true(s.node->is_held);
@@ -87,9 +87,8 @@ static void test_ping_is_answered_during_an_entry_and_keys_wait(void **state)
 }
 
 /* The node has to look at the source, to set room aside for it. */
-static void test_a_copy_is_proposed_only_after_a_pause(void **state)
+TEST(test_a_copy_is_proposed_only_after_a_pause)
 {
-    (void)state;
     const struct scene s = begin();
     start(&s, LONG_WRITE);
     expect(s.other, "COPY a c", "");
@@ -101,9 +100,8 @@ static void test_a_copy_is_proposed_only_after_a_pause(void **state)
     world_destroy(s.world);
 }
 
-static void test_a_new_connection_gets_ping_and_hello_during_an_entry(void **state)
+TEST(test_a_new_connection_gets_ping_and_hello_during_an_entry)
 {
-    (void)state;
     const struct scene s = begin();
     start(&s, LONG_WRITE);
     s.node->holds_logins = true;
@@ -115,9 +113,8 @@ static void test_a_new_connection_gets_ping_and_hello_during_an_entry(void **sta
     world_destroy(s.world);
 }
 
-static void test_an_entry_waits_for_a_read_and_goes_before_the_next_one(void **state)
+TEST(test_an_entry_waits_for_a_read_and_goes_before_the_next_one)
 {
-    (void)state;
     const struct scene s = begin();
     start(&s, LONG_READ "GET b\r\n");
     assert_false(s.node->is_held);
@@ -131,9 +128,8 @@ static void test_an_entry_waits_for_a_read_and_goes_before_the_next_one(void **s
     world_destroy(s.world);
 }
 
-static void test_a_client_with_many_long_reads_lets_others_in_between(void **state)
+TEST(test_a_client_with_many_long_reads_lets_others_in_between)
 {
-    (void)state;
     const struct scene s = begin();
     pause_from_now(&s);
     client_send(s.slow, LONG_READ LONG_READ LONG_READ);
@@ -147,9 +143,8 @@ static void test_a_client_with_many_long_reads_lets_others_in_between(void **sta
 }
 
 /* The second reply fills the client's output, so GET waits, and is answered ahead of the last entry. */
-static void test_a_client_that_is_cut_off_before_the_first_pause_lasts_until_the_task_ends(void **state)
+TEST(test_a_client_that_is_cut_off_before_the_first_pause_lasts_until_the_task_ends)
 {
-    (void)state;
     const struct scene s = begin();
     expect(s.other, "CONFIG SET client-output-max 1mb", OK);
     struct fl_io_stream *client = client_connect(s.world);
@@ -169,9 +164,8 @@ static void test_a_client_that_is_cut_off_before_the_first_pause_lasts_until_the
     world_destroy(s.world);
 }
 
-static void test_figures_show_no_half_entry(void **state)
+TEST(test_figures_show_no_half_entry)
 {
-    (void)state;
     const struct scene s = begin();
     start(&s, "MULTI\r\nSET c 1\r\nSET d 1\r\nEXEC\r\n");
     expect_part(s.other, "INFO keyspace", "keys=2,");
@@ -183,9 +177,8 @@ static void test_figures_show_no_half_entry(void **state)
     world_destroy(s.world);
 }
 
-static void test_users_that_a_paused_entry_has_changed_are_not_seen(void **state)
+TEST(test_users_that_a_paused_entry_has_changed_are_not_seen)
 {
-    (void)state;
     const struct scene s = begin();
     pause_from_now(&s);
     client_send(s.slow, "MULTI\r\nACL SETUSER default -ping\r\nACL SETUSER default +ping\r\nEXEC\r\n");
@@ -198,9 +191,8 @@ static void test_users_that_a_paused_entry_has_changed_are_not_seen(void **state
     world_destroy(s.world);
 }
 
-static void test_a_client_that_goes_away_is_closed_when_its_task_ends(void **state)
+TEST(test_a_client_that_goes_away_is_closed_when_its_task_ends)
 {
-    (void)state;
     for (int k = 0; k < 4; k++) {
         const struct scene s = begin();
         start(&s, k % 2 ? "MULTI\r\nSET a 2\r\nSET b 2\r\nPING\r\nEXEC\r\n" : LONG_READ);
@@ -219,9 +211,8 @@ static void test_a_client_that_goes_away_is_closed_when_its_task_ends(void **sta
     }
 }
 
-static void test_no_part_of_a_reply_is_sent_with_earlier_replies(void **state)
+TEST(test_no_part_of_a_reply_is_sent_with_earlier_replies)
 {
-    (void)state;
     const struct scene s = begin();
     pause_from_now(&s);
     client_send(s.slow, LONG_READ);
@@ -234,9 +225,8 @@ static void test_no_part_of_a_reply_is_sent_with_earlier_replies(void **state)
     world_destroy(s.world);
 }
 
-static void test_a_write_gets_its_reply_after_the_time_out_of_the_node(void **state)
+TEST(test_a_write_gets_its_reply_after_the_time_out_of_the_node)
 {
-    (void)state;
     for (int is_behind_read = 0; is_behind_read < 2; is_behind_read++) {
         const struct scene s = begin();
         start(&s, is_behind_read ? LONG_READ : LONG_WRITE);
@@ -260,9 +250,8 @@ static void start_seconds(const struct scene *scene, int count)
     client_send(scene->slow, "EXEC\r\n");
 }
 
-static void test_time_limits_rest_while_an_entry_advances(void **state)
+TEST(test_time_limits_rest_while_an_entry_advances)
 {
-    (void)state;
     const struct scene s = begin();
     start_seconds(&s, 12);
     s.node->holds_logins = true;
@@ -278,9 +267,8 @@ static void test_time_limits_rest_while_an_entry_advances(void **state)
 }
 
 /* The read runs within the task of the write behind it. */
-static void test_a_read_ahead_of_a_write_may_pause_and_outlast_its_request(void **state)
+TEST(test_a_read_ahead_of_a_write_may_pause_and_outlast_its_request)
 {
-    (void)state;
     for (int k = 0; k < 2; k++) {
         const struct scene s = begin();
         s.node->holds_reads = true;
@@ -297,7 +285,7 @@ static void test_a_read_ahead_of_a_write_may_pause_and_outlast_its_request(void 
     }
 }
 
-static void test_writes_that_have_to_look_at_keys_wait(void **state)
+TEST(test_writes_that_have_to_look_at_keys_wait)
 {
     static const char *const cases[][2] = {
         {"GET a\r\nSET a 3\r\n", ONE OK},
@@ -305,7 +293,6 @@ static void test_writes_that_have_to_look_at_keys_wait(void **state)
         {"BLPOP a 0\r\n", "-" FL__ERROR_TYPE "\r\n"},
         {"MULTI\r\nCONFIG SET maxmemory 0\r\nEXEC\r\n", OK QUEUED "*1\r\n" OK},
     };
-    (void)state;
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
         const struct scene s = begin();
         start(&s, LONG_READ);
@@ -323,9 +310,8 @@ static void test_writes_that_have_to_look_at_keys_wait(void **state)
     world_destroy(s.world);
 }
 
-static void test_blocked_clients_time_out_during_a_pause_and_are_served_after_it(void **state)
+TEST(test_blocked_clients_time_out_during_a_pause_and_are_served_after_it)
 {
-    (void)state;
     const struct scene s = begin();
     struct fl_io_stream *wrong = client_connect(s.world);
     expect(s.other, "BLPOP list 0", "");
@@ -344,9 +330,8 @@ static void test_blocked_clients_time_out_during_a_pause_and_are_served_after_it
     world_destroy(s.world);
 }
 
-static void test_the_hash_of_all_keys_pauses(void **state)
+TEST(test_the_hash_of_all_keys_pauses)
 {
-    (void)state;
     const struct scene s = begin();
     char wanted[64];
     client_send(s.slow, "FAIRLEAD HASH\r\n");
@@ -361,9 +346,8 @@ static void test_the_hash_of_all_keys_pauses(void **state)
 }
 
 /* server->store is NULL during a pause, so a command that uses it and does not wait ends this test. */
-static void test_each_command_either_waits_or_does_without_the_store(void **state)
+TEST(test_each_command_either_waits_or_does_without_the_store)
 {
-    (void)state;
     for (uint32_t k = 0; k < 2 * fl__commands.count; k++) {
         const struct fl__command *command = &fl__commands.rows[k / 2];
         const struct scene s = begin();
@@ -399,9 +383,8 @@ static size_t read_picture(const struct scene *scene, void *picture, char *out, 
     return size;
 }
 
-static void test_a_picture_that_is_taken_during_a_read_lacks_the_next_entry(void **state)
+TEST(test_a_picture_that_is_taken_during_a_read_lacks_the_next_entry)
 {
-    (void)state;
     const struct scene s = begin();
     const struct fl_snapshots *snapshots = &s.node->snapshots;
     struct fl_server *server = s.world->server;
@@ -421,9 +404,8 @@ static void test_a_picture_that_is_taken_during_a_read_lacks_the_next_entry(void
     world_destroy(s.world);
 }
 
-static void test_a_picture_is_written_beside_a_read_but_not_beside_an_entry(void **state)
+TEST(test_a_picture_is_written_beside_a_read_but_not_beside_an_entry)
 {
-    (void)state;
     const struct scene s = begin();
     const struct fl_snapshots *snapshots = &s.node->snapshots;
     char bytes[8];
@@ -438,9 +420,8 @@ static void test_a_picture_is_written_beside_a_read_but_not_beside_an_entry(void
     world_destroy(s.world);
 }
 
-static void test_a_read_ends_before_a_snapshot_is_loaded(void **state)
+TEST(test_a_read_ends_before_a_snapshot_is_loaded)
 {
-    (void)state;
     const struct scene s = begin();
     start(&s, LONG_READ);
     assert_int_equal(s.node->snapshots.load(s.world->server, NULL, 0), FL_OK);
@@ -451,9 +432,8 @@ static void test_a_read_ends_before_a_snapshot_is_loaded(void **state)
 
 /* ----------------------------------------------------------------------------------------------- stopping */
 
-static void test_a_stop_waits_for_a_long_entry_and_for_the_write_behind_it(void **state)
+TEST(test_a_stop_waits_for_a_long_entry_and_for_the_write_behind_it)
 {
-    (void)state;
     for (int seconds = 6; seconds <= 30; seconds += 24) {
         const struct scene s = begin();
         start_seconds(&s, seconds);
@@ -466,32 +446,4 @@ static void test_a_stop_waits_for_a_long_entry_and_for_the_write_behind_it(void 
         assert_non_null(strstr(client_take(s.other), seconds == 6 ? OK : "FL3004"));
         world_free(s.world);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_ping_is_answered_during_an_entry_and_keys_wait),
-        cmocka_unit_test(test_a_copy_is_proposed_only_after_a_pause),
-        cmocka_unit_test(test_a_new_connection_gets_ping_and_hello_during_an_entry),
-        cmocka_unit_test(test_an_entry_waits_for_a_read_and_goes_before_the_next_one),
-        cmocka_unit_test(test_a_client_with_many_long_reads_lets_others_in_between),
-        cmocka_unit_test(test_a_client_that_is_cut_off_before_the_first_pause_lasts_until_the_task_ends),
-        cmocka_unit_test(test_figures_show_no_half_entry),
-        cmocka_unit_test(test_users_that_a_paused_entry_has_changed_are_not_seen),
-        cmocka_unit_test(test_a_client_that_goes_away_is_closed_when_its_task_ends),
-        cmocka_unit_test(test_no_part_of_a_reply_is_sent_with_earlier_replies),
-        cmocka_unit_test(test_a_write_gets_its_reply_after_the_time_out_of_the_node),
-        cmocka_unit_test(test_time_limits_rest_while_an_entry_advances),
-        cmocka_unit_test(test_a_read_ahead_of_a_write_may_pause_and_outlast_its_request),
-        cmocka_unit_test(test_writes_that_have_to_look_at_keys_wait),
-        cmocka_unit_test(test_blocked_clients_time_out_during_a_pause_and_are_served_after_it),
-        cmocka_unit_test(test_the_hash_of_all_keys_pauses),
-        cmocka_unit_test(test_each_command_either_waits_or_does_without_the_store),
-        cmocka_unit_test(test_a_picture_that_is_taken_during_a_read_lacks_the_next_entry),
-        cmocka_unit_test(test_a_picture_is_written_beside_a_read_but_not_beside_an_entry),
-        cmocka_unit_test(test_a_read_ends_before_a_snapshot_is_loaded),
-        cmocka_unit_test(test_a_stop_waits_for_a_long_entry_and_for_the_write_behind_it),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

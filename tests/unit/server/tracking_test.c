@@ -8,6 +8,7 @@
 #include "server/tracking/prefix_table.h"
 #include "support/seeds.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
 #define OK "+OK\r\n"
 #define QUEUED "+QUEUED\r\n"
@@ -59,10 +60,9 @@ static void apply_foreign_set(struct world *world, const char *key)
 
 /* -------------------------------------------------------------------------------------------------- order */
 
-static void test_an_invalidation_follows_its_read_and_precedes_later_replies(void **state)
+TEST(test_an_invalidation_follows_its_read_and_precedes_later_replies)
 {
     const struct scene s = begin("");
-    (void)state;
     assert_true(s.world->node->listens);
     expect(s.cache, "GET a\r\nSET a 1\r\nGET a\r\nGET b", NIL OK INVALID("a") ONE NIL);
     s.world->node->holds_reads = true;
@@ -79,10 +79,9 @@ static void test_an_invalidation_follows_its_read_and_precedes_later_replies(voi
     world_destroy(s.world);
 }
 
-static void test_an_invalidation_never_stands_inside_a_reply_that_pauses(void **state)
+TEST(test_an_invalidation_never_stands_inside_a_reply_that_pauses)
 {
     const struct scene s = begin("");
-    (void)state;
     fl__task_set_interval(s.world->server, 1);
     expect(s.cache, "MULTI\r\nGET a\r\nSET a 1\r\nGET a\r\nGET b\r\nEXEC",
            OK QUEUED QUEUED QUEUED QUEUED "*4\r\n" NIL OK ONE NIL INVALID("a"));
@@ -94,10 +93,9 @@ static void test_an_invalidation_never_stands_inside_a_reply_that_pauses(void **
     world_destroy(s.world);
 }
 
-static void test_a_message_does_not_overtake_an_invalidation(void **state)
+TEST(test_a_message_does_not_overtake_an_invalidation)
 {
     const struct scene s = begin("");
-    (void)state;
     expect(s.cache, "GET a", NIL);
     expect_part(s.cache, "SUBSCRIBE n", ":1\r\n");
     expect(s.other, "SET a 1\r\nPUBLISH n a", OK ":1\r\n");
@@ -105,10 +103,9 @@ static void test_a_message_does_not_overtake_an_invalidation(void **state)
     world_destroy(s.world);
 }
 
-static void test_client_caching_applies_to_its_own_read_of_a_pipeline(void **state)
+TEST(test_client_caching_applies_to_its_own_read_of_a_pipeline)
 {
     const struct scene s = begin("OPTIN");
-    (void)state;
     s.world->node->holds_reads = true;
     expect(s.cache, "CLIENT CACHING YES\r\nGET a\r\nGET b\r\nCLIENT CACHING YES\r\nGET c", OK);
     assert_int_equal(s.world->node->waiting, 3); /* No read waits for the one before it. */
@@ -134,10 +131,9 @@ static void test_client_caching_applies_to_its_own_read_of_a_pipeline(void **sta
 
 /* ------------------------------------------------------------------------------------------------ changes */
 
-static void test_scripts_track_the_keys_that_they_read(void **state)
+TEST(test_scripts_track_the_keys_that_they_read)
 {
     const struct scene s = begin("");
-    (void)state;
     expect(s.cache, "EVAL \"return redis.call('get', 'a')\" 1 b", NIL);
     expect(s.cache, "EVAL_RO \"return redis.call('get', 'c')\" 1 b", NIL);
     expect(s.other, "EVAL \"return redis.call('get', 'd')\" 0", "$-1\r\n");
@@ -146,10 +142,9 @@ static void test_scripts_track_the_keys_that_they_read(void **state)
     world_destroy(s.world);
 }
 
-static void test_sort_and_streams_track_the_keys_that_their_replies_depend_on(void **state)
+TEST(test_sort_and_streams_track_the_keys_that_their_replies_depend_on)
 {
     const struct scene s = begin("");
-    (void)state;
     expect(s.other, "RPUSH l a", ":1\r\n");
     expect(s.cache, "SORT_RO l BY nosort GET *", "*1\r\n" NIL);
     expect(s.other, "SET a 1", OK);
@@ -162,10 +157,9 @@ static void test_sort_and_streams_track_the_keys_that_their_replies_depend_on(vo
     world_destroy(s.world);
 }
 
-static void test_keys_and_fields_that_expire_are_invalidated_although_nobody_asks(void **state)
+TEST(test_keys_and_fields_that_expire_are_invalidated_although_nobody_asks)
 {
     const struct scene s = begin("NOLOOP");
-    (void)state;
     expect(s.other, "SET a 1 PX 5\r\nHSET h f 1 g 1\r\nHPEXPIRE h 20 FIELDS 1 f", OK ":2\r\n*1\r\n:1\r\n");
     expect(s.cache, "GET a\r\nHGET h f", ONE ONE);
     s.world->node->clock_us += 10000;
@@ -177,10 +171,9 @@ static void test_keys_and_fields_that_expire_are_invalidated_although_nobody_ask
     world_destroy(s.world);
 }
 
-static void test_an_entry_that_is_rolled_back_invalidates_nothing(void **state)
+TEST(test_an_entry_that_is_rolled_back_invalidates_nothing)
 {
     const struct scene s = begin("");
-    (void)state;
     expect(s.cache, "GET a", NIL);
     expect(s.other, "CONFIG SET script-time-limit 1", OK);
     expect_part(s.other, "EVAL \"redis.call('set', 'a', 1) redis.call('flushall') while true do end\" 0",
@@ -193,10 +186,9 @@ static void test_an_entry_that_is_rolled_back_invalidates_nothing(void **state)
     world_destroy(s.world);
 }
 
-static void test_noloop_hides_only_the_clients_own_changes(void **state)
+TEST(test_noloop_hides_only_the_clients_own_changes)
 {
     const struct scene s = begin("BCAST NOLOOP");
-    (void)state;
     expect(s.cache, "SET a 1 PX 5", OK);
     s.world->node->clock_us += 10000;
     expect(s.cache, "SET b 1", OK INVALID("a")); /* Its entry frees the expired key. */
@@ -205,10 +197,9 @@ static void test_noloop_hides_only_the_clients_own_changes(void **state)
     world_destroy(s.world);
 }
 
-static void test_bcast_names_only_keys_that_the_user_may_read(void **state)
+TEST(test_bcast_names_only_keys_that_the_user_may_read)
 {
     const struct scene s = begin("BCAST");
-    (void)state;
     expect(s.other, "ACL SETUSER u on >p +@all %R~a %R~b %W~c", OK);
     expect(s.cache, "AUTH u p", OK);
     expect(s.other, "SET c 1", OK);
@@ -223,10 +214,9 @@ static void test_bcast_names_only_keys_that_the_user_may_read(void **state)
     world_destroy(s.world);
 }
 
-static void test_bcast_names_no_key_before_the_login_is_confirmed(void **state)
+TEST(test_bcast_names_no_key_before_the_login_is_confirmed)
 {
     struct world *world = world_create();
-    (void)state;
     world->node->holds_logins = world->node->holds_reads = true;
     struct fl_io_stream *cache = client_connect(world);
     client_send(cache, "HELLO 3\r\nCLIENT TRACKING ON BCAST\r\n");
@@ -240,10 +230,9 @@ static void test_bcast_names_no_key_before_the_login_is_confirmed(void **state)
 
 /* ------------------------------------------------------------------------------------------------- limits */
 
-static void test_the_oldest_keys_are_pushed_out_of_a_full_table(void **state)
+TEST(test_the_oldest_keys_are_pushed_out_of_a_full_table)
 {
     const struct scene s = begin("");
-    (void)state;
     expect(s.other, "CONFIG SET tracking-table-max-keys 2", OK);
     expect(s.cache, "MGET a b c", "*3\r\n" NIL NIL NIL INVALID("a"));
     expect(s.other, "CONFIG SET tracking-table-max-keys 1", OK);
@@ -253,14 +242,13 @@ static void test_the_oldest_keys_are_pushed_out_of_a_full_table(void **state)
     world_destroy(s.world);
 }
 
-static void test_tracked_keys_count_as_memory_of_clients_up_to_a_limit(void **state)
+TEST(test_tracked_keys_count_as_memory_of_clients_up_to_a_limit)
 {
     enum { KEY_SIZE = 60000, KEY_COUNT = 5000 };
     const struct scene s = begin("");
     const uint64_t *memory = &s.world->server->clients.memory, before = *memory;
     char *line = calloc(1, KEY_SIZE + 64);
     size_t invalidated_size = 0;
-    (void)state;
     const size_t head = (size_t)snprintf(line, 64, "*2\r\n$3\r\nGET\r\n$%d\r\n", KEY_SIZE);
     memset(line + head, 'k', KEY_SIZE);
     memcpy(line + head + KEY_SIZE, "\r\n", 3);
@@ -280,10 +268,9 @@ static void test_tracked_keys_count_as_memory_of_clients_up_to_a_limit(void **st
     world_destroy(s.world);
 }
 
-static void test_a_client_that_reads_no_invalidations_is_disconnected(void **state)
+TEST(test_a_client_that_reads_no_invalidations_is_disconnected)
 {
     const struct scene s = begin("BCAST");
-    (void)state;
     expect(s.other, "CONFIG SET client-output-max 1mb", OK);
     struct fl_io_stream *slow = client_connect(s.world);
     expect_part(slow, "HELLO 3\r\nCLIENT TRACKING ON BCAST", OK);
@@ -299,11 +286,10 @@ static void test_a_client_that_reads_no_invalidations_is_disconnected(void **sta
     world_destroy(s.world);
 }
 
-static void test_a_client_has_at_most_1024_prefixes(void **state)
+TEST(test_a_client_has_at_most_1024_prefixes)
 {
     const struct scene s = begin("BCAST PREFIX x");
     char option[32];
-    (void)state;
     client_queue_text(s.cache, "CLIENT TRACKING ON BCAST");
     for (int k = 1; k < 1024; k++) {
         (void)snprintf(option, sizeof option, " PREFIX %04d", k);
@@ -327,13 +313,12 @@ static void fill_descending(struct fl_io *io, void *out, size_t size)
         ((uint8_t *)out)[k] = (uint8_t)(255 - 17 * k);
 }
 
-static void test_client_ids_begin_at_a_random_number_that_a_double_holds(void **state)
+TEST(test_client_ids_begin_at_a_random_number_that_a_double_holds)
 {
     struct fl_io_vtable vtable = world_vtable;
     struct fl_server_options options;
     struct fl_error_report report;
     struct world *world = calloc(1, sizeof *world);
-    (void)state;
     vtable.random = fill_descending;
     world->io.vtable = &vtable;
     world->now = WORLD_START_US;
@@ -347,11 +332,10 @@ static void test_client_ids_begin_at_a_random_number_that_a_double_holds(void **
     world_destroy(world);
 }
 
-static void test_a_resp2_tracker_is_disconnected_when_its_invalidations_get_lost(void **state)
+TEST(test_a_resp2_tracker_is_disconnected_when_its_invalidations_get_lost)
 {
     const struct scene s = begin("");
     struct fl_io_stream *tracker = client_connect(s.world), *receiver = client_connect(s.world);
-    (void)state;
     redirect(tracker, receiver);
     expect(tracker, "MGET a b", "*2\r\n$-1\r\n$-1\r\n");
     expect(s.other, "SET a 1", OK);
@@ -368,11 +352,10 @@ static void test_a_resp2_tracker_is_disconnected_when_its_invalidations_get_lost
 
 /* ----------------------------------------------------------------------------------------- missed changes */
 
-static void test_a_node_that_is_cut_off_ends_all_caches_within_three_seconds(void **state)
+TEST(test_a_node_that_is_cut_off_ends_all_caches_within_three_seconds)
 {
     const struct scene s = begin("");
     struct fl_io_stream *tracker = client_connect(s.world), *receiver = client_connect(s.world);
-    (void)state;
     redirect(tracker, receiver);
     const uint64_t asked = s.world->node->asked;
     world_wait(s.world, 10 * SECOND + SECOND / 2);
@@ -388,29 +371,26 @@ static void test_a_node_that_is_cut_off_ends_all_caches_within_three_seconds(voi
     world_destroy(s.world);
 }
 
-static void test_a_barrier_that_fails_confirms_nothing(void **state)
+TEST(test_a_barrier_that_fails_confirms_nothing)
 {
     const struct scene s = begin("");
-    (void)state;
     s.world->node->refuse_read = FL_EUNAVAILABLE;
     world_wait(s.world, 3 * SECOND + SECOND / 5);
     expect_text(s.cache, ALL_INVALID);
     world_destroy(s.world);
 }
 
-static void test_a_node_that_was_frozen_empties_the_cache_before_it_answers_ping(void **state)
+TEST(test_a_node_that_was_frozen_empties_the_cache_before_it_answers_ping)
 {
     const struct scene s = begin("");
-    (void)state;
     s.world->now += 4 * SECOND;
     expect(s.cache, "PING", ALL_INVALID "+PONG\r\n");
     world_destroy(s.world);
 }
 
-static void test_long_work_empties_caches_and_keeps_their_connections(void **state)
+TEST(test_long_work_empties_caches_and_keeps_their_connections)
 {
     const struct scene s = begin("");
-    (void)state;
     fl__task_set_interval(s.world->server, 1);
     s.world->server->task.pause_us = 2 * SECOND;
     client_send(s.other, "MULTI\r\nSET x 1\r\nSET y 1\r\nSET z 1\r\nEXEC\r\n");
@@ -422,11 +402,10 @@ static void test_long_work_empties_caches_and_keeps_their_connections(void **sta
     world_destroy(s.world);
 }
 
-static void test_a_snapshot_from_another_node_ends_all_caches(void **state)
+TEST(test_a_snapshot_from_another_node_ends_all_caches)
 {
     const struct scene s = begin("");
     struct fl_node *node = s.world->node;
-    (void)state;
     assert_int_equal(node->snapshots.load(node->machine.state, NULL, 0), FL_OK);
     world_run(s.world);
     expect_text(s.cache, ALL_INVALID);
@@ -450,10 +429,9 @@ static struct fl__bytes draw_word(uint64_t *state, char out[6])
     return (struct fl__bytes){out, size};
 }
 
-static void test_the_search_for_prefixes_finds_what_a_scan_finds(void **state)
+TEST(test_the_search_for_prefixes_finds_what_a_scan_finds)
 {
     uint64_t owners[3]; /* Only their addresses are used. */
-    (void)state;
     for (uint64_t seed = 1; seed <= seeds_count(2000, 200000); seed++) {
         struct fl__prefix_table table = {0};
         uint64_t dice = seed;
@@ -480,13 +458,12 @@ static bool is_recent(void *newest, uint64_t id)
     return id + 10 > *(const uint64_t *)newest;
 }
 
-static void test_a_key_forgets_readers_that_have_gone(void **state)
+TEST(test_a_key_forgets_readers_that_have_gone)
 {
     const struct fl__bytes name = fl__bytes_of("k");
     struct fl__key_table table;
     const uint64_t *ids;
     uint64_t newest;
-    (void)state;
     assert_true(fl__key_table_init(&table, 1, is_recent, &newest));
     const uint64_t empty_memory = table.memory;
     for (newest = 1; newest <= 1000; newest++) {
@@ -501,35 +478,4 @@ static void test_a_key_forgets_readers_that_have_gone(void **state)
     fl__key_table_tidy(&table, 1);
     assert_int_equal(table.memory, empty_memory);
     fl__key_table_release(&table);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_an_invalidation_follows_its_read_and_precedes_later_replies),
-        cmocka_unit_test(test_an_invalidation_never_stands_inside_a_reply_that_pauses),
-        cmocka_unit_test(test_a_message_does_not_overtake_an_invalidation),
-        cmocka_unit_test(test_client_caching_applies_to_its_own_read_of_a_pipeline),
-        cmocka_unit_test(test_scripts_track_the_keys_that_they_read),
-        cmocka_unit_test(test_sort_and_streams_track_the_keys_that_their_replies_depend_on),
-        cmocka_unit_test(test_keys_and_fields_that_expire_are_invalidated_although_nobody_asks),
-        cmocka_unit_test(test_an_entry_that_is_rolled_back_invalidates_nothing),
-        cmocka_unit_test(test_noloop_hides_only_the_clients_own_changes),
-        cmocka_unit_test(test_bcast_names_only_keys_that_the_user_may_read),
-        cmocka_unit_test(test_bcast_names_no_key_before_the_login_is_confirmed),
-        cmocka_unit_test(test_the_oldest_keys_are_pushed_out_of_a_full_table),
-        cmocka_unit_test(test_tracked_keys_count_as_memory_of_clients_up_to_a_limit),
-        cmocka_unit_test(test_a_client_that_reads_no_invalidations_is_disconnected),
-        cmocka_unit_test(test_a_client_has_at_most_1024_prefixes),
-        cmocka_unit_test(test_client_ids_begin_at_a_random_number_that_a_double_holds),
-        cmocka_unit_test(test_a_resp2_tracker_is_disconnected_when_its_invalidations_get_lost),
-        cmocka_unit_test(test_a_node_that_is_cut_off_ends_all_caches_within_three_seconds),
-        cmocka_unit_test(test_a_barrier_that_fails_confirms_nothing),
-        cmocka_unit_test(test_a_node_that_was_frozen_empties_the_cache_before_it_answers_ping),
-        cmocka_unit_test(test_long_work_empties_caches_and_keeps_their_connections),
-        cmocka_unit_test(test_a_snapshot_from_another_node_ends_all_caches),
-        cmocka_unit_test(test_the_search_for_prefixes_finds_what_a_scan_finds),
-        cmocka_unit_test(test_a_key_forgets_readers_that_have_gone),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

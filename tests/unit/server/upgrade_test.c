@@ -6,6 +6,7 @@
 #include "server/state/loading.h"
 #include "server/state/server.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
 static const char *ask(struct fl_io_stream *client, const char *command)
 {
@@ -13,9 +14,8 @@ static const char *ask(struct fl_io_stream *client, const char *command)
     return client_take(client);
 }
 
-static void test_a_leader_tells_how_far_an_upgrade_is_and_finishes_it(void **state)
+TEST(test_a_leader_tells_how_far_an_upgrade_is_and_finishes_it)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     assert_string_equal(ask(client, "FAIRLEAD UPGRADE CHECK\r\n"), "$8\r\nit looks\r\n");
@@ -25,9 +25,8 @@ static void test_a_leader_tells_how_far_an_upgrade_is_and_finishes_it(void **sta
     world_destroy(world);
 }
 
-static void test_what_is_in_the_way_is_an_error(void **state)
+TEST(test_what_is_in_the_way_is_an_error)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     world->node->refuse_upgrade = FL_EREFUSED;
@@ -46,9 +45,8 @@ static void test_what_is_in_the_way_is_an_error(void **state)
     " are available when all nodes have this version, and the upgrade is complete: "                         \
     "fairlead upgrade finish; not done [FL3042]\r\n"
 
-static void test_what_some_nodes_may_not_know_begins_with_its_level(void **state)
+TEST(test_what_some_nodes_may_not_know_begins_with_its_level)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     world->node->status.level = FL__TYPES_LEVEL - 1;
@@ -65,9 +63,8 @@ static void test_what_some_nodes_may_not_know_begins_with_its_level(void **state
     world_destroy(world);
 }
 
-static void test_before_the_upgrade_is_complete_there_is_one_database(void **state)
+TEST(test_before_the_upgrade_is_complete_there_is_one_database)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     world->node->status.level = FL__DATABASES_LEVEL - 1;
@@ -89,9 +86,8 @@ static void test_before_the_upgrade_is_complete_there_is_one_database(void **sta
 }
 
 /* Else a client that selects its database at once could not come back to a node that was started anew. */
-static void test_who_asks_a_node_that_has_just_started_waits_for_the_level(void **state)
+TEST(test_who_asks_a_node_that_has_just_started_waits_for_the_level)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     world->node->status.level = FL__DATABASES_LEVEL - 1;
@@ -106,16 +102,4 @@ static void test_who_asks_a_node_that_has_just_started_waits_for_the_level(void 
     world_wait(world, 200000);
     expect_text(client, "+OK\r\n$4\r\nnext\r\n");
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_leader_tells_how_far_an_upgrade_is_and_finishes_it),
-        cmocka_unit_test(test_what_is_in_the_way_is_an_error),
-        cmocka_unit_test(test_what_some_nodes_may_not_know_begins_with_its_level),
-        cmocka_unit_test(test_before_the_upgrade_is_complete_there_is_one_database),
-        cmocka_unit_test(test_who_asks_a_node_that_has_just_started_waits_for_the_level),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,6 +5,7 @@
 #include "server/state/loading.h"
 #include "server/state/server.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
 #define OK "+OK\r\n"
 #define QUEUED "+QUEUED\r\n"
@@ -31,9 +32,8 @@ static struct fl_io_stream *log_in(struct world *world, const char *name)
     return client;
 }
 
-static void test_a_user_may_do_what_it_was_given(void **state)
+TEST(test_a_user_may_do_what_it_was_given)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *admin = client_connect(world);
     expect(admin, "ACL WHOAMI", "$7\r\ndefault\r\n");
@@ -54,9 +54,8 @@ static void test_a_user_may_do_what_it_was_given(void **state)
     world_destroy(world);
 }
 
-static void test_a_transaction_with_a_call_that_is_denied_is_discarded(void **state)
+TEST(test_a_transaction_with_a_call_that_is_denied_is_discarded)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *admin = client_connect(world);
     expect(admin, "ACL SETUSER ann on >pw ~a* +@all -del -exec", OK);
@@ -73,9 +72,8 @@ static void test_a_transaction_with_a_call_that_is_denied_is_discarded(void **st
 }
 
 /* Each is allowed when it comes, and not any more where its entry stands, or its moment is. */
-static void test_calls_on_their_way_have_the_rights_of_where_they_stand_in_the_log(void **state)
+TEST(test_calls_on_their_way_have_the_rights_of_where_they_stand_in_the_log)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *admin = client_connect(world);
     expect(admin, "ACL SETUSER ann on >pw ~* +@all", OK);
@@ -100,9 +98,8 @@ static void test_calls_on_their_way_have_the_rights_of_where_they_stand_in_the_l
     world_destroy(world);
 }
 
-static void test_who_was_deleted_and_made_anew_is_another_user(void **state)
+TEST(test_who_was_deleted_and_made_anew_is_another_user)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *admin = client_connect(world);
     expect(admin, "ACL SETUSER ann on >pw ~* +@all", OK);
@@ -120,9 +117,8 @@ static void test_who_was_deleted_and_made_anew_is_another_user(void **state)
     world_destroy(world);
 }
 
-static void test_the_password_file_counts_until_the_default_user_gets_another_password(void **state)
+TEST(test_the_password_file_counts_until_the_default_user_gets_another_password)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *admin = client_connect(world);
     expect(admin, "CONFIG SET requirepass file", OK);
@@ -142,9 +138,8 @@ static void test_the_password_file_counts_until_the_default_user_gets_another_pa
     world_destroy(world);
 }
 
-static void test_nobody_can_lock_out_everybody(void **state)
+TEST(test_nobody_can_lock_out_everybody)
 {
-    (void)state;
     static const char refusal[] = "-ERR nobody could log in and change users any more, on no node and never; "
                                   "first make another user who can; nothing was changed\r\n";
     struct world *world = begin();
@@ -163,9 +158,8 @@ static void test_nobody_can_lock_out_everybody(void **state)
     world_destroy(world);
 }
 
-static void test_a_listener_who_may_not_hear_any_more_is_sent_away(void **state)
+TEST(test_a_listener_who_may_not_hear_any_more_is_sent_away)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *admin = client_connect(world);
     expect(admin, "ACL SETUSER ann on >pw &a* &b* +@all", OK);
@@ -179,9 +173,8 @@ static void test_a_listener_who_may_not_hear_any_more_is_sent_away(void **state)
     world_destroy(world);
 }
 
-static void test_no_password_is_in_the_log(void **state)
+TEST(test_no_password_is_in_the_log)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *admin = client_connect(world);
     world->node->automatic = false;
@@ -195,9 +188,8 @@ static void test_no_password_is_in_the_log(void **state)
     world_destroy(world);
 }
 
-static void test_users_begin_with_the_level_that_all_members_know(void **state)
+TEST(test_users_begin_with_the_level_that_all_members_know)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *admin = client_connect(world);
     world->node->status.level = FL__ACL_LEVEL - 1;
@@ -210,9 +202,8 @@ static void test_users_begin_with_the_level_that_all_members_know(void **state)
 }
 
 /* The node has started, and may have the user in entries that it does not know to be committed yet. */
-static void test_a_login_waits_until_the_node_knows_its_users(void **state)
+TEST(test_a_login_waits_until_the_node_knows_its_users)
 {
-    (void)state;
     struct world *world = world_create();
     world->node->status.level = FL__ACL_LEVEL;
     world->node->status.ready = world->server->loading->has_loaded = false;
@@ -241,9 +232,8 @@ static void test_a_login_waits_until_the_node_knows_its_users(void **state)
 }
 
 /* The other node has acknowledged a change that this one has not applied yet. */
-static void test_nobody_is_refused_by_old_rights_or_passwords(void **state)
+TEST(test_nobody_is_refused_by_old_rights_or_passwords)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *admin = client_connect(world);
     expect(admin, "ACL SETUSER ann on >pw ~* +@all -del", OK);
@@ -263,9 +253,8 @@ static void test_nobody_is_refused_by_old_rights_or_passwords(void **state)
     world_destroy(world);
 }
 
-static void test_refusals_are_logged_and_counted(void **state)
+TEST(test_refusals_are_logged_and_counted)
 {
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *admin = client_connect(world);
     expect(admin, "ACL SETUSER ann on >pw +@all ~a", OK);
@@ -283,10 +272,9 @@ static void test_refusals_are_logged_and_counted(void **state)
 }
 
 /* Whatever users there are, members show each other how they are, and no more. */
-static void test_a_member_may_look_and_nothing_else(void **state)
+TEST(test_a_member_may_look_and_nothing_else)
 {
     struct fl_server_options options;
-    (void)state;
     world_options(&options);
     options.node.pass = 0xabc;
     struct world *world = world_create_with(&options);
@@ -325,9 +313,8 @@ static void send_large(struct fl_io_stream *client)
 }
 
 /* Large writes wait in a line until the node has room for them. */
-static void test_who_is_refused_while_it_waits_for_room_holds_up_nobody(void **state)
+TEST(test_who_is_refused_while_it_waits_for_room_holds_up_nobody)
 {
-    (void)state;
     struct world *world = world_create();
     world->node->status.level = FL__ACL_LEVEL;
     struct fl_io_stream *refused = client_connect(world), *other = client_connect(world),
@@ -347,10 +334,9 @@ static void test_who_is_refused_while_it_waits_for_room_holds_up_nobody(void **s
     world_destroy(world);
 }
 
-static void test_a_check_that_takes_too_long_names_its_limit_and_follows_new_rules(void **state)
+TEST(test_a_check_that_takes_too_long_names_its_limit_and_follows_new_rules)
 {
     static char name[40001], line[41000];
-    (void)state;
     struct world *world = begin();
     struct fl_io_stream *admin = client_connect(world);
     memset(name, 'a', sizeof name - 1);
@@ -363,26 +349,4 @@ static void test_a_check_that_takes_too_long_names_its_limit_and_follows_new_rul
     expect(admin, "ACL SETUSER ann resetkeys ~a*", OK);
     expect_part(ann, line, "$-1\r\n");
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_who_is_refused_while_it_waits_for_room_holds_up_nobody),
-        cmocka_unit_test(test_a_user_may_do_what_it_was_given),
-        cmocka_unit_test(test_a_transaction_with_a_call_that_is_denied_is_discarded),
-        cmocka_unit_test(test_calls_on_their_way_have_the_rights_of_where_they_stand_in_the_log),
-        cmocka_unit_test(test_who_was_deleted_and_made_anew_is_another_user),
-        cmocka_unit_test(test_the_password_file_counts_until_the_default_user_gets_another_password),
-        cmocka_unit_test(test_nobody_can_lock_out_everybody),
-        cmocka_unit_test(test_a_listener_who_may_not_hear_any_more_is_sent_away),
-        cmocka_unit_test(test_no_password_is_in_the_log),
-        cmocka_unit_test(test_users_begin_with_the_level_that_all_members_know),
-        cmocka_unit_test(test_a_login_waits_until_the_node_knows_its_users),
-        cmocka_unit_test(test_nobody_is_refused_by_old_rights_or_passwords),
-        cmocka_unit_test(test_refusals_are_logged_and_counted),
-        cmocka_unit_test(test_a_check_that_takes_too_long_names_its_limit_and_follows_new_rules),
-        cmocka_unit_test(test_a_member_may_look_and_nothing_else),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

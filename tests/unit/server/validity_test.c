@@ -1,6 +1,7 @@
 /* validity_test.c - a node whose certificate clients have to reject. It is n1 of three, and leads at
  * first. */
 #include "support/places_world.h"
+#include "support/test.h"
 
 #define WHO_LEADS "SENTINEL get-master-addr-by-name mymaster"
 
@@ -14,9 +15,8 @@ static void set_period(struct world *world, int64_t begins_in_s, int64_t expires
     world_wait(world, 300000);
 }
 
-static void test_a_leader_steps_aside_when_its_certificate_expires_until_it_is_renewed(void **state)
+TEST(test_a_leader_steps_aside_when_its_certificate_expires_until_it_is_renewed)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
     set_period(world, -10, 3);
@@ -40,9 +40,8 @@ static void test_a_leader_steps_aside_when_its_certificate_expires_until_it_is_r
     world_destroy(world);
 }
 
-static void test_a_leader_stays_if_no_other_member_takes_clients(void **state)
+TEST(test_a_leader_stays_if_no_other_member_takes_clients)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
     world->node->status.peers[1].is_drained = world->node->status.peers[2].is_drained = true;
@@ -57,9 +56,8 @@ static void test_a_leader_stays_if_no_other_member_takes_clients(void **state)
     world_destroy(world);
 }
 
-static void test_a_learner_is_no_substitute_for_the_leader(void **state)
+TEST(test_a_learner_is_no_substitute_for_the_leader)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
     world->node->status.peers[1].is_drained = true;
@@ -70,9 +68,8 @@ static void test_a_learner_is_no_substitute_for_the_leader(void **state)
     world_destroy(world);
 }
 
-static void test_a_certificate_that_is_not_valid_yet_counts_until_it_is(void **state)
+TEST(test_a_certificate_that_is_not_valid_yet_counts_until_it_is)
 {
-    (void)state;
     struct world *world = create_world();
     set_period(world, 3, 1000);
     assert_true(world->node->is_drained);
@@ -81,9 +78,8 @@ static void test_a_certificate_that_is_not_valid_yet_counts_until_it_is(void **s
     world_destroy(world);
 }
 
-static void test_a_drain_and_a_certificate_do_not_undo_each_other(void **state)
+TEST(test_a_drain_and_a_certificate_do_not_undo_each_other)
 {
-    (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
     set_period(world, -10, -1);
@@ -93,16 +89,4 @@ static void test_a_drain_and_a_certificate_do_not_undo_each_other(void **state)
     set_period(world, -10, 1000);
     assert_true(world->node->is_drained);
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_leader_steps_aside_when_its_certificate_expires_until_it_is_renewed),
-        cmocka_unit_test(test_a_leader_stays_if_no_other_member_takes_clients),
-        cmocka_unit_test(test_a_learner_is_no_substitute_for_the_leader),
-        cmocka_unit_test(test_a_certificate_that_is_not_valid_yet_counts_until_it_is),
-        cmocka_unit_test(test_a_drain_and_a_certificate_do_not_undo_each_other),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

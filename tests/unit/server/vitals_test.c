@@ -6,6 +6,7 @@
 #include "server/monitor/status.h"
 #include "server/state/server.h"
 #include "support/server_world.h"
+#include "support/test.h"
 
 #include <cjson/cJSON.h>
 
@@ -45,9 +46,8 @@ static uint64_t number(const cJSON *samples, int sample, int place)
     return (uint64_t)item->valuedouble;
 }
 
-static void test_an_hour_is_kept_in_samples_of_even_seconds(void **state)
+TEST(test_an_hour_is_kept_in_samples_of_even_seconds)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     fl__server_watch(world->server, ignore, NULL);
@@ -62,10 +62,9 @@ static void test_an_hour_is_kept_in_samples_of_even_seconds(void **state)
     world_destroy(world);
 }
 
-static void test_only_samples_after_a_second_are_told_if_one_is_named(void **state)
+TEST(test_only_samples_after_a_second_are_told_if_one_is_named)
 {
     char command[64];
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     fl__server_watch(world->server, ignore, NULL);
@@ -97,9 +96,8 @@ static void call(struct world *world, struct fl_io_stream *client, unsigned quic
     }
 }
 
-static void test_a_sample_has_what_clients_did_and_how_long_it_took(void **state)
+TEST(test_a_sample_has_what_clients_did_and_how_long_it_took)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     struct fl_node_status *status = &world->node->status;
@@ -122,10 +120,9 @@ static void test_a_sample_has_what_clients_did_and_how_long_it_took(void **state
     world_destroy(world);
 }
 
-static void test_counters_that_begin_anew_give_no_nonsense(void **state)
+TEST(test_counters_that_begin_anew_give_no_nonsense)
 {
     struct fl__rate writes, reads;
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     fl__server_watch(world->server, ignore, NULL);
@@ -144,10 +141,9 @@ static void test_counters_that_begin_anew_give_no_nonsense(void **state)
     world_destroy(world);
 }
 
-static void test_a_clock_that_is_set_back_forgets_what_was_later(void **state)
+TEST(test_a_clock_that_is_set_back_forgets_what_was_later)
 {
     struct fl__overview overview;
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     fl__server_watch(world->server, ignore, NULL);
@@ -166,9 +162,8 @@ static void test_a_clock_that_is_set_back_forgets_what_was_later(void **state)
     world_destroy(world);
 }
 
-static void test_a_node_without_a_web_port_keeps_nothing(void **state)
+TEST(test_a_node_without_a_web_port_keeps_nothing)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     world_wait(world, 60 * SECOND);
@@ -179,7 +174,7 @@ static void test_a_node_without_a_web_port_keeps_nothing(void **state)
     world_destroy(world);
 }
 
-static void test_a_web_address_is_told_only_if_others_can_use_it(void **state)
+TEST(test_a_web_address_is_told_only_if_others_can_use_it)
 {
     static const struct {
         const char *web, *client, *peer, *told;
@@ -194,7 +189,6 @@ static void test_a_web_address_is_told_only_if_others_can_use_it(void **state)
         {"[::]:7602", "[2001:db8::1]:7600", "[2001:db8::1]:7601", "[2001:db8::1]:7602"},
     };
     char web[FL_ADDRESS_MAX];
-    (void)state;
     for (size_t k = 0; k < sizeof cases / sizeof cases[0]; k++) {
         struct fl__overview *overview = calloc(1, sizeof *overview);
         snprintf(overview->web, sizeof overview->web, "%s", cases[k].web);
@@ -207,9 +201,8 @@ static void test_a_web_address_is_told_only_if_others_can_use_it(void **state)
     }
 }
 
-static void test_a_view_has_version_uptime_limits_and_rates(void **state)
+TEST(test_a_view_has_version_uptime_limits_and_rates)
 {
-    (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     fl__server_watch(world->server, ignore, NULL);
@@ -220,19 +213,4 @@ static void test_a_view_has_version_uptime_limits_and_rates(void **state)
     assert_non_null(strstr(text, "\"uptime_us\":3000000,\"vitals\":{\"memory_max\":"));
     assert_non_null(strstr(text, "\"writes\":0,\"writes_p50_us\":0,\"writes_p99_us\":0,\"reads\":0"));
     world_destroy(world);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_an_hour_is_kept_in_samples_of_even_seconds),
-        cmocka_unit_test(test_only_samples_after_a_second_are_told_if_one_is_named),
-        cmocka_unit_test(test_a_sample_has_what_clients_did_and_how_long_it_took),
-        cmocka_unit_test(test_counters_that_begin_anew_give_no_nonsense),
-        cmocka_unit_test(test_a_clock_that_is_set_back_forgets_what_was_later),
-        cmocka_unit_test(test_a_node_without_a_web_port_keeps_nothing),
-        cmocka_unit_test(test_a_web_address_is_told_only_if_others_can_use_it),
-        cmocka_unit_test(test_a_view_has_version_uptime_limits_and_rates),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

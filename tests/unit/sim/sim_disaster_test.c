@@ -7,17 +7,12 @@
 #include "sim/nodes/life.h"
 #include "sim/workloads/redis.h"
 #include "support/situation.h"
+#include "support/test.h"
 
 #include <inttypes.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
 
 #define SEEDS_MAX 2000
 #define AHEAD_US 60000000
@@ -84,9 +79,8 @@ static uint64_t find_twice(enum fl_sim_fault first, enum fl_sim_fault second, ui
     return 0;
 }
 
-static void test_a_cluster_is_lost_twice_in_each_order_and_the_run_follows_from_its_seed(void **state)
+TEST(test_a_cluster_is_lost_twice_in_each_order_and_the_run_follows_from_its_seed)
 {
-    (void)state;
     for (enum fl_sim_fault first = FL_SIM_RESTORE; first <= FL_SIM_RECOVER; first++) {
         for (enum fl_sim_fault second = FL_SIM_RESTORE; second <= FL_SIM_RECOVER; second++) {
             uint64_t trace_hash = 0;
@@ -96,9 +90,8 @@ static void test_a_cluster_is_lost_twice_in_each_order_and_the_run_follows_from_
     }
 }
 
-static void test_restores_and_recoveries_can_each_be_left_out(void **state)
+TEST(test_restores_and_recoveries_can_each_be_left_out)
 {
-    (void)state;
     uint64_t trace_hash = 0;
     const uint64_t seed = find_twice(FL_SIM_RESTORE, FL_SIM_RECOVER, &trace_hash);
     struct story story = {0};
@@ -131,9 +124,8 @@ static bool set_clocks_ahead(struct fl__life_node *node, const char *text)
 }
 
 /* The restored backup is from before the recovery, so it lacks the recovered cluster's revisions. */
-static void test_a_restore_with_a_clock_behind_an_earlier_recovery_promises_no_higher_revisions(void **state)
+TEST(test_a_restore_with_a_clock_behind_an_earlier_recovery_promises_no_higher_revisions)
 {
-    (void)state;
     situation_reach(&(struct situation){.report = "has a clock that is behind",
                                         .may_reach = draws_recovery_and_restore,
                                         .steer = set_clocks_ahead});
@@ -155,9 +147,8 @@ static uint64_t find_mark(enum fl__mark mark)
     return seed;
 }
 
-static void test_upgrades_and_revoked_passwords_can_each_be_left_out(void **state)
+TEST(test_upgrades_and_revoked_passwords_can_each_be_left_out)
 {
-    (void)state;
     struct story story = {0};
     assert_false(reaches(find_mark(FL__MARK_UPGRADED), 1u << FL_SIM_UPGRADE, &story, FL__MARK_UPGRADED));
     assert_int_equal(story.new_versions, 0);
@@ -165,22 +156,9 @@ static void test_upgrades_and_revoked_passwords_can_each_be_left_out(void **stat
 }
 
 /* The ledger is a state machine like an embedder's. */
-static void test_other_state_machines_meet_none_of_these_faults(void **state)
+TEST(test_other_state_machines_meet_none_of_these_faults)
 {
-    (void)state;
     for (uint64_t k = 1; k <= 6; k++)
         assert_int_equal(run(k * FL__DURABLE_MACHINE_EVERY, 0, NULL).trace_hash,
                          run(k * FL__DURABLE_MACHINE_EVERY, SERVER_FAULTS, NULL).trace_hash);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_cluster_is_lost_twice_in_each_order_and_the_run_follows_from_its_seed),
-        cmocka_unit_test(test_restores_and_recoveries_can_each_be_left_out),
-        cmocka_unit_test(test_a_restore_with_a_clock_behind_an_earlier_recovery_promises_no_higher_revisions),
-        cmocka_unit_test(test_upgrades_and_revoked_passwords_can_each_be_left_out),
-        cmocka_unit_test(test_other_state_machines_meet_none_of_these_faults),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,15 +9,10 @@
 #include "sim/workloads/feed_plan.h"
 
 #include <inttypes.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
-
 #include "support/seeds.h"
+#include "support/test.h"
 
 #define RUNS_FOR_ALL_MARKS 300
 
@@ -38,9 +33,8 @@ static uint32_t find_missing(const struct fl_sim_result *reached)
     return FL__MARK_COUNT;
 }
 
-static void test_readers_keep_exact_copies_through_all_faults(void **state)
+TEST(test_readers_keep_exact_copies_through_all_faults)
 {
-    (void)state;
     const uint64_t count = seeds_count(80, 1500);
     struct fl_sim_result reached = {0}, result;
     struct fl_sim_options options;
@@ -56,12 +50,4 @@ static void test_readers_keep_exact_copies_through_all_faults(void **state)
     }
     if (find_missing(&reached) < FL__MARK_COUNT)
         fail_msg("never: %s", fl_sim_mark_name(find_missing(&reached)));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_readers_keep_exact_copies_through_all_faults),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

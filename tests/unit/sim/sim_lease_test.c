@@ -10,17 +10,12 @@
 #include "sim/nodes/listed_cluster.h"
 
 #include <inttypes.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
-
 #include "support/seeds.h"
+#include "support/test.h"
 
 #define RUNS_MAX 300
 
@@ -80,9 +75,8 @@ static uint32_t first_missing(const struct fl_sim_result *reached)
     return mark;
 }
 
-static void test_no_read_is_stale_within_the_assumed_drift(void **state)
+TEST(test_no_read_is_stale_within_the_assumed_drift)
 {
-    (void)state;
     struct fl_sim_options options = make_options(0);
     struct fl_sim_result reached = {0};
     const uint64_t count = seeds_count(40, 1500);
@@ -96,9 +90,8 @@ static void test_no_read_is_stale_within_the_assumed_drift(void **state)
         fail_msg("never: %s", fl_sim_mark_name(first_missing(&reached)));
 }
 
-static void test_a_stale_read_is_found_beyond_the_assumed_drift(void **state)
+TEST(test_a_stale_read_is_found_beyond_the_assumed_drift)
 {
-    (void)state;
     struct fl_sim_options options = make_options(50);
     struct fl_sim_result result = {0};
     for (uint32_t k = 0; k < RUNS_MAX && strcmp(result.rule, "L80") != 0; k++)
@@ -116,13 +109,4 @@ static void test_a_stale_read_is_found_beyond_the_assumed_drift(void **state)
     fl_sim_run(&options, &result);
     assert_clean(&options, &result);
     assert_false(fl_sim_has_mark(&result, FL__MARK_LEASE_READ));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_no_read_is_stale_within_the_assumed_drift),
-        cmocka_unit_test(test_a_stale_read_is_found_beyond_the_assumed_drift),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

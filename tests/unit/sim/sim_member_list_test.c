@@ -12,17 +12,12 @@
 #include "sim/nodes/listed_cluster.h"
 
 #include <inttypes.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
-
 #include "support/seeds.h"
 #include "support/situation.h"
+#include "support/test.h"
 
 #define RUNS_FOR_ALL_MARKS 400
 
@@ -57,9 +52,8 @@ static uint32_t find_missing(const struct fl_sim_result *reached)
     return FL__MARK_COUNT;
 }
 
-static void test_one_list_serves_the_nodes_through_moves_lost_volumes_and_growth(void **state)
+TEST(test_one_list_serves_the_nodes_through_moves_lost_volumes_and_growth)
 {
-    (void)state;
     const uint64_t count = seeds_count(24, 1500);
     struct fl_sim_result reached = {0};
     uint64_t seed = 0;
@@ -73,9 +67,8 @@ static void test_one_list_serves_the_nodes_through_moves_lost_volumes_and_growth
         fail_msg("never: %s", fl_sim_mark_name(find_missing(&reached)));
 }
 
-static void test_a_founder_that_comes_too_late_becomes_a_voter(void **state)
+TEST(test_a_founder_that_comes_too_late_becomes_a_voter)
 {
-    (void)state;
     situation_reach(
         &(struct situation){.report = "as a late founder", .may_reach = fl__listed_cluster_is_drawn});
 }
@@ -107,30 +100,17 @@ static bool cut_off_leader(struct fl__life_node *node, const char *text)
     return false;
 }
 
-static void test_a_node_whose_addition_was_overwritten_starts_again(void **state)
+TEST(test_a_node_whose_addition_was_overwritten_starts_again)
 {
-    (void)state;
     situation_reach(&(struct situation){
         .report = "was never added", .may_reach = fl__listed_cluster_is_drawn, .steer = cut_off_leader});
 }
 
-static void test_such_a_run_follows_from_its_seed_and_can_be_left_out(void **state)
+TEST(test_such_a_run_follows_from_its_seed_and_can_be_left_out)
 {
-    (void)state;
     const uint64_t seed = next_seed(0);
     const struct fl_sim_result with = run(seed, 0), without = run(seed, 1u << FL_SIM_DISCOVERY);
     assert_int_equal(run(seed, 0).trace_hash, with.trace_hash);
     assert_true(fl_sim_has_mark(&with, FL__MARK_LIST_BOOTSTRAPPED));
     assert_false(fl_sim_has_mark(&without, FL__MARK_LIST_BOOTSTRAPPED));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_one_list_serves_the_nodes_through_moves_lost_volumes_and_growth),
-        cmocka_unit_test(test_a_founder_that_comes_too_late_becomes_a_voter),
-        cmocka_unit_test(test_a_node_whose_addition_was_overwritten_starts_again),
-        cmocka_unit_test(test_such_a_run_follows_from_its_seed_and_can_be_left_out),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,17 +7,12 @@
 #include "sim/common/marks.h"
 
 #include <inttypes.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
-
 #include "support/seeds.h"
+#include "support/test.h"
 
 /* What may be wrong with what is saved. */
 enum wrong {
@@ -184,10 +179,9 @@ static struct fl_sim_result live(enum wrong wrong, uint64_t seed)
     return result;
 }
 
-static void test_saved_states_live_through_all_faults(void **state)
+TEST(test_saved_states_live_through_all_faults)
 {
     uint64_t count = seeds_count(60, 2000), resumed = 0;
-    (void)state;
     for (uint64_t seed = 1; seed <= count; seed++) {
         struct fl_sim_result result = live(NOTHING, seed);
         if (result.failed)
@@ -197,9 +191,8 @@ static void test_saved_states_live_through_all_faults(void **state)
     assert_true(resumed > count / 4);
 }
 
-static void test_what_is_wrong_with_a_saved_state_is_found(void **state)
+TEST(test_what_is_wrong_with_a_saved_state_is_found)
 {
-    (void)state;
     for (enum wrong wrong = ENTRY_BEFORE; wrong <= HALF; wrong++) {
         struct fl_sim_result result = {0};
         for (uint64_t seed = 1; seed <= 40 && !result.failed; seed++)
@@ -208,13 +201,4 @@ static void test_what_is_wrong_with_a_saved_state_is_found(void **state)
             fail_msg("nothing was wrong with %d", (int)wrong);
         assert_true(strcmp(result.rule, "R21") == 0 || strcmp(result.rule, "R7") == 0);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_saved_states_live_through_all_faults),
-        cmocka_unit_test(test_what_is_wrong_with_a_saved_state_is_found),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,17 +7,12 @@
 #include "sim/common/marks.h"
 
 #include <inttypes.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-// cmocka wants the four headers above before its own.
-#include <cmocka.h>
-
 #include "support/seeds.h"
+#include "support/test.h"
 
 enum { NUMBERS = 64 };
 
@@ -152,10 +147,9 @@ static struct fl_sim_result live(enum wrong wrong, uint64_t seed)
     return result;
 }
 
-static void test_saved_and_loaded_machines_live_through_all_faults(void **state)
+TEST(test_saved_and_loaded_machines_live_through_all_faults)
 {
     uint64_t count = seeds_count(50, 2000), loaded = 0, installed = 0;
-    (void)state;
     for (uint64_t seed = 1; seed <= count; seed++) {
         struct fl_sim_result result = live(NOTHING, seed);
         if (result.failed)
@@ -167,9 +161,8 @@ static void test_saved_and_loaded_machines_live_through_all_faults(void **state)
     assert_true(installed > 0 || count < 50);
 }
 
-static void test_what_is_wrong_with_saving_and_loading_is_found(void **state)
+TEST(test_what_is_wrong_with_saving_and_loading_is_found)
 {
-    (void)state;
     for (enum wrong wrong = READS_LATER; wrong <= ADDS_TO_STATE; wrong++) {
         struct fl_sim_result result = {0};
         for (uint64_t seed = 1; seed <= 60 && !result.failed; seed++)
@@ -178,13 +171,4 @@ static void test_what_is_wrong_with_saving_and_loading_is_found(void **state)
             fail_msg("nothing was wrong with %d", (int)wrong);
         assert_string_equal(result.rule, "R21");
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_saved_and_loaded_machines_live_through_all_faults),
-        cmocka_unit_test(test_what_is_wrong_with_saving_and_loading_is_found),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

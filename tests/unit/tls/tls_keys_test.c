@@ -2,14 +2,11 @@
  * with a reason. */
 #include "host/common/options.h"
 #include "support/certificates.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-
-#include <cmocka.h>
 
 static struct fl_tls_keys *load(const struct fl_tls_files *files, char problem[FL__TLS_PROBLEM_SIZE])
 {
@@ -22,9 +19,8 @@ static struct fl_tls_keys *load(const struct fl_tls_files *files, char problem[F
     return keys;
 }
 
-static void test_a_certificate_says_whose_it_is_and_until_when(void **state)
+TEST(test_a_certificate_says_whose_it_is_and_until_when)
 {
-    (void)state;
     struct certificates certificates;
     struct certificate member, client;
     certificates_begin(&certificates, certificates_cluster);
@@ -43,9 +39,8 @@ static void test_a_certificate_says_whose_it_is_and_until_when(void **state)
     certificates_end(&certificates);
 }
 
-static void test_the_key_of_another_certificate_is_refused(void **state)
+TEST(test_the_key_of_another_certificate_is_refused)
 {
-    (void)state;
     struct certificates certificates;
     struct certificate one, other;
     char problem[FL__TLS_PROBLEM_SIZE] = "";
@@ -59,9 +54,8 @@ static void test_the_key_of_another_certificate_is_refused(void **state)
     certificates_end(&certificates);
 }
 
-static void test_files_that_are_missing_or_something_else_are_named(void **state)
+TEST(test_files_that_are_missing_or_something_else_are_named)
 {
-    (void)state;
     struct certificates certificates;
     struct certificate one;
     char problem[FL__TLS_PROBLEM_SIZE] = "";
@@ -84,9 +78,8 @@ static void write_file(const char *path, const char *bytes, size_t size)
     assert_int_equal(fclose(file), 0);
 }
 
-static void test_files_of_the_wrong_kind_say_which_it_is(void **state)
+TEST(test_files_of_the_wrong_kind_say_which_it_is)
 {
-    (void)state;
     static const struct {
         const char *bytes, *certificate, *key; /* What is said where it is given as such. */
         size_t size;
@@ -122,9 +115,8 @@ static void test_files_of_the_wrong_kind_say_which_it_is(void **state)
 }
 
 /* As editors of other systems save it, and with more than is needed. */
-static void test_files_may_have_other_line_ends_and_more_in_them(void **state)
+TEST(test_files_may_have_other_line_ends_and_more_in_them)
 {
-    (void)state;
     struct certificates certificates;
     struct certificate one;
     char path[192], text[8192], key[4096];
@@ -151,9 +143,8 @@ static void test_files_may_have_other_line_ends_and_more_in_them(void **state)
     certificates_end(&certificates);
 }
 
-static void test_a_certificate_of_another_authority_does_not_fit(void **state)
+TEST(test_a_certificate_of_another_authority_does_not_fit)
 {
-    (void)state;
     struct certificates certificates, others;
     struct certificate one, other, late;
     certificates_begin(&certificates, certificates_cluster);
@@ -173,9 +164,8 @@ static void test_a_certificate_of_another_authority_does_not_fit(void **state)
 }
 
 /* Keys that are in use must not be lost by a mistake, and nobody else may read them. */
-static void test_files_are_new_and_keys_are_private(void **state)
+TEST(test_files_are_new_and_keys_are_private)
 {
-    (void)state;
     struct certificates certificates;
     struct certificate one;
     struct stat status;
@@ -220,9 +210,8 @@ static int try_engine(const struct certificate *good, struct fl_tls_files files,
     return result;
 }
 
-static void test_an_engine_refuses_keys_that_cannot_authenticate_members(void **state)
+TEST(test_an_engine_refuses_keys_that_cannot_authenticate_members)
 {
-    (void)state;
     struct certificates certificates;
     struct certificate good;
     char problem[FL__TLS_PROBLEM_SIZE];
@@ -258,9 +247,8 @@ static int check_open_port(const struct certificate *certificate, struct fl_tls_
     return result;
 }
 
-static void test_a_node_leaves_loopback_only_if_its_peers_need_certificates(void **state)
+TEST(test_a_node_leaves_loopback_only_if_its_peers_need_certificates)
 {
-    (void)state;
     struct certificates certificates;
     struct certificate good;
     certificates_begin(&certificates, certificates_cluster);
@@ -269,20 +257,4 @@ static void test_a_node_leaves_loopback_only_if_its_peers_need_certificates(void
     assert_int_equal(check_open_port(&good, (struct fl_tls_options){.is_optional = true}), FL_EINVAL);
     assert_int_equal(check_open_port(&good, (struct fl_tls_options){.is_for_clients = true}), FL_EINVAL);
     certificates_end(&certificates);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_certificate_says_whose_it_is_and_until_when),
-        cmocka_unit_test(test_the_key_of_another_certificate_is_refused),
-        cmocka_unit_test(test_files_that_are_missing_or_something_else_are_named),
-        cmocka_unit_test(test_files_of_the_wrong_kind_say_which_it_is),
-        cmocka_unit_test(test_files_may_have_other_line_ends_and_more_in_them),
-        cmocka_unit_test(test_a_certificate_of_another_authority_does_not_fit),
-        cmocka_unit_test(test_files_are_new_and_keys_are_private),
-        cmocka_unit_test(test_an_engine_refuses_keys_that_cannot_authenticate_members),
-        cmocka_unit_test(test_a_node_leaves_loopback_only_if_its_peers_need_certificates),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,14 @@
 /* tls_name_test.c - a server that is no member of a cluster, and is known by the name in its certificate. */
 #include "support/certificates.h"
+#include "support/test.h"
 
 #include <fcntl.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 /* A certificate that signs itself, as many servers have, in a file with its key behind it. */
 static struct fl_tls_keys *make_server(const char *path, const char *names)
@@ -60,9 +57,8 @@ static const char *call(const struct fl_tls_keys *keys, const char *name)
     return problem;
 }
 
-static void test_another_server_must_have_the_name_by_which_it_was_called(void **state)
+TEST(test_another_server_must_have_the_name_by_which_it_was_called)
 {
-    (void)state;
     char path[] = "/tmp/fairlead-name-XXXXXX";
     close(mkstemp(path));
     struct fl_tls_keys *keys = make_server(path, "DNS:redis.example,IP:10.0.0.9");
@@ -75,9 +71,8 @@ static void test_another_server_must_have_the_name_by_which_it_was_called(void *
     unlink(path);
 }
 
-static void test_a_member_needs_no_such_name(void **state)
+TEST(test_a_member_needs_no_such_name)
 {
-    (void)state;
     struct certificates certificates;
     struct certificate member;
     certificates_begin(&certificates, certificates_cluster);
@@ -87,13 +82,4 @@ static void test_a_member_needs_no_such_name(void **state)
     assert_null(call(keys, NULL));
     fl_tls_keys_release(keys);
     certificates_end(&certificates);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_another_server_must_have_the_name_by_which_it_was_called),
-        cmocka_unit_test(test_a_member_needs_no_such_name),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

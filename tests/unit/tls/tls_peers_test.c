@@ -4,14 +4,11 @@
 #include "host/node/host.h"
 #include "support/certificates.h"
 #include "support/nodes.h"
+#include "support/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* What the third of three members shows. */
 enum third {
@@ -93,9 +90,8 @@ static void end(struct scene *scene, struct nodes *nodes)
     certificates_end(&scene->others);
 }
 
-static void test_members_with_good_certificates_form_a_cluster(void **state)
+TEST(test_members_with_good_certificates_form_a_cluster)
 {
-    (void)state;
     struct scene scene;
     struct nodes nodes;
     begin(&scene, &nodes, THIRD_GOOD);
@@ -150,44 +146,38 @@ static void expect_refusal(enum third third, const char *here, const char *there
     end(&scene, &nodes);
 }
 
-static void test_another_authoritys_certificate_is_refused(void **state)
+TEST(test_another_authoritys_certificate_is_refused)
 {
-    (void)state;
     expect_refusal(THIRD_OTHER_AUTHORITY, "another certificate authority has signed its certificate",
                    "it reports that another certificate authority has signed the certificate of this side");
 }
 
-static void test_an_expired_certificate_is_refused(void **state)
+TEST(test_an_expired_certificate_is_refused)
 {
-    (void)state;
     expect_refusal(THIRD_EXPIRED, "its certificate has expired",
                    "it reports that the certificate of this side has expired");
 }
 
-static void test_a_certificate_for_another_cluster_is_refused(void **state)
+TEST(test_a_certificate_for_another_cluster_is_refused)
 {
-    (void)state;
     expect_refusal(THIRD_OTHER_CLUSTER, "its certificate is for another cluster",
                    "the certificate of this node is for another cluster");
 }
 
-static void test_a_clients_certificate_opens_no_peer_port(void **state)
+TEST(test_a_clients_certificate_opens_no_peer_port)
 {
-    (void)state;
     expect_refusal(THIRD_CLIENT, "certificate is not", "certificate of this ");
 }
 
-static void test_another_members_certificate_is_refused(void **state)
+TEST(test_another_members_certificate_is_refused)
 {
-    (void)state;
     expect_refusal(THIRD_OTHER_NAME, "its certificate is for a member with another name",
                    "the certificate of this node is for a member with another name");
 }
 
 /* It listens where the third member is expected, and takes greetings as one. */
-static void test_only_the_member_that_was_dialled_gets_a_pass(void **state)
+TEST(test_only_the_member_that_was_dialled_gets_a_pass)
 {
-    (void)state;
     static const enum third thirds[] = {THIRD_GOOD, THIRD_OTHER_NAME};
     for (int k = 0; k < 2; k++) {
         struct scene scene;
@@ -207,16 +197,14 @@ static void test_only_the_member_that_was_dialled_gets_a_pass(void **state)
     }
 }
 
-static void test_a_forged_certificate_with_the_right_name_is_refused(void **state)
+TEST(test_a_forged_certificate_with_the_right_name_is_refused)
 {
-    (void)state;
     expect_refusal(THIRD_FORGED, "another certificate authority has signed its certificate",
                    "it reports that another certificate authority has signed the certificate of this side");
 }
 
-static void test_a_peer_that_speaks_in_clear_is_refused(void **state)
+TEST(test_a_peer_that_speaks_in_clear_is_refused)
 {
-    (void)state;
     struct scene scene;
     struct nodes nodes;
     begin(&scene, &nodes, THIRD_CLEAR);
@@ -230,9 +218,8 @@ static void test_a_peer_that_speaks_in_clear_is_refused(void **state)
 }
 
 /* The way from clear to encrypted: node by node, first optional, then required. */
-static void test_a_cluster_becomes_encrypted_while_it_runs(void **state)
+TEST(test_a_cluster_becomes_encrypted_while_it_runs)
 {
-    (void)state;
     struct scene scene;
     struct nodes nodes;
     begin(&scene, &nodes, THIRD_CLEAR);
@@ -289,28 +276,9 @@ static enum fl_succession hear_of_successor(enum third third)
     return succession;
 }
 
-static void test_only_the_members_own_certificate_announces_a_successor(void **state)
+TEST(test_only_the_members_own_certificate_announces_a_successor)
 {
-    (void)state;
     assert_int_equal(hear_of_successor(THIRD_GOOD), FL_SUCCESSION_STOPPED);
     for (enum third third = THIRD_OTHER_AUTHORITY; third <= THIRD_CLEAR; third++)
         assert_int_equal(hear_of_successor(third), FL_SUCCESSION_NONE);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_members_with_good_certificates_form_a_cluster),
-        cmocka_unit_test(test_another_authoritys_certificate_is_refused),
-        cmocka_unit_test(test_an_expired_certificate_is_refused),
-        cmocka_unit_test(test_a_certificate_for_another_cluster_is_refused),
-        cmocka_unit_test(test_a_clients_certificate_opens_no_peer_port),
-        cmocka_unit_test(test_another_members_certificate_is_refused),
-        cmocka_unit_test(test_only_the_member_that_was_dialled_gets_a_pass),
-        cmocka_unit_test(test_a_forged_certificate_with_the_right_name_is_refused),
-        cmocka_unit_test(test_a_peer_that_speaks_in_clear_is_refused),
-        cmocka_unit_test(test_a_cluster_becomes_encrypted_while_it_runs),
-        cmocka_unit_test(test_only_the_members_own_certificate_announces_a_successor),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

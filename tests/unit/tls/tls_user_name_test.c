@@ -1,13 +1,10 @@
 /* tls_user_name_test.c - which ACL user the names in a certificate stand for. */
+#include "support/test.h"
 #include "tls/user_name.h"
 
 #include <openssl/x509v3.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define ID "000102030405060708090a0b0c0d0eff"
 #define URI "fairlead://" ID
@@ -52,7 +49,7 @@ static const char *read_names(const char *const uris[2], const char *const commo
     return names_user ? result : NO_USER;
 }
 
-static void test_a_certificate_names_one_user_or_gets_an_empty_name(void **state)
+TEST(test_a_certificate_names_one_user_or_gets_an_empty_name)
 {
     static const struct {
         const char *uris[2], *common_names[2], *result;
@@ -77,15 +74,13 @@ static void test_a_certificate_names_one_user_or_gets_an_empty_name(void **state
         {{NULL}, {NULL}, "CN="},
     };
     struct fl_io_user user;
-    (void)state;
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++)
         assert_string_equal(read_names(cases[k].uris, cases[k].common_names, &user), cases[k].result);
 }
 
-static void test_a_damaged_uri_gives_only_the_name_and_the_cluster_that_it_spells(void **state)
+TEST(test_a_damaged_uri_gives_only_the_name_and_the_cluster_that_it_spells)
 {
     uint64_t seed = 1, named = 0;
-    (void)state;
     for (int round = 0; round < 4000; round++) {
         char uri[400] = URI "/user/", spelled[400] = "fairlead://";
         struct fl_io_user user;
@@ -102,13 +97,4 @@ static void test_a_damaged_uri_gives_only_the_name_and_the_cluster_that_it_spell
         named++;
     }
     assert_true(named > 1000);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_certificate_names_one_user_or_gets_an_empty_name),
-        cmocka_unit_test(test_a_damaged_uri_gives_only_the_name_and_the_cluster_that_it_spells),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

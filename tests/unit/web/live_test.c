@@ -4,6 +4,7 @@
 #include "support/browser.h"
 #include "support/member_view.h"
 #include "support/server_world.h"
+#include "support/test.h"
 #include "web/web.h"
 
 #include <arpa/inet.h>
@@ -146,11 +147,10 @@ static int watch(struct site *site, const char *history, char *text)
 
 /* -------------------------------------------------------------------------------------------------- tests */
 
-static void test_a_node_that_lives_says_so_each_second(void **state)
+TEST(test_a_node_that_lives_says_so_each_second)
 {
     struct site site;
     char *text = calloc(1, TEXT_SIZE);
-    (void)state;
     open_site(&site);
     int fd = watch(&site, NULL, text);
     assert_true(browser_await(fd, text, TEXT_SIZE, "{\"name\":\"n1\",\"up\":true", BROWSER_PATIENCE_MS));
@@ -165,11 +165,10 @@ static void test_a_node_that_lives_says_so_each_second(void **state)
     close_site(&site);
 }
 
-static void test_the_last_hour_is_told_and_then_what_is_new_of_it(void **state)
+TEST(test_the_last_hour_is_told_and_then_what_is_new_of_it)
 {
     struct site site;
     char *text = calloc(1, TEXT_SIZE), heard[QUESTION_SIZE];
-    (void)state;
     open_site(&site);
     int fd = watch(&site, HISTORY_START "[5,1,2,3,4,5,6,7,8,9,-1],[10,1,2,3,4,5,6,7,8,9]]}", text);
     assert_true(browser_await(fd, text, TEXT_SIZE,
@@ -184,7 +183,7 @@ static void test_the_last_hour_is_told_and_then_what_is_new_of_it(void **state)
     close_site(&site);
 }
 
-static void test_a_history_that_is_none_is_not_passed_on(void **state)
+TEST(test_a_history_that_is_none_is_not_passed_on)
 {
     static const char *const bad[] = {
         HISTORY_START "[1,2,3]]}",
@@ -195,7 +194,6 @@ static void test_a_history_that_is_none_is_not_passed_on(void **state)
     };
     struct site site;
     char *text = calloc(1, TEXT_SIZE);
-    (void)state;
     open_site(&site);
     for (size_t k = 0; k < sizeof bad / sizeof bad[0]; k++) {
         int fd = watch(&site, bad[k], text);
@@ -208,11 +206,10 @@ static void test_a_history_that_is_none_is_not_passed_on(void **state)
     close_site(&site);
 }
 
-static void test_a_member_without_a_history_is_asked_for_it_once_and_stays_up(void **state)
+TEST(test_a_member_without_a_history_is_asked_for_it_once_and_stays_up)
 {
     struct site site;
     char *text = calloc(1, TEXT_SIZE), heard[QUESTION_SIZE];
-    (void)state;
     open_site(&site);
     int fd = watch(&site, NULL, text);
     usleep(5500000);
@@ -222,15 +219,4 @@ static void test_a_member_without_a_history_is_asked_for_it_once_and_stays_up(vo
     close(fd);
     free(text);
     close_site(&site);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_node_that_lives_says_so_each_second),
-        cmocka_unit_test(test_the_last_hour_is_told_and_then_what_is_new_of_it),
-        cmocka_unit_test(test_a_history_that_is_none_is_not_passed_on),
-        cmocka_unit_test(test_a_member_without_a_history_is_asked_for_it_once_and_stays_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

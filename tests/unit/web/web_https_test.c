@@ -3,6 +3,7 @@
 #include "support/browser.h"
 #include "support/certificates.h"
 #include "support/server_world.h"
+#include "support/test.h"
 #include "web/web.h"
 
 #include <arpa/inet.h>
@@ -123,10 +124,9 @@ static void expect_clear(const struct site *site, const char *path, unsigned sta
 
 /* -------------------------------------------------------------------------------------------------- tests */
 
-static void test_one_port_speaks_https_and_http(void **state)
+TEST(test_one_port_speaks_https_and_http)
 {
     struct site site;
-    (void)state;
     open_site(&site, true);
     expect_encrypted(&site, "/livez", "\r\n\r\nok\n");
     expect_clear(&site, "/livez", 200, "\r\n\r\nok\n");
@@ -134,21 +134,19 @@ static void test_one_port_speaks_https_and_http(void **state)
     close_site(&site);
 }
 
-static void test_who_speaks_http_to_https_alone_is_told_so(void **state)
+TEST(test_who_speaks_http_to_https_alone_is_told_so)
 {
     struct site site;
-    (void)state;
     open_site(&site, false);
     expect_encrypted(&site, "/livez", "\r\n\r\nok\n");
     expect_clear(&site, "/livez", 426, "begin the address with https://");
     close_site(&site);
 }
 
-static void test_a_file_comes_whole_to_who_reads_slowly(void **state)
+TEST(test_a_file_comes_whole_to_who_reads_slowly)
 {
     struct site site;
     size_t size, size_there;
-    (void)state;
     open_site(&site, false);
     const char *file = fl_web_file("web/strings-panels.js", &size_there);
     assert_non_null(file);
@@ -166,11 +164,10 @@ static void test_a_file_comes_whole_to_who_reads_slowly(void **state)
     close_site(&site);
 }
 
-static void test_many_requests_go_over_one_connection(void **state)
+TEST(test_many_requests_go_over_one_connection)
 {
     static const char request[] = "GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n";
     struct site site;
-    (void)state;
     open_site(&site, false);
     struct guest guest = greet(&site, request);
     for (int k = 0; k < 5; k++) {
@@ -193,11 +190,10 @@ static void expect_closed(int file)
     close(file);
 }
 
-static void test_handshakes_that_do_not_end_are_cut_off_and_keep_nobody_out(void **state)
+TEST(test_handshakes_that_do_not_end_are_cut_off_and_keep_nobody_out)
 {
     struct site site;
     int files[70];
-    (void)state;
     open_site(&site, true);
     for (size_t k = 0; k < sizeof files / sizeof *files; k++) {
         files[k] = dial(&site);
@@ -212,11 +208,10 @@ static void test_handshakes_that_do_not_end_are_cut_off_and_keep_nobody_out(void
     close_site(&site);
 }
 
-static void test_new_keys_count_for_new_connections(void **state)
+TEST(test_new_keys_count_for_new_connections)
 {
     struct site site;
     struct certificate expired;
-    (void)state;
     open_site(&site, false);
     struct guest before = greet(&site, "GET /livez HTTP/1.1\r\n");
     certificates_add(&site.certificates, &expired, "n1", true, certificates_cluster, -1);
@@ -238,17 +233,4 @@ static void test_new_keys_count_for_new_connections(void **state)
     free(text);
     leave(&before);
     close_site(&site);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_one_port_speaks_https_and_http),
-        cmocka_unit_test(test_who_speaks_http_to_https_alone_is_told_so),
-        cmocka_unit_test(test_a_file_comes_whole_to_who_reads_slowly),
-        cmocka_unit_test(test_many_requests_go_over_one_connection),
-        cmocka_unit_test(test_handshakes_that_do_not_end_are_cut_off_and_keep_nobody_out),
-        cmocka_unit_test(test_new_keys_count_for_new_connections),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

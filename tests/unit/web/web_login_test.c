@@ -6,6 +6,7 @@
 #include "support/browser.h"
 #include "support/member_view.h"
 #include "support/server_world.h"
+#include "support/test.h"
 #include "web/web.h"
 
 #include <arpa/inet.h>
@@ -190,10 +191,9 @@ static bool was_heard(struct site *site, const char *part)
 
 /* -------------------------------------------------------------------------------------------------- tests */
 
-static void test_who_has_no_password_sees_only_what_machines_look_at(void **state)
+TEST(test_who_has_no_password_sees_only_what_machines_look_at)
 {
     struct site site;
-    (void)state;
     open_site(&site, "pw");
     expect_answer(&site, "/", "", 401, "WWW-Authenticate: Basic realm=\"Fairlead\", charset=\"UTF-8\"\r\n");
     expect_answer(&site, "/live", "", 401, "ACL SETUSER NAME +fairlead|view");
@@ -211,10 +211,9 @@ static void test_who_has_no_password_sees_only_what_machines_look_at(void **stat
     close_site(&site);
 }
 
-static void test_a_user_logs_in_with_name_and_password(void **state)
+TEST(test_a_user_logs_in_with_name_and_password)
 {
     struct site site;
-    (void)state;
     open_site(&site, "pw");
     expect_answer(&site, "/", ANN, 200, "<!doctype html>");
     assert_true(was_heard(
@@ -230,10 +229,9 @@ static void test_a_user_logs_in_with_name_and_password(void **state)
     close_site(&site);
 }
 
-static void test_what_is_done_on_the_page_is_done_as_the_user_who_logged_in(void **state)
+TEST(test_what_is_done_on_the_page_is_done_as_the_user_who_logged_in)
 {
     struct site site;
-    (void)state;
     open_site(&site, "pw");
     expect_write(&site, ITSELF, 401, "NOAUTH");
     expect_write(&site, ITSELF ANN_WRONG, 401, "WRONGPASS");
@@ -244,11 +242,10 @@ static void test_what_is_done_on_the_page_is_done_as_the_user_who_logged_in(void
     close_site(&site);
 }
 
-static void test_streams_end_when_users_change(void **state)
+TEST(test_streams_end_when_users_change)
 {
     struct site site;
     char *text = calloc(1, TEXT_SIZE);
-    (void)state;
     open_site(&site, NULL);
     expect_answer(&site, "/", "", 200, ""); /* Everybody is the default user. */
     int fd = browser_open(site.port, "/live");
@@ -263,10 +260,9 @@ static void test_streams_end_when_users_change(void **state)
     close_site(&site);
 }
 
-static void test_who_may_not_look_is_not_let_in_without_a_password_either(void **state)
+TEST(test_who_may_not_look_is_not_let_in_without_a_password_either)
 {
     struct site site;
-    (void)state;
     open_site(&site, NULL);
     struct fl_io_stream *admin = client_connect(site.world);
     expect(admin, "ACL SETUSER default -fairlead|view", "+OK\r\n");
@@ -274,16 +270,4 @@ static void test_who_may_not_look_is_not_let_in_without_a_password_either(void *
     expect_answer(&site, "/live", "", 401, "");
     expect_answer(&site, "/", ANN, 200, "");
     close_site(&site);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_who_has_no_password_sees_only_what_machines_look_at),
-        cmocka_unit_test(test_a_user_logs_in_with_name_and_password),
-        cmocka_unit_test(test_what_is_done_on_the_page_is_done_as_the_user_who_logged_in),
-        cmocka_unit_test(test_streams_end_when_users_change),
-        cmocka_unit_test(test_who_may_not_look_is_not_let_in_without_a_password_either),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }
