@@ -1,6 +1,7 @@
 // Situations for advice.mjs in which the members or their versions change.
 import assert from 'node:assert/strict';
-import { eventually, execute, optionsIn } from './advice_site.mjs';
+import { WAITING, execute, optionsIn } from './advice_site.mjs';
+import { until } from './until.mjs';
 
 const MEMBERS_MAX = 16;
 
@@ -54,11 +55,11 @@ async function wrongNodeAnswers(site) {
   await site.found();
   await site.certify('n4', 'n5');
   site.places.set('n5', site.place('n4'));
-  site.start('n5', [...site.founding.slice(0, 3), `n5=${site.peer('n5')},n6=${site.peer('n6')}`]);
+  site.startNode('n5', [...site.founding.slice(0, 3), `n5=${site.peer('n5')},n6=${site.peer('n6')}`]);
   const refusal = await site.expect(1, /FL2010[^]*n5 answers at/, 'member', 'add', 'n4', site.peer('n4'), '--learner');
   await site.stop('n5');
   await site.rejoin('n4', refusal.replace('--name n4 ', ''));
-  await eventually(() => site.paste(refusal, 'member add'));
+  await site.pasteUntilDone(refusal, 'member add');
   await site.healthy();
 }
 
@@ -67,11 +68,11 @@ async function removedNodeComesBack(site) {
   await site.stop('n3');
   await site.expect(0, /no longer a member/, 'member', 'remove', 'n3');
   site.asked = ['n1', 'n2'];
-  site.start('n3');
+  site.startNode('n3');
   const refusal = await site.expect(1, /FL2011/, 'member', 'add', 'n3', site.peer('n3'));
   assert.deepEqual(optionsIn(refusal).slice(0, 2), ['--name', 'n3']);
   await site.rejoin('n3', refusal.replace('--name n3 ', ''));
-  await eventually(() => site.paste(refusal, 'member add'));
+  await site.pasteUntilDone(refusal, 'member add');
   await site.expect(0, /3 of 3 up/, 'status');
 }
 
@@ -86,7 +87,7 @@ async function anotherChangeIsUnderWay(site) {
   const refusal = await site.expect(1, /FL2001/, 'member', 'remove', second, '--force');
   for (const name of [first, second]) site.mend(name, 'stuck');
   const isOut = new RegExp(`^${first} .*not a member`, 'm');
-  await eventually(async () => assert.match(await site.paste(refusal, 'member list'), isOut));
+  await until(`${first} is out`, async () => isOut.test(await site.paste(refusal, 'member list')), WAITING);
   assert.match(unknown, /if it was done, it finds no such member/);
   assert.match(await site.paste(unknown, 'member remove', { code: 1 }), /no such member/);
   await site.paste(refusal, 'member remove');
@@ -111,7 +112,7 @@ async function newMemberDoesNotCatchUp(site) {
 async function tooManyMembers(site) {
   site.options = ['--election-timeout', '5000'];
   await site.found(['n1']);
-  const awaitMember = (name) => eventually(() => assert.match(site.log(name), /is ready/));
+  const awaitMember = (name) => site.awaitLine(name, /is ready/);
   for (let number = 2; number <= MEMBERS_MAX; number++) {
     await site.join(`n${number}`, '--learner');
     await awaitMember(`n${number}`);

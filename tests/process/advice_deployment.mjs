@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { appendFileSync } from 'node:fs';
-import { eventually } from './advice_site.mjs';
 
 async function zones(site) {
   await site.found();
@@ -29,7 +28,7 @@ async function memberList(site) {
   await site.healthy(4039);
 
   await site.loseDisk('n3');
-  site.start('n3', listOf('n3', 'n4'));
+  site.startNode('n3', listOf('n3', 'n4'));
   await site.finding(4038, /n3 has not joined or created a cluster yet[^]*has data[^]*add it to --members/);
   await site.restart('n3', listOf('n1', 'n2', 'n3'));
   await site.healthy(4038);
@@ -40,11 +39,11 @@ async function startNamesake(site, number) {
   const first = site.processes.get('n3');
   site.places.set('n3', site.place(`n${number}`));
   const command = ['member', 'replace', 'n3', 'n3', site.peer('n3'), '--force'];
-  site.start('n3', ['--join', site.address('n1'), '--advertise', site.place('n3').host], `n${number}`);
+  site.startNode('n3', ['--join', site.address('n1'), '--advertise', site.place('n3').host], `n${number}`);
   site.places.delete('n3');
   site.processes.set(`n${number}`, site.processes.get('n3')).set('n3', first);
   await site.expect(0, /n1/, 'leader', 'move', 'n1');
-  await eventually(() => assert.match(site.log('n3'), new RegExp(`member replace n3 n3 ${command[4]}`)));
+  await site.awaitLine('n3', new RegExp(`member replace n3 n3 ${command[4]}`));
   return command;
 }
 

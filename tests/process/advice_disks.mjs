@@ -1,13 +1,14 @@
 // Situations for advice.mjs in which a disk is full, slow or damaged.
 import assert from 'node:assert/strict';
 import { cpSync, readFileSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
-import { eventually } from './advice_site.mjs';
+import { WAITING } from './advice_site.mjs';
+import { until } from './until.mjs';
 
 const VALUE = 'x'.repeat(100000);
 
 // Writes values of 100 KB until `isEnough` says so of the answer, or of the node's status.
 async function fill(site, name, isEnough) {
-  const client = await site.connect(name);
+  const client = await site.openSocket(name);
   for (let count = 0; !(await isEnough(await client.ask('set', 'large', VALUE))); count++) assert.ok(count < 1000);
   client.close();
 }
@@ -57,7 +58,7 @@ async function busyWithEarlierSnapshot(site) {
   site.fault(follower, 'saving');
   await site.cli(leader, 'save');
   const taking = site.run('snapshot');
-  await eventually(async () => assert.equal(saved(), before + 2));
+  await until('two more snapshots', () => saved() === before + 2, WAITING);
   site.mend(follower, 'saving');
   const { code, text } = await taking;
   assert.equal(code, 0, text);
@@ -65,7 +66,7 @@ async function busyWithEarlierSnapshot(site) {
 
 async function slow(site) {
   await site.found();
-  const client = await site.connect('n1');
+  const client = await site.openSocket('n1');
   for (let count = 0; count < 20; count++) await client.ask('incr', 'count');
   site.fault('n3', 'slow', 450);
   await client.ask('incr', 'count');
@@ -104,7 +105,7 @@ async function damagedSnapshot(site) {
   const bytes = readFileSync(newest);
   bytes[bytes.indexOf('xxxx') + 1000] ^= 1;
   writeFileSync(newest, bytes);
-  site.start('n3');
+  site.startNode('n3');
   await site.healthy();
   await site.paste(await site.finding(4021, /warning: the newest snapshot of n3 is damaged/), 'snapshot');
   await site.finding(4021, /hint: n3 has repaired damage/);
@@ -116,13 +117,13 @@ async function oldCopy(site) {
   const [name] = await site.followers();
   await site.stop(name, 'SIGTERM');
   cpSync(site.path(name), site.path('copy'), { recursive: true });
-  site.start(name);
+  site.startNode(name);
   await site.healthy();
-  await eventually(async () => assert.equal((await site.cli(name, 'incr', 'count')).code, 0));
+  await until('a write', async () => (await site.cli(name, 'incr', 'count')).code === 0, WAITING);
   await site.expect(0, /(caught up[^]*){2}/, 'status');
   await site.loseDisk(name);
   renameSync(site.path('copy'), site.path(name));
-  site.start(name);
+  site.startNode(name);
   await site.paste(await site.expect(0, /came back with an older state/, 'status'), 'doctor', { code: 5 });
   await site.rejoin(name, await site.finding(4024, /came back with an older state[^]*old copy/));
   await site.healthy(4024);

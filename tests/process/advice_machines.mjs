@@ -1,7 +1,8 @@
 // Situations for advice.mjs about clocks, memory, clients, elections, and entries that nodes cannot apply.
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
-import { eventually, execute } from './advice_site.mjs';
+import { WAITING, execute } from './advice_site.mjs';
+import { until } from './until.mjs';
 
 async function clocks(site) {
   await site.found();
@@ -15,7 +16,7 @@ async function clocks(site) {
 async function memory(site) {
   site.options = ['--maxmemory', '1mb'];
   await site.found();
-  const client = await site.connect('n1');
+  const client = await site.openSocket('n1');
   for (let key = 0; !(await client.ask('set', `key${key}`, 'x'.repeat(100000))).startsWith('-OOM'); key++)
     assert.ok(key < 100);
   for (const name of site.asked)
@@ -36,7 +37,7 @@ async function clients(site) {
   await site.found();
   await site.cli('n2', 'config', 'set', 'maxclients', '5');
   const connections = [];
-  const add = async () => connections.push(await eventually(() => site.connect('n2')));
+  const add = async () => connections.push(await until('n2 accepts a client', () => site.openSocket('n2'), WAITING));
   while (connections.length < 4) await add();
   await site.finding(4012, /n2 has nearly reached its limit[^]*5 of 5 clients[^]*pools/);
   await add();
@@ -79,10 +80,10 @@ async function differentData(site) {
 
 // Starts the node again after each death, as a service manager would, until it has stopped at an entry.
 function supervise(site, name) {
-  return eventually(async () => {
-    if (!site.runs(name)) site.start(name, site.founding);
-    assert.ok((await site.json('status')).nodes[0].fatal > 0);
-  });
+  return until(`${name} stops at an entry`, async () => {
+    if (!site.runs(name)) site.startNode(name, site.founding);
+    return (await site.json('status')).nodes[0].fatal > 0;
+  }, WAITING);
 }
 
 async function fatalEntry(site) {
@@ -93,7 +94,7 @@ async function fatalEntry(site) {
   const advice = await site.finding(4028, /cannot be applied on n1[^]*fatal-entry/);
   assert.equal(site.command(status, 'skip'), site.command(advice, 'skip'));
   // The node cannot know the operator's files, so the environment names them.
-  const refusal = await (await site.connect('n1')).ask('get', 'probe');
+  const refusal = await (await site.openSocket('n1')).ask('get', 'probe');
   const command = /run: fairlead (skip \d+ --node \S+) \[FL3019\]/.exec(refusal)?.[1] ?? assert.fail(refusal);
   assert.ok(site.log('n1').includes(command) && command.endsWith(site.address('n1')), command);
   const env = { FAIRLEAD_PASSWORD_FILE: site.path('password'), FAIRLEAD_TLS_CA: site.path('tls', 'ca.crt') };

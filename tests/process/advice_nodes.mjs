@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { eventually, execute, onTerminal, optionsIn } from './advice_site.mjs';
+import { WAITING, execute, onTerminal, optionsIn } from './advice_site.mjs';
+import { until } from './until.mjs';
 
 const DAY_S = 86400;
 
@@ -13,7 +14,7 @@ async function stopped(site) {
   assert.match(await site.paste(status, 'doctor', { code: 5 }), /n3 does not answer \[FL4001\]/);
   await site.paste(await site.expect(4, /n3 does not answer/, 'drain', 'n3'), 'doctor', { code: 5 });
   await site.finding(4001, /n3 does not answer[^]*start the node/);
-  site.start('n3'); // Without --bootstrap and --advertise, it knows only 0.0.0.0 as its address.
+  site.startNode('n3'); // Without --bootstrap and --advertise, it knows only 0.0.0.0 as its address.
   await site.healthy(4001);
   site.asked = ['n3'];
   const rows = new RegExp(`n1 +${site.peer('n1')} +${site.address('n1')}[^]*n3 +${site.peer('n3')}`);
@@ -33,7 +34,7 @@ async function lostDisk(site) {
 async function emptyDirectory(site) {
   await site.found();
   await site.loseDisk('n3');
-  site.start('n3', site.founding);
+  site.startNode('n3', site.founding);
   const advice = await site.finding(4022, /n3 has lost its data[^]*member replace/, [4008, 4017]);
   const refusal = await site.expect(1, /FL2007/, 'member', 'add', 'n3', site.peer('n3'));
   assert.equal(site.command(refusal, 'member replace'), site.command(advice, 'member replace'));
@@ -44,7 +45,7 @@ async function emptyDirectory(site) {
 async function notFounded(site) {
   await site.found(['n1', 'n2', 'n3'], ['n1', 'n2']);
   assert.doesNotMatch(await site.finding(4002, /missing: n3[^]*start all members/), /recover/);
-  site.start('n3', site.founding);
+  site.startNode('n3', site.founding);
   await site.healthy(4002);
 }
 
@@ -58,7 +59,7 @@ async function majorityIsDown(site) {
   assert.equal((await site.json('leader')).name, null);
   const refusal = await site.expect(3, /needs a leader/, 'member', 'remove', 'n3', '--timeout', '2s');
   await site.paste(refusal, 'doctor', { code: 5 });
-  site.start('n2');
+  site.startNode('n2');
   await site.leader();
   await site.paste(refusal, 'member remove');
   await site.healthy(4001, 4002);
@@ -71,17 +72,17 @@ async function majorityIsLost(site) {
   await Promise.all([site.loseDisk('n2'), site.loseDisk('n3')]);
   await site.finding(4002, /recover/);
   assert.doesNotMatch((await site.run('doctor')).text, /--replace/);
-  site.start('n2', site.founding); // As a service manager would.
+  site.startNode('n2', site.founding); // As a service manager would.
   await site.finding(4022, /n2 has lost its data/, [4017]);
   const advice = await site.finding(4002, /the data of n1, as a new cluster, stop all nodes/);
   assert.match(await site.paste(advice, 'help backup restore'), /Usage/);
   await Promise.all([site.stop('n1', 'SIGTERM'), site.loseDisk('n2')]);
   await site.paste(advice, 'recover', { answer: 'y' });
-  site.start('n1', ['--advertise', site.place('n1').host]);
+  site.startNode('n1', ['--advertise', site.place('n1').host]);
   site.asked = ['n1'];
   const alone = await site.finding(4014, /single node/);
   for (const name of ['n2', 'n3'])
-    site.start(name, [...alone.split(': ').at(-1).split(' '), '--advertise', site.place(name).host]);
+    site.startNode(name, [...alone.split(': ').at(-1).split(' '), '--advertise', site.place(name).host]);
   await site.expect(0, /3 of 3 up/, 'status');
   await site.healthy(4002, 4014);
   assert.match((await site.cli('n3', 'get', 'kept')).text, /yes/);
@@ -92,7 +93,7 @@ async function allAddressesChanged(site) {
   await Promise.all(site.asked.map((name) => site.stop(name)));
   for (const [k, name] of site.asked.entries())
     site.places.set(name, { host: `127.0.1.${k + 1}`, port: site.port + 50 + 2 * k });
-  for (const name of site.asked) site.start(name); // The nodes do not know that they have moved.
+  for (const name of site.asked) site.startNode(name); // The nodes do not know that they have moved.
   const advertise = (name) => ['--advertise', site.place(name).host];
   const guess = await site.finding(4002, /3 of 3 up[^]*no longer at the peer addresses/);
   await Promise.all(site.asked.map((name) => site.restart(name, advertise(name))));
@@ -108,7 +109,7 @@ async function cutOff(site) {
   await site.stop('n3');
   for (const name of ['n1', 'n2']) site.fault(name, 'cut', site.peer('n3'));
   site.fault('n3', 'cut', `${site.peer('n1')} ${site.peer('n2')}`);
-  site.start('n3');
+  site.startNode('n3');
   await site.finding(4017, new RegExp(`n1 and n3 do not[^]*${site.peer('n1')} and ${site.peer('n3')}[^]*firewalls`));
   await site.finding(4003, /n3 is not ready[^]*network/);
   await site.finding(4010, /n3 and the leader[^]*network/);
@@ -142,13 +143,13 @@ async function forgottenDrain(site) {
 // A client within MULTI may stay for two seconds.
 async function drainTakesLong(site) {
   await site.found();
-  const refusal = await eventually(async () => {
+  const refusal = await until('a drain that is not finished', async () => {
     await site.run('drain', 'n2', '--undo');
-    await (await site.connect('n2')).ask('multi');
+    await (await site.openSocket('n2')).ask('multi');
     const { text } = await site.run('drain', 'n2', '--timeout', '1s');
     assert.match(text, /n2 accepts no new clients, but is not drained yet/);
     return text;
-  });
+  }, WAITING);
   await site.paste(await site.paste(refusal, 'drain n2'), 'drain n2 --undo');
   await site.healthy(4030);
 }
@@ -200,10 +201,10 @@ async function frozenNodeIsReplaced(site) {
   const refusal = await site.expect(1, /FL2009/, 'member', 'replace', 'n3', 'n4', site.peer('n4'),
     '--timeout', '1000s');
   await site.certify('n4');
-  site.start('n4', optionsIn(refusal).slice(2));
-  await eventually(() => assert.match(site.log('n4'), /n4 runs/));
+  site.startNode('n4', optionsIn(refusal).slice(2));
+  await site.awaitLine('n4', /n4 runs/);
   const command = `${site.command(refusal, 'member replace')} --timeout 1000s`;
-  await eventually(() => site.paste(command, 'member replace'));
+  await site.pasteUntilDone(command, 'member replace');
   site.asked = ['n1', 'n2', 'n4'];
   await site.healthy(4001);
 }

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { eventually, execute, optionsIn } from './advice_site.mjs';
+import { WAITING, execute, optionsIn } from './advice_site.mjs';
+import { until } from './until.mjs';
 
 const FALSE_CAUSES = /firewall|repair the network|is damaged|\d damaged|Check its disk|does not answer/;
 
@@ -27,7 +28,7 @@ async function twoDisksAreLost(site) {
   await site.cli('n3', 'set', 'kept', 'yes');
   await site.cli('n3', 'get', 'kept');
   await Promise.all([site.loseDisk('n1'), site.loseDisk('n2')]);
-  for (const name of ['n1', 'n2']) site.start(name, site.founding);
+  for (const name of ['n1', 'n2']) site.startNode(name, site.founding);
   site.asked = ['n1'];
   await site.finding(4022, /n1 has lost its data/);
   const advice = await site.finding(4002, /n3 runs and has the cluster's data[^]*the data of n3[^]*recover/, [4001]);
@@ -35,7 +36,7 @@ async function twoDisksAreLost(site) {
   await expectNoFalseCause(site);
 
   await Promise.all([site.loseDisk('n1'), site.loseDisk('n2')]);
-  site.start('n1', ['--join', site.address('n3'), '--replace', '--advertise', site.place('n1').host]);
+  site.startNode('n1', ['--join', site.address('n3'), '--replace', '--advertise', site.place('n1').host]);
   for (site.asked of [['n1', 'n3'], ['n3', 'n1']]) {
     await site.finding(4022, /n1 has lost its data/);
     await site.finding(4002, /2 of 3 up[^]*recover/, [4013]);
@@ -43,8 +44,8 @@ async function twoDisksAreLost(site) {
 
   await Promise.all([site.stop('n3', 'SIGTERM'), site.loseDisk('n1')]);
   await site.paste(advice.replace('DIRECTORY', `"${site.path('n3')}"`), 'recover', { answer: 'y' });
-  site.start('n3', ['--advertise', site.place('n3').host]);
-  site.start('n1', site.founding);
+  site.startNode('n3', ['--advertise', site.place('n3').host]);
+  site.startNode('n1', site.founding);
   site.asked = ['n1'];
   const refused = await site.finding(4032, /n3 refuses n1: they belong to different clusters/, [4001, 4008]);
   assert.doesNotMatch(await site.finding(4002, /follow FL4032/), /recover|--join/);
@@ -69,7 +70,7 @@ async function oneAddressIsOfAnotherCluster(site) {
   await site.found();
   await site.stop('n3', 'SIGTERM');
   await execute(site.binary, ['recover', '--dir', site.path('n3'), '--yes']);
-  site.start('n3', ['--advertise', site.place('n3').host]);
+  site.startNode('n3', ['--advertise', site.place('n3').host]);
   await site.finding(4071, /n\d of cluster \w+ answers there/);
   await site.expect(1, /two clusters, and either may be meant[^]*name only nodes/, 'snapshot');
   site.asked = ['n3'];
@@ -80,10 +81,10 @@ async function oldNodesMeetRecoveredOne(site) {
   await site.found();
   await site.stop('n3', 'SIGTERM');
   await execute(site.binary, ['recover', '--dir', site.path('n3'), '--yes']);
-  site.start('n3', ['--advertise', site.place('n3').host]);
+  site.startNode('n3', ['--advertise', site.place('n3').host]);
   for (site.asked of [['n3'], ['n1']]) await site.finding(4051, /n3 was recovered/, [4032]);
   await Promise.all(['n1', 'n2'].map((name) => site.stop(name, 'SIGTERM')));
-  site.start('n1');
+  site.startNode('n1');
   const advice = await site.finding(4050, /n1 neither votes nor serves/, [4002, 4008, 4032]);
   await site.rejoin('n1', advice.replace('--advertise HOST', `--advertise ${site.place('n1').host}`));
   await site.expect(0, /2 of 2 up/, 'status');
@@ -95,20 +96,20 @@ async function oldNodeMeetsRestoredOne(site) {
   await Promise.all([site.stop('n1', 'SIGTERM'), site.stop('n2', 'SIGTERM'), site.loseDisk('n3')]);
   const place = ['--dir', site.path('n3'), '--name', 'n3', '--bootstrap', `n3=${site.peer('n3')}`];
   await execute(site.binary, ['backup', 'restore', site.path('backup'), ...place]);
-  site.start('n3', ['--advertise', site.place('n3').host]);
-  site.start('n1');
+  site.startNode('n3', ['--advertise', site.place('n3').host]);
+  site.startNode('n1');
   site.asked = ['n1'];
   const advice = await site.finding(4032, /different clusters[^]*keep its old one/, [4008]);
   assert.equal(optionsIn(advice)[1], site.address('n3'));
-  await eventually(async () =>
-    assert.match((await site.cli('n1', 'get', 'kept')).text, /n1 is refused by the other members.*FL3008/));
+  await until('n1 says that it is refused', async () =>
+    /n1 is refused by the other members.*FL3008/.test((await site.cli('n1', 'get', 'kept')).text), WAITING);
   assert.doesNotMatch(await site.finding(4002, /follow FL4032/), /recover/);
   await site.stop('n3'); // A refusal ends with the process that gave it.
   await site.finding(4001, /n3 does not answer/);
   await site.expect(3, /^(?![^]*n3 refuses)/, 'status');
-  site.start('n3', ['--advertise', site.place('n3').host]);
+  site.startNode('n3', ['--advertise', site.place('n3').host]);
   await site.finding(4032, /n3 refuses n1/);
-  await eventually(async () => assert.match((await site.cli('n3', 'ping')).text, /PONG/));
+  await until('n3 answers', async () => /PONG/.test((await site.cli('n3', 'ping')).text), WAITING);
   await site.rejoin('n1', advice);
   await site.expect(0, /2 of 2 up/, 'status');
 }
@@ -124,7 +125,7 @@ async function clientAuthIsMissing(site) {
   await site.finding(4032, /handshake of n\d with n\d fails: .*clientAuth/, [4017]);
   await site.stop('n1');
   await site.finding(4002, /follow FL4032/, [4017]);
-  site.start('n1');
+  site.startNode('n1');
   for (const name of ['n2', 'n3']) {
     await reissue(site, name, 'serverAuth,clientAuth');
     site.signal(name, 'SIGHUP');
@@ -152,7 +153,7 @@ async function renewalLacksTheHost(site) {
   const crt = site.path('tls', 'n1.crt');
   await reissue(site, 'n1', 'serverAuth,clientAuth', 'IP:127.0.0.2');
   site.signal('n1', 'SIGHUP');
-  await eventually(() => assert.match(site.log('n1'), /reloaded the certificate files/));
+  await site.awaitLine('n1', /reloaded the certificate files/);
   const good = readFileSync(crt);
   await reissue(site, 'n1', 'serverAuth,clientAuth');
   site.signal('n1', 'SIGHUP');
@@ -166,7 +167,7 @@ async function userMayNotAsk(site) {
   await site.found(['n1']);
   const made = await execute(site.binary, ['tls', 'init', '--dir', site.path('tls'), '--user', 'shop']);
   assert.doesNotMatch(made.text, /fairlead status/);
-  const admin = await site.connect('n1');
+  const admin = await site.openSocket('n1');
   site.user = ['--tls-cert', site.path('tls', 'shop.crt'), '--tls-key', site.path('tls', 'shop.key')];
   const unknown = await site.expect(4, /the user of this certificate does not exist or is off/, 'status');
   assert.doesNotMatch(unknown, /--password-file|reset-password/);

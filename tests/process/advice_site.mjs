@@ -1,19 +1,21 @@
 // A cluster as an operator runs it, for advice.mjs: nodes with TLS, a password, and ports on all interfaces.
 // Each node has its own loopback host. The paths contain a blank and a quote, so a command without quoting fails.
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import {
-  closeSync, existsSync, mkdtempSync, openSync, readFileSync, readdirSync, rmSync, writeFileSync,
-} from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'node:tls';
+import { start } from './start.mjs';
+import { DESPITE_ERRORS, until } from './until.mjs';
 
 const CLUSTER_ID = '617f64a359b8b6ce1b4ce04e17d15a67';
 const PATIENCE_MS = Number(process.env.FL_TEST_PATIENCE_MS ?? (process.env.FL_TEST_LONG === '1' ? 240000 : 90000));
 const PASSWORD = 'the-secret';
+
+// The options of until(). A failed assertion in a check counts as false.
+export const WAITING = { ...DESPITE_ERRORS, timeoutMs: PATIENCE_MS, pauseMs: 100 };
 
 export function execute(program, words, options = {}) {
   return new Promise((resolve) => {
@@ -21,17 +23,6 @@ export function execute(program, words, options = {}) {
       resolve({ code: error ? (error.code ?? -1) : 0, stdout, text: stdout + stderr }));
     child.stdin.end();
   });
-}
-
-// Repeats an attempt until it no longer throws.
-export async function eventually(attempt) {
-  for (const end = Date.now() + PATIENCE_MS; ; await sleep(100)) {
-    try {
-      return await attempt();
-    } catch (error) {
-      if (Date.now() > end) throw error;
-    }
-  }
 }
 
 // The options that advice tells a node to be started with: a line that begins with an option, and --advertise.
@@ -84,13 +75,12 @@ export class Site {
     this.asked = names;
     const members = names.map((name) => `${name}=${this.peer(name)}`).join();
     this.founding = ['--cluster-id', CLUSTER_ID, '--bootstrap', members];
-    for (const name of started) this.start(name, this.founding);
+    for (const name of started) this.startNode(name, this.founding);
     if (started.length === names.length) await this.healthy();
   }
 
-  start(name, options = [], directory = name) {
+  startNode(name, options = [], directory = name) {
     const { port } = this.place(name);
-    const log = openSync(this.path(`${name}.log`), 'a');
     const file = (ending) => this.path('tls', `${name}.${ending}`);
     const words = ['serve', '--name', name, '--dir', this.path(directory), '--listen', `0.0.0.0:${port}`,
       '--peer', `0.0.0.0:${port + 1}`, '--web', 'off', '--password-file', this.path('password'),
@@ -98,35 +88,31 @@ export class Site {
       '--tls-ca', this.path('tls', 'ca.crt'), ...this.options, ...options];
     const env = { ...process.env, FAIRLEAD_SEGMENT_SIZE: '1MiB', FAIRLEAD_ELECTION_TIMEOUT: '400',
       FAIRLEAD_BUSY_POLL: 'off', FAIRLEAD_LOG: 'text' };
-    this.processes.set(name, spawn(this.faulty, words, { stdio: ['ignore', log, log], env }));
-    closeSync(log);
+    this.processes.set(name, start(this.faulty, words, { log: this.path(`${name}.log`), env }));
   }
 
   // Starts a new node that joins the cluster.
   async join(name, ...options) {
     await this.certify(name);
-    this.start(name, ['--join', this.address(await this.leader()), '--advertise', this.place(name).host, ...options]);
+    const leader = await this.leader();
+    this.startNode(name, ['--join', this.address(leader), '--advertise', this.place(name).host, ...options]);
   }
 
   runs(name) {
-    const child = this.processes.get(name);
-    return child !== undefined && child.exitCode === null && child.signalCode === null;
+    return this.processes.get(name)?.isRunning() ?? false;
   }
 
   signal(name, signal) {
-    this.processes.get(name).kill(signal);
+    this.processes.get(name).child.kill(signal);
   }
 
   async stop(name, signal = 'SIGKILL') {
-    if (!this.runs(name)) return;
-    const ended = once(this.processes.get(name), 'exit');
-    this.signal(name, signal);
-    await ended;
+    await this.processes.get(name)?.stop(signal);
   }
 
   async restart(name, options = []) {
     await this.stop(name, 'SIGTERM');
-    this.start(name, options);
+    this.startNode(name, options);
   }
 
   async loseDisk(name) {
@@ -137,7 +123,7 @@ export class Site {
   // Does what "start it with an empty directory, and with: ..." says.
   async rejoin(name, advice) {
     await this.loseDisk(name);
-    this.start(name, optionsIn(advice));
+    this.startNode(name, optionsIn(advice));
   }
 
   // The faults are those of machine_fault.c.
@@ -151,6 +137,10 @@ export class Site {
 
   log(name) {
     return readFileSync(this.path(`${name}.log`), 'utf8');
+  }
+
+  awaitLine(name, pattern) {
+    return until(`${pattern} in the log of ${name}`, () => pattern.test(this.log(name)), WAITING);
   }
 
   logs() {
@@ -176,16 +166,17 @@ export class Site {
   }
 
   // Runs a command until it ends with this exit code and prints this pattern. Returns what it printed.
-  expect(code, pattern, ...words) {
-    return eventually(async () => {
+  async expect(code, pattern, ...words) {
+    const { text } = await until(`${words.join(' ')} prints ${pattern}`, async () => {
       const result = await this.run(...words);
       assert.match(result.text, pattern);
       assert.equal(result.code, code, result.text);
       assert.doesNotMatch(result.text, /\b0\.0\.0\.0/);
       const error = /^error: .*\[FL(\d+)\]$/m.exec(result.text);
       if (error) this.seen.add(Number(error[1]));
-      return result.text;
-    });
+      return result;
+    }, WAITING);
+    return text;
   }
 
   async json(...words) {
@@ -196,8 +187,8 @@ export class Site {
     return execute(this.binary, ['cli', '--to', 'node', '--node', this.address(name), ...this.login, ...words]);
   }
 
-  // A Redis connection. ask() resolves to the first line of the answer.
-  async connect(name) {
+  // A TLS socket that is logged in. ask() resolves to the first line of the answer.
+  async openSocket(name) {
     const ca = readFileSync(this.path('tls', 'ca.crt'));
     const socket = connect({ ...this.place(name), ca, checkServerIdentity() {} });
     const ask = async (...words) => {
@@ -212,7 +203,7 @@ export class Site {
   }
 
   leader() {
-    return eventually(async () => (await this.json('leader')).name ?? assert.fail('no node leads'));
+    return until('a node leads', async () => (await this.json('leader')).name, WAITING);
   }
 
   async followers() {
@@ -224,7 +215,7 @@ export class Site {
 
   // Waits until `doctor` has a finding with this code that names the cause, and none with a code in `without`.
   finding(code, cause, without = []) {
-    return eventually(async () => {
+    return until(`the finding FL${code}`, async () => {
       const { text } = await this.run('doctor');
       const found = text.split('\n\n').find((one) => one.split('\n')[0].endsWith(`[FL${code}]`) && cause.test(one));
       assert.ok(found, `no FL${code} with ${cause} in:\n${text}`);
@@ -232,7 +223,7 @@ export class Site {
       assert.doesNotMatch(text, /\b0\.0\.0\.0/);
       this.seen.add(code);
       return found;
-    });
+    }, WAITING);
   }
 
   // The first printed command that begins with these words, up to the end of its line.
@@ -250,16 +241,22 @@ export class Site {
     return result.text;
   }
 
+  // Repeats paste() until the command succeeds.
+  pasteUntilDone(advice, begin) {
+    return until(`${begin} succeeds`, () => this.paste(advice, begin).then(() => true), WAITING);
+  }
+
   // Waits until the cluster is healthy, takes a write, and `doctor` has no finding with these codes.
   async healthy(...gone) {
-    await eventually(async () => {
+    await until('a healthy cluster', async () => {
       const status = await this.run('status');
       assert.equal(status.code, 0, status.text);
       const written = await this.cli(this.asked[0], 'incr', 'probe');
       assert.equal(written.code, 0, written.text);
       const doctor = gone.length > 0 ? (await this.run('doctor')).text : '';
       for (const code of gone) assert.ok(!doctor.includes(`[FL${code}]`), doctor);
-    });
+      return true;
+    }, WAITING);
   }
 }
 

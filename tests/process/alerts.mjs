@@ -5,15 +5,15 @@
 //
 // Exit: 0 as it should be, 1 not, 77 Prometheus is missing.
 import assert from 'node:assert/strict';
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 
 import { cases } from './alert_cases.mjs';
+import { start, stopAll } from './start.mjs';
+import { until } from './until.mjs';
 
 const binary = resolve(process.argv[2]);
 const port = Number(process.argv[4] ?? 12400);
@@ -27,18 +27,9 @@ if (found.status !== 0) {
 }
 const programs = String(found.stdout).trim();
 const directory = mkdtempSync(join(tmpdir(), 'fairlead-alerts-'));
-const children = [];
 
 function run(program, ...words) {
   return String(execFileSync(program, words, { cwd: directory, stdio: ['ignore', 'pipe', 'inherit'] }));
-}
-
-function start(program, ...words) {
-  const child = spawn(program, words, { cwd: directory, stdio: ['ignore', 'ignore', 'pipe'] });
-  child.said = '';
-  child.stderr.on('data', (text) => (child.said += text));
-  child.ended = once(child, 'close');
-  children.push(child);
 }
 
 // Each expectation compares all alerts that fire, so a case also shows that no other rule fires.
@@ -69,13 +60,12 @@ function startNode() {
   const at = (offset) => `127.0.0.1:${port + offset}`;
   const id = run(binary, 'tls', 'init', 'db1=127.0.0.1').match(/\b[0-9a-f]{32}\b/)[0];
   writeFileSync(join(directory, 'password'), 'secret\n');
-  start(
-    binary,
+  return start(binary, [
     ...['serve', '--name', 'db1', '--dir', 'data', '--listen', at(0), '--peer', at(1), '--web', at(2)],
     ...['--password-file', 'password', '--tls-clients', 'required', '--tls-ca', 'fairlead-tls/ca.crt'],
     ...['--tls-cert', 'fairlead-tls/db1.crt', '--tls-key', 'fairlead-tls/db1.key'],
     ...['--cluster-id', id, '--bootstrap', `db1=${at(1)}`, '--segment-size', '4MiB'],
-  );
+  ], { cwd: directory });
 }
 
 async function ask(path) {
@@ -91,15 +81,16 @@ async function testScrape() {
     .replace(/rule_files: .*/, `rule_files: ["${rules}"]`);
   const quick = 'global: {scrape_interval: 1s, evaluation_interval: 1s}\n';
   writeFileSync(join(directory, 'prometheus.yml'), quick + configuration);
-  startNode();
-  start(
-    join(programs, 'prometheus'),
-    ...['--config.file=prometheus.yml', '--storage.tsdb.path=tsdb', `--web.listen-address=127.0.0.1:${port + 5}`],
-  );
+  const words =
+    ['--config.file=prometheus.yml', '--storage.tsdb.path=tsdb', `--web.listen-address=127.0.0.1:${port + 5}`];
+  const jobs = [startNode(), start(join(programs, 'prometheus'), words, { cwd: directory })];
+  const output = () => jobs.map((job) => job.output).join('\n');
   const query = `query?query=${encodeURIComponent('fairlead:up == 1 and fairlead_raft_is_leader == 1')}`;
-  for (const end = Date.now() + 120000; (await ask(query))?.result.length !== 1; await sleep(200))
-    if (Date.now() > end || children.some((child) => child.exitCode !== null))
-      assert.fail(`${JSON.stringify(await ask('targets'))}\n${children.map((child) => child.said).join('\n')}`);
+  await until('Prometheus sees a leader', async () => (await ask(query))?.result.length === 1, {
+    pauseMs: 200,
+    guard: () => assert.ok(jobs.every((job) => job.isRunning()), output()),
+    explain: async () => `${JSON.stringify(await ask('targets'))}\n${output()}`,
+  });
 }
 
 try {
@@ -107,7 +98,6 @@ try {
   await testScrape();
   console.log(`${cases.length} cases of the alert rules pass, and Prometheus scrapes a node`);
 } finally {
-  for (const child of children) child.kill('SIGKILL');
-  await Promise.all(children.map((child) => child.ended));
+  await stopAll();
   rmSync(directory, { recursive: true, force: true });
 }

@@ -12,11 +12,10 @@ import { RedisStore as SessionStore } from 'connect-redis';
 import express from 'express';
 import { rateLimit } from 'express-rate-limit';
 import session from 'express-session';
-import Redis from 'ioredis';
 import { RedisStore as LimitStore } from 'rate-limit-redis';
-import { createClient } from 'redis';
 import Redlock from 'redlock';
 import { Cluster } from './cluster.mjs';
+import { connect, connectNodeRedis } from './connect.mjs';
 
 const [binary, option, value] = process.argv.slice(2);
 if (!binary || (option && option !== '--port')) {
@@ -32,8 +31,8 @@ const sites = []; // The address of each web server.
 
 // A web server that knows one node alone.
 async function serve(port) {
-  const client = createClient({ socket: { host: '127.0.0.1', port } }).on('error', () => {});
-  clients.push(await client.connect());
+  const client = await connectNodeRedis(port, { socket: { reconnectStrategy: undefined } }); // The library's default.
+  clients.push(client);
   const app = express();
   const limits = new LimitStore({ sendCommand: (...words) => client.sendCommand(words), prefix: 'limit:' });
   app.use('/limited', rateLimit({ windowMs: 60000, limit: LIMIT, store: limits, legacyHeaders: false }));
@@ -78,7 +77,7 @@ async function sessions(lost) {
 
 // A counter that is read and written in two steps counts right if the lock excludes.
 async function locks(ports) {
-  const masters = ports.map((port) => new Redis(port).on('error', () => {}));
+  const masters = ports.map((port) => connect(port));
   clients.push(...masters.map((master) => ({ destroy: () => master.disconnect() })));
   await masters[0].set('counter', 0);
   const count = async (master) => {

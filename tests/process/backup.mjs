@@ -5,12 +5,13 @@
 //
 // Exit: 0 as it should be, 1 not, 2 usage.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import Redis from 'ioredis';
 import { Cluster } from './cluster.mjs';
+import { connect } from './connect.mjs';
+import { start, stopAll } from './start.mjs';
+import { until } from './until.mjs';
 
 const [binary, option, value] = process.argv.slice(2);
 if (!binary || (option && option !== '--port')) {
@@ -23,25 +24,16 @@ const file = join(directory, 'a.backup');
 const cluster = new Cluster({ binary, directory: join(directory, 'old'), size: 3, port });
 const nodes = {};
 
-const connect = (at) => {
-  const client = new Redis(at, '127.0.0.1');
-  client.on('error', () => {}); // It tries until the node listens.
-  return client;
-};
-
 // A node of the new cluster; k counts from 0.
 function serve(name, k, data = join(directory, name)) {
   const at = port + 30 + 10 * k;
   const ports = ['--listen', `127.0.0.1:${at}`, '--peer', `127.0.0.1:${at + 1}`, '--web', 'off'];
-  nodes[name] = spawn(binary, ['serve', '--dir', data, ...ports], { stdio: 'ignore' });
-  nodes[name].ended = new Promise((resolve) => nodes[name].on('exit', resolve));
+  nodes[name] = start(binary, ['serve', '--dir', data, ...ports]);
   return at;
 }
 
 async function stop(name) {
-  nodes[name].kill('SIGTERM');
-  assert.equal(await nodes[name].ended, 0);
-  delete nodes[name];
+  assert.equal(await nodes[name].stop('SIGTERM'), 0);
 }
 
 async function refuses(words, pattern, code = 1) {
@@ -99,7 +91,7 @@ async function restore(counted) {
   assert.equal(await client.get('large:39'), '39'.repeat(60000));
   const count = Number(await client.get('count'));
   assert.ok(count >= 0 && count <= counted, `${count} of ${counted}`);
-  while ((await client.get('short')) !== null) await new Promise((resolve) => setTimeout(resolve, 50));
+  await until('the short-lived key expires', async () => (await client.get('short')) === null);
   const left = await client.ttl('long');
   assert.ok(left > 4000 && left < 5000, `${left} s`);
   await client.set('new', 'here');
@@ -138,7 +130,7 @@ try {
   console.error(error);
   process.exitCode = 1;
 } finally {
-  for (const node of Object.values(nodes)) node.kill('SIGKILL');
+  await stopAll();
   await cluster.down();
   rmSync(directory, { recursive: true, force: true });
 }

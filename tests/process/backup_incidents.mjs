@@ -5,11 +5,11 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
+import { createConnection, createServer } from 'node:net';
 
-import Redis from 'ioredis';
-
+import { connect } from './connect.mjs';
 import { Operator } from './operator.mjs';
+import { until } from './until.mjs';
 
 const port = Number(process.argv[4] ?? 21800);
 const shell = new Operator(process.argv[2]);
@@ -25,7 +25,7 @@ let keys = 0;
 const links = new Set();
 function relayPeers(node) {
   createServer({ noDelay: true }, (near) => {
-    const far = connect({ host: '127.0.0.1', port: node.port + 1, noDelay: true });
+    const far = createConnection({ host: '127.0.0.1', port: node.port + 1, noDelay: true });
     let greeting = '';
     const dialer = () => nodes.find((one) => one !== node && greeting.includes(one.name));
     const isKept = () => !(node.isCut || dialer()?.isCut) || !near.destroy();
@@ -50,14 +50,14 @@ function release(node) {
 async function cut(node) {
   node.isCut = true;
   for (const isKept of links) isKept();
-  await shell.until('the cut', async () => (await status(node)).members.filter((one) => one.up).length === 1);
+  await until('the cut', async () => (await status(node)).members.filter((one) => one.up).length === 1, shell.waiting);
 }
 
 // Gives each connection to the next one of these nodes. With a pause, it passes 64 KiB at most between two pauses.
 async function balance(targets, pauseMs = 0) {
   let turn = 0;
   const server = createServer((near) => {
-    const far = connect(targets[turn++ % targets.length].port, '127.0.0.1');
+    const far = createConnection(targets[turn++ % targets.length].port, '127.0.0.1');
     near.on('error', () => {}).on('close', () => far.destroy()).pipe(far);
     far.on('error', () => {}).on('close', () => near.end());
     far.on('data', (bytes) => {
@@ -83,17 +83,18 @@ async function found(followerTimeout) {
         `--peer 127.0.0.1:${node.port + 1} --bootstrap ${members} --cluster-id ${'5'.repeat(32)} --busy-poll off ` +
         `--advertise 127.0.0.2 --web off --segment-size 4MiB --heartbeat 100 --election-timeout ${timeouts[k]}`,
     );
-    node.client = new Redis(node.port, '127.0.0.1').on('error', () => {});
+    node.client = connect(node.port);
   }
   for (const command of [`leader move ${leader.name}`, 'snapshot'])
-    await shell.until(command, async () => (await shell.run(`fairlead ${command} ${through(...nodes)}`)).code === 0);
+    await until(command,
+      async () => (await shell.run(`fairlead ${command} ${through(...nodes)}`)).code === 0, shell.waiting);
   keys = 0;
   for (const node of nodes) await write(node);
 }
 
 async function write(node) {
   const key = `key:${keys++}`;
-  await shell.until('a write', () => node.client.set(key, '1').catch(() => false));
+  await until('a write', () => node.client.set(key, '1').catch(() => false), shell.waiting);
 }
 
 async function save(where, timeout = '60s') {
@@ -139,7 +140,7 @@ async function aLaggingFollowerCatchesUpFirst() {
   const accepted = async () => /total_connections_received:(\d+)/.exec(await follower.client.info('stats'))[1];
   const before = Number(await accepted());
   const saving = save(through(follower));
-  await Promise.race([saving, shell.until('the command', async () => (await accepted()) > before + 1)]);
+  await Promise.race([saving, until('the command', async () => (await accepted()) > before + 1, shell.waiting)]);
   release(follower);
   await saving;
 }
@@ -154,12 +155,12 @@ async function aSlowDownloadGoesOn() {
 // The follower commits a write before its leader, while the marker of an earlier snapshot is on its way.
 async function aLateLeaderHasTheWrite() {
   starter.job.child.kill('SIGKILL');
-  await shell.until('the loss', async () => (await status(leader)).members.some((one) => !one.up));
+  await until('the loss', async () => (await status(leader)).members.some((one) => !one.up), shell.waiting);
   follower.held = [];
   const marker = (await leader.client.call('FAIRLEAD', 'SNAPSHOT')) + 1;
-  await shell.until('the marker', async () => (await status(leader)).durable >= marker);
+  await until('the marker', async () => (await status(leader)).durable >= marker, shell.waiting);
   const late = follower.client.set(`key:${keys++}`, '1').catch((error) => assert.match(error.message, /^TIMEOUT/));
-  await shell.until('the forwarded write', async () => (await status(leader)).durable > marker);
+  await until('the forwarded write', async () => (await status(leader)).durable > marker, shell.waiting);
   leader.held = [];
   release(follower);
   await late; // On a very slow machine it times out. The follower commits it all the same.
@@ -169,7 +170,7 @@ async function aLateLeaderHasTheWrite() {
 async function saveWhileHeld(check) {
   const before = await requests(leader);
   const saving = save(through(leader));
-  await Promise.race([saving, shell.until('the request', async () => (await requests(leader)) !== before)]);
+  await Promise.race([saving, until('the request', async () => (await requests(leader)) !== before, shell.waiting)]);
   await check();
   release(leader);
   await saving;

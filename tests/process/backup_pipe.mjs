@@ -4,14 +4,14 @@
 //
 // Exit: 0 as it should be, 1 not. Without zstd, age or rclone, the steps that need it are skipped.
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { Cluster } from './cluster.mjs';
+import { start } from './start.mjs';
 
 const binary = resolve(process.argv[2]);
 const port = Number(process.argv[4] ?? 21900);
@@ -97,10 +97,9 @@ function streamsAreWholeOrRefused() {
 // The write ends only when the command has read more than a pipe holds, so its copy exists by then.
 async function aKilledReaderLeavesNothing() {
   for (const words of [['verify', '-'], ['restore', '-', '--dir', join(env.TMPDIR, 'node')]]) {
-    const child = spawn(binary, ['backup', ...words], { env, stdio: ['pipe', 'ignore', 'inherit'] });
+    const { child, stop } = start(binary, ['backup', ...words], { env, stdin: 'pipe', stderr: 'inherit' });
     await new Promise((done) => child.stdin.write(readFileSync(path('plain')), done));
-    child.kill('SIGKILL');
-    assert.deepEqual(await once(child, 'close'), [null, 'SIGKILL']);
+    assert.deepEqual([await stop(), child.signalCode], [null, 'SIGKILL']);
     assert.deepEqual(readdirSync(env.TMPDIR), []);
   }
 }

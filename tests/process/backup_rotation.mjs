@@ -1,24 +1,22 @@
 // The steps of backup_replace.mjs about `backup save --into DIR --keep N`, and about the record of the last backup.
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import { copyFileSync, cpSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { start } from './start.mjs';
+import { DESPITE_ERRORS, until } from './until.mjs';
 
 const manual = readFileSync(fileURLToPath(new URL('../../docs/backup.md', import.meta.url)), 'utf8');
 const send = (cluster, ...words) => cluster.must('cli', '--dir', cluster.directory, ...words);
 
-async function awaitMetric(port, name, value) {
+function awaitMetric(port, name, value) {
   let text = '';
-  for (const end = Date.now() + 60000; Date.now() < end; await sleep(50)) {
-    const response = await fetch(`http://127.0.0.1:${port + 2}/metrics`).catch(() => undefined);
-    text = (await response?.text()) ?? '';
-    if (text.includes(`\nfairlead_${name} ${value}\n`)) return text;
-  }
-  assert.fail(`${name} is not ${value}: ${text.match(/^fairlead_backup.*/gm)}`);
+  return until(`${name} is ${value}`, async () => {
+    text = await (await fetch(`http://127.0.0.1:${port + 2}/metrics`)).text();
+    return text.includes(`\nfairlead_${name} ${value}\n`) && text;
+  }, { ...DESPITE_ERRORS, explain: () => text.match(/^fairlead_backup.*/gm) });
 }
 
 export class Rotation {
@@ -93,11 +91,11 @@ export class Rotation {
     assert.equal(spawnSync('sh', [...limited, '--max-age', '0']).status, 1);
     await awaitMetric(cluster.port, 'backup_max_age_seconds', 0);
 
-    const other = spawn('flock', [part, 'sh', '-c', 'echo locked; cat'], { stdio: ['pipe', 'pipe', 'inherit'] });
-    await once(other.stdout, 'data');
+    const other = start('flock', [part, 'sh', '-c', 'echo locked; cat'], { stdin: 'pipe', stderr: 'inherit' });
+    await until('the lock', () => other.stdout);
     const second = await cluster.command(...this.words(cluster, 1));
-    other.stdin.end();
-    await once(other, 'close');
+    other.child.stdin.end();
+    await other.ended;
     assert.equal(second.code, 1, second.stderr);
     assert.match(second.stderr, /another backup is being written/);
     assert.deepEqual(this.list(), [...before, basename(part)].sort());

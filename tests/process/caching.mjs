@@ -5,15 +5,17 @@
 //
 // All connections between the nodes go through proxies of this test. Exit: 0 as it should be, 1 not, 2 usage.
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { BasicClientSideCache, createClient } from 'redis';
+import { BasicClientSideCache } from 'redis';
+import { connectNodeRedis } from './connect.mjs';
+import { start, stopAll } from './start.mjs';
+import { DESPITE_ERRORS, until } from './until.mjs';
 
 const [binary, option, value] = process.argv.slice(2);
 if (!binary || option !== '--port') {
@@ -41,25 +43,15 @@ function startProxy(node) {
 
 function startNode(node) {
   const members = nodes.map(({ name, port }) => `${name}=127.0.0.1:${port + 2}`).join(',');
-  node.process = spawn(binary, ['serve', '--dir', join(directory, node.name), '--name', node.name, '--web', 'off',
+  node.job = start(binary, ['serve', '--dir', join(directory, node.name), '--name', node.name, '--web', 'off',
     '--listen', `127.0.0.1:${node.port}`, '--peer', `127.0.0.1:${node.port + 1}`, '--bootstrap', members,
-    '--cluster-id', '0123456789abcdef0123456789abcdef', '--log', 'text'], { stdio: ['ignore', 'ignore', 'pipe'] });
-  node.log = '';
-  node.process.stderr.on('data', (text) => (node.log += text));
-  node.ended = once(node.process, 'close');
+    '--cluster-id', '0123456789abcdef0123456789abcdef', '--log', 'text']);
 }
 
 async function open(node, options = {}) {
-  const socket = { host: '127.0.0.1', port: node.port, reconnectStrategy: 100 };
-  const client = createClient({ socket, ...options }).on('error', () => {});
+  const client = await connectNodeRedis(node.port, { socket: { reconnectStrategy: 100 }, ...options });
   clients.push(client);
-  return client.connect();
-}
-
-// Repeats until the check is true. Errors count as false: the cluster may be between two leaders.
-async function until(what, check) {
-  for (const end = Date.now() + 120000; !(await check().catch(() => false)); await sleep(20))
-    assert.ok(Date.now() < end, `it did not happen that ${what}`);
+  return client;
 }
 
 async function find(role) {
@@ -67,24 +59,26 @@ async function find(role) {
   await until(`a node is ${role}`, async () => {
     for (const node of nodes) if ((await node.client.role()).role === role) found = node;
     return found !== undefined;
-  });
+  }, DESPITE_ERRORS);
   return found;
 }
 
 async function caches() {
   const follower = await find('slave');
   const writer = nodes.find((node) => node !== follower).client;
-  const set = (text) => until('a write is acknowledged', async () => (await writer.set('price', text)) === 'OK');
+  const set = (text) =>
+    until('a write is acknowledged', async () => (await writer.set('price', text)) === 'OK', DESPITE_ERRORS);
   const cache = new BasicClientSideCache({ recordStats: true });
   const reader = await open(follower, { RESP: 3, clientSideCache: cache });
 
   await set('0');
-  await until('the cache has a hit', async () => (await reader.get('price')) === '0' && cache.stats().hitCount > 0);
+  await until('the cache has a hit',
+    async () => (await reader.get('price')) === '0' && cache.stats().hitCount > 0, DESPITE_ERRORS);
 
   // TIME is a linearizable read that is never cached. So the invalidation has come when it is answered.
   for (let price = 1; price <= 100; price++) {
     await set(String(price));
-    await until('a read is answered', () => reader.time());
+    await until('a read is answered', () => reader.time(), DESPITE_ERRORS);
     assert.equal(await reader.get('price'), String(price));
   }
   assert.equal(cache.size(), 1);
@@ -95,12 +89,12 @@ async function caches() {
   console.log(`the cache was empty ${Date.now() - cutAt} ms after its node was cut off`);
   await set('new');
   assert.notEqual(await Promise.race([reader.get('price').catch(String), sleep(500)]), '100');
-  assert.match(follower.log, /disconnects the clients that cache keys/);
+  assert.match(follower.job.stderr, /disconnects the clients that cache keys/);
 
   isolated = null;
-  await until('the new value is read', async () => (await reader.get('price')) === 'new');
+  await until('the new value is read', async () => (await reader.get('price')) === 'new', DESPITE_ERRORS);
   await set('newer');
-  await until('the cache is invalidated again', async () => (await reader.get('price')) === 'newer');
+  await until('the cache is invalidated again', async () => (await reader.get('price')) === 'newer', DESPITE_ERRORS);
 }
 
 async function shutsDown() {
@@ -109,30 +103,26 @@ async function shutsDown() {
     ['cli', '--node', `127.0.0.1:${leader.port}`, '--timeout', '60s', ...options, 'SHUTDOWN', 'NOSAVE']);
   await assert.rejects(cli(), /SHUTDOWN was not sent[^]*--to node/);
   assert.deepEqual(await cli('--to', 'node'), { stdout: '', stderr: '' });
-  assert.deepEqual(await leader.ended, [0, null]);
-  assert.match(leader.log, /audit: outcome=done user="default" .* command="SHUTDOWN NOSAVE"[^]*stopped/);
+  assert.equal(await leader.job.ended, 0);
+  assert.match(leader.job.stderr, /audit: outcome=done user="default" .* command="SHUTDOWN NOSAVE"[^]*stopped/);
   const other = nodes.find((node) => node !== leader).client;
-  await until('the other nodes serve', async () => (await other.get('price')) === 'newer');
+  await until('the other nodes serve', async () => (await other.get('price')) === 'newer', DESPITE_ERRORS);
 }
 
-const stopNodes = () => nodes.forEach((node) => node.process?.kill('SIGKILL'));
-process.on('exit', stopNodes);
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(1));
 try {
   nodes.forEach(startProxy);
   nodes.forEach(startNode);
   for (const node of nodes) node.client = await open(node);
-  await until('the cluster takes writes', () => nodes[0].client.set('ready', '1'));
+  await until('the cluster takes writes', () => nodes[0].client.set('ready', '1'), DESPITE_ERRORS);
   await caches();
   await shutsDown();
   console.log('the cache never outlived its node, and SHUTDOWN stopped the leader in order');
 } catch (error) {
-  console.error(error, ...nodes.map((node) => `\n${node.log}`));
+  console.error(error, ...nodes.map((node) => `\n${node.job?.stderr}`));
   process.exitCode = 1;
 } finally {
   for (const client of clients) client.destroy();
-  stopNodes();
-  await Promise.all(nodes.map((node) => node.ended));
+  await stopAll();
   rmSync(directory, { recursive: true, force: true });
   process.exit();
 }

@@ -1,13 +1,14 @@
 // Running nodes with the certificates of a company's CA and of a public one: certificates.mjs BINARY --port N
 import assert from 'node:assert/strict';
-import { execFile, execFileSync, spawn } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { get } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'node:tls';
+import { start } from './start.mjs';
+import { DESPITE_ERRORS, until } from './until.mjs';
 
 const binary = resolve(process.argv[2]);
 const firstPort = Number(process.argv[process.argv.indexOf('--port') + 1]);
@@ -19,19 +20,10 @@ const read = (file) => fs.readFileSync(file, 'utf8');
 const nodes = [];
 
 process.chdir(root);
-process.on('exit', () => {
-  for (const node of nodes) node.child.kill('SIGKILL');
-  fs.rmSync(root, { recursive: true, force: true, maxRetries: 10 });
-});
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(1));
+process.on('exit', () => fs.rmSync(root, { recursive: true, force: true, maxRetries: 10 }));
 
-async function until(what, probe) {
-  for (const end = Date.now() + 120000; Date.now() < end; await sleep(100)) {
-    const result = await probe().catch(() => false);
-    if (result) return result;
-  }
-  throw new Error(`in vain: ${what}\n${nodes.map((node) => `${node.name}:\n${node.log}`).join('\n')}`);
-}
+const explain = () => nodes.map((node) => `${node.name}:\n${node.stderr}`).join('\n');
+const WAITING = { ...DESPITE_ERRORS, pauseMs: 100, explain };
 
 // ------------------------------------------------------------------------------------------------------ certificates
 
@@ -72,7 +64,7 @@ function mount(directory, name) {
 
 // ------------------------------------------------------------------------------------------------------------- nodes
 
-function start(name, { isMember, options, site = issueSite('site'), port = firstPort + 10 * nodes.length }) {
+function startNode(name, { isMember, options, site = issueSite('site'), port = firstPort + 10 * nodes.length }) {
   mount(`${name}-site`, site);
   if (isMember) mount(`${name}-member`, issueMember(name));
   const words = [
@@ -82,18 +74,15 @@ function start(name, { isMember, options, site = issueSite('site'), port = first
     isMember ? `--tls-cert ${name}-member/tls.crt --tls-key ${name}-member/tls.key --tls-ca team.crt` : [],
     options ?? `--cluster-id ${CLUSTER} --bootstrap ${name}=127.0.0.1:${port + 1}`,
   ];
-  const child = spawn(binary, words.flat().join(' ').split(' '), { env, stdio: ['ignore', 'ignore', 'pipe'] });
-  const node = { name, port, child, log: '' };
-  child.stderr.on('data', (text) => (node.log += text));
+  const node = Object.assign(start(binary, words.flat().join(' ').split(' '), { env }), { name, port });
   nodes.push(node);
   return node;
 }
 
 async function restartWith(node, site) {
   nodes.splice(nodes.indexOf(node), 1);
-  node.child.kill();
-  await once(node.child, 'exit');
-  return start(node.name, { isMember: true, site, port: node.port });
+  await node.stop('SIGTERM');
+  return startNode(node.name, { isMember: true, site, port: node.port });
 }
 
 function command(verb, node, authority, ...words) {
@@ -113,7 +102,7 @@ async function page(node, path) {
   return text;
 }
 const awaitPage = (node, path, pattern) =>
-  until(`${path} of ${node.name} says ${pattern}`, async () => pattern.test(await page(node, path)));
+  until(`${path} of ${node.name} says ${pattern}`, async () => pattern.test(await page(node, path)), WAITING);
 
 // The name of the certificate that a client gets who trusts the public CA alone, and checks the host name.
 async function shownAt(port, more = {}) {
@@ -126,11 +115,11 @@ async function shownAt(port, more = {}) {
 
 // Returns the line with which the node takes or refuses the files in that directory.
 async function reload(node, directory, name) {
-  const before = node.log.length;
+  const before = node.stderr.length;
   const verdict = new RegExp(`(reloaded the certificate files|rejected the new certificate files).*${directory}.*\n`);
   mount(directory, name);
   node.child.kill('SIGHUP');
-  return until(`a verdict on ${name}`, async () => node.log.slice(before).match(verdict)?.[0]);
+  return until(`a verdict on ${name}`, async () => node.stderr.slice(before).match(verdict)?.[0], WAITING);
 }
 
 // The live view has the history of another member only after asking for it over that member's Redis port.
@@ -144,14 +133,14 @@ async function expectView(node, other) {
       if (text.includes(`"name":"${other.name}","period_s"`)) return true;
     }
     return false;
-  });
+  }, WAITING);
 }
 
 async function startTwo(first, second, isMember) {
-  const one = start(first, { isMember });
+  const one = startNode(first, { isMember });
   await awaitPage(one, '/readyz', /^ok/);
-  const two = start(second, { isMember, options: `--join localhost:${one.port}` });
-  await until('two voters', async () => /healthy: 2 of 2 up/.test(await command('status', one, 'system')));
+  const two = startNode(second, { isMember, options: `--join localhost:${one.port}` });
+  await until('two voters', async () => /healthy: 2 of 2 up/.test(await command('status', one, 'system')), WAITING);
   await expectView(one, two);
   return [one, two];
 }
@@ -167,19 +156,19 @@ async function eachSideGetsTheCertificateThatItTrusts(node) {
   const byAddress = ['--node', `127.0.0.1:${node.port}`, 'ping'];
   assert.match(await command('cli', node, 'team.crt', ...byAddress), /PONG/);
   assert.match(await command('cli', node, 'system', ...byAddress), /for another name/);
-  assert.match(node.log, /the intermediate CA "team" in team.crt expires in (19|20) days/);
+  assert.match(node.stderr, /the intermediate CA "team" in team.crt expires in (19|20) days/);
   assert.match(await page(node, '/status.json'), /"certificate_expiring":\s*"the intermediate CA \\"team/);
 }
 
 async function badFilesOfOneKindDoNotHoldUpTheOther(node) {
   const directory = `${node.name}-member`;
-  const before = node.log.length;
+  const before = node.stderr.length;
   assert.match(await reload(node, directory, issueMember(node.name, 'f'.repeat(32))), /rejected.*another cluster/);
   // The same signal reloads the other files. That line must not be taken for the next verdict.
-  await until('the other files are reloaded', async () => /reloaded.*-site/.test(node.log.slice(before)));
+  await until('the other files are reloaded', async () => /reloaded.*-site/.test(node.stderr.slice(before)), WAITING);
   assert.match(await reload(node, `${node.name}-site`, issueSite('renewed')), /reloaded/);
   assert.equal(await shownAt(node.port), 'renewed');
-  await until('the web port has it', async () => (await shownAt(node.port + 2)) === 'renewed');
+  await until('the web port has it', async () => (await shownAt(node.port + 2)) === 'renewed', WAITING);
   assert.match(await reload(node, directory, issueMember(node.name)), /reloaded/);
 }
 
@@ -187,7 +176,7 @@ async function badFilesOfOneKindDoNotHoldUpTheOther(node) {
 async function aCertificateIsTakenOnceItIsValid(node) {
   for (let seconds = 3; ; seconds *= 2)
     if (/not valid yet/.test(await reload(node, `${node.name}-site`, issueSite('early', { begins: seconds })))) break;
-  await until('the early certificate is shown', async () => (await shownAt(node.port)) === 'early');
+  await until('the early certificate is shown', async () => (await shownAt(node.port)) === 'early', WAITING);
 }
 
 async function anExpiredLeaderStepsAside(leader, other) {
@@ -197,18 +186,18 @@ async function anExpiredLeaderStepsAside(leader, other) {
     await command('leader', other, 'team.crt', 'move', leader.name);
     return (await named()).includes(leader.port);
   };
-  await until('it leads', leadsAgain);
+  await until('it leads', leadsAgain, WAITING);
   for (let seconds = 3; ; seconds *= 2) {
     if (/reloaded/.test(await reload(leader, directory, issueSite('short', { expires: seconds })))) break;
   }
   await awaitPage(leader, '/readyz?verbose', /\[-\] certificate: the certificate for clients \S+ has expired/);
   await awaitPage(leader, '/metrics', /^fairlead_ready 0/m);
-  await until('the other one is named', async () => (await named()).includes(other.port));
+  await until('the other one is named', async () => (await named()).includes(other.port), WAITING);
   assert.match(await command('status', other, 'system'), /expired/);
   assert.match(await command('doctor', other, 'team.crt', '--timeout', '10s'), /for clients/);
   assert.match(await reload(leader, directory, issueSite('site')), /reloaded/);
   await awaitPage(leader, '/readyz', /^ok/);
-  await until('it leads again', leadsAgain);
+  await until('it leads again', leadsAgain, WAITING);
 }
 
 // As Let's Encrypt's chain once did, the file ends with an expired cross-signature of a root that clients know.
@@ -226,9 +215,9 @@ async function anExpiredCaInAnUnverifiedChainOnlyWarns(node) {
 async function aNodeStartsWithAnEarlyCertificate(node) {
   const again = await restartWith(node, issueSite('early', { begins: DAY_S }));
   const finding = /problem: e has a certificate that clients reject \[FL4033\]\n.*not valid yet/;
-  await until('doctor names it', async () => finding.test(await command('doctor', again, 'team.crt')));
+  await until('doctor names it', async () => finding.test(await command('doctor', again, 'team.crt')), WAITING);
   assert.match(await command('status', again, 'team.crt'), /accepts no clients[^]*clients reject/);
-  assert.doesNotMatch(again.log, /is not ready[^]*is ready/);
+  assert.doesNotMatch(again.stderr, /is not ready[^]*is ready/);
 }
 
 async function withCertificatesOfMembers() {
@@ -247,11 +236,8 @@ fs.writeFileSync('password', 'secret\n', { mode: 0o600 });
 issueCa('public');
 issueCa('team', issueCa('company'), { expires: 20 * DAY_S });
 await Promise.all([withCertificatesOfMembers(), withPublicCertificatesAlone()]);
-const single = start('e', { isMember: true });
+const single = startNode('e', { isMember: true });
 await awaitPage(single, '/readyz', /^ok/);
 await aNodeStartsWithAnEarlyCertificate(await anExpiredCaInAnUnverifiedChainOnlyWarns(single));
-for (const { child } of nodes) {
-  child.kill();
-  assert.deepEqual(await once(child, 'exit'), [0, null]);
-}
+for (const node of nodes) assert.equal(await node.stop('SIGTERM'), 0);
 console.log('certificates: passed');

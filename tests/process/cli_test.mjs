@@ -3,13 +3,15 @@
 //
 // node cli_test.mjs BINARY [--port 21600]
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Cluster } from './cluster.mjs';
+import { start } from './start.mjs';
+import { until } from './until.mjs';
 
 const { positionals, values } = parseArgs({
   allowPositionals: true,
@@ -31,20 +33,16 @@ function run(verb, ...words) {
 }
 
 // The binary on the cluster, while it runs.
-function start(verb, ...options) {
-  const child = spawn(binary, [verb, '--dir', cluster.directory, ...options]);
-  const seen = { stdout: '', stderr: '' };
-  child.stdout.on('data', (part) => (seen.stdout += part));
-  child.stderr.on('data', (part) => (seen.stderr += part));
-  seen.interrupt = () => child.kill('SIGINT');
-  seen.write = (line) => child.stdin.write(`${line}\n`);
-  seen.end = () => child.stdin.end();
-  seen.code = new Promise((resolve) => child.on('close', resolve));
-  return seen;
+function startVerb(verb, ...options) {
+  const job = start(binary, [verb, '--dir', cluster.directory, ...options], { stdin: 'pipe' });
+  job.interrupt = () => job.child.kill('SIGINT');
+  job.write = (line) => job.child.stdin.write(`${line}\n`);
+  job.end = () => job.child.stdin.end();
+  return job;
 }
 
 // A session fed by a pipe.
-const session = (...options) => start('cli', ...options);
+const session = (...options) => startVerb('cli', ...options);
 
 async function stopLeader() {
   const { name } = await cluster.awaitLeader();
@@ -82,9 +80,9 @@ async function bench(...words) {
 }
 
 // Repeats a measurement that a busy machine can spoil, until it returns true. Otherwise it returns what it measured.
-async function untilUndisturbed(measure) {
-  const end = Date.now() + PATIENCE_MS;
-  for (let result = await measure(); result !== true; result = await measure()) assert.ok(Date.now() < end, result);
+function untilUndisturbed(measure) {
+  let result;
+  return until('a good measurement', async () => (result = await measure()) === true, { explain: () => result });
 }
 
 // What was acknowledged was done once; what is unknown, at most once.
@@ -94,7 +92,7 @@ function checkCounter(acknowledged, unknown, counted) {
 }
 
 async function checkSession(lines) {
-  const code = await lines.code;
+  const code = await lines.ended;
   const answers = lines.stdout.trim().split('\n');
   assert.match(lines.stderr, /n\d .* leads and is asked now/);
   assert.equal(answers.filter((line) => line === '-1').length, 200, `every read was answered: ${lines.stderr}`);
@@ -107,7 +105,7 @@ async function checkSession(lines) {
 }
 
 async function checkBench(load, stopped) {
-  const code = await load.code;
+  const code = await load.ended;
   const { stderr } = load;
   const report = JSON.parse(load.stdout);
   assert.match(stderr, new RegExp(`${stopped}: connection lost`));
@@ -161,8 +159,7 @@ const tests = {
 
   async 'following events or messages ends with the reader, though nothing happens'() {
     for (const words of [['events', '-f', '--count', '1'], ['cli', 'SUBSCRIBE', 'nothing']]) {
-      const child = spawn(binary, [...words.slice(0, 1), '--dir', cluster.directory, ...words.slice(1)]);
-      const ended = new Promise((resolve) => child.on('exit', resolve));
+      const { child, ended } = startVerb(...words);
       await new Promise((resolve) => child.stdout.once('data', resolve));
       child.stdout.destroy();
       assert.notEqual(await Promise.race([ended, sleep(PATIENCE_MS).then(() => 'late')]), 'late', words[0]);
@@ -175,14 +172,12 @@ const tests = {
     const ports = ['--listen', '--peer', '--web'].flatMap((name, k) => [name, `127.0.0.1:${base + k}`]);
     const founding = ['--name', 'db1', '--bootstrap', `db1=127.0.0.1:${base + 1}`, '--cluster-id', '1'.repeat(32)];
     for (const words of [founding, []]) {
-      const child = spawn(binary, ['serve', '--dir', data, ...ports, ...words], { stdio: 'ignore' });
-      const ended = new Promise((resolve) => child.on('exit', (code, signal) => resolve(signal ?? code)));
+      const { child, stop } = start(binary, ['serve', '--dir', data, ...ports, ...words]);
       const node = ['--node', `127.0.0.1:${base}`, '--to', 'node'];
-      while ((await run('cli', ...node, 'EXISTS', 'a')).code !== 0) await sleep(50);
+      await until('the node serves', async () => (await run('cli', ...node, 'EXISTS', 'a')).code === 0);
       for (const signal of ['SIGHUP', 'SIGUSR1', 'SIGUSR2']) child.kill(signal);
       assert.equal((await run('cli', ...node, 'CONFIG', 'GET', 'name')).stdout, 'name\ndb1\n');
-      child.kill('SIGTERM');
-      assert.equal(await ended, 0);
+      assert.equal(await stop('SIGTERM'), 0);
     }
   },
 
@@ -212,23 +207,23 @@ const tests = {
     ])
       lines.write(line);
     lines.end();
-    assert.equal(await lines.code, 2);
+    assert.equal(await lines.ended, 2);
     assert.equal(lines.stdout, "OK\n3\nOK\nit's\nOK\nQUEUED\n1\n");
     assert.match(lines.stderr, /FL1054/);
   },
 
   async 'a command that waits is waited for, and Ctrl-C ends it quietly'() {
-    const impatient = start('cli', '--timeout', '1', 'BLPOP', 'waited', '3');
-    assert.equal(await impatient.code, 0, impatient.stderr);
-    const served = start('cli', '--timeout', '1', 'BLPOP', 'waited', '0');
+    const impatient = startVerb('cli', '--timeout', '1', 'BLPOP', 'waited', '3');
+    assert.equal(await impatient.ended, 0, impatient.stderr);
+    const served = startVerb('cli', '--timeout', '1', 'BLPOP', 'waited', '0');
     await sleep(2500);
     await run('cli', 'RPUSH', 'waited', 'x');
-    assert.equal(await served.code, 0, served.stderr);
+    assert.equal(await served.ended, 0, served.stderr);
     assert.equal(served.stdout, 'waited\nx\n');
-    const stopped = start('cli', 'BLPOP', 'waited', '0');
-    while (!(await run('cli', 'CLIENT', 'LIST')).stdout.includes('cmd=blpop')) await sleep(50);
+    const stopped = startVerb('cli', 'BLPOP', 'waited', '0');
+    await until('BLPOP waits', async () => (await run('cli', 'CLIENT', 'LIST')).stdout.includes('cmd=blpop'));
     stopped.interrupt();
-    assert.equal(await stopped.code, 6);
+    assert.equal(await stopped.ended, 6);
     assert.equal(stopped.stdout + stopped.stderr, '');
   },
 
@@ -259,7 +254,7 @@ const tests = {
 
   async 'when the leader stops, a load test and a session go on, and nothing is written twice'() {
     const what = ['--writes', '100', '--incr', '--keys', '1', '--keep', '--clients', '5'];
-    const load = start('bench', '-o', 'json', '--for', '1000s', ...what);
+    const load = startVerb('bench', '-o', 'json', '--for', '1000s', ...what);
     const lines = session();
     let stopped;
     for (let k = 0; k < 200; k++) {
@@ -278,7 +273,7 @@ const tests = {
     const name = await stopped;
     try {
       await checkSession(lines);
-      for (let waited = 0; !load.stderr.includes('found after') && waited < PATIENCE_MS; waited += 50) await sleep(50);
+      await until('bench finds the leader', () => load.stderr.includes('found after'), { explain: () => load.stderr });
     } finally {
       load.interrupt();
       await cluster.start(name);
@@ -323,7 +318,7 @@ const tests = {
     const lines = session(...node);
     ['MULTI', 'INCR A', 'ONCE t EXEC'].forEach((line) => lines.write(line));
     lines.end();
-    assert.equal(await lines.code, 6);
+    assert.equal(await lines.ended, 6);
     assert.match(lines.stderr, /outcome unknown.*\[FL1050\]/);
     assert.equal(count, 3);
     close();
@@ -370,12 +365,11 @@ const tests = {
     const home = mkdtempSync(join(directory, 'home-'));
     const command = `${binary} cli --dir ${cluster.directory}`;
     const env = { ...process.env, HOME: home, XDG_STATE_HOME: '', TERM: 'xterm' };
-    const child = spawn('script', ['-qec', command, '/dev/null'], { env });
+    const { child, ended } = start('script', ['-qec', command, '/dev/null'], { env, stdin: 'pipe' });
     let seen = '';
     child.stdout.on('data', (part) => (seen += part));
     const shows = async (text) => {
-      for (const end = Date.now() + PATIENCE_MS; Date.now() < end && !seen.includes(text); ) await sleep(10);
-      assert.ok(seen.includes(text), `"${text}" is not in: ${seen}`);
+      await until(text, () => seen.includes(text), { explain: () => seen });
       seen = seen.slice(seen.indexOf(text) + text.length);
     };
     const type = (keys) => child.stdin.write(keys);
@@ -402,7 +396,7 @@ const tests = {
     await shows('leader> ');
     assert.equal((await run('cli', 'GET', 'letters')).stdout, '\u{65e5}\u{e9}\n');
     type('\x04');
-    await new Promise((resolve) => child.on('close', resolve));
+    await ended;
     const history = readFileSync(join(home, '.fairlead_history'), 'latin1');
     assert.match(history, /strlen/);
     assert.doesNotMatch(history, /secret|something/);
@@ -415,7 +409,7 @@ const tests = {
     const off = ['client reply off', 'echo silent', 'client reply skip', 'echo silent', 'client reply on'];
     for (const line of [...skip, ...off, 'echo again', 'client reply off', 'set last written']) lines.write(line);
     lines.end();
-    assert.equal(await lines.code, 0);
+    assert.equal(await lines.ended, 0);
     assert.equal(lines.stdout, 'heard\nOK\nagain\n');
     assert.equal((await run('cli', 'GET', 'last')).stdout, 'written\n');
   },

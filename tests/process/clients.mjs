@@ -1,7 +1,7 @@
 // Clients that write down what they did: one line of history for each operation, in the form that linearizable.mjs
 // checks. The libraries' own retries are off: what is sent again is decided here alone (never).
-import Redis from 'ioredis';
-import { createClient } from 'redis';
+import 'redis'; // Loading it later would use up the time limit of the first connection.
+import { connectNodeRedis, connectOnce } from './connect.mjs';
 
 const now = () => Number(process.hrtime.bigint());
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -9,32 +9,17 @@ const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 // Each library behind the same three functions: connect(port), call(connection, words), close(connection).
 export const libraries = {
   ioredis: {
-    async connect(port) {
-      const connection = new Redis(port, '127.0.0.1', {
-        lazyConnect: true,
-        retryStrategy: null,
-        maxRetriesPerRequest: 0,
-        enableOfflineQueue: false,
-        autoResendUnfulfilledCommands: false,
-        connectTimeout: 1000,
-      });
-      connection.on('error', () => {});
-      await connection.connect();
-      return connection;
-    },
+    connect: (port) => connectOnce(port, {
+      maxRetriesPerRequest: 0,
+      enableOfflineQueue: false,
+      autoResendUnfulfilledCommands: false,
+      connectTimeout: 1000,
+    }),
     call: (connection, words) => connection.call(...words),
     close: (connection) => connection.disconnect(),
   },
   redis: {
-    async connect(port) {
-      const connection = createClient({
-        socket: { host: '127.0.0.1', port, reconnectStrategy: false, connectTimeout: 1000 },
-        disableOfflineQueue: true,
-      });
-      connection.on('error', () => {});
-      await connection.connect();
-      return connection;
-    },
+    connect: (port) => connectNodeRedis(port, { socket: { connectTimeout: 1000 }, disableOfflineQueue: true }),
     call: (connection, words) => connection.sendCommand(words),
     close: (connection) => connection.destroy(),
   },

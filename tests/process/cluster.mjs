@@ -1,8 +1,10 @@
 // A local cluster, run through the command line as a user would.
-import { execFile, spawn, spawnSync } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
 
+import { start } from './start.mjs';
 import './transcript.mjs';
+import { until } from './until.mjs';
 
 const run = promisify(execFile);
 
@@ -60,6 +62,7 @@ export class Cluster {
     return this.command('down', '--dir', this.directory);
   }
 
+  // eslint-disable-next-line no-restricted-syntax -- This runs the verb `fairlead start`.
   start(name) {
     return this.must('start', name, '--dir', this.directory);
   }
@@ -83,45 +86,30 @@ export class Cluster {
   }
 
   // Waits until a node leads and is ready, as after the loss of a leader; returns that node.
-  async awaitLeader(seconds = 60) {
-    for (const end = Date.now() + seconds * 1000; Date.now() < end; ) {
-      const leader = await this.leader();
-      if (leader?.ready) return leader;
-      await new Promise((resolve) => setTimeout(resolve, 50));
-    }
-    throw new Error(`no node leads: ${JSON.stringify(await this.status())}`);
+  awaitLeader(seconds = 60) {
+    const findReady = () => this.leader().then((leader) => leader?.ready && leader);
+    return until('a node leads', findReady, this.waiting(seconds, 50));
   }
 
   // Waits until every node answers and all have applied the same entry.
-  async settle(seconds = 60) {
-    const end = Date.now() + seconds * 1000;
-    let nodes = [];
-    while (Date.now() < end) {
-      nodes = await this.status();
+  settle(seconds = 60) {
+    return until('the nodes are equal', async () => {
+      const nodes = await this.status();
       const up = nodes.filter((node) => Number.isInteger(node.applied));
-      if (up.length === this.size && up.every((n) => n.applied === up[0].applied && n.last === up[0].last))
-        return nodes;
-      await new Promise((resolve) => setTimeout(resolve, 200));
-    }
-    throw new Error(`the nodes did not become equal: ${JSON.stringify(nodes)}`);
+      return up.length === this.size && up.every((n) => n.applied === up[0].applied && n.last === up[0].last) && nodes;
+    }, this.waiting(seconds, 200));
+  }
+
+  // The options of until() for a check of the status.
+  waiting(seconds, pauseMs) {
+    return { timeoutMs: seconds * 1000, pauseMs, explain: async () => JSON.stringify(await this.status()) };
   }
 }
 
 // A program that prints lines of JSON; resolves to their array.
-export function runLines(program, words) {
-  return new Promise((resolve, reject) => {
-    const child = spawn(program, words, { stdio: ['ignore', 'pipe', 'inherit'] });
-    let text = '';
-    child.stdout.on('data', (part) => (text += part));
-    child.on('error', reject);
-    child.on('close', (code) => {
-      if (code !== 0) return reject(new Error(`${program} exited with ${code}`));
-      resolve(
-        text
-          .split('\n')
-          .filter(Boolean)
-          .map((line) => JSON.parse(line)),
-      );
-    });
-  });
+export async function runLines(program, words) {
+  const job = start(program, words, { stderr: 'inherit' });
+  const code = await job.ended;
+  if (code !== 0) throw new Error(`${program} exited with ${code}`);
+  return job.stdout.split('\n').filter(Boolean).map((line) => JSON.parse(line));
 }

@@ -1,17 +1,10 @@
 // contents.mjs - what a node holds, whatever forms it keeps it in: of each key a hash of its value, its deadline and
 // revision.
 import { createHash } from 'node:crypto';
-import { createRequire } from 'node:module';
-
-const { RESP_TYPES, createClient } = createRequire(import.meta.url)('redis');
+import { RESP_TYPES } from 'redis';
+import { connectNodeRedis } from './connect.mjs';
 
 const asBytes = { typeMapping: { [RESP_TYPES.BLOB_STRING]: Buffer } };
-
-export async function connect(port) {
-  const client = createClient({ socket: { host: '127.0.0.1', port, reconnectStrategy: false } });
-  client.on('error', () => {}); // The call that meets it says so.
-  return client.connect();
-}
 
 // Elements in an order that the type gives them, or by their bytes.
 const readers = {
@@ -58,7 +51,7 @@ async function readKey(client, key) {
 
 // By the key's name in hexadecimal digits; where it is in another database than 0, that stands before it.
 export async function readAll(port) {
-  const client = await connect(port);
+  const client = await connectNodeRedis(port);
   const found = {};
   const used = (await client.sendCommand(['INFO', 'keyspace'])).matchAll(/^db(\d+):/gm);
   for (const database of Array.from(used, ([, number]) => Number(number))) {

@@ -10,6 +10,7 @@ import { once } from 'node:events';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { Operator, printedCommands } from './operator.mjs';
+import { until } from './until.mjs';
 
 if (spawnSync('openssl', ['version']).status !== 0) {
   console.log('skipped: the program openssl is not installed');
@@ -74,7 +75,7 @@ async function backOff() {
       .map(Date.parse)
       .sort();
   shell.serve(`fairlead serve --dir again ${options(3).replaceAll(host(3), host(8))} --join ${host(1)}:${port}`);
-  await shell.until('a pause of two seconds', () => times().some((time, k, all) => time - all[k - 1] >= 2000));
+  await until('a pause of two seconds', () => times().some((time, k, all) => time - all[k - 1] >= 2000), shell.waiting);
 }
 
 async function recover() {
@@ -89,7 +90,7 @@ async function recover() {
 
   // A node of the old cluster has a valid certificate, and stays out all the same.
   const old = shell.serve(`fairlead serve --dir old ${options(3).replaceAll(host(3), host(9))}`);
-  await shell.until('the old node is refused', () => /its cluster has a successor/.test(old.output));
+  await until('the old node is refused', () => /its cluster has a successor/.test(old.output), shell.waiting);
 }
 
 // The CA is the right one, but the certificate is for an unrelated cluster.
@@ -142,7 +143,7 @@ async function recoverWithFile() {
       .join(''),
   );
   const node = shell.serve('fairlead serve --dir db1 --config db1.conf');
-  await shell.until('the start from a file', () => / runs: /.test(node.output));
+  await until('the start from a file', () => / runs: /.test(node.output), shell.waiting);
   await shell.killAll();
   shell.remove('db2', 'db3');
   await shell.must('fairlead tls init --dir tls --renew db1 db3');
@@ -174,20 +175,20 @@ async function moveAll() {
   await once(stranger, 'listening');
   const alone = shell.serve(`fairlead serve --dir db1 ${options(1)} --join ${host(1)}:${port + 5}`);
   const advice = new RegExp(`--new-addresses .*db1=${host(1)}:${port + 1}`);
-  await shell.until('the advice', () => advice.test(alone.output)).finally(() => stranger.close());
+  await until('the advice', () => advice.test(alone.output), shell.waiting).finally(() => stranger.close());
   assert.equal(visits, 0);
   await shell.killAll();
 
   const list = all.map((k) => `db${k}=${host(k)}:${port + 1}`).join(',');
   for (const k of all) shell.serve(`fairlead serve --dir db${k} ${options(k)} --new-addresses ${list}`);
-  await shell.until('the log has the new addresses', async () => {
+  await until('the log has the new addresses', async () => {
     const { code, stdout } = await shell.run(`fairlead cli ${ask()} fairlead status`);
     const status = code === 0 ? JSON.parse(stdout) : { members: [{}] };
     return (
       status.commit === status.last &&
       status.members.every((member) => member.address === `${host(Number(member.name?.[2]))}:${port + 1}`)
     );
-  });
+  }, shell.waiting);
   await shell.killAll();
   for (const k of all) shell.serve(`fairlead serve --dir db${k} ${options(k)}`);
   await shell.healthy(`fairlead status ${ask()}`, 4);

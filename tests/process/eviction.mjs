@@ -6,9 +6,9 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from './cluster.mjs';
-import { connect } from './state_model.mjs';
+import { FAIL_FAST, withClient } from './connect.mjs';
+import { DESPITE_ERRORS, until } from './until.mjs';
 
 const LIMIT = 1 << 20;
 const VALUE = 'x'.repeat(1000);
@@ -18,25 +18,10 @@ const cluster = new Cluster({ binary: process.argv[2], directory: join(scratch, 
   port: Number(process.argv[4]) });
 const portOf = (name) => cluster.ports[cluster.names.indexOf(name)];
 
-async function using(port, db, work) {
-  const client = connect(port, { db });
-  try {
-    return await work(client);
-  } finally {
-    client.disconnect();
-  }
-}
-
-async function until(what, holds) {
-  let last = 'no error';
-  for (const end = Date.now() + 60000; Date.now() < end; await sleep(50)) {
-    if (await holds().catch((error) => void (last = error.message))) return;
-  }
-  throw new Error(`waited in vain until ${what}: ${last}`);
-}
+const using = (port, db, work) => withClient(port, { ...FAIL_FAST, db }, work);
 
 const untilAllSay = (name, value) => Promise.all(cluster.ports.map((port) => until(`${port} has ${name} ${value}`,
-  () => using(port, 0, async (client) => (await client.config('GET', name))[1] === value))));
+  () => using(port, 0, async (client) => (await client.config('GET', name))[1] === value), DESPITE_ERRORS)));
 
 async function figure(port, name) {
   return Number((await using(port, 0, (client) => client.info())).match(new RegExp(`^${name}:(\\d+)`, 'm'))[1]);
@@ -92,7 +77,7 @@ async function eventsOutliveTheNodeThatWasAsked() {
   });
   process.kill(leader.pid, 'SIGKILL');
   const port = portOf(cluster.names.find((other) => other !== leader.name));
-  await until('another node takes writes', () => using(port, 0, (client) => client.incr('sessions')));
+  await until('another node takes writes', () => using(port, 0, (client) => client.incr('sessions')), DESPITE_ERRORS);
   await expectExpiryEvent(port);
   await overfill(port, 'second');
   await cluster.start(leader.name);

@@ -3,14 +3,13 @@
 //
 //   node explicit_defaults.mjs BINARY --port BASE
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import Redis from 'ioredis';
 import { Cluster } from './cluster.mjs';
+import { withClient } from './connect.mjs';
+import { start } from './start.mjs';
+import { until } from './until.mjs';
 
 // For each setting: its default, or the value that means "none", and another value.
 const OF_NODE = {
@@ -37,15 +36,7 @@ const defaultsOf = (table) => Object.entries(table).map(([name, [value]]) => [na
 const othersOf = (table) => Object.entries(table).map(([name, [, value]]) => [name, value]);
 const variableOf = (name) => `FAIRLEAD_${name.toUpperCase().replaceAll('-', '_')}`;
 
-async function withClient(work) {
-  const client = new Redis(port, '127.0.0.1', { maxRetriesPerRequest: 500, retryStrategy: () => 100 });
-  client.on('error', () => {}); // It tries until the node listens.
-  try {
-    await work(client);
-  } finally {
-    client.disconnect();
-  }
-}
+const UNTIL_IT_LISTENS = { maxRetriesPerRequest: 500, retryStrategy: () => 100 };
 
 // Runs a node with pairs of names and values from each source, until `work` has ended.
 async function withNode({ options = [], environment = [], lines = [], keepsFile = false }, work) {
@@ -54,13 +45,11 @@ async function withNode({ options = [], environment = [], lines = [], keepsFile 
     '--bootstrap', `n1=127.0.0.1:${port + 1}`, '--cluster-id', '1'.repeat(32),
     ...options.map(([name, value]) => `--${name}=${value}`)];
   const variables = Object.fromEntries(environment.map(([name, value]) => [variableOf(name), value]));
-  const node = spawn(binary, words, { stdio: 'inherit', env: { ...process.env, ...variables } });
-  const ended = once(node, 'exit');
+  const node = start(binary, words, { stderr: 'inherit', env: { ...process.env, ...variables } });
   try {
-    await withClient(work);
+    await withClient(port, UNTIL_IT_LISTENS, work);
   } finally {
-    node.kill('SIGTERM');
-    await ended;
+    await node.stop('SIGTERM');
   }
 }
 
@@ -68,8 +57,7 @@ async function withNode({ options = [], environment = [], lines = [], keepsFile 
 const expectValues = (pairs) => async (client) => {
   for (const [name, value] of pairs) {
     const get = async () => (await client.config('GET', name))[1];
-    for (let tries = 0; tries < 400 && await get() !== value; tries++) await sleep(50);
-    assert.equal(await get(), value, name);
+    await until(`${name} is "${value}"`, async () => (await get()) === value, { explain: get });
   }
 };
 
@@ -144,14 +132,14 @@ async function aRestoreNamesThePolicy() {
   const kept = await up('--maxmemory-policy', 'noeviction');
   assert.doesNotMatch(kept.stderr, /^warning: .*maxmemory-policy/m);
   assert.match(kept.stdout, /the option sets noeviction: no key is evicted/);
-  await withClient(async (client) => {
+  await withClient(port, UNTIL_IT_LISTENS, async (client) => {
     await assert.rejects(client.set('more', 'x'), /OOM/);
     assert.equal(await client.dbsize(), 100);
   });
 }
 
 async function upWarnsOfAnOverriddenOption() {
-  await withClient((client) => client.config('SET', 'maxmemory-policy', 'allkeys-lru'));
+  await withClient(port, UNTIL_IT_LISTENS, (client) => client.config('SET', 'maxmemory-policy', 'allkeys-lru'));
   await local.down();
   const { stderr } = await local.command('up', '--dir', local.directory);
   assert.match(stderr, /has maxmemory-policy allkeys-lru, although the option says noeviction/);

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from './cluster.mjs';
+import { until } from './until.mjs';
 
 const binary = process.argv[2];
 const port = Number(process.argv[process.argv.indexOf('--port') + 1]);
@@ -23,10 +23,7 @@ function secret(name) {
 }
 
 // A thread of its own writes the log, so the status may be ahead of it.
-async function awaitLine(name, text) {
-  for (const end = Date.now() + 30000; count(name, text) === 0; await sleep(20))
-    assert.ok(Date.now() < end, `the log of ${name} lacks "${text}"`);
-}
+const awaitLine = (name, text) => until(`"${text}" in the log of ${name}`, () => count(name, text) > 0);
 
 // On a busy machine, the 2 s of `status` and `doctor` may be too few.
 async function expect(code, pattern, verb, ...words) {
@@ -37,15 +34,14 @@ async function expect(code, pattern, verb, ...words) {
 }
 
 // Starts nodes that have died, as a service manager would, until these have stopped at an entry. Returns its index.
-async function supervise(names) {
-  for (const end = Date.now() + 120000; Date.now() < end; await sleep(50)) {
+function supervise(names) {
+  return until('the nodes stop at the entry', async () => {
     const nodes = await cluster.status();
     const stopped = nodes.filter((node) => node.fatal > 0);
     if (names.every((name) => stopped.some((node) => node.name === name))) return stopped[0].fatal;
     const down = cluster.names.filter((name) => !nodes.some((node) => node.name === name && node.up));
     for (const name of down) await run('start', name, '--timeout', '300ms');
-  }
-  throw new Error(`the nodes did not stop at the entry: ${JSON.stringify(await cluster.status())}`);
+  }, cluster.waiting(120, 50));
 }
 
 async function expectEqualStates() {

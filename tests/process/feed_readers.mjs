@@ -5,8 +5,7 @@
 // can check its copy after every revision, also when the writer has lost a reply.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import Redis from 'ioredis';
-import { createClient } from 'redis';
+import { connectNodeRedis, connectOnce } from './connect.mjs';
 
 export const FEED = 'changes';
 export const PREFIX = 'config/';
@@ -33,12 +32,7 @@ function isBefore(one, other) {
   return a[0] < b[0] || (a[0] === b[0] && a[1] < b[1]);
 }
 
-export async function openIoredis(port, options = {}) {
-  const settings = { lazyConnect: true, enableReadyCheck: false, retryStrategy: null, ...options };
-  const client = new Redis(port, '127.0.0.1', settings).on('error', () => {});
-  await client.connect();
-  return client;
-}
+export const openIoredis = (port, login) => connectOnce(port, { enableReadyCheck: false, ...login });
 
 async function throughIoredis(port, login) {
   const client = await openIoredis(port, login);
@@ -55,8 +49,7 @@ async function throughIoredis(port, login) {
 }
 
 const throughNodeRedis = (RESP) => async (port, login) => {
-  const socket = { host: '127.0.0.1', port, reconnectStrategy: false };
-  const client = await createClient({ RESP, socket, unstableResp3: true, ...login }).on('error', () => {}).connect();
+  const client = await connectNodeRedis(port, { RESP, unstableResp3: true, ...login });
   return {
     lastId: async () => (await client.xInfoStream(FEED))['last-generated-id'],
     scan: async (cursor) => Object.values(await client.scan(cursor, { MATCH: `${PREFIX}*` })),
@@ -81,7 +74,7 @@ class Loop {
   failure = null;
   #isStopped = false;
 
-  start(open, nextPort) {
+  begin(open, nextPort) {
     this.#isStopped = false;
     this.ended = (async () => {
       while (!this.#isStopped && this.failure === null) {

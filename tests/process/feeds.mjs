@@ -5,14 +5,14 @@
 //
 // Exit: 0 as it should be, 1 not, 2 usage.
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { Consumer, Copy, FEED, LIBRARIES, PREFIX, STEP, Writer, objectOf, openIoredis } from './feed_readers.mjs';
+import { start } from './start.mjs';
+import { DESPITE_ERRORS, until } from './until.mjs';
 
 const [binary, option, value] = process.argv.slice(2);
 if (!binary || option !== '--port') {
@@ -31,21 +31,19 @@ const RIGHTS = [`%R~${FEED}`, `%R~${PREFIX}*`, '+@read', '+@connection'];
 // ------------------------------------------------------------------------------------------------------------ nodes
 
 const membersOf = (list) => list.map(({ name, peer }) => `${name}=${peer}`).join(',');
-const running = () => nodes.filter((node) => node.process);
+const running = () => nodes.filter((node) => node.job);
 
-function start(node, ...options) {
-  node.process = spawn(binary, ['serve', '--name', node.name, '--dir', node.data, '--listen', node.address,
+function startNode(node, ...options) {
+  node.job = start(binary, ['serve', '--name', node.name, '--dir', node.data, '--listen', node.address,
     '--peer', node.peer, '--web', 'off', '--busy-poll', 'off', '--segment-size', '256KiB', '--log', 'text',
-    ...options], { stdio: ['ignore', 'ignore', 'pipe'] });
-  node.log = '';
-  node.process.stderr.on('data', (text) => (node.log += text));
+    ...options]);
 }
 
 async function kill(...list) {
   for (const node of list) {
-    const child = node.process;
-    node.process = null;
-    if (child?.kill('SIGKILL')) await once(child, 'exit');
+    const { job } = node;
+    node.job = null;
+    await job?.stop();
   }
 }
 
@@ -65,27 +63,22 @@ const through = (node) => ['--node', node.address, '--timeout', '60s'];
 const statusOf = async (node) => JSON.parse(await call(node, 'FAIRLEAD', 'STATUS'));
 const infoOf = async (node, key = FEED) => objectOf(await call(node, 'XINFO', 'STREAM', key));
 
-// Errors of the check count as false: the cluster may be between two leaders.
-async function until(what, check) {
-  let last = 'no error';
-  for (const end = Date.now() + 120000; Date.now() < end; await sleep(20)) {
-    for (const { failure } of [writer, consumer, ...copies]) assert.ifError(failure);
-    if (await (async () => check())().catch((error) => void (last = error.message))) return;
-  }
-  assert.fail(`waited in vain until ${what}: ${last}`);
-}
+// The cluster may be between two leaders, but no client may have failed.
+const WAITING = {
+  ...DESPITE_ERRORS,
+  guard: () => [writer, consumer, ...copies].forEach(({ failure }) => assert.ifError(failure)),
+};
 
 async function awaitServing(list = running()) {
-  for (const node of list) await until(`${node.name} serves`, async () => (await call(node, 'DEL', 'none')) === 0);
+  for (const node of list)
+    await until(`${node.name} serves`, async () => (await call(node, 'DEL', 'none')) === 0, WAITING);
 }
 
-async function findLeader() {
-  let leader;
-  await until('a node leads', async () => {
+function findLeader() {
+  return until('a node leads', async () => {
     const roles = await Promise.all(running().map(statusOf));
-    return (leader = running()[roles.findIndex(({ role }) => role === 'leader')]);
-  });
-  return leader;
+    return running()[roles.findIndex(({ role }) => role === 'leader')];
+  }, WAITING);
 }
 
 // ---------------------------------------------------------------------------------------------------------- clients
@@ -98,13 +91,14 @@ const copies = Object.keys(LIBRARIES).map(() => new Copy());
 const inTurn = (list, first = 0) => () => list[first++ % list.length].port;
 const stopCopies = () => Promise.all(copies.map((copy) => copy.stop()));
 const startCopies = (list) =>
-  Object.values(LIBRARIES).forEach((open, k) => copies[k].start((port) => open(port, LOGIN), inTurn(list, k)));
+  Object.values(LIBRARIES).forEach((open, k) => copies[k].begin((port) => open(port, LOGIN), inTurn(list, k)));
 
 // Writes some steps, and waits until all copies have them.
 async function advance(node) {
   let step;
-  for (let k = 0; k < 5; k++) await until('a step is written', async () => (step = await call(node, 'EVAL', STEP, 0)));
-  await until(`the copies are at step ${step}`, () => copies.every((copy) => copy.step >= step));
+  for (let k = 0; k < 5; k++)
+    await until('a step is written', async () => (step = await call(node, 'EVAL', STEP, 0)), WAITING);
+  await until(`the copies are at step ${step}`, () => copies.every((copy) => copy.step >= step), WAITING);
 }
 
 function expectCompacted(count) {
@@ -128,14 +122,14 @@ async function expectGroupToStartAgain(node) {
 
 const SCENES = {
   async 'the first listing during writes'() {
-    for (const node of nodes) start(node, '--bootstrap', membersOf(nodes), '--cluster-id', 'fe'.repeat(16));
+    for (const node of nodes) startNode(node, '--bootstrap', membersOf(nodes), '--cluster-id', 'fe'.repeat(16));
     await awaitServing();
-    await until('FEED is available', () => call(b, 'FEED', 'CREATE', FEED, 'PREFIX', PREFIX, 'VALUES'));
+    await until('FEED is available', () => call(b, 'FEED', 'CREATE', FEED, 'PREFIX', PREFIX, 'VALUES'), WAITING);
     await call(c, 'XGROUP', 'CREATE', FEED, 'capture', '$');
     await call(a, 'ACL', 'SETUSER', LOGIN.username, 'on', `>${LOGIN.password}`, ...RIGHTS);
-    writer.start(openIoredis, inTurn(nodes));
-    consumer.start(openIoredis, inTurn(nodes));
-    await until('some steps are written', () => writer.step > 10);
+    writer.begin(openIoredis, inTurn(nodes));
+    consumer.begin(openIoredis, inTurn(nodes));
+    await until('some steps are written', () => writer.step > 10, WAITING);
     startCopies(nodes);
     await advance(a);
   },
@@ -148,13 +142,13 @@ const SCENES = {
       await advance(leader);
       await kill(leader);
       await advance(running()[0]);
-      start(leader);
+      startNode(leader);
       await awaitServing();
     }
     await writer.stop();
     await advance(a);
     const ids = (await call(b, 'XRANGE', FEED, '-', '+')).map(([id]) => id);
-    await until('the consumer has the last record', () => consumer.ids.has(ids.at(-1)));
+    await until('the consumer has the last record', () => consumer.ids.has(ids.at(-1)), WAITING);
     assert.deepEqual([...consumer.ids], ids);
     await consumer.stop();
     expectCompacted(0);
@@ -171,12 +165,12 @@ const SCENES = {
         await call(node, 'SET', 'elsewhere', 'x'.repeat(150000));
         await call(node, 'SAVE');
         return (await statusOf(node)).compacted > last + 10;
-      });
+      }, WAITING);
     }
-    start(c);
+    startNode(c);
     startCopies([c]);
     await advance(a);
-    assert.match(c.log, /gets the snapshot/);
+    assert.match(c.job.stderr, /gets the snapshot/);
     expectCompacted(0);
   },
 
@@ -184,7 +178,7 @@ const SCENES = {
     await stopCopies();
     await call(a, 'EVAL', STEP, 0);
     await kill(...nodes);
-    for (const node of nodes) start(node);
+    for (const node of nodes) startNode(node);
     startCopies(nodes);
     await awaitServing();
     await advance(b);
@@ -212,9 +206,9 @@ const SCENES = {
   },
 
   async 'FLUSHALL ends the wait of a reader'() {
-    await until('the readers wait', async () => /blocked_clients:3\r/.test(await call(c, 'INFO', 'clients')));
+    await until('the readers wait', async () => /blocked_clients:3\r/.test(await call(c, 'INFO', 'clients')), WAITING);
     await call(a, 'FLUSHALL');
-    await until('the copies are empty', () => copies.every((copy) => copy.step === 0));
+    await until('the copies are empty', () => copies.every((copy) => copy.step === 0), WAITING);
     assert.match(await call(c, 'INFO', 'errorstats'), /^errorstat_COMPACTED:count=6\r$/m);
     await advance(a);
     expectCompacted(1);
@@ -233,9 +227,9 @@ const SCENES = {
   },
 
   async 'import leaves a feed in the source, and writes over none in the cluster'() {
-    start(target, '--bootstrap', membersOf([target]), '--cluster-id', 'ef'.repeat(16));
+    startNode(target, '--bootstrap', membersOf([target]), '--cluster-id', 'ef'.repeat(16));
     await awaitServing([target]);
-    await until('FEED is available', () => call(target, 'FEED', 'CREATE', 'all', 'PREFIX', ''));
+    await until('FEED is available', () => call(target, 'FEED', 'CREATE', 'all', 'PREFIX', ''), WAITING);
     await call(target, 'FEED', 'CREATE', 'small', 'PREFIX', '', 'VALUES', 'MAXSIZE', '64kb');
     assert.match(await fairlead(0, 'log', ...through(target)), /FEED CREATE all PREFIX ""/);
     const [before, smallBefore] = [await infoOf(target, 'all'), await infoOf(target, 'small')];
@@ -270,9 +264,10 @@ const SCENES = {
     for (const node of nodes) rmSync(node.data, { recursive: true });
     await fairlead(0, 'backup', 'restore', file, '--dir', a.data, '--name', 'a', '--bootstrap', membersOf(nodes));
     for (const node of [b, c]) renameSync(join(a.data, `member-${node.name}`), node.data);
-    for (const node of nodes) start(node);
+    for (const node of nodes) startNode(node);
     startCopies(nodes);
-    await until('the readers are told', () => copies.every((copy) => copy.compactedCount > 0 && copy.position));
+    await until('the readers are told',
+      () => copies.every((copy) => copy.compactedCount > 0 && copy.position), WAITING);
     await awaitServing();
     await advance(a);
     expectCompacted(1);
@@ -285,9 +280,10 @@ const SCENES = {
     await stopCopies();
     await kill(b, c);
     await fairlead(0, 'recover', '--dir', a.data, '--yes');
-    start(a);
+    startNode(a);
     startCopies([a]);
-    await until('the readers are told', () => copies.every((copy) => copy.compactedCount > 0 && copy.position));
+    await until('the readers are told',
+      () => copies.every((copy) => copy.compactedCount > 0 && copy.position), WAITING);
     await advance(a);
     expectCompacted(1);
     await expectGroupToStartAgain(a);
@@ -302,7 +298,7 @@ try {
   }
 } catch (error) {
   console.log(`FAILED: ${scene}: ${error.stack}`);
-  for (const node of running()) console.log(node.log.slice(-1500));
+  for (const node of running()) console.log(node.job.stderr.slice(-1500));
   process.exitCode = 1;
 } finally {
   await kill(...nodes, target);

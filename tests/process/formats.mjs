@@ -15,7 +15,8 @@ import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 
 import { Cluster, runLines } from './cluster.mjs';
-import { connect, readAll } from './contents.mjs';
+import { connectNodeRedis } from './connect.mjs';
+import { readAll } from './contents.mjs';
 import { attempt } from './later_calls.mjs';
 
 const formats = fileURLToPath(new URL('../formats/', import.meta.url));
@@ -26,7 +27,7 @@ const BY_NAME_ONLY = 'level-11-many-keys';
 const [named, , restorePort = '25400'] = process.argv.slice(3);
 
 async function ask(port, asked) {
-  const client = await connect(port);
+  const client = await connectNodeRedis(port);
   for (const [words, answer] of asked) {
     const found = await attempt(client, words);
     if (!isDeepStrictEqual(found, answer)) throw new Error(`${words.join(' ')}: ${JSON.stringify(found)}`);
@@ -93,7 +94,7 @@ const ways = {
     await cluster.must('recover', '--dir', cluster.directory, '--yes');
     await cluster.start('n1');
     await compare(cluster, { ...expected, isNewCluster: true }, 1);
-    const client = await connect(Number((await cluster.node('n1')).listen.split(':').pop()));
+    const client = await connectNodeRedis(Number((await cluster.node('n1')).listen.split(':').pop()));
     await client.sendCommand(['SET', 'lock', 'x']);
     const revision = await client.sendCommand(['REVISION', 'lock']);
     await client.close();

@@ -5,16 +5,18 @@
 //
 // Exit: 0 as it should be, 1 not, 2 usage, 77 skipped: Sidekiq or RQ is not installed.
 import assert from 'node:assert/strict';
-import { execFile, spawn, spawnSync } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { FlowProducer, Queue, Worker } from 'bullmq';
 import Redis from 'ioredis';
 import { Cluster } from './cluster.mjs';
+import { connect } from './connect.mjs';
+import { start, stopAll } from './start.mjs';
+import { until } from './until.mjs';
 
 const [binary, option, value] = process.argv.slice(2);
 if (!binary || (option && option !== '--port')) {
@@ -38,11 +40,6 @@ const sentinels = cluster.ports.map((port) => ({ host: '127.0.0.1', port }));
 const connection = { sentinels, name: 'mymaster' };
 const tolerate = (emitter) => emitter.on('error', () => {});
 const numbersBelow = (count) => Array.from({ length: count }, (_, number) => number);
-
-async function until(what, holds) {
-  for (const end = Date.now() + PATIENCE_MS; !(await holds()); await sleep(20))
-    assert.ok(Date.now() < end, `${what} did not happen`);
-}
 
 // ------------------------------------------------------------------------------------------------------------ BullMQ
 
@@ -81,7 +78,6 @@ function startBull(queue, work) {
 
 // --------------------------------------------------------------------------------------------------- Sidekiq and RQ
 
-const children = [];
 const doneFile = (name) => join(directory, `${name}.done`);
 const optionsFor = (name) => ({
   cwd: dirname(fileURLToPath(import.meta.url)),
@@ -101,7 +97,7 @@ function doneBy(name) {
 
 async function expectFull() {
   for (const port of cluster.ports) {
-    const node = new Redis(port);
+    const node = connect(port);
     await node.exists('ballast'); // After a read, the node has applied all earlier writes.
     await assert.rejects(node.set('probe', 1), OOM);
     node.disconnect();
@@ -143,7 +139,7 @@ async function main() {
   await until('a new leader', async () => (await cluster.awaitLeader()).name !== name);
   await cluster.start(name);
 
-  children.push(spawn('sidekiq', ['--require', './sidekiq_jobs.rb'], { ...optionsFor('sidekiq'), stdio: 'ignore' }));
+  start('sidekiq', ['--require', './sidekiq_jobs.rb'], optionsFor('sidekiq'));
   await until('the end of all jobs of Sidekiq', () => doneBy('sidekiq').length >= accepted.sidekiq);
   await until('the end of all waiting jobs of BullMQ',
     async () => (await queue.getJobCountByTypes('waiting', 'prioritized', 'delayed').catch(() => 1)) === 0);
@@ -168,7 +164,7 @@ try {
 } catch (error) {
   console.error(error);
 } finally {
-  for (const child of children) child.kill('SIGKILL');
+  await stopAll();
   await cluster.down();
   rmSync(directory, { recursive: true, force: true });
 }

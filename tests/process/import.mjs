@@ -4,13 +4,15 @@
 //
 // Exit: 0 as it should be, 1 not, 2 usage, 77 skipped: there is no redis-server.
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import Redis from 'ioredis';
 import { Cluster } from './cluster.mjs';
+import { connect } from './connect.mjs';
+import { start, stopAll } from './start.mjs';
+import { until } from './until.mjs';
 
 const [binary, option, value] = process.argv.slice(2);
 if (!binary || (option && option !== '--port')) {
@@ -28,14 +30,12 @@ const directory = mkdtempSync(join(tmpdir(), 'fairlead-import-'));
 const cluster = new Cluster({ binary, directory: join(directory, 'cluster'), size: 3, port });
 const address = `127.0.0.1:${port + 50}`;
 const MANY = 50000;
-const followers = []; // Processes of `import --follow`.
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 const password = join(directory, 'password');
 writeFileSync(password, 'secret\n');
 const settings = ['--port', port + 50, '--save', '', '--dir', directory, '--requirepass', 'secret'].map(String);
-const server = spawn('redis-server', settings, { stdio: 'ignore' });
-const connect = (at, more) => new Redis({ port: at, host: '127.0.0.1', ...more }).on('error', () => {});
+start('redis-server', settings);
 const source = connect(port + 50, { password: 'secret' });
 
 const run = (...words) =>
@@ -105,7 +105,7 @@ async function copiesAllKinds(target) {
     assert.ok(left > 3500 && left <= 3600, `${left} s`);
   }
   assert.deepEqual(await target.keys('fairlead:*'), []);
-  while ((await target.exists('for a moment')) === 1) await sleep(20);
+  await until('the key expires', async () => (await target.exists('for a moment')) === 0);
   const third = elsewhere(target);
   assert.deepEqual([await third.get('here'), await target.get('here'), await third.dbsize()], ['3', null, 1]);
   third.disconnect();
@@ -114,12 +114,10 @@ async function copiesAllKinds(target) {
 // On a terminal, each large value has a line of its own, from its first element on.
 async function showsLargeValues() {
   const words = [binary, 'import', address, '--dir', cluster.directory, '--from-password-file', password, '--replace'];
-  const child = spawn('script', ['-qec', words.join(' '), '/dev/null'], { stdio: ['ignore', 'pipe', 'ignore'] });
-  let said = '';
-  child.stdout.on('data', (part) => (said += part));
-  assert.equal(await new Promise((resolve) => child.on('close', resolve)), 0, said);
+  const job = start('script', ['-qec', words.join(' '), '/dev/null']);
+  assert.equal(await job.ended, 0, job.output);
   for (const kind of ['list', 'set', 'sorted set', 'hash'])
-    assert.match(said, new RegExp(`a large ${kind} .* of 2,500`), said);
+    assert.match(job.stdout, new RegExp(`a large ${kind} .* of 2,500`), job.output);
 }
 
 // A service manager stops it: it says how far it came.
@@ -127,9 +125,9 @@ async function saysWhereItStopped() {
   const copying = follow();
   await copying.begun();
   copying.child.kill('SIGTERM');
-  assert.equal(await copying.ended, 1, copying.said);
-  assert.match(copying.said, /it was stopped after [\d,]+ keys and \d+ changes; \d+ more changes are known/);
-  assert.match(copying.said, /do +empty the cluster with FLUSHALL, and begin again/);
+  assert.equal(await copying.ended, 1, copying.output);
+  assert.match(copying.output, /it was stopped after [\d,]+ keys and \d+ changes; \d+ more changes are known/);
+  assert.match(copying.output, /do +empty the cluster with FLUSHALL, and begin again/);
 }
 
 // A server that answers all with this.
@@ -169,16 +167,12 @@ async function write(state) {
   }
 }
 
-// Starts to follow the source; `said` is what it has said until now.
+// Starts to follow the source.
 function follow() {
   const words = ['import', address, '--dir', cluster.directory, '--from-password-file', password, '--follow'];
-  const child = spawn(binary, words, { stdio: ['ignore', 'pipe', 'pipe'] });
-  followers.push(child);
-  const copying = { child, said: '', ended: new Promise((resolve) => child.on('close', resolve)) };
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (part) => (copying.said += part));
-  copying.begun = async () => {
-    while (!copying.said.includes('until Ctrl-C') && child.exitCode === null) await sleep(10);
-  };
+  const copying = start(binary, words);
+  copying.begun = () =>
+    until('the import follows', () => copying.output.includes('until Ctrl-C') || !copying.isRunning());
   return copying;
 }
 
@@ -195,9 +189,9 @@ async function seesWhatNoEventTells() {
     await copying.begun();
     await cause();
     await source.set('untold', 1);
-    assert.equal(await copying.ended, 1, copying.said);
-    assert.match(copying.said, pattern);
-    assert.match(copying.said, /do +empty the cluster with FLUSHALL, and begin again/);
+    assert.equal(await copying.ended, 1, copying.output);
+    assert.match(copying.output, pattern);
+    assert.match(copying.output, /do +empty the cluster with FLUSHALL, and begin again/);
   }
 }
 
@@ -213,7 +207,7 @@ async function follows(target) {
   const copying = follow();
   const state = { isOver: false };
   const writing = write(state);
-  while ((await target.dbsize()) < MANY / 10) await sleep(5);
+  await until('a tenth is copied', async () => (await target.dbsize()) >= MANY / 10, { pauseMs: 5 });
   const { name, pid } = await cluster.awaitLeader();
   process.kill(pid, 'SIGKILL');
   await copying.begun();
@@ -221,10 +215,11 @@ async function follows(target) {
   state.isOver = true;
   await writing;
   copying.child.kill('SIGINT');
-  assert.equal(await copying.ended, 0, copying.said);
-  assert.match(copying.said, /changes copied since: the cluster has all that the source has/);
+  assert.equal(await copying.ended, 0, copying.output);
+  assert.match(copying.output, /changes copied since: the cluster has all that the source has/);
   const other = connect(cluster.ports[cluster.names.findIndex((each) => each !== name)]);
-  while ((await source.exists('brief:0')) + (await other.keys('brief:*')).length > 0) await sleep(20);
+  await until('the brief keys expire',
+    async () => (await source.exists('brief:0')) + (await other.keys('brief:*')).length === 0);
   const keys = (await source.keys('*')).sort();
   assert.deepEqual((await other.keys('*')).sort(), keys);
   const texts = keys.filter((key) => key.startsWith('many:'));
@@ -252,8 +247,7 @@ try {
   process.exitCode = 1;
 } finally {
   source.disconnect();
-  for (const child of followers) child.kill('SIGKILL');
-  server.kill('SIGTERM');
+  await stopAll();
   await cluster.down();
   rmSync(directory, { recursive: true, force: true });
 }

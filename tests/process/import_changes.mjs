@@ -5,14 +5,16 @@
 //
 // Exit: 0 as it should be, 1 not, 2 usage, 77 skipped: there is no redis-server.
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { connect, createServer } from 'node:net';
+import { createConnection, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import Redis from 'ioredis';
 import { Cluster } from './cluster.mjs';
+import { PERSISTENT, connect } from './connect.mjs';
+import { start, stopAll } from './start.mjs';
+import { until } from './until.mjs';
 
 const [binary, option, value] = process.argv.slice(2);
 if (!binary || (option && option !== '--port')) {
@@ -30,17 +32,12 @@ const port = Number(value ?? 21800);
 const directory = mkdtempSync(join(tmpdir(), 'fairlead-import-changes-'));
 const cluster = new Cluster({ binary, directory: join(directory, 'cluster'), size: 1, port });
 const [SOURCE, OTHER, PROXY] = [port + 50, port + 51, port + 52];
-const children = [];
 const clients = [];
 
-async function until(condition) {
-  while (!(await condition())) await new Promise((resolve) => setTimeout(resolve, 10));
-}
-
 function clientOf(at) {
-  const client = new Redis({ port: at, host: '127.0.0.1', retryStrategy: () => 20, maxRetriesPerRequest: null });
+  const client = connect(at, PERSISTENT);
   clients.push(client);
-  return client.on('error', () => {});
+  return client;
 }
 
 function startRedis(at) {
@@ -49,8 +46,7 @@ function startRedis(at) {
   const settings = { port: at, bind: '127.0.0.1', save: '', dir: home, databases: 2000, 'repl-diskless-sync': 'no' };
   if (version >= 7) settings['enable-debug-command'] = 'local';
   const words = Object.entries(settings).flatMap(([name, text]) => [`--${name}`, String(text)]);
-  children.push(spawn('redis-server', words, { stdio: 'ignore' }));
-  return children.at(-1);
+  return start('redis-server', words);
 }
 
 let sourceServer = startRedis(SOURCE);
@@ -59,26 +55,23 @@ const [source, other] = [clientOf(SOURCE), clientOf(OTHER)];
 
 async function replicate(replica, master) {
   await replica.replicaof('127.0.0.1', master);
-  await until(async () => (await replica.info('replication')).includes('master_link_status:up'));
+  await until('the replica is linked',
+    async () => (await replica.info('replication')).includes('master_link_status:up'));
 }
 
 const promote = (replica) => replica.replicaof('NO', 'ONE');
 
 async function restart() {
-  sourceServer.kill('SIGKILL');
-  await once(sourceServer, 'exit');
+  await sourceServer.stop();
   sourceServer = startRedis(SOURCE);
 }
 
 function startImport(from, ...more) {
-  const child = spawn(binary, ['import', `127.0.0.1:${from}`, '--dir', cluster.directory, '--timeout', '60s', ...more]);
-  const run = { child, said: '', ended: once(child, 'close') };
-  children.push(child);
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (part) => (run.said += part));
+  const run = start(binary, ['import', `127.0.0.1:${from}`, '--dir', cluster.directory, '--timeout', '60s', ...more]);
   run.expect = async (code, pattern) => {
-    assert.equal((await run.ended)[0], code, run.said);
-    assert.match(run.said, pattern);
-    if (code !== 0) assert.doesNotMatch(run.said, /has all that the source has/);
+    assert.equal(await run.ended, code, run.output);
+    assert.match(run.output, pattern);
+    if (code !== 0) assert.doesNotMatch(run.output, /has all that the source has/);
   };
   return run;
 }
@@ -95,7 +88,7 @@ async function prepare() {
 async function whileFollowing(change, code, pattern) {
   await prepare();
   const run = startImport(SOURCE, '--follow');
-  await until(() => run.said.includes('until Ctrl-C') || run.child.exitCode !== null);
+  await until('the import follows', () => run.output.includes('until Ctrl-C') || !run.isRunning());
   run.child.kill('SIGSTOP');
   await change();
   run.child.kill('SIGINT');
@@ -111,7 +104,7 @@ async function whileCopying(change, code, pattern, at = /SCAN/) {
     near.on('data', async (request) => {
       if (at.test(request)) held ??= change();
       await held;
-      far ??= connect(SOURCE, '127.0.0.1').on('error', () => near.destroy());
+      far ??= createConnection(SOURCE, '127.0.0.1').on('error', () => near.destroy());
       if (!far.readableFlowing) far.pipe(near);
       far.write(request);
     });
@@ -173,11 +166,11 @@ async function changesOfAReplica() {
   await whileCopying(() => other.ping(), 0, /2 keys copied/);
   const flush = inTurn(
     () => other.flushall(),
-    () => until(async () => (await source.dbsize()) === 0),
+    () => until('the replica is empty', async () => (await source.dbsize()) === 0),
   );
   await whileCopying(flush, 1, /FLUSHALL/);
   await other.set('balance', 2);
-  await until(async () => (await source.dbsize()) === 1);
+  await until('the replica has the key', async () => (await source.dbsize()) === 1);
   await whileCopying(() => source.replicaof('127.0.0.1', port + 53), 1, /lost the connection to its master/);
 }
 
@@ -205,7 +198,7 @@ try {
   process.exitCode = 1;
 } finally {
   for (const client of clients) client.disconnect();
-  for (const child of children) child.kill('SIGKILL');
+  await stopAll();
   await cluster.down();
   rmSync(directory, { recursive: true, force: true });
 }

@@ -6,8 +6,9 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
-import { contentsOf, LARGE_VALUES, runImportTest, until } from './import_support.mjs';
+import { contentsOf, LARGE_VALUES, runImportTest } from './import_support.mjs';
 import { DATE_MS, describe, knows, LIBRARY, runAll, streamCommands } from './import_values.mjs';
+import { until } from './until.mjs';
 
 const OLD_BUS_OFFSET = 10000; // Redis 6 has no setting for its cluster bus.
 const COMPLETE = /the cluster has all that the source has/;
@@ -148,9 +149,8 @@ async function followsWithoutConfig(bench, program, port) {
 async function startRedisCluster(bench, program, port, isOld) {
   const settings = { 'cluster-enabled': 'yes', 'notify-keyspace-events': 'EA', 'repl-diskless-sync': 'no' };
   const busOf = (k) => port + k + (isOld ? OLD_BUS_OFFSET : 4);
-  const start = (k) =>
-    bench.startRedis(program, port + k, isOld ? settings : { ...settings, 'cluster-port': busOf(k) });
-  const nodes = await Promise.all([0, 1, 2, 3].map(start));
+  const settingsOf = (k) => (isOld ? settings : { ...settings, 'cluster-port': busOf(k) });
+  const nodes = await Promise.all([0, 1, 2, 3].map((k) => bench.startRedis(program, port + k, settingsOf(k))));
   const slots = Array.from({ length: 16384 }, (_, slot) => slot);
   for (const [k, node] of nodes.entries()) {
     node.id = await node.cluster('MYID');
@@ -158,10 +158,11 @@ async function startRedisCluster(bench, program, port, isOld) {
     if (k < 3) await node.cluster('ADDSLOTS', slots.filter((slot) => (slot >> 11) % 3 === k));
     for (let other = 0; other < k; other++) await node.cluster('MEET', '127.0.0.1', port + other, busOf(other));
   }
-  for (const node of nodes) await until(async () => (await node.cluster('INFO')).includes('state:ok'));
+  for (const node of nodes) await until('the state ok', async () => (await node.cluster('INFO')).includes('state:ok'));
   await nodes[3].cluster('REPLICATE', nodes[0].id);
-  await until(async () => (await nodes[3].info('replication')).includes('link_status:up'));
-  await until(async () => (await nodes[0].cluster('NODES')).includes(`slave ${nodes[0].id}`));
+  await until('the replica is linked', async () => (await nodes[3].info('replication')).includes('link_status:up'));
+  await until('the master knows its replica',
+    async () => (await nodes[0].cluster('NODES')).includes(`slave ${nodes[0].id}`));
   return nodes;
 }
 
@@ -190,7 +191,8 @@ async function copiesRedisCluster(bench, program, port, isOld) {
   const failOver = async () => {
     await nodes[3].cluster('FAILOVER', 'TAKEOVER');
     for (const node of nodes)
-      await until(async () => (await node.cluster('SLOTS')).every((range) => range[2][1] !== port));
+      await until('the slots have moved',
+        async () => (await node.cluster('SLOTS')).every((range) => range[2][1] !== port));
   };
   await follow().endAfter(failOver, 1, /has become a replica|fail-over|events broke/);
   await nodes[2].stop();

@@ -1,19 +1,16 @@
 // What the tests of `fairlead import` share: a cluster of one node, Redis servers, and runs of the command.
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import Redis from 'ioredis';
 import { Cluster } from './cluster.mjs';
+import { PERSISTENT, connect } from './connect.mjs';
+import { start, stopAll } from './start.mjs';
+import { until } from './until.mjs';
 
 export const FIXTURES = fileURLToPath(new URL('../fuzz/corpus/dump', import.meta.url));
-
-export async function until(condition) {
-  while (!(await condition())) await new Promise((resolve) => setTimeout(resolve, 10));
-}
 
 // All keys of some servers, with their values.
 export async function contentsOf(...clients) {
@@ -50,53 +47,47 @@ class Bench {
   constructor(binary, port) {
     this.directory = mkdtempSync(join(tmpdir(), 'fairlead-import-'));
     this.cluster = new Cluster({ binary, directory: join(this.directory, 'cluster'), size: 1, port });
-    Object.assign(this, { binary, port, children: [], clients: [] });
+    Object.assign(this, { binary, port, clients: [] });
   }
 
   clientOf(port, options) {
-    const patience = { retryStrategy: () => 20, maxRetriesPerRequest: null };
-    const client = new Redis({ port, host: '127.0.0.1', ...patience, ...options });
+    const client = connect(port, { ...PERSISTENT, ...options });
     this.clients.push(client);
-    return client.on('error', () => {});
+    return client;
   }
 
   // Resolves to a client of the new server. Its `stop()` ends both.
   async startRedis(program, port, settings = {}) {
     const all = { port, bind: '127.0.0.1', save: '', dir: mkdtempSync(join(this.directory, 'redis-')), ...settings };
     const words = Object.entries(all).flatMap(([name, value]) => [`--${name}`, ...[value].flat().map(String)]);
-    const child = spawn(program, words, { stdio: 'ignore' });
-    const ended = once(child, 'exit');
+    const server = start(program, words);
     const client = this.clientOf(port);
-    this.children.push(child);
-    assert.equal(await Promise.race([client.ping(), ended]), 'PONG', `${program} ${words.join(' ')}`);
+    assert.equal(await Promise.race([client.ping(), server.ended]), 'PONG',
+      `${program} ${words.join(' ')}\n${server.output}`);
     client.saveFile = () => client.save().then(() => join(all.dir, 'dump.rdb'));
     client.stop = async () => {
       client.disconnect();
-      child.kill('SIGKILL');
-      await ended;
+      await server.stop();
     };
     return client;
   }
 
-  // `said` is the output so far.
   startImport(source, words = [], env = {}) {
     const target = words.includes('--node') ? [] : ['--dir', this.cluster.directory];
-    const child = spawn(this.binary, ['import', source, ...target, '--timeout', '60s', ...words], {
+    const run = start(this.binary, ['import', source, ...target, '--timeout', '60s', ...words], {
       env: { ...process.env, ...env },
     });
-    const run = { child, said: '', ended: once(child, 'close') };
-    this.children.push(child);
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', (part) => (run.said += part));
+    const { child } = run;
     run.following = async () => {
-      await until(() => run.said.includes('until Ctrl-C') || child.exitCode !== null);
-      assert.equal(child.exitCode, null, run.said);
+      await until('the import follows', () => run.output.includes('until Ctrl-C') || !run.isRunning());
+      assert.equal(child.exitCode, null, run.output);
       return run;
     };
     run.expect = async (code, ...patterns) => {
-      assert.equal((await run.ended)[0], code, run.said);
-      for (const pattern of patterns) assert.match(run.said, pattern);
-      if (code !== 0) assert.doesNotMatch(run.said, /has all that the source has/);
-      return run.said;
+      assert.equal(await run.ended, code, run.output);
+      for (const pattern of patterns) assert.match(run.output, pattern);
+      if (code !== 0) assert.doesNotMatch(run.output, /has all that the source has/);
+      return run.output;
     };
     // The process is suspended while `change` runs, and then gets its Ctrl-C.
     run.endAfter = async (change, code, ...patterns) => {
@@ -137,7 +128,7 @@ export async function runImportTest(name, test) {
     process.exitCode = 1;
   } finally {
     for (const client of bench.clients) client.disconnect();
-    for (const child of bench.children) child.kill('SIGKILL');
+    await stopAll();
     await bench.cluster.down();
     rmSync(bench.directory, { recursive: true, force: true });
   }

@@ -5,17 +5,17 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 
+import { withClient } from './connect.mjs';
 import { Operator } from './operator.mjs';
-import { open, relay } from './proxy_site.mjs';
+import { ONE_CONNECTION, relay } from './proxy_site.mjs';
+import { until } from './until.mjs';
 
 export const VOTERS = ['node-a', 'node-b', 'node-c'];
 const HANGING_NAME = 'nodes.incident.test';
 
 // The reply of a node to one command, or the Error.
-function ask(address, words, username) {
-  const client = open(address, { username, password: undefined });
-  return client.call(...words).catch((error) => error).finally(() => client.disconnect());
-}
+const ask = (address, words, username) =>
+  withClient(address, { ...ONE_CONNECTION, username }, (client) => client.call(...words)).catch((error) => error);
 
 export class Scene extends Operator {
   constructor({ binary, name, port, number, situation, timeout }) {
@@ -72,7 +72,7 @@ export class Scene extends Operator {
       `--advertise ${host} --election-timeout ${election} --web off --busy-poll off --log text ${options}`;
   }
 
-  start(name, options, host) {
+  startNode(name, options, host) {
     this.jobs.set(name, this.serve(this.serveLine(name, options, host)));
   }
 
@@ -80,22 +80,21 @@ export class Scene extends Operator {
   startFounder(name, names = VOTERS) {
     for (const each of names) this.place(each);
     const members = names.map((each) => `${each}=${this.peer(each)}`).join();
-    if (this.situation.announced === 'name') this.start(name, `--members ${members}`, HANGING_NAME);
-    else this.start(name, `--bootstrap ${members} --cluster-id ${'ab'.repeat(16)}`);
+    if (this.situation.announced === 'name') this.startNode(name, `--members ${members}`, HANGING_NAME);
+    else this.startNode(name, `--bootstrap ${members} --cluster-id ${'ab'.repeat(16)}`);
   }
 
   // Starts an empty node that waits to be added. It cannot add itself: only the user `operator` may change members.
   async startSpare() {
     const name = `spare-${this.places.size}`;
     await this.call('ACL', 'SETUSER', 'default', '-fairlead|member');
-    this.start(name, `--join ${this.working.map((each) => this.address(each))}`);
-    await this.until(`${name} runs`, () => this.statusOf(name));
+    this.startNode(name, `--join ${this.working.map((each) => this.address(each))}`);
+    await until(`${name} runs`, () => this.statusOf(name), this.waiting);
     return name;
   }
 
-  async kill(name) {
-    this.jobs.get(name).child.kill('SIGKILL');
-    await this.jobs.get(name).ended;
+  kill(name) {
+    return this.jobs.get(name).stop();
   }
 
   async close() {
@@ -111,17 +110,15 @@ export class Scene extends Operator {
     return typeof reply === 'string' ? JSON.parse(reply) : null;
   }
 
-  // The error shows the last lines of the nodes, and not all that they have printed.
-  async until(what, isReached) {
+  // An error shows the last lines of the nodes, and not all that they have printed.
+  get waiting() {
     const lastLines = ([name, job]) => `--- ${name}\n${job.output.split('\n').slice(-6).join('\n')}`;
-    await super.until(what, isReached).catch((error) => {
-      throw new Error(`${error.message.split('\n')[0]}: not reached\n${[...this.jobs].map(lastLines).join('')}`);
-    });
+    return { ...super.waiting, explain: () => [...this.jobs].map(lastLines).join('') };
   }
 
   // Waits until the working voters are ready and follow one of them. Sets `leader`, `followers` and `term`.
   async settle(names = this.working) {
-    await this.until(`${names} have a leader`, async () => {
+    await until(`${names} have a leader`, async () => {
       const all = await Promise.all(names.map((name) => this.statusOf(name)));
       const leader = all.find((status) => status?.role === 'leader');
       if (!leader || !all.every((status) => status?.ready && status.leader === leader.name)) return false;
@@ -129,15 +126,15 @@ export class Scene extends Operator {
       Object.assign(this, { leader: leader.name, term: leader.term });
       this.followers = names.filter((name) => name !== leader.name);
       return names.every((name) => members.includes(name)) && !members.includes(this.faulty);
-    });
+    }, this.waiting);
   }
 
   async call(...words) {
     let reply;
-    await this.until(words.join(' '), async () => {
+    await until(words.join(' '), async () => {
       reply = await ask(this.address(this.leader), words);
       return !(reply instanceof Error && /^(CLUSTERDOWN|TIMEOUT|TRYAGAIN)/.test(reply.message));
-    });
+    }, this.waiting);
     assert.ok(!(reply instanceof Error), `${words.join(' ')}: ${reply}`);
     return reply;
   }
@@ -147,17 +144,17 @@ export class Scene extends Operator {
   }
 
   changeMembers(...words) {
-    return this.until(`MEMBER ${words.join(' ')}`, async () => {
+    return until(`MEMBER ${words.join(' ')}`, async () => {
       await this.settle();
       const reply = await ask(this.address(this.leader), ['FAIRLEAD', 'MEMBER', ...words, 'FORCE'], 'operator');
       return typeof reply === 'string' && JSON.parse(reply).result === 'done';
-    });
+    }, this.waiting);
   }
 
   async addLearner() {
     const name = await this.startSpare();
     await this.changeMembers('ADD', name, this.peer(name), 'LEARNER');
-    await this.until(`${name} has caught up`, async () => (await this.statusOf(name))?.ready);
+    await until(`${name} has caught up`, async () => (await this.statusOf(name))?.ready, this.waiting);
     return name;
   }
 
@@ -183,12 +180,12 @@ async function recoverWithoutOne(scene) {
   await scene.killAll();
   scene.remove('node-b');
   await scene.must('fairlead recover --dir node-a --yes');
-  scene.start('node-a', '');
+  scene.startNode('node-a', '');
   await scene.settle(['node-a']);
-  for (const name of ['node-b', 'node-c']) scene.start(name, `--join ${scene.address('node-a')}`);
+  for (const name of ['node-b', 'node-c']) scene.startNode(name, `--join ${scene.address('node-a')}`);
   await scene.settle();
-  scene.start('node-z', '');
-  await scene.until('node-z runs', () => scene.statusOf('node-z'));
+  scene.startNode('node-z', '');
+  await until('node-z runs', () => scene.statusOf('node-z'), scene.waiting);
 }
 
 async function keepWriting(scene) {
@@ -218,7 +215,7 @@ function killLeader(scene) {
 }
 
 function restartFaulty(scene) {
-  scene.start(scene.faulty, '');
+  scene.startNode(scene.faulty, '');
   scene.faulty = null;
 }
 

@@ -19,6 +19,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 
 import { VOTERS } from './incident_situations.mjs';
+import { until } from './until.mjs';
 
 const isElecting = (scene) => scene.situation.strike !== undefined;
 const healthCodes = (scene) => (isElecting(scene) ? [3, 5] : scene.faulty ? [5] : [0]);
@@ -267,7 +268,7 @@ export const ROWS = {
     async before(scene) {
       const old = await scene.addLearner();
       await scene.kill(old);
-      await scene.until(`${old} is missed`, async () => !(await scene.member(old)).up);
+      await until(`${old} is missed`, async () => !(await scene.member(old)).up, scene.waiting);
       return { old, name: await scene.startSpare() };
     },
     words: (scene, { old, name }) =>

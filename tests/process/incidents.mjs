@@ -19,6 +19,7 @@ import { parseArgs } from 'node:util';
 import { Cluster } from './cluster.mjs';
 import { SITUATIONS, Scene } from './incident_situations.mjs';
 import { LOCAL_ROWS, OFFLINE_VERBS, ROWS } from './incident_verbs.mjs';
+import { until } from './until.mjs';
 
 const { values: options, positionals: [binary] } = parseArgs({
   allowPositionals: true,
@@ -67,7 +68,7 @@ async function run(scene, { row, subject, reach }) {
   const job = scene.serve(row.line?.(scene, subject) ?? line);
   const end = Date.now() + (row.line && reach.reachesNeeded ? JOIN_S : scene.timeout * MARGIN) * 1000;
   let isStopped = false;
-  while (job.child.exitCode === null && job.child.signalCode === null && Date.now() < end) {
+  while (job.isRunning() && Date.now() < end) {
     if (!isStopped && (await row.runsUntil?.(scene, job, subject))) isStopped = job.child.kill('SIGINT');
     await Promise.race([job.ended, sleep(row.runsUntil ? 100 : end - Date.now(), null, { ref: false })]);
   }
@@ -198,8 +199,7 @@ async function runLocal(name, names, slowness) {
   process.kill(frozen, 'SIGSTOP');
   try {
     const isMissed = async () => (await cluster.command('status', '--dir', cluster.directory)).code === 5;
-    for (const end = Date.now() + 60000; !(await isMissed()); await sleep(100))
-      assert.ok(Date.now() < end, 'the leader does not miss the frozen node');
+    await until('the leader misses the frozen node', isMissed, { pauseMs: 100 });
     for (const [verb, row] of Object.entries(LOCAL_ROWS)) {
       const timeout = slowness * (row.elects ? ELECTION_TIMEOUT_S : TIMEOUT_S);
       const words = row.words.split(' ').map((word) => (/^(local|password)/.test(word) ? join(root, word) : word));

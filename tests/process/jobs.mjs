@@ -6,13 +6,15 @@
 // is lost, as with Redis: at most one for each connection that waited there. FL_TEST_LONG=1: 10,000 jobs for each, and
 // three killed leaders. Exit: 0 as it should be, 1 not, 2 usage, 77 skipped: neither is installed.
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import Redis from 'ioredis';
 import { Cluster } from './cluster.mjs';
+import { connect } from './connect.mjs';
+import { start, stopAll } from './start.mjs';
+import { until } from './until.mjs';
 
 const [binary, option, value] = process.argv.slice(2);
 if (!binary || (option && option !== '--port')) {
@@ -23,7 +25,6 @@ const isLong = process.env.FL_TEST_LONG === '1';
 const ROUNDS = isLong ? 3 : 1; // In each one a leader is killed.
 const JOBS = isLong ? 3334 : 150; // Of a round.
 const THREADS = 4;
-const PATIENCE_MS = 60000; // For the first jobs.
 const QUIET_MS = 2000; // Nothing has happened for so long, and no job is left: then it is over.
 
 const here = dirname(fileURLToPath(import.meta.url));
@@ -66,8 +67,7 @@ if (crews.length === 0) {
 
 const fileOf = (crew, kind) => join(directory, `${crew.name}.${kind}`);
 
-function start(crew, words) {
-  const log = openSync(fileOf(crew, 'log'), 'a');
+function startFor(crew, [program, ...words]) {
   const environment = {
     ...process.env,
     DONE: fileOf(crew, 'done'),
@@ -75,9 +75,7 @@ function start(crew, words) {
     SENTINELS: JSON.stringify(sentinels),
     PYTHONDONTWRITEBYTECODE: '1',
   };
-  const child = spawn(words[0], words.slice(1), { cwd: here, env: environment, stdio: ['ignore', log, log] });
-  child.ended = new Promise((resolve) => child.on('exit', resolve));
-  return child;
+  return start(program, words, { cwd: here, env: environment, log: fileOf(crew, 'log') });
 }
 
 // The numbers of the jobs that were done, in their order.
@@ -97,9 +95,9 @@ async function killLeader() {
 // Jobs come in while others are done, and the leader dies in the middle.
 async function round(number) {
   const before = countDone();
-  const givers = crews.map((crew) => start(crew, [...crew.give, String(number * JOBS), String(JOBS)]));
-  for (const end = Date.now() + PATIENCE_MS; countDone() < before + (crews.length * JOBS) / 4; await sleep(10))
-    assert.ok(Date.now() < end, `${countDone()} jobs were done`);
+  const givers = crews.map((crew) => startFor(crew, [...crew.give, String(number * JOBS), String(JOBS)]));
+  await until('a quarter of the jobs', () => countDone() >= before + (crews.length * JOBS) / 4,
+    { pauseMs: 10, explain: () => `${countDone()} jobs were done` });
   const killed = await killLeader();
   const codes = await Promise.all(givers.map((giver) => giver.ended));
   assert.deepEqual(codes, crews.map(() => 0));
@@ -114,7 +112,7 @@ async function countLeft(client) {
 
 // Until all is done; or no job is left, and nothing happens any more.
 async function finish() {
-  const client = new Redis(cluster.port).on('error', () => {});
+  const client = connect(cluster.port);
   let count = countDone();
   let changed = Date.now();
   while (count < crews.length * ROUNDS * JOBS && Date.now() < changed + QUIET_MS) {
@@ -135,10 +133,9 @@ function judge(crew) {
   assert.ok(lost <= ROUNDS * crew.waiting && repeated <= ROUNDS * crew.repeats, said);
 }
 
-const workers = [];
 try {
   await cluster.up();
-  workers.push(...crews.map((crew) => start(crew, crew.work)));
+  for (const crew of crews) startFor(crew, crew.work);
   for (let number = 0; number < ROUNDS; number++) await round(number);
   await finish();
   crews.forEach(judge);
@@ -147,7 +144,7 @@ try {
   for (const crew of crews) console.error(readFileSync(fileOf(crew, 'log'), 'utf8').slice(-3000));
   process.exitCode = 1;
 } finally {
-  for (const worker of workers) worker.kill('SIGKILL');
+  await stopAll();
   await cluster.down();
   rmSync(directory, { recursive: true, force: true });
 }

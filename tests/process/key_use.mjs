@@ -6,7 +6,7 @@
 // Before each call, its keys are restored with an idle time of an hour. A key was used if that time is gone afterwards.
 // A word such as $list names a key with the value of that name in VALUES, which the call must use or delete. With
 // ~list it must leave the key unused. A digit at the end gives another key with the same value.
-import Redis from 'ioredis';
+import { connect } from './connect.mjs';
 
 const IDLE_S = 3600;
 // Redis shares small numbers, and their idle time, between keys. So the strings hold a large one.
@@ -129,7 +129,7 @@ async function findMissing(client, calls) {
 }
 
 async function check(title, address, calls) {
-  const client = new Redis(`redis://${address}`);
+  const client = connect(address);
   await client.flushall();
   const dumps = await dumpValues(client);
   const texts = { EMPTY: '', PAYLOAD: dumps.text, SHA: await client.script('LOAD', SCRIPT) };

@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import Redis from 'ioredis';
-
 import { Cluster } from './cluster.mjs';
+import { connect } from './connect.mjs';
+import { DESPITE_ERRORS, until } from './until.mjs';
 
 const [binary, ...options] = process.argv.slice(2);
 const port = options[0] === '--port' ? Number(options[1]) : 21800;
@@ -18,17 +18,8 @@ const nodes = cluster.names.map((name, k) => ({ name, port: cluster.ports[k] }))
 const othersOf = (node) => nodes.filter((other) => other !== node);
 let stopped = 0;
 
-// Returns the first result of `look` that is true.
-async function until(what, look) {
-  for (const end = Date.now() + 120000; Date.now() < end; await sleep(20)) {
-    const result = await look().catch(() => false);
-    if (result) return result;
-  }
-  throw new Error(`it did not happen: ${what}`);
-}
-
 const info = async (node, name) => Number((await node.client.info()).match(`\n${name}:(\\d+)`)[1]);
-const write = (node, value) => until('a write succeeds', () => node.client.set('key', value));
+const write = (node, value) => until('a write succeeds', () => node.client.set('key', value), DESPITE_ERRORS);
 
 // Returns the node among these that answers a read from its lease.
 function awaitLease(among) {
@@ -40,7 +31,7 @@ function awaitLease(among) {
       if ((await info(node, 'raft_lease_reads')) > before) return node;
     }
     return false;
-  });
+  }, DESPITE_ERRORS);
 }
 
 // A node may refuse the read, but must not return an older value.
@@ -63,8 +54,10 @@ async function testSettings() {
 
 async function testStatus() {
   const status = (...words) => cluster.command('status', '--dir', directory, ...words);
-  await until('status shows the lease', async () => /reads: n\d has a lease/.test((await status()).stdout));
-  await until('JSON shows the lease', async () => JSON.parse((await status('--output', 'json')).stdout).has_lease);
+  await until('status shows the lease',
+    async () => /reads: n\d has a lease/.test((await status()).stdout), DESPITE_ERRORS);
+  await until('JSON shows the lease',
+    async () => JSON.parse((await status('--output', 'json')).stdout).has_lease, DESPITE_ERRORS);
 }
 
 async function testSimulatedDrift() {
@@ -93,7 +86,7 @@ async function testTransfer() {
   const leader = await awaitLease(nodes);
   const [next] = othersOf(leader);
   const move = () => cluster.command('leader', 'move', next.name, '--dir', directory);
-  await until('the leadership moves', async () => (await move()).code === 0);
+  await until('the leadership moves', async () => (await move()).code === 0, DESPITE_ERRORS);
   await write(next, 'after the transfer');
   await expectFresh(leader.client.get('key'), 'after the transfer');
 }
@@ -103,13 +96,13 @@ async function testKilledLeader() {
   await write(leader, 'before the kill');
   process.kill(await info(leader, 'process_id'), 'SIGKILL');
   const next = await awaitLease(othersOf(leader));
-  assert.equal(await until('a read succeeds', () => next.client.get('key')), 'before the kill');
+  assert.equal(await until('a read succeeds', () => next.client.get('key'), DESPITE_ERRORS), 'before the kill');
 }
 
 try {
   const settings = ['--reads', 'lease', '--election-timeout', '500', '--segment-size', '1MiB', '--busy-poll', 'off'];
   await cluster.must('up', '3', '--port', String(port), '--dir', directory, '--', ...settings);
-  for (const node of nodes) node.client = new Redis(node.port, '127.0.0.1').on('error', () => {});
+  for (const node of nodes) node.client = connect(node.port);
   const tests = [testSettings, testStatus, testStoppedLeader, testTransfer, testKilledLeader, testSimulatedDrift];
   for (const test of tests) {
     await test();

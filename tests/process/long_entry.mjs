@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from './cluster.mjs';
+import { until } from './until.mjs';
 
 const binary = process.argv[2];
 const port = Number(process.argv[process.argv.indexOf('--port') + 1]);
@@ -21,13 +21,8 @@ async function expect(code, pattern, verb, ...words) {
   assert.equal(result.code, code, text);
 }
 
-async function awaitNode(isWanted) {
-  for (const end = Date.now() + 120000; Date.now() < end; await sleep(100)) {
-    const [node] = await cluster.status();
-    if (node && isWanted(node)) return node;
-  }
-  throw new Error(`the node did not get there: ${JSON.stringify(await cluster.status())}`);
-}
+const awaitNode = (isWanted) =>
+  until(`a node with ${isWanted}`, async () => (await cluster.status()).find(isWanted), cluster.waiting(120, 100));
 
 async function killWithinTheEntry() {
   const node = await awaitNode((one) => one.applying > 0);

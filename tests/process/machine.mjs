@@ -5,36 +5,21 @@
 //
 // Exit: 0 as it should be, 1 not.
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import Redis from 'ioredis';
+import { connect, withClient } from './connect.mjs';
+import { start, stopAll } from './start.mjs';
+import { until } from './until.mjs';
 
 const [binary, , value] = process.argv.slice(2);
 const firstPort = Number(value ?? 12400);
 const directory = mkdtempSync(join(tmpdir(), 'fairlead-machine-'));
-const children = [];
 
-async function until(what, condition) {
-  for (const end = Date.now() + 120000; !condition(); await sleep(10)) assert.ok(Date.now() < end, what());
-}
-
-function watch(child) {
-  children.push(child);
-  child.said = '';
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (child.said += text));
-  child.ended = once(child, 'close');
-  child.says = (pattern) =>
-    until(
-      () => `${pattern} is not in: ${child.said}`,
-      () => pattern.test(child.said),
-    );
-  return child;
-}
+const awaitOutput = (job, pattern) => until(pattern, () => pattern.test(job.output), { explain: () => job.output });
 
 function serveWords(port, ...more) {
   const at = (offset) => `127.0.0.1:${port + offset}`;
@@ -43,19 +28,10 @@ function serveWords(port, ...more) {
     .concat(['--bootstrap', `n1=${at(1)}`, '--cluster-id', '00112233445566778899aabbccddeeff', ...more]);
 }
 
-const start = (port, ...more) => watch(spawn(binary, serveWords(port, ...more)));
-
-async function kill(child) {
-  child.kill('SIGKILL');
-  await child.ended;
-}
-
 // Resolves when the node takes writes.
-async function connect(port, password) {
-  const client = new Redis({ port, host: '127.0.0.1', password });
-  const isNotReady = (error) => assert.match(error.message, /^(CLUSTERDOWN|LOADING|TIMEOUT)/);
-  while ((await client.set('ready', 1).catch(isNotReady)) !== 'OK') await sleep(50);
-  return client;
+async function awaitWritable(client) {
+  const tolerates = (error) => /^(CLUSTERDOWN|LOADING|TIMEOUT)/.test(error.message);
+  await until('the node takes writes', async () => (await client.set('ready', 1)) === 'OK', { tolerates });
 }
 
 async function occupy(port) {
@@ -66,13 +42,13 @@ async function occupy(port) {
 
 // The node is frozen while `release` works, so a slow machine does not use up its patience.
 async function startsAfter(port, pattern, release) {
-  const node = start(port);
-  await node.says(pattern);
-  node.kill('SIGSTOP');
+  const node = start(binary, serveWords(port));
+  await awaitOutput(node, pattern);
+  node.child.kill('SIGSTOP');
   await release();
-  node.kill('SIGCONT');
-  await node.says(/n1 runs/);
-  await kill(node);
+  node.child.kill('SIGCONT');
+  await awaitOutput(node, /n1 runs/);
+  await node.stop();
 }
 
 async function waitsForPorts(port) {
@@ -87,16 +63,17 @@ async function waitsForPorts(port) {
 async function waitsForDirectory(port) {
   const data = join(directory, `data-${port}`);
   mkdirSync(data);
-  const holder = watch(spawn('flock', ['--no-fork', join(data, 'lock'), 'sh', '-c', 'echo locked; exec cat']));
-  await holder.says(/locked/);
-  await startsAfter(port, /waits for the data directory/, () => kill(holder));
+  const holder =
+    start('flock', ['--no-fork', join(data, 'lock'), 'sh', '-c', 'echo locked; exec cat'], { stdin: 'pipe' });
+  await awaitOutput(holder, /locked/);
+  await startsAfter(port, /waits for the data directory/, () => holder.stop());
 }
 
 async function failsWhereOthersStay(port) {
   const server = await occupy(port + 1);
-  const refused = start(port);
-  assert.equal((await refused.ended)[0], 1);
-  assert.match(refused.said, new RegExp(`127.0.0.1:${port + 1} cannot be opened: it is in use`));
+  const refused = start(binary, serveWords(port));
+  assert.equal(await refused.ended, 1);
+  assert.match(refused.output, new RegExp(`127.0.0.1:${port + 1} cannot be opened: it is in use`));
   await once(server.close(), 'close');
 }
 
@@ -115,11 +92,10 @@ async function warnsOfBlanks(port) {
     assert.equal(status, 0);
     assert.equal(String(stderr).match(/password in \S+ (.*) with a space/)?.[1], place);
   }
-  const node = start(port, '--password-file', file);
-  await node.says(/begins and ends with a space[^]*n1 runs/);
-  const client = await connect(port, ' a ');
-  client.disconnect();
-  await kill(node);
+  const node = start(binary, serveWords(port, '--password-file', file));
+  await awaitOutput(node, /begins and ends with a space[^]*n1 runs/);
+  await withClient(port, { password: ' a ' }, awaitWritable);
+  await node.stop();
 }
 
 // Runs `test` with a client of a new node, and functions that look at the node's resident MiB.
@@ -128,17 +104,16 @@ async function withMemory(port, test) {
     console.log('skipped: the allocator of a sanitizer returns no memory');
     return;
   }
-  const node = start(port);
-  await node.says(/n1 runs/);
-  const resident = () => Number(readFileSync(`/proc/${node.pid}/status`, 'utf8').match(/RssAnon:\s*(\d+)/)[1]) / 1024;
+  const node = start(binary, serveWords(port));
+  await awaitOutput(node, /n1 runs/);
+  const status = `/proc/${node.child.pid}/status`;
+  const resident = () => Number(readFileSync(status, 'utf8').match(/RssAnon:\s*(\d+)/)[1]) / 1024;
   const fallsTo = (limit) =>
-    until(
-      () => `${resident()} MiB are resident, more than ${limit}`,
-      () => resident() < limit,
-    );
-  const client = await connect(port);
+    until(`less than ${limit} MiB`, () => resident() < limit, { explain: () => `${resident()} MiB are resident` });
+  const client = connect(port);
+  await awaitWritable(client);
   await test(client, resident, fallsTo).finally(() => client.disconnect());
-  await kill(node);
+  await node.stop();
 }
 
 // Both the keys and the log's cache take 34 MiB. A later key keeps the end of the heap in use.
@@ -174,6 +149,6 @@ try {
   ]);
   console.log('ports, lock, password and memory are as they should be');
 } finally {
-  await Promise.all(children.map(kill));
+  await stopAll();
   rmSync(directory, { recursive: true, force: true });
 }

@@ -7,7 +7,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { Cluster, runLines } from './cluster.mjs';
-import { connect, readAll } from './contents.mjs';
+import { connectNodeRedis } from './connect.mjs';
+import { readAll } from './contents.mjs';
 import { writeCutOffCalls, writeFeedCalls, writeLaterCalls } from './later_calls.mjs';
 
 const [binary, name] = process.argv.slice(2);
@@ -67,7 +68,7 @@ async function answers(client) {
 
 async function write(cluster, prefix, database) {
   const { listen } = await cluster.leader();
-  const client = await connect(Number(listen.split(':').pop()));
+  const client = await connectNodeRedis(Number(listen.split(':').pop()));
   await client.sendCommand(['SELECT', String(database)]);
   for (const words of values(prefix)) await client.sendCommand(words);
   await client.close();
@@ -92,7 +93,7 @@ const cluster = new Cluster({ binary, directory: join(directory, 'fairlead-data'
 const dir = ['--dir', cluster.directory];
 try {
   await cluster.must('up', '3', ...dir, '--port', '21300', '--', '--segment-size', '256KiB');
-  const client = await connect(21300);
+  const client = await connectNodeRedis(21300);
   const writeCalls = name === 'level-11-later-calls' ? writeCutOffCalls : writeLaterCalls;
   const asked = name.endsWith('-later-calls') ? await writeCalls(client) : await writeAllKinds(cluster, client);
   const keys = await readAll(21300);

@@ -7,10 +7,11 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { connect, fill, write } from './state_model.mjs';
+import { FAIL_FAST, connect } from './connect.mjs';
+import { fill, write } from './state_model.mjs';
 import {
   addressOf, awaitServing, call, dataOf, directory, fairlead, kill, lose, membersOf, portOf, restore, root, run,
-  running, snapshot, start,
+  running, snapshot, startNode,
 } from './state_nodes.mjs';
 
 async function archive(name, model) {
@@ -25,7 +26,7 @@ async function archive(name, model) {
 // Release 2 loads a misordered hash in another shape than it had, and then puts new fields in other places. This
 // writes to a copy of one, in a database that the model does not use.
 async function diverge() {
-  const client = connect(portOf('a'), { db: 5 });
+  const client = connect(portOf('a'), { ...FAIL_FAST, db: 5 });
   const addFields = async (prefix) => {
     for (let k = 0; k < 600; k++) await client.hset('copy', `${prefix}${k % 300}`, k);
   };
@@ -33,7 +34,7 @@ async function diverge() {
   await addFields('a');
   await snapshot();
   await kill('b');
-  start('b');
+  startNode('b');
   await awaitServing();
   await addFields('b');
   await fairlead('snapshot', '--node', addressOf('a'));
@@ -42,7 +43,7 @@ async function diverge() {
 
 async function archiveRestored(model) {
   const backup = join(directory, 'state.backup');
-  for (const name of 'abc') start(name);
+  for (const name of 'abc') startNode(name);
   await awaitServing();
   await fairlead('backup', 'save', backup, '--node', addressOf('a'));
   await lose('abc');
@@ -59,7 +60,7 @@ async function archiveRestored(model) {
 }
 
 try {
-  for (const name of 'abc') start(name, '--bootstrap', membersOf('abc'), '--cluster-id', 'ab'.repeat(16));
+  for (const name of 'abc') startNode(name, '--bootstrap', membersOf('abc'), '--cluster-id', 'ab'.repeat(16));
   await awaitServing();
   const model = await fill(portOf('a'));
   await write(portOf('b'), model);

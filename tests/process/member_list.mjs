@@ -5,16 +5,16 @@
 //
 // Exit: 0 as it should be, 1 not, 2 usage.
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { execFile } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-
-import Redis from 'ioredis';
+import { withClient } from './connect.mjs';
+import { start, stopAll } from './start.mjs';
+import { DESPITE_ERRORS, until } from './until.mjs';
 
 const { positionals: [binary], values } = parseArgs({ allowPositionals: true,
   options: { port: { type: 'string' }, tls: { type: 'boolean' } } });
@@ -26,10 +26,12 @@ const PASSWORD = 'the password of the test';
 const directory = mkdtempSync(join(tmpdir(), 'fairlead-list-'));
 const path = (name) => join(directory, name);
 const nodes = [1, 2, 3, 4, 5]
-  .map((k) => ({ name: `n${k}`, port: Number(values.port) + 10 * k, peerOffset: 1, log: '' }));
+  .map((k) => ({ name: `n${k}`, port: Number(values.port) + 10 * k, peerOffset: 1 }));
 const [n1, n2, n3, n4, n5] = nodes;
 const three = [n1, n2, n3];
 const peerOf = (node) => `127.0.0.1:${node.port + node.peerOffset}`;
+const logFile = (node) => path(`${node.port}.log`);
+const logOf = (node) => (existsSync(logFile(node)) ? readFileSync(logFile(node), 'utf8') : '');
 let written = 0;
 
 // -------------------------------------------------------------------------------------------------------- the nodes
@@ -47,24 +49,20 @@ async function must(...words) {
 
 const at = (node) => ['--node', `127.0.0.1:${node.port}`, '--password-file', path('password'), '--timeout', '60s'];
 
-function start(node, listed, { password = 'password', more = [] } = {}) {
+function startNode(node, listed, { password = 'password', more = [] } = {}) {
   const tls = ['--tls-ca', path('tls/ca.crt'), '--tls-cert', path(`tls/${node.name}.crt`),
     '--tls-key', path(`tls/${node.name}.key`)];
-  node.process = spawn(binary, ['serve', '--name', node.name, '--dir', path(node.name), '--peer', peerOf(node),
+  node.job = start(binary, ['serve', '--name', node.name, '--dir', path(node.name), '--peer', peerOf(node),
     '--listen', `127.0.0.1:${node.port}`, '--web', `127.0.0.1:${node.port + 2}`, '--password-file', path(password),
     '--members', listed.map((each) => `${each.name}=${peerOf(each)}`).join(','), '--election-timeout', '400ms',
     '--segment-size', '1MiB', '--busy-poll', 'off', '--log', 'text', ...(values.tls ? tls : []), ...more],
-  { stdio: ['ignore', 'ignore', 'pipe'] });
-  node.process.stderr.on('data', (bytes) => (node.log += bytes));
-  node.ended = once(node.process, 'close');
+  { log: logFile(node) });
 }
 
 async function stop(some, signal = 'SIGTERM') {
-  for (const node of some) node.process.kill(signal);
-  for (const node of some) {
-    const [code] = await node.ended;
-    assert.equal(code, signal === 'SIGTERM' ? 0 : null, `the exit status of ${node.name}`);
-  }
+  for (const node of some) node.job.child.kill(signal);
+  for (const node of some)
+    assert.equal(await node.job.ended, signal === 'SIGTERM' ? 0 : null, `the exit status of ${node.name}`);
 }
 
 async function lose(some) {
@@ -81,11 +79,6 @@ async function page(node, name) {
   }
 }
 const statusOf = async (node) => JSON.parse((await page(node, 'status.json')).text);
-
-async function until(what, check) {
-  for (const end = Date.now() + 120000; !(await check()); await sleep(50))
-    assert.ok(Date.now() < end, `it did not happen that ${what}`);
-}
 
 // The node is alive and not ready, says why, and has not touched its directory.
 async function awaitWaiting(node, reason) {
@@ -106,18 +99,9 @@ function awaitVoters(some) {
 }
 
 async function call(node, ...words) {
-  for (const end = Date.now() + 120000; ; await sleep(50)) {
-    const client = new Redis(node.port, '127.0.0.1',
-      { password: PASSWORD, retryStrategy: null, enableReadyCheck: false });
-    client.on('error', () => {});
-    try {
-      return await client.call(...words);
-    } catch (error) {
-      if (Date.now() > end) throw error;
-    } finally {
-      client.disconnect();
-    }
-  }
+  const options = { password: PASSWORD, retryStrategy: null, enableReadyCheck: false };
+  const ask = async (client) => ({ reply: await client.call(...words) });
+  return (await until(`a reply to ${words[0]}`, () => withClient(node.port, options, ask), DESPITE_ERRORS)).reply;
 }
 
 // These nodes are the cluster, and it has all writes so far.
@@ -130,49 +114,48 @@ async function settle(some) {
 // -------------------------------------------------------------------------------------------------------- the story
 
 async function createsOnlyWithAll() {
-  start(n3, [n1, n2, { ...n3, peerOffset: 5 }]);
-  start(n1, [n1, { ...n3, port: n1.port, peerOffset: 0 }]);
+  startNode(n3, [n1, n2, { ...n3, peerOffset: 5 }]);
+  startNode(n1, [n1, { ...n3, port: n1.port, peerOffset: 0 }]);
   await awaitWaiting(n1, /waits for n3 at .*probably its Redis port/);
   await awaitWaiting(n3, /does not find itself at/);
   await stop([n1, n3]);
-  start(n3, three);
-  start(n1, three);
+  startNode(n3, three);
+  startNode(n1, three);
   await awaitWaiting(n1, /\[-\] member: waits for n2 at 127\.0\.0\.1/);
   assert.match((await fairlead('status', ...at(n1))).text, /n1 waits for n2 at /);
   await awaitWaiting(n3, /waits for n2/);
   await stop([n3]);
-  start(n3, three);
-  start(n2, three);
+  startNode(n3, three);
+  startNode(n2, three);
   await settle(three);
 }
 
 async function replacesItselfWithThePassword() {
   await lose([n2]);
   const misnamed = { ...n2, name: 'n4' };
-  nodes.push(misnamed); // So it is stopped after a failure too.
-  start(misnamed, three);
+  startNode(misnamed, three);
   await until('the wrong name is noticed', async () => /not added/.test((await statusOf(n2)).waiting));
   assert.match((await statusOf(n2)).waiting, /named n4, but .* belongs to the member n2.*--name n2/);
   const { text } = await fairlead('doctor', ...at(n1));
   assert.match(text, /n2 does not answer.*\n.*the node there is named n4\n.*--name n2/);
   assert.doesNotMatch(text, /replace/);
-  await lose([nodes.pop()]);
-  start(n2, three, { password: 'other-password' });
+  await lose([misnamed]);
+  startNode(n2, three, { password: 'other-password' });
   await awaitWaiting(n2, /cannot log in to n[13]/);
   await stop([n2]);
-  start(n2, three);
+  startNode(n2, three);
   await settle(three);
 }
 
 async function growsAndLosesTwo() {
-  start(n4, [...three, n4]);
-  start(n5, three);
+  startNode(n4, [...three, n4]);
+  startNode(n5, three);
   await settle(nodes);
-  await until('n1 warns of its list', () => /--members lacks the voters (n4, n5|n5, n4)/.test(n1.log));
+  await until('n1 warns of its list', () => /--members lacks the voters (n4, n5|n5, n4)/.test(logOf(n1)));
   await until('n4 shows what its list lacks', async () => (await statusOf(n4)).unlisted === 'n5');
   await lose([n1, n4]);
-  start(n1, nodes);
-  start(n4, nodes);
+  startNode(n1, nodes);
+  startNode(n4, nodes);
   await settle(nodes);
 }
 
@@ -192,14 +175,14 @@ async function shrinks() {
   assert.doesNotMatch(await must('member', 'keep', 'n1', 'n2', 'n3', 'n9', ...at(n1)), /no longer/);
   await stop([n4]);
   writeFileSync(path('n5/joining'), ''); // As after a crash just when it had become a member.
-  for (const node of [n4, n5]) start(node, nodes);
+  for (const node of [n4, n5]) startNode(node, nodes);
   for (const node of [n4, n5])
     await until(`${node.name} says that it was removed`,
       async () => /no longer a member.*empty/.test((await page(node, 'readyz?verbose')).text));
   await settle(three);
   assert.ok(existsSync(path('n5/identity')) && !existsSync(path('n5/joining')));
   await lose([n4, n5]);
-  start(n4, nodes);
+  startNode(n4, nodes);
   await settle([...three, n4]);
   await must('member', 'keep', 'n1', 'n2', 'n3', ...at(n1));
   await stop([n4]);
@@ -208,7 +191,7 @@ async function shrinks() {
 // The leader cannot add the node, which announces an address where it does not listen.
 async function startOutOfReach(node) {
   rmSync(path(node.name), { recursive: true });
-  start(node, three, { more: ['--advertise', '127.0.0.2'] });
+  startNode(node, three, { more: ['--advertise', '127.0.0.2'] });
   await until(`${node.name} is not reached`,
     async () => /does not reach its peer/.test((await statusOf(node)).waiting));
 }
@@ -223,7 +206,7 @@ async function joinsAfterItsLeaderIsCutOff() {
   let limit = 2500000;
   let isPaused = false;
   const relay = createServer((near) => {
-    if (!isPaused) for (const node of followers) node.process.kill('SIGSTOP');
+    if (!isPaused) for (const node of followers) node.job.child.kill('SIGSTOP');
     isPaused = true;
     const far = connect(n4.port + n4.peerOffset, '127.0.0.1');
     for (const socket of [near, far]) socket.on('error', () => {}).on('close', () => [near, far].map((s) => s.end()));
@@ -231,18 +214,18 @@ async function joinsAfterItsLeaderIsCutOff() {
     near.on('data', (bytes) => {
       limit -= bytes.length;
       if (limit > 0) far.write(bytes);
-      else for (const node of three) node.process.kill('SIGKILL');
+      else for (const node of three) node.job.child.kill('SIGKILL');
     });
   }).listen(n4.port + n4.peerOffset, '127.0.0.2').unref();
   await until('the leader has reached n4', () => isPaused);
   for (const end = Date.now() + 3000; limit > 0 && Date.now() < end;) await sleep(20);
   await stop(three, 'SIGKILL');
   limit = Infinity;
-  for (const node of followers) start(node, three);
+  for (const node of followers) startNode(node, three);
   await call(followers[0], 'SET', 'key-1', 'value');
-  start(three.find((node) => !followers.includes(node)), three);
+  startNode(three.find((node) => !followers.includes(node)), three);
   await settle([...three, n4]);
-  if (/adds no node that has a log/.test(n4.log)) console.log('n4 has started again');
+  if (/adds no node that has a log/.test(logOf(n4))) console.log('n4 has started again');
   await must('member', 'keep', 'n1', 'n2', 'n3', ...at(n1));
   await stop([n4]);
   relay.close();
@@ -251,7 +234,7 @@ async function joinsAfterItsLeaderIsCutOff() {
 async function moves() {
   await stop(three);
   for (const node of three) node.peerOffset = 3;
-  for (const node of three) start(node, three);
+  for (const node of three) startNode(node, three);
   await settle(three);
 }
 
@@ -260,12 +243,12 @@ async function waitsWithoutMajorityUntilRecovery() {
   await startOutOfReach(n4);
   await lose([n1, n2]);
   await until('n3 misses both', async () => (await statusOf(n3)).members.filter(({ up }) => up).length === 1);
-  for (const node of [n1, n2]) start(node, three);
+  for (const node of [n1, n2]) startNode(node, three);
   for (const node of [n1, n2]) await awaitWaiting(node, /n3 has the cluster's data, but no quorum/);
   assert.doesNotMatch((await fairlead('doctor', ...at(n1))).text, /n1 reaches no other node/);
   await stop([n3]);
   assert.match(await must('recover', '--dir', path('n3'), '--yes'), /join by themselves/);
-  start(n3, three);
+  startNode(n3, three);
   await awaitVoters(three);
   assert.equal(await call(n1, 'DBSIZE'), written);
   const { cluster_id: recovered } = await statusOf(n1);
@@ -281,21 +264,21 @@ async function keepsDataWithoutIdentity() {
   mkdirSync(path('n1/lost+found'));
   const snapshot = path('n1/snapshot-0000000000000007');
   writeFileSync(snapshot, 'data');
-  n1.log = '';
-  start(n1, three);
-  assert.equal((await n1.ended)[0], 1);
-  assert.match(n1.log, /"identity" is missing/);
-  assert.doesNotMatch(n1.log, /has found the cluster/);
+  rmSync(logFile(n1));
+  startNode(n1, three);
+  assert.equal(await n1.job.ended, 1);
+  assert.match(logOf(n1), /"identity" is missing/);
+  assert.doesNotMatch(logOf(n1), /has found the cluster/);
   writeFileSync(path('n1/joining'), '');
-  start(n1, three);
+  startNode(n1, three);
   await awaitVoters(three);
   assert.ok(existsSync(path('n1/lost+found')));
 }
 
 async function neverCreatesAgainAndRestores() {
   await lose(three);
-  start(n1, three);
-  for (const node of [n2, n3]) start(node, three, { more: ['--create-cluster', 'never'] });
+  startNode(n1, three);
+  for (const node of [n2, n3]) startNode(node, three, { more: ['--create-cluster', 'never'] });
   await awaitWaiting(n1, /creates no cluster, because n2 only joins/);
   await awaitWaiting(n2, /may not create a cluster/);
   await must('backup', 'restore', path('backup'), '--dir', path('n2'), '--name', 'n2');
@@ -313,11 +296,10 @@ try {
     console.log(`ok ${step.name} (${process.uptime().toFixed(1)} s)`);
   }
 } catch (error) {
-  for (const node of nodes) console.error(`--- ${node.name}\n${node.log.slice(-6000)}`);
+  for (const node of nodes) console.error(`--- ${node.name}\n${logOf(node).slice(-6000)}`);
   console.error(error);
   process.exitCode = 1;
 } finally {
-  for (const node of nodes) node.process?.kill('SIGKILL');
-  await Promise.all(nodes.map(({ ended }) => ended));
+  await stopAll();
   rmSync(directory, { recursive: true, force: true });
 }

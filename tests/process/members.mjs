@@ -1,18 +1,18 @@
 // members.mjs BINARY [--port PORT] - a cluster grows from three to five to seven nodes and back while clients write; a
 // node whose disk was lost takes its place again; and what would weaken the cluster is refused.
-import { spawn } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { Cluster } from './cluster.mjs';
+import { start, stopAll } from './start.mjs';
+import { until } from './until.mjs';
 
 const [binary, ...options] = process.argv.slice(2);
 const port = options[0] === '--port' ? Number(options[1]) : 22700;
 const directory = await mkdtemp(join(tmpdir(), 'fairlead-members-'));
 const cluster = new Cluster({ binary, directory: join(directory, 'data'), size: 3, port });
 const dir = ['--dir', cluster.directory];
-const children = [];
 
 function expect(condition, what) {
   if (!condition) throw new Error(what);
@@ -20,20 +20,15 @@ function expect(condition, what) {
 
 // Each write is known to be done, or not to be, while members come and go.
 async function growAndShrink() {
-  let isOver = false;
   const words = ['-c', '10', '--for', '600', '--rate', '2000', '--writes', '80', '--incr', '-o', 'json'];
-  const load = spawn(binary, ['bench', ...dir, ...words], { stdio: ['ignore', 'pipe', 'inherit'] });
-  let text = '';
-  load.stdout.on('data', (part) => (text += part));
-  const ended = new Promise((resolve) => load.on('close', resolve)).then(() => (isOver = true));
+  const load = start(binary, ['bench', ...dir, ...words], { stderr: 'inherit' });
   try {
     for (const size of [5, 7, 5, 3]) await cluster.resize(size);
-    expect(!isOver, 'the load ended early');
+    expect(load.isRunning(), 'the load ended early');
   } finally {
-    load.kill('SIGINT');
-    await ended;
+    await load.stop('SIGINT');
   }
-  const result = JSON.parse(text);
+  const result = JSON.parse(load.stdout);
   expect(result.unknown === 0, `${result.unknown} outcomes are unknown: ${JSON.stringify(result.errors)}`);
   return `${result.writes.operations} writes while members changed, none for ${result.writes.longest_gap_ms} ms at most`;
 }
@@ -42,12 +37,10 @@ async function growAndShrink() {
 async function serve(name, place, ...more) {
   const address = (offset) => `127.0.0.1:${port + 10 * place + offset}`;
   const words = ['serve', '--dir', join(directory, name), '--name', name, '--listen', address(0), '--peer', address(1)];
-  children.push(spawn(binary, [...words, '--web', 'off', ...more], { stdio: 'ignore' }));
-  for (let k = 0; k < 2000; k++) {
-    if ((await cluster.command('status', '--node', address(0))).code !== 4) return address(1);
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-  throw new Error(`${name} does not start`);
+  const node = start(binary, [...words, '--web', 'off', ...more]);
+  const answers = async () => (await cluster.command('status', '--node', address(0))).code !== 4;
+  await until(`${name} starts`, answers, { explain: () => node.output });
+  return address(1);
 }
 
 async function loseDisk() {
@@ -70,8 +63,7 @@ async function refused(code, ...words) {
 async function readAtLearner() {
   const peer = await serve('n4', 3, '--join', `127.0.0.1:${port}`, '--learner');
   const ask = (...words) => cluster.command('cli', '--node', `127.0.0.1:${port + 30}`, ...words);
-  for (let k = 0; k < 2000 && !(await ask('GET', 'kept')).stdout.includes('yes'); k++)
-    await new Promise((resolve) => setTimeout(resolve, 50));
+  await until('the learner has the key', async () => (await ask('GET', 'kept')).stdout.includes('yes'));
   for (let k = 0; k < 20; k++) {
     await cluster.must('cli', ...dir, 'SET', 'counted', String(k));
     const { stdout } = await ask('GET', 'counted');
@@ -101,7 +93,7 @@ try {
   console.log(`FAILED: ${error.message}`);
   process.exitCode = 1;
 } finally {
-  for (const child of children) child.kill('SIGKILL');
+  await stopAll();
   await cluster.down();
   await rm(directory, { recursive: true, force: true });
 }

@@ -1,11 +1,11 @@
 // Under ulimit -d and -v, the default maxmemory refuses writes before memory runs out: memory_room.mjs BINARY --port N
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { start } from './start.mjs';
+import { until } from './until.mjs';
 
 const binary = process.argv[2];
 const port = process.argv[process.argv.indexOf('--port') + 1];
@@ -26,21 +26,17 @@ const send = (...lines) => spawnSync('redis-cli', ['-p', port],
 
 // Runs `work` against a node under the limit, and returns the node's log.
 async function withNode(option, mib, work) {
-  const node = spawn('sh', limited(option, mib, ...serve(option)), { stdio: ['ignore', 'ignore', 'pipe'] });
-  const closed = once(node, 'close');
-  let log = '';
-  node.stderr.on('data', (text) => { log += text; });
+  const node = start('sh', limited(option, mib, ...serve(option)));
   try {
-    while (node.exitCode === null && send('set first 1') !== 'OK\n') await sleep(50);
+    await until('the node takes writes', () => !node.isRunning() || send('set first 1') === 'OK\n');
     // The cache of log entries takes its full size first.
     spawnSync('redis-cli', ['-p', port, '-r', '70', '-x', 'set', 'first'], { input: 'v'.repeat(2 ** 20) });
     work();
   } finally {
-    node.kill();
-    await closed;
+    await node.stop('SIGTERM');
     rmSync(join(root, `data${option}`), { recursive: true, force: true });
   }
-  return log;
+  return node.stderr;
 }
 
 function fill() {

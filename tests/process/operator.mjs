@@ -1,10 +1,10 @@
 // An operator's shell: runs command lines as they are printed, and keeps track of the nodes that they start.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { start } from './start.mjs';
+import { until } from './until.mjs';
 
 // The commands in the output of `recover` or `backup restore`, in their order.
 export function printedCommands(text) {
@@ -24,18 +24,10 @@ export class Operator {
     return join(this.directory, name);
   }
 
-  // Starts a line. Its `output` grows, and `ended` resolves to its exit code.
+  // Starts a line, and returns the result of start().
   begin(line) {
     const command = line.replace(/^fairlead /, `${this.fairlead} `);
-    const child = spawn('sh', ['-c', `exec ${command}`], { cwd: this.directory, stdio: ['ignore', 'pipe', 'pipe'] });
-    const job = { child, line, output: '', stdout: '' };
-    child.stdout.on('data', (part) => {
-      job.stdout += part;
-      job.output += part;
-    });
-    child.stderr.on('data', (part) => (job.output += part));
-    job.ended = new Promise((done) => child.on('close', done));
-    return job;
+    return Object.assign(start('sh', ['-c', `exec ${command}`], { cwd: this.directory }), { line });
   }
 
   async run(line) {
@@ -54,17 +46,17 @@ export class Operator {
     return this.nodes.at(-1);
   }
 
-  async until(what, isReached) {
-    for (const end = Date.now() + 90000; !(await isReached()); await sleep(100))
-      assert.ok(Date.now() < end, `${what}\n${this.nodes.map((node) => `${node.line}\n${node.output}`).join('\n')}`);
+  // The options of until().
+  get waiting() {
+    return { pauseMs: 100, explain: () => this.nodes.map((node) => `${node.line}\n${node.output}`).join('\n') };
   }
 
   // Waits until `status`, a whole command line, finds a healthy cluster of so many voters.
   healthy(status, count) {
-    return this.until(`${count} healthy nodes: ${status}`, async () => {
+    return until(`${count} healthy nodes: ${status}`, async () => {
       const { code, stdout } = await this.run(`${status} -o json`);
       return code === 0 && JSON.parse(stdout).nodes.filter((node) => node.up && node.kind === 'voter').length === count;
-    });
+    }, this.waiting);
   }
 
   // Runs all printed commands as a person would: each node has to be up before the next step.
@@ -73,7 +65,8 @@ export class Operator {
       if (/fairlead reset-password /.test(line)) continue; // That advice is only for a lost password.
       if (/fairlead serve /.test(line)) {
         const node = this.serve(line);
-        await this.until(`the start of ${line}`, () => / runs: /.test(node.output) || node.child.exitCode !== null);
+        await until(`the start of ${line}`,
+          () => / runs: /.test(node.output) || node.child.exitCode !== null, this.waiting);
         assert.equal(node.child.exitCode, null, `${line}\n${node.output}`);
       } else if (/fairlead status /.test(line)) await this.healthy(line, count);
       else await this.must(line);
@@ -81,8 +74,7 @@ export class Operator {
   }
 
   async killAll() {
-    for (const node of this.nodes) node.child.kill('SIGKILL');
-    await Promise.all(this.nodes.map((node) => node.ended));
+    await Promise.all(this.nodes.map((node) => node.stop()));
     this.nodes = [];
   }
 

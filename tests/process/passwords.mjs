@@ -9,6 +9,7 @@ import fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Operator } from './operator.mjs';
 import { Connection, encode } from './redis_compare.mjs';
+import { until } from './until.mjs';
 
 const site = new Operator(process.argv[2]);
 const base = Number(process.argv[4]);
@@ -33,7 +34,7 @@ async function ask(node, ...lines) {
 const accepts = async (node, password) => (await ask(node, `AUTH ${password}`))[0] === '+OK\r\n';
 const acceptedBy = async (password) =>
   (await Promise.all(NODES.map((k) => accepts(k, password)))).filter(Boolean).length;
-const awaitLine = (node, line) => site.until(`${line} from n${node}`, () => line.test(jobs[node].output));
+const awaitLine = (node, line) => until(`${line} from n${node}`, () => line.test(jobs[node].output), site.waiting);
 
 function serve(node, options) {
   jobs[node] = site.serve(`fairlead serve --name n${node} --dir n${node} --listen ${address(node)} ` +
@@ -45,8 +46,8 @@ function serveMember(node, options = '') {
   serve(node, `--members ${members} --password-file ${fileOf(node)} ${options}`);
 }
 
-const awaitReady = (node) => site.until(`n${node} is ready`, () =>
-  fetch(`http://${address(node, 2)}/readyz`).then((response) => response.ok, () => false));
+const awaitReady = (node) => until(`n${node} is ready`, () =>
+  fetch(`http://${address(node, 2)}/readyz`).then((response) => response.ok, () => false), site.waiting);
 
 async function stop(node, signal) {
   jobs[node].child.kill(signal);
@@ -90,7 +91,7 @@ class Load {
 
   async check() {
     const rounds = this.rounds;
-    await site.until('more logins', () => this.rounds > rounds + 2);
+    await until('more logins', () => this.rounds > rounds + 2, site.waiting);
     assert.deepEqual(this.refusals, []);
   }
 
@@ -115,8 +116,8 @@ async function toolsWorkWith(node) {
 }
 
 async function doctorSays(hasWarning) {
-  await site.until(`FL4042: ${hasWarning}`, async () =>
-    (await site.run(`fairlead doctor ${login(0)}`)).output.includes('[FL4042]') === hasWarning);
+  await until(`FL4042: ${hasWarning}`, async () =>
+    (await site.run(`fairlead doctor ${login(0)}`)).output.includes('[FL4042]') === hasWarning, site.waiting);
 }
 
 async function rotateAndRollBack(load) {
@@ -132,7 +133,7 @@ async function rotateAndRollBack(load) {
   fs.appendFileSync(fileOf(2), 'sec');
   await awaitLine(2, /the password file has changed/);
   await load.change('write', 2, 'second');
-  await site.until('the half-written password ends', async () => (await acceptedBy('sec')) === 0);
+  await until('the half-written password ends', async () => (await acceptedBy('sec')) === 0, site.waiting);
   await doctorSays(false);
   for (const [node, how] of ['link', 'rename', 'write'].entries()) await load.change(how, node, 'first');
   load.passwords.delete('second');
@@ -160,7 +161,8 @@ async function rotateByRestarts(load) {
 }
 
 async function theOverlapEnds() {
-  await site.until('the note', () => fs.readFileSync(site.path('n0/password-hash'), 'utf8') === hashOf('third'));
+  await until('the note',
+    () => fs.readFileSync(site.path('n0/password-hash'), 'utf8') === hashOf('third'), site.waiting);
   await site.killAll();
   replace.link(0, 'fourth'); // No running node sees this change.
   for (const node of NODES) serveMember(node, '--password-overlap 2');
@@ -173,15 +175,15 @@ async function theOverlapEnds() {
   for (const node of [1, 2]) await awaitLine(node, /the password file has changed;/);
   const watcher = site.begin(`fairlead events --follow ${login(0)}`);
   site.nodes.push(watcher);
-  await site.until('events', () => watcher.stdout !== '');
+  await until('events', () => watcher.stdout !== '', site.waiting);
   for (const [node, how] of ['link', 'rename', 'write'].entries()) replace[how](node, 'fifth');
-  await site.until('the end of the overlap', async () => (await acceptedBy('fourth')) === 0);
+  await until('the end of the overlap', async () => (await acceptedBy('fourth')) === 0, site.waiting);
   assert.equal(await acceptedBy('fifth'), 3);
   // A command that has run all the time connects again with the password that its file has now.
   await stop(2, 'SIGKILL');
   const printed = watcher.stdout.length;
   serveMember(2);
-  await site.until('events of n2', () => / n2 +opened /.test(watcher.stdout.slice(printed)));
+  await until('events of n2', () => / n2 +opened /.test(watcher.stdout.slice(printed)), site.waiting);
 }
 
 const SEQUENCES = [
@@ -208,7 +210,7 @@ async function compareWithRedis() {
     site.serve(`redis-server --bind 127.0.0.1 --port ${portOf(5)} --save '' --requirepass old`);
     serve(4, `--bootstrap n4=${address(4, 1)} --cluster-id ${'4'.repeat(32)} --password-file old --password-overlap 0`);
     await awaitReady(4);
-    await site.until('Redis runs', () => accepts(5, 'old').catch(() => false));
+    await until('Redis runs', () => accepts(5, 'old').catch(() => false), site.waiting);
     const admins = await Promise.all([4, 5].map((node) => Connection.open(address(node))));
     for (const admin of admins) admin.send(encode(['AUTH', 'old']));
     for (const admin of admins) await admin.receive();

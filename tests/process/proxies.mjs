@@ -7,7 +7,9 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { PASSWORD, Site, ask, contrib, findProgram, open, relay } from './proxy_site.mjs';
+import { connect } from './connect.mjs';
+import { ONE_CONNECTION, PASSWORD, Site, WITH_PASSWORD, ask, contrib, findProgram, relay } from './proxy_site.mjs';
+import { until } from './until.mjs';
 
 const [binary, , port] = process.argv.slice(2);
 if (!port) {
@@ -31,16 +33,16 @@ const nameBehind = async (client) => JSON.parse(await client.call('FAIRLEAD', 'S
 // A connection through HAProxy that ends at this node.
 async function openOn(cluster, node) {
   let client;
-  await site.until(`HAProxy sends a connection to ${node.name}`, async () => {
+  await until(`HAProxy sends a connection to ${node.name}`, async () => {
     client?.disconnect();
-    client = open(cluster.address);
+    client = connect(cluster.address, WITH_PASSWORD);
     return (await nameBehind(client).catch(() => null)) === node.name;
-  });
+  }, site.waiting);
   return client;
 }
 
 async function passwordsPassThrough() {
-  const stranger = open(first.address, { password: undefined });
+  const stranger = connect(first.address, ONE_CONNECTION);
   await assert.rejects(stranger.get('key'), /NOAUTH/);
   stranger.disconnect();
 }
@@ -71,10 +73,10 @@ async function nodeIsTakenOut(cluster, node, fail, recover) {
   const idle = await openOn(cluster, node);
   await idle.ping();
   await fail();
-  await site.until(`the connection to ${node.name} is closed`, () => idle.status === 'end');
+  await until(`the connection to ${node.name} is closed`, () => idle.status === 'end', site.waiting);
   await cluster.awaitUsed(others(cluster, node));
   for (let k = 0; k < 4; k++) {
-    const client = open(cluster.address);
+    const client = connect(cluster.address, WITH_PASSWORD);
     assert.notEqual(await nameBehind(client), node.name);
     client.disconnect();
   }
@@ -107,7 +109,7 @@ async function waitingClientsAreServed() {
 // -------------------------------------------------------------------------------------------------------- twemproxy
 
 async function onlySomeCommandsPass(proxy) {
-  const stranger = open(proxy, { password: undefined });
+  const stranger = connect(proxy, ONE_CONNECTION);
   await assert.rejects(stranger.get('key'), /NOAUTH/);
   stranger.disconnect();
   for (const line of ['SET s 1 NX PX 60000', 'HSET h f v', 'RPUSH l a', 'SADD t a', 'ZADD z 1 a', 'PFADD p a',
@@ -136,10 +138,10 @@ async function keysAreSpreadByTagAndServerName(proxy) {
 // The first cluster has all keys, as before the second one was added.
 async function reshardingMovesKeys(proxy) {
   const keys = numbered('old:', 40);
-  const direct = open(first.address);
+  const direct = connect(first.address, WITH_PASSWORD);
   const deadline = Date.now() + 3600000;
   await Promise.all(keys.flatMap((key) => [direct.hset(key, 'name', key), direct.pexpireat(key, deadline)]));
-  const client = open(proxy);
+  const client = connect(proxy, WITH_PASSWORD);
   const read = () => Promise.all(keys.map((key) => client.hget(key, 'name')));
   const before = await read();
   const [copied, conflicting, ...missing] = keys.filter((_, k) => before[k] === null);
@@ -180,7 +182,7 @@ async function noWriteIsLostWithBothLeaders(proxy, keyOf) {
   const acknowledged = [0, 0];
   let isKilled = false;
   const write = async (k) => {
-    const client = open(proxy);
+    const client = connect(proxy, WITH_PASSWORD);
     while (acknowledged[k] < WRITES_MIN / 2 || !isKilled) {
       const entry = { key: `{${keyOf[k]}}:${writes.length}`, cluster: site.clusters[k], began: Date.now() };
       writes.push(entry);
@@ -222,11 +224,12 @@ async function keysOfAnUnreachableClusterDoNotMove(proxy, [reachable, unreachabl
   for (let k = 0; k < 10; k++) assert.match(String(await ask(proxy, 'SET', unreachable, 'new')), /ERR /);
   assert.equal(await ask(first.address, 'EXISTS', unreachable), 0);
   assert.match(String(await ask(proxy, 'MSET', reachable, 'half', unreachable, 'half')), /ERR /);
-  await site.until('half of the MSET is executed', async () => (await ask(proxy, 'GET', reachable)) === 'half');
+  await until('half of the MSET is executed',
+    async () => (await ask(proxy, 'GET', reachable)) === 'half', site.waiting);
 }
 
 async function run() {
-  for (const cluster of site.clusters) cluster.start();
+  for (const cluster of site.clusters) cluster.setUp();
   await onBoth((cluster) => cluster.awaitUsed(cluster.nodes));
   await passwordsPassThrough();
   await commandsReachTheNodeThatTheyName();

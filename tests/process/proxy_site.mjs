@@ -7,9 +7,9 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { fileURLToPath } from 'node:url';
 
-import Redis from 'ioredis';
-
+import { withClient } from './connect.mjs';
 import { Operator } from './operator.mjs';
+import { until } from './until.mjs';
 
 export const contrib = (name) => fileURLToPath(new URL(`../../contrib/${name}`, import.meta.url));
 const HAPROXY = readFileSync(contrib('haproxy/fairlead.cfg'), 'utf8');
@@ -21,17 +21,13 @@ export const findProgram = (name) =>
   [...process.env.PATH.split(':'), '/usr/sbin'].map((folder) => `${folder}/${name}`).find(existsSync);
 
 // One connection, which is never opened again and repeats nothing. twemproxy knows neither INFO nor CLIENT.
-export function open(address, options = {}) {
-  const [host, port] = address.split(':');
-  return new Redis({ host, port: Number(port), password: PASSWORD, enableReadyCheck: false, disableClientInfo: true,
-    retryStrategy: null, connectTimeout: 60000, ...options }).on('error', () => {});
-}
+export const ONE_CONNECTION =
+  { enableReadyCheck: false, disableClientInfo: true, retryStrategy: null, connectTimeout: 60000 };
+export const WITH_PASSWORD = { ...ONE_CONNECTION, password: PASSWORD };
 
 // Sends one command on a new connection. The result is the reply, or the Error.
-export async function ask(address, ...words) {
-  const client = open(address);
-  return client.call(...words).catch((error) => error).finally(() => client.disconnect());
-}
+export const ask = (address, ...words) =>
+  withClient(address, WITH_PASSWORD, (client) => client.call(...words)).catch((error) => error);
 
 // Listens at an address, and passes each connection on to the address that `choose` returns.
 export function relay(address, choose, { passes = () => true, rewrite = (bytes) => bytes } = {}) {
@@ -59,7 +55,7 @@ class ProxiedCluster {
     this.brokenLinks = new Set();
   }
 
-  start() {
+  setUp() {
     const { port } = this.site;
     // The first bytes of a connection name the nodes at both its ends.
     const passes = (greeting, link) => {
@@ -94,13 +90,13 @@ class ProxiedCluster {
   // Waits until HAProxy's checks have passed for these nodes, and have taken out the others.
   awaitUsed(nodes) {
     const wanted = this.nodes.map((node) => (nodes.includes(node) ? ',UP,.*,L7OK,' : ',DOWN,'));
-    return this.site.until(`HAProxy uses only ${nodes.map((node) => node.name)}`, async () => {
+    return until(`HAProxy uses only ${nodes.map((node) => node.name)}`, async () => {
       let table = '';
       const socket = connect(this.site.path(`${this.name}.cfg.socket`)).on('error', () => {});
       socket.on('data', (part) => (table += part)).write('show stat\n');
       await new Promise((done) => socket.on('close', done));
       return this.nodes.every(({ server }, k) => new RegExp(`^fairlead,${server},.*${wanted[k]}`, 'm').test(table));
-    });
+    }, this.site.waiting);
   }
 
   // A command line of `fairlead` that knows only HAProxy's address.
@@ -131,7 +127,7 @@ export class Site extends Operator {
     writeFileSync(file, TWEMPROXY.replace(/listen: \S+/, `listen: 127.0.0.1:${port}`)
       .replace(/10\.0\.(\d)\.100:6379/g, (_, k) => addresses[k]));
     this.serve(`${findProgram('nutcracker')} -c ${file} -o ${file}.log -p ${file}.pid -a 127.0.0.1 -s ${port + 1}`);
-    await this.until('twemproxy listens', async () => (await ask(`127.0.0.1:${port}`, 'PING')) === 'PONG');
+    await until('twemproxy listens', async () => (await ask(`127.0.0.1:${port}`, 'PING')) === 'PONG', this.waiting);
     return `127.0.0.1:${port}`;
   }
 }

@@ -17,8 +17,7 @@
 //
 // --table does everything, and prints the table of docs/clients.md; its times are told, not judged.
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFile } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -27,6 +26,9 @@ import { parseArgs, promisify } from 'node:util';
 import Redis from 'ioredis';
 import { createCluster, createSentinel } from 'redis';
 import { Cluster } from './cluster.mjs';
+import { connect } from './connect.mjs';
+import { start } from './start.mjs';
+import { until } from './until.mjs';
 
 const run = promisify(execFile);
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -45,11 +47,10 @@ async function cli(port, words, input) {
 
 // Runs a program that does not end by itself until it has printed what matches.
 async function watch(program, words, pattern) {
-  const child = spawn(program, words, { stdio: ['ignore', 'pipe', 'inherit'], timeout: PATIENCE_MS / 2 });
-  let text = '';
-  child.stdout.on('data', (part) => pattern.test((text += part)) && child.kill());
-  await new Promise((resolve) => child.on('close', resolve));
-  assert.match(text, pattern);
+  const job = start(program, words, { stderr: 'inherit', timeout: PATIENCE_MS / 2 });
+  job.child.stdout.on('data', () => pattern.test(job.stdout) && job.child.kill());
+  await job.ended;
+  assert.match(job.stdout, pattern);
 }
 
 const encode = (words) =>
@@ -153,7 +154,7 @@ print(pipeline.execute()[-1])`;
 const onceChecks = {
   async 'ioredis, a transaction behind ONCE'(cluster) {
     for (const port of cluster.ports) {
-      const redis = new Redis({ port });
+      const redis = connect(port);
       const replies = await redis.pipeline().call('MULTI').incr('once:io').call('ONCE', 'io', 'EXEC').exec();
       assert.deepEqual(replies.at(-1), [null, [1]]);
       redis.disconnect();
@@ -372,35 +373,25 @@ const programs = ({ counter, ports, run: name }) => [
 
 const since = (time) => (time === undefined ? 'never answered' : `silent for ${(Date.now() - time) / 1000} s`);
 
-// Applications repeat a command for minutes, also when the test has failed or was ended by a signal.
-const running = new Set();
-process.on('exit', () => running.forEach((child) => child.kill('SIGKILL')));
-
 // What each application did: { name, key, tries: [{ t, error? }] }, with t in milliseconds since 1970.
 class Applications {
   constructor(options) {
     Object.assign(this, { list: new Map(), children: [], ends: [] });
     for (const { names, words } of programs(options)) {
       const wanted = names.filter((name) => name.includes(options.only));
-      if (wanted.length > 0) this.start(options.run, wanted, words(wanted));
+      if (wanted.length > 0) this.add(options.run, wanted, words(wanted));
     }
   }
 
-  start(runName, names, [program, ...words]) {
+  add(runName, names, [program, ...words]) {
     for (const name of names) this.list.set(name, { name, key: `${runName}:${name}`, tries: [] });
-    const child = spawn(program, words, { stdio: ['pipe', 'pipe', 'inherit'] });
+    const { child, ended } = start(program, words, { stdin: 'pipe', stderr: 'inherit' });
     createInterface({ input: child.stdout }).on('line', (line) => {
       const { app = names[0], ...attempt } = JSON.parse(line);
       this.list.get(app).tries.push(attempt);
     });
     this.children.push(child);
-    running.add(child);
-    this.ends.push(
-      new Promise((resolve, reject) => {
-        child.on('error', reject);
-        child.on('close', (code) => (code === 0 ? resolve() : reject(new Error(`${program} exited with ${code}`))));
-      }),
-    );
+    this.ends.push(ended.then((code) => assert.equal(code, 0, `${program} exited with ${code}`)));
   }
 
   // Returns once each has done something.
@@ -446,14 +437,12 @@ async function count(cluster, harm, { counter, only, pauseMs }) {
 
 // A subscriber on each node; whoever's node is killed hears no more.
 async function watchEvents(cluster) {
-  let text = '';
-  const children = cluster.ports.map((port) => spawn('redis-cli', ['-p', String(port), 'subscribe', '+switch-master']));
-  for (const child of children) child.stdout.on('data', (part) => (text += part));
-  await Promise.all(children.map((child) => once(child.stdout, 'data')));
+  const jobs = cluster.ports.map((port) => start('redis-cli', ['-p', String(port), 'subscribe', '+switch-master']));
+  await until('the subscriptions', () => jobs.every((job) => job.stdout));
   return {
     end() {
-      children.forEach((child) => child.kill());
-      return text;
+      jobs.forEach((job) => job.child.kill());
+      return jobs.map((job) => job.stdout).join('');
     },
   };
 }

@@ -5,14 +5,15 @@
 // FAIRLEAD is HOST:PORT; its databases are emptied. Each program of the list that is a Redis 8.8 or a Valkey 9.1 is
 // started on PORT, and gets COUNT random commands. Fairlead follows Redis wherever both have a command. So Valkey is
 // only asked valid calls, among them those that Redis lacks. Exit: 0 equal or skipped, 1 different.
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 
 import { Connection, encode } from './redis_compare.mjs';
+import { start } from './start.mjs';
+import { DESPITE_ERRORS, until } from './until.mjs';
 
 const FAR_S = 4000000000;
 const DIGEST_OF_V = 'f7042be43fb80714';
@@ -165,17 +166,14 @@ async function compare(kind, addresses, count) {
 async function withServer(program, port, action) {
   const directory = await mkdtemp(join(tmpdir(), 'fairlead-newer-'));
   const options = ['--port', port, '--bind', '127.0.0.1', '--save', '', '--dir', directory];
-  const server = spawn(program, options, { stdio: 'ignore' });
-  const ended = once(server, 'exit');
+  const server = start(program, options);
   try {
-    for (let probe; !probe; probe?.close()) {
-      if (server.exitCode !== null) throw new Error(`${program} has ended with status ${server.exitCode}`);
-      probe = await Connection.open(`127.0.0.1:${port}`).catch(() => sleep(20));
-    }
+    const guard = () => assert.ok(server.isRunning(), `${program} has ended: ${server.output}`);
+    const probe = await until('the port', () => Connection.open(`127.0.0.1:${port}`), { ...DESPITE_ERRORS, guard });
+    probe.close();
     return await action();
   } finally {
-    server.kill();
-    await ended;
+    await server.stop('SIGTERM');
     await rm(directory, { recursive: true });
   }
 }

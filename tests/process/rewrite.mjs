@@ -6,11 +6,12 @@
 //
 // One node, founded alone. Exit: 0 as it should be, 1 not, 2 usage.
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import Redis from 'ioredis';
+import { connect } from './connect.mjs';
+import { start, stopAll } from './start.mjs';
 
 const [binary, option, value] = process.argv.slice(2);
 if (!binary || (option && option !== '--port')) {
@@ -31,29 +32,19 @@ cluster-id = 00112233445566778899aabbccddeeff
 maxmemory = 80% ; of the machine
 `;
 
-function start(config = file, ...within) {
+function serve(config = file, ...within) {
   const [program, ...words] = [...within, binary, 'serve', '--config', config];
-  const node = spawn(program, words, { stdio: ['ignore', 'ignore', 'pipe'] });
-  node.said = '';
-  node.stderr.on('data', (text) => (node.said += text));
-  node.ended = new Promise((resolve) => node.on('exit', resolve));
-  return node;
-}
-
-async function stop(node) {
-  node.kill('SIGTERM');
-  return node.ended;
+  return start(program, words);
 }
 
 // Sets something and rewrites the file, which lies alone in a directory.
 async function rewriteAlone(config, hz, ...within) {
-  node = start(config, ...within);
-  const client = new Redis(port, '127.0.0.1');
-  client.on('error', () => {});
+  node = serve(config, ...within);
+  const client = connect(port);
   await client.call('CONFIG', 'SET', 'hz', hz);
   assert.equal(await client.call('CONFIG', 'REWRITE'), 'OK');
   client.disconnect();
-  assert.equal(await stop(node), 0);
+  assert.equal(await node.stop('SIGTERM'), 0);
   assert.equal(readFileSync(config, 'utf8'), `${owned}redis.hz = ${hz}\n`);
   assert.deepEqual(readdirSync(join(config, '..')), ['node.conf']);
 }
@@ -61,29 +52,27 @@ async function rewriteAlone(config, hz, ...within) {
 let node;
 try {
   writeFileSync(file, owned);
-  node = start();
-  let client = new Redis(port, '127.0.0.1');
-  client.on('error', () => {}); // It tries until the node listens.
+  node = serve();
+  let client = connect(port);
   await client.call('CONFIG', 'SET', 'maxmemory', '64mb', 'timeout', '300', 'hz', '20', 'slave-priority', '7');
   assert.equal(await client.call('CONFIG', 'REWRITE'), 'OK');
   const written = `${owned.replace('80%', '67108864')}redis.timeout = 300\nredis.hz = 20\nredis.replica-priority = 7\n`;
   assert.equal(readFileSync(file, 'utf8'), written);
   client.disconnect();
-  assert.equal(await stop(node), 0);
+  assert.equal(await node.stop('SIGTERM'), 0);
 
-  node = start();
-  client = new Redis(port, '127.0.0.1');
-  client.on('error', () => {});
+  node = serve();
+  client = connect(port);
   for (const [name, is] of Object.entries({ maxmemory: '67108864', timeout: '300', hz: '20', 'slave-priority': '7' }))
     assert.deepEqual(await client.call('CONFIG', 'GET', name), [name, is]);
   assert.match(await client.info('settings'), /^stored_not_honoured:hz,replica-priority\r$/m);
   client.disconnect();
-  assert.equal(await stop(node), 0);
+  assert.equal(await node.stop('SIGTERM'), 0);
 
   writeFileSync(file, `${written}redis.appendonly = no\n`);
-  node = start();
+  node = serve();
   assert.notEqual(await node.ended, 0);
-  assert.match(node.said, /redis\.appendonly cannot be "no"[^]*every write is synced/);
+  assert.match(node.stderr, /redis\.appendonly cannot be "no"[^]*every write is synced/);
 
   const alone = join(directory, 'etc', 'node.conf');
   mkdirSync(join(alone, '..'));
@@ -102,6 +91,6 @@ try {
   console.error(error);
   process.exitCode = 1;
 } finally {
-  node?.kill('SIGKILL');
+  await stopAll();
   rmSync(directory, { recursive: true });
 }

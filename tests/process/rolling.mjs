@@ -1,12 +1,11 @@
 // rolling.mjs BINARY [--port PORT] - every node is stopped and started in turn while 20 clients write. No write's
 // outcome is unknown, because a node that stops hands over and answers what it was asked.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { Cluster } from './cluster.mjs';
+import { start } from './start.mjs';
 
 const SECONDS = 8;
 const [binary, ...options] = process.argv.slice(2);
@@ -17,7 +16,7 @@ const cluster = new Cluster({ binary, directory: join(directory, 'data'), size: 
 // Each node at least once, however long that takes, and for at least SECONDS; returns the names of the leaders.
 async function roll(load) {
   const leaders = new Set();
-  while (load.exitCode === null && ((await cluster.leader())?.applied ?? 0) < 100); // It looks for the leader first.
+  while (load.isRunning() && ((await cluster.leader())?.applied ?? 0) < 100); // It looks for the leader first.
   const end = Date.now() + SECONDS * 1000;
   for (let k = 0; k <= cluster.size || Date.now() < end; k++) {
     const name = cluster.names[k % cluster.size];
@@ -25,20 +24,16 @@ async function roll(load) {
     await cluster.must('stop', name, '--dir', cluster.directory);
     await cluster.start(name);
   }
-  if (load.exitCode !== null) throw new Error('the load ended early');
+  if (!load.isRunning()) throw new Error('the load ended early');
   return leaders;
 }
 
 try {
   await cluster.up();
   const words = ['-c', '20', '--for', '600', '--writes', '80', '--incr', '--timeout', '60s', '-o', 'json'];
-  const load = spawn(binary, ['bench', '--dir', cluster.directory, ...words]);
-  const ended = once(load, 'close');
-  let [stdout, stderr] = ['', ''];
-  load.stdout.on('data', (part) => (stdout += part));
-  load.stderr.on('data', (part) => (stderr += part));
-  const leaders = await roll(load).finally(() => load.kill('SIGINT'));
-  await ended;
+  const load = start(binary, ['bench', '--dir', cluster.directory, ...words]);
+  const leaders = await roll(load).finally(() => load.stop('SIGINT'));
+  const { stdout, stderr } = load;
   if (stdout === '') throw new Error(`there was no load: ${stderr}`);
   const result = JSON.parse(stdout);
   const said = `${result.unknown} outcomes unknown; leaders: ${[...leaders].join(" ")}; ${JSON.stringify(result.errors)}`;

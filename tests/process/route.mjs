@@ -3,13 +3,13 @@
 // `cli`, `import` and `watch` behind a load balancer whose targets change. The announced addresses refuse connections.
 // incidents.mjs has the situations that stay the same while a command runs.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 
 import { Scene, VOTERS } from './incident_situations.mjs';
 import { relay } from './proxy_site.mjs';
+import { start } from './start.mjs';
+import { until } from './until.mjs';
 
 const { values, positionals: [binary] } = parseArgs({
   allowPositionals: true,
@@ -41,16 +41,13 @@ async function expect(code, pattern, line) {
 
 // Starts a session of `cli` that has answered one command. The result sends the last lines, and waits for the end.
 async function beginSession(timeout) {
-  const child = spawn(binary, ['cli', '--node', BALANCER, '--timeout', timeout]);
-  const ended = once(child, 'close');
-  let output = '';
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (part) => (output += part));
-  child.stdin.on('error', () => {}).write('PING\n');
-  await scene.until('the session answers', () => output !== '');
-  assert.equal(output, 'PONG\n');
+  const job = start(binary, ['cli', '--node', BALANCER, '--timeout', timeout], { stdin: 'pipe' });
+  job.child.stdin.on('error', () => {}).write('PING\n');
+  await until('the session answers', () => job.output !== '', scene.waiting);
+  assert.equal(job.output, 'PONG\n');
   return async (lines) => {
-    child.stdin.end(lines);
-    return { code: (await ended)[0], output };
+    job.child.stdin.end(lines);
+    return { code: await job.ended, output: job.output };
   };
 }
 
@@ -62,12 +59,12 @@ async function theGivenAddressStays() {
   balance(scene.followers[0]);
   const watchers = ['default', 'plain', 'shards'].map((user) =>
     scene.serve(`fairlead watch changes --user ${user} ${through}`));
-  await scene.until('the watchers start', () => watchers.every(({ output }) => /watching/.test(output)));
+  await until('the watchers start', () => watchers.every(({ output }) => /watching/.test(output)), scene.waiting);
   const finish = await beginSession('60s');
   balance(scene.followers[1]);
   assert.match((await finish('EXISTS c/source\n')).output, new RegExp(`${scene.followers[1]} is asked now\n0\n`));
   await expect(0, /1 key copied/, `import ${scene.address('other')} ${through}`);
-  await scene.until('the watchers go on', () => watchers.every(({ stdout }) => /c\/source/.test(stdout)));
+  await until('the watchers go on', () => watchers.every(({ stdout }) => /c\/source/.test(stdout)), scene.waiting);
   for (const { child } of watchers) child.kill('SIGKILL');
 }
 
@@ -103,8 +100,8 @@ async function aBadNodeBehindTheBalancerIsPassedOver() {
   for (const first of [bad, 'dead']) {
     for (const [code, pattern, line] of [[5, /2 of 3 up/, 'status'], [0, /OK/, 'cli SET passed 1'],
       [0, /accepts clients/, `drain ${good} --undo`]]) {
-      await scene.until('the leader misses the node', async () => /"silent"|"up":false/.test(
-        (await direct(scene.leader, 'FAIRLEAD STATUS')).stdout.replace(/\s/g, '')));
+      await until('the leader misses the node', async () => /"silent"|"up":false/.test(
+        (await direct(scene.leader, 'FAIRLEAD STATUS')).stdout.replace(/\s/g, '')), scene.waiting);
       balance(first, scene.leader, first, good);
       await expect(code, pattern, line.replace(/^\w+/, `$& ${through}`));
     }
@@ -141,7 +138,8 @@ async function aMessageIsNotPublishedTwice() {
 
 async function importReportsALostQuorum() {
   await Promise.all(scene.followers.map((name) => scene.kill(name)));
-  await scene.until('the leader steps down', async () => (await scene.statusOf(scene.leader)).role !== 'leader');
+  await until('the leader steps down',
+    async () => (await scene.statusOf(scene.leader)).role !== 'leader', scene.waiting);
   writeFileSync(scene.path('empty.rdb'), `REDIS0009\xff${'\0'.repeat(8)}`, 'latin1');
   await expect(3, /FL1051[^]*it has no leader/, `import empty.rdb --node ${BALANCER} --timeout 2s`);
 }
@@ -149,8 +147,9 @@ async function importReportsALostQuorum() {
 try {
   for (const name of VOTERS) scene.startFounder(name);
   scene.place('other');
-  scene.start('other', `--bootstrap other=${scene.peer('other')} --cluster-id ${'cd'.repeat(16)}`);
-  await scene.until('the other cluster has a key', async () => (await direct('other', 'SET c/source 1')).code === 0);
+  scene.startNode('other', `--bootstrap other=${scene.peer('other')} --cluster-id ${'cd'.repeat(16)}`);
+  await until('the other cluster has a key',
+    async () => (await direct('other', 'SET c/source 1')).code === 0, scene.waiting);
   for (const test of [theGivenAddressStays, anotherClusterGetsNoWrite, eachConnectionIsChecked,
     aBadNodeBehindTheBalancerIsPassedOver,
     writesReachTheLeaderIfFollowersRedirect, aScriptIsNotRepeatedForItsOwnError, aMessageIsNotPublishedTwice,

@@ -5,7 +5,7 @@
 // HGETALL or SMEMBERS.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import Redis from 'ioredis';
+import { FAIL_FAST, withClient } from './connect.mjs';
 import { checkFeed, expectNewEpoch, writeFeed } from './state_feeds.mjs';
 import { streamType } from './state_streams.mjs';
 
@@ -161,24 +161,9 @@ export const SECTIONS = {
   setting: 'CONFIG GET script-time-limit, maxmemory-policy and maxmemory-databases',
 };
 
-export function connect(port, options = {}) {
-  const client = new Redis(port, '127.0.0.1', { enableReadyCheck: false, maxRetriesPerRequest: 0, ...options });
-  client.on('error', () => {}); // The call that meets the error reports it.
-  return client;
-}
-
-async function withClient(port, action) {
-  const client = connect(port);
-  try {
-    return await action(client);
-  } finally {
-    client.disconnect();
-  }
-}
-
 // Users, the script, settings, ONCE tokens and the change feed. Commands that copy keys leave these behind.
 export async function addAllButKeys(port, model) {
-  await withClient(port, (client) => expectAll(client, [
+  await withClient(port, FAIL_FAST, (client) => expectAll(client, [
     [['SCRIPT', 'LOAD', SCRIPT], SCRIPT_SHA],
     [['ACL', 'SETUSER', 'ann', 'on', `>secret${model.round}`, '~string:*', '+@read']],
   ]));
@@ -192,7 +177,7 @@ export async function addAllButKeys(port, model) {
 
 export async function fill(port) {
   const model = { keys: [], round: 0 };
-  await withClient(port, async (client) => {
+  await withClient(port, FAIL_FAST, async (client) => {
     for (const database of DATABASES) {
       await client.select(database);
       for (const [type, { forms, create }] of Object.entries(TYPES)) {
@@ -214,7 +199,7 @@ export async function fill(port) {
 
 // Writes a key, checks that its revision is above all that were issued, and deletes it.
 export async function takeFencingToken(port, model) {
-  await withClient(port, async (client) => {
+  await withClient(port, FAIL_FAST, async (client) => {
     await client.set('deleted', 'x');
     const revision = await client.call('REVISION', 'deleted');
     assert.ok(revision > model.revision, `revision ${revision} comes after ${model.revision}`);
@@ -236,7 +221,7 @@ async function checkWithoutFunctions(client, model, refusal) {
 export async function write(port, model, { takesAnyReply = false } = {}) {
   const round = ++model.round;
   await takeFencingToken(port, model);
-  await withClient(port, async (client) => {
+  await withClient(port, FAIL_FAST, async (client) => {
     client.takesAnyReply = takesAnyReply;
     await expectAll(client, [[['ACL', 'SETUSER', 'ann', 'resetpass', `>secret${round}`]]]);
     // Data of the last release has no settings, and takes none before the upgrade is finished.
@@ -283,7 +268,7 @@ async function checkUser(client, round) {
 }
 
 export async function check(port, model) {
-  await withClient(port, async (client) => {
+  await withClient(port, FAIL_FAST, async (client) => {
     await checkFeed(client, model);
     for (const database of [...DATABASES].reverse()) {
       const keys = model.keys.filter((key) => key.database === database);
@@ -302,11 +287,11 @@ export async function check(port, model) {
   });
 }
 
-export const beginEpoch = (port, model) => withClient(port, (client) => expectNewEpoch(client, model));
+export const beginEpoch = (port, model) => withClient(port, FAIL_FAST, (client) => expectNewEpoch(client, model));
 
 // Copies all keys from one cluster to another with DUMP and RESTORE.
 export async function dumpAndRestore(fromPort, toPort, model) {
-  await withClient(fromPort, (from) => withClient(toPort, async (to) => {
+  await withClient(fromPort, FAIL_FAST, (from) => withClient(toPort, FAIL_FAST, async (to) => {
     for (const { database, name } of model.keys) {
       await Promise.all([from.select(database), to.select(database)]);
       const ends = await from.pexpiretime(name);

@@ -1,16 +1,15 @@
 // state_nodes.mjs - runs the nodes a to e for state_paths.mjs and make_state.mjs, with the program that their first
 // argument names. The ports are fixed, because the data in tests/states names them.
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, openSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { execFile } from 'node:child_process';
+import { mkdtempSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-
-import { connect } from './state_model.mjs';
+import { FAIL_FAST, withClient } from './connect.mjs';
+import { start } from './start.mjs';
+import { DESPITE_ERRORS, until } from './until.mjs';
 
 const FIRST_PORT = 25500;
 const binary = process.argv[2];
@@ -20,7 +19,7 @@ export const directory = mkdtempSync(join(tmpdir(), 'fairlead-states-'));
 export const run = promisify(execFile);
 export const fairlead = async (...words) => (await run(binary, words, { timeout: 120000 })).stdout;
 
-export const running = new Map(); // By name: the process.
+export const running = new Map(); // By name: the result of start().
 export const portOf = (name) => FIRST_PORT + 10 * 'abcde'.indexOf(name);
 export const addressOf = (name) => `127.0.0.1:${portOf(name)}`;
 const peerOf = (name) => `127.0.0.1:${portOf(name) + 1}`;
@@ -28,18 +27,16 @@ export const dataOf = (name) => join(directory, name);
 export const logOf = (name) => join(directory, `${name}.log`);
 export const membersOf = (names) => [...names].map((name) => `${name}=${peerOf(name)}`).join(',');
 
-export function start(name, ...options) {
-  const log = openSync(logOf(name), 'a');
+export function startNode(name, ...options) {
   const words = ['serve', '--name', name, '--dir', dataOf(name), '--listen', addressOf(name), '--peer', peerOf(name),
     '--web', 'off', '--busy-poll', 'off', '--segment-size', '256KiB', '--log', 'text', ...options];
-  running.set(name, spawn(binary, words, { stdio: ['ignore', log, log] }));
+  running.set(name, start(binary, words, { log: logOf(name) }));
 }
 
 export async function kill(names) {
   for (const name of names) {
-    const child = running.get(name);
+    await running.get(name).stop();
     running.delete(name);
-    if (child.kill('SIGKILL')) await once(child, 'exit');
   }
 }
 
@@ -48,36 +45,21 @@ export async function lose(names) {
   for (const name of names) rmSync(dataOf(name), { recursive: true });
 }
 
-export async function call(name, ...command) {
-  const client = connect(portOf(name));
-  try {
-    return await client.call(...command);
-  } finally {
-    client.disconnect();
-  }
-}
+export const call = (name, ...command) => withClient(portOf(name), FAIL_FAST, (client) => client.call(...command));
 
 export const statusOf = async (name) => JSON.parse(await call(name, 'FAIRLEAD', 'STATUS'));
-
-export async function until(what, holds) {
-  let last = 'no error';
-  for (const end = Date.now() + 120000; Date.now() < end; await sleep(50)) {
-    if (await holds().catch((error) => void (last = error.message))) return;
-  }
-  throw new Error(`waited in vain until ${what}: ${last}`);
-}
 
 // Until each running node takes writes.
 export async function awaitServing() {
   for (const name of running.keys())
-    await until(`${name} serves`, async () => (await call(name, 'DEL', 'none')) === 0);
+    await until(`${name} serves`, async () => (await call(name, 'DEL', 'none')) === 0, DESPITE_ERRORS);
 }
 
 export async function awaitVoters(count) {
   await until(`there are ${count} voters`, async () => {
     const { nodes } = JSON.parse(await fairlead('status', '--node', addressOf('a'), '-o', 'json'));
     return nodes.length === count && nodes.every((node) => node.up && node.kind === 'voter');
-  });
+  }, DESPITE_ERRORS);
 }
 
 function newestSnapshot(name) {
@@ -93,7 +75,7 @@ export async function snapshot() {
     await fairlead('snapshot', '--node', addressOf(names[0]));
     const indexes = (await Promise.all(names.map(statusOf))).map((status) => status.snapshot);
     return indexes.every((index) => index > applied && index === indexes[0]);
-  });
+  }, DESPITE_ERRORS);
   const [first, ...others] = names.map((name) => readFileSync(newestSnapshot(name)));
   assert.ok(others.every((bytes) => bytes.equals(first)), 'the nodes have different states');
 }
@@ -108,5 +90,5 @@ export function damageSnapshot(name) {
 export async function restore(file) {
   await fairlead('backup', 'restore', file, '--dir', dataOf('a'), '--name', 'a', '--bootstrap', membersOf('abc'));
   for (const name of 'bc') renameSync(join(dataOf('a'), `member-${name}`), dataOf(name));
-  for (const name of 'abc') start(name);
+  for (const name of 'abc') startNode(name);
 }

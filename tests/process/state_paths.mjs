@@ -13,21 +13,22 @@ import {
 } from './state_model.mjs';
 import {
   addressOf, awaitServing, awaitVoters, call, damageSnapshot, dataOf, directory, fairlead, kill, logOf, lose,
-  membersOf, portOf, restore, root, run, running, snapshot, start, statusOf, until,
+  membersOf, portOf, restore, root, run, running, snapshot, startNode, statusOf,
 } from './state_nodes.mjs';
+import { DESPITE_ERRORS, until } from './until.mjs';
 
 // ------------------------------------------------------------------------------------------------------------ paths
 
 let model;
 
 async function joinOthers(names) {
-  for (const name of names) start(name, '--join', addressOf('a'));
+  for (const name of names) startNode(name, '--join', addressOf('a'));
   await awaitVoters(running.size);
 }
 
 // The keys move to a new cluster of one node, which then takes the place of the old cluster.
 async function copyKeys(to, copy) {
-  start(to, '--bootstrap', membersOf(to), '--cluster-id', `${to}e`.repeat(16));
+  startNode(to, '--bootstrap', membersOf(to), '--cluster-id', `${to}e`.repeat(16));
   await awaitServing();
   await copy();
   await lose([...running.keys()].filter((name) => name !== to));
@@ -50,7 +51,7 @@ async function upgradeFrom(archive) {
   await run('tar', ['-xf', join(root, 'tests/states', archive), '-C', directory]);
   model = JSON.parse(readFileSync(join(directory, 'model.json'), 'utf8'));
   model.isOfOlderLevel = true;
-  for (const name of 'abc') start(name, '--upgrade', 'manual');
+  for (const name of 'abc') startNode(name, '--upgrade', 'manual');
   await awaitServing();
   const { level, level_known: known } = await statusOf('a');
   assert.ok(level < known, 'the data is of an older level');
@@ -67,7 +68,7 @@ const PATHS = {
     verbs: ['serve', 'start', 'up'],
     async take() {
       await kill('abc');
-      for (const name of 'abc') start(name);
+      for (const name of 'abc') startNode(name);
     },
   },
   'snapshot transfer': {
@@ -82,10 +83,10 @@ const PATHS = {
           await call(name, 'DEL', 'deleted');
           await call(name, 'SAVE');
           return (await statusOf(name)).compacted > last + 10;
-        });
+        }, DESPITE_ERRORS);
       }
       await write(portOf('a'), model);
-      start('c');
+      startNode('c');
       await awaitServing();
       assert.match(readFileSync(logOf('c'), 'utf8'), /gets the snapshot/);
     },
@@ -96,7 +97,7 @@ const PATHS = {
     async take() {
       await lose('b');
       await awaitServing();
-      start('b', '--join', addressOf('a'), '--replace');
+      startNode('b', '--join', addressOf('a'), '--replace');
       await awaitServing();
       await awaitVoters(4);
       await fairlead('member', 'remove', 'd', '--node', addressOf('a'), '--timeout', '60s');
@@ -108,7 +109,7 @@ const PATHS = {
     async take() {
       await kill('b');
       damageSnapshot('b');
-      start('b');
+      startNode('b');
     },
   },
   'backup and restore': {
@@ -127,13 +128,13 @@ const PATHS = {
     verbs: ['recover'],
     async take() {
       const { commit } = await statusOf('a');
-      await until('a has all entries on its disk', async () => (await statusOf('a')).durable >= commit);
+      await until('a has all entries on its disk', async () => (await statusOf('a')).durable >= commit, DESPITE_ERRORS);
       await kill('a');
       await awaitServing();
       for (let k = 0; k < 20; k++) await takeFencingToken(portOf('b'), model); // The survivor knows none of these.
       await lose('bc');
       await fairlead('recover', '--dir', dataOf('a'), '--yes');
-      start('a');
+      startNode('a');
       await awaitServing();
       await joinOthers('bc');
       await beginEpoch(portOf('c'), model);
@@ -186,7 +187,7 @@ const PATHS = {
       await upgradeFrom('2-diverged.tar.xz');
       await finishUpgrade();
       const agrees = (name) => readFileSync(logOf(name), 'utf8').includes('all nodes have the same data');
-      await until('the nodes agree', async () => [...'abc'].every(agrees));
+      await until('the nodes agree', async () => [...'abc'].every(agrees), DESPITE_ERRORS);
     },
   },
   'start on the data of 0.2.0': { verbs: [], take: () => upgradeFrom('level-10.tar.xz') },
@@ -242,7 +243,7 @@ async function checkAndWrite() {
 
 let path = 'the first start';
 try {
-  for (const name of 'abc') start(name, '--bootstrap', membersOf('abc'), '--cluster-id', 'ab'.repeat(16));
+  for (const name of 'abc') startNode(name, '--bootstrap', membersOf('abc'), '--cluster-id', 'ab'.repeat(16));
   await awaitServing();
   await checkTables();
   model = await fill(portOf('a'));

@@ -3,15 +3,14 @@
 //
 //   node story.mjs BINARY [--port 21700]
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
-
-import Redis from 'ioredis';
 
 import { Cluster } from './cluster.mjs';
+import { connectOnce } from './connect.mjs';
+import { start } from './start.mjs';
+import { until } from './until.mjs';
 
 const [binary, ...options] = process.argv.slice(2);
 const port = options[0] === '--port' ? Number(options[1]) : 21700;
@@ -21,7 +20,7 @@ const cluster = new Cluster({ binary, directory, size: 3, port });
 // Everything that was told so far, an object each.
 function follow() {
   const told = [];
-  const child = spawn(binary, ['events', '-f', '-o', 'json', '--dir', directory]);
+  const { child } = start(binary, ['events', '-f', '-o', 'json', '--dir', directory]);
   let rest = '';
   child.stdout.on('data', (data) => {
     const lines = (rest + data).split('\n');
@@ -29,14 +28,6 @@ function follow() {
     for (const line of lines) told.push(JSON.parse(line));
   });
   return { told, stop: () => child.kill() };
-}
-
-async function until(condition, what) {
-  for (let k = 0; k < 2000; k++) {
-    if (await condition()) return;
-    await pause(50);
-  }
-  assert.fail(`never came: ${what}`);
 }
 
 async function kill(name) {
@@ -52,18 +43,12 @@ async function doctor() {
 async function partLogs() {
   const { name } = await cluster.awaitLeader();
   const others = cluster.names.filter((one) => one !== name);
-  const client = new Redis({
-    port: cluster.ports[cluster.names.indexOf(name)],
-    retryStrategy: null,
-    lazyConnect: true,
-  });
-  client.on('error', () => {});
-  await client.connect();
+  const client = await connectOnce(cluster.ports[cluster.names.indexOf(name)]);
   const nodes = await cluster.settle();
   for (const node of nodes) if (node.name !== name) process.kill(node.pid, 'SIGKILL');
   for (let k = 0; k < 3; k++) client.set(`lost${k}`, k).catch(() => {});
   const hasWritten = (node) => node.role !== 'leader' || node.durable > nodes[0].last;
-  await until(async () => hasWritten(await cluster.node(name)), 'an entry that only the leader has');
+  await until('an entry that only the leader has', async () => hasWritten(await cluster.node(name)));
   await kill(name);
   client.disconnect();
   for (const one of others) await cluster.start(one);
@@ -82,23 +67,23 @@ async function main() {
   assert.equal((await doctor()).code, 0);
   const { told, stop } = follow();
   const of = (event, node) => told.filter((one) => one.event === event && one.node === node);
-  await until(() => cluster.names.every((name) => of('ready', name).length > 0), 'three nodes that are ready');
+  await until('three nodes that are ready', () => cluster.names.every((name) => of('ready', name).length > 0));
   let name;
   // A leader whose disk stalls at that moment may step down before it takes anything: then again.
   for (let tries = 0; tries < 5 && (!name || of('truncated', name).length === 0); tries++) {
     name = await partLogs();
-    await until(() => of('silent', name).length > 0, `that ${name} is silent`);
+    await until(`that ${name} is silent`, () => of('silent', name).length > 0);
     const found = await doctor();
     assert.equal(found.code, 5);
     assert.ok(found.codes.includes('FL4001'));
     const readyBefore = of('ready', name).length;
     await cluster.start(name);
-    await until(() => of('ready', name).length > readyBefore, `that ${name} is ready again`);
+    await until(`that ${name} is ready again`, () => of('ready', name).length > readyBefore);
   }
   const isRepair = (one) =>
     one.event === 'repaired' && one.peer === name && one.index === of('truncated', name)[0]?.index;
-  await until(() => told.some(isRepair), `the repair of ${name}`);
-  await until(() => cluster.names.every((one) => of('opened', one).length >= 2), 'the restarts of all nodes');
+  await until(`the repair of ${name}`, () => told.some(isRepair));
+  await until('the restarts of all nodes', () => cluster.names.every((one) => of('opened', one).length >= 2));
   stop();
   const cuts = of('truncated', name);
   assert.equal(cuts.length, 1);

@@ -15,10 +15,11 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { createAdapter } from '@socket.io/redis-streams-adapter';
 import { FlowProducer, Queue, QueueEvents, Worker } from 'bullmq';
-import Redis from 'ioredis';
 import { Server } from 'socket.io';
 import { io } from 'socket.io-client';
 import { Cluster } from './cluster.mjs';
+import { connect } from './connect.mjs';
+import { until } from './until.mjs';
 
 const [binary, option, value] = process.argv.slice(2);
 if (!binary || (option && option !== '--port')) {
@@ -61,13 +62,8 @@ async function reach(what, count, goal) {
 
 // Repeats a call that has failed with a node or a leader. The call must be idempotent.
 async function repeat(call) {
-  for (const end = Date.now() + PATIENCE_MS; ; await sleep(50)) {
-    try {
-      return await call();
-    } catch (error) {
-      if (Date.now() > end || !TRANSIENT.test(error.message)) throw error;
-    }
-  }
+  const tolerates = (error) => TRANSIENT.test(error.message);
+  return (await until('a call succeeds', async () => ({ result: await call() }), { tolerates })).result;
 }
 
 // ------------------------------------------------------------------------------------------------------------ BullMQ
@@ -159,7 +155,7 @@ async function stall() {
 // A server with one node, and one browser on that server.
 async function startSite(node) {
   const http = createServer();
-  const redis = tolerate(new Redis({ ...on(node).connection, maxRetriesPerRequest: null }));
+  const redis = tolerate(connect(cluster.ports[node], { maxRetriesPerRequest: null }));
   const server = new Server(http, { adapter: createAdapter(redis), connectionStateRecovery: {} });
   await new Promise((resolve) => http.listen(0, '127.0.0.1', resolve));
   const browser = io(`http://127.0.0.1:${http.address().port}`, { transports: ['websocket'], reconnection: false });
@@ -189,7 +185,7 @@ async function broadcast(sites, from, text, listeners) {
 // A browser that was away gets what it has missed.
 async function recover(sites) {
   const { browser, news } = sites[0];
-  const redis = new Redis(cluster.port);
+  const redis = connect(cluster.port);
   browser.io.engine.close();
   await reach('stored sessions', async () => (await redis.keys('sio:session:*')).length, 1);
   await broadcast(sites, 1, 'missed', [1, 2]);

@@ -5,15 +5,15 @@
 //
 // XDELEX, XACKDEL, DELREF and ACKED are compared if FL_IMPORT_SERVERS names a Redis 8.2 or later.
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from './cluster.mjs';
 import { Connection, encode } from './redis_compare.mjs';
 import { looseStreamReplies, newerStreamCases, streamCommandMaker } from './redis_streams.mjs';
+import { start } from './start.mjs';
+import { until } from './until.mjs';
 
 const isLong = process.env.FL_TEST_LONG === '1';
 const [ROUNDS, COMMANDS_PER_ROUND] = isLong ? [400, 50] : [6, 200];
@@ -42,7 +42,7 @@ async function ask(connection, ...commands) {
 }
 
 // A client of one server, and a subscriber of its stream events.
-async function connect(at, protocol) {
+async function openWithSubscriber(at, protocol) {
   const open = () => Connection.open(`127.0.0.1:${at}`);
   const [client, subscriber] = [await open(), await open()];
   await ask(client, ['hello', protocol], ['config', 'set', 'notify-keyspace-events', 'Kt']);
@@ -60,7 +60,8 @@ async function takeEvents({ client, subscriber }) {
 }
 
 async function compare(commands, protocol, keepsEvent) {
-  const [redis, fairlead] = [await connect(redisPort, protocol), await connect(port, protocol)];
+  const redis = await openWithSubscriber(redisPort, protocol);
+  const fairlead = await openWithSubscriber(port, protocol);
   const maybeOnce = (words) => (words[0][0] === 'x' && random(3) === 0 ? ['once', tokenCount++, ...words] : words);
   const sent = commands.map(maybeOnce);
   const [theirs, ours] = await Promise.all([ask(redis.client, ...commands), ask(fairlead.client, ...sent)]);
@@ -80,13 +81,12 @@ async function restartFromSnapshot() {
 }
 
 async function compareWith(program, isNewer) {
-  const child = spawn(program, ['--port', redisPort, '--bind', '127.0.0.1', '--save', '', '--dir', directory],
-    { stdio: 'ignore' });
-  const ended = once(child, 'exit');
+  const server = start(program, ['--port', redisPort, '--bind', '127.0.0.1', '--save', '', '--dir', directory]);
   const make = streamCommandMaker(isNewer);
   const keepsEvent = (event) => !(isNewer && event.includes('consumer'));
   try {
-    while (child.exitCode === null && spawnSync('redis-cli', ['-p', redisPort, 'ping']).status !== 0) await sleep(20);
+    await until(`${program} answers`,
+      () => !server.isRunning() || spawnSync('redis-cli', ['-p', redisPort, 'ping']).status === 0);
     for (const lines of isNewer ? newerStreamCases() : [[]])
       await compare([['flushall'], ...lines.map(wordsOf)], 2, keepsEvent);
     for (let round = 0; round < ROUNDS; round++) {
@@ -95,8 +95,7 @@ async function compareWith(program, isNewer) {
     }
     console.log(`streams: ${ROUNDS * COMMANDS_PER_ROUND} commands and ${ROUNDS} restarts agree with ${program}`);
   } finally {
-    child.kill('SIGKILL');
-    await ended;
+    await server.stop();
   }
 }
 

@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { cpSync, renameSync } from 'node:fs';
 import { Operator } from './operator.mjs';
+import { until } from './until.mjs';
 
 const base = Number(process.argv[4] ?? 10700);
 const shell = new Operator(process.argv[2]);
@@ -21,14 +22,11 @@ const serveLine = (k, directory, place) =>
   `--web ${address(place, 2)} --segment-size 1MiB --busy-poll off --log text --tls-clients required ` +
   `--tls-cert tls/db${k}.crt --tls-key tls/db${k}.key --tls-ca tls/ca.crt`;
 
-function start(nodes, more = '') {
+function serveMembers(nodes, more = '') {
   for (const k of nodes) running.set(k, shell.serve(`${serveLine(k, `db${k}`, k)} --members ${MEMBERS} ${more}`));
 }
 
-async function stop(nodes) {
-  for (const k of nodes) running.get(k).child.kill('SIGTERM');
-  for (const k of nodes) await running.get(k).ended;
-}
+const stop = (nodes) => Promise.all(nodes.map((k) => running.get(k).stop('SIGTERM')));
 
 async function status(k) {
   const { code, stdout } = await shell.run(`fairlead cli ${at(k)} fairlead status`);
@@ -37,7 +35,7 @@ async function status(k) {
 
 async function awaitStatus(nodes, field, value) {
   for (const k of nodes)
-    await shell.until(`db${k} has ${field} ${value}`, async () => (await status(k))[field] === value);
+    await until(`db${k} has ${field} ${value}`, async () => (await status(k))[field] === value, shell.waiting);
 }
 
 const get = async (k) => (await shell.run(`fairlead cli ${at(k)} get k`)).output.trim();
@@ -52,7 +50,7 @@ async function expectFinding(k, code) {
 
 async function recoverThird(value) {
   await shell.must('fairlead recover --dir db3 --yes');
-  start([3]);
+  serveMembers([3]);
   await awaitStatus([3], 'ready', true);
   await shell.must(`fairlead cli ${at(3)} set k ${value}`);
 }
@@ -63,7 +61,7 @@ async function rehearse() {
   await shell.must('fairlead recover --dir copy --yes');
   running.set(4, shell.serve(serveLine(3, 'copy', 4)));
   await awaitStatus([4], 'ready', true);
-  start([1, 2, 3]);
+  serveMembers([1, 2, 3]);
   await shell.healthy(`fairlead status ${at(1)}`, 3);
   await stop([4]);
 }
@@ -79,7 +77,7 @@ async function serveTwice() {
   assert.equal(await expectFinding(1, 'FL4051'), await expectFinding(3, 'FL4051'));
   for (const k of [1, 3]) {
     const metrics = async () => (await fetch(`http://${address(k, 2)}/metrics`)).text();
-    await shell.until('the metric', async () => /^fairlead_two_clusters 1$/m.test(await metrics()));
+    await until('the metric', async () => /^fairlead_two_clusters 1$/m.test(await metrics()), shell.waiting);
     const { code, stdout, output } = await shell.run(`fairlead backup save ${k}.backup ${at(k)} -o json`);
     const saved = JSON.parse(stdout);
     assert.deepEqual([code, saved.two_clusters, saved.recorded], [5, true, false]);
@@ -93,7 +91,7 @@ async function serveTwice() {
 // db1 stops at its restart, and so db2 loses its quorum.
 async function stopOneOfTwo() {
   await stop([1]);
-  start([1], '--election-timeout 10s --reads stale'); // The answer must arrive in time, also on a busy machine.
+  serveMembers([1], '--election-timeout 10s --reads stale'); // The answer must arrive in time, also on a busy machine.
   await awaitStatus([1], 'succession', 'stopped');
   await awaitStatus([2], 'damaged', true);
   for (const k of [1, 2]) assert.match(await get(k), /`recover` has replaced its cluster/);
@@ -123,20 +121,20 @@ async function backUpStopped() {
 
 async function continueOld() {
   await stop([2]);
-  start([2], '--election-timeout 10s');
+  serveMembers([2], '--election-timeout 10s');
   await awaitStatus([2], 'succession', 'stopped');
   await backUpStopped();
   await stop([2, 3]);
-  start([1, 2], `--reads stale --ignore-successor ${'ab'.repeat(16)}`);
+  serveMembers([1, 2], `--reads stale --ignore-successor ${'ab'.repeat(16)}`);
   await awaitStatus([1, 2], 'succession', 'stopped');
-  await shell.until('the wrong id is named', () => /abab has no effect/.test(running.get(1).output));
+  await until('the wrong id is named', () => /abab has no effect/.test(running.get(1).output), shell.waiting);
   assert.match(await get(1), /`recover` has replaced its cluster/);
   assert.equal((await fetch(`http://${address(1, 2)}/readyz`)).status, 503);
   const option = await expectFinding(1, 'FL4050');
   await stop([1, 2]);
   shell.remove('db3');
-  start([1, 2], option);
-  start([3]);
+  serveMembers([1, 2], option);
+  serveMembers([3]);
   await shell.healthy(`fairlead status ${at(1)}`, 3);
   assert.equal(await get(3), 'old');
   return option;
@@ -146,12 +144,12 @@ async function continueOld() {
 async function joinNew(option) {
   await stop([1, 2, 3]);
   await recoverThird('newer');
-  start([1, 2], `${option} --election-timeout 10s`);
+  serveMembers([1, 2], `${option} --election-timeout 10s`);
   await awaitStatus([1, 2], 'succession', 'stopped');
   for (const k of [1, 2]) {
     await stop([k]);
     renameSync(shell.path(`db${k}`), shell.path(`db${k}.old`));
-    start([k]);
+    serveMembers([k]);
     await shell.healthy(`fairlead status ${at(3)}`, k + 1);
   }
   assert.equal(await get(1), 'newer');
@@ -160,7 +158,7 @@ async function joinNew(option) {
 
 try {
   await shell.must('fairlead tls init --dir tls db1 db2 db3 --client shop');
-  start([1, 2, 3]);
+  serveMembers([1, 2, 3]);
   await shell.healthy(`fairlead status ${at(1)}`, 3);
   await shell.must(`fairlead cli ${at(1)} set k old`);
   await rehearse();

@@ -2,14 +2,14 @@
 //
 //   node users.mjs BINARY --port BASE
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import tls from 'node:tls';
 import { Cluster } from './cluster.mjs';
+import { start } from './start.mjs';
+import { until } from './until.mjs';
 
 const binary = process.argv[2];
 const port = Number(process.argv[4]);
@@ -24,15 +24,11 @@ function passwordFile(password) {
   return path;
 }
 
-async function until(what, holds) {
-  for (const end = Date.now() + 60000; !(await holds()); await sleep(50)) assert.ok(Date.now() < end, `never: ${what}`);
-}
-
 const logOf = (name) => fs.readFileSync(join(cluster.directory, name, 'log'), 'utf8').replaceAll('\\"', '"');
 const awaitLine = (name, line) => until(`${line} in the log of ${name}`, () => line.test(logOf(name)));
 
-// ask() sends an inline command, and resolves to all replies up to that of a second one; or to "closed".
-async function connect(node, name, options = {}) {
+// A TLS socket. ask() sends an inline command, and resolves to all replies up to that of a second one; or to "closed".
+async function openSocket(node, name, options = {}) {
   const read = (file) => fs.readFileSync(join(certificates, file));
   const own = name ? { cert: read(`${name}.crt`), key: read(`${name}.key`) } : {};
   const socket = tls.connect({ host: '127.0.0.1', port: cluster.ports[node], ca: read('ca.crt'), ...own, ...options });
@@ -52,7 +48,7 @@ async function connect(node, name, options = {}) {
 }
 
 async function askOnce(node, name, line) {
-  const client = await connect(node, name);
+  const client = await openSocket(node, name);
   const reply = await client.ask(line);
   client.socket.destroy();
   return reply;
@@ -66,8 +62,8 @@ async function certificatesHaveTheRightsOfTheirUsers() {
   assert.match(await askOnce(0, 'ann', 'GET a'), /^-NOAUTH .*'ann'/); // Although `default` has no password.
   assert.equal(await askOnce(0, 'shop', 'ACL SETUSER ann on ~ann:* +@all -@admin'), '+OK\r\n');
   await awaitLine('n1', /outcome=done user="default" certificate="client\/shop" address="127.0.0.1:\d+" command="ACL/);
-  const clients = await Promise.all([0, 1].map((k) => connect(k + 1, 'ann', { maxVersion: `TLSv1.${k + 2}` })));
-  const resume = (k) => connect(k + 1, null, { session: clients[k].session, maxVersion: `TLSv1.${k + 2}` });
+  const clients = await Promise.all([0, 1].map((k) => openSocket(k + 1, 'ann', { maxVersion: `TLSv1.${k + 2}` })));
+  const resume = (k) => openSocket(k + 1, null, { session: clients[k].session, maxVersion: `TLSv1.${k + 2}` });
   for (const k of [0, 1]) {
     assert.match(await clients[k].ask('SET ann:1 1\r\nRESET\r\nGET a'), /^\+OK\r\n\+RESET\r\n-NOPERM/);
     const resumed = await resume(k);
@@ -117,10 +113,9 @@ async function aRequestThatNobodyWaitsForChangesNothing() {
   await cluster.must('stop', 'n3', '--dir', cluster.directory);
   assert.equal((await cluster.command(...words, '--timeout', '50ms')).code, 4);
   assert.ok(!fs.existsSync(request));
-  const killed = spawn(binary, [...words, '--timeout', '600'], { stdio: 'ignore' });
+  const killed = start(binary, [...words, '--timeout', '600']);
   await until('the request', () => fs.statSync(request, { throwIfNoEntry: false })?.size > 0);
-  killed.kill('SIGKILL');
-  await once(killed, 'close');
+  await killed.stop();
   await cluster.start('n3');
   await awaitLine('n3', /ignored and removed a request to reset a password: the command that created it has exited/);
   assert.match(await askOnce(2, null, 'AUTH stale\r\nAUTH new-1'), /^-WRONGPASS.*\r\n\+OK/);

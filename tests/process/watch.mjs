@@ -4,16 +4,15 @@
 //
 // All connections between the nodes go through proxies of this test. Exit: 0 as it should be, 1 not, 2 usage.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { connect, createServer } from 'node:net';
+import { createConnection, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-
-import Redis from 'ioredis';
+import { connect } from './connect.mjs';
+import { start, stopAll } from './start.mjs';
+import { until } from './until.mjs';
 
 const [binary] = process.argv.slice(2);
 if (!binary) {
@@ -34,7 +33,7 @@ let isolated = null; // The node whose packets get lost.
 // The first bytes of a connection name the nodes at both its ends.
 function startProxy(node) {
   createServer({ noDelay: true }, (near) => {
-    const far = connect({ host: '127.0.0.1', port: node.port + 1, noDelay: true });
+    const far = createConnection({ host: '127.0.0.1', port: node.port + 1, noDelay: true });
     let greeting = '';
     near.on('data', (bytes) => (greeting += greeting.length < 200 ? bytes.toString('latin1', 0, 200) : ''));
     for (const [from, to] of [[near, far], [far, near]]) {
@@ -54,35 +53,26 @@ function heal() {
 
 function startNode(node, ...options) {
   const members = nodes.map(({ name, port }) => `${name}=127.0.0.1:${port + 2}`).join(',');
-  node.process = spawn(binary, ['serve', '--dir', join(directory, node.name), '--name', node.name, '--web', 'off',
+  node.job = start(binary, ['serve', '--dir', join(directory, node.name), '--name', node.name, '--web', 'off',
     '--listen', node.address, '--peer', `127.0.0.1:${node.port + 1}`, '--bootstrap', members, '--busy-poll', 'off',
-    '--cluster-id', '0123456789abcdef0123456789abcdef', ...options], { stdio: 'ignore' });
-  node.ended = once(node.process, 'close');
-  node.client ??= new Redis(node.port, '127.0.0.1', { retryStrategy: () => 50, enableOfflineQueue: false,
-    enableReadyCheck: false, autoResendUnfulfilledCommands: false, commandTimeout: 2000 }).on('error', () => {});
+    '--cluster-id', '0123456789abcdef0123456789abcdef', ...options]);
+  node.client ??= connect(node.port, { retryStrategy: () => 50, enableOfflineQueue: false,
+    enableReadyCheck: false, autoResendUnfulfilledCommands: false, commandTimeout: 2000 });
 }
 
-async function kill(node) {
-  node.process.kill('SIGKILL');
-  await node.ended;
-}
-
-async function until(what, check) {
-  for (const end = Date.now() + 120000; !(await check()); await sleep(10))
-    assert.ok(Date.now() < end, `it did not happen that ${what}`);
-}
+const kill = (node) => node.job.stop();
 
 // Tries the nodes in turn until one has replied without an error that passes.
 let turn = 0;
 async function onAnyNode(act) {
-  for (const end = Date.now() + 120000; ; turn++, await sleep(10)) {
-    try {
-      const node = nodes[turn % nodes.length];
-      if (node !== isolated && !node.isPaused) return await act(node.client);
-    } catch (error) {
-      if (Date.now() > end || /^(ERR|WRONGTYPE|COMPACTED)/.test(error.message)) throw error;
-    }
-  }
+  const tolerates = (error) => !/^(ERR|WRONGTYPE|COMPACTED)/.test(error.message);
+  let tries = 0;
+  const { reply } = await until('a node replies', async () => {
+    if (tries++ > 0) turn++;
+    const node = nodes[turn % nodes.length];
+    return node !== isolated && !node.isPaused && { reply: await act(node.client) };
+  }, { tolerates, pauseMs: 10 });
+  return reply;
 }
 const call = (...words) => onAnyNode((client) => client.call(...words));
 let tokens = 0;
@@ -94,10 +84,9 @@ const feedCommand = (...words) => callOnce('FEED', ...words);
 function watch(...words) {
   const where = words.includes('--node') ? [] : ['--node', nodes.map((node) => node.address).join(',')];
   const limits = words.includes('--retry-for') ? ['--timeout', '60s'] : ['--retry-for', '120s', '--timeout', '2s'];
-  const child = spawn(binary, ['watch', ...words, ...where, ...limits, '-o', 'json']);
-  const watcher = { child, words, lines: [], notes: '', ended: once(child, 'close').then(([code]) => code) };
-  createInterface({ input: child.stdout }).on('line', (line) => watcher.lines.push(JSON.parse(line)));
-  child.stderr.on('data', (text) => (watcher.notes += text));
+  const watcher = start(binary, ['watch', ...words, ...where, ...limits, '-o', 'json']);
+  Object.assign(watcher, { words, lines: [] });
+  createInterface({ input: watcher.child.stdout }).on('line', (line) => watcher.lines.push(JSON.parse(line)));
   watchers.push(watcher);
   return watcher;
 }
@@ -106,20 +95,19 @@ async function started(...words) {
   const watcher = watch(...words);
   await until(`watch ${words.join(' ')} starts`, () => {
     assert.equal(watcher.child.exitCode, null);
-    return /watching/.test(watcher.notes);
+    return /watching/.test(watcher.stderr);
   });
   return watcher;
 }
 
 async function expectEnd(watcher, code, pattern) {
-  const { child, words } = watcher;
-  await until(`watch ${words.join(' ')} ends`, () => (child.exitCode ?? child.signalCode) !== null);
+  await until(`watch ${watcher.words.join(' ')} ends`, () => !watcher.isRunning());
   assert.equal(await watcher.ended, code);
-  assert.match(watcher.notes, pattern);
+  assert.match(watcher.stderr, pattern);
 }
 
 function nodeOf(watcher) {
-  const label = [...watcher.notes.matchAll(/(?:watching \S+|resumed) on (\S+)/g)].at(-1)[1];
+  const label = [...watcher.stderr.matchAll(/(?:watching \S+|resumed) on (\S+)/g)].at(-1)[1];
   return nodes.find((node) => label === node.name || label === node.address);
 }
 
@@ -153,7 +141,7 @@ async function readFeed() {
 // The feed is older than all its keys, so its records alone say which keys there were at each ID.
 function checkExact(watcher, records) {
   const end = watcher.lines.findIndex((line) => line.event === 'list-end');
-  const id = end >= 0 ? watcher.lines[end].id : /after ID (\S+)/.exec(watcher.notes)[1];
+  const id = end >= 0 ? watcher.lines[end].id : /after ID (\S+)/.exec(watcher.stderr)[1];
   const known = records.findIndex((record) => record.id === id) + 1;
   assert.ok(known > 0, `${id} is an ID of the feed`);
   assert.deepEqual(watcher.lines.slice(end + 1), records.slice(known));
@@ -195,14 +183,14 @@ async function survivesFailures() {
   let node = nodeOf(lister);
   await kill(node);
   await leaves(node);
-  assert.match(lister.notes, /lost \S+: .*\n(.*\n)*note: resumed on/);
+  assert.match(lister.stderr, /lost \S+: .*\n(.*\n)*note: resumed on/);
   await seesNewChange(finder);
   startNode(node);
 
   node = nodeOf(lister);
-  node.isPaused = node.process.kill('SIGSTOP');
+  node.isPaused = node.job.child.kill('SIGSTOP');
   await leaves(node);
-  node.isPaused = !node.process.kill('SIGCONT');
+  node.isPaused = !node.job.child.kill('SIGCONT');
 
   isolated = nodeOf(lister);
   await leaves(isolated);
@@ -241,7 +229,7 @@ async function explainsErrors() {
 
   const denied = watch('changes', '--list', ...asReader);
   await expectEnd(denied, 1, /may not run SCAN .*\[FL1068\]/);
-  await call('ACL', 'SETUSER', ...denied.notes.match(/ACL SETUSER (.*)/)[1].replaceAll("'", '').split(' '));
+  await call('ACL', 'SETUSER', ...denied.stderr.match(/ACL SETUSER (.*)/)[1].replaceAll("'", '').split(' '));
   const allowed = await started('changes', '--list', ...asReader);
   await until('the remedy works', () => count(allowed, 'list-end') === 1);
   allowed.child.stdout.destroy();
@@ -271,9 +259,7 @@ async function reportsGaps(oldId) {
 async function followsDrain() {
   await feedCommand('CREATE', 'changes', 'PREFIX', PREFIX);
   const reader = await started('changes', '--node', nodes[2].address, ...asReader);
-  const drain = spawn(binary, ['drain', nodes[2].name, '--node', nodes[2].address, '--timeout', '60s'],
-    { stdio: 'ignore' });
-  await once(drain, 'close');
+  await start(binary, ['drain', nodes[2].name, '--node', nodes[2].address, '--timeout', '60s']).ended;
   await seesNewChange(reader);
   await until('the reader leaves the node', () => nodeOf(reader) !== nodes[2]);
   reader.child.kill('SIGINT');
@@ -291,9 +277,9 @@ async function reportsLostQuorum() {
   const reader = await started('changes', '--node', nodes[0].address, ...asReader);
   await seesNewChange(admin);
   await Promise.all(nodes.slice(1).map(kill));
-  await until('the outage is reported', () => /lost /.test(admin.notes));
+  await until('the outage is reported', () => /lost /.test(admin.stderr));
   if (process.env.FL_TEST_LONG === '1') // A user who may not ask for the status needs up to 15 s.
-    await until('the outage is reported to the reader', () => /lost /.test(reader.notes));
+    await until('the outage is reported to the reader', () => /lost /.test(reader.stderr));
   await expectEnd(watch('changes', '--retry-for', '1s'), 3, /no node can serve the feed \[FL1051\]/);
   startNode(nodes[1]);
   await seesNewChange(admin);
@@ -301,12 +287,6 @@ async function reportsLostQuorum() {
   assert.deepEqual([admin.lines.length, reader.lines], [2, admin.lines]);
 }
 
-function stopAll() {
-  for (const child of [...nodes.map((node) => node.process), ...watchers.map((watcher) => watcher.child)])
-    child?.kill('SIGKILL');
-}
-process.on('exit', stopAll);
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(1));
 try {
   nodes.forEach(startProxy);
   nodes.forEach((node) => startNode(node));
@@ -319,11 +299,10 @@ try {
   await reportsLostQuorum();
   console.log('each watcher printed each change once, or said why it could not');
 } catch (error) {
-  console.error(error, ...watchers.map((watcher) => `\nwatch ${watcher.words.join(' ')}\n${watcher.notes}`));
+  console.error(error, ...watchers.map((watcher) => `\nwatch ${watcher.words.join(' ')}\n${watcher.stderr}`));
   process.exitCode = 1;
 } finally {
-  stopAll();
-  await Promise.all(nodes.map((node) => node.ended));
+  await stopAll();
   rmSync(directory, { recursive: true, force: true });
   process.exit();
 }

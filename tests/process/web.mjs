@@ -3,7 +3,7 @@
 //
 //   node web.mjs BINARY [--port 21800]
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { get } from 'node:http';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -12,10 +12,11 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 
-import Redis from 'ioredis';
-
 import { LiveSource } from '../../web/live.js';
 import { Cluster } from './cluster.mjs';
+import { connect } from './connect.mjs';
+import { start } from './start.mjs';
+import { until } from './until.mjs';
 
 const [binary, ...options] = process.argv.slice(2);
 const port = options[0] === '--port' ? Number(options[1]) : 21800;
@@ -71,18 +72,10 @@ globalThis.EventSource = class extends EventTarget {
   }
 };
 
-async function until(condition, what, seconds = 100) {
-  for (const end = Date.now() + seconds * 1000; Date.now() < end; ) {
-    if (await condition()) return;
-    await pause(50);
-  }
-  assert.fail(`never came: ${what}`);
-}
-
 // What the page of that node is told, once it is told something.
 async function watch(name) {
   const source = new LiveSource(new URL(`${site(name)}/live`));
-  await until(() => source.length > 0, 'a first view');
+  await until('a first view', () => source.length > 0);
   return source;
 }
 
@@ -149,20 +142,16 @@ async function isNobodyAsked() {
 async function checkWrite(sources, client, key) {
   await client.set(key, '1');
   for (const source of Object.values(sources)) {
-    await until(
+    await until(`set ${key}`,
       () =>
         newest(source)
           .nodes.filter((one) => one.up)
-          .every((one) => texts(one).includes(`set ${key} 1`)),
-      `set ${key}`,
-    );
-    await until(
+          .every((one) => texts(one).includes(`set ${key} 1`)));
+    await until(`${key} applied`,
       () =>
         newest(source)
           .nodes.filter((one) => one.up)
-          .every((one) => one.applied === one.last),
-      `${key} applied`,
-    );
+          .every((one) => one.applied === one.last));
     assert.equal(newest(source).committed, leader(source).last);
   }
 }
@@ -172,26 +161,20 @@ async function checkStopAndStart(sources, client) {
   await cluster.must('stop', 'n1', '--dir', directory);
   const others = { n2: sources.n2, n3: sources.n3 };
   for (const source of Object.values(others)) {
-    await until(() => !node(source, 'n1').up && leader(source), 'a leader without n1');
+    await until('a leader without n1', () => !node(source, 'n1').up && leader(source));
     assert.equal(node(source, 'n1').role, 'down');
     assert.ok(node(source, 'n1').last > 0, 'its last numbers stay');
-    await until(
-      () => [...told(source)].some((event) => event.event === 'leader' && event.node === leader(source)?.name),
-      'its election',
-    );
+    await until('its election',
+      () => [...told(source)].some((event) => event.event === 'leader' && event.node === leader(source)?.name));
   }
-  await until(() => !sources.n1.connected, 'that the page of n1 knows');
+  await until('that the page of n1 knows', () => !sources.n1.connected);
   await checkWrite(others, client, 'without');
   await cluster.start('n1');
   for (const source of Object.values(sources)) {
-    await until(
-      () => source.connected && node(source, 'n1').up && texts(node(source, 'n1')).includes('set without 1'),
-      'n1 again',
-    );
-    await until(
-      () => [...told(source)].some((event) => event.event === 'repaired' && event.peer === 'n1'),
-      'its repair',
-    );
+    await until('n1 again',
+      () => source.connected && node(source, 'n1').up && texts(node(source, 'n1')).includes('set without 1'));
+    await until('its repair',
+      () => [...told(source)].some((event) => event.event === 'repaired' && event.peer === 'n1'));
   }
 }
 
@@ -205,13 +188,13 @@ function checkEvents(source) {
 // While its clients are paused a node is seen as ever.
 async function checkPaused(sources, client) {
   await client.set('名', '你好');
-  await until(() => texts(node(sources.n1, 'n2')).includes('set "名" "你好"'), 'text beyond ASCII');
+  await until('text beyond ASCII', () => texts(node(sources.n1, 'n2')).includes('set "名" "你好"'));
   await client.client('PAUSE', 60000, 'ALL');
   await pause(1500); // Longer than an answer may take.
   const isWell = (one) => one.up && one.founded && one.leaderless_us === 0;
-  await until(() => newest(sources.n1).nodes.every(isWell), 'all are up');
+  await until('all are up', () => newest(sources.n1).nodes.every(isWell));
   const late = await watch('n3');
-  await until(() => newest(late).nodes.every((one) => one.up), 'for whoever comes meanwhile, too');
+  await until('for whoever comes meanwhile, too', () => newest(late).nodes.every((one) => one.up));
   late.close();
   await client.client('UNPAUSE');
 }
@@ -220,17 +203,17 @@ async function checkPaused(sources, client) {
 async function checkHanging(sources, client) {
   const { pid } = await cluster.node('n3');
   process.kill(pid, 'SIGSTOP');
-  await until(() => !node(sources.n2, 'n3').up, 'n3 is down');
+  await until('n3 is down', () => !node(sources.n2, 'n3').up);
   assert.equal(node(sources.n2, 'n3').problem, 'it does not answer');
-  await until(() => leader(sources.n2) && leader(sources.n2).name !== 'n3', 'another leads');
+  await until('another leads', () => leader(sources.n2) && leader(sources.n2).name !== 'n3');
   const before = sources.n2.length;
   for (let k = 0; k < 5; k++) {
     await client.set(`hanging${k}`, '1');
     await pause(250);
   }
-  await until(() => sources.n2.length >= before + 4, 'views as before');
+  await until('views as before', () => sources.n2.length >= before + 4);
   process.kill(pid, 'SIGCONT');
-  await until(() => node(sources.n2, 'n3').up && texts(node(sources.n2, 'n3')).includes('set hanging4 1'), 'n3 again');
+  await until('n3 again', () => node(sources.n2, 'n3').up && texts(node(sources.n2, 'n3')).includes('set hanging4 1'));
 }
 
 async function checkTypedLogs() {
@@ -286,7 +269,7 @@ async function checkLearn() {
     assert.match((await cluster.command('learn', '--web', place)).stderr, /without the playground \[FL1022\]/);
     return;
   }
-  const child = spawn(binary, ['learn', 'figure-7', '--web', place, '--no-open']);
+  const { child, stop } = start(binary, ['learn', 'figure-7', '--web', place, '--no-open']);
   const [line] = await once(child.stdout, 'data');
   assert.match(String(line), new RegExp(`http://${place}/learn#figure-7`));
   const mode = await (await fetch(`http://${place}/mode.json`)).json();
@@ -299,8 +282,7 @@ async function checkLearn() {
   const second = await cluster.command('learn', '--web', place);
   assert.equal(second.code, 1);
   assert.match(second.stderr, /FL1022/);
-  child.kill('SIGINT');
-  assert.deepEqual(await once(child, 'close'), [0, null]);
+  assert.equal(await stop('SIGINT'), 0);
 }
 
 async function main() {
@@ -314,14 +296,12 @@ async function main() {
   for (const name of cluster.names) sources[name] = await watch(name);
   for (const [name, source] of Object.entries(sources)) {
     assert.equal(newest(source).name, name);
-    await until(
-      () => newest(source).nodes.length === 3 && newest(source).nodes.every((one) => one.up),
-      `${name} sees all`,
-    );
-    await until(() => newest(source).nodes.filter((one) => one.role === 'leader').length === 1, 'one leader');
+    await until(`${name} sees all`,
+      () => newest(source).nodes.length === 3 && newest(source).nodes.every((one) => one.up));
+    await until('one leader', () => newest(source).nodes.filter((one) => one.role === 'leader').length === 1);
     assert.equal(leader(source).peers.length, 2);
   }
-  const client = new Redis({ port: cluster.ports[1], maxRetriesPerRequest: null });
+  const client = connect(cluster.ports[1], { maxRetriesPerRequest: null });
   await checkWrite(sources, client, 'web');
   await checkPaused(sources, client);
   await checkStopAndStart(sources, client);
@@ -330,7 +310,7 @@ async function main() {
   client.disconnect();
   for (const source of Object.values(sources)) source.close();
   assert.ok((await timesAsked('n2')) > 10);
-  await until(isNobodyAsked, 'nobody watches, nobody is asked');
+  await until('nobody watches, nobody is asked', isNobodyAsked);
 }
 
 try {

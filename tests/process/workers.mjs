@@ -1,31 +1,26 @@
 // workers.mjs BINARY [--port PORT] - two processes work off a queue, each through another node, while leaders are
 // killed and stopped. No job is lost, and none is given to both.
-import { spawn } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 
-import Redis from 'ioredis';
-
 import { Cluster } from './cluster.mjs';
+import { connectOnce } from './connect.mjs';
+import { start, stopAll } from './start.mjs';
+import { until } from './until.mjs';
 
 const JOBS = 3000;
 
-async function connect(port) {
-  const redis = new Redis({ port, lazyConnect: true, retryStrategy: null, maxRetriesPerRequest: 0 });
-  redis.on('error', () => {});
-  await redis.connect();
-  return redis;
-}
+const NO_RETRIES = { maxRetriesPerRequest: 0 };
 
 // Goes to the next node when a connection breaks or a node refuses. A job stays in another list until it is done.
 async function work(ports) {
   for (let k = 0; ; k++) {
     let redis;
     try {
-      redis = await connect(ports[k % ports.length]);
+      redis = await connectOnce(ports[k % ports.length], NO_RETRIES);
       for (;;) {
         const job = await redis.blmove('jobs', 'doing', 'LEFT', 'RIGHT', 1);
         if (job === null) continue;
@@ -44,7 +39,7 @@ async function push(ports) {
   let redis = null;
   for (let job = 1, k = 0; job <= JOBS; ) {
     try {
-      redis ??= await connect(ports[k % ports.length]);
+      redis ??= await connectOnce(ports[k % ports.length], NO_RETRIES);
       await redis.call('ONCE', `job ${job}`, 'RPUSH', 'jobs', job);
       job++;
       if (job % 10 === 0) await sleep(10);
@@ -58,17 +53,11 @@ async function push(ports) {
   redis.disconnect();
 }
 
-function begin(ports) {
-  const worker = spawn(process.execPath, [fileURLToPath(import.meta.url), '--work', ports.join()], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  const self = { worker, text: '', ended: new Promise((resolve) => worker.on('close', resolve)) };
-  worker.stdout.on('data', (part) => (self.text += part));
-  return self;
-}
+const startWorker = (ports) =>
+  start(process.execPath, [fileURLToPath(import.meta.url), '--work', ports.join()], { stderr: 'inherit' });
 
 function judge(workers, left, doing) {
-  const done = workers.map(({ text }) => text.split('\n').filter(Boolean));
+  const done = workers.map(({ stdout }) => stdout.split('\n').filter(Boolean));
   const all = done.flat();
   const seen = new Set([...all, ...doing]);
   if (new Set(all).size !== all.length) throw new Error('a job was given to two workers');
@@ -82,7 +71,7 @@ function judge(workers, left, doing) {
 async function countBlocked(ports) {
   let count = 0;
   for (const port of ports) {
-    const redis = await connect(port);
+    const redis = await connectOnce(port, NO_RETRIES);
     count += Number((await redis.info('clients')).match(/blocked_clients:(\d+)/)[1]);
     redis.disconnect();
   }
@@ -105,8 +94,9 @@ async function test(binary, port) {
   try {
     await cluster.up();
     const [a, b, c] = cluster.ports;
-    workers.push(begin([a, b, c]), begin([b, c, a]));
-    while ((await countBlocked([a, b])) < workers.length) await sleep(20); // Or one might come too late for any job.
+    workers.push(startWorker([a, b, c]), startWorker([b, c, a]));
+    // Otherwise one might come too late for any job.
+    await until('both workers wait', async () => (await countBlocked([a, b])) >= workers.length);
     const pushed = push([c, a, b]);
     for (const way of ['kill', 'stop', 'kill']) {
       await sleep(700);
@@ -118,20 +108,19 @@ async function test(binary, port) {
     }
     await pushed;
     await cluster.settle();
-    const redis = await connect(a);
+    const redis = await connectOnce(a, NO_RETRIES);
     await finish(redis);
     const lists = [await redis.lrange('jobs', 0, -1), await redis.lrange('doing', 0, -1)];
     redis.disconnect();
     // A job that is in neither list was printed before; all output has arrived when the workers have ended.
-    for (const { worker } of workers) worker.kill('SIGKILL');
-    await Promise.all(workers.map(({ ended }) => ended));
+    await stopAll();
     const said = judge(workers, ...lists);
     console.log(`ok: ${said}`);
   } catch (error) {
     console.log(`FAILED: ${error.message}`);
     process.exitCode = 1;
   } finally {
-    for (const { worker } of workers) worker.kill('SIGKILL');
+    await stopAll();
     await cluster.down();
     await rm(directory, { recursive: true, force: true });
   }

@@ -1,9 +1,10 @@
 // What the browser's tests share: a browser, the page's server, elements found as people find them, by role and name,
 // and a count of what held.
-import { spawn } from 'node:child_process';
 import { setTimeout as pause } from 'node:timers/promises';
 
 import puppeteer from 'puppeteer-core';
+import { start } from '../process/start.mjs';
+import { until } from '../process/until.mjs';
 
 export const CHROMIUM = process.env.CHROMIUM ?? '/usr/bin/chromium';
 const SHELL = process.env.CHROMIUM_SHELL ?? CHROMIUM;
@@ -41,24 +42,15 @@ export function finish() {
   process.exitCode = counts.failed > 0 ? 1 : 0;
 }
 
-export async function until(condition, what, ms = WAIT_MS) {
-  for (const end = Date.now() + ms; Date.now() < end; await pause(25)) {
-    const value = await condition();
-    if (value) return value;
-  }
-  throw new Error(`never came: ${what}`);
-}
-
 // ---- the playground's server
 
 // `fairlead learn`, until stop() is called.
 export async function learn(binary, port) {
   const address = `127.0.0.1:${port}`;
-  const child = spawn(binary, ['learn', '--web', address, '--no-open'], { stdio: ['ignore', 'pipe', 'inherit'] });
-  const ended = new Promise((resolve) => child.once('exit', resolve));
+  const { child, ended, stop } = start(binary, ['learn', '--web', address, '--no-open'], { stderr: 'inherit' });
   const isThere = new Promise((resolve) => child.stdout.once('data', () => resolve(true)));
   if (!(await Promise.race([isThere, ended.then(() => false)]))) throw new Error(`nothing is served at ${address}`);
-  return { site: `http://${address}`, stop: () => child.kill() && ended };
+  return { site: `http://${address}`, stop: () => stop('SIGTERM') };
 }
 
 // ---- a page, watched
@@ -112,7 +104,7 @@ export async function settled(tab) {
     await new Promise((resolve) => setTimeout(resolve, 50));
     return before === 0 && window.fetches === 0;
   };
-  await until(() => tab.evaluate(isQuiet), 'what the page asked for');
+  await until('what the page asked for', () => tab.evaluate(isQuiet));
 }
 
 // Throws if anything happened in the tab that should not.
@@ -152,7 +144,7 @@ export async function findAll(tab, role, name = /(?:)/) {
 }
 
 export async function find(tab, role, name) {
-  const found = await until(async () => (await findAll(tab, role, name))[0], `${role} ${name}`);
+  const found = await until(`${role} ${name}`, async () => (await findAll(tab, role, name))[0]);
   return Object.assign(await found.elementHandle(), { told: found });
 }
 
@@ -209,7 +201,7 @@ export async function openPlayground(tab, site, wanted = '') {
   await tab.goto(`${site}/mode.json`);
   await tab.goto(`${site}/learn${wanted ? `#${wanted}` : ''}`);
   await tab.waitForSelector('[role=slider][aria-valuemax]', { timeout: WAIT_MS });
-  await until(async () => (await place(tab)).last > 0, 'a story');
+  await until('a story', async () => (await place(tab)).last > 0);
 }
 
 // With no button in the way.

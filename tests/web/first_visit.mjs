@@ -9,8 +9,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
+import { until } from '../process/until.mjs';
 import {
-  check, complaint, finish, key, launch, learn, mustBeQuiet, nodes, openPlayground, openTab, until,
+  check, complaint, finish, key, launch, learn, mustBeQuiet, nodes, openPlayground, openTab,
 } from './browser.mjs';
 import { checkExport } from './export.mjs';
 
@@ -27,7 +28,7 @@ await check('the playground plays the first election, and a node leads', async (
     await openPlayground(tab, server.site, 'first-election');
     assert.doesNotMatch(await roles(tab), /leader/);
     await key(tab, 'End');
-    await until(async () => /leader/.test(await roles(tab)), 'a leader');
+    await until('a leader', async () => /leader/.test(await roles(tab)));
     assert.equal(await complaint(tab), '');
     await mustBeQuiet(tab);
     await tab.close();
@@ -43,7 +44,7 @@ await check('the page of a cluster shows its leader and its followers', async ()
     await fairlead('up', '3', '--port', String(port));
     const tab = await openTab(browser);
     await tab.goto(`http://127.0.0.1:${port + 2}/`);
-    await until(async () => (await roles(tab)) === 'follower follower leader', 'a leader and two followers');
+    await until('a leader and two followers', async () => (await roles(tab)) === 'follower follower leader');
     await mustBeQuiet(tab);
     await tab.close();
   } finally {

@@ -11,6 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
+import { until } from '../process/until.mjs';
 import { violations } from './axe.mjs';
 import {
   CHROMIUM,
@@ -25,13 +26,11 @@ import {
   nodes,
   openTab,
   press,
-  until,
 } from './browser.mjs';
 
 const [binary, ...options] = process.argv.slice(2);
 const port = options[0] === '--port' ? Number(options[1]) : 23200;
 const pictures = process.env.FL_SCREENSHOTS;
-const WAIT_MS = 100000;
 const SIZES = [[360, 780], [1024, 768], [1920, 1080]];
 
 const run = promisify(execFile);
@@ -49,11 +48,11 @@ const tab = await openTab(browser);
 async function open(address) {
   await tab.bringToFront();
   await tab.goto(`${address}/`);
-  await until(async () => Object.keys(await nodes(tab)).length === 3, 'three nodes', WAIT_MS);
+  await until('three nodes', async () => Object.keys(await nodes(tab)).length === 3);
 }
 
 const leaderOf = (all) => Object.keys(all).find((name) => all[name].role === 'leader');
-const settled = (condition, what) => until(async () => condition(await nodes(tab)), what, WAIT_MS);
+const settled = (condition, what) => until(what, async () => condition(await nodes(tab)));
 
 await check('a cluster begins, and each node has the page of all', async () => {
   await run(binary, ['up', '3', '--port', String(port), '--dir', directory], { timeout: 60000 });
@@ -101,7 +100,7 @@ await check('the keys that clients changed are listed with what they hold', asyn
   ];
   let now = [];
   const isThere = async () => JSON.stringify((now = await rows())) === JSON.stringify(expected);
-  await until(isThere, 'what all nodes hold', 20000).catch(() => assert.deepEqual(now, expected));
+  await until('what all nodes hold', isThere, { timeoutMs: 20000 }).catch(() => assert.deepEqual(now, expected));
   const feed = /\d+-\d+: key team:1 op set type hash left.* change feed of team:\* \(newest first\), records: 1,/;
   assert.match(await tab.$eval('.keys-table', (table) => table.textContent), feed);
   assert.deepEqual(await violations(tab), []);
@@ -117,11 +116,7 @@ await check('a leader that is stopped is down, another leads, and it comes back'
   await fairlead('stop', first);
   await settled((all) => all[first].role === 'down' && leaderOf(all) && leaderOf(all) !== first, 'another leader');
   const headline = () => tab.$eval('.timeline .what', (line) => line.textContent);
-  await until(
-    async () => new RegExp(`${first} does not answer`).test(await headline()),
-    'the news of its end',
-    WAIT_MS,
-  );
+  await until('the news of its end', async () => new RegExp(`${first} does not answer`).test(await headline()));
   assert.match(await headline(), /became leader of term/);
   const marks = (name) => tab.$eval(`.timeline .strip .tick.${name}`, (path) => path.getAttribute('d'));
   for (const name of ['crash', 'leader']) assert.notEqual(await marks(name), '', name);
@@ -140,11 +135,7 @@ await check('axe-core finds nothing on the live page, in each theme and language
     for (const language of ['en', 'zh']) {
       const other = await openTab(browser, { theme, language });
       await other.goto(`${site(2)}/`);
-      await until(
-        () => other.evaluate(() => document.querySelectorAll('.ring .node').length === 3),
-        'three nodes',
-        WAIT_MS,
-      );
+      await until('three nodes', () => other.evaluate(() => document.querySelectorAll('.ring .node').length === 3));
       found.push(...(await violations(other)).map((line) => `${theme} ${language}: ${line}`));
       await mustBeQuiet(other);
       await other.close();
@@ -156,13 +147,13 @@ await check('the page of a node that went away says so, and goes on when it is b
   await open(site(2));
   tab.trouble.length = 0;
   await fairlead('stop', 'n2');
-  await until(() => tab.evaluate(() => /connection lost/i.test(document.body.innerText)), 'the words', WAIT_MS);
+  await until('the words', () => tab.evaluate(() => /connection lost/i.test(document.body.innerText)));
   const shown = () =>
     tab.evaluate(() => [document.querySelector('.badge').textContent, document.body.classList.contains('is-lost')]);
   assert.deepEqual(await shown(), ['NOT CONNECTED', true]);
   assert.match(await tab.$eval('.timeline .where', (words) => words.textContent), /^last seen at /);
   await fairlead('start', 'n2');
-  await until(() => tab.evaluate(() => !/connection lost/i.test(document.body.innerText)), 'the connection', WAIT_MS);
+  await until('the connection', () => tab.evaluate(() => !/connection lost/i.test(document.body.innerText)));
   assert.deepEqual(await shown(), ['LIVE', false]);
 });
 
@@ -185,12 +176,12 @@ async function greenOf(shown) {
 
 await check('a node that hangs is named, without any green, beside the pages of others', async () => {
   await open(site(3));
-  await until(async () => (await greenOf(tab)) > 0, 'the green of a healthy cluster');
+  await until('the green of a healthy cluster', async () => (await greenOf(tab)) > 0);
   const { pid } = await (await fetch(`${site(3)}/status.json`)).json();
   process.kill(pid, 'SIGSTOP');
   try {
     // After three seconds: live_test.mjs counts them, by a clock that no busy machine holds up.
-    await until(() => tab.$eval('.badge', (badge) => badge.textContent === 'NO NEWS'), 'the words', WAIT_MS);
+    await until('the words', () => tab.$eval('.badge', (badge) => badge.textContent === 'NO NEWS'));
     assert.match(await tab.$eval('.health', (words) => words.textContent), /^no news from n3 for \d+ s$/);
     assert.equal(await greenOf(tab), 0);
     assert.match(await tab.$eval('[aria-live=polite]', (words) => words.textContent), /^no news from n3 for \d+ s$/);
@@ -211,12 +202,12 @@ await check('eight tabs show the cluster, although a browser has six connections
   for (let k = 0; k < 8; k++) {
     const other = await openTab(people);
     await other.goto(`${site(1)}/`);
-    await until(async () => Object.keys(await nodes(other)).length === 3, `three nodes in tab ${k + 1}`);
+    await until(`three nodes in tab ${k + 1}`, async () => Object.keys(await nodes(other)).length === 3);
     others.push(other);
   }
   await others[0].bringToFront();
   const badge = () => others[0].$eval('.badge', (words) => words.textContent);
-  await until(async () => (await badge()) === 'LIVE', 'the first tab, live again');
+  await until('the first tab, live again', async () => (await badge()) === 'LIVE');
   await people.close();
 });
 
@@ -224,8 +215,8 @@ for (const [width, height] of [[1280, 900], [360, 740]])
   await check(`at first sight of ${width} by ${height} one sees rates, lags, limits, versions and uptimes`, async () => {
     const other = await openTab(browser, { width, height });
     await other.goto(`${site(1)}/`);
-    await until(async () => (await other.$$('.vitals-nodes tbody tr')).length === 3, 'the table', WAIT_MS);
-    await until(() => other.$eval('.vitals-number', (rate) => rate.textContent !== '–'), 'rates', WAIT_MS);
+    await until('the table', async () => (await other.$$('.vitals-nodes tbody tr')).length === 3);
+    await until('rates', () => other.$eval('.vitals-number', (rate) => rate.textContent !== '–'));
     const { words, bottom, wide } = await other.evaluate(() => ({
       words: document.querySelector('.vitals').innerText.replace(/\s+/g, ' '),
       bottom: document.querySelector('.vitals-nodes').getBoundingClientRect().bottom,
@@ -246,7 +237,7 @@ await check('whoever comes sees what was before', async () => {
   const other = await openTab(browser);
   await other.goto(`${site(1)}/`);
   const line = () => other.$eval('.vitals .plot-line', (path) => path.getAttribute('d'));
-  await until(async () => (await line().catch(() => '')).length > 0, 'a line', WAIT_MS);
+  await until('a line', async () => (await line().catch(() => '')).length > 0);
   assert.ok((await other.$$('.hour .plot-line')).length >= 5);
   await other.close();
 });
@@ -271,11 +262,11 @@ await check('with --web-admin one writes and times a node out', async () => {
   await choose(tab, 'Selected node', follower);
   await press(tab, 'Time out');
   const notice = () => tab.$eval('.notice', (words) => words.textContent);
-  await until(async () => (await notice()).startsWith(`${follower} was asked to stand for election`), 'the answer');
+  await until('the answer', async () => (await notice()).startsWith(`${follower} was asked to stand for election`));
   await press(tab, 'Events', 'tab');
   const told = () => tab.$eval('[role=tabpanel]:not([hidden])', (panel) => panel.innerText);
   // Its leader lives, so the others refuse their pre-votes; but it has asked.
-  await until(async () => new RegExp(`${follower} .*requests pre-votes`).test(await told()), 'its campaign', WAIT_MS);
+  await until('its campaign', async () => new RegExp(`${follower} .*requests pre-votes`).test(await told()));
   assert.equal(await complaint(tab), '');
 });
 
@@ -325,7 +316,7 @@ await check('an encrypted cluster with a password shows itself to its users', as
   const { one, other } = await visitor();
   assert.equal(await visit(other, 'default', 'wrong'), 401);
   assert.equal(await visit(other, 'default', 'pass: wörd'), 200);
-  await until(allUp(other), 'three nodes that are up', WAIT_MS);
+  await until('three nodes that are up', allUp(other));
   assert.match((await command('ACL', 'LOG')).stdout, /auth[^]*name=web:127\.0\.0\.1:\d+/);
   if (pictures) await other.screenshot({ path: join(pictures, 'live-login.png') });
   other.trouble = other.trouble.filter((line) => !/status of 401/.test(line)); // The browser's own words.
@@ -340,9 +331,9 @@ await check('without the default user each sees and does what he may', async () 
   await command('ACL', 'SETUSER', 'eve', 'on', '>three', '~*', '+get');
   const { one, other } = await visitor();
   assert.equal(await visit(other, 'bob', 'two'), 200);
-  await until(allUp(other), 'three nodes that are up', WAIT_MS);
+  await until('three nodes that are up', allUp(other));
   await command('ACL', 'SETUSER', 'default', 'off');
-  await until(allUp(other), 'them again', WAIT_MS);
+  await until('them again', allUp(other));
   const write = () =>
     other.evaluate(async () => {
       const headers = { 'X-Fairlead': '1', 'Content-Type': 'application/json' };
@@ -354,7 +345,7 @@ await check('without the default user each sees and does what he may', async () 
   const next = await visitor();
   assert.equal(await visit(next.other, 'eve', 'three'), 401);
   assert.equal(await visit(next.other, 'ann', 'one'), 200);
-  await until(allUp(next.other), 'three nodes that are up', WAIT_MS);
+  await until('three nodes that are up', allUp(next.other));
   const input = await find(next.other, 'textbox', 'key=value to write');
   await input.evaluate((field) => field.select());
   await input.type('by=ann');
@@ -363,11 +354,11 @@ await check('without the default user each sees and does what he may', async () 
   const login = ['--user', 'joe', '--password-file', secret, '--tls-ca', join(directory, 'tls', 'ca.crt')];
   const joe = (...asks) =>
     run(binary, ['cli', '--node', `127.0.0.1:${port}`, ...login, ...asks], { timeout: 60000 });
-  await until(async () => /ann/.test((await joe('GET', 'by')).stdout), 'what she wrote', WAIT_MS);
+  await until('what she wrote', async () => /ann/.test((await joe('GET', 'by')).stdout));
   assert.equal(await complaint(next.other), '');
   await joe('ACL', 'DELUSER', 'ann');
   const words = () => next.other.evaluate(() => document.body.innerText).catch(() => '');
-  await until(async () => /log in with the name/.test(await words()), 'the page that asks for another login', WAIT_MS);
+  await until('the page that asks for another login', async () => /log in with the name/.test(await words()));
   await next.one.close();
 });
 

@@ -9,9 +9,10 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 
+import { until } from '../process/until.mjs';
 import { violations } from './axe.mjs';
 import {
-  check, choose, find, findAll, finish, key, launch, learn, mustBeQuiet, openPlayground, openTab, press, until,
+  check, choose, find, findAll, finish, key, launch, learn, mustBeQuiet, openPlayground, openTab, press,
 } from './browser.mjs';
 
 const [binary, ...options] = process.argv.slice(2);
@@ -141,7 +142,7 @@ await check('words in the ring have 11 pixels at least, however small it is', as
     for (const tools of [true, false]) {
       const tab = await openTab(browser, { width, height, tools });
       await openPlayground(tab, server.site, 'figure-7');
-      await until(async () => Math.min(...(await tab.evaluate(sizes)), 99) >= 10.9, `11 pixels at ${width}, ${tools}`);
+      await until(`11 pixels at ${width}, ${tools}`, async () => Math.min(...(await tab.evaluate(sizes)), 99) >= 10.9);
       await tab.close();
     }
 });
@@ -162,7 +163,7 @@ await check('axe-core finds nothing in Chinese, in the rules and in the list of 
   found.push(...(await violations(tab)));
   await key(tab, 'Escape');
   await tab.keyboard.press('?');
-  await until(async () => (await findAll(tab, 'dialog')).length > 0, 'the dialog');
+  await until('the dialog', async () => (await findAll(tab, 'dialog')).length > 0);
   found.push(...(await violations(tab)));
   await tab.close();
   assert.deepEqual(found, []);
@@ -274,8 +275,8 @@ await check('page and core are smaller than 300 kB together', async () => {
 await check('the first paint comes', async () => {
   const tab = await openTab(browser);
   await openPlayground(tab, server.site);
-  const paint = await until(
-    () => tab.evaluate(() => performance.getEntriesByName('first-contentful-paint')[0]?.startTime), 'a paint');
+  const paint = await until('a paint',
+    () => tab.evaluate(() => performance.getEntriesByName('first-contentful-paint')[0]?.startTime));
   const ready = await tab.evaluate(
     () => performance.getEntriesByType('resource').findLast(({ name }) => name.endsWith('core.wasm'))?.responseEnd,
   );

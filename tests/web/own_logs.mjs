@@ -5,8 +5,9 @@
 import assert from 'node:assert/strict';
 
 import { addressOf, EXAMPLES, LINK_MAX, logsOf } from '../../web/logs_link.js';
+import { until } from '../process/until.mjs';
 import { violations } from './axe.mjs';
-import { check, choose, complaint, finish, launch, learn, mustBeQuiet, openTab, press, until } from './browser.mjs';
+import { check, choose, complaint, finish, launch, learn, mustBeQuiet, openTab, press } from './browser.mjs';
 
 const [binary, ...options] = process.argv.slice(2);
 const port = options[0] === '--port' ? Number(options[1]) : 23700;
@@ -19,7 +20,7 @@ const tab = await openTab(browser, { width: 360, height: 740, tools: false });
 const texts = (selector) =>
   tab.$$eval(selector, (all) => all.filter((one) => one.checkVisibility()).map((one) => one.textContent));
 const shows = (selector, pattern) =>
-  until(async () => (await texts(selector)).some((text) => pattern.test(text)), `${selector}: ${pattern}`);
+  until(`${selector}: ${pattern}`, async () => (await texts(selector)).some((text) => pattern.test(text)));
 const typed = () => tab.$eval('.own textarea', (area) => area.value);
 const linked = async () => logsOf(await tab.evaluate(() => location.hash.slice(1)));
 const focused = () => tab.evaluate(() => document.activeElement.getAttribute('aria-label'));
@@ -96,7 +97,7 @@ await check('Figure 7: a chosen leader repairs each follower, and a reload keeps
   await choose(tab, 'Leader', 'b');
   assert.deepEqual(await texts('.own-repair button'), []);
   await choose(tab, 'Leader', 'd');
-  await until(async () => (await linked()).logsLeader === 4, 'the leader in the address');
+  await until('the leader in the address', async () => (await linked()).logsLeader === 4);
   assert.equal((await linked()).logs, EXAMPLES['figure-7']);
   await tab.reload();
   await shows('.own-repair summary', /for L.*Entry by entry: \d+/);
@@ -111,7 +112,7 @@ await check('a link opens its logs, also with a leader that they lack; one that 
   await follow(addressOf({ logs: 'p: 1\nq: 1\nr: 1 1', logsLeader: 6 }));
   await shows('.own-repair summary', /for r/);
   await follow(`#logs=${'1+'.repeat(LINK_MAX)}`);
-  await until(async () => /at most 4000 characters/.test(await complaint(tab)), 'the refusal');
+  await until('the refusal', async () => /at most 4000 characters/.test(await complaint(tab)));
   assert.equal(await typed(), '');
 });
 

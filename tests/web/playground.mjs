@@ -7,9 +7,10 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { until } from '../process/until.mjs';
 import {
   check, choose, complaint, find, findAll, finish, key, launch, learn, mustBeQuiet, nodes, openPlayground, openTab,
-  place, press, storyText, until,
+  place, press, storyText,
 } from './browser.mjs';
 
 const [binary, ...options] = process.argv.slice(2);
@@ -70,7 +71,7 @@ await check('a write is replicated and committed', async () => {
   await press(tab, 'Let all arrive');
   for (const node of Object.values(await nodes(tab))) assert.equal(node.commit, before.commit + 1);
   await press(tab, 'Keys', 'tab');
-  await until(() => tab.evaluate(() => document.body.innerText.includes('red')), 'the value');
+  await until('the value', () => tab.evaluate(() => document.body.innerText.includes('red')));
 });
 
 await check('a write that is none is refused in words', async () => {
@@ -139,7 +140,7 @@ await check('a request for a vote that is ignored is told', async () => {
   await press(tab, 'Deliver');
   assert.match((await place(tab)).words, /ignores/);
   await press(tab, 'Events', 'tab');
-  await until(() => tab.evaluate(() => document.body.innerText.includes('does not answer')), 'the event');
+  await until('the event', () => tab.evaluate(() => document.body.innerText.includes('does not answer')));
 });
 
 await check('a read is asked', async () => {
@@ -233,7 +234,7 @@ await check('acting in the past forks the story, and Undo takes it back', async 
   assert.match(forked, /at you +crash B\n?$/);
   assert.equal((await place(tab)).step, (await place(tab)).last);
   await press(tab, 'Undo');
-  await until(async () => (await storyText(tab)) === before, 'the story of before');
+  await until('the story of before', async () => (await storyText(tab)) === before);
 });
 
 await check('in the midst of a line one acts at the step that is shown', async () => {
@@ -251,7 +252,7 @@ await check('the rules are changed, and the story is played again by them', asyn
   await (await find(tab, 'DisclosureTriangle', /Rules/)).click();
   await press(tab, /^Commit only the own term/, 'checkbox');
   await key(tab, 'End');
-  await until(async () => /Safety is broken: [A-Z]/.test(await complaint(tab)), 'the broken rule');
+  await until('the broken rule', async () => /Safety is broken: [A-Z]/.test(await complaint(tab)));
   assert.match(await storyText(tab), /^option +commit-any-term +unsafe$/m);
 });
 
@@ -285,11 +286,11 @@ await check('a shared link opens the same story at the same step', async () => {
   const address = await tab.evaluate(() => location.href);
   await (await find(tab, 'DisclosureTriangle', /^Share/)).click();
   const field = await find(tab, 'textbox', 'The link');
-  const link = await until(() => field.evaluate(({ value }) => value.includes('#text=') && value), 'the link');
+  const link = await until('the link', () => field.evaluate(({ value }) => value.includes('#text=') && value));
   assert.equal(await tab.evaluate(() => location.href), address);
   const other = await openTab(browser);
   await other.goto(link);
-  await until(async () => (await place(other).catch(() => ({}))).step === step, 'the step');
+  await until('the step', async () => (await place(other).catch(() => ({}))).step === step);
   assert.equal(await storyText(other), text);
   await mustBeQuiet(other);
   await other.close();
@@ -314,9 +315,9 @@ await check(
     ]) {
       const isOpen = () => tab.evaluate(() => document.querySelectorAll('details.menu[open]').length);
       await (await find(tab, 'DisclosureTriangle', name)).click();
-      await until(isOpen, `${name} open`);
+      await until(`${name} open`, isOpen);
       await leave();
-      await until(async () => !(await isOpen()), `${name} closed`);
+      await until(`${name} closed`, async () => !(await isOpen()));
     }
   },
 );
@@ -328,7 +329,7 @@ await check('a link to what is not here is answered with what is', async () => {
   for (const lesson of lessons) await find(other, 'button', lesson.title.en);
   await openPlayground(other, server.site, 'split-vote');
   await other.evaluate(() => (location.hash = 'nosuch'));
-  await until(async () => /named nosuch/.test(await complaint(other)), 'the words');
+  await until('the words', async () => /named nosuch/.test(await complaint(other)));
   await mustBeQuiet(other);
   await other.close();
 });
@@ -345,12 +346,12 @@ await check('a story is saved as a file, and opened again', async () => {
   const session = await tab.createCDPSession();
   await session.send('Browser.setDownloadBehavior', { behavior: 'allow', downloadPath: downloads });
   await press(tab, 'Save');
-  const saved = await until(() => readdirSync(downloads).find((file) => file.endsWith('.txt')), 'the file');
-  await until(() => readFileSync(join(downloads, saved), 'utf8') === text, 'its text');
+  const saved = await until('the file', () => readdirSync(downloads).find((file) => file.endsWith('.txt')));
+  await until('its text', () => readFileSync(join(downloads, saved), 'utf8') === text);
   await openPlayground(tab, server.site, 'figure-7');
   const [chooser] = await Promise.all([tab.waitForFileChooser(), press(tab, 'Open')]);
   await chooser.accept([join(downloads, saved)]);
-  await until(async () => (await storyText(tab)) === text, 'the story');
+  await until('the story', async () => (await storyText(tab)) === text);
 });
 
 await check('a file that is no story is refused with its line, and the old story stays', async () => {
@@ -360,7 +361,7 @@ await check('a file that is no story is refused with its line, and the old story
   writeFileSync(path, 'nodes A B C\nat x explode A\n');
   const [chooser] = await Promise.all([tab.waitForFileChooser(), press(tab, 'Open')]);
   await chooser.accept([path]);
-  await until(async () => /line 2.*explode/.test(await complaint(tab)), 'the complaint');
+  await until('the complaint', async () => /line 2.*explode/.test(await complaint(tab)));
   assert.equal(await storyText(tab), before);
 });
 
@@ -371,7 +372,7 @@ await check('a file that was mended takes the complaint about it away', async ()
     writeFileSync(path, text);
     const [chooser] = await Promise.all([tab.waitForFileChooser(), press(tab, 'Open')]);
     await chooser.accept([path]);
-    await until(async () => said.test(await complaint(tab)), String(said));
+    await until(String(said), async () => said.test(await complaint(tab)));
   }
 });
 
@@ -385,7 +386,7 @@ await check('in Chinese a file is refused in Chinese', async () => {
   writeFileSync(path, 'nodes A B C\nat x explode A\n');
   const [chooser] = await Promise.all([reader.waitForFileChooser(), press(reader, '打开')]);
   await chooser.accept([path]);
-  await until(async () => (await complaint(reader)) === '第 2 行：没有这样的事件：explode', 'the complaint');
+  await until('the complaint', async () => (await complaint(reader)) === '第 2 行：没有这样的事件：explode');
   await reader.close();
 });
 
@@ -396,19 +397,19 @@ await check('the text is changed, and played', async () => {
   await area.evaluate((field) => (field.value = ''));
   await area.type('nodes X Y Z\nat go campaign Y\n');
   await press(tab, 'Play this text');
-  await until(async () => 'Y' in (await nodes(tab)), 'the node Y');
+  await until('the node Y', async () => 'Y' in (await nodes(tab)));
 });
 
 // ---- back, and again
 
 const scenarioShown = async () => (await find(tab, 'combobox', 'Scenario')).evaluate((list) => list.value);
-const hasStory = (text) => until(async () => (await storyText(tab)) === text, 'the story');
+const hasStory = (text) => until('the story', async () => (await storyText(tab)) === text);
 const isAt = (hash) => tab.evaluate((wanted) => location.hash === wanted, hash);
 const back = () => tab.evaluate(() => history.back());
 
 async function reload() {
   await tab.reload();
-  await until(async () => (await place(tab).catch(() => ({ last: 0 }))).last > 0, 'a story');
+  await until('a story', async () => (await place(tab).catch(() => ({ last: 0 }))).last > 0);
 }
 
 await check('what was done is there after a reload, at the step that was shown', async () => {
@@ -441,7 +442,7 @@ await check('Back leads to the scenario before, with what was done in it, and Fo
   await press(tab, 'Crash');
   const first = await storyText(tab);
   await choose(tab, 'Scenario', 'A split vote');
-  await until(() => isAt('#split-vote'), '#split-vote');
+  await until('#split-vote', () => isAt('#split-vote'));
   await key(tab, 'End');
   await press(tab, /^Isolate/);
   const second = await storyText(tab);
@@ -459,12 +460,12 @@ await check("Back leads from a lesson's scenario to the lesson's own, and from a
   await press(tab, '1. Leader election');
   await find(tab, 'heading', 'Leader election');
   await press(tab, /In this cluster of four$/);
-  await until(async () => (await scenarioShown()) === 'split-vote', 'the scenario');
+  await until('the scenario', async () => (await scenarioShown()) === 'split-vote');
   await reload();
   assert.equal(await scenarioShown(), 'split-vote');
   await find(tab, 'heading', 'Leader election');
   await back();
-  await until(async () => (await scenarioShown()) === 'first-election', 'the scenario of before');
+  await until('the scenario of before', async () => (await scenarioShown()) === 'first-election');
   await find(tab, 'heading', 'Leader election');
   await back();
   await find(tab, 'button', '1. Leader election');
@@ -479,7 +480,7 @@ await check("Back leads from a text of one's own to the scenario before", async 
   await area.evaluate((field) => (field.value = ''));
   await area.type('nodes X Y Z\n');
   await press(tab, 'Play this text');
-  await until(async () => 'Y' in (await nodes(tab)), 'the node Y');
+  await until('the node Y', async () => 'Y' in (await nodes(tab)));
   await press(tab, 'Text');
   assert.ok(await isAt(''));
   await back();
@@ -491,9 +492,9 @@ await check('Back, and Back again before the first has come, ends where it shoul
   await press(tab, 'Crash');
   const text = await storyText(tab);
   await choose(tab, 'Scenario', 'A split vote');
-  await until(() => isAt('#split-vote'), '#split-vote');
+  await until('#split-vote', () => isAt('#split-vote'));
   await choose(tab, 'Scenario', 'Figure 7');
-  await until(async () => (await scenarioShown()) === 'figure-7', 'figure-7');
+  await until('figure-7', async () => (await scenarioShown()) === 'figure-7');
   await tab.evaluate(() => (history.back(), history.back()));
   await hasStory(text);
   await reload();
@@ -540,7 +541,7 @@ await check('after a choice or a click the keys go on with the story', async () 
   await openPlayground(tab, server.site, 'replication');
   await (await find(tab, 'combobox', 'Scenario')).focus();
   await choose(tab, 'Scenario', 'A split vote');
-  await until(() => isAt('#split-vote'), '#split-vote');
+  await until('#split-vote', () => isAt('#split-vote'));
   await tab.keyboard.press('ArrowRight');
   assert.equal((await place(tab)).step, 1);
   assert.equal(await scenarioShown(), 'split-vote');
@@ -559,7 +560,7 @@ await check('? lists the keys, Escape closes the list, and the focus is where it
   await tab.keyboard.press('?');
   await find(tab, 'dialog', 'Keys');
   await tab.keyboard.press('Escape');
-  await until(async () => (await findAll(tab, 'dialog')).length === 0, 'no dialog');
+  await until('no dialog', async () => (await findAll(tab, 'dialog')).length === 0);
   assert.ok((await findAll(tab, 'button', 'Step on'))[0].focused);
 });
 

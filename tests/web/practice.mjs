@@ -9,8 +9,9 @@ import { PlaygroundSource } from '../../web/playground.js';
 import { hintOf, moveOf, movesOf, outcomeOf, scenarioOf, SERVERS } from '../../web/practice/network.js';
 import { mistakeIn, questionOf, TOPICS } from '../../web/practice/questions.js';
 import { languages } from '../../web/strings.js';
+import { until } from '../process/until.mjs';
 import { violations } from './axe.mjs';
-import { check, find, finish, launch, learn, mustBeQuiet, openTab, press, until } from './browser.mjs';
+import { check, find, finish, launch, learn, mustBeQuiet, openTab, press } from './browser.mjs';
 
 const [binary, ...options] = process.argv.slice(2);
 const port = options[0] === '--port' ? Number(options[1]) : 23710;
@@ -118,7 +119,7 @@ const browser = await launch({ networkEnabled: false });
 const textOf = (tab, selector) =>
   tab.$$eval(selector, (all) => all.find((one) => one.checkVisibility())?.textContent ?? '');
 const shows = (tab, selector, wanted) =>
-  until(async () => (await textOf(tab, selector)).includes(wanted), `${selector}: ${wanted}`);
+  until(`${selector}: ${wanted}`, async () => (await textOf(tab, selector)).includes(wanted));
 const tells = (tab, wanted) => shows(tab, '.practice-status', wanted);
 
 async function mustBeUsable(tab) {

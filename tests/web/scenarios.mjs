@@ -4,9 +4,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 
+import { until } from '../process/until.mjs';
 import {
   check, choose, complaint, find, findAll, finish, key, launch, learn, mustBeQuiet, openPlayground, openTab, place,
-  press, settled, storyText, until,
+  press, settled, storyText,
 } from './browser.mjs';
 
 const [binary, ...options] = process.argv.slice(2);
@@ -59,7 +60,7 @@ async function checkScenario({ file, title }) {
   const name = file.replace('.txt', '');
   await openPlayground(tab, server.site, name === 'first-election' ? 'replication' : 'first-election');
   await choose(tab, 'Scenario', title.en);
-  await until(() => tab.evaluate((wanted) => location.hash === wanted, `#${name}`), `#${name}`);
+  await until(`#${name}`, () => tab.evaluate((wanted) => location.hash === wanted, `#${name}`));
   for (const branch of await branchesShown()) {
     if (branch) await choose(tab, 'Branch', branch);
     assert.equal((await place(tab)).step, 0);
@@ -92,7 +93,7 @@ await check('Play plays, and Pause stays', async () => {
   await openPlayground(tab, server.site, 'first-election');
   await choose(tab, 'Speed', '1×');
   await press(tab, 'Play');
-  await until(async () => (await place(tab)).step > 10, 'step 11');
+  await until('step 11', async () => (await place(tab)).step > 10);
   await press(tab, 'Pause');
   const { step } = await place(tab);
   await new Promise((resolve) => setTimeout(resolve, 300));
@@ -105,7 +106,7 @@ await check('from the end on, time goes by', async () => {
   const { last } = await place(tab);
   await choose(tab, 'Speed', '1×');
   await press(tab, 'Play');
-  await until(async () => (await place(tab)).last > last, 'a new step');
+  await until('a new step', async () => (await place(tab)).last > last);
   await press(tab, 'Pause');
   assert.match(await storyText(tab), /at you +flow \d+/);
 });
@@ -139,11 +140,9 @@ for (const lesson of lessons)
 await check("a lesson's step is one of the scenario that the lesson speaks of there, whatever is open", async () => {
   await openPlayground(tab, server.site, 'state-machine-replication');
   await press(tab, /waits until it has applied that much$/);
-  await until(
-    async () => (await (await find(tab, 'combobox', 'Scenario')).evaluate((list) => list.value)) === 'read-index',
-    'the scenario',
-  );
-  await until(async () => (await place(tab)).step > 0, 'the step');
+  await until('the scenario',
+    async () => (await (await find(tab, 'combobox', 'Scenario')).evaluate((list) => list.value)) === 'read-index');
+  await until('the step', async () => (await place(tab)).step > 0);
 });
 
 await check('words that lead to another lesson are a link, and it opens', async () => {

@@ -10,7 +10,8 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { showsOf } from '../../web/story.js';
-import { check, finish, launch, learn, mustBeQuiet, openPlayground, openTab, press, until } from './browser.mjs';
+import { until } from '../process/until.mjs';
+import { check, finish, launch, learn, mustBeQuiet, openPlayground, openTab, press } from './browser.mjs';
 
 const [binary, ...options] = process.argv.slice(2);
 const port = options[0] === '--port' ? Number(options[1]) : 23300;
@@ -51,7 +52,7 @@ async function goOn(tab) {
     next?.click();
     return next === null;
   };
-  await until(() => tab.evaluate(hurry), 'the end of a moment');
+  await until('the end of a moment', () => tab.evaluate(hurry));
 }
 
 // Runs in the page: what of the moment cannot be seen, or is not lit.
@@ -151,7 +152,7 @@ async function follow(tab, name, language) {
   for (const [k, { words, show }] of moments.entries()) {
     if (k > 0) await goOn(tab);
     const at = `moment ${k + 1}: ${words}`;
-    await until(async () => (await wordsShown(tab)) === said(words, language), at);
+    await until(at, async () => (await wordsShown(tab)) === said(words, language));
     const wants = { ...show, nodes: [...show.nodes] };
     let missing = await tab.evaluate(unseen, wants);
     if (missing.length > 0 && show.repair) {
@@ -193,7 +194,7 @@ await check('a beginner sees a picture, a sentence and a button; all else is a c
   await press(tab, 'Only the story');
   assert.deepEqual(await seen(), [1, 1, 1, 0]);
   await (await tab.$('main')).click();
-  await until(async () => /timer ends first/.test(await wordsShown(tab)), 'the next sentence, by a tap');
+  await until('the next sentence, by a tap', async () => /timer ends first/.test(await wordsShown(tab)));
   await mustBeQuiet(tab);
   await tab.close();
 });
