@@ -57,11 +57,12 @@ async function majorityIsDown(site) {
   await site.paste(await site.expect(3, /FL1051/, 'import', site.address('n2')), 'doctor', { code: 5 });
   await site.paste(await site.expect(3, /FL1051/, 'upgrade', 'check'), 'doctor', { code: 5 });
   assert.equal((await site.json('leader')).name, null);
-  const refusal = await site.expect(3, /needs a leader/, 'member', 'remove', 'n3', '--timeout', '2s');
+  const refusal = await site.expect(3, /no leader \[FL1051\]/, 'member', 'remove', 'n3', '--timeout', '2s');
   await site.paste(refusal, 'doctor', { code: 5 });
   site.startNode('n2');
   await site.leader();
-  await site.paste(refusal, 'member remove');
+  const removed = await site.run('member', 'remove', 'n3');
+  assert.equal(removed.code, 0, removed.text);
   await site.healthy(4001, 4002);
 }
 
