@@ -137,7 +137,8 @@ async function replacesItselfWithThePassword() {
   await until('the wrong name is noticed', async () => /not added/.test((await statusOf(n2)).waiting));
   assert.match((await statusOf(n2)).waiting, /named n4, but .* belongs to the member n2.*--name n2/);
   const { text } = await fairlead('doctor', ...at(n1));
-  assert.match(text, /n2 does not answer.*\n.*the node there is named n4\n(.*does not hear from it either\n)?.*--name n2/);
+  assert.match(text,
+    /n2 does not answer.*\n.*the node there is named n4\n(.*does not hear from it either\n)?.*--name n2/);
   assert.doesNotMatch(text, /replace/);
   await lose([misnamed]);
   startNode(n2, three, { password: 'other-password' });
