@@ -42,7 +42,7 @@ static void answer_status(struct played *node, FILE *out)
         snprintf(
             members + strlen(members), sizeof members - strlen(members),
             "%s{\"name\":\"%s\",\"address\":\"10.0.0.%u:7601\",\"client\":\"%s\",\"voter\":true,\"up\":%s,"
-            "\"self\":%s}",
+            "\"id\":\"00ff\",\"self\":%s}",
             i == 0 ? "" : ",", node->all[i].name, i + 1, client_of(node, i, client),
             is_met(node, &node->all[i]) ? "true" : "false",
             strcmp(node->all[i].name, node->name) == 0 ? "true" : "false");

@@ -26,10 +26,10 @@ struct played {
     const char *more;   /* Further fields of its status, with a comma behind each; */
     const char *later;  /* instead of these, from this time on that it is asked for its status: */
     unsigned later_at;
-    unsigned asked_for; /* So often it was. */
-    const char *member; /* What it answers to FAIRLEAD MEMBER, */
-    char asked[512];    /* and the words behind that. */
-    bool keeps;         /* It answers further commands on a connection. */
+    _Atomic unsigned asked_for; /* So often it was. */
+    const char *member;         /* What it answers to FAIRLEAD MEMBER, */
+    char asked[512];            /* and the words behind that. */
+    bool keeps;                 /* It answers further commands on a connection. */
     const struct played *all;
     unsigned count;
 };

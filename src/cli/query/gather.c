@@ -23,8 +23,7 @@
 #define RETRIES 6           /* Connections to a seed that does not answer. */
 #define SAMPLES 4           /* Connections to a load balancer for each member. */
 
-/* ------------------------------------------------------------------------------------ choosing the
- * cluster */
+/* ----------------------------------------------------------------------------------- choosing the cluster */
 
 /* What the choice needs of one answer. */
 struct reply {
@@ -120,8 +119,7 @@ static void choose_cluster(struct fl__survey *survey, struct reply *replies, uns
         survey->ancestry = best->ancestry;
 }
 
-/* ----------------------------------------------------------------------------------------------- the
- * views */
+/* ---------------------------------------------------------------------------------------------- the views */
 
 /* Of two answers of one node, the later one counts: that is the one from its own address. */
 static int compare_replies(const void *left, const void *right)
@@ -206,8 +204,7 @@ bool fl__gather_read(struct fl__survey *survey, const struct fl__ask *asks, unsi
     return is_answered;
 }
 
-/* --------------------------------------------------------------------------------------------------
- * asking */
+/* ------------------------------------------------------------------------------------------------- asking */
 
 struct gathering {
     struct fl__survey *survey;
@@ -258,7 +255,8 @@ static void ask_members(struct gathering *gathering)
     const struct fl__survey *survey = gathering->survey;
     for (unsigned i = 0; i < survey->count && lacks_answer(survey, false); i++) {
         const struct fl__view *view = &survey->views[i];
-        ask_once(gathering, view->answers ? view->announced : view->address, view->answers);
+        if (!view->answers || survey->scope.seed_count < survey->count)
+            ask_once(gathering, view->answers ? view->announced : view->address, view->answers);
         if (has_namesakes_address(view))
             ask_once(gathering, view->address_listed, false);
     }

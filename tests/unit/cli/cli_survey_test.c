@@ -671,6 +671,10 @@ static void test_the_address_of_a_load_balancer_is_not_taken_for_a_node(void **s
     balancer.count = 2;
     char *text = RUN("drain", balancer.port, &code, "a", "--undo");
     assert_says(text, "a accepts clients\n");
+    /* The command has also asked a at its own address, but need not have waited for that answer. */
+    for (unsigned ms = 0; ms < 10000 && nodes[0].asked_for == 0; ms++)
+        usleep(1000);
+    assert_true(nodes[0].asked_for > 0);
     free(text);
     played_stop(&balancer, 1);
     played_stop(nodes, 2);
