@@ -112,13 +112,23 @@ async function cutOff(site) {
   site.fault('n3', 'cut', `${site.peer('n1')} ${site.peer('n2')}`);
   site.startNode('n3');
   await site.finding(4017, new RegExp(`n1 and n3 do not[^]*${site.peer('n1')} and ${site.peer('n3')}[^]*firewalls`));
-  await site.finding(4003, /n3 is not ready[^]*network/);
   await site.finding(4010, /n3 and the leader[^]*network/);
   const leader = await site.leader();
   await site.paste(await site.expect(1, /cannot transfer/, 'leader', 'move', 'n3'), 'doctor', { code: 5 });
   for (const name of site.asked) site.mend(name, 'cut');
-  await site.healthy(4003, 4010, 4017);
+  await site.healthy(4010, 4017);
   await site.expect(0, /leads term/, 'leader', 'move', leader);
+}
+
+async function followerFallsBehind(site) {
+  await site.found();
+  const [slow] = await site.followers();
+  const client = await site.openSocket(await site.leader());
+  site.fault(slow, 'stuck');
+  for (let k = 0; k < 1000; k++) assert.equal(await client.ask('set', 'k', `${k}`), '+OK');
+  await site.finding(4003, new RegExp(`${slow} is far behind[^]*compare its disk`));
+  site.mend(slow, 'stuck');
+  await site.healthy(4003);
 }
 
 async function forgottenDrain(site) {
@@ -218,7 +228,8 @@ export const situations = [
   { name: 'a majority is down', codes: [4002], run: majorityIsDown },
   { name: 'a majority is lost', codes: [4002, 4014, 4022], run: majorityIsLost },
   { name: 'all addresses have changed', codes: [4031], run: allAddressesChanged },
-  { name: 'a firewall cuts a node off', codes: [4003, 4010, 4017], run: cutOff },
+  { name: 'a firewall cuts a node off', codes: [4010, 4017], run: cutOff },
+  { name: 'a follower falls behind', codes: [4003], run: followerFallsBehind },
   { name: 'a drain is forgotten', codes: [4030], run: forgottenDrain },
   { name: 'a drain takes long', codes: [], run: drainTakesLong },
   { name: 'a certificate expires soon', codes: [4023], run: certificateExpiresSoon },

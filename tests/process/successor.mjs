@@ -38,7 +38,8 @@ async function awaitStatus(nodes, field, value) {
     await until(`db${k} has ${field} ${value}`, async () => (await status(k))[field] === value, shell.waiting);
 }
 
-const get = async (k) => (await shell.run(`fairlead cli ${at(k)} get k`)).output.trim();
+// By default, `cli` may go on from a stopped cluster to its successor.
+const get = async (k) => (await shell.run(`fairlead cli --to node ${at(k)} get k`)).output.trim();
 
 async function expectFinding(k, code) {
   const { code: exit, output } = await shell.run(`fairlead doctor ${at(k)}`);
