@@ -21,7 +21,8 @@
 #include <string.h>
 
 #define ASK_US (200 * FL__MILLISECOND)
-#define REMOVAL_US (5 * FL__SECOND) /* One that was asked for is done by then, or never. */
+#define REMOVAL_US (5 * FL__SECOND)   /* One that was asked for is done by then, or never. */
+#define FULL_LOAD_US (5 * FL__SECOND) /* After the faults. Then the clients slow down. */
 #define REST_US (200 * FL__MILLISECOND)
 #define REUNION_US (180 * FL__SECOND) /* On slow links all that clients write goes ahead. */
 
@@ -250,8 +251,8 @@ bool fl__membership_faults_is_done(struct fl_sim_life *life, fl_time_us since)
         return true;
     }
     const fl_time_us lasts = fl__life_now(life) - since;
-    /* Who gets one entry at a time never reads all that a lone voter writes. */
-    if (lasts >= REUNION_US / 6 && life->plan.think_us < REST_US)
+    /* A sole voter can write five times as fast as a learner reads that gets one entry at a time. */
+    if (lasts >= FULL_LOAD_US && life->plan.think_us < REST_US)
         life->plan.think_us = REST_US;
     if (lasts < REUNION_US)
         return false;
