@@ -15,18 +15,37 @@ const FRUGAL = ['--disable-gpu', '--in-process-gpu', '--enable-features=NetworkS
 // The browser without windows of its own, if there is one: it does the same with a third of the work, but takes each
 // tab for one that is seen. `options`: further ones of puppeteer's, such as another browser.
 // `networkEnabled: false` saves processor time in tests that do not read a tab's `requests`.
-export function launch(options = {}) {
+export async function launch(options = {}) {
   // Tests run as root in containers, where Chromium's own sandbox cannot start.
   const args = ['--no-sandbox', '--disable-dev-shm-usage', '--lang=en', ...FRUGAL];
-  return puppeteer.launch({ executablePath: SHELL, args, timeout: WAIT_MS, issuesEnabled: false, ...options });
+  const browser = await puppeteer.launch({
+    executablePath: SHELL, args, timeout: WAIT_MS, issuesEnabled: false, handleSIGTERM: false, ...options,
+  });
+  // Puppeteer's close() waits without a limit for Chromium's orderly shutdown, which no test needs and which can hang.
+  const close = browser.close.bind(browser);
+  browser.close = () => {
+    const { pid, exitCode, signalCode } = browser.process();
+    if (exitCode === null && signalCode === null) process.kill(-pid, 'SIGKILL');
+    return close(); // Removes the profile.
+  };
+  return browser;
 }
 
 // ---- a count
 
 const counts = { passed: 0, failed: 0 };
 
+let latest = 'none';
+
+// The runner sends this signal to a job that takes too long. Puppeteer kills its browsers when this process exits.
+process.on('SIGTERM', () => {
+  console.log(`FAILED  stopped by SIGTERM; the last test that began: ${latest}`);
+  process.exit(1);
+});
+
 // Runs one test; its failure is told, and ends nothing.
 export async function check(name, test) {
+  latest = name;
   try {
     await test();
     counts.passed++;
