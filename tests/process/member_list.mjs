@@ -139,7 +139,7 @@ async function replacesItselfWithThePassword() {
   const { text } = await fairlead('doctor', ...at(n1));
   assert.match(text,
     /n2 does not answer.*\n.*the node there is named n4\n(.*does not hear from it either\n)?.*--name n2/);
-  assert.doesNotMatch(text, /replace/);
+  assert.doesNotMatch(text.split('\nwarning: ')[0], /replace/); // A busy machine adds warnings, with other advice.
   await lose([misnamed]);
   startNode(n2, three, { password: 'other-password' });
   await awaitWaiting(n2, /cannot log in to n[13]/);
@@ -176,13 +176,14 @@ async function shrinks() {
   assert.doesNotMatch(await must('member', 'keep', 'n1', 'n2', 'n3', 'n9', ...at(n1)), /no longer/);
   await stop([n4]);
   writeFileSync(path('n5/joining'), ''); // As after a crash just when it had become a member.
-  for (const node of [n4, n5]) startNode(node, nodes);
-  for (const node of [n4, n5])
+  for (const node of [n4, n5]) { // One at a time: a node that another removed one lets in does not trust a refusal.
+    startNode(node, nodes);
     await until(`${node.name} says that it was removed`,
       async () => /no longer a member.*empty/.test((await page(node, 'readyz?verbose')).text));
-  await settle(three);
-  assert.ok(existsSync(path('n5/identity')) && !existsSync(path('n5/joining')));
-  await lose([n4, n5]);
+    await settle(three);
+    assert.ok(existsSync(path(`${node.name}/identity`)) && !existsSync(path(`${node.name}/joining`)));
+    await lose([node]);
+  }
   startNode(n4, nodes);
   await settle([...three, n4]);
   await must('member', 'keep', 'n1', 'n2', 'n3', ...at(n1));
@@ -243,7 +244,10 @@ async function waitsWithoutMajorityUntilRecovery() {
   await must('backup', 'save', path('backup'), ...at(n1));
   await startOutOfReach(n4);
   await lose([n1, n2]);
-  await until('n3 misses both', async () => (await statusOf(n3)).members.filter(({ up }) => up).length === 1);
+  await until('n3 misses both, and does not lead', async () => { // A leader steps down only after a time-out.
+    const { members, role } = await statusOf(n3);
+    return members.filter(({ up }) => up).length === 1 && role !== 'leader';
+  });
   for (const node of [n1, n2]) startNode(node, three);
   for (const node of [n1, n2]) await awaitWaiting(node, /n3 has the cluster's data, but no quorum/);
   assert.doesNotMatch((await fairlead('doctor', ...at(n1))).text, /n1 reaches no other node/);
