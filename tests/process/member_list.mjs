@@ -176,7 +176,8 @@ async function shrinks() {
   assert.doesNotMatch(await must('member', 'keep', 'n1', 'n2', 'n3', 'n9', ...at(n1)), /no longer/);
   await stop([n4]);
   writeFileSync(path('n5/joining'), ''); // As after a crash just when it had become a member.
-  for (const node of [n4, n5]) { // One at a time: a node that another removed one lets in does not trust a refusal.
+  // The nodes start one at a time: two removed nodes that connect to each other do not report their removal.
+  for (const node of [n4, n5]) {
     startNode(node, nodes);
     await until(`${node.name} says that it was removed`,
       async () => /no longer a member.*empty/.test((await page(node, 'readyz?verbose')).text));
