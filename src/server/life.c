@@ -487,7 +487,8 @@ static bool create_modules(struct fl_server *server)
            (server->figures = fl__figures_create()) != NULL &&
            (server->slowlog = fl__slowlog_create()) != NULL &&
            (server->events = fl__events_create()) != NULL &&
-           (server->logins = fl__login_state_create(server->options.node.pass)) != NULL &&
+           (server->logins = fl__login_state_create(server->options.node.pass, server->settings.password)) !=
+               NULL &&
            (server->waiters = fl__waiters_create(seed)) != NULL &&
            (server->tracking = fl__tracking_create(seed)) != NULL &&
            (server->eviction = fl__eviction_create(seed)) != NULL &&

@@ -136,6 +136,12 @@ int fl_server_change_password(struct fl_server *server, const char *password, bo
     const size_t size = strlen(password);
     if (size == 0 || size > FL__PASSWORD_SIZE_MAX)
         return FL_EINVAL;
+    /* A file that was only touched, or read again, must not undo CONFIG SET requirepass. */
+    char hash[FL__SHA256_TEXT_SIZE];
+    fl__sha256_text(fl__bytes_of(password), hash);
+    if (fl__sha256_text_equal(hash, server->logins->rotation.file_hash))
+        return FL_OK;
+    memcpy(server->logins->rotation.file_hash, hash, sizeof hash);
     if (size == server->settings.password_size && memcmp(password, server->settings.password, size) == 0)
         return FL_OK;
     server->now = server->io->vtable->now(server->io);

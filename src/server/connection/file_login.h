@@ -9,6 +9,7 @@
 #include <fairlead/node.h>
 
 #include "base/number.h"
+#include "base/sha256.h"
 #include "base/text_list.h"
 
 struct fl__proof;
@@ -20,6 +21,7 @@ struct fl__password_rotation {
     struct fl__text_list unshared; /* The records that are not in the log yet. */
     fl_time_us changed_at;         /* Of the file; 0: never. */
     fl_time_us retry_at, retry_us;
+    char file_hash[FL__SHA256_TEXT_SIZE]; /* Of the file's password, which CONFIG SET may have replaced. */
     /* The password may have given access to the cluster. That of a node that was never ready may be a wrong
      * one, which the other nodes must not begin to accept. */
     bool is_in_use;

@@ -78,11 +78,12 @@ static struct fl__user *make_holder(void)
     return make_own("a member's certificate", rules);
 }
 
-struct fl__login_state *fl__login_state_create(uint64_t pass)
+struct fl__login_state *fl__login_state_create(uint64_t pass, const char *file_password)
 {
     struct fl__login_state *logins = calloc(1, sizeof *logins);
     if (logins == NULL)
         return NULL;
+    fl__sha256_text(fl__bytes_of(file_password), logins->rotation.file_hash);
     logins->member = pass != 0 ? make_member(pass) : NULL;
     logins->holder = make_holder();
     if (logins->holder != NULL && (logins->member != NULL || pass == 0))

@@ -65,7 +65,7 @@ struct fl__login_state {
 };
 
 /* `pass` is the node's, or 0. NULL: no memory. */
-struct fl__login_state *fl__login_state_create(uint64_t pass);
+struct fl__login_state *fl__login_state_create(uint64_t pass, const char *file_password);
 void fl__login_state_destroy(struct fl__login_state *logins); /* NULL is allowed. */
 
 /* Members log in at each other as a user that is in no list, because its name has a space; the password is

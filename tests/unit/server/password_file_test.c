@@ -273,6 +273,21 @@ TEST(test_a_password_that_config_set_has_replaced_does_not_return)
     world_destroy(world);
 }
 
+TEST(test_a_file_with_the_same_password_does_not_undo_config_set)
+{
+    struct world *world = begin("old");
+    struct fl_io_stream *admin = log_in_as_old(world);
+    expect(admin, "CONFIG SET requirepass other", OK);
+    change(world, "old");
+    assert_true(!accepts(world, "old") && accepts(world, "other"));
+    change(world, "new");
+    expect(admin, "CONFIG SET requirepass last", OK);
+    change(world, "new");
+    assert_true(accepts(world, "last"));
+    expect_part(admin, "CONFIG GET requirepass", "last");
+    world_destroy(world);
+}
+
 TEST(test_the_tag_depends_on_the_password_and_on_the_pass_of_the_leader)
 {
     char tag[FL__PASSWORD_TAG_SIZE], other[FL__PASSWORD_TAG_SIZE];
