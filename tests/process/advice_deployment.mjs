@@ -1,7 +1,7 @@
 // Situations for advice.mjs about zones, the members, regular backups, leases, and passwords.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { appendFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 
 async function zones(site) {
   await site.found();
@@ -120,8 +120,8 @@ async function twoPasswords(site) {
   await site.cli('n3', 'config', 'set', 'requirepass', 'another');
   const tls = (name) => site.path('tls', name);
   site.user = ['--tls-cert', tls('n1.crt'), '--tls-key', tls('n1.key')]; // These work on all nodes.
-  await site.finding(4042, /the password of n3 differs from that of n1[^]*same password into the --password-file/);
-  appendFileSync(site.path('password'), '\n');
+  await site.finding(4042, /the password of n3 differs from that of n1[^]*set it back in the same way/);
+  await site.cli('n3', 'config', 'set', 'requirepass', readFileSync(site.path('password'), 'utf8').trim());
   await site.healthy(4042);
 }
 

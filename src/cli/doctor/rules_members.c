@@ -82,5 +82,6 @@ void fl__rules_members_passwords(const struct fl__exam *exam, struct fl__finding
     fl__finding_say(out, "then",
                     "from --password-overlap after the last change, each node accepts only its own");
     fl__finding_say(out, "do",
-                    "put the same password into the --password-file of all nodes; they need no restart");
+                    "put the same password into the --password-file of all nodes; they need no restart. "
+                    "Where CONFIG SET requirepass has changed it, set it back in the same way");
 }

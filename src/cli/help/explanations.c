@@ -588,7 +588,8 @@ static const struct fl_explanation pages[] = {
      "After a change of a password file, all nodes accept the old and the new password for --password-overlap. "
      "Otherwise each node accepts only its own, and logins fail on some nodes.",
      "A change of the password has not reached all files. Or CONFIG SET requirepass has changed it on one node.",
-     "Give all nodes the same password in their --password-file. They read it without a restart."},
+     "Give all nodes the same password in their --password-file. They read it without a restart. "
+     "Undo a CONFIG SET requirepass with another one, or restart that node."},
     {FL__CODE_SUCCESSOR, "problem", "the cluster has a successor",
      "The node neither votes nor serves, also after a restart. Its data is untouched.",
      "`fairlead recover` has made a new cluster of another member. That member said so when this node started.",
