@@ -701,10 +701,10 @@ int fl_server_listen(struct fl_server **out, struct fl_io *io, const struct fl_s
     if (result < 0)
         return result;
     struct fl_server *server = calloc(1, sizeof *server);
-    if (server == NULL || !init(server, io, options))
-        result = fail(report, FL_ENOMEM, "memory could not be allocated");
-    if (result == FL_OK)
-        result = take_settings(server, options, report);
+    if (server == NULL)
+        return fail(report, FL_ENOMEM, "memory could not be allocated");
+    result = init(server, io, options) ? take_settings(server, options, report)
+                                       : fail(report, FL_ENOMEM, "memory could not be allocated");
     if (result == FL_OK)
         result = reserve_sandbox(server, report);
     if (result == FL_OK)
@@ -760,7 +760,7 @@ int fl_server_open(struct fl_server **out, struct fl_io *io, const struct fl_ser
                    struct fl_error_report *report)
 {
     int result = fl_server_listen(out, io, options, report);
-    if (result < 0)
+    if (*out == NULL)
         return result;
     result = fl_server_load(*out, report);
     if (result == FL_OK)
