@@ -22,7 +22,7 @@ export const isAffected = (goal, action) => partsOf(goal.body).some((part) =>
   part[0] === 'call' && action.updates.some(({ symbol }) => symbol === part[1].replace("'", '')));
 
 /** @type {(formula: Formula) => {names: string[], body: Formula}} Gives each free variable an arbitrary value. */
-function instantiate(formula) {
+export function instantiate(formula) {
   const variables = freeVariables(formula), names = variables.map((variable) => `${variable.toLowerCase()}.any`);
   return { names, body: substitute(formula, variables, names) };
 }
