@@ -40,7 +40,7 @@ export function guardSearches(model) {
   const guards = new Set(actions.flatMap((action) => action.guards).filter((guard) => guard.isNeeded));
   return [...guards].map((dropped) => ({
     name: `${dropped.origin} needs "${dropped.name}"`,
-    attempts: SIZES.flatMap((sizes) => actions.filter((action) => action.guards.includes(dropped)).map((action) => () => {
+    attempts: SIZES.flatMap((sizes) => actions.filter((one) => one.guards.includes(dropped)).map((action) => () => {
       const script = new Script(model, sizes);
       const others = action.guards.filter((guard) => guard.isNeeded && guard !== dropped);
       return enabled(script, action, others) + breaksAnInvariant(script, action);

@@ -131,7 +131,8 @@ class Reader {
     [/^(.*?) ([:|])= (.*)/, (left, operator, right) => {
       const target = this.formula(left), given = this.formula(right);
       const adds = operator === '|' ? given : null;
-      this.addUpdate({ symbol: target[1], args: [...target].slice(2), value: adds ? ['|', target, adds] : given, adds });
+      const [, symbol, ...args] = target;
+      this.addUpdate({ symbol, args, value: adds ? ['|', target, adds] : given, adds });
     }],
   ];
 

@@ -17,9 +17,9 @@ const ALWAYS_GIVEN = ['terms', 'termsTransitive', 'prefix'];
 /** @type {(model: Model) => Goal[]} */
 export const goalsOf = (model) => [...model.invariants, ...model.witnesses];
 
-/** @type {(goal: Goal, action: Action) => boolean} */
-export const isAffected = (goal, action) => partsOf(goal.body).some((part) =>
-  part[0] === 'call' && action.updates.some(({ symbol }) => symbol === part[1].replace("'", '')));
+/** @type {(goal: Goal, action: Action) => boolean} An action keeps an invariant whose symbols it does not assign. */
+export const isAffected = (goal, action) => goal.isOfSteps || partsOf(goal.body).some((part) =>
+  part[0] === 'call' && action.updates.some(({ symbol }) => symbol === part[1]));
 
 /** @type {(formula: Formula) => {names: string[], body: Formula}} Gives each free variable an arbitrary value. */
 export function instantiate(formula) {
