@@ -34,7 +34,7 @@ function statementsOf(text) {
   let depthMax = 0;
   for (const [at, line] of text.replace(/ *#.*/g, '').split('\n').entries()) {
     const depth = line.search(/\S/);
-    if (depth > depthMax) statements[statements.length - 1].text += ` ${line.trim()}`;
+    if (depth > depthMax && statements.length > 0) statements[statements.length - 1].text += ` ${line.trim()}`;
     else if (depth >= 0) statements.push({ number: at + 1, text: line.trim() });
     if (depth === 0) depthMax = /^(action|part) /.test(line) ? 4 : 0;
   }
@@ -78,6 +78,13 @@ class Reader {
     return formula;
   }
 
+  /** @param {string[]} names Each would hide something else. */
+  refuseTaken(...names) {
+    const tables = [this.model.symbols, this.model.actions, this.parts, this.definitions];
+    const taken = names.find((name) => tables.some((table) => Object.hasOwn(table, name)));
+    if (taken) throw new Error(`${taken} is declared twice`);
+  }
+
   /** @param {Update} update */
   addUpdate(update) {
     const { symbol, args, value } = update;
@@ -93,6 +100,7 @@ class Reader {
   forms = [
     [/^(fixed|state|ghost) (\w+)(?:\((.*?)\))?(?:: (\w+))?(?: = (.*))?$/, (kind, name, list, type, initial) => {
       const words = wordsOf(list);
+      this.refuseTaken(name);
       this.model.symbols[name] = {
         kind,
         params: words.map((word, place) => (isVariable(word) ? word : `X${place}`)),
@@ -101,14 +109,17 @@ class Reader {
         initial: initial ? this.formula(initial) : type || kind === 'fixed' ? null : 'false',
       };
     }],
-    [/^define (\w+)\((.*?)\): (.*)/, (name, list, body) =>
-      (this.definitions[name] = { params: wordsOf(list), body: this.formula(body) })],
+    [/^define (\w+)\((.*?)\): (.*)/, (name, list, body) => {
+      this.refuseTaken(name, ...wordsOf(list));
+      this.definitions[name] = { params: wordsOf(list), body: this.formula(body) };
+    }],
     [/^axiom (\w+): (.*)/, (name, body) => this.model.axioms.push({ name, body: this.formula(body) })],
     [/^(theorem|invariant) (\w+): (.*)/, (kind, name, body) => this.model.invariants.push({
       name, body: this.formula(body), isTheorem: kind === 'theorem', isOfSteps: body.includes("'") })],
     [/^witness (\w+)\((\w+)\): (.*)/, (name, variable, body) =>
       this.model.witnesses.push({ name, variable, body: this.formula(body) })],
     [/^(action|part) (\w+)\((.*?)\)$/, (kind, name, list) => {
+      this.refuseTaken(name, ...wordsOf(list));
       this.action = { name, params: wordsOf(list), guards: [], updates: [], least: [], uses: [], lemmas: [] };
       (kind === 'part' ? this.parts : this.model.actions)[name] = this.action;
     }],
@@ -121,6 +132,7 @@ class Reader {
       for (const [, name, at] of parseFormula(`all(${list})`).slice(2)) this.action.uses.push([name, this.expand(at)]);
     }],
     [/^with (\w+)$/, (name) => {
+      if (!Object.hasOwn(this.parts, name)) throw new Error(`there is no part ${name}`);
       const { guards, updates, least, uses, lemmas } = this.parts[name];
       this.action.guards.push(...guards);
       this.action.least.push(...least);

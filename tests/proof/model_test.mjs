@@ -1,0 +1,104 @@
+// model_test.mjs - the reader of the model, and what the prover counts as a proof.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+
+import { parseFormula } from '../../proof/model/formula.mjs';
+import { MODEL_PATH, loadModel } from '../../proof/model/load.mjs';
+
+const MODEL = readFileSync(MODEL_PATH, 'utf8');
+const PROVE = fileURLToPath(new URL('../../proof/prove.mjs', import.meta.url));
+
+// Returns a function that draws whole numbers below its argument.
+const seeded = (seed) => (limit) => Math.floor(((seed = (seed * 48271) % 2147483647) / 2147483647) * limit);
+
+// Operators from the loosest to the tightest. The text has only the parentheses that this order needs.
+const LEVELS = ['->', '|', '&', '~', '<='];
+
+function randomFormula(draw, depth) {
+  if (depth === 0) return draw(2) ? 'a' : ['call', 'f', 'X', 'b'];
+  const operator = [...LEVELS, 'forall', 'if'][draw(7)], operand = () => randomFormula(draw, draw(depth));
+  if (operator === '~') return ['~', operand()];
+  if (operator === 'forall') return ['forall', 'X', operand()];
+  return operator === 'if' ? ['if', operand(), operand(), operand()] : [operator, operand(), operand()];
+}
+
+function print(formula, lowest = 0) {
+  if (typeof formula === 'string') return formula;
+  const [operator, a, b, c] = formula, level = Math.max(LEVELS.indexOf(operator), 0);
+  if (operator === 'call') return `${a}(${b}, ${c})`;
+  const text = operator === 'forall' ? `forall ${a}. ${print(b)}`
+    : operator === 'if' ? `if ${print(a)} then ${print(b)} else ${print(c)}`
+      : operator === '~' ? `~${print(a, level)}`
+        : `${print(a, level + 1)} ${operator} ${print(b, operator === '->' ? level : level + 1)}`;
+  return level < lowest ? `(${text})` : text;
+}
+
+function changed(before, after) {
+  assert.ok(MODEL.includes(before), before);
+  return MODEL.replace(before, after);
+}
+
+// A solver, if given, is a shell script that takes the place of z3.
+function prove(text, options, solver) {
+  const directory = mkdtempSync(join(tmpdir(), 'fairlead-proof-'));
+  try {
+    writeFileSync(join(directory, 'model'), text);
+    if (solver) writeFileSync(join(directory, 'z3'), `#!/bin/sh\n[ "$1" = --version ] && exit\n${solver}`, { mode: 0o755 });
+    const env = { ...process.env, PATH: `${directory}:${process.env.PATH}` };
+    return spawnSync(process.execPath, [PROVE, ...options, join(directory, 'model')], { env, encoding: 'utf8' });
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+}
+
+test('a printed formula is read back', () => {
+  const draw = seeded(1);
+  for (let k = 0; k < 5000; k++) {
+    const formula = randomFormula(draw, 5);
+    assert.deepEqual(parseFormula(print(formula)), formula, print(formula));
+  }
+});
+
+test('a damaged model is read, or refused with its line and a cause', () => {
+  const draw = seeded(2);
+  for (let k = 0; k < 500; k++) {
+    const at = draw(MODEL.length), inserted = ['', '(', ')', ':', '\n', ' & ', "'", 'X', '\n    with '][draw(9)];
+    try {
+      loadModel(MODEL.slice(0, at) + inserted + MODEL.slice(at + draw(4)));
+    } catch (error) {
+      assert.match(error.message, /^raft\.model:\d+: /);
+      assert.ok(!(error.cause instanceof TypeError), error.message);
+    }
+  }
+});
+
+test('a model that would prove the wrong thing is refused', () => {
+  const refuses = (before, after, cause) => assert.throws(() => loadModel(changed(before, after)), cause);
+  refuses('is a candidate: candidate(n)', 'is a candidate: ~elected(currentTerm(n))', /the ghost elected/);
+  refuses('currentTerm(n) := t', 'currentTerm(n) := firstLacking(log(n))', /the ghost firstLacking/);
+  refuses('oneMore(x, log(n))', 'oneMore(Z, log(n))', /Z is bound twice/);
+  refuses('held(n) := empty', 'leader(n) := true', /leader is assigned twice/);
+  refuses('action StepDown(n)', 'action NewTerm(n)', /NewTerm is declared twice/);
+  refuses('action StepDown(n)', 'action StepDown(n, empty)', /empty is declared twice/);
+});
+
+test('a false theorem is not proved', () => {
+  const { status, stdout } = prove(changed('won(M, T) -> N = M', 'won(M, U) -> N = M'),
+    ['--only', 'BecomeLeader keeps ElectionSafety', '--seconds', '2']);
+  assert.match(stdout, /^not shown that BecomeLeader keeps ElectionSafety.*\n0 passed, 1 failed\n$/);
+  assert.equal(status, 1);
+});
+
+test('a time-out, an error or "unknown" is neither a proof nor a counterexample', () => {
+  for (const solver of ['while :; do :; done', 'echo unknown', 'echo "(error)"; echo unsat', 'echo "(error)"; echo sat'])
+    for (const options of [['--only', 'bounded drift'], ['--guards', '--only', 'EndLoss needs']]) {
+      const { status, stdout } = prove(MODEL, [...options, '--seconds', '1'], solver);
+      assert.match(stdout, /: no answer.*0 passed, 1 failed\n$/s);
+      assert.equal(status, 1);
+    }
+});
