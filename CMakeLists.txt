@@ -604,6 +604,16 @@ elseif(NOT FL_FUZZ)
     endforeach()
 endif()
 
+# The simulator with a tap on the core, for proof/trace/check.mjs. The linker redirects the functions that tap.c names.
+if(TARGET fl_sim AND EXISTS ${PROJECT_SOURCE_DIR}/proof/trace/tap.c)
+    file(STRINGS proof/trace/tap.c tapped_names REGEX "^(TAP|TAP_VOID|WRAP)\\(")
+    list(TRANSFORM tapped_names REPLACE "^[A-Z_]+\\(([a-z_ *]+, )?(fl_[a-z_]+).*" "LINKER:--wrap=\\2")
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS proof/trace/tap.c)
+    add_executable(tapped EXCLUDE_FROM_ALL proof/trace/tap.c)
+    target_link_libraries(tapped PRIVATE fl_test_settings ${fl_everything})
+    target_link_options(tapped PRIVATE ${test_linker} ${tapped_names} LINKER:--as-needed)
+endif()
+
 # A Redis client in C, for the tests with real processes (tests/process/run.sh).
 add_custom_target(process-tests)
 pkg_check_modules(hiredis IMPORTED_TARGET hiredis)

@@ -123,7 +123,7 @@ export class Program {
   constructor(model, { withGhosts = false } = {}) {
     const translator = (this.translator = new Translator(model));
     const kinds = withGhosts ? ['state', 'ghost'] : ['state'];
-    const symbols = Object.entries(model.symbols).filter(([, { kind }]) => kinds.includes(kind));
+    const symbols = Object.entries(model.symbols).filter(([, { kind }]) => kind === 'fixed' || kinds.includes(kind));
     this.readers = symbols.map(([name, { params }]) => {
       const body = `return ${translator.call(name, params)};`;
       return { name, read: translator.compile(params.map((param) => translator.value(param)), body) };
@@ -154,6 +154,8 @@ export class Run {
   #values;
   /** @type {State} */
   #state;
+  /** @type {Record<string, number>} How often each action was taken. */
+  counts = {};
 
   /** @param {Program} program @param {readonly number[]} founders The voters of the empty log. */
   constructor(program, founders) {
@@ -161,7 +163,7 @@ export class Run {
     const state = (this.#state = Object.fromEntries(program.readers.map(({ name }) => [name, new Map()])));
     this.#program = program;
     this.empty = values.empty;
-    /** @type {Record<string, (...args: any[]) => any>} Reads the state, as in `run.state.currentTerm(node)`. */
+    /** @type {Record<string, (...args: any[]) => any>} Reads a symbol, as in `run.state.currentTerm(node)`. */
     this.state = Object.fromEntries(program.readers.map(({ name, read }) => [name, read.bind(null, state, values)]));
   }
 
@@ -172,7 +174,7 @@ export class Run {
 
   /**
    * Makes an instant that is later than all others. The clocks that are not named stand still.
-   * @type {(...clocks: {node: number, clock: number, lease: number}[]) => number}
+   * @type {(...clocks: import('./values.mjs').Clock[]) => number}
    */
   instant(...clocks) {
     return this.#values.instant(clocks);
@@ -205,6 +207,7 @@ export class Run {
         map = map.get(write[place]) ?? map.set(write[place], new Map()).get(write[place]);
       map.set(write[write.length - 1], write[1]);
     }
+    this.counts[name] = (this.counts[name] ?? 0) + 1;
   }
 
   /** @returns {State} A copy of the state, for `holds`. */

@@ -37,6 +37,13 @@ export class Log {
     return this.length <= other.length && other.#path[this.length] === this;
   }
 
+  /** @type {(other: Log) => Log} The longest common prefix. */
+  fork(other) {
+    let common = this.prefix(Math.min(this.length, other.length));
+    while (!common.isPrefixOf(other)) common = common.prefix(common.length - 1);
+    return common;
+  }
+
   /** @param {number} length */
   prefix(length) {
     if (length > this.length) throw new Refusal(`the log that ends in ${this} has no index ${length}`);
@@ -50,7 +57,9 @@ export class Log {
 
 /**
  * What a node's clock shows. A promise that begins now lasts for `lease`, and ends no sooner than an earlier one.
- * @typedef {{sequence: number, clock: number, lease: number, promisedUntil: number, previous?: Reading}} Reading
+ * `stops` counts the times that the clock may have stood still; no lease runs across one.
+ * @typedef {{node: number, clock: number, lease: number, stops?: number}} Clock
+ * @typedef {Omit<Clock, 'node'> & {sequence: number, promisedUntil: number, previous?: Reading}} Reading
  */
 
 /** The values that are known so far. Quantifiers range over them. */
@@ -78,7 +87,10 @@ export class Values {
   /** @type {(type: string) => Iterable<any>} */
   all(type) {
     if (type !== 'quorum') return this.known[type];
-    return [...this.known.node].reduce((sets, node) => sets.flatMap((set) => [set, [...set, node]]), [[]]);
+    /** @type {Nodes[]} */
+    let sets = [[]];
+    for (const node of this.known.node) sets = sets.flatMap((set) => [set, [...set, node]]);
+    return sets;
   }
 
   /** @type {(nodes: Nodes) => Nodes} Equal sets are the same object. */
@@ -100,24 +112,24 @@ export class Values {
     return longer;
   }
 
-  /** @type {(clocks: {node: number, clock: number, lease: number}[]) => number} */
+  /** @type {(clocks: Clock[]) => number} */
   instant(clocks) {
     const sequence = this.moments.length;
     const readings = new Map(this.moments[sequence - 1]);
-    for (const { node, clock, lease } of clocks) {
+    for (const { node, clock, lease, stops } of clocks) {
       const previous = readings.get(node);
       this.admit('node', node);
       if (!isNumber(lease) || !isNumber(clock - (previous?.clock ?? 0)))
         throw new Refusal(`the clock of node ${node} cannot show ${clock}, with a lease of ${lease}`);
       const promisedUntil = Math.max(clock + lease, previous?.promisedUntil ?? 0);
-      readings.set(node, { sequence, clock, lease, promisedUntil, previous });
+      readings.set(node, { sequence, clock, lease, stops, promisedUntil, previous });
     }
     this.moments.push(readings);
     this.known.time.add(sequence);
     return sequence;
   }
 
-  /** @type {(node: number, instant: number) => {clock: number, promisedUntil: number}} */
+  /** @type {(node: number, instant: number) => {clock: number, promisedUntil: number, stops?: number}} */
   reading(node, instant) {
     return this.moments[instant].get(node) ?? { clock: 0, promisedUntil: 0 };
   }
@@ -146,6 +158,8 @@ export const FIXED = {
   majority: (_, quorum, /** @type {Nodes} */ voters) =>
     2 * voters.filter((node) => quorum.includes(node)).length > voters.length,
   promiseRuns: (values, node, from, to) => values.reading(node, to).clock < values.reading(node, from).promisedUntil,
-  leaseRuns: (values, leader, voter, from, to) =>
-    10 * (values.reading(leader, to).clock - values.reading(leader, from).clock) < 9 * values.longestLease(voter, from),
+  leaseRuns: (values, leader, voter, from, to) => {
+    const first = values.reading(leader, from), last = values.reading(leader, to);
+    return first.stops === last.stops && 10 * (last.clock - first.clock) < 9 * values.longestLease(voter, from);
+  },
 };

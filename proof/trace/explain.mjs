@@ -1,0 +1,65 @@
+// explain.mjs - explains the calls of one simulator run, in order. Each cluster in it is one run of the model.
+import { Refusal } from '../model/values.mjs';
+import { Cluster } from './cluster.mjs';
+import { compare } from './compare.mjs';
+import { leadUpTo } from './history.mjs';
+import { withoutInherited } from './inherited.mjs';
+import { Reads } from './reads.mjs';
+import { Replica } from './replica.mjs';
+
+/**
+ * @typedef {import('../model/interpreter.mjs').Program} Program
+ * @typedef {import('./calls.mjs').Call} Call
+ * @typedef {import('./calls.mjs').Core} Core
+ */
+
+/** @type {(call: Call, reason: string) => string} */
+function describe({ name, node, number, changes, ...details }, reason) {
+  return `call ${number}, fl_raft_${name} on node ${node}: ${reason}
+    arguments and results: ${JSON.stringify({ ...details, cluster: undefined })}
+    changes in the core: ${JSON.stringify(changes)}`;
+}
+
+/** @type {(calls: Call[]) => import('./history.mjs').Start[]} The nodes that start before anything else happens. */
+function firstStarts(calls) {
+  const starts = new Map();
+  for (const { name, node, runs, changes } of calls) {
+    if (name === 'create' && !starts.has(node)) starts.set(node, { ...changes, node, runs });
+    else break;
+  }
+  return [...starts.values()];
+}
+
+/** @type {(program: Program, printed: Call[], steps: Map<string, number>) => string | undefined} */
+function explainCluster(program, printed, steps) {
+  const founder = /** @type {Core | undefined} */ (printed.find((call) => call.changes.newVoters?.length)?.changes);
+  const { isServer } = printed[0], calls = isServer && founder?.last ? withoutInherited(printed, founder.last) : printed;
+  const cluster = new Cluster(program, founder?.newVoters ?? []), reads = new Reads(cluster);
+  let place = 0;
+  try {
+    if (!isServer) leadUpTo(cluster, firstStarts(calls));
+    for (; place < calls.length; place++) {
+      const call = calls[place], replica = cluster.replicas.get(call.node) ?? new Replica(cluster, call.node);
+      const before = { configIndex: replica.core.configIndex, leaseEnds: replica.core.leaseEnds };
+      replica.explain(call, before);
+      reads.explain(replica, call, before);
+      compare(replica, call);
+    }
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error;
+    const note = calls === printed ? '' : ` (the model leaves out the first ${founder?.last} entries)`;
+    return describe(printed[place], error.message + note);
+  }
+  for (const [action, count] of Object.entries(cluster.counts)) steps.set(action, count + (steps.get(action) ?? 0));
+}
+
+/**
+ * Returns the first refusal in words, if there is one. Adds to `steps` how often each action was taken.
+ * @type {(program: Program, calls: Call[], steps: Map<string, number>) => string | undefined}
+ */
+export function explain(program, calls, steps) {
+  for (const cluster of new Set(calls.map((call) => call.cluster))) {
+    const refusal = explainCluster(program, calls.filter((call) => call.cluster === cluster), steps);
+    if (refusal) return refusal;
+  }
+}
