@@ -37,7 +37,8 @@ class Translator {
     const [operator, a, b, c] = formula;
     if (operator === 'call') return this.call(a, formula.slice(2));
     if (operator === 'forall') return `!${this.value(['exists', a, ['~', b]])}`;
-    if (operator === 'exists') return `(() => { ${this.each(a, b)} if (${this.value(b)}) return true; return false; })()`;
+    if (operator === 'exists')
+      return `(() => { ${this.each(a, b)} if (${this.value(b)}) return true; return false; })()`;
     if (operator === '~') return `!${this.value(a)}`;
     if (operator === '->') return this.value(['|', ['~', a], b]);
     if (operator === '<') return this.value(['&', ['<=', a, b], ['~', ['=', a, b]]]);

@@ -64,7 +64,8 @@ function check({ runs, simulator, bail, isStandard }) {
       continue;
     }
     const [title, again] = typeof run === 'number' ? [`seed ${run}`, `--first ${run} --seeds 1`] : [run, run];
-    console.log(`${refusal ? 'REFUSED' : 'FAILED'} ${title}: ${refusal ?? error}\n    repeat it with: ${command} ${again}`);
+    console.log(`${refusal ? 'REFUSED' : 'FAILED'} ${title}: ${refusal ?? error}`);
+    console.log(`    repeat it with: ${command} ${again}`);
     failed++;
     if (refusal && bail) break;
   }

@@ -33,7 +33,8 @@ function firstStarts(calls) {
 /** @type {(program: Program, printed: Call[], steps: Map<string, number>) => string | undefined} */
 function explainCluster(program, printed, steps) {
   const founder = /** @type {Core | undefined} */ (printed.find((call) => call.changes.newVoters?.length)?.changes);
-  const { isServer } = printed[0], calls = isServer && founder?.last ? withoutInherited(printed, founder.last) : printed;
+  const { isServer } = printed[0], inherited = isServer ? (founder?.last ?? 0) : 0;
+  const calls = inherited > 0 ? withoutInherited(printed, inherited) : printed;
   const cluster = new Cluster(program, founder?.newVoters ?? []), reads = new Reads(cluster);
   let place = 0;
   try {
@@ -47,10 +48,26 @@ function explainCluster(program, printed, steps) {
     }
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
-    const note = calls === printed ? '' : ` (the model leaves out the first ${founder?.last} entries)`;
+    const note = inherited > 0 ? ` (the model leaves out the first ${inherited} entries)` : '';
     return describe(printed[place], error.message + note);
   }
   for (const [action, count] of Object.entries(cluster.counts)) steps.set(action, count + (steps.get(action) ?? 0));
+}
+
+/**
+ * Listed servers that all lose their disks found a second cluster with the same id (rule M1 of the simulator). So a
+ * founder's cluster is also named by its lowest founder. That is node 0 in the first cluster, which all others join.
+ * @type {(calls: Call[]) => Iterable<Call[]>}
+ */
+function byCluster(calls) {
+  const clusters = new Map(), lowestFounders = new Map();
+  for (const call of calls) {
+    const { configIndex, newVoters } = call.changes;
+    if (call.isServer && configIndex === 0 && newVoters?.length) lowestFounders.set(call.node, Math.min(...newVoters));
+    const name = `${call.cluster} ${lowestFounders.get(call.node) ?? 0}`;
+    (clusters.get(name) ?? clusters.set(name, []).get(name)).push(call);
+  }
+  return clusters.values();
 }
 
 /**
@@ -58,8 +75,8 @@ function explainCluster(program, printed, steps) {
  * @type {(program: Program, calls: Call[], steps: Map<string, number>) => string | undefined}
  */
 export function explain(program, calls, steps) {
-  for (const cluster of new Set(calls.map((call) => call.cluster))) {
-    const refusal = explainCluster(program, calls.filter((call) => call.cluster === cluster), steps);
+  for (const cluster of byCluster(calls)) {
+    const refusal = explainCluster(program, cluster, steps);
     if (refusal) return refusal;
   }
 }

@@ -1,7 +1,7 @@
 // replica.mjs - explains the calls into one core as steps of the model.
 //
 // The arguments of a step are what the core itself believes: its electors, its matchIndex, its configuration. So the
-// guards test these beliefs. A mistake in this file can cause a false refusal, but cannot make a guard hold.
+// guards test these beliefs. The interpreter refuses each step whose guards do not hold, whatever this file proposes.
 import { MESSAGE, ROLE } from './calls.mjs';
 import { expect } from './cluster.mjs';
 import { Disk } from './disk.mjs';
@@ -126,8 +126,8 @@ export class Replica {
   #lead({ name }, before) {
     const { cluster, core, log, node, state } = this;
     if (state.leader(node) && core.last === log.length) return;
-    const next = cluster.grow(log, core.last, core.term, name === 'change' ? [core.oldVoters, core.newVoters] : undefined);
-    const { config } = log.prefix(before.configIndex);
+    const voters = name === 'change' ? [core.oldVoters, core.newVoters] : undefined;
+    const next = cluster.grow(log, core.last, core.term, voters), { config } = log.prefix(before.configIndex);
     if (!state.leader(node)) this.step('BecomeLeader', [node, ...core.electors], config, next);
     else if (name === 'change') this.step('ChangeMembers', config, next);
     else this.step('Propose', next);
@@ -165,7 +165,7 @@ export class Replica {
     return told;
   }
 
-  /** @param {import('./calls.mjs').Message} message */
+  /** @param {import('./calls.mjs').Message} message reads.mjs explains the messages about reads and leases. */
   #send({ type, peer, term, granted, prev, prevTerm, last, outline }) {
     const { log, node, state } = this, told = this.#toldIn(term);
     expect(term === this.core.term, 'the message is not of the current term');

@@ -56,8 +56,8 @@ test('a simulator that crashes or prints nothing fails, but that is no refusal',
 });
 
 test('bad arguments are refused', () => {
-  for (const words of [['--seeds', 'many'], ['--seeds', '0'], ['--first', '1.5'], ['none.txt'], ['--simulator', 'none']])
-    assert.equal(check(...words).status, 2, `${words}`);
+  for (const words of ['--seeds many', '--seeds 0', '--first 1.5', 'none.txt', '--simulator none', '--unknown'])
+    assert.equal(check(...words.split(' ')).status, 2, words);
 });
 
 test('the scenarios that are written for the check meet their expectations', () => {
