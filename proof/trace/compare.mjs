@@ -35,9 +35,11 @@ function compareLog({ cluster, core, log, node, state }, { changes }) {
 /** @type {(replica: Replica, call: Call) => void} Damage can hide a configuration; the model's guards say when. */
 function compareMembers({ config, core, log, node }, { changes }) {
   if (!core.damaged) same('the configuration', config, log.config);
-  if (!changes.oldVoters && !changes.newVoters && changes.configIndex === undefined) return;
-  const isNewcomer = core.configIndex === 0 && !core.oldVoters.includes(node) && !core.newVoters.includes(node);
-  if (!isNewcomer) same('the set of voters', showVoters([core.oldVoters, core.newVoters]), showVoters(config.voters));
+  if (!['oldVoters', 'newVoters', 'configIndex', 'damaged', 'lastTerm'].some((field) => field in changes)) return;
+  // A node that joins knows no members until it can read the founders' entry.
+  const isUninformed = core.configIndex === 0 && (log.length === 0 || core.damaged > 0)
+    && !core.oldVoters.includes(node) && !core.newVoters.includes(node);
+  if (!isUninformed) same('the set of voters', showVoters([core.oldVoters, core.newVoters]), showVoters(config.voters));
 }
 
 /** @type {(replica: Replica, call: Call) => void} A write is refused for good only once a rival entry is committed. */

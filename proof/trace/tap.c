@@ -32,6 +32,7 @@ static struct node {
     uint64_t printed[FIELDS_MAX]; /* A hash of each field, as it was last printed. */
 } nodes[NODES_MAX];
 static uint32_t node_count;
+static uint32_t depth; /* Some linkers also redirect the core's calls to itself. These are not printed. */
 static uint64_t list[LIST_MAX];
 static uint64_t call_count, world_count, main_cluster;
 static const struct fl__world *main_world;
@@ -248,13 +249,14 @@ static void print_start(const struct fl_raft *raft, const struct fl_raft_start *
     type __wrap_##name(__VA_ARGS__);                                                                         \
     type __wrap_##name(__VA_ARGS__)
 #define REPORT(name, is_step, details)                                                                       \
-    if (print_call(raft, &#name[sizeof "fl_raft"], is_step)) {                                               \
+    if (--depth == 0 && print_call(raft, &#name[sizeof "fl_raft"], is_step)) {                               \
         details;                                                                                             \
         puts("}");                                                                                           \
     }
 #define TAP(type, name, arguments, is_step, details, ...)                                                    \
     WRAP(type, name, struct fl_raft *raft, __VA_ARGS__)                                                      \
     {                                                                                                        \
+        depth++;                                                                                             \
         type result = __real_##name arguments;                                                               \
         REPORT(name, is_step, details)                                                                       \
         return result;                                                                                       \
@@ -262,6 +264,7 @@ static void print_start(const struct fl_raft *raft, const struct fl_raft_start *
 #define TAP_VOID(name, arguments, is_step, ...)                                                              \
     WRAP(void, name, struct fl_raft *raft, __VA_ARGS__)                                                      \
     {                                                                                                        \
+        depth++;                                                                                             \
         __real_##name arguments;                                                                             \
         REPORT(name, is_step, )                                                                              \
     }
