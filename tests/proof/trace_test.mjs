@@ -13,13 +13,15 @@ const SEED = ['--first', '5', '--seeds', '1'];
 const run = (...words) => spawnSync(process.execPath, words, { cwd: ROOT, encoding: 'utf8' });
 const check = (...words) => run('proof/trace/check.mjs', ...words);
 
-// Returns a simulator whose output passes through a shell command.
-function doctored(t, filter) {
+// Returns a simulator that is this shell command.
+function simulatorOf(t, command) {
   const folder = mkdtempSync(join(tmpdir(), 'fairlead-trace-')), path = join(folder, 'tapped');
   t.after(() => rmSync(folder, { recursive: true }));
-  writeFileSync(path, `#!/bin/sh\nbuild/tapped "$@" | ${filter}\n`, { mode: 0o755 });
+  writeFileSync(path, `#!/bin/sh\n${command}\n`, { mode: 0o755 });
   return path;
 }
+
+const doctored = (t, filter) => simulatorOf(t, `build/tapped "$@" | ${filter}`);
 
 function assertFails({ status, stdout }, words) {
   assert.match(stdout, words);
@@ -53,6 +55,13 @@ test('the unsafe commit of Figure 8 is refused', () => {
 test('a simulator that crashes or prints nothing fails, but that is no refusal', (t) => {
   assertFails(check('--simulator', doctored(t, '{ head -n 50; exit 3; }'), ...SEED), /^FAILED seed 5: .* ended early/);
   assertFails(check('--simulator', doctored(t, 'true'), ...SEED), /^FAILED seed 5: the tap has seen no call/);
+});
+
+test('the standard runs fail if an action never occurs', (t) => {
+  const simulator = simulatorOf(t, 'exec build/tapped - <tests/proof/trace/late-vote.txt');
+  const { status, stdout } = check('--simulator', simulator);
+  assert.match(stdout, /^FAILED: the action ReadFromLease never occurred$/m);
+  assert.equal(status, 1);
 });
 
 test('bad arguments are refused', () => {
