@@ -3,7 +3,7 @@ JOBS ?= $(shell nproc)
 BUILD = cmake --build build -j$(JOBS)
 
 .DEFAULT_GOAL = all
-.PHONY: all run test test-all unit test-long asan tsan fuzz mutants check check-long bench bench-core bench-repair bench-server bench-distance bench-tail bench-timed bench-counted bench-memory bench-profile bench-counts bench-failover bench-web bench-snapshot bench-members bench-tls bench-types bench-polling bench-work bench-lua bench-feed \
+.PHONY: all run test test-all unit test-long asan tsan fuzz mutants proof check check-long bench bench-core bench-repair bench-server bench-distance bench-tail bench-timed bench-counted bench-memory bench-profile bench-counts bench-failover bench-web bench-snapshot bench-members bench-tls bench-types bench-polling bench-work bench-lua bench-feed \
         optimized deb test-deb static test-static install uninstall clean
 
 all: build/compile_commands.json
@@ -40,6 +40,11 @@ asan tsan fuzz:
 # Does the testing bite? Each small fault of tests/mutants is put in, and must be noticed. Twenty minutes.
 mutants:
 	@JOBS=$(JOBS) tools/mutants
+
+# Proves the model of the protocol and two parts of the core, and checks the core's steps against the model. See docs/proof.md.
+proof:
+	@tools/install-packages build proof
+	@JOBS=$(JOBS) tools/test proof
 
 # What a commit must pass, before ./test. Of the new files, the analyzer reads those that changed last; check-long: all.
 check:

@@ -1,7 +1,7 @@
 // model_test.mjs - the reader of the model, and what the prover counts as a proof.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -12,6 +12,8 @@ import { MODEL_PATH, loadModel } from '../../proof/model/load.mjs';
 
 const MODEL = readFileSync(MODEL_PATH, 'utf8');
 const PROVE = fileURLToPath(new URL('../../proof/prove.mjs', import.meta.url));
+
+const readDocument = (name) => readFileSync(new URL(`../../docs/${name}`, import.meta.url), 'utf8');
 
 // Returns a function that draws whole numbers below its argument.
 const seeded = (seed) => (limit) => Math.floor(((seed = (seed * 48271) % 2147483647) / 2147483647) * limit);
@@ -48,7 +50,8 @@ function prove(text, options, solver) {
   const directory = mkdtempSync(join(tmpdir(), 'fairlead-proof-'));
   try {
     writeFileSync(join(directory, 'model'), text);
-    if (solver) writeFileSync(join(directory, 'z3'), `#!/bin/sh\n[ "$1" = --version ] && exit\n${solver}`, { mode: 0o755 });
+    const script = `#!/bin/sh\n[ "$1" = --version ] && exit\n${solver}`;
+    if (solver) writeFileSync(join(directory, 'z3'), script, { mode: 0o755 });
     const env = { ...process.env, PATH: `${directory}:${process.env.PATH}` };
     return spawnSync(process.execPath, [PROVE, ...options, join(directory, 'model')], { env, encoding: 'utf8' });
   } finally {
@@ -95,10 +98,26 @@ test('a false theorem is not proved', () => {
 });
 
 test('a time-out, an error or "unknown" is neither a proof nor a counterexample', () => {
-  for (const solver of ['while :; do :; done', 'echo unknown', 'echo "(error)"; echo unsat', 'echo "(error)"; echo sat'])
+  const solvers = ['while :; do :; done', 'echo unknown', 'echo "(error)"; echo unsat', 'echo "(error)"; echo sat'];
+  for (const solver of solvers)
     for (const options of [['--only', 'bounded drift'], ['--guards', '--only', 'EndLoss needs']]) {
       const { status, stdout } = prove(MODEL, [...options, '--seconds', '1'], solver);
       assert.match(stdout, /: no answer.*0 passed, 1 failed\n$/s);
       assert.equal(status, 1);
     }
+});
+
+test('the lessons on Figure 8 quote the line of the model', () => {
+  const [, line] = /^ +(require .*?) +# Figure 8$/m.exec(MODEL);
+  for (const language of ['en', 'zh'])
+    assert.ok(readDocument(`learn/${language}/4-repairing-inconsistent-logs.md`).includes(`\n${line}\n`), language);
+});
+
+test('the manual names each action and each theorem, and only C functions that exist', () => {
+  const manual = readDocument('proof.md'), core = new URL('../../src/core/', import.meta.url);
+  const source = readdirSync(core).map((name) => readFileSync(new URL(name, core), 'utf8')).join('');
+  const names = [...MODEL.matchAll(/^(?:action|theorem) (\w+)/gm)].map(([, name]) => name);
+  assert.deepEqual(names.filter((name) => !manual.includes(`\`${name}\``)), []);
+  const functions = [...manual.matchAll(/`(\w+)\(\)`/g)].map(([, name]) => name);
+  assert.deepEqual(functions.filter((name) => !new RegExp(`^\\S.*\\b${name}\\(`, 'm').test(source)), []);
 });

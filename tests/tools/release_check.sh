@@ -9,7 +9,7 @@ cd "$scratch"
 
 mkdir -p bin build tools/check tests/package
 cp "$root/tools/release-check" tools
-for program in test tools/install-packages tools/install-conda-tools tools/tree tools/check/all tools/mutants tools/redis-suite \
+for program in test tools/test tools/install-packages tools/install-conda-tools tools/tree tools/check/all tools/mutants tools/redis-suite \
     tests/package/deb.sh tests/package/static.sh build/fairlead bin/make bin/apt-get; do
     case $program in bin/* | build/*) ;; *) [ -f "$root/$program" ] || { echo "FAILED: there is no $program" && exit 1; } ;; esac
     cat >"$program" <<'END'
@@ -41,9 +41,10 @@ has() { # FILE PATTERN
     grep -q -- "$2" "$1" || fail "$1 lacks \"$2\""
 }
 
-ends_with "8 passed, 0 failed" 0
+ends_with "9 passed, 0 failed" 0
 has calls "^test all long=1"
 has calls "^all  long=1"
+has calls "^test proof long=1"
 has calls "stream_applications long= jobs=100000"
 has calls "^fairlead sim fuzz --seeds 11..100010"
 has calls "^redis-suite /a source"
@@ -56,14 +57,14 @@ ends_with "*there is no part nothing*" 2 tests nothing
 echo 'echo "skipped: this needs root"; exit 77' >ending-deb.sh
 echo 'echo "9 passed, 0 failed, 2 skipped"' >ending-test
 REDIS_SOURCE=
-ends_with "4 passed, 0 failed, 4 skipped" 77
+ends_with "4 passed, 0 failed, 5 skipped" 77
 has said "^skipped  deb .* this needs root"
 has said "^skipped  tests .* 2 skipped"
 has said "^skipped  redis .* REDIS_SOURCE"
 
 echo 'echo "a mutant survived"; exit 1' >ending-mutants
 echo 'exit 2' >ending-make
-ends_with "2 passed, 3 failed, 3 skipped" 1
+ends_with "2 passed, 3 failed, 4 skipped" 1
 has said "^failed   mutants"
 has said "^passed   campaign"
 has build/release-check/mutants.log "a mutant survived"

@@ -176,19 +176,22 @@ for script in tools/check/linters tools/check/text; do
     echo 'echo "${0##*/} $*" >>"$NOTES"' | program $script
 done
 echo 'echo "2 passed, 0 failed"' | program tools/mutants
+for script in proof/prove.mjs proof/unsafe.mjs proof/trace/check.mjs proof/c/prove; do
+    echo 'echo "1 passed, 0 failed"' | program $script
+done
 echo 'echo "fairlead $*" >>"$NOTES"' | program build/fairlead
 web 'echo "skipped: the kernel is old"; echo "skipped: a program is missing"; echo "2 passed, 0 failed"'
 printf '%s\n' '# web/*' 'web/page: the kernel *' 'web/other: a program is missing' 'process/import*: there is no Redis' \
     >tests/allowed-skips
 ends_with "10 passed, 0 failed, 2 skipped" 0 ./test
-ends_with "42 passed, 1 failed, 2 skipped" 1 tools/test ci --continue
+ends_with "47 passed, 1 failed, 2 skipped" 1 tools/test ci --continue
 shows_at_end web/page "does not allow this skip: a program is missing"
 says_skipped "web/page: the kernel is old"
 for line in "linters 1 5" "linters 5 5" "fairlead sim fuzz --quiet --seeds 10..509" "fairlead sim fuzz --quiet --seeds 1510..2009"; do
     ran "$line"
 done
 web 'echo "2 passed, 0 failed"'
-ends_with "42 passed, 0 failed, 1 skipped" 0 tools/test ci --continue
+ends_with "47 passed, 0 failed, 1 skipped" 0 tools/test ci --continue
 
 # .ci/run ends at once if it cannot install what the tests need.
 mkdir .ci

@@ -13,6 +13,7 @@ PROGRAM = "build fairlead"
 UNIT_TESTS = "build the tests"
 EVERYDAY_SEEDS = "1..300"
 UNSEEN_SEEDS, SEEDS_PER_JOB = 2000, 500
+TRACED_SEEDS = 10000
 LINTER_PARTS = 5  # Short jobs stay far from their time limit on a busy machine.
 MUTANTS = ["commit-older-term-by-counting", "forwarded-twice"]
 FUZZ_S = 120 if IS_LONG else 6
@@ -211,6 +212,24 @@ class Plan:
             command = [str(tree.path / "fuzz" / name), f"-max_total_time={FUZZ_S}", "-timeout=10", "-rss_limit_mb=2048",
                        f"-artifact_prefix={tree.path}/{name}-", str(found), *[str(corpus)] * corpus.is_dir()]
             jobs.append(Job(name, command, needs={build}, locks=set() if IS_LONG else {"fuzzer"}, waits=True))
+        return jobs
+
+    def proof(self) -> list[Job]:
+        """The jobs that docs/proof.md describes."""
+        self._program()
+        tapped = self._build("build the tapped simulator", RELEASE, "tapped")
+        commands = {"model": "proof/prove.mjs", "guards": "proof/prove.mjs --guards", "unsafe": "proof/unsafe.mjs",
+                    "trace": "proof/trace/check.mjs", "c": "proof/c/prove" + " --long" * IS_LONG}
+        if IS_LONG:
+            commands |= {"cvc5": "proof/prove.mjs --solver cvc5", "trace mutants": "proof/trace/mutants",
+                         "trace seeds": f"proof/trace/check.mjs --first {commit_number()} --seeds {TRACED_SEEDS}"}
+        jobs = [Job(f"proof/{name}", command.split(), Kind.COUNTING, cost=SCRIPT_COST)
+                for name, command in commands.items()]
+        jobs += [Job(f"proof/{path.stem}", ["node", "--test", str(path)])
+                 for path in sorted((ROOT / "tests" / "proof").glob("*_test.mjs"))]
+        for job in jobs:
+            if job.name.startswith("proof/trace"):
+                job.needs.add(tapped)
         return jobs
 
     def checks(self) -> list[Job]:
