@@ -1,6 +1,6 @@
 // obligations.mjs - the induction: the start satisfies each invariant, and each action keeps it.
 // Each obligation asks the solver for a counterexample, and is proved if there is none.
-import { freeVariables, partsOf, substitute } from './formula.mjs';
+import { freeVariables, partsOf, substitute, typeOfName } from './formula.mjs';
 import { Script } from './smt.mjs';
 
 /**
@@ -37,6 +37,9 @@ function deny(script, goal, isAfter) {
 function hintsOf(model, action) {
   // Terms and prefixes are well-founded: if anything has the property, then something least has it.
   const least = action.least.map(({ name, body }) => {
+    const namesOther = action.least.some((one) => one.name !== name && partsOf(body).includes(one.name));
+    if (!['term', 'log'].includes(typeOfName(name)) || freeVariables(body).length > 0 || namesOther)
+      throw new Error(`${action.name}: "least ${name}" must be a term or a log, with no variable and no other least`);
     const other = `${name.toUpperCase()}0`;
     return { name: 'least', body: ['->', substitute(body, [name], [other]), ['&', body, ['~', ['<', other, name]]]] };
   });

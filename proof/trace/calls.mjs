@@ -29,8 +29,8 @@ import { readFileSync } from 'node:fs';
  */
 
 // From include/fairlead/raft.h.
-export const MESSAGE = { VOTE: 3, VOTE_REPLY: 4, APPEND_REPLY: 6, READ: 7, READ_REPLY: 8, FETCH_REPLY: 10, CAMPAIGN: 11,
-  SYNCED: 13, LEASE: 14, LEASE_REPLY: 15 };
+export const MESSAGE = { VOTE: 3, VOTE_REPLY: 4, APPEND: 5, APPEND_REPLY: 6, READ: 7, READ_REPLY: 8, FETCH_REPLY: 10,
+  CAMPAIGN: 11, SYNCED: 13, LEASE: 14, LEASE_REPLY: 15 };
 export const ROLE = { CANDIDATE: 2, LEADER: 3 };
 export const OK = 0;
 

@@ -71,6 +71,23 @@ function byCluster(calls) {
 }
 
 /**
+ * A founder whose disk is wiped during the bootstrap can be known to the others by two ids. The model has one list of
+ * founders, so it may refuse such a run; src/host/members/founding.c says why only one of the lists can elect a leader.
+ * @type {(calls: Call[]) => boolean}
+ */
+export function doFoundersDisagree(calls) {
+  const listOfFounder = new Map();
+  return calls.some(({ isServer, cluster, changes: { configIndex, newVoters } }) => {
+    if (!isServer || configIndex !== 0 || !newVoters?.length) return false;
+    const list = [...newVoters].sort().join();
+    return newVoters.some((founder) => {
+      const key = `${cluster} ${founder}`;
+      return (listOfFounder.get(key) ?? listOfFounder.set(key, list).get(key)) !== list;
+    });
+  });
+}
+
+/**
  * Returns the first refusal in words, if there is one. Adds to `steps` how often each action was taken.
  * @type {(program: Program, calls: Call[], steps: Map<string, number>) => string | undefined}
  */

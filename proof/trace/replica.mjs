@@ -68,7 +68,7 @@ export class Replica {
       this.#match();
     }
     if (core.commit !== this.state.commitIndex(this.node).length) this.#commit(call);
-    if (core.held !== this.state.held(this.node).length) this.step('Hold', this.log.prefix(core.held));
+    this.#hold();
     if (name === 'take' && message) this.#send(message);
   }
 
@@ -144,11 +144,20 @@ export class Replica {
     });
   }
 
+  #hold() {
+    const held = this.log.prefix(this.core.held);
+    if (this.core.held !== this.state.held(this.node).length) this.step('Hold', held, held);
+  }
+
   /** @param {Call} call A commit index that no message or snapshot has reported is one that the core has counted. */
   #commit({ message, index }) {
     const { cluster, core, node } = this, entry = this.log.prefix(core.commit);
     const reported = message?.type === MESSAGE.VOTE_REPLY ? message.outline?.low : (message?.commit ?? index);
-    if (core.commit <= (reported ?? 0)) return this.step('LearnCommit', entry, cluster.commitOf(entry));
+    if (core.commit <= (reported ?? 0)) {
+      const isIndexOnly = message?.type === MESSAGE.APPEND || message?.type === MESSAGE.READ_REPLY;
+      if (isIndexOnly) this.#hold();
+      return this.step(isIndexOnly ? 'FollowLeaderCommit' : 'LearnCommit', entry, cluster.commitOf(entry));
+    }
     if (core.role === LEADER) {
       const holders = core.peers.filter((_, place) => core.matches[place] >= core.commit);
       this.step('LeaderCommit', entry, core.durable >= core.commit ? [node, ...holders] : holders, this.config);

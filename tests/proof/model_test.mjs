@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 
 import { parseFormula } from '../../proof/model/formula.mjs';
 import { MODEL_PATH, loadModel } from '../../proof/model/load.mjs';
+import { obligationsOf } from '../../proof/model/obligations.mjs';
 
 const MODEL = readFileSync(MODEL_PATH, 'utf8');
 const PROVE = fileURLToPath(new URL('../../proof/prove.mjs', import.meta.url));
@@ -88,6 +89,8 @@ test('a model that would prove the wrong thing is refused', () => {
   refuses('held(n) := empty', 'leader(n) := true', /leader is assigned twice/);
   refuses('action StepDown(n)', 'action NewTerm(n)', /NewTerm is declared twice/);
   refuses('action StepDown(n)', 'action StepDown(n, empty)', /empty is declared twice/);
+  for (const least of ['least e: E = e', 'least w: w = now'])
+    assert.throws(() => obligationsOf(loadModel(changed('least e: misses(n, e)', least))), /must be a term or a log/);
 });
 
 test('a false theorem is not proved', () => {
