@@ -9,7 +9,7 @@ from .job import Job, Kind
 
 SKIPPED_STATUS = 77
 COUNT = re.compile(r"^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$", re.M)
-SKIP = re.compile(r"^(?:# )?skipped: (.*)$|^ *ok \d+ - (.* # SKIP\b.*)$", re.M)  # Also within Node.js' TAP.
+SKIP = re.compile(r"^(?:# )?skipped: (.*)$|^ *(?:not )?ok \d+ - (.* # (?:SKIP|TODO)\b.*)$", re.M)  # Also TAP.
 CMOCKA_SKIP = re.compile(r"^\[ RUN +\] (.*)\n\[ +SKIPPED +\] \1$", re.M)  # A case that printed no reason.
 CTEST_LINE = re.compile(r"^\d+: (?!Test command: |Working Directory: |Test timeout computed )(.*)$"
                         r"|^(.*(?:\*\*\*(?!Skipped)|Unable to find|No tests were found).*)$", re.M)
@@ -48,6 +48,9 @@ def judge(job: Job, status: int, output: str, seconds: float) -> Result:
     elif job.kind == Kind.COUNTING:
         if counts := COUNT.findall(output):
             passed, failed, skipped = (int(number or 0) for number in counts[-1])
+            if passed + failed + skipped == 0:
+                failed = 1
+                output += "\nFAILED: the test has checked nothing"
         else:
             failed = 1
             output += '\nFAILED: the test ended without the line "N passed, N failed"'
