@@ -66,7 +66,7 @@ static void on_name(void *context, const char *name)
     struct fl__snapshot_id kept[2];
     fl_index index;
     bool is_part;
-    if (!fl__snapshot_parse_name(name, &index, &is_part))
+    if (node->is_closing || !fl__snapshot_parse_name(name, &index, &is_part))
         return;
     fl__wal_snapshots(node->wal, kept);
     if (index >= kept[0].index || (!is_part && index == kept[1].index))
