@@ -216,9 +216,9 @@ static bool is_server(const struct fl_raft *raft)
     return raft->config.term_at == fl__snapshot_files_term_at;
 }
 
-/* Each branch of a scenario is a cluster of its own. A restore and a forced recovery give servers a new cluster id.
- * After a recovery, sim/nodes/lost_members.c runs copies of all disks in another world. That continues the old
- * cluster, which has stopped in the main world, but is a separate run of the new one. */
+/* Each branch of a scenario is a cluster of its own. A restore and a forced recovery give servers a new
+ * cluster id. After a recovery, sim/nodes/lost_members.c runs copies of all disks in another world. That
+ * continues the old cluster, which has stopped in the main world, but is a separate run of the new one. */
 static uint64_t cluster_of(const struct fl_raft *raft)
 {
     if (!is_server(raft))
@@ -270,8 +270,8 @@ static void print_start(const struct fl_raft *raft, const struct fl_raft_start *
     }
 
 /* clang-format off */
-TAP(bool, fl_raft_take, (raft, work), result && is_known(work), if (result && is_known(work)) print_work(work),
-    struct fl_work *work)
+TAP(bool, fl_raft_take, (raft, work), result && is_known(work),
+    if (result && is_known(work)) print_work(work), struct fl_work *work)
 TAP(int, fl_raft_receive, (raft, now, message, accepted), message->type == FL_MSG_LEASE,
     print_message(message, message->from), fl_time_us now, const struct fl_message *message,
     struct fl_accepted *accepted)

@@ -9,7 +9,7 @@ from .job import Job, Kind
 
 SKIPPED_STATUS = 77
 COUNT = re.compile(r"^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$", re.M)
-SKIP = re.compile(r"^(?:# )?skipped: (.*)$|^ *(?:not )?ok \d+ - (.* # (?:SKIP|TODO)\b.*)$", re.M)  # Also TAP.
+SKIP = re.compile(r"^(?:# )?skipped: (.*)$|^ *ok \d+ - (.* # SKIP\b.*)$", re.M)  # Also within Node.js' TAP.
 CMOCKA_SKIP = re.compile(r"^\[ RUN +\] (.*)\n\[ +SKIPPED +\] \1$", re.M)  # A case that printed no reason.
 CTEST_LINE = re.compile(r"^\d+: (?!Test command: |Working Directory: |Test timeout computed )(.*)$"
                         r"|^(.*(?:\*\*\*(?!Skipped)|Unable to find|No tests were found).*)$", re.M)
