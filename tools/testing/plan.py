@@ -221,7 +221,7 @@ class Plan:
         commands = {"model": "proof/prove.mjs", "guards": "proof/prove.mjs --guards", "unsafe": "proof/unsafe.mjs",
                     "trace": "proof/trace/check.mjs", "c": "proof/c/prove" + " --long" * IS_LONG}
         if IS_LONG:
-            commands |= {"cvc5": "proof/prove.mjs --solver cvc5", "trace mutants": "proof/trace/mutants",
+            commands |= {"cvc5": "proof/prove.mjs --solver cvc5", "trace mutants": "proof/trace/check-mutants",
                          "trace seeds": f"proof/trace/check.mjs --first {commit_number()} --seeds {TRACED_SEEDS}"}
         jobs = [Job(f"proof/{name}", command.split(), Kind.COUNTING, cost=SCRIPT_COST)
                 for name, command in commands.items()]
