@@ -161,6 +161,21 @@ ends_with "1 passed, 0 failed, 2 skipped" 0 tools/test --only page
 says_skipped "web/page: a case # SKIP no screen"
 web 'echo "skipped: all of it"; exit 77'
 ends_with "0 passed, 0 failed, 1 skipped" 1 tools/test --only page
+web 'echo "0 passed, 0 failed"'
+ends_with "0 passed, 1 failed" 1 tools/test --only page
+
+# A program that ends with status 0 has still not passed if its output says otherwise.
+judges() { # OUTPUT LAST-LINE STATUS
+    printf '[ "$1" != list ] || exec echo page_test\nprintf "%s\\n"\n' "$1" | program tests/web/run.sh
+    ends_with "$2" "$3" tools/test --only page
+}
+judges "ok 1 - a case" "1 passed, 0 failed" 0
+judges "ok 1 - /tests/page_test.mjs" "0 passed, 1 failed" 1
+judges "not ok 1 - a case # $(echo todo | tr a-z A-Z)" "1 passed, 0 failed, 1 skipped" 0
+judges "  skipped: a part" "1 passed, 0 failed, 1 skipped" 0
+judges "3 passed, 1 failed" "1 passed, 1 failed" 1
+judges "3 passed, 0 failed, 2 skipped" "1 passed, 0 failed, 2 skipped" 0
+judges "0 passed, 0 failed" "0 passed, 1 failed" 1
 cp build/CTestTestfile.cmake all-tests
 unit build cases 'printf "[ RUN      ] %b\n" "a\nskipped: no disk\n[  SKIPPED ] a" "b\n[  SKIPPED ] b"
     echo "[  PASSED  ] 3 test(s)."; echo "[  SKIPPED ] 2 test(s), listed below:"; echo "[  SKIPPED ] a"; echo "skipped: a group"'

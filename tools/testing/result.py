@@ -9,7 +9,9 @@ from .job import Job, Kind
 
 SKIPPED_STATUS = 77
 COUNT = re.compile(r"^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$", re.M)
-SKIP = re.compile(r"^(?:# )?skipped: (.*)$|^ *ok \d+ - (.* # SKIP\b.*)$", re.M)  # Also within Node.js' TAP.
+# Also within Node.js' TAP, where both directives mean that a case does not count.
+SKIP = re.compile(r"^ *(?:# )?skipped: (.*)$|^ *(?:not )?ok \d+ - (.* # [A-Z]{4}\b.*)$", re.M)
+EMPTY_NODE_TEST = re.compile(r"^ok 1 - /.*_test\.mjs$", re.M)  # Node.js reports a file without cases as one case.
 CMOCKA_SKIP = re.compile(r"^\[ RUN +\] (.*)\n\[ +SKIPPED +\] \1$", re.M)  # A case that printed no reason.
 CTEST_LINE = re.compile(r"^\d+: (?!Test command: |Working Directory: |Test timeout computed )(.*)$"
                         r"|^(.*(?:\*\*\*(?!Skipped)|Unable to find|No tests were found).*)$", re.M)
@@ -54,6 +56,13 @@ def judge(job: Job, status: int, output: str, seconds: float) -> Result:
         else:
             failed = 1
             output += '\nFAILED: the test ended without the line "N passed, N failed"'
+    elif job.kind == Kind.PROGRAM and (count := COUNT.fullmatch(output.strip().split("\n")[-1])):
+        failed, skipped = int(count[2]), int(count[3] or 0)
+        passed = min(int(count[1]), 1)
+        failed += passed + failed + skipped == 0
+    elif EMPTY_NODE_TEST.search(output):
+        failed = 1
+        output += "\nFAILED: the file has no tests"
     skips = [] if job.kind == Kind.PREPARATION else reasons_to_skip(output, skipped)
     if status != 0 and failed == 0:
         failed = 1
