@@ -9,7 +9,11 @@
 cmake_minimum_required(VERSION 3.25)
 # CMake's own default adds NDEBUG; here no check ever goes away.
 set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g" CACHE STRING "Flags of a RelWithDebInfo build")
-project(fairlead VERSION 0.5.0 DESCRIPTION "Consensus you can see, embed and trust" LANGUAGES C)
+file(STRINGS include/fairlead/raft.h fl_version REGEX "^#define FL_VERSION_(MAJOR|MINOR|PATCH) ")
+list(TRANSFORM fl_version REPLACE ".* " "")
+list(JOIN fl_version . fl_version)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS include/fairlead/raft.h)
+project(fairlead VERSION ${fl_version} DESCRIPTION "Consensus you can see, embed and trust" LANGUAGES C)
 set(FL_DATE 2026-12-27) # Of this version, for the manual's pages.
 set(FL_ABI 1) # The soname's number: rises when programs that are linked already can no longer run (decision 026).
 
@@ -206,8 +210,7 @@ link_libraries(Threads::Threads)
 # ------------------------------------------------------------------------------------------------------------- program
 
 if(TARGET fl_cli)
-    set_property(SOURCE src/cli/main.c PROPERTY COMPILE_DEFINITIONS FL_VERSION="${PROJECT_VERSION}")
-    target_compile_definitions(fl_cli PRIVATE FL_VERSION="${PROJECT_VERSION}" FL_DATE="${FL_DATE}")
+    target_compile_definitions(fl_cli PRIVATE FL_DATE="${FL_DATE}")
     if(FL_SYSTEMD AND libsystemd_FOUND)
         target_compile_definitions(fl_cli PRIVATE FL_SYSTEMD)
         target_link_libraries(fl_cli PUBLIC PkgConfig::libsystemd)

@@ -99,7 +99,7 @@ void fl_server_options_init(struct fl_server_options *options)
         .clients_max = CLIENTS_MAX_DEFAULT,
         .client_output_max = OUTPUT_MAX_DEFAULT,
         .sentinel_name = "mymaster",
-        .version = "0.5.0",
+        .version = FL_VERSION_STRING,
     };
     fl_node_options_init(&options->node);
 }

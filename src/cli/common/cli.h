@@ -19,9 +19,6 @@
 #include <stdio.h>
 #include <sys/types.h>
 
-#ifndef FL_VERSION
-#define FL_VERSION "0.5.0"
-#endif
 #ifndef FL_DATE
 #define FL_DATE "1970-01-01" /* Of this version, for the manual's pages. */
 #endif

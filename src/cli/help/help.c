@@ -231,7 +231,7 @@ static int run_help(const struct fl__command_line *call)
 static int run_version(const struct fl__command_line *call)
 {
     (void)call;
-    printf("fairlead %s\n", FL_VERSION);
+    printf("fairlead %s\n", FL_VERSION_STRING);
     return FL__EXIT_OK;
 }
 

@@ -150,7 +150,7 @@ static void title(struct page *page, const char *name, const char *number, const
     fputs(".TH ", page->out);
     for (const char *at = name; *at != '\0'; at++)
         fputc(toupper((unsigned char)*at), page->out);
-    fprintf(page->out, " %s %s \"fairlead %s\" \"Fairlead\"\n", number, FL_DATE, FL_VERSION);
+    fprintf(page->out, " %s %s \"fairlead %s\" \"Fairlead\"\n", number, FL_DATE, FL_VERSION_STRING);
     section(page, "NAME");
     fprintf(page->out, "%s \\- %s\n", name, what);
 }

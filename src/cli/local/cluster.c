@@ -217,7 +217,7 @@ static cJSON *state_as_json(const struct fl__cluster *cluster)
 {
     cJSON *json = cJSON_CreateObject();
     fl__json_add_integer(json, "format", is_resized(cluster) ? FORMAT_RESIZED : FORMAT);
-    cJSON_AddStringToObject(json, "version", FL_VERSION);
+    cJSON_AddStringToObject(json, "version", FL_VERSION_STRING);
     cJSON_AddStringToObject(json, "cluster_id", cluster->id);
     fl__json_add_integer(json, "port", cluster->port);
     fl__json_add_integer(json, "founders", cluster->founders);

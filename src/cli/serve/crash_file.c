@@ -51,7 +51,7 @@ static uint64_t find_program_id(void)
     struct stat program = {0};
     uint64_t id = 0;
     (void)stat("/proc/self/exe", &program);
-    for (const char *at = FL_VERSION; *at != '\0'; at++)
+    for (const char *at = FL_VERSION_STRING; *at != '\0'; at++)
         id = id * 131 + (uint8_t)*at;
     return (id * 0x9e3779b97f4a7c15u + (uint64_t)program.st_size) * 0x9e3779b97f4a7c15u +
            (uint64_t)program.st_mtime;

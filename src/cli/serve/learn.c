@@ -133,7 +133,7 @@ static int run_check(const struct fl__command_line *call)
 static int run_learn(const struct fl__command_line *call)
 {
     const struct fl_web_options options = {.address = fl__settings_text(&call->settings, "web"),
-                                           .version = FL_VERSION};
+                                           .version = FL_VERSION_STRING};
     const char *lesson = call->argument_count > 0 ? call->arguments[0] : NULL;
     struct fl_error_report report;
     struct fl_web *web;

@@ -19,7 +19,8 @@
 #define LIST "fairlead-export.sha256"
 #define TEMPORARY ".fairlead-new"
 #define MODE                                                                                                 \
-    "{\"live\":false,\"admin\":false,\"playground\":true,\"name\":\"\",\"version\":\"" FL_VERSION "\"}\n"
+    "{\"live\":false,\"admin\":false,\"playground\":true,\"name\":\"\",\"version\":\"" FL_VERSION_STRING     \
+    "\"}\n"
 #define FILE_SIZE_MAX (64 << 20) /* No export writes a larger file. */
 #define PATH_COLUMN (FL__SHA256_TEXT_SIZE + 2)
 #define LINE_SIZE (PATH_COLUMN + PATH_MAX + 2)

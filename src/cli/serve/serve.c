@@ -221,7 +221,7 @@ static bool set_options(struct serving *serving)
     options->has_common_name_users = strcmp(fl__settings_text(settings, "tls-auth-clients-user"), "cn") == 0;
     options->password_reset = &serving->password_reset;
     options->process_id = (uint64_t)getpid();
-    options->version = FL_VERSION;
+    options->version = FL_VERSION_STRING;
     /* Where a link leads: CONFIG REWRITE replaces the file, and not the link. */
     if (settings->file != NULL)
         serving->config_file = realpath(settings->file, NULL);
@@ -464,7 +464,7 @@ static int discover(struct serving *serving, struct fl_error_report *report)
 static int load(struct serving *serving, struct fl_error_report *report)
 {
     const struct fl_web_options web = {.address = serving->options.web,
-                                       .version = FL_VERSION,
+                                       .version = FL_VERSION_STRING,
                                        .admin = web_admin(serving->settings),
                                        .keys = serving->encryption.authority,
                                        .https_keys = serving->encryption.https,
