@@ -333,11 +333,11 @@ endif()
 # ------------------------------------------------------------------------------------------------------------- library
 
 # libfairlead is what an embedder needs: the core, the host and an engine, without the server, and without the engine in
-# memory, which is for tests, and what only the server asks of the process.
+# memory, which is for tests, and what only the server uses: statistics of the process, and coroutines, which musl lacks.
 set(library_objects "")
 foreach(floor core io log host)
     if(TARGET fl_${floor})
-        list(APPEND library_objects "$<FILTER:$<TARGET_OBJECTS:fl_${floor}>,EXCLUDE,/(memory|process)[^/]*$>")
+        list(APPEND library_objects "$<FILTER:$<TARGET_OBJECTS:fl_${floor}>,EXCLUDE,/(fiber|memory|process)[^/]*$>")
     endif()
 endforeach()
 if(TARGET fl_host AND NOT FL_SANITIZE AND NOT FL_FUZZ AND NOT FL_COVERAGE)
