@@ -5,7 +5,7 @@
 #
 # It may be part of another project (add_subdirectory, FetchContent): that one builds only the libraries that it links, and
 # installs only the shared ones among them. It needs libuv and xxHash; for fairlead::tls OpenSSL; for fairlead::sim all that the
-# program needs.
+# program needs. FL_LIBRARY_ONLY leaves out the program and the simulator, and does not look for what they need.
 cmake_minimum_required(VERSION 3.25)
 # CMake's own default adds NDEBUG; here no check ever goes away.
 set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g" CACHE STRING "Flags of a RelWithDebInfo build")
@@ -22,6 +22,7 @@ find_package(PkgConfig REQUIRED)
 
 # ------------------------------------------------------------------------------------------------------------- options
 
+option(FL_LIBRARY_ONLY "Build only libfairlead, and libfairlead-tls where OpenSSL is there" OFF)
 set(FL_SANITIZE "" CACHE STRING "Sanitizers to build with, such as address,undefined or thread")
 option(FL_FUZZ "Build the libFuzzer targets of tests/fuzz (clang only)" OFF)
 option(FL_SYSTEMD "Talk to systemd through libsystemd, where it is there; without it, the program does so itself" ON)
@@ -33,6 +34,9 @@ option(FL_LTO "Optimize all files when linking, as packages do, and not only the
 set(FL_PGO "" CACHE STRING "Profile-guided optimization with gcc: generate or use; tools/train sets it")
 option(FL_URING "The engine on io_uring, where the kernel's headers know it" ON)
 set(FL_ONLY_FLOORS "" CACHE STRING "Folders of src/ to build, fewer while one does not compile; empty: all")
+if(FL_LIBRARY_ONLY)
+    set(FL_ONLY_FLOORS core io tls log host)
+endif()
 
 if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE)
     set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "" FORCE)
@@ -104,26 +108,32 @@ endif()
 pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv)
 pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)
 set(required "")
-if(PROJECT_IS_TOP_LEVEL)
+if(PROJECT_IS_TOP_LEVEL AND NOT FL_LIBRARY_ONLY)
     set(required REQUIRED)
+    message(STATUS "Looking for what the program needs; -DFL_LIBRARY_ONLY=ON builds the library without it")
 endif()
-pkg_check_modules(microhttpd ${required} IMPORTED_TARGET libmicrohttpd)
-pkg_check_modules(cjson ${required} IMPORTED_TARGET libcjson)
-pkg_check_modules(inih ${required} IMPORTED_TARGET inih)
-pkg_check_modules(zstd ${required} IMPORTED_TARGET libzstd>=1.4)
 pkg_check_modules(openssl ${required} IMPORTED_TARGET openssl>=3)
-if(FL_SYSTEMD)
-    pkg_check_modules(libsystemd IMPORTED_TARGET libsystemd)
+if(NOT openssl_FOUND)
+    message(STATUS "libfairlead-tls is left out: it needs OpenSSL 3")
 endif()
-if(FL_LIBEDIT)
-    pkg_check_modules(libedit IMPORTED_TARGET libedit)
+if(NOT FL_LIBRARY_ONLY)
+    pkg_check_modules(microhttpd ${required} IMPORTED_TARGET libmicrohttpd)
+    pkg_check_modules(cjson ${required} IMPORTED_TARGET libcjson)
+    pkg_check_modules(inih ${required} IMPORTED_TARGET inih)
+    pkg_check_modules(zstd ${required} IMPORTED_TARGET libzstd>=1.4)
+    if(FL_SYSTEMD)
+        pkg_check_modules(libsystemd IMPORTED_TARGET libsystemd)
+    endif()
+    if(FL_LIBEDIT)
+        pkg_check_modules(libedit IMPORTED_TARGET libedit)
+    endif()
+    find_path(FL_LUA_INCLUDE lua.h PATH_SUFFIXES lua5.1 lua51 lua-5.1 DOC "Where the headers of Lua 5.1 are")
+    find_library(FL_LUA_LIBRARY NAMES liblua5.1.a liblua51.a liblua-5.1.a DOC "The static library of Lua 5.1")
+    find_library(FL_LUA_CJSON NAMES liblua5.1-cjson.a DOC "The static library of lua-cjson, for Lua 5.1")
 endif()
 
 # Lua 5.1 and its JSON library, for scripts: their objects become part of the keyspace (tools/lua).
-find_path(FL_LUA_INCLUDE lua.h PATH_SUFFIXES lua5.1 lua51 lua-5.1 DOC "Where the headers of Lua 5.1 are")
-find_library(FL_LUA_LIBRARY NAMES liblua5.1.a liblua51.a liblua-5.1.a DOC "The static library of Lua 5.1")
-find_library(FL_LUA_CJSON NAMES liblua5.1-cjson.a DOC "The static library of lua-cjson, for Lua 5.1")
-if(FL_LUA_INCLUDE AND FL_LUA_LIBRARY AND FL_LUA_CJSON)
+if(NOT FL_LIBRARY_ONLY AND FL_LUA_INCLUDE AND FL_LUA_LIBRARY AND FL_LUA_CJSON)
     set(lua_directory ${PROJECT_BINARY_DIR}/lua)
     set(lua_marker ${lua_directory}/lua_names.h)
     if(NOT EXISTS ${lua_marker} OR ${PROJECT_SOURCE_DIR}/tools/lua IS_NEWER_THAN ${lua_marker}
@@ -137,7 +147,7 @@ if(FL_LUA_INCLUDE AND FL_LUA_LIBRARY AND FL_LUA_CJSON)
     add_library(fl_lua INTERFACE)
     target_include_directories(fl_lua SYSTEM INTERFACE ${lua_directory} ${FL_LUA_INCLUDE})
     target_link_libraries(fl_lua INTERFACE m)
-elseif(PROJECT_IS_TOP_LEVEL)
+elseif(required)
     message(FATAL_ERROR "Scripts need the static libraries and headers of Lua 5.1 and lua-cjson "
                         "(Debian: liblua5.1-0-dev, lua-cjson-dev); FL_LUA_INCLUDE, FL_LUA_LIBRARY and FL_LUA_CJSON say where they are")
 endif()
@@ -311,9 +321,11 @@ endif()
 
 # core.wasm: the core, the scenario world, the log check and the playground's sessions, for the web view. It needs a clang that knows
 # WebAssembly, and its linker; without them the web view has no playground.
-find_program(FL_WASM_CLANG NAMES clang DOC "Compiler of the playground's WebAssembly module")
-find_program(FL_WASM_LD NAMES wasm-ld DOC "Its linker")
-if(FL_WASM_CLANG AND FL_WASM_LD)
+if(NOT FL_LIBRARY_ONLY)
+    find_program(FL_WASM_CLANG NAMES clang DOC "Compiler of the playground's WebAssembly module")
+    find_program(FL_WASM_LD NAMES wasm-ld DOC "Its linker")
+endif()
+if(NOT FL_LIBRARY_ONLY AND FL_WASM_CLANG AND FL_WASM_LD)
     file(GLOB wasm_sources CONFIGURE_DEPENDS src/core/*.c src/scenario/*.c src/logcheck/*.c src/playground/*.c)
     file(GLOB wasm_headers CONFIGURE_DEPENDS include/fairlead/raft.h include/fairlead/event.h src/core/*.h src/scenario/*.h
          src/logcheck/*.h src/logcheck/*.inc src/playground/*.h)
@@ -326,11 +338,24 @@ if(FL_WASM_CLANG AND FL_WASM_LD)
                 -o ${FL_WASM_FILE} ${wasm_sources}
         COMMENT "Linking the playground web/core.wasm")
     add_custom_target(playground-wasm ALL DEPENDS ${FL_WASM_FILE})
-else()
+elseif(NOT FL_LIBRARY_ONLY)
     message(STATUS "The playground is left out: its WebAssembly module needs clang and wasm-ld (lld), one of which is missing")
 endif()
 
 # ------------------------------------------------------------------------------------------------------------- library
+
+# fl_package(NAME EXPORTS...): installs the files by which pkg-config and find_package find one library.
+set(package_directory ${CMAKE_INSTALL_LIBDIR}/cmake/fairlead)
+function(fl_package name)
+    # The prefix is found from where the file lies, so the installed tree may be moved.
+    file(RELATIVE_PATH pc_prefix /root/${CMAKE_INSTALL_LIBDIR}/pkgconfig /root)
+    string(REGEX REPLACE "/$" "" pc_prefix "${pc_prefix}")
+    configure_file(tools/${name}.pc.in ${name}.pc @ONLY)
+    install(FILES ${PROJECT_BINARY_DIR}/${name}.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+    foreach(export ${ARGN})
+        install(EXPORT ${export} NAMESPACE fairlead:: FILE ${export}-targets.cmake DESTINATION ${package_directory})
+    endforeach()
+endfunction()
 
 # libfairlead is what an embedder needs: the core, the host and an engine, without the server, and without the engine in
 # memory, which is for tests, and what only the server uses: statistics of the process, and coroutines, which musl lacks.
@@ -363,14 +388,7 @@ if(TARGET fl_host AND NOT FL_SANITIZE AND NOT FL_FUZZ AND NOT FL_COVERAGE)
     install(FILES include/fairlead/raft.h include/fairlead/io.h include/fairlead/node.h include/fairlead/backup.h
                   include/fairlead/discovery.h include/fairlead/placement.h include/fairlead/inspect.h
             DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/fairlead)
-
-    # The prefix is found from where the file lies, so the installed tree may be moved.
-    file(RELATIVE_PATH pc_prefix /root/${CMAKE_INSTALL_LIBDIR}/pkgconfig /root)
-    string(REGEX REPLACE "/$" "" pc_prefix "${pc_prefix}")
-    foreach(package fairlead fairlead-tls fairlead-sim)
-        configure_file(tools/${package}.pc.in ${package}.pc @ONLY)
-        install(FILES ${PROJECT_BINARY_DIR}/${package}.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
-    endforeach()
+    fl_package(fairlead fairlead fairlead-static)
 
     # libfairlead(3), with an example that is built like all the others.
     file(READ examples/words.c FL_EXAMPLE)
@@ -401,6 +419,7 @@ if(TARGET fl_tls AND TARGET fairlead_static)
     install(TARGETS fairlead_tls_shared EXPORT fairlead-tls)
     install(TARGETS fairlead_tls_static EXPORT fairlead-tls-static)
     install(FILES include/fairlead/tls.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/fairlead)
+    fl_package(fairlead-tls fairlead-tls fairlead-tls-static)
 endif()
 
 # Another project's programs need the shared libraries after that project is installed. CMake ignores the install rules of an
@@ -439,17 +458,14 @@ if(TARGET fl_sim AND TARGET fl_server AND TARGET fairlead_static)
     add_library(fairlead::sim ALIAS fairlead_sim)
     install(TARGETS fairlead_sim EXPORT fairlead-sim INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
     install(FILES include/fairlead/event.h include/fairlead/sim.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/fairlead)
+    fl_package(fairlead-sim fairlead-sim)
 endif()
 
 # find_package(fairlead): tools/fairlead-config.cmake lists the targets.
-if(TARGET fairlead_sim AND TARGET fairlead_tls_shared)
+if(TARGET fairlead_shared)
     include(CMakePackageConfigHelpers)
-    set(package_directory ${CMAKE_INSTALL_LIBDIR}/cmake/fairlead)
     write_basic_package_version_file(${PROJECT_BINARY_DIR}/fairlead-config-version.cmake
                                      COMPATIBILITY SameMajorVersion)
-    foreach(export fairlead fairlead-static fairlead-tls fairlead-tls-static fairlead-sim)
-        install(EXPORT ${export} NAMESPACE fairlead:: FILE ${export}-targets.cmake DESTINATION ${package_directory})
-    endforeach()
     install(FILES tools/fairlead-config.cmake ${PROJECT_BINARY_DIR}/fairlead-config-version.cmake
             DESTINATION ${package_directory})
 endif()
@@ -510,18 +526,36 @@ target_compile_definitions(fl_test_settings INTERFACE _GNU_SOURCE
 target_include_directories(fl_test_settings INTERFACE include src tests)
 
 enable_testing()
-pkg_check_modules(cmocka IMPORTED_TARGET cmocka)
+pkg_check_modules(cmocka QUIET IMPORTED_TARGET cmocka)
 file(GLOB support_sources CONFIGURE_DEPENDS tests/support/*.c)
 file(GLOB test_sources CONFIGURE_DEPENDS tests/unit/*/*_test.c)
-pkg_check_modules(sqlite3 QUIET IMPORTED_TARGET sqlite3)
 function(fl_skip_test test reason)
     add_test(NAME ${test} COMMAND sh -c "echo 'skipped: ${reason}' && exit 77")
     set_tests_properties(${test} PROPERTIES LABELS unit SKIP_RETURN_CODE 77)
 endfunction()
-if(NOT sqlite3_FOUND)
-    list(FILTER test_sources EXCLUDE REGEX "/queue_example_test\\.c$")
-    fl_skip_test(queue_example_test "libsqlite3-dev is not installed")
-    fl_skip_test(jobs_are_kept "libsqlite3-dev is not installed")
+if(FL_LIBRARY_ONLY)
+    list(FILTER test_sources INCLUDE REGEX "/unit/(core|io|log|host)/[^/]*$")
+    list(FILTER test_sources EXCLUDE REGEX "/(fiber|process)_test\\.c$")
+    # Their support is that which includes nothing of the program, and the part of the simulator that runs bare cores.
+    foreach(source ${support_sources})
+        string(REGEX REPLACE "c$" "[ch]" module ${source})
+        file(GLOB module ${module})
+        foreach(file ${module})
+            file(STRINGS ${file} foreign REGEX "^#include .(cjson|cli|client|keyspace|openssl|playground|server|sim/nodes)/")
+            if(foreign)
+                list(REMOVE_ITEM support_sources ${source})
+            endif()
+        endforeach()
+    endforeach()
+    file(GLOB simulator_sources CONFIGURE_DEPENDS src/scenario/*.c src/sim/common/*.c src/sim/cores/*.c)
+    list(APPEND support_sources ${simulator_sources})
+else()
+    pkg_check_modules(sqlite3 QUIET IMPORTED_TARGET sqlite3)
+    if(NOT sqlite3_FOUND)
+        list(FILTER test_sources EXCLUDE REGEX "/queue_example_test\\.c$")
+        fl_skip_test(queue_example_test "libsqlite3-dev is not installed")
+        fl_skip_test(jobs_are_kept "libsqlite3-dev is not installed")
+    endif()
 endif()
 # Builds the tests and nothing else; the sanitizers need no more.
 add_custom_target(unit-tests)
@@ -581,6 +615,19 @@ if(cmocka_FOUND AND NOT FL_FUZZ)
     if(TARGET queue_example_test)
         target_link_libraries(queue_example_test PRIVATE PkgConfig::sqlite3)
     endif()
+elseif(NOT FL_FUZZ)
+    foreach(source ${test_sources})
+        cmake_path(GET source STEM test)
+        fl_skip_test(${test} "libcmocka-dev is not installed")
+    endforeach()
+endif()
+
+# All that follows needs the program or the simulator.
+if(FL_LIBRARY_ONLY)
+    return()
+endif()
+
+if(cmocka_FOUND AND NOT FL_FUZZ)
     if(FL_SANITIZE)
         target_compile_definitions(reclaim_test PRIVATE FL_TEST_SANITIZED)
     endif()
@@ -600,11 +647,6 @@ if(cmocka_FOUND AND NOT FL_FUZZ)
     set_property(TARGET scarcity_test PROPERTY LINK_LIBRARIES fl_test_settings
         "$<LINK_GROUP:RESCAN,fl_test_support,fl_core,fl_scenario,fl_io,fl_client,fl_sim,${scarce_joined}>"
         PkgConfig::cmocka PkgConfig::xxhash PkgConfig::cjson PkgConfig::microhttpd m)
-elseif(NOT FL_FUZZ)
-    foreach(source ${test_sources})
-        cmake_path(GET source STEM test)
-        fl_skip_test(${test} "libcmocka-dev is not installed")
-    endforeach()
 endif()
 
 # The simulator with a tap on the core, for proof/trace/check.mjs. The linker redirects the functions that tap.c names.
