@@ -60,6 +60,8 @@ add_compile_options(
     -Wcast-qual -Wwrite-strings -Wundef -Wformat=2 -Wredundant-decls -Wnested-externs -Wimplicit-fallthrough
     -Wdouble-promotion -Wdate-time
     -fno-semantic-interposition -fno-common -ffp-contract=off -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
+# Files above 2 GiB on 32-bit systems. The public headers have no off_t, so programs need not define this.
+add_compile_definitions(_FILE_OFFSET_BITS=64)
 
 if(FL_LTO) # Objects in libraries can also be linked without it.
     add_compile_options(-flto=auto -ffat-lto-objects)

@@ -334,7 +334,7 @@ static void judge(struct life *life)
     uint64_t time_us = read_clock(life);
     int64_t true_us = (int64_t)(life->true_us - life->began_true_us),
             counted_us = (int64_t)(time_us - life->began_us);
-    if (labs(counted_us - true_us) > true_us / 100 + 20000)
+    if (llabs(counted_us - true_us) > true_us / 100 + 20000)
         fail_msg("seed %llu: in %lld us the log's clock counts %lld", (unsigned long long)life->seed,
                  (long long)true_us, (long long)counted_us);
     for (uint32_t k = 0; k < life->count; k++) {

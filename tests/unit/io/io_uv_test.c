@@ -89,6 +89,32 @@ static void test_a_directory_that_may_be_entered_and_not_read_is_synced(void **s
     assert_int_equal(result, FL_OK);
 }
 
+/* The file is sparse. Its offsets fit neither into an off_t nor into a size_t of 32 bits. */
+static void test_a_file_may_be_larger_than_4_gib(void **state)
+{
+    const uint64_t gib = (uint64_t)1 << 30, offsets[] = {0, 2 * gib - 4, 4 * gib - 4, 5 * gib};
+    struct io_world *world = *state;
+    const struct fl_io_vtable *io = world->io->vtable;
+    struct fl_io_op op = {0};
+    uint64_t found;
+    struct fl_io_file *file = io_open(world, "file", FL_IO_READ | FL_IO_WRITE | FL_IO_CREATE);
+    for (size_t k = 0; k < 4; k++)
+        assert_int_equal(io_write(world, file, &offsets[k], 8, offsets[k], k % 2), 8);
+    io->truncate(world->io, &op, file, 6 * gib);
+    assert_int_equal(io->wait(world->io, &op), FL_OK);
+    io->allocate(world->io, &op, file, 6 * gib + 4096);
+    assert_int_equal(io->wait(world->io, &op), FL_OK);
+    io_close(world, file);
+    io->open(world->io, &op, io_path(world, "file").text, FL_IO_READ);
+    assert_int_equal(io->wait(world->io, &op), 6 * gib + 4096);
+    file = op.file;
+    for (size_t k = 0; k < 4; k++) {
+        assert_int_equal(io_read(world, file, &found, 8, offsets[k]), 8);
+        assert_int_equal(found, offsets[k]);
+    }
+    io_close(world, file);
+}
+
 /* It is neither a full disk nor the process's end. */
 static void test_what_would_make_a_file_larger_than_allowed_is_refused(void **state)
 {
@@ -464,6 +490,7 @@ int main(void)
                             IO_TEST(test_the_time_is_not_before_what_arrives_was_sent)
                                 IO_TEST(test_the_time_is_not_before_who_is_accepted_connected)
                                     IO_TEST(test_time_goes_on_while_the_machine_is_suspended)
-                                        IO_TEST(test_who_takes_long_in_one_call_sees_it)};
+                                        IO_TEST(test_who_takes_long_in_one_call_sees_it)
+                                            IO_TEST(test_a_file_may_be_larger_than_4_gib)};
     return ENGINES_RUN(tests);
 }
