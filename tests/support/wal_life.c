@@ -155,6 +155,8 @@ static void remove_old_snapshots(struct life *life)
 static void append(struct life *life, bool is_configuration, bool is_marker)
 {
     struct life_log *log = add_step(life);
+    if (is_configuration)
+        log->settled = find_configuration(log, log->last);
     log->entries[++log->last] = (struct life_entry){.term = life->term,
                                                     .value = ++life->value,
                                                     .is_configuration = is_configuration,
@@ -366,7 +368,7 @@ static bool has_configurations(const struct fl__wal_recovered *found, const stru
     const fl_index last = find_configuration(log, log->last);
     if ((found->configuration ? found->configuration->index : 0) != last)
         return false;
-    return last <= found->commit || last == 1 ||
+    return last <= found->commit || last <= log->settled || last == 1 ||
            (found->previous && found->previous->index == find_configuration(log, last - 1));
 }
 

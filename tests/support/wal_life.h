@@ -19,6 +19,7 @@ struct life_entry {
 /* The log after a step. */
 struct life_log {
     fl_index last;
+    fl_index settled; /* The newest configuration that another one has followed, which proves it committed. */
     struct life_entry entries[LIFE_ENTRIES]; /* By index. */
 };
 
