@@ -4,7 +4,7 @@ BUILD = cmake --build build -j$(JOBS)
 
 .DEFAULT_GOAL = all
 .PHONY: all run test test-all unit test-long asan tsan fuzz mutants proof check check-long bench bench-core bench-repair bench-server bench-distance bench-tail bench-timed bench-counted bench-memory bench-profile bench-counts bench-failover bench-web bench-snapshot bench-members bench-tls bench-types bench-polling bench-work bench-lua bench-feed \
-        optimized deb test-deb static test-static install uninstall clean
+        amalgamation optimized deb test-deb static test-static install uninstall clean
 
 all: build/compile_commands.json
 	@$(BUILD)
@@ -68,6 +68,10 @@ install: all
 # Removes from there what `make install` puts there; give it the same PREFIX and DESTDIR.
 uninstall: all
 	@tools/uninstall build $(PREFIX)
+
+# The Raft core as one .c and one .h file, in build/amalgamation/fairlead.
+amalgamation:
+	@tools/amalgamate build/amalgamation
 
 # build-optimized/fairlead: the program as packages have it, optimized at link time and by a profile. Some minutes.
 optimized:
