@@ -779,10 +779,12 @@ if(TARGET fairlead_sim AND TARGET printed)
                      fairlead_sim printed)
     add_test(NAME package_serves_others COMMAND sh ${PROJECT_SOURCE_DIR}/tests/package/run.sh ${PROJECT_BINARY_DIR})
     add_test(NAME source_is_part_of_others COMMAND sh ${PROJECT_SOURCE_DIR}/tests/package/part.sh)
+    add_test(NAME library_builds_alone COMMAND sh ${PROJECT_SOURCE_DIR}/tests/package/library_only.sh ${PROJECT_VERSION})
+    add_test(NAME core_is_two_files COMMAND sh ${PROJECT_SOURCE_DIR}/tests/package/amalgamation.sh)
     add_test(NAME programs_go_on_running COMMAND sh ${PROJECT_SOURCE_DIR}/tests/package/abi.sh ${PROJECT_BINARY_DIR} ${FL_ABI})
     add_test(NAME machine_starts_without_majority COMMAND sh ${PROJECT_SOURCE_DIR}/tests/package/unit.sh)
     set_tests_properties(package_serves_others source_is_part_of_others programs_go_on_running machine_starts_without_majority
-                         PROPERTIES LABELS unit SKIP_RETURN_CODE 77)
+                         library_builds_alone core_is_two_files PROPERTIES LABELS unit SKIP_RETURN_CODE 77)
     # The examples `words` and `queue` have fixed ports, also in the earlier releases that package_serves_others runs.
     foreach(test words_are_kept jobs_are_kept package_serves_others)
         if(TEST ${test})
@@ -794,7 +796,8 @@ endif()
 # The longest ones begin first, so that no processor is idle at the end.
 foreach(test explore_test sim_servers_test sim_machine_test scarcity_test live_test cli_cluster_test web_test node_change_test
         node_hold_test node_level_test node_resume_test node_test node_retention_test node_snapshot_repair_test queue_example_test
-        playground_test script_test tls_handshakes_test cli_tls_test source_is_part_of_others package_serves_others)
+        playground_test script_test tls_handshakes_test cli_tls_test source_is_part_of_others package_serves_others
+        library_builds_alone)
     if(TEST ${test})
         set_property(TEST ${test} PROPERTY COST 20)
     endif()

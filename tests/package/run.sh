@@ -43,9 +43,9 @@ fi
 
 python3 "$here/deb_lists.py" "$prefix" >"$scratch/log" || fail "$(cat "$scratch/log")"
 
-# Links between documents lead somewhere. Those with a scheme lead elsewhere.
+# Links between documents lead somewhere. Those with a scheme lead elsewhere, and " [](" begins a lambda of C++.
 for document in $(find "$prefix/share/doc" -name '*.md'); do
-    for link in $(grep -oE '\]\([^)# ]+' "$document" | cut -c3- | grep -v :); do
+    for link in $(grep -oP '(?<! \[)\]\([^)# ]+' "$document" | cut -c3- | grep -v :); do
         [ -e "$(dirname "$document")/$link" ] || fail "$document leads to $link, which is not installed"
     done
 done

@@ -1,6 +1,5 @@
 /* stranger.c - a program outside of Fairlead's tree that uses a little of it. */
 #include <fairlead/node.h>
-#include <fairlead/sim.h>
 #include <stdio.h>
 
 int main(void)
