@@ -391,7 +391,7 @@ if(TARGET fl_host AND NOT FL_SANITIZE AND NOT FL_FUZZ AND NOT FL_COVERAGE)
     install(TARGETS fairlead_shared EXPORT fairlead INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
     install(TARGETS fairlead_static EXPORT fairlead-static INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
     install(FILES include/fairlead/raft.h include/fairlead/io.h include/fairlead/node.h include/fairlead/backup.h
-                  include/fairlead/discovery.h include/fairlead/placement.h include/fairlead/inspect.h
+                  include/fairlead/discovery.h include/fairlead/placement.h include/fairlead/inspect.h include/fairlead/on_disk.h
             DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/fairlead)
     fl_package(fairlead fairlead fairlead-static)
 
@@ -728,7 +728,7 @@ if(TARGET fairlead_static)
     endforeach()
     if(TARGET example_queue)
         target_link_libraries(example_queue PRIVATE PkgConfig::sqlite3)
-        add_test(NAME jobs_are_kept COMMAND sh ${PROJECT_SOURCE_DIR}/tests/tools/queue.sh $<TARGET_FILE:example_queue>)
+        add_test(NAME jobs_are_kept COMMAND node ${PROJECT_SOURCE_DIR}/tests/tools/queue.mjs $<TARGET_FILE:example_queue>)
         set_tests_properties(jobs_are_kept PROPERTIES LABELS unit FAIL_REGULAR_EXPRESSION "Sanitizer;runtime error")
     endif()
     if(TARGET example_figure7)
@@ -788,8 +788,8 @@ if(TARGET fairlead_sim AND TARGET printed)
     add_test(NAME machine_starts_without_majority COMMAND sh ${PROJECT_SOURCE_DIR}/tests/package/unit.sh)
     set_tests_properties(package_serves_others source_is_part_of_others programs_go_on_running machine_starts_without_majority
                          library_builds_alone core_is_two_files PROPERTIES LABELS unit SKIP_RETURN_CODE 77)
-    # The examples `words` and `queue` have fixed ports, also in the earlier releases that package_serves_others runs.
-    foreach(test words_are_kept jobs_are_kept package_serves_others)
+    # The example `words` has a fixed port, also in the earlier releases that package_serves_others runs.
+    foreach(test words_are_kept package_serves_others)
         if(TEST ${test})
             set_property(TEST ${test} PROPERTY RESOURCE_LOCK ports_of_examples)
         endif()

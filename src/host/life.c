@@ -29,8 +29,10 @@
 #include "host/node/succession.h"
 #include "host/node/successor_record.h"
 #include "host/offline/new_cluster.h"
+#include "host/on_disk/on_disk.h"
 #include "host/placement/placement.h"
 #include "host/replication/apply.h"
+#include "host/replication/batch.h"
 #include "host/replication/crashes.h"
 #include "host/replication/forward.h"
 #include "host/replication/tickets.h"
@@ -243,6 +245,8 @@ static int restore_clock(struct fl_node *node, struct fl_error_report *report)
                           (unsigned long long)oldest->index, node->directory, fl_error_text(result));
     if (found->last == head.index)
         fl__clock_restore(&node->clock, head.time_us);
+    node->applier.resume.base_index = head.index;
+    node->applier.resume.base_us = head.time_us;
     result = fl__wall_begin(&node->wall, head.index, head.wall_ahead_us);
     fl__snapshot_release(&head);
     return result == FL_OK && node->wall.has_gaps ? restore_date(node) : result;
@@ -397,6 +401,7 @@ static void free_node(struct fl_node *node)
     fl_raft_destroy(node->raft);
     fl__wal_recovered_release(&node->found);
     fl__apply_release(node);
+    fl__on_disk_destroy(node);
     fl__wall_release(&node->wall);
     for (size_t k = MODULE_COUNT; k-- > 0;)
         modules[k].destroy(node);
@@ -495,6 +500,7 @@ void fl_node_close(struct fl_node *node, void (*closed)(void *context), void *co
     fl_assert(!node->is_closing);
     node->is_closing = true;
     node->fatal.crashes->mark = 0; /* An orderly stop is no death. */
+    fl__batch_detach(node);
     fl__apply_end(node);
     fl__change_request_end(node, FL_ESTOPPED);
     fl__forward_end(node, FL_ESTOPPED);
@@ -502,6 +508,7 @@ void fl_node_close(struct fl_node *node, void (*closed)(void *context), void *co
     fl__placement_end(node, FL_ESTOPPED);
     fl__look_end(node);
     fl__snapshot_schedule_end(node);
+    fl__on_disk_end(node);
     fl__node_wake(node); /* Nothing is called back inside this call. */
     begin_close(node, closed, context);
 }
@@ -563,7 +570,7 @@ int fl_node_open(struct fl_node **out, struct fl_io *io, const struct fl_node_op
     *out = NULL;
     *report = (struct fl_error_report){.error = FL_OK};
     int result = fl__options_check(options, report);
-    if (result == FL_OK && !machine->apply)
+    if (result == FL_OK && !machine->apply && !machine->apply_batch)
         result = fl__report(report, FL_EINVAL,
                             "the state machine has no apply(), so the log could not be applied");
     if (result != FL_OK)

@@ -17,6 +17,7 @@
 #include "host/node/reads.h"
 #include "host/node/snapshot_files.h"
 #include "host/node/succession.h"
+#include "host/on_disk/on_disk.h"
 #include "host/replication/crashes.h"
 #include "host/replication/forward.h"
 #include "host/snapshot/load.h"
@@ -261,7 +262,7 @@ static void fill_damage(const struct fl_node *node, struct fl_node_status *out)
         memcpy(out->damage, node->damage, sizeof out->damage);
     else if (is_stuck)
         snprintf(out->damage, sizeof out->damage, "entry %llu cannot be applied: %s",
-                 (unsigned long long)(halt->index ? halt->index : node->applier.entry->index),
+                 (unsigned long long)(halt->index ? halt->index : node->applier.applied + 1),
                  node->applier.stuck);
     else if (is_refused)
         snprintf(out->damage, sizeof out->damage, "the other members refuse it: %s", node->transport.refusal);
@@ -278,6 +279,7 @@ static void fill_jobs(const struct fl_node *node, struct fl_node_status *out)
         fl__save_fill_job(node, &out->jobs[count++]);
     for (uint32_t k = 0; count < FL_JOBS_MAX && fl__snapshot_send_fill_job(node, k, &out->jobs[count]); k++)
         count++;
+    (void)fl__on_disk_fill_jobs(node, out->jobs + count, FL_JOBS_MAX - count);
 }
 
 static void fill_snapshots(const struct fl_node *node, struct fl_node_status *out)

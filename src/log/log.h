@@ -212,6 +212,7 @@ struct fl__snapshot_head {
     uint64_t size;                   /* Of the state's bytes. */
     /* XXH3-64 of each FL__CHUNK_SIZE bytes of the state; the last may be of less. */
     const uint64_t *checksums;
+    bool lacks_state; /* The state machine keeps it (fairlead/on_disk.h), and `size` is 0. */
 };
 
 /* The name of its file, or of the one that is being made; and its path in a directory. */
@@ -356,6 +357,8 @@ FL_MUST_USE int fl__wal_room(const struct fl__wal *wal, uint32_t count, uint64_t
 void fl__wal_make_room(struct fl__wal *wal, uint32_t count, uint64_t size);
 /* Somebody else finds no space on the disk: from now on the log keeps no files to use them again. */
 void fl__wal_give_way(struct fl__wal *wal);
+/* The log keeps a file to use it again only while all its files together have at most this size. */
+void fl__wal_limit_spares(struct fl__wal *wal, uint64_t size);
 uint64_t fl__wal_size(const struct fl__wal *wal);
 /* Bytes of files that hold something, as a whole, but for what is free in the current one. Files that are
  * prepared or spare count against log_size_max, and not here. */

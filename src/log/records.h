@@ -385,6 +385,7 @@ struct fl__wal {
     uint64_t queued_size;
     struct fl__snapshot_id install; /* Comes before what is queued; index 0: none does. */
     fl_ticket install_ticket;
+    uint64_t spare_limit; /* See fl__wal_limit_spares(); 0: none. */
 
     /* The batch in flight. */
     struct fl__wal_list writing;

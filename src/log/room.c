@@ -53,7 +53,13 @@ bool fl__room_for_spare(void *context)
     const struct fl__wal *wal = context;
     const uint32_t used_count = wal->layout.segment_count - wal->layout.leaving_count;
     return wal->layout.segments[0].size == wal->options.segment_size && wal->spares.count < used_count + 1 &&
-           measure_all(wal) <= wal->options.log_size_max;
+           measure_all(wal) <= wal->options.log_size_max &&
+           (wal->spare_limit == 0 || measure_all(wal) <= wal->spare_limit);
+}
+
+void fl__wal_limit_spares(struct fl__wal *wal, uint64_t size)
+{
+    wal->spare_limit = size;
 }
 
 void fl__room_prepare(struct fl__wal *wal, uint64_t size, bool falls_back)

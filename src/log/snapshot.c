@@ -6,7 +6,7 @@
  * one bad sector never takes both. The head:
  *
  *   0   8   magic "FLSNAP\r\n"
- *   8   4   format version: 1
+ *   8   4   format version: 1; or 2 if the state machine keeps the state, and the file has only the heads
  *   12  4   level
  *   16  8   size of the head
  *   24  16  cluster id
@@ -95,7 +95,7 @@ int fl__snapshot_encode(const struct fl__snapshot_head *head, struct fl__buffer 
     const uint64_t chunks = chunk_count(head->size);
     const size_t padding = padding_of(configuration->size), begin = out->size;
     fl__buffer_put(out, magic, sizeof magic);
-    fl__buffer_number(out, 1, 4);
+    fl__buffer_number(out, head->lacks_state ? 2 : 1, 4);
     fl__buffer_number(out, head->level, 4);
     fl__buffer_number(
         out, RUNS_AT + head->run_count * (uint64_t)RUN_SIZE + chunks * 8 + configuration->size + padding + 8,
@@ -240,10 +240,12 @@ int fl__snapshot_decode(const void *bytes, size_t size, struct fl__snapshot_head
     if (head_size < RUNS_AT + 8 || head_size > size ||
         fl__load64(in + head_size - 8) != XXH3_64bits(in, (size_t)head_size - 8))
         return FL_EDAMAGED;
-    if (fl__load32(in + 8) != 1)
+    const uint32_t version = fl__load32(in + 8);
+    if (version != 1 && version != 2)
         return FL_EVERSION;
-    if (!find_parts(in, head_size, &parts))
+    if (!find_parts(in, head_size, &parts) || (version == 2 && parts.chunk_count > 0))
         return FL_EDAMAGED;
+    out->lacks_state = version == 2;
     out->level = fl__load32(in + 12);
     memcpy(out->cluster_id, in + 24, sizeof out->cluster_id);
     out->index = fl__load64(in + 40);

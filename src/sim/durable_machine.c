@@ -11,6 +11,7 @@
 #include "sim/common/chance.h"
 #include "sim/common/history.h"
 #include "sim/common/sim.h"
+#include "sim/counting.h"
 #include "sim/nodes/life.h"
 
 #include <inttypes.h>
@@ -30,11 +31,10 @@ struct page {
 
 /* What is known from outside. */
 struct book {
-    struct fl_sim_life *life;
+    struct fl__counting counting;
     struct fl__chance chance;
-    uint32_t save_chance;         /* After an entry, in a thousand; */
-    uint32_t hold_chance;         /* and that it is held: in half of the lives 0. */
-    uint64_t asked, acknowledged; /* Numbers that may have been written, and that have been for sure. */
+    uint32_t save_chance; /* After an entry, in a thousand; */
+    uint32_t hold_chance; /* and that it is held: in half of the lives 0. */
 };
 
 /* A process. */
@@ -49,12 +49,6 @@ struct ledger {
     struct fl_node *node;
     struct fl_io_op holding;
     struct fl_entry held;
-};
-
-struct wish {
-    struct fl_request request;
-    uint64_t number; /* To be written; 0: a read. */
-    uint64_t known;  /* What had been acknowledged when it was asked. */
 };
 
 static void *take(size_t size)
@@ -139,14 +133,6 @@ static void enter(struct ledger *ledger, const struct fl_entry *entry)
     maybe_save(ledger);
 }
 
-static void acknowledge(struct ledger *ledger, struct fl_request *request)
-{
-    if (!request)
-        return;
-    ledger->book->acknowledged++;
-    free(request->owner);
-}
-
 /* The work is done, or must be tried again. */
 static void on_held(struct fl_io_op *op)
 {
@@ -154,14 +140,14 @@ static void on_held(struct fl_io_op *op)
     bool is_applied = fl__chance_is(&ledger->book->chance, 700);
     if (is_applied)
         enter(ledger, &ledger->held);
-    acknowledge(ledger, fl_node_go_on(ledger->node, is_applied));
+    fl__counting_acknowledge(&ledger->book->counting, fl_node_go_on(ledger->node, is_applied));
 }
 
 /* Some entries take their time, and some cannot be applied at the first try. */
 static bool maybe_hold(struct ledger *ledger, const struct fl_entry *entry)
 {
     struct book *book = ledger->book;
-    if (book->life->is_peace || !fl__chance_is(&book->chance, book->hold_chance))
+    if (book->counting.life->is_peace || !fl__chance_is(&book->chance, book->hold_chance))
         return false;
     struct fl_io *io = ledger->io;
     fl_time_us duration = fl__chance_octave(&book->chance, 1, FL__SECOND);
@@ -178,25 +164,20 @@ static void apply(void *state, const struct fl_entry *entry, struct fl_request *
     if (maybe_hold(ledger, entry))
         return;
     enter(ledger, entry);
-    acknowledge(ledger, request);
+    fl__counting_acknowledge(&ledger->book->counting, request);
 }
 
 static void answer(void *state, struct fl_request *request, int outcome)
 {
     const struct ledger *ledger = state;
-    struct book *book = ledger->book;
-    struct wish *wish = request->owner;
-    if (outcome == FL_EUNAVAILABLE && wish->number > 0)
-        book->asked--;
-    if (outcome == FL_OK && ledger->page.count < wish->known)
-        fl_sim_fail(book->life, "L3", "L3: a read does not know what was acknowledged before it");
-    free(wish);
+    fl__counting_answer(&ledger->book->counting, ledger->page.count, request, outcome);
 }
 
 static void begin(void *context, struct fl_sim_life *life)
 {
     struct book *book = context;
-    *book = (struct book){.life = life, .chance = fl__chance_begin(life->plan.seed, FL__STREAM_LEDGER)};
+    *book = (struct book){.counting = {.life = life},
+                          .chance = fl__chance_begin(life->plan.seed, FL__STREAM_LEDGER)};
     book->save_chance = (uint32_t)fl__chance_octave(&book->chance, 250, 1000);
     book->hold_chance =
         fl__chance_is(&book->chance, 500) ? (uint32_t)fl__chance_octave(&book->chance, 1, 64) : 0;
@@ -240,18 +221,9 @@ static void stop(void *context, uint32_t n, void *state)
 static void work(void *context, struct fl_sim_life *life, uint32_t n, struct fl_node *node, uint64_t random)
 {
     struct book *book = context;
-    struct wish *wish = take(sizeof *wish);
     (void)life;
     (void)n;
-    wish->request.owner = wish;
-    wish->known = book->acknowledged;
-    wish->number = random % 3 ? random : 0;
-    int error = wish->number == 0 ? fl_node_read(node, &wish->request)
-                                  : fl_node_propose(node, &wish->request, &wish->number, sizeof wish->number);
-    if (error != FL_OK)
-        free(wish);
-    else
-        book->asked += wish->number > 0;
+    fl__counting_work(&book->counting, node, random);
 }
 
 static uint64_t hash(const void *state)
@@ -264,13 +236,8 @@ static void judge(void *context, struct fl_sim_life *life, uint32_t n, const voi
 {
     const struct book *book = context;
     const struct ledger *ledger = state;
-    char text[200];
-    if (ledger->page.count >= book->acknowledged && ledger->page.count <= book->asked)
-        return;
-    snprintf(text, sizeof text,
-             "L2: %s holds %" PRIu64 " numbers; %" PRIu64 " were acknowledged, of %" PRIu64,
-             life->nodes[n].name, ledger->page.count, book->acknowledged, book->asked);
-    fl_sim_fail(life, "L2", text);
+    (void)life;
+    fl__counting_judge(&book->counting, n, ledger->page.count);
 }
 
 void fl__durable_machine_init(struct fl_sim_machine *machine)

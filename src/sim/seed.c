@@ -10,6 +10,7 @@
 #include "sim/cores/membership.h"
 #include "sim/durable_machine.h"
 #include "sim/nodes/life.h"
+#include "sim/on_disk_machine.h"
 #include "sim/workloads/machine.h"
 #include "sim/workloads/redis.h"
 
@@ -177,7 +178,7 @@ uint32_t fl_sim_names(const struct fl_sim_options *options, char names[16][16])
     return count;
 }
 
-/* Whole nodes run the user's machine, the simulator's durable one, or servers. */
+/* Whole nodes run the user's machine, one of the simulator's own, or servers. */
 static void live_whole(const struct fl_sim_options *options, const struct fl__life_plan *plan,
                        struct fl_sim_result *result)
 {
@@ -185,7 +186,10 @@ static void live_whole(const struct fl_sim_options *options, const struct fl__li
         fl__life_live(options, plan, &fl__machine_tenant, options->machine, result);
     } else if (plan->seed % FL__DURABLE_MACHINE_EVERY == 0) {
         struct fl_sim_machine machine;
-        fl__durable_machine_init(&machine);
+        if (plan->seed % FL__ON_DISK_MACHINE_EVERY == 0)
+            fl__on_disk_machine_init(&machine);
+        else
+            fl__durable_machine_init(&machine);
         fl__life_live(options, plan, &fl__machine_tenant, &machine, result);
         fl__durable_machine_release(&machine);
     } else {

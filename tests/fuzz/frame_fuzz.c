@@ -7,6 +7,7 @@
 #include "host/net/frame.h"
 #include "host/net/frame_kinds.h"
 #include "host/net/large_frames.h"
+#include "host/net/view_frames.h"
 #include "log/records.h"
 
 #include <stdlib.h>
@@ -249,6 +250,29 @@ static void read_clocks(const struct fl__frame *frame)
     fl__buffer_release(&out);
 }
 
+static void expect_same_meta(struct fl__buffer *out, const struct fl__frame *frame, size_t size)
+{
+    struct fl__frame other;
+    reopen(out, frame->kind, &other);
+    fl_assert(other.meta_size == size && memcmp(other.meta, frame->meta, size) == 0);
+    fl__buffer_release(out);
+}
+
+static void read_view_frame(const struct fl__frame *frame)
+{
+    struct fl__view_ask ask;
+    struct fl__view_part part;
+    struct fl__buffer out = {0};
+    if (frame->kind == FL__FRAME_VIEW_ASK && fl__view_frame_get_ask(frame, &ask) == FL_OK) {
+        fl__view_frame_put_ask(&out, &ask);
+        expect_same_meta(&out, frame, sizeof ask);
+    } else if (frame->kind == FL__FRAME_VIEW && fl__view_frame_get_part(frame, &part) == FL_OK) {
+        fl_assert(fl_position_index(&part.position) < UINT64_MAX / 2);
+        fl_assert(fl__view_frame_put_part(&out, &part) == FL_OK);
+        expect_same_meta(&out, frame, frame->meta_size);
+    }
+}
+
 static void read_frame(const struct fl__frame *frame)
 {
     switch (frame->kind) {
@@ -275,6 +299,10 @@ static void read_frame(const struct fl__frame *frame)
         break;
     case FL__FRAME_CLOCKS:
         read_clocks(frame);
+        break;
+    case FL__FRAME_VIEW_ASK:
+    case FL__FRAME_VIEW:
+        read_view_frame(frame);
         break;
     case FL__FRAME_PART:
         break; /* A channel looks at its header alone: receive_in_parts() */
@@ -321,7 +349,8 @@ static void receive_bytes(const struct input *input)
 /* Kind, meta size, then meta and bodies. */
 static void receive_frame(struct input *input)
 {
-    uint8_t kind = (uint8_t)(1 + number(input, 1) % FL__FRAME_CLOCKS);
+    const uint64_t choice = number(input, 1);
+    uint8_t kind = (uint8_t)(choice < 240 ? 1 + choice % FL__FRAME_CLOCKS : FL__FRAME_VIEW_ASK + choice % 2);
     size_t meta_size = number(input, 2);
     if (kind != FL__FRAME_MESSAGE || meta_size > input->left)
         meta_size = input->left;

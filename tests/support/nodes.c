@@ -324,11 +324,11 @@ int nodes_open(struct nodes *nodes, uint32_t n)
     struct nodes_host *host = &nodes->hosts[n];
     struct fl_node_member members[NODES_MAX] = {0};
     struct fl_node_options options = nodes->options;
-    const struct fl_machine machine = {.state = host,
-                                       .apply = on_apply,
-                                       .answer = on_answer,
-                                       .event = on_event,
-                                       .prefetch = nodes->prefetch};
+    struct fl_machine machine = {.state = host,
+                                 .apply = on_apply,
+                                 .answer = on_answer,
+                                 .event = on_event,
+                                 .prefetch = nodes->prefetch};
     for (uint32_t k = 0; k < nodes->count; k++) {
         snprintf(members[k].name, sizeof members[k].name, "n%u", k);
         snprintf(members[k].address, sizeof members[k].address, "127.0.0.1:%u", 7000 + k);
@@ -353,9 +353,13 @@ int nodes_open(struct nodes *nodes, uint32_t n)
     if (nodes->secure)
         nodes->secure(host, true);
     options.network = host->network;
+    if (nodes->adapt)
+        nodes->adapt(host, &machine);
     int result = fl_node_open(&host->node, host->io, &options, &machine, &host->report);
     if (result != FL_OK)
         close_engine(host);
+    else if (nodes->opened)
+        nodes->opened(host);
     else if (nodes->keeps_state)
         resume(host);
     const struct fl_snapshots functions = {

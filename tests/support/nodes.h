@@ -101,6 +101,10 @@ struct nodes {
     /* Makes host->network before the node is opened, and after it is closed lets go of it. NULL: peers speak
      * in clear. */
     void (*secure)(struct nodes_host *host, bool begins);
+    /* For another kind of machine: `adapt` changes the usual one before the node is opened, and `opened`
+     * takes the place of fl_node_resume(). NULL: the usual machine. */
+    void (*adapt)(struct nodes_host *host, struct fl_machine *machine);
+    void (*opened)(struct nodes_host *host);
     void *certificates; /* The test's, for that. */
     bool traced;
 };

@@ -108,6 +108,7 @@ static void say_remedy(struct fl__findings *out, const struct fl__exam *exam, co
         say_other_cluster(out, exam, view, view == refusal->refused ? refusal->refuser : refusal->refused);
         break;
     case FL_REFUSAL_VERSION:
+    case FL_REFUSAL_SNAPSHOTS: /* No server has its state on disk. */
         fl__finding_say(out, "do",
                         "start the older node with the version of the other one: docs/upgrades.md");
         break;

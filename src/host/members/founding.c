@@ -113,6 +113,7 @@ void fl__founding_fill_hello(struct fl_node *node, struct fl__hello *hello)
     memcpy(hello->name, node->identity.name, sizeof hello->name);
     memcpy(hello->client, node->client, sizeof hello->client);
     hello->level = fl__level_known(node);
+    hello->is_on_disk = node->snapshots.is_on_disk;
     hello->pass = node->options.pass;
     hello->is_leaderless = !node->status.has_leader;
     hello->only_joins = hello->founded ? is_unnamed_joiner(node)
@@ -151,6 +152,8 @@ enum fl__refusal fl__founding_check(struct fl_node *node, const struct fl__hello
         return hello->boot == node->boot ? FL__REFUSED_SELF : FL__REFUSED_DUPLICATE;
     if (why != FL__REFUSED_NOT)
         return why;
+    if (hello->is_on_disk != node->snapshots.is_on_disk)
+        return FL__REFUSED_SNAPSHOTS;
     return hello->level < node->roster.level ? FL__REFUSED_LEVEL : FL__REFUSED_NOT;
 }
 

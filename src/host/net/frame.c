@@ -18,7 +18,7 @@
  *     8  2  lowest protocol
  *    10  2  highest protocol
  *    12  4  flags: 1 founded, 2 only asks who is there; since 0.3.0: 4 its directory is unused, 8 it only
- *           joins, 16 it knows no leader
+ *           joins, 16 it knows no leader; since 0.5.0: 32 its state machine keeps its state on disk
  *    16 16  cluster id
  *    32  8  incarnation
  *    40  8  boot nonce
@@ -116,6 +116,7 @@
 #define HELLO_UNUSED 4u
 #define HELLO_ONLY_JOINS 8u
 #define HELLO_LEADERLESS 16u
+#define HELLO_ON_DISK 32u
 
 #define MESSAGE_FIXED_SIZE 112
 #define OUTLINE_FIXED_SIZE 40
@@ -256,7 +257,7 @@ void fl__frame_put_hello(struct fl__buffer *out, const struct fl__hello *hello)
     fl__buffer_number(out,
                       hello->founded * HELLO_FOUNDED + hello->is_question * HELLO_QUESTION +
                           hello->is_unused * HELLO_UNUSED + hello->only_joins * HELLO_ONLY_JOINS +
-                          hello->is_leaderless * HELLO_LEADERLESS,
+                          hello->is_leaderless * HELLO_LEADERLESS + hello->is_on_disk * HELLO_ON_DISK,
                       4);
     fl__buffer_put(out, hello->cluster_id, sizeof hello->cluster_id);
     fl__buffer_number(out, hello->incarnation, 8);
@@ -300,6 +301,7 @@ int fl__frame_get_hello(const struct fl__frame *frame, struct fl__hello *out)
     out->is_unused = flags & HELLO_UNUSED;
     out->only_joins = flags & HELLO_ONLY_JOINS;
     out->is_leaderless = flags & HELLO_LEADERLESS;
+    out->is_on_disk = flags & HELLO_ON_DISK;
     const uint8_t *cluster_id = fl__cursor_bytes(&cursor, sizeof out->cluster_id);
     if (cluster_id)
         memcpy(out->cluster_id, cluster_id, sizeof out->cluster_id);

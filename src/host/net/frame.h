@@ -79,6 +79,7 @@ struct fl__hello {
     bool only_joins;    /* It takes part in no bootstrap, and has no log, or one that does not name it yet. */
     bool is_leaderless; /* It knows no leader. */
     uint64_t list_hash; /* Of the members with which it would bootstrap; 0: it does not say. */
+    bool is_on_disk;    /* Its machine has called fl_node_on_disk(). */
 };
 void fl__frame_put_hello(struct fl__buffer *out, const struct fl__hello *hello);
 FL_MUST_USE int fl__frame_get_hello(const struct fl__frame *frame, struct fl__hello *out);
@@ -102,6 +103,7 @@ enum fl__refusal {
     FL__REFUSED_CLUSTERS_CERTIFICATE = 13,
     FL__REFUSED_OTHERS_CERTIFICATE = 14,
     FL__REFUSED_SUCCESSOR = 15, /* The member that was dialled has been recovered as another cluster. */
+    FL__REFUSED_SNAPSHOTS = 16, /* The two differ in `is_on_disk`. */
 };
 struct fl__refuse {
     enum fl__refusal why;

@@ -70,6 +70,9 @@ void fl__greeting_send(struct fl__transport *transport, struct fl__channel *chan
 
 /* -------------------------------------------------------------------------------------------------- words */
 
+#define SNAPSHOTS_DIFFER                                                                                     \
+    "only one of the two state machines has called fl_node_on_disk(); run the same program on all members"
+
 /* Why we refuse `who`. */
 static const char *why_we_refuse(enum fl__refusal why)
 {
@@ -109,6 +112,8 @@ static const char *why_we_refuse(enum fl__refusal why)
     case FL__REFUSED_SUCCESSOR:
         return "it belongs to the cluster from which this one was recovered; stop it, and start it with an empty "
                "directory and --join";
+    case FL__REFUSED_SNAPSHOTS:
+        return SNAPSHOTS_DIFFER;
     case FL__REFUSED_NOT:
         break;
     }
@@ -156,6 +161,8 @@ static const char *why_it_refuses(enum fl__refusal why)
         return "the certificate of this node is for a member with another name; give this node its own";
     case FL__REFUSED_SUCCESSOR:
         return "that member was recovered as a new cluster, which is the successor of this one";
+    case FL__REFUSED_SNAPSHOTS:
+        return SNAPSHOTS_DIFFER;
     case FL__REFUSED_NOT:
         break;
     }
@@ -202,6 +209,8 @@ static enum fl_refusal public_refusal(enum fl__refusal why)
     case FL__REFUSED_SELF:
     case FL__REFUSED_WRONG_NAME:
         return FL_REFUSAL_ADDRESS;
+    case FL__REFUSED_SNAPSHOTS:
+        return FL_REFUSAL_SNAPSHOTS;
     case FL__REFUSED_OTHER:
     case FL__REFUSED_NOT:
         break;
@@ -236,7 +245,7 @@ static enum fl__refusal in_words_of(const struct fl__hello *hello, enum fl__refu
 {
     if (why == FL__REFUSED_SUCCESSOR && hello->level < FL__LEVEL_SUCCESSOR)
         return FL__REFUSED_CLUSTER;
-    if (why > FL__REFUSED_LEVEL && hello->level < FL__LEVEL_MEMBERS)
+    if (why > FL__REFUSED_LEVEL && why != FL__REFUSED_SNAPSHOTS && hello->level < FL__LEVEL_MEMBERS)
         return FL__REFUSED_NOT_MEMBER;
     return why == FL__REFUSED_LEVEL && hello->level == FL__LEVEL_FIRST ? FL__REFUSED_VERSION : why;
 }

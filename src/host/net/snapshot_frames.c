@@ -24,7 +24,10 @@
  *    24  -  the bytes
  *
  * NOTED tells of a snapshot that its sender has, so that members can compare their states.
- *     0 40  as in OFFER */
+ *     0 40  as in OFFER
+ *
+ * CHECKSUM, of protocol 4, tells the checksum of an on-disk state at a marker.
+ *     0 40  as in OFFER; the size is 0, and the id is the checksum and 8 zeros */
 #include "host/net/snapshot_frames.h"
 
 #include "host/net/frame.h"
@@ -66,11 +69,21 @@ int fl__snapshot_frame_get_offer(const struct fl__frame *frame, struct fl__offer
     return cursor.failed || !is_legal ? FL_EMESSAGE : FL_OK;
 }
 
-void fl__snapshot_frame_put_noted(struct fl__buffer *out, const struct fl__snapshot_id *snapshot)
+static void put_id(struct fl__buffer *out, enum fl__frame_kind kind, const struct fl__snapshot_id *snapshot)
 {
-    size_t begin = fl__frame_begin(out, FL__FRAME_NOTED);
+    size_t begin = fl__frame_begin(out, kind);
     put_snapshot(out, snapshot);
     (void)fl__frame_end(out, begin, 0);
+}
+
+void fl__snapshot_frame_put_noted(struct fl__buffer *out, const struct fl__snapshot_id *snapshot)
+{
+    put_id(out, FL__FRAME_NOTED, snapshot);
+}
+
+void fl__snapshot_frame_put_checksum(struct fl__buffer *out, const struct fl__snapshot_id *checksum)
+{
+    put_id(out, FL__FRAME_CHECKSUM, checksum);
 }
 
 int fl__snapshot_frame_get_noted(const struct fl__frame *frame, struct fl__snapshot_id *out)

@@ -35,6 +35,8 @@ struct fl__snapshot_frame {
 void fl__snapshot_frame_put_offer(struct fl__buffer *out, const struct fl__offer *offer);
 FL_MUST_USE int fl__snapshot_frame_get_offer(const struct fl__frame *frame, struct fl__offer *out);
 void fl__snapshot_frame_put_noted(struct fl__buffer *out, const struct fl__snapshot_id *snapshot);
+void fl__snapshot_frame_put_checksum(struct fl__buffer *out, const struct fl__snapshot_id *checksum);
+/* Also for a CHECKSUM. */
 FL_MUST_USE int fl__snapshot_frame_get_noted(const struct fl__frame *frame, struct fl__snapshot_id *out);
 void fl__snapshot_frame_put_ask(struct fl__buffer *out, const struct fl__snapshot_frame_ask *ask);
 FL_MUST_USE int fl__snapshot_frame_get_ask(const struct fl__frame *frame, struct fl__snapshot_frame_ask *out);

@@ -9,6 +9,7 @@
 #include <fairlead/node.h>
 #include <fairlead/raft.h>
 
+#include "host/node/position.h"
 #include "log/log.h"
 
 /* What the machine does with the entry that it has. */
@@ -17,6 +18,21 @@ enum fl__applying {
     FL__APPLYING_NOW,   /* Within its apply(): applied as soon as that returns. */
     FL__APPLYING_HELD,  /* Not applied yet: fl_node_hold(). */
     FL__APPLYING_AGAIN, /* Not applied, and to be handed out once more. */
+    FL__APPLYING_BATCH, /* It has open batches: replication/batch.c. */
+};
+
+struct fl__open_batch;
+
+/* The comparison of a resumed state with the log: replication/resume.c. */
+struct fl__resume {
+    struct fl__state_position position;
+    fl_index base_index; /* The oldest snapshot when the log was opened or replaced; 0: there was none. */
+    uint64_t base_us;    /* The log's clock there. */
+    bool has_position;   /* fl_node_resume_at() has accepted one, which may be empty. */
+    bool is_time_checked, is_scanning, is_reading;
+    fl_index next;       /* The next entry to read. */
+    uint64_t highest_us; /* Of the entries that were read. */
+    struct fl__wal_read read;
 };
 
 struct fl__loaded { /* From the disk, to be applied. */
@@ -30,7 +46,13 @@ struct fl__applier {
     uint64_t time_us; /* Of the last applied entry: never decreases. */
     /* The entry with which the machine's state came (fl_node_resume()), until the log is known to agree. */
     fl_index resumed;
-    fl_term resumed_term;
+    struct fl__resume resume;
+    /* Open batches, the oldest first. */
+    struct fl__open_batch *batches[FL_BATCHES_MAX];
+    uint32_t batch_count;
+    fl_index handed;    /* Their entries, which follow `applied`. */
+    fl_time_us idle_at; /* When none was open last. */
+    bool is_replying;   /* Within fl_batch_end(). */
     /* What the machine has. */
     enum fl__applying applying;
     struct fl__entry *entry;

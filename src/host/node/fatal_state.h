@@ -15,6 +15,7 @@
 
 /* A mark says what the machine is working on: the index of an entry, or one of these. 0: nothing. */
 #define FL__MARK_SKIPPED ((uint64_t)1 << 63) /* Added to the index of an entry that is applied as a tick. */
+#define FL__MARK_BATCH ((uint64_t)1 << 62)   /* Added to the last index of several entries. */
 #define FL__MARK_PREFETCH UINT64_MAX
 
 /* The content of struct fl_crash_record. It never leaves the machine, so it is in the processor's order. */
@@ -30,6 +31,7 @@ struct fl__crashes {
     struct fl__suspect {
         uint64_t mark, deaths;
     } suspects[FL__SUSPECTS_MAX]; /* The oldest first. */
+    fl_index alone_until;         /* A process has died in a batch that ended with this entry. */
 };
 
 struct fl__fatal {

@@ -39,6 +39,7 @@ struct fl__lifecycle;
 struct fl__log_jobs;
 struct fl__member_change;
 struct fl__node_events;
+struct fl__on_disk_tasks;
 struct fl__placement;
 struct fl__reads;
 struct fl__snapshot_tasks;
@@ -122,6 +123,7 @@ struct fl_node {
     struct fl__changes *changes;                   /* members/change_request.c */
     struct fl__address_change *address_change;     /* members/address_change.c */
     struct fl__snapshot_tasks *snapshot_tasks;     /* snapshot/tasks.h */
+    struct fl__on_disk_tasks *on_disk_tasks;       /* on_disk/tasks.h; NULL without fl_node_on_disk() */
     struct fl__placement *placement;               /* placement/placement.c */
     struct fl__log_jobs *jobs;                     /* look.c */
     struct fl__driver *driver;                     /* driver.c */

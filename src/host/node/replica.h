@@ -34,11 +34,12 @@ struct fl__noted {
 
 /* How another member's state compares with this node's. */
 struct fl__comparison {
-    struct fl__noted noted; /* The other member's snapshots. */
-    fl_index compared;      /* The entry of the last comparison; 0: there was none. */
-    bool differs;           /* The states were not the same there. */
-    uint64_t channel;       /* The connection on which `told` counts. */
-    fl_index told;          /* The newest own snapshot that the member was told of. */
+    struct fl__noted noted;     /* The other member's snapshots. */
+    struct fl__noted checksums; /* Its checksums, if the states are on disk. */
+    fl_index compared;          /* The entry of the last comparison; 0: there was none. */
+    bool differs;               /* The states were not the same there. */
+    uint64_t channel;           /* The connection on which `told` counts. */
+    fl_index told;              /* The newest own snapshot that the member was told of. */
 };
 
 /* One round of a learner that catches up: it must reach the entry that was the last one at the start. */

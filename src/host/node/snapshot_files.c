@@ -178,6 +178,9 @@ static void follow(struct fl_node *node, const struct fl__snapshot_id *snapshot,
         fl__node_fail(node, "memory ran out for the log's wall-clock records; give it more, then start the "
                             "node again");
     fl__clock_restore(&node->clock, head->time_us);
+    fl__snapshot_files_keep(node, head->configuration);
+    node->applier.resume.base_index = head->index;
+    node->applier.resume.base_us = head->time_us;
     node->damaged = 0;
 }
 
@@ -309,8 +312,8 @@ void fl__snapshot_files_resumed(struct fl_node *node, fl_index index)
     const struct fl__roster *roster = node->roster.index <= index ? &node->roster : &node->previous;
     bool is_known = roster->index > 0 && roster->index <= index;
     struct fl__entry *entry = is_known ? find_configuration(node, roster->index) : NULL;
-    if (entry)
-        node->snapshots.configuration = fl__entry_hold(entry);
+    fl__entry_release(node->snapshots.configuration);
+    node->snapshots.configuration = entry ? fl__entry_hold(entry) : NULL;
 }
 
 void fl__snapshot_files_look(struct fl_node *node)

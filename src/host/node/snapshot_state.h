@@ -7,6 +7,7 @@
 #define FL_HOST_NODE_SNAPSHOT_STATE_H
 
 #include <fairlead/node.h>
+#include <fairlead/on_disk.h>
 #include <fairlead/raft.h>
 
 #include "log/log.h"
@@ -29,9 +30,21 @@ struct fl__resync {
     fl_time_us next_at, give_up_at;
 };
 
+/* What snapshot/ and on_disk/ tell each other, for a machine whose state is its own snapshot. */
+struct fl__on_disk_state {
+    struct fl_on_disk functions;
+    fl_index durable;   /* The state is durable up to this entry. */
+    fl_index offered;   /* The newest head that was not received because `durable` was below it. */
+    fl_index receiving; /* The entry up to which the state that is being received reaches; 0: none is. */
+    bool wants_head;    /* A marker or a repair asks for a compaction. */
+    bool is_reported;   /* applier.stuck says that the state is unusable. */
+};
+
 struct fl__snapshot_state {
     struct fl_snapshots functions; /* The machine's functions to save and load its state. */
-    bool is_given;                 /* The machine has such functions. */
+    bool is_given;                 /* The machine has such functions, or those of `on_disk`. */
+    bool is_on_disk;               /* It has the latter, and the files are only heads. */
+    struct fl__on_disk_state on_disk;
 
     /* The files. */
     struct fl__snapshot_id installed; /* Has replaced the log, and the log's writer does not know it yet. */
@@ -64,6 +77,7 @@ struct fl__snapshot_state {
     fl_index missed;         /* That marker, if this node was too busy to save there; else 0. */
     uint64_t grown_before;   /* Bytes that had been written to the log when it was applied. */
     uint64_t grown_at_start; /* The log's size as this process began; 0 once a marker was applied. */
+    fl_index full_at;        /* The log's last entry when it last refused a command as full. */
     fl_time_us hasty_until;  /* Before that, the next marker would follow closely on the last one. */
 
     /* Told to the other members. */

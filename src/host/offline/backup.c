@@ -17,10 +17,13 @@
 
 static int refuse(struct fl_error_report *report, int error, const char *path)
 {
-    const char *why = error == FL_EDAMAGED ? "it is not a backup, or a part of it is missing or damaged"
-                      : error == FL_EVERSION
-                          ? "it was made by a newer version of this program; use that one, or a newer one"
-                          : fl_error_text(error);
+    const char *why =
+        error == FL_EDAMAGED ? "it is not a backup, or a part of it is missing or damaged"
+        : error == FL_EINVAL
+            ? "it holds no state, because the state machine keeps that on disk; back up the state itself, and restore it with fl_on_disk_bootstrap()"
+        : error == FL_EVERSION
+            ? "it was made by a newer version of this program; use that one, or a newer one"
+            : fl_error_text(error);
     return fl__report(report, error, "the backup %s cannot be used: %s", path, why);
 }
 
@@ -80,6 +83,8 @@ int fl__backup_open(struct fl__backup *backup, struct fl_io *io, const char *pat
     backup->file = op.file;
     backup->size = (uint64_t)size;
     int result = find_head(backup);
+    if (result == FL_OK && backup->head.lacks_state)
+        result = FL_EINVAL;
     if (result == FL_OK)
         return FL_OK;
     fl__backup_close(backup);

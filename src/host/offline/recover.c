@@ -86,6 +86,7 @@ static int check_snapshots(struct recovering *recovering, const struct fl__wal_r
         fl__snapshot_path(recovering->directory, found->snapshots[k].index, false, path, sizeof path);
         result = fl_backup_read(recovering->io, path, &recovering->snapshot, ignore_piece, NULL,
                                 recovering->report);
+        result = result == FL_EINVAL ? FL_OK : result; /* A head; the state machine has the state. */
     }
     if (result == FL_OK || result == FL_ENOMEM)
         return result;

@@ -8,11 +8,14 @@
  * make a majority without it.
  *
  * Until the directory has an identity it is nobody's, and what an interrupted attempt has left is written
- * again. */
+ * again.
+ *
+ * A cluster that begins with an on-disk state is made in the same way. Its snapshot is only a head. */
 #include "host/common/directory.h"
 #include "host/common/options.h"
 #include "host/common/report.h"
 #include "host/common/thread_check.h"
+#include "host/node/position.h"
 #include "host/node/roster.h"
 #include "host/offline/backup.h"
 #include "host/offline/log_files.h"
@@ -34,6 +37,7 @@ struct restoring {
     struct fl__identity identity;
     struct fl__roster roster; /* Of the new cluster. */
     struct fl__snapshot_id id;
+    int (*store)(void *context, const struct fl_position *position); /* NULL: the backup has the state. */
 };
 
 static int refuse(struct restoring *restoring, int64_t error, const char *what)
@@ -231,19 +235,13 @@ static fl_id draw_id(struct fl_io *io)
 }
 
 /* The configuration of the new cluster. */
-static int choose_members(struct restoring *restoring)
+static void choose_members(struct restoring *restoring)
 {
     const struct fl_beginning *beginning = restoring->beginning;
     struct fl__identity *identity = &restoring->identity;
     struct fl__roster *roster = &restoring->roster;
-    int result = fl__roster_from_entry(restoring->backup.head.configuration, roster);
-    if (result != FL_OK)
-        return refuse(restoring, result, "the level of the backup is not known");
-    fl__new_cluster_inherit(restoring->io, roster, restoring->backup.head.cluster_id,
-                            restoring->backup.head.index);
     identity->ancestry = roster->ancestry;
     identity->founder_count = roster->count = beginning->member_count;
-    restoring->io->vtable->random(restoring->io, identity->cluster_id, sizeof identity->cluster_id);
     (void)snprintf(identity->name, sizeof identity->name, "%s", beginning->name);
     for (uint32_t k = 0; k < roster->count; k++) {
         struct fl_node_member *member = &roster->members[k];
@@ -258,6 +256,17 @@ static int choose_members(struct restoring *restoring)
             identity->incarnation = member->id;
     }
     fl__new_cluster_place(roster, restoring->backup.head.index);
+}
+
+static int inherit_from_backup(struct restoring *restoring)
+{
+    const struct fl__snapshot_head *head = &restoring->backup.head;
+    struct fl__identity *identity = &restoring->identity;
+    const int result = fl__roster_from_entry(head->configuration, &restoring->roster);
+    if (result != FL_OK)
+        return refuse(restoring, result, "the level of the backup is not known");
+    fl__new_cluster_inherit(restoring->io, &restoring->roster, head->cluster_id, head->index);
+    restoring->io->vtable->random(restoring->io, identity->cluster_id, sizeof identity->cluster_id);
     return FL_OK;
 }
 
@@ -295,19 +304,34 @@ static int make_others(struct restoring *restoring)
 
 /* ---------------------------------------------------------------------------------------------- all of it */
 
+static int store_position(struct restoring *restoring)
+{
+    const struct fl__snapshot_head *head = &restoring->backup.head;
+    struct fl__state_position position = {.lineage = restoring->roster.lineage,
+                                          .index = head->index,
+                                          .term = head->term,
+                                          .time_us = head->time_us};
+    struct fl_position encoded;
+    memcpy(position.cluster_id, restoring->identity.cluster_id, sizeof position.cluster_id);
+    fl__position_encode(&position, &encoded);
+    const int result = restoring->store(restoring->beginning->context, &encoded);
+    return result == FL_OK ? FL_OK : refuse(restoring, result, "the state's first position cannot be stored");
+}
+
 /* The identity comes last: from then on the directory is a node's. */
 static int restore(struct restoring *restoring)
 {
     const char *directory = restoring->beginning->directory;
     struct fl_io_file *lock;
-    int result = choose_members(restoring);
-    if (result == FL_OK)
-        result = fl__directory_lock(restoring->io, directory, &lock, restoring->report);
+    choose_members(restoring);
+    int result = fl__directory_lock(restoring->io, directory, &lock, restoring->report);
     if (result != FL_OK)
         return result;
     int64_t synced = fl__directory_sync_parent(restoring->io, directory);
     result = synced < 0 ? refuse(restoring, synced, "its parent directory cannot be synced")
                         : check_unused(restoring);
+    if (result == FL_OK && restoring->store)
+        result = store_position(restoring);
     if (result == FL_OK)
         result = make_snapshot(restoring);
     if (result == FL_OK)
@@ -351,10 +375,53 @@ int fl_backup_restore(struct fl_io *io, const char *path, const struct fl_beginn
     result = fl__backup_open(&restoring->backup, io, path, report);
     if (result == FL_OK) {
         const bool goes_on = !beginning->opened || beginning->opened(beginning->context);
-        result = goes_on ? restore(restoring) : fl__report(report, FL_ECANCELED, "nothing was changed");
+        result = goes_on ? inherit_from_backup(restoring)
+                         : fl__report(report, FL_ECANCELED, "nothing was changed");
+        if (result == FL_OK)
+            result = restore(restoring);
         memcpy(cluster_id, restoring->identity.cluster_id, 16);
         fl__backup_close(&restoring->backup);
     }
+    free(restoring);
+    return result;
+}
+
+int fl_on_disk_bootstrap(struct fl_io *io, const struct fl_beginning *beginning, const uint8_t cluster_id[16],
+                         const struct fl_position *previous,
+                         int (*store)(void *context, const struct fl_position *position),
+                         struct fl_error_report *report)
+{
+    struct fl__state_position old = {0};
+    fl__thread_check(io, __func__);
+    int result = store ? check(beginning, report) : fl__report(report, FL_EINVAL, "`store` is required");
+    if (result == FL_OK && previous && fl__position_decode(previous, &old) != FL_OK)
+        result = fl__report(report, FL_EDAMAGED, "the state's position is damaged, or of a newer version");
+    struct restoring *restoring = result == FL_OK ? calloc(1, sizeof *restoring) : NULL;
+    if (!restoring)
+        return result == FL_OK ? fl__report(report, FL_ENOMEM, "%s", fl_error_text(FL_ENOMEM)) : result;
+    /* The head takes the place of the state's last entry, so that a second attempt names the same file. */
+    const struct fl_run run = {.term = old.term + 1, .first = 1};
+    const uint64_t now_us = io->vtable->wall_clock_us(io), time_us = old.index > 0 ? old.time_us : now_us;
+    restoring->io = io;
+    restoring->beginning = beginning;
+    restoring->report = report;
+    restoring->store = store;
+    restoring->backup.id.index = old.index > 0 ? old.index : 1;
+    restoring->backup.head = (struct fl__snapshot_head){.index = restoring->backup.id.index,
+                                                        .term = run.term,
+                                                        .time_us = time_us,
+                                                        .wall_ahead_us = (int64_t)(now_us - time_us),
+                                                        .level = FL__LEVEL_MAX,
+                                                        .runs = &run,
+                                                        .run_count = 1,
+                                                        .lacks_state = true};
+    restoring->roster.level = FL__LEVEL_FIRST;
+    fl__roster_raise(&restoring->roster, FL__LEVEL_SNAPSHOTS, restoring->backup.id.index);
+    /* An interrupted attempt may have stored its position already. */
+    if (old.index > 0 && memcmp(old.cluster_id, cluster_id, sizeof old.cluster_id) != 0)
+        fl__new_cluster_inherit(io, &restoring->roster, old.cluster_id, 0); /* No log has the old entries. */
+    memcpy(restoring->identity.cluster_id, cluster_id, sizeof restoring->identity.cluster_id);
+    result = restore(restoring);
     free(restoring);
     return result;
 }

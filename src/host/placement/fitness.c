@@ -61,7 +61,8 @@ enum fl_obstacle fl__fitness_of_self(struct fl__fitness *fitness, const struct f
     const bool is_in_time = applies_in_time(fitness, node);
     if (fl__fitness_is_damaged(node))
         return FL_OBSTACLE_DAMAGED;
-    if (fl__load_is_busy(node) || fl__snapshot_receive_is_busy(node))
+    if (fl__load_is_busy(node) || fl__snapshot_receive_is_busy(node) ||
+        node->snapshots.on_disk.receiving != 0)
         return FL_OBSTACLE_LOADING;
     if (!reaches_quorum(node))
         return FL_OBSTACLE_NO_QUORUM;

@@ -7,11 +7,6 @@
  * The log's time is made monotone here, on each node alike: an entry counts with the highest time up to
  * it.
  *
- * A state that outlives the process comes with the entry up to which it holds everything. That entry was
- * committed once, and this node may not have it: it may apply what is not durable here yet. Then another one
- * may stand in its place, or none, until the leader has sent it again. So the log contradicts the state only
- * where it is known to be committed, or by whoever leads: a leader has all that ever was.
- *
  * A machine may keep an entry: because it takes long, or because it cannot apply it now. Nothing further is
  * handed out then, and all else goes on.
  *
@@ -77,58 +72,6 @@ void fl__apply_restart(struct fl_node *node, fl_index applied, uint64_t time_us)
     fl__fatal_loaded(node);
 }
 
-/* --------------------------------------------------------------------------------- a state that was there */
-
-static fl_term term_at(const struct fl_node *node, fl_index index)
-{
-    return node->raft ? fl_raft_term_at(node->raft, index) : fl__wal_term_at(node->wal, index);
-}
-
-int fl_node_resume(struct fl_node *node, fl_index index, fl_term term, uint64_t time_us)
-{
-    struct fl__applier *applier = &node->applier;
-    fl_index commit = node->raft ? node->status.commit : node->found.commit;
-    fl__thread_check(node->io, __func__);
-    if (node->is_closing)
-        return FL_ESTOPPED;
-    if (applier->applied > 0 || (index == 0) != (term == 0) || (index == 0) != (time_us == 0))
-        return FL_EINVAL;
-    if (index == 0)
-        return FL_OK;
-    const bool is_term_known = !node->found.lacks_terms || index >= node->found.compacted;
-    /* Terms never decrease along a log. */
-    if (is_term_known && (index <= commit ? term != term_at(node, index) : term < term_at(node, commit)))
-        return FL_EDAMAGED;
-    applier->applied = index;
-    applier->time_us = time_us;
-    applier->resumed = index;
-    applier->resumed_term = term;
-    applier->mark = 0;
-    fl__clock_observe(&node->clock, fl__node_now(node), time_us);
-    fl__node_wake(node);
-    return FL_OK;
-}
-
-static void compare_state(struct fl_node *node)
-{
-    struct fl__applier *applier = &node->applier;
-    bool is_committed = applier->commit >= applier->resumed;
-    if (!is_committed && node->status.role != FL_LEADER)
-        return;
-    fl_term term = term_at(node, applier->resumed);
-    if (term != applier->resumed_term)
-        fl__node_fail(
-            node,
-            "its state holds entry %llu of term %llu, and the log %s: the state is another cluster's, or the "
-            "log an older copy; empty the state, and it is rebuilt from the log",
-            (unsigned long long)applier->resumed, (unsigned long long)applier->resumed_term,
-            term == 0 ? "ends before it" : "has another one there");
-    else if (is_committed && !fl__snapshot_files_untold(node, applier->resumed)) {
-        fl__snapshot_files_resumed(node, applier->resumed);
-        applier->resumed = 0;
-    }
-}
-
 /* ------------------------------------------------------------------------------------------ from the disk */
 
 static void on_loaded(struct fl__wal_read *read)
@@ -185,12 +128,21 @@ static struct fl__entry *find_entry(struct fl_node *node, fl_index index)
     return entry;
 }
 
+struct fl__entry *fl__apply_find(struct fl_node *node, fl_index index, bool loads)
+{
+    struct fl__entry *entry = find_entry(node, index);
+    if (!entry && loads)
+        start_load(node, index);
+    return entry;
+}
+
 /* Forgets what is applied, and reads what will be needed next. */
 static void read_ahead(struct fl_node *node)
 {
     struct fl__applier *applier = &node->applier;
     struct fl__loaded *loaded = applier->loaded;
-    while (loaded[0].count > 0 && applier->applied >= loaded[0].first + loaded[0].count - 1) {
+    while (loaded[0].count > 0 &&
+           applier->applied + applier->handed >= loaded[0].first + loaded[0].count - 1) {
         drop(&loaded[0]);
         loaded[0] = loaded[1];
         loaded[1] = (struct fl__loaded){0};
@@ -223,6 +175,15 @@ static void leave(struct fl_node *node)
     node->committed_count -= applier->request != NULL;
 }
 
+void fl__apply_end_hold(struct fl_node *node)
+{
+    if (!fl__node_is_stuck(node) || node->fatal.is_ruined)
+        return;
+    node->applier.stuck[0] = '\0';
+    fl__say(&node->log, FL_LOG_INFO, "can apply entries again: has applied entry %llu",
+            (unsigned long long)node->applier.applied);
+}
+
 /* It is applied; returns the request that the machine is to answer. */
 static struct fl_request *finish(struct fl_node *node)
 {
@@ -237,11 +198,7 @@ static struct fl_request *finish(struct fl_node *node)
     applier->entry = NULL;
     applier->request = NULL;
     applier->applying = FL__APPLYING_NOTHING;
-    if (fl__node_is_stuck(node) && !node->fatal.is_ruined) {
-        applier->stuck[0] = '\0';
-        fl__say(&node->log, FL_LOG_INFO, "can apply entries again: has applied entry %llu",
-                (unsigned long long)applier->applied);
-    }
+    fl__apply_end_hold(node);
     return request;
 }
 
@@ -287,7 +244,35 @@ static uint64_t find_restored(const struct fl_node *node, fl_index index)
 {
     if (index > node->roster.index || node->roster.restored_us == 0)
         return node->roster.restored_us;
-    return node->snapshots.configuration ? fl__roster_restored_us(node->snapshots.configuration) : 0;
+    if (node->snapshots.configuration)
+        return fl__roster_restored_us(node->snapshots.configuration);
+    return index > node->roster.parent.last && index > node->owner.first ? node->roster.restored_us : 0;
+}
+
+static inline struct fl_entry describe(const struct fl_node *node, const struct fl__entry *entry,
+                                       uint64_t time_us, bool is_skipped)
+{
+    size_t size;
+    const uint8_t *data = fl__entry_data(entry, &size);
+    bool is_command = entry->kind == FL_ENTRY_COMMAND && !is_skipped;
+    return (struct fl_entry){
+        .index = entry->index,
+        .term = entry->term,
+        .time_us = time_us,
+        .seed = entry->seed,
+        .origin = entry->origin,
+        .data = is_command ? data : NULL,
+        .size = is_command ? size : 0,
+        .level = fl__level_at(node, entry->index),
+        .wall_us = time_us + (uint64_t)fl__wall_at(&node->wall, entry->index),
+        .restored_us = find_restored(node, entry->index),
+    };
+}
+
+struct fl_entry fl__apply_describe(const struct fl_node *node, const struct fl__entry *entry,
+                                   uint64_t time_us, bool is_skipped)
+{
+    return describe(node, entry, time_us, is_skipped);
 }
 
 /* Hands the entry to the machine, for the first time or again. */
@@ -295,22 +280,8 @@ static void hand_out(struct fl_node *node)
 {
     struct fl__applier *applier = &node->applier;
     const struct fl__entry *entry = applier->entry;
-    size_t size;
-    const uint8_t *data = fl__entry_data(entry, &size);
-    bool is_command = entry->kind == FL_ENTRY_COMMAND && !applier->is_skipped;
     enter(node);
-    struct fl_entry view = {
-        .index = entry->index,
-        .term = entry->term,
-        .time_us = applier->time_us,
-        .seed = entry->seed,
-        .origin = entry->origin,
-        .data = is_command ? data : NULL,
-        .size = is_command ? size : 0,
-        .level = fl__level_at(node, entry->index),
-        .wall_us = applier->time_us + (uint64_t)fl__wall_at(&node->wall, entry->index),
-        .restored_us = find_restored(node, entry->index),
-    };
+    struct fl_entry view = describe(node, entry, applier->time_us, applier->is_skipped);
     if (!node->machine.prefetch)
         look_ahead(node, &view);
     applier->applying = FL__APPLYING_NOW;
@@ -322,21 +293,32 @@ static void hand_out(struct fl_node *node)
         fl__apply_end(node); /* Closed first, and held then. */
 }
 
-/* What the machine does may let the cache forget the entry, so it is held. */
-static void apply_entry(struct fl_node *node, struct fl__entry *entry)
+static inline struct fl_request *match(struct fl_node *node, const struct fl__entry *entry, bool is_skipped)
 {
-    struct fl__applier *applier = &node->applier;
     fl__clock_restore(&node->clock, entry->time_us);
     fl__forward_verdict(node, entry->term);
     struct fl_request *request = entry->kind == FL_ENTRY_COMMAND ? fl__forward_match(node, entry) : NULL;
-    if (request && applier->is_skipped) {
+    if (request && is_skipped) {
         fl__node_answer(node, request, FL_EUNKNOWN);
         request = NULL;
     }
     if (request) {
         fl_time_us started = request->expires - node->options.request_timeout_us;
-        fl__histogram_add(&applier->commit_time, node->now > started ? node->now - started : 0);
+        fl__histogram_add(&node->applier.commit_time, node->now > started ? node->now - started : 0);
     }
+    return request;
+}
+
+struct fl_request *fl__apply_match(struct fl_node *node, const struct fl__entry *entry, bool is_skipped)
+{
+    return match(node, entry, is_skipped);
+}
+
+/* What the machine does may let the cache forget the entry, so it is held. */
+static void apply_entry(struct fl_node *node, struct fl__entry *entry)
+{
+    struct fl__applier *applier = &node->applier;
+    struct fl_request *request = match(node, entry, applier->is_skipped);
     applier->entry = fl__entry_hold(entry);
     applier->request = request;
     applier->expires = node->now + node->options.request_timeout_us;
@@ -354,7 +336,8 @@ void fl_node_hold(struct fl_node *node, const char *why)
         leave(node);
     else if (!why && !fl__node_is_stuck(node))
         applier->expires = applier->patient_until = fl__node_now(node) + node->options.request_timeout_us;
-    applier->applying = FL__APPLYING_HELD;
+    if (applier->applying != FL__APPLYING_BATCH)
+        applier->applying = FL__APPLYING_HELD;
     if (node->fatal.is_ruined)
         return;
     if (why) /* Nothing is at work on the entry. */
@@ -367,7 +350,7 @@ void fl_node_hold(struct fl_node *node, const char *why)
     if (fl__node_is_stuck(node))
         fl__say(&node->log, FL_LOG_ERROR,
                 "cannot apply entry %llu: %s; until it can, it refuses commands and reads",
-                (unsigned long long)applier->entry->index, stuck);
+                (unsigned long long)applier->applied + 1, stuck);
     fl__node_wake(node);
 }
 
@@ -427,6 +410,16 @@ static void note_time(struct fl_node *node)
     applier->mark = 0;
 }
 
+void fl__apply_tidy(struct fl_node *node)
+{
+    const fl_index applied = node->applier.applied;
+    read_ahead(node);
+    note_time(node);
+    fl__cache_trim(node->cache, node->status.synced);
+    fl__cache_shrink(node->cache, node->io->vtable->now(node->io),
+                     applied < node->status.synced ? applied : node->status.synced);
+}
+
 /* Whether the entry is to be handed to the machine now. */
 static bool admit(struct fl_node *node, const struct fl__entry *entry)
 {
@@ -443,8 +436,6 @@ void fl__apply_some(struct fl_node *node)
     uint32_t count = 0;
     uint64_t size = 0;
     fl_time_us started = node->io->vtable->now(node->io);
-    if (applier->resumed != 0)
-        compare_state(node);
     while (applier->applied < applier->commit && fl__node_is_sure(node) && !node->is_closing) {
         if (applier->applying == FL__APPLYING_HELD || node->fatal.halt.index != 0)
             break;
@@ -473,9 +464,5 @@ void fl__apply_some(struct fl_node *node)
         size += entry->size;
         apply_entry(node, entry);
     }
-    read_ahead(node);
-    note_time(node);
-    fl__cache_trim(node->cache, node->status.synced);
-    fl__cache_shrink(node->cache, node->io->vtable->now(node->io),
-                     applier->applied < node->status.synced ? applier->applied : node->status.synced);
+    fl__apply_tidy(node);
 }

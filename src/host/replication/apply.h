@@ -19,4 +19,16 @@ void fl__apply_release(struct fl_node *node);
 /* The machine has another state: that after this entry, which may be an earlier one. */
 void fl__apply_restart(struct fl_node *node, fl_index applied, uint64_t time_us);
 
+/* The steps that batch.c shares. */
+
+/* A committed entry, borrowed. NULL: it is not in memory; with `loads`, it is then read from disk. */
+struct fl__entry *fl__apply_find(struct fl_node *node, fl_index index, bool loads);
+/* The entry as the machine sees it. `time_us` is the highest time up to it. */
+struct fl_entry fl__apply_describe(const struct fl_node *node, const struct fl__entry *entry,
+                                   uint64_t time_us, bool is_skipped);
+/* Once for each entry, in log order. Returns the request that the machine must answer, or NULL. */
+struct fl_request *fl__apply_match(struct fl_node *node, const struct fl__entry *entry, bool is_skipped);
+void fl__apply_end_hold(struct fl_node *node); /* The machine has applied what it held. */
+void fl__apply_tidy(struct fl_node *node);     /* After each round: reads ahead, and trims the cache. */
+
 #endif

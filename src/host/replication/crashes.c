@@ -74,10 +74,12 @@ void fl__crashes_open(struct fl_node *node)
     crashes->mark = 0;
     if (crashes->program != node->options.program_id) { /* It may have the fix. */
         crashes->program = node->options.program_id;
-        crashes->suspect_count = crashes->avoids_prefetch = 0;
+        crashes->suspect_count = crashes->avoids_prefetch = crashes->alone_until = 0;
     } else if (mark == FL__MARK_PREFETCH) {
         /* That looks at many entries at once. Without it, the next death is within one of them. */
         crashes->avoids_prefetch = 1;
+    } else if (mark & FL__MARK_BATCH) {
+        crashes->alone_until = mark - FL__MARK_BATCH;
     } else if (mark != 0) {
         fl__crashes_add(crashes, mark);
         fl__say(&node->log, FL_LOG_WARN, "its previous process ended while applying entry %llu",

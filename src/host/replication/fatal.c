@@ -43,7 +43,7 @@ void fl_node_abandon(struct fl_node *node, const char *why)
     struct fl__fatal *fatal = &node->fatal;
     const struct fl__applier *applier = &node->applier;
     fl__thread_check(node->io, __func__);
-    fl_assert(applier->applying != FL__APPLYING_NOTHING);
+    fl_assert(applier->applying != FL__APPLYING_NOTHING && applier->applying != FL__APPLYING_BATCH);
     if (fatal->is_ruined)
         return;
     fatal->is_ruined = true;

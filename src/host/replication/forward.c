@@ -378,8 +378,10 @@ static int room_for(struct fl_node *node, const struct batch *batch, uint64_t si
     if (batch->others_are_full)
         return FL_ENOSPC;
     int result = fl__wal_room(node->wal, batch->count + 1, batch->size + size);
-    if (result == FL_ELOGFULL)
+    if (result == FL_ELOGFULL) {
         fl__events_log_full(node);
+        node->snapshots.full_at = node->status.last;
+    }
     if (result == FL_EFULL)
         fl__wal_make_room(node->wal, batch->count + 1, batch->size + size);
     return result;

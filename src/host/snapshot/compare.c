@@ -11,18 +11,23 @@
  *
  * One member may be ahead of another by a few snapshots. So the latest ones of both are remembered, also
  * those that are not on a disk any more. Ids are also told where states cannot be compared:
- * replace_unreadable.c chooses among them. */
+ * replace_unreadable.c chooses among them.
+ *
+ * The snapshots of an on-disk state are only heads. There the machine's checksums take the place of the ids.
+ * Each is told once, so a member that is not connected misses that comparison. */
 #include "host/snapshot/compare.h"
 
 #include "host/net/channel.h"
 #include "host/net/snapshot_frames.h"
 #include "host/node/host.h"
+#include "host/replication/fatal.h"
 #include "host/snapshot/tasks.h"
 
 #include <stdlib.h>
 
 struct fl__compare {
     struct fl__noted noted; /* This node's snapshots. */
+    struct fl__noted checksums;
 };
 
 int fl__compare_create(struct fl_node *node)
@@ -77,15 +82,18 @@ static void tell_difference(struct fl_node *node, const struct fl__slot *slot, f
 static void compare(struct fl_node *node, struct fl__slot *slot)
 {
     struct fl__comparison *comparison = &slot->replica->comparison;
+    const struct fl__compare *mine = node->snapshot_tasks->compare;
+    const struct fl__noted *ours = node->snapshots.is_on_disk ? &mine->checksums : &mine->noted;
+    const struct fl__noted *theirs = node->snapshots.is_on_disk ? &comparison->checksums : &comparison->noted;
     const struct fl__snapshot_id *own = NULL;
     for (uint32_t k = 0; k < FL__NOTED_MAX; k++) {
-        const struct fl__snapshot_id *one = &node->snapshot_tasks->compare->noted.list[k];
-        if (one->index > (own ? own->index : 0) && find(&comparison->noted, one->index))
+        const struct fl__snapshot_id *one = &ours->list[k];
+        if (one->index > (own ? own->index : 0) && find(theirs, one->index))
             own = one;
     }
     if (!own || own->index < comparison->compared)
         return;
-    bool differs = !fl__snapshot_is_same(own, find(&comparison->noted, own->index));
+    bool differs = !fl__snapshot_is_same(own, find(theirs, own->index));
     if (differs && !comparison->differs)
         tell_difference(node, slot, own->index);
     else if (!differs && comparison->differs)
@@ -108,6 +116,37 @@ int fl__compare_hear(struct fl_node *node, struct fl__slot *slot, const struct f
     if (remember(&slot->replica->comparison.noted, &snapshot) && can_compare(node))
         compare(node, slot);
     return FL_OK;
+}
+
+int fl__compare_hear_checksum(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame)
+{
+    struct fl__snapshot_id checksum;
+    if (fl__snapshot_frame_get_noted(frame, &checksum) != FL_OK)
+        return FL_EMESSAGE;
+    if (remember(&slot->replica->comparison.checksums, &checksum))
+        compare(node, slot);
+    return FL_OK;
+}
+
+void fl__compare_tell_checksum(struct fl_node *node)
+{
+    const struct fl_on_disk *functions = &node->snapshots.on_disk.functions;
+    const fl_index index = node->applier.applied;
+    if (!functions->checksum || fl__fatal_is_void(node, index))
+        return;
+    const struct fl__snapshot_id checksum = {.index = index,
+                                             .term = fl_raft_term_at(node->raft, index),
+                                             .id = {functions->checksum(node->machine.state)}};
+    (void)remember(&node->snapshot_tasks->compare->checksums, &checksum);
+    for (uint32_t k = 0; k < node->transport.slot_count; k++) {
+        struct fl__slot *slot = &node->transport.slots[k];
+        if (!slot->used || !slot->is_up || !slot->channel || slot->channel->protocol < FL__PROTOCOL_VIEWS)
+            continue;
+        struct fl__buffer *control = fl__channel_control(slot->channel);
+        if (control)
+            fl__snapshot_frame_put_checksum(control, &checksum);
+        compare(node, slot);
+    }
 }
 
 /* The oldest one behind that entry; NULL: there is none. */

@@ -18,6 +18,9 @@ void fl__compare_destroy(struct fl_node *node);
 
 /* Handles a NOTED. */
 FL_MUST_USE int fl__compare_hear(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame);
-void fl__compare_look(struct fl_node *node); /* Once a turn. */
+FL_MUST_USE int fl__compare_hear_checksum(struct fl_node *node, struct fl__slot *slot,
+                                          const struct fl__frame *frame);
+void fl__compare_tell_checksum(struct fl_node *node); /* An on-disk state has just applied a marker. */
+void fl__compare_look(struct fl_node *node);          /* Once a turn. */
 
 #endif

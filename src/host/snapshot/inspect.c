@@ -201,14 +201,13 @@ static void on_step(struct fl_io_op *op)
 
 /* ------------------------------------------------------------------------------------------------- asking */
 
-int fl_node_inspect(struct fl_node *node, fl_index index, uint64_t first, uint64_t count,
-                    bool (*show_one)(void *context, const struct fl_snapshot_view *view),
-                    void (*done)(void *context, int result), void *context)
+int fl__inspect_begin(struct fl_node *node, fl_index index, uint64_t first, uint64_t count,
+                      bool (*show_one)(void *context, const struct fl_snapshot_view *view),
+                      void (*done)(void *context, int result), void *context)
 {
     struct fl__snapshot_id kept[2];
     char path[FL__PATH_MAX];
     uint32_t place = 0;
-    fl__thread_check(node->io, __func__);
     if (node->is_closing)
         return FL_ESTOPPED;
     fl__wal_snapshots(node->wal, kept);
@@ -230,6 +229,15 @@ int fl_node_inspect(struct fl_node *node, fl_index index, uint64_t first, uint64
     fl__snapshot_path(node->directory, index, false, path, sizeof path);
     node->io->vtable->open(node->io, begin_step(inspection, OPENING), path, FL_IO_READ);
     return FL_OK;
+}
+
+int fl_node_inspect(struct fl_node *node, fl_index index, uint64_t first, uint64_t count,
+                    bool (*show_one)(void *context, const struct fl_snapshot_view *view),
+                    void (*done)(void *context, int result), void *context)
+{
+    fl__thread_check(node->io, __func__);
+    return node->snapshots.is_on_disk ? FL_EINVAL
+                                      : fl__inspect_begin(node, index, first, count, show_one, done, context);
 }
 
 void fl__inspect_end(struct fl_node *node)

@@ -264,7 +264,13 @@ static void take_head(struct fl_node *node, int64_t result)
         loading->head = (struct fl__snapshot_head){0};
         decoded = FL_EDAMAGED;
     }
-    if (decoded == FL_OK)
+    if (decoded == FL_OK && loading->head.lacks_state) {
+        fl__node_fail(node,
+                      "the program that wrote %s kept its state on disk, so the snapshots there hold none; "
+                      "start that program, or let this one call fl_node_on_disk()",
+                      node->directory);
+        close_file(node);
+    } else if (decoded == FL_OK)
         loading->step = READY;
     else if (loading->is_second_head || decoded == FL_ENOMEM)
         reject(node, decoded);

@@ -233,6 +233,12 @@ static bool is_needed(const struct fl_node *node, fl_index index)
 static void begin(struct fl_node *node, struct fl__slot *slot, const struct fl__offer *offer, bool is_repair)
 {
     struct fl__snapshot_receiver *receiver = node->snapshot_tasks->receiver;
+    struct fl__on_disk_state *on_disk = &node->snapshots.on_disk;
+    if (node->raft && node->snapshots.is_on_disk && offer->snapshot.index > on_disk->durable) {
+        on_disk->offered = offer->snapshot.index; /* The state comes first, and the offer is repeated. */
+        fl__node_wake(node);
+        return;
+    }
     receiver->head_bytes = malloc((size_t)offer->head_size);
     if (!receiver->head_bytes)
         return;
@@ -241,7 +247,10 @@ static void begin(struct fl_node *node, struct fl__slot *slot, const struct fl__
     receiver->offer = *offer;
     receiver->from = slot;
     receiver->began_at = receiver->moved_at = receiver->progress_at = node->now;
-    if (node->raft)
+    if (node->raft && node->snapshots.is_on_disk)
+        fl__say(&node->log, FL_LOG_INFO, "gets the terms and members up to entry %llu from %s",
+                (unsigned long long)offer->snapshot.index, slot->member.name);
+    else if (node->raft)
         fl__say(&node->log, FL_LOG_INFO, "gets the snapshot of entry %llu from %s: %llu bytes",
                 (unsigned long long)offer->snapshot.index, slot->member.name,
                 (unsigned long long)offer->snapshot.size);
@@ -338,6 +347,7 @@ static void take_head(struct fl_node *node, struct fl__slot *slot, const struct 
         fl__snapshot_decode(receiver->head_bytes, (size_t)receiver->offer.head_size, &receiver->head, &id);
     if (result != FL_OK || id.id[0] != snapshot->id[0] || id.id[1] != snapshot->id[1] ||
         receiver->head.index != snapshot->index || receiver->head.size != snapshot->size ||
+        (receiver->head.lacks_state && !node->snapshots.is_on_disk) ||
         memcmp(receiver->head.cluster_id, node->identity.cluster_id, sizeof receiver->head.cluster_id) != 0) {
         fl__snapshot_release(&receiver->head);
         receiver->has_seen_damage = true;

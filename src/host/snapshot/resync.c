@@ -7,7 +7,9 @@
  * Its log, its votes and its acknowledgements go on as usual.
  *
  * Nothing is lost before the file is whole and durable. So the member simply goes on applying if the leader
- * changes or does not deliver, and a crash leaves it with either its old state or the leader's. */
+ * changes or does not deliver, and a crash leaves it with either its old state or the leader's.
+ *
+ * An on-disk state needs no marker: it goes straight to `loading`, and on_disk/ does the rest. */
 #include "host/snapshot/resync.h"
 
 #include "host/common/thread_check.h"
@@ -29,8 +31,10 @@ int fl_node_resync(struct fl_node *node)
         return FL_EINVAL;
     const int result = fl_node_ask_snapshot(node);
     if (result == FL_OK)
-        *resync = (struct fl__resync){
-            .step = FL__RESYNC_WANTED, .term = node->status.term, .give_up_at = now + TIMEOUT_US};
+        *resync =
+            (struct fl__resync){.step = node->snapshots.is_on_disk ? FL__RESYNC_LOADING : FL__RESYNC_WANTED,
+                                .term = node->status.term,
+                                .give_up_at = now + TIMEOUT_US};
     return result;
 }
 
@@ -79,6 +83,12 @@ static void give_up(struct fl_node *node, fl_time_us rest_us)
                 rest_us > 0 ? "the leader has sent no snapshot" : "the leader has changed");
     node->snapshots.resync = (struct fl__resync){.next_at = node->now + rest_us};
     fl__node_wake(node);
+}
+
+void fl__resync_give_up(struct fl_node *node)
+{
+    fl__say(&node->log, FL_LOG_WARN, "keeps its own state: the leader has sent no copy of its state");
+    give_up(node, REST_US);
 }
 
 fl_time_us fl__resync_look(struct fl_node *node)

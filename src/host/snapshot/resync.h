@@ -11,6 +11,7 @@
 
 /* A marker was applied just now. True: this node saves nothing there, and waits for the leader's snapshot. */
 bool fl__resync_pauses_at_marker(struct fl_node *node);
+void fl__resync_give_up(struct fl_node *node);    /* The leader has sent no view of its on-disk state. */
 fl_time_us fl__resync_look(struct fl_node *node); /* Once a turn; returns when to come again. */
 
 #endif

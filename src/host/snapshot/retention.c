@@ -86,6 +86,11 @@ static bool has_room(const struct fl_node *node)
            (disk_free == 0 || disk_free >= needed);
 }
 
+bool fl__retention_is_active(const struct fl_node *node)
+{
+    return node->snapshot_tasks->retention->retained != 0;
+}
+
 fl_time_us fl__retention_look(struct fl_node *node)
 {
     struct fl__retention *retention = node->snapshot_tasks->retention;

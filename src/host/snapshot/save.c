@@ -11,7 +11,7 @@
  * behind this snapshot.
  *
  * Snapshots are worth no node's life: whatever fails, the file is given up, and the next marker is another
- * chance. */
+ * chance. A full log asks for one: see schedule.c. */
 #include "host/snapshot/save.h"
 
 #include "host/node/host.h"
@@ -240,9 +240,16 @@ static void end(struct fl_node *node)
     const struct fl__snapshot_id id = saver->id;
     fl_time_us took = fl__node_now(node) - saver->began_at;
     node->snapshots.taken++;
-    fl__tell(node, FL_LOG_INFO, &(struct fl_node_event){.kind = FL_NODE_SNAPSHOT, .index = id.index},
-             "saved a snapshot of entry %llu: %llu bytes in %llu ms", (unsigned long long)id.index,
-             (unsigned long long)id.size, (unsigned long long)(took / 1000));
+    const struct fl_node_event event = {.kind = FL_NODE_SNAPSHOT, .index = id.index};
+    if (saver->head.lacks_state)
+        fl__tell(
+            node, FL_LOG_INFO, &event,
+            "notes that its state is durable up to entry %llu, and compacts its log up to the last such note",
+            (unsigned long long)id.index);
+    else
+        fl__tell(node, FL_LOG_INFO, &event, "saved a snapshot of entry %llu: %llu bytes in %llu ms",
+                 (unsigned long long)id.index, (unsigned long long)id.size,
+                 (unsigned long long)(took / 1000));
     become_idle(node);
     fl__snapshot_files_add(node, &id);
 }
@@ -308,11 +315,37 @@ static void on_step(struct fl_io_op *op)
         go_on(node);
 }
 
+static void open_file(struct fl_node *node, fl_index index, uint64_t time_us, struct fl__entry *configuration)
+{
+    struct fl__saver *saver = node->snapshot_tasks->saver;
+    char path[FL__PATH_MAX];
+    saver->began_at = node->now;
+    saver->log_before = fl__wal_written(node->wal);
+    saver->head = (struct fl__snapshot_head){.index = index,
+                                             .time_us = time_us,
+                                             .wall_ahead_us = fl__wall_at(&node->wall, index),
+                                             .level = fl__level_at(node, index),
+                                             .configuration = fl__entry_hold(configuration),
+                                             .lacks_state = node->snapshots.is_on_disk};
+    memcpy(saver->head.cluster_id, node->identity.cluster_id, sizeof saver->head.cluster_id);
+    fl__snapshot_path(node->directory, index, true, path, sizeof path);
+    node->io->vtable->open(node->io, begin_step(node, OPENING), path, FL_IO_WRITE | FL_IO_CREATE);
+}
+
+void fl__save_head(struct fl_node *node, fl_index index, uint64_t time_us, struct fl__entry *configuration)
+{
+    node->snapshot_tasks->saver->is_whole = true;
+    open_file(node, index, time_us, configuration);
+}
+
 void fl__save_begin(struct fl_node *node)
 {
     struct fl__saver *saver = node->snapshot_tasks->saver;
     const struct fl__applier *applier = &node->applier;
-    char path[FL__PATH_MAX];
+    if (node->snapshots.is_on_disk) {
+        node->snapshots.on_disk.wants_head = true;
+        return;
+    }
     if (saver->step != IDLE || fl__snapshot_receive_is_busy(node) || !node->snapshots.is_given ||
         !node->snapshots.configuration || node->is_closing ||
         applier->applied <= fl__snapshot_files_newest(node).index ||
@@ -324,16 +357,7 @@ void fl__save_begin(struct fl_node *node)
         become_idle(node);
         return;
     }
-    saver->began_at = node->now;
-    saver->log_before = fl__wal_written(node->wal);
-    saver->head = (struct fl__snapshot_head){.index = applier->applied,
-                                             .time_us = applier->time_us,
-                                             .wall_ahead_us = fl__wall_at(&node->wall, applier->applied),
-                                             .level = fl__level_at(node, applier->applied),
-                                             .configuration = fl__entry_hold(node->snapshots.configuration)};
-    memcpy(saver->head.cluster_id, node->identity.cluster_id, sizeof saver->head.cluster_id);
-    fl__snapshot_path(node->directory, applier->applied, true, path, sizeof path);
-    node->io->vtable->open(node->io, begin_step(node, OPENING), path, FL_IO_WRITE | FL_IO_CREATE);
+    open_file(node, applier->applied, applier->time_us, node->snapshots.configuration);
 }
 
 void fl__save_drop(struct fl_node *node)

@@ -60,6 +60,11 @@ static void take(struct fl_node *node)
     bool is_far = applier->commit - applier->applied > FAR;
     bool is_half_full = fl__wal_used(node->wal) > node->options.log_size_max / 2;
     snapshots->missed = 0;
+    if (snapshots->is_on_disk) {
+        fl__compare_tell_checksum(node);
+        snapshots->on_disk.wants_head = true;
+        return;
+    }
     if (fl__resync_pauses_at_marker(node))
         return;
     if ((is_far && !is_half_full) || fl__save_is_busy(node) || fl__snapshot_receive_is_busy(node))
@@ -106,6 +111,15 @@ static bool is_full(const struct fl_node *node)
            grown(node) > 0;
 }
 
+/* A log that refuses commands does not grow, and its last marker may have freed nothing, as when the save
+ * failed. So markers follow, with pauses, until both snapshots cover the log as it was at the refusal. */
+static bool needs_room(const struct fl_node *node)
+{
+    struct fl__snapshot_id kept[2];
+    fl__wal_snapshots(node->wal, kept);
+    return kept[1].index < node->snapshots.full_at;
+}
+
 /* A member that is not connected may have little. */
 static bool have_all_ample_space(struct fl_node *node)
 {
@@ -128,7 +142,7 @@ static bool has_grown_enough(const struct fl_node *node, uint64_t least)
 
 static bool is_marker_due(struct fl_node *node)
 {
-    if (!has_grown_enough(node, GROWTH_MIN))
+    if (node->snapshots.is_on_disk || !has_grown_enough(node, GROWTH_MIN))
         return false;
     if (!have_all_ample_space(node))
         return true;
@@ -163,8 +177,10 @@ static void maybe_mark(struct fl_node *node)
     if (node->status.role != FL_LEADER || !node->snapshots.is_given ||
         fl__node_level(node) < FL__LEVEL_SNAPSHOTS || is_saving(node))
         return;
+    const bool retries = needs_room(node) && node->now >= node->snapshots.hasty_until;
     if (fl__snapshot_request_is_pending(node) ||
-        (applies_markers(node) && (is_full(node) || needs_first_snapshot(node) || is_marker_due(node))))
+        (applies_markers(node) &&
+         (is_full(node) || retries || needs_first_snapshot(node) || is_marker_due(node))))
         (void)append_marker(node); /* Else with the next turn. */
 }
 
@@ -195,7 +211,7 @@ int fl_node_snapshots(struct fl_node *node, const struct fl_snapshots *snapshots
     if (node->is_closing)
         return FL_ESTOPPED;
     if (!snapshots->take || !snapshots->read || !snapshots->release || !snapshots->load ||
-        node->applier.applied != node->applier.resumed)
+        node->snapshots.is_on_disk || node->applier.applied + node->applier.handed != node->applier.resumed)
         return FL_EINVAL;
     node->snapshots.functions = *snapshots;
     node->snapshots.is_given = true;
@@ -208,7 +224,8 @@ static void update_peer_state(struct fl_node *node)
     struct fl__snapshot_state *snapshots = &node->snapshots;
     const uint64_t *disk_free = node->options.disk_free;
     const bool is_ample = disk_free && __atomic_load_n(disk_free, __ATOMIC_RELAXED) >= HASTY_FREE_MIN;
-    const fl_index receiving = fl__snapshot_receive_index(node);
+    const fl_index receiving =
+        snapshots->on_disk.receiving != 0 ? snapshots->on_disk.receiving : fl__snapshot_receive_index(node);
     if (is_ample == snapshots->has_ample_space && receiving == snapshots->receiving)
         return;
     snapshots->has_ample_space = is_ample;
@@ -224,7 +241,8 @@ fl_time_us fl__snapshot_schedule_look(struct fl_node *node)
     fl__snapshot_files_look(node);
     update_peer_state(node);
     fl_time_us at = fl__repair_look(node);
-    fl__load_look(node);
+    if (!snapshots->is_on_disk)
+        fl__load_look(node);
     if (snapshots->reload_at > node->now)
         fl__earlier(&at, snapshots->reload_at);
     fl__compare_look(node);
@@ -238,6 +256,8 @@ fl_time_us fl__snapshot_schedule_look(struct fl_node *node)
     fl__snapshot_repeat_look(node);
     if (node->raft)
         maybe_mark(node);
+    if (needs_room(node) && snapshots->hasty_until > node->now)
+        fl__earlier(&at, snapshots->hasty_until);
     fl__earlier(&at, fl__save_look(node));
     fl__earlier(&at, fl__snapshot_receive_look(node));
     fl__earlier(&at, fl__snapshot_send_look(node));

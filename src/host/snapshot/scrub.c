@@ -18,6 +18,7 @@
 #include "host/node/level.h"
 #include "host/node/snapshot_files.h"
 #include "host/replication/fatal.h"
+#include "host/snapshot/inspect.h"
 #include "host/snapshot/receive.h"
 #include "host/snapshot/save.h"
 #include "host/snapshot/tasks.h"
@@ -204,7 +205,7 @@ static bool read_chunks(struct fl_node *node)
     scrubber->id = kept[scrubber->snapshot];
     scrubber->read_size = 0;
     scrubber->is_busy = true;
-    if (fl_node_inspect(node, scrubber->id.index, scrubber->chunk, CHUNKS, on_chunk, on_chunks, node) !=
+    if (fl__inspect_begin(node, scrubber->id.index, scrubber->chunk, CHUNKS, on_chunk, on_chunks, node) !=
         FL_OK)
         on_chunks(node, FL_EBUSY);
     return true;
@@ -362,7 +363,8 @@ fl_time_us fl__scrub_look(struct fl_node *node)
     const fl_time_us every = node->options.scrub_every_us ? node->options.scrub_every_us : WEEK_US;
     if (!node->raft || scrubber->is_busy)
         return UINT64_MAX;
-    if (scrubber->step == RESTING && node->snapshots.reload_at != 0 && !fl__snapshot_receive_is_busy(node) &&
+    if (scrubber->step == RESTING && node->snapshots.reload_at != 0 && !node->snapshots.is_on_disk &&
+        !fl__snapshot_receive_is_busy(node) &&
         !fl__fatal_is_void(node, fl__snapshot_files_newest(node).index))
         start_hurried(node);
     if (node->options.scrub_rate == 0 && !scrubber->is_hurried)

@@ -91,10 +91,20 @@ static void open_file(struct sender *sender, const struct fl__snapshot_id *id)
 
 /* ----------------------------------------------------------------------------------------------- offering */
 
-/* The file cannot be opened or read. If it is the newest snapshot, the members take another one. */
+/* The newest snapshot. Of two heads the older one if the log follows it: more states cover it. */
+static struct fl__snapshot_id find_offered(const struct fl_node *node)
+{
+    struct fl__snapshot_id kept[2];
+    fl__wal_snapshots(node->wal, kept);
+    const fl_index older = kept[1].index;
+    return kept[node->snapshots.is_on_disk && older > 0 && older >= node->owner.first &&
+                older >= fl__wal_compacted(node->wal)];
+}
+
+/* The file cannot be opened or read. If it is the one to offer, the members take another snapshot. */
 static void note_unreadable(struct sender *sender)
 {
-    if (sender->id.index == fl__snapshot_files_newest(sender->node).index)
+    if (sender->id.index == find_offered(sender->node).index)
         sender->node->snapshots.repair.wants_new = true;
 }
 
@@ -123,7 +133,7 @@ static bool is_outdated(const struct sender *sender)
 static void prepare_offer(struct fl_node *node, struct fl__slot *slot)
 {
     struct sender *sender = sender_of(node, slot);
-    struct fl__snapshot_id newest = fl__snapshot_files_newest(node);
+    struct fl__snapshot_id newest = find_offered(node);
     slot->replica->wants_offer = false;
     if (newest.index == 0 || newest.index < node->owner.first || !slot->is_up ||
         slot->channel->protocol < FL__PROTOCOL_PARTS)
@@ -216,10 +226,16 @@ static void start_read(struct sender *sender)
                                    ask->size, ask->offset);
 }
 
-static void keep_rate(struct fl_node *node, uint64_t size)
+fl_time_us fl__snapshot_send_allowed_at(const struct fl_node *node)
+{
+    return node->snapshot_tasks->senders->next_at;
+}
+
+void fl__snapshot_send_count(struct fl_node *node, uint64_t size)
 {
     struct fl__snapshot_senders *senders = node->snapshot_tasks->senders;
     uint64_t rate = node->options.catch_up_rate;
+    node->snapshots.sent_size += size;
     if (rate == 0)
         return;
     senders->next_at = senders->next_at > node->now ? senders->next_at : node->now;
@@ -248,8 +264,7 @@ static void send_bytes(struct sender *sender, size_t size)
         sent += part;
     }
     sender->sent += sent;
-    node->snapshots.sent_size += sent;
-    keep_rate(node, sent);
+    fl__snapshot_send_count(node, sent);
 }
 
 /* No file is open. If another snapshot was asked for meanwhile, its file is next: before that of a newer

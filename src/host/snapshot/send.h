@@ -21,6 +21,9 @@ FL_MUST_USE int fl__snapshot_send_asked(struct fl_node *node, struct fl__slot *s
 fl_time_us fl__snapshot_send_look(struct fl_node *node);
 void fl__snapshot_send_end(struct fl_node *node);
 bool fl__snapshot_send_is_busy(const struct fl_node *node); /* A disk operation is in flight. */
+/* All transfers share options.catch_up_rate: each counts what it sends, and then waits until that time. */
+void fl__snapshot_send_count(struct fl_node *node, uint64_t size);
+fl_time_us fl__snapshot_send_allowed_at(const struct fl_node *node);
 /* Whether any member is getting a snapshot from here. */
 bool fl__snapshot_send_is_asked(const struct fl_node *node);
 /* The snapshot that this member is getting from here; 0: none. */

@@ -72,7 +72,8 @@ fl_time_us fl__skip_look(struct fl_node *node)
 {
     struct fl__fatal *fatal = &node->fatal;
     maybe_ask_for_snapshot(node);
-    if (fatal->copies_from == 0 || fl__snapshot_receive_is_busy(node) || node->snapshots.is_noting)
+    if (fatal->copies_from == 0 || node->snapshots.is_on_disk || fl__snapshot_receive_is_busy(node) ||
+        node->snapshots.is_noting)
         return UINT64_MAX;
     if (fl__snapshot_files_newest(node).index >= fatal->copies_from) {
         fl__fatal_reload(node);

@@ -128,6 +128,12 @@ static const char *const names[FL__MARK_COUNT] = {
     [FL__MARK_READ_DEPOSED] =
         "a client read from a replaced leader after its successor had acknowledged a write",
     [FL__MARK_MOVED_ABOVE_LIMIT] = "a script moved a job through a node above maxmemory",
+    [FL__MARK_BATCHES_OVERLAPPED] = "a state machine had two batches at once",
+    [FL__MARK_VIEW_INSTALLED] = "a state machine installed a copy of another member's state",
+    [FL__MARK_VIEW_SENDER_DIED] = "a node died while it sent a view of its state",
+    [FL__MARK_VIEW_RECEIVER_DIED] = "a node died while it received a view",
+    [FL__MARK_INSTALL_INTERRUPTED] = "a node died while its state machine installed a copy",
+    [FL__MARK_HEAD_INTERRUPTED] = "a node died right after its state machine had installed a copy",
 };
 
 #define MORE_WORDS (sizeof((struct fl_sim_result *)NULL)->more_marks / sizeof(uint64_t))

@@ -11,6 +11,7 @@
 #include "sim/common/history.h"
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
+#include "sim/nodes/on_disk_faults.h"
 #include "sim/nodes/power.h"
 
 #include <inttypes.h>
@@ -25,12 +26,14 @@
 struct applied {
     uint64_t entry, state; /* Hashes. */
     uint64_t time_us;
+    bool lacks_state; /* No node has stopped after this entry: it lay within batches. */
 };
 
 struct home;
 
 /* A process, and the machine in it. */
 struct lodging {
+    struct fl__on_disk_faults on_disk; /* First: the node's `state` is its address too. */
     struct home *home;
     struct fl__life_node *node;
     struct fl_machine machine;
@@ -50,7 +53,8 @@ struct home {
     fl_time_us work_until;
     uint64_t checks;
     struct fl__chance pictures;
-    uint64_t piece_max; /* Bytes of a picture that are read at once; 0: as many as there are. */
+    uint64_t piece_max;    /* Bytes of a picture that are read at once; 0: as many as there are. */
+    uint32_t death_chance; /* At a step of a transfer, in a thousand. */
 };
 
 static struct home *home_of(const struct fl_sim_life *life)
@@ -90,13 +94,23 @@ static struct applied *remember(struct home *home)
     return &home->list[home->count++];
 }
 
+/* Whether the machine's state is the one that was there after this entry. The first one seen counts. */
+static bool has_state_of(const struct lodging *lodging, fl_index index)
+{
+    const struct home *home = lodging->home;
+    struct applied *known = &home->list[index - 1];
+    const uint64_t state = home->user->hash ? home->user->hash(lodging->machine.state) : 0;
+    if (known->lacks_state)
+        known->state = state;
+    known->lacks_state = false;
+    return known->state == state;
+}
+
 /* The machine's state holds the entry that it was offered last: so it must be as it was after that. */
 static void judge_state(struct lodging *lodging)
 {
     struct home *home = lodging->home;
-    const struct applied now = {.entry = lodging->offered.entry,
-                                .state = home->user->hash ? home->user->hash(lodging->machine.state) : 0,
-                                .time_us = lodging->offered.time_us};
+    const struct applied now = lodging->offered;
     fl_index index = ++lodging->applied;
     lodging->is_offered = false;
     if (index > home->count)
@@ -104,7 +118,7 @@ static void judge_state(struct lodging *lodging)
     const struct applied *known = &home->list[index - 1];
     if (known->entry != now.entry)
         fail(lodging, "R5", "applies a different entry %" PRIu64 " than was applied before", index);
-    else if (known->state != now.state)
+    else if (!has_state_of(lodging, index))
         fail(lodging, "R21", "has a different state after entry %" PRIu64 " than was there before", index);
     home->checks++;
 }
@@ -127,15 +141,61 @@ static void judge_loaded(struct lodging *lodging, fl_index index)
         fl__mark(home->life->result, FL__MARK_INSTALLED);
     if (index > home->count)
         fail(lodging, "R18", "has a snapshot of entry %" PRIu64 ", which no node has applied", index);
-    else if (home->user->hash && home->list[index - 1].state != home->user->hash(lodging->machine.state))
+    else if (!has_state_of(lodging, index))
         fail(lodging, "R21", "loads a different state after entry %" PRIu64 " than was there before", index);
+}
+
+/* The machine has got another state, which was not compared yet. */
+static bool is_replaced(struct lodging *lodging)
+{
+    lodging->is_loaded |= lodging->on_disk.is_installed;
+    lodging->on_disk.is_installed = false;
+    return lodging->is_loaded;
+}
+
+/* No batch is open, so the state is the one after `applied`. Any of its entries may be acknowledged. */
+static void judge_between_batches(struct lodging *lodging)
+{
+    struct home *home = lodging->home;
+    if (lodging->applied > 0 && !has_state_of(lodging, lodging->applied))
+        fail(lodging, "R21", "has a different state after entry %" PRIu64 " than was there before",
+             lodging->applied);
+    if (lodging->applied > home->acknowledged)
+        home->acknowledged = lodging->applied;
+}
+
+static void apply_batch(void *state, struct fl_batch *batch)
+{
+    struct lodging *lodging = state;
+    struct home *home = lodging->home;
+    if (is_replaced(lodging))
+        judge_loaded(lodging, batch->entries[0].index - 1);
+    if (lodging->node->node->applier.batch_count > 1)
+        fl__mark(home->life->result, FL__MARK_BATCHES_OVERLAPPED);
+    else if (!home->life->result->failed)
+        judge_between_batches(lodging);
+    for (uint32_t k = 0; k < batch->count; k++, home->checks++) {
+        const struct fl_entry *entry = &batch->entries[k];
+        if (entry->index != lodging->applied + 1 || entry->index > home->count + 1) {
+            fail(lodging, "R7", "applies entry %" PRIu64 " after entry %" PRIu64, entry->index,
+                 lodging->applied);
+            break;
+        }
+        if (++lodging->applied > home->count)
+            *remember(home) =
+                (struct applied){.entry = hash_entry(entry), .time_us = entry->time_us, .lacks_state = true};
+        if (home->list[entry->index - 1].entry != hash_entry(entry))
+            fail(lodging, "R5", "applies a different entry %" PRIu64 " than was applied before",
+                 entry->index);
+    }
+    lodging->machine.apply_batch(lodging->machine.state, batch);
 }
 
 static void apply(void *state, const struct fl_entry *entry, struct fl_request *request)
 {
     struct lodging *lodging = state;
     struct home *home = lodging->home;
-    if (lodging->is_loaded)
+    if (is_replaced(lodging))
         judge_loaded(lodging, entry->index - 1);
     if (lodging->is_offered && entry->index > lodging->applied + 1)
         judge_state(lodging);
@@ -144,7 +204,8 @@ static void apply(void *state, const struct fl_entry *entry, struct fl_request *
         return;
     }
     lodging->is_offered = true;
-    lodging->offered = (struct applied){.entry = hash_entry(entry), .time_us = entry->time_us};
+    lodging->offered =
+        (struct applied){.entry = hash_entry(entry), .time_us = entry->time_us, .lacks_state = true};
     if (request && entry->index > home->acknowledged)
         home->acknowledged = entry->index;
     lodging->machine.apply(lodging->machine.state, entry, request);
@@ -258,6 +319,18 @@ static void give_snapshots(struct lodging *lodging)
     fl_assert(result == FL_OK); /* Nothing is applied yet. */
 }
 
+static void give_on_disk(struct lodging *lodging)
+{
+    struct home *home = lodging->home;
+    lodging->on_disk = (struct fl__on_disk_faults){.node = lodging->node,
+                                                   .functions = home->user->on_disk,
+                                                   .state = lodging->machine.state,
+                                                   .chance = &home->pictures,
+                                                   .piece_max = home->piece_max,
+                                                   .death_chance = home->death_chance};
+    fl__on_disk_faults_begin(&lodging->on_disk);
+}
+
 /* ---------------------------------------------------------------------------------------------- processes */
 
 /* Nothing that the machine left in flight can come back any more. */
@@ -290,7 +363,7 @@ static void resume(struct lodging *lodging)
         return;
     }
     const struct applied *known = &home->list[status.applied - 1];
-    if (home->user->hash && known->state != home->user->hash(lodging->machine.state))
+    if (!has_state_of(lodging, status.applied))
         fail(lodging, "R21", "resumes with a different state after entry %" PRIu64 " than was there before",
              status.applied);
     else if (known->time_us != status.time_us)
@@ -311,8 +384,9 @@ static int open_node(struct fl__life_node *node, const struct fl_node_options *o
                                        .event = event,
                                        .room = room,
                                        .reading = reading,
-                                       .prefetch = lodging->machine.prefetch ? prefetch : NULL};
-    if (!lodging->machine.apply) {
+                                       .prefetch = lodging->machine.prefetch ? prefetch : NULL,
+                                       .apply_batch = lodging->machine.apply_batch ? apply_batch : NULL};
+    if (!lodging->machine.apply && !lodging->machine.apply_batch) {
         fail(lodging, "machine", "got none of the functions that are required: start() must set apply");
         return FL_EINVAL;
     }
@@ -321,6 +395,8 @@ static int open_node(struct fl__life_node *node, const struct fl_node_options *o
         resume(lodging);
     if (error == FL_OK && home->user->snapshots)
         give_snapshots(lodging);
+    if (error == FL_OK && home->user->on_disk)
+        give_on_disk(lodging);
     return error;
 }
 
@@ -337,7 +413,7 @@ static void on_closed(void *context)
 static void close_node(struct fl__life_node *node)
 {
     struct lodging *lodging = &home_of(node->life)->lodgings[node->number];
-    if (!lodging->is_loaded)
+    if (!is_replaced(lodging))
         judge_kept(lodging);
     fl_node_close(node->node, on_closed, lodging);
 }
@@ -357,6 +433,8 @@ static void begin(struct fl_sim_life *life)
     home->pictures = fl__chance_begin(life->plan.seed, FL__STREAM_PICTURES);
     if (fl__chance_is(&home->pictures, 700))
         home->piece_max = fl__chance_octave(&home->pictures, 16, 4096);
+    if (home->user->on_disk)
+        home->death_chance = (uint32_t)fl__chance_octave(&home->pictures, 16, 500);
     if (home->user->begin)
         home->user->begin(home->user->context, life);
 }
@@ -422,9 +500,11 @@ static void judge(struct fl_sim_life *life)
         struct lodging *lodging = &home->lodgings[n];
         if (!fl__life_counts(&life->nodes[n]))
             continue;
-        if (lodging->is_loaded)
+        if (is_replaced(lodging))
             judge_loaded(lodging, fl__node_status_of(lodging->node).applied);
         judge_kept(lodging);
+        if (lodging->machine.apply_batch && !life->result->failed)
+            judge_between_batches(lodging);
         if (lodging->applied < home->acknowledged)
             fail(lodging, "L2",
                  "has applied all up to entry %" PRIu64 ", and entry %" PRIu64 " was acknowledged",

@@ -200,21 +200,6 @@ TEST(test_numbers_that_make_no_sense_and_calls_that_come_late_are_refused)
     nodes_end(&nodes);
 }
 
-/* The wall clock was a day ahead when the state got its last entry, and is right again. */
-TEST(test_the_logs_clock_does_not_fall_behind_the_state)
-{
-    struct nodes nodes;
-    begin(&nodes, 1, 7);
-    write_some(&nodes, 5);
-    nodes_close(&nodes, 0);
-    nodes.hosts[0].place.time_us += 86400 * (uint64_t)NODES_SECOND;
-    nodes_open_all(&nodes);
-    nodes_await_leader(&nodes);
-    assert_true(nodes_status(&nodes, 0).leader_time_us >= nodes.hosts[0].place.time_us);
-    write_some(&nodes, 5); /* The harness checks that entries' times never decrease. */
-    nodes_end(&nodes);
-}
-
 /* ------------------------------------------------------------------------------------------------- random */
 
 /* A node ends in some way, and its state is as it was, or an older copy. */

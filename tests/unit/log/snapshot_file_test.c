@@ -114,7 +114,7 @@ TEST(test_an_impossible_head_is_none)
         fl__store64(bytes.data + at, before);
     }
     assert_true(refused > 60);
-    fl__store32(bytes.data + 8, 2);
+    fl__store32(bytes.data + 8, 3);
     fl__store64(bytes.data + bytes.size - 8, XXH3_64bits(bytes.data, bytes.size - 8));
     assert_int_equal(fl__snapshot_decode(bytes.data, bytes.size, &head, &id), FL_EVERSION);
     fl__buffer_release(&bytes);

@@ -4,7 +4,8 @@
  * The nodes' disks are the simulator's. The databases lie on the real one: so they survive each loss of
  * power, and are ahead of their nodes' logs then. When a node's disk is found empty, its database goes too.
  *
- * FL_TEST_CASES sets the number of seeds, FL_TEST_LONG=1 makes it many. */
+ * FL_TEST_CASES sets the number of seeds, FL_TEST_LONG=1 makes it many. FL_TEST_SEED runs one, and
+ * FL_TEST_TRACE=1 shows its events. */
 #include <fairlead/sim.h>
 
 #include "sim/common/marks.h"
@@ -39,8 +40,9 @@ struct town {
 
 /* A node's process. */
 struct office {
-    struct queue queue; /* First: the example's functions get it. */
+    struct sqlite_state state; /* First: the example's functions get it. It has no thread here. */
     struct town *town;
+    char directory[80];
 };
 
 /* ---------------------------------------------------------------------------------------------- databases */
@@ -52,7 +54,7 @@ static void name_directory(uint32_t n, char out[16])
 
 static void remove_database(struct town *town, uint32_t n)
 {
-    static const char *const files[] = {"jobs.db", "jobs.db-wal", "jobs.db-shm", "jobs.new"};
+    static const char *const files[] = {"state.db", "state.db-wal", "state.db-shm", "state.new"};
     char name[16], path[64];
     name_directory(n, name);
     for (size_t k = 0; k < sizeof files / sizeof *files; k++) {
@@ -61,34 +63,19 @@ static void remove_database(struct town *town, uint32_t n)
     }
 }
 
-/* Whether an earlier process of this node left its file there. */
-static bool was_here(struct fl_io *io)
+static bool is_disk_empty(struct fl_io *io)
 {
-    struct fl_io_op op = {0};
-    io->vtable->open(io, &op, "jobs", FL_IO_READ);
-    bool is_there = io->vtable->wait(io, &op) >= 0;
-    if (!is_there)
-        io->vtable->open(io, &op, "jobs", FL_IO_WRITE | FL_IO_CREATE);
-    if (!is_there && io->vtable->wait(io, &op) < 0)
-        return false;
-    struct fl_io_file *file = op.file;
-    io->vtable->close_file(io, &op, file);
-    (void)io->vtable->wait(io, &op);
-    io->vtable->sync_directory(io, &op, "");
-    (void)io->vtable->wait(io, &op);
-    return is_there;
+    char name[FL_NAME_MAX];
+    return fl_node_name_in(io, "data", name) == FL_ENOENT;
 }
 
 /* ------------------------------------------------------------------------------------------------ offices */
 
-static void apply_job(void *state, const struct fl_entry *entry, struct fl_request *request)
+static void reply_job(struct sqlite_state *state, struct fl_request *request, const char *result)
 {
-    struct office *office = state;
-    assert_true(store(&office->queue, entry));
-    if (!request)
-        return;
-    office->town->added += entry->size > 0;
-    office->town->taken += office->queue.taken != NULL;
+    struct town *town = ((struct office *)state)->town;
+    town->added += result == NULL;
+    town->taken += result != NULL;
     free(request->owner);
 }
 
@@ -114,13 +101,15 @@ static void start_office(void *context, struct fl_sim_life *life, uint32_t n, st
     assert_non_null(office);
     name_directory(n, name);
     office->town = town;
-    if (!was_here(fl_sim_io(life, n)))
+    if (is_disk_empty(fl_sim_io(life, n)))
         remove_database(town, n);
-    office->queue.directory = openat(town->root, name, O_RDONLY | O_DIRECTORY);
-    assert_true(office->queue.directory >= 0);
-    snprintf(office->queue.path, sizeof office->queue.path, "%s/%s/jobs.db", town->path, name);
-    assert_int_equal(open_database(&office->queue), FL_OK);
-    *machine = (struct fl_machine){.state = office, .apply = apply_job, .answer = answer_job};
+    snprintf(office->directory, sizeof office->directory, "%s/%s", town->path, name);
+    office->state.directory = office->directory;
+    office->state.schema = schema;
+    office->state.execute = execute;
+    office->state.reply = reply_job;
+    assert_int_equal(open_database(&office->state), FL_OK);
+    *machine = (struct fl_machine){.state = office, .apply_batch = apply_batch, .answer = answer_job};
 }
 
 /* What a damaged log contradicts is made anew. */
@@ -128,14 +117,15 @@ static void resume_office(void *context, struct fl_sim_life *life, uint32_t n, s
                           void *state)
 {
     struct office *office = state;
-    (void)context;
+    struct fl_error_report report;
     (void)life;
-    (void)n;
-    office->queue.node = node;
-    if (resume(&office->queue) == FL_OK)
+    office->state.node = node;
+    if (fl_node_resume_at(node, &office->state.position, &report) == FL_OK)
         return;
-    forget(&office->queue);
-    assert_int_equal(open_database(&office->queue), FL_OK);
+    close_database(&office->state);
+    remove_database(context, n);
+    assert_int_equal(open_database(&office->state), FL_OK);
+    assert_int_equal(fl_node_resume_at(node, &office->state.position, &report), FL_OK);
 }
 
 static void stop_office(void *context, uint32_t n, void *state)
@@ -143,11 +133,7 @@ static void stop_office(void *context, uint32_t n, void *state)
     struct office *office = state;
     (void)context;
     (void)n;
-    sqlite3_close(office->queue.database);
-    close(office->queue.directory);
-    if (office->queue.incoming)
-        fclose(office->queue.incoming);
-    free(office->queue.taken);
+    close_database(&office->state);
     free(office);
 }
 
@@ -157,7 +143,8 @@ struct wish {
 };
 
 /* Somewhat more jobs are added than taken. */
-static void work(void *context, struct fl_sim_life *life, uint32_t n, struct fl_node *node, uint64_t random)
+static void add_or_take(void *context, struct fl_sim_life *life, uint32_t n, struct fl_node *node,
+                        uint64_t random)
 {
     struct wish *wish = calloc(1, sizeof *wish);
     size_t size = random % 5 < 2 ? 0 : 1 + random / 5 % (sizeof wish->job - 1);
@@ -177,7 +164,7 @@ static uint64_t hash(const void *state)
     sqlite3_stmt *jobs;
     uint64_t hash = 1;
     const char *sql = "SELECT id, length(job), substr(job, 1, 1) FROM jobs ORDER BY id";
-    assert_int_equal(sqlite3_prepare_v2(office->queue.database, sql, -1, &jobs, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_prepare_v2(office->state.database, sql, -1, &jobs, NULL), SQLITE_OK);
     while (sqlite3_step(jobs) == SQLITE_ROW)
         for (int k = 0; k < 3; k++)
             hash =
@@ -189,6 +176,13 @@ static uint64_t hash(const void *state)
 
 /* -------------------------------------------------------------------------------------------------- tests */
 
+static void print_event(void *context, const struct fl_sim_event *event)
+{
+    (void)context;
+    if (!event->is_detail)
+        printf("%9" PRIu64 " %s %s\n", event->time_us, event->node ? event->node : "", event->text);
+}
+
 static void test_jobs_live_through_all_faults(void **state)
 {
     struct town *town = *state;
@@ -196,11 +190,12 @@ static void test_jobs_live_through_all_faults(void **state)
                                            .begin = begin_life,
                                            .start = start_office,
                                            .opened = resume_office,
-                                           .work = work,
+                                           .work = add_or_take,
                                            .stop = stop_office,
                                            .hash = hash,
-                                           .snapshots = &snapshots};
-    uint64_t count = seeds_count(15, 1000), first = 1, marks[64] = {0};
+                                           .on_disk = &on_disk};
+    uint64_t count = seeds_count(15, 1000), first = 1;
+    struct fl_sim_result all = {0};
     if (getenv("FL_TEST_SEED")) {
         first = strtoull(getenv("FL_TEST_SEED"), NULL, 10);
         count = 1;
@@ -211,15 +206,16 @@ static void test_jobs_live_through_all_faults(void **state)
         fl_sim_options_init(&options);
         options.seed = seed;
         options.machine = &machine;
+        options.tell = getenv("FL_TEST_TRACE") ? print_event : NULL;
         fl_sim_run(&options, &result);
         if (result.failed)
             fail_msg("seed %" PRIu64 ": %s", seed, result.text);
-        for (int k = 0; k < 64; k++)
-            marks[k] += result.marks >> k & 1;
+        fl__marks_add(&all, &result);
     }
     assert_true(town->added > 0 && town->taken > 0);
     if (count >= 15)
-        assert_true(marks[FL__MARK_RESUMED] > 0 && marks[FL__MARK_LOADED] > 0);
+        assert_true(fl_sim_has_mark(&all, FL__MARK_RESUMED) &&
+                    fl_sim_has_mark(&all, FL__MARK_VIEW_INSTALLED));
 }
 
 static int open_town(void **state)

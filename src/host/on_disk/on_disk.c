@@ -1,0 +1,175 @@
+/* on_disk.c - decides whether an on-disk state must be replaced, and runs this folder's other modules. */
+#include "host/on_disk/on_disk.h"
+
+#include "host/common/deadline.h"
+#include "host/common/thread_check.h"
+#include "host/node/host.h"
+#include "host/node/snapshot_files.h"
+#include "host/on_disk/compact.h"
+#include "host/on_disk/tasks.h"
+#include "host/on_disk/view_receive.h"
+#include "host/on_disk/view_send.h"
+#include "host/snapshot/resync.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+void fl__on_disk_destroy(struct fl_node *node)
+{
+    if (!node->on_disk_tasks)
+        return;
+    free(node->on_disk_tasks->receiver);
+    free(node->on_disk_tasks->senders);
+    free(node->on_disk_tasks);
+    node->on_disk_tasks = NULL;
+}
+
+static const char *why_refused(const struct fl_node *node, const struct fl_on_disk *on_disk)
+{
+    if (!on_disk->sync || !on_disk->open_view || !on_disk->read_view || !on_disk->close_view ||
+        !on_disk->receive || !on_disk->install || !on_disk->discard)
+        return "a function is missing; only checksum() is optional";
+    if (node->snapshots.is_given)
+        return "the node has snapshot functions already";
+    if (node->applier.applied + node->applier.handed != node->applier.resumed)
+        return "entries were applied already; call it right after opening the node";
+    if (!node->applier.resume.has_position)
+        return "fl_node_resume_at() must succeed first, also for an empty state";
+    return NULL;
+}
+
+int fl_node_on_disk(struct fl_node *node, const struct fl_on_disk *on_disk)
+{
+    fl__thread_check(node->io, __func__);
+    if (node->is_closing)
+        return FL_ESTOPPED;
+    const char *why = why_refused(node, on_disk);
+    if (why) {
+        fl__say(&node->log, FL_LOG_ERROR, "refuses fl_node_on_disk(): %s", why);
+        return FL_EINVAL;
+    }
+    node->on_disk_tasks = calloc(1, sizeof *node->on_disk_tasks);
+    if (!node->on_disk_tasks || fl__view_send_create(node) != FL_OK ||
+        fl__view_receive_create(node) != FL_OK) {
+        fl__on_disk_destroy(node);
+        return FL_ENOMEM;
+    }
+    node->snapshots.on_disk.functions = *on_disk;
+    node->snapshots.is_given = node->snapshots.is_on_disk = true;
+    fl__compact_begin(node);
+    return FL_OK;
+}
+
+int fl__on_disk_take(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame)
+{
+    if (!node->on_disk_tasks)
+        return FL_EMESSAGE;
+    return frame->kind == FL__FRAME_VIEW ? fl__view_receive_take(node, slot, frame)
+                                         : fl__view_send_asked(node, slot, frame);
+}
+
+/* ----------------------------------------------------------------------------------------------- the need */
+
+static fl_index highest(fl_index one, fl_index other)
+{
+    return one > other ? one : other;
+}
+
+/* The machine has lost entries that it had reported as durable, and that the log no longer has. */
+static bool is_state_lost(const struct fl_node *node)
+{
+    return node->applier.applied < highest(fl__wal_compacted(node->wal), node->snapshots.installed.index);
+}
+
+/* No state is taken from below the newest head, because damage to the log is not repaired there. */
+static struct fl__view_need find_need(const struct fl_node *node)
+{
+    const struct fl__snapshot_state *snapshots = &node->snapshots;
+    const fl_index head = highest(fl__snapshot_files_newest(node).index, snapshots->installed.index);
+    const fl_index least =
+        highest(highest(head, 1), highest(snapshots->on_disk.offered, node->fatal.copies_from));
+    const bool is_resync = snapshots->resync.step == FL__RESYNC_LOADING;
+    if (is_resync || is_state_lost(node) || node->fatal.must_reload || node->fatal.copies_from != 0)
+        return (struct fl__view_need){.least = least, .is_unusable = true, .from_leader = is_resync};
+    return (struct fl__view_need){.least = snapshots->on_disk.offered > node->applier.applied ? least : 0};
+}
+
+/* Such a node refuses requests, leaves the lead to others, and says why in its status. */
+static void report_unusable(struct fl_node *node)
+{
+    struct fl__on_disk_state *on_disk = &node->snapshots.on_disk;
+    char why[sizeof node->applier.stuck] = "";
+    if (node->fatal.halt.index != 0)
+        return;
+    if (!is_state_lost(node) && node->fatal.is_ruined && node->fatal.must_reload &&
+        fl__view_receive_found_none(node))
+        (void)snprintf(
+            why, sizeof why, "%s",
+            "the machine has abandoned an entry, and no connected member has a usable state: restart "
+            "the node, so that it resumes from its stored position");
+    else if (is_state_lost(node) || node->fatal.must_reload)
+        (void)snprintf(
+            why, sizeof why, "%s; %s",
+            is_state_lost(node) ? "the state is older than the log's first entry"
+                                : "the state holds a skipped or failed entry",
+            fl__view_receive_found_none(node)
+                ? "no connected member has a usable state: start one, or put back a copy of the state"
+                : "the node gets another member's state");
+    if ((why[0] == '\0' && !on_disk->is_reported) || strcmp(why, node->applier.stuck) == 0)
+        return;
+    on_disk->is_reported = why[0] != '\0';
+    memcpy(node->applier.stuck, why, sizeof why);
+    if (on_disk->is_reported)
+        fl__tell(node, FL_LOG_ERROR, &(struct fl_node_event){.kind = FL_NODE_DAMAGED},
+                 "cannot apply entries: %s", why);
+}
+
+/* With both heads unreadable the dates of entries are unknown, until snapshot/replace_unreadable.c has got
+ * another member's head. It gets one only when the state covers it. */
+static void await_head(struct fl_node *node)
+{
+    struct fl__snapshot_state *snapshots = &node->snapshots;
+    if (!snapshots->repair.started_without)
+        return;
+    snapshots->repair.started_without = snapshots->repair.needs_file = snapshots->installs == 0;
+    snapshots->reload_at = snapshots->installs == 0 ? node->now : 0;
+}
+
+/* -------------------------------------------------------------------------------------------------- turns */
+
+fl_time_us fl__on_disk_look(struct fl_node *node)
+{
+    if (!node->on_disk_tasks || node->is_closing)
+        return UINT64_MAX;
+    await_head(node);
+    const struct fl__view_need need = find_need(node);
+    fl_time_us at = fl__view_receive_look(node, &need);
+    if (node->is_closing)
+        return UINT64_MAX;
+    const bool leads = node->status.role == FL_LEADER && !fl__view_receive_is_installing(node);
+    if (node->snapshots.resync.step == FL__RESYNC_LOADING && (leads || fl__view_receive_found_none(node)))
+        fl__resync_give_up(node);
+    report_unusable(node);
+    node->snapshots.must_load =
+        is_state_lost(node) || node->snapshots.repair.started_without || fl__view_receive_is_installing(node);
+    fl__earlier(&at, fl__view_send_look(node));
+    fl__earlier(&at, fl__compact_look(node));
+    return at;
+}
+
+void fl__on_disk_end(struct fl_node *node)
+{
+    if (!node->on_disk_tasks)
+        return;
+    fl__view_receive_end(node);
+    fl__view_send_end(node);
+}
+
+uint32_t fl__on_disk_fill_jobs(const struct fl_node *node, struct fl_node_job *out, uint32_t room)
+{
+    if (!node->on_disk_tasks || room == 0)
+        return 0;
+    const uint32_t count = fl__view_receive_fill_job(node, out);
+    return count + fl__view_send_fill_jobs(node, out + count, room - count);
+}

@@ -1,0 +1,199 @@
+/* batch.c - hands committed entries to a state machine in batches: see fairlead/on_disk.h.
+ *
+ * The node changes nothing when it hands out a batch. Its entries count as applied, and meet their requests,
+ * only when the batch ends. So requests time out, and reads wait, as they do for entries that the machine has
+ * not got yet.
+ *
+ * The node hands out the next batch while the machine works on one, unless another module must see the state
+ * between the two. A batch holds references to its entries, so it can outlive the node. */
+#include "host/replication/batch.h"
+
+#include "host/common/thread_check.h"
+#include "host/node/host.h"
+#include "host/node/internal_entries.h"
+#include "host/node/snapshot_files.h"
+#include "host/replication/apply.h"
+#include "host/replication/crashes.h"
+#include "host/replication/fatal.h"
+#include "host/replication/forward.h"
+
+#include <stdlib.h>
+
+struct fl__open_batch {
+    struct fl_batch shown; /* First, so that the machine's pointer is one to this struct. */
+    struct fl_node *node;  /* NULL: it has closed. */
+    struct fl__entry **held;
+    struct fl_entry views[];
+};
+
+static const struct fl_entry *last_of(const struct fl__open_batch *batch)
+{
+    return &batch->views[batch->shown.count - 1];
+}
+
+static bool is_skipped(const struct fl__open_batch *batch, uint32_t place)
+{
+    return batch->held[place]->kind == FL_ENTRY_COMMAND && !batch->views[place].data;
+}
+
+/* A marker needs the state as it is there, and a configuration changes how later entries are described. */
+static bool ends_batch(const struct fl__entry *entry)
+{
+    return entry->kind == FL_ENTRY_CONFIGURATION ||
+           fl__internal_entry_kind_of(entry) == FL__INTERNAL_ENTRY_MARKER;
+}
+
+/* After a death within a batch, its entries go one at a time, so that the next death names its entry. */
+static bool goes_alone(const struct fl_node *node, fl_index index)
+{
+    const struct fl__crashes *crashes = node->fatal.crashes;
+    return crashes->suspect_count > 0 || index <= crashes->alone_until;
+}
+
+static void set_crash_mark(struct fl_node *node)
+{
+    const struct fl__applier *applier = &node->applier;
+    const struct fl__open_batch *first = applier->batches[0];
+    uint64_t mark = 0;
+    if (applier->handed == 1)
+        mark = first->views[0].index + (is_skipped(first, 0) ? FL__MARK_SKIPPED : 0);
+    else if (applier->handed > 1)
+        mark = FL__MARK_BATCH + applier->applied + applier->handed;
+    node->fatal.crashes->mark = mark;
+}
+
+/* ---------------------------------------------------------------------------------------------- beginning */
+
+/* Repairs and scrubs act only while no batch is open, so that happens once in each heartbeat interval. */
+static bool may_overlap(const struct fl_node *node)
+{
+    const struct fl__applier *applier = &node->applier;
+    const struct fl__open_batch *open = applier->batches[applier->batch_count - 1];
+    return applier->batch_count < FL_BATCHES_MAX && !ends_batch(open->held[open->shown.count - 1]) &&
+           !goes_alone(node, last_of(open)->index) && !fl__node_is_stuck(node) &&
+           fl__roster_skip_decided(&node->roster, UINT64_MAX) <= node->fatal.checked &&
+           node->now - applier->idle_at < node->options.heartbeat_us;
+}
+
+static bool may_begin(const struct fl_node *node)
+{
+    const struct fl__applier *applier = &node->applier;
+    return applier->applied + applier->handed < applier->commit && fl__node_is_sure(node) &&
+           !node->is_closing && node->fatal.halt.index == 0 && !node->snapshots.is_marked &&
+           (applier->batch_count == 0 || may_overlap(node));
+}
+
+/* How many entries from `first` on are at hand, and may go into one batch. */
+static uint32_t count_entries(struct fl_node *node, fl_index first)
+{
+    const struct fl_node_limits *limits = &node->options.limits;
+    const uint32_t most = goes_alone(node, first) ? 1 : limits->turn_entries;
+    uint64_t size = 0;
+    uint32_t count = 0;
+    while (count < most && size < limits->turn_size && first + count <= node->applier.commit) {
+        const struct fl__entry *entry = fl__apply_find(node, first + count, count == 0);
+        if (!entry || fl__fatal_admit(node, entry) == FL__ADMIT_NOT)
+            break;
+        count++;
+        size += entry->size;
+        if (ends_batch(entry))
+            break;
+    }
+    return count;
+}
+
+/* NULL: no entry is at hand, or memory is short. The next round tries again. */
+static struct fl__open_batch *make_batch(struct fl_node *node)
+{
+    const struct fl__applier *applier = &node->applier;
+    const fl_index first = applier->applied + applier->handed + 1;
+    const uint32_t count = count_entries(node, first);
+    const size_t size_each = sizeof(struct fl_entry) + sizeof(struct fl__entry *);
+    struct fl__open_batch *batch = count > 0 ? malloc(sizeof *batch + count * size_each) : NULL;
+    if (!batch)
+        return NULL;
+    *batch = (struct fl__open_batch){.shown = {.entries = batch->views, .count = count},
+                                     .node = node,
+                                     .held = (struct fl__entry **)(batch->views + count)};
+    uint64_t time_us = applier->batch_count > 0 ? last_of(applier->batches[applier->batch_count - 1])->time_us
+                                                : applier->time_us;
+    for (uint32_t k = 0; k < count; k++) {
+        struct fl__entry *entry = batch->held[k] = fl__entry_hold(fl__apply_find(node, first + k, false));
+        time_us = entry->time_us > time_us ? entry->time_us : time_us;
+        batch->views[k] =
+            fl__apply_describe(node, entry, time_us, fl__roster_skip_of(&node->roster, entry->index) != NULL);
+    }
+    fl_node_position(node, last_of(batch), &batch->shown.position);
+    return batch;
+}
+
+void fl__batch_apply_some(struct fl_node *node)
+{
+    struct fl__applier *applier = &node->applier;
+    struct fl__open_batch *batch;
+    uint32_t count = 0;
+    if (applier->batch_count == 0)
+        applier->idle_at = node->now;
+    while (count < FL_BATCHES_MAX && may_begin(node) && (batch = make_batch(node))) {
+        count++;
+        applier->batches[applier->batch_count++] = batch;
+        applier->handed += batch->shown.count;
+        applier->applying = FL__APPLYING_BATCH;
+        set_crash_mark(node);
+        node->machine.apply_batch(node->machine.state, &batch->shown);
+    }
+    fl__apply_tidy(node);
+}
+
+/* ------------------------------------------------------------------------------------------------- ending */
+
+static void count_as_applied(struct fl_node *node, struct fl__open_batch *batch)
+{
+    struct fl__applier *applier = &node->applier;
+    const uint32_t count = batch->shown.count;
+    fl_assert(applier->batches[0] == batch && !applier->is_replying); /* Batches end in their order. */
+    applier->batch_count--;
+    for (uint32_t k = 0; k < applier->batch_count; k++)
+        applier->batches[k] = applier->batches[k + 1];
+    applier->handed -= count;
+    applier->applied += count;
+    applier->time_us = last_of(batch)->time_us;
+    applier->applying = applier->batch_count > 0 ? FL__APPLYING_BATCH : FL__APPLYING_NOTHING;
+    set_crash_mark(node);
+    fl__crashes_pass(node->fatal.crashes, applier->applied);
+    fl__snapshot_files_applied(node, batch->held[count - 1]);
+    fl__apply_end_hold(node);
+}
+
+void fl_batch_end(struct fl_batch *shown,
+                  void (*reply)(const struct fl_batch *batch, uint32_t place, struct fl_request *request))
+{
+    struct fl__open_batch *batch = (struct fl__open_batch *)shown;
+    struct fl_node *node = batch->node;
+    if (node) {
+        fl__thread_check(node->io, __func__);
+        fl__node_now(node);
+        count_as_applied(node, batch);
+        node->applier.is_replying = true;
+        for (uint32_t k = 0; k < shown->count; k++) {
+            struct fl_request *request = fl__apply_match(node, batch->held[k], is_skipped(batch, k));
+            node->committed_count += request != NULL;
+            if (request && reply)
+                reply(shown, k, request);
+        }
+        node->applier.is_replying = false;
+        if (!node->is_closing)
+            fl__fatal_look(node); /* A skip may have been decided meanwhile. */
+        fl__node_wake(node);
+    }
+    for (uint32_t k = 0; k < shown->count; k++)
+        fl__entry_release(batch->held[k]);
+    free(batch);
+}
+
+void fl__batch_detach(struct fl_node *node)
+{
+    struct fl__applier *applier = &node->applier;
+    while (applier->batch_count > 0)
+        applier->batches[--applier->batch_count]->node = NULL;
+}

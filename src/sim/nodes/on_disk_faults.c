@@ -1,0 +1,133 @@
+/* on_disk_faults.c - stands between a node and the struct fl_on_disk of its machine: see on_disk_faults.h. */
+#include "sim/nodes/on_disk_faults.h"
+
+#include "host/node/host.h"
+#include "io/memory.h"
+#include "sim/common/marks.h"
+#include "sim/common/sim.h"
+#include "sim/nodes/life.h"
+#include "sim/nodes/power.h"
+
+#define PIECES_PER_STEP 8 /* A view has many pieces, so each is less likely to be fatal. */
+#define CALLS_MAX 16      /* On files, after an install: enough to reach the head that follows it. */
+
+/* The process dies now, or within its next calls on files. */
+static void maybe_die(struct fl__on_disk_faults *faults, uint32_t share, enum fl__mark mark)
+{
+    struct fl__life_node *node = faults->node;
+    const struct fl_sim_life *life = node->life;
+    if (life->fault_at == FL__NEVER || life->plan.weights[FL_SIM_CRASH] == 0 || node->power != FL__POWER_ON ||
+        fl__chance_below(faults->chance, (uint64_t)1000 * share) >= faults->death_chance)
+        return;
+    fl__mark(life->result, mark);
+    fl__node_die_in(node, fl__chance_from(faults->chance, 1, CALLS_MAX));
+    if (fl__chance_is(faults->chance, 500))
+        fl__memory_crash(node->io);
+}
+
+static void require(const struct fl__on_disk_faults *faults, bool holds, const char *text)
+{
+    if (!holds)
+        fl__life_fail(faults->node->life, "L6", text);
+}
+
+/* False: the caller says FL_EBUSY. */
+static bool cut_piece(struct fl__on_disk_faults *faults, size_t *size)
+{
+    if (faults->piece_max == 0)
+        return true;
+    const size_t most = (size_t)fl__chance_from(faults->chance, 1, faults->piece_max);
+    *size = *size < most ? *size : most;
+    return !fl__chance_is(faults->chance, 300);
+}
+
+static int sync_state(void *state, struct fl_position *position)
+{
+    struct fl__on_disk_faults *faults = state;
+    require(faults, !faults->is_installing, "L6: a node syncs its state during an install");
+    const int result = faults->functions->sync(faults->state, position);
+    faults->is_syncing = result == FL_EBUSY;
+    return result;
+}
+
+static int open_view(void *state, void **view, struct fl_position *position)
+{
+    struct fl__on_disk_faults *faults = state;
+    const bool was_set = *view != NULL;
+    require(faults, !faults->is_installing, "L6: a node opens a view during an install");
+    const int result = faults->functions->open_view(faults->state, view, position);
+    faults->view_count += !was_set && *view;
+    if (result == FL_OK)
+        maybe_die(faults, 1, FL__MARK_VIEW_SENDER_DIED);
+    return result;
+}
+
+static int64_t read_view(void *state, void *view, void *out, size_t size)
+{
+    struct fl__on_disk_faults *faults = state;
+    maybe_die(faults, PIECES_PER_STEP, FL__MARK_VIEW_SENDER_DIED);
+    return cut_piece(faults, &size) ? faults->functions->read_view(faults->state, view, out, size) : FL_EBUSY;
+}
+
+static void close_view(void *state, void *view)
+{
+    struct fl__on_disk_faults *faults = state;
+    faults->view_count--;
+    faults->functions->close_view(faults->state, view);
+}
+
+static int64_t receive(void *state, uint64_t offset, const void *data, size_t size)
+{
+    struct fl__on_disk_faults *faults = state;
+    maybe_die(faults, PIECES_PER_STEP, FL__MARK_VIEW_RECEIVER_DIED);
+    return cut_piece(faults, &size) ? faults->functions->receive(faults->state, offset, data, size)
+                                    : FL_EBUSY;
+}
+
+static int install(void *state)
+{
+    struct fl__on_disk_faults *faults = state;
+    const bool is_applying = faults->node->node->applier.applying != FL__APPLYING_NOTHING;
+    require(faults, faults->view_count == 0 && !faults->is_syncing && !is_applying,
+            "L6: a node installs a copy while it uses its state");
+    if (!faults->is_installing)
+        maybe_die(faults, 1, FL__MARK_INSTALL_INTERRUPTED);
+    const int result = faults->functions->install(faults->state);
+    faults->is_installing = result == FL_EBUSY;
+    faults->is_installed |= result == FL_OK;
+    if (result == FL_OK) {
+        fl__mark(faults->node->life->result, FL__MARK_VIEW_INSTALLED);
+        maybe_die(faults, 1, FL__MARK_HEAD_INTERRUPTED);
+    }
+    return result;
+}
+
+static void discard(void *state)
+{
+    struct fl__on_disk_faults *faults = state;
+    faults->functions->discard(faults->state);
+}
+
+static uint64_t checksum(void *state)
+{
+    struct fl__on_disk_faults *faults = state;
+    return faults->functions->checksum(faults->state);
+}
+
+void fl__on_disk_faults_begin(struct fl__on_disk_faults *faults)
+{
+    const struct fl_on_disk *user = faults->functions;
+    const struct fl_on_disk wrapped = {.sync = user->sync ? sync_state : NULL,
+                                       .open_view = user->open_view ? open_view : NULL,
+                                       .read_view = user->read_view ? read_view : NULL,
+                                       .close_view = user->close_view ? close_view : NULL,
+                                       .receive = user->receive ? receive : NULL,
+                                       .install = user->install ? install : NULL,
+                                       .discard = user->discard ? discard : NULL,
+                                       .checksum = user->checksum ? checksum : NULL,
+                                       .tail_size = user->tail_size};
+    if (fl_node_on_disk(faults->node->node, &wrapped) != FL_OK)
+        fl__life_fail(faults->node->life, "machine",
+                      "machine: fl_node_on_disk() fails: a function is missing, `snapshots` is set too, or "
+                      "opened() has not called fl_node_resume_at() with success");
+}

@@ -1,0 +1,193 @@
+/* node_batch_test.c - entries in batches: apply_batch() and fl_batch_end(). */
+#include <string.h>
+
+#include "support/nodes_on_disk.h"
+#include "support/test.h"
+
+#define MOMENT (NODES_SECOND / 50)
+
+static void begin(struct disk_nodes *cluster, uint32_t count, uint64_t seed)
+{
+    disk_init(cluster, count, seed);
+    cluster->nodes.command_size = 4;
+    cluster->nodes.options.limits.turn_entries = 100;
+    nodes_open_all(&cluster->nodes);
+    disk_write(cluster, 1);
+    nodes_run(&cluster->nodes, NODES_SECOND);
+}
+
+static const struct nodes_ask *propose(struct disk_nodes *cluster, uint32_t n)
+{
+    const struct nodes_ask *ask = nodes_propose(&cluster->nodes, n);
+    nodes_run(&cluster->nodes, MOMENT);
+    return ask;
+}
+
+static void end_all(struct disk_nodes *cluster, uint32_t n)
+{
+    cluster->hosts[n].keeps_batches = false;
+    while (cluster->hosts[n].batch_count > 0)
+        disk_end_batch(cluster, n);
+}
+
+TEST(test_commands_in_flight_share_batches_up_to_the_limit)
+{
+    struct disk_nodes cluster;
+    begin(&cluster, 3, 1);
+    for (uint32_t k = 0; k < 1500; k++)
+        (void)nodes_propose(&cluster.nodes, k % 3);
+    nodes_must_settle(&cluster.nodes, NODES_SECOND);
+    assert_int_equal(cluster.nodes.told_count, 1501);
+    for (uint32_t n = 0; n < 3; n++)
+        assert_int_equal(cluster.hosts[n].largest_batch, 100);
+    disk_end(&cluster);
+}
+
+TEST(test_requests_are_answered_only_from_batches_that_have_ended)
+{
+    struct disk_nodes cluster;
+    begin(&cluster, 1, 2);
+    const fl_index before = nodes_status(&cluster.nodes, 0).applied;
+    cluster.hosts[0].keeps_batches = true;
+    const struct nodes_ask *first = propose(&cluster, 0), *second = propose(&cluster, 0);
+    const struct nodes_ask *read = nodes_read(&cluster.nodes, 0);
+    nodes_run(&cluster.nodes, MOMENT);
+    const struct nodes_ask *third = propose(&cluster, 0);
+    assert_int_equal(cluster.hosts[0].batch_count, FL_BATCHES_MAX);
+    assert_int_equal(nodes_status(&cluster.nodes, 0).applied, before);
+    assert_int_equal(first->answers + read->answers, 0);
+    disk_end_batch(&cluster, 0);
+    nodes_run(&cluster.nodes, MOMENT);
+    assert_true(first->answers == 1 && second->answers + read->answers == 0);
+    disk_end_batch(&cluster, 0);
+    nodes_run(&cluster.nodes, MOMENT);
+    assert_true(second->answers == 1 && read->answers == 1 && third->answers == 0);
+    end_all(&cluster, 0);
+    disk_end(&cluster);
+}
+
+TEST(test_a_request_times_out_in_a_slow_batch_unless_the_machine_reports_progress)
+{
+    struct disk_nodes cluster;
+    begin(&cluster, 1, 3);
+    cluster.hosts[0].keeps_batches = true;
+    const struct nodes_ask *ask = propose(&cluster, 0);
+    for (int k = 0; k < 10; k++) {
+        fl_node_hold(cluster.nodes.hosts[0].node, NULL);
+        nodes_run(&cluster.nodes, NODES_SECOND);
+    }
+    assert_int_equal(ask->answers, 0);
+    nodes_run(&cluster.nodes, 5 * NODES_SECOND);
+    assert_int_equal(ask->outcome, FL_EUNKNOWN);
+    end_all(&cluster, 0);
+    disk_end(&cluster);
+}
+
+TEST(test_a_leader_that_cannot_apply_a_batch_leaves_the_lead_to_another)
+{
+    struct disk_nodes cluster;
+    begin(&cluster, 3, 4);
+    const uint32_t leader = nodes_await_leader(&cluster.nodes);
+    cluster.hosts[leader].keeps_batches = true;
+    (void)propose(&cluster, leader);
+    fl_node_hold(cluster.nodes.hosts[leader].node, "the disk is full");
+    assert_int_not_equal(nodes_await_leader(&cluster.nodes), leader);
+    assert_non_null(
+        strstr(nodes_status(&cluster.nodes, leader).damage, "cannot be applied: the disk is full"));
+    assert_int_equal(nodes_read(&cluster.nodes, leader)->outcome, FL_EUNAVAILABLE);
+    end_all(&cluster, leader);
+    disk_write(&cluster, 5);
+    assert_false(nodes_status(&cluster.nodes, leader).damaged);
+    disk_end(&cluster);
+}
+
+TEST(test_a_batch_outlives_its_node)
+{
+    struct disk_nodes cluster;
+    begin(&cluster, 1, 5);
+    cluster.hosts[0].keeps_batches = true;
+    const struct nodes_ask *ask = propose(&cluster, 0);
+    nodes_close(&cluster.nodes, 0);
+    assert_int_equal(ask->outcome, FL_EUNKNOWN);
+    end_all(&cluster, 0);
+    nodes_open_all(&cluster.nodes);
+    disk_write(&cluster, 1);
+    assert_int_equal(cluster.nodes.hosts[0].count, 3);
+    disk_end(&cluster);
+}
+
+/* Members whose batches end at different entries would save different states. */
+TEST(test_a_snapshot_in_a_file_is_taken_exactly_at_its_marker)
+{
+    struct disk_nodes cluster;
+    struct nodes *nodes = &cluster.nodes;
+    disk_init(&cluster, 3, 6);
+    nodes->saves = true;
+    nodes_open_all(nodes);
+    disk_write(&cluster, 5);
+    const uint32_t leader = nodes_await_leader(nodes), slow = (leader + 1) % 3;
+    cluster.hosts[slow].keeps_batches = true;
+    assert_int_equal(fl_node_snapshot(nodes->hosts[leader].node), FL_OK);
+    const fl_index marker = nodes_status(nodes, leader).last;
+    for (int k = 0; k < 3; k++)
+        (void)propose(&cluster, leader);
+    assert_int_equal(cluster.hosts[slow].batch_count, 1);
+    end_all(&cluster, slow);
+    nodes_run(nodes, NODES_SECOND);
+    for (uint32_t n = 0; n < 3; n++) {
+        assert_int_equal(nodes_status(nodes, n).snapshot, marker);
+        assert_int_equal(nodes_told(nodes, n, FL_NODE_DIVERGED), 0);
+    }
+    disk_end(&cluster);
+}
+
+/* The process ends while the machine has its batches, and nothing of them is in the state. */
+static void die(struct disk_nodes *cluster, struct fl_crash_record *record)
+{
+    const struct fl_crash_record left = *record;
+    nodes_kill(&cluster->nodes, 0);
+    *record = left;
+    for (uint32_t k = 0; k < cluster->hosts[0].batch_count; k++)
+        fl_batch_end(cluster->hosts[0].batches[k], NULL);
+    cluster->hosts[0].batch_count = 0;
+    nodes_open_all(&cluster->nodes);
+    nodes_run(&cluster->nodes, 3 * NODES_SECOND);
+}
+
+TEST(test_a_fatal_entry_within_a_batch_is_found_and_skipped)
+{
+    struct disk_nodes cluster;
+    struct fl_crash_record record = {0};
+    struct fl_error_report report;
+    struct disk_host *disk = &cluster.hosts[0];
+    disk_init(&cluster, 1, 7);
+    cluster.nodes.options.crash_record = &record;
+    nodes_open_all(&cluster.nodes);
+    disk_write(&cluster, 1);
+    disk->keeps_batches = true;
+    const fl_index fatal = nodes_status(&cluster.nodes, 0).last + 2;
+    for (int k = 0; k < 3; k++)
+        (void)nodes_propose(&cluster.nodes, 0);
+    nodes_run(&cluster.nodes, MOMENT);
+    assert_int_equal(disk->batches[0]->count, 3);
+    die(&cluster, &record);
+    disk_end_batch(&cluster, 0);
+    nodes_run(&cluster.nodes, MOMENT);
+    for (int k = 0; k < 2; k++) {
+        assert_true(disk->batch_count == 1 && disk->batches[0]->count == 1);
+        assert_int_equal(disk->batches[0]->entries[0].index, fatal);
+        die(&cluster, &record);
+    }
+    assert_int_equal(nodes_status(&cluster.nodes, 0).fatal, fatal);
+    assert_int_equal(fl_node_skip(cluster.nodes.hosts[0].node, fatal, FL_SKIP_EVERYWHERE, &report), FL_OK);
+    nodes_run(&cluster.nodes, MOMENT);
+    assert_null(disk->batches[0]->entries[0].data);
+    disk_end_batch(&cluster, 0);
+    /* The state lies between the entry and the decision. Its position says that it has skipped the entry. */
+    disk->keeps_batches = false;
+    nodes_close(&cluster.nodes, 0);
+    nodes_open_all(&cluster.nodes);
+    disk_write(&cluster, 1);
+    assert_int_equal(cluster.nodes.hosts[0].count, 4);
+    disk_end(&cluster);
+}

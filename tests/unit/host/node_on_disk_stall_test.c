@@ -1,0 +1,178 @@
+/* node_on_disk_stall_test.c - a node with a state on disk recovers by itself once a fault has ended. */
+#include <stdio.h>
+#include <string.h>
+
+#include "host/node/host.h"
+#include "log/log.h"
+#include "support/harm_nodes.h"
+#include "support/nodes_on_disk.h"
+#include "support/test.h"
+
+static void write_without_waiting(struct nodes *nodes, uint32_t n, uint32_t rounds)
+{
+    for (uint32_t round = 0; round < rounds; round++) {
+        for (int k = 0; k < 20; k++)
+            (void)nodes_propose(nodes, n);
+        nodes_run(nodes, NODES_SECOND / 10);
+    }
+}
+
+static int try_write(struct nodes *nodes, uint32_t n)
+{
+    const struct nodes_ask *ask = nodes_propose(nodes, n);
+    nodes_run(nodes, 20 * NODES_SECOND);
+    assert_int_equal(ask->answers, 1);
+    return ask->outcome;
+}
+
+static void fail_snapshot_files(struct nodes *nodes, uint32_t n, uint32_t count)
+{
+    fl__memory_fail(nodes->hosts[n].io,
+                    &(struct fl__memory_failure){
+                        .call = FL__CALL_OPEN, .path = "snapshot-", .count = count, .error = FL_ENOSPC});
+}
+
+/* --------------------------------------------------------------------------------------------- a full log */
+
+enum fault { SYNC_STALLS, HEAD_FAILS, FILE_FAILS };
+
+static void fill_the_log_during(enum fault fault)
+{
+    struct disk_nodes cluster;
+    struct nodes *nodes = &cluster.nodes;
+    disk_init(&cluster, 1, 7);
+    nodes->saves = fault == FILE_FAILS;
+    nodes->options.log_size_max = 1 << 20;
+    nodes_open_all(nodes);
+    disk_write_past(&cluster);
+    cluster.hosts[0].sync_result = fault == SYNC_STALLS ? FL_EBUSY : FL_OK;
+    fail_snapshot_files(nodes, 0, fault == SYNC_STALLS ? 0 : 100000);
+    write_without_waiting(nodes, 0, 80);
+    assert_int_equal(try_write(nodes, 0), FL_ELOGFULL);
+    cluster.hosts[0].sync_result = FL_OK;
+    fail_snapshot_files(nodes, 0, 0);
+    nodes_run(nodes, 30 * NODES_SECOND);
+    assert_int_equal(try_write(nodes, 0), FL_OK);
+    disk_end(&cluster);
+}
+
+TEST(test_a_full_log_is_compacted_when_the_state_can_be_synced_again)
+{
+    fill_the_log_during(SYNC_STALLS);
+}
+
+TEST(test_a_full_log_is_compacted_when_a_head_can_be_written_again)
+{
+    fill_the_log_during(HEAD_FAILS);
+}
+
+TEST(test_a_full_log_is_compacted_when_a_snapshot_file_can_be_written_again)
+{
+    fill_the_log_during(FILE_FAILS);
+}
+
+TEST(test_a_follower_tries_a_failed_head_again_without_further_entries)
+{
+    struct disk_nodes cluster;
+    struct nodes *nodes = &cluster.nodes;
+    disk_init(&cluster, 3, 7);
+    nodes_open_all(nodes);
+    disk_write(&cluster, 5);
+    const uint32_t leader = nodes_await_leader(nodes), follower = (leader + 1) % 3;
+    fail_snapshot_files(nodes, follower, 1);
+    assert_int_equal(fl_node_snapshot(nodes->hosts[leader].node), FL_OK);
+    nodes_run(nodes, NODES_SECOND);
+    assert_int_equal(nodes_status(nodes, follower).snapshot, 0);
+    nodes_run(nodes, 10 * NODES_SECOND);
+    assert_int_equal(nodes_status(nodes, follower).snapshot, nodes_status(nodes, leader).snapshot);
+    disk_end(&cluster);
+}
+
+/* ---------------------------------------------------------------------------------------------- transfers */
+
+/* The leader drops its log up to the newer head, because an entry between the two heads is damaged. */
+TEST(test_a_head_below_the_beginning_of_the_log_is_not_offered)
+{
+    struct disk_nodes cluster;
+    struct nodes *nodes = &cluster.nodes;
+    struct fl__snapshot_id heads[2];
+    disk_init(&cluster, 3, 1);
+    nodes_open_all(nodes);
+    disk_write(&cluster, 10);
+    const uint32_t leader = nodes_await_leader(nodes), straggler = (leader + 1) % 3;
+    nodes_close(nodes, straggler);
+    for (int k = 0; k < 3; k++)
+        disk_write_past(&cluster);
+    nodes_run(nodes, 2 * NODES_SECOND);
+    fl__wal_snapshots(nodes->hosts[leader].node->wal, heads);
+    nodes_damage(nodes, leader, heads[1].index + 3);
+    assert_int_equal(nodes_open(nodes, straggler), FL_OK);
+    nodes_run(nodes, 60 * NODES_SECOND);
+    assert_int_equal(try_write(nodes, straggler), FL_OK);
+    disk_end(&cluster);
+}
+
+TEST(test_a_view_of_another_clusters_state_is_not_installed)
+{
+    struct disk_nodes other, cluster;
+    struct nodes *nodes = &cluster.nodes;
+    disk_init(&other, 1, 2);
+    other.nodes.cluster_id[0]++;
+    nodes_open_all(&other.nodes);
+    disk_write(&other, 50);
+    const struct fl_position foreign = other.hosts[0].position;
+    disk_end(&other);
+    disk_init(&cluster, 3, 2);
+    nodes_open_all(nodes);
+    disk_write(&cluster, 10);
+    const uint32_t leader = nodes_await_leader(nodes), follower = (leader + 1) % 3;
+    assert_int_equal(fl_node_resync(nodes->hosts[follower].node), FL_OK);
+    cluster.hosts[leader].view_position = &foreign;
+    nodes_run(nodes, 20 * NODES_SECOND);
+    assert_true(cluster.hosts[leader].views_opened > 0);
+    assert_int_equal(cluster.hosts[follower].installs, 0);
+    assert_int_equal(try_write(nodes, follower), FL_OK);
+    disk_end(&cluster);
+}
+
+TEST(test_a_resync_ends_if_a_batch_stays_open)
+{
+    struct disk_nodes cluster;
+    struct nodes *nodes = &cluster.nodes;
+    disk_init(&cluster, 3, 6);
+    nodes_open_all(nodes);
+    disk_write(&cluster, 10);
+    const uint32_t leader = nodes_await_leader(nodes), follower = (leader + 1) % 3;
+    cluster.hosts[follower].keeps_batches = true;
+    assert_int_equal(try_write(nodes, leader), FL_OK);
+    assert_int_equal(fl_node_resync(nodes->hosts[follower].node), FL_OK);
+    nodes_run(nodes, 40 * NODES_SECOND);
+    assert_int_equal(cluster.hosts[follower].discards, 1);
+    cluster.hosts[follower].keeps_batches = false;
+    while (cluster.hosts[follower].batch_count > 0)
+        disk_end_batch(&cluster, follower);
+    assert_int_equal(try_write(nodes, follower), FL_OK);
+    disk_end(&cluster);
+}
+
+TEST(test_a_resync_ends_when_its_member_becomes_the_leader)
+{
+    struct disk_nodes cluster;
+    struct nodes *nodes = &cluster.nodes;
+    char name[8];
+    disk_init(&cluster, 3, 8);
+    nodes->padding = 1 << 20;
+    nodes->options.catch_up_rate = 20000;
+    nodes->options.limits.part_size = 4096;
+    nodes_open_all(nodes);
+    disk_write(&cluster, 10);
+    const uint32_t leader = nodes_await_leader(nodes), follower = (leader + 1) % 3;
+    snprintf(name, sizeof name, "n%u", follower);
+    assert_int_equal(fl_node_resync(nodes->hosts[follower].node), FL_OK);
+    nodes_run(nodes, NODES_SECOND);
+    assert_int_equal(fl_node_transfer(nodes->hosts[leader].node, name), FL_OK);
+    nodes_run(nodes, 5 * NODES_SECOND);
+    assert_int_equal(try_write(nodes, follower), FL_OK);
+    assert_int_equal(cluster.hosts[follower].installs, 0);
+    disk_end(&cluster);
+}
