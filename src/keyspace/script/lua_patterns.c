@@ -192,8 +192,10 @@ static void close_capture(struct match *match, const char *at)
     int k = match->level - 1;
     while (k >= 0 && match->captures[k].size != UNFINISHED)
         k--;
-    if (k < 0)
+    if (k < 0) {
         luaL_error(match->lua, "invalid pattern capture");
+        return;
+    }
     match->captures[k].size = at - match->captures[k].start;
     note(match, CLOSE)->capture = (uint16_t)k;
 }

@@ -73,9 +73,9 @@ struct fl__state_walk {
     size_t head_size;
     struct fl__bytes data[2]; /* What follows it: a key, or what an element is made of. */
     size_t written;           /* Bytes of all three. */
+    bool has_deadlines;       /* The current key is an expiring hash. */
     bool has_elements;        /* The current key has more of them, */
     struct fl__spot spot;     /* from this one on. */
-    bool has_deadlines;       /* The current key is an expiring hash. */
     struct fl__deadline_walk deadlines;
     bool has_users;         /* The head, or what came before it, has all of them. */
     bool is_ended;          /* The head is the end. */
