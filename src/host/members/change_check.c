@@ -129,6 +129,18 @@ static bool has_quorum(struct fl_node *node, const struct fl__roster *next)
     return fl__roster_agree(next, is_heard) > 0;
 }
 
+/* If the leader's on-disk state is unusable, a member that goes may have the only one. */
+static bool may_lose_state(const struct fl_node *node, const struct fl__roster *now,
+                           const struct fl__roster *next)
+{
+    for (uint32_t k = 0; k < now->count && node->snapshots.on_disk.is_reported; k++) {
+        const uint32_t place = fl__roster_place(next, now->members[k].id);
+        if (will_stay(now, k) && (place == next->count || !will_stay(next, place)))
+            return true;
+    }
+    return false;
+}
+
 static enum fl__verdict weigh(struct fl_node *node, const struct fl__roster *now,
                               struct fl__change_request *request, struct fl__roster *next)
 {
@@ -139,6 +151,8 @@ static enum fl__verdict weigh(struct fl_node *node, const struct fl__roster *now
         return refuse(request, FL_CHANGE_VERSION, old);
     if (numbers->voters_then == 0)
         return refuse(request, FL_CHANGE_NO_VOTER, NULL);
+    if (!request->is_forced && may_lose_state(node, now, next))
+        return refuse(request, FL_CHANGE_WEAKENS, NULL);
     bool is_same =
         numbers->voters_then == numbers->voters_now && numbers->up_then == numbers->up_now && added == 0;
     if (is_same)

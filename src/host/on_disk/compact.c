@@ -45,10 +45,18 @@ static bool may_save_head(const struct fl_node *node)
            !fl__save_is_busy(node) && !fl__snapshot_receive_is_busy(node) && !node->snapshots.is_noting;
 }
 
+/* One from before the program called fl_node_on_disk(). The state may not be durable as far as it goes. */
+static bool has_snapshot_file(const struct fl_node *node)
+{
+    struct fl__snapshot_id kept[2];
+    fl__wal_snapshots(node->wal, kept);
+    return kept[0].size > 0 || kept[1].size > 0;
+}
+
 static bool is_head_due(const struct fl_node *node)
 {
-    return (node->snapshots.on_disk.wants_head || has_grown_enough(node)) && may_save_head(node) &&
-           node->applier.applied > fl__snapshot_files_newest(node).index;
+    return (node->snapshots.on_disk.wants_head || has_grown_enough(node) || has_snapshot_file(node)) &&
+           may_save_head(node) && node->applier.applied > fl__snapshot_files_newest(node).index;
 }
 
 /* A head from another member may replace the log only if the durable state covers it. */

@@ -47,7 +47,7 @@ static void stop(struct fl_node *node, struct fl__view_sender *sender)
 {
     close_view(node, sender);
     free(sender->window.bytes);
-    *sender = (struct fl__view_sender){0};
+    memset(sender, 0, sizeof *sender);
 }
 
 /* If the refusal is lost, the receiver asks again. */

@@ -135,6 +135,61 @@ TEST(test_a_view_of_another_clusters_state_is_not_installed)
     disk_end(&cluster);
 }
 
+static void on_changed(void *context, const struct fl_change_outcome *outcome)
+{
+    *(struct fl_change_outcome *)context = *outcome;
+}
+
+TEST(test_the_member_that_may_have_the_only_state_is_removed_only_by_force)
+{
+    struct disk_nodes cluster;
+    struct nodes *nodes = &cluster.nodes;
+    struct fl_change_outcome outcome = {0};
+    struct fl_node_change change = {.what = FL_CHANGE_REMOVE, .name = "n2"};
+    disk_init(&cluster, 3, 4);
+    nodes_open_all(nodes);
+    disk_write_past(&cluster);
+    disk_write_past(&cluster);
+    for (uint32_t n = 0; n < 3; n++)
+        nodes_close(nodes, n);
+    for (uint32_t n = 0; n < 2; n++) {
+        disk_put_back(&cluster, n, NULL);
+        assert_int_equal(nodes_open(nodes, n), FL_OK);
+    }
+    nodes_run(nodes, 10 * NODES_SECOND);
+    struct fl_node *leader = nodes->hosts[nodes_status(nodes, 0).role != FL_LEADER].node;
+    assert_int_equal(fl_node_change(leader, &change, on_changed, &outcome), FL_OK);
+    nodes_run(nodes, NODES_SECOND);
+    assert_int_equal(outcome.result, FL_EREFUSED);
+    assert_int_equal(outcome.why, FL_CHANGE_WEAKENS);
+    assert_int_equal(nodes_open(nodes, 2), FL_OK);
+    nodes_run(nodes, 20 * NODES_SECOND);
+    assert_int_equal(try_write(nodes, 0), FL_OK);
+    disk_end(&cluster);
+}
+
+TEST(test_after_a_change_over_the_state_is_synced_and_heads_replace_the_files)
+{
+    struct disk_nodes cluster;
+    struct nodes *nodes = &cluster.nodes;
+    disk_init(&cluster, 1, 5);
+    nodes->saves = true;
+    nodes_open_all(nodes);
+    for (int k = 0; k < 2; k++) {
+        disk_write(&cluster, 100);
+        nodes_snapshot(nodes);
+    }
+    nodes_close(nodes, 0);
+    nodes->saves = false;
+    cluster.tail_size = 1 << 30;
+    nodes_open_all(nodes);
+    nodes_run(nodes, 5 * NODES_SECOND);
+    assert_int_equal(cluster.hosts[0].synced.place.index, nodes_status(nodes, 0).applied);
+    assert_int_equal(try_write(nodes, 0), FL_OK);
+    assert_int_equal(nodes_status(nodes, 0).snapshots_size, 0);
+    disk_end(&cluster);
+}
+
 TEST(test_a_resync_ends_if_a_batch_stays_open)
 {
     struct disk_nodes cluster;
