@@ -34,7 +34,7 @@ export const MESSAGE = { VOTE: 3, VOTE_REPLY: 4, APPEND: 5, APPEND_REPLY: 6, REA
 export const ROLE = { CANDIDATE: 2, LEADER: 3 };
 export const OK = 0;
 
-const LIMITS = { timeout: 120_000, maxBuffer: 200 << 20 };
+const LIMITS = { timeout: 120_000, maxBuffer: 500 << 20 }; // A string can hardly be longer.
 
 /**
  * Runs a seed or a scenario file. The count includes the calls that are not printed because they change nothing.
