@@ -253,9 +253,10 @@ WRAP(void, fl_node_status, const struct fl_node *node, struct fl_node_status *ou
     out->terms += (uint64_t)fault_number("terms");
 }
 
-WRAP(int, statvfs, const char *path, struct statvfs *out)
+/* That is glibc's name for statvfs() with 64-bit file offsets. */
+WRAP(int, statvfs64, const char *path, struct statvfs *out)
 {
-    const int result = real_statvfs(path, out);
+    const int result = real_statvfs64(path, out);
     const uint64_t size = (uint64_t)fault_number("free");
     if (result == 0 && size > 0)
         out->f_bavail = size / out->f_frsize;
