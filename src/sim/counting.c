@@ -44,7 +44,8 @@ void fl__counting_answer(struct fl__counting *counting, uint64_t count, struct f
     if (outcome == FL_EUNAVAILABLE && call->number > 0)
         counting->asked--;
     if (outcome == FL_OK && count < call->known)
-        fl_sim_fail(counting->life, "L3", "L3: a read does not know what was acknowledged before it");
+        fl_sim_fail(counting->life, "L80",
+                    "L80: a stale read: it does not know what was acknowledged before it");
     free(call);
 }
 

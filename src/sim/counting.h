@@ -1,5 +1,5 @@
 /* counting.h - the clients of the simulator's own state machines. They write numbers and read how many there
- * are. A read must count every number that was acknowledged before it (L3), and so must the end (L2). */
+ * are. A read must count every number that was acknowledged before it (L80), as must the end (L2). */
 #ifndef FL_SIM_COUNTING_H
 #define FL_SIM_COUNTING_H
 
