@@ -53,7 +53,8 @@ class Connection:
 
     async def call(self, *words: str) -> Any:
         try:
-            return await asyncio.wait_for(self._call(*words), REPLY_TIMEOUT_S)
+            async with asyncio.timeout(REPLY_TIMEOUT_S):
+                return await self._call(*words)
         except (Refusal, *NO_REPLY):
             self.close()
             raise
@@ -112,7 +113,8 @@ async def http_get(address: Address, path: str, timeout_s: float = REPLY_TIMEOUT
             writer.close()
 
     try:
-        return await asyncio.wait_for(get(), timeout_s)
+        async with asyncio.timeout(timeout_s):
+            return await get()
     except NO_REPLY:
         return 0, ""
 

@@ -57,7 +57,8 @@ class Kubernetes:
 
     async def run_job(self, name: str, spec: Object) -> str:
         pod = Pod(name, spec["template"], self.store, self.network, self.image)
-        return await asyncio.wait_for(pod.run_to_completion(self.attached_input), spec.get("activeDeadlineSeconds"))
+        async with asyncio.timeout(spec.get("activeDeadlineSeconds")):
+            return await pod.run_to_completion(self.attached_input)
 
     @property
     def stateful_set(self) -> Object:

@@ -82,7 +82,9 @@ class Process:
     async def wait(self, seconds: float = PATIENCE_S) -> int | None:
         """Returns the exit status, or None if the process had to be killed after `seconds`."""
         try:
-            await asyncio.wait_for(self.ended.wait(), seconds)
+            # asyncio.wait_for() of Python 3.11 loses a cancellation that comes as the process ends.
+            async with asyncio.timeout(seconds):
+                await self.ended.wait()
             return self.child.wait()
         except asyncio.TimeoutError:
             self.child.kill()
