@@ -8,6 +8,7 @@
  * checksum is wrong if nothing was written there, or something that is not what was saved. */
 #include "sim/durable_machine.h"
 
+#include "io/memory.h"
 #include "sim/common/chance.h"
 #include "sim/common/history.h"
 #include "sim/common/sim.h"
@@ -50,14 +51,6 @@ struct ledger {
     struct fl_io_op holding;
     struct fl_entry held;
 };
-
-static void *take(size_t size)
-{
-    void *memory = calloc(1, size);
-    if (!memory)
-        fl_panic(__FILE__, __LINE__, "out of memory");
-    return memory;
-}
 
 /* ------------------------------------------------------------------------------------------------ on disk */
 
@@ -185,7 +178,7 @@ static void begin(void *context, struct fl_sim_life *life)
 
 static void start(void *context, struct fl_sim_life *life, uint32_t n, struct fl_machine *machine)
 {
-    struct ledger *ledger = take(sizeof *ledger);
+    struct ledger *ledger = fl__memory_take(sizeof *ledger);
     ledger->book = context;
     ledger->io = fl_sim_io(life, n);
     load(ledger);
@@ -242,7 +235,7 @@ static void judge(void *context, struct fl_sim_life *life, uint32_t n, const voi
 
 void fl__durable_machine_init(struct fl_sim_machine *machine)
 {
-    *machine = (struct fl_sim_machine){.context = take(sizeof(struct book)),
+    *machine = (struct fl_sim_machine){.context = fl__memory_take(sizeof(struct book)),
                                        .begin = begin,
                                        .start = start,
                                        .opened = opened,

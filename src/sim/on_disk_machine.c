@@ -5,6 +5,7 @@
  * state. Each copy has a random salt, so two views of one state differ in their bytes. */
 #include "sim/on_disk_machine.h"
 
+#include "io/memory.h"
 #include "sim/common/chance.h"
 #include "sim/common/history.h"
 #include "sim/common/sim.h"
@@ -63,14 +64,6 @@ struct view {
     struct image image;
     size_t read;
 };
-
-static void *allocate(size_t size)
-{
-    void *memory = calloc(1, size);
-    if (!memory)
-        fl_panic(__FILE__, __LINE__, "out of memory");
-    return memory;
-}
 
 static uint64_t check_of(const struct run *run, const struct image *image)
 {
@@ -238,7 +231,7 @@ static int sync_state(void *state, struct fl_position *position)
 static int open_view(void *state, void **out, struct fl_position *position)
 {
     struct table *table = state;
-    struct view *view = *out = allocate(sizeof *view);
+    struct view *view = *out = fl__memory_take(sizeof *view);
     seal(table->run, &table->state, &view->image);
     *position = view->image.position;
     return FL_OK;
@@ -335,7 +328,7 @@ static void begin(void *context, struct fl_sim_life *life)
 
 static void start(void *context, struct fl_sim_life *life, uint32_t n, struct fl_machine *machine)
 {
-    struct table *table = allocate(sizeof *table);
+    struct table *table = fl__memory_take(sizeof *table);
     table->run = context;
     table->io = fl_sim_io(life, n);
     load(table);
@@ -390,7 +383,7 @@ static void judge(void *context, struct fl_sim_life *life, uint32_t n, const voi
 
 void fl__on_disk_machine_init(struct fl_sim_machine *machine)
 {
-    struct run *run = allocate(sizeof *run);
+    struct run *run = fl__memory_take(sizeof *run);
     run->functions = (struct fl_on_disk){.sync = sync_state,
                                          .open_view = open_view,
                                          .read_view = read_view,
