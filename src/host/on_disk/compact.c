@@ -132,7 +132,7 @@ fl_time_us fl__compact_look(struct fl_node *node)
     if (result != FL_OK && result != FL_EBUSY)
         fl__tell(node, FL_LOG_WARN, &(struct fl_node_event){.kind = FL_NODE_SNAPSHOT_FAILED},
                  "cannot compact its log: the state machine's sync() %s%s",
-                 is_synced ? "gave no position that it was given; store the position of each batch"
+                 is_synced ? "returned an empty or invalid position; store the position of each batch"
                            : "failed: ",
                  is_synced ? "" : fl_error_text(result));
     tasks->sync_at = node->now + (result == FL_EBUSY ? FL__ON_DISK_POLL_US

@@ -242,10 +242,9 @@ static void end(struct fl_node *node)
     node->snapshots.taken++;
     const struct fl_node_event event = {.kind = FL_NODE_SNAPSHOT, .index = id.index};
     if (saver->head.lacks_state)
-        fl__tell(
-            node, FL_LOG_INFO, &event,
-            "notes that its state is durable up to entry %llu, and compacts its log up to the last such note",
-            (unsigned long long)id.index);
+        fl__tell(node, FL_LOG_INFO, &event,
+                 "synced its state up to entry %llu; the log is compacted up to the previous sync",
+                 (unsigned long long)id.index);
     else
         fl__tell(node, FL_LOG_INFO, &event, "saved a snapshot of entry %llu: %llu bytes in %llu ms",
                  (unsigned long long)id.index, (unsigned long long)id.size,
