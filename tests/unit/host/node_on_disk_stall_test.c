@@ -71,6 +71,26 @@ TEST(test_a_full_log_is_compacted_when_a_snapshot_file_can_be_written_again)
     fill_the_log_during(FILE_FAILS);
 }
 
+/* It cannot make room by itself, because a new head and a new log file come before the old files go. */
+TEST(test_a_follower_whose_disk_has_filled_catches_up_when_space_is_freed)
+{
+    struct disk_nodes cluster;
+    struct nodes *nodes = &cluster.nodes;
+    disk_init(&cluster, 3, 7);
+    nodes_open_all(nodes);
+    disk_write_past(&cluster);
+    const uint32_t leader = nodes_await_leader(nodes), follower = (leader + 1) % 3;
+    cluster.hosts[follower].sync_result = FL_EBUSY;
+    fl__disk_set_capacity(nodes->hosts[follower].disk, 700000);
+    write_without_waiting(nodes, leader, 200);
+    assert_true(nodes_status(nodes, follower).applied < nodes_status(nodes, leader).applied);
+    cluster.hosts[follower].sync_result = FL_OK;
+    fl__disk_set_capacity(nodes->hosts[follower].disk, UINT64_MAX);
+    nodes_run(nodes, 120 * NODES_SECOND);
+    assert_int_equal(try_write(nodes, follower), FL_OK);
+    disk_end(&cluster);
+}
+
 TEST(test_a_follower_tries_a_failed_head_again_without_further_entries)
 {
     struct disk_nodes cluster;
