@@ -40,9 +40,8 @@ static void add_rule(struct update *update, char sign, struct fl__file_record re
 
 /* Whether this node removes a holder. A member that is down keeps a password that is being rolled out. */
 static bool is_outdated(const struct fl_server *server, const struct fl_node_status *status,
-                        const struct fl__file_record *held)
+                        const struct fl__file_record *own, const struct fl__file_record *held)
 {
-    const struct fl__file_record *own = &server->logins->rotation.own.held;
     const bool differs = !fl__sha256_text_equal(held->hash, own->hash);
     if (held->holder == own->holder)
         return differs;
@@ -56,9 +55,9 @@ static bool is_outdated(const struct fl_server *server, const struct fl_node_sta
     return true;
 }
 
-static void add_removal(const struct fl_server *server, struct update *update, struct fl__file_record held)
+static void add_removal(const struct fl_server *server, const struct fl__own_file *own, struct update *update,
+                        struct fl__file_record held)
 {
-    const struct fl__own_file *own = &server->logins->rotation.own;
     struct fl__file_record old = held;
     old.kind = FL__FILE_OLD;
     old.until_s =
@@ -91,7 +90,7 @@ static bool is_dispensable(const struct fl__user *user, const struct fl_node_sta
     return fl__user_is_open(user) || user->passwords.count > 0;
 }
 
-/* A node without a password removes its own record, and as the leader those of former members. An added
+/* A node without a valid password removes its own record, and as the leader those of former members. An added
  * password stays, because no file has replaced it. Only the holder 0 can remove the last record. */
 static bool find_leftover(const struct fl_server *server, const struct fl_node_status *status,
                           struct update *out)
@@ -117,12 +116,27 @@ static bool find_leftover(const struct fl_server *server, const struct fl_node_s
     return false;
 }
 
+/* A file with a revoked password counts as unchanged, so the node acts on the password of its record. */
+static struct fl__own_file find_valid_file(const struct fl_server *server)
+{
+    const struct fl__user *user = server->users->plain;
+    const struct fl__own_file *own = &server->logins->rotation.own;
+    struct fl__own_file logged = {.now_s = own->now_s};
+    if (!own->has_password || fl__user_admits(user, own->held.hash))
+        return *own;
+    for (size_t at = 0;
+         !logged.has_password && fl__file_records_next(&user->file_holders, &at, &logged.held);)
+        logged.has_password =
+            logged.held.holder == own->held.holder && fl__user_admits(user, logged.held.hash);
+    return logged;
+}
+
 /* Writes the next entry that the log lacks. False: it lacks none. */
 static bool find_update(const struct fl_server *server, const struct fl_node_status *status,
                         struct update *out)
 {
     const struct fl__password_rotation *rotation = &server->logins->rotation;
-    const struct fl__own_file *own = &rotation->own;
+    const struct fl__own_file valid = find_valid_file(server), *own = &valid;
     const bool has_changed = rotation->changes != rotation->changes_logged && own->previous.hash[0] != '\0';
     struct fl__file_record record = own->held;
     bool is_logged = status->level < FL__FILE_HOLDERS_LEVEL;
@@ -130,8 +144,6 @@ static bool find_update(const struct fl_server *server, const struct fl_node_sta
         .args = {fl__bytes_of("ACL"), fl__bytes_of("SETUSER"), fl__bytes_of(FL__ACL_DEFAULT)}};
     if (!own->has_password)
         return status->level >= FL__FILE_HOLDERS_LEVEL && find_leftover(server, status, out);
-    if (!fl__user_admits(server->users->plain, own->held.hash))
-        return false;
     if (status->level < FL__FILE_HOLDERS_LEVEL) {
         record.kind = FL__FILE_NEW;
         record.until_s = overlap_end_s(server, own->now_s);
@@ -141,8 +153,8 @@ static bool find_update(const struct fl_server *server, const struct fl_node_sta
         add_rule(out, '#', own->previous);
     for (size_t at = 0; status->level >= FL__FILE_HOLDERS_LEVEL &&
                         fl__file_records_next(&server->users->plain->file_holders, &at, &record);) {
-        if (is_outdated(server, status, &record)) {
-            add_removal(server, out, record);
+        if (is_outdated(server, status, &own->held, &record)) {
+            add_removal(server, own, out, record);
             return true;
         }
         is_logged |= record.holder == own->held.holder;

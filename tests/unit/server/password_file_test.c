@@ -563,3 +563,27 @@ TEST(test_a_revocation_that_overtakes_a_file_change_stays_in_force)
     world_destroy(late);
     world_destroy(world);
 }
+
+TEST(test_a_leader_with_a_revoked_file_ends_the_passwords_of_absent_members)
+{
+    enum { REMOVED, DOWN, REMOVED_AND_NO_OWN_RECORD };
+    for (int kind = REMOVED; kind <= REMOVED_AND_NO_OWN_RECORD; kind++) {
+        struct world *world = begin_tracked("old");
+        struct fl_node_status *status = &world->node->status;
+        struct fl_io_stream *admin = log_in_as_old(world);
+        status->peers[1].up = status->peers[2].up = true;
+        hold(world, 1, "new", false);
+        hold(world, 2, "stale", false);
+        if (kind != REMOVED_AND_NO_OWN_RECORD)
+            change(world, "new");
+        expect(admin, "ACL SETUSER default <old", OK);
+        assert_int_equal(fl_server_change_password(world->server, "old", false), FL_OK);
+        pass_overlap(world);
+        assert_true(accepts(world, "stale"));
+        status->peers[2].up = false;
+        status->peer_count = kind == DOWN ? 3 : 2;
+        pass_overlap(world);
+        assert_true(!accepts(world, "old") && !accepts(world, "stale") && accepts(world, "new"));
+        world_destroy(world);
+    }
+}
