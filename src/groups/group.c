@@ -22,8 +22,6 @@
 #define TERMS_MAX 128
 #define WINDOW_MESSAGES_MAX 16
 
-#define SILENCE_TIMEOUTS 4 /* A connection is kept as long as a node would keep its own. */
-
 /* The arguments of fl_group_open(), with copies of what they point to. */
 struct opening {
     struct fl_node_options options;
@@ -301,8 +299,7 @@ int fl_group_open(struct fl_groups *groups, uint64_t id, const struct fl_node_op
     opening->machine = *machine;
     opening->opened = opened;
     group->opening = opening;
-    if (endpoint->silence_us < SILENCE_TIMEOUTS * own.election_timeout_us)
-        endpoint->silence_us = SILENCE_TIMEOUTS * own.election_timeout_us;
+    fl__network_adapt(&groups->network, own.election_timeout_us);
     fl__group_start_task(&group->base, open_node, on_opened);
     return FL_OK;
 }

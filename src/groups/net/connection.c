@@ -176,7 +176,11 @@ static int take_pong(struct fl__connection *connection, uint64_t acked, const ui
     if (acked < connection->acked || acked > connection->sent || queued > acked || sent_at > now)
         return FL_EMESSAGE;
     measure_link(connection, queued, now - sent_at + 1);
+    const fl_time_us round_us = connection->endpoint->round_us; /* The span of a moving average. */
+    connection->round_capacity = (connection->round_capacity + acked - connection->acked) * round_us /
+                                 (round_us + now - connection->acked_at);
     connection->acked = acked;
+    connection->acked_at = now;
     const fl_time_us period = connection->round_trip_us + PERIOD_MIN_US,
                      passed = now - connection->period_began;
     uint64_t wanted = 2 * (acked - connection->acked_before);

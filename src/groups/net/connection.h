@@ -58,6 +58,7 @@ struct fl__endpoint {
     char name[FL_NAME_MAX];
     uint64_t nonce;        /* Random; not 0. */
     fl_time_us silence_us; /* A connection on which nothing arrives for so long is closed. */
+    fl_time_us round_us;   /* Each stream with data should get a turn within this time. */
     struct fl__logger log;
     fl_time_us quiet_until; /* Anybody can connect, so refusals are logged once a minute. */
     struct fl__link connections;
@@ -75,7 +76,11 @@ struct fl__connection {
     int error;           /* Why it is closing. */
     uint64_t peer_nonce; /* 0: it has not said HELLO. */
     char peer_name[FL_NAME_MAX];
-    struct fl__link streams, senders; /* streams.c */
+    uint64_t round_capacity; /* Bytes of DATA that the link has lately carried in `round_us`. */
+
+    /* These belong to streams.c. */
+    struct fl__link streams, senders;
+    uint32_t round, turn, turn_count;
 
     /* Its own. */
     struct fl_io_stream_events events;
@@ -84,7 +89,7 @@ struct fl__connection {
     uint8_t in[FL__MUX_CONTROL_MAX]; /* The beginning of a frame. */
     size_t in_size, data_left;
     uint64_t data_handle;
-    fl_time_us heard_at, pinged_at, round_trip_us, period_began;
+    fl_time_us heard_at, pinged_at, acked_at, round_trip_us, period_began;
     uint64_t sent, pinged, acked, acked_before, window, window_floor; /* Bytes of DATA. */
 };
 

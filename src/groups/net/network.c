@@ -9,6 +9,9 @@
 #include <string.h>
 
 #define SILENCE_MIN_US 4000000
+#define SILENCE_TIMEOUTS 4 /* A connection is kept as long as a node would keep its own. */
+#define ROUND_MAX_US 250000
+#define ROUNDS_PER_TIMEOUT 8
 #define RETRY_US 50000 /* After a dial has failed, connects fail at once for so long. */
 #define ROUTE_US 5000000
 #define HANDSHAKES_MAX 256 /* Accepted connections that are not up. Beyond, the oldest one is closed. */
@@ -180,6 +183,7 @@ void fl__network_init(struct fl__network *network, struct fl_io *io, const struc
     struct fl__endpoint *endpoint = &network->streams.endpoint;
     *endpoint = (struct fl__endpoint){.io = io,
                                       .silence_us = SILENCE_MIN_US,
+                                      .round_us = ROUND_MAX_US,
                                       .log = {options->log, options->context},
                                       .on_frame = fl__streams_on_frame,
                                       .on_closed = on_closed};
@@ -189,6 +193,15 @@ void fl__network_init(struct fl__network *network, struct fl_io *io, const struc
         io->vtable->random(io, &endpoint->nonce, sizeof endpoint->nonce);
     fl__link_init(&endpoint->connections);
     fl__link_init(&network->routes);
+}
+
+void fl__network_adapt(struct fl__network *network, fl_time_us election_timeout_us)
+{
+    struct fl__endpoint *endpoint = &network->streams.endpoint;
+    if (endpoint->silence_us < SILENCE_TIMEOUTS * election_timeout_us)
+        endpoint->silence_us = SILENCE_TIMEOUTS * election_timeout_us;
+    if (endpoint->round_us > election_timeout_us / ROUNDS_PER_TIMEOUT)
+        endpoint->round_us = election_timeout_us / ROUNDS_PER_TIMEOUT;
 }
 
 int fl__network_listen(struct fl__network *network, const char *address, struct fl_error_report *report)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define TURN_MIN 256 /* Bytes. A heartbeat or a vote fits. */
 #define SMALL_SIZE 1024
 
 /* A handle is a slot's generation and number, so a late frame never reaches a newer stream. */
@@ -33,7 +34,7 @@ struct stream {
     struct fl_io_buffer *buffers;
     uint32_t capacity, next;
     size_t size, left;
-    uint64_t sent_until; /* connection->sent after its last frame. */
+    uint32_t round, round_size; /* The last round in which it has sent, and how many bytes. */
 };
 
 static struct stream *stream_of(struct fl_io_stream *stream)
@@ -117,6 +118,11 @@ static void end_send(struct stream *stream, int64_t result)
     stream->send = NULL;
 }
 
+static size_t sent_in_round(const struct stream *stream)
+{
+    return stream->round == stream->connection->round ? stream->round_size : 0;
+}
+
 static void put_data(struct stream *stream, size_t room)
 {
     size_t size = stream->left < room ? stream->left : room;
@@ -124,7 +130,8 @@ static void put_data(struct stream *stream, size_t room)
     uint8_t *out = fl__connection_put_data(stream->connection, stream->remote, size);
     if (!out)
         return;
-    stream->sent_until = stream->connection->sent;
+    stream->round_size = (uint32_t)(sent_in_round(stream) + size);
+    stream->round = stream->connection->round;
     stream->may_send -= size;
     stream->left -= size;
     while (size > 0) {
@@ -138,13 +145,9 @@ static void put_data(struct stream *stream, size_t room)
     }
 }
 
-/* Gives the stream one turn, and a place in the queue for the next. A small send of a quiet stream may exceed
- * the window, so that it does not wait for the large ones. */
-static void take_turn(struct stream *stream, bool is_first)
+/* Sends at most `room` bytes, and queues the stream if it has more. */
+static void take_turn(struct stream *stream, size_t room)
 {
-    const bool is_quiet = stream->left <= SMALL_SIZE && stream->sent_until <= stream->connection->acked;
-    const bool may_go = fl__link_is_alone(&stream->connection->senders) || is_first;
-    const size_t room = is_quiet ? SMALL_SIZE : may_go ? fl__connection_room(stream->connection) : 0;
     if (stream->left > 0 && stream->may_send > 0 && room > 0)
         put_data(stream, room);
     if (stream->left == 0)
@@ -153,13 +156,44 @@ static void take_turn(struct stream *stream, bool is_first)
         fl__link_append(&stream->connection->senders, &stream->in_senders);
 }
 
+/* A small send of a quiet stream skips the queue and may exceed the window. The limit for each round keeps
+ * many such sends from filling the link, and from starving the queue. */
+static void begin_sending(struct stream *stream)
+{
+    const struct fl__connection *connection = stream->connection;
+    const size_t limit =
+        connection->sent - connection->acked < 2 * connection->window ? SMALL_SIZE : TURN_MIN;
+    if (sent_in_round(stream) + stream->left <= limit)
+        take_turn(stream, limit);
+    else
+        take_turn(stream, fl__link_is_alone(&connection->senders) ? fl__connection_room(connection) : 0);
+}
+
+static void begin_round(struct fl__connection *connection)
+{
+    connection->round++;
+    connection->turn = connection->turn_count = 0;
+    for (const struct fl__link *link = connection->senders.next; link != &connection->senders;
+         link = link->next)
+        connection->turn_count++;
+}
+
 void fl__streams_pump(struct fl__connection *connection)
 {
-    while (!fl__link_is_alone(&connection->senders) && fl__connection_room(connection) > 0 &&
-           !connection->out.failed) {
-        struct stream *stream =
-            fl__container(fl__link_take_first(&connection->senders), struct stream, in_senders);
-        take_turn(stream, true);
+    /* Traffic in the other direction delays the PONGs, which shrinks the window. A round of the smallest
+     * turns must still take only two round trips. */
+    const uint64_t window_min = (uint64_t)connection->turn_count * TURN_MIN / 2;
+    if (connection->window < window_min)
+        connection->window = window_min;
+    for (size_t room; (room = fl__connection_room(connection)) > 0 && !connection->out.failed;) {
+        if (connection->turn == connection->turn_count || fl__link_is_alone(&connection->senders))
+            begin_round(connection);
+        if (connection->turn_count == 0)
+            return;
+        const uint64_t share = TURN_MIN + connection->round_capacity / connection->turn_count;
+        connection->turn++;
+        take_turn(fl__container(fl__link_take_first(&connection->senders), struct stream, in_senders),
+                  share < room ? (size_t)share : room);
     }
 }
 
@@ -187,7 +221,7 @@ static void send_buffers(struct fl_io *io, struct fl_io_op *op, struct fl_io_str
             stream->buffers[kept++] = buffers[k];
     }
     stream->left = stream->size;
-    take_turn(stream, false);
+    begin_sending(stream);
     fl__loop_wake(stream->group->loop);
 }
 
@@ -368,7 +402,7 @@ int fl__streams_on_frame(struct fl__connection *connection, enum fl__mux_kind ki
     } else if (stream) {
         stream->may_send += fl__load64(payload);
         if (stream->send)
-            take_turn(stream, false);
+            begin_sending(stream);
     }
     return FL_OK;
 }

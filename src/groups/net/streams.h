@@ -1,8 +1,12 @@
 /* streams.h - the connections of nodes, as streams on the connections between processes.
  *
  * Each end names a stream by a handle of its own. The credit that a node gives goes to the other process, so
- * nothing is sent that cannot be delivered at once, and a stream without credit holds up no other. Streams
- * with much to send take turns, frame by frame. END stands for both shutdown and close.
+ * nothing is sent that cannot be delivered at once, and a stream without credit holds up no other. END stands for
+ * both shutdown and close.
+ *
+ * Streams with much to send take turns. A round gives each of them one turn, and lasts a fraction of an
+ * election time-out: the more streams wait and the slower the link is, the smaller are the turns. So each
+ * follower keeps receiving bytes from its own leader, which count as heartbeats (host/replication/stall.c).
  *
  * These are streams for nodes only: one send at a time, and none in flight at a shutdown. */
 #ifndef FL_GROUPS_NET_STREAMS_H

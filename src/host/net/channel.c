@@ -23,6 +23,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define KIND_AT 20 /* In the header of a frame. */
 #define CREDIT (4u << 20)
 #define SEND_MAX ((uint64_t)1 << 20)
 #define PIECE_MAX ((size_t)256 << 10) /* Bytes written here are cut into pieces of about this size. */
@@ -237,8 +238,11 @@ static void receive(struct fl__channel *channel, const uint8_t *data, size_t siz
         data += used;
         size -= used;
     }
-    if (channel->in.size >= FL__FRAME_HEADER_SIZE && fl__frame_has_payload(channel->in.data))
-        channel->got_payload = channel->got_fragment = true;
+    if (channel->in.size < FL__FRAME_HEADER_SIZE || !fl__frame_has_payload(channel->in.data))
+        return;
+    channel->got_payload = channel->got_fragment = true;
+    if (channel->in.data[KIND_AT] == FL__FRAME_CHUNK)
+        channel->chunk_at = channel->heard_at;
 }
 
 static void on_data(void *context, const void *data, size_t size)
@@ -538,7 +542,7 @@ void fl__channel_flush(struct fl__channel *channel, fl_time_us now)
         return;
     }
     channel->is_sending = true;
-    channel->sent_at = now;
+    channel->sent_at = channel->send_began = now;
     channel->io->vtable->send(channel->io, &channel->send, channel->stream, channel->gathered, count);
 }
 

@@ -72,7 +72,9 @@ struct fl__channel {
     uint8_t part_header[FL__FRAME_HEADER_SIZE]; /* Of the part being sent. */
     struct fl__large_frames parts;              /* Being received. */
 
-    fl_time_us heard_at, sent_at;
+    fl_time_us heard_at, sent_at, send_began;
+    uint64_t read_round; /* Of the last heartbeat that replication/sender.c has queued. */
+    fl_time_us chunk_at; /* When bytes of an incomplete CHUNK frame last arrived. */
     /* Bytes of a payload (fl__frame_has_payload()) have arrived; and some of them completed no frame. The
      * channel only sets these. */
     bool got_payload, got_fragment;

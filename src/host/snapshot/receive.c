@@ -585,6 +585,9 @@ fl_time_us fl__snapshot_receive_look(struct fl_node *node)
         write_end(node);
         return UINT64_MAX;
     }
+    const struct fl__channel *channel = receiver->from->channel;
+    if (channel && channel->chunk_at > receiver->moved_at) /* On a shared link, one frame may take seconds. */
+        receiver->moved_at = channel->chunk_at;
     bool is_late = node->now - receiver->moved_at >= node->options.election_timeout_us;
     receiver->silent_count += is_late && !is_writing(receiver);
     if (is_late || !can_ask(receiver->from)) {
