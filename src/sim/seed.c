@@ -228,6 +228,14 @@ static enum state_machine draw_state_machine(const struct fl_sim_options *option
     return seed % FL__DURABLE_MACHINE_EVERY == 0 ? DURABLE : SERVER;
 }
 
+bool fl__seed_has_groups(const struct fl_sim_options *options)
+{
+    if (options->machine || (server_tenant && draw_state_machine(options) == SERVER))
+        return false;
+    return options->lasting_faults ? fl__mix64(options->seed) % 3 == 0
+                                   : fl__group_process_is_drawn(options->seed);
+}
+
 /* Whole nodes run the user's machine, one of the simulator's own, or servers. */
 static void live_whole(const struct fl_sim_options *options, const struct fl__life_plan *plan,
                        struct fl_sim_result *result)
@@ -243,7 +251,7 @@ static void live_whole(const struct fl_sim_options *options, const struct fl__li
         else
             fl__durable_machine_init(&machine);
         struct fl__life_plan own = *plan;
-        own.has_groups = is_lasting ? fl__mix64(plan->seed) % 3 == 0 : fl__group_process_is_drawn(plan->seed);
+        own.has_groups = fl__seed_has_groups(options);
         fl__life_live(options, &own, &fl__machine_tenant, &machine, result);
         fl__durable_machine_release(&machine);
     } else {

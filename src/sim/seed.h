@@ -15,5 +15,7 @@ bool fl__seed_is_whole(const struct fl_sim_options *options);
 /* One life by this plan. What is done is written down in *acts, if that is not NULL. */
 void fl__seed_live(const struct fl_sim_options *options, const struct fl__core_plan *plan,
                    struct fl__acts *acts, struct fl_sim_result *result);
+/* Whether the processes have several groups, if the seed runs whole nodes. */
+bool fl__seed_has_groups(const struct fl_sim_options *options);
 
 #endif

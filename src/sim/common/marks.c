@@ -167,9 +167,21 @@ static const char *const names[FL__MARK_COUNT] = {
     [FL__MARK_LASTING_DOWN] = "lasting fault: a member was down",
     [FL__MARK_LASTING_RESTARTS] = "lasting fault: a member restarted in a loop",
     [FL__MARK_LASTING_GROUP_BUSY] = "lasting fault: other groups were busy",
-    [FL__MARK_LASTING_GROUP_MINORITY] = "lasting fault: another group had no majority",
-    [FL__MARK_LASTING_GROUP_UNWRITABLE] = "lasting fault: another group's log could not be written",
     [FL__MARK_LASTING_LEADER_KILLED] = "lasting fault: the leader was killed, and stayed down",
+    [FL__MARK_MISUSE_COUNTERS] =
+        "lasting fault: a command of a group without a majority timed out while other groups wrote",
+    [FL__MARK_MISUSE_PENDING] =
+        "lasting fault: a group without a majority used up the budget of pending bytes",
+    [FL__MARK_MISUSE_CACHE] =
+        "lasting fault: a group that applied nothing got more entries than the cache holds",
+    [FL__MARK_MISUSE_TRANSFERS] =
+        "lasting fault: a group needed a snapshot while another group's transfer stalled",
+    [FL__MARK_MISUSE_LINK] = "lasting fault: a group filled a slow link",
+    [FL__MARK_MISUSE_JOURNAL] = "lasting fault: a group flooded the journal",
+    [FL__MARK_MISUSE_DESCRIPTORS] =
+        "lasting fault: a group had more log files than its process may keep open",
+    [FL__MARK_MISUSE_COROUTINES] = "lasting fault: a group was opened while other groups used all coroutines",
+    [FL__MARK_MISUSE_THREAD] = "lasting fault: a group's slow apply() blocked the thread",
 };
 
 #define MORE_WORDS (sizeof((struct fl_sim_result *)NULL)->more_marks / sizeof(uint64_t))

@@ -4,6 +4,7 @@
 #include "host/net/channel.h"
 #include "host/node/host.h"
 #include "sim/common/sim.h"
+#include "sim/nodes/isolation.h"
 #include "sim/nodes/life.h"
 #include "sim/nodes/power.h"
 
@@ -70,13 +71,20 @@ static void end_calm(struct watch *watch, const char *rule, const char *name, co
         fail(watch, rule, name, what, watch->began_at);
 }
 
-static uint32_t find_obliged(const struct fl_sim_life *life, int leader)
+/* The nodes that must serve whichever node leads. */
+static uint32_t find_always_obliged(const struct fl_sim_life *life)
 {
     const uint32_t able = life->lasting.able;
     for (uint32_t n = 0; n < life->plan.count; n++)
         if ((able >> n & 1) && (life->healthy & ~fl__lasting_faults_reach(life, n)) == 0)
             return able;
-    return leader < 0 ? able : able & fl__lasting_faults_reach(life, (uint32_t)leader);
+    return 0;
+}
+
+static uint32_t find_obliged(const struct fl_sim_life *life, int leader)
+{
+    const uint32_t reached = leader < 0 ? UINT32_MAX : fl__lasting_faults_reach(life, (uint32_t)leader);
+    return find_always_obliged(life) | (life->lasting.able & reached);
 }
 
 static void check_leader(struct watch *watch, int leader)
@@ -114,9 +122,6 @@ static void check_probe(struct watch *watch, const struct fl__life_node *node, b
         member->answered_at = now;
         member->state = IDLE;
     }
-    /* The syncs of other groups count as progress, and renew the time-outs of a sick group's commands. */
-    if (watch->life->plan.has_groups && !must_serve)
-        member->answered_at = now;
     if (state == FL__PROBE_SERVED || !must_serve)
         member->served_at = now;
     member->has_served |= state == FL__PROBE_SERVED;
@@ -284,16 +289,26 @@ static bool have_answered(const struct watch *watch, fl_time_us since)
     return true;
 }
 
-static void await_calm(struct fl_sim_life *life, uint32_t laps)
+static void await_calm(struct fl_sim_life *life, bool follows_deaths)
 {
+    const uint32_t laps = follows_deaths ? 1 : LAPS;
     struct watch watch = begin_watch(life);
+    struct fl__isolation isolation = {.life = life,
+                                      .began_at = watch.began_at,
+                                      .bound_us = watch.bound_us,
+                                      .follows_deaths = follows_deaths};
     fl_time_us complete_at = FL__NEVER;
     while (!life->result->failed) {
+        if (fl__group_misuse_work(life)) { /* Only what the cluster does from now on counts. */
+            watch.laps = 0;
+            complete_at = FL__NEVER;
+        }
+        const fl_time_us isolated_since = fl__isolation_check(&isolation, find_always_obliged(life));
         const bool is_complete = look(&watch, laps),
                    have_fallen_behind = life->lasting.away != 0 && watch.laps > 0;
         if (is_complete && complete_at == FL__NEVER)
             complete_at = fl__life_now(life);
-        if (is_complete && have_answered(&watch, complete_at))
+        if (is_complete && have_answered(&watch, complete_at) && isolated_since >= complete_at)
             return;
         fl__lasting_faults_work(life, have_fallen_behind);
         if (have_fallen_behind)
@@ -326,14 +341,16 @@ void fl__availability_check(struct fl_sim_life *life)
         run_a_moment(life);
         require_recent(&watch, "A1", "the healed cluster", "has not come up for", watch.began_at);
     }
+    fl__isolation_prepare(life, watch.bound_us);
     if (life->result->failed)
         return;
     fl__lasting_faults_begin(life);
     life->plan.think_us = begin_watch(life).step_us;
-    await_calm(life, LAPS);
+    await_calm(life, false);
     if (!life->result->failed && !(life->options->without >> FL_SIM_CRASH & 1)) {
         fl__lasting_faults_kill_leader(life);
-        await_calm(life, 1);
+        fl__group_misuse_restart(life);
+        await_calm(life, true);
     }
     life->plan.think_us = think_us;
     fl__lasting_faults_end(life);

@@ -153,6 +153,8 @@ static int open_groups(struct fl__group_process *process, const struct fl_node_o
         options.cache_size = node->life->plan.cache_size;
     options.pending_size_max = fl__chance_octave(chance, 16384, 1 << 20);
     options.transfers_max = (uint32_t)fl__chance_from(chance, 1, 2);
+    if (node->life->misuse.row)
+        fl__group_misuse_limit(&options);
     options.log = on_line;
     options.context = process;
     return fl_groups_open(&process->groups, node->io, &options, &node->report);
@@ -167,6 +169,7 @@ int fl__group_process_open(struct fl__life_node *node, const struct fl_node_opti
     uint64_t offset;
     size_t size;
     process->node = node;
+    fl__neighbors_break_disk(node);
     if (find_last_batch(node->disk, &offset, &size))
         fl__mark(node->life->result, FL__MARK_JOURNAL_REPLAYED);
     if (open_groups(process, options) != FL_OK) {

@@ -7,6 +7,7 @@
 #include "host/node/host.h"
 #include "sim/common/sim.h"
 #include "sim/nodes/life.h"
+#include "sim/nodes/neighbors.h"
 #include "sim/nodes/power.h"
 
 #include <inttypes.h>
@@ -43,10 +44,7 @@ static const struct row rows[] = {
     {FL__MARK_LASTING_APPLY_HANGS, 2, FL_SIM_HANG, MACHINE, DISABLES},
     {FL__MARK_LASTING_DOWN, 3, FL_SIM_CRASH, ANY_RUN, DISABLES},
     {FL__MARK_LASTING_RESTARTS, 2, FL_SIM_CRASH, ANY_RUN, DISABLES},
-    {FL__MARK_LASTING_GROUP_BUSY, 5, FL_SIM_PAUSE, GROUPS, STAYS_ABLE},
-    {FL__MARK_LASTING_GROUP_MINORITY, 5, FL_SIM_ISOLATE, GROUPS, STAYS_ABLE},
-    /* A log that cannot be written stops all groups of its process. */
-    {FL__MARK_LASTING_GROUP_UNWRITABLE, 5, FL_SIM_DISK_FAILS, GROUPS, DISABLES},
+    {FL__MARK_LASTING_GROUP_BUSY, 15, FL_SIM_PAUSE, GROUPS, STAYS_ABLE},
 };
 #define ROW_COUNT (sizeof rows / sizeof *rows)
 
@@ -178,8 +176,6 @@ static bool break_link(struct fl__life_node *node, bool is_one_way)
 
 void fl__lasting_faults_opened(struct fl__life_node *node)
 {
-    static const struct fl__memory_failure unwritable = {
-        .call = FL__CALL_WRITE, .path = "group-2/log-", .count = UINT64_MAX, .error = FL_EIO};
     struct fl__lasting_faults *lasting = &node->life->lasting;
     fl__memory_slow_syncs(node->io, lasting->node_sync_us[node->number]);
     if (has(node, FL__MARK_LASTING_HUNG_DISK))
@@ -190,8 +186,6 @@ void fl__lasting_faults_opened(struct fl__life_node *node)
     if (has(node, FL__MARK_LASTING_SMALL_DISK))
         fl__disk_set_capacity(node->disk,
                               fl__disk_used(node->disk) + fl__node_status_of(node).snapshot_size / 2);
-    if (fl__lasting_faults_hit(node, FL__MARK_LASTING_GROUP_UNWRITABLE))
-        fl__memory_fail(node->io, &unwritable);
 }
 
 /* ------------------------------------------------------------------------------------------------ drawing */
@@ -234,15 +228,13 @@ static bool inject(struct fl__life_node *node, const struct row *row)
     struct fl__lasting_faults *lasting = &life->lasting;
     const enum fl__mark fault = row->fault;
     const bool is_one_way = fault == FL__MARK_LASTING_ONE_WAY_LINK;
-    uint32_t nodes = 1u << node->number;
+    const uint32_t nodes = 1u << node->number;
     if ((is_one_way || fault == FL__MARK_LASTING_BROKEN_LINK) && !break_link(node, is_one_way))
         return false;
     if (fault == FL__MARK_LASTING_SLOW_LINK && !slow_down_links(life, draw_company(node)))
         return false;
     if (fault == FL__MARK_LASTING_SLOW_SYNC)
         slow_down_syncs(life, draw_company(node));
-    if (fault == FL__MARK_LASTING_GROUP_MINORITY)
-        nodes = fl__chance_majority(&lasting->chance, life->plan.count, 0);
     fl__life_tell(node, "lasting", false, fl_sim_mark_name(fault));
     if (row->need == ANY_RUN || row->need == COMPACTION)
         fl__mark(life->result, fault);
@@ -263,7 +255,7 @@ void fl__lasting_faults_begin(struct fl_sim_life *life)
     lasting->is_active = true;
     lasting->able = life->healthy & ~((uint32_t)life->is_hurt << life->plan.victim);
     lasting->restart_every = fl__chance_from(chance, 1, 8) * life->plan.election_timeout_us;
-    uint64_t left = fl__chance_from(chance, 1, FAULTS_MAX);
+    uint64_t left = life->misuse.is_alone ? 0 : fl__chance_from(chance, 1, FAULTS_MAX);
     for (uint32_t k = 0; k < DRAWS_MAX && left > 0; k++) {
         fl__chance_restart(chance, ~life->plan.seed, k); /* A fault that is left out changes no other. */
         const struct row *row = draw_row(chance);
@@ -315,9 +307,10 @@ void fl__lasting_faults_end(struct fl_sim_life *life)
             continue;
         fl__memory_slow_syncs(node->io, 0);
         /* Only a restart ends these faults. A node must recover from all others by itself. */
-        if (has(node, FL__MARK_LASTING_APPLY_FAILS) || has(node, FL__MARK_LASTING_APPLY_HANGS) ||
-            has(node, FL__MARK_LASTING_GROUP_UNWRITABLE))
+        if (has(node, FL__MARK_LASTING_APPLY_FAILS) || has(node, FL__MARK_LASTING_APPLY_HANGS))
             fl__node_die(node, true);
     }
+    fl__group_misuse_restart(life);
+    fl__neighbors_heal(life);
     life->lasting = (struct fl__lasting_faults){0};
 }

@@ -417,7 +417,10 @@ static void choose_hosting(struct fl_sim_life *life)
 {
     const bool has_groups = life->plan.has_groups;
     life->directory = has_groups ? FL__GROUP_PROCESS_NODE : "data";
-    life->neighbors = has_groups ? fl__neighbors_create(life) : NULL;
+    if (has_groups && life->options->lasting_faults)
+        life->misuse = fl__group_misuse_draw(&life->plan, life->options->without);
+    if (has_groups)
+        fl__neighbors_create(life);
     life->plan.world.on_send = has_groups ? NULL : on_send; /* See group_process.c. */
     life->plan.world.on_send_context = life;
 }

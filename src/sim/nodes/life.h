@@ -12,6 +12,7 @@
 #include "sim/common/chance.h"
 #include "sim/common/plan.h"
 #include "sim/nodes/disaster.h"
+#include "sim/nodes/group_misuse.h"
 #include "sim/nodes/lasting_faults.h"
 #include "sim/nodes/leader_faults.h"
 #include "sim/nodes/leases.h"
@@ -142,6 +143,7 @@ struct fl_sim_life {
     struct fl__leases leases;
     struct fl__leader_faults leader_faults;
     struct fl__lasting_faults lasting;
+    struct fl__group_misuse misuse;
     uint32_t padding_size; /* counting.c: its next command is padding of this size; 0: it is a usual one. */
     struct fl__prompt_reads prompt_reads;
     struct fl__fatal_entries *fatal_entries; /* NULL: no entry is fatal. */

@@ -21,9 +21,10 @@ static struct fl_sim_options lasting_options(void)
     return options;
 }
 
+/* sim_isolation_test looks for the misuses by groups. */
 static const char *find_missing(const struct fl_sim_result *reached)
 {
-    for (uint32_t mark = 0; fl_sim_mark_name(mark); mark++)
+    for (uint32_t mark = 0; mark < FL__MISUSE_FIRST; mark++)
         if (fl_sim_mark_is_lasting(mark) && !fl_sim_has_mark(reached, mark))
             return fl_sim_mark_name(mark);
     return NULL;

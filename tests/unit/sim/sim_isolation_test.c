@@ -1,0 +1,47 @@
+/* sim_isolation_test.c - while groups misuse what all groups share, the other groups serve
+ * (src/sim/nodes/group_misuse.c).
+ *
+ * FL_TEST_CASES sets the number of runs for each misuse, and FL_TEST_LONG=1 makes it large. */
+#include "sim/nodes/life.h"
+#include "sim/seed.h"
+
+#include <inttypes.h>
+
+#include "support/seeds.h"
+#include "support/test.h"
+
+#define RUNS_MAX 20 /* Other faults may keep a misuse from having its effect. */
+
+static bool draws(const struct fl_sim_options *options, enum fl__mark mark)
+{
+    struct fl__life_plan plan;
+    fl__plan_draw_life(&plan, options->seed, 0);
+    const struct fl__misuse_row *row = fl__group_misuse_draw(&plan, 0).row;
+    return fl__seed_has_groups(options) && row && row->mark == mark;
+}
+
+static void run_misuse(enum fl__mark mark)
+{
+    struct fl_sim_result reached = {0}, result;
+    struct fl_sim_options options;
+    fl_sim_options_init(&options);
+    options.mode = FL_SIM_SERVERS;
+    options.lasting_faults = true;
+    for (uint64_t k = 0; k < seeds_count(1, 100) || (k < RUNS_MAX && !fl_sim_has_mark(&reached, mark)); k++) {
+        do
+            options.seed++;
+        while (!draws(&options, mark));
+        fl_sim_run(&options, &result);
+        if (result.failed)
+            fail_msg("seed %" PRIu64 ": %s", options.seed, result.text);
+        fl__marks_add(&reached, &result);
+    }
+    if (!fl_sim_has_mark(&reached, mark))
+        fail_msg("never: %s", fl_sim_mark_name(mark));
+}
+
+TEST(test_the_other_groups_serve_beside_each_misuse)
+{
+    for (enum fl__mark mark = FL__MISUSE_FIRST; mark < FL__MARK_COUNT; mark++)
+        run_misuse(mark);
+}
