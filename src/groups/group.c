@@ -308,7 +308,8 @@ int fl_group_open(struct fl_groups *groups, uint64_t id, const struct fl_node_op
 
 static void delete_directory(struct fl__group_io *base)
 {
-    const struct fl_groups *groups = fl__groups_of(base);
+    struct fl_groups *groups = fl__groups_of(base);
+    fl__address_book_save(&groups->network.book, base, groups->directory);
     group_of(base)->result =
         groups->is_closing ? FL_ESTOPPED : fl__group_delete(&base->io, groups->directory, base->id);
 }

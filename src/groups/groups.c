@@ -4,6 +4,7 @@
 #include "groups/disk/directory.h"
 #include "groups/engine/engine.h"
 #include "groups/group.h"
+#include "groups/membership.h"
 #include "host/common/directory.h"
 #include "host/common/options.h"
 #include "host/common/thread_check.h"
@@ -71,6 +72,7 @@ static void on_tick(struct fl_io_op *op)
     if (groups->is_closing && groups->count == 0)
         return;
     fl__files_tick(&groups->files, now);
+    fl__membership_tick(groups, now);
     fl__network_tick(&groups->network, now);
     (void)fl__file_check_look(&groups->journal_check, now);
     io->vtable->timer(io, op, now + TICK_US);
@@ -101,6 +103,7 @@ static void flush(void *context);
 static void free_groups(struct fl_groups *groups)
 {
     fl__loop_release(&groups->loop);
+    fl__address_book_release(&groups->network.book);
     fl__streams_release(&groups->network.streams);
     free(groups->table);
     free(groups->directory);
@@ -195,6 +198,7 @@ static int set_up(struct fl_groups *groups, struct fl_io *io, const struct fl_gr
     fl__network_init(&groups->network, options->network ? options->network : io, options);
     groups->network.streams.find_group = find_group;
     groups->network.streams.context = groups;
+    fl__membership_init(groups);
     groups->budget = (struct fl__budget){.pending_size_max = options->pending_size_max,
                                          .cache_size_max = options->cache_size,
                                          .transfers_max = options->transfers_max,
@@ -258,13 +262,16 @@ int fl_groups_open(struct fl_groups **out, struct fl_io *io, const struct fl_gro
         return fl__report(report, FL_ENOMEM, "%s", fl_error_text(FL_ENOMEM));
     }
     result = open_directory(groups, options->journal_size, report);
-    if (result == FL_OK)
+    if (result == FL_OK) {
+        fl__address_book_load(&groups->network.book, io, groups->directory);
         result = fl__network_listen(&groups->network, options->listen, report);
+    }
     io->vtable->add_flush(io, flush, groups);
     if (result != FL_OK) {
         undo(groups);
         return result;
     }
+    groups->invited = options->invited;
     groups->unknown_group = options->unknown_group;
     groups->context = options->context;
     groups->journal_check = (struct fl__file_check){.io = io,

@@ -132,6 +132,8 @@ static void fill_peer(const struct fl_node *node, uint32_t k, struct fl_node_pee
     }
     const struct fl__slot *slot = find_slot(node, member);
     fill_refusals(slot, out);
+    if (node->transport.is_removed)
+        out->refuses = FL_REFUSAL_NO_MEMBER;
     if (slot) {
         out->up = slot->is_up;
         out->is_silent = slot->is_up && is_silent(node, slot);

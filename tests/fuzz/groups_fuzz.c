@@ -26,6 +26,13 @@ static void on_opened(void *state, struct fl_node *node, const struct fl_error_r
     fl_assert(node || report->text[0] != '\0');
 }
 
+static void on_invited(void *context, const struct fl_group_invitation *invitation)
+{
+    (void)context;
+    fl_assert(invitation->id != 0 && invitation->cluster_id &&
+              invitation->join->contacts[0].address[0] != '\0');
+}
+
 static void on_closed(void *is_closed)
 {
     *(bool *)is_closed = true;
@@ -42,6 +49,7 @@ static struct fl_groups *start(struct fl__world *world, struct fl_io *io)
     options.directory = "data";
     options.name = member.name;
     options.listen = member.address;
+    options.invited = on_invited;
     options.set_id = set_id;
     options.journal_size = FL__JOURNAL_RING_MIN;
     if (fl_groups_open(&groups, io, &options, &report) != FL_OK)
@@ -80,7 +88,7 @@ static void put_frame(struct fl__buffer *out, uint8_t kind, uint64_t argument, c
 /* A frame is given by its kind, the two halves of its argument, its size, and its payload. */
 static void send_frames(struct fl__world *world, struct fl_io *peer, const uint8_t *data, size_t size)
 {
-    static const uint8_t hello[] = "FLGROUPS\1\0\1\0fuzz\0\0\0\0\0\0\0\0\0\0\0\0b";
+    static const uint8_t hello[] = "FLGROUPS\1\0\2\0fuzz\0\0\0\0\0\0\0\0\0\0\0\0b";
     struct fl__buffer out = {0};
     struct fl_io_op op = {0};
     put_frame(&out, FL__MUX_HELLO, UINT64_MAX, hello, sizeof hello - 1);

@@ -108,7 +108,6 @@ void set_node_options(const struct set_member *member, struct fl_node_options *o
 
 int set_begin_open(struct set_member *member)
 {
-    const struct fl_machine machine = set_machine(member);
     struct fl_node_options options;
     uint8_t cluster_id[16];
     set_node_options(member, &options, cluster_id);
@@ -118,8 +117,14 @@ int set_begin_open(struct set_member *member)
         options.members = NULL;
         options.member_count = 0;
     }
+    return set_begin_open_with(member, &options);
+}
+
+int set_begin_open_with(struct set_member *member, const struct fl_node_options *options)
+{
+    const struct fl_machine machine = set_machine(member);
     const int result =
-        fl_group_open(member->process->groups, id_of(member), &options, &machine, on_opened, &member->report);
+        fl_group_open(member->process->groups, id_of(member), options, &machine, on_opened, &member->report);
     member->is_busy |= result == FL_OK;
     return result;
 }
@@ -185,7 +190,7 @@ struct fl_node_status set_status(const struct set_member *member)
 struct set_member *set_leader(struct group_set *set, uint32_t id)
 {
     for (int k = 0; k < 3000; k++) {
-        for (int n = 0; n < SET_PROCESSES; n++) {
+        for (int n = 0; n < SET_PROCESSES_MAX; n++) {
             const struct fl_node_status status = set_status(&set->processes[n].members[id]);
             if (status.ready && status.role == FL_LEADER)
                 return &set->processes[n].members[id];
@@ -254,7 +259,7 @@ struct group_set *set_create(uint32_t founder_count)
                                                            .file_time_us_max = 300,
                                                            .network_time_us_min = 100,
                                                            .network_time_us_max = 100});
-    for (int n = 0; n < SET_PROCESSES; n++) {
+    for (int n = 0; n < SET_PROCESSES_MAX; n++) {
         struct set_process *process = &set->processes[n];
         process->set = set;
         power_on(process, fl__disk_create());
@@ -290,7 +295,7 @@ struct group_set *set_start_all(struct group_set *set, uint32_t group_count)
 
 void set_destroy(struct group_set *set)
 {
-    for (int n = 0; n < SET_PROCESSES; n++) {
+    for (int n = 0; n < SET_PROCESSES_MAX; n++) {
         struct set_process *process = &set->processes[n];
         set_stop(process);
         assert_int_equal(fl__memory_open_files(process->io), 0);

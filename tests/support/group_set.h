@@ -6,7 +6,7 @@
 
 #include "io/memory.h"
 
-enum { SET_PROCESSES = 3, SET_GROUPS = 100, SET_SECOND = 1000000 };
+enum { SET_PROCESSES = 3, SET_PROCESSES_MAX = 6, SET_GROUPS = 100, SET_SECOND = 1000000 };
 
 struct set_process;
 
@@ -35,11 +35,11 @@ struct set_process {
 
 struct group_set {
     struct fl__world *world;
-    struct fl_node_member addresses[SET_PROCESSES];
+    struct fl_node_member addresses[SET_PROCESSES_MAX];
     uint32_t founder_count; /* Of the groups that are opened from now on. */
     uint64_t snapshot_size;
     char application[FL_NAME_MAX]; /* Of the groups that are opened from now on; may be empty. */
-    struct set_process processes[SET_PROCESSES];
+    struct set_process processes[SET_PROCESSES_MAX];
 };
 
 extern const uint8_t set_id[16];
@@ -58,6 +58,7 @@ void set_crash(struct set_process *process, enum fl__survival what, uint64_t cho
 void set_node_options(const struct set_member *member, struct fl_node_options *options,
                       uint8_t cluster_id[16]);
 struct fl_machine set_machine(struct set_member *member);
+int set_begin_open_with(struct set_member *member, const struct fl_node_options *options);
 int set_begin_open(struct set_member *member); /* The result of fl_group_open(). */
 int set_open(struct set_member *member);       /* Waits, and returns the error of the report. */
 void set_close(struct set_member *member);

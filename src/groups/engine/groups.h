@@ -10,6 +10,13 @@
 #include "host/node/budget.h"
 #include "log/file_check.h"
 
+/* One pass of membership.c over the groups, in which it asks one process about them. */
+struct fl__search {
+    uint32_t address; /* In the address book. */
+    size_t place;     /* In the table of groups. */
+    fl_time_us begins_at;
+};
+
 struct fl_groups {
     struct fl__loop loop; /* First. */
     struct fl__files files;
@@ -24,6 +31,8 @@ struct fl_groups {
     struct fl__group_io **table;
     size_t count, capacity;
 
+    struct fl__search search;
+    void (*invited)(void *context, const struct fl_group_invitation *invitation);
     void (*unknown_group)(void *context, uint64_t id, const char *peer);
     void *context;
     fl_time_us quiet_until; /* Without that callback, unknown groups are logged once a minute. */

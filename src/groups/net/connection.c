@@ -7,7 +7,8 @@
 #include <string.h>
 #include <xxhash.h>
 
-#define VERSION 1
+#define VERSION_MIN 1
+#define VERSION_MAX 2
 #define CHECKSUM_AT 12
 #define HELLO_SIZE 28 /* Without the name. */
 #define CREDIT ((uint64_t)4 << 20)
@@ -266,7 +267,7 @@ static int take_hello(struct fl__connection *connection, uint64_t nonce, const u
     if (size <= HELLO_SIZE || memcmp(payload, magic, sizeof magic) != 0 || nonce == 0)
         return refuse_protocol(connection);
     const uint32_t versions = fl__load32(payload + 8);
-    if ((versions & 0xffff) > VERSION || versions >> 16 < VERSION)
+    if ((versions & 0xffff) > VERSION_MAX || versions >> 16 < VERSION_MIN)
         return refuse(connection, FL_EVERSION,
                       "the two have no protocol version in common; upgrade the older one");
     if (memcmp(payload + 12, endpoint->set_id, sizeof endpoint->set_id) != 0)
@@ -280,6 +281,7 @@ static int take_hello(struct fl__connection *connection, uint64_t nonce, const u
     if (result != FL_OK)
         return result;
     connection->peer_nonce = nonce;
+    connection->version = versions >> 16 < VERSION_MAX ? versions >> 16 : VERSION_MAX;
     if (!decides(connection))
         return FL_OK;
     if (fl__connection_find(endpoint, nonce, connection->peer_name)) {
@@ -406,7 +408,7 @@ struct fl__connection *fl__connection_create(struct fl__endpoint *endpoint, stru
     const size_t name_size = strlen(endpoint->name);
     uint8_t hello[HELLO_SIZE + FL_NAME_MAX];
     memcpy(hello, magic, sizeof magic);
-    fl__store32(hello + 8, VERSION | VERSION << 16);
+    fl__store32(hello + 8, VERSION_MIN | VERSION_MAX << 16);
     memcpy(hello + 12, endpoint->set_id, sizeof endpoint->set_id);
     memcpy(hello + HELLO_SIZE, endpoint->name, name_size);
     fl__connection_put(connection, FL__MUX_HELLO, endpoint->nonce, hello, HELLO_SIZE + name_size);

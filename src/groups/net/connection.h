@@ -18,7 +18,7 @@
  *
  * Both ends begin with HELLO. Both processes may dial, so the one with the lower nonce decides. It sends
  * READY; or SURPLUS if it has another connection to that process, which then closes this one. streams.c has
- * the kinds from OPEN on.
+ * the kinds from OPEN to DATA. Version 2 adds those of groups/membership.h.
  *
  * PONG acknowledges the data before its PING. Unacknowledged data is limited to a window: what the link
  * carries in two round trips, and at least what it carries in 25 ms, up to 64 KiB. So the queues in the
@@ -34,7 +34,7 @@
 
 #define FL__MUX_HEADER_SIZE 16
 #define FL__MUX_DATA_MAX ((size_t)16 << 10)
-#define FL__MUX_CONTROL_MAX 128 /* Of a whole frame of any other kind. */
+#define FL__MUX_CONTROL_MAX 576 /* Of a whole frame of any other kind. */
 
 enum fl__mux_kind {
     FL__MUX_HELLO = 1,
@@ -47,6 +47,11 @@ enum fl__mux_kind {
     FL__MUX_CREDIT,
     FL__MUX_END,
     FL__MUX_DATA,
+    FL__MUX_INVITE,
+    FL__MUX_CLAIM,
+    FL__MUX_REMOVED,
+    FL__MUX_LIST,
+    FL__MUX_ADDRESS,
 };
 
 struct fl__connection;
@@ -62,7 +67,7 @@ struct fl__endpoint {
     struct fl__logger log;
     fl_time_us quiet_until; /* Anybody can connect, so refusals are logged once a minute. */
     struct fl__link connections;
-    /* A frame of a stream; DATA may come in several parts. An error closes the connection. */
+    /* A frame from OPEN on; DATA may come in several parts. An error closes the connection. */
     int (*on_frame)(struct fl__connection *connection, enum fl__mux_kind kind, uint64_t argument,
                     const uint8_t *payload, size_t size);
     void (*on_closed)(struct fl__connection *connection); /* It is freed later. */
@@ -75,6 +80,7 @@ struct fl__connection {
     bool is_dialed, is_up, is_closing;
     int error;           /* Why it is closing. */
     uint64_t peer_nonce; /* 0: it has not said HELLO. */
+    uint32_t version;    /* The highest that both processes speak. */
     char peer_name[FL_NAME_MAX];
     uint64_t round_capacity; /* Bytes of DATA that the link has lately carried in `round_us`. */
 

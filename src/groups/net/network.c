@@ -26,6 +26,7 @@ struct route {
     char name[FL_NAME_MAX];
     fl_time_us dialed_at, retry_at;
     int error;
+    bool is_in_book;
 };
 
 static fl_time_us now_of(const struct fl__network *network)
@@ -75,6 +76,16 @@ static void on_dialed(struct fl_io_op *op)
         end_dial(route, op->result < 0 ? (int)op->result : FL_ENOMEM);
 }
 
+static void maybe_dial(struct route *route)
+{
+    struct fl_io *io = route->network->streams.endpoint.io;
+    if (route->dial.engine || route->dialed)
+        return;
+    route->dialed_at = now_of(route->network);
+    route->dial = (struct fl_io_op){.done = on_dialed, .owner = route};
+    io->vtable->connect(io, &route->dial, route->address);
+}
+
 static void advance_route(struct route *route)
 {
     struct fl__endpoint *endpoint = &route->network->streams.endpoint;
@@ -83,35 +94,52 @@ static void advance_route(struct route *route)
     if (fl__link_is_alone(&route->waiting))
         return;
     struct fl__connection *connection = fl__connection_find(endpoint, route->nonce, route->name);
-    if (connection) {
+    if (connection)
         fl__streams_open_all(&route->waiting, connection);
-    } else if (now_of(route->network) < route->retry_at) {
+    else if (now_of(route->network) < route->retry_at)
         fl__streams_fail_all(&route->waiting, route->error);
-    } else if (!route->dial.engine && !route->dialed) {
-        route->dialed_at = now_of(route->network);
-        route->dial = (struct fl_io_op){.done = on_dialed, .owner = route};
-        endpoint->io->vtable->connect(endpoint->io, &route->dial, route->address);
-    }
+    else
+        maybe_dial(route);
 }
 
-void fl__network_connect(struct fl__network *network, struct fl__group_io *group, struct fl_io_op *op,
-                         const char *address)
+/* NULL: no memory. */
+static struct route *find_or_add_route(struct fl__network *network, const char *address)
 {
     struct fl__link *link = network->routes.next;
     while (link != &network->routes && strcmp(route_at(link)->address, address) != 0)
         link = link->next;
     struct route *route = link != &network->routes ? route_at(link) : calloc(1, sizeof *route);
-    if (!route) {
-        fl__group_complete(group, op, FL_ENOMEM);
-        return;
-    }
-    if (!route->network) {
+    if (route && !route->network) {
         route->network = network;
         (void)snprintf(route->address, sizeof route->address, "%s", address);
         fl__link_init(&route->in_network);
         fl__link_init(&route->waiting);
         fl__link_append(&network->routes, &route->in_network);
     }
+    return route;
+}
+
+struct fl__connection *fl__network_reach(struct fl__network *network, const char *address)
+{
+    struct route *route = find_or_add_route(network, address);
+    struct fl__connection *connection =
+        route ? fl__connection_find(&network->streams.endpoint, route->nonce, route->name) : NULL;
+    if (route && !connection)
+        maybe_dial(route);
+    return connection;
+}
+
+void fl__network_connect(struct fl__network *network, struct fl__group_io *group, struct fl_io_op *op,
+                         const char *address)
+{
+    struct route *route = find_or_add_route(network, address);
+    if (!route) {
+        fl__group_complete(group, op, FL_ENOMEM);
+        return;
+    }
+    if (!route->is_in_book)
+        fl__address_book_add(&network->book, address, true);
+    route->is_in_book = true;
     fl__streams_connect(&network->streams, group, op, &route->waiting);
     fl__loop_wake(group->loop);
 }
@@ -185,7 +213,6 @@ void fl__network_init(struct fl__network *network, struct fl_io *io, const struc
                                       .silence_us = SILENCE_MIN_US,
                                       .round_us = ROUND_MAX_US,
                                       .log = {options->log, options->context},
-                                      .on_frame = fl__streams_on_frame,
                                       .on_closed = on_closed};
     memcpy(endpoint->set_id, options->set_id, sizeof endpoint->set_id);
     (void)snprintf(endpoint->name, sizeof endpoint->name, "%s", options->name);

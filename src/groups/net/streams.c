@@ -339,6 +339,7 @@ void fl__streams_open_all(struct fl__link *waiting, struct fl__connection *conne
         struct stream *stream = fl__container(fl__link_take_first(waiting), struct stream, in_list);
         fl__link_append(&connection->streams, &stream->in_list);
         stream->connection = connection;
+        stream->streams->before_open(connection, stream->group, stream->connect);
         put_number(connection, FL__MUX_OPEN, stream->handle, stream->group->id);
     }
 }

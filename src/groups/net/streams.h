@@ -1,8 +1,8 @@
 /* streams.h - the connections of nodes, as streams on the connections between processes.
  *
  * Each end names a stream by a handle of its own. The credit that a node gives goes to the other process, so
- * nothing is sent that cannot be delivered at once, and a stream without credit holds up no other. END stands for
- * both shutdown and close.
+ * nothing is sent that cannot be delivered at once, and a stream without credit holds up no other. END
+ * stands for both shutdown and close.
  *
  * Streams with much to send take turns. A round gives each of them one turn, and lasts a fraction of an
  * election time-out: the more streams wait and the slower the link is, the smaller are the turns. So each
@@ -22,6 +22,9 @@ struct fl__streams {
     /* The group for which a peer opens a stream; NULL: it is not here. */
     struct fl__group_io *(*find_group)(void *context, uint64_t id, const char *peer);
     void *context;
+    /* The stream of this connect is about to be opened. */
+    void (*before_open)(struct fl__connection *connection, const struct fl__group_io *group,
+                        const struct fl_io_op *connect);
 
     /* Its own. */
     struct fl__stream_slot *slots;

@@ -199,6 +199,18 @@ fl_time_us fl__change_request_deadline(const struct fl_node *node)
     return node->changes->count > 0 ? node->now + node->options.heartbeat_us : UINT64_MAX;
 }
 
+const struct fl__change_request *fl__change_request_of_dial(const struct fl_node *node,
+                                                            const struct fl_io_op *connect)
+{
+    for (uint32_t k = 0; node->status.role == FL_LEADER && node->changes->count > 0 && k < REQUESTS_MAX;
+         k++) {
+        const struct fl__change_request *request = &node->changes->requests[k];
+        if (request->probe && &request->probe->connect == connect)
+            return request;
+    }
+    return NULL;
+}
+
 void fl__change_request_end(struct fl_node *node, int outcome)
 {
     end_slow_probe(node->changes);

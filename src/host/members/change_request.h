@@ -8,12 +8,17 @@
 
 #include <fairlead/raft.h>
 
+struct fl__change_request;
+struct fl_io_op;
 struct fl_node;
 
 FL_MUST_USE int fl__change_request_create(struct fl_node *node); /* FL_ENOMEM */
 void fl__change_request_destroy(struct fl_node *node);
 void fl__change_request_look(struct fl_node *node); /* Once a turn. */
 fl_time_us fl__change_request_deadline(const struct fl_node *node);
+/* The request for which this node, as the leader, makes this connect; NULL: there is none. */
+const struct fl__change_request *fl__change_request_of_dial(const struct fl_node *node,
+                                                            const struct fl_io_op *connect);
 /* Answers all requests. `outcome` is for those that have not begun; that of the others is unknown. */
 void fl__change_request_end(struct fl_node *node, int outcome);
 

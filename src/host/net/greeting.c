@@ -401,7 +401,8 @@ static void establish(struct fl__transport *transport, struct fl__slot *slot, st
 {
     struct fl__channel *old = slot->channel;
     slot->channel = channel;
-    transport->refusal = NULL;
+    if (!transport->is_removed)
+        transport->refusal = NULL;
     if (old)
         fl__channel_close(old);
     if (slot->dialling == channel)

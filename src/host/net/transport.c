@@ -490,7 +490,7 @@ static void tick_channel(struct fl__transport *transport, struct fl__channel *ch
 
 bool fl__transport_is_refused(const struct fl__transport *transport)
 {
-    return transport->refusal != NULL && !fl__peers_have_company(transport);
+    return transport->is_removed || (transport->refusal != NULL && !fl__peers_have_company(transport));
 }
 
 fl_time_us fl__transport_tick(struct fl__transport *transport, fl_time_us now)

@@ -50,7 +50,8 @@ struct fl__transport {
     struct fl__peer_state state;       /* This node's state, as last sent. */
     bool state_is_due;                 /* A peer's queue was full, so it must be sent again. */
     bool is_closing;
-    bool is_copy; /* A member at a logged address has refused this node as a copy, and none accepts it. */
+    bool is_copy;    /* A member at a logged address has refused this node as a copy, and none accepts it. */
+    bool is_removed; /* This is proven, so `refusal` stays: see members/removal.h. */
     const char *refusal; /* Why a member refused this node; NULL once one accepts it. */
     void (*closed)(void *context);
     struct fl__slot slots[FL__SLOTS_MAX];
