@@ -118,7 +118,8 @@ static void advance_close(struct fl_groups *groups)
         io->vtable->cancel(io, &groups->tick);
     const bool is_network_closed = fl__network_close(&groups->network);
     if (!fl__journal_close(&groups->files.journal) || !is_network_closed || groups->tick.engine ||
-        groups->loop.is_waking || groups->lock_close.engine || fl__file_check_is_busy(&groups->journal_check))
+        !fl__loop_close(&groups->loop) || groups->lock_close.engine ||
+        fl__file_check_is_busy(&groups->journal_check))
         return;
     if (groups->lock) {
         io->vtable->close_file(io, &groups->lock_close, groups->lock);
@@ -203,6 +204,7 @@ static int set_up(struct fl_groups *groups, struct fl_io *io, const struct fl_gr
                                          .cache_size_max = options->cache_size,
                                          .transfers_max = options->transfers_max,
                                          .first_segment_size = FIRST_SEGMENT_SIZE};
+    groups->budget.scratch = &groups->scratch;
     fl__groups_set_functions(groups);
     fl__group_set_functions(&groups->vtable);
     (void)snprintf(groups->advertise, sizeof groups->advertise, "%s",

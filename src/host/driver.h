@@ -9,6 +9,7 @@
 #include <fairlead/raft.h>
 
 struct fl__transport_events;
+struct fl_io_op;
 struct fl_node;
 
 /* The callbacks for the node's transport. Their context is the node. */
@@ -21,5 +22,7 @@ void fl__driver_flush(void *node); /* Carries out what follows from all events s
  * also work if fl__driver_create() has failed. */
 bool fl__driver_has_timer(const struct fl_node *node);
 void fl__driver_cancel_timer(struct fl_node *node);
+/* For a group's engine, before it calls op->done(): makes the tasks due that the completion concerns. */
+void fl__driver_on_completion(struct fl_node *node, const struct fl_io_op *op);
 
 #endif

@@ -55,6 +55,7 @@
 struct fl__lifecycle {
     char listen[FL_ADDRESS_MAX], application[FL_NAME_MAX];
     struct fl_io_file *lock;
+    struct fl__scratch *own_scratch; /* NULL: the node is a group, and shares one. */
     bool is_transport_closed, is_wal_closed, is_vote_closed, is_lock_closing;
     struct fl_io_op lock_close;
     void (*closed)(void *context);
@@ -74,9 +75,17 @@ static void on_name(void *context, const char *name)
     found->has_application |= fl__application_is_file(name);
 }
 
-static void make_identity(struct fl_node *node, const struct fl_node_options *options)
+/* Copies only the used part, so that the rest takes no physical memory. */
+static void keep_identity(struct fl_node *node, const struct fl__identity *identity)
 {
-    struct fl__identity *identity = &node->identity;
+    const uint32_t count = identity->is_joiner ? identity->contact_count : identity->founder_count;
+    memcpy(&node->identity, identity,
+           offsetof(struct fl__identity, founders) + count * sizeof *identity->founders);
+}
+
+static void make_identity(struct fl_node *node, const struct fl_node_options *options,
+                          struct fl__identity *identity)
+{
     *identity = (struct fl__identity){.founder_count = options->member_count};
     memcpy(identity->cluster_id, options->cluster_id, sizeof identity->cluster_id);
     while (identity->incarnation == 0)
@@ -132,7 +141,9 @@ static int create_identity(struct fl_node *node, const struct fl_node_options *o
     if (result < 0)
         return fl__report(report, (int)result, "the parent directory of %s cannot be synced: %s",
                           node->directory, fl_error_text((int)result));
-    make_identity(node, options);
+    struct fl__identity identity;
+    make_identity(node, options, &identity);
+    keep_identity(node, &identity);
     node->owner = fl__owner_of(&node->identity);
     result = open_vote(node, true, report);
     if (result == FL_OK && found.has_application)
@@ -143,7 +154,10 @@ static int create_identity(struct fl_node *node, const struct fl_node_options *o
 static int open_identity(struct fl_node *node, const struct fl_node_options *options,
                          struct fl_error_report *report)
 {
-    int result = fl__identity_load(node->io, node->directory, &node->identity, report);
+    struct fl__identity identity;
+    int result = fl__identity_load(node->io, node->directory, &identity, report);
+    if (result == FL_OK)
+        keep_identity(node, &identity);
     if (result == FL_ENOENT)
         return create_identity(node, options, report);
     if (result == FL_OK)
@@ -212,15 +226,27 @@ static void on_log_reading(void *context, uint64_t read_size, uint64_t log_size)
         node->machine.reading(node->machine.state, read_size, log_size);
 }
 
+/* Even a roster that cannot be decoded may have its level. */
+static int take_roster(struct fl_node *node, const struct fl__entry *entry, struct fl__roster *out)
+{
+    struct fl__roster *decoded = &node->scratch->decoded[0];
+    fl__roster_clear(decoded);
+    const int result = fl__roster_from_entry(entry, decoded);
+    out->level = decoded->level;
+    if (result == FL_OK)
+        fl__roster_copy(out, decoded);
+    return result;
+}
+
 /* The newest two configurations in the log become the roster, with names and addresses. */
 static int take_configurations(struct fl_node *node, struct fl_error_report *report)
 {
     const struct fl__wal_recovered *found = &node->found;
     int result = FL_OK;
     if (found->configuration)
-        result = fl__roster_from_entry(found->configuration, &node->roster);
+        result = take_roster(node, found->configuration, &node->roster);
     if (result == FL_OK && found->previous)
-        result = fl__roster_from_entry(found->previous, &node->previous);
+        result = take_roster(node, found->previous, &node->previous);
     if (fl__level_check(node, report) != FL_OK)
         return FL_EVERSION;
     if (result != FL_OK)
@@ -369,12 +395,15 @@ static void copy_text(char *out, size_t size, const char *text)
 static struct fl_node *create(struct fl_io *io, const struct fl_node_options *options,
                               const struct fl_machine *machine)
 {
-    struct fl_node *node = calloc(1, sizeof *node);
+    struct fl_node *node = malloc(sizeof *node);
     struct fl__lifecycle *lifecycle = node ? calloc(1, sizeof *lifecycle) : NULL; /* Closing needs it. */
     if (!lifecycle) {
         free(node);
         return NULL;
     }
+    memset(node, 0, offsetof(struct fl_node, identity.founders));
+    fl__roster_clear(&node->roster);
+    fl__roster_clear(&node->previous);
     node->lifecycle = lifecycle;
     node->io = io;
     node->machine = *machine;
@@ -424,10 +453,13 @@ static const struct {
 static int allocate(struct fl_node *node)
 {
     node->cache = fl__cache_create(node->options.cache_size);
-    node->decoded = malloc(FL__CONFIGS_MAX * sizeof *node->decoded);
-    node->space = malloc(sizeof *node->space);
-    node->received = malloc(FL__FRAME_ENTRIES_MAX * sizeof(struct fl__entry *));
-    bool complete = node->directory && node->cache && node->decoded && node->space && node->received;
+    /* These are not zeroed, so that only their used parts take physical memory. */
+    node->transport.slots = malloc((size_t)FL__SLOTS_MAX * sizeof *node->transport.slots);
+    node->replicas = malloc((size_t)FL__SLOTS_MAX * sizeof *node->replicas);
+    if (!node->scratch)
+        node->scratch = node->lifecycle->own_scratch = malloc(sizeof *node->scratch);
+    bool complete =
+        node->directory && node->cache && node->transport.slots && node->replicas && node->scratch;
     int result = complete ? FL_OK : FL_ENOMEM;
     for (size_t k = 0; k < MODULE_COUNT && result == FL_OK; k++)
         result = modules[k].create(node);
@@ -445,9 +477,10 @@ static void free_node(struct fl_node *node)
     for (size_t k = MODULE_COUNT; k-- > 0;)
         modules[k].destroy(node);
     fl__cache_destroy(node->cache);
-    free(node->decoded);
-    free(node->space);
-    free(node->received);
+    free(node->transport.slots);
+    free(node->transport.probes);
+    free(node->replicas);
+    free(node->lifecycle->own_scratch);
     free(node->directory);
     free(node->lifecycle);
     free(node);
@@ -627,6 +660,8 @@ int fl__node_open(struct fl_node **out, struct fl_io *io, const struct fl_node_o
     if (!node)
         return fl__report(report, FL_ENOMEM, "%s", fl_error_text(FL_ENOMEM));
     fl__budget_join(node, budget);
+    node->is_group = budget != NULL;
+    node->scratch = budget ? budget->scratch : NULL;
     result = open_all(node, options, report);
     if (result != FL_OK) {
         undo(node);
@@ -714,7 +749,7 @@ int fl_node_propose(struct fl_node *node, struct fl_request *request, const void
     request->expires = fl__node_now(node) + node->options.request_timeout_us;
     result = fl__forward_add(node, request);
     if (result == FL_OK)
-        fl__node_wake(node);
+        fl__node_wake_for(node, FL__DUE_ENTRIES);
     return result;
 }
 
@@ -730,7 +765,7 @@ int fl_node_read(struct fl_node *node, struct fl_request *request)
     request->expires = fl__node_now(node) + node->options.request_timeout_us;
     result = fl__reads_add(node, request);
     if (result == FL_OK)
-        fl__node_wake(node);
+        fl__node_wake_for(node, FL__DUE_ENTRIES);
     return result;
 }
 
@@ -751,7 +786,7 @@ int fl_node_wait(struct fl_node *node, struct fl_request *request, fl_index inde
     request->expires = is_bounded ? now + timeout_us : UINT64_MAX;
     result = fl__reads_add_wait(node, request);
     if (result == FL_OK)
-        fl__node_wake(node);
+        fl__node_wake_for(node, FL__DUE_ENTRIES);
     return result;
 }
 

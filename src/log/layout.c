@@ -13,7 +13,7 @@ static void *grow(void *array, uint32_t count, uint32_t *capacity, size_t each)
 {
     if (count < *capacity)
         return array;
-    uint32_t larger = *capacity ? *capacity * 2 : 64;
+    uint32_t larger = *capacity ? *capacity * 2 : 4;
     void *grown = realloc(array, larger * each);
     if (grown)
         *capacity = larger;

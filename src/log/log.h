@@ -351,6 +351,8 @@ void fl__wal_set_lost(struct fl__wal *wal, fl_term term, fl_index index);
 void fl__wal_commit_hint(struct fl__wal *wal, fl_index commit);
 /* Starts to write what is queued, unless a sync is in flight: then it goes out when that is done. */
 void fl__wal_flush(struct fl__wal *wal);
+/* Whether this completed operation has made entries of a log durable. */
+bool fl__wal_is_written_batch(const struct fl_io_op *op);
 /* What is queued waits until fl__wal_flush() is called again. */
 void fl__wal_put_off(struct fl__wal *wal);
 
@@ -513,14 +515,17 @@ struct fl__identity {
     uint8_t cluster_id[16];
     fl_id incarnation;
     char name[FL_NAME_MAX];
-    struct fl_node_member founders[FL_MEMBERS_MAX]; /* name and address */
     uint32_t founder_count;
     /* It was made to join a cluster that runs, and has no founders: struct fl_node_join. */
     bool is_joiner, is_learner;
-    char replaces[FL_NAME_MAX];                     /* Empty: nobody. */
-    struct fl_node_member contacts[FL_MEMBERS_MAX]; /* name, address and client */
+    char replaces[FL_NAME_MAX]; /* Empty: nobody. */
     uint32_t contact_count;
     struct fl_ancestry ancestry; /* For a node whose log has no configuration yet. */
+                                 /* Last, because a node keeps only the used places. */
+    union {
+        struct fl_node_member founders[FL_MEMBERS_MAX]; /* name and address */
+        struct fl_node_member contacts[FL_MEMBERS_MAX]; /* Of a joiner: name, address and client */
+    };
 };
 /* What it gives is durable. FL_ENOENT: the directory is unused. */
 FL_MUST_USE int fl__identity_load(struct fl_io *io, const char *directory, struct fl__identity *out,

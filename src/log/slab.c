@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #define SLAB_SIZE ((size_t)64 << 10)
+#define FIRST_SIZE ((size_t)2 << 10) /* Sizes double up to SLAB_SIZE, so that an idle group pins little. */
 #define ALIGNMENT ((size_t)16)
 #define LINE_SIZE ((size_t)64)
 #define AHEAD_SIZE ((size_t)1024)
@@ -19,7 +20,7 @@
 
 struct fl__slab {
     uint32_t held; /* Entries in it, and one more while it is open. */
-    uint32_t used;
+    uint32_t used, size;
 };
 
 static void let_go(struct fl__slab *slab)
@@ -28,11 +29,16 @@ static void let_go(struct fl__slab *slab)
         free(slab);
 }
 
-static struct fl__slab *open_slab(void)
+static struct fl__slab *open_slab(struct fl__slab *full, size_t needed)
 {
-    struct fl__slab *slab = malloc(SLAB_SIZE);
+    size_t size = full ? 2 * (size_t)full->size : FIRST_SIZE;
+    while (size < ALIGNMENT + needed)
+        size *= 2;
+    size = size < SLAB_SIZE ? size : SLAB_SIZE;
+    let_go(full);
+    struct fl__slab *slab = malloc(size);
     if (slab)
-        *slab = (struct fl__slab){.held = 1, .used = ALIGNMENT};
+        *slab = (struct fl__slab){.held = 1, .used = ALIGNMENT, .size = (uint32_t)size};
     return slab;
 }
 
@@ -40,7 +46,7 @@ static struct fl__slab *open_slab(void)
  * read as soon as it is written. */
 static inline __attribute__((always_inline)) void fetch_ahead(const struct fl__slab *slab, size_t size)
 {
-    const size_t end = slab->used + AHEAD_SIZE < SLAB_SIZE ? slab->used + AHEAD_SIZE : SLAB_SIZE;
+    const size_t end = slab->used + AHEAD_SIZE < slab->size ? slab->used + AHEAD_SIZE : slab->size;
     for (size_t at = slab->used + AHEAD_SIZE - size; at < end; at += LINE_SIZE)
         __builtin_prefetch((const char *)slab + at, 1);
 }
@@ -55,10 +61,8 @@ struct fl__entry *fl__slab_take(struct fl__slab **open, size_t size)
             entry->place = 0;
         return entry;
     }
-    if (!*open || (*open)->used + size > SLAB_SIZE) {
-        let_go(*open);
-        *open = open_slab();
-    }
+    if (!*open || (*open)->used + size > (*open)->size)
+        *open = open_slab(*open, size);
     struct fl__slab *slab = *open;
     if (!slab)
         return NULL;

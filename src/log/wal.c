@@ -487,6 +487,11 @@ void fl__wal_put_off(struct fl__wal *wal)
     wal->is_put_off = true;
 }
 
+bool fl__wal_is_written_batch(const struct fl_io_op *op)
+{
+    return op->done == on_written && op->result >= 0;
+}
+
 void fl__wal_flush(struct fl__wal *wal)
 {
     wal->is_put_off = false;

@@ -8,6 +8,7 @@
 #include "groups/loop/loop.h"
 #include "groups/net/network.h"
 #include "host/node/budget.h"
+#include "host/node/scratch.h"
 #include "log/file_check.h"
 
 /* One pass of membership.c over the groups, in which it asks one process about them. */
@@ -40,6 +41,7 @@ struct fl_groups {
     bool is_failure_told, is_closing;
     void (*closed)(void *context);
     void *closed_context;
+    struct fl__scratch scratch;
 };
 
 static inline struct fl_groups *fl__groups_of(const struct fl__group_io *group)

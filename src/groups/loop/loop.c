@@ -1,6 +1,7 @@
 /* loop.c - completions, timers and tasks of groups: see loop.h. */
 #include "groups/loop/loop.h"
 
+#include "host/driver.h"
 #include "io/fiber.h"
 
 #include <stdlib.h>
@@ -24,6 +25,8 @@ int fl__loop_init(struct fl__loop *loop, struct fl_io *io)
     fl__link_init(&loop->due);
     fl__link_init(&loop->turn_end);
     fl__link_init(&loop->tasks);
+    for (size_t k = 0; k < FL__LOOP_TICKS; k++)
+        fl__link_init(&loop->wheel[k]);
     for (; loop->free_fibers < FL__LOOP_FIBERS; loop->free_fibers++) {
         loop->fibers[loop->free_fibers] = fl__fiber_create(false);
         if (!loop->fibers[loop->free_fibers])
@@ -36,6 +39,13 @@ void fl__loop_release(struct fl__loop *loop)
 {
     while (loop->free_fibers > 0)
         fl__fiber_destroy(loop->fibers[--loop->free_fibers]);
+}
+
+bool fl__loop_close(struct fl__loop *loop)
+{
+    if (loop->timer.engine)
+        loop->io->vtable->cancel(loop->io, &loop->timer);
+    return !loop->timer.engine && !loop->is_waking;
 }
 
 static void on_woken(struct fl_io_op *op)
@@ -59,6 +69,7 @@ void fl__group_init(struct fl__group_io *group, struct fl__loop *loop)
 {
     group->loop = loop;
     fl__link_init(&group->in_due);
+    fl__link_init(&group->in_wheel);
     fl__link_init(&group->in_tasks);
     fl__link_init(&group->files);
 }
@@ -117,6 +128,54 @@ struct fl_io_op *fl__group_forward(struct fl__group_io *group, struct fl_io_op *
     return &forwarded->below;
 }
 
+/* ------------------------------------------------------------------------------------------------- timers */
+
+static void end_timer(struct fl__group_io *group, int result)
+{
+    fl__link_remove(&group->in_wheel);
+    queue(group, group->timer, result);
+    group->timer = NULL;
+}
+
+/* Ends the timers that are due, and waits for the next tick that has one. */
+static void turn_wheel(struct fl_io_op *op)
+{
+    struct fl__loop *loop = op->owner;
+    const uint64_t tick = loop->io->vtable->now(loop->io) / TICK_US;
+    for (; loop->next_tick <= loop->last_tick; loop->next_tick++) {
+        struct fl__link *list = &loop->wheel[loop->next_tick % FL__LOOP_TICKS];
+        while (loop->next_tick <= tick && !fl__link_is_alone(list))
+            end_timer(fl__container(list->next, struct fl__group_io, in_wheel), FL_OK);
+        if (!fl__link_is_alone(list)) {
+            loop->io->vtable->timer(loop->io, op, loop->next_tick * TICK_US);
+            return;
+        }
+    }
+}
+
+/* False: the group has a timer there already, or the wheel would span more than one turn. */
+static bool add_to_wheel(struct fl__group_io *group, struct fl_io_op *op, uint64_t tick)
+{
+    struct fl__loop *loop = group->loop;
+    const bool is_empty = !loop->timer.engine;
+    const uint64_t next = is_empty || tick < loop->next_tick ? tick : loop->next_tick;
+    const uint64_t last = is_empty || tick > loop->last_tick ? tick : loop->last_tick;
+    if (group->timer || last - next >= FL__LOOP_TICKS)
+        return false;
+    group->timer = op;
+    op->engine = group;
+    fl__link_append(&loop->wheel[tick % FL__LOOP_TICKS], &group->in_wheel);
+    if (is_empty) {
+        loop->timer = (struct fl_io_op){.done = turn_wheel, .owner = loop};
+        loop->io->vtable->timer(loop->io, &loop->timer, tick * TICK_US);
+    } else if (next < loop->next_tick) {
+        loop->io->vtable->cancel(loop->io, &loop->timer);
+    }
+    loop->next_tick = next;
+    loop->last_tick = last;
+    return true;
+}
+
 void fl__group_timer(struct fl_io *io, struct fl_io_op *op, fl_time_us at)
 {
     struct fl__group_io *group = fl__group_of(io);
@@ -126,8 +185,9 @@ void fl__group_timer(struct fl_io *io, struct fl_io_op *op, fl_time_us at)
         fl__group_complete(group, op, FL_OK);
         return;
     }
-    if (at - now >= ROUNDED_US && at < UINT64_MAX - TICK_US)
-        at = (at + TICK_US - 1) / TICK_US * TICK_US;
+    if (at - now >= ROUNDED_US && at - now < (fl_time_us)FL__LOOP_TICKS * TICK_US &&
+        add_to_wheel(group, op, (at + TICK_US - 1) / TICK_US))
+        return;
     struct fl_io_op *forwarded = fl__group_forward(group, op);
     if (forwarded)
         below->vtable->timer(below, forwarded, at);
@@ -136,8 +196,12 @@ void fl__group_timer(struct fl_io *io, struct fl_io_op *op, fl_time_us at)
 void fl__group_cancel(struct fl_io *io, struct fl_io_op *op)
 {
     struct fl__cancelable *cancelable = op->engine;
-    if (cancelable && op->engine != fl__group_of(io))
+    if (op == fl__group_of(io)->timer) {
+        end_timer(fl__group_of(io), FL_ECANCELED);
+        fl__loop_wake(fl__group_of(io)->loop);
+    } else if (cancelable && op->engine != fl__group_of(io)) {
         cancelable->cancel(cancelable);
+    }
 }
 
 /* -------------------------------------------------------------------------------------------------- tasks */
@@ -206,6 +270,8 @@ static void deliver(struct fl__group_io *group)
     while (op) {
         struct fl_io_op *next = (struct fl_io_op *)(uintptr_t)op->reserved[0];
         op->engine = NULL;
+        if (group->node && group->flush)
+            fl__driver_on_completion(group->node, op);
         if (op->done)
             op->done(op);
         op = next;

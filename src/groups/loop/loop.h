@@ -12,7 +12,8 @@
 
 #include "base/link.h"
 
-#define FL__LOOP_FIBERS 16 /* Tasks that run at the same time. */
+#define FL__LOOP_FIBERS 16  /* Tasks that run at the same time. */
+#define FL__LOOP_TICKS 2048 /* Of the timer wheel. */
 
 struct fl__fiber;
 struct fl__loop;
@@ -25,7 +26,9 @@ struct fl__cancelable {
 struct fl__group_io {
     struct fl_io io; /* First: the node's engine is the group. */
     struct fl__loop *loop;
-    struct fl__link in_due;
+    struct fl_node *node; /* NULL until it is open. */
+    struct fl__link in_due, in_wheel;
+    struct fl_io_op *timer; /* The one that is in the wheel; NULL: none. */
     struct fl_io_op *completed_first, *completed_last;
     void (*flush)(void *context); /* The node's hook; NULL: none. */
     void *flush_context;
@@ -38,7 +41,6 @@ struct fl__group_io {
 
     uint64_t id;
     char *directory;
-    struct fl_node *node;  /* NULL until it is open. */
     struct fl__link files; /* disk/files.c */
     /* The node's listener; NULL: it does not listen. */
     void (*on_accept)(void *context, struct fl_io_stream *stream);
@@ -54,10 +56,18 @@ struct fl__loop {
     uint32_t free_fibers;
     struct fl_io_op wake;
     bool is_waking, is_flushing;
+
+    /* A timer wheel has the groups' heartbeats and time-outs, on one timer of the engine below. */
+    struct fl_io_op timer;
+    uint64_t next_tick; /* No group waits for an earlier tick. */
+    uint64_t last_tick; /* Nor for a later one. */
+    struct fl__link wheel[FL__LOOP_TICKS];
 };
 
 FL_MUST_USE int fl__loop_init(struct fl__loop *loop, struct fl_io *io); /* FL_ENOMEM; release it anyway. */
 void fl__loop_release(struct fl__loop *loop);
+/* All groups must be closed. Call it in each flush until it returns true. */
+FL_MUST_USE bool fl__loop_close(struct fl__loop *loop);
 void fl__loop_wake(struct fl__loop *loop); /* The engine below is to flush soon. */
 /* In the flush of the engine below: calls back and flushes the groups that are due, for a bounded time. */
 void fl__loop_visit(struct fl__loop *loop);

@@ -26,7 +26,7 @@
 #define REQUESTS_MAX 16
 
 struct fl__changes {
-    struct fl__change_request requests[REQUESTS_MAX];
+    struct fl__change_request *requests; /* REQUESTS_MAX of them; NULL while there is none. */
     uint32_t count;
     struct fl__probe *slow_probe; /* It has outlasted its request; NULL: there is none. */
 };
@@ -39,6 +39,8 @@ int fl__change_request_create(struct fl_node *node)
 
 void fl__change_request_destroy(struct fl_node *node)
 {
+    if (node->changes)
+        free(node->changes->requests);
     free(node->changes);
     node->changes = NULL;
 }
@@ -145,7 +147,7 @@ static void begin(struct fl_node *node, struct fl__change_request *request, stru
 
 static void go_on(struct fl_node *node, struct fl__change_request *request)
 {
-    struct fl__roster *next = &node->decoded[2]; /* Scratch space. */
+    struct fl__roster *next = &node->scratch->decoded[2];
     const struct fl__roster *now = find_committed(node);
     bool leads = node->status.role == FL_LEADER;
     enum fl__verdict verdict = now ? fl__change_check(node, now, request, next) : FL__VERDICT_WAITS;
@@ -192,6 +194,10 @@ void fl__change_request_look(struct fl_node *node)
         else
             go_on(node, request);
     }
+    if (changes->requests && changes->count == 0) {
+        free(changes->requests);
+        changes->requests = NULL;
+    }
 }
 
 fl_time_us fl__change_request_deadline(const struct fl_node *node)
@@ -214,7 +220,7 @@ const struct fl__change_request *fl__change_request_of_dial(const struct fl_node
 void fl__change_request_end(struct fl_node *node, int outcome)
 {
     end_slow_probe(node->changes);
-    for (uint32_t k = 0; k < REQUESTS_MAX; k++) {
+    for (uint32_t k = 0; node->changes->count > 0 && k < REQUESTS_MAX; k++) {
         struct fl__change_request *request = &node->changes->requests[k];
         if (request->is_used)
             answer(node, request, request->begun_in != 0 ? FL_EUNKNOWN : outcome);
@@ -245,7 +251,11 @@ int fl_node_change(struct fl_node *node, const struct fl_node_change *change,
         return FL_EINVAL;
     if (!node->raft || node->status.role != FL_LEADER)
         return FL_ENOTLEADER;
+    if (!node->changes->requests)
+        node->changes->requests = calloc(REQUESTS_MAX, sizeof *node->changes->requests);
     struct fl__change_request *request = node->changes->requests;
+    if (!request)
+        return FL_EFULL;
     while (request < node->changes->requests + REQUESTS_MAX && request->is_used)
         request++;
     if (request == node->changes->requests + REQUESTS_MAX)

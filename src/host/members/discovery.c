@@ -133,6 +133,7 @@ static void finish(struct fl_discovery *discovery)
     void (*closed)(void *context) = discovery->closed;
     void *context = discovery->closed_context;
     discovery->io->vtable->remove_flush(discovery->io, on_flush, discovery);
+    free(discovery->transport.probes);
     free(discovery);
     if (closed)
         closed(context);

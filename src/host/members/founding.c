@@ -304,7 +304,7 @@ static bool is_accepted_by_founded(const struct fl_node *node)
 
 static void found(struct fl_node *node)
 {
-    struct fl__roster *roster = &node->decoded[0]; /* Large, and unused now. */
+    struct fl__roster *roster = &node->scratch->decoded[0]; /* Large, and unused now. */
     if (is_accepted_by_founded(node)) {
         fl__tell(node, FL_LOG_INFO, &(struct fl_node_event){.kind = FL_NODE_JOINING},
                  "joins the cluster, which the other members have already bootstrapped");

@@ -572,6 +572,12 @@ static void on_sent(struct fl_io_op *op)
     maybe_free(channel);
 }
 
+bool fl__channel_is_routine_send(const struct fl_io_op *op)
+{
+    const struct fl__channel *channel = op->owner;
+    return op->done == on_sent && op->result > 0 && channel->part_size > 0 && !fl__channel_is_busy(channel);
+}
+
 void fl__channel_finish(struct fl__channel *channel, fl_time_us deadline)
 {
     channel->is_finishing = true;

@@ -108,6 +108,8 @@ bool fl__channel_has_room(const struct fl__channel *channel); /* For bulk. */
 /* Whether so much bulk is queued that more of it would be delayed. Control frames still pass between
  * parts. */
 bool fl__channel_is_busy(const struct fl__channel *channel);
+/* Whether this completed operation is a channel's send, for whose room nothing can have waited. */
+bool fl__channel_is_routine_send(const struct fl_io_op *op);
 /* Queues a message with its entries' bodies. FL_EFULL, FL_ENOMEM: it is lost. */
 int fl__channel_send_message(struct fl__channel *channel, const struct fl_message *message,
                              struct fl__entry *const *entries, uint32_t entry_count);

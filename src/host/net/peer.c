@@ -71,7 +71,7 @@ struct fl__slot *fl__transport_add(struct fl__transport *transport, const struct
 {
     for (uint32_t k = 0; k < FL__SLOTS_MAX; k++) {
         struct fl__slot *slot = &transport->slots[k];
-        if (slot->used || slot->is_connecting)
+        if (k < transport->slot_count && (slot->used || slot->is_connecting))
             continue;
         struct fl__replica *replica = transport->events->claim_replica(transport->context, k);
         if (!replica)

@@ -11,6 +11,7 @@
 #include "host/net/transport.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define ANSWER_MAX_US ((fl_time_us)2000000)
@@ -18,7 +19,9 @@
 
 struct fl__probe *fl__probe_begin(struct fl__transport *transport, const char *address, const char *name)
 {
-    for (uint32_t k = 0; k < FL__PROBES_MAX; k++) {
+    if (!transport->probes)
+        transport->probes = calloc(FL__PROBES_MAX, sizeof *transport->probes);
+    for (uint32_t k = 0; transport->probes && k < FL__PROBES_MAX; k++) {
         struct fl__probe *probe = &transport->probes[k];
         if (probe->is_used || probe->is_connecting)
             continue;

@@ -500,7 +500,7 @@ fl_time_us fl__transport_tick(struct fl__transport *transport, fl_time_us now)
         return deadline;
     for (uint32_t k = 0; k < transport->slot_count; k++)
         tick_slot(&transport->slots[k], now, &deadline);
-    for (uint32_t k = 0; k < FL__PROBES_MAX; k++)
+    for (uint32_t k = 0; transport->probes && k < FL__PROBES_MAX; k++)
         tick_probe(&transport->probes[k], now, &deadline);
     for (struct fl__channel *channel = transport->channels, *next; channel; channel = next) {
         next = channel->next;
@@ -549,7 +549,7 @@ void fl__transport_close(struct fl__transport *transport, void (*closed)(void *c
     for (uint32_t k = 0; k < transport->slot_count; k++)
         if (transport->slots[k].used || transport->slots[k].is_connecting)
             drop_slot(&transport->slots[k]);
-    for (uint32_t k = 0; k < FL__PROBES_MAX; k++)
+    for (uint32_t k = 0; transport->probes && k < FL__PROBES_MAX; k++)
         if (transport->probes[k].is_used)
             fl__probe_end(&transport->probes[k]);
     for (struct fl__channel *channel = transport->channels; channel; channel = channel->next)

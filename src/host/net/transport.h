@@ -38,6 +38,9 @@ struct fl__transport {
     struct fl_io *io;
     const struct fl__transport_events *events;
     void *context;
+    struct fl__slot *slots; /* The owner's memory for FL__SLOTS_MAX; NULL if it sets no members. */
+    uint32_t slot_count;    /* The slots from this one on were never used, and are not initialized. */
+    struct fl__channel *channels;
     struct fl__logger log;
     char name[FL_NAME_MAX];
     fl_id id;                   /* This node's incarnation. */
@@ -54,18 +57,15 @@ struct fl__transport {
     bool is_removed; /* This is proven, so `refusal` stays: see members/removal.h. */
     const char *refusal; /* Why a member refused this node; NULL once one accepts it. */
     void (*closed)(void *context);
-    struct fl__slot slots[FL__SLOTS_MAX];
-    uint32_t slot_count; /* The slots from this one on were never used. */
-    struct fl__probe probes[FL__PROBES_MAX];
-    struct fl__channel *channels;
     uint32_t greeting_count, connecting_count;
     uint64_t channel_number, bad_frames;
     fl_time_us stranger_logged_at;
     struct fl_io_op discard;
     bool discard_is_busy;
+    struct fl__probe *probes; /* FL__PROBES_MAX of them; NULL until the first one. The owner frees them. */
 };
 
-/* io, events, context, log, name and ping_us are the caller's to set; all else is zero. */
+/* io, events, context, slots, log, name and ping_us are the caller's to set; all else is zero. */
 FL_MUST_USE int fl__transport_listen(struct fl__transport *transport, const char *address,
                                      struct fl_error_report *report);
 /* Adds and removes slots to match this configuration. This node itself gets no slot. */

@@ -7,6 +7,7 @@
 struct fl_node;
 
 struct fl__budget {
+    struct fl__scratch *scratch;
     uint32_t node_count;
     uint64_t pending_size, pending_size_max; /* Bytes of unanswered commands. */
     uint64_t cache_size, cache_size_max;

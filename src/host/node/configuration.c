@@ -47,20 +47,20 @@ struct fl__edition fl__configuration_edition(const struct fl_node *node)
 
 void fl__configuration_bootstrap(struct fl_node *node, const struct fl__roster *roster)
 {
-    node->roster = *roster;
+    fl__roster_copy(&node->roster, roster);
     node->configuration->is_new = true;
 }
 
 void fl__configuration_use(struct fl_node *node, const struct fl__roster *roster)
 {
-    node->previous = node->roster;
-    node->roster = *roster;
+    fl__roster_copy(&node->previous, &node->roster);
+    fl__roster_copy(&node->roster, roster);
     node->configuration->is_new = true;
 }
 
 void fl__configuration_go_back(struct fl_node *node)
 {
-    node->roster = node->previous;
+    fl__roster_copy(&node->roster, &node->previous);
     node->configuration->is_new = true;
 }
 
@@ -69,7 +69,7 @@ void fl__configuration_learn(struct fl_node *node, const struct fl__roster *rost
     if (roster->index > node->roster.index)
         fl__configuration_use(node, roster);
     else if (roster->index > node->previous.index && roster->index < node->roster.index)
-        node->previous = *roster;
+        fl__roster_copy(&node->previous, roster);
 }
 
 /* The core's configuration has changed without a message. It has either gone back, because its entry was
@@ -82,7 +82,7 @@ static void find_roster(struct fl_node *node, fl_index index)
         return;
     }
     const struct fl__entry *entry = fl__node_cached(node, index);
-    struct fl__roster *appended = &node->decoded[0]; /* Scratch space. */
+    struct fl__roster *appended = &node->scratch->appended;
     bool is_there = entry && fl__roster_from_entry(entry, appended) == FL_OK;
     fl__configuration_use(node, is_there ? appended : &node->roster);
     node->roster.index = index;

@@ -51,16 +51,41 @@ static void note_leader(struct fl_node *node, const struct fl_status *before)
     fl__reads_leader_changed(node);
 }
 
-void fl__core_status_update(struct fl_node *node)
+/* The tasks that a change of the core's status makes due. */
+static unsigned find_due(const struct fl_status *a, const struct fl_status *b)
+{
+    if (a->role != b->role || a->term != b->term || a->has_leader != b->has_leader ||
+        a->leader != b->leader || a->leader_ready != b->leader_ready ||
+        a->is_transferring != b->is_transferring || a->is_outpaced != b->is_outpaced || a->lost != b->lost ||
+        a->members.index != b->members.index ||
+        (a->commit < a->members.index) != (b->commit < b->members.index))
+        return FL__DUE_ALL;
+    return a->last != b->last || a->synced != b->synced || a->commit != b->commit ? FL__DUE_ENTRIES : 0;
+}
+
+static void update(struct fl_node *node, bool may_skip)
 {
     struct fl_status before = node->status;
     fl_raft_status(node->raft, &node->status);
     const fl_index members_index = node->status.members.index;
-    node->status.members = (struct fl_members){0};
+    node->status.members = (struct fl_members){.index = members_index};
+    node->due |= find_due(&before, &node->status);
+    if (may_skip && node->due == 0)
+        return;
     node->is_dirty = true;
     fl__configuration_follow(node, members_index);
     if (node->status.role == FL_LEADER && (before.role != FL_LEADER || before.term != node->status.term))
         add_opening(node);
     note_leader(node, &before);
     fl__events_status(node, &before);
+}
+
+void fl__core_status_update(struct fl_node *node)
+{
+    update(node, false);
+}
+
+void fl__core_status_update_if_due(struct fl_node *node)
+{
+    update(node, true);
 }

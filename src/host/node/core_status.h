@@ -9,5 +9,7 @@
 struct fl_node;
 
 void fl__core_status_update(struct fl_node *node);
+/* The same for the path of heartbeats: it only copies the status, unless some task is due. */
+void fl__core_status_update_if_due(struct fl_node *node);
 
 #endif

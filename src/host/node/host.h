@@ -24,6 +24,7 @@
 #include "host/node/fatal_state.h"
 #include "host/node/replica.h"
 #include "host/node/roster.h"
+#include "host/node/scratch.h"
 #include "host/node/snapshot_state.h"
 #include "host/node/sync_time.h"
 #include "log/log.h"
@@ -51,15 +52,13 @@ struct fl__succession;
 struct fl__successor_record;
 struct fl__tickets;
 
-#define FL__BATCH_MAX 1024                      /* Entries proposed in one piece. */
 #define FL__FORWARD_WINDOW ((uint64_t)4 << 20)  /* Bytes of forwarded commands that are unanswered. */
 #define FL__FORWARD_FRAME_MAX ((size_t)1 << 20) /* A frame of commands is closed beyond this. */
 /* A leader with so many unsynced bytes takes no commands. */
 #define FL__UNSYNCED_MAX ((uint64_t)64 << 20)
 #define FL__UNCOMMITTED_MAX ((uint64_t)1 << 20) /* Entries that a leader may have without a commit. */
-#define FL__CONFIGS_MAX 8           /* Configurations taken from one message; the rest is dropped. */
-#define FL__REQUESTS_MAX (1u << 20) /* The limit for each of commands, reads and waits. */
-#define FL__TICKETS_MAX 64          /* Log tickets that the core may have outstanding. */
+#define FL__REQUESTS_MAX (1u << 20)             /* The limit for each of commands, reads and waits. */
+#define FL__TICKETS_MAX 64                      /* Log tickets that the core may have outstanding. */
 
 enum fl__request_state {
     FL__REQUEST_NONE,
@@ -69,51 +68,31 @@ enum fl__request_state {
     FL__REQUEST_WAIT,
 };
 
+/* The classes of the driver's tasks. A flush runs those that are due. */
+enum fl__task_class {
+    FL__DUE_HEARTBEATS = 1,   /* The core and its messages: due in each flush. */
+    FL__DUE_CONNECTIONS = 2,  /* Dialing, pings and their time-outs. */
+    FL__DUE_DATE = 4,         /* A leader's correction of the log's date. */
+    FL__DUE_ENTRIES = 8,      /* Commands and reads. */
+    FL__DUE_MAINTENANCE = 16, /* Members, snapshots, health and all the rest. */
+    FL__DUE_ALL = 31,
+};
+
+/* A heartbeat touches only the first fields, which so share a page. The large ones are last. */
 struct fl_node {
     struct fl_io *io;
-    struct fl_machine machine;
-    struct fl_node_options options; /* Its strings are the node's own copies, or NULL. */
-    char *directory;
-    char advertise[FL_ADDRESS_MAX], client[FL_ADDRESS_MAX];
-    struct fl__logger log;
-    struct fl__identity identity;
-    struct fl__owner owner; /* The identity under which the files were written. */
-    uint64_t boot;
-    uint64_t random; /* The generator of the entries' seeds. */
-    fl_time_us now;  /* The time of the event being handled. */
-
-    struct fl__wal *wal;
-    struct fl__vote *vote;
-    struct fl__cache *cache;
-    struct fl__budget_share share;
-    struct fl__vote_state found_vote;
-    struct fl__wal_recovered found; /* What the start found in the log; valid until the core exists. */
-
-    struct fl_raft *raft;    /* NULL until the members are known. */
-    struct fl_status status; /* After the latest event; without members. */
-    struct fl__roster roster, previous;
-    fl_time_us leaving_since;   /* When its configuration first marked it for removal; 0: not marked. */
-    struct fl__roster *decoded; /* FL__CONFIGS_MAX rosters, to decode a message; otherwise scratch space. */
-    struct fl__message_space *space;
-    struct fl__entry **received; /* FL__FRAME_ENTRIES_MAX of them. */
-
-    struct fl__transport transport;
-    struct fl__replica replicas[FL__SLOTS_MAX]; /* In the order of the transport's slots. */
-    struct fl__clock clock;
-    struct fl__wall wall; /* The date offsets that the log records. */
-    struct fl__applier applier;
-    struct fl__fatal fatal;
-    struct fl__sync_time sync_time;
-    struct fl__snapshot_state snapshots;
-    uint64_t committed_count, refused_count, unknown_count; /* Requests, by their outcome. */
-
-    struct fl_io_op wake;
+    fl_time_us now; /* The time of the event being handled. */
+    unsigned due;   /* Bits of enum fl__task_class. */
     bool wake_is_set, is_flushing, is_dirty;
     bool is_closing, is_failed;
-    bool is_excluded; /* Its log differs from the cluster's: replication/log_matching.h. */
-    int disk_error;   /* As in struct fl_node_status. */
-    fl_index damaged; /* The first entry that cannot be read; 0 if none. */
-    char damage[256];
+    bool is_group;             /* Of a struct fl_groups. */
+    bool is_excluded;          /* Its log differs from the cluster's: replication/log_matching.h. */
+    struct fl__driver *driver; /* driver.c */
+    struct fl__scratch *scratch;
+    struct fl_raft *raft;    /* NULL until the members are known. */
+    struct fl_status status; /* After the latest event; of the members only the index. */
+    struct fl__clock clock;
+    struct fl_node_options options; /* Its strings are the node's own copies, or NULL. */
 
     struct fl__node_events *events;                /* node/events.c */
     struct fl__level *level;                       /* node/level.c */
@@ -135,8 +114,38 @@ struct fl_node {
     struct fl__on_disk_tasks *on_disk_tasks;       /* on_disk/tasks.h; NULL without fl_node_on_disk() */
     struct fl__placement *placement;               /* placement/placement.c */
     struct fl__log_jobs *jobs;                     /* look.c */
-    struct fl__driver *driver;                     /* driver.c */
     struct fl__lifecycle *lifecycle;               /* lifecycle.c */
+
+    struct fl_machine machine;
+    struct fl__wal *wal;
+    struct fl__vote *vote;
+    struct fl__cache *cache;
+    struct fl__budget_share share;
+    struct fl__applier applier;
+    struct fl__transport transport;
+    struct fl__replica *replicas; /* One for each of the transport's slots, in their order. */
+    struct fl__wall wall;         /* The date offsets that the log records. */
+    struct fl__fatal fatal;
+    struct fl__sync_time sync_time;
+    struct fl__snapshot_state snapshots;
+    uint64_t committed_count, refused_count, unknown_count; /* Requests, by their outcome. */
+    fl_time_us leaving_since; /* When its configuration first marked it for removal; 0: not marked. */
+    struct fl_io_op wake;
+    int disk_error;   /* As in struct fl_node_status. */
+    fl_index damaged; /* The first entry that cannot be read; 0 if none. */
+    char damage[256];
+
+    char *directory;
+    char advertise[FL_ADDRESS_MAX], client[FL_ADDRESS_MAX];
+    struct fl__logger log;
+    struct fl__owner owner; /* The identity under which the files were written. */
+    uint64_t boot;
+    uint64_t random; /* The generator of the entries' seeds. */
+    struct fl__vote_state found_vote;
+    struct fl__wal_recovered found; /* What the start found in the log; valid until the core exists. */
+    /* Nothing may follow these three, of which lifecycle.c zeroes only the beginnings. */
+    struct fl__identity identity;
+    struct fl__roster roster, previous;
 };
 
 fl_time_us fl__node_now(struct fl_node *node);
@@ -161,7 +170,8 @@ bool fl__node_has_lost(const struct fl_node *node, const struct fl__wal_read *re
 /* The entry at `index` as the core has it now, from the cache; NULL if it is not there. Borrowed. */
 struct fl__entry *fl__node_cached(struct fl_node *node, fl_index index);
 bool fl__node_peer(const struct fl_node *node, fl_id id, struct fl_peer_status *out); /* False: none. */
-void fl__node_wake(struct fl_node *node);                                             /* Schedules a flush. */
+void fl__node_wake(struct fl_node *node);                   /* Schedules a flush, with all tasks due. */
+void fl__node_wake_for(struct fl_node *node, unsigned due); /* The same with only these classes. */
 /* Writes a log line, and passes an event to the state machine. The caller sets the event's kind and numbers;
  * a term of 0 stands for the node's current term. */
 void fl__tell(struct fl_node *node, int level, const struct fl_node_event *event, const char *format, ...)

@@ -103,6 +103,12 @@ static void on_wake(struct fl_io_op *op)
 
 void fl__node_wake(struct fl_node *node)
 {
+    fl__node_wake_for(node, FL__DUE_ALL);
+}
+
+void fl__node_wake_for(struct fl_node *node, unsigned due)
+{
+    node->due |= due;
     node->is_dirty = true;
     if (node->is_flushing || node->wake_is_set)
         return;

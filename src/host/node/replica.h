@@ -82,6 +82,8 @@ struct fl__replica {
     fl_time_us probe_at, round_trip_us;
     bool wants_offer; /* The member is to be offered a snapshot. */
 
+    fl_index acknowledged; /* receiver.c: `last` of the member's latest APPEND_REPLY. */
+
     /* forward.c */
     fl_index hurry; /* On a leader: the last entry for which a client of that member waits. */
 

@@ -281,6 +281,17 @@ struct fl_members fl__roster_members(const struct fl__roster *roster, struct fl_
     return (struct fl_members){.index = roster->index, .count = roster->count, .list = list};
 }
 
+void fl__roster_clear(struct fl__roster *roster)
+{
+    memset(roster, 0, offsetof(struct fl__roster, members));
+}
+
+void fl__roster_copy(struct fl__roster *to, const struct fl__roster *from)
+{
+    memmove(to, from, offsetof(struct fl__roster, members) + from->count * sizeof *from->members);
+    memmove(to->skips, from->skips, from->skip_count * sizeof *from->skips);
+}
+
 uint32_t fl__roster_place(const struct fl__roster *roster, fl_id id)
 {
     uint32_t k = 0;

@@ -33,9 +33,7 @@ struct fl__roster {
     struct fl_ancestor first, parent;
     struct fl_ancestry ancestry; /* Empty unless restored_us is set. */
     uint32_t skip_count;
-    struct fl__skip skips[FL__SKIPS_MAX]; /* In the order in which they were decided. */
     uint32_t count;
-    struct fl_node_member members[FL_MEMBERS_MAX];
     enum fl_member_kind kinds[FL_MEMBERS_MAX];
     /* Pending changes, which any leader carries on. This learner becomes a voter once it has caught up. */
     bool wants_vote[FL_MEMBERS_MAX];
@@ -44,7 +42,14 @@ struct fl__roster {
     /* The listed member that this one replaces, and that leaves when this one has caught up; 0: none. */
     fl_id replaces[FL_MEMBERS_MAX];
     struct fl__placement_record placement; /* A restore or a recovery drops it, with the members. */
+    /* The two large lists are last. Their unused places may be uninitialized. */
+    struct fl_node_member members[FL_MEMBERS_MAX];
+    struct fl__skip skips[FL__SKIPS_MAX]; /* In the order in which they were decided. */
 };
+
+/* These two write only the used parts, so that the rest takes no physical memory. */
+void fl__roster_clear(struct fl__roster *roster);
+void fl__roster_copy(struct fl__roster *to, const struct fl__roster *from);
 
 FL_MUST_USE int fl__roster_encode(const struct fl__roster *roster, struct fl__buffer *out);
 FL_MUST_USE int fl__roster_decode(const void *data, size_t size, fl_index index, struct fl__roster *out);

@@ -245,7 +245,7 @@ bool fl__snapshot_files_awaits_file(const struct fl_node *node)
 void fl__snapshot_files_install(struct fl_node *node, const struct fl__snapshot_id *snapshot,
                                 const struct fl__snapshot_head *head)
 {
-    struct fl__roster *roster = &node->decoded[0]; /* Scratch space. */
+    struct fl__roster *roster = &node->scratch->decoded[0];
     struct fl_member list[FL_MEMBERS_MAX];
     bool replaced;
     struct fl_run *runs = malloc(head->run_count * sizeof *runs);
@@ -268,7 +268,7 @@ void fl__snapshot_files_install(struct fl_node *node, const struct fl__snapshot_
     if (result == FL_OK && replaced) {
         follow(node, snapshot, head, runs);
         fl__configuration_use(node, roster);
-        node->previous = (struct fl__roster){0}; /* It belonged to the old log; the core has none either. */
+        fl__roster_clear(&node->previous); /* It belonged to the old log; the core has none either. */
         runs = NULL;
     }
     free(runs);

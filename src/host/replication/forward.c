@@ -42,7 +42,7 @@
 #define BATCH_SIZE (4u << 20) /* Bytes after which a batch takes no further entry. */
 
 struct batch {
-    struct fl__entry *entries[FL__BATCH_MAX];
+    struct fl__entry **entries; /* FL__BATCH_MAX, in the scratch space. */
     uint32_t count;
     uint64_t size;
     bool others_are_full; /* As when it was begun. */
@@ -549,6 +549,7 @@ static bool propose_batch(struct fl_node *node)
     struct batch *batch = &commands->batch;
     fl_index first;
     fl_term term;
+    batch->entries = node->scratch->proposed;
     batch->count = 0;
     batch->size = 0;
     if (commands->incoming_count == 0 && !commands->unhanded)

@@ -19,23 +19,24 @@ static fl_term term_of(const struct fl_message *message, fl_index index)
 static void release_received(struct fl_node *node, uint32_t count)
 {
     for (uint32_t k = 0; k < count; k++)
-        fl__entry_release(node->received[k]);
+        fl__entry_release(node->scratch->received[k]);
 }
 
-/* Decodes the bodies into node->received, and checks their checksums. On failure all are released. */
+/* Decodes the bodies into node->scratch->received, and checks their checksums. On failure all are released. */
 static int decode_entries(struct fl_node *node, const struct fl_message *message)
 {
-    const struct fl__message_space *space = node->space;
+    const struct fl__message_space *space = &node->scratch->space;
     for (uint32_t k = 0; k < space->entry_count; k++) {
         const struct fl__frame_entry *entry = &space->entries[k];
         fl_index index = message->prev + 1 + k;
         int error = FL_OK;
-        node->received[k] = fl__entry_decode(fl__cache_slab(node->cache), index, term_of(message, index),
-                                             entry->kind, entry->body, entry->size, &error);
-        if (node->received[k] && node->received[k]->checksum == entry->checksum)
+        node->scratch->received[k] =
+            fl__entry_decode(fl__cache_slab(node->cache), index, term_of(message, index), entry->kind,
+                             entry->body, entry->size, &error);
+        if (node->scratch->received[k] && node->scratch->received[k]->checksum == entry->checksum)
             continue;
-        release_received(node, node->received[k] ? k + 1 : k);
-        return node->received[k] ? FL_EMESSAGE : error;
+        release_received(node, node->scratch->received[k] ? k + 1 : k);
+        return node->scratch->received[k] ? FL_EMESSAGE : error;
     }
     return FL_OK;
 }
@@ -53,8 +54,8 @@ static void cut_message(struct fl_message *message, fl_index last)
 static int decode_configurations(struct fl_node *node, struct fl_message *message, struct fl_members *configs,
                                  struct fl_member lists[][FL_MEMBERS_MAX])
 {
-    for (uint32_t at = 0; at < node->space->entry_count; at++) {
-        const struct fl__entry *entry = node->received[at];
+    for (uint32_t at = 0; at < node->scratch->space.entry_count; at++) {
+        const struct fl__entry *entry = node->scratch->received[at];
         if (entry->kind != FL_ENTRY_CONFIGURATION)
             continue;
         uint32_t k = message->config_count;
@@ -62,9 +63,9 @@ static int decode_configurations(struct fl_node *node, struct fl_message *messag
             cut_message(message, entry->index - 1);
             break;
         }
-        if (fl__roster_from_entry(entry, &node->decoded[k]) != FL_OK)
+        if (fl__roster_from_entry(entry, &node->scratch->decoded[k]) != FL_OK)
             return FL_EMESSAGE;
-        configs[k] = fl__roster_members(&node->decoded[k], lists[k]);
+        configs[k] = fl__roster_members(&node->scratch->decoded[k], lists[k]);
         message->config_count++;
     }
     message->configs = configs;
@@ -75,7 +76,7 @@ static void keep_accepted(struct fl_node *node, const struct fl_message *message
                           const struct fl_accepted *accepted)
 {
     for (fl_index index = accepted->first; accepted->first && index <= accepted->last; index++) {
-        struct fl__entry *entry = node->received[index - message->prev - 1];
+        struct fl__entry *entry = node->scratch->received[index - message->prev - 1];
         if (fl__cache_put(node->cache, entry) != FL_OK || fl__clock_sync_accept(node, entry) != FL_OK) {
             fl__node_fail(node,
                           "memory ran out for the log's entries; give it more, then start the node again");
@@ -87,9 +88,10 @@ static void keep_accepted(struct fl_node *node, const struct fl_message *message
     if (accepted->first && node->roster.index >= accepted->first)
         fl__configuration_go_back(node);
     for (uint32_t k = 0; accepted->first && k < message->config_count; k++) {
-        if (node->decoded[k].index < accepted->first || node->decoded[k].index > accepted->last)
+        if (node->scratch->decoded[k].index < accepted->first ||
+            node->scratch->decoded[k].index > accepted->last)
             continue;
-        fl__configuration_use(node, &node->decoded[k]);
+        fl__configuration_use(node, &node->scratch->decoded[k]);
     }
 }
 
@@ -103,11 +105,20 @@ static int hand_to_core(struct fl_node *node, struct fl_message *message)
         result = fl_raft_receive(node->raft, node->now, message, &accepted);
     if (result == FL_OK) {
         keep_accepted(node, message, &accepted);
-        fl__core_status_update(node);
+        fl__core_status_update_if_due(node);
     }
     message->configs = NULL; /* They are on this function's stack. */
     message->config_count = 0;
     return result == FL_EFULL ? FL_OK : result; /* A message beyond a limit of the core counts as lost. */
+}
+
+/* A heartbeat, or an answer that acknowledges nothing new. */
+static bool is_heartbeat(const struct fl__slot *slot, const struct fl_message *message)
+{
+    if (message->type == FL_MSG_APPEND_REPLY)
+        return !message->rejected && message->last == slot->replica->acknowledged;
+    return (message->type == FL_MSG_APPEND && message->last == message->prev) ||
+           message->type == FL_MSG_LEASE || message->type == FL_MSG_LEASE_REPLY;
 }
 
 int fl__receiver_take(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame)
@@ -115,15 +126,18 @@ int fl__receiver_take(struct fl_node *node, struct fl__slot *slot, const struct 
     struct fl_message message;
     if (!node->raft)
         return FL_OK;
-    if (fl__frame_get_message(frame, node->space, &message) != FL_OK)
+    if (fl__frame_get_message(frame, &node->scratch->space, &message) != FL_OK)
         return FL_EMESSAGE;
-    if (message.from != slot->member.id || message.boot != slot->boot ||
-        message.to != node->identity.incarnation)
+    if (message.from != slot->member.id || message.boot != slot->boot || message.to != node->status.id)
         return FL_EMESSAGE;
-    uint32_t entry_count = node->space->entry_count;
+    uint32_t entry_count = node->scratch->space.entry_count;
     int result = decode_entries(node, &message);
     if (result != FL_OK)
         return result == FL_ENOMEM ? FL_OK : result; /* Without memory it is lost. */
+    if (!is_heartbeat(slot, &message))
+        node->due |= FL__DUE_ENTRIES;
+    if (message.type == FL_MSG_APPEND_REPLY)
+        slot->replica->acknowledged = message.last;
     fl__events_message(node, &message);
     result = hand_to_core(node, &message);
     release_received(node, entry_count);

@@ -153,7 +153,7 @@ static uint32_t gather(struct fl_node *node, const struct fl_message *message, u
         struct fl__entry *entry = fl__cache_get(node->cache, index, term_at(&terms, index));
         if (!entry || (count > 0 && *size + entry->size > size_max))
             break;
-        node->received[count++] = entry;
+        node->scratch->received[count++] = entry;
         *size += entry->size;
     }
     return count;
@@ -165,15 +165,15 @@ static void send_with_entries(struct fl_node *node, struct fl__slot *slot, const
      * written. */
     struct fl_message message = *send->message;
     fl_assert(message.run_count <= FL__FRAME_RUNS_MAX);
-    memcpy(node->space->runs, message.runs, message.run_count * sizeof *message.runs);
-    message.runs = node->space->runs;
+    memcpy(node->scratch->space.runs, message.runs, message.run_count * sizeof *message.runs);
+    message.runs = node->scratch->space.runs;
     uint64_t size_max = send->size_max;
     uint64_t size;
     uint32_t count = gather(node, &message, size_max, &size);
     if (!slot)
         report_nothing(node, &message);
     else if (count > 0)
-        send_entries(node, slot, &message, node->received, count, size);
+        send_entries(node, slot, &message, node->scratch->received, count, size);
     else if (!slot->channel || !start_load(node, slot, &message, size_max))
         report_nothing(node, &message);
 }

@@ -24,13 +24,14 @@
 #include "host/replication/tickets.h"
 
 /* In each turn: a later call would delay the election after the leader's last bytes. */
-static void hear_payloads(struct fl_node *node)
+void fl__stall_hear_payloads(struct fl_node *node)
 {
-    for (uint32_t k = 0; k < node->transport.slot_count; k++) {
-        const struct fl__slot *slot = &node->transport.slots[k];
-        if (!slot->channel || !slot->channel->got_payload)
+    for (struct fl__channel *channel = node->transport.channels; channel; channel = channel->next) {
+        const struct fl__slot *slot = channel->slot;
+        if (!channel->got_payload || !slot || slot->channel != channel)
             continue;
         slot->channel->got_payload = false;
+        node->due |= FL__DUE_ENTRIES;
         fl_raft_hear(node->raft, node->now, slot->member.id);
     }
 }
@@ -71,7 +72,6 @@ static bool waits_for_commit(const struct fl_node *node, const struct fl__slot *
 
 void fl__stall_look(struct fl__stall *stall, struct fl_node *node)
 {
-    hear_payloads(node);
     if (node->now - stall->looked_at < node->options.heartbeat_us)
         return;
     stall->looked_at = node->now;

@@ -22,5 +22,7 @@ struct fl__stall {
 void fl__stall_look(struct fl__stall *stall, struct fl_node *node);
 /* This peer has sent MOVING. */
 void fl__stall_hear(struct fl__stall *stall, struct fl_node *node, const struct fl__slot *slot);
+/* Tells the core from which members bytes of entries have arrived. */
+void fl__stall_hear_payloads(struct fl_node *node);
 
 #endif

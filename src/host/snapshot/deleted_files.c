@@ -6,6 +6,8 @@
 #include "host/snapshot/save.h"
 #include "host/snapshot/tasks.h"
 
+#define IDLE_GROUP_US 20000 /* All idle groups together list at most one directory in this time. */
+
 void fl__deleted_files_stop(struct fl_node *node, const char *name, const char *directory)
 {
     if (!node->is_failed)
@@ -66,5 +68,12 @@ fl_time_us fl__deleted_files_look(struct fl_node *node)
                                          .context = node,
                                          .due_at = node->now + FL__FILE_CHECK_US / 2 +
                                                    node->boot % FL__FILE_CHECK_US};
+    const bool is_idle_group = node->is_group && node->status.last == node->snapshot_tasks->checked_last &&
+                               check->suspect.name[0] == '\0';
+    const fl_time_us delay_us =
+        is_idle_group ? (fl_time_us)node->share.budget->node_count * IDLE_GROUP_US : 0;
+    if (node->now < check->due_at || node->now - check->due_at < delay_us)
+        return check->due_at == UINT64_MAX ? UINT64_MAX : check->due_at + delay_us;
+    node->snapshot_tasks->checked_last = node->status.last;
     return fl__file_check_look(check, node->now);
 }

@@ -15,7 +15,7 @@
  * entries or with a snapshot; until then the core works like that of a joining node. */
 static void learn_members(struct fl_node *node, struct fl__entry *configuration)
 {
-    struct fl__roster *roster = &node->decoded[0]; /* Scratch space. */
+    struct fl__roster *roster = &node->scratch->decoded[0];
     struct fl_error_report report;
     if (fl__wal_term_at(node->wal, configuration->index) != configuration->term ||
         fl__roster_from_entry(configuration, roster) != FL_OK)

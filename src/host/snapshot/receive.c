@@ -225,8 +225,8 @@ static bool find_source(struct fl_node *node)
         return true;
     }
     uint32_t at = (uint32_t)(receiver->from - slots);
-    for (uint32_t k = 1; k <= FL__SLOTS_MAX; k++) {
-        struct fl__slot *slot = &slots[(at + k) % FL__SLOTS_MAX];
+    for (uint32_t k = 1; k <= node->transport.slot_count; k++) {
+        struct fl__slot *slot = &slots[(at + k) % node->transport.slot_count];
         if (!can_ask(slot) || receiver->has_none[slot - slots])
             continue;
         receiver->from = slot;

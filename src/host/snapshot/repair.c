@@ -73,7 +73,7 @@ struct fl__repair {
     uint64_t total;    /* Entries repaired since the start. */
     bool is_reading;   /* The first hole is being read again. */
     struct fl__wal_read read;
-    struct responder responders[FL__SLOTS_MAX];
+    struct responder *responders; /* FL__SLOTS_MAX of them; NULL until a member asks. */
 };
 
 int fl__repair_create(struct fl_node *node)
@@ -84,6 +84,8 @@ int fl__repair_create(struct fl_node *node)
 
 void fl__repair_destroy(struct fl_node *node)
 {
+    if (node->snapshot_tasks->repair)
+        free(node->snapshot_tasks->repair->responders);
     free(node->snapshot_tasks->repair);
 }
 
@@ -207,7 +209,12 @@ static void give(struct responder *responder)
 
 int fl__repair_wanted(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame)
 {
-    struct responder *responder = &node->snapshot_tasks->repair->responders[slot - node->transport.slots];
+    struct fl__repair *repair = node->snapshot_tasks->repair;
+    if (!repair->responders)
+        repair->responders = calloc((size_t)FL__SLOTS_MAX, sizeof *repair->responders);
+    if (!repair->responders)
+        return FL_OK; /* The request counts as lost. */
+    struct responder *responder = &repair->responders[slot - node->transport.slots];
     struct fl__lost_entry want;
     if (get_want(frame, &want) != FL_OK)
         return FL_EMESSAGE;
@@ -225,7 +232,7 @@ int fl__repair_wanted(struct fl_node *node, struct fl__slot *slot, const struct 
  * an entry that the core has truncated meanwhile; the log's writer may not know of that yet. */
 static void learn(struct fl_node *node, struct fl__entry *entry)
 {
-    struct fl__roster *roster = &node->decoded[0]; /* Scratch space. */
+    struct fl__roster *roster = &node->scratch->decoded[0];
     struct fl_member list[FL_MEMBERS_MAX];
     size_t size;
     const uint8_t *data = fl__entry_data(entry, &size);
@@ -286,8 +293,8 @@ int fl__repair_take(struct fl_node *node, const struct fl__frame *frame)
 static bool find_next(struct fl_node *node)
 {
     struct fl__repair *repair = node->snapshot_tasks->repair;
-    for (uint32_t k = 1; k <= FL__SLOTS_MAX; k++) {
-        uint32_t at = (repair->from + k) % FL__SLOTS_MAX;
+    for (uint32_t k = 1; k <= node->transport.slot_count; k++) {
+        uint32_t at = (repair->from + k) % node->transport.slot_count;
         if (!can_ask(&node->transport.slots[at]))
             continue;
         repair->from = at;
@@ -299,7 +306,8 @@ static bool find_next(struct fl_node *node)
 static void ask(struct fl_node *node, const struct fl__log_hole *hole)
 {
     const struct fl__slot *slot = &node->transport.slots[node->snapshot_tasks->repair->from];
-    struct fl__buffer *control = can_ask(slot) ? fl__channel_control(slot->channel) : NULL;
+    struct fl__buffer *control =
+        node->transport.slot_count > 0 && can_ask(slot) ? fl__channel_control(slot->channel) : NULL;
     node->snapshot_tasks->repair->asked = hole->index;
     if (control)
         put_want(control, &(struct fl__lost_entry){.index = hole->index,
@@ -344,7 +352,8 @@ static bool fill_from_memory(struct fl_node *node, const struct fl__log_hole *ho
 static void look_for_parts(struct fl_node *node)
 {
     struct fl__repair *repair = node->snapshot_tasks->repair;
-    const struct fl__channel *channel = node->transport.slots[repair->from].channel;
+    const struct fl__channel *channel =
+        node->transport.slot_count > 0 ? node->transport.slots[repair->from].channel : NULL;
     if (!channel || channel->parts.received == repair->parts)
         return;
     repair->parts = channel->parts.received;
@@ -472,7 +481,7 @@ static void tell_core(struct fl_node *node, fl_index first)
 fl_time_us fl__repair_look(struct fl_node *node)
 {
     struct fl__repair *repair = node->snapshot_tasks->repair;
-    for (uint32_t k = 0; k < node->transport.slot_count; k++)
+    for (uint32_t k = 0; repair->responders && k < node->transport.slot_count; k++)
         if (repair->responders[k].count > 0)
             give(&repair->responders[k]);
     const bool is_whole = !fl__wal_hole(node->wal, 0) && repair->first == 0;

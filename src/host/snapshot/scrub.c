@@ -237,8 +237,9 @@ static void pull(struct fl_node *node)
     scrubber->next_at = node->now + node->options.election_timeout_us;
     if (!scrubber->bytes)
         scrubber->bytes = malloc(FL__CHUNK_SIZE);
-    for (uint32_t k = 1; k <= FL__SLOTS_MAX && scrubber->asked < PATIENCE && scrubber->bytes; k++) {
-        const uint32_t at = (scrubber->from + k) % FL__SLOTS_MAX;
+    for (uint32_t k = 1; k <= node->transport.slot_count && scrubber->asked < PATIENCE && scrubber->bytes;
+         k++) {
+        const uint32_t at = (scrubber->from + k) % node->transport.slot_count;
         struct fl__slot *slot = &node->transport.slots[at];
         struct fl__buffer *control =
             slot->used && slot->is_up && slot->channel && slot->channel->protocol >= FL__PROTOCOL_PARTS

@@ -46,14 +46,19 @@ struct sender {
 };
 
 struct fl__snapshot_senders {
-    struct sender list[FL__SLOTS_MAX];
     fl_time_us next_at; /* The rate limit allows no read before this time. */
+    uint32_t count;     /* The rest of the list is not initialized, and so takes no physical memory. */
+    struct sender list[FL__SLOTS_MAX];
 };
 
 int fl__snapshot_send_create(struct fl_node *node)
 {
-    node->snapshot_tasks->senders = calloc(1, sizeof *node->snapshot_tasks->senders);
-    return node->snapshot_tasks->senders ? FL_OK : FL_ENOMEM;
+    struct fl__snapshot_senders *senders = node->snapshot_tasks->senders = malloc(sizeof *senders);
+    if (!senders)
+        return FL_ENOMEM;
+    senders->next_at = 0;
+    senders->count = 0;
+    return FL_OK;
 }
 
 static void on_step(struct fl_io_op *op);
@@ -67,10 +72,11 @@ static struct fl_io_op *begin_step(struct sender *sender, enum step step)
 
 static struct sender *sender_of(struct fl_node *node, const struct fl__slot *slot)
 {
-    struct sender *sender = &node->snapshot_tasks->senders->list[slot - node->transport.slots];
-    sender->node = node;
-    sender->slot = &node->transport.slots[slot - node->transport.slots];
-    return sender;
+    struct fl__snapshot_senders *senders = node->snapshot_tasks->senders;
+    for (; senders->count < node->transport.slot_count; senders->count++)
+        senders->list[senders->count] =
+            (struct sender){.node = node, .slot = &node->transport.slots[senders->count]};
+    return &senders->list[slot - node->transport.slots];
 }
 
 static void close_file(struct sender *sender)
@@ -362,7 +368,7 @@ fl_time_us fl__snapshot_send_look(struct fl_node *node)
         struct sender *sender = &senders->list[k];
         if (node->transport.slots[k].replica->wants_offer)
             prepare_offer(node, &node->transport.slots[k]);
-        if (sender->step != OPEN)
+        if (k >= senders->count || sender->step != OPEN)
             continue;
         if (!sender->slot->is_up)
             sender->ask_count = 0;
@@ -382,13 +388,13 @@ fl_time_us fl__snapshot_send_look(struct fl_node *node)
 
 void fl__snapshot_send_end(struct fl_node *node)
 {
-    for (uint32_t k = 0; k < node->transport.slot_count; k++)
+    for (uint32_t k = 0; k < node->snapshot_tasks->senders->count; k++)
         close_file(&node->snapshot_tasks->senders->list[k]);
 }
 
 bool fl__snapshot_send_is_busy(const struct fl_node *node)
 {
-    for (uint32_t k = 0; k < node->transport.slot_count; k++)
+    for (uint32_t k = 0; k < node->snapshot_tasks->senders->count; k++)
         if (node->snapshot_tasks->senders->list[k].step != IDLE)
             return true;
     return false;
@@ -401,7 +407,7 @@ static bool is_giving(const struct sender *sender)
 
 bool fl__snapshot_send_is_asked(const struct fl_node *node)
 {
-    for (uint32_t k = 0; k < node->transport.slot_count; k++)
+    for (uint32_t k = 0; k < node->snapshot_tasks->senders->count; k++)
         if (is_giving(&node->snapshot_tasks->senders->list[k]))
             return true;
     return false;
@@ -409,13 +415,14 @@ bool fl__snapshot_send_is_asked(const struct fl_node *node)
 
 fl_index fl__snapshot_send_index(const struct fl_node *node, const struct fl__slot *slot)
 {
-    const struct sender *sender = &node->snapshot_tasks->senders->list[slot - node->transport.slots];
-    return is_giving(sender) ? sender->id.index : 0;
+    const struct fl__snapshot_senders *senders = node->snapshot_tasks->senders;
+    const struct sender *sender = &senders->list[slot - node->transport.slots];
+    return sender < senders->list + senders->count && is_giving(sender) ? sender->id.index : 0;
 }
 
 bool fl__snapshot_send_fill_job(const struct fl_node *node, uint32_t k, struct fl_node_job *out)
 {
-    for (uint32_t at = 0; at < node->transport.slot_count; at++) {
+    for (uint32_t at = 0; at < node->snapshot_tasks->senders->count; at++) {
         const struct sender *sender = &node->snapshot_tasks->senders->list[at];
         if (!is_giving(sender) || k-- > 0)
             continue;

@@ -191,7 +191,8 @@ static int skip(struct fl_node *node, fl_index index, bool is_forced, struct fl_
     const int result = check_skip(node, index, is_forced, report);
     if (result != FL_OK)
         return result;
-    struct fl__roster *next = fl__level_copy_roster(node);
+    struct fl__roster *next = &node->scratch->appended;
+    *next = node->roster;
     next->skips[next->skip_count++] = (struct fl__skip){.index = index, .decided = node->status.last + 1};
     if (fl__level_append(node, next, FL__LEVEL_SKIPS) != FL_OK)
         return fl__report(report, FL_EBUSY, "%s %s", node->identity.name,

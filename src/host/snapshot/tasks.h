@@ -36,6 +36,7 @@ struct fl__snapshot_tasks {
     struct fl__free_space_probe free_space; /* free_space.c */
     struct fl__disk_reclaim reclaim;        /* reclaim.c */
     struct fl__file_check file_check;       /* deleted_files.c */
+    fl_index checked_last;                  /* The log's last entry at the last file check. */
     struct fl__rescue *rescue;              /* rescue.c; NULL: none runs */
 
     struct fl__quarantine_record quarantine_record; /* quarantine_record.c */

@@ -123,7 +123,7 @@ static void check_quarantine(const struct fl__life_node *node)
 /* What the node found when it compared its snapshots with the others'. */
 static void hear_findings(struct fl__life_node *node)
 {
-    for (uint32_t k = 0; node->node && k < FL__SLOTS_MAX; k++) {
+    for (uint32_t k = 0; node->node && k < node->node->transport.slot_count; k++) {
         const struct fl__slot *slot = &node->node->transport.slots[k];
         if (!slot->used || slot->replica->comparison.compared == 0)
             continue;

@@ -242,7 +242,7 @@ static void look_at_frames(void *context, const struct fl__disk *disk, const str
 /* As if each connection's greeting had agreed on this protocol. */
 static void greet_again(struct fl_node *node, uint16_t protocol)
 {
-    for (uint32_t k = 0; k < FL__SLOTS_MAX; k++) {
+    for (uint32_t k = 0; k < node->transport.slot_count; k++) {
         struct fl__slot *slot = &node->transport.slots[k];
         if (!slot->channel)
             continue;
