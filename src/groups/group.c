@@ -3,11 +3,11 @@
  *     [ opening: marks the directory, opens the node ] --> [ open ] --> [ closing: removes the mark ]
  *     [ deleting ]
  *
- * The mark takes the place of the node's lock. A node closes its lock last, when all its files are closed,
- * and so need the journal no more. That is when the mark is removed. */
+ * The mark takes the place of the node's lock. A node closes its lock last, when all its files are closed.
+ * Then its records are written back, and the mark is removed. */
 #include "groups/group.h"
 
-#include "groups/disk/directory.h"
+#include "groups/disk/attach.h"
 #include "groups/engine/groups.h"
 #include "host/common/options.h"
 #include "host/common/thread_check.h"
@@ -21,6 +21,8 @@
 /* The core takes the memory for these limits at once: 160 KiB with a node's defaults. */
 #define TERMS_MAX 128
 #define WINDOW_MESSAGES_MAX 16
+
+#define AGES_PER_TICK 2 /* Each takes a sync. */
 
 /* The arguments of fl_group_open(), with copies of what they point to. */
 struct opening {
@@ -39,7 +41,7 @@ struct group {
     struct fl__group_io base; /* First. */
     struct opening *opening;
     struct fl_io_op *lock_close;
-    bool is_marked;
+    bool is_marked, is_updating_age;
     void (*deleted)(void *context, int result);
     void *deleted_context;
     int result;
@@ -98,7 +100,9 @@ static struct group *add_group(struct fl_groups *groups, uint64_t id)
     }
     fl__group_path(groups->directory, id, path, sizeof path);
     struct group *group = calloc(1, sizeof *group);
-    if (!group || !(group->base.directory = strdup(path))) {
+    if (!group || !(group->base.directory = strdup(path)) ||
+        !(group->base.store = fl__stores_get(&groups->files.stores, id))) {
+        free(group ? group->base.directory : NULL);
         free(group);
         return NULL;
     }
@@ -119,6 +123,7 @@ static void remove_group(struct fl__group_io *base)
     const size_t place = place_of(groups, base->id);
     memmove(&groups->table[place], &groups->table[place + 1],
             (--groups->count - place) * sizeof(struct fl__group_io *));
+    fl__disk_leave(&groups->files, base->store);
     base->release = free_group;
 }
 
@@ -132,9 +137,7 @@ void fl__group_close(struct fl__group_io *group)
 
 static void unmark(struct fl__group_io *base)
 {
-    const struct fl__journal *journal = &fl__groups_of(base)->files.journal;
-    if (journal->failure == FL_OK)
-        fl__group_unmark(&base->io, base->directory, journal->head.id);
+    fl__disk_detach(&fl__groups_of(base)->files, base);
 }
 
 static void on_unmarked(struct fl__group_io *base)
@@ -164,7 +167,8 @@ static void close_file(struct fl_io *io, struct fl_io_op *op, struct fl_io_file 
     } else {
         group->lock_close = op;
         op->engine = &group->base;
-        fl__group_start_task(&group->base, unmark, on_unmarked);
+        if (!group->is_updating_age)
+            fl__group_start_task(&group->base, unmark, on_unmarked);
     }
 }
 
@@ -186,6 +190,36 @@ void fl__group_set_functions(struct fl_io_vtable *vtable)
     vtable->remove_flush = remove_flush;
 }
 
+/* --------------------------------------------------------------------------------------------------- ages */
+
+static void update_age(struct fl__group_io *base)
+{
+    fl__disk_update_age(&fl__groups_of(base)->files, base);
+}
+
+static void on_age_updated(struct fl__group_io *base)
+{
+    group_of(base)->is_updating_age = false;
+    if (group_of(base)->lock_close)
+        fl__group_start_task(base, unmark, on_unmarked);
+}
+
+void fl__groups_update_ages(struct fl_groups *groups)
+{
+    struct fl__link *changed = &groups->files.changed;
+    for (int left = AGES_PER_TICK; left > 0 && !fl__link_is_alone(changed);) {
+        const struct fl__store *store =
+            fl__container(fl__link_take_first(changed), struct fl__store, in_changed);
+        struct fl__group_io *base = fl__groups_find(groups, store->id);
+        if (!base || !base->node || base->node->is_closing || store->is_failed ||
+            group_of(base)->is_updating_age)
+            continue;
+        group_of(base)->is_updating_age = true;
+        fl__group_start_task(base, update_age, on_age_updated);
+        left--;
+    }
+}
+
 /* ------------------------------------------------------------------------------------------------ opening */
 
 static void open_node(struct fl__group_io *base)
@@ -196,7 +230,7 @@ static void open_node(struct fl__group_io *base)
         (void)fl__report(&opening->report, FL_ESTOPPED, "the groups of this process are being closed");
         return;
     }
-    if (fl__group_mark(&base->io, base->directory, groups->files.journal.head.id, &opening->report) != FL_OK)
+    if (fl__disk_attach(&groups->files, base, &opening->report) != FL_OK)
         return;
     group_of(base)->is_marked = true;
     struct fl_node *node;
@@ -310,8 +344,7 @@ static void delete_directory(struct fl__group_io *base)
 {
     struct fl_groups *groups = fl__groups_of(base);
     fl__address_book_save(&groups->network.book, base, groups->directory);
-    group_of(base)->result =
-        groups->is_closing ? FL_ESTOPPED : fl__group_delete(&base->io, groups->directory, base->id);
+    group_of(base)->result = groups->is_closing ? FL_ESTOPPED : fl__disk_delete(&groups->files, base);
 }
 
 static void on_deleted(struct fl__group_io *base)

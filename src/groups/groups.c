@@ -1,7 +1,8 @@
 /* groups.c - opens and closes a struct fl_groups, and runs its turns. */
 #include "groups/engine/groups.h"
 
-#include "groups/disk/directory.h"
+#include "groups/disk/checkpoint.h"
+#include "groups/disk/recovery.h"
 #include "groups/engine/engine.h"
 #include "groups/group.h"
 #include "groups/membership.h"
@@ -71,11 +72,31 @@ static void on_tick(struct fl_io_op *op)
     const fl_time_us now = io->vtable->now(io);
     if (groups->is_closing && groups->count == 0)
         return;
-    fl__files_tick(&groups->files, now);
+    fl__checkpoint_tick(&groups->files, now);
+    fl__groups_update_ages(groups);
     fl__membership_tick(groups, now);
     fl__network_tick(&groups->network, now);
     (void)fl__file_check_look(&groups->journal_check, now);
     io->vtable->timer(io, op, now + TICK_US);
+}
+
+static void on_file_failed(struct fl__files *files, uint64_t id, const char *path, int error)
+{
+    struct fl_groups *groups = fl__container(files, struct fl_groups, files);
+    const struct fl__group_io *group = fl__groups_find(groups, id);
+    struct fl_node *node = group ? group->node : NULL;
+    fl__say(&groups->network.streams.endpoint.log, FL_LOG_ERROR,
+            "group %" PRIu64
+            " is out of service: writing to %s failed: %s; its writes are kept until it is opened again",
+            id, path, fl_error_text(error));
+    if (!node || node->is_closing || node->is_failed)
+        return;
+    node->disk_error = error;
+    if (error == FL_ENOENT)
+        fl__deleted_files_stop(node, strrchr(path, '/') + 1, group->directory);
+    else
+        fl__node_fail(node, "writing to %s failed: %s; repair that, then close and open the group", path,
+                      fl_error_text(error));
 }
 
 static void stop_groups(struct fl_groups *groups)
@@ -105,6 +126,7 @@ static void free_groups(struct fl_groups *groups)
     fl__loop_release(&groups->loop);
     fl__address_book_release(&groups->network.book);
     fl__streams_release(&groups->network.streams);
+    fl__stores_release(&groups->files.stores);
     free(groups->table);
     free(groups->directory);
     free(groups);
@@ -117,7 +139,7 @@ static void advance_close(struct fl_groups *groups)
     if (groups->tick.engine)
         io->vtable->cancel(io, &groups->tick);
     const bool is_network_closed = fl__network_close(&groups->network);
-    if (!fl__journal_close(&groups->files.journal) || !is_network_closed || groups->tick.engine ||
+    if (!fl__checkpoint_close(&groups->files) || !is_network_closed || groups->tick.engine ||
         !fl__loop_close(&groups->loop) || groups->lock_close.engine ||
         fl__file_check_is_busy(&groups->journal_check))
         return;
@@ -141,7 +163,7 @@ static void flush(void *context)
     groups->loop.is_flushing = true;
     if (groups->files.journal.failure != FL_OK && !groups->is_failure_told)
         stop_groups(groups);
-    fl__files_look(&groups->files);
+    fl__checkpoint_look(&groups->files);
     fl__loop_visit(&groups->loop);
     fl__journal_flush(&groups->files.journal);
     fl__network_flush(&groups->network);
@@ -196,6 +218,7 @@ static int set_up(struct fl_groups *groups, struct fl_io *io, const struct fl_gr
 {
     const int result = fl__loop_init(&groups->loop, io);
     fl__files_init(&groups->files);
+    groups->files.on_failed = on_file_failed;
     fl__network_init(&groups->network, options->network ? options->network : io, options);
     groups->network.streams.find_group = find_group;
     groups->network.streams.context = groups;
@@ -223,8 +246,7 @@ static int open_directory(struct fl_groups *groups, uint64_t journal_size, struc
     if (result < 0)
         return fl__report(report, result, "the parent directory of %s cannot be synced: %s",
                           groups->directory, fl_error_text(result));
-    fl__group_sweep(io, groups->directory);
-    return fl__journal_open(&groups->files.journal, io, groups->directory, journal_size, report);
+    return fl__files_recover(&groups->files, &groups->loop, groups->directory, journal_size, report);
 }
 
 static void on_undone(void *context)

@@ -1,7 +1,7 @@
 /* files.c - see files.h. */
 #include "groups/disk/files.h"
 
-#include "groups/disk/extents.h"
+#include "groups/disk/file.h"
 #include "log/log.h"
 
 #include <stdio.h>
@@ -10,8 +10,6 @@
 
 #define IDLE_DESCRIPTORS_MAX 64
 #define DESCRIPTOR_TRIES_MAX 120
-#define WRITE_BACKS_MAX 2      /* At once, so that the engine has a thread left for the journal. */
-#define CHECKPOINT_US 60000000 /* Then damage to the journal can no longer harm groups that are at rest. */
 
 enum kind {
     OPEN,
@@ -41,28 +39,7 @@ struct request {
     struct fl_io_buffer buffers[];
 };
 
-struct file {
-    struct fl__files *files;
-    struct fl__group_io *group;
-    struct fl__link in_group; /* While it is a log or vote file that has a name. */
-    struct fl__link in_dirty, in_waiting, in_idle, queue;
-    char *path;
-    uint32_t handles, descriptor_tries;
-    uint64_t size;
-    struct fl_io_file *below; /* NULL: it has no descriptor. */
-    struct fl_io_op op;
-    bool is_busy;
-    bool is_unsynced; /* It has changes that only a sync through this descriptor makes durable. */
-
-    struct fl__extents extents;
-    bool is_writing_back;
-    uint32_t writing_count;
-    uint64_t dirty_since;     /* The position of the oldest extent's batch. */
-    uint64_t journaled_until; /* Its records that a replay would write lie before this position. */
-    uint64_t barrier_until;   /* Likewise its barrier, while that is not durable; 0: there is none. */
-};
-
-static void advance(struct file *file);
+static void advance(struct fl__file *file);
 
 void fl__files_init(struct fl__files *files)
 {
@@ -71,11 +48,25 @@ void fl__files_init(struct fl__files *files)
     fl__link_init(&files->blocked);
     fl__link_init(&files->starved);
     fl__link_init(&files->idle);
+    fl__link_init(&files->changed);
+    fl__link_init(&files->failed);
+    fl__link_init(&files->waiters);
 }
 
-static struct fl_io *io_of(const struct file *file)
+static struct fl_io *io_of(const struct fl__file *file)
 {
     return file->files->journal.io;
+}
+
+const char *fl__file_name(const struct fl__file *file)
+{
+    return strrchr(file->path, '/') + 1;
+}
+
+static bool is_failed(const struct fl__file *file)
+{
+    return file->files->journal.failure != FL_OK ||
+           (!fl__link_is_alone(&file->in_store) && file->store->is_failed);
 }
 
 /* NULL: it is no log or vote file of this group. */
@@ -86,7 +77,7 @@ static const char *journaled_name(const struct fl__group_io *group, const char *
     return is_within && fl__journal_covers(path + size + 1) ? path + size + 1 : NULL;
 }
 
-static struct request *first_request(const struct file *file)
+static struct request *first_request(const struct fl__file *file)
 {
     /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): finish() takes a request out of its list. */
     return fl__link_is_alone(&file->queue) ? NULL : fl__container(file->queue.next, struct request, link);
@@ -101,36 +92,37 @@ static void finish(struct request *request, int64_t result)
     free(request);
 }
 
-static struct fl_io_op *begin(struct file *file, void (*done)(struct fl_io_op *op))
+static struct fl_io_op *begin(struct fl__file *file, void (*done)(struct fl_io_op *op))
 {
     file->is_busy = true;
     file->op = (struct fl_io_op){.done = done, .owner = file};
     return &file->op;
 }
 
-static struct file *end(struct fl_io_op *op)
+static struct fl__file *end(struct fl_io_op *op)
 {
-    struct file *file = op->owner;
+    struct fl__file *file = op->owner;
     file->is_busy = false;
     return file;
 }
 
 /* The journal keeps what the file lacks. */
-static void fail_or_retry(struct file *file, int64_t error, bool may_retry)
+static void fail_or_retry(struct fl__file *file, int64_t error, bool may_retry)
 {
-    char what[FL__PATH_MAX];
-    if (may_retry && !file->files->is_closing && (error == FL_ENOSPC || error == FL_ENOMEM)) {
-        fl__link_append(&file->files->starved, &file->in_waiting);
-        return;
+    file->is_writing_back = false;
+    file->extents.written = 0;
+    if (may_retry && (error == FL_ENOSPC || error == FL_ENOMEM)) {
+        file->shortage = (int)error;
+        file->is_paused = true;
+        advance(file);
+    } else {
+        fl__files_fail(file->files, file->store, file->path, (int)error);
     }
-    (void)snprintf(what, sizeof what, "writing to %s", file->path);
-    fl__journal_fail(&file->files->journal, error, what);
-    advance(file);
 }
 
 /* -------------------------------------------------------------------------------------------- descriptors */
 
-static void set_idle(struct file *file, bool is_idle)
+static void set_idle(struct fl__file *file, bool is_idle)
 {
     file->files->idle_count -= !fl__link_is_alone(&file->in_idle);
     fl__link_remove(&file->in_idle);
@@ -144,7 +136,7 @@ static void on_descriptor_closed(struct fl_io_op *op)
     advance(end(op));
 }
 
-static void close_descriptor(struct file *file)
+static void close_descriptor(struct fl__file *file)
 {
     struct fl_io_file *below = file->below;
     set_idle(file, false);
@@ -154,36 +146,38 @@ static void close_descriptor(struct file *file)
 
 /* Whether the file has found no descriptor, and tries again at the next tick. Other groups soon close theirs.
  * A write-back waits for as long as the journal runs; anything else fails after half a minute. */
-static bool waits_for_descriptor(struct file *file, int64_t result)
+static bool waits_for_descriptor(struct fl__file *file, int64_t result)
 {
     struct fl__files *files = file->files;
     const bool is_patient = file->extents.count > 0 && !files->is_closing;
     file->descriptor_tries = result == FL_EMFILE ? file->descriptor_tries + !is_patient : 0;
-    if (result != FL_EMFILE || file->descriptor_tries > DESCRIPTOR_TRIES_MAX)
+    if (result != FL_EMFILE || is_failed(file) || file->descriptor_tries > DESCRIPTOR_TRIES_MAX)
         return false;
     while (files->idle_count > 0)
-        close_descriptor(fl__container(files->idle.next, struct file, in_idle));
+        close_descriptor(fl__container(files->idle.next, struct fl__file, in_idle));
     fl__link_append(&files->starved, &file->in_waiting);
     return true;
 }
 
 static void on_reopened(struct fl_io_op *op)
 {
-    struct file *file = end(op);
+    struct fl__file *file = end(op);
     if (waits_for_descriptor(file, op->result))
         return;
-    if (op->result < 0 && file->extents.count > 0) {
+    if (op->result < 0 && file->is_writing_back && !is_failed(file)) {
         fail_or_retry(file, op->result, true);
         return;
     }
-    if (op->result < 0)
-        finish(first_request(file), op->result);
-    else
+    if (op->result >= 0) {
         file->below = op->file;
+        file->size = file->handles > 0 ? file->size : (uint64_t)op->result;
+    } else if (!is_failed(file)) {
+        finish(first_request(file), op->result);
+    }
     advance(file);
 }
 
-static bool has_descriptor(struct file *file)
+static bool has_descriptor(struct fl__file *file)
 {
     if (!file->below)
         io_of(file)->vtable->open(io_of(file), begin(file, on_reopened), file->path,
@@ -193,28 +187,38 @@ static bool has_descriptor(struct file *file)
 
 /* ------------------------------------------------------------------------------------------- writing back */
 
-static void drop_extents(struct file *file)
+static void drop_extents(struct fl__file *file)
 {
     fl__extents_release(&file->extents);
     fl__link_remove(&file->in_dirty);
-    file->is_writing_back = false;
+    file->is_writing_back = file->is_paused = false;
+    file->shortage = FL_OK;
 }
 
 static void on_written_back(struct fl_io_op *op)
 {
-    struct file *file = end(op);
+    struct fl__file *file = end(op);
     const bool was_sync = file->extents.written == file->extents.count;
+    if (is_failed(file)) {
+        advance(file);
+        return;
+    }
     if (op->result < 0) {
         fail_or_retry(file, op->result, !was_sync);
         return;
     }
     file->extents.written += file->writing_count;
-    if (was_sync)
+    if (was_sync || file->shortage == FL_OK)
+        file->overdue_count = 0;
+    if (was_sync) {
+        file->size = file->extents.highest > file->size ? file->extents.highest : file->size;
+        fl__link_append(&file->files->changed, &file->store->in_changed);
         drop_extents(file);
+    }
     advance(file);
 }
 
-static void write_back(struct file *file)
+static void write_back(struct fl__file *file)
 {
     struct fl_io *io = io_of(file);
     file->is_writing_back = true;
@@ -227,11 +231,19 @@ static void write_back(struct file *file)
         io->vtable->sync(io, begin(file, on_written_back), file->below);
 }
 
+void fl__file_write_back(struct fl__file *file)
+{
+    if (file->extents.count == 0 || file->is_writing_back || file->is_paused || is_failed(file))
+        return;
+    file->is_writing_back = true;
+    advance(file);
+}
+
 /* --------------------------------------------------------------------------------------------- journaling */
 
-static bool is_for_journal(const struct file *file, const struct request *request)
+static bool is_for_journal(const struct fl__file *file, const struct request *request)
 {
-    return request->kind == WRITE && request->flags && !fl__link_is_alone(&file->in_group) &&
+    return request->kind == WRITE && request->flags && !fl__link_is_alone(&file->in_store) &&
            !file->is_unsynced && request->size > 0 && request->size <= file->files->journal.write_size_max &&
            request->offset + request->size <= file->size;
 }
@@ -246,26 +258,36 @@ static uint32_t count_zeros(const struct request *request)
     return is_padding ? (uint32_t)last->size : 0;
 }
 
+static void add_extent(struct fl__file *file, const struct fl__file_extent *extent, uint64_t position)
+{
+    fl__extents_add(&file->extents, extent);
+    file->journaled_until = position + 1;
+    file->barrier_until = 0;
+    if (fl__link_is_alone(&file->in_dirty))
+        file->dirty_since = position;
+    fl__link_append(&file->files->dirty, &file->in_dirty);
+}
+
 /* Without a request it adds a barrier. False: the file is blocked. */
-static bool add_record(struct file *file, const struct request *request)
+static bool add_record(struct fl__file *file, const struct request *request)
 {
     struct fl__journal *journal = &file->files->journal;
-    const char *name = file->path + strlen(file->group->directory) + 1;
-    struct fl__journal_record record = {.group = file->group->id};
+    const char *name = fl__file_name(file);
+    struct fl__journal_record record = {.group = file->store->id};
     memcpy(record.name, name, strlen(name));
     if (request) {
         record.extent = (struct fl__file_extent){.offset = request->offset, .zeros = count_zeros(request)};
         record.extent.size = (uint32_t)request->size - record.extent.zeros;
     }
-    fl__loop_wake(file->group->loop);
+    fl__loop_wake(file->files->loop);
     if (!fl__journal_add(journal, &record, request ? request->buffers : NULL))
         return false;
     if (request)
-        fl__extents_add(&file->extents, &record.extent);
+        add_extent(file, &record.extent, journal->end);
     return true;
 }
 
-static bool journal_write(struct file *file, struct request *request)
+static bool journal_write(struct fl__file *file, struct request *request)
 {
     struct fl__files *files = file->files;
     if (!fl__extents_reserve(&file->extents)) {
@@ -275,17 +297,13 @@ static bool journal_write(struct file *file, struct request *request)
     if (!add_record(file, request))
         return false;
     request->position = files->journal.end;
-    file->journaled_until = request->position + 1;
-    if (fl__link_is_alone(&file->in_dirty))
-        file->dirty_since = request->position;
-    fl__link_append(&files->dirty, &file->in_dirty);
     fl__link_remove(&request->link);
     fl__link_append(&files->unsynced, &request->link);
     return true;
 }
 
-/* Whether no replay would write to the file any more. Otherwise that is under way. */
-static bool is_past_barrier(struct file *file)
+/* Whether no start would adopt a record of the file. Otherwise that is under way. */
+static bool is_past_barrier(struct fl__file *file)
 {
     const struct fl__journal *journal = &file->files->journal;
     if (file->barrier_until != 0 && journal->durable >= file->barrier_until)
@@ -299,7 +317,7 @@ static bool is_past_barrier(struct file *file)
 
 /* -------------------------------------------------------------------------------------- direct operations */
 
-static void note_success(struct file *file, struct request *request, const struct fl_io_op *op)
+static void note_success(struct fl__file *file, struct request *request, const struct fl_io_op *op)
 {
     const uint64_t end = request->offset + request->size;
     if (request->kind == OPEN || request->kind == LOCK) {
@@ -313,28 +331,34 @@ static void note_success(struct file *file, struct request *request, const struc
         request->data = old;
     } else if (request->kind == TRUNCATE) {
         file->size = end;
-    } else if (request->kind != READ && end > file->size) {
+    } else if (request->kind == READ) {
+        fl__extents_overlay(&file->extents, request->data, (uint64_t)op->result, request->offset);
+    } else if (end > file->size) {
         file->size = end;
     }
     if (request->kind == SYNC || (request->kind == WRITE && request->flags))
         file->is_unsynced = false;
-    if (request->kind == UNLINK || !journaled_name(file->group, file->path))
-        fl__link_remove(&file->in_group);
+    if (request->kind == UNLINK || !journaled_name(request->group, file->path))
+        fl__link_remove(&file->in_store);
+    if (request->kind == WRITE)
+        fl__link_append(&file->files->changed, &file->store->in_changed);
 }
 
 static void on_performed(struct fl_io_op *op)
 {
-    struct file *file = end(op);
+    struct fl__file *file = end(op);
     struct request *request = first_request(file);
     if (file->handles == 0 && request->kind != CLOSE && waits_for_descriptor(file, op->result))
         return;
+    if (request->kind == READ && is_failed(file)) /* The extents may be gone. */
+        op->result = FL_EIO;
     if (op->result >= 0)
         note_success(file, request, op);
     finish(request, op->result);
     advance(file);
 }
 
-static void perform(struct file *file, struct request *request)
+static void perform(struct fl__file *file, struct request *request)
 {
     struct fl_io *io = io_of(file);
     const struct fl_io_vtable *below = io->vtable;
@@ -384,86 +408,109 @@ static void perform(struct file *file, struct request *request)
 
 /* ---------------------------------------------------------------------------------------------- the queue */
 
-/* An open or a close that only counts handles. */
-static bool count_handle(struct file *file, struct request *request)
+/* All handles of a file share its descriptor and its extents. */
+static void add_handle(struct fl__file *file, struct request *request)
 {
-    if (request->kind == OPEN && file->handles > 0) {
-        const bool is_refused = request->flags & FL_IO_EXCLUSIVE;
-        request->op->file = (struct fl_io_file *)(void *)file;
-        file->handles += !is_refused;
-        finish(request, is_refused ? FL_EEXIST : (int64_t)file->size);
-        return true;
-    }
-    if (request->kind != CLOSE || file->handles == 1)
+    const bool is_refused = request->flags & FL_IO_EXCLUSIVE;
+    request->op->file = (struct fl_io_file *)(void *)file;
+    file->handles += !is_refused;
+    finish(request, is_refused ? FL_EEXIST : (int64_t)file->size);
+}
+
+static void remove_handle(struct fl__file *file, struct request *request)
+{
+    if (--file->handles == 0 && file->below && file->extents.count == 0)
+        perform(file, request);
+    else
+        finish(request, FL_OK);
+}
+
+/* Whether the request needs all records in the file, and a barrier after them. */
+static bool needs_barrier(const struct fl__file *file, const struct request *request)
+{
+    if (request->kind == OPEN) /* Adopted records extend a file that was cut short. */
+        return file->below && file->extents.highest > file->size;
+    if (request->kind == ALLOCATE || request->kind == RESERVE)
+        return request->size > file->size;
+    return request->kind != READ;
+}
+
+/* A request cannot go on. If the cause is a full disk, a node must hear of it, or it could neither say so nor
+ * close. Its log and its vote repeat their writes. False: the request waits. */
+static bool maybe_refuse(const struct fl__file *file, struct request *request, int shortage)
+{
+    const bool is_repeatable = shortage == FL_ENOSPC && request->kind == WRITE;
+    if (shortage == FL_OK || !(is_repeatable || !request->group->node || file->files->is_closing))
         return false;
-    file->handles--;
-    finish(request, FL_OK);
+    finish(request, shortage);
     return true;
 }
 
-static bool needs_write_back(const struct file *file, const struct request *request)
+/* Ends or begins a request, or what has to come before it. False: the file waits. */
+static bool serve(struct fl__file *file, struct request *request)
 {
-    if (file->extents.count == 0 || file->is_writing_back || !request)
-        return file->is_writing_back;
-    if (request->kind == READ)
-        return request->offset + request->size > file->extents.lowest;
-    return !is_for_journal(file, request);
-}
-
-/* Ends or begins the first request, or what has to come before it. False: the file waits. */
-static bool take_step(struct file *file)
-{
-    struct request *request = first_request(file);
-    const int failure = file->files->journal.failure;
-    if (failure != FL_OK)
-        drop_extents(file);
-    if (needs_write_back(file, request)) {
-        write_back(file);
-        return false;
-    }
-    if (!request || count_handle(file, request))
-        return request != NULL;
-    if (failure != FL_OK && request->kind != CLOSE) {
-        finish(request, FL_EIO);
-        return true;
-    }
+    const struct fl__journal *journal = &file->files->journal;
+    const bool is_journal_idle = journal->batch_size == 0 && journal->durable == journal->end;
+    const int shortage = is_journal_idle ? fl__files_shortage(file->files) : FL_OK;
     if (is_for_journal(file, request))
-        return journal_write(file, request);
-    if (failure == FL_OK && request->kind != READ && !is_past_barrier(file))
-        return false;
-    if (request->kind == CLOSE)
-        file->handles = 0;
-    if (request->kind == CLOSE && !file->below)
-        finish(request, FL_OK);
-    else if (file->handles == 0 || has_descriptor(file))
+        return journal_write(file, request) || maybe_refuse(file, request, shortage);
+    const bool is_change = needs_barrier(file, request), has_extents = file->extents.count > 0;
+    if (file->is_paused && is_change)
+        return maybe_refuse(file, request, file->shortage);
+    if (is_change && has_extents)
+        write_back(file);
+    else if (is_change && !is_past_barrier(file))
+        return file->barrier_until == 0 && maybe_refuse(file, request, shortage);
+    else if (request->kind == OPEN && (file->handles > 0 || file->below))
+        add_handle(file, request);
+    else if ((file->handles == 0 && !has_extents) || has_descriptor(file))
         perform(file, request);
     return true;
 }
 
-static void advance(struct file *file)
+static bool take_step(struct fl__file *file)
+{
+    struct request *request = first_request(file);
+    if (request && request->kind == CLOSE)
+        remove_handle(file, request);
+    else if (request && is_failed(file))
+        finish(request, FL_EIO);
+    else if (file->is_writing_back && !is_failed(file))
+        write_back(file);
+    else
+        return request && serve(file, request);
+    return true;
+}
+
+static void advance(struct fl__file *file)
 {
     struct fl__files *files = file->files;
     fl__link_remove(&file->in_waiting);
     while (!file->is_busy && take_step(file))
         continue;
-    const bool is_blocked = !file->is_busy && first_request(file);
-    if (is_blocked)
-        fl__link_append(&files->blocked, &file->in_waiting);
+    const bool is_unused =
+        !file->is_busy && !first_request(file) && file->handles == 0 && file->extents.count == 0;
+    const bool is_done = is_unused && (is_failed(file) || is_past_barrier(file));
+    if (is_unused && file->below)
+        close_descriptor(file);
+    if (!file->is_busy && !is_done && (first_request(file) || is_unused || file->is_paused))
+        fl__link_append(file->is_paused ? &files->starved : &files->blocked, &file->in_waiting);
     /* A file that has lost its name, or has unsynced changes, cannot be opened again. */
     set_idle(file,
-             !file->is_busy && file->below && !file->is_unsynced && !fl__link_is_alone(&file->in_group));
+             !file->is_busy && file->below && !file->is_unsynced && !fl__link_is_alone(&file->in_store));
     if (files->idle_count > IDLE_DESCRIPTORS_MAX)
-        close_descriptor(fl__container(files->idle.next, struct file, in_idle));
-    if (file->is_busy || is_blocked || file->handles > 0)
+        close_descriptor(fl__container(files->idle.next, struct fl__file, in_idle));
+    if (file->is_busy || !is_done)
         return;
-    fl__link_remove(&file->in_group);
+    files->count--;
+    fl__link_remove(&file->in_store);
     fl__extents_release(&file->extents);
     free(file->path);
     free(file);
 }
 
-static void submit(struct file *file, struct fl_io_op *op, const struct request *model,
-                   const struct fl_io_buffer *buffers)
+static void submit(struct fl__group_io *group, struct fl__file *file, struct fl_io_op *op,
+                   const struct request *model, const struct fl_io_buffer *buffers)
 {
     struct request *request = malloc(sizeof *request + model->count * sizeof *buffers);
     if (!request) {
@@ -471,12 +518,12 @@ static void submit(struct file *file, struct fl_io_op *op, const struct request 
         if (model->kind == CLOSE)
             fl_panic(__FILE__, __LINE__, "out of memory");
         free(model->kind == RENAME ? model->data : NULL);
-        fl__group_complete(file->group, op, FL_ENOMEM);
+        fl__group_complete(group, op, FL_ENOMEM);
     } else {
         *request = *model;
-        request->group = file->group;
+        request->group = group;
         request->op = op;
-        op->engine = file->group;
+        op->engine = group;
         for (uint32_t k = 0; k < model->count; k++) {
             request->buffers[k] = buffers[k];
             request->size += buffers[k].size;
@@ -484,17 +531,18 @@ static void submit(struct file *file, struct fl_io_op *op, const struct request 
         fl__link_init(&request->link);
         fl__link_append(&file->queue, &request->link);
     }
-    if (fl__link_is_alone(&file->in_waiting))
+    if (fl__link_is_alone(&file->in_waiting) || first_request(file) == request)
         advance(file);
 }
 
-/* -------------------------------------------------------------------------------------------- checkpoints */
+/* ------------------------------------------------------------------------------------------ waiting files */
 
-static uint64_t oldest_needed(const struct fl__files *files)
+int fl__files_shortage(const struct fl__files *files)
 {
-    return fl__link_is_alone(&files->dirty)
-               ? UINT64_MAX
-               : fl__container(files->dirty.next, struct file, in_dirty)->dirty_since;
+    if (fl__link_is_alone(&files->dirty))
+        return files->writer.result;
+    const struct fl__file *oldest = fl__container(files->dirty.next, struct fl__file, in_dirty);
+    return oldest->store->is_failed ? files->writer.result : oldest->shortage;
 }
 
 static void advance_all(struct fl__link *list)
@@ -502,28 +550,7 @@ static void advance_all(struct fl__link *list)
     struct fl__link taken;
     fl__link_take_all(list, &taken);
     while (!fl__link_is_alone(&taken))
-        advance(fl__container(taken.next, struct file, in_waiting));
-}
-
-/* Writes back the files that lack writes from before the checkpoint, and then frees the journal. */
-static void advance_checkpoint(struct fl__files *files)
-{
-    struct fl__journal *journal = &files->journal;
-    if (journal->head.tail >= files->checkpoint &&
-        journal->end - journal->head.tail > journal->head.ring_size / 2)
-        files->checkpoint = journal->end;
-    if (journal->head.tail >= files->checkpoint || journal->failure != FL_OK)
-        return;
-    struct fl__link *link = files->dirty.next;
-    for (int k = 0; k < WRITE_BACKS_MAX && link != &files->dirty; k++, link = link->next) {
-        struct file *file = fl__container(link, struct file, in_dirty);
-        if (file->dirty_since >= files->checkpoint || file->is_writing_back)
-            continue;
-        file->is_writing_back = true;
-        advance(file);
-    }
-    if (oldest_needed(files) >= files->checkpoint && journal->durable >= files->checkpoint)
-        fl__journal_write_head(journal, oldest_needed(files));
+        advance(fl__container(taken.next, struct fl__file, in_waiting));
 }
 
 void fl__files_look(struct fl__files *files)
@@ -540,57 +567,110 @@ void fl__files_look(struct fl__files *files)
     if (progress != files->progress || journal->failure != FL_OK)
         advance_all(&files->blocked);
     files->progress = progress;
-    advance_checkpoint(files);
 }
 
-void fl__files_tick(struct fl__files *files, fl_time_us now)
+void fl__files_retry(struct fl__files *files)
 {
+    for (struct fl__link *link = files->starved.next; link != &files->starved; link = link->next)
+        fl__container(link, struct fl__file, in_waiting)->is_paused = false;
     advance_all(&files->starved);
-    if (files->journal.head.tail == files->journal.end || now >= files->checkpoint_at) {
-        files->checkpoint = files->journal.end;
-        files->checkpoint_at = now + CHECKPOINT_US;
-    }
-    fl__journal_write_head(&files->journal, oldest_needed(files));
+    advance_all(&files->blocked);
 }
 
-/* --------------------------------------------------------------------------------- functions of an engine */
+/* ------------------------------------------------------------------------------------------------- stores */
 
-static struct file *find(struct fl__group_io *group, const char *path)
+static struct fl__file *find(struct fl__store *store, const char *path)
 {
-    for (struct fl__link *link = group->files.next; link != &group->files; link = link->next)
-        if (strcmp(fl__container(link, struct file, in_group)->path, path) == 0)
-            return fl__container(link, struct file, in_group);
+    for (struct fl__link *link = store->files.next; link != &store->files; link = link->next)
+        if (strcmp(fl__container(link, struct fl__file, in_store)->path, path) == 0)
+            return fl__container(link, struct fl__file, in_store);
     return NULL;
 }
 
-static struct file *create(struct fl__files *files, struct fl__group_io *group, const char *path)
+static struct fl__file *create(struct fl__files *files, struct fl__store *store, const char *path,
+                               bool is_journaled)
 {
-    struct file *file = calloc(1, sizeof *file);
+    struct fl__file *file = calloc(1, sizeof *file);
     if (!file || !(file->path = strdup(path))) {
         free(file);
         return NULL;
     }
     file->files = files;
-    file->group = group;
-    struct fl__link *links[] = {&file->in_group, &file->in_dirty, &file->in_waiting, &file->in_idle,
+    file->store = store;
+    files->count++;
+    struct fl__link *links[] = {&file->in_store, &file->in_dirty, &file->in_waiting, &file->in_idle,
                                 &file->queue};
     for (size_t k = 0; k < sizeof links / sizeof(struct fl__link *); k++)
         fl__link_init(links[k]);
-    if (journaled_name(group, path))
-        fl__link_append(&group->files, &file->in_group);
+    if (is_journaled)
+        fl__link_append(&store->files, &file->in_store);
     return file;
 }
+
+bool fl__files_adopt(struct fl__files *files, struct fl__store *store,
+                     const struct fl__journal_record *record, uint64_t position)
+{
+    char directory[FL__PATH_MAX], path[FL__PATH_MAX + FL__JOURNAL_NAME_MAX];
+    fl__group_path(files->root, store->id, directory, sizeof directory);
+    (void)snprintf(path, sizeof path, "%s/%s", directory, record->name);
+    struct fl__file *file = find(store, path);
+    if ((!file && !(file = create(files, store, path, true))) || !fl__extents_reserve(&file->extents))
+        return false;
+    if (record->extent.size + record->extent.zeros > 0) {
+        add_extent(file, &record->extent, position);
+    } else {
+        drop_extents(file);
+        file->journaled_until = 0;
+        advance(file);
+    }
+    return true;
+}
+
+/* The store's records must leave the journal before it gets new ones: its files lose their barriers. */
+static void stop_files(struct fl__files *files, struct fl__store *store, bool drops_extents)
+{
+    if (!store->is_failed && !fl__link_is_alone(&store->files))
+        store->discarded_until = files->journal.end + (files->journal.batch_size > 0);
+    if (store->discarded_until > files->checkpoint)
+        files->checkpoint = store->discarded_until;
+    store->is_failed = true;
+    for (struct fl__link *link = store->files.next; link != &store->files;) {
+        struct fl__file *file = fl__container(link, struct fl__file, in_store);
+        link = link->next;
+        if (drops_extents)
+            drop_extents(file);
+        advance(file);
+    }
+}
+
+void fl__files_fail(struct fl__files *files, struct fl__store *store, const char *path, int error)
+{
+    if (store->is_failed)
+        return;
+    fl__link_append(&files->failed, &store->in_failed);
+    stop_files(files, store, false);
+    if (path && files->on_failed)
+        files->on_failed(files, store->id, path, error);
+}
+
+void fl__files_discard(struct fl__files *files, struct fl__store *store)
+{
+    fl__link_remove(&store->in_failed);
+    stop_files(files, store, true);
+}
+
+/* --------------------------------------------------------------------------------- functions of an engine */
 
 void fl__files_open(struct fl__files *files, struct fl__group_io *group, struct fl_io_op *op,
                     const char *path, int flags)
 {
-    struct file *file = find(group, path);
+    struct fl__file *file = find(group->store, path);
     if (!file)
-        file = create(files, group, path);
+        file = create(files, group->store, path, journaled_name(group, path) != NULL);
     if (journaled_name(group, path))
         flags |= FL_IO_READ | FL_IO_WRITE; /* All handles share the descriptor. */
     if (file)
-        submit(file, op, &(struct request){.kind = OPEN, .flags = flags}, NULL);
+        submit(group, file, op, &(struct request){.kind = OPEN, .flags = flags}, NULL);
     else
         fl__group_complete(group, op, FL_ENOMEM);
 }
@@ -598,9 +678,9 @@ void fl__files_open(struct fl__files *files, struct fl__group_io *group, struct 
 static void submit_on_path(struct fl__files *files, struct fl__group_io *group, struct fl_io_op *op,
                            const char *path, enum kind kind)
 {
-    struct file *file = create(files, group, path);
+    struct fl__file *file = create(files, group->store, path, false);
     if (file)
-        submit(file, op, &(struct request){.kind = kind}, NULL);
+        submit(group, file, op, &(struct request){.kind = kind}, NULL);
     else
         fl__group_complete(group, op, FL_ENOMEM);
 }
@@ -617,46 +697,59 @@ void fl__files_sync_directory(struct fl__files *files, struct fl__group_io *grou
     submit_on_path(files, group, op, path, SYNC_DIRECTORY);
 }
 
+/* The log and vote files of a failed group keep their names, which its unwritten records refer to. */
+static struct fl_io_op *forward_change(struct fl__group_io *group, struct fl_io_op *op, const char *path)
+{
+    if (!group->store->is_failed || !journaled_name(group, path))
+        return fl__group_forward(group, op);
+    fl__group_complete(group, op, FL_EIO);
+    return NULL;
+}
+
 void fl__files_rename(struct fl__group_io *group, struct fl_io_op *op, const char *from, const char *to)
 {
     struct fl_io *io = group->loop->io;
-    struct file *file = find(group, from);
-    fl_assert(!find(group, to) || find(group, to) == file); /* The log replaces no file that it has open. */
+    struct fl__file *file = find(group->store, from);
+    const struct fl__file *replaced = find(group->store, to);
+    if (replaced && replaced != file) { /* Its handles and records would pass to another file. */
+        fl__group_complete(group, op, FL_EEXIST);
+        return;
+    }
     char *copy = file ? strdup(to) : NULL;
     if (copy)
-        submit(file, op, &(struct request){.kind = RENAME, .data = copy}, NULL);
+        submit(group, file, op, &(struct request){.kind = RENAME, .data = copy}, NULL);
     else if (file)
         fl__group_complete(group, op, FL_ENOMEM);
-    else if ((op = fl__group_forward(group, op)))
+    else if ((op = forward_change(group, op, from)))
         io->vtable->rename(io, op, from, to);
 }
 
 void fl__files_unlink(struct fl__group_io *group, struct fl_io_op *op, const char *path)
 {
     struct fl_io *io = group->loop->io;
-    struct file *file = find(group, path);
+    struct fl__file *file = find(group->store, path);
     if (file)
-        submit(file, op, &(struct request){.kind = UNLINK}, NULL);
-    else if ((op = fl__group_forward(group, op)))
+        submit(group, file, op, &(struct request){.kind = UNLINK}, NULL);
+    else if ((op = forward_change(group, op, path)))
         io->vtable->unlink(io, op, path);
 }
 
-static struct file *file_of(struct fl_io *io, struct fl_io_file *handle)
+static struct fl__file *file_of(struct fl_io *io, struct fl_io_file *handle)
 {
-    struct file *file = (struct file *)(void *)handle;
-    fl_assert(file->group == fl__group_of(io));
+    struct fl__file *file = (struct fl__file *)(void *)handle;
+    fl_assert(file->store == fl__group_of(io)->store);
     return file;
 }
 
 void fl__files_close(struct fl_io *io, struct fl_io_op *op, struct fl_io_file *file)
 {
-    submit(file_of(io, file), op, &(struct request){.kind = CLOSE}, NULL);
+    submit(fl__group_of(io), file_of(io, file), op, &(struct request){.kind = CLOSE}, NULL);
 }
 
 static void read_file(struct fl_io *io, struct fl_io_op *op, struct fl_io_file *file, void *data, size_t size,
                       uint64_t offset)
 {
-    submit(file_of(io, file), op,
+    submit(fl__group_of(io), file_of(io, file), op,
            &(struct request){.kind = READ, .data = data, .size = size, .offset = offset}, NULL);
 }
 
@@ -664,27 +757,27 @@ static void write_file(struct fl_io *io, struct fl_io_op *op, struct fl_io_file 
                        const struct fl_io_buffer *buffers, uint32_t count, uint64_t offset, bool durable)
 {
     const struct request model = {.kind = WRITE, .flags = durable, .offset = offset, .count = count};
-    submit(file_of(io, file), op, &model, buffers);
+    submit(fl__group_of(io), file_of(io, file), op, &model, buffers);
 }
 
 static void allocate_file(struct fl_io *io, struct fl_io_op *op, struct fl_io_file *file, uint64_t size)
 {
-    submit(file_of(io, file), op, &(struct request){.kind = ALLOCATE, .size = size}, NULL);
+    submit(fl__group_of(io), file_of(io, file), op, &(struct request){.kind = ALLOCATE, .size = size}, NULL);
 }
 
 static void reserve_file(struct fl_io *io, struct fl_io_op *op, struct fl_io_file *file, uint64_t size)
 {
-    submit(file_of(io, file), op, &(struct request){.kind = RESERVE, .size = size}, NULL);
+    submit(fl__group_of(io), file_of(io, file), op, &(struct request){.kind = RESERVE, .size = size}, NULL);
 }
 
 static void truncate_file(struct fl_io *io, struct fl_io_op *op, struct fl_io_file *file, uint64_t size)
 {
-    submit(file_of(io, file), op, &(struct request){.kind = TRUNCATE, .size = size}, NULL);
+    submit(fl__group_of(io), file_of(io, file), op, &(struct request){.kind = TRUNCATE, .size = size}, NULL);
 }
 
 static void sync_file(struct fl_io *io, struct fl_io_op *op, struct fl_io_file *file)
 {
-    submit(file_of(io, file), op, &(struct request){.kind = SYNC}, NULL);
+    submit(fl__group_of(io), file_of(io, file), op, &(struct request){.kind = SYNC}, NULL);
 }
 
 void fl__files_set_functions(struct fl_io_vtable *vtable)

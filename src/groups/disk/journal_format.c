@@ -7,6 +7,9 @@
 #include <xxhash.h>
 
 #define VERSION 1
+#define VERSION_WITH_UNWRITTEN 2
+#define RECEIPT_NAME "log-"
+#define RECEIPT_HEADER 16
 #define CHECKSUM_AT 64
 #define RECORD_HEADER 25
 #define BATCH_MAX ((uint64_t)2 << 20)
@@ -27,7 +30,8 @@ bool fl__journal_covers(const char *name)
 
 void fl__journal_put_head(uint8_t out[FL__JOURNAL_HEAD_SIZE], const struct fl__journal_head *head)
 {
-    const uint64_t fields[] = {VERSION,         head->id,   head->count, head->seed,
+    const uint64_t version = head->has_unwritten ? VERSION_WITH_UNWRITTEN : VERSION;
+    const uint64_t fields[] = {version,         head->id,   head->count, head->seed,
                                head->ring_size, head->tail, head->synced};
     memcpy(out, magic, sizeof magic);
     for (size_t k = 0; k < sizeof fields / sizeof *fields; k++)
@@ -39,14 +43,16 @@ int fl__journal_get_head(const uint8_t in[FL__JOURNAL_HEAD_SIZE], struct fl__jou
 {
     if (memcmp(in, magic, sizeof magic) != 0 || fl__load64(in + CHECKSUM_AT) != XXH3_64bits(in, CHECKSUM_AT))
         return FL_EDAMAGED;
-    if (fl__load64(in + 8) != VERSION)
+    const uint64_t version = fl__load64(in + 8);
+    if (version != VERSION && version != VERSION_WITH_UNWRITTEN)
         return FL_EVERSION;
     *out = (struct fl__journal_head){.id = fl__load64(in + 16),
                                      .count = fl__load64(in + 24),
                                      .seed = fl__load64(in + 32),
                                      .ring_size = fl__load64(in + 40),
                                      .tail = fl__load64(in + 48),
-                                     .synced = fl__load64(in + 56)};
+                                     .synced = fl__load64(in + 56),
+                                     .has_unwritten = version == VERSION_WITH_UNWRITTEN};
     const bool fits = out->ring_size == 0 ||
                       (out->ring_size >= FL__JOURNAL_RING_MIN && out->ring_size <= FL__JOURNAL_RING_MAX);
     return fits && (out->ring_size | out->tail) % FL__JOURNAL_PAGE == 0 ? FL_OK : FL_EDAMAGED;
@@ -104,4 +110,36 @@ bool fl__journal_get_record(struct fl__cursor *in, struct fl__journal_record *ou
     memcpy(out->name, name, name_size);
     return fl__journal_covers(out->name) && out->extent.zeros <= FL__JOURNAL_PAGE &&
            out->extent.offset <= INT64_MAX / 2;
+}
+
+size_t fl__journal_receipt_size(const struct fl__journal_receipt *receipt)
+{
+    return 2 * (RECORD_HEADER + strlen(RECEIPT_NAME)) + RECEIPT_HEADER + receipt->ids_size;
+}
+
+void fl__journal_put_receipt(uint8_t *out, const struct fl__journal_receipt *receipt)
+{
+    const uint32_t size = (uint32_t)(RECEIPT_HEADER + receipt->ids_size);
+    out =
+        fl__journal_put_record(out, &(struct fl__journal_record){.name = RECEIPT_NAME, .extent.size = size});
+    fl__store64(out, receipt->count);
+    fl__store64(out + 8, receipt->previous);
+    memcpy(out + RECEIPT_HEADER, receipt->ids, receipt->ids_size);
+    (void)fl__journal_put_record(out + size, &(struct fl__journal_record){.name = RECEIPT_NAME});
+}
+
+bool fl__journal_get_receipt(struct fl__cursor *in, struct fl__journal_receipt *out)
+{
+    struct fl__cursor rest = *in;
+    struct fl__journal_record record, barrier;
+    if (!fl__journal_get_record(&rest, &record) || strcmp(record.name, RECEIPT_NAME) != 0 ||
+        record.extent.size < RECEIPT_HEADER || record.extent.size % 8 != 0 ||
+        !fl__journal_get_record(&rest, &barrier))
+        return false;
+    *out = (struct fl__journal_receipt){.count = fl__load64(record.extent.data),
+                                        .previous = fl__load64(record.extent.data + 8),
+                                        .ids = record.extent.data + RECEIPT_HEADER,
+                                        .ids_size = record.extent.size - RECEIPT_HEADER};
+    *in = rest;
+    return true;
 }

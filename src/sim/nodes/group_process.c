@@ -36,7 +36,8 @@ struct fl__disk *fl__group_process_copy_disk(const struct fl__life_node *node, e
     struct fl_error_report report;
     fl__disk_set_capacity(copy, UINT64_MAX);
     if (fl__journal_read_head(io, ROOT, &head, &report) == FL_OK &&
-        fl__journal_replay(io, ROOT, &head, &report) != FL_OK)
+        (fl__journal_replay(io, ROOT, &head, &report) != FL_OK ||
+         fl__replay_unwritten(io, ROOT, 0, head.id, &report) != FL_OK))
         fl__life_tell(node, "damaged", true, report.text);
     fl__memory_destroy(io);
     fl__world_destroy(world);

@@ -1,7 +1,7 @@
 /* group_files_test.c - a group's files and directory, without a node. Files on top of the journal must behave
  * as plain files do. */
-#include "groups/disk/directory.h"
-#include "groups/disk/files.h"
+#include "groups/disk/checkpoint.h"
+#include "groups/disk/recovery.h"
 #include "groups/disk/replay.h"
 #include "io/memory.h"
 #include "support/seeds.h"
@@ -22,6 +22,7 @@ struct rig {
     struct fl__loop loop;
     struct fl__files files;
     struct fl__group_io group;
+    struct fl__home home;
     struct fl_io_vtable calls;
     struct fl_io_op op;
     struct fl_error_report report;
@@ -30,7 +31,7 @@ struct rig {
 
 static void turn(struct rig *rig)
 {
-    fl__files_look(&rig->files);
+    fl__checkpoint_look(&rig->files);
     fl__loop_visit(&rig->loop);
     fl__journal_flush(&rig->files.journal);
     fl__world_advance(rig->world, 1000);
@@ -42,13 +43,22 @@ static int64_t await(struct rig *rig)
         assert_true(k < TURNS);
         turn(rig);
         if (k % TICK_TURNS == TICK_TURNS - 1)
-            fl__files_tick(&rig->files, fl__world_now(rig->world));
+            fl__checkpoint_tick(&rig->files, fl__world_now(rig->world));
     }
     return rig->op.result;
 }
 
 #define CALL(rig, function, ...)                                                                             \
     ((rig)->calls.function(&(rig)->group.io, &(rig)->op, __VA_ARGS__), await(rig))
+
+static void mark(struct rig *rig)
+{
+    struct fl__listing listing;
+    fl__group_begin_listing(&rig->home, &listing);
+    (void)rig->io->vtable->wait(rig->io, &listing.op);
+    assert_int_equal(fl__group_mark(&rig->home, &listing), FL_OK);
+    assert_int_equal(fl__disk_sync_directory(rig->disk, "data"), FL_OK);
+}
 
 static void begin(struct rig *rig)
 {
@@ -64,17 +74,20 @@ static void begin(struct rig *rig)
     fl__group_init(&rig->group, &rig->loop);
     fl__files_init(&rig->files);
     fl__files_set_functions(&rig->calls);
-    struct fl__journal *journal = &rig->files.journal;
-    assert_int_equal(fl__journal_open(journal, rig->io, "data", FL__JOURNAL_RING_MIN, &rig->report), FL_OK);
-    assert_int_equal(fl__group_mark(rig->io, DIRECTORY, journal->head.id, &rig->report), FL_OK);
+    assert_int_equal(fl__files_recover(&rig->files, &rig->loop, "data", FL__JOURNAL_RING_MIN, &rig->report),
+                     FL_OK);
+    rig->group.store = fl__stores_get(&rig->files.stores, 1);
+    rig->home = fl__files_home(&rig->files, rig->io, rig->group.store);
+    mark(rig);
 }
 
 static void end(struct rig *rig)
 {
-    while (!fl__journal_close(&rig->files.journal))
+    while (!fl__checkpoint_close(&rig->files))
         fl__world_run(rig->world);
     assert_int_equal(fl__memory_open_files(rig->io), 0);
     fl__memory_destroy(rig->io);
+    fl__stores_release(&rig->files.stores);
     fl__loop_release(&rig->loop);
     fl__disk_destroy(rig->disk);
     fl__world_destroy(rig->world);
@@ -154,6 +167,7 @@ static void expect_after_power_loss(struct rig *rig, const struct model *model)
     size_t size;
     assert_int_equal(fl__journal_read_head(io, "data", &head, &rig->report), FL_OK);
     assert_int_equal(fl__journal_replay(io, "data", &head, &rig->report), FL_OK);
+    assert_int_equal(fl__replay_unwritten(io, "data", 1, head.id, &rig->report), FL_OK);
     const uint8_t *bytes = fl__disk_bytes(disk, LOG, &size);
     assert_int_equal(size, model->size);
     assert_memory_equal(bytes, model->bytes, size);
@@ -168,6 +182,9 @@ static void expect_in_second_handle(struct rig *rig, const struct model *model)
     struct fl_io_file *file = rig->op.file;
     assert_int_equal(CALL(rig, read, file, bytes, model->size, 0), model->size);
     assert_memory_equal(bytes, model->bytes, model->size);
+    const size_t third = model->size / 3;
+    assert_int_equal(CALL(rig, read, file, bytes, third, third), third);
+    assert_memory_equal(bytes, model->bytes + third, third);
     assert_int_equal(CALL(rig, close_file, file), FL_OK);
 }
 
@@ -197,6 +214,7 @@ TEST(test_only_writes_to_logs_and_votes_are_journaled)
         struct fl_io_file *file = create(&rig, paths[k]);
         assert_int_equal(write_x(&rig, file), 1);
         assert_int_equal(has_x(&rig, paths[k]), k == 2);
+        assert_int_equal(CALL(&rig, sync, file), FL_OK);
         assert_int_equal(CALL(&rig, close_file, file), FL_OK);
         assert_true(has_x(&rig, paths[k]));
     }
@@ -220,26 +238,43 @@ TEST(test_a_write_back_waits_for_space_or_memory_unless_the_process_closes)
 {
     static const struct {
         int error;
-        bool is_closing, is_retried;
-    } rows[] = {
-        {FL_ENOSPC, false, true}, {FL_ENOMEM, false, true}, {FL_EIO, false, false}, {FL_ENOSPC, true, false}};
+        bool is_closing;
+        int result;
+    } rows[] = {{FL_ENOSPC, false, FL_OK},
+                {FL_ENOMEM, false, FL_OK},
+                {FL_EIO, false, FL_EIO},
+                {FL_ENOSPC, true, FL_ENOSPC}};
     for (size_t k = 0; k < sizeof rows / sizeof *rows; k++) {
         struct rig rig;
-        char byte;
         begin(&rig);
         struct fl_io_file *file = create(&rig, LOG);
         assert_int_equal(write_x(&rig, file), 1);
+        rig.group.node = (struct fl_node *)(void *)&rig; /* A group that still opens does not wait. */
         rig.files.is_closing = rows[k].is_closing;
         fail_calls(&rig, FL__CALL_WRITE, LOG, 3, rows[k].error);
-        assert_int_equal(CALL(&rig, read, file, &byte, 1, 0), rows[k].is_retried ? 1 : FL_EIO);
-        if (rows[k].is_retried)
-            assert_int_equal(byte, 'x');
-        else
-            assert_non_null(strstr(rig.files.journal.failure_text, "writing to " LOG " failed"));
+        assert_int_equal(CALL(&rig, sync, file), rows[k].result);
+        assert_true(rows[k].result != FL_OK || has_x(&rig, LOG));
+        assert_int_equal(rig.files.journal.failure, FL_OK);
         assert_int_equal(CALL(&rig, close_file, file), FL_OK);
         expect_after_power_loss(&rig, &(struct model){.bytes = "x", .size = SIZE});
         end(&rig);
     }
+}
+
+TEST(test_a_failed_group_keeps_the_files_of_its_unwritten_records)
+{
+    struct rig rig;
+    begin(&rig);
+    struct fl_io_file *file = create(&rig, LOG);
+    assert_int_equal(write_x(&rig, file), 1);
+    assert_int_equal(CALL(&rig, close_file, file), FL_OK);
+    fl__files_fail(&rig.files, rig.group.store, NULL, FL_EIO);
+    while (rig.files.journal.head.tail == 0)
+        turn(&rig);
+    fl__files_unlink(&rig.group, &rig.op, LOG);
+    assert_int_equal(await(&rig), FL_EIO);
+    expect_after_power_loss(&rig, &(struct model){.bytes = "x", .size = SIZE});
+    end(&rig);
 }
 
 /* ---------------------------------------------------------------------------------------------- directory */
@@ -250,7 +285,7 @@ TEST(test_a_mark_replaces_the_lock_file_of_a_node_that_ran_alone)
     begin(&rig);
     assert_int_equal(fl__disk_unlink(rig.disk, DIRECTORY "/lock"), FL_OK);
     fl__disk_overwrite(rig.disk, DIRECTORY "/lock", 0, "1", 1);
-    assert_int_equal(fl__group_mark(rig.io, DIRECTORY, rig.files.journal.head.id, &rig.report), FL_OK);
+    mark(&rig);
     rig.io->vtable->lock(rig.io, &rig.op, DIRECTORY "/lock");
     assert_int_equal(await(&rig), FL_EISDIR);
     end(&rig);
@@ -262,7 +297,8 @@ TEST(test_a_deletion_fails_if_a_file_stays_but_not_if_one_has_vanished)
         struct rig rig;
         begin(&rig);
         fail_calls(&rig, FL__CALL_UNLINK, "/journal-", 1, stays ? FL_EIO : FL_ENOENT);
-        assert_int_equal(fl__group_delete(rig.io, "data", 1), stays ? FL_EIO : FL_OK);
+        assert_int_equal(fl__group_delete(&rig.home, false), FL_OK);
+        assert_int_equal(fl__group_remove_remains(&rig.home, false), stays ? FL_EIO : FL_OK);
         end(&rig);
     }
 }

@@ -71,7 +71,10 @@ TEST(test_a_replay_may_be_interrupted_anywhere)
         assert_true(write_rounds(process, 5));
         set_crash(process, FL__SURVIVES_NONE, 0);
         fl__memory_crash_at(process->io, k);
-        has_crashed = set_start(process) != FL_OK;
+        if (set_start(process) == FL_OK)
+            set_open(&process->members[0]);
+        set_stop(process);
+        has_crashed = fl__memory_is_crashed(process->io);
         set_crash(process, FL__SURVIVES_SOME, k);
         assert_nothing_is_lost(process);
     }
@@ -84,10 +87,12 @@ static void fail_once(struct set_process *process, enum fl__memory_call call, co
     fl__memory_fail(process->io, &failure);
     assert_false(write_rounds(process, 100));
     fl__world_advance(process->set->world, SET_SECOND);
+    const bool stops_all = strcmp(path, "journal") == 0;
     for (int id = 0; id < COUNT; id++)
-        assert_true(set_status(&process->members[id]).damaged);
-    assert_non_null(strstr(process->said, "all groups are out of service"));
-    assert_int_equal(set_open(&process->members[COUNT]), FL_EDAMAGED);
+        assert_int_equal(set_status(&process->members[id]).damaged != 0, stops_all || id == 1);
+    assert_non_null(
+        strstr(process->said, stops_all ? "all groups are out of service" : "group 1 is out of service"));
+    assert_int_equal(set_open(&process->members[COUNT]), stops_all ? FL_EDAMAGED : FL_OK);
     set_stop(process);
     set_crash(process, FL__SURVIVES_NONE, 0);
 }
@@ -99,7 +104,7 @@ TEST(test_a_failed_sync_of_the_journal_stops_all_groups)
     assert_nothing_is_lost(process);
 }
 
-TEST(test_a_failed_sync_at_a_checkpoint_keeps_the_journal)
+TEST(test_a_failed_sync_at_a_checkpoint_keeps_the_writes)
 {
     struct set_process *process = start_lone();
     fail_once(process, FL__CALL_SYNC, "group-1/", FL_EIO);
@@ -132,6 +137,7 @@ static struct set_process *crash_with_writes(fl_time_us pause_us)
     fl__world_advance(process->set->world, 61 * SET_SECOND);
     assert_int_equal(set_add(&process->members[1]), FL_OK);
     assert_int_equal(set_add(&process->members[2]), FL_OK);
+    assert_int_equal(set_add(&process->members[2]), FL_OK);
     fl__world_advance(process->set->world, pause_us);
     set_crash(process, FL__SURVIVES_NONE, 0);
     return process;
@@ -144,7 +150,9 @@ TEST(test_damage_is_not_taken_for_the_end_and_its_remedy_works)
         const struct fl__journal_head head = head_of(process);
         assert_int_equal(head.synced > head.tail, is_last);
         const uint64_t position = is_last ? head.synced - FL__JOURNAL_PAGE : head.tail;
-        fl__disk_flip(process->disk, "data/journal", position % head.ring_size + 30, 1);
+        for (uint64_t k = 0; k < 2; k++) /* The batch, and its receipt. */
+            fl__disk_flip(process->disk, "data/journal",
+                          (position + k * FL__JOURNAL_PAGE) % head.ring_size + 30, 1);
         assert_int_equal(set_start(process), FL_EDAMAGED);
         assert_non_null(strstr(process->report.text, "remove data/journal-head"));
         fl__disk_lose(process->disk, "data/journal-head");
@@ -176,8 +184,13 @@ TEST(test_a_directory_that_was_moved_away_is_missed)
 {
     struct set_process *process = crash_with_writes(0);
     assert_int_equal(fl__disk_rename(process->disk, "data/group-1", "data/elsewhere"), FL_OK);
-    assert_int_equal(set_start(process), FL_EDAMAGED);
-    assert_non_null(strstr(process->report.text, "data/group-1, which was removed"));
+    for (int start = 0; start < 2; start++) {
+        assert_int_equal(set_start(process), FL_OK);
+        assert_int_equal(set_open(&process->members[1]), FL_EDAMAGED);
+        assert_non_null(strstr(process->members[1].report.text, "data/group-1, which was removed"));
+        assert_int_equal(set_open(&process->members[2]), FL_OK);
+        set_stop(process);
+    }
     assert_int_equal(fl__disk_rename(process->disk, "data/elsewhere", "data/group-1"), FL_OK);
     assert_nothing_is_lost(process);
 }
@@ -233,6 +246,27 @@ TEST(test_records_read_back_and_none_is_read_from_a_part)
     }
 }
 
+TEST(test_receipts_read_back_and_none_is_read_from_a_part)
+{
+    uint64_t random = 1, ids[20];
+    for (uint64_t left = seeds_count(500, 50000); left > 0; left--) {
+        for (int k = 0; k < 20; k++)
+            ids[k] = fl__memory_random(&random);
+        struct fl__journal_receipt receipt = {ids[1], ids[2], (uint8_t *)ids, 8 * (size_t)(ids[0] % 20)},
+                                   found;
+        const size_t size = fl__journal_receipt_size(&receipt);
+        uint8_t *bytes = fl__memory_take(size);
+        fl__journal_put_receipt(bytes, &receipt);
+        struct fl__cursor in = fl__cursor_of(bytes, size);
+        assert_true(fl__journal_get_receipt(&in, &found) && in.left == 0);
+        assert_true(found.count == ids[1] && found.previous == ids[2] && found.ids_size == receipt.ids_size);
+        assert_memory_equal(found.ids, ids, found.ids_size);
+        in = fl__cursor_of(bytes, (size_t)(ids[3] % size));
+        assert_false(fl__journal_get_receipt(&in, &found));
+        free(bytes);
+    }
+}
+
 TEST(test_a_head_reads_back)
 {
     const struct fl__journal_head head = {
@@ -241,7 +275,8 @@ TEST(test_a_head_reads_back)
     uint8_t bytes[FL__JOURNAL_HEAD_SIZE];
     fl__journal_put_head(bytes, &head);
     assert_int_equal(fl__journal_get_head(bytes, &found), FL_OK);
-    assert_memory_equal(&found, &head, sizeof head);
+    assert_memory_equal(&found, &head, offsetof(struct fl__journal_head, has_unwritten));
+    assert_false(found.has_unwritten);
 }
 
 /* This limit is part of the format: a replay refuses a file that is shorter than the ring and one batch. */

@@ -1,0 +1,182 @@
+/* recovery.c - see recovery.h. */
+#include "groups/disk/recovery.h"
+
+#include "groups/disk/directory.h"
+#include "groups/disk/replay.h"
+#include "host/common/report.h"
+
+#include <stdlib.h>
+
+struct recovery {
+    struct fl__files *files;
+    struct fl_io *io;
+    struct fl__replay replay;
+    struct fl__buffer deleted;    /* The ids of the directories "deleted-ID". */
+    struct fl__listing *listings; /* One for each store. */
+    bool lacks_memory;
+    struct fl_error_report *report;
+};
+
+static bool has_id(const struct fl__buffer *ids, uint64_t id)
+{
+    for (size_t at = 0; at < ids->size; at += 8)
+        if (fl__load64(ids->data + at) == id)
+            return true;
+    return false;
+}
+
+static struct fl__store *get_store(struct recovery *recovery, uint64_t id)
+{
+    struct fl__store *store = fl__stores_get(&recovery->files->stores, id);
+    recovery->lacks_memory |= !store;
+    return store;
+}
+
+static void on_root_name(void *context, const char *name)
+{
+    struct recovery *recovery = context;
+    struct fl__store *store;
+    uint64_t id, journal;
+    if (fl__group_parse_name(name, &id))
+        (void)get_store(recovery, id);
+    else if (fl__group_parse_deleted(name, &id) && get_store(recovery, id))
+        fl__buffer_number(&recovery->deleted, id, 8);
+    else if (fl__group_parse_pair(name, FL__UNWRITTEN, &id, &journal) &&
+             journal == recovery->files->journal.head.id && (store = get_store(recovery, id)))
+        fl__files_set_unwritten(recovery->files, store, true);
+}
+
+static void on_age_name(void *context, const char *name)
+{
+    struct fl__store *store;
+    uint64_t id, age;
+    if (fl__group_parse_pair(name, "", &id, &age) && (store = get_store(context, id)) &&
+        age > store->recorded_age)
+        store->recorded_age = age;
+}
+
+/* Makes a store for each group that the journal or the process's directory names. */
+static int find_stores(struct recovery *recovery)
+{
+    const struct fl__replay *replay = &recovery->replay;
+    const struct fl__replay_record *records = (const void *)replay->records.data;
+    for (size_t k = 0; k < replay->records.size / sizeof *records; k++) {
+        struct fl__store *store = get_store(recovery, records[k].record.group);
+        if (!store || !fl__files_adopt(recovery->files, store, &records[k].record, records[k].position))
+            return FL_ENOMEM;
+    }
+    for (size_t at = 0; at < replay->losers.size; at += 8)
+        (void)get_store(recovery, fl__load64(replay->losers.data + at));
+    const int result =
+        fl__group_list_root(recovery->io, recovery->files->root, on_root_name, on_age_name, recovery);
+    return recovery->lacks_memory || recovery->deleted.failed ? FL_ENOMEM : result;
+}
+
+/* Lists all directories at the same time. */
+static int list_groups(struct recovery *recovery)
+{
+    const struct fl__files *files = recovery->files;
+    recovery->listings = calloc(files->stores.count + 1, sizeof *recovery->listings);
+    if (!recovery->listings)
+        return FL_ENOMEM;
+    for (size_t k = 0; k < files->stores.count; k++) {
+        const struct fl__home home = fl__files_home(files, recovery->io, files->stores.list[k]);
+        fl__group_begin_listing(&home, &recovery->listings[k]);
+    }
+    for (size_t k = files->stores.count; k-- > 0;)
+        if (recovery->listings[k].op.engine)
+            (void)recovery->io->vtable->wait(recovery->io, &recovery->listings[k].op);
+    return FL_OK;
+}
+
+static int check_journal_age(struct recovery *recovery)
+{
+    struct fl__files *files = recovery->files;
+    struct fl__journal_head *head = &files->journal.head;
+    const uint64_t age = head->count;
+    for (size_t k = 0; k < files->stores.count; k++) {
+        const struct fl__store *store = files->stores.list[k];
+        const struct fl__listing *listing = &recovery->listings[k];
+        char directory[FL__PATH_MAX];
+        fl__group_path(files->root, store->id, directory, sizeof directory);
+        if (listing->age_journal == head->id && listing->age > age)
+            return fl__report(recovery->report, FL_EDAMAGED,
+                              "%s/journal-head is older than %s" FL__JOURNAL_REMEDY, files->root, directory,
+                              files->root);
+        /* A journal that replaces another one continues its ages. */
+        if (store->recorded_age > head->count)
+            head->count = store->recorded_age;
+    }
+    return FL_OK;
+}
+
+/* Decides whether the group's records are kept for its files, moved aside, or discarded. */
+static int recover_store(struct recovery *recovery, struct fl__store *store,
+                         const struct fl__listing *listing)
+{
+    struct fl__files *files = recovery->files;
+    const struct fl__home home = fl__files_home(files, recovery->io, store);
+    const bool has_records = !fl__link_is_alone(&store->files),
+               has_lost = has_id(&recovery->replay.losers, store->id);
+    const bool has_remains = has_id(&recovery->deleted, store->id),
+               is_deleted = has_remains && listing->op.result == FL_ENOENT;
+    const bool is_closed = listing->has_data && !listing->is_marked;
+    int result = FL_OK;
+    store->age = listing->age;
+    if (is_deleted && store->has_unwritten) {
+        result = fl__group_remove_unwritten(&home);
+        fl__files_set_unwritten(files, store, false);
+    } else if (has_lost && !is_deleted && !is_closed) {
+        result = fl__group_record_loss(&home);
+        fl__files_set_unwritten(files, store, true);
+    }
+    if (has_lost)
+        store->discarded_until = files->checkpoint = files->journal.end;
+    if (has_lost || is_deleted || store->has_unwritten)
+        fl__files_discard(files, store);
+    else if (has_records && fl__group_check(&home, listing, true, &(struct fl_error_report){0}) != FL_OK)
+        fl__files_fail(files, store, NULL, FL_EDAMAGED);
+    else if (!has_records)
+        (void)fl__group_remove_unfinished(&home, listing);
+    if (is_deleted)
+        fl__group_forget_age(&home);
+    if (has_remains && result == FL_OK)
+        (void)fl__group_remove_remains(&home, is_deleted && (has_records || has_lost));
+    return result;
+}
+
+static int recover_stores(struct recovery *recovery)
+{
+    const struct fl__files *files = recovery->files;
+    int result = find_stores(recovery);
+    if (result == FL_OK)
+        result = list_groups(recovery);
+    if (result == FL_OK && check_journal_age(recovery) != FL_OK)
+        return FL_EDAMAGED;
+    for (size_t k = 0; result == FL_OK && k < files->stores.count; k++)
+        result = recover_store(recovery, files->stores.list[k], &recovery->listings[k]);
+    if (result != FL_OK)
+        return fl__report(recovery->report, result, "%s cannot be used: %s", files->root,
+                          fl_error_text(result));
+    return FL_OK;
+}
+
+int fl__files_recover(struct fl__files *files, struct fl__loop *loop, const char *root, uint64_t ring_size,
+                      struct fl_error_report *report)
+{
+    struct recovery recovery = {.files = files, .io = loop->io, .report = report};
+    files->loop = loop;
+    files->root = root;
+    files->checkpoint_began_at = loop->io->vtable->now(loop->io);
+    int result = fl__journal_read(&files->journal, loop->io, root, &recovery.replay, report);
+    if (result == FL_OK)
+        result = recover_stores(&recovery);
+    const bool is_needed = !fl__link_is_alone(&files->dirty) || files->checkpoint > 0;
+    if (result == FL_OK)
+        result =
+            fl__journal_start(&files->journal, root, is_needed ? &recovery.replay : NULL, ring_size, report);
+    fl__replay_release(&recovery.replay);
+    fl__buffer_release(&recovery.deleted);
+    free(recovery.listings);
+    return files->journal.failure = result;
+}
