@@ -5,6 +5,7 @@
 #include "groups/disk/recovery.h"
 #include "groups/engine/engine.h"
 #include "groups/group.h"
+#include "groups/limits.h"
 #include "groups/membership.h"
 #include "host/common/directory.h"
 #include "host/common/options.h"
@@ -18,7 +19,6 @@
 
 #define TICK_US 250000
 #define QUIET_US 60000000
-#define FIRST_SEGMENT_SIZE ((uint64_t)64 << 10)
 #define GROUP_PATH_SIZE 32 /* "/group-" and an id. */
 
 void fl_groups_options_init(struct fl_groups_options *options)
@@ -76,6 +76,7 @@ static void on_tick(struct fl_io_op *op)
     fl__groups_update_ages(groups);
     fl__membership_tick(groups, now);
     fl__network_tick(&groups->network, now);
+    fl__limits_tick(groups);
     (void)fl__file_check_look(&groups->journal_check, now);
     io->vtable->timer(io, op, now + TICK_US);
 }
@@ -140,7 +141,7 @@ static void advance_close(struct fl_groups *groups)
         io->vtable->cancel(io, &groups->tick);
     const bool is_network_closed = fl__network_close(&groups->network);
     if (!fl__checkpoint_close(&groups->files) || !is_network_closed || groups->tick.engine ||
-        !fl__loop_close(&groups->loop) || groups->lock_close.engine ||
+        !fl__loop_close(&groups->loop) || groups->lock_close.engine || groups->limits.probe.engine ||
         fl__file_check_is_busy(&groups->journal_check))
         return;
     if (groups->lock) {
@@ -164,6 +165,7 @@ static void flush(void *context)
     if (groups->files.journal.failure != FL_OK && !groups->is_failure_told)
         stop_groups(groups);
     fl__checkpoint_look(&groups->files);
+    fl__limits_look(groups);
     fl__loop_visit(&groups->loop);
     fl__journal_flush(&groups->files.journal);
     fl__network_flush(&groups->network);
@@ -223,10 +225,7 @@ static int set_up(struct fl_groups *groups, struct fl_io *io, const struct fl_gr
     groups->network.streams.find_group = find_group;
     groups->network.streams.context = groups;
     fl__membership_init(groups);
-    groups->budget = (struct fl__budget){.pending_size_max = options->pending_size_max,
-                                         .cache_size_max = options->cache_size,
-                                         .transfers_max = options->transfers_max,
-                                         .first_segment_size = FIRST_SEGMENT_SIZE};
+    fl__limits_init(groups, options);
     groups->budget.scratch = &groups->scratch;
     fl__groups_set_functions(groups);
     fl__group_set_functions(&groups->vtable);
@@ -306,6 +305,7 @@ int fl_groups_open(struct fl_groups **out, struct fl_io *io, const struct fl_gro
                                                     .due_at = io->vtable->now(io) + FL__FILE_CHECK_US};
     groups->tick = (struct fl_io_op){.done = on_tick, .owner = groups};
     io->vtable->timer(io, &groups->tick, io->vtable->now(io) + TICK_US);
+    fl__limits_tick(groups);
     *out = groups;
     return FL_OK;
 }

@@ -210,7 +210,12 @@ static void on_log_failed(void *context, int error, const char *text)
 static void on_log_space(void *context, bool is_full)
 {
     struct fl_node *node = context;
-    if (is_full)
+    if (is_full && node->wal && fl__wal_is_over_budget(node->wal))
+        fl__tell(
+            node, FL_LOG_ERROR, &(struct fl_node_event){.kind = FL_NODE_DISK_FULL},
+            "has used up its part of the budget for all logs: writes are refused until a snapshot compacts %s; if it takes none, free disk space, or raise log_size_max of fl_groups_options if that is set",
+            node->directory);
+    else if (is_full)
         fl__tell(node, FL_LOG_ERROR, &(struct fl_node_event){.kind = FL_NODE_DISK_FULL},
                  "finds that the disk of %s is full: soon writes are refused, until %llu MiB are free",
                  node->directory, (unsigned long long)((node->options.segment_size + MIB - 1) / MIB));
@@ -314,12 +319,14 @@ static int restore_clock(struct fl_node *node, struct fl_error_report *report)
 
 static int open_files(struct fl_node *node, struct fl_error_report *report)
 {
+    struct fl__log_budget *budget = node->share.budget ? &node->share.budget->logs : NULL;
     const struct fl__wal_options options = {
         .directory = node->directory,
         .vote = node->vote,
         .incarnation = node->owner.incarnation,
         .segment_size = fl__options_segment_size(&node->options),
-        .first_segment_size = node->share.budget->first_segment_size,
+        .first_segment_size = budget ? budget->first_segment_size : 0,
+        .budget = budget,
         .log_size_max = node->options.log_size_max,
         .write_size_max = node->options.limits.write_size,
         .may_lack_snapshot = true,

@@ -46,13 +46,17 @@ static uint64_t measure_all(const struct fl__wal *wal)
            (fl__prepare_is_idle(&wal->preparer) ? 0 : wal->preparer.next.size);
 }
 
-uint64_t fl__room_next_size(const struct fl__wal *wal)
+uint64_t fl__wal_next_size(const struct fl__wal *wal)
 {
     uint64_t size = wal->options.first_segment_size;
     if (size == 0)
         return wal->options.segment_size;
+    uint64_t used = 0;
     for (uint32_t k = 0; k < wal->layout.segment_count; k++)
-        size += GROWTH * wal->layout.segments[k].end;
+        used += wal->layout.segments[k].end;
+    size += GROWTH * used;
+    if (wal->options.budget && size > fl__log_budget_file_max(wal->options.budget, used))
+        size = fl__log_budget_file_max(wal->options.budget, used);
     size = size / FL__PAGE_SIZE * FL__PAGE_SIZE;
     return size < wal->options.segment_size ? size : wal->options.segment_size;
 }
@@ -118,7 +122,7 @@ static uint64_t file_size(const struct fl__wal *wal, uint32_t count, uint64_t si
     need += need / (RESERVE_PART - 1) + 1;
     if (!is_alone(wal, count) && need > wal->options.segment_size)
         need = wal->options.segment_size;
-    const uint64_t usual = fl__room_next_size(wal);
+    const uint64_t usual = fl__wal_next_size(wal);
     return need > usual ? need : usual;
 }
 

@@ -225,7 +225,7 @@ static void leave_current(struct fl__wal *wal)
         return;
     }
     if (fl__prepare_is_idle(&wal->preparer) && fl__room_for_next(wal))
-        fl__room_prepare(wal, fl__room_next_size(wal), false);
+        fl__room_prepare(wal, fl__wal_next_size(wal), false);
     fl__prepare_hurry(&wal->preparer);
 }
 

@@ -254,6 +254,18 @@ FL_MUST_USE int fl__snapshot_read(struct fl_io *io, const char *directory, const
 struct fl__wal;
 struct fl__vote;
 
+/* The disk space that the logs of many groups share: see log_budget.c. */
+struct fl__log_budget {
+    uint64_t size, size_max; /* Of all their files. */
+    uint32_t log_count;
+    uint64_t first_segment_size; /* As in struct fl__wal_options. */
+};
+bool fl__log_budget_is_tight(const struct fl__log_budget *budget); /* Large logs should be compacted. */
+/* These three are false without a budget. The first: the log is one of those large ones. */
+bool fl__wal_is_large(const struct fl__wal *wal);
+bool fl__wal_is_near_budget(const struct fl__wal *wal); /* It could not grow by half. */
+bool fl__wal_is_over_budget(const struct fl__wal *wal); /* Its next file was refused, as by a full disk. */
+
 struct fl__wal_options {
     const char *directory;
     struct fl__vote *vote; /* Of the same directory; stays open until the log is closed. */
@@ -263,6 +275,7 @@ struct fl__wal_options {
     /* For logs that share a journal. Files begin with this size, and grow with the log up to segment_size.
      * Their space is reserved, not filled with zeros. 0: all files have segment_size. */
     uint64_t first_segment_size;
+    struct fl__log_budget *budget; /* NULL: none. It outlives the log. */
     uint64_t log_size_max;
     uint64_t write_size_max; /* Bytes of one write, if it has more than one entry; 0: as is usual. */
     bool may_lack_snapshot;  /* It also opens if no snapshot's head can be read: see lacks_terms below. */
@@ -379,6 +392,7 @@ bool fl__wal_is_freeing(const struct fl__wal *wal);
 /* The log keeps a file to use it again only while all its files together have at most this size. */
 void fl__wal_limit_spares(struct fl__wal *wal, uint64_t size);
 uint64_t fl__wal_size(const struct fl__wal *wal);
+uint64_t fl__wal_next_size(const struct fl__wal *wal); /* Of the next file, unless a write needs more. */
 /* Bytes of files that hold something, as a whole, but for what is free in the current one. Files that are
  * prepared or spare count against log_size_max, and not here. */
 uint64_t fl__wal_used(const struct fl__wal *wal);

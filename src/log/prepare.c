@@ -172,7 +172,11 @@ static void fill(struct fl__preparer *preparer)
     preparer->filled += skips_zeros || preparer->is_hurried || left < piece ? left : piece;
     preparer->step = FILLING;
     preparer->began_at = io->vtable->now(io);
-    if (skips_zeros && io->vtable->reserve)
+    const bool is_refused = !preparer->may_grow(preparer->context);
+    preparer->was_refused |= is_refused;
+    if (is_refused)
+        give_up(preparer);
+    else if (skips_zeros && io->vtable->reserve)
         io->vtable->reserve(io, &preparer->op, preparer->next.file, preparer->filled);
     else
         io->vtable->allocate(io, &preparer->op, preparer->next.file, preparer->filled);
@@ -279,7 +283,10 @@ static void on_step(struct fl_io_op *op)
     preparer->was_refused |= op->result == FL_ENOSPC;
     if (preparer->step == WAITING || preparer->step == RETRYING) {
         preparer->is_hurried = true; /* The disk counts as full until the file is ready. */
-        if (preparer->falls_back)
+        const uint64_t first_size = preparer->options->first_segment_size;
+        if (preparer->falls_back && first_size != 0 && first_size < preparer->options->segment_size)
+            preparer->next.size = first_size;
+        else if (preparer->falls_back)
             preparer->next.size = preparer->options->segment_size;
         if (preparer->is_closing && preparer->lacks_space)
             end(preparer, NOTHING, FL_ENOSPC);

@@ -148,6 +148,8 @@ struct fl__preparer {
     /* The next file is ready (FL_OK), was given up because nobody waited for it (FL_ECANCELED), or will
      * never be (another error). */
     void (*changed)(void *context, int error);
+    bool (*may_grow)(
+        void *context); /* Asked before the next file takes space. False counts as a full disk. */
     void *context;
 
     /* Its own. */
@@ -396,6 +398,8 @@ struct fl__wal {
     struct fl__snapshot_id install; /* Comes before what is queued; index 0: none does. */
     fl_ticket install_ticket;
     uint64_t spare_limit; /* See fl__wal_limit_spares(); 0: none. */
+    uint64_t counted;     /* Its bytes in options.budget. */
+    bool is_over_budget;
 
     /* The batch in flight. */
     struct fl__wal_list writing;
@@ -448,10 +452,17 @@ FL_MUST_USE bool fl__wal_add_item(struct fl__wal *wal,
 /* ---------------------------------------------------------------------------------- capacity.c, for wal.c */
 /* Whether the next file can be made within the limit before anybody needs it. */
 bool fl__room_for_next(const struct fl__wal *wal);
-uint64_t fl__room_next_size(const struct fl__wal *wal); /* Of the next file, unless a write needs more. */
-bool fl__room_for_spare(void *wal);                     /* Whether a file that leaves the log is kept. */
+bool fl__room_for_spare(void *wal); /* Whether a file that leaves the log is kept. */
 /* Begins to make the next file, or to make it larger; what is spare gives way to that. */
 void fl__room_prepare(struct fl__wal *wal, uint64_t size, bool falls_back);
+
+/* ------------------------------------------------------------------------------------------- log_budget.c */
+void fl__log_budget_join(struct fl__wal *wal);
+void fl__log_budget_leave(struct fl__wal *wal);
+void fl__log_budget_count(struct fl__wal *wal); /* The log's files have changed. */
+bool fl__log_budget_may_grow(void *wal);        /* For struct fl__preparer. */
+/* The largest next file for a log that holds `used` bytes. */
+uint64_t fl__log_budget_file_max(const struct fl__log_budget *budget, uint64_t used);
 
 /* --------------------------------------------------------------------- holes.c, hole_repair.c, for others */
 /* A read has found that this is missing. */

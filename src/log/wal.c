@@ -50,6 +50,7 @@ static void on_prepared(void *context, int error)
 {
     struct fl__wal *wal = context;
     bool is_needed = wal->queued.count > 0 || wal->wants_mark;
+    fl__log_budget_count(wal);
     if (error == FL_OK || error == FL_ECANCELED) { /* What is queued may need it after all. */
         start_batch(wal);
         fl__wal_fill_some(wal);
@@ -91,13 +92,13 @@ static bool find_segment(struct fl__wal *wal, uint64_t need, bool can_split)
     const struct fl__segment *segment = fl__layout_current(&wal->layout);
     if (segment && segment->end + need <= segment->size && !is_left(wal, need))
         return true;
-    const uint64_t usual = fl__room_next_size(wal);
+    const uint64_t usual = fl__wal_next_size(wal);
     const uint64_t size = need + FL__SEGMENT_HEADER > usual ? need + FL__SEGMENT_HEADER : usual;
     const struct fl__segment *next = fl__prepare_ready(&wal->preparer);
     const bool is_idle = fl__prepare_is_idle(&wal->preparer);
     if (is_idle && wal->layout.leaving_count > 0 && !fl__room_for_next(wal))
         return false; /* One that leaves will be spare. */
-    if (is_idle || (next && next->size < size))
+    if (is_idle || (next && next->size < need + FL__SEGMENT_HEADER))
         fl__room_prepare(wal, size, can_split && size > wal->options.segment_size);
     next = fl__prepare_ready(&wal->preparer);
     if (!next) {
@@ -346,6 +347,7 @@ static void on_kept(void *context, int error)
         finish_install(wal);
     }
     wal->used_before = fl__layout_size_before(&wal->layout);
+    fl__log_budget_count(wal);
     if (wal->layout.leaving_count == 0)
         fl__prepare_retry(&wal->preparer);
     fl__wal_cover_holes(wal);
@@ -386,7 +388,7 @@ static void start_batch(struct fl__wal *wal)
     write_batch(wal);
     fl__prepare_count_write(&wal->preparer, need);
     if (fl__prepare_is_idle(&wal->preparer) && !wal->is_closing && fl__room_for_next(wal))
-        fl__room_prepare(wal, fl__room_next_size(wal), false);
+        fl__room_prepare(wal, fl__wal_next_size(wal), false);
     if (wal->may_need_space)
         fl__prepare_hurry(&wal->preparer);
 }
@@ -566,6 +568,7 @@ void fl__wal_recovered_release(struct fl__wal_recovered *found)
 
 static void free_wal(struct fl__wal *wal)
 {
+    fl__log_budget_leave(wal);
     fl__layout_release(&wal->layout);
     fl__spare_release(&wal->spares);
     fl__losses_release(&wal->holes);
@@ -604,6 +607,7 @@ static int set_up(struct fl__wal *wal, struct fl__recovery *recovery, struct fl_
                                           .spares = &wal->spares,
                                           .next_number = recovery->next_number,
                                           .changed = on_prepared,
+                                          .may_grow = fl__log_budget_may_grow,
                                           .context = wal};
     wal->keeper = (struct fl__keeper){.io = wal->io,
                                       .options = &wal->options,
@@ -660,6 +664,7 @@ int fl__wal_open(struct fl__wal **out, struct fl_io *io, const struct fl__wal_op
     wal->io = io;
     wal->options = *options;
     wal->options.directory = wal->directory;
+    fl__log_budget_join(wal);
     if (wal->options.write_size_max == 0)
         wal->options.write_size_max = WRITE_SIZE_MAX;
     int result = fl__recovery_run(io, &wal->options, &recovery, found, report);
@@ -674,6 +679,7 @@ int fl__wal_open(struct fl__wal **out, struct fl_io *io, const struct fl__wal_op
         fl__wal_recovered_release(found);
         return result;
     }
+    fl__log_budget_count(wal);
     *out = wal;
     return FL_OK;
 }

@@ -122,9 +122,12 @@ int set_begin_open(struct set_member *member)
 
 int set_begin_open_with(struct set_member *member, const struct fl_node_options *options)
 {
-    const struct fl_machine machine = set_machine(member);
-    const int result =
-        fl_group_open(member->process->groups, id_of(member), options, &machine, on_opened, &member->report);
+    struct fl_machine machine = set_machine(member);
+    struct fl_node_options adjusted = *options;
+    if (member->process->set->adjust)
+        member->process->set->adjust(member, &adjusted, &machine);
+    const int result = fl_group_open(member->process->groups, id_of(member), &adjusted, &machine, on_opened,
+                                     &member->report);
     member->is_busy |= result == FL_OK;
     return result;
 }

@@ -38,6 +38,8 @@ struct group_set {
     struct fl_node_member addresses[SET_PROCESSES_MAX];
     uint32_t founder_count; /* Of the groups that are opened from now on. */
     uint64_t snapshot_size;
+    /* Changes the options and the machine of each group that is opened from now on; may be NULL. */
+    void (*adjust)(struct set_member *member, struct fl_node_options *options, struct fl_machine *machine);
     char application[FL_NAME_MAX]; /* Of the groups that are opened from now on; may be empty. */
     struct set_process processes[SET_PROCESSES_MAX];
 };

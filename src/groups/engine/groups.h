@@ -18,11 +18,23 @@ struct fl__search {
     fl_time_us begins_at;
 };
 
+/* The state of groups/limits.c. */
+struct fl__limits {
+    uint64_t log_size_max; /* From the options; 0: none. */
+    uint64_t disk_free;    /* UINT64_MAX: unknown. */
+    struct fl_io_op probe; /* Measures it. */
+    fl_time_us probe_at;   /* The next measurement, if the logs stay at `probed_size`. */
+    uint64_t probed_size;
+    uint64_t swept_size; /* The lowest size of all logs since the last search for large ones. */
+    size_t next;         /* The place in the table at which the next search begins. */
+};
+
 struct fl_groups {
     struct fl__loop loop; /* First. */
     struct fl__files files;
     struct fl__network network;
     struct fl__budget budget;
+    struct fl__limits limits;
     struct fl_io_vtable vtable; /* Of each group's engine. */
     char *directory;
     char advertise[FL_ADDRESS_MAX]; /* Empty: the port's address. */

@@ -18,7 +18,7 @@ void fl__split_vote_look(struct fl__split_vote *split, struct fl_node *node)
 {
     if (node->status.has_leader)
         split->retry_at = 0;
-    if (node->status.role != FL_CANDIDATE || node->share.budget == &node->share.own)
+    if (node->status.role != FL_CANDIDATE || !node->share.budget)
         return;
     if (split->retry_at == 0)
         split->retry_at = node->now + 2 * node->options.heartbeat_us;

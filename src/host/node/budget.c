@@ -3,48 +3,79 @@
 
 #include "host/node/host.h"
 
-void fl__budget_join(struct fl_node *node, struct fl__budget *shared)
+#define TRANSFER_PATIENCE_US ((fl_time_us)10000000)
+
+void fl__budget_join(struct fl_node *node, struct fl__budget *budget)
 {
-    struct fl__budget_share *share = &node->share;
-    share->own = (struct fl__budget){.pending_size_max = UINT64_MAX, .transfers_max = 1};
-    share->budget = shared ? shared : &share->own;
-    share->budget->node_count++;
+    node->share.budget = budget;
+    fl__link_init(&node->share.claims);
+    if (budget)
+        budget->node_count++;
 }
 
 void fl__budget_leave(struct fl_node *node)
 {
+    if (!node->share.budget)
+        return;
     fl__budget_end_transfer(node);
     node->share.budget->cache_size -= node->share.cache_size;
     node->share.budget->node_count--;
+}
+
+bool fl__budget_admits_command(const struct fl__budget *budget, uint64_t held, uint64_t size)
+{
+    return budget->pending_size + (held > size ? held : size) <= budget->pending_size_max;
 }
 
 void fl__budget_limit_cache(struct fl_node *node)
 {
     struct fl__budget_share *share = &node->share;
     struct fl__budget *budget = share->budget;
-    if (budget == &share->own)
+    if (!budget)
         return;
     const uint64_t others = budget->cache_size - share->cache_size;
     const uint64_t left = others < budget->cache_size_max ? budget->cache_size_max - others : 0;
     const uint64_t equal = budget->cache_size_max / budget->node_count;
     const uint64_t allowed = left > equal ? left : equal;
     fl__cache_limit(node->cache, allowed < node->options.cache_size ? allowed : node->options.cache_size);
+    fl__cache_trim(node->cache, node->status.synced);
     share->cache_size = fl__cache_size(node->cache);
     budget->cache_size = others + share->cache_size;
 }
 
+/* A slow transfer cannot be told from one that never ends. So the limit rises by one when no transfer has
+ * begun for a while, and each rise doubles that time. */
 bool fl__budget_begin_transfer(struct fl_node *node)
 {
     struct fl__budget_share *share = &node->share;
-    if (!share->has_transfer && share->budget->transfers < share->budget->transfers_max) {
-        share->budget->transfers++;
-        share->has_transfer = true;
+    struct fl__budget *budget = share->budget;
+    if (!budget || share->has_transfer)
+        return true;
+    if (node->now < share->next_transfer_at)
+        return false;
+    if (budget->transfers < budget->transfers_max)
+        budget->extra_transfers = 0;
+    if (budget->transfers >= budget->transfers_max + budget->extra_transfers) {
+        budget->is_transfer_awaited = true;
+        if (node->now < budget->transfer_began_at + (TRANSFER_PATIENCE_US << budget->extra_transfers))
+            return false;
+        budget->extra_transfers++;
     }
-    return share->has_transfer;
+    budget->transfers++;
+    budget->transfer_began_at = node->now;
+    budget->is_transfer_awaited = false;
+    share->has_transfer = true;
+    return true;
 }
 
 void fl__budget_end_transfer(struct fl_node *node)
 {
-    node->share.budget->transfers -= node->share.has_transfer;
-    node->share.has_transfer = false;
+    struct fl__budget_share *share = &node->share;
+    if (!share->has_transfer)
+        return;
+    share->has_transfer = false;
+    share->budget->transfers--;
+    if (share->budget
+            ->is_transfer_awaited) /* A node whose transfers keep failing lets the others go first. */
+        share->next_transfer_at = node->now + node->options.election_timeout_us;
 }

@@ -1,8 +1,12 @@
-/* budget.h - limits that the nodes of one struct fl_groups share. A node that runs alone has its own. */
+/* budget.h - the limits that the nodes of one struct fl_groups share. A node that runs alone has no budget.
+ *
+ * Any node may hold its part of a budget for ever, for example because it has lost its majority. So each rule
+ * here leaves a part to the other nodes. */
 #ifndef FL_HOST_NODE_BUDGET_H
 #define FL_HOST_NODE_BUDGET_H
 
-#include <fairlead/raft.h>
+#include "base/link.h"
+#include "log/log.h"
 
 struct fl_node;
 
@@ -12,21 +16,29 @@ struct fl__budget {
     uint64_t pending_size, pending_size_max; /* Bytes of unanswered commands. */
     uint64_t cache_size, cache_size_max;
     uint32_t transfers, transfers_max; /* Snapshots that are being received. */
-    fl_time_us scrubbed_until;         /* While one node scrubs, no other node begins before this time. */
-    uint64_t first_segment_size;       /* As in struct fl__wal_options. */
+    uint32_t extra_transfers;          /* Allowed beyond the limit, because the running ones do not end. */
+    fl_time_us transfer_began_at;
+    bool is_transfer_awaited;  /* A transfer was refused since then. */
+    fl_time_us scrubbed_until; /* While one node scrubs, no other node begins before this time. */
+    struct fl__log_budget logs;
+    struct fl__link quotas; /* quota.h */
 };
 
 /* A node's part in its budget. */
 struct fl__budget_share {
-    struct fl__budget *budget; /* `own`, or a shared one. */
-    struct fl__budget own;
-    uint64_t cache_size; /* As counted in the budget. */
+    struct fl__budget *budget; /* NULL: the node runs alone. */
+    uint64_t cache_size;       /* As counted in the budget. */
     bool has_transfer;
+    fl_time_us next_transfer_at;
+    struct fl__link claims; /* quota.h */
 };
 
-void fl__budget_join(struct fl_node *node, struct fl__budget *shared); /* NULL: the node runs alone. */
+void fl__budget_join(struct fl_node *node, struct fl__budget *budget); /* NULL: the node runs alone. */
 void fl__budget_leave(struct fl_node *node);
-/* Counts the node's cache, and limits it: it may use what the other nodes leave, or an equal part. */
+/* Whether a node with `held` bytes of unanswered commands may add `size` more. No node holds more than it
+ * leaves free. */
+bool fl__budget_admits_command(const struct fl__budget *budget, uint64_t held, uint64_t size);
+/* Trims the node's cache to what the other nodes leave, or to an equal part, and counts it. */
 void fl__budget_limit_cache(struct fl_node *node);
 /* False: too many nodes receive a snapshot already. */
 FL_MUST_USE bool fl__budget_begin_transfer(struct fl_node *node);

@@ -13,6 +13,7 @@
 #define FAST_PART 10 /* A sync within this fraction of the election time-out is reported as 0. */
 #define HUNG_TIMEOUTS 8
 #define HUNG_SYNCS 4
+#define SHARED_WAIT_MAX_US ((fl_time_us)30000000)
 
 /* Small changes are not worth a STATE frame. */
 static void report(struct fl_node *node, fl_time_us sync_us, bool is_hung)
@@ -57,12 +58,20 @@ static fl_time_us find_slowest(struct fl_node *node)
                                                                                               : 0;
 }
 
+/* The engine's counter includes the writes of all groups. Those explain only why an operation of this node
+ * has to wait, and not why it never ends. */
+static bool is_counter_relevant(const struct fl_node *node, const struct fl__disk_time *disk)
+{
+    return !node->share.budget || (disk->is_waiting && node->now < disk->began_at + SHARED_WAIT_MAX_US);
+}
+
 bool fl__sync_time_measure(struct fl_node *node)
 {
     struct fl__sync_time *time = &node->sync_time;
     const struct fl__disk_time disk = fl__wal_disk_time(node->wal);
     const uint64_t written = node->io->vtable->written ? node->io->vtable->written(node->io) : 0;
-    const bool has_moved = written != time->written || disk.ended_at != time->ended_at;
+    const bool has_moved =
+        (written != time->written && is_counter_relevant(node, &disk)) || disk.ended_at != time->ended_at;
     time->written = written;
     time->ended_at = disk.ended_at;
     if (has_moved)

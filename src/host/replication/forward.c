@@ -116,7 +116,7 @@ static bool fits(const struct fl_node *node, uint64_t size)
     return commands->queue.count == 0 ||
            (commands->queue.count < FL__REQUESTS_MAX &&
             commands->size + size <= node->options.pending_size_max &&
-            commands->budget->pending_size + size <= commands->budget->pending_size_max);
+            (!commands->budget || fl__budget_admits_command(commands->budget, commands->size, size)));
 }
 
 bool fl_node_has_room(struct fl_node *node, size_t size)
@@ -154,7 +154,8 @@ int fl__forward_add(struct fl_node *node, struct fl_request *request)
     request->sequence = ++commands->next_sequence;
     fl__queue_add(&commands->queue, request);
     commands->size += request->size;
-    commands->budget->pending_size += request->size;
+    if (commands->budget)
+        commands->budget->pending_size += request->size;
     if (!commands->unhanded)
         commands->unhanded = request;
     return FL_OK;
@@ -167,7 +168,8 @@ static void take_out(struct fl__commands *commands, struct fl_request *request)
     if (request->state == FL__REQUEST_HANDED)
         commands->handed_size -= request->size;
     commands->size -= request->size;
-    commands->budget->pending_size -= request->size;
+    if (commands->budget)
+        commands->budget->pending_size -= request->size;
     fl__queue_remove(&commands->queue, request);
     request->state = FL__REQUEST_NONE;
 }
@@ -400,7 +402,7 @@ static int room_for(struct fl_node *node, const struct batch *batch, uint64_t si
     }
     if (result == FL_EFULL)
         fl__wal_make_room(node->wal, batch->count + 1, batch->size + size);
-    return result;
+    return result == FL_ENOSPC && fl__wal_is_over_budget(node->wal) ? FL_ELOGFULL : result;
 }
 
 /* What is copied at once keeps heartbeats waiting. */
@@ -689,7 +691,7 @@ static void refuse_what_has_no_place(struct fl_node *node)
         if (is_over)
             end_command(node, request, FL_EUNAVAILABLE);
         else if (fl__wal_room(node->wal, 1, FL__ENVELOPE_SIZE + request->size) == FL_ENOSPC)
-            end_command(node, request, FL_ENOSPC);
+            end_command(node, request, fl__wal_is_over_budget(node->wal) ? FL_ELOGFULL : FL_ENOSPC);
     }
 }
 

@@ -10,11 +10,10 @@
  *
  * A receiver withdraws its announcement when the transfer fails or stalls, and the retention ends soon after.
  * Each node also protects itself, whatever the receiver says: it gives up if the same transfer begins again
- * and again, if the log is half full, or if the disk runs short. The log is then compacted at once. */
+ * and again, if the log is half full, or if the disk or the budget of all logs runs short. The log is then compacted at once. */
 #include "host/snapshot/retention.h"
 
 #include "host/common/deadline.h"
-#include "host/common/options.h"
 #include "host/node/host.h"
 #include "host/node/snapshot_files.h"
 #include "host/node/sync_time.h"
@@ -140,8 +139,9 @@ static bool check_room(struct fl_node *node, const struct hold *hold)
     const uint64_t used = fl__wal_used(node->wal), written = fl__wal_written(node->wal) - hold->written;
     const uint64_t grown = written < used ? written : used, disk_free = fl__free_space_poll(node);
     const uint64_t snapshot_size = fl__snapshot_files_newest(node).size;
-    const uint64_t segment_size = fl__options_segment_size(&node->options);
-    if (used > node->options.log_size_max / 2 || fl__wal_lacks_space(node->wal))
+    const uint64_t segment_size = fl__wal_next_size(node->wal);
+    if (used > node->options.log_size_max / 2 || fl__wal_lacks_space(node->wal) ||
+        fl__wal_is_near_budget(node->wal))
         return false;
     if (disk_free == FL__FREE_SPACE_UNKNOWN)
         return grown <= snapshot_size + BLIND_SEGMENTS * segment_size;

@@ -41,6 +41,7 @@ struct fl__scrubber {
     bool is_hurried; /* load.c waits for this scrub: see above. */
     bool is_known;   /* `due_at` is set. */
     fl_time_us due_at, next_at;
+    fl_time_us turn_until; /* Until then, the other groups of the process wait for this scrub. */
     struct fl__wal_read read;
     fl_index next;
     /* The snapshot being checked (0: the newest; 1: the older one), and its next chunk. */
@@ -328,11 +329,20 @@ int fl__scrub_take(struct fl_node *node, const struct fl__slot *slot, const stru
 
 /* -------------------------------------------------------------------------------------------------- turns */
 
+/* The turn is renewed in each step, so that a node that stops does not keep it. */
+static void hold_turn(struct fl_node *node, fl_time_us until)
+{
+    const fl_time_us turn_until = node->snapshot_tasks->scrubber->turn_until;
+    if (node->now < turn_until)
+        node->share.budget->scrubbed_until = until < turn_until ? until : turn_until;
+}
+
 static void finish(struct fl_node *node)
 {
     struct fl__scrubber *scrubber = node->snapshot_tasks->scrubber;
     scrubber->step = RESTING;
-    node->share.budget->scrubbed_until = 0;
+    hold_turn(node, 0);
+    scrubber->turn_until = 0;
     free(scrubber->bytes);
     scrubber->bytes = NULL;
     if (scrubber->is_hurried) {
@@ -392,11 +402,15 @@ fl_time_us fl__scrub_look(struct fl_node *node)
     }
     if (scrubber->step == RESTING && node->now < scrubber->due_at)
         return scrubber->due_at;
-    if (scrubber->step == RESTING && node->now < node->share.budget->scrubbed_until)
-        return node->share.budget->scrubbed_until;
+    const struct fl__budget *budget = node->share.budget;
+    if (scrubber->step == RESTING && budget) {
+        if (node->now < budget->scrubbed_until)
+            return budget->scrubbed_until;
+        scrubber->turn_until = node->now + every / budget->node_count; /* So each group gets its turn. */
+    }
     if (scrubber->step == RESTING)
         start(scrubber);
-    node->share.budget->scrubbed_until = node->now + 2 * node->options.election_timeout_us;
+    hold_turn(node, node->now + 2 * node->options.election_timeout_us);
     if (node->now < scrubber->next_at)
         return scrubber->next_at;
     if (scrubber->step == PULLING)

@@ -8,6 +8,7 @@
 #include "host/snapshot/free_space.h"
 #include "host/snapshot/quarantine_record.h"
 #include "host/snapshot/reclaim.h"
+#include "host/snapshot/shrink.h"
 #include "log/file_check.h"
 
 struct fl__compare;
@@ -35,6 +36,7 @@ struct fl__snapshot_tasks {
     struct fl__scrubber *scrubber;          /* scrub.c */
     struct fl__free_space_probe free_space; /* free_space.c */
     struct fl__disk_reclaim reclaim;        /* reclaim.c */
+    struct fl__shrink shrink;               /* shrink.c */
     struct fl__file_check file_check;       /* deleted_files.c */
     fl_index checked_last;                  /* The log's last entry at the last file check. */
     struct fl__rescue *rescue;              /* rescue.c; NULL: none runs */

@@ -1,0 +1,251 @@
+/* group_limits_test.c - the budgets of a process hold, and no group keeps one from the others. */
+#include "support/group_set.h"
+#include "support/test.h"
+
+#include <stdlib.h>
+
+enum { KIB = 1 << 10, MIB = 1 << 20 };
+
+static const char command[32 * KIB];
+
+static void pass(struct group_set *set, fl_time_us seconds)
+{
+    fl__world_advance(set->world, seconds * SET_SECOND);
+}
+
+static struct fl_groups_status status_of(struct set_process *process)
+{
+    struct fl_groups_status status;
+    fl_groups_status(process->groups, &status, NULL, 0);
+    return status;
+}
+
+static int put(struct set_member *member)
+{
+    if (set_propose(member, command, sizeof command) == FL_OK)
+        set_await(member->process->set, &member->is_asking);
+    return member->outcome;
+}
+
+/* Each of the groups from `first` up to `end` takes so many commands. */
+static void fill(struct set_process *process, int first, int end, int count)
+{
+    for (int k = 0; k < count; k++) {
+        for (int id = first; id < end; id++)
+            assert_int_equal(put(&process->members[id]), FL_OK);
+        fl__world_advance(process->set->world, 20000);
+    }
+}
+
+static void lead_in_first(struct set_member *member, struct fl_node_options *options,
+                          struct fl_machine *machine)
+{
+    (void)machine;
+    options->campaign_first = member->process == member->process->set->processes;
+    options->segment_size = (uint64_t)64 * MIB;
+}
+
+static struct group_set *create(uint32_t founder_count, uint64_t snapshot_size)
+{
+    struct group_set *set = set_create(founder_count);
+    set->adjust = lead_in_first;
+    set->snapshot_size = snapshot_size;
+    return set;
+}
+
+static void restart(struct set_process *process, int count)
+{
+    set_stop(process);
+    assert_int_equal(set_start(process), FL_OK);
+    for (int id = 0; id < count; id++)
+        assert_int_equal(set_begin_open(&process->members[id]), FL_OK);
+}
+
+TEST(test_a_command_without_a_majority_times_out_beside_a_busy_group)
+{
+    struct group_set *set = set_start_all(create(2, 0), 2);
+    struct set_member *members = set->processes[0].members;
+    set_close(&set->processes[1].members[0]);
+    assert_int_equal(set_propose(&members[0], "+", 1), FL_OK);
+    for (int k = 0; k < 8; k++) {
+        assert_int_equal(set_add(&members[1]), FL_OK);
+        pass(set, 1);
+    }
+    assert_false(members[0].is_asking);
+    set_destroy(set);
+}
+
+TEST(test_a_group_without_a_majority_leaves_room_for_the_commands_of_others)
+{
+    static struct fl_request requests[2][64];
+    struct group_set *set = create(2, 0);
+    set->processes[0].options.pending_size_max = (uint64_t)64 * KIB;
+    struct set_member *members = set_start_all(set, 2)->processes[0].members;
+    set_close(&set->processes[1].members[0]);
+    int counts[2] = {0};
+    for (int id = 0; id < 2; id++)
+        for (int k = 0; k < 64; k++)
+            counts[id] += fl_node_propose(members[id].node, &requests[id][k], command, KIB) == FL_OK;
+    assert_int_equal(counts[0], 33);
+    assert_int_equal(counts[1], 16);
+    assert_int_equal(status_of(&set->processes[0]).pending_size, 49 * KIB);
+    pass(set, 8);
+    assert_int_equal(status_of(&set->processes[0]).pending_size, 0);
+    set_destroy(set);
+}
+
+TEST(test_an_idle_group_gives_its_cache_to_a_busy_one)
+{
+    struct group_set *set = create(1, 0);
+    set->processes[0].options.cache_size = (uint64_t)256 * KIB;
+    struct set_process *process = set_start_all(set, 2)->processes;
+    fill(process, 0, 1, 8);
+    fill(process, 1, 2, 16);
+    assert_in_range(status_of(process).cache_size, 96 * KIB, 256 * KIB);
+    set_destroy(set);
+}
+
+TEST(test_a_transfer_that_does_not_end_lets_the_others_pass)
+{
+    struct group_set *set = set_start_all(create(3, KIB), 3);
+    struct set_process *leader = &set->processes[0], *late = &set->processes[2];
+    set_stop(late);
+    for (int k = 0; k < 9; k++) {
+        set->snapshot_size = k % 3 == 0 && k > 3 ? 2 * MIB : KIB;
+        assert_int_equal(set_add(&leader->members[k % 3]), FL_OK);
+        assert_int_equal(fl_node_ask_snapshot(leader->members[k % 3].node), FL_OK);
+        pass(set, 1);
+    }
+    for (int n = 0; n < 2; n++)
+        assert_int_equal(fl_node_catch_up_rate(set->processes[n].members[0].node, (uint64_t)8 * KIB), FL_OK);
+    late->options.transfers_max = 1;
+    restart(late, 1);
+    pass(set, 2);
+    for (int id = 1; id < 3; id++)
+        assert_int_equal(set_open(&late->members[id]), FL_OK);
+    pass(set, 4);
+    assert_int_equal(late->members[1].count + late->members[2].count, 0);
+    pass(set, 8);
+    assert_int_equal(late->members[1].count + late->members[2].count, 6);
+    assert_int_equal(status_of(late).transfers, 1);
+    set_destroy(set);
+}
+
+static void scrub_slowly_in_first(struct set_member *member, struct fl_node_options *options,
+                                  struct fl_machine *machine)
+{
+    const bool is_first = member == member->process->members;
+    (void)machine;
+    options->scrub_every_us = is_first ? 8 * SET_SECOND : 9 * SET_SECOND;
+    options->scrub_rate = is_first ? 1 : MIB;
+}
+
+TEST(test_a_scrub_that_does_not_end_gives_up_its_turn)
+{
+    struct group_set *set = create(1, 0);
+    set->adjust = scrub_slowly_in_first;
+    struct set_member *members = set_start_all(set, 2)->processes[0].members;
+    for (int k = 0; k < 15; k++) {
+        assert_true(k > 8 || set_status(&members[1]).scrubbed_us == 0);
+        assert_int_equal(set_add(&members[0]), FL_OK);
+        pass(set, 1);
+    }
+    assert_true(set_status(&members[0]).is_scrubbing);
+    assert_int_not_equal(set_status(&members[1]).scrubbed_us, 0);
+    set_destroy(set);
+}
+
+/* ----------------------------------------------------------------------------------------------- the logs */
+
+TEST(test_small_groups_write_more_than_the_disk_of_their_follower_holds)
+{
+    struct group_set *set = create(2, KIB);
+    struct set_process *follower = &set->processes[1];
+    fl__disk_set_capacity(follower->disk, (uint64_t)7 * MIB);
+    set_start_all(set, 4);
+    for (int round = 1; round <= 2; round++) {
+        fill(&set->processes[0], 0, 4, 32);
+        assert_int_equal(set_status(&follower->members[0]).role, FL_FOLLOWER);
+        assert_true(status_of(follower).log_size < status_of(follower).log_size_max);
+        set_crash(follower, FL__SURVIVES_SOME, (uint64_t)round);
+        restart(follower, 4);
+        pass(set, 3);
+        for (int id = 0; id < 4; id++)
+            assert_int_equal(follower->members[id].count, 32 * round);
+    }
+    set_destroy(set);
+}
+
+TEST(test_an_idle_log_shrinks_with_the_free_space_and_then_rests)
+{
+    struct group_set *set = set_start_all(create(1, KIB), 1);
+    struct set_process *process = set->processes;
+    fill(process, 0, 1, 32);
+    assert_int_equal(set_status(process->members).snapshot, 0);
+    assert_true(status_of(process).log_size > (uint64_t)2 * MIB);
+    fl__disk_set_capacity(process->disk, fl__disk_used(process->disk) + MIB);
+    pass(set, 8);
+    assert_true(status_of(process).log_size <= status_of(process).log_size_max / 4);
+    const fl_index snapshot = set_status(process->members).snapshot;
+    pass(set, 3);
+    assert_int_equal(set_status(process->members).snapshot, snapshot);
+    set_close(process->members);
+    assert_int_equal(status_of(process).log_size, 0);
+    set_destroy(set);
+}
+
+/* The last process has the limit. */
+static void write_without_snapshots(uint32_t process_count, int refusal)
+{
+    struct group_set *set = create(process_count, 0);
+    struct set_process *leader = set->processes, *limited = &set->processes[process_count - 1];
+    limited->options.log_size_max = (uint64_t)4 * MIB;
+    set_start_all(set, 1)->snapshot_size = KIB;
+    for (uint32_t n = 0; n < process_count; n++)
+        assert_int_equal(set_open(&set->processes[n].members[1]), FL_OK);
+    while (leader->members[0].count < 100 && put(&leader->members[0]) == FL_OK)
+        continue;
+    assert_int_equal(leader->members[0].outcome, refusal);
+    assert_in_range(status_of(limited).log_size, MIB, 2 * MIB);
+    fill(leader, 1, 2, 100);
+    limited->options.log_size_max = 0;
+    restart(limited, 2);
+    pass(set, 3);
+    assert_int_equal(put(&leader->members[0]), FL_OK);
+    set_destroy(set);
+}
+
+TEST(test_a_group_without_snapshots_is_refused_and_the_others_write)
+{
+    write_without_snapshots(1, FL_ELOGFULL);
+}
+
+TEST(test_a_follower_refuses_a_group_without_snapshots_too)
+{
+    write_without_snapshots(2, FL_ENOSPC);
+}
+
+/* --------------------------------------------------------------------------------------------- the status */
+
+TEST(test_the_status_shows_the_journal_and_as_many_connections_as_fit)
+{
+    struct group_set *set = set_start_all(create(3, 0), 2);
+    struct fl_groups_status status;
+    struct fl_groups_connection connections[2] = {0};
+    assert_int_equal(set_add(set->processes[0].members), FL_OK);
+    fl_groups_status(set->processes[0].groups, &status, connections, 1);
+    assert_int_equal(status.group_count, 2);
+    assert_int_equal(status.journal_size, MIB);
+    assert_in_range(status.journal_used, 1, MIB);
+    assert_int_equal(status.connection_count, 2);
+    assert_string_equal(connections[1].name, "");
+    set_stop(&set->processes[1]);
+    pass(set, 2);
+    fl_groups_status(set->processes[0].groups, &status, connections, 2);
+    assert_int_equal(status.connection_count, 1);
+    assert_string_equal(connections[0].name, "p2");
+    assert_in_range(connections[0].round_trip_us, 200, 1000);
+    assert_in_range(connections[0].silent_us, 0, SET_SECOND / 5);
+    assert_true(connections[0].sent_size > connections[0].unacknowledged_size);
+    set_destroy(set);
+}
