@@ -165,8 +165,8 @@ static void flush(void *context)
     if (groups->files.journal.failure != FL_OK && !groups->is_failure_told)
         stop_groups(groups);
     fl__checkpoint_look(&groups->files);
-    fl__limits_look(groups);
     fl__loop_visit(&groups->loop);
+    fl__limits_look(groups);
     fl__journal_flush(&groups->files.journal);
     fl__network_flush(&groups->network);
     groups->loop.is_flushing = false;

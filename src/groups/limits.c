@@ -3,6 +3,7 @@
 
 #include "groups/engine/groups.h"
 #include "host/node/host.h"
+#include "host/node/quota.h"
 #include "host/snapshot/shrink.h"
 
 #define FIRST_SEGMENT_SIZE ((uint64_t)64 << 10)
@@ -91,6 +92,7 @@ void fl__limits_look(struct fl_groups *groups)
         groups->limits.swept_size = logs->size;
     if (logs->size - groups->limits.swept_size > logs->size_max / SWEEP_PART)
         shrink_logs(groups);
+    fl__quotas_grant(&groups->budget);
 }
 
 void fl__limits_tick(struct fl_groups *groups)
@@ -98,4 +100,5 @@ void fl__limits_tick(struct fl_groups *groups)
     maybe_measure(groups);
     shrink_logs(groups);
     trim_caches(groups);
+    fl__quotas_tick(&groups->budget);
 }

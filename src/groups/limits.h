@@ -8,7 +8,7 @@
 #include <fairlead/groups.h>
 
 void fl__limits_init(struct fl_groups *groups, const struct fl_groups_options *options);
-void fl__limits_look(struct fl_groups *groups); /* In each flush, before the groups are visited. */
+void fl__limits_look(struct fl_groups *groups); /* In each flush, after the groups are visited. */
 void fl__limits_tick(struct fl_groups *groups); /* At the start, and then a few times a second. */
 
 #endif

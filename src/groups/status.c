@@ -1,6 +1,7 @@
 /* status.c - reports the journal, the budgets and the connections of a process. */
 #include "groups/engine/groups.h"
 #include "host/common/thread_check.h"
+#include "host/node/quota.h"
 
 #include <string.h>
 
@@ -20,7 +21,8 @@ void fl_groups_status(struct fl_groups *groups, struct fl_groups_status *out,
                       struct fl_groups_connection *connections, uint32_t capacity)
 {
     fl_require_arguments(groups, out);
-    fl_require(connections || capacity == 0, "`connections` is NULL, but `capacity` is not 0");
+    if (capacity > 0)
+        fl_require_arguments(connections);
     fl__thread_check(groups->loop.io, __func__);
     const struct fl__journal *journal = &groups->files.journal;
     const struct fl__budget *budget = &groups->budget;
@@ -28,6 +30,7 @@ void fl_groups_status(struct fl_groups *groups, struct fl_groups_status *out,
         .group_count = groups->count,
         .journal_size = journal->head.ring_size,
         .journal_used = journal->end - journal->head.tail,
+        .unwritten_count = journal->unwritten_count,
         .journal_error = journal->failure,
         .log_size = budget->logs.size,
         .log_size_max = budget->logs.size_max,
@@ -36,6 +39,7 @@ void fl_groups_status(struct fl_groups *groups, struct fl_groups_status *out,
         .cache_size_max = budget->cache_size_max,
         .pending_size = budget->pending_size,
         .pending_size_max = budget->pending_size_max,
+        .catch_up_size = fl__quotas_size(budget),
         .transfers = budget->transfers,
         .transfers_max = budget->transfers_max,
     };

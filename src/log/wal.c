@@ -27,6 +27,7 @@
 #include <string.h>
 
 #define WRITE_SIZE_MAX ((uint64_t)4 << 20)
+#define GROUP_BATCH_KEEP_MAX ((size_t)16 << 10) /* Each of many groups would keep its largest batch. */
 #define IDLE_US 50000
 #define BLOCKED_US 5000000 /* Then a write that found no space is tried again. */
 
@@ -258,6 +259,10 @@ static void on_written(struct fl_io_op *op)
     if (op->result >= 0)
         note_batch(wal);
     release_written(wal);
+    if (wal->options.budget && wal->batch.capacity > GROUP_BATCH_KEEP_MAX) {
+        fl__batch_release(&wal->batch);
+        wal->batch = (struct fl__batch){0};
+    }
     if (op->result < 0)
         fail(wal, op->result, "a write or its fsync failed");
     if (wal->is_failed) { /* Or its next file could not be made meanwhile. */

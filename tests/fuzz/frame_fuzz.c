@@ -468,7 +468,7 @@ static void receive_in_parts(struct input *input)
         if (frame_size > 0) {
             fl_assert(memcmp(parts.whole.data, out.data + at - frame_size, frame_size) == 0);
             receive(parts.whole.data, frame_size);
-            fl__large_frames_reset(&parts);
+            fl__large_frames_reset(&parts, 1 << 20);
         }
     }
     fl__large_frames_release(&parts);

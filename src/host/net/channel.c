@@ -30,7 +30,6 @@
 #define COPY_MAX 1024                 /* A body up to this size is copied. */
 #define CONTROL_MAX ((size_t)1 << 20)
 #define BULK_MAX ((uint64_t)32 << 20) /* Beyond, nothing more is queued; above any window of the core. */
-/* A buffer that grew larger than this is given back when it is empty. */
 #define KEEP_MAX ((size_t)1 << 20)
 
 static void on_data(void *context, const void *data, size_t size);
@@ -48,6 +47,7 @@ struct fl__channel *fl__channel_create(struct fl_io *io, struct fl_io_stream *st
     channel->events = events;
     channel->context = context;
     channel->frame_size_max = FL__GREETING_SIZE_MAX;
+    channel->keep_max = KEEP_MAX;
     channel->heard_at = channel->sent_at = now;
     channel->send.done = on_sent;
     channel->send.owner = channel;
@@ -62,21 +62,21 @@ void fl__channel_start(struct fl__channel *channel)
 
 /* ------------------------------------------------------------------------------------------------ closing */
 
-static void reset_bulk(struct fl__bulk *bulk)
+static void reset_bulk(struct fl__bulk *bulk, size_t keep_max)
 {
     for (uint32_t k = 0; k < bulk->piece_count; k++)
         fl__entry_release(bulk->pieces[k].entry);
     bulk->piece_count = bulk->first = bulk->sent = bulk->apart = 0;
     bulk->waiting = 0;
     bulk->bytes.size = 0;
-    if (bulk->bytes.capacity > KEEP_MAX)
+    if (bulk->bytes.capacity > keep_max)
         fl__buffer_release(&bulk->bytes);
 }
 
 static void free_channel(struct fl__channel *channel)
 {
     for (int k = 0; k < 2; k++) {
-        reset_bulk(&channel->bulk[k]);
+        reset_bulk(&channel->bulk[k], 0);
         fl__buffer_release(&channel->bulk[k].bytes);
         free(channel->bulk[k].pieces);
         fl__buffer_release(&channel->control[k]);
@@ -173,7 +173,7 @@ static size_t take_part(struct fl__channel *channel, const uint8_t *data, size_t
         break_channel(channel, result);
     } else if (frame_size > 0) {
         take_frame(channel, parts->whole.data, frame_size);
-        fl__large_frames_reset(parts);
+        fl__large_frames_reset(parts, channel->keep_max);
     }
     return used;
 }
@@ -219,7 +219,7 @@ static size_t gather(struct fl__channel *channel, const uint8_t *data, size_t si
     if (used > 0) {
         fl_assert(used == channel->in.size);
         channel->in.size = 0;
-        if (channel->in.capacity > KEEP_MAX)
+        if (channel->in.capacity > channel->keep_max)
             fl__buffer_release(&channel->in);
     }
     return added;
@@ -566,7 +566,7 @@ static void on_sent(struct fl_io_op *op)
         piece->entry = NULL;
     }
     if (bulk->first == bulk->piece_count)
-        reset_bulk(bulk);
+        reset_bulk(bulk, channel->keep_max);
     if (op->result < 0)
         break_channel(channel, (int)op->result);
     maybe_free(channel);

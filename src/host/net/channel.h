@@ -59,6 +59,7 @@ struct fl__channel {
     struct fl__buffer in; /* An incomplete incoming frame. */
     size_t frame_wanted;  /* Its size, once known. */
     size_t frame_size_max;
+    size_t keep_max; /* A buffer that grew larger than this is given back when it is empty. */
 
     /* Double buffers: one is filled while the other is being sent. */
     struct fl__buffer control[2];

@@ -7,9 +7,6 @@
 
 #include "host/net/frame.h"
 
-/* A buffer that grew larger than this is given back. */
-#define KEEP_MAX ((size_t)1 << 20)
-
 static int learn_size(struct fl__large_frames *parts, size_t size_max)
 {
     if (parts->wanted > 0)
@@ -40,11 +37,11 @@ int fl__large_frames_take(struct fl__large_frames *parts, const uint8_t *data, s
     return FL_OK;
 }
 
-void fl__large_frames_reset(struct fl__large_frames *parts)
+void fl__large_frames_reset(struct fl__large_frames *parts, size_t keep_max)
 {
     parts->wanted = 0;
     parts->whole.size = 0;
-    if (parts->whole.capacity > KEEP_MAX)
+    if (parts->whole.capacity > keep_max)
         fl__buffer_release(&parts->whole);
 }
 

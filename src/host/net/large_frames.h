@@ -22,7 +22,8 @@ struct fl__large_frames {
  * *frame_size is 0. FL_EMESSAGE, FL_ETOOBIG, FL_ENOMEM. */
 FL_MUST_USE int fl__large_frames_take(struct fl__large_frames *parts, const uint8_t *data, size_t size,
                                       size_t size_max, size_t *used, size_t *frame_size);
-void fl__large_frames_reset(struct fl__large_frames *parts);
+/* Gives the buffer back if it has grown beyond `keep_max`. */
+void fl__large_frames_reset(struct fl__large_frames *parts, size_t keep_max);
 void fl__large_frames_release(struct fl__large_frames *parts);
 
 #endif

@@ -2,6 +2,7 @@
 #include "host/node/budget.h"
 
 #include "host/node/host.h"
+#include "host/node/quota.h"
 
 #define TRANSFER_PATIENCE_US ((fl_time_us)10000000)
 
@@ -18,6 +19,7 @@ void fl__budget_leave(struct fl_node *node)
     if (!node->share.budget)
         return;
     fl__budget_end_transfer(node);
+    fl__claim_end_all(node);
     node->share.budget->cache_size -= node->share.cache_size;
     node->share.budget->node_count--;
 }

@@ -20,6 +20,7 @@
 #include "host/common/thread_check.h"
 #include "host/node/host.h"
 #include "host/node/level.h"
+#include "host/node/quota.h"
 #include "host/node/snapshot_files.h"
 #include "host/replication/crashes.h"
 #include "host/replication/fatal.h"
@@ -31,7 +32,8 @@
 
 #define LOAD_ENTRIES 1024
 #define LOAD_SIZE ((uint64_t)4 << 20)
-#define COMING 8 /* Entries ahead of the one being applied. */
+#define CLAIM_SIZE ((uint64_t)1 << 20) /* Covers a read's buffer and its entries, unless one is large. */
+#define COMING 8                       /* Entries ahead of the one being applied. */
 
 void fl__apply_commit(struct fl_node *node, fl_index commit)
 {
@@ -105,6 +107,33 @@ static fl_index last_readable(const struct fl_node *node, fl_index first, fl_ind
     return last;
 }
 
+static void on_granted(struct fl__claim *claim);
+
+/* Whether the node may read now. A group needs a claim for that, which lasts until the entries are applied. */
+static bool claim_memory(struct fl_node *node)
+{
+    if (!node->share.budget)
+        return true;
+    struct fl__claim *claim = fl__claim_next(node, NULL, NULL);
+    if (claim && node->applier.loaded[0].count == 0)
+        return claim->state != FL__CLAIM_WAITING;
+    drop(&node->applier.loaded[0]);
+    fl__claim_end(claim);
+    claim = malloc(sizeof *claim);
+    if (!claim)
+        return false;
+    *claim = (struct fl__claim){.node = node, .size = CLAIM_SIZE, .on_granted = on_granted};
+    return fl__claim_begin(claim) && claim->state != FL__CLAIM_WAITING;
+}
+
+static void maybe_end_claim(struct fl_node *node)
+{
+    struct fl__claim *claim = fl__claim_next(node, NULL, NULL);
+    if (claim && claim->state != FL__CLAIM_WAITING && !node->applier.is_loading &&
+        node->applier.loaded[0].count == 0)
+        fl__claim_end(claim);
+}
+
 /* The entries from `first` on are not in the cache, so they are on disk. */
 static void start_load(struct fl_node *node, fl_index first)
 {
@@ -115,12 +144,18 @@ static void start_load(struct fl_node *node, fl_index first)
     if (last >= first + LOAD_ENTRIES)
         last = first + LOAD_ENTRIES - 1;
     last = last_readable(node, first, last);
-    if (first > last)
+    if (first > last || !claim_memory(node))
         return;
     applier->is_loading = true;
     applier->load = (struct fl__wal_read){
         .first = first, .last = last, .size_max = LOAD_SIZE, .done = on_loaded, .owner = node};
     fl__wal_read(node->wal, &applier->load);
+}
+
+static void on_granted(struct fl__claim *claim)
+{
+    struct fl_node *node = claim->node;
+    start_load(node, node->applier.applied + node->applier.handed + 1);
 }
 
 /* Borrowed. */
@@ -155,8 +190,10 @@ static void read_ahead(struct fl_node *node)
         loaded[1] = (struct fl__loaded){0};
     }
     fl_index next = loaded[0].first + loaded[0].count;
-    if (loaded[0].count > 0 && loaded[1].count == 0 && next <= applier->commit &&
-        !fl__node_cached(node, next))
+    if (node->share.budget) /* The reads of other groups keep the disk busy. */
+        maybe_end_claim(node);
+    else if (loaded[0].count > 0 && loaded[1].count == 0 && next <= applier->commit &&
+             !fl__node_cached(node, next))
         start_load(node, next);
 }
 

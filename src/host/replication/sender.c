@@ -3,18 +3,49 @@
  * The core says which entries a message is to carry; their bodies are in the cache, or are read from disk.
  * While they are being read the core sends that peer no further entries, so one read per peer is all there
  * can be; heartbeats go on. What was read is checked against the terms that the core named, for the log may
- * have changed meanwhile, and the core has the last word: what it calls stale is not sent. */
+ * have changed meanwhile, and the core has the last word: what it calls stale is not sent.
+ *
+ * In a group, an append may first have to wait for memory (node/quota.h), as it would for the disk. An append
+ * from the cache never waits if the follower has acknowledged all earlier entries. */
 #include "host/replication/sender.h"
 
 #include "host/net/channel.h"
 #include "host/node/clock_sync.h"
 #include "host/node/core_status.h"
 #include "host/node/host.h"
+#include "host/node/quota.h"
+#include "host/replication/forward.h"
 #include "host/replication/log_matching.h"
 #include "log/log.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+/* An append with a claim, until the follower has acknowledged it. */
+struct append {
+    struct fl__claim claim; /* First. */
+    uint64_t channel;       /* The number of its connection. */
+    uint64_t size_max;
+    bool is_sent;
+    struct fl_message message;
+    struct fl_run runs[];
+};
+
+static struct append *append_of(struct fl__claim *claim)
+{
+    return fl__container(claim, struct append, claim);
+}
+
+/* NULL: the message has no claim. */
+static struct append *find_append(struct fl_node *node, const struct fl__slot *slot,
+                                  const struct fl_message *message)
+{
+    for (struct fl__claim *claim = NULL; (claim = fl__claim_next(node, slot, claim));)
+        if (append_of(claim)->message.number == message->number &&
+            append_of(claim)->message.term == message->term)
+            return append_of(claim);
+    return NULL;
+}
 
 /* Walks along a message's runs. */
 struct terms {
@@ -47,8 +78,15 @@ static void send_entries(struct fl_node *node, struct fl__slot *slot, struct fl_
     while (message->run_count > 0 && message->runs[message->run_count - 1].first > message->last)
         message->run_count--;
     int result = fl_raft_sent(node->raft, message->to, message->term, message->number, message->last, size);
-    if (result == FL_OK)
-        fl__slot_send_message(slot, message, entries, count);
+    if (result != FL_OK)
+        return;
+    fl__slot_send_message(slot, message, entries, count);
+    struct append *append = find_append(node, slot, message);
+    if (append) {
+        append->is_sent = true;
+        append->message.last = message->last;
+        fl__claim_resize(&append->claim, size);
+    }
 }
 
 /* ------------------------------------------------------------------------------------------ from the disk */
@@ -159,6 +197,115 @@ static uint32_t gather(struct fl_node *node, const struct fl_message *message, u
     return count;
 }
 
+/* `count` entries of `size` bytes are gathered. */
+static void send_or_load(struct fl_node *node, struct fl__slot *slot, struct fl_message *message,
+                         uint64_t size_max, uint32_t count, uint64_t size)
+{
+    if (count > 0)
+        send_entries(node, slot, message, node->scratch->received, count, size);
+    else if (!slot->channel || !start_load(node, slot, message, size_max))
+        report_nothing(node, message);
+}
+
+/* ------------------------------------------------------------------------------------ the quota of groups */
+
+static bool has_all_before(const struct fl_node *node, const struct fl_message *message)
+{
+    struct fl_peer_status peer;
+    return fl__node_peer(node, message->to, &peer) && peer.match >= message->prev;
+}
+
+/* Whether the append is acknowledged, lost or given up. With a new connection the core begins again. */
+static bool is_over(const struct append *append)
+{
+    const struct fl_node *node = append->claim.node;
+    const struct fl__slot *slot = append->claim.slot;
+    struct fl_peer_status peer;
+    if (node->status.role != FL_LEADER || node->status.term != append->message.term || !slot->channel ||
+        slot->channel->number != append->channel || !fl__node_peer(node, append->message.to, &peer))
+        return true;
+    if (append->is_sent)
+        return peer.match >= append->message.last || peer.next <= append->message.last;
+    return append->claim.state != FL__CLAIM_WAITING && !slot->replica->load.is_busy;
+}
+
+static void on_granted(struct fl__claim *claim)
+{
+    struct append *append = append_of(claim);
+    uint64_t size;
+    if (claim->node->status.role != FL_LEADER)
+        return;
+    const uint32_t count = gather(claim->node, &append->message, append->size_max, &size);
+    send_or_load(claim->node, claim->slot, &append->message, append->size_max, count, size);
+}
+
+/* A follower that only waits for its turn is not stalled: the leader stays, and its commands do not time out. */
+static void on_tick(struct fl__claim *claim)
+{
+    struct fl_node *node = claim->node;
+    if (is_over(append_of(claim))) {
+        fl__claim_end(claim);
+    } else if (claim->state == FL__CLAIM_WAITING && fl__claim_next(node, claim->slot, NULL) == claim &&
+               !claim->slot->state.health.is_hung) {
+        fl_raft_moving(node->raft, fl__node_now(node), claim->slot->member.id);
+        if (node->applier.applied >= node->applier.commit)
+            fl__forward_moved(node);
+    }
+}
+
+/* Ends the follower's claims that are over, and returns the one that waits, or NULL. */
+static struct fl__claim *settle_claims(struct fl_node *node, const struct fl__slot *slot)
+{
+    struct fl__claim *waiting = NULL;
+    for (struct fl__claim *claim = fl__claim_next(node, slot, NULL), *next; claim; claim = next) {
+        next = fl__claim_next(node, slot, claim);
+        if (is_over(append_of(claim)))
+            fl__claim_end(claim);
+        else if (claim->state == FL__CLAIM_WAITING)
+            waiting = claim;
+    }
+    return waiting;
+}
+
+/* Whether the message may go on now. `cached_size` is 0 if its entries have to be read. */
+static bool claim_memory(struct fl_node *node, struct fl__slot *slot, const struct fl_message *message,
+                         uint64_t size_max, uint64_t cached_size)
+{
+    if (!node->share.budget || !slot->channel || message->type != FL_MSG_APPEND)
+        return true;
+    fl__claim_end(settle_claims(node, slot)); /* The core has given up an append that still waits. */
+    if (cached_size > 0 && has_all_before(node, message))
+        return true;
+    struct append *append = malloc(sizeof *append + message->run_count * sizeof *append->runs);
+    if (append) {
+        *append = (struct append){.claim = {.node = node,
+                                            .slot = slot,
+                                            .size = cached_size > 0 ? cached_size : size_max,
+                                            .on_granted = on_granted,
+                                            .on_tick = on_tick},
+                                  .channel = slot->channel->number,
+                                  .size_max = size_max,
+                                  .message = *message};
+        append->message.runs = memcpy(append->runs, message->runs, message->run_count * sizeof *append->runs);
+    }
+    if (append && fl__claim_begin(&append->claim))
+        return append->claim.state != FL__CLAIM_WAITING;
+    report_nothing(node, message);
+    return false;
+}
+
+static void on_acknowledged(struct fl_node *node, const struct fl__slot *slot)
+{
+    struct fl__claim *waiting = settle_claims(node, slot);
+    if (!waiting || !has_all_before(node, &append_of(waiting)->message) ||
+        !fl__node_cached(node, append_of(waiting)->message.prev + 1))
+        return;
+    on_granted(waiting);
+    fl__claim_end(waiting);
+}
+
+/* ----------------------------------------------------------------------------------------------- messages */
+
 static void send_with_entries(struct fl_node *node, struct fl__slot *slot, const struct fl_send *send)
 {
     /* What the core lends is its own again with the next call, and that is made before the message is
@@ -172,13 +319,9 @@ static void send_with_entries(struct fl_node *node, struct fl__slot *slot, const
     uint32_t count = gather(node, &message, size_max, &size);
     if (!slot)
         report_nothing(node, &message);
-    else if (count > 0)
-        send_entries(node, slot, &message, node->scratch->received, count, size);
-    else if (!slot->channel || !start_load(node, slot, &message, size_max))
-        report_nothing(node, &message);
+    else if (claim_memory(node, slot, &message, size_max, size))
+        send_or_load(node, slot, &message, size_max, count, size);
 }
-
-/* ----------------------------------------------------------------------------------------------- messages */
 
 /* A heartbeat is answered at once, so it measures the way there and back. */
 static void start_probe(struct fl_node *node, struct fl__slot *slot, const struct fl_message *message)
@@ -271,6 +414,7 @@ void fl__sender_send(struct fl_node *node, const struct fl_send *send)
 
 void fl__sender_on_reply(struct fl_node *node, struct fl__slot *slot, const struct fl_message *message)
 {
+    on_acknowledged(node, slot);
     bool answers = message->type == FL_MSG_APPEND_REPLY && slot->replica->probe_number != 0 &&
                    message->number >= slot->replica->probe_number;
     if (!answers)

@@ -43,7 +43,7 @@ struct fl__scrubber {
     fl_time_us due_at, next_at;
     fl_time_us turn_until; /* Until then, the other groups of the process wait for this scrub. */
     struct fl__wal_read read;
-    fl_index next;
+    fl_index next, last; /* Entries that come after the start are left to the next scrub. */
     /* The snapshot being checked (0: the newest; 1: the older one), and its next chunk. */
     uint32_t snapshot;
     struct fl__snapshot_id id;
@@ -124,7 +124,7 @@ static bool read_entries(struct fl_node *node)
     const fl_index gone = fl__wal_compacted(node->wal);
     if (scrubber->next <= gone)
         scrubber->next = gone + 1;
-    if (scrubber->next > node->status.synced)
+    if (scrubber->next > scrubber->last || scrubber->next > node->status.synced)
         return false;
     scrubber->is_busy = true;
     scrubber->read = (struct fl__wal_read){.first = scrubber->next,
@@ -408,8 +408,10 @@ fl_time_us fl__scrub_look(struct fl_node *node)
             return budget->scrubbed_until;
         scrubber->turn_until = node->now + every / budget->node_count; /* So each group gets its turn. */
     }
-    if (scrubber->step == RESTING)
+    if (scrubber->step == RESTING) {
         start(scrubber);
+        scrubber->last = node->status.synced;
+    }
     hold_turn(node, node->now + 2 * node->options.election_timeout_us);
     if (node->now < scrubber->next_at)
         return scrubber->next_at;

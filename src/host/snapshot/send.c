@@ -282,6 +282,10 @@ static void send_bytes(struct sender *sender, size_t size)
     }
     sender->sent += sent;
     fl__snapshot_send_count(node, sent);
+    if (node->share.budget && sender->ask_count == 0) { /* The file stays open long after its transfer. */
+        free(sender->bytes);
+        sender->bytes = NULL;
+    }
 }
 
 /* No file is open. If another snapshot was requested meanwhile, opens its file at once. Otherwise an offer

@@ -155,6 +155,21 @@ TEST(test_a_scrub_that_does_not_end_gives_up_its_turn)
     set_destroy(set);
 }
 
+TEST(test_a_scrub_ends_although_the_log_grows_faster)
+{
+    struct group_set *set = create(1, 0);
+    set->adjust = scrub_slowly_in_first;
+    struct set_member *member = set_start_all(set, 1)->processes[0].members;
+    assert_int_equal(fl_node_scrub_rate(member->node, 200), FL_OK);
+    pass(set, 6);
+    for (int k = 0; k < 80; k++) {
+        assert_int_equal(set_add(member), FL_OK);
+        fl__world_advance(set->world, SET_SECOND / 10);
+    }
+    assert_int_not_equal(set_status(member).scrubbed_us, 0);
+    set_destroy(set);
+}
+
 /* ----------------------------------------------------------------------------------------------- the logs */
 
 TEST(test_small_groups_write_more_than_the_disk_of_their_follower_holds)
@@ -223,6 +238,68 @@ TEST(test_a_group_without_snapshots_is_refused_and_the_others_write)
 TEST(test_a_follower_refuses_a_group_without_snapshots_too)
 {
     write_without_snapshots(2, FL_ENOSPC);
+}
+
+/* -------------------------------------------------------------------------------------------- catching up */
+
+enum { BEHIND_GROUPS = 12, BEHIND_COUNT = 12 };
+
+/* The last process is stopped, and has missed entries that are in no cache. */
+static struct group_set *create_behind(void)
+{
+    struct group_set *set = create(3, 0);
+    for (int n = 0; n < 3; n++)
+        set->processes[n].options.cache_size = KIB;
+    set_stop(&set_start_all(set, BEHIND_GROUPS)->processes[2]);
+    fill(set->processes, 0, BEHIND_GROUPS, BEHIND_COUNT);
+    return set;
+}
+
+/* The most memory that `watched` uses for catching up, until the groups from `first` on have done so. */
+static uint64_t await_catch_up(struct set_process *process, int first, struct set_process *watched)
+{
+    uint64_t most = 0;
+    for (int id = first, steps = 0; id < BEHIND_GROUPS; steps++) {
+        const uint64_t size = status_of(watched).catch_up_size;
+        most = size > most ? size : most;
+        id += process->members[id].count == BEHIND_COUNT;
+        assert_true(steps < 100000);
+        fl__world_advance(process->set->world, 200);
+    }
+    return most;
+}
+
+static void hold(void *state, const struct fl_entry *entry, struct fl_request *request)
+{
+    (void)entry, (void)request;
+    fl_node_hold(((struct set_member *)state)->node, NULL);
+}
+
+static void hold_in_three(struct set_member *member, struct fl_node_options *options,
+                          struct fl_machine *machine)
+{
+    lead_in_first(member, options, machine);
+    if (member - member->process->members < 3)
+        machine->apply = hold;
+}
+
+TEST(test_groups_catch_up_within_one_quota_over_a_slow_link_and_from_their_own_logs)
+{
+    struct group_set *set = create_behind();
+    struct set_process *leader = &set->processes[0], *late = &set->processes[2];
+    set->world->settings.link_rate = MIB;
+    restart(late, BEHIND_GROUPS);
+    pass(set, 1);
+    set_crash(late, FL__SURVIVES_SOME, 1);
+    pass(set, 1);
+    assert_int_equal(status_of(leader).catch_up_size, 0);
+    restart(late, BEHIND_GROUPS);
+    assert_in_range(await_catch_up(late, 0, leader), MIB, 3 * MIB);
+    set->adjust = hold_in_three;
+    restart(late, BEHIND_GROUPS);
+    assert_in_range(await_catch_up(late, 3, late), MIB, 2 * MIB);
+    assert_int_equal(status_of(leader).catch_up_size, 0);
+    set_destroy(set);
 }
 
 /* --------------------------------------------------------------------------------------------- the status */

@@ -56,7 +56,7 @@ TEST(test_a_frame_is_whole_in_the_end_however_it_is_cut)
             }
             assert_int_equal(frame_size, frame.size);
             assert_memory_equal(parts.whole.data, frame.data, frame.size);
-            fl__large_frames_reset(&parts);
+            fl__large_frames_reset(&parts, 1 << 20);
         }
     fl__large_frames_release(&parts);
     fl__buffer_release(&frame);
@@ -90,7 +90,7 @@ TEST(test_what_contradicts_itself_is_refused)
     fl__buffer_number(&frame, 0, 1);
     assert_int_equal(take(&parts, frame.data, 101, 101, &frame_size),
                      FL_EMESSAGE); /* It goes on behind the end. */
-    fl__large_frames_reset(&parts);
+    fl__large_frames_reset(&parts, 1 << 20);
     frame.data[9] ^= 1; /* The size in its header. */
     assert_int_equal(take(&parts, frame.data, 100, 7, &frame_size), FL_EMESSAGE);
     fl__large_frames_release(&parts);
