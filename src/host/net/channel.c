@@ -28,6 +28,7 @@
 #define SEND_MAX ((uint64_t)1 << 20)
 #define PIECE_MAX ((size_t)256 << 10) /* Bytes written here are cut into pieces of about this size. */
 #define COPY_MAX 1024                 /* A body up to this size is copied. */
+#define ABORTED_MIN 2048
 #define CONTROL_MAX ((size_t)1 << 20)
 #define BULK_MAX ((uint64_t)32 << 20) /* Beyond, nothing more is queued; above any window of the core. */
 #define KEEP_MAX ((size_t)1 << 20)
@@ -290,6 +291,17 @@ bool fl__channel_is_busy(const struct fl__channel *channel)
     return channel->part_size > 0 && channel->bulk[0].waiting + channel->bulk[1].waiting > channel->part_size;
 }
 
+bool fl__channel_is_slow(const struct fl__channel *channel, fl_time_us now, fl_time_us period_us)
+{
+    return channel->is_sending && now > channel->send_began + 2 * period_us;
+}
+
+void fl__channel_abort_bulk(struct fl__channel *channel)
+{
+    channel->is_aborted |=
+        channel->is_sending && channel->bulk[0].waiting + channel->bulk[1].waiting >= ABORTED_MIN;
+}
+
 static struct fl__piece *add_piece(struct fl__bulk *bulk)
 {
     if (bulk->piece_count == bulk->piece_capacity) {
@@ -520,6 +532,8 @@ static void maybe_shut_down(struct fl__channel *channel)
 
 void fl__channel_flush(struct fl__channel *channel, fl_time_us now)
 {
+    if (channel->is_aborted)
+        break_channel(channel, FL_ECANCELED);
     if (channel->is_closing || channel->is_sending)
         return;
     uint32_t count = 0;

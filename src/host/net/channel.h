@@ -54,6 +54,7 @@ struct fl__channel {
     void *context;
     struct fl_io_op send, shutdown, close;
     bool is_sending, is_shutting_down, is_shut_down, is_closing, is_closed, is_broken;
+    bool is_aborted;   /* It breaks in the next flush. */
     bool is_finishing; /* Ignores input; shuts down once everything is sent. */
 
     struct fl__buffer in; /* An incomplete incoming frame. */
@@ -74,8 +75,8 @@ struct fl__channel {
     struct fl__large_frames parts;              /* Being received. */
 
     fl_time_us heard_at, sent_at, send_began;
-    uint64_t read_round; /* Of the last heartbeat that replication/sender.c has queued. */
-    fl_time_us chunk_at; /* When bytes of an incomplete CHUNK frame last arrived. */
+    uint64_t read_round, last; /* Of the last heartbeat or answer that replication/sender.c has queued. */
+    fl_time_us chunk_at;       /* When bytes of an incomplete CHUNK frame last arrived. */
     /* Bytes of a payload (fl__frame_has_payload()) have arrived; and some of them completed no frame. The
      * channel only sets these. */
     bool got_payload, got_fragment;
@@ -111,6 +112,11 @@ bool fl__channel_has_room(const struct fl__channel *channel); /* For bulk. */
 bool fl__channel_is_busy(const struct fl__channel *channel);
 /* Whether this completed operation is a channel's send, for whose room nothing can have waited. */
 bool fl__channel_is_routine_send(const struct fl_io_op *op);
+/* Whether the send in flight has lasted two periods. A frame that is sent in each period then waits already.
+ * More of them would pile up, and could take all of a group's share of the link. */
+bool fl__channel_is_slow(const struct fl__channel *channel, fl_time_us now, fl_time_us period_us);
+/* Breaks the channel if more bulk than a few heartbeats is being sent. Nothing else can take that back. */
+void fl__channel_abort_bulk(struct fl__channel *channel);
 /* Queues a message with its entries' bodies. FL_EFULL, FL_ENOMEM: it is lost. */
 int fl__channel_send_message(struct fl__channel *channel, const struct fl_message *message,
                              struct fl__entry *const *entries, uint32_t entry_count);

@@ -1,6 +1,7 @@
 /* core_status.c - copies the core's status after each event, and reacts to changes that cannot wait. */
 #include "host/node/core_status.h"
 
+#include "host/net/channel.h"
 #include "host/node/clock_sync.h"
 #include "host/node/configuration.h"
 #include "host/node/events.h"
@@ -63,6 +64,15 @@ static unsigned find_due(const struct fl_status *a, const struct fl_status *b)
     return a->last != b->last || a->synced != b->synced || a->commit != b->commit ? FL__DUE_ENTRIES : 0;
 }
 
+/* Followers take the arriving bytes of entries for heartbeats. After a leader has stepped down within its
+ * term, its queued entries would keep them from electing another. */
+static void abort_replication(struct fl_node *node)
+{
+    for (uint32_t k = 0; k < node->transport.slot_count; k++)
+        if (node->transport.slots[k].channel)
+            fl__channel_abort_bulk(node->transport.slots[k].channel);
+}
+
 static void update(struct fl_node *node, bool may_skip)
 {
     struct fl_status before = node->status;
@@ -76,6 +86,8 @@ static void update(struct fl_node *node, bool may_skip)
     fl__configuration_follow(node, members_index);
     if (node->status.role == FL_LEADER && (before.role != FL_LEADER || before.term != node->status.term))
         add_opening(node);
+    if (before.role == FL_LEADER && node->status.role != FL_LEADER && before.term == node->status.term)
+        abort_replication(node);
     note_leader(node, &before);
     fl__events_status(node, &before);
 }

@@ -357,7 +357,6 @@ static void send_ahead(struct fl_node *node, struct fl__slot *slot, const struct
 /* In its turn behind entries a heartbeat also shows whether they were lost, and where a log parts. */
 static void send_heartbeat(struct fl_node *node, struct fl__slot *slot, const struct fl_message *message)
 {
-    slot->channel->read_round = message->round;
     if (fl__channel_is_busy(slot->channel)) {
         send_ahead(node, slot, message);
         if (node->now - slot->replica->heartbeat_at < node->options.heartbeat_us)
@@ -368,15 +367,18 @@ static void send_heartbeat(struct fl_node *node, struct fl__slot *slot, const st
     fl__slot_send_message(slot, message, NULL, 0);
 }
 
-/* Whether the message is periodic, and an earlier one still waits for the end of a slow send. More of them
- * would pile up, and could take all of a group's share of the link. */
-static bool is_redundant(const struct fl_node *node, const struct fl__channel *channel,
-                         const struct fl_message *message)
+/* Whether the message only repeats one that waits for the end of a slow send. */
+static bool drop_repetition(const struct fl_node *node, struct fl__channel *channel,
+                            const struct fl_message *message)
 {
-    const bool is_periodic = message->type == FL_MSG_SNAPSHOT ||
-                             (message->type == FL_MSG_APPEND && message->round == channel->read_round);
-    return is_periodic && channel->is_sending &&
-           node->now > channel->send_began + 2 * node->options.heartbeat_us;
+    bool repeats = message->type == FL_MSG_SNAPSHOT;
+    if (message->type == FL_MSG_APPEND || message->type == FL_MSG_APPEND_REPLY) {
+        repeats =
+            message->round == channel->read_round && message->last == channel->last && !message->rejected;
+        channel->read_round = message->round;
+        channel->last = message->last;
+    }
+    return repeats && fl__channel_is_slow(channel, node->now, node->options.heartbeat_us);
 }
 
 void fl__sender_send(struct fl_node *node, const struct fl_send *send)
@@ -391,7 +393,7 @@ void fl__sender_send(struct fl_node *node, const struct fl_send *send)
         return;
     }
     if (!slot || !slot->channel || slot->replica->match.mismatch != 0 ||
-        is_redundant(node, slot->channel, message))
+        drop_repetition(node, slot->channel, message))
         return;
     bool is_new = message->type == FL_MSG_CAMPAIGN || message->type == FL_MSG_SNAPSHOT;
     if (is_new && slot->channel->protocol < FL__PROTOCOL_PARTS)

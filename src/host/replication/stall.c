@@ -46,12 +46,12 @@ static bool has_sent_parts(struct fl_node *node, const struct fl__slot *slot)
     return true;
 }
 
-static void tell(struct fl__slot *slot)
+static void tell(const struct fl_node *node, struct fl__slot *slot)
 {
     struct fl__channel *channel = slot->channel;
     bool knows = slot->is_up && channel && channel->is_confirmed && channel->protocol >= FL__PROTOCOL_PARTS;
     struct fl__buffer *control = knows ? fl__channel_control(channel) : NULL;
-    if (control)
+    if (control && !fl__channel_is_slow(channel, node->now, node->options.heartbeat_us))
         fl__frame_put_empty(control, FL__FRAME_MOVING);
 }
 
@@ -94,7 +94,7 @@ void fl__stall_look(struct fl__stall *stall, struct fl_node *node)
         bool is_leader = status->role != FL_LEADER && status->has_leader && slot->member.id == status->leader;
         bool waits = status->role == FL_LEADER && log_moved && waits_for_commit(node, slot);
         if (waits || (has_sent && status->role == FL_LEADER) || (is_leader && (has_sent || stores)))
-            tell(slot);
+            tell(node, slot);
         if (is_leader && has_sent) /* The leader's MOVING may wait behind those bytes. */
             restart_command_timeouts(stall, node);
     }

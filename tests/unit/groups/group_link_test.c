@@ -187,3 +187,25 @@ TEST(test_snapshots_that_share_a_slow_link_are_sent_once)
     assert_in_range(cost.sent_size, GROUPS * SIZE, GROUPS * SIZE * 3 / 2);
     set_destroy(set);
 }
+
+/* The leaders hear nothing for an election time-out, while their entries go on arriving. */
+TEST(test_the_queued_entries_of_a_leader_that_has_stepped_down_delay_no_election)
+{
+    const struct burst burst = {.groups = 10, .commands = 10, .command_size = 300000, .link_rate = 80000};
+    struct group_set *set = start(&burst, 0);
+    struct fl_request *requests = propose(set, &burst, burst.groups);
+    fl__world_advance(set->world, SET_SECOND);
+    for (int is_up = 0; is_up < 2; is_up++) {
+        fl__world_link(set->world, 2, 1, is_up);
+        fl__world_link(set->world, 3, 1, is_up);
+        fl__world_advance(set->world, is_up ? 4 * SET_SECOND : SET_SECOND * 11 / 10);
+    }
+    for (uint32_t id = 0; id < burst.groups; id++) {
+        int leaders = 0;
+        for (int n = 0; n < 3; n++)
+            leaders += set_status(&set->processes[n].members[id]).role == FL_LEADER;
+        assert_int_equal(leaders, 1);
+    }
+    set_destroy(set);
+    free(requests);
+}
