@@ -75,8 +75,9 @@ struct fl__channel {
     struct fl__large_frames parts;              /* Being received. */
 
     fl_time_us heard_at, sent_at, send_began;
-    uint64_t read_round, last; /* Of the last heartbeat or answer that replication/sender.c has queued. */
-    fl_time_us chunk_at;       /* When bytes of an incomplete CHUNK frame last arrived. */
+    /* Of the last heartbeat or answer that sender.c has queued, and the control bytes before it. */
+    uint64_t read_round, last, control_size;
+    fl_time_us chunk_at; /* When bytes of an incomplete CHUNK frame last arrived. */
     /* Bytes of a payload (fl__frame_has_payload()) have arrived; and some of them completed no frame. The
      * channel only sets these. */
     bool got_payload, got_fragment;

@@ -357,7 +357,8 @@ static void send_ahead(struct fl_node *node, struct fl__slot *slot, const struct
 /* In its turn behind entries a heartbeat also shows whether they were lost, and where a log parts. */
 static void send_heartbeat(struct fl_node *node, struct fl__slot *slot, const struct fl_message *message)
 {
-    if (fl__channel_is_busy(slot->channel)) {
+    if (fl__channel_is_busy(slot->channel) ||
+        fl__channel_is_slow(slot->channel, node->now, node->options.heartbeat_us)) {
         send_ahead(node, slot, message);
         if (node->now - slot->replica->heartbeat_at < node->options.heartbeat_us)
             return; /* Of those that confirm reads there may be thousands a second. */
@@ -367,18 +368,25 @@ static void send_heartbeat(struct fl_node *node, struct fl__slot *slot, const st
     fl__slot_send_message(slot, message, NULL, 0);
 }
 
-/* Whether the message only repeats one that waits for the end of a slow send. */
+#define HEARTBEAT_GAP_MAX 512 /* Bytes of other control frames. */
+
+/* Whether the message only repeats one that waits for the end of a slow send. Other frames may pile up too,
+ * and are no sign of life, so some heartbeats and answers stay between them. */
 static bool drop_repetition(const struct fl_node *node, struct fl__channel *channel,
                             const struct fl_message *message)
 {
-    bool repeats = message->type == FL_MSG_SNAPSHOT;
-    if (message->type == FL_MSG_APPEND || message->type == FL_MSG_APPEND_REPLY) {
-        repeats =
-            message->round == channel->read_round && message->last == channel->last && !message->rejected;
-        channel->read_round = message->round;
-        channel->last = message->last;
-    }
-    return repeats && fl__channel_is_slow(channel, node->now, node->options.heartbeat_us);
+    const bool is_slow = fl__channel_is_slow(channel, node->now, node->options.heartbeat_us);
+    if (message->type != FL_MSG_APPEND && message->type != FL_MSG_APPEND_REPLY)
+        return is_slow && (message->type == FL_MSG_SNAPSHOT || message->type == FL_MSG_LEASE ||
+                           message->type == FL_MSG_LEASE_REPLY);
+    const size_t control_size = channel->control[channel->filling_control].size;
+    if (is_slow && message->round == channel->read_round && message->last == channel->last &&
+        !message->rejected && control_size - channel->control_size < HEARTBEAT_GAP_MAX)
+        return true;
+    channel->read_round = message->round;
+    channel->last = message->last;
+    channel->control_size = control_size;
+    return false;
 }
 
 void fl__sender_send(struct fl_node *node, const struct fl_send *send)
