@@ -1,4 +1,5 @@
 // shards.mjs - examples/shards.c moves groups to a sixth process under load and kill -9, and loses no write.
+// Then a process loses its directory, and gets all its groups again.
 //
 //   node shards.mjs PROGRAM
 import assert from 'node:assert/strict';
@@ -101,6 +102,11 @@ try {
   const directories = Object.keys(processes).map((number) => readdirSync(directory(number)));
   const isGroup = (name) => /^(group|deleted)-/.test(name);
   assert.deepEqual(directories.map((names) => names.filter(isGroup).length), after.has);
+
+  await processes[1].stop();
+  rmSync(directory(1), { recursive: true });
+  startProcess(1);
+  assert.deepEqual(await settled(), after);
 
   await stopAll();
   startProcess(1, '--create');
