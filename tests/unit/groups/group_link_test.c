@@ -9,6 +9,7 @@ struct burst {
     uint64_t link_rate;
     bool has_spread_leaders; /* Otherwise the first process leads all groups. */
     bool is_forwarded;
+    bool has_leases;
 };
 
 struct cost {
@@ -39,9 +40,16 @@ static uint32_t leader_of(const struct burst *burst, uint32_t id)
     return burst->has_spread_leaders ? id % 3 : 0;
 }
 
+static void use_leases(struct set_member *member, struct fl_node_options *options, struct fl_machine *machine)
+{
+    (void)member, (void)machine;
+    options->lease_us = SET_SECOND / 2;
+}
+
 static struct group_set *start(const struct burst *burst, uint64_t snapshot_size)
 {
     struct group_set *set = set_create(3);
+    set->adjust = burst->has_leases ? use_leases : NULL;
     set->snapshot_size = snapshot_size;
     set->world->settings.pipe_size = 1 << 20;
     set_start_all(set, burst->groups);
@@ -80,7 +88,7 @@ static uint64_t count_acknowledged(const struct group_set *set, uint32_t groups)
 static struct cost measure(const struct burst *burst, uint32_t busy)
 {
     struct cost cost = {0};
-    struct group_set *set = start(burst, 0);
+    struct group_set *set = start(burst, 8);
     const uint64_t terms = sum_terms(set, burst->groups);
     set->world->settings.on_send = count_bytes;
     set->world->settings.on_send_context = &cost;
@@ -89,6 +97,8 @@ static struct cost measure(const struct burst *burst, uint32_t busy)
         fl__world_advance(set->world, SET_SECOND / 10);
         cost.time_us += SET_SECOND / 10;
     }
+    set->world->settings.on_send = NULL;
+    fl__world_advance(set->world, 2 * SET_SECOND);
     cost.elections = sum_terms(set, burst->groups) - terms;
     print_message("%u of %u groups: %u elections, %u kB, %u ms\n", busy, burst->groups,
                   (unsigned)cost.elections, (unsigned)(cost.sent_size / 1000),
@@ -127,6 +137,13 @@ TEST(test_forwarded_commands_in_all_directions_unseat_no_leader)
                                 .link_rate = 100000,
                                 .has_spread_leaders = true,
                                 .is_forwarded = true};
+    assert_int_equal(measure(&burst, burst.groups).elections, 0);
+}
+
+TEST(test_requests_for_leases_do_not_pile_up_before_the_heartbeats)
+{
+    const struct burst burst = {
+        .groups = 10, .commands = 10, .command_size = 50000, .link_rate = 50000, .has_leases = true};
     assert_int_equal(measure(&burst, burst.groups).elections, 0);
 }
 
