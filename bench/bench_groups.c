@@ -1,6 +1,6 @@
 /* bench_groups.c - one of three processes with many groups, for groups.py:
  *
- *     bench_groups DIRECTORY PORT PLACE GROUPS HEARTBEAT_MS
+ *     bench_groups DIRECTORY PORT PLACE GROUPS HEARTBEAT_MS [ELECTION_MS]
  *
  * With 0 groups it runs one node without struct fl_groups. The state machines are empty, but with two groups
  * a snapshot of group 1 has 512 MiB. Process g % 3 is the first leader of group g, except that process 0
@@ -11,6 +11,8 @@
  *   reset                 forgets the commands done so far
  *   probe                 one command of group 0 each millisecond, whose time is measured
  *   large                 one command of 64 MiB after the other in group 1
+ *   megabytes             one command of 1 MiB each 20 ms in group 1
+ *   terms                 prints the sum of the terms of all groups
  *   resync                gets a snapshot of group 1 from the leader; then it prints "loaded"
  *   stop                  ends all that; prints the commands done, the probe's maximum and p99 (us), and
  *                         its elections */
@@ -21,10 +23,11 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { PROCESSES = 3, IN_FLIGHT_MAX = 8192, PROBES_MAX = 100000, LARGE_SIZE = 64 << 20, LIFE_S = 600 };
+enum { PROCESSES = 3, IN_FLIGHT_MAX = 8192, PROBES_MAX = 100000, LARGE_SIZE = 64 << 20, LIFE_S = 1800 };
+enum { STREAM_SIZE = 1 << 20, STREAM_EVERY_US = 20000 };
 #define SNAPSHOT_SIZE ((uint64_t)512 << 20)
 
-enum purpose { SERVE, LOAD, PROBE };
+enum purpose { SERVE, LOAD, STREAM, PROBE };
 
 struct command {
     struct fl_request request; /* First. */
@@ -47,7 +50,9 @@ struct process {
     size_t count, ready, served, done, probe_count;
     bool is_loading, is_probing;
     struct command commands[IN_FLIGHT_MAX];
-    struct fl_io_op probe_timer;
+    struct fl_io_op probe_timer, stream_timer;
+    size_t streamed;
+    fl_time_us stream_began;
     fl_time_us probe_began, probes[PROBES_MAX];
     char bytes[LARGE_SIZE];
 };
@@ -89,6 +94,16 @@ static void probe(struct fl_io_op *timer)
     begin(&process->groups[0].own, &process->groups[0], PROBE, 256);
 }
 
+static void stream(struct fl_io_op *timer)
+{
+    struct process *process = timer->owner;
+    if (!process->is_probing || process->streamed == IN_FLIGHT_MAX)
+        return;
+    begin(&process->commands[process->streamed++], &process->groups[1], STREAM, STREAM_SIZE);
+    process->io->vtable->timer(process->io, timer,
+                               process->stream_began + process->streamed * STREAM_EVERY_US);
+}
+
 static void apply(void *state, const struct fl_entry *entry, struct fl_request *request)
 {
     struct process *process = ((struct group *)state)->process;
@@ -98,6 +113,7 @@ static void apply(void *state, const struct fl_entry *entry, struct fl_request *
         return;
     if (command->purpose == SERVE && ++process->served == process->count)
         puts("served");
+    process->done += command->purpose == STREAM;
     if (command->purpose == LOAD && process->is_loading) {
         process->done++;
         propose(command);
@@ -175,6 +191,17 @@ static void begin_load(struct process *process, const char *numbers)
     }
 }
 
+static void print_terms(const struct process *process)
+{
+    struct fl_node_status status;
+    unsigned long long sum = 0;
+    for (size_t k = 0; k < process->count; k++) {
+        fl_node_status(process->groups[k].node, &status);
+        sum += status.term;
+    }
+    printf("%llu\n", sum);
+}
+
 static void obey(void *context)
 {
     const char *order = ((struct order *)context)->line;
@@ -188,6 +215,12 @@ static void obey(void *context)
         begin_load(process, order + 4);
     } else if (strncmp(order, "large", 5) == 0) {
         begin(&process->groups[1].own, &process->groups[1], LOAD, LARGE_SIZE);
+    } else if (strncmp(order, "megabytes", 9) == 0) {
+        process->stream_began = now_of(process);
+        process->stream_timer = (struct fl_io_op){.done = stream, .owner = process};
+        stream(&process->stream_timer);
+    } else if (strncmp(order, "terms", 5) == 0) {
+        print_terms(process);
     } else if (strncmp(order, "probe", 5) == 0) {
         process->is_probing = true;
         process->groups[0].elections = 0;
@@ -255,7 +288,8 @@ int main(int count, char **words)
     struct fl_error_report report;
     struct fl_groups *groups = NULL;
     pthread_t reader;
-    check(count == 6 ? FL_OK : FL_EINVAL, "the arguments are DIRECTORY PORT PLACE GROUPS HEARTBEAT_MS");
+    check(count == 6 || count == 7 ? FL_OK : FL_EINVAL,
+          "the arguments are DIRECTORY PORT PLACE GROUPS HEARTBEAT_MS [ELECTION_MS]");
     const long place = strtol(words[3], NULL, 10) % PROCESSES, group_count = strtol(words[4], NULL, 10);
     struct process *process = calloc(1, sizeof *process);
     if (!process || !(process->groups = calloc((size_t)group_count + 2, sizeof *process->groups)) ||
@@ -276,6 +310,8 @@ int main(int count, char **words)
     shared.listen = options.listen = members[place].address;
     shared.set_id = (const uint8_t *)"groups benchmark";
     options.heartbeat_us = 1000 * strtoull(words[5], NULL, 10);
+    if (count == 7)
+        options.election_timeout_us = 1000 * strtoull(words[6], NULL, 10);
     options.members = members;
     options.member_count = PROCESSES;
     if (group_count > 0)

@@ -10,12 +10,14 @@ from pathlib import Path
 
 PROGRAM, WORK, PORT, SECONDS = sys.argv[1], Path(sys.argv[2]), sys.argv[3], float(sys.argv[4])
 IDLE_GROUPS, BUSY_GROUPS, IN_FLIGHT, SIZE = 1000, 100, 1024, 256
+SCALE_GROUPS, SCALE_TIMES_MS = 10000, (500, 5000)
+SCALE_SECONDS = float(os.environ.get("BENCH_SCALE_SECONDS", 600))
 
 
 class Process:
-    def __init__(self, place: int, groups: int, heartbeat_ms: int = 100) -> None:
+    def __init__(self, place: int, groups: int, times_ms: tuple[int, ...] = (100,), program: str = PROGRAM) -> None:
         self.directory = WORK / str(place)
-        self.child = subprocess.Popen([PROGRAM, self.directory, PORT, str(place), str(groups), str(heartbeat_ms)],
+        self.child = subprocess.Popen([program, self.directory, PORT, *map(str, (place, groups, *times_ms))],
                                       stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
         self.proc = Path(f"/proc/{self.child.pid}")
 
@@ -32,6 +34,10 @@ class Process:
         self.order("stop")
         return [int(word) for word in self.read().split()]
 
+    def terms(self) -> int:
+        self.order("terms")
+        return int(self.read())
+
     def status(self, name: str) -> int:
         return next(int(line.split()[1]) for line in (self.proc / "status").open() if line.startswith(name + ":"))
 
@@ -45,9 +51,9 @@ class Process:
 
 
 @contextlib.contextmanager
-def started(groups: int) -> Iterator[list[Process]]:
+def started(groups: int, times_ms: tuple[int, ...] = (100,), program: str = PROGRAM) -> Iterator[list[Process]]:
     WORK.mkdir()
-    processes = [Process(place, groups) for place in range(3)]
+    processes = [Process(place, groups, times_ms, program) for place in range(3)]
     try:
         for process in processes:
             process.read("ready")
@@ -60,7 +66,7 @@ def started(groups: int) -> Iterator[list[Process]]:
 
 
 def show(name: str, value: float, unit: str) -> None:
-    print(f"groups.{name} {value:.{0 if value >= 100 else 2}f} {unit}")
+    print(f"groups.{name} {value:.{0 if value >= 100 else 2}f} {unit}", flush=True)
 
 
 def serve(process: Process) -> None:
@@ -81,7 +87,8 @@ def idle() -> None:
         show("idle.threads_of_one", max(process.status("Threads") for process in processes), "threads")
     with started(IDLE_GROUPS) as processes:
         serve(processes[0])
-        show("idle.cpu", idle_cores(processes), "cores")
+        cores = idle_cores(processes)
+        show("idle.cpu", cores, "cores")
         show("idle.memory", max(process.status("VmRSS") for process in processes) / IDLE_GROUPS, "KiB")
         blocks = max(sum(path.stat().st_blocks for path in each.directory.rglob("*")) for each in processes)
         show("idle.disk", blocks / 2 / IDLE_GROUPS, "KiB")
@@ -98,11 +105,35 @@ def idle() -> None:
         for process in processes:
             process.kill()
         began = time.monotonic()
-        processes[:] = [Process(place, IDLE_GROUPS, 250) for place in range(3)]
+        processes[:] = [Process(place, IDLE_GROUPS, (250,)) for place in range(3)]
         for process in processes:
             process.read("ready")
         show("restart_of_all", time.monotonic() - began, "s")
         show("idle.cpu_250ms", idle_cores(processes), "cores")
+    if older := os.environ.get("BENCH_OLDER"):
+        with started(IDLE_GROUPS, program=older) as processes:
+            serve(processes[0])
+            show("idle.cpu_ratio", cores / idle_cores(processes), "this/older")
+
+
+def scale() -> None:
+    began = time.monotonic()
+    with started(SCALE_GROUPS, SCALE_TIMES_MS) as processes:
+        serve(processes[0])
+        show("scale.creation", time.monotonic() - began, "s")
+        terms = processes[0].terms()
+        time.sleep(SCALE_SECONDS)
+        show("scale.cpu", idle_cores(processes), "cores")
+        show("scale.elections", max(process.terms() for process in processes) - terms, "elections")
+        show("scale.memory", max(process.status("VmRSS") for process in processes) / SCALE_GROUPS, "KiB")
+        began = time.monotonic()
+        processes[2].kill()
+        serve(processes[0])
+        show("scale.failover", time.monotonic() - began, "s")
+        began = time.monotonic()
+        processes[2] = Process(2, SCALE_GROUPS, SCALE_TIMES_MS)
+        processes[2].read("ready")
+        show("scale.restart", time.monotonic() - began, "s")
 
 
 def rate(groups: int) -> float:
@@ -123,7 +154,7 @@ def busy() -> None:
 
 
 def quiet() -> None:
-    for neighbor in ("snapshot", "large"):
+    for neighbor in ("snapshot", "megabytes", "large"):
         with started(2 if neighbor == "snapshot" else 3) as processes:
             leader = processes[0]
             leader.order("probe")
@@ -131,8 +162,8 @@ def quiet() -> None:
             usual = leader.stop()[2]
             time.sleep(0.1)
             leader.order("probe")
-            if neighbor == "large":
-                leader.order("large")
+            if neighbor != "snapshot":
+                leader.order(neighbor)
                 time.sleep(SECONDS)
             else:
                 processes[2].order("resync")
@@ -143,9 +174,9 @@ def quiet() -> None:
             show(f"quiet.{neighbor}.longest", longest / 1000, "ms")
             show(f"quiet.{neighbor}.ratio", beside / usual, "beside/alone")
             show(f"quiet.{neighbor}.elections", elections, "elections")
-            if neighbor == "large":
-                show("quiet.large.rate", 64 * values / SECONDS, "MiB/s")
+            if neighbor != "snapshot":
+                show(f"quiet.{neighbor}.rate", (64 if neighbor == "large" else 1) * values / SECONDS, "MiB/s")
 
 
 for part in sys.argv[5:]:
-    {"idle": idle, "busy": busy, "quiet": quiet}[part]()
+    {"idle": idle, "busy": busy, "quiet": quiet, "scale": scale}[part]()

@@ -24,5 +24,8 @@ bool fl__driver_has_timer(const struct fl_node *node);
 void fl__driver_cancel_timer(struct fl_node *node);
 /* For a group's engine, before it calls op->done(): makes the tasks due that the completion concerns. */
 void fl__driver_on_completion(struct fl_node *node, const struct fl_io_op *op);
+/* Begins to load what a heartbeat touches. Among many groups none of it is in the processor's cache, and
+ * the misses would otherwise follow one another. */
+void fl__driver_prefetch(const struct fl_node *node);
 
 #endif

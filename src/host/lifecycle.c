@@ -449,7 +449,6 @@ static const struct {
     {fl__fingerprint_file_create, fl__fingerprint_file_destroy},
     {fl__forward_create, fl__forward_destroy},
     {fl__reads_create, fl__reads_destroy},
-    {fl__look_create, fl__look_destroy},
     {fl__placement_create, fl__placement_destroy},
     {fl__change_request_create, fl__change_request_destroy},
     {fl__snapshot_schedule_create, fl__snapshot_schedule_destroy},
@@ -480,6 +479,7 @@ static void free_node(struct fl_node *node)
     fl__wal_recovered_release(&node->found);
     fl__apply_release(node);
     fl__on_disk_destroy(node);
+    fl__look_destroy(node);
     fl__wall_release(&node->wall);
     for (size_t k = MODULE_COUNT; k-- > 0;)
         modules[k].destroy(node);

@@ -53,12 +53,6 @@ struct fl__log_jobs {
     struct job jobs[JOBS_MAX];
 };
 
-int fl__look_create(struct fl_node *node)
-{
-    node->jobs = calloc(1, sizeof *node->jobs);
-    return node->jobs ? FL_OK : FL_ENOMEM;
-}
-
 void fl__look_destroy(struct fl_node *node)
 {
     free(node->jobs);
@@ -475,7 +469,7 @@ static void advance(struct job *job)
 
 void fl__look_jobs(struct fl_node *node)
 {
-    for (uint32_t k = 0; k < JOBS_MAX; k++) {
+    for (uint32_t k = 0; node->jobs && k < JOBS_MAX; k++) {
         struct job *job = &node->jobs->jobs[k];
         if (job->is_used && !job->is_loading && !job->is_ended)
             advance(job);
@@ -484,7 +478,7 @@ void fl__look_jobs(struct fl_node *node)
 
 void fl__look_end(struct fl_node *node)
 {
-    for (uint32_t k = 0; k < JOBS_MAX; k++) {
+    for (uint32_t k = 0; node->jobs && k < JOBS_MAX; k++) {
         struct job *job = &node->jobs->jobs[k];
         if (job->is_used && !job->is_ended)
             end(job, FL_ESTOPPED);
@@ -509,7 +503,9 @@ int fl_node_log(struct fl_node *node, fl_index first, fl_index last,
         return FL_ESTOPPED;
     if (first == 0 || first > last)
         return FL_EINVAL;
-    for (uint32_t k = 0; k < JOBS_MAX; k++) {
+    if (!node->jobs)
+        node->jobs = calloc(1, sizeof *node->jobs);
+    for (uint32_t k = 0; node->jobs && k < JOBS_MAX; k++) {
         struct job *job = &node->jobs->jobs[k];
         if (job->is_used)
             continue;

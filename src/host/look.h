@@ -9,7 +9,6 @@
 
 struct fl_node;
 
-FL_MUST_USE int fl__look_create(struct fl_node *node);
 void fl__look_destroy(struct fl_node *node);
 void fl__look_jobs(struct fl_node *node); /* Advances the requested reads of the log. */
 void fl__look_end(struct fl_node *node);  /* Ends all such reads. */

@@ -75,6 +75,8 @@ void fl__group_init(struct fl__group_io *group, struct fl__loop *loop)
 
 void fl__group_touch(struct fl__group_io *group)
 {
+    if (group->node && group->flush && fl__link_is_alone(&group->in_due))
+        fl__driver_prefetch(group->node);
     fl__link_append(&group->loop->due, &group->in_due);
 }
 

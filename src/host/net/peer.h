@@ -17,13 +17,19 @@
 
 struct fl__replica;
 
+/* A heartbeat touches only the first fields, and the member's id. */
 struct fl__slot {
     bool used;
+    bool is_up;                  /* The other side has accepted us on this channel or the one before it. */
+    struct fl__channel *channel; /* The connection whose greeting was accepted. */
+    uint64_t boot, pass;         /* Of its process. */
+    fl_term term_promised;       /* The highest term that it has sent; a lower one shows a rollback. */
+    /* What the node keeps about this member. The transport never reads it. It is set in every slot below
+     * slot_count, also in an unused one. */
+    struct fl__replica *replica;
     struct fl__transport *transport;
     struct fl_node_member member; /* Its id from the greeting, or from the configuration. */
-    struct fl__channel *channel;  /* The connection whose greeting was accepted. */
     struct fl__channel *dialling; /* An outgoing connection that is not greeted yet. */
-    bool is_up;                   /* The other side has accepted us on this channel or the one before it. */
     bool is_connecting;
     struct fl_io_op connect;
     fl_time_us connect_deadline, dial_at;
@@ -38,22 +44,17 @@ struct fl__slot {
     bool is_of_working_cluster;        /* By its greeting: see node/succession.c. */
     fl_time_us up_at;                  /* Since when it is up. */
     fl_time_us alone_at;               /* When it was added, or its last connection ended. */
-    bool is_brief;       /* The last connection was short-lived. New ones are logged only once one lasts. */
-    uint64_t boot, pass; /* Of its process. */
+    bool is_brief; /* The last connection was short-lived. New ones are logged only once one lasts. */
     /* When its last two restarts were seen, the later one first; 0: never. */
     fl_time_us restarted_at[2];
     uint32_t level;              /* The highest level that it supports; 0: it has not greeted yet. */
     fl_time_us level_at;         /* When `level` last changed. */
     struct fl__peer_state state; /* As it last reported. */
-    fl_term term_promised;       /* The highest term that it has sent; a lower one shows a rollback. */
     int logged_error;            /* What was logged last, so that each outage is logged once. */
     enum fl__refusal logged_refusal;
     enum fl_refusal refuses, is_refused; /* As in struct fl_node_peer. */
     uint64_t duplicate_boot;             /* The boot nonce of a second process with this identity. */
     fl_time_us duplicate_at;
-    /* What the node keeps about this member. The transport never reads it. It is set in every slot below
-     * slot_count, also in an unused one. */
-    struct fl__replica *replica;
 };
 
 /* A slot is reused only when no operation for its last member is in flight. */

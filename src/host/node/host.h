@@ -113,7 +113,7 @@ struct fl_node {
     struct fl__snapshot_tasks *snapshot_tasks;     /* snapshot/tasks.h */
     struct fl__on_disk_tasks *on_disk_tasks;       /* on_disk/tasks.h; NULL without fl_node_on_disk() */
     struct fl__placement *placement;               /* placement/placement.c */
-    struct fl__log_jobs *jobs;                     /* look.c */
+    struct fl__log_jobs *jobs;                     /* look.c; NULL until fl_node_log() */
     struct fl__lifecycle *lifecycle;               /* lifecycle.c */
 
     struct fl_machine machine;
