@@ -11,6 +11,7 @@
 #include "host/snapshot/tasks.h"
 
 #define FIRST_PAUSE_US 1000
+#define FAILED_PAUSE_US 10000000 /* A marker that yields no snapshot only adds a file to the log. */
 #define RUNNING_MAX_US 10000000
 
 static bool is_saving(const struct fl_node *node)
@@ -23,7 +24,7 @@ static bool is_saving(const struct fl_node *node)
 static bool can_compact(const struct fl_node *node)
 {
     return node->status.has_leader && node->snapshots.is_given &&
-           fl__node_level(node) >= FL__LEVEL_SNAPSHOTS && !is_saving(node) &&
+           fl__node_level(node) >= FL__LEVEL_SNAPSHOTS && !is_saving(node) && !node->snapshot_tasks->rescue &&
            fl__retention_allows(node, fl__snapshot_files_newest(node).index);
 }
 
@@ -41,10 +42,13 @@ bool fl__shrink_begin(struct fl_node *node)
     if (!is_worthwhile(node) || !can_compact(node))
         return false;
     const fl_index compacted = fl__wal_compacted(node->wal);
-    const fl_time_us pause_us = compacted == shrink->compacted ? shrink->pause_us : 0;
+    const fl_index snapshot = fl__snapshot_files_newest(node).index;
+    fl_time_us pause_us = compacted == shrink->compacted ? shrink->pause_us : 0;
+    if (pause_us > 0 && snapshot == shrink->snapshot && pause_us < FAILED_PAUSE_US)
+        pause_us = FAILED_PAUSE_US;
     if (fl__node_now(node) < shrink->began_at + pause_us)
         return false;
-    *shrink = (struct fl__shrink){compacted, node->now, fl__backoff(pause_us, FIRST_PAUSE_US)};
+    *shrink = (struct fl__shrink){snapshot, compacted, node->now, fl__backoff(pause_us, FIRST_PAUSE_US)};
     fl__wal_give_way(node->wal);
     /* A marker would make each member compute the checksum of a state on disk. */
     if (node->snapshots.is_on_disk && node->applier.applied > fl__snapshot_files_newest(node).index)

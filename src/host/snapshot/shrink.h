@@ -11,7 +11,7 @@ struct fl_node;
 
 /* Valid when zeroed. */
 struct fl__shrink {
-    fl_index compacted; /* When the last step began. */
+    fl_index snapshot, compacted; /* When the last step began. */
     fl_time_us began_at;
     fl_time_us pause_us; /* Doubles with each step that frees nothing. */
 };

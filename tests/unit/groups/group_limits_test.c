@@ -1,8 +1,8 @@
 /* group_limits_test.c - the budgets of a process hold, and no group keeps one from the others. */
+#include <fairlead/on_disk.h>
+
 #include "support/group_set.h"
 #include "support/test.h"
-
-#include <stdlib.h>
 
 enum { KIB = 1 << 10, MIB = 1 << 20 };
 
@@ -206,6 +206,78 @@ TEST(test_an_idle_log_shrinks_with_the_free_space_and_then_rests)
     assert_int_equal(set_status(process->members).snapshot, snapshot);
     set_close(process->members);
     assert_int_equal(status_of(process).log_size, 0);
+    set_destroy(set);
+}
+
+TEST(test_a_log_keeps_its_size_while_a_backup_prevents_snapshots)
+{
+    struct group_set *set = set_start_all(create(1, KIB), 1);
+    struct set_process *process = set->processes;
+    fill(process, 0, 1, 32);
+    const uint64_t size = status_of(process).log_size;
+    assert_int_equal(fl_node_rescue(process->members->node, &(uint64_t){0}, &(char){0}, 1), 1);
+    fl__disk_set_capacity(process->disk, fl__disk_used(process->disk) + 3 * size);
+    pass(set, 20);
+    assert_int_equal(status_of(process).log_size, size);
+    pass(set, 50); /* The backup expires. */
+    assert_true(status_of(process).log_size < size);
+    set_destroy(set);
+}
+
+static struct fl_position stored_position;
+
+static void store(void *state, const struct fl_entry *entry, struct fl_request *request)
+{
+    struct set_member *member = state;
+    fl_node_position(member->node, entry, &stored_position);
+    member->is_asking &= !request;
+}
+
+static int sync_state(void *state, struct fl_position *position)
+{
+    (void)state;
+    *position = stored_position;
+    return FL_OK;
+}
+
+/* A group of one member transfers no state. */
+static void transfer_state(void)
+{
+    fail();
+}
+
+static void on_opened_on_disk(void *state, struct fl_node *node, const struct fl_error_report *report)
+{
+    struct fl_on_disk functions = {.sync = sync_state};
+    functions.open_view = (__typeof__(functions.open_view))transfer_state;
+    functions.read_view = (__typeof__(functions.read_view))transfer_state;
+    functions.close_view = (__typeof__(functions.close_view))transfer_state;
+    functions.receive = (__typeof__(functions.receive))transfer_state;
+    functions.install = (__typeof__(functions.install))transfer_state;
+    functions.discard = (__typeof__(functions.discard))transfer_state;
+    assert_int_equal(report->error, FL_OK);
+    assert_int_equal(fl_node_resume_at(node, &stored_position, NULL), FL_OK);
+    assert_int_equal(fl_node_on_disk(node, &functions), FL_OK);
+    ((struct set_member *)state)->node = node;
+}
+
+TEST(test_the_log_of_a_state_on_disk_stays_within_the_budget)
+{
+    struct group_set *set = create(1, 0);
+    struct set_process *process = set->processes;
+    struct fl_machine machine = set_machine(process->members);
+    struct fl_node_options options;
+    uint8_t cluster_id[16];
+    set_node_options(process->members, &options, cluster_id);
+    lead_in_first(process->members, &options, &machine);
+    machine.apply = store;
+    process->options.log_size_max = (uint64_t)3 * MIB;
+    assert_int_equal(set_start(process), FL_OK);
+    assert_int_equal(fl_group_open(process->groups, 0, &options, &machine, on_opened_on_disk, NULL), FL_OK);
+    pass(set, 2);
+    fill(process, 0, 1, 128);
+    pass(set, 2);
+    assert_in_range(status_of(process).log_size, 1, 3 * MIB / 4);
     set_destroy(set);
 }
 
