@@ -49,8 +49,38 @@ TEST(test_no_request_of_an_idle_group_waits_for_a_heartbeat)
         assert_int_equal(fl_node_snapshot(leader->node), FL_OK);
         fl__world_advance(set->world, AT_ONCE_US);
         assert_true(set_status(leader).snapshot > last);
+        rest(set);
+        set_close(leader);
+        assert_int_equal(set_open(leader), FL_OK);
+        fl__world_advance(set->world, AT_ONCE_US);
+        assert_int_equal(leader->count, count); /* It has loaded the snapshot. */
         set_destroy(set);
     }
+}
+
+static void on_line(void *context, const struct fl_log_line *line)
+{
+    (void)context, (void)line;
+}
+
+static void on_log_read(void *context, int result)
+{
+    struct set_member *member = context;
+    member->is_asking = false;
+    member->outcome = result;
+}
+
+TEST(test_a_completed_read_of_a_file_waits_for_no_heartbeat)
+{
+    struct group_set *set = set_create(3);
+    set->adjust = slow_down;
+    rest(set_start_all(set, 1));
+    struct set_member *member = set->processes[1].members;
+    set_close(member); /* That empties its cache. */
+    assert_int_equal(set_open(member), FL_OK);
+    rest(set);
+    assert_answered_at_once(member, fl_node_log(member->node, 1, 1, on_line, on_log_read, member));
+    set_destroy(set);
 }
 
 TEST(test_heartbeats_make_no_other_task_due)
