@@ -392,7 +392,10 @@ static void start_batch(struct fl__wal *wal)
     wal->is_writing = true;
     write_batch(wal);
     fl__prepare_count_write(&wal->preparer, need);
-    if (fl__prepare_is_idle(&wal->preparer) && !wal->is_closing && fl__room_for_next(wal))
+    /* Thousands of quiet groups would each make a file at every start. */
+    const bool is_quiet = fl__wal_written(wal) < wal->options.first_segment_size / 8 &&
+                          !wal->is_behind_marker && !wal->may_need_space;
+    if (!is_quiet && fl__prepare_is_idle(&wal->preparer) && !wal->is_closing && fl__room_for_next(wal))
         fl__room_prepare(wal, fl__wal_next_size(wal), false);
     if (wal->may_need_space)
         fl__prepare_hurry(&wal->preparer);

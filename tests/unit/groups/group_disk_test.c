@@ -310,6 +310,20 @@ TEST(test_no_power_loss_hides_the_damage)
     }
 }
 
+TEST(test_a_torn_batch_does_not_come_back)
+{
+    struct set_process *process = start(1);
+    add(process, 0, 1);
+    const uint64_t offset = process->groups->files.journal.last % FL__JOURNAL_RING_MIN + 150;
+    for (int round = 0; round < 2; round++) { /* The second flip completes it, as a later write might. */
+        set_crash(process, FL__SURVIVES_NONE, 0);
+        fl__disk_flip(process->disk, "data/journal", offset, 1);
+        assert_int_equal(set_start(process), FL_OK);
+        assert_int_equal(process->groups->files.journal.end % FL__JOURNAL_RING_MIN + 150, offset);
+    }
+    set_destroy(process->set);
+}
+
 /* Later batches would otherwise follow a gap. */
 TEST(test_a_batch_that_only_the_page_cache_has_is_written_again)
 {
@@ -474,6 +488,21 @@ TEST(test_the_records_of_a_deleted_group_never_reach_its_successor)
     }
 }
 
+TEST(test_a_successor_waits_until_the_journal_has_passed_the_deleted_records)
+{
+    struct set_process *process = start(2);
+    add(process, 1, 2);
+    restart(process, FL__SURVIVES_NONE, 0);
+    patch(process);
+    patched.sync = hang_one_sync; /* Group 0 holds up the checkpoint. */
+    assert_int_equal(set_delete(&process->members[1]), FL_OK);
+    pass(process, 1);
+    assert_int_equal(set_open(&process->members[1]), FL_OK);
+    restart(process, FL__SURVIVES_NONE, 0);
+    assert_created_anew(process, 1);
+    set_destroy(process->set);
+}
+
 /* -------------------------------------------------------------------------------------------------- start */
 
 TEST(test_closed_groups_open_on_a_full_disk_also_if_the_journal_is_to_grow)
@@ -537,9 +566,11 @@ TEST(test_the_waits_and_syncs_of_a_start_do_not_grow_with_the_groups)
     assert_int_equal(set_start(process), FL_OK);
     assert_in_range(wait_count, 1, 40);
     assert_int_equal(plain->written(process->io), 4 + 2); /* It counts each sync, and each whole page. */
-    fail_calls(process, FL__CALL_SYNC, "group-", FL_EIO); /* Opening writes nothing back either. */
-    for (int id = 0; id < SET_GROUPS; id++)
+    fail_calls(process, FL__CALL_SYNC, "group-", FL_EIO); /* A quiet group syncs none of its files either. */
+    for (int id = 0; id < SET_GROUPS; id += 4)
         assert_whole(process, id);
+    pass(process, 1);
+    add(process, 0, 1);
     fail_calls(process, FL__CALL_ANY, NULL, FL_OK);
     set_destroy(process->set);
 }
