@@ -63,15 +63,41 @@ static void restart(struct set_process *process, int count)
 
 TEST(test_a_command_without_a_majority_times_out_beside_a_busy_group)
 {
-    struct group_set *set = set_start_all(create(2, 0), 2);
+    struct group_set *set = set_start_all(create(3, 0), 2);
     struct set_member *members = set->processes[0].members;
-    set_close(&set->processes[1].members[0]);
+    for (int n = 1; n < 3; n++)
+        set_close(&set->processes[n].members[0]);
+    pass(set, 3);
     assert_int_equal(set_propose(&members[0], "+", 1), FL_OK);
     for (int k = 0; k < 8; k++) {
         assert_int_equal(set_add(&members[1]), FL_OK);
         pass(set, 1);
     }
     assert_false(members[0].is_asking);
+    set_destroy(set);
+}
+
+static void time_out_soon(struct set_member *member, struct fl_node_options *options,
+                          struct fl_machine *machine)
+{
+    lead_in_first(member, options, machine);
+    options->request_timeout_us = (fl_time_us)2 * SET_SECOND;
+}
+
+TEST(test_a_command_that_no_follower_stores_times_out_beside_a_busy_group)
+{
+    struct group_set *set = create(2, 0);
+    struct set_member *members = set->processes[0].members;
+    set->adjust = time_out_soon;
+    set_start_all(set, 1)->founder_count = 1;
+    assert_int_equal(set_open(&members[1]), FL_OK);
+    fl__memory_hang(set->processes[1].io, fl__world_now(set->world) + (fl_time_us)10 * SET_SECOND);
+    assert_int_equal(set_propose(&members[0], "+", 1), FL_OK);
+    for (int k = 0; k < 5; k++) {
+        assert_int_equal(set_add(&members[1]), FL_OK);
+        pass(set, 1);
+    }
+    assert_int_equal(members[0].outcome, FL_EUNKNOWN);
     set_destroy(set);
 }
 
@@ -181,7 +207,8 @@ TEST(test_small_groups_write_more_than_the_disk_of_their_follower_holds)
     for (int round = 1; round <= 2; round++) {
         fill(&set->processes[0], 0, 4, 32);
         assert_int_equal(set_status(&follower->members[0]).role, FL_FOLLOWER);
-        assert_true(status_of(follower).log_size < status_of(follower).log_size_max);
+        pass(set, 2);
+        assert_in_range(status_of(follower).log_size, 1, status_of(follower).log_size_max / 4);
         set_crash(follower, FL__SURVIVES_SOME, (uint64_t)round);
         restart(follower, 4);
         pass(set, 3);
