@@ -98,7 +98,7 @@ static struct cost measure(const struct burst *burst, uint32_t busy)
         cost.time_us += SET_SECOND / 10;
     }
     set->world->settings.on_send = NULL;
-    fl__world_advance(set->world, 2 * SET_SECOND);
+    fl__world_advance(set->world, 4 * SET_SECOND); /* Frames may have piled up. */
     cost.elections = sum_terms(set, burst->groups) - terms;
     print_message("%u of %u groups: %u elections, %u kB, %u ms\n", busy, burst->groups,
                   (unsigned)cost.elections, (unsigned)(cost.sent_size / 1000),
