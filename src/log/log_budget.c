@@ -1,11 +1,11 @@
 /* log_budget.c - divides one limit among the logs of many groups.
  *
- * A third of the limit is reserved for the logs in equal parts. A log grows beyond its part only while all logs
- * together stay within the other two thirds, and leave half of this log's size free there. So a log that is
- * never compacted stops at 4/9 of the limit. Compaction begins well before any refusal, at a quarter.
+ * A third of the limit is reserved for the logs in equal parts. A log grows beyond its part only while all
+ * logs together stay within the other two thirds, and leave half of this log's size free there. So a log that
+ * is never compacted stops at 4/9 of the limit. Compaction begins well before any refusal, at a quarter.
  *
- * The limit is checked when a file takes space, and a refusal looks like a full disk. So it holds on followers
- * too. A log always gets a second file, because it can be compacted only by whole files. */
+ * The limit is checked when a file takes space, and a refusal looks like a full disk. So it holds on
+ * followers too. A log always gets a second file, because it can be compacted only by whole files. */
 #include "records.h"
 
 #define RESERVED_PART 3

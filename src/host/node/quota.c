@@ -36,7 +36,7 @@ static struct fl__quota *find_or_add(struct fl__budget *budget, const char *name
     struct fl__quota *quota = calloc(1, sizeof *quota);
     if (!quota)
         return NULL;
-    memcpy(quota->name, name, strlen(name));
+    memcpy(quota->name, name, strlen(name) + 1);
     quota->size_max =
         budget->cache_size_max / CACHE_PART > QUOTA_MIN ? budget->cache_size_max / CACHE_PART : QUOTA_MIN;
     fl__link_init(&quota->waiting);
@@ -165,6 +165,7 @@ static bool is_stuck(const struct fl__claim *claim)
 static void mark_overdue(struct fl__quota *quota)
 {
     for (struct fl__link *link = quota->held.next; link != &quota->held; link = link->next) {
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): fl__claim_end() takes a claim out of its list. */
         if (is_stuck(claim_of(link))) {
             discount(claim_of(link));
             claim_of(link)->state = FL__CLAIM_OVERDUE;

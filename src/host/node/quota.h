@@ -23,8 +23,8 @@ struct fl__claim {
     struct fl_node *node;
     struct fl__slot *slot; /* The follower; NULL: the state machine. */
     uint64_t size;
-    /* Both are called outside the node's flush, and may end this claim but no other. The first follows a wait.
-     * The second is called a few times a second, and may be NULL. */
+    /* Both are called outside the node's flush, and may end this claim but no other. The first follows a
+     * wait. The second is called a few times a second, and may be NULL. */
     void (*on_granted)(struct fl__claim *claim), (*on_tick)(struct fl__claim *claim);
 
     /* Set by quota.c. */

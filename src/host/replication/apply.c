@@ -109,7 +109,8 @@ static fl_index last_readable(const struct fl_node *node, fl_index first, fl_ind
 
 static void on_granted(struct fl__claim *claim);
 
-/* Whether the node may read now. A group needs a claim for that, which lasts until the entries are applied. */
+/* Whether the node may read now. A group needs a claim for that, which lasts until the entries are
+ * applied. */
 static bool claim_memory(struct fl_node *node)
 {
     if (!node->share.budget)

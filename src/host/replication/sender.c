@@ -239,7 +239,8 @@ static void on_granted(struct fl__claim *claim)
     send_or_load(claim->node, claim->slot, &append->message, append->size_max, count, size);
 }
 
-/* A follower that only waits for its turn is not stalled: the leader stays, and its commands do not time out. */
+/* A follower that only waits for its turn is not stalled: the leader stays, and its commands do not time
+ * out. */
 static void on_tick(struct fl__claim *claim)
 {
     struct fl_node *node = claim->node;

@@ -10,7 +10,8 @@
  *
  * A receiver withdraws its announcement when the transfer fails or stalls, and the retention ends soon after.
  * Each node also protects itself, whatever the receiver says: it gives up if the same transfer begins again
- * and again, if the log is half full, or if the disk or the budget of all logs runs short. The log is then compacted at once. */
+ * and again, if the log is half full, or if the disk or the budget of all logs runs short. The log is then
+ * compacted at once. */
 #include "host/snapshot/retention.h"
 
 #include "host/common/deadline.h"

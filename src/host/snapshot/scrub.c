@@ -333,7 +333,7 @@ int fl__scrub_take(struct fl_node *node, const struct fl__slot *slot, const stru
 static void hold_turn(struct fl_node *node, fl_time_us until)
 {
     const fl_time_us turn_until = node->snapshot_tasks->scrubber->turn_until;
-    if (node->now < turn_until)
+    if (node->share.budget && node->now < turn_until)
         node->share.budget->scrubbed_until = until < turn_until ? until : turn_until;
 }
 

@@ -1,7 +1,7 @@
 /* shrink.h - compacts a group's log early, because the logs of all groups take too much space.
  *
- * Each step asks the leader for one snapshot marker, so it works on followers too. A marker also makes the log
- * continue in a new file. So a few steps shrink even an idle log to two small files. */
+ * Each step asks the leader for one snapshot marker, so it works on followers too. A marker also makes the
+ * log continue in a new file. So a few steps shrink even an idle log to two small files. */
 #ifndef FL_HOST_SNAPSHOT_SHRINK_H
 #define FL_HOST_SNAPSHOT_SHRINK_H
 
