@@ -182,6 +182,7 @@ struct fl__memory_failure {
     uint64_t skip, count;
     int error;
     bool reverts;
+    bool hangs; /* The calls end only with a crash, or with the end of fl__memory_hang(). */
 };
 void fl__memory_fail(struct fl_io *io, const struct fl__memory_failure *failure);
 

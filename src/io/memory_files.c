@@ -339,6 +339,8 @@ static void submit(struct fl__request *request, const char *path)
                                   time_of(request->moving_size, settings->disk_rate) +
                                   fl__memory_draw(&engine->world->random, settings->file_time_us_min,
                                                   settings->file_time_us_max));
+    if (request->error && engine->failure.hangs)
+        fl__request_post(request, UINT64_MAX / 2);
     if (engine->call_count == engine->crash_at)
         fl__memory_crash(&engine->io);
 }

@@ -148,6 +148,10 @@ static const char *const names[FL__MARK_COUNT] = {
     [FL__MARK_JOURNAL_REPLAYED] = "a process of several groups started with writes in its journal",
     [FL__MARK_JOURNAL_WRAPPED] = "a journal used its space a second time",
     [FL__MARK_GROUP_REOPENED] = "a group was closed and opened again while the others ran",
+    [FL__MARK_GROUP_FAILED] = "a group was closed after a write to its log had failed",
+    [FL__MARK_GROUP_SPARED] = "a group opened although a bit of the journal was flipped",
+    [FL__MARK_GROUP_REFUSED] = "a group was refused because a bit of the journal was flipped",
+    [FL__MARK_LOG_BUDGET] = "the logs of a process's groups came near their budget",
     [FL__MARK_GROUP_DELETED] = "a group was deleted, and its id was used again",
     [FL__MARK_LASTING_SLOW_SYNC] = "lasting fault: syncs were slow",
     [FL__MARK_LASTING_HUNG_DISK] = "lasting fault: a disk hung",
@@ -176,12 +180,20 @@ static const char *const names[FL__MARK_COUNT] = {
         "lasting fault: a group that applied nothing got more entries than the cache holds",
     [FL__MARK_MISUSE_TRANSFERS] =
         "lasting fault: a group needed a snapshot while another group's transfer stalled",
+    [FL__MARK_MISUSE_SCRUBBING] = "lasting fault: a group's log grew faster than its scrub read it",
     [FL__MARK_MISUSE_LINK] = "lasting fault: a group filled a slow link",
+    [FL__MARK_MISUSE_BURSTS] = "lasting fault: bursts over many groups filled a slow link",
+    [FL__MARK_MISUSE_DISK_SPACE] = "lasting fault: groups wrote more than their disks hold",
     [FL__MARK_MISUSE_JOURNAL] = "lasting fault: a group flooded the journal",
+    [FL__MARK_MISUSE_UNWRITABLE] = "lasting fault: a group stopped because its log could not be written",
     [FL__MARK_MISUSE_DESCRIPTORS] =
         "lasting fault: a group had more log files than its process may keep open",
     [FL__MARK_MISUSE_COROUTINES] = "lasting fault: a group was opened while other groups used all coroutines",
     [FL__MARK_MISUSE_THREAD] = "lasting fault: a group's slow apply() blocked the thread",
+    [FL__MARK_MISUSE_LOG_BUDGET] =
+        "lasting fault: a group without snapshots used up its part of the log budget",
+    [FL__MARK_MISUSE_DISK_HOARDED] = "lasting fault: a group without snapshots used up its part of the disk",
+    [FL__MARK_MISUSE_HUNG_FILE] = "lasting fault: a group stopped because a write to its log hung",
 };
 
 #define MORE_WORDS (sizeof((struct fl_sim_result *)NULL)->more_marks / sizeof(uint64_t))

@@ -96,7 +96,8 @@ static void check_leader(struct watch *watch, int leader)
     require_recent(watch, "A1", "the cluster", "has had no leader for", watch->led_at);
     if (term == watch->term)
         return;
-    if (watch->is_settled && !watch->needs_sick_member && life->lasting.handed_term < watch->term)
+    const bool may_fall = watch->needs_sick_member || (life->misuse.row && life->misuse.row->pauses_all);
+    if (watch->is_settled && !may_fall && life->lasting.handed_term < watch->term)
         fail(watch, "A2", "an able leader", "loses its role without a transfer after", watch->began_at);
     watch->term = term;
     watch->is_settled = false;

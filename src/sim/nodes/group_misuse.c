@@ -11,6 +11,9 @@
 
 #define KIB ((uint64_t)1024)
 #define PENDING_SIZE (64 * KIB)
+#define DISK_ROOM (4096 * KIB)
+#define BURST_GROUPS 64
+#define OFFENDER_LOG "group-3/log-"
 
 static struct fl__life_node *next_of(const struct fl__life_node *node)
 {
@@ -53,6 +56,10 @@ static bool hold_pending_bytes(struct fl__life_node *target)
 {
     close_majority(target);
     load(target, FL__NEIGHBOR_DEPTH, PENDING_SIZE / 4);
+    struct fl__neighbor *witness = fl__neighbor_on(target, FL__WITNESS);
+    fl__neighbor_propose(witness, 2, 1);
+    if (witness->outcome == FL_EFULL && target->life->lasting.large_size == 0) /* That exceeds the budget. */
+        fl__neighbor_fail(witness, "A1", "has no room for two small commands");
     return offender_on(target)->outcome == FL_EFULL && fl__neighbor_status(offender_on(target)).refused > 0;
 }
 
@@ -100,6 +107,18 @@ static bool stall_transfer(struct fl__life_node *target)
     return !fl__neighbor_on(target, FL__WITNESS)->faults.stays_closed;
 }
 
+static void scrub_often(struct fl_node_options *options, uint32_t id)
+{
+    options->scrub_every_us = (id == FL__OFFENDER ? 2 : 4) * options->election_timeout_us;
+    options->scrub_rate = id == FL__OFFENDER ? 4 * KIB : options->scrub_rate;
+}
+
+/* The log grows faster than the scrub reads it. */
+static bool outrun_scrub(struct fl__life_node *target)
+{
+    return load(target, 1, 6 * KIB) > 24 * KIB && fl__neighbor_status(offender_on(target)).is_scrubbing;
+}
+
 /* ----------------------------------------------------------------------------------------------- the link */
 
 static void slow_down_links(const struct fl__life_node *target, uint32_t rate)
@@ -127,6 +146,22 @@ static bool send_bursts(struct fl__life_node *target)
 
 /* ----------------------------------------------------------------------------------------------- the disk */
 
+/* The disks have room for a part of what is written, and each log is far below its own limit. */
+static bool fill_disks(struct fl__life_node *target)
+{
+    return load(target, 1, 32 * KIB) > DISK_ROOM;
+}
+
+static bool hoard_log(struct fl__life_node *target)
+{
+    const int outcome = offender_on(target)->outcome;
+    for (uint32_t n = 0; n < target->life->plan.count; n++)
+        offender_on(&target->life->nodes[n])->faults.takes_no_snapshots = true;
+    load(target, 1, 64 * KIB);
+    offender_on(target)->faults.repeat_count = 3;
+    return outcome == FL_ELOGFULL || outcome == FL_ENOSPC;
+}
+
 /* The commands are small enough for the journal, and come more often than act() is called. */
 static bool flood_journal(struct fl__life_node *target)
 {
@@ -134,6 +169,28 @@ static bool flood_journal(struct fl__life_node *target)
     offender_on(target)->faults.repeat_count = 32;
     return load(target, 1, 2 * KIB) > 0 && groups &&
            offender_on(target)->served_size > groups->files.journal.head.ring_size;
+}
+
+static bool break_log(struct fl__life_node *target, const struct fl__memory_failure *failure)
+{
+    offender_on(target)->faults.disk = failure;
+    fl__neighbors_break_disk(target);
+    load(target, 1, KIB);
+    return fl__neighbor_status(offender_on(target)).disk_error != FL_OK;
+}
+
+static bool fail_writes(struct fl__life_node *target)
+{
+    static const struct fl__memory_failure failure = {FL__CALL_WRITE, OFFENDER_LOG, .count = UINT64_MAX,
+                                                      .error = FL_EIO};
+    return break_log(target, &failure);
+}
+
+static bool hang_writes(struct fl__life_node *target)
+{
+    static const struct fl__memory_failure failure = {FL__CALL_WRITE, OFFENDER_LOG, .count = UINT64_MAX,
+                                                      .error = FL_EIO, .hangs = true};
+    return break_log(target, &failure);
 }
 
 static void use_small_files(struct fl_node_options *options, uint32_t id)
@@ -180,11 +237,19 @@ static const struct fl__misuse_row rows[] = {
     {FL__MARK_MISUSE_PENDING, FL_SIM_ISOLATE, hold_pending_bytes, 1, 3, .mixes = true},
     {FL__MARK_MISUSE_CACHE, FL_SIM_HANG, stop_applying, 1, 3, .mixes = false},
     {FL__MARK_MISUSE_TRANSFERS, FL_SIM_LATE, stall_transfer, 1, 3, .configure = send_slowly},
+    {FL__MARK_MISUSE_SCRUBBING, FL_SIM_SLOW_READ, outrun_scrub, 1, 1, .configure = scrub_often},
     {FL__MARK_MISUSE_LINK, FL_SIM_LATE, send_bursts, 1, 3, .must_serve = true},
+    {FL__MARK_MISUSE_BURSTS, FL_SIM_LATE, send_bursts, BURST_GROUPS, 3, .must_serve = true},
+    {FL__MARK_MISUSE_DISK_SPACE, FL_SIM_DISK_FULL, fill_disks, 4, 3, .must_serve = true,
+     .disk_room = DISK_ROOM},
     {FL__MARK_MISUSE_JOURNAL, FL_SIM_SLOW_DISK, flood_journal, 1, 1, .must_serve = true, .mixes = true},
+    {FL__MARK_MISUSE_UNWRITABLE, FL_SIM_DISK_FAILS, fail_writes, 1, 3, .mixes = true},
     {FL__MARK_MISUSE_DESCRIPTORS, FL_SIM_DISK_FULL, make_many_files, 1, 1, .configure = use_small_files},
     {FL__MARK_MISUSE_COROUTINES, FL_SIM_CRASH, occupy_coroutines, FL__LOOP_FIBERS + 1, 1, .mixes = false},
     {FL__MARK_MISUSE_THREAD, FL_SIM_PAUSE, apply_slowly, 1, 1, .must_serve = true},
+    {FL__MARK_MISUSE_LOG_BUDGET, FL_SIM_DISK_FULL, hoard_log, 1, 3, .log_size_max = 2048 * KIB},
+    {FL__MARK_MISUSE_DISK_HOARDED, FL_SIM_DISK_FULL, hoard_log, 1, 3, .disk_room = DISK_ROOM},
+    {FL__MARK_MISUSE_HUNG_FILE, FL_SIM_HANG, hang_writes, 1, 3, .pauses_all = true},
 };
 
 struct fl__group_misuse fl__group_misuse_draw(const struct fl__life_plan *plan, uint32_t without)
@@ -199,8 +264,9 @@ struct fl__group_misuse fl__group_misuse_draw(const struct fl__life_plan *plan, 
                                      .is_alone = !row->mixes || fl__chance_is(&chance, 500)};
 }
 
-void fl__group_misuse_limit(struct fl_groups_options *options)
+void fl__group_misuse_limit(const struct fl__misuse_row *row, struct fl_groups_options *options)
 {
+    options->log_size_max = row->log_size_max;
     options->pending_size_max = PENDING_SIZE;
     options->transfers_max = 1;
 }
@@ -212,6 +278,8 @@ void fl__group_misuse_prepare(struct fl_sim_life *life)
     const struct fl__misuse_row *row = life->misuse.row;
     if (!row)
         return;
+    for (uint32_t n = 0; row->disk_room != 0 && n < life->plan.count; n++)
+        fl__disk_set_capacity(life->nodes[n].disk, fl__disk_used(life->nodes[n].disk) + row->disk_room);
     fl__neighbors_add(life, life->misuse.target + (uint32_t)(life->plan.seed % 2), life->plan.count);
     for (uint32_t k = 0; k < row->group_count; k++)
         fl__neighbors_add(life, life->misuse.target, row->member_count);
@@ -232,6 +300,6 @@ bool fl__group_misuse_work(struct fl_sim_life *life)
 void fl__group_misuse_restart(struct fl_sim_life *life)
 {
     struct fl__life_node *target = &life->nodes[life->misuse.target];
-    if (life->misuse.row && offender_on(target)->is_unwritable && fl__node_runs(target))
+    if (life->misuse.row && offender_on(target)->faults.disk && fl__node_runs(target))
         fl__node_die(target, fl__chance_is(&life->lasting.chance, 500));
 }

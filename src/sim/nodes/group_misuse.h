@@ -29,7 +29,10 @@ struct fl__misuse_row {
     bool (*act)(struct fl__life_node *target);
     uint32_t group_count, member_count; /* Of the offenders. */
     bool must_serve;                    /* The offenders only overload the resource, and are not sick. */
-    bool mixes;                         /* Half of its runs have other lasting faults too. */
+    bool pauses_all;       /* A known limit: all groups wait for some seconds, so leaders may change. */
+    bool mixes;            /* Half of its runs have other lasting faults too. */
+    uint64_t log_size_max; /* Of each process; 0: only its disk limits the logs. */
+    uint64_t disk_room;    /* Free bytes on each disk before the groups are created; 0: no limit. */
     /* Changes the options of the witness or of an offender. May be NULL. */
     void (*configure)(struct fl_node_options *options, uint32_t id);
 };
@@ -44,7 +47,7 @@ struct fl__group_misuse {
 /* The misuse of a run with groups and lasting faults. */
 struct fl__group_misuse fl__group_misuse_draw(const struct fl__life_plan *plan, uint32_t without);
 /* Sets the limits of a process so that little data reaches them. */
-void fl__group_misuse_limit(struct fl_groups_options *options);
+void fl__group_misuse_limit(const struct fl__misuse_row *row, struct fl_groups_options *options);
 /* Creates the witness and the offenders. That needs all processes, so a run with a damaged disk drops its
  * misuse here. */
 void fl__group_misuse_prepare(struct fl_sim_life *life);

@@ -5,6 +5,7 @@
 #include "groups/engine/groups.h"
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
+#include "sim/nodes/journal_damage.h"
 #include "sim/nodes/life.h"
 #include "sim/nodes/neighbors.h"
 #include "sim/nodes/promises.h"
@@ -12,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ROOT "data"
+#define ROOT FL__GROUP_PROCESS_ROOT
 
 struct fl__group_process {
     struct fl__life_node *node;
@@ -44,26 +45,45 @@ struct fl__disk *fl__group_process_copy_disk(const struct fl__life_node *node, e
     return copy;
 }
 
-/* The offset and the size of the last batch that a start would replay. False: there is none. */
-static bool find_last_batch(struct fl__disk *disk, uint64_t *offset, size_t *size)
+/* Counts the batches that a start would replay, up to `count_max`. Gives the offset and the size of the last one
+ * that it has counted. */
+static uint64_t count_batches(struct fl__disk *disk, uint64_t count_max, uint64_t *offset, size_t *size)
 {
     struct fl__journal_head head;
     size_t file_size, next;
     const uint8_t *bytes = fl__disk_bytes(disk, ROOT "/journal-head", &file_size);
     if (!bytes || file_size < FL__JOURNAL_PAGE + FL__JOURNAL_HEAD_SIZE ||
         fl__journal_get_head(bytes + FL__JOURNAL_PAGE, &head) != FL_OK || head.ring_size == 0)
-        return false;
+        return 0;
     bytes = fl__disk_bytes(disk, ROOT "/journal", &file_size);
     if (!bytes || file_size < head.ring_size + fl__journal_batch_max(head.ring_size))
-        return false;
-    uint64_t end = head.tail, position;
-    while ((next = fl__journal_get_batch(bytes, &head, end % head.ring_size, &position)) > 0 &&
+        return 0;
+    uint64_t end = head.tail, position, count = 0;
+    while (count < count_max &&
+           (next = fl__journal_get_batch(bytes, &head, end % head.ring_size, &position)) > 0 &&
            position == end) {
         *offset = end % head.ring_size;
-        *size = (size_t)fl__journal_pages(next);
-        end += *size;
+        *size = next;
+        end += fl__journal_pages(next);
+        count++;
     }
-    return end > head.tail;
+    return count;
+}
+
+static void inspect_journal(const struct fl__life_node *node)
+{
+    const struct fl_sim_life *life = node->life;
+    struct fl__chance *chance = fl__neighbors_chance(life->neighbors);
+    uint64_t offset = 0;
+    size_t size = 0;
+    const uint64_t count = count_batches(node->disk, UINT64_MAX, &offset, &size);
+    if (count > 0)
+        fl__mark(life->result, FL__MARK_JOURNAL_REPLAYED);
+    if (count < 2 || (life->is_hurt && node->number == life->plan.victim) ||
+        (life->options->without >> FL_SIM_DAMAGE & 1) || !fl__chance_is(chance, 200))
+        return;
+    count_batches(node->disk, fl__chance_from(chance, 1, count - 1), &offset, &size);
+    fl__journal_damage_check(node, offset, size);
 }
 
 bool fl__group_process_hides_damage(const struct fl__life_node *node, const char *path, uint64_t offset)
@@ -72,8 +92,8 @@ bool fl__group_process_hides_damage(const struct fl__life_node *node, const char
     size_t size;
     if (strcmp(path, ROOT "/journal-head") == 0)
         return offset >= FL__JOURNAL_PAGE;
-    return strcmp(path, ROOT "/journal") == 0 && find_last_batch(node->disk, &last, &size) &&
-           offset - last < size;
+    return strcmp(path, ROOT "/journal") == 0 && count_batches(node->disk, UINT64_MAX, &last, &size) > 0 &&
+           offset - last < fl__journal_pages(size);
 }
 
 /* -------------------------------------------------------------------------------------------- the process */
@@ -111,6 +131,8 @@ void fl__group_process_close(struct fl__life_node *node, void (*closed)(void *co
     const struct fl__journal *journal = &process->groups->files.journal;
     if (journal->end > journal->head.ring_size)
         fl__mark(node->life->result, FL__MARK_JOURNAL_WRAPPED);
+    if (process->groups->limits.log_size_max != 0 && fl__log_budget_is_tight(&process->groups->budget.logs))
+        fl__mark(node->life->result, FL__MARK_LOG_BUDGET);
     process->closed = closed;
     process->closed_context = context;
     fl__neighbors_stop(node);
@@ -134,17 +156,24 @@ static void run_a_moment(struct fl_io *io)
     (void)io->vtable->wait(io, &pause);
 }
 
-/* A start may have another size of the journal, if the disk has room for it. */
-static int open_groups(struct fl__group_process *process, const struct fl_node_options *node_options)
+struct fl_groups_options fl__group_process_options(const struct fl__life_node *node)
 {
-    struct fl__life_node *node = process->node;
-    struct fl__chance *chance = fl__neighbors_chance(node->life->neighbors);
     struct fl_groups_options options;
     fl_groups_options_init(&options);
     options.directory = ROOT;
-    options.name = node_options->name;
-    options.listen = node_options->listen;
+    options.name = node->name;
+    options.listen = node->peer;
     options.set_id = (const uint8_t *)"set of processes";
+    options.journal_size = FL__JOURNAL_RING_MIN;
+    return options;
+}
+
+/* A start may have another size of the journal, if the disk has room for it. */
+static int open_groups(struct fl__group_process *process)
+{
+    struct fl__life_node *node = process->node;
+    struct fl__chance *chance = fl__neighbors_chance(node->life->neighbors);
+    struct fl_groups_options options = fl__group_process_options(node);
     size_t size = 0;
     (void)fl__disk_bytes(node->disk, ROOT "/journal", &size);
     const bool changes = fl__chance_is(chance, 100) && node->disk->capacity == UINT64_MAX;
@@ -154,8 +183,11 @@ static int open_groups(struct fl__group_process *process, const struct fl_node_o
         options.cache_size = node->life->plan.cache_size;
     options.pending_size_max = fl__chance_octave(chance, 16384, 1 << 20);
     options.transfers_max = (uint32_t)fl__chance_from(chance, 1, 2);
+    /* The large command of a run with lasting faults would never fit. */
+    if (fl__chance_is(chance, 300) && fl__life_compacts(node->life) && !node->life->options->lasting_faults)
+        options.log_size_max = fl__chance_octave(chance, 256 << 10, 4 << 20);
     if (node->life->misuse.row)
-        fl__group_misuse_limit(&options);
+        fl__group_misuse_limit(node->life->misuse.row, &options);
     options.log = on_line;
     options.context = process;
     return fl_groups_open(&process->groups, node->io, &options, &node->report);
@@ -167,17 +199,15 @@ int fl__group_process_open(struct fl__life_node *node, const struct fl_node_opti
                                           const struct fl_error_report *report))
 {
     struct fl__group_process *process = fl__memory_take(sizeof *process);
-    uint64_t offset;
-    size_t size;
     process->node = node;
     fl__neighbors_break_disk(node);
-    if (find_last_batch(node->disk, &offset, &size))
-        fl__mark(node->life->result, FL__MARK_JOURNAL_REPLAYED);
-    if (open_groups(process, options) != FL_OK) {
+    inspect_journal(node);
+    if (open_groups(process) != FL_OK) {
         free(process);
         return node->report.error;
     }
     node->groups = process;
+    fl__neighbors_list(node, process->groups);
     process->send = process->groups->vtable.send;
     process->groups->vtable.send = send_and_check;
     if (fl_group_open(process->groups, 0, options, machine, opened, &node->report) == FL_OK)

@@ -5,13 +5,14 @@
 #ifndef FL_SIM_NODES_GROUP_PROCESS_H
 #define FL_SIM_NODES_GROUP_PROCESS_H
 
-#include <fairlead/node.h>
+#include <fairlead/groups.h>
 
 #include "io/memory.h"
 
 struct fl__life_node;
 
-#define FL__GROUP_PROCESS_NODE "data/group-0"
+#define FL__GROUP_PROCESS_ROOT "data"
+#define FL__GROUP_PROCESS_NODE FL__GROUP_PROCESS_ROOT "/group-0"
 
 /* Among the runs of the simulator's own state machines: a quarter. */
 static inline bool fl__group_process_is_drawn(uint64_t seed)
@@ -19,6 +20,8 @@ static inline bool fl__group_process_is_drawn(uint64_t seed)
     return seed / 8 % 4 == 3;
 }
 
+/* The options that are the same at each start, with the smallest journal. */
+struct fl_groups_options fl__group_process_options(const struct fl__life_node *node);
 /* Waits until the node is open, or has failed to. `opened` is that of fl_group_open(), and must set
  * node->node and node->report. */
 FL_MUST_USE int fl__group_process_open(struct fl__life_node *node, const struct fl_node_options *options,

@@ -59,17 +59,27 @@ static fl_time_us check_memory(struct fl__isolation *isolation, const struct fl_
                           isolation->lean_at[node->number], isolation->exempt_at[node->number]);
 }
 
+/* The margin is for the journal, the snapshots, and the minimum that each log gets. */
+static void check_disk(const struct fl__life_node *node)
+{
+    const uint64_t budget = node->life->misuse.row->log_size_max;
+    if (budget != 0 && fl__life_compacts(node->life) && fl__disk_used(node->disk) > 2 * budget)
+        fl__neighbor_fail(fl__neighbor_on(node, FL__OFFENDER), "A4",
+                          "grows far beyond the budget of all logs");
+}
+
 static fl_time_us check_service(struct fl__isolation *isolation, const struct fl__life_node *node)
 {
     const struct fl__group_misuse *misuse = &node->life->misuse;
     const bool has_load = misuse->row->must_serve && node->number == misuse->target;
     const fl_time_us from = isolation->exempt_at[node->number];
     fl_time_us since = check_memory(isolation, node);
+    check_disk(node);
     for (uint32_t id = FL__WITNESS; id <= (has_load ? fl__neighbors_count(node->life) : FL__WITNESS); id++) {
         struct fl__neighbor *member = fl__neighbor_on(node, id);
         fl__earlier(&since,
                     require_recent(isolation, member, "A1", "has served no client", member->served_at, from));
-        if (misuse->is_alone)
+        if (misuse->is_alone && !misuse->row->pauses_all)
             check_leader(isolation, member);
         if (member->node && member->node->options.scrub_every_us - 1 < isolation->bound_us)
             fl__earlier(&since, require_recent(isolation, member, "A6", "has completed no scrub",

@@ -12,7 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define USUAL_COUNT_MAX 4
 #define LONE 1 /* The id of the lone group. */
 
 /* What is known of a group from outside. */
@@ -225,13 +224,13 @@ static void on_opened(void *state, struct fl_node *opened, const struct fl_error
         .take = take, .read = read_picture, .release = release, .load = load};
     struct fl__neighbor *member = state;
     const struct fl__life_node *node = member->host;
-    member->is_busy = false;
+    const bool may_retry = report->error == FL_ENOSPC || (report->error == FL_EIO && member->had_disk_error);
     if (!process_of(member->host)->groups || fl__memory_is_crashed(node->io))
         opened = NULL; /* fl_groups_close() closes it. */
-    else if (!opened && report->error != FL_ENOSPC && !is_hurt(node) && !member->is_unwritable)
+    else if (!opened && !may_retry && !is_hurt(node))
         fl__neighbor_fail(member, "S1", report->text);
     member->node = opened;
-    member->is_busy = !opened && report->error != FL_ENOSPC; /* For good. */
+    member->is_busy = !opened && !may_retry; /* For good. */
     if (!opened)
         return;
     if (member->was_open)
@@ -279,6 +278,12 @@ static void open_member(struct fl__neighbor *member)
     options.cluster_id = cluster_id;
     options.log = life->options->tell ? on_line : NULL;
     options.log_context = member;
+    if (member->is_listed) {
+        options.members = NULL;
+        options.member_count = 0;
+        options.cluster_id = NULL;
+    }
+    member->is_listed = false;
     configure(member, &options);
     member->is_busy = true;
     if (fl_group_open(process->groups, member->id, &options, &machine, on_opened, &report) != FL_OK &&
@@ -361,6 +366,23 @@ void fl__neighbor_snapshot(struct fl__neighbor *member)
         fl__life_tell(member->host, "snapshot", true, "starts a snapshot of another group");
 }
 
+/* The next few writes to the log fail, and the rest of the disk works. */
+static void maybe_fail_writes(struct fl__neighbor *member)
+{
+    const struct fl_sim_life *life = member->host->life;
+    struct fl__chance *chance = &life->neighbors->chance;
+    if (member->id != 2 || life->is_peace || life->plan.weights[FL_SIM_DISK_FAILS] == 0 ||
+        is_hurt(member->host) || !fl__chance_is(chance, 100))
+        return;
+    const struct fl__memory_failure failure = {.call = FL__CALL_WRITE,
+                                               .path = "group-2/log-",
+                                               .count = fl__chance_from(chance, 1, 3),
+                                               .error = FL_EIO};
+    fl__memory_fail(member->host->io, &failure);
+    fl__life_tell(member->host, "disk", false, "cannot write to the log of group 2 for a while");
+    member->had_disk_error = true;
+}
+
 static void act(struct fl__neighbor *member)
 {
     struct fl__neighbors *neighbors = neighbors_of(member);
@@ -369,6 +391,9 @@ static void act(struct fl__neighbor *member)
     const bool is_lasting = life->lasting.is_active;
     if (!member->node || !is_member(member) || (is_lasting && life->misuse.row && member->id != LONE)) {
         fl__neighbor_open_or_close(member);
+    } else if (member->had_disk_error && member->node->is_failed && !is_hurt(member->host)) {
+        fl__mark(life->result, FL__MARK_GROUP_FAILED);
+        fl_node_close(let_go(member), on_closed, member);
     } else if (!life->is_peace && fl__chance_is(chance, neighbors->close_chance)) {
         fl_node_close(let_go(member), on_closed, member);
     } else if (!member->commands[0].is_open && (is_lasting || !history_of(member)->has_served_in_peace)) {
@@ -377,6 +402,7 @@ static void act(struct fl__neighbor *member)
                              is_small ? 1 : (size_t)fl__chance_octave(chance, 1, life->plan.value_max));
         if (fl__chance_is(chance, 20))
             fl__neighbor_snapshot(member);
+        maybe_fail_writes(member);
     }
 }
 
@@ -387,12 +413,27 @@ static void on_timer(struct fl_io_op *op)
     struct fl_io *io = process->node->io;
     if (!process->groups)
         return;
-    const uint32_t count = neighbors->count < USUAL_COUNT_MAX ? neighbors->count : USUAL_COUNT_MAX;
+    const uint32_t count =
+        neighbors->count < FL__NEIGHBORS_USUAL_MAX ? neighbors->count : FL__NEIGHBORS_USUAL_MAX;
     act(fl__neighbor_on(process->node, 1 + (uint32_t)fl__chance_below(&neighbors->chance, count)));
     const bool is_busy = fl__lasting_faults_hit(process->node, FL__MARK_LASTING_GROUP_BUSY);
     const fl_time_us pause =
         1 + (is_busy ? 0 : fl__chance_below(&neighbors->chance, 2 * neighbors->life->plan.think_us));
     io->vtable->timer(io, op, io->vtable->now(io) + pause);
+}
+
+static void on_listed(void *context, uint64_t id)
+{
+    if (id > 0)
+        fl__neighbor_on(context, (uint32_t)id)->is_listed = true;
+}
+
+void fl__neighbors_list(struct fl__life_node *node, struct fl_groups *groups)
+{
+    for (uint32_t id = 1; id <= fl__neighbors_count(node->life); id++)
+        fl__neighbor_on(node, id)->is_listed = false;
+    if (fl_groups_list(groups, on_listed, node) != FL_OK && !fl__memory_is_crashed(node->io))
+        fl__neighbor_fail(fl__neighbor_on(node, LONE), "S1", "cannot be listed");
 }
 
 void fl__neighbors_start(struct fl__life_node *node, struct fl_groups *groups,
@@ -442,13 +483,12 @@ bool fl__neighbors_have_served(const struct fl__neighbors *neighbors)
 
 void fl__neighbors_break_disk(const struct fl__life_node *node)
 {
-    _Static_assert(FL__OFFENDER == 3, "the path names the offender");
-    static const struct fl__memory_failure unwritable = {
-        .call = FL__CALL_WRITE, .path = "group-3/log-", .count = UINT64_MAX, .error = FL_EIO};
-    const struct fl_sim_life *life = node->life;
-    if (node->io && life->lasting.is_active && life->misuse.row &&
-        fl__neighbor_on(node, FL__OFFENDER)->is_unwritable)
-        fl__memory_fail(node->io, &unwritable);
+    for (uint32_t id = 1; node->io && id <= fl__neighbors_count(node->life); id++) {
+        struct fl__neighbor *member = fl__neighbor_on(node, id);
+        member->had_disk_error |= member->faults.disk != NULL;
+        if (member->faults.disk)
+            fl__memory_fail(node->io, member->faults.disk);
+    }
 }
 
 void fl__neighbors_heal(struct fl_sim_life *life)
@@ -479,13 +519,14 @@ void fl__neighbors_add(struct fl_sim_life *life, uint32_t first, uint32_t member
 void fl__neighbors_create(struct fl_sim_life *life)
 {
     const struct fl__misuse_row *row = life->misuse.row;
-    const size_t capacity = row ? FL__WITNESS + row->group_count : USUAL_COUNT_MAX;
+    const size_t capacity = row ? FL__WITNESS + row->group_count : FL__NEIGHBORS_USUAL_MAX;
     const size_t noise_size = 2 * (size_t)life->plan.value_max;
     struct fl__neighbors *neighbors = fl__memory_take(sizeof *neighbors + capacity * sizeof(struct group));
     life->neighbors = neighbors;
     neighbors->life = life;
     neighbors->chance = fl__chance_begin(life->plan.seed, FL__STREAM_GROUPS);
-    const uint64_t count = fl__chance_from(&neighbors->chance, USUAL_COUNT_MAX - 1, USUAL_COUNT_MAX);
+    const uint64_t count =
+        fl__chance_from(&neighbors->chance, FL__NEIGHBORS_USUAL_MAX - 1, FL__NEIGHBORS_USUAL_MAX);
     neighbors->close_chance = (uint32_t)fl__chance_octave(&neighbors->chance, 4, 128);
     neighbors->noise = fl__memory_take(noise_size + (row ? FL__MISUSE_COMMAND_MAX : 0));
     for (size_t k = 0; k < noise_size; k++)

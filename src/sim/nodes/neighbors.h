@@ -1,13 +1,13 @@
 /* neighbors.h - the other groups of the processes in a run with groups, and their clients.
  *
  * Two or three groups have all processes as members, and one more in each process has only that one. They get
- * commands of all sizes, and are closed and opened again at random. The lone group is also deleted. A run with
+ * commands of all sizes, and are closed and opened again at random. Some writes to one log fail. The lone group is also deleted. A run with
  * a misuse (group_misuse.h) begins with the lone group alone, and adds its other groups later.
  *
  *   L81  All members of a group have the same state after the same entry, in all their processes.
  *   L82  A lone group has all that it has acknowledged, unless it was being deleted; then it has all or none.
  *   L83  A member that opens has the committed entries that were durable on it, unless its disk was damaged.
- *   S1   A group opens, unless its disk has failed, is full or was damaged.
+ *   S1   A group opens, unless its disk has failed, is full or was damaged. If it is listed, it needs no members.
  *   V1   In peace, each shared group that has a healthy majority acknowledges a command. */
 #ifndef FL_SIM_NODES_NEIGHBORS_H
 #define FL_SIM_NODES_NEIGHBORS_H
@@ -16,10 +16,12 @@
 
 struct fl__chance;
 struct fl__life_node;
+struct fl__memory_failure;
 struct fl__neighbors;
 struct fl_sim_life;
 
-#define FL__NEIGHBOR_DEPTH 5
+#define FL__NEIGHBORS_USUAL_MAX 4 /* Groups in a run without a misuse. */
+#define FL__NEIGHBOR_DEPTH 5      /* Open commands of one member. */
 /* The groups of a process keep up to 64 descriptors of idle files. The rest is for files in use. */
 #define FL__NEIGHBORS_DESCRIPTORS_MAX 96
 
@@ -38,8 +40,9 @@ struct fl__neighbor {
         bool stays_closed, never_applies, takes_no_snapshots;
         fl_time_us apply_us;   /* Applying a command blocks the process for so long. */
         uint32_t repeat_count; /* So many more commands are each proposed when the last one is applied. */
+        const struct fl__memory_failure *disk; /* NULL: its files work. */
     } faults;
-    bool is_unwritable; /* Its log, while the lasting faults last. It may refuse to open ever after. */
+    bool had_disk_error; /* So it may fail to open with FL_EIO. */
 
     struct fl__neighbor_command commands[FL__NEIGHBOR_DEPTH];
     int outcome;          /* Of the command that ended or was refused last. */
@@ -51,7 +54,7 @@ struct fl__neighbor {
 
     /* Private to neighbors.c. */
     bool is_busy; /* It is being opened, closed or deleted. */
-    bool was_open;
+    bool was_open, is_listed;
     fl_index kept; /* For L83. */
     uint64_t state, picture;
     size_t loaded;
@@ -61,6 +64,7 @@ void fl__neighbors_create(struct fl_sim_life *life);         /* Sets life->neigh
 void fl__neighbors_destroy(struct fl__neighbors *neighbors); /* NULL is allowed. */
 struct fl__chance *fl__neighbors_chance(struct fl__neighbors *neighbors);
 
+void fl__neighbors_list(struct fl__life_node *node, struct fl_groups *groups); /* At each start. */
 /* A process has opened its own node with these options; and it is about to close all groups. */
 void fl__neighbors_start(struct fl__life_node *node, struct fl_groups *groups,
                          const struct fl_node_options *options);
@@ -71,7 +75,7 @@ bool fl__neighbors_have_served(const struct fl__neighbors *neighbors); /* V1. Tr
 void fl__neighbors_add(struct fl_sim_life *life, uint32_t first, uint32_t member_count);
 uint32_t fl__neighbors_count(const struct fl_sim_life *life);             /* Their ids are 1 to this. */
 struct fl_groups *fl__neighbors_groups(const struct fl__life_node *node); /* NULL: it does not run. */
-void fl__neighbors_break_disk(const struct fl__life_node *node); /* Tells the engine of an unwritable log. */
+void fl__neighbors_break_disk(const struct fl__life_node *node); /* Tells the engine of faults.disk. */
 /* Ends the faults of all members. Of several offenders, all but the first are closed for good. */
 void fl__neighbors_heal(struct fl_sim_life *life);
 
