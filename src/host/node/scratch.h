@@ -1,6 +1,6 @@
 /* scratch.h - large temporary values, which the groups of a process share.
  *
- * A value lasts only while one node handles a frame or runs its flush, and neither begins within the other. */
+ * A value lasts only while one node handles a frame or runs its flush. These calls never nest. */
 #ifndef FL_HOST_NODE_SCRATCH_H
 #define FL_HOST_NODE_SCRATCH_H
 

@@ -22,7 +22,7 @@ static void release_received(struct fl_node *node, uint32_t count)
         fl__entry_release(node->scratch->received[k]);
 }
 
-/* Decodes the bodies into node->scratch->received, and checks their checksums. On failure all are released. */
+/* Decodes the bodies into scratch->received, and checks their checksums. On failure all are released. */
 static int decode_entries(struct fl_node *node, const struct fl_message *message)
 {
     const struct fl__message_space *space = &node->scratch->space;
