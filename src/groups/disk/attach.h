@@ -10,7 +10,7 @@ FL_MUST_USE int fl__disk_attach(struct fl__files *files, struct fl__group_io *gr
 /* After the node has closed its files, or has failed to open: writes back its records and removes the mark.
  * After an error the mark stays, which is safe. A group whose creation has failed is removed. */
 void fl__disk_detach(struct fl__files *files, struct fl__group_io *group);
-/* While the node runs: gives the directory the journal's age, so that earlier copies of either are refused. */
+/* While the node runs: gives the directory the journal's age, so earlier copies of either are refused. */
 void fl__disk_update_age(struct fl__files *files, struct fl__group_io *group);
 FL_MUST_USE int fl__disk_delete(struct fl__files *files, struct fl__group_io *group);
 

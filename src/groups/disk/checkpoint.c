@@ -82,7 +82,7 @@ static void advance_eviction(struct fl__files *files, bool may_retry)
 }
 
 /* Fails a file that holds up other groups while the rest of the disk works and has space. Time alone would
- * also blame a file for a slow disk or a busy engine. So the measure is a count of probes, each a write of the
+ * also blame a file for a slow disk or a busy engine. So this function counts probes, each a write of the
  * head and a query of the free space, which queue for the same threads as the file's operations. */
 static void watch_oldest_file(struct fl__files *files)
 {

@@ -8,7 +8,7 @@
  * A closed group keeps both under the names "spare-lock" and "spare-mark", so it opens on a full disk.
  *
  * The journal's age is the count in its head. The empty file "age-JOURNAL-AGE" in a group's directory takes
- * that age when the group opens, when it closes, and some time after its files have changed. Once that name is
+ * that age when the group opens, when it closes, and some time after its files have changed. Once it is
  * durable, the empty file "ages/GROUP-AGE" in the process's directory records it. So, whatever fails,
  *
  *     the recorded age <= the directory's age <= the journal's age

@@ -5,6 +5,8 @@
 #include "groups/disk/extents.h"
 #include "groups/disk/files.h"
 
+#include <string.h>
+
 /* It exists while it has a handle, a request, or records that a start would adopt. */
 struct fl__file {
     struct fl__files *files;
@@ -30,7 +32,11 @@ struct fl__file {
     uint64_t barrier_until;   /* Likewise its barrier, while that is not durable; 0: there is none. */
 };
 
-const char *fl__file_name(const struct fl__file *file);
+static inline const char *fl__file_name(const struct fl__file *file)
+{
+    return strrchr(file->path, '/') + 1;
+}
+
 void fl__file_write_back(struct fl__file *file); /* Begins that, if it is needed and possible. */
 
 #endif

@@ -43,24 +43,16 @@ static void advance(struct fl__file *file);
 
 void fl__files_init(struct fl__files *files)
 {
-    fl__link_init(&files->unsynced);
-    fl__link_init(&files->dirty);
-    fl__link_init(&files->blocked);
-    fl__link_init(&files->starved);
-    fl__link_init(&files->idle);
-    fl__link_init(&files->changed);
-    fl__link_init(&files->failed);
-    fl__link_init(&files->waiters);
+    struct fl__link *lists[] = {&files->unsynced, &files->dirty,   &files->blocked,
+                                &files->fenced,   &files->starved, &files->idle,
+                                &files->changed,  &files->failed,  &files->waiters};
+    for (size_t k = 0; k < sizeof lists / sizeof(struct fl__link *); k++)
+        fl__link_init(lists[k]);
 }
 
 static struct fl_io *io_of(const struct fl__file *file)
 {
     return file->files->journal.io;
-}
-
-const char *fl__file_name(const struct fl__file *file)
-{
-    return strrchr(file->path, '/') + 1;
 }
 
 static bool is_failed(const struct fl__file *file)
@@ -494,7 +486,10 @@ static void advance(struct fl__file *file)
     if (is_unused && file->below)
         close_descriptor(file);
     if (!file->is_busy && !is_done && (first_request(file) || is_unused || file->is_paused))
-        fl__link_append(file->is_paused ? &files->starved : &files->blocked, &file->in_waiting);
+        fl__link_append(file->is_paused            ? &files->starved
+                        : file->barrier_until != 0 ? &files->fenced
+                                                   : &files->blocked,
+                        &file->in_waiting);
     /* A file that has lost its name, or has unsynced changes, cannot be opened again. */
     set_idle(file,
              !file->is_busy && file->below && !file->is_unsynced && !fl__link_is_alone(&file->in_store));
@@ -564,9 +559,20 @@ void fl__files_look(struct fl__files *files)
         finish(request, request->position < journal->durable ? (int64_t)request->size : FL_EIO);
     }
     const uint64_t progress = journal->head.tail + journal->durable + journal->end;
-    if (progress != files->progress || journal->failure != FL_OK)
-        advance_all(&files->blocked);
+    if (progress == files->progress && journal->failure == FL_OK)
+        return;
     files->progress = progress;
+    advance_all(&files->fenced);
+    /* Thousands may wait. The first one that finds no room again ends the round, and keeps its place. */
+    while (!fl__link_is_alone(&files->blocked)) {
+        struct fl__link *link = fl__link_take_first(&files->blocked), *last = files->blocked.previous;
+        advance(fl__container(link, struct fl__file, in_waiting));
+        if ((link = files->blocked.previous) != last) {
+            fl__link_remove(link);
+            fl__link_append(files->blocked.next, link);
+            break;
+        }
+    }
 }
 
 void fl__files_retry(struct fl__files *files)
@@ -574,6 +580,7 @@ void fl__files_retry(struct fl__files *files)
     for (struct fl__link *link = files->starved.next; link != &files->starved; link = link->next)
         fl__container(link, struct fl__file, in_waiting)->is_paused = false;
     advance_all(&files->starved);
+    advance_all(&files->fenced);
     advance_all(&files->blocked);
 }
 

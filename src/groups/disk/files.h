@@ -28,7 +28,8 @@ struct fl__files {
     const char *root;
     struct fl__link unsynced; /* Writes in batches that are not durable, the oldest first. */
     struct fl__link dirty;    /* Files that lack writes, by their oldest one. */
-    struct fl__link blocked;  /* Files that wait for the journal, */
+    struct fl__link blocked;  /* Files that wait for room in the journal, */
+    struct fl__link fenced;   /* for the sync of their barrier, */
     struct fl__link starved;  /* and for space, memory or a descriptor. */
     struct fl__link idle;     /* Files whose descriptor may be closed, the least recently used first. */
     uint32_t count, idle_count;

@@ -273,6 +273,7 @@ static int64_t start_empty(struct fl__journal *journal, const char *root, uint64
 
 static int64_t save_pages(struct fl__journal *journal, uint64_t position, uint64_t size)
 {
+    fl_assert(journal->head.ring_size > 0);
     const uint64_t offset = position % journal->head.ring_size;
     const struct fl_io_buffer buffer = {journal->ring + offset, (size_t)size};
     struct fl_io_op op = {0};

@@ -11,8 +11,7 @@ struct recovery {
     struct fl__files *files;
     struct fl_io *io;
     struct fl__replay replay;
-    struct fl__buffer deleted;    /* The ids of the directories "deleted-ID". */
-    struct fl__listing *listings; /* One for each store. */
+    struct fl__buffer deleted; /* The ids of the directories "deleted-ID". */
     bool lacks_memory;
     struct fl_error_report *report;
 };
@@ -73,30 +72,26 @@ static int find_stores(struct recovery *recovery)
 }
 
 /* Lists all directories at the same time. */
-static int list_groups(struct recovery *recovery)
+static void list_groups(const struct recovery *recovery, struct fl__listing *listings)
 {
     const struct fl__files *files = recovery->files;
-    recovery->listings = calloc(files->stores.count + 1, sizeof *recovery->listings);
-    if (!recovery->listings)
-        return FL_ENOMEM;
     for (size_t k = 0; k < files->stores.count; k++) {
         const struct fl__home home = fl__files_home(files, recovery->io, files->stores.list[k]);
-        fl__group_begin_listing(&home, &recovery->listings[k]);
+        fl__group_begin_listing(&home, &listings[k]);
     }
     for (size_t k = files->stores.count; k-- > 0;)
-        if (recovery->listings[k].op.engine)
-            (void)recovery->io->vtable->wait(recovery->io, &recovery->listings[k].op);
-    return FL_OK;
+        if (listings[k].op.engine)
+            (void)recovery->io->vtable->wait(recovery->io, &listings[k].op);
 }
 
-static int check_journal_age(struct recovery *recovery)
+static int check_journal_age(struct recovery *recovery, const struct fl__listing *listings)
 {
     struct fl__files *files = recovery->files;
     struct fl__journal_head *head = &files->journal.head;
     const uint64_t age = head->count;
     for (size_t k = 0; k < files->stores.count; k++) {
         const struct fl__store *store = files->stores.list[k];
-        const struct fl__listing *listing = &recovery->listings[k];
+        const struct fl__listing *listing = &listings[k];
         char directory[FL__PATH_MAX];
         fl__group_path(files->root, store->id, directory, sizeof directory);
         if (listing->age_journal == head->id && listing->age > age)
@@ -149,16 +144,19 @@ static int recover_stores(struct recovery *recovery)
 {
     const struct fl__files *files = recovery->files;
     int result = find_stores(recovery);
-    if (result == FL_OK)
-        result = list_groups(recovery);
-    if (result == FL_OK && check_journal_age(recovery) != FL_OK)
-        return FL_EDAMAGED;
+    struct fl__listing *listings = calloc(files->stores.count + 1, sizeof *listings);
+    result = listings ? result : FL_ENOMEM;
+    if (result == FL_OK) {
+        list_groups(recovery, listings);
+        result = check_journal_age(recovery, listings);
+    }
     for (size_t k = 0; result == FL_OK && k < files->stores.count; k++)
-        result = recover_store(recovery, files->stores.list[k], &recovery->listings[k]);
-    if (result != FL_OK)
+        result = recover_store(recovery, files->stores.list[k], &listings[k]);
+    free(listings);
+    if (result != FL_OK && result != FL_EDAMAGED)
         return fl__report(recovery->report, result, "%s cannot be used: %s", files->root,
                           fl_error_text(result));
-    return FL_OK;
+    return result;
 }
 
 int fl__files_recover(struct fl__files *files, struct fl__loop *loop, const char *root, uint64_t ring_size,
@@ -177,6 +175,5 @@ int fl__files_recover(struct fl__files *files, struct fl__loop *loop, const char
             fl__journal_start(&files->journal, root, is_needed ? &recovery.replay : NULL, ring_size, report);
     fl__replay_release(&recovery.replay);
     fl__buffer_release(&recovery.deleted);
-    free(recovery.listings);
     return files->journal.failure = result;
 }

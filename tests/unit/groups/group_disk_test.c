@@ -466,6 +466,8 @@ TEST(test_the_records_of_a_deleted_group_never_reach_its_successor)
     bool has_crashed = true;
     for (uint64_t k = 2; has_crashed; k++) {
         struct set_process *process = start(2);
+        pass(process, CHECKPOINT_S);
+        add(process, 0, 1);
         add(process, 1, 2);
         if (k % 2) { /* The records are unwritten ones. */
             fail_calls(process, FL__CALL_SYNC, "group-1/", FL_EIO);
@@ -491,6 +493,8 @@ TEST(test_the_records_of_a_deleted_group_never_reach_its_successor)
 TEST(test_a_successor_waits_until_the_journal_has_passed_the_deleted_records)
 {
     struct set_process *process = start(2);
+    pass(process, CHECKPOINT_S);
+    add(process, 0, 1);
     add(process, 1, 2);
     restart(process, FL__SURVIVES_NONE, 0);
     patch(process);
