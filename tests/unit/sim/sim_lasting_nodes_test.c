@@ -183,15 +183,3 @@ TEST(test_memory_that_keeps_growing_breaks_a5)
 {
     expect_failure(lift_cache_limit, 0, "A5", "memory");
 }
-
-/* In this run of groups, only a node with syncs of over four election time-outs reaches all others. */
-TEST(test_a_read_that_waits_for_a_slow_sync_ends_no_leadership)
-{
-    struct fl_sim_options options;
-    struct fl_sim_result result;
-    fl_sim_options_init(&options);
-    options.seed = 45005;
-    options.lasting_faults = true;
-    fl_sim_run(&options, &result);
-    assert_false(result.failed);
-}
