@@ -36,7 +36,7 @@ static uint64_t load(const struct fl__life_node *node, uint32_t depth, size_t si
     return sum;
 }
 
-/* ------------------------------------------------------------------------------------ counters and budgets */
+/* ----------------------------------------------------------------------------------- counters and budgets */
 
 static void close_majority(const struct fl__life_node *target)
 {
@@ -300,6 +300,9 @@ bool fl__group_misuse_work(struct fl_sim_life *life)
 void fl__group_misuse_restart(struct fl_sim_life *life)
 {
     struct fl__life_node *target = &life->nodes[life->misuse.target];
+    /* On a full disk the offender's records cannot leave the journal, and then no group opens. */
+    if (target->disk->capacity != UINT64_MAX)
+        return;
     if (life->misuse.row && offender_on(target)->faults.disk && fl__node_runs(target))
         fl__node_die(target, fl__chance_is(&life->lasting.chance, 500));
 }

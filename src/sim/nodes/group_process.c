@@ -45,8 +45,8 @@ struct fl__disk *fl__group_process_copy_disk(const struct fl__life_node *node, e
     return copy;
 }
 
-/* Counts the batches that a start would replay, up to `count_max`. Gives the offset and the size of the last one
- * that it has counted. */
+/* Counts the batches that a start would replay, up to `count_max`. Gives the offset and the size of the
+ * last one that it has counted. */
 static uint64_t count_batches(struct fl__disk *disk, uint64_t count_max, uint64_t *offset, size_t *size)
 {
     struct fl__journal_head head;

@@ -1,7 +1,7 @@
 /* journal_damage.h - checks what one flipped bit in the journal costs.
  *
- * Two copies of a process's disk are opened outside the run. One has the flipped bit, in any batch that a start
- * needs, except the last one.
+ * Two copies of a process's disk are opened outside the run. One has the flipped bit, in any batch that a
+ * start needs, except the last one.
  *
  *   L84  Each group without a record in that batch opens.
  *   L85  Each group that opens has the same term, vote and last entry as on the intact copy. */

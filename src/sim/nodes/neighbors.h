@@ -1,13 +1,14 @@
 /* neighbors.h - the other groups of the processes in a run with groups, and their clients.
  *
  * Two or three groups have all processes as members, and one more in each process has only that one. They get
- * commands of all sizes, and are closed and opened again at random. Some writes to one log fail. The lone group is also deleted. A run with
- * a misuse (group_misuse.h) begins with the lone group alone, and adds its other groups later.
+ * commands of all sizes, and are closed and opened again at random. Some writes to one log fail. The lone
+ * group is also deleted. A run with a misuse (group_misuse.h) begins with the lone group alone, and adds its
+ * other groups later.
  *
  *   L81  All members of a group have the same state after the same entry, in all their processes.
  *   L82  A lone group has all that it has acknowledged, unless it was being deleted; then it has all or none.
  *   L83  A member that opens has the committed entries that were durable on it, unless its disk was damaged.
- *   S1   A group opens, unless its disk has failed, is full or was damaged. If it is listed, it needs no members.
+ *   S1   A group opens, unless its disk has failed, is full or was damaged. A listed one needs no members.
  *   V1   In peace, each shared group that has a healthy majority acknowledges a command. */
 #ifndef FL_SIM_NODES_NEIGHBORS_H
 #define FL_SIM_NODES_NEIGHBORS_H

@@ -1,4 +1,4 @@
-/* group_slow_disk_test.c - the operations on a group's file run one at a time, so reads can wait for syncs. */
+/* group_slow_disk_test.c - operations on a group's file run one at a time, so reads can wait for syncs. */
 #include "support/group_set.h"
 #include "support/test.h"
 
