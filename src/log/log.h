@@ -364,8 +364,8 @@ void fl__wal_set_lost(struct fl__wal *wal, fl_term term, fl_index index);
 void fl__wal_commit_hint(struct fl__wal *wal, fl_index commit);
 /* Starts to write what is queued, unless a sync is in flight: then it goes out when that is done. */
 void fl__wal_flush(struct fl__wal *wal);
-/* Whether this completed operation has made entries of a log durable. */
-bool fl__wal_is_written_batch(const struct fl_io_op *op);
+/* Whether this completed operation has written a batch of a log, or is the pause after one. */
+bool fl__wal_is_routine(const struct fl_io_op *op);
 /* What is queued waits until fl__wal_flush() is called again. */
 void fl__wal_put_off(struct fl__wal *wal);
 

@@ -136,11 +136,16 @@ static void release_written(struct fl__wal *wal)
     wal->writing.count = 0;
 }
 
+static void wait_for_more(struct fl__wal *wal);
+
 static void on_idle(struct fl_io_op *op)
 {
     struct fl__wal *wal = op->owner;
     wal->idle_is_set = false;
-    if (op->result == FL_OK && !wal->is_marked && wal->queued.count == 0 && !wal->is_writing) {
+    /* A busy group's next batch has a mark anyway, and would wait a whole sync for this one. */
+    if (wal->options.budget && wal->disk_time.ended_at + IDLE_US > wal->io->vtable->now(wal->io)) {
+        wait_for_more(wal);
+    } else if (op->result == FL_OK && !wal->is_marked && wal->queued.count == 0 && !wal->is_writing) {
         wal->wants_mark = true;
         start_batch(wal);
     }
@@ -497,9 +502,9 @@ void fl__wal_put_off(struct fl__wal *wal)
     wal->is_put_off = true;
 }
 
-bool fl__wal_is_written_batch(const struct fl_io_op *op)
+bool fl__wal_is_routine(const struct fl_io_op *op)
 {
-    return op->done == on_written && op->result >= 0;
+    return (op->done == on_written || op->done == on_idle) && op->result >= 0;
 }
 
 void fl__wal_flush(struct fl__wal *wal)
