@@ -280,12 +280,39 @@ static void open_group(struct process *process, struct fl_groups *groups, size_t
         on_opened(machine.state, node, &(struct fl_error_report){.error = FL_OK});
 }
 
+struct counting_vtable {
+    struct fl_io_vtable vtable; /* First. */
+    const struct fl_io_vtable *real;
+    unsigned *waits;
+};
+
+static int64_t count_wait(struct fl_io *io, struct fl_io_op *op)
+{
+    const struct counting_vtable *counting = (const void *)io->vtable;
+    ++*counting->waits;
+    return counting->real->wait(io, op);
+}
+
+/* Prints how often that has waited for the disk. */
+static struct fl_groups *open_groups(struct fl_io *io, const struct fl_groups_options *options)
+{
+    unsigned waits = 0;
+    struct counting_vtable counting = {*io->vtable, io->vtable, &waits};
+    struct fl_error_report report;
+    struct fl_groups *groups;
+    counting.vtable.wait = count_wait;
+    io->vtable = &counting.vtable;
+    check(fl_groups_open(&groups, io, options, &report), report.text);
+    io->vtable = counting.real;
+    printf("%u\n", waits);
+    return groups;
+}
+
 int main(int count, char **words)
 {
     struct fl_node_member members[PROCESSES] = {0};
     struct fl_groups_options shared;
     struct fl_node_options options;
-    struct fl_error_report report;
     struct fl_groups *groups = NULL;
     pthread_t reader;
     check(count == 6 || count == 7 ? FL_OK : FL_EINVAL,
@@ -315,7 +342,7 @@ int main(int count, char **words)
     options.members = members;
     options.member_count = PROCESSES;
     if (group_count > 0)
-        check(fl_groups_open(&groups, process->io, &shared, &report), report.text);
+        groups = open_groups(process->io, &shared);
     for (size_t id = 0; id < process->count; id++)
         open_group(process, groups, id, place, options);
     check(pthread_create(&reader, NULL, read_orders, process) == 0 ? FL_OK : FL_ENOMEM, NULL);

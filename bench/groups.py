@@ -10,7 +10,7 @@ from pathlib import Path
 
 PROGRAM, WORK, PORT, SECONDS = sys.argv[1], Path(sys.argv[2]), sys.argv[3], float(sys.argv[4])
 IDLE_GROUPS, BUSY_GROUPS, IN_FLIGHT, SIZE = 1000, 100, 1024, 256
-SCALE_GROUPS, SCALE_TIMES_MS = 10000, (500, 5000)
+REPLAY_GROUPS, SCALE_GROUPS, SCALE_TIMES_MS = 3000, 10000, (500, 5000)
 SCALE_SECONDS = float(os.environ.get("BENCH_SCALE_SECONDS", 600))
 
 
@@ -116,6 +116,17 @@ def idle() -> None:
             show("idle.cpu_ratio", cores / idle_cores(processes), "this/older")
 
 
+def replay() -> None:
+    with started(REPLAY_GROUPS, SCALE_TIMES_MS) as processes:
+        serve(processes[0])
+        for process in processes:
+            process.kill()
+        began = time.monotonic()
+        processes[0] = Process(0, REPLAY_GROUPS, SCALE_TIMES_MS)
+        show("replay.waits", int(processes[0].read()), "waits")
+        show("replay.time", time.monotonic() - began, "s")
+
+
 def scale() -> None:
     began = time.monotonic()
     with started(SCALE_GROUPS, SCALE_TIMES_MS) as processes:
@@ -179,4 +190,4 @@ def quiet() -> None:
 
 
 for part in sys.argv[5:]:
-    {"idle": idle, "busy": busy, "quiet": quiet, "scale": scale}[part]()
+    {"idle": idle, "busy": busy, "quiet": quiet, "replay": replay, "scale": scale}[part]()
