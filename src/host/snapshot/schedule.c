@@ -316,7 +316,7 @@ void fl__snapshot_schedule_destroy(struct fl_node *node)
     free(tasks->saver);
     free(tasks->loading);
     free(tasks->receiver);
-    free(tasks->senders);
+    fl__snapshot_send_destroy(node);
     free(tasks->inspections);
     fl__retention_destroy(node);
     fl__repair_destroy(node);

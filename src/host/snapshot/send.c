@@ -46,19 +46,22 @@ struct sender {
 };
 
 struct fl__snapshot_senders {
-    fl_time_us next_at; /* The rate limit allows no read before this time. */
-    uint32_t count;     /* The rest of the list is not initialized, and so takes no physical memory. */
-    struct sender list[FL__SLOTS_MAX];
+    fl_time_us next_at;  /* The rate limit allows no read before this time. */
+    uint32_t count;      /* Of the initialized senders. */
+    struct sender *list; /* Room for FL__SLOTS_MAX; NULL until the first offer or request. */
 };
 
 int fl__snapshot_send_create(struct fl_node *node)
 {
-    struct fl__snapshot_senders *senders = node->snapshot_tasks->senders = malloc(sizeof *senders);
-    if (!senders)
-        return FL_ENOMEM;
-    senders->next_at = 0;
-    senders->count = 0;
-    return FL_OK;
+    node->snapshot_tasks->senders = calloc(1, sizeof *node->snapshot_tasks->senders);
+    return node->snapshot_tasks->senders ? FL_OK : FL_ENOMEM;
+}
+
+void fl__snapshot_send_destroy(struct fl_node *node)
+{
+    if (node->snapshot_tasks->senders)
+        free(node->snapshot_tasks->senders->list);
+    free(node->snapshot_tasks->senders);
 }
 
 static void on_step(struct fl_io_op *op);
@@ -70,9 +73,14 @@ static struct fl_io_op *begin_step(struct sender *sender, enum step step)
     return &sender->op;
 }
 
+/* NULL: no memory. Offers and requests are repeated. */
 static struct sender *sender_of(struct fl_node *node, const struct fl__slot *slot)
 {
     struct fl__snapshot_senders *senders = node->snapshot_tasks->senders;
+    if (!senders->list)
+        senders->list = malloc((size_t)FL__SLOTS_MAX * sizeof *senders->list);
+    if (!senders->list)
+        return NULL;
     for (; senders->count < node->transport.slot_count; senders->count++)
         senders->list[senders->count] =
             (struct sender){.node = node, .slot = &node->transport.slots[senders->count]};
@@ -151,7 +159,7 @@ static void prepare_offer(struct fl_node *node, struct fl__slot *slot)
     struct sender *sender = sender_of(node, slot);
     struct fl__snapshot_id newest = find_offered(node);
     slot->replica->wants_offer = false;
-    if (newest.index == 0 || newest.index < node->owner.first || !slot->is_up ||
+    if (!sender || newest.index == 0 || newest.index < node->owner.first || !slot->is_up ||
         slot->channel->protocol < FL__PROTOCOL_PARTS || is_withheld(node))
         return;
     bool is_asked = sender->ask_count > 0 || (sender->sent > 0 && node->now - sender->asked_at <
@@ -204,7 +212,7 @@ int fl__snapshot_send_asked(struct fl_node *node, struct fl__slot *slot, const s
     struct fl__snapshot_frame_ask ask;
     if (fl__snapshot_frame_get_ask(frame, &ask) != FL_OK)
         return FL_EMESSAGE;
-    if (!node->raft)
+    if (!node->raft || !sender)
         return FL_OK;
     if (node->status.role == FL_LEADER && !slot->replica->repeats_transfer)
         fl_raft_moving(node->raft, node->now, slot->member.id);
@@ -369,11 +377,11 @@ fl_time_us fl__snapshot_send_look(struct fl_node *node)
     struct fl__snapshot_senders *senders = node->snapshot_tasks->senders;
     fl_time_us at = UINT64_MAX;
     for (uint32_t k = 0; k < node->transport.slot_count; k++) {
-        struct sender *sender = &senders->list[k];
         if (node->transport.slots[k].replica->wants_offer)
             prepare_offer(node, &node->transport.slots[k]);
-        if (k >= senders->count || sender->step != OPEN)
+        if (k >= senders->count || senders->list[k].step != OPEN)
             continue;
+        struct sender *sender = &senders->list[k];
         if (!sender->slot->is_up)
             sender->ask_count = 0;
         fl_time_us next = sender->asked_at + fl__sync_time_stretch(node, QUIET_US);
@@ -420,8 +428,8 @@ bool fl__snapshot_send_is_asked(const struct fl_node *node)
 fl_index fl__snapshot_send_index(const struct fl_node *node, const struct fl__slot *slot)
 {
     const struct fl__snapshot_senders *senders = node->snapshot_tasks->senders;
-    const struct sender *sender = &senders->list[slot - node->transport.slots];
-    return sender < senders->list + senders->count && is_giving(sender) ? sender->id.index : 0;
+    const uint32_t k = (uint32_t)(slot - node->transport.slots);
+    return k < senders->count && is_giving(&senders->list[k]) ? senders->list[k].id.index : 0;
 }
 
 bool fl__snapshot_send_fill_job(const struct fl_node *node, uint32_t k, struct fl_node_job *out)

@@ -14,6 +14,7 @@ struct fl_node;
 struct fl_node_job;
 
 FL_MUST_USE int fl__snapshot_send_create(struct fl_node *node);
+void fl__snapshot_send_destroy(struct fl_node *node);
 
 /* Handles an ASK. */
 FL_MUST_USE int fl__snapshot_send_asked(struct fl_node *node, struct fl__slot *slot,
