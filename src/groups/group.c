@@ -245,6 +245,7 @@ static void on_opened(struct fl__group_io *base)
     struct opening *opening = group_of(base)->opening;
     group_of(base)->opening = NULL;
     if (!base->node) {
+        fl__disk_explain(&fl__groups_of(base)->files, base, &opening->report);
         remove_group(base);
     } else if (fl__groups_of(base)->is_closing) {
         fl__group_close(base);

@@ -7,6 +7,7 @@
 #include "groups/disk/replay.h"
 #include "host/common/report.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 static bool has_records(const struct fl__store *store)
@@ -121,6 +122,20 @@ int fl__disk_delete(struct fl__files *files, struct fl__group_io *group)
     const int removed =
         fl__group_remove_remains(&home, result != FL_OK || files->journal.head.tail < store->discarded_until);
     return result != FL_OK ? result : removed;
+}
+
+void fl__disk_explain(const struct fl__files *files, const struct fl__group_io *group,
+                      struct fl_error_report *report)
+{
+    if (report->error != FL_ENOSPC || fl__link_is_alone(&files->failed))
+        return;
+    const uint64_t id = fl__container(files->failed.next, struct fl__store, in_failed)->id;
+    (void)fl__report(report, FL_ENOSPC,
+                     "%s cannot be opened: the disk is full, so the writes of group %" PRIu64
+                     ", whose files have failed, cannot leave the journal\n"
+                     "  do     free disk space and open the group again, or delete group %" PRIu64
+                     " here and replace that member",
+                     group->directory, id, id);
 }
 
 void fl__disk_leave(struct fl__files *files, struct fl__store *store)

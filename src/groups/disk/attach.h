@@ -14,6 +14,9 @@ void fl__disk_detach(struct fl__files *files, struct fl__group_io *group);
 void fl__disk_update_age(struct fl__files *files, struct fl__group_io *group);
 FL_MUST_USE int fl__disk_delete(struct fl__files *files, struct fl__group_io *group);
 
+/* Replaces the report of a failed opening if the cause is a failed group that keeps the journal full. */
+void fl__disk_explain(const struct fl__files *files, const struct fl__group_io *group,
+                      struct fl_error_report *report);
 /* Frees a store that its group uses no more, unless it holds something to remember. */
 void fl__disk_leave(struct fl__files *files, struct fl__store *store);
 

@@ -26,7 +26,7 @@ struct fl__file {
 
     struct fl__extents extents;
     uint32_t writing_count;
-    uint32_t overdue_count;   /* Probes that the disk has answered since the write-back last made progress. */
+    uint32_t overdue_count;   /* Probes that the disk has answered since the file last made progress. */
     uint64_t dirty_since;     /* The position of the oldest extent's batch. */
     uint64_t journaled_until; /* Its records that a start would adopt lie before this position. */
     uint64_t barrier_until;   /* Likewise its barrier, while that is not durable; 0: there is none. */

@@ -95,6 +95,8 @@ static struct fl__file *end(struct fl_io_op *op)
 {
     struct fl__file *file = op->owner;
     file->is_busy = false;
+    if (file->shortage == FL_OK)
+        file->overdue_count = 0;
     return file;
 }
 
@@ -185,6 +187,7 @@ static void drop_extents(struct fl__file *file)
     fl__link_remove(&file->in_dirty);
     file->is_writing_back = file->is_paused = false;
     file->shortage = FL_OK;
+    file->overdue_count = 0;
 }
 
 static void on_written_back(struct fl_io_op *op)
@@ -200,8 +203,6 @@ static void on_written_back(struct fl_io_op *op)
         return;
     }
     file->extents.written += file->writing_count;
-    if (was_sync || file->shortage == FL_OK)
-        file->overdue_count = 0;
     if (was_sync) {
         file->size = file->extents.highest > file->size ? file->extents.highest : file->size;
         fl__link_append(&file->files->changed, &file->store->in_changed);

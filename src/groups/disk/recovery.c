@@ -113,9 +113,10 @@ static int recover_store(struct recovery *recovery, struct fl__store *store,
     const struct fl__home home = fl__files_home(files, recovery->io, store);
     const bool has_records = !fl__link_is_alone(&store->files),
                has_lost = has_id(&recovery->replay.losers, store->id);
+    const bool is_closed = listing->op.result >= 0 && listing->has_data && !listing->is_marked;
+    /* A closed directory needs no records. Beside the remains, it was put here after the deletion. */
     const bool has_remains = has_id(&recovery->deleted, store->id),
-               is_deleted = has_remains && listing->op.result == FL_ENOENT;
-    const bool is_closed = listing->has_data && !listing->is_marked;
+               is_deleted = has_remains && (listing->op.result == FL_ENOENT || is_closed);
     int result = FL_OK;
     store->age = listing->age;
     if (is_deleted && store->has_unwritten) {

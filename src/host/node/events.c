@@ -501,8 +501,14 @@ void fl__events_log_full(struct fl_node *node)
     if (node->events->teller.is_log_full)
         return;
     node->events->teller.is_log_full = true;
-    fl__tell(node, FL_LOG_ERROR,
-             &(struct fl_node_event){.kind = FL_NODE_LOG_FULL, .index = node->status.last},
+    struct fl_node_event event = {.kind = FL_NODE_LOG_FULL, .index = node->status.last};
+    if (fl__wal_is_over_budget(node->wal)) {
+        fl__tell(node, FL_LOG_ERROR, &event,
+                 "refuses a command that does not fit into its part of the budget for all logs: use smaller "
+                 "commands, free disk space, or raise log_size_max of fl_groups_options if that is set");
+        return;
+    }
+    fl__tell(node, FL_LOG_ERROR, &event,
              "has reached the size limit of its log, %llu bytes: writes are refused until it is compacted "
              "after a snapshot. Reads work. If that happens often, start the nodes with a larger --log-max",
              (ull)node->options.log_size_max);

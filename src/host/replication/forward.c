@@ -402,7 +402,11 @@ static int room_for(struct fl_node *node, const struct batch *batch, uint64_t si
     }
     if (result == FL_EFULL)
         fl__wal_make_room(node->wal, batch->count + 1, batch->size + size);
-    return result == FL_ENOSPC && fl__wal_is_over_budget(node->wal) ? FL_ELOGFULL : result;
+    if (result != FL_ENOSPC || !fl__wal_is_over_budget(node->wal))
+        return result;
+    if (!fl__wal_lacks_space(node->wal)) /* Smaller commands still fit. */
+        fl__events_log_full(node);
+    return FL_ELOGFULL;
 }
 
 /* What is copied at once keeps heartbeats waiting. */

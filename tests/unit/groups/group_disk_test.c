@@ -238,6 +238,54 @@ TEST(test_a_file_that_hangs_or_alone_lacks_space_stops_only_its_group)
     }
 }
 
+/* Reads one file without a pause. Each read takes a tenth of a second. */
+static struct {
+    struct fl_io *io;
+    struct fl_io_file *file;
+    struct fl_io_op op;
+    uint8_t byte;
+    int left;
+} reader;
+
+static void read_slowly(struct fl_io *io, struct fl_io_op *op, struct fl_io_file *file, void *data,
+                        size_t size, uint64_t offset)
+{
+    if (data == &reader.byte)
+        plain->timer(io, op, plain->now(io) + SET_SECOND / 10);
+    else
+        plain->read(io, op, file, data, size, offset);
+}
+
+static void read_again(struct fl_io_op *op)
+{
+    reader.file = reader.file ? reader.file : op->file;
+    if (--reader.left > 0)
+        reader.io->vtable->read(reader.io, op, reader.file, &reader.byte, 1, 0);
+    else if (reader.left == 0)
+        reader.io->vtable->close_file(reader.io, op, reader.file);
+}
+
+TEST(test_a_log_that_is_read_all_the_time_does_not_count_as_hung)
+{
+    struct set_process *process = start(2);
+    pass(process, CHECKPOINT_S);
+    add(process, 1, 1);
+    add(process, 0, 1);
+    patch(process);
+    patched.read = read_slowly;
+    reader.io = &process->groups->table[1]->io;
+    reader.op.done = read_again;
+    reader.left = 200;
+    reader.io->vtable->open(reader.io, &reader.op, find(process, "group-1/log-").path, FL_IO_READ);
+    pass(process, 15);
+    fl__memory_slow_syncs(process->io, SET_SECOND / 2);
+    set_close(&process->members[0]);
+    fl__memory_slow_syncs(process->io, 0);
+    pass(process, 10);
+    assert_int_equal(set_status(&process->members[1]).disk_error, FL_OK);
+    set_destroy(process->set);
+}
+
 TEST(test_a_disk_that_is_slow_for_all_files_stops_no_group)
 {
     struct set_process *process = start(2);
@@ -490,6 +538,31 @@ TEST(test_the_records_of_a_deleted_group_never_reach_its_successor)
     }
 }
 
+TEST(test_a_copy_takes_the_place_of_a_deleted_group_whose_records_remain)
+{
+    struct set_process *process = start(2);
+    set_close(&process->members[1]);
+    struct fl__disk *old = copy_disk(process);
+    pass(process, CHECKPOINT_S);
+    add(process, 0, 1);
+    assert_whole(process, 1);
+    restart(process, FL__SURVIVES_NONE, 0);
+    fail_calls(process, FL__CALL_WRITE, "group-0/", FL_ENOSPC); /* It holds up the checkpoint. */
+    assert_int_equal(set_delete(&process->members[1]), FL_OK);
+    set_stop(process);
+    assert_int_equal(fl__disk_make_directory(process->disk, "data/group-1"), FL_OK);
+    fl__disk_each(old, copy_group_file, &(struct copying){old, process->disk});
+    restart(process, FL__SURVIVES_ALL, 0);
+    process->members[1].acknowledged = 1;
+    for (uint64_t count = 2; count < 4; count++) {
+        restart(process, FL__SURVIVES_NONE, 0);
+        assert_whole(process, 1);
+        assert_int_equal(process->members[1].count, count);
+    }
+    fl__disk_destroy(old);
+    set_destroy(process->set);
+}
+
 TEST(test_a_successor_waits_until_the_journal_has_passed_the_deleted_records)
 {
     struct set_process *process = start(2);
@@ -553,6 +626,32 @@ TEST(test_groups_are_read_and_deleted_where_overwriting_needs_space)
     pass(process, 1);
     assert_whole(process, 0);
     set_destroy(process->set);
+}
+
+static void fill_disk_and_break_log(struct set_process *process)
+{
+    fl__disk_set_capacity(process->disk, fl__disk_used(process->disk));
+    fail_calls(process, FL__CALL_WRITE, "group-1/log-", FL_EPERM);
+}
+
+TEST(test_a_refusal_names_the_group_that_keeps_the_journal_full)
+{
+    for (int deletes = 0; deletes < 2; deletes++) {
+        struct set_process *process = start(2);
+        fill_disk_and_break_log(process);
+        fill_journal(process);
+        set_crash(process, FL__SURVIVES_NONE, 0);
+        fill_disk_and_break_log(process);
+        assert_int_equal(set_start(process), FL_OK);
+        assert_refused(process, 0, FL_ENOSPC, "the writes of group 1");
+        if (deletes)
+            assert_int_equal(set_delete(&process->members[1]), FL_OK);
+        else
+            fl__disk_set_capacity(process->disk, UINT64_MAX);
+        pass(process, 1);
+        assert_whole(process, 0);
+        set_destroy(process->set);
+    }
 }
 
 static int64_t count_wait(struct fl_io *io, struct fl_io_op *op)

@@ -4,6 +4,8 @@
 #include "support/group_set.h"
 #include "support/test.h"
 
+#include <string.h>
+
 enum { KIB = 1 << 10, MIB = 1 << 20 };
 
 static const char command[32 * KIB];
@@ -423,5 +425,29 @@ TEST(test_the_status_shows_the_journal_and_as_many_connections_as_fit)
     assert_in_range(connections[0].round_trip_us, 200, 1000);
     assert_in_range(connections[0].silent_us, 0, SET_SECOND / 5);
     assert_true(connections[0].sent_size > connections[0].unacknowledged_size);
+    set_destroy(set);
+}
+
+static void log_to_process(struct set_member *member, struct fl_node_options *options,
+                           struct fl_machine *machine)
+{
+    lead_in_first(member, options, machine);
+    options->log = member->process->options.log;
+    options->log_context = member->process;
+}
+
+TEST(test_a_command_beyond_the_budget_is_refused_with_its_cause)
+{
+    static char large[2 * MIB];
+    struct group_set *set = create(1, KIB);
+    set->adjust = log_to_process;
+    set->processes[0].options.log_size_max = (uint64_t)3 * MIB;
+    struct set_process *process = set_start_all(set, 2)->processes;
+    fill(process, 0, 1, 5);
+    assert_int_equal(set_propose(process->members, large, sizeof large), FL_OK);
+    set_await(set, &process->members[0].is_asking);
+    assert_int_equal(process->members[0].outcome, FL_ELOGFULL);
+    assert_non_null(strstr(process->said, "use smaller commands"));
+    assert_int_equal(set_add(process->members), FL_OK);
     set_destroy(set);
 }
