@@ -126,6 +126,10 @@ static void fill_peer(const struct fl_node *node, uint32_t k, struct fl_node_pee
     }
     const struct fl__slot *slot = find_slot(node, member);
     fill_refusals(slot, out);
+    /* A program deletes a group after this refusal. But without a lineage the members cannot change, and a
+     * new group with the same ids answers in the same way. */
+    if (out->refuses == FL_REFUSAL_NO_MEMBER && node->is_group && node->roster.lineage == 0)
+        out->refuses = FL_REFUSAL_CLUSTER;
     if (node->transport.is_removed)
         out->refuses = FL_REFUSAL_NO_MEMBER;
     if (slot) {

@@ -42,6 +42,8 @@ bool fl__removal_is_proven(const struct fl_node *node, const struct fl__member_c
     if (!is_running(node) || !fl__configuration_is_committed(node))
         return false;
     const struct fl__edition own = fl__configuration_edition(node);
+    if (own.lineage == 0) /* Its members have never changed, so a stranger belongs to another cluster. */
+        return false;
     if (memcmp(claim->cluster_id, node->identity.cluster_id, sizeof claim->cluster_id) != 0 ||
         claim->edition.lineage != own.lineage)
         return false;

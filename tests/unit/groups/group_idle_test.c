@@ -1,6 +1,9 @@
 /* group_idle_test.c - an idle group does little, and still reacts at once. */
+#include <fairlead/placement.h>
+
 #include "groups/loop/loop.h"
 #include "host/node/host.h"
+#include "host/placement/return_policy.h"
 #include "support/group_set.h"
 #include "support/test.h"
 
@@ -56,6 +59,26 @@ TEST(test_no_request_of_an_idle_group_waits_for_a_heartbeat)
         assert_int_equal(leader->count, count); /* It has loaded the snapshot. */
         set_destroy(set);
     }
+}
+
+static void on_preferred(void *context, int result)
+{
+    (void)context;
+    assert_int_equal(result, FL_OK);
+}
+
+/* The return policy starts again after a gap between its observations, and an idle group observes rarely. */
+TEST(test_an_idle_group_returns_to_its_preferred_leader)
+{
+    static const struct fl_preference preference = {.name_count = 1, .names = {"p2"}};
+    struct group_set *set = set_create(3);
+    set->adjust = slow_down;
+    set->snapshot_size = 8;
+    rest(set_start_all(set, 1));
+    assert_int_equal(fl_node_prefer(set->processes[0].members->node, &preference, on_preferred, NULL), FL_OK);
+    fl__world_advance(set->world, (fl_time_us)(FL__RETURN_WAIT_TIMEOUTS + 3) * ELECTION_US);
+    assert_ptr_equal(set_leader(set, 0), set->processes[2].members);
+    set_destroy(set);
 }
 
 static void on_line(void *context, const struct fl_log_line *line)

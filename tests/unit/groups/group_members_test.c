@@ -1,6 +1,9 @@
 /* group_members_test.c - processes are invited to groups, are replaced, and learn of their removal. */
+#include <fairlead/tls.h>
+
 #include "groups/engine/groups.h"
 #include "host/members/removal.h"
+#include "support/certificates.h"
 #include "support/group_set.h"
 #include "support/test.h"
 
@@ -24,20 +27,24 @@ static void on_invited(void *context, const struct fl_group_invitation *invitati
                      FL_OK);
 }
 
-static struct group_set *start(uint32_t founders, uint32_t groups)
+static struct group_set *start_set(struct group_set *set, uint32_t groups)
 {
-    struct group_set *set = set_create(founders);
     set->snapshot_size = 8;
     memcpy(set->application, "bank", 5);
     for (uint32_t n = 0; n < SET_PROCESSES_MAX; n++) {
         set->processes[n].options.invited = on_invited;
-        if (n >= founders)
+        if (n >= set->founder_count)
             assert_int_equal(set_start(&set->processes[n]), FL_OK);
     }
     set_start_all(set, groups);
     set->founder_count = 0;
     invitation_count = 0;
     return set;
+}
+
+static struct group_set *start(uint32_t founders, uint32_t groups)
+{
+    return start_set(set_create(founders), groups);
 }
 
 static struct set_member *member_in(struct group_set *set, int process)
@@ -157,6 +164,101 @@ TEST(test_peers_without_the_group_prove_no_removal)
     assert_stays(member_in(set, 2));
     assert_int_equal(set_add(member_in(set, 0)), FL_OK);
     set_destroy(set);
+}
+
+/* A group without snapshots stays at the first level, which has no lineage. */
+TEST(test_a_new_group_without_a_lineage_proves_no_removal)
+{
+    struct group_set *set = set_start_all(set_create(3), 1);
+    set_close(member_in(set, 2));
+    for (int n = 0; n < 2; n++)
+        lose_disk(&set->processes[n], "second");
+    set->founder_count = 2;
+    for (int n = 0; n < 2; n++)
+        assert_int_equal(set_open(member_in(set, n)), FL_OK);
+    assert_int_equal(set_add(set_leader(set, 0)), FL_OK);
+    set->founder_count = 0;
+    /* With snapshots, the old member greets with another level, and gets another refusal. */
+    for (set->snapshot_size = 0; set->snapshot_size <= 1; set->snapshot_size++) {
+        assert_int_equal(set_open(member_in(set, 2)), FL_OK);
+        assert_stays(member_in(set, 2));
+        set_close(member_in(set, 2));
+    }
+    set_destroy(set);
+}
+
+static void use_tls(struct set_process *process, struct certificates *all, bool is_member)
+{
+    struct certificate own;
+    certificates_add(all, &own, process->options.name, is_member, set_id, 10);
+    assert_int_equal(fl_tls_create(&process->options.network, process->io, certificates_load(&own),
+                                   &(struct fl_tls_options){0}),
+                     FL_OK);
+}
+
+static void stop_with_tls(struct set_process *process)
+{
+    set_stop(process);
+    fl_tls_destroy(process->options.network);
+}
+
+static void restart_with_tls(struct set_process *process, struct certificates *all, bool is_member)
+{
+    stop_with_tls(process);
+    use_tls(process, all, is_member);
+    assert_int_equal(set_start(process), FL_OK);
+    assert_int_equal(set_open(&process->members[0]), FL_OK);
+}
+
+static struct group_set *start_with_tls(uint32_t founders, struct certificates *all)
+{
+    struct group_set *set = set_create(founders);
+    certificates_begin(all, set_id);
+    for (int n = 0; n < SET_PROCESSES_MAX; n++)
+        use_tls(&set->processes[n], all, true);
+    return start_set(set, 1);
+}
+
+static void destroy_with_tls(struct group_set *set, struct certificates *all)
+{
+    for (int n = 0; n < SET_PROCESSES_MAX; n++)
+        stop_with_tls(&set->processes[n]);
+    certificates_end(all);
+    set_destroy(set);
+}
+
+TEST(test_a_search_needs_the_certificate_of_a_member)
+{
+    struct certificates all;
+    struct group_set *set = start_with_tls(3, &all);
+    set_close(member_in(set, 2));
+    for (int k = 0; k < 3; k++)
+        move(set, (2 + k) % 3, 3 + k);
+    restart_with_tls(&set->processes[2], &all, false);
+    assert_stays(member_in(set, 2));
+    assert_int_equal(set->processes[2].groups->network.book.count, 2); /* It has learned no address. */
+    restart_with_tls(&set->processes[2], &all, true);
+    fl__world_advance(set->world, 15 * SET_SECOND);
+    assert_true(is_removed(member_in(set, 2)));
+    destroy_with_tls(set, &all);
+}
+
+TEST(test_an_invitation_needs_the_certificate_of_a_member)
+{
+    struct certificates all;
+    struct group_set *set = start_with_tls(1, &all);
+    const struct fl_node_change add = {
+        .what = FL_CHANGE_ADD, .name = "p1", .address = set->addresses[1].address};
+    int result = FL_OK;
+    restart_with_tls(&set->processes[0], &all, false);
+    assert_int_equal(fl_node_change(set_leader(set, 0)->node, &add, on_changed, &result), FL_OK);
+    fl__world_advance(set->world, 5 * SET_SECOND);
+    assert_int_not_equal(result, FL_OK);
+    assert_int_equal(invitation_count, 0);
+    restart_with_tls(&set->processes[0], &all, true);
+    change(set, 0, FL_CHANGE_ADD, 1, 1);
+    assert_int_equal(invitation_count, 1);
+    destroy_with_tls(set, &all);
 }
 
 static struct fl__member_claim claim_when_alone(struct set_member *member)
