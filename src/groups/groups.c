@@ -42,8 +42,8 @@ static struct fl__group_io *find_group(void *context, uint64_t id, const char *p
     if (!group && !groups->unknown_group && !groups->is_closing && now >= groups->quiet_until) {
         groups->quiet_until = now + QUIET_US;
         fl__say(&groups->network.streams.endpoint.log, FL_LOG_WARN,
-                "%s dials group %" PRIu64 ", which is not open here; to %s, this process seems unreachable",
-                peer, id, peer);
+                "%s dials group %" PRIu64 ", which is not open here; %s sees this member as down", peer, id,
+                peer);
     }
     return group && group->node && group->on_accept ? group : NULL;
 }

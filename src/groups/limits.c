@@ -17,7 +17,7 @@ static void set_log_limit(struct fl_groups *groups)
     const struct fl__limits *limits = &groups->limits;
     struct fl__log_budget *logs = &groups->budget.logs;
     logs->size_max = limits->log_size_max != 0 ? limits->log_size_max : UINT64_MAX;
-    if (limits->disk_free == UINT64_MAX)
+    if (limits->disk_free == UINT64_MAX || limits->log_size_max == UINT64_MAX)
         return;
     const uint64_t possible = logs->size + limits->disk_free;
     if (logs->size_max > possible - possible / SPARE_PART)

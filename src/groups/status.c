@@ -46,7 +46,9 @@ void fl_groups_status(struct fl_groups *groups, struct fl_groups_status *out,
     struct fl__link *list = &groups->network.streams.endpoint.connections;
     for (struct fl__link *link = list->next; link != list; link = link->next) {
         const struct fl__connection *connection = fl__container(link, struct fl__connection, in_endpoint);
-        if (!connection->is_up || connection->is_closing)
+        /* A member that replaces a lost one dials the old address, which may be its own. */
+        if (!connection->is_up || connection->is_closing ||
+            connection->peer_nonce == connection->endpoint->nonce)
             continue;
         if (out->connection_count < capacity)
             describe_connection(connection, &connections[out->connection_count]);

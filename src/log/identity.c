@@ -213,5 +213,8 @@ int fl__identity_create(struct fl_io *io, const char *directory, const struct fl
     uint8_t bytes[FILE_SIZE_MAX];
     size_t size = encode(identity, bytes);
     int64_t result = fl__whole_write(io, directory, "identity", bytes, size);
-    return result < 0 ? refuse(report, (int)result, directory, "cannot be written; check the disk") : FL_OK;
+    return result < 0 ? refuse(report, (int)result, directory,
+                               result == FL_ENOSPC ? "cannot be written; free disk space"
+                                                   : "cannot be written; check the disk")
+                      : FL_OK;
 }

@@ -108,6 +108,8 @@ int fl__owner_save(struct fl_io *io, const char *directory, const struct fl__ide
         result = fl__whole_write(io, directory, name, bytes.data, bytes.size);
     }
     fl__buffer_release(&bytes);
-    return result < 0 ? refuse(report, (int)result, directory, identity, "cannot be written; check the disk")
+    return result < 0 ? refuse(report, (int)result, directory, identity,
+                               result == FL_ENOSPC ? "cannot be written; free disk space"
+                                                   : "cannot be written; check the disk")
                       : FL_OK;
 }

@@ -312,7 +312,9 @@ static int write_both(struct fl__vote *vote, const char *directory, int first, s
     for (int n = 0; n < 2; n++) {
         result = write_copy(vote, n == 0 ? first : 1 - first);
         if (result < 0)
-            return refuse(report, (int)result, directory, "cannot be written; check the disk");
+            return refuse(report, (int)result, directory,
+                          result == FL_ENOSPC ? "cannot be written; free disk space"
+                                              : "cannot be written; check the disk");
     }
     return FL_OK;
 }
@@ -331,7 +333,7 @@ static int read_copies(struct fl__vote *vote, const char *directory, struct copi
         uint8_t bytes[COPY_SIZE];
         copies->sizes[k] = open_copy(vote, directory, k, bytes);
         if (copies->sizes[k] < 0)
-            return refuse(report, (int)copies->sizes[k], directory, "cannot be opened or read");
+            return refuse(report, (int)copies->sizes[k], directory, "cannot be read, or opened for writing");
         copies->results[k] = decode(vote, bytes, &copies->contents[k]);
         if (copies->results[k] == FL_EVERSION)
             return refuse(report, FL_EVERSION, directory,

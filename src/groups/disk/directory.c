@@ -187,7 +187,7 @@ int fl__group_check(const struct fl__home *home, const struct fl__listing *listi
         return fl__report(
             report, FL_EDAMAGED,
             "%s was last used with a journal that is not here, and that may hold its latest writes\n"
-            "  do     open and close the group where it ran, then copy it again. If that journal "
+            "  do     if it is a copy, close the original and copy it again. If that journal "
             "is lost, " FL__GROUP_REMEDY,
             directory.text);
     if (has_age && listing->age < home->store->recorded_age)

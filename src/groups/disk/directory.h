@@ -28,7 +28,7 @@
 #include "groups/disk/store.h"
 
 #define FL__GROUP_REMEDY                                                                                     \
-    "delete the group here and replace this member: see \"The journal\" in the library's guide"
+    "delete the group here and replace this member: see \"The journal\" in library/groups.md"
 
 /* Where one group is stored, and the engine to use for it. */
 struct fl__home {

@@ -236,8 +236,11 @@ static int64_t create_ring(struct fl__journal *journal, const char *root, uint64
     if ((result = io->vtable->wait(io, &op)) < 0)
         return result;
     io->vtable->allocate(io, &op, journal->ring_file, file_size);
-    if ((result = io->vtable->wait(io, &op)) < 0)
+    if ((result = io->vtable->wait(io, &op)) < 0) {
+        io->vtable->truncate(io, &op, journal->ring_file, 0); /* A part of it may have filled the disk. */
+        (void)io->vtable->wait(io, &op);
         return result;
+    }
     io->vtable->sync(io, &op, journal->ring_file);
     if ((result = io->vtable->wait(io, &op)) < 0)
         return result;
@@ -336,8 +339,10 @@ int fl__journal_start(struct fl__journal *journal, const char *root, const struc
         result = replay ? resume(journal, replay) : start_empty(journal, root, ring_size);
     if (result >= 0)
         return FL_OK;
-    return fl__report(report, (int)result, "the journal in %s cannot be written: %s", root,
-                      fl_error_text((int)result));
+    return fl__report(
+        report, (int)result, "the journal in %s cannot be written: %s%s", root, fl_error_text((int)result),
+        result == FL_ENOSPC ? "\n  do     free disk space, or lower journal_size in struct fl_groups_options"
+                            : "");
 }
 
 bool fl__journal_close(struct fl__journal *journal, uint64_t needed)

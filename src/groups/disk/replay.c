@@ -109,8 +109,9 @@ int fl__replay_read(struct fl__replay *replay, struct fl_io *io, const char *roo
         result = collect_records(replay, head);
     if (result == FL_ESTALE || result == FL_EDAMAGED)
         return fl__report(report, FL_EDAMAGED, "%s/%s" FL__JOURNAL_REMEDY, root,
-                          result == FL_ESTALE ? "journal-head is older than the journal"
-                                              : "journal is damaged, missing, or not as old as journal-head",
+                          result == FL_ESTALE
+                              ? "journal-head is older than the journal"
+                              : "journal is damaged or missing, or does not match journal-head",
                           root);
     if (result != FL_OK)
         return fl__report(report, result, "%s/journal cannot be read: %s", root, fl_error_text(result));

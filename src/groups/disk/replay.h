@@ -14,7 +14,7 @@
     "\n  do     put back the latest journal and journal-head. If they are lost, "                            \
     "remove %s/journal-head. Groups that were closed then open as usual. Delete each of the "                \
     "others here, open it with options.join->replaces, and call fl_node_change() with FL_CHANGE_REPLACE "    \
-    "on its leader. For a group without other members, see \"The journal\" in the library's guide"
+    "on its leader. For a group without other members, see \"The journal\" in library/groups.md"
 
 struct fl__replay_record {
     struct fl__journal_record record;

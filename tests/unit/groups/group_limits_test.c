@@ -1,6 +1,7 @@
 /* group_limits_test.c - the budgets of a process hold, and no group keeps one from the others. */
 #include <fairlead/on_disk.h>
 
+#include "host/node/host.h"
 #include "support/group_set.h"
 #include "support/test.h"
 
@@ -449,5 +450,46 @@ TEST(test_a_command_beyond_the_budget_is_refused_with_its_cause)
     assert_int_equal(process->members[0].outcome, FL_ELOGFULL);
     assert_non_null(strstr(process->said, "use smaller commands"));
     assert_int_equal(set_add(process->members), FL_OK);
+    set_destroy(set);
+}
+
+TEST(test_a_journal_that_does_not_fit_leaves_the_disk_free)
+{
+    struct group_set *set = set_create(1);
+    struct set_process *process = set->processes;
+    fl__disk_set_capacity(process->disk, 1 << 20);
+    process->options.journal_size = 2 << 20;
+    assert_int_equal(set_start(process), FL_ENOSPC);
+    assert_non_null(strstr(process->report.text, "lower journal_size"));
+    assert_in_range(fl__disk_used(process->disk), 0, 16 << 10);
+    process->options.journal_size = 256 << 10;
+    assert_int_equal(set_start(process), FL_OK);
+    set_destroy(set);
+}
+
+TEST(test_the_budget_of_the_logs_can_be_switched_off)
+{
+    struct fl_groups_status status;
+    struct group_set *set = set_create(1);
+    fl__disk_set_capacity(set->processes->disk, 128 << 20);
+    set->processes->options.log_size_max = UINT64_MAX;
+    fl__world_advance(set_start_all(set, 1)->world, SET_SECOND);
+    fl_groups_status(set->processes->groups, &status, NULL, 0);
+    assert_true(status.disk_free < 128 << 20 && status.log_size_max == UINT64_MAX);
+    set_destroy(set);
+}
+
+TEST(test_the_status_leaves_out_a_connection_to_the_process_itself)
+{
+    struct fl_groups_status status;
+    struct group_set *set = set_create(1);
+    struct set_member *leader = set_leader(set_start_all(set, 1), 0);
+    struct fl__probe *probe = fl__probe_begin(&leader->node->transport, set->addresses[0].address, "other");
+    fl__node_wake(leader->node);
+    fl__world_advance(set->world, 2 * SET_SECOND);
+    fl__probe_end(probe);
+    assert_int_equal(fl__memory_open_streams(set->processes->io), 2);
+    fl_groups_status(set->processes->groups, &status, NULL, 0);
+    assert_int_equal(status.connection_count, 0);
     set_destroy(set);
 }
