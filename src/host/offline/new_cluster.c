@@ -32,7 +32,7 @@ void fl__new_cluster_inherit(struct fl_io *io, struct fl__roster *roster, const 
 {
     const size_t at = offsetof(struct fl__roster, count);
     const uint64_t now_us = io->vtable->wall_clock_us(io);
-    memset((uint8_t *)roster + at, 0, sizeof *roster - at);
+    memset((uint8_t *)roster + at, 0, offsetof(struct fl__roster, skips) - at);
     memcpy(roster->parent.cluster_id, old_id, sizeof roster->parent.cluster_id);
     roster->parent.last = shared;
     fl__ancestry_add(&roster->ancestry, old_id);
