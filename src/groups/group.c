@@ -208,8 +208,8 @@ void fl__groups_update_ages(struct fl_groups *groups)
 {
     struct fl__link *changed = &groups->files.changed;
     for (int left = AGES_PER_TICK; left > 0 && !fl__link_is_alone(changed);) {
-        const struct fl__store *store =
-            fl__container(fl__link_take_first(changed), struct fl__store, in_changed);
+        const struct fl__group_store *store =
+            fl__container(fl__link_take_first(changed), struct fl__group_store, in_changed);
         struct fl__group_io *base = fl__groups_find(groups, store->id);
         if (!base || !base->node || base->node->is_closing || store->is_failed ||
             group_of(base)->is_updating_age)

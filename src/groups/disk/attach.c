@@ -10,7 +10,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-static bool has_records(const struct fl__store *store)
+static bool has_records(const struct fl__group_store *store)
 {
     return !fl__link_is_alone(&store->files) || store->has_unwritten;
 }
@@ -24,7 +24,7 @@ static struct fl__listing list(const struct fl__home *home)
 }
 
 struct search {
-    const struct fl__store *store;
+    const struct fl__group_store *store;
     size_t found_count;
 };
 
@@ -33,7 +33,7 @@ static void on_name(void *context, const char *name)
     struct search *search = context;
     for (struct fl__link *link = search->store->files.next; link != &search->store->files; link = link->next)
         search->found_count +=
-            strcmp(fl__file_name(fl__container(link, struct fl__file, in_store)), name) == 0;
+            strcmp(fl__file_name(fl__container(link, struct fl__group_file, in_store)), name) == 0;
 }
 
 /* Whether each file that has records exists. The node would not ask for a missing one. */
@@ -61,7 +61,7 @@ static int remove_unwritten(struct fl__files *files, const struct fl__home *home
 
 int fl__disk_attach(struct fl__files *files, struct fl__group_io *group, struct fl_error_report *report)
 {
-    struct fl__store *store = group->store;
+    struct fl__group_store *store = group->store;
     const struct fl__home home = fl__files_home(files, &group->io, store);
     const struct fl__listing listing = list(&home);
     const int refusal = fl__group_check(&home, &listing, has_records(store), report);
@@ -110,7 +110,7 @@ void fl__disk_update_age(struct fl__files *files, struct fl__group_io *group)
 
 int fl__disk_delete(struct fl__files *files, struct fl__group_io *group)
 {
-    struct fl__store *store = group->store;
+    struct fl__group_store *store = group->store;
     const struct fl__home home = fl__files_home(files, &group->io, store);
     int result = fl__group_delete(&home, has_records(store));
     if (result == FL_OK || result == FL_ENOENT)
@@ -129,7 +129,7 @@ void fl__disk_explain(const struct fl__files *files, const struct fl__group_io *
 {
     if (report->error != FL_ENOSPC || fl__link_is_alone(&files->failed))
         return;
-    const uint64_t id = fl__container(files->failed.next, struct fl__store, in_failed)->id;
+    const uint64_t id = fl__container(files->failed.next, struct fl__group_store, in_failed)->id;
     (void)fl__report(report, FL_ENOSPC,
                      "%s cannot be opened: the disk is full, so the writes of group %" PRIu64
                      ", whose files have failed, cannot leave the journal\n"
@@ -138,7 +138,7 @@ void fl__disk_explain(const struct fl__files *files, const struct fl__group_io *
                      group->directory, id, id);
 }
 
-void fl__disk_leave(struct fl__files *files, struct fl__store *store)
+void fl__disk_leave(struct fl__files *files, struct fl__group_store *store)
 {
     if (!has_records(store) && store->recorded_age == 0 && store->discarded_until <= files->journal.head.tail)
         fl__stores_remove(&files->stores, store);

@@ -18,6 +18,6 @@ FL_MUST_USE int fl__disk_delete(struct fl__files *files, struct fl__group_io *gr
 void fl__disk_explain(const struct fl__files *files, const struct fl__group_io *group,
                       struct fl_error_report *report);
 /* Frees a store that its group uses no more, unless it holds something to remember. */
-void fl__disk_leave(struct fl__files *files, struct fl__store *store);
+void fl__disk_leave(struct fl__files *files, struct fl__group_store *store);
 
 #endif

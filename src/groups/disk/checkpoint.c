@@ -10,15 +10,16 @@
 #define OVERDUE_MAX 40         /* Probes, of which each tick begins at most one. */
 #define NOT_YET 1
 
-static struct fl__file *oldest_file(const struct fl__files *files)
+static struct fl__group_file *oldest_file(const struct fl__files *files)
 {
-    return fl__link_is_alone(&files->dirty) ? NULL
-                                            : fl__container(files->dirty.next, struct fl__file, in_dirty);
+    return fl__link_is_alone(&files->dirty)
+               ? NULL
+               : fl__container(files->dirty.next, struct fl__group_file, in_dirty);
 }
 
 static uint64_t oldest_needed(const struct fl__files *files)
 {
-    const struct fl__file *file = oldest_file(files);
+    const struct fl__group_file *file = oldest_file(files);
     return file ? file->dirty_since : UINT64_MAX;
 }
 
@@ -33,7 +34,7 @@ static void advance_checkpoint(struct fl__files *files)
         return;
     struct fl__link *link = files->dirty.next;
     for (int k = 0; k < WRITE_BACKS_MAX && link != &files->dirty; k++, link = link->next) {
-        struct fl__file *file = fl__container(link, struct fl__file, in_dirty);
+        struct fl__group_file *file = fl__container(link, struct fl__group_file, in_dirty);
         if (file->dirty_since < files->checkpoint)
             fl__file_write_back(file);
     }
@@ -43,7 +44,7 @@ static void advance_checkpoint(struct fl__files *files)
 
 /* ------------------------------------------------------------------------------------------ failed groups */
 
-static void begin_eviction(struct fl__files *files, struct fl__store *store)
+static void begin_eviction(struct fl__files *files, struct fl__group_store *store)
 {
     struct fl__journal *journal = &files->journal;
     fl__files_set_unwritten(files, store, true);
@@ -52,7 +53,7 @@ static void begin_eviction(struct fl__files *files, struct fl__store *store)
         return;
     }
     for (struct fl__link *link = store->files.next; link != &store->files; link = link->next) {
-        const struct fl__file *file = fl__container(link, struct fl__file, in_store);
+        const struct fl__group_file *file = fl__container(link, struct fl__group_file, in_store);
         struct fl__journal_record record = {.group = store->id};
         (void)snprintf(record.name, sizeof record.name, "%s", fl__file_name(file));
         for (uint32_t k = 0; k < file->extents.count; k++) {
@@ -78,7 +79,7 @@ static void advance_eviction(struct fl__files *files, bool may_retry)
     if (fl__link_is_alone(&files->failed))
         files->writer.result = FL_OK;
     else if (files->journal.failure == FL_OK && (result == FL_OK || may_retry))
-        begin_eviction(files, fl__container(files->failed.next, struct fl__store, in_failed));
+        begin_eviction(files, fl__container(files->failed.next, struct fl__group_store, in_failed));
 }
 
 /* Fails a file that holds up other groups while the rest of the disk works and has space. Time alone would
@@ -87,7 +88,7 @@ static void advance_eviction(struct fl__files *files, bool may_retry)
 static void watch_oldest_file(struct fl__files *files)
 {
     struct fl__journal *journal = &files->journal;
-    struct fl__file *file = oldest_file(files);
+    struct fl__group_file *file = oldest_file(files);
     if (!file || file->store->is_failed || !(file->is_busy || file->shortage == FL_ENOSPC) ||
         files->probe.engine || journal->copies_left > 0 || journal->failure != FL_OK)
         return;
@@ -110,12 +111,12 @@ static void watch_oldest_file(struct fl__files *files)
 struct waiter {
     struct fl__link link;
     struct fl__group_io *group;
-    int (*check)(struct fl__files *files, struct fl__store *store); /* The result, or NOT_YET. */
+    int (*check)(struct fl__files *files, struct fl__group_store *store); /* The result, or NOT_YET. */
     struct fl_io_op op;
 };
 
 static int await(struct fl__files *files, struct fl__group_io *group,
-                 int (*check)(struct fl__files *files, struct fl__store *store))
+                 int (*check)(struct fl__files *files, struct fl__group_store *store))
 {
     struct waiter waiter = {.group = group, .check = check, .op = {.engine = group}};
     const int result = check(files, group->store);
@@ -140,13 +141,13 @@ static void check_waiters(struct fl__files *files)
 }
 
 /* No task waits for space: it would keep its coroutine from the deletion that frees some. */
-static int check_settled(struct fl__files *files, struct fl__store *store)
+static int check_settled(struct fl__files *files, struct fl__group_store *store)
 {
     struct fl__journal *journal = &files->journal;
     if (store->is_failed || journal->failure != FL_OK)
         return FL_EIO;
     for (struct fl__link *link = store->files.next; link != &store->files; link = link->next) {
-        struct fl__file *file = fl__container(link, struct fl__file, in_store);
+        struct fl__group_file *file = fl__container(link, struct fl__group_file, in_store);
         const bool lacks_barrier = file->extents.count == 0 && file->barrier_until == 0 && !file->is_busy;
         if (file->is_paused || (lacks_barrier && fl__files_shortage(files) != FL_OK))
             return FL_ENOSPC;
@@ -164,7 +165,7 @@ int fl__checkpoint_settle(struct fl__files *files, struct fl__group_io *group)
     return await(files, group, check_settled);
 }
 
-static int check_idle(struct fl__files *files, struct fl__store *store)
+static int check_idle(struct fl__files *files, struct fl__group_store *store)
 {
     return fl__link_is_alone(&store->files) && files->evicted != store ? FL_OK : NOT_YET;
 }
@@ -175,7 +176,7 @@ void fl__checkpoint_discard(struct fl__files *files, struct fl__group_io *group)
     (void)await(files, group, check_idle);
 }
 
-static int check_revived(struct fl__files *files, struct fl__store *store)
+static int check_revived(struct fl__files *files, struct fl__group_store *store)
 {
     if (files->journal.failure != FL_OK)
         return files->journal.failure;

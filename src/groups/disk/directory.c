@@ -218,7 +218,7 @@ static void set_age(const struct fl__home *home, uint64_t journal, uint64_t old)
 int fl__group_update_age(const struct fl__home *home)
 {
     struct fl_io *io = home->io;
-    struct fl__store *store = home->store;
+    struct fl__group_store *store = home->store;
     set_age(home, home->journal->id, store->age);
     const int result = on_path(io, io->vtable->sync_directory, directory_of(home).text);
     if (result != FL_OK || store->age <= store->recorded_age)

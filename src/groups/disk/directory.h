@@ -35,7 +35,7 @@ struct fl__home {
     struct fl_io *io;
     const char *root;
     const struct fl__journal_head *journal;
-    struct fl__store *store;
+    struct fl__group_store *store;
 };
 
 /* What the names in a group's directory say. */

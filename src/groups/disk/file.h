@@ -8,9 +8,9 @@
 #include <string.h>
 
 /* It exists while it has a handle, a request, or records that a start would adopt. */
-struct fl__file {
+struct fl__group_file {
     struct fl__files *files;
-    struct fl__store *store;
+    struct fl__group_store *store;
     struct fl__link in_store; /* While it is a log or vote file that has a name. */
     struct fl__link in_dirty, in_waiting, in_idle, queue;
     char *path;
@@ -32,11 +32,11 @@ struct fl__file {
     uint64_t barrier_until;   /* Likewise its barrier, while that is not durable; 0: there is none. */
 };
 
-static inline const char *fl__file_name(const struct fl__file *file)
+static inline const char *fl__file_name(const struct fl__group_file *file)
 {
     return strrchr(file->path, '/') + 1;
 }
 
-void fl__file_write_back(struct fl__file *file); /* Begins that, if it is needed and possible. */
+void fl__file_write_back(struct fl__group_file *file); /* Begins that, if it is needed and possible. */
 
 #endif

@@ -39,7 +39,7 @@ struct request {
     struct fl_io_buffer buffers[];
 };
 
-static void advance(struct fl__file *file);
+static void advance(struct fl__group_file *file);
 
 void fl__files_init(struct fl__files *files)
 {
@@ -50,12 +50,12 @@ void fl__files_init(struct fl__files *files)
         fl__link_init(lists[k]);
 }
 
-static struct fl_io *io_of(const struct fl__file *file)
+static struct fl_io *io_of(const struct fl__group_file *file)
 {
     return file->files->journal.io;
 }
 
-static bool is_failed(const struct fl__file *file)
+static bool is_failed(const struct fl__group_file *file)
 {
     return file->files->journal.failure != FL_OK ||
            (!fl__link_is_alone(&file->in_store) && file->store->is_failed);
@@ -69,7 +69,7 @@ static const char *journaled_name(const struct fl__group_io *group, const char *
     return is_within && fl__journal_covers(path + size + 1) ? path + size + 1 : NULL;
 }
 
-static struct request *first_request(const struct fl__file *file)
+static struct request *first_request(const struct fl__group_file *file)
 {
     /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): finish() takes a request out of its list. */
     return fl__link_is_alone(&file->queue) ? NULL : fl__container(file->queue.next, struct request, link);
@@ -84,16 +84,16 @@ static void finish(struct request *request, int64_t result)
     free(request);
 }
 
-static struct fl_io_op *begin(struct fl__file *file, void (*done)(struct fl_io_op *op))
+static struct fl_io_op *begin(struct fl__group_file *file, void (*done)(struct fl_io_op *op))
 {
     file->is_busy = true;
     file->op = (struct fl_io_op){.done = done, .owner = file};
     return &file->op;
 }
 
-static struct fl__file *end(struct fl_io_op *op)
+static struct fl__group_file *end(struct fl_io_op *op)
 {
-    struct fl__file *file = op->owner;
+    struct fl__group_file *file = op->owner;
     file->is_busy = false;
     if (file->shortage == FL_OK)
         file->overdue_count = 0;
@@ -101,7 +101,7 @@ static struct fl__file *end(struct fl_io_op *op)
 }
 
 /* The journal keeps what the file lacks. */
-static void fail_or_retry(struct fl__file *file, int64_t error, bool may_retry)
+static void fail_or_retry(struct fl__group_file *file, int64_t error, bool may_retry)
 {
     file->is_writing_back = false;
     file->extents.written = 0;
@@ -116,7 +116,7 @@ static void fail_or_retry(struct fl__file *file, int64_t error, bool may_retry)
 
 /* -------------------------------------------------------------------------------------------- descriptors */
 
-static void set_idle(struct fl__file *file, bool is_idle)
+static void set_idle(struct fl__group_file *file, bool is_idle)
 {
     file->files->idle_count -= !fl__link_is_alone(&file->in_idle);
     fl__link_remove(&file->in_idle);
@@ -130,7 +130,7 @@ static void on_descriptor_closed(struct fl_io_op *op)
     advance(end(op));
 }
 
-static void close_descriptor(struct fl__file *file)
+static void close_descriptor(struct fl__group_file *file)
 {
     struct fl_io_file *below = file->below;
     set_idle(file, false);
@@ -140,7 +140,7 @@ static void close_descriptor(struct fl__file *file)
 
 /* Whether the file has found no descriptor, and tries again at the next tick. Other groups soon close theirs.
  * A write-back waits for as long as the journal runs; anything else fails after half a minute. */
-static bool waits_for_descriptor(struct fl__file *file, int64_t result)
+static bool waits_for_descriptor(struct fl__group_file *file, int64_t result)
 {
     struct fl__files *files = file->files;
     const bool is_patient = file->extents.count > 0 && !files->is_closing;
@@ -148,14 +148,14 @@ static bool waits_for_descriptor(struct fl__file *file, int64_t result)
     if (result != FL_EMFILE || is_failed(file) || file->descriptor_tries > DESCRIPTOR_TRIES_MAX)
         return false;
     while (files->idle_count > 0)
-        close_descriptor(fl__container(files->idle.next, struct fl__file, in_idle));
+        close_descriptor(fl__container(files->idle.next, struct fl__group_file, in_idle));
     fl__link_append(&files->starved, &file->in_waiting);
     return true;
 }
 
 static void on_reopened(struct fl_io_op *op)
 {
-    struct fl__file *file = end(op);
+    struct fl__group_file *file = end(op);
     if (waits_for_descriptor(file, op->result))
         return;
     if (op->result < 0 && file->is_writing_back && !is_failed(file)) {
@@ -171,7 +171,7 @@ static void on_reopened(struct fl_io_op *op)
     advance(file);
 }
 
-static bool has_descriptor(struct fl__file *file)
+static bool has_descriptor(struct fl__group_file *file)
 {
     if (!file->below)
         io_of(file)->vtable->open(io_of(file), begin(file, on_reopened), file->path,
@@ -181,7 +181,7 @@ static bool has_descriptor(struct fl__file *file)
 
 /* ------------------------------------------------------------------------------------------- writing back */
 
-static void drop_extents(struct fl__file *file)
+static void drop_extents(struct fl__group_file *file)
 {
     fl__extents_release(&file->extents);
     fl__link_remove(&file->in_dirty);
@@ -192,7 +192,7 @@ static void drop_extents(struct fl__file *file)
 
 static void on_written_back(struct fl_io_op *op)
 {
-    struct fl__file *file = end(op);
+    struct fl__group_file *file = end(op);
     const bool was_sync = file->extents.written == file->extents.count;
     if (is_failed(file)) {
         advance(file);
@@ -211,7 +211,7 @@ static void on_written_back(struct fl_io_op *op)
     advance(file);
 }
 
-static void write_back(struct fl__file *file)
+static void write_back(struct fl__group_file *file)
 {
     struct fl_io *io = io_of(file);
     file->is_writing_back = true;
@@ -224,7 +224,7 @@ static void write_back(struct fl__file *file)
         io->vtable->sync(io, begin(file, on_written_back), file->below);
 }
 
-void fl__file_write_back(struct fl__file *file)
+void fl__file_write_back(struct fl__group_file *file)
 {
     if (file->extents.count == 0 || file->is_writing_back || file->is_paused || is_failed(file))
         return;
@@ -234,7 +234,7 @@ void fl__file_write_back(struct fl__file *file)
 
 /* --------------------------------------------------------------------------------------------- journaling */
 
-static bool is_for_journal(const struct fl__file *file, const struct request *request)
+static bool is_for_journal(const struct fl__group_file *file, const struct request *request)
 {
     return request->kind == WRITE && request->flags && !fl__link_is_alone(&file->in_store) &&
            !file->is_unsynced && request->size > 0 && request->size <= file->files->journal.write_size_max &&
@@ -251,7 +251,7 @@ static uint32_t count_zeros(const struct request *request)
     return is_padding ? (uint32_t)last->size : 0;
 }
 
-static void add_extent(struct fl__file *file, const struct fl__file_extent *extent, uint64_t position)
+static void add_extent(struct fl__group_file *file, const struct fl__file_extent *extent, uint64_t position)
 {
     fl__extents_add(&file->extents, extent);
     file->journaled_until = position + 1;
@@ -262,7 +262,7 @@ static void add_extent(struct fl__file *file, const struct fl__file_extent *exte
 }
 
 /* Without a request it adds a barrier. False: the file is blocked. */
-static bool add_record(struct fl__file *file, const struct request *request)
+static bool add_record(struct fl__group_file *file, const struct request *request)
 {
     struct fl__journal *journal = &file->files->journal;
     const char *name = fl__file_name(file);
@@ -280,7 +280,7 @@ static bool add_record(struct fl__file *file, const struct request *request)
     return true;
 }
 
-static bool journal_write(struct fl__file *file, struct request *request)
+static bool journal_write(struct fl__group_file *file, struct request *request)
 {
     struct fl__files *files = file->files;
     if (!fl__extents_reserve(&file->extents)) {
@@ -296,7 +296,7 @@ static bool journal_write(struct fl__file *file, struct request *request)
 }
 
 /* Whether no start would adopt a record of the file. Otherwise that is under way. */
-static bool is_past_barrier(struct fl__file *file)
+static bool is_past_barrier(struct fl__group_file *file)
 {
     const struct fl__journal *journal = &file->files->journal;
     if (file->barrier_until != 0 && journal->durable >= file->barrier_until)
@@ -310,7 +310,7 @@ static bool is_past_barrier(struct fl__file *file)
 
 /* -------------------------------------------------------------------------------------- direct operations */
 
-static void note_success(struct fl__file *file, struct request *request, const struct fl_io_op *op)
+static void note_success(struct fl__group_file *file, struct request *request, const struct fl_io_op *op)
 {
     const uint64_t end = request->offset + request->size;
     if (request->kind == OPEN || request->kind == LOCK) {
@@ -339,7 +339,7 @@ static void note_success(struct fl__file *file, struct request *request, const s
 
 static void on_performed(struct fl_io_op *op)
 {
-    struct fl__file *file = end(op);
+    struct fl__group_file *file = end(op);
     struct request *request = first_request(file);
     if (file->handles == 0 && request->kind != CLOSE && waits_for_descriptor(file, op->result))
         return;
@@ -351,7 +351,7 @@ static void on_performed(struct fl_io_op *op)
     advance(file);
 }
 
-static void perform(struct fl__file *file, struct request *request)
+static void perform(struct fl__group_file *file, struct request *request)
 {
     struct fl_io *io = io_of(file);
     const struct fl_io_vtable *below = io->vtable;
@@ -402,7 +402,7 @@ static void perform(struct fl__file *file, struct request *request)
 /* ---------------------------------------------------------------------------------------------- the queue */
 
 /* All handles of a file share its descriptor and its extents. */
-static void add_handle(struct fl__file *file, struct request *request)
+static void add_handle(struct fl__group_file *file, struct request *request)
 {
     const bool is_refused = request->flags & FL_IO_EXCLUSIVE;
     request->op->file = (struct fl_io_file *)(void *)file;
@@ -410,7 +410,7 @@ static void add_handle(struct fl__file *file, struct request *request)
     finish(request, is_refused ? FL_EEXIST : (int64_t)file->size);
 }
 
-static void remove_handle(struct fl__file *file, struct request *request)
+static void remove_handle(struct fl__group_file *file, struct request *request)
 {
     if (--file->handles == 0 && file->below && file->extents.count == 0)
         perform(file, request);
@@ -419,7 +419,7 @@ static void remove_handle(struct fl__file *file, struct request *request)
 }
 
 /* Whether the request needs all records in the file, and a barrier after them. */
-static bool needs_barrier(const struct fl__file *file, const struct request *request)
+static bool needs_barrier(const struct fl__group_file *file, const struct request *request)
 {
     if (request->kind == OPEN) /* Adopted records extend a file that was cut short. */
         return file->below && file->extents.highest > file->size;
@@ -430,7 +430,7 @@ static bool needs_barrier(const struct fl__file *file, const struct request *req
 
 /* A request cannot go on. If the cause is a full disk, a node must hear of it, or it could neither say so nor
  * close. Its log and its vote repeat their writes. False: the request waits. */
-static bool maybe_refuse(const struct fl__file *file, struct request *request, int shortage)
+static bool maybe_refuse(const struct fl__group_file *file, struct request *request, int shortage)
 {
     const bool is_repeatable = shortage == FL_ENOSPC && request->kind == WRITE;
     if (shortage == FL_OK || !(is_repeatable || !request->group->node || file->files->is_closing))
@@ -440,7 +440,7 @@ static bool maybe_refuse(const struct fl__file *file, struct request *request, i
 }
 
 /* Ends or begins a request, or what has to come before it. False: the file waits. */
-static bool serve(struct fl__file *file, struct request *request)
+static bool serve(struct fl__group_file *file, struct request *request)
 {
     const struct fl__journal *journal = &file->files->journal;
     const bool is_journal_idle = journal->batch_size == 0 && journal->durable == journal->end;
@@ -461,7 +461,7 @@ static bool serve(struct fl__file *file, struct request *request)
     return true;
 }
 
-static bool take_step(struct fl__file *file)
+static bool take_step(struct fl__group_file *file)
 {
     struct request *request = first_request(file);
     if (request && request->kind == CLOSE)
@@ -475,7 +475,7 @@ static bool take_step(struct fl__file *file)
     return true;
 }
 
-static void advance(struct fl__file *file)
+static void advance(struct fl__group_file *file)
 {
     struct fl__files *files = file->files;
     fl__link_remove(&file->in_waiting);
@@ -495,7 +495,7 @@ static void advance(struct fl__file *file)
     set_idle(file,
              !file->is_busy && file->below && !file->is_unsynced && !fl__link_is_alone(&file->in_store));
     if (files->idle_count > IDLE_DESCRIPTORS_MAX)
-        close_descriptor(fl__container(files->idle.next, struct fl__file, in_idle));
+        close_descriptor(fl__container(files->idle.next, struct fl__group_file, in_idle));
     if (file->is_busy || !is_done)
         return;
     files->count--;
@@ -505,7 +505,7 @@ static void advance(struct fl__file *file)
     free(file);
 }
 
-static void submit(struct fl__group_io *group, struct fl__file *file, struct fl_io_op *op,
+static void submit(struct fl__group_io *group, struct fl__group_file *file, struct fl_io_op *op,
                    const struct request *model, const struct fl_io_buffer *buffers)
 {
     struct request *request = malloc(sizeof *request + model->count * sizeof *buffers);
@@ -537,7 +537,7 @@ int fl__files_shortage(const struct fl__files *files)
 {
     if (fl__link_is_alone(&files->dirty))
         return files->writer.result;
-    const struct fl__file *oldest = fl__container(files->dirty.next, struct fl__file, in_dirty);
+    const struct fl__group_file *oldest = fl__container(files->dirty.next, struct fl__group_file, in_dirty);
     return oldest->store->is_failed ? files->writer.result : oldest->shortage;
 }
 
@@ -546,7 +546,7 @@ static void advance_all(struct fl__link *list)
     struct fl__link taken;
     fl__link_take_all(list, &taken);
     while (!fl__link_is_alone(&taken))
-        advance(fl__container(taken.next, struct fl__file, in_waiting));
+        advance(fl__container(taken.next, struct fl__group_file, in_waiting));
 }
 
 void fl__files_look(struct fl__files *files)
@@ -567,7 +567,7 @@ void fl__files_look(struct fl__files *files)
     /* Thousands may wait. The first one that finds no room again ends the round, and keeps its place. */
     while (!fl__link_is_alone(&files->blocked)) {
         struct fl__link *link = fl__link_take_first(&files->blocked), *last = files->blocked.previous;
-        advance(fl__container(link, struct fl__file, in_waiting));
+        advance(fl__container(link, struct fl__group_file, in_waiting));
         if ((link = files->blocked.previous) != last) {
             fl__link_remove(link);
             fl__link_append(files->blocked.next, link);
@@ -579,7 +579,7 @@ void fl__files_look(struct fl__files *files)
 void fl__files_retry(struct fl__files *files)
 {
     for (struct fl__link *link = files->starved.next; link != &files->starved; link = link->next)
-        fl__container(link, struct fl__file, in_waiting)->is_paused = false;
+        fl__container(link, struct fl__group_file, in_waiting)->is_paused = false;
     advance_all(&files->starved);
     advance_all(&files->fenced);
     advance_all(&files->blocked);
@@ -587,18 +587,18 @@ void fl__files_retry(struct fl__files *files)
 
 /* ------------------------------------------------------------------------------------------------- stores */
 
-static struct fl__file *find(struct fl__store *store, const char *path)
+static struct fl__group_file *find(struct fl__group_store *store, const char *path)
 {
     for (struct fl__link *link = store->files.next; link != &store->files; link = link->next)
-        if (strcmp(fl__container(link, struct fl__file, in_store)->path, path) == 0)
-            return fl__container(link, struct fl__file, in_store);
+        if (strcmp(fl__container(link, struct fl__group_file, in_store)->path, path) == 0)
+            return fl__container(link, struct fl__group_file, in_store);
     return NULL;
 }
 
-static struct fl__file *create(struct fl__files *files, struct fl__store *store, const char *path,
-                               bool is_journaled)
+static struct fl__group_file *create(struct fl__files *files, struct fl__group_store *store, const char *path,
+                                     bool is_journaled)
 {
-    struct fl__file *file = calloc(1, sizeof *file);
+    struct fl__group_file *file = calloc(1, sizeof *file);
     if (!file || !(file->path = strdup(path))) {
         free(file);
         return NULL;
@@ -615,13 +615,13 @@ static struct fl__file *create(struct fl__files *files, struct fl__store *store,
     return file;
 }
 
-bool fl__files_adopt(struct fl__files *files, struct fl__store *store,
+bool fl__files_adopt(struct fl__files *files, struct fl__group_store *store,
                      const struct fl__journal_record *record, uint64_t position)
 {
     char directory[FL__PATH_MAX], path[FL__PATH_MAX + FL__JOURNAL_NAME_MAX];
     fl__group_path(files->root, store->id, directory, sizeof directory);
     (void)snprintf(path, sizeof path, "%s/%s", directory, record->name);
-    struct fl__file *file = find(store, path);
+    struct fl__group_file *file = find(store, path);
     if ((!file && !(file = create(files, store, path, true))) || !fl__extents_reserve(&file->extents))
         return false;
     if (record->extent.size + record->extent.zeros > 0) {
@@ -635,7 +635,7 @@ bool fl__files_adopt(struct fl__files *files, struct fl__store *store,
 }
 
 /* The store's records must leave the journal before it gets new ones: its files lose their barriers. */
-static void stop_files(struct fl__files *files, struct fl__store *store, bool drops_extents)
+static void stop_files(struct fl__files *files, struct fl__group_store *store, bool drops_extents)
 {
     if (!store->is_failed && !fl__link_is_alone(&store->files))
         store->discarded_until = files->journal.end + (files->journal.batch_size > 0);
@@ -643,7 +643,7 @@ static void stop_files(struct fl__files *files, struct fl__store *store, bool dr
         files->checkpoint = store->discarded_until;
     store->is_failed = true;
     for (struct fl__link *link = store->files.next; link != &store->files;) {
-        struct fl__file *file = fl__container(link, struct fl__file, in_store);
+        struct fl__group_file *file = fl__container(link, struct fl__group_file, in_store);
         link = link->next;
         if (drops_extents)
             drop_extents(file);
@@ -651,7 +651,7 @@ static void stop_files(struct fl__files *files, struct fl__store *store, bool dr
     }
 }
 
-void fl__files_fail(struct fl__files *files, struct fl__store *store, const char *path, int error)
+void fl__files_fail(struct fl__files *files, struct fl__group_store *store, const char *path, int error)
 {
     if (store->is_failed)
         return;
@@ -661,7 +661,7 @@ void fl__files_fail(struct fl__files *files, struct fl__store *store, const char
         files->on_failed(files, store->id, path, error);
 }
 
-void fl__files_discard(struct fl__files *files, struct fl__store *store)
+void fl__files_discard(struct fl__files *files, struct fl__group_store *store)
 {
     fl__link_remove(&store->in_failed);
     stop_files(files, store, true);
@@ -672,7 +672,7 @@ void fl__files_discard(struct fl__files *files, struct fl__store *store)
 void fl__files_open(struct fl__files *files, struct fl__group_io *group, struct fl_io_op *op,
                     const char *path, int flags)
 {
-    struct fl__file *file = find(group->store, path);
+    struct fl__group_file *file = find(group->store, path);
     if (!file)
         file = create(files, group->store, path, journaled_name(group, path) != NULL);
     if (journaled_name(group, path))
@@ -686,7 +686,7 @@ void fl__files_open(struct fl__files *files, struct fl__group_io *group, struct 
 static void submit_on_path(struct fl__files *files, struct fl__group_io *group, struct fl_io_op *op,
                            const char *path, enum kind kind)
 {
-    struct fl__file *file = create(files, group->store, path, false);
+    struct fl__group_file *file = create(files, group->store, path, false);
     if (file)
         submit(group, file, op, &(struct request){.kind = kind}, NULL);
     else
@@ -717,8 +717,8 @@ static struct fl_io_op *forward_change(struct fl__group_io *group, struct fl_io_
 void fl__files_rename(struct fl__group_io *group, struct fl_io_op *op, const char *from, const char *to)
 {
     struct fl_io *io = group->loop->io;
-    struct fl__file *file = find(group->store, from);
-    const struct fl__file *replaced = find(group->store, to);
+    struct fl__group_file *file = find(group->store, from);
+    const struct fl__group_file *replaced = find(group->store, to);
     if (replaced && replaced != file) { /* Its handles and records would pass to another file. */
         fl__group_complete(group, op, FL_EEXIST);
         return;
@@ -735,16 +735,16 @@ void fl__files_rename(struct fl__group_io *group, struct fl_io_op *op, const cha
 void fl__files_unlink(struct fl__group_io *group, struct fl_io_op *op, const char *path)
 {
     struct fl_io *io = group->loop->io;
-    struct fl__file *file = find(group->store, path);
+    struct fl__group_file *file = find(group->store, path);
     if (file)
         submit(group, file, op, &(struct request){.kind = UNLINK}, NULL);
     else if ((op = forward_change(group, op, path)))
         io->vtable->unlink(io, op, path);
 }
 
-static struct fl__file *file_of(struct fl_io *io, struct fl_io_file *handle)
+static struct fl__group_file *file_of(struct fl_io *io, struct fl_io_file *handle)
 {
-    struct fl__file *file = (struct fl__file *)(void *)handle;
+    struct fl__group_file *file = (struct fl__group_file *)(void *)handle;
     fl_assert(file->store == fl__group_of(io)->store);
     return file;
 }

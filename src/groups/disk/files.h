@@ -36,8 +36,8 @@ struct fl__files {
     uint64_t progress;   /* Of the journal, when the blocked files were last tried. */
     uint64_t checkpoint; /* The position that the tail is to reach. */
     fl_time_us checkpoint_began_at;
-    struct fl__link failed;    /* Stores whose records are to be moved out of the journal, */
-    struct fl__store *evicted; /* and the one that `writer` is busy with. */
+    struct fl__link failed;          /* Stores whose records are to be moved out of the journal, */
+    struct fl__group_store *evicted; /* and the one that `writer` is busy with. */
     struct fl__unwritten_writer writer;
     struct fl__link waiters; /* Tasks in checkpoint.c. */
     struct fl_io_op probe;
@@ -52,12 +52,12 @@ void fl__files_retry(struct fl__files *files); /* For the files that wait for a 
 FL_MUST_USE int fl__files_shortage(const struct fl__files *files);
 
 static inline struct fl__home fl__files_home(const struct fl__files *files, struct fl_io *io,
-                                             struct fl__store *store)
+                                             struct fl__group_store *store)
 {
     return (struct fl__home){io, files->root, &files->journal.head, store};
 }
 
-static inline void fl__files_set_unwritten(struct fl__files *files, struct fl__store *store,
+static inline void fl__files_set_unwritten(struct fl__files *files, struct fl__group_store *store,
                                            bool has_unwritten)
 {
     files->journal.unwritten_count = files->journal.unwritten_count - store->has_unwritten + has_unwritten;
@@ -65,12 +65,12 @@ static inline void fl__files_set_unwritten(struct fl__files *files, struct fl__s
 }
 
 /* At the start, in the journal's order: takes a record as a pending write. False: no memory. */
-FL_MUST_USE bool fl__files_adopt(struct fl__files *files, struct fl__store *store,
+FL_MUST_USE bool fl__files_adopt(struct fl__files *files, struct fl__group_store *store,
                                  const struct fl__journal_record *record, uint64_t position);
 /* Fails the store, and keeps its records for unwritten.h. Calls on_failed(), unless `path` is NULL. */
-void fl__files_fail(struct fl__files *files, struct fl__store *store, const char *path, int error);
+void fl__files_fail(struct fl__files *files, struct fl__group_store *store, const char *path, int error);
 /* Fails the store, forgets its records, and begins a checkpoint that passes them. */
-void fl__files_discard(struct fl__files *files, struct fl__store *store);
+void fl__files_discard(struct fl__files *files, struct fl__group_store *store);
 
 /* Functions of a group's engine. */
 void fl__files_open(struct fl__files *files, struct fl__group_io *group, struct fl_io_op *op,

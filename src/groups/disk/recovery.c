@@ -24,9 +24,9 @@ static bool has_id(const struct fl__buffer *ids, uint64_t id)
     return false;
 }
 
-static struct fl__store *get_store(struct recovery *recovery, uint64_t id)
+static struct fl__group_store *get_store(struct recovery *recovery, uint64_t id)
 {
-    struct fl__store *store = fl__stores_get(&recovery->files->stores, id);
+    struct fl__group_store *store = fl__stores_get(&recovery->files->stores, id);
     recovery->lacks_memory |= !store;
     return store;
 }
@@ -34,7 +34,7 @@ static struct fl__store *get_store(struct recovery *recovery, uint64_t id)
 static void on_root_name(void *context, const char *name)
 {
     struct recovery *recovery = context;
-    struct fl__store *store;
+    struct fl__group_store *store;
     uint64_t id, journal;
     if (fl__group_parse_name(name, &id))
         (void)get_store(recovery, id);
@@ -47,7 +47,7 @@ static void on_root_name(void *context, const char *name)
 
 static void on_age_name(void *context, const char *name)
 {
-    struct fl__store *store;
+    struct fl__group_store *store;
     uint64_t id, age;
     if (fl__group_parse_pair(name, "", &id, &age) && (store = get_store(context, id)) &&
         age > store->recorded_age)
@@ -60,7 +60,7 @@ static int find_stores(struct recovery *recovery)
     const struct fl__replay *replay = &recovery->replay;
     const struct fl__replay_record *records = (const void *)replay->records.data;
     for (size_t k = 0; k < replay->records.size / sizeof *records; k++) {
-        struct fl__store *store = get_store(recovery, records[k].record.group);
+        struct fl__group_store *store = get_store(recovery, records[k].record.group);
         if (!store || !fl__files_adopt(recovery->files, store, &records[k].record, records[k].position))
             return FL_ENOMEM;
     }
@@ -90,7 +90,7 @@ static int check_journal_age(struct recovery *recovery, const struct fl__listing
     struct fl__journal_head *head = &files->journal.head;
     const uint64_t age = head->count;
     for (size_t k = 0; k < files->stores.count; k++) {
-        const struct fl__store *store = files->stores.list[k];
+        const struct fl__group_store *store = files->stores.list[k];
         const struct fl__listing *listing = &listings[k];
         char directory[FL__PATH_MAX];
         fl__group_path(files->root, store->id, directory, sizeof directory);
@@ -106,7 +106,7 @@ static int check_journal_age(struct recovery *recovery, const struct fl__listing
 }
 
 /* Decides whether the group's records are kept for its files, moved aside, or discarded. */
-static int recover_store(struct recovery *recovery, struct fl__store *store,
+static int recover_store(struct recovery *recovery, struct fl__group_store *store,
                          const struct fl__listing *listing)
 {
     struct fl__files *files = recovery->files;

@@ -17,20 +17,20 @@ static size_t place_of(const struct fl__stores *stores, uint64_t id)
     return low;
 }
 
-struct fl__store *fl__stores_get(struct fl__stores *stores, uint64_t id)
+struct fl__group_store *fl__stores_get(struct fl__stores *stores, uint64_t id)
 {
     const size_t place = place_of(stores, id);
     if (place < stores->count && stores->list[place]->id == id)
         return stores->list[place];
     if (stores->count == stores->capacity) {
         const size_t capacity = 2 * stores->capacity + 16;
-        struct fl__store **list = realloc(stores->list, capacity * sizeof(struct fl__store *));
+        struct fl__group_store **list = realloc(stores->list, capacity * sizeof(struct fl__group_store *));
         if (!list)
             return NULL;
         stores->list = list;
         stores->capacity = capacity;
     }
-    struct fl__store *store = calloc(1, sizeof *store);
+    struct fl__group_store *store = calloc(1, sizeof *store);
     if (!store)
         return NULL;
     store->id = id;
@@ -38,16 +38,16 @@ struct fl__store *fl__stores_get(struct fl__stores *stores, uint64_t id)
     fl__link_init(&store->in_failed);
     fl__link_init(&store->in_changed);
     memmove(&stores->list[place + 1], &stores->list[place],
-            (stores->count++ - place) * sizeof(struct fl__store *));
+            (stores->count++ - place) * sizeof(struct fl__group_store *));
     return stores->list[place] = store;
 }
 
-void fl__stores_remove(struct fl__stores *stores, struct fl__store *store)
+void fl__stores_remove(struct fl__stores *stores, struct fl__group_store *store)
 {
     const size_t place = place_of(stores, store->id);
     fl_assert(fl__link_is_alone(&store->files));
     memmove(&stores->list[place], &stores->list[place + 1],
-            (--stores->count - place) * sizeof(struct fl__store *));
+            (--stores->count - place) * sizeof(struct fl__group_store *));
     fl__link_remove(&store->in_failed);
     fl__link_remove(&store->in_changed);
     free(store);

@@ -6,7 +6,7 @@
 
 #include "base/link.h"
 
-struct fl__store {
+struct fl__group_store {
     uint64_t id;
     struct fl__link files; /* Its log and vote files that are open, or have records in the journal. */
     struct fl__link in_failed, in_changed; /* In the lists of struct fl__files. */
@@ -19,12 +19,13 @@ struct fl__store {
 
 /* Zero it first. */
 struct fl__stores {
-    struct fl__store **list; /* In the order of their ids. */
+    struct fl__group_store **list; /* In the order of their ids. */
     size_t count, capacity;
 };
 
-struct fl__store *fl__stores_get(struct fl__stores *stores, uint64_t id);   /* Or adds it. NULL: no memory. */
-void fl__stores_remove(struct fl__stores *stores, struct fl__store *store); /* It must have no files. */
+struct fl__group_store *fl__stores_get(struct fl__stores *stores,
+                                       uint64_t id); /* Or adds it. NULL: no memory. */
+void fl__stores_remove(struct fl__stores *stores, struct fl__group_store *store); /* It must have no files. */
 void fl__stores_release(struct fl__stores *stores);
 
 #endif

@@ -17,7 +17,7 @@
 
 struct fl__fiber;
 struct fl__loop;
-struct fl__store;
+struct fl__group_store;
 
 /* What op->engine points to while an operation can be canceled. Otherwise it points to the group. */
 struct fl__cancelable {
@@ -42,7 +42,7 @@ struct fl__group_io {
 
     uint64_t id;
     char *directory;
-    struct fl__store *store;
+    struct fl__group_store *store;
     /* The node's listener; NULL: it does not listen. */
     void (*on_accept)(void *context, struct fl_io_stream *stream);
     void *accept_context;

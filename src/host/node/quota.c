@@ -23,9 +23,9 @@ static struct fl__quota *quota_of(struct fl__link *link)
     return fl__container(link, struct fl__quota, in_budget);
 }
 
-static struct fl__claim *claim_of(struct fl__link *link)
+static struct fl__quota_claim *claim_of(struct fl__link *link)
 {
-    return fl__container(link, struct fl__claim, in_quota);
+    return fl__container(link, struct fl__quota_claim, in_quota);
 }
 
 static struct fl__quota *find_or_add(struct fl__budget *budget, const char *name)
@@ -46,20 +46,20 @@ static struct fl__quota *find_or_add(struct fl__budget *budget, const char *name
     return quota;
 }
 
-struct fl__claim *fl__claim_next(struct fl_node *node, const struct fl__slot *slot,
-                                 const struct fl__claim *after)
+struct fl__quota_claim *fl__claim_next(struct fl_node *node, const struct fl__slot *slot,
+                                       const struct fl__quota_claim *after)
 {
     struct fl__link *list = &node->share.claims;
     for (struct fl__link *link = after ? after->in_node.next : list->next; link != list; link = link->next)
-        if (fl__container(link, struct fl__claim, in_node)->slot == slot)
-            return fl__container(link, struct fl__claim, in_node);
+        if (fl__container(link, struct fl__quota_claim, in_node)->slot == slot)
+            return fl__container(link, struct fl__quota_claim, in_node);
     return NULL;
 }
 
-static bool fits(const struct fl__claim *claim)
+static bool fits(const struct fl__quota_claim *claim)
 {
     uint64_t held = 0;
-    const struct fl__claim *older = NULL;
+    const struct fl__quota_claim *older = NULL;
     while ((older = fl__claim_next(claim->node, claim->slot, older)) && older != claim) {
         if (older->state == FL__CLAIM_OVERDUE)
             return false;
@@ -69,14 +69,14 @@ static bool fits(const struct fl__claim *claim)
 }
 
 /* Takes the claim out of its quota's count. */
-static void discount(struct fl__claim *claim)
+static void discount(struct fl__quota_claim *claim)
 {
     claim->quota->size -= claim->state == FL__CLAIM_GRANTED ? claim->size : 0;
     claim->quota->has_shrunk |=
         claim->state != FL__CLAIM_WAITING && !fl__link_is_alone(&claim->quota->waiting);
 }
 
-void fl__claim_resize(struct fl__claim *claim, uint64_t size)
+void fl__claim_resize(struct fl__quota_claim *claim, uint64_t size)
 {
     discount(claim);
     fl__link_remove(&claim->in_quota);
@@ -87,7 +87,7 @@ void fl__claim_resize(struct fl__claim *claim, uint64_t size)
     claim->quota->size += size;
 }
 
-bool fl__claim_begin(struct fl__claim *claim)
+bool fl__claim_begin(struct fl__quota_claim *claim)
 {
     claim->quota = find_or_add(claim->node->share.budget, claim->slot ? claim->slot->member.name : "");
     if (!claim->quota) {
@@ -104,7 +104,7 @@ bool fl__claim_begin(struct fl__claim *claim)
     return true;
 }
 
-void fl__claim_end(struct fl__claim *claim)
+void fl__claim_end(struct fl__quota_claim *claim)
 {
     if (!claim)
         return;
@@ -117,14 +117,15 @@ void fl__claim_end(struct fl__claim *claim)
 void fl__claim_end_all(struct fl_node *node)
 {
     while (!fl__link_is_alone(&node->share.claims))
-        fl__claim_end(fl__container(fl__link_take_first(&node->share.claims), struct fl__claim, in_node));
+        fl__claim_end(
+            fl__container(fl__link_take_first(&node->share.claims), struct fl__quota_claim, in_node));
 }
 
 static void grant(struct fl__quota *quota)
 {
     struct fl__link *link = quota->waiting.next;
     while (link != &quota->waiting && quota->size < quota->size_max) {
-        struct fl__claim *claim = claim_of(link);
+        struct fl__quota_claim *claim = claim_of(link);
         link = link->next;
         if (!fits(claim) || claim->node->is_closing || claim->node->is_failed)
             continue;
@@ -151,7 +152,7 @@ void fl__quotas_grant(struct fl__budget *budget)
 }
 
 /* Entries that still wait for a slow link are not stuck. */
-static bool is_stuck(const struct fl__claim *claim)
+static bool is_stuck(const struct fl__quota_claim *claim)
 {
     struct fl_node *node = claim->node;
     const struct fl__channel *channel = claim->slot ? claim->slot->channel : NULL;
@@ -177,7 +178,7 @@ static void mark_overdue(struct fl__quota *quota)
 static void tick_claims(struct fl__link *list)
 {
     for (struct fl__link *link = list->next; link != list;) {
-        struct fl__claim *claim = claim_of(link);
+        struct fl__quota_claim *claim = claim_of(link);
         link = link->next;
         if (claim->node->is_closing || claim->node->is_failed)
             fl__claim_end(claim);

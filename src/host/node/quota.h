@@ -19,13 +19,13 @@ struct fl__slot;
 enum fl__claim_state { FL__CLAIM_WAITING, FL__CLAIM_GRANTED, FL__CLAIM_OVERDUE };
 
 /* The beginning of a block from malloc(). */
-struct fl__claim {
+struct fl__quota_claim {
     struct fl_node *node;
     struct fl__slot *slot; /* The follower; NULL: the state machine. */
     uint64_t size;
     /* Both are called outside the node's flush, and may end this claim but no other. The first follows a
      * wait. The second is called a few times a second, and may be NULL. */
-    void (*on_granted)(struct fl__claim *claim), (*on_tick)(struct fl__claim *claim);
+    void (*on_granted)(struct fl__quota_claim *claim), (*on_tick)(struct fl__quota_claim *claim);
 
     /* Set by quota.c. */
     enum fl__claim_state state;
@@ -35,13 +35,14 @@ struct fl__claim {
 };
 
 /* Takes the claim, and grants it at once or lets it wait. False: no memory; the claim is freed. */
-FL_MUST_USE bool fl__claim_begin(struct fl__claim *claim);
-void fl__claim_resize(struct fl__claim *claim, uint64_t size); /* Also grants a waiting one out of turn. */
-void fl__claim_end(struct fl__claim *claim);                   /* Frees it. NULL is allowed. */
+FL_MUST_USE bool fl__claim_begin(struct fl__quota_claim *claim);
+void fl__claim_resize(struct fl__quota_claim *claim,
+                      uint64_t size);              /* Also grants a waiting one out of turn. */
+void fl__claim_end(struct fl__quota_claim *claim); /* Frees it. NULL is allowed. */
 void fl__claim_end_all(struct fl_node *node);
 /* The node's claim for this slot that follows `after`, or its oldest one if that is NULL. NULL: none. */
-struct fl__claim *fl__claim_next(struct fl_node *node, const struct fl__slot *slot,
-                                 const struct fl__claim *after);
+struct fl__quota_claim *fl__claim_next(struct fl_node *node, const struct fl__slot *slot,
+                                       const struct fl__quota_claim *after);
 
 /* Between the flushes of nodes: grants the waiting claims that fit now, and frees unused quotas. */
 void fl__quotas_grant(struct fl__budget *budget);

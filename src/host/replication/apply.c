@@ -107,7 +107,7 @@ static fl_index last_readable(const struct fl_node *node, fl_index first, fl_ind
     return last;
 }
 
-static void on_granted(struct fl__claim *claim);
+static void on_granted(struct fl__quota_claim *claim);
 
 /* Whether the node may read now. A group needs a claim for that, which lasts until the entries are
  * applied. */
@@ -115,7 +115,7 @@ static bool claim_memory(struct fl_node *node)
 {
     if (!node->share.budget)
         return true;
-    struct fl__claim *claim = fl__claim_next(node, NULL, NULL);
+    struct fl__quota_claim *claim = fl__claim_next(node, NULL, NULL);
     if (claim && node->applier.loaded[0].count == 0)
         return claim->state != FL__CLAIM_WAITING;
     drop(&node->applier.loaded[0]);
@@ -123,13 +123,13 @@ static bool claim_memory(struct fl_node *node)
     claim = malloc(sizeof *claim);
     if (!claim)
         return false;
-    *claim = (struct fl__claim){.node = node, .size = CLAIM_SIZE, .on_granted = on_granted};
+    *claim = (struct fl__quota_claim){.node = node, .size = CLAIM_SIZE, .on_granted = on_granted};
     return fl__claim_begin(claim) && claim->state != FL__CLAIM_WAITING;
 }
 
 static void maybe_end_claim(struct fl_node *node)
 {
-    struct fl__claim *claim = fl__claim_next(node, NULL, NULL);
+    struct fl__quota_claim *claim = fl__claim_next(node, NULL, NULL);
     if (claim && claim->state != FL__CLAIM_WAITING && !node->applier.is_loading &&
         node->applier.loaded[0].count == 0)
         fl__claim_end(claim);
@@ -153,7 +153,7 @@ static void start_load(struct fl_node *node, fl_index first)
     fl__wal_read(node->wal, &applier->load);
 }
 
-static void on_granted(struct fl__claim *claim)
+static void on_granted(struct fl__quota_claim *claim)
 {
     struct fl_node *node = claim->node;
     start_load(node, node->applier.applied + node->applier.handed + 1);

@@ -23,15 +23,15 @@
 
 /* An append with a claim, until the follower has acknowledged it. */
 struct append {
-    struct fl__claim claim; /* First. */
-    uint64_t channel;       /* The number of its connection. */
+    struct fl__quota_claim claim; /* First. */
+    uint64_t channel;             /* The number of its connection. */
     uint64_t size_max;
     bool is_sent;
     struct fl_message message;
     struct fl_run runs[];
 };
 
-static struct append *append_of(struct fl__claim *claim)
+static struct append *append_of(struct fl__quota_claim *claim)
 {
     return fl__container(claim, struct append, claim);
 }
@@ -40,7 +40,7 @@ static struct append *append_of(struct fl__claim *claim)
 static struct append *find_append(struct fl_node *node, const struct fl__slot *slot,
                                   const struct fl_message *message)
 {
-    for (struct fl__claim *claim = NULL; (claim = fl__claim_next(node, slot, claim));)
+    for (struct fl__quota_claim *claim = NULL; (claim = fl__claim_next(node, slot, claim));)
         if (append_of(claim)->message.number == message->number &&
             append_of(claim)->message.term == message->term)
             return append_of(claim);
@@ -229,7 +229,7 @@ static bool is_over(const struct append *append)
     return append->claim.state != FL__CLAIM_WAITING && !slot->replica->load.is_busy;
 }
 
-static void on_granted(struct fl__claim *claim)
+static void on_granted(struct fl__quota_claim *claim)
 {
     struct append *append = append_of(claim);
     uint64_t size;
@@ -241,7 +241,7 @@ static void on_granted(struct fl__claim *claim)
 
 /* A follower that only waits for its turn is not stalled: the leader stays, and its commands do not time
  * out. */
-static void on_tick(struct fl__claim *claim)
+static void on_tick(struct fl__quota_claim *claim)
 {
     struct fl_node *node = claim->node;
     if (is_over(append_of(claim))) {
@@ -255,10 +255,10 @@ static void on_tick(struct fl__claim *claim)
 }
 
 /* Ends the follower's claims that are over, and returns the one that waits, or NULL. */
-static struct fl__claim *settle_claims(struct fl_node *node, const struct fl__slot *slot)
+static struct fl__quota_claim *settle_claims(struct fl_node *node, const struct fl__slot *slot)
 {
-    struct fl__claim *waiting = NULL;
-    for (struct fl__claim *claim = fl__claim_next(node, slot, NULL), *next; claim; claim = next) {
+    struct fl__quota_claim *waiting = NULL;
+    for (struct fl__quota_claim *claim = fl__claim_next(node, slot, NULL), *next; claim; claim = next) {
         next = fl__claim_next(node, slot, claim);
         if (is_over(append_of(claim)))
             fl__claim_end(claim);
@@ -297,7 +297,7 @@ static bool claim_memory(struct fl_node *node, struct fl__slot *slot, const stru
 
 static void on_acknowledged(struct fl_node *node, const struct fl__slot *slot)
 {
-    struct fl__claim *waiting = settle_claims(node, slot);
+    struct fl__quota_claim *waiting = settle_claims(node, slot);
     if (!waiting || !has_all_before(node, &append_of(waiting)->message) ||
         !fl__node_cached(node, append_of(waiting)->message.prev + 1))
         return;
