@@ -13,8 +13,8 @@
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
 #include "sim/nodes/group_process.h"
-#include "sim/nodes/on_disk_faults.h"
 #include "sim/nodes/power.h"
+#include "sim/workloads/on_disk_faults.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

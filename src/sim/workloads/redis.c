@@ -17,8 +17,8 @@
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
 #include "sim/nodes/contents.h"
-#include "sim/nodes/pauses.h"
 #include "sim/nodes/power.h"
+#include "sim/workloads/pauses.h"
 #include "sim/workloads/workload.h"
 
 #include <inttypes.h>
