@@ -12,9 +12,9 @@
 #include "sim/common/history.h"
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
+#include "sim/machines/on_disk_faults.h"
 #include "sim/nodes/group_process.h"
 #include "sim/nodes/power.h"
-#include "sim/workloads/on_disk_faults.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

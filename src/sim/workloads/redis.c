@@ -16,9 +16,9 @@
 #include "server/state/server.h"
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
+#include "sim/machines/pauses.h"
 #include "sim/nodes/contents.h"
 #include "sim/nodes/power.h"
-#include "sim/workloads/pauses.h"
 #include "sim/workloads/workload.h"
 
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /* on_disk_faults.c - stands between a node and the struct fl_on_disk of its machine: see on_disk_faults.h. */
-#include "sim/workloads/on_disk_faults.h"
+#include "sim/machines/on_disk_faults.h"
 
 #include "host/node/host.h"
 #include "io/memory.h"

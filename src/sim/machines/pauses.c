@@ -2,7 +2,7 @@
  *
  * Real work pauses after milliseconds, and no simulated command takes that long. So in some runs the interval
  * is tiny, and each pause lasts for a while of simulated time, in which messages arrive and faults strike. */
-#include "sim/workloads/pauses.h"
+#include "sim/machines/pauses.h"
 
 #include "server/replica/task_pause.h"
 #include "server/state/server.h"

@@ -1,7 +1,7 @@
 /* pauses.h - long work in simulated servers: pauses.c makes their reads and entries pause, and the workload
  * of overrun.c sends entries that exceed a limit. */
-#ifndef FL_SIM_WORKLOADS_PAUSES_H
-#define FL_SIM_WORKLOADS_PAUSES_H
+#ifndef FL_SIM_MACHINES_PAUSES_H
+#define FL_SIM_MACHINES_PAUSES_H
 
 #include <fairlead/io.h>
 
