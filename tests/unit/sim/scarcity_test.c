@@ -368,7 +368,7 @@ static void test_a_groups_file_that_cannot_be_allocated_completes_with_an_error(
 {
     char directory[] = "group-1";
     struct fl__loop loop = {.is_flushing = true};
-    struct fl__store store = {.files = {&store.files, &store.files}};
+    struct fl__group_store store = {.files = {&store.files, &store.files}};
     struct fl__group_io group = {.directory = directory, .store = &store};
     struct fl__files files = {0};
     struct fl_io_op ops[4] = {0};
