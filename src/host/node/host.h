@@ -161,6 +161,8 @@ bool fl__node_has_members(const struct fl_node *node);
 bool fl__node_is_founded(const struct fl_node *node);
 /* Whether the state machine's state is known to match this log. Until then, no client may see it. */
 bool fl__node_is_sure(const struct fl_node *node);
+/* The same, but a leader need not have committed the state's last entry again: that may need the receiver. */
+bool fl__node_may_send_state(const struct fl_node *node);
 /* The machine has said that it cannot apply an entry, and has not applied it since. */
 bool fl__node_is_stuck(const struct fl_node *node);
 /* The state is outvoted, and no client may see it: options.replace_outvoted_state. */

@@ -57,11 +57,24 @@ bool fl__node_is_founded(const struct fl_node *node)
     return node->raft && node->status.commit >= 1 && node->roster.index > 0;
 }
 
-bool fl__node_is_sure(const struct fl_node *node)
+static bool has_whole_state(const struct fl_node *node)
 {
     const struct fl__fatal *fatal = &node->fatal;
-    return node->applier.resumed == 0 && !node->snapshots.must_load && !fatal->is_ruined &&
-           !fatal->must_reload && !fatal->is_in_doubt && node->snapshots.resync.step < FL__RESYNC_PAUSED;
+    return !node->snapshots.must_load && !fatal->is_ruined && !fatal->must_reload && !fatal->is_in_doubt &&
+           node->snapshots.resync.step < FL__RESYNC_PAUSED;
+}
+
+bool fl__node_is_sure(const struct fl_node *node)
+{
+    return node->applier.resumed == 0 && has_whole_state(node);
+}
+
+bool fl__node_may_send_state(const struct fl_node *node)
+{
+    const fl_index resumed = node->applier.resumed;
+    return has_whole_state(node) &&
+           (resumed == 0 || (node->status.role == FL_LEADER &&
+                             fl_raft_term_at(node->raft, resumed) == node->applier.resume.position.term));
 }
 
 bool fl__node_is_stuck(const struct fl_node *node)

@@ -211,6 +211,8 @@ int fl__view_receive_take(struct fl_node *node, struct fl__slot *slot, const str
     struct fl__view_part part;
     if (fl__view_frame_get_part(frame, &part) != FL_OK)
         return FL_EMESSAGE;
+    if (part.step == FL__VIEW_REFUSED) /* Those of a former leader would delay the election for ever. */
+        slot->channel->got_payload = false;
     if (slot != transfer->source || part.transfer != transfer->ask.transfer || transfer->is_received)
         return FL_OK;
     if (part.step == FL__VIEW_REFUSED && transfer->view == 0) {

@@ -66,7 +66,7 @@ static bool begin(struct fl_node *node, struct fl__view_sender *sender, const st
 {
     const size_t capacity = fl__window_capacity(fl__options_part_size(&node->options));
     stop(node, sender);
-    if (ask->offset != 0 || !fl__node_is_sure(node) || node->applier.applied < ask->least ||
+    if (ask->offset != 0 || !fl__node_may_send_state(node) || node->applier.applied < ask->least ||
         node->is_excluded || node->snapshots.quarantine.outvoted != 0)
         return false;
     sender->window = (struct fl__window){.bytes = malloc(capacity), .capacity = capacity};

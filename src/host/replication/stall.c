@@ -55,10 +55,12 @@ static void tell(const struct fl_node *node, struct fl__slot *slot)
         fl__frame_put_empty(control, FL__FRAME_MOVING);
 }
 
-/* Progress does not help the commands of a node without a leader or space, or that applies nothing. */
+/* Progress does not help the commands of a node without a leader or space, that applies nothing, or whose
+ * snapshot transfers fail. */
 static void restart_command_timeouts(const struct fl__stall *stall, struct fl_node *node)
 {
-    if (stall->applies && node->status.has_leader && !fl__wal_lacks_space(node->wal))
+    if (stall->applies && node->status.has_leader && !fl__wal_lacks_space(node->wal) &&
+        !node->transport.state.health.cannot_catch_up)
         fl__forward_moved(node);
 }
 

@@ -279,3 +279,54 @@ TEST(test_no_head_is_saved_for_a_position_before_the_last_two_configurations)
     disk_write_past(&cluster);
     disk_end(&cluster);
 }
+
+/* The leader can confirm its state only by a commit, for which the other member needs that state. */
+TEST(test_a_leader_sends_a_state_that_is_ahead_of_its_commit_index)
+{
+    struct disk_nodes cluster;
+    struct nodes *nodes = &cluster.nodes;
+    disk_init(&cluster, 3, 31);
+    nodes_open_all(nodes);
+    const uint32_t leader = nodes_await_leader(nodes), behind = (leader + 1) % 3;
+    disk_write(&cluster, 1);
+    nodes_close(nodes, behind);
+    disk_write_past(&cluster);
+    const struct nodes_ask *ask = nodes_propose(nodes, leader);
+    for (int k = 0; ask->answers == 0 && k < 1000; k++)
+        nodes_run(nodes, 100);
+    nodes_kill(nodes, leader);
+    nodes_close(nodes, (leader + 2) % 3);
+    assert_int_equal(nodes_open(nodes, leader), FL_OK);
+    nodes_run(nodes, NODES_SECOND);
+    assert_true(nodes->hosts[leader].node->applier.resumed > nodes_status(nodes, leader).commit);
+    assert_int_equal(nodes_open(nodes, behind), FL_OK);
+    nodes_run(nodes, 10 * NODES_SECOND);
+    assert_int_equal(try_write(nodes, behind), FL_OK);
+    disk_end(&cluster);
+}
+
+TEST(test_a_refused_request_for_a_state_is_no_heartbeat)
+{
+    struct disk_nodes cluster;
+    struct nodes *nodes = &cluster.nodes;
+    disk_init(&cluster, 3, 32);
+    nodes_open_all(nodes);
+    const uint32_t leader = nodes_await_leader(nodes), behind = (leader + 1) % 3;
+    nodes_close(nodes, behind);
+    disk_write_past(&cluster);
+    cluster.hosts[leader].view_position = &(struct fl_position){0};
+    nodes_close(nodes, (leader + 2) % 3);
+    assert_int_equal(nodes_open(nodes, behind), FL_OK);
+    uint32_t mistaken = 0, longest = 0;
+    for (int k = 0; k < 1000; k++) {
+        nodes_run(nodes, nodes->options.election_timeout_us / 10);
+        const bool is_mistaken =
+            nodes_status(nodes, behind).has_leader && nodes_status(nodes, leader).role != FL_LEADER;
+        mistaken = is_mistaken ? mistaken + 1 : 0;
+        longest = mistaken > longest ? mistaken : longest;
+        if (k == 10)
+            (void)nodes_propose(nodes, leader);
+    }
+    assert_in_range(longest, 1, 21); /* Two election time-outs. */
+    disk_end(&cluster);
+}

@@ -45,3 +45,16 @@ TEST(test_the_other_groups_serve_beside_each_misuse)
     for (enum fl__mark mark = FL__MISUSE_FIRST; mark < FL__MARK_COUNT; mark++)
         run_misuse(mark);
 }
+
+/* The mutant failing-transfers-extend-time-outs shows whether this seed still has the case. */
+TEST(test_a_command_times_out_on_a_slow_member_whose_transfers_fail)
+{
+    struct fl_sim_result result;
+    struct fl_sim_options options;
+    fl_sim_options_init(&options);
+    options.seed = 3458099800;
+    options.lasting_faults = true;
+    fl_sim_run(&options, &result);
+    if (result.failed)
+        fail_msg("%s", result.text);
+}
