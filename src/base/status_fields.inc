@@ -23,6 +23,13 @@ NODE(char[24], id, "id", ID_TEXT(node->id))
 /* All zeros until a new node has learned its cluster. The reader makes that "". */
 NODE(char[33], cluster_id, "cluster_id", CLUSTER_TEXT(node->cluster_id))
 NODE(char[24], version, "version", overview->version)
+/* The name of the state machine; empty: it has none. */
+NODE(char[FL_NAME_MAX], application, "application", FL_SERVER_APPLICATION)
+/* A program embeds the node. Its state is in "memory" with snapshots, on "disk", or has "none" of the two. */
+WHEN(false)
+    NODE(bool, is_embedded, "embedded", true)
+WHEN(false)
+    NODE(char[8], state_kind, "state", "")
 NODE(char[16], role, "role", fl__role_text(node->role))
 NODE(uint64_t, term, "term", node->term)
 NODE(char[FL_NAME_MAX], leader, "leader", fl__overview_leader(overview))
