@@ -34,8 +34,9 @@ static void fail(struct fl__ask *ask, enum fl__read read, fl_time_us waited)
     fl__talk_close(&ask->talk);
 }
 
-static void write_command(struct fl__ask *ask, const char *const *words, const struct fl__word *login,
-                          size_t login_count)
+/* With a group, FAIRLEAD SUBCOMMAND is sent as FAIRLEAD GROUP ID SUBCOMMAND. */
+static void write_command(struct fl__ask *ask, const char *const *words, const char *group,
+                          const struct fl__word *login, size_t login_count)
 {
     struct fl__draft *draft = &ask->talk.draft;
     size_t count = 0;
@@ -48,16 +49,23 @@ static void write_command(struct fl__ask *ask, const char *const *words, const s
     }
     while (count < FL__ASK_WORDS && words[count] != NULL)
         count++;
-    fl__draft_begin(draft, count);
-    for (size_t k = 0; k < count; k++)
+    const bool has_group = group != NULL && count > 0 && strcmp(words[0], "FAIRLEAD") == 0;
+    fl__draft_begin(draft, count + (has_group ? 2 : 0));
+    for (size_t k = 0; k < count; k++) {
         fl__draft_word(draft, words[k], strlen(words[k]));
+        if (k == 0 && has_group) {
+            fl__draft_word(draft, "GROUP", strlen("GROUP"));
+            fl__draft_word(draft, group, strlen(group));
+        }
+    }
 }
 
 void fl__ask_write(struct fl__ask *ask, const char *user, struct fl__word password)
 {
     struct fl__word login[3];
     ask->asker = NULL;
-    write_command(ask, ask->words, login, ask->talk.is_open ? 0 : fl__login_words(user, password, login));
+    write_command(ask, ask->words, NULL, login,
+                  ask->talk.is_open ? 0 : fl__login_words(user, password, login));
 }
 
 void fl__ask_dial(struct fl__ask *ask)
@@ -75,7 +83,8 @@ static void begin(struct fl__ask *ask, const struct fl__asker *asker)
     ask->asker = must_check ? asker : NULL;
     ask->check_end = fl__now() + (FL__CHECK_US << ask->silences);
     ask->talk.keys = asker->keys;
-    write_command(ask, must_check ? status : ask->words, login, is_new ? fl__asker_login(asker, login) : 0);
+    write_command(ask, must_check ? status : ask->words, asker->group, login,
+                  is_new ? fl__asker_login(asker, login) : 0);
     fl__ask_dial(ask);
 }
 

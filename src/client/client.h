@@ -154,6 +154,7 @@ struct fl__asker {
     const char *user;         /* NULL: the default user. */
     char *password;           /* NULL: none. Owned. */
     struct fl_tls_keys *keys; /* NULL: in clear. Owned. */
+    const char *group;        /* The id of the group that FAIRLEAD commands address; NULL: none. Borrowed. */
     bool is_hasty;            /* One node that works is enough: a survey waits little for the others. */
     bool is_onlooker;         /* What the web ports of a local cluster tell everybody is enough. */
     /* Updates `password` in place before each login, from this file, which is owned. NULL: it stays. */

@@ -28,6 +28,7 @@ enum fl__cause {
     FL__CAUSE_BAD_REPLY,     /* It is too long, or does not fit the command. */
     FL__CAUSE_OTHER_CLUSTER, /* It comes from a node of another cluster, */
     FL__CAUSE_OTHER_NODE,    /* or from another member than was meant. */
+    FL__CAUSE_MANY_GROUPS,   /* It is the summary of a process with many groups, and not a node's status. */
 
     /* The reply is an error. */
     FL__CAUSE_ERROR, /* None of the following. */
@@ -53,7 +54,13 @@ enum fl__cause {
 };
 
 /* Codes of a node's errors: see server/state/errors.h. */
-enum { FL__REPLY_DRAINED = 3017, FL__REPLY_UNCONFIRMED = 3018, FL__REPLY_NOT_BEFORE_UPGRADE = 3042 };
+enum {
+    FL__REPLY_DRAINED = 3017,
+    FL__REPLY_UNCONFIRMED = 3018,
+    FL__REPLY_NOT_APPLICABLE = 3028,
+    FL__REPLY_NO_GROUP = 3029,
+    FL__REPLY_NOT_BEFORE_UPGRADE = 3042,
+};
 
 /* All zero: there is none. */
 struct fl__problem {

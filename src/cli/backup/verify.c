@@ -171,7 +171,7 @@ const struct fl__verb fl__verb_backup_show = {
 static const struct fl__option verify_options[] = {
     {.name = "record", .kind = FL__FLAG, .help = "tell the cluster that this backup is good"},
     ROW_JSON,
-    ROWS_CLUSTER("5s"),
+    ROWS_SERVER("5s"),
     ROWS_LAST,
 };
 

@@ -334,7 +334,7 @@ static const struct fl__option bench_options[] = {
      .value = "leader|all|node",
      .initial = "leader",
      .help = "where commands go; node: to the nodes in --node"},
-    ROWS_CLUSTER("10s"),
+    ROWS_SERVER("10s"),
     ROW_JSON_UNDER("Output"),
     {.name = "quiet", .letter = 'q', .kind = FL__FLAG, .help = "print only the result and errors"},
     ROW_NO_COLOR,

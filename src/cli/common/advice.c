@@ -157,7 +157,7 @@ char *fl__advice_cluster(const struct fl__settings *settings, char *out, size_t 
 
 char *fl__advice_login(const struct fl__settings *settings, char *out, size_t size)
 {
-    static const char *const names[] = {"password-file", "user", "tls-ca", "tls-cert", "tls-key"};
+    static const char *const names[] = {"group", "password-file", "user", "tls-ca", "tls-cert", "tls-key"};
     for (size_t k = 0; k < sizeof names / sizeof names[0]; k++)
         fl__advice_option(settings, names[k], out, size);
     return out;

@@ -21,7 +21,8 @@ char *fl__shell_word(const char *text, char *out, size_t size);
 char *fl__advice_option(const struct fl__settings *settings, const char *name, char *out, size_t size);
 /* Like fl__advice_option(), for all options that say where the cluster is, and how to log in. */
 char *fl__advice_cluster(const struct fl__settings *settings, char *out, size_t size);
-char *fl__advice_login(const struct fl__settings *settings, char *out, size_t size); /* Only how to log in. */
+/* The same without the addresses: the group and the login. */
+char *fl__advice_login(const struct fl__settings *settings, char *out, size_t size);
 #define FL__DIR_OPTION(settings) fl__advice_option(settings, "dir", (char[FL__WORD_SIZE]){0}, FL__WORD_SIZE)
 #define FL__CLUSTER_OPTIONS(settings)                                                                        \
     fl__advice_cluster(settings, (char[FL__ADVICE_SIZE]){0}, FL__ADVICE_SIZE)

@@ -83,6 +83,8 @@ enum fl__cli_code {
     FL__CODE_WATCH_GAP = 1066,     /* A feed no longer has the changes after a position. */
     FL__CODE_NO_FEED = 1067,       /* There is no feed to watch. */
     FL__CODE_WATCH_DENIED = 1068,  /* The user lacks a permission that `watch` needs. */
+    FL__CODE_EMBEDDED = 1069,      /* The verb or option does not apply to this embedded node. */
+    FL__CODE_GROUP = 1070,         /* --group is missing, is wrong, or does not apply. */
     /* Why members were not changed. */
     FL__CODE_CHANGE_BUSY = 2001,        /* Another change is under way. */
     FL__CODE_CHANGE_NO_QUORUM = 2002,   /* No majority is connected. */

@@ -89,6 +89,8 @@ bool fl__asker_init(struct fl__asker *asker, const struct fl__settings *settings
 {
     *asker = (struct fl__asker){.timeout = fl__settings_number(settings, "timeout"),
                                 .user = fl__settings_text(settings, "user")};
+    if (fl__settings_find(settings, "group") != NULL)
+        asker->group = fl__settings_text(settings, "group");
     if (!read_keys(asker, settings))
         return false;
     const char *file = fl__settings_text(settings, "password-file");

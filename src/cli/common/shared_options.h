@@ -89,7 +89,16 @@
         ROW_LOGIN("tls-cert", .help = "client certificate, instead of a password"),                          \
         ROW_LOGIN("tls-key", .help = "private key of that certificate")
 
+/* A verb with this row works on the nodes of any application. One without it needs the server, and
+ * fl__survey_take() refuses embedded nodes for it. */
+#define ROW_GROUP                                                                                            \
+    {                                                                                                        \
+        .name = "group", .kind = FL__COUNT, .value = "ID", .help = "the group, in a process that runs many"  \
+    }
+
 /* The rows of a verb that asks a cluster: its nodes, the default time-out, and the login. */
-#define ROWS_CLUSTER(timeout) ROW_NODE, ROW_CLUSTER_DIR, ROW_TIMEOUT(timeout), ROW_PASSWORD
+#define ROWS_CLUSTER(timeout) ROW_NODE, ROW_CLUSTER_DIR, ROW_GROUP, ROW_TIMEOUT(timeout), ROW_PASSWORD
+/* The same for a verb that needs the server's keys. */
+#define ROWS_SERVER(timeout) ROW_NODE, ROW_CLUSTER_DIR, ROW_TIMEOUT(timeout), ROW_PASSWORD
 
 #endif

@@ -255,6 +255,18 @@ static const struct fl_explanation pages[] = {
      "The user needs XREAD and XINFO STREAM, and read access to the feed's key. --database needs SELECT. --list also "
      "needs SCAN, TYPE and GETRANGE, and read access to all keys under the feed's prefix.",
      "Log in as another user, or have an administrator run the ACL SETUSER command that the message shows."},
+    {FL__CODE_EMBEDDED, "error", "this does not apply to an embedded node",
+     "The address is the admin port of a program that embeds the library. Nothing was changed.",
+     "cli, import, export, watch, bench and the record of backups need the keys of the Fairlead server. snapshot needs "
+     "an application with snapshots, and backup save one whose state is in memory.",
+     "Use the application's own client for its data. These verbs work on an admin port: status, top, doctor, events, "
+     "log, member, leader, drain, snapshot, upgrade, skip and backup save."},
+    {FL__CODE_GROUP, "error", "--group is missing, is wrong, or does not apply",
+     "A process with many Raft groups has one admin port, and --group ID selects one of its groups. Nothing was "
+     "changed.",
+     "The option is missing; or that group is not open in the process; or the process is a server, or runs a single "
+     "node.",
+     "`fairlead status` without --group prints a summary of each process, with the groups that have problems."},
     {FL__CODE_CHANGE_BUSY, "error", "another membership change is in progress",
      "The cluster makes one membership change at a time. This command changed nothing.",
      "A node was added or replaced a short while ago, and is still catching up; or another command is "

@@ -253,7 +253,7 @@ static const struct fl__option export_options[] = {
     {.name = "resp", .kind = FL__FLAG, .help = "write commands for redis-cli --pipe instead"},
     {.name = "replace", .kind = FL__FLAG, .help = "write over FILE if it exists"},
     {.name = "from-backup", .kind = FL__PATH, .help = "convert this backup; no node is asked"},
-    ROWS_CLUSTER("5s"),
+    ROWS_SERVER("5s"),
     ROW_QUIET,
     ROWS_LAST,
 };

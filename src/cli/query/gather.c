@@ -30,6 +30,7 @@ struct reply {
     const struct fl__ask *ask;
     char name[FL_NAME_MAX], cluster_id[33];
     bool has_leader, is_direct;
+    bool is_summary;   /* It is that of a process with many groups. */
     unsigned votes;    /* The number of seeds at which its cluster answers. */
     bool is_preferred; /* It has a leader, and its cluster answers at half of the seeds or more. */
     struct fl_ancestry ancestry;
@@ -48,8 +49,9 @@ static bool read_reply(const struct fl__ask *ask, struct reply *out)
                                                                    out->ancestry.count < FL_ANCESTORS_MAX)
         out->ancestry.count +=
         fl__value_cluster_id(item->valuestring, out->ancestry.cluster_ids[out->ancestry.count]);
+    out->is_summary = fl__json_item(json, "groups") != NULL;
     cJSON_Delete(json);
-    return out->name[0] != '\0';
+    return out->name[0] != '\0' && !out->is_summary;
 }
 
 static bool descends(const struct reply *one, const char *cluster_id)
@@ -155,7 +157,9 @@ static void explain(const struct fl__survey *survey, const struct fl__ask *ask, 
     struct reply reply;
     if (!ask->answered || ask->problem.cause != FL__CAUSE_NONE)
         *out = ask->problem;
-    else if (!read_reply(ask, &reply))
+    else if (!read_reply(ask, &reply) && reply.is_summary)
+        fl__problem_set(out, FL__CAUSE_MANY_GROUPS, "that process runs many groups, and none was selected");
+    else if (reply.name[0] == '\0')
         fl__problem_set(out, FL__CAUSE_BAD_REPLY, "its reply is not the status of a Fairlead node");
     else if (reply.cluster_id[0] != '\0' && strcmp(reply.cluster_id, survey->cluster_id) != 0)
         fl__problem_set(out, FL__CAUSE_OTHER_CLUSTER, "a node of another cluster answers there");

@@ -47,13 +47,11 @@ static void add_local_login(const struct fl__settings *settings, char out[FL__RE
 char *fl__remedy_options_at(const struct fl__survey *survey, const struct fl__view *view,
                             char out[FL__REMEDY_SIZE])
 {
-    static const char *const names[] = {"password-file", "user", "tls-ca", "tls-cert", "tls-key"};
     char word[FL_ADDRESS_MAX * 4];
     snprintf(out, FL__REMEDY_SIZE, " --node %s", fl__shell_word(view->address, word, sizeof word));
     if (survey->scope.settings == NULL)
         return out;
-    for (size_t k = 0; k < sizeof names / sizeof names[0]; k++)
-        fl__advice_option(survey->scope.settings, names[k], out, FL__REMEDY_SIZE);
+    fl__advice_login(survey->scope.settings, out, FL__REMEDY_SIZE);
     if (!survey->scope.is_named)
         add_local_login(survey->scope.settings, out);
     return out;

@@ -7,6 +7,7 @@
 #include "cli/common/settings.h"
 #include "cli/common/verb.h"
 #include "cli/local/cluster.h"
+#include "cli/query/embedded.h"
 #include "cli/query/gather.h"
 #include "cli/query/http_get.h"
 #include "cli/query/status_reply.h"
@@ -140,7 +141,7 @@ bool fl__survey_hear(struct fl__survey *survey, const struct fl__ask *asks, unsi
     return answered;
 }
 
-int fl__survey_take(struct fl__survey *survey, struct fl__asker *asker, const struct fl__settings *settings)
+static int take(struct fl__survey *survey, struct fl__asker *asker, const struct fl__settings *settings)
 {
     const char *list = fl__settings_text(settings, "node");
     memset(survey, 0, sizeof *survey);
@@ -164,6 +165,13 @@ int fl__survey_take(struct fl__survey *survey, struct fl__asker *asker, const st
         survey->scope.directory = fl__settings_text(settings, "dir");
     fl__cluster_close(&cluster);
     return code;
+}
+
+int fl__survey_take(struct fl__survey *survey, struct fl__asker *asker, const struct fl__settings *settings)
+{
+    const int code = take(survey, asker, settings);
+    const bool needs_server = fl__settings_find(settings, "group") == NULL; /* See ROW_GROUP. */
+    return code == FL__EXIT_OK && needs_server ? fl__embedded_refuse(survey, "this command") : code;
 }
 
 int fl__survey_reach(struct fl__survey *survey, struct fl__asker *asker, const struct fl__settings *settings)

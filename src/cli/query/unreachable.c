@@ -3,6 +3,7 @@
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
 #include "cli/common/settings.h"
+#include "cli/query/embedded.h"
 #include "cli/query/identify.h"
 #include "cli/query/remedy.h"
 #include "cli/query/survey.h"
@@ -216,6 +217,9 @@ static int say_two_clusters(const struct fl__survey *survey)
 int fl__survey_say_no_leader(const struct fl__survey *survey)
 {
     if (survey->health == FL__HEALTH_UNKNOWN) {
+        const int code = fl__embedded_explain_group(survey);
+        if (code != FL__EXIT_OK)
+            return code;
         fl__survey_say_unreachable(survey);
         return FL__EXIT_UNREACHABLE;
     }

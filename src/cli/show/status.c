@@ -643,6 +643,7 @@ static int run_status(const struct fl__command_line *call)
 static const struct fl__option status_options[] = {
     ROW_NODE,
     ROW_CLUSTER_DIR,
+    ROW_GROUP,
     ROW_OUTPUT(.value = "text|wide|json", .initial = "text",
                .help = "wide: more columns; json: for programs"),
     ROW_TIMEOUT("2s"),
