@@ -210,6 +210,8 @@ static int open_files(struct fl_node *node, struct fl_error_report *report)
     node->found_vote = fl__vote_current(node->vote);
     fl__tickets_start(node, node->found_vote.term);
     int result = fl__wal_open(&node->wal, node->io, &wal_options, &node->found, report);
+    if (result == FL_EDAMAGED)
+        fl__wording_add_repair(&node->transport.wording, report);
     if (result != FL_OK)
         return result;
     result = restore_clock(node, report);
@@ -536,6 +538,7 @@ int fl__node_open(struct fl_node **out, struct fl_io *io, const struct fl_node_o
         return fl__report(report, FL_ENOMEM, "%s", fl_error_text(FL_ENOMEM));
     fl__budget_join(node, budget);
     node->is_group = budget != NULL;
+    node->transport.wording = (struct fl__wording){options->phrase, node->is_group};
     node->scratch = budget ? budget->scratch : NULL;
     result = open_all(node, options, report);
     if (result != FL_OK) {

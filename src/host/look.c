@@ -268,7 +268,8 @@ static void fill_damage(const struct fl_node *node, struct fl_node_status *out)
                  (unsigned long long)(halt->index ? halt->index : node->applier.applied + 1),
                  node->applier.stuck);
     else if (is_refused)
-        snprintf(out->damage, sizeof out->damage, "the other members refuse it: %s", node->transport.refusal);
+        snprintf(out->damage, sizeof out->damage, "the other members refuse it: %s%s",
+                 node->transport.refusal, node->transport.remedy);
 }
 
 static void fill_jobs(const struct fl_node *node, struct fl_node_status *out)

@@ -56,8 +56,11 @@ static void make_identity(struct fl_node *node, const struct fl_node_options *op
 
 static int open_vote(struct fl_node *node, bool is_new, struct fl_error_report *report)
 {
-    return fl__vote_open(&node->vote, node->io, node->directory, node->owner.cluster_id,
-                         node->owner.incarnation, is_new, report);
+    const int result = fl__vote_open(&node->vote, node->io, node->directory, node->owner.cluster_id,
+                                     node->owner.incarnation, is_new, report);
+    if (result == FL_EDAMAGED && !is_new)
+        fl__wording_add_repair(&node->transport.wording, report);
+    return result;
 }
 
 /* The vote files are created first, so a directory with an identity always has them. */

@@ -42,13 +42,12 @@ static int refuse(struct fl_error_report *report, int error, const char *directo
     fl__snapshot_path(directory, index, false, path, sizeof path);
     report->error = error;
     snprintf(
-        report->text, sizeof report->text, "%.500s: %s%s", path,
+        report->text, sizeof report->text, "%.500s: %s", path,
         error == FL_EVERSION ? "it was written by another version of this program"
         : error == FL_ENOMEM
             ? "out of memory while reading it"
             : "neither this snapshot nor the one before it can be read, and the log begins after them; any "
-              "member's copy of this file will do",
-        error == FL_EDAMAGED ? FL__BEYOND_REPAIR : "");
+              "member's copy of this file will do");
     return error;
 }
 

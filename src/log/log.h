@@ -575,10 +575,4 @@ int64_t fl__whole_write(struct fl_io *io, const char *directory, const char *nam
 
 #define FL__PATH_MAX 1024
 
-/* Ends a report of what nothing on this disk can mend. */
-#define FL__BEYOND_REPAIR                                                                                    \
-    "\n  now    the other members, if there are any, go on without this node"                                \
-    "\n  do     keep the directory; put back a copy of it that was made since the node last ran; without "   \
-    "one start the node with an empty directory, --join and --replace"
-
 #endif

@@ -12,8 +12,7 @@ int fl__scan_refuse(struct fl__scan *scan, int error, const char *text)
     char path[FL__PATH_MAX];
     fl__segment_path(scan->options->directory, scan->number, path, sizeof path);
     scan->report->error = error;
-    snprintf(scan->report->text, sizeof scan->report->text, "%.500s: %s%s", path, text,
-             error == FL_EDAMAGED ? FL__BEYOND_REPAIR : "");
+    snprintf(scan->report->text, sizeof scan->report->text, "%.500s: %s", path, text);
     return error;
 }
 

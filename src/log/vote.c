@@ -368,8 +368,8 @@ static int recover(struct fl__vote *vote, const char *directory, struct fl_error
     if (results[0] != FL_OK && results[1] != FL_OK)
         return refuse(report, FL_EDAMAGED, directory,
                       copies.sizes[0] == 0 && copies.sizes[1] == 0
-                          ? "both are missing, so this node's term and vote are unknown" FL__BEYOND_REPAIR
-                          : "both are damaged, so this node's term and vote are unknown" FL__BEYOND_REPAIR);
+                          ? "both are missing, so this node's term and vote are unknown"
+                          : "both are damaged, so this node's term and vote are unknown");
     const struct content *contents = copies.contents;
     int best = results[1] == FL_OK && (results[0] != FL_OK || is_later(&contents[1], &contents[0])) ? 1 : 0;
     vote->content = contents[best];

@@ -58,6 +58,7 @@
 #include "server/state/figures.h"
 #include "server/state/hash_seed.h"
 #include "server/state/loading.h"
+#include "server/state/phrases.h"
 #include "server/state/server.h"
 #include "server/tracking/tracking.h"
 
@@ -104,6 +105,7 @@ void fl_server_options_init(struct fl_server_options *options)
     fl__setting_default_options(options);
     fl_node_options_init(&options->node);
     options->node.application = FL_SERVER_APPLICATION;
+    options->node.phrase = fl__server_phrase;
 }
 
 /* ------------------------------------------------------------------------------------------------- timers */

@@ -203,6 +203,7 @@ static void init_sightings(struct fl_discovery *discovery, const struct fl_node_
         memcpy(sightings->members[sightings->member_count].name, member->name, FL_NAME_MAX);
         memcpy(sightings->members[sightings->member_count++].address, member->address, FL_ADDRESS_MAX);
     }
+    sightings->wording.phrase = node->phrase;
     sightings->never_bootstraps = options->never_bootstraps;
     sightings->has_certificate = options->cluster_id != NULL;
     if (options->cluster_id)
@@ -220,6 +221,7 @@ static void init_transport(struct fl_discovery *discovery, const struct fl_node_
     transport->events = &events;
     transport->context = discovery;
     transport->log = (struct fl__logger){node->log, node->log_context};
+    transport->wording.phrase = node->phrase;
     transport->ping_us = node->election_timeout_us;
     transport->is_started = true;
     (void)snprintf(transport->name, sizeof transport->name, "%s", node->name);

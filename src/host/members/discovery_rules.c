@@ -164,6 +164,11 @@ static bool wait_because(struct fl_discovery_plan *out, const char *format, ...)
     return true;
 }
 
+static const char *list_name(const struct fl__sightings *sightings)
+{
+    return fl__phrase(&sightings->wording, FL_PHRASE_MEMBER_LIST);
+}
+
 static bool is_same_cluster(const struct fl__hello *a, const struct fl__hello *b)
 {
     const uint64_t one = a->edition.lineage, other = b->edition.lineage;
@@ -203,8 +208,8 @@ static bool decide_by_members(const struct fl__sightings *sightings, struct fl_d
         if (led && !is_same_cluster(led, hello))
             return wait_because(out,
                                 "waits because %s and %s belong to different clusters. Stop the one that is "
-                                "wrong, or correct --members",
-                                led->name, hello->name);
+                                "wrong, or correct %s",
+                                led->name, hello->name, list_name(sightings));
         led = hello;
     }
     if (led)
@@ -218,7 +223,7 @@ static bool decide_by_members(const struct fl__sightings *sightings, struct fl_d
     return first < sightings->member_count;
 }
 
-/* A Redis port answers a greeting with an error, or not at all. Most clusters have one Redis port number. */
+/* A client port answers a greeting with an error, or not at all. Most clusters have one such port number. */
 static bool seems_client_port(const struct fl__sightings *sightings, uint32_t place)
 {
     uint16_t port = 0;
@@ -233,7 +238,7 @@ static bool explain_silence(const struct fl__sightings *sightings, uint32_t plac
     const struct fl_node_member *listed = &sightings->members[place];
     const struct fl__sighting *answer = &sightings->answers[place];
     if (seems_client_port(sightings, place))
-        goal = "That is probably its Redis port: --members needs each node's --peer address";
+        goal = fl__phrase(&sightings->wording, FL_PHRASE_WRONG_PORT);
     if (answer->result != FL_EREFUSED)
         return wait_because(out, "waits for %s at %s (%s). %s", listed->name, listed->address,
                             fl_error_text(answer->result), goal);
@@ -253,15 +258,16 @@ static bool explain_absence(const struct fl__sightings *sightings, const char *g
     if (k < sightings->member_count &&
         fl__application_differs(sightings->answers[k].hello.application, sightings->application))
         return wait_because(
-            out, "waits for %s at %s: the node there runs the application %s, not %s. Correct --members",
+            out, "waits for %s at %s: the node there runs the application %s, not %s. Correct %s",
             sightings->members[k].name, sightings->members[k].address,
-            sightings->answers[k].hello.application, sightings->application);
+            sightings->answers[k].hello.application, sightings->application, list_name(sightings));
     if (k < sightings->member_count)
         return wait_because(out,
                             "waits for %s at %s: the node there is %s at %s. If the address is not just out "
-                            "of date, correct --members",
+                            "of date, correct %s",
                             sightings->members[k].name, sightings->members[k].address,
-                            sightings->answers[k].hello.name, sightings->answers[k].hello.address);
+                            sightings->answers[k].hello.name, sightings->answers[k].hello.address,
+                            list_name(sightings));
     k = find_kind(sightings, KIND_SILENT);
     return k < sightings->member_count && explain_silence(sightings, k, goal, out);
 }
@@ -274,8 +280,8 @@ static void explain_only_joining(const struct fl__sightings *sightings, fl_time_
     if (is_called(sightings, now) && (!listed || strcmp(listed->address, sightings->caller_address) != 0))
         wait_because(out,
                      "creates no cluster, because %s at %s has data and looks for a listed node. If it is a "
-                     "member of this cluster, add it to --members; otherwise stop it",
-                     sightings->caller, sightings->caller_address);
+                     "member of this cluster, add it to %s; otherwise stop it",
+                     sightings->caller, sightings->caller_address, list_name(sightings));
     else if (explain_absence(sightings, "It can only join, and no listed node that answers has data", out))
         return;
     else if (sightings->witness[0] != '\0' || is_called(sightings, now))
@@ -287,28 +293,46 @@ static void explain_only_joining(const struct fl__sightings *sightings, fl_time_
     else if (sightings->never_bootstraps)
         wait_because(out,
                      "may not create a cluster, and no listed node has data. Start a member that has the "
-                     "data, restore a backup, or start all nodes with --create-cluster auto");
+                     "data, restore a backup, or %s",
+                     fl__phrase(&sightings->wording, FL_PHRASE_ALLOW_BOOTSTRAP));
     else
-        wait_because(out, "waits for the listed nodes to create the cluster: it is not in --members itself");
+        wait_because(out, "waits for the listed nodes to create the cluster: it is not in %s itself",
+                     list_name(sightings));
 }
 
-/* What a node without a log has that would make it bootstrap another cluster, and the remedy; NULL: it would
- * bootstrap the same. Earlier versions send no hash. */
-static const char *disagreement(const struct fl__sightings *sightings, const struct fl__hello *hello)
+static bool explain_names(const struct fl__sightings *sightings, const struct fl__hello *hello,
+                          const char *other_cause, struct fl_discovery_plan *out)
 {
-    const char *const names = "other names in --members. Give all nodes the same list";
+    return wait_because(
+        out, "creates no cluster, because %s has other names in %s%s. Give all nodes the same list",
+        hello->name, list_name(sightings), other_cause);
+}
+
+static bool explain_certificate(const struct fl__hello *hello, const char *cause,
+                                struct fl_discovery_plan *out)
+{
+    return wait_because(out,
+                        "creates no cluster, because %s has %s. Give all nodes certificates for the same one",
+                        hello->name, cause);
+}
+
+/* Explains why a node without a log would bootstrap another cluster. False: it would bootstrap the same.
+ * Earlier versions send no hash. */
+static bool explain_other_cluster(const struct fl__sightings *sightings, const struct fl__hello *hello,
+                                  struct fl_discovery_plan *out)
+{
     const bool has_same_names =
         hello->list_hash == fl__list_hash(sightings->members, sightings->member_count);
     if (hello->is_unused && hello->list_hash == fl__sightings_list_hash(sightings))
-        return NULL;
+        return false;
     if (hello->is_unused) /* Its hash covers both the names and the certificate's cluster. */
-        return !sightings->has_certificate ? names
+        return !sightings->has_certificate ? explain_names(sightings, hello, "", out)
                : has_same_names
-                   ? "no certificate for this cluster. Give all nodes certificates for the same one"
-                   : "other names in --members, or a certificate for another cluster. Give all nodes the same list";
+                   ? explain_certificate(hello, "no certificate for this cluster", out)
+                   : explain_names(sightings, hello, ", or a certificate for another cluster", out);
     if (sightings->has_certificate && memcmp(hello->cluster_id, sightings->cluster_id, 16) != 0)
-        return "a certificate for another cluster. Give all nodes certificates for the same one";
-    return hello->list_hash == 0 || has_same_names ? NULL : names;
+        return explain_certificate(hello, "a certificate for another cluster", out);
+    return hello->list_hash != 0 && !has_same_names && explain_names(sightings, hello, "", out);
 }
 
 /* D2, for nodes that all answer. False: they all agree. */
@@ -321,9 +345,8 @@ static bool explain_disagreement(const struct fl__sightings *sightings, struct f
         if (kind == KIND_JOINER)
             return wait_because(out, "creates no cluster, because %s only joins one. The log of %s says why",
                                 hello->name, hello->name);
-        if (kind != KIND_SELF && disagreement(sightings, hello) != NULL)
-            return wait_because(out, "creates no cluster, because %s has %s", hello->name,
-                                disagreement(sightings, hello));
+        if (kind != KIND_SELF && explain_other_cluster(sightings, hello, out))
+            return true;
         if (kind == KIND_FOUNDER &&
             memcmp(hello->cluster_id, sightings->answers[founder].hello.cluster_id, 16) != 0)
             return wait_because(
@@ -388,9 +411,10 @@ static void explain_own_address(const struct fl__sightings *sightings, struct fl
     char why[sizeof out->why];
     memcpy(why, out->why, sizeof why);
     wait_because(out,
-                 "does not find itself at %s, its address in --members; its --peer is %s. Unless NAT is the "
+                 "does not find itself at %s, its address in %s; its %s is %s. Unless NAT is the "
                  "cause, correct one of them: the others must reach it there. It %s",
-                 listed->address, sightings->listen, why);
+                 listed->address, list_name(sightings), fl__phrase(&sightings->wording, FL_PHRASE_LISTEN),
+                 sightings->listen, why);
 }
 
 void fl__sightings_decide(const struct fl__sightings *sightings, fl_time_us now,

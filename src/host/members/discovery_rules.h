@@ -6,6 +6,7 @@
 
 #include <fairlead/discovery.h>
 
+#include "host/common/wording.h"
 #include "host/net/frame.h"
 
 /* The latest answer from a listed address. */
@@ -19,7 +20,8 @@ struct fl__sighting {
 struct fl__sightings {
     /* The owner sets these, and zeroes the rest. */
     char name[FL_NAME_MAX], listen[FL_ADDRESS_MAX], application[FL_NAME_MAX];
-    uint16_t client_port; /* This node's Redis port; 0: it has none. */
+    uint16_t client_port; /* This node's port for clients; 0: it has none. */
+    struct fl__wording wording;
     uint64_t boot;
     struct fl_node_member members[FL_MEMBERS_MAX];
     uint32_t member_count;

@@ -99,11 +99,9 @@ static void say_advice(struct fl_node *node, const char *cause)
                      guess_address(node, name)) >= (int)(sizeof list - used))
             list[used] = '\0';
     }
-    fl__say(
-        &node->log, FL_LOG_WARN,
-        "%s. If the members have new addresses, and these directories are not copies, restart each with the "
-        "peer addresses of all: --new-addresses %s",
-        cause, list);
+    fl__say(&node->log, FL_LOG_WARN,
+            "%s. If the members have new addresses, and these directories are not copies, %s %s", cause,
+            fl__phrase(&node->transport.wording, FL_PHRASE_GIVE_ADDRESSES), list);
 }
 
 void fl__locate_advise(struct fl__locate_advice *advice, struct fl_node *node)
@@ -116,9 +114,13 @@ void fl__locate_advise(struct fl__locate_advice *advice, struct fl_node *node)
         node->now - fl__level_opened_at(node) < delay_us)
         return;
     advice->is_given = true;
-    if (has_suggestions(&node->transport))
-        say_advice(node,
-                   "has no leader, and ignores the addresses in --bootstrap, which differ from its log");
-    else if (!advice->has_met && !is_told_of_removal(&node->transport))
+    if (has_suggestions(&node->transport)) {
+        char cause[256];
+        (void)snprintf(cause, sizeof cause,
+                       "has no leader, and ignores the addresses in %s, which differ from its log",
+                       fl__phrase(&node->transport.wording, FL_PHRASE_BOOTSTRAP_LIST));
+        say_advice(node, cause);
+    } else if (!advice->has_met && !is_told_of_removal(&node->transport)) {
         say_advice(node, "has reached no other member since its start");
+    }
 }

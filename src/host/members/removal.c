@@ -57,8 +57,9 @@ void fl__removal_hear(struct fl_node *node, const struct fl__member_claim *claim
     if (!is_running(node) || transport->is_removed || claim->incarnation != node->identity.incarnation)
         return;
     transport->is_removed = true;
-    transport->refusal = "this node is no longer a member: it was removed or replaced; close and delete it";
+    transport->refusal = "this node is no longer a member: it was removed or replaced; ";
+    transport->remedy = fl__phrase(&transport->wording, FL_PHRASE_RETIRE);
     fl__node_wake(node);
-    fl__transport_news(transport, FL_NODE_REFUSED, witness, FL_LOG_ERROR, "is refused by %s: %s", witness,
-                       transport->refusal);
+    fl__transport_news(transport, FL_NODE_REFUSED, witness, FL_LOG_INFO, "is refused by %s: %s%s", witness,
+                       transport->refusal, transport->remedy);
 }

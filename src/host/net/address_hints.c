@@ -91,11 +91,11 @@ void fl__address_hints_refused_as_copy(struct fl__slot *slot, const struct fl__c
     if (slot->channel == channel ? slot->hint.is_elsewhere : slot->hint.is_dialled)
         return;
     if (!transport->is_copy && slot->hint.address[0] != '\0')
-        fl__say(
-            &transport->log, FL_LOG_WARN,
-            "ignores --new-addresses: %s still runs at %s, and considers this data directory a copy. To make "
-            "a second cluster with the same data, restore a backup",
-            slot->member.name, slot->member.address);
+        fl__say(&transport->log, FL_LOG_WARN,
+                "ignores %s: %s still runs at %s, and considers this data directory a copy. To make "
+                "a second cluster with the same data, restore a backup",
+                fl__phrase(&transport->wording, FL_PHRASE_ADDRESS_HINTS), slot->member.name,
+                slot->member.address);
     transport->is_copy = true;
     for (uint32_t k = 0; k < transport->slot_count; k++) {
         struct fl__slot *other = &transport->slots[k];
@@ -110,8 +110,9 @@ void fl__address_hints_missed(struct fl__slot *slot, const char *why)
         return;
     slot->hint.is_logged = true;
     fl__transport_news(slot->transport, FL_NODE_UNREACHABLE, slot->member.name, FL_LOG_INFO,
-                       "does not find %s at %s, which --new-addresses gave: %s; trying again",
-                       slot->member.name, slot->hint.address, why);
+                       "does not find %s at %s, which %s gave: %s; trying again", slot->member.name,
+                       slot->hint.address, fl__phrase(&slot->transport->wording, FL_PHRASE_ADDRESS_HINTS),
+                       why);
 }
 
 /* ---------------------------------------------------------------------------------------------- greetings */

@@ -74,7 +74,7 @@ void fl__greeting_send(struct fl__transport *transport, struct fl__channel *chan
     "only one of the two state machines has called fl_node_on_disk(); run the same program on all members"
 #define APPLICATIONS_DIFFER "the two nodes run different applications; run the same program on all members"
 
-/* Why we refuse `who`. */
+/* Why this node refuses a peer. our_remedy() continues the text. */
 static const char *why_we_refuse(enum fl__refusal why)
 {
     switch (why) {
@@ -86,7 +86,7 @@ static const char *why_we_refuse(enum fl__refusal why)
         return "no member of this cluster has that name";
     case FL__REFUSED_INCARNATION:
         return "its data directory is not the one that this cluster knows for that name: it was emptied or replaced; "
-               "start the node with its old directory, or if that is lost, with an empty one, --join and --replace";
+               "put the old one back, or ";
     case FL__REFUSED_DUPLICATE:
         return "another process with the same identity is connected; if the data directory was copied, stop "
                "one of the two processes permanently";
@@ -101,7 +101,7 @@ static const char *why_we_refuse(enum fl__refusal why)
         return "its version is too old: the cluster has changed to formats that it cannot read; start that node with a "
                "newer version";
     case FL__REFUSED_REMOVED:
-        return "it is no longer a member: it was removed or replaced; stop it";
+        return "it is no longer a member: it was removed or replaced; ";
     case FL__REFUSED_OTHER:
         return "it looks for another member of the same name";
     case FL__REFUSED_NO_MEMBERS_CERTIFICATE:
@@ -111,8 +111,7 @@ static const char *why_we_refuse(enum fl__refusal why)
     case FL__REFUSED_OTHERS_CERTIFICATE:
         return "its certificate is for a member with another name; give it its own";
     case FL__REFUSED_SUCCESSOR:
-        return "it belongs to the cluster from which this one was recovered; stop it, and start it with an empty "
-               "directory and --join";
+        return "it belongs to the cluster from which this one was recovered; ";
     case FL__REFUSED_SNAPSHOTS:
         return SNAPSHOTS_DIFFER;
     case FL__REFUSED_APPLICATION:
@@ -123,7 +122,15 @@ static const char *why_we_refuse(enum fl__refusal why)
     return "for a reason that this version does not know";
 }
 
-/* Why a peer refuses us. */
+static const char *our_remedy(const struct fl__transport *transport, enum fl__refusal why)
+{
+    return why == FL__REFUSED_INCARNATION ? fl__phrase(&transport->wording, FL_PHRASE_REPLACE)
+           : why == FL__REFUSED_REMOVED   ? fl__phrase(&transport->wording, FL_PHRASE_RETIRE)
+           : why == FL__REFUSED_SUCCESSOR ? fl__phrase(&transport->wording, FL_PHRASE_JOIN)
+                                          : "";
+}
+
+/* Why a peer refuses this node. its_remedy() continues the text. */
 static const char *why_it_refuses(enum fl__refusal why)
 {
     switch (why) {
@@ -131,13 +138,12 @@ static const char *why_it_refuses(enum fl__refusal why)
         return "the two nodes have no protocol version in common; upgrade the older one";
     case FL__REFUSED_CLUSTER:
         return "it belongs to another cluster; check the cluster id and the members' addresses. If the cluster was "
-               "restored or recovered, start this node with an empty directory and --join";
+               "restored or recovered, ";
     case FL__REFUSED_NOT_MEMBER:
         return "it knows no member with the name of this node; this node is excluded";
     case FL__REFUSED_INCARNATION:
         return "this data directory is not the one that the cluster knows for this node's name: it was "
-               "emptied or replaced; the node is excluded: start it with its old directory, or if that is "
-               "lost, with an empty one, --join and --replace";
+               "emptied or replaced; put the old one back, or ";
     case FL__REFUSED_DUPLICATE:
         return "another process with the identity of this node is connected to it; if the data directory was "
                "copied, stop one of the two processes permanently";
@@ -152,8 +158,7 @@ static const char *why_it_refuses(enum fl__refusal why)
         return "this version is too old: the cluster has changed to formats that it cannot read; start this node with a "
                "newer version";
     case FL__REFUSED_REMOVED:
-        return "this node is no longer a member: it was removed or replaced; stop it. To rejoin, it needs an "
-               "empty data directory";
+        return "this node is no longer a member: it was removed or replaced; ";
     case FL__REFUSED_OTHER:
         return "another member of the same name is there now";
     case FL__REFUSED_NO_MEMBERS_CERTIFICATE:
@@ -172,6 +177,20 @@ static const char *why_it_refuses(enum fl__refusal why)
         break;
     }
     return "for a reason that this version does not know";
+}
+
+static const char *its_remedy(const struct fl__transport *transport, enum fl__refusal why)
+{
+    return why == FL__REFUSED_INCARNATION ? fl__phrase(&transport->wording, FL_PHRASE_REPLACE)
+           : why == FL__REFUSED_REMOVED   ? fl__phrase(&transport->wording, FL_PHRASE_RETIRE)
+           : why == FL__REFUSED_CLUSTER   ? fl__phrase(&transport->wording, FL_PHRASE_JOIN)
+                                          : "";
+}
+
+/* The member of a group that has moved to another process learns of that by a refusal. */
+static bool is_routine(const struct fl__transport *transport, enum fl__refusal why)
+{
+    return transport->wording.is_group && why == FL__REFUSED_REMOVED;
 }
 
 /* Whether a node is refused as no member while its own log has not reached its addition. Then the refusal
@@ -271,9 +290,12 @@ static void refuse(struct fl__transport *transport, struct fl__channel *channel,
     if (!is_silent(why) && is_worth_a_line(transport, slot, why)) {
         char address[FL_ADDRESS_MAX];
         transport->io->vtable->peer_address(transport->io, channel->stream, address, sizeof address);
+        const bool is_joining = is_early(hello, why);
         fl__transport_news(transport, FL_NODE_REFUSED, name,
-                           is_early(hello, why) ? FL_LOG_INFO : FL_LOG_ERROR, "refused %s at %s: %s", name,
-                           address, is_early(hello, why) ? WE_LACK_ADDITION : why_we_refuse(why));
+                           is_joining || is_routine(transport, why) ? FL_LOG_INFO : FL_LOG_ERROR,
+                           "refused %s at %s: %s%s", name, address,
+                           is_joining ? WE_LACK_ADDITION : why_we_refuse(why),
+                           is_joining ? "" : our_remedy(transport, why));
     }
     struct fl__buffer *control = fl__channel_control(channel);
     struct fl__hello self = {0};
@@ -327,6 +349,10 @@ static int on_refused(struct fl__transport *transport, struct fl__channel *chann
     struct fl__hello own = {0};
     transport->events->fill_hello(transport->context, &own);
     const bool is_harmless = refused.why == FL__REFUSED_DUPLICATE || is_early(&own, refused.why);
+    const int level = is_harmless                          ? FL_LOG_WARN
+                      : is_routine(transport, refused.why) ? FL_LOG_INFO
+                                                           : FL_LOG_ERROR;
+    const char *remedy = is_early(&own, refused.why) ? "" : its_remedy(transport, refused.why);
     const char *reason = is_early(&own, refused.why) ? IT_LACKS_ADDITION : why_it_refuses(refused.why);
     const bool is_astray = is_wrong_hint(channel, refused.why);
     if (!is_astray && !is_early(&own, refused.why))
@@ -334,18 +360,20 @@ static int on_refused(struct fl__transport *transport, struct fl__channel *chann
     if (is_astray)
         fl__address_hints_missed(slot, "another node answers there");
     else if (refused.why != FL__REFUSED_OTHER && is_worth_a_line(transport, slot, refused.why))
-        fl__transport_news(
-            transport, FL_NODE_REFUSED, slot->member.name, is_harmless ? FL_LOG_WARN : FL_LOG_ERROR,
-            "is refused by %s at %s: %s", slot->member.name,
-            slot->hint.is_dialled && slot->dialling == channel ? slot->hint.address : slot->member.address,
-            reason);
+        fl__transport_news(transport, FL_NODE_REFUSED, slot->member.name, level,
+                           "is refused by %s at %s: %s%s", slot->member.name,
+                           slot->hint.is_dialled && slot->dialling == channel ? slot->hint.address
+                                                                              : slot->member.address,
+                           reason, remedy);
     if (refused.why == FL__REFUSED_SUCCESSOR)
         transport->events->on_successor(transport->context, slot, refused.cluster_id);
     if (refused.why == FL__REFUSED_DUPLICATE || refused.why == FL__REFUSED_ROLLBACK)
         fl__address_hints_refused_as_copy(slot, channel);
     /* Who refuses this node although another one takes it may be out of date, and removed itself. */
-    if (!is_astray && !is_silent(refused.why) && !fl__peers_have_company(transport))
+    if (!is_astray && !is_silent(refused.why) && !fl__peers_have_company(transport)) {
         transport->refusal = reason;
+        transport->remedy = remedy;
+    }
     slot->failures = REFUSED_FAILURES;
     fl__slot_dial_later(slot);
     fl__channel_close(channel);

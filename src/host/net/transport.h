@@ -9,6 +9,7 @@
 #include <fairlead/node.h>
 
 #include "host/common/report.h"
+#include "host/common/wording.h"
 #include "host/net/frame.h"
 #include "host/net/peer.h"
 #include "host/net/probe.h"
@@ -42,6 +43,7 @@ struct fl__transport {
     uint32_t slot_count;    /* The slots from this one on were never used, and are not initialized. */
     struct fl__channel *channels;
     struct fl__logger log;
+    struct fl__wording wording;
     char name[FL_NAME_MAX];
     fl_id id;                   /* This node's incarnation. */
     struct fl__edition edition; /* Of this node's configuration. */
@@ -56,6 +58,7 @@ struct fl__transport {
     bool is_copy;    /* A member at a logged address has refused this node as a copy, and none accepts it. */
     bool is_removed; /* This is proven, so `refusal` stays: see members/removal.h. */
     const char *refusal; /* Why a member refused this node; NULL once one accepts it. */
+    const char *remedy;  /* The text that follows `refusal`; may be empty. */
     void (*closed)(void *context);
     uint32_t greeting_count, connecting_count;
     uint64_t channel_number, bad_frames;
@@ -65,7 +68,7 @@ struct fl__transport {
     struct fl__probe *probes; /* FL__PROBES_MAX of them; NULL until the first one. The owner frees them. */
 };
 
-/* io, events, context, slots, log, name and ping_us are the caller's to set; all else is zero. */
+/* io, events, context, slots, log, wording, name and ping_us are the caller's to set; all else is zero. */
 FL_MUST_USE int fl__transport_listen(struct fl__transport *transport, const char *address,
                                      struct fl_error_report *report);
 /* Adds and removes slots to match this configuration. This node itself gets no slot. */

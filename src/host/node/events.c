@@ -510,8 +510,8 @@ void fl__events_log_full(struct fl_node *node)
     }
     fl__tell(node, FL_LOG_ERROR, &event,
              "has reached the size limit of its log, %llu bytes: writes are refused until it is compacted "
-             "after a snapshot. Reads work. If that happens often, start the nodes with a larger --log-max",
-             (ull)node->options.log_size_max);
+             "after a snapshot. Reads work. If that happens often, start the nodes with a larger %s",
+             (ull)node->options.log_size_max, fl__phrase(&node->transport.wording, FL_PHRASE_LOG_SIZE_MAX));
 }
 
 /* ---------------------------------------------------------------------------------------- after each turn */

@@ -113,11 +113,12 @@ static void stop(struct fl_node *node)
              "neither votes nor serves: `recover` has made cluster %s the successor of its cluster. Its data "
              "stays in %s",
              id, node->directory);
-    fl__node_fail(node,
-                  "its cluster has a successor. To join that, start this node with an empty directory, and "
-                  "--members or --join. To continue the old cluster instead, stop the successor, and add "
-                  "--ignore-successor %s",
-                  id);
+    fl__node_fail(
+        node,
+        "its cluster has a successor. To join that, %s. To continue the old cluster instead, stop the "
+        "successor, and %s %s",
+        fl__phrase(&node->transport.wording, FL_PHRASE_JOIN),
+        fl__phrase(&node->transport.wording, FL_PHRASE_IGNORE_SUCCESSOR), id);
 }
 
 static bool knows_outdated_members(const struct fl_node *node)

@@ -130,6 +130,13 @@ static int examine(struct recovering *recovering)
     memcpy(out->cluster_id, identity->cluster_id, sizeof out->cluster_id);
     result =
         fl__log_files_open(&files, recovering->io, directory, &recovering->owner, false, recovering->report);
+    if (result == FL_EDAMAGED) {
+        const struct fl_error_report cause = *recovering->report;
+        (void)fl__report(
+            recovering->report, result,
+            "%s\n  do     keep the directory, and recover another node or a copy of this one; or restore a backup",
+            cause.text);
+    }
     if (result == FL_OK)
         result = look(recovering, &files);
     if (result == FL_OK)

@@ -13,6 +13,7 @@
 #include "host/replication/forward.h"
 #include "keyspace/apply/memory_check.h"
 #include "keyspace/store/state.h"
+#include "server/state/phrases.h"
 #include "server/state/server.h"
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
@@ -96,6 +97,7 @@ static int open_server(struct fl__life_node *node, const struct fl_node_options 
     struct fl__logins *logins = &redis_of(node->life)->logins;
     fl_server_options_init(&server);
     server.node = *options;
+    server.node.phrase = fl__server_phrase;
     server.listen = node->client;
     server.password = logins->has_file ? fl__password_files_name(&logins->files,
                                                                  logins->files.files[node->number], password)

@@ -94,10 +94,11 @@ static void count_advice(void *context, int level, const char *line)
     unsigned *counts = host->nodes->certificates;
     counts[host - host->nodes->hosts] +=
         level == FL_LOG_WARN &&
-        strstr(line, "--new-addresses n0=127.0.0.1:7100,n1=HOST:PORT,n2=HOST:PORT") != NULL;
+        strstr(line, "fl_node_locate(): n0=127.0.0.1:7100,n1=HOST:PORT,n2=HOST:PORT") != NULL;
     counts[host - host->nodes->hosts] +=
         level == FL_LOG_WARN &&
-                strstr(line, "--new-addresses n0=127.0.0.1:7100,n1=127.0.0.1:7101,n2=127.0.0.1:7102") != NULL
+                strstr(line, "fl_node_locate(): n0=127.0.0.1:7100,n1=127.0.0.1:7101,n2=127.0.0.1:7102") !=
+                    NULL
             ? 10
             : 0;
 }

@@ -140,11 +140,11 @@ TEST(test_a_redis_port_in_the_list_is_named)
     struct fl__sightings sightings;
     begin_rules(&sightings, 0);
     fl__sightings_answer(&sightings, 2, &(struct fl__sighting){.is_known = true, .result = FL_EMESSAGE}, 0);
-    assert_waits(decide(&sightings, LATER_US), "probably its Redis port");
+    assert_waits(decide(&sightings, LATER_US), "probably not its peer port");
     fl__sightings_answer(&sightings, 2, &(struct fl__sighting){.is_known = true, .result = FL_ETIMEOUT}, 0);
     assert_waits(decide(&sightings, LATER_US), "only when all listed nodes answer");
     sightings.client_port = 7002;
-    assert_waits(decide(&sightings, LATER_US), "probably its Redis port");
+    assert_waits(decide(&sightings, LATER_US), "probably not its peer port");
 }
 
 TEST(test_lists_and_certificates_must_agree)
@@ -176,7 +176,7 @@ TEST(test_a_node_that_only_joins_prevents_a_bootstrap)
 
     begin_rules(&sightings, 3);
     hear(&sightings, 0, founder(&sightings, 0, 9));
-    assert_waits(decide(&sightings, LATER_US), "it is not in --members itself");
+    assert_waits(decide(&sightings, LATER_US), "it is not in the member list itself");
 
     begin_rules(&sightings, 0);
     struct fl__hello other = empty_node(&sightings, 1);
@@ -479,7 +479,7 @@ static void note_line(void *context, int level, const char *line)
     unsigned *counts = context;
     (void)level;
     counts[0] += strstr(line, "no longer a member") != NULL;
-    counts[1] += strstr(line, "--new-addresses") != NULL;
+    counts[1] += strstr(line, "fl_node_locate()") != NULL;
 }
 
 TEST(test_a_removed_node_gets_no_advice_about_addresses)

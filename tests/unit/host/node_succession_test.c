@@ -116,7 +116,7 @@ TEST(test_returning_members_stop_and_remember_why)
     restart_old_pair(&story);
     assert_old_pair(&story, FL_SUCCESSION_STOPPED);
     assert_string_equal(nodes_status(&story.nodes, 0).other_member, "n2");
-    assert_non_null(strstr(nodes_status(&story.nodes, 0).damage, "--ignore-successor "));
+    assert_non_null(strstr(nodes_status(&story.nodes, 0).damage, "options.ignored_successor to "));
     assert_int_equal(strlen(strrchr(nodes_status(&story.nodes, 0).damage, ' ')), 33);
     assert_int_equal(nodes_told(&story.nodes, 0, FL_NODE_SUCCESSOR), 1);
     assert_int_equal(nodes_propose(&story.nodes, 0)->outcome, FL_EDAMAGED);

@@ -305,7 +305,7 @@ static void test_two_damaged_copies_are_refused(void **unused)
     fl__disk_flip(disk, "data/vote-2", 12, 1);
     boot(&machine, disk);
     assert_int_equal(open_vote(&machine, 1), FL_EDAMAGED);
-    assert_non_null(strstr(machine.report.text, "an empty directory, --join and --replace"));
+    assert_non_null(strstr(machine.report.text, "both are damaged"));
     halt(&machine);
     fl__disk_destroy(disk);
 }

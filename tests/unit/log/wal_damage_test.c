@@ -359,7 +359,6 @@ static void check_loss(struct fl__disk *disk, const char *words, uint64_t number
     if (words) {
         assert_int_equal(result, FL_EDAMAGED);
         assert_non_null(strstr(machine.report.text, words));
-        assert_non_null(strstr(machine.report.text, "an empty directory, --join and --replace"));
     } else {
         assert_int_equal(result, FL_OK);
         steps_check(&machine, STEPS, "after a loss", number, how);
