@@ -13,6 +13,8 @@
 #include "host/driver.h"
 #include "host/look.h"
 #include "host/members/address_change.h"
+#include "host/members/admin_forward.h"
+#include "host/members/admin_requests.h"
 #include "host/members/change.h"
 #include "host/members/change_request.h"
 #include "host/members/founding.h"
@@ -321,6 +323,7 @@ static const struct {
     {fl__reads_create, fl__reads_destroy},
     {fl__placement_create, fl__placement_destroy},
     {fl__change_request_create, fl__change_request_destroy},
+    {fl__admin_requests_create, fl__admin_forward_destroy},
     {fl__snapshot_schedule_create, fl__snapshot_schedule_destroy},
 };
 #define MODULE_COUNT (sizeof modules / sizeof *modules)
@@ -459,6 +462,7 @@ void fl_node_close(struct fl_node *node, void (*closed)(void *context), void *co
     fl__forward_end(node, FL_ESTOPPED);
     fl__reads_end(node, FL_ESTOPPED);
     fl__placement_end(node, FL_ESTOPPED);
+    fl__admin_forward_end(node, FL_ESTOPPED);
     fl__look_end(node);
     fl__snapshot_schedule_end(node);
     fl__on_disk_end(node);

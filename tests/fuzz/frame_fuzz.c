@@ -4,6 +4,7 @@
  * be read can be written, and reads the same again. Frames are memory of their own size, so that a byte too
  * far is seen. */
 #include "host/common/limits.h"
+#include "host/net/admin_frames.h"
 #include "host/net/frame.h"
 #include "host/net/frame_kinds.h"
 #include "host/net/large_frames.h"
@@ -259,6 +260,22 @@ static void expect_same_meta(struct fl__buffer *out, const struct fl__frame *fra
     fl__buffer_release(out);
 }
 
+/* A frame that is accepted is encoded again as the same bytes. */
+static void read_admin_frame(const struct fl__frame *frame)
+{
+    struct fl__admin_frame request;
+    struct fl__admin_reply_frame reply;
+    struct fl__buffer again = {0};
+    if (frame->kind == FL__FRAME_ADMIN && fl__admin_frame_get(frame, &request) == FL_OK)
+        fl_assert(fl__admin_frame_put(&again, &request) == FL_OK);
+    if (frame->kind == FL__FRAME_ADMIN_REPLY && fl__admin_reply_frame_get(frame, &reply) == FL_OK)
+        fl_assert(fl__admin_reply_frame_put(&again, &reply) == FL_OK);
+    fl_assert(again.size == 0 ||
+              (again.size == FL__FRAME_HEADER_SIZE + frame->meta_size &&
+               memcmp(again.data + FL__FRAME_HEADER_SIZE, frame->meta, frame->meta_size) == 0));
+    fl__buffer_release(&again);
+}
+
 static void read_summary(const struct fl__frame *frame)
 {
     struct fl__buffer out = {0};
@@ -314,6 +331,10 @@ static void read_frame(const struct fl__frame *frame)
     case FL__FRAME_SUMMARY:
         read_summary(frame);
         break;
+    case FL__FRAME_ADMIN:
+    case FL__FRAME_ADMIN_REPLY:
+        read_admin_frame(frame);
+        break;
     case FL__FRAME_VIEW_ASK:
     case FL__FRAME_VIEW:
         read_view_frame(frame);
@@ -366,7 +387,7 @@ static void receive_frame(struct input *input)
     const uint64_t choice = number(input, 1);
     uint8_t kind = (uint8_t)(choice < 240 ? 1 + choice % FL__FRAME_CLOCKS : FL__FRAME_VIEW_ASK + choice % 2);
     if (choice >= 250)
-        kind = FL__FRAME_SUMMARY;
+        kind = (uint8_t)(FL__FRAME_SUMMARY + choice % 3);
     size_t meta_size = number(input, 2);
     if (kind != FL__FRAME_MESSAGE || meta_size > input->left)
         meta_size = input->left;

@@ -229,7 +229,7 @@ void fl__change_request_end(struct fl_node *node, int outcome)
 
 /* ------------------------------------------------------------------------------------------------- asking */
 
-static bool is_valid(const struct fl_node_change *change)
+bool fl__change_request_is_valid(const struct fl_node_change *change)
 {
     bool needs_address = change->what != FL_CHANGE_REMOVE;
     return change->what >= FL_CHANGE_ADD && change->what <= FL_CHANGE_ADDRESS &&
@@ -247,7 +247,7 @@ int fl_node_change(struct fl_node *node, const struct fl_node_change *change,
         return FL_ESTOPPED;
     if (node->is_failed || node->damaged != 0)
         return FL_EDAMAGED;
-    if (!is_valid(change))
+    if (!fl__change_request_is_valid(change))
         return FL_EINVAL;
     if (!node->raft || node->status.role != FL_LEADER)
         return FL_ENOTLEADER;

@@ -11,10 +11,12 @@
 struct fl__change_request;
 struct fl_io_op;
 struct fl_node;
+struct fl_node_change;
 
 FL_MUST_USE int fl__change_request_create(struct fl_node *node); /* FL_ENOMEM */
 void fl__change_request_destroy(struct fl_node *node);
-void fl__change_request_look(struct fl_node *node); /* Once a turn. */
+bool fl__change_request_is_valid(const struct fl_node_change *change); /* Its names and its address. */
+void fl__change_request_look(struct fl_node *node);                    /* Once a turn. */
 fl_time_us fl__change_request_deadline(const struct fl_node *node);
 /* The request for which this node, as the leader, makes this connect; NULL: there is none. */
 const struct fl__change_request *fl__change_request_of_dial(const struct fl_node *node,

@@ -22,6 +22,7 @@
 #include "host/node/budget.h"
 #include "host/node/clock.h"
 #include "host/node/fatal_state.h"
+#include "host/node/observer.h"
 #include "host/node/replica.h"
 #include "host/node/roster.h"
 #include "host/node/scratch.h"
@@ -30,6 +31,7 @@
 #include "log/log.h"
 
 struct fl__address_change;
+struct fl__admin_forward;
 struct fl__changes;
 struct fl__clock_sync;
 struct fl__commands;
@@ -110,11 +112,13 @@ struct fl_node {
     struct fl__member_change *change;              /* members/change.c */
     struct fl__changes *changes;                   /* members/change_request.c */
     struct fl__address_change *address_change;     /* members/address_change.c */
+    struct fl__admin_forward *admin_forward;       /* members/admin_forward.c */
     struct fl__snapshot_tasks *snapshot_tasks;     /* snapshot/tasks.h */
     struct fl__on_disk_tasks *on_disk_tasks;       /* on_disk/tasks.h; NULL without fl_node_on_disk() */
     struct fl__placement *placement;               /* placement/placement.c */
     struct fl__log_jobs *jobs;                     /* look.c; NULL until fl_node_log() */
     struct fl__lifecycle *lifecycle;               /* lifecycle.c */
+    struct fl__observer *observer;                 /* src/admin; may be NULL. */
 
     struct fl_machine machine;
     struct fl__wal *wal;
