@@ -312,6 +312,11 @@ static bool requires_certificates(struct fl_io *io)
     return !tls_of(io)->options.is_for_clients && !tls_of(io)->options.is_optional;
 }
 
+static uint64_t certificate_expiry(struct fl_io *io)
+{
+    return fl_tls_keys_expiry(tls_of(io)->keys);
+}
+
 /* -------------------------------------------------------------------------- forwarded to the engine below */
 
 static fl_time_us now(struct fl_io *io)
@@ -403,6 +408,7 @@ static const struct fl_io_vtable vtable = {
     .identify = identify,
     .identify_user = identify_user,
     .requires_certificates = requires_certificates,
+    .certificate_expiry = certificate_expiry,
 };
 
 /* Any public CA could issue a certificate with a member's URI, so an engine never trusts the system's CAs. */
