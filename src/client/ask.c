@@ -34,7 +34,13 @@ static void fail(struct fl__ask *ask, enum fl__read read, fl_time_us waited)
     fl__talk_close(&ask->talk);
 }
 
-/* With a group, FAIRLEAD SUBCOMMAND is sent as FAIRLEAD GROUP ID SUBCOMMAND. */
+static void write_pair(struct fl__draft *draft, const char *name, const char *value)
+{
+    fl__draft_word(draft, name, strlen(name));
+    fl__draft_word(draft, value, strlen(value));
+}
+
+/* FAIRLEAD SUBCOMMAND is sent as FAIRLEAD [GROUP ID] [FORWARD MEMBER] SUBCOMMAND. */
 static void write_command(struct fl__ask *ask, const char *const *words, const char *group,
                           const struct fl__word *login, size_t login_count)
 {
@@ -50,13 +56,15 @@ static void write_command(struct fl__ask *ask, const char *const *words, const c
     while (count < FL__ASK_WORDS && words[count] != NULL)
         count++;
     const bool has_group = group != NULL && count > 0 && strcmp(words[0], "FAIRLEAD") == 0;
-    fl__draft_begin(draft, count + (has_group ? 2 : 0));
+    const bool is_forwarded = words == ask->words && ask->member[0] != '\0';
+    fl_assert(!is_forwarded || (count > 0 && strcmp(words[0], "FAIRLEAD") == 0));
+    fl__draft_begin(draft, count + (has_group ? 2 : 0) + (is_forwarded ? 2 : 0));
     for (size_t k = 0; k < count; k++) {
         fl__draft_word(draft, words[k], strlen(words[k]));
-        if (k == 0 && has_group) {
-            fl__draft_word(draft, "GROUP", strlen("GROUP"));
-            fl__draft_word(draft, group, strlen(group));
-        }
+        if (k == 0 && has_group)
+            write_pair(draft, "GROUP", group);
+        if (k == 0 && is_forwarded)
+            write_pair(draft, "FORWARD", ask->member);
     }
 }
 

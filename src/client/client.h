@@ -156,6 +156,7 @@ struct fl__asker {
     struct fl_tls_keys *keys; /* NULL: in clear. Owned. */
     const char *group;        /* The id of the group that FAIRLEAD commands address; NULL: none. Borrowed. */
     bool is_hasty;            /* One node that works is enough: a survey waits little for the others. */
+    bool is_direct;           /* The command needs client connections, so a survey uses no relays. */
     bool is_onlooker;         /* What the web ports of a local cluster tell everybody is enough. */
     /* Updates `password` in place before each login, from this file, which is owned. NULL: it stays. */
     void (*renew_password)(const struct fl__asker *asker);
@@ -212,6 +213,8 @@ struct fl__ask {
     /* The id of the node that is meant, where the address may be a load balancer's. The command is sent only
      * to a node that has given this id on the same connection. Empty: to whichever node answers. */
     char node_id[24];
+    /* The name or id of the member to which that node forwards the FAIRLEAD command. Empty: it is for itself. */
+    char member[FL_NAME_MAX];
     const char *words[FL__ASK_WORDS]; /* Up to the first NULL. */
     bool keep;                        /* The connection, for the next question. */
     bool is_guest;                    /* The node may refuse the password, and answer all the same. */

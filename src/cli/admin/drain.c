@@ -25,19 +25,27 @@ static int say_unreachable(const struct fl__survey *survey, const struct fl__vie
 }
 
 /* Even the address that the node announces may be a load balancer's, so its id is always checked. */
+static void address_request(struct fl__ask *ask, const struct fl__view *node)
+{
+    fl__request_address(ask, node);
+    if (!fl__view_is_relayed(node))
+        memcpy(ask->node_id, node->id, sizeof ask->node_id);
+}
+
 static int request_drain(struct fl__survey *survey, const struct fl__asker *asker,
                          const struct fl__view *node, bool ends)
 {
     struct fl__ask model = {.words = {"FAIRLEAD", "DRAIN", ends ? "UNDO" : NULL}}, ask;
     char name[FL_NAME_MAX];
     memcpy(name, node->name, sizeof name);
-    memcpy(model.address, node->address, sizeof model.address);
-    memcpy(model.node_id, node->id, sizeof model.node_id);
-    for (bool goes_on = true; goes_on;) {
+    for (bool goes_on = true; goes_on; node = fl__member_find(survey, name)) {
+        if (node != NULL && node->answers)
+            address_request(&model, node);
         ask = model;
         fl__ask_all(asker, &ask, 1);
         fl__ask_release(&ask, 1);
-        goes_on = ask.problem.code == FL__REPLY_NOT_YET && fl__survey_next(survey, asker);
+        goes_on = (ask.problem.code == FL__REPLY_NOT_YET || fl__request_was_not_forwarded(&ask)) &&
+                  fl__survey_next(survey, asker);
     }
     if (ask.problem.cause == FL__CAUSE_NONE)
         return FL__EXIT_OK;

@@ -56,6 +56,7 @@ static cJSON *member_as_json(const struct fl__survey *survey, unsigned node)
     cJSON_AddBoolToObject(json, "leader", node == survey->leader_seen);
     cJSON_AddBoolToObject(json, "up", view->is_up);
     cJSON_AddBoolToObject(json, "answers", view->answers);
+    fl__json_add_text(json, "relay", view->relay.name);
     cJSON_AddBoolToObject(json, "ready", view->ready);
     cJSON_AddBoolToObject(json, "drained", view->drained);
     fl__placement_add_member(json, view);

@@ -56,8 +56,10 @@ static bool ask_node(const struct skipping *skipping, const struct fl__view *vie
     const bool is_retry = way != NULL && strcmp(way, "RETRY") == 0;
     struct fl__ask ask = {.words = {"FAIRLEAD", "SKIP", skipping->index, way}};
     const bool has_begun =
-        fl__request(skipping->asker, view, &ask) || (is_retry && ask.is_sent && !ask.answered);
+        fl__request(skipping->asker, view, &ask) || (is_retry && fl__request_is_unknown(&ask));
     *problem = ask.problem;
+    if (fl__request_is_unknown(&ask))
+        problem->cause = FL__CAUSE_OUTCOME_UNKNOWN;
     fl__ask_release(&ask, 1);
     return has_begun;
 }
@@ -65,13 +67,18 @@ static bool ask_node(const struct skipping *skipping, const struct fl__view *vie
 static int say_refused(const struct skipping *skipping, const struct fl__view *view,
                        const struct fl__problem *problem)
 {
-    fl__say_error(FL__CODE_NODE_REFUSED, "%s does not get past entry %s", view->name, skipping->index);
+    const bool is_unknown = problem->cause == FL__CAUSE_OUTCOME_UNKNOWN;
+    if (is_unknown)
+        fl__say_error(FL__CODE_UNKNOWN, "it is not known whether %s gets past entry %s", view->name,
+                      skipping->index);
+    else
+        fl__say_error(FL__CODE_NODE_REFUSED, "%s does not get past entry %s", view->name, skipping->index);
     fl__say_fact("now", "%s", problem->text);
     if (fl__problem_is_denial(problem))
         fl__say_fact("do", "give --user and --password-file of a user who may run FAIRLEAD SKIP");
     else
         fl__say_fact("do", "fairlead doctor%s", skipping->options);
-    return FL__EXIT_REFUSED;
+    return is_unknown ? FL__EXIT_UNKNOWN : FL__EXIT_REFUSED;
 }
 
 static int ask_stopped_nodes(struct skipping *skipping, const char *way)
@@ -445,5 +452,5 @@ const struct fl__verb fl__verb_skip = {
         "the write may have been acknowledged to its client. Use --retry if the nodes were only killed, or "
         "have more memory now.\n\n"
         "Exit: 0 done, 1 refused, 3 there is no leader, 4 no node answers, 5 done, but a later entry cannot "
-        "be applied either, 6 started, but not all nodes are past the entry yet.",
+        "be applied either, 6 the outcome is unknown, or not all nodes are past the entry yet.",
 };

@@ -114,20 +114,30 @@ static int say_old_leader(const struct fl__view *leader)
 static int ask_leader(struct fl__survey *survey, const struct fl__asker *asker, const char *what, FILE *out)
 {
     struct fl__ask ask = {.words = {"FAIRLEAD", "UPGRADE", what}};
-    bool is_well;
-    while (!(is_well = fl__request(asker, fl__survey_leader(survey), &ask)) && fl__request_may_pass(&ask) &&
-           fl__survey_next(survey, asker) && fl__survey_await_leader(survey, asker) != NULL)
-        continue;
-    const bool is_answered = ask.answered;
+    bool is_well, is_unknown = false;
+    do {
+        is_well = fl__request(asker, fl__survey_leader(survey), &ask);
+        is_unknown |= strcmp(what, "FINISH") == 0 && fl__request_is_unknown(&ask);
+    } while (!is_well && fl__request_may_pass(&ask) && fl__survey_next(survey, asker) &&
+             fl__survey_await_leader(survey, asker) != NULL);
+    const bool is_answered =
+        ask.answered && !fl__request_is_unknown(&ask) && !fl__request_was_not_forwarded(&ask);
     if (is_well) {
         fprintf(out, "%s\n", fl__text_at(&ask.talk.answer, 0));
+    } else if (is_unknown) {
+        fl__say_error(FL__CODE_UNKNOWN, "it is not known whether the upgrade was finished");
+        fl__say_fact("now", "%s", ask.problem.text);
+        fl__say_fact("do", "repeat the command: fairlead upgrade finish%s", FL__REMEDY_OPTIONS(survey));
     } else {
         fl__say_error(is_answered ? FL__CODE_NODE_REFUSED : FL__CODE_UNREACHABLE, "%s",
                       is_answered ? "the upgrade is not complete" : "the leader has stopped answering");
         fl__say_fact("now", "%s", ask.problem.text);
     }
     fl__ask_release(&ask, 1);
-    return is_well ? FL__EXIT_OK : is_answered ? FL__EXIT_REFUSED : FL__EXIT_UNREACHABLE;
+    return is_well       ? FL__EXIT_OK
+           : is_unknown  ? FL__EXIT_UNKNOWN
+           : is_answered ? FL__EXIT_REFUSED
+                         : FL__EXIT_UNREACHABLE;
 }
 
 /* A member that is up, and has not heard yet which level is in use: it still refuses what begins with that.
@@ -226,5 +236,6 @@ const struct fl__verb fl__verb_upgrade = {
         "`upgrade check` shows what is still missing. `upgrade finish` waits neither for the ten minutes nor "
         "for nodes that are down. If the nodes have the setting `upgrade = manual`, only that command raises "
         "the level.\n\n"
-        "Exit: 0 done, or nothing is missing, 1 a node runs an older version, 3 there is no leader, 4 the leader is out of reach.",
+        "Exit: 0 done, or nothing is missing, 1 a node runs an older version, 3 there is no leader, 4 the leader is out of reach, "
+        "6 the outcome of `finish` is unknown.",
 };

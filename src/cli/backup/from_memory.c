@@ -20,7 +20,7 @@ static bool is_better(const struct fl__view *one, const struct fl__view *other)
 static unsigned choose_source(const struct fl__nodes *nodes)
 {
     unsigned best = nodes->count;
-    for (unsigned k = 0; k < nodes->count; k++)
+    for (unsigned k = 0; k < nodes->direct_count; k++)
         if (nodes->views[k] != NULL &&
             (best == nodes->count || is_better(nodes->views[k], nodes->views[best])))
             best = k;
@@ -39,6 +39,7 @@ static void keep_named(struct fl__nodes *nodes)
         *ask = (struct fl__ask){.keep = true};
         memcpy(ask->address, survey->scope.seeds[k], sizeof ask->address);
     }
+    nodes->direct_count = nodes->count;
     fl__nodes_look(nodes);
 }
 

@@ -2,6 +2,7 @@
 #include "cli/backup/nodes.h"
 
 #include "base/json.h"
+#include "cli/query/request.h"
 
 #include <string.h>
 
@@ -10,7 +11,7 @@ void fl__nodes_init(struct fl__nodes *nodes, struct fl__survey *survey, const st
     *nodes = (struct fl__nodes){
         .survey = survey, .asker = asker, .led_at = fl__asker_until(asker) - asker->timeout};
     for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
-        if (!view->answers)
+        if (!view->answers || fl__view_is_relayed(view))
             continue;
         struct fl__ask *ask = &nodes->asks[nodes->count];
         memcpy(ask->address, view->address, sizeof ask->address);
@@ -18,8 +19,17 @@ void fl__nodes_init(struct fl__nodes *nodes, struct fl__survey *survey, const st
         ask->keep = true;
         nodes->views[nodes->count++] = view;
     }
-    if (nodes->count == 1) /* The address may lead to other nodes too, if this one fails. */
-        nodes->asks[0].node_id[0] = '\0';
+    nodes->direct_count = nodes->count;
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
+        if (!fl__view_is_relayed(view))
+            continue;
+        fl__request_address(&nodes->asks[nodes->count], view);
+        nodes->asks[nodes->count].keep = true;
+        nodes->views[nodes->count++] = view;
+    }
+    /* A single address may lead to other nodes too, if this one fails. */
+    for (unsigned k = 0; k < nodes->count && nodes->direct_count == 1; k++)
+        nodes->asks[k].node_id[0] = '\0';
 }
 
 void fl__nodes_release(struct fl__nodes *nodes)
@@ -39,8 +49,9 @@ void fl__nodes_ask(struct fl__nodes *nodes, unsigned node, const char *const wor
 {
     for (unsigned k = 0; k < nodes->count; k++) {
         struct fl__ask *ask = &nodes->asks[k];
-        const bool is_lost =
-            ask->problem.cause == FL__CAUSE_SILENT || ask->problem.cause == FL__CAUSE_OTHER_NODE;
+        const bool is_lost = ask->problem.cause == FL__CAUSE_SILENT ||
+                             ask->problem.cause == FL__CAUSE_OTHER_NODE ||
+                             (ask->member[0] != '\0' && ask->problem.cause == FL__CAUSE_OUTCOME_UNKNOWN);
         if (is_lost || (node != k && node != FL__NODES_ALL))
             continue;
         ask->words[0] = "FAIRLEAD";
@@ -61,7 +72,8 @@ void fl__nodes_ask(struct fl__nodes *nodes, unsigned node, const char *const wor
 void fl__nodes_look(struct fl__nodes *nodes)
 {
     const struct fl__survey *survey = nodes->survey;
-    if (nodes->count == 1 && !fl__nodes_is_led(nodes, 0)) /* The next connection may reach a better node. */
+    if (nodes->direct_count == 1 &&
+        !fl__nodes_is_led(nodes, 0)) /* A new connection may reach a better node. */
         fl__talk_close(&nodes->asks[0].talk);
     fl__nodes_ask(nodes, FL__NODES_ALL, (const char *[3]){"STATUS"});
     (void)fl__survey_hear(nodes->survey, nodes->asks, nodes->count);
@@ -69,7 +81,9 @@ void fl__nodes_look(struct fl__nodes *nodes)
         cJSON *status = fl__json_parse(fl__ask_text(&nodes->asks[k]));
         const struct fl__view *view = fl__member_find(survey, fl__json_string(status, "name"));
         cJSON_Delete(status);
-        nodes->views[k] = view != NULL && view->answers ? view : NULL;
+        const bool is_relayed = nodes->asks[k].member[0] != '\0';
+        nodes->views[k] =
+            view != NULL && view->answers && fl__view_is_relayed(view) == is_relayed ? view : NULL;
     }
 }
 
@@ -90,7 +104,8 @@ unsigned fl__nodes_choose(const struct fl__nodes *nodes)
     uint64_t best_rank = 0;
     for (unsigned k = 0; k < nodes->count; k++) {
         const struct fl__view *view = nodes->views[k];
-        if (view == NULL || !fl__nodes_is_led(nodes, k))
+        if (view == NULL || !fl__nodes_is_led(nodes, k) ||
+            (fl__view_is_relayed(view) && best < nodes->direct_count))
             continue;
         const uint64_t rank = 3 * view->term + (strcmp(view->role, "leader") == 0 ? 3 : 1 + view->ready);
         best = rank > best_rank ? k : best;

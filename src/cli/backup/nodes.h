@@ -2,6 +2,7 @@
  *
  * There is one for each node that has answered the survey. It is kept, so that successive commands reach the
  * same node behind a load balancer. Any node that has a leader is enough: the leader need not be reachable.
+ * Nodes that answer through a relay come last, so that a download loads the peer connections only if it must.
  *
  * --timeout limits how long a node may be silent, and how long no node may have a leader. It does not limit a
  * reply that keeps arriving. A node that was silent for so long is not asked again. */
@@ -16,7 +17,7 @@
 struct fl__nodes {
     struct fl__survey *survey; /* Each look renews it. */
     const struct fl__asker *asker;
-    unsigned count;
+    unsigned count, direct_count;                 /* All nodes, and those of them that need no relay. */
     struct fl__ask asks[FL_MEMBERS_MAX];          /* Each has the last reply of its node. */
     const struct fl__view *views[FL_MEMBERS_MAX]; /* NULL: the node has not answered the last look. */
     fl_time_us led_at;                            /* The wait for a leader counts from this time. */
@@ -31,7 +32,7 @@ void fl__nodes_ask(struct fl__nodes *nodes, unsigned node, const char *const wor
 void fl__nodes_look(struct fl__nodes *nodes);
 /* Whether the node answers, works, and is the leader or is connected to it. */
 bool fl__nodes_is_led(const struct fl__nodes *nodes, unsigned node);
-/* The leader, or else the best node that has one. nodes->count: there is none. */
+/* The leader, or else the best node that has one; a relayed node is the last choice. nodes->count: none. */
 unsigned fl__nodes_choose(const struct fl__nodes *nodes);
 /* Sends a command that needs a quorum and may be repeated; it waits for an election. Returns the node that
  * has accepted it; or nodes->count, with a problem. FL__CAUSE_UNAVAILABLE: no node has a leader. */

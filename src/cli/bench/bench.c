@@ -140,6 +140,7 @@ static int find_targets(struct fl__bench *load, const struct fl__settings *setti
     struct fl__survey *survey = load->survey;
     if (load->plan->to == FL__TO_NODE)
         return take_targets(load, settings);
+    load->asker.is_direct = true;
     load->asker.deadline = fl__asker_until(&load->asker);
     const int code = fl__survey_reach(survey, &load->asker, settings);
     if (code != FL__EXIT_OK)

@@ -85,7 +85,7 @@ static void ask_for_directory(struct fl__exam *exam, const struct fl__asker *ask
 {
     const struct fl__view *survivor = fl__absence_survivor(&exam->survey);
     struct fl__ask ask = {.words = {"CONFIG", "GET", "dir"}};
-    if (survivor == NULL || !survivor->answers)
+    if (survivor == NULL || !survivor->answers || fl__view_is_relayed(survivor))
         return;
     if (fl__request(asker, survivor, &ask) && fl__part_holds(&ask.talk.answer, 0, "$$"))
         snprintf(exam->survivor_directory, sizeof exam->survivor_directory, "%s",

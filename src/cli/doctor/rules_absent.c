@@ -141,6 +141,26 @@ static bool is_unchecked(const struct fl__view *view)
     return !view->answers && view->is_up && view->address[0] != '\0' && !refuses(view);
 }
 
+/* The members were examined. But what keeps this command from their addresses may keep clients out too. */
+static void find_relayed(const struct fl__survey *survey, struct fl__findings *out)
+{
+    unsigned count = 0;
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
+        if (!fl__view_is_relayed(view) || view->problem.cause == FL__CAUSE_NONE || refuses(view))
+            continue;
+        if (count++ == 0)
+            fl__finding_add(out, FL__HINT, FL__CODE_NOT_CHECKED,
+                            "some nodes answer only through another member");
+        fl__finding_say(out, "now", "%s at %s: %s; it was checked through %s", view->name, view->address,
+                        view->problem.text, view->relay.name);
+    }
+    if (count > 0)
+        fl__finding_say(
+            out, "do",
+            "nothing, if this command runs outside the nodes' network. If clients cannot reach "
+            "these addresses either, check the firewall and the addresses that the nodes announce");
+}
+
 static void find_limits_of_view(const struct fl__survey *survey, struct fl__findings *out)
 {
     unsigned count = 0;
@@ -172,12 +192,15 @@ void fl__absence_silent(const struct fl__exam *exam, struct fl__findings *out)
         const struct fl__view *view = &survey->views[i];
         bool is_unasked =
             view->address[0] == '\0' && (is_list_stale || fl__survey_witness(survey, i) != NULL);
-        if (view->answers || is_unasked || is_unchecked(view) || fl__remedy_has_expired(view) ||
+        const bool is_full = fl__view_is_relayed(view) && refuses(view);
+        if ((view->answers && !is_full) || is_unasked || is_unchecked(view) || fl__remedy_has_expired(view) ||
             is_known_by_refusal(survey, view))
             continue;
-        fl__finding_add(out, FL__PROBLEM, FL__CODE_SILENT, "%s does not answer", fl__view_name(view));
+        fl__finding_add(out, FL__PROBLEM, FL__CODE_SILENT, "%s does not answer%s", fl__view_name(view),
+                        is_full ? " at its own address" : "");
         say_silence(out, exam, view);
     }
+    find_relayed(survey, out);
     find_limits_of_view(survey, out);
 }
 

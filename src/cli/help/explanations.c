@@ -667,13 +667,14 @@ static const struct fl_explanation pages[] = {
      "The cluster was created with two nodes, or a voter was removed.",
      "Add a third node, or give a learner a vote: fairlead help member. A node that is in --members only needs to be "
      "started, with an empty directory. In a cluster of `fairlead up`: fairlead up 3."},
-    {FL__CODE_NOT_CHECKED, "hint", "a node is up, but was not checked",
-     "The cluster hears from this node, but the command cannot reach its Redis port. So its disk, memory, clock and "
-     "certificates were not checked.",
+    {FL__CODE_NOT_CHECKED, "hint", "a node is up, but the command cannot reach its address",
+     "The cluster hears from this node, but the command cannot reach its Redis port. Another member forwards the "
+     "command's requests to it. If one of the two runs an older version, that fails: then the node's disk, memory, "
+     "clock and certificates were not checked.",
      "The command runs outside the nodes' network, through a port-forward, a tunnel or a load balancer. Or a firewall "
      "blocks that port, or the node's --advertise is wrong.",
-     "Run the command inside the nodes' network, or add an address of each node to --node. If clients cannot reach "
-     "the node either, check the firewall and --advertise."},
+     "If clients cannot reach the node either, check the firewall and --advertise. If the node was not checked, run "
+     "the command inside the nodes' network, or add an address of each node to --node."},
     {FL__CODE_OTHER_CLUSTER, "warning", "an address leads to another cluster",
      "Nodes of two clusters answer at the addresses of --node. Commands use the cluster that has a leader. If both have "
      "one, and it is not clear which is meant, commands refuse to act.",

@@ -3,12 +3,16 @@
  * The views depend on the set of answers, and not on the order of the addresses or of the replies.
  *
  * The seeds are asked first. Then come the addresses that the members announce, which may be out of reach
- * from here. If members are still missing, a seed is asked on more connections, because it may be a load
- * balancer. Once a node has answered, the others get only a part of the time: the command needs the rest. */
+ * from here. A member that does not answer there is asked through a relay: a node that answers, and is
+ * connected to it. If members are still missing, a seed is asked on more connections, because it may be a load
+ * balancer. Once a node has answered, the others get only a part of the time: the command needs the rest.
+ *
+ * A forwarded answer never counts in the choice of the cluster, and never replaces a direct one. */
 #include "cli/query/gather.h"
 
 #include "base/json.h"
 #include "cli/common/value.h"
+#include "cli/query/request.h"
 #include "cli/query/status_reply.h"
 #include "cli/query/survey.h"
 
@@ -22,6 +26,17 @@
 #define REPLY_US 3000000u   /* For one that has. */
 #define RETRIES 6           /* Connections to a seed that does not answer. */
 #define SAMPLES 4           /* Connections to a load balancer for each member. */
+
+static bool is_forwarded(const struct fl__ask *ask)
+{
+    return ask->member[0] != '\0';
+}
+
+/* Whether the question is for whichever node is at this address. */
+static bool is_for_address(const struct fl__ask *ask, const char *address)
+{
+    return !is_forwarded(ask) && strcmp(ask->address, address) == 0;
+}
 
 /* ----------------------------------------------------------------------------------- choosing the cluster */
 
@@ -133,9 +148,10 @@ static int compare_replies(const void *left, const void *right)
                                                 : strcmp(one->ask->address, other->ask->address);
 }
 
-static bool take_reply(struct fl__survey *survey, const struct reply *reply)
+/* `address` becomes that of the node's view. */
+static bool take_reply(struct fl__survey *survey, const struct reply *reply, const char *address)
 {
-    if (!fl__survey_read(fl__ask_text(reply->ask), survey, reply->ask->address))
+    if (!fl__survey_read(fl__ask_text(reply->ask), survey, address))
         return false;
     struct fl__vitals *vitals = &fl__survey_view(survey, reply->name)->vitals;
     vitals->asked_us = reply->ask->asked_us;
@@ -167,6 +183,44 @@ static void explain(const struct fl__survey *survey, const struct fl__ask *ask, 
         fl__problem_set(out, FL__CAUSE_OTHER_NODE, "the node there is named %s", reply.name);
 }
 
+static void explain_view(const struct fl__survey *survey, struct fl__view *view, const struct fl__ask *asks,
+                         unsigned count)
+{
+    if (view->answers && !fl__view_is_relayed(view))
+        return;
+    for (unsigned k = count; k-- > 0;) /* The first question has waited longest. */
+        if (is_for_address(&asks[k], view->address))
+            explain(survey, &asks[k], &view->problem);
+}
+
+/* The node that has forwarded the question; NULL: it has given no status of its own. */
+static const struct fl__view *find_relay(const struct fl__survey *survey, const struct fl__ask *ask)
+{
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
+        if (view->answers && !fl__view_is_relayed(view) && strcmp(view->address, ask->address) == 0 &&
+            (ask->node_id[0] == '\0' || strcmp(view->id, ask->node_id) == 0))
+            return view;
+    return NULL;
+}
+
+/* The view keeps the member's own address, and the problem that this address has. */
+static void take_forwarded(struct fl__survey *survey, struct fl__view *view, const struct fl__ask *asks,
+                           unsigned count)
+{
+    char address[FL_ADDRESS_MAX];
+    memcpy(address, view->address, sizeof address);
+    for (const struct fl__ask *ask = asks; ask < asks + count && !view->answers; ask++) {
+        const struct fl__view *relay = is_forwarded(ask) ? find_relay(survey, ask) : NULL;
+        struct reply reply;
+        if (relay == NULL || !read_reply(ask, &reply) || strcmp(reply.name, view->name) != 0 ||
+            !take_reply(survey, &reply, address))
+            continue;
+        memcpy(view->relay.name, relay->name, sizeof view->relay.name);
+        memcpy(view->relay.address, ask->address, sizeof view->relay.address);
+        memcpy(view->relay.id, ask->node_id, sizeof view->relay.id);
+    }
+}
+
 /* The nodes of a local cluster come first, in their order. Without an answer, each address has a view. */
 static void add_seed_views(struct fl__survey *survey, bool is_answered)
 {
@@ -188,22 +242,26 @@ bool fl__gather_read(struct fl__survey *survey, const struct fl__ask *asks, unsi
     memset(survey, 0, sizeof *survey);
     survey->scope = scope;
     for (unsigned k = 0; k < count; k++)
-        reply_count += read_reply(&asks[k], &replies[reply_count]);
+        reply_count += !is_forwarded(&asks[k]) && read_reply(&asks[k], &replies[reply_count]);
     qsort(replies, reply_count, sizeof replies[0], compare_replies);
     choose_cluster(survey, replies, reply_count);
     add_seed_views(survey, true);
     for (unsigned k = 0; k < reply_count; k++)
-        is_answered |= take_reply(survey, &replies[k]);
+        is_answered |= take_reply(survey, &replies[k], replies[k].ask->address);
     if (survey->count == 0)
         add_seed_views(survey, false);
     for (struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
         for (unsigned k = 0; k < reply_count && has_namesakes_address(view); k++)
             if (strcmp(replies[k].ask->address, view->address_listed) == 0)
-                (void)take_reply(survey, &replies[k]);
-        for (unsigned k = count; k-- > 0 && !view->answers;) /* The first question has waited longest. */
-            if (strcmp(asks[k].address, view->address) == 0)
-                explain(survey, &asks[k], &view->problem);
+                (void)take_reply(survey, &replies[k], replies[k].ask->address);
+        explain_view(survey, view, asks, count);
+        if (fl__request_needs_relay(view))
+            take_forwarded(survey, view, asks, count);
     }
+    /* A forwarded answer may have told the address of an earlier view. */
+    for (struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
+        if (view->problem.cause == FL__CAUSE_NONE)
+            explain_view(survey, view, asks, count);
     fl__survey_judge(survey);
     return is_answered;
 }
@@ -223,21 +281,29 @@ struct gathering {
     bool is_answered;
 };
 
-static void add_ask(struct gathering *gathering, const char *address)
+static void begin_ask(struct gathering *gathering, const struct fl__ask *way)
 {
     if (gathering->count == ASKS_MAX)
         return;
     gathering->asked_at[gathering->count] = fl__now();
     struct fl__ask *ask = &gathering->asks[gathering->count++];
-    *ask = (struct fl__ask){.words = {"FAIRLEAD", "STATUS"}};
-    memcpy(ask->address, address, sizeof ask->address);
+    *ask = *way;
+    ask->words[0] = "FAIRLEAD";
+    ask->words[1] = "STATUS";
     fl__ask_begin(gathering->asker, ask, 1);
+}
+
+static void add_ask(struct gathering *gathering, const char *address)
+{
+    struct fl__ask way = {.keep = false};
+    memcpy(way.address, address, sizeof way.address);
+    begin_ask(gathering, &way);
 }
 
 static void ask_once(struct gathering *gathering, const char *address, bool is_optional)
 {
     unsigned k = 0;
-    while (k < gathering->count && strcmp(gathering->asks[k].address, address) != 0)
+    while (k < gathering->count && !is_for_address(&gathering->asks[k], address))
         k++;
     if (k == gathering->count && address[0] != '\0')
         add_ask(gathering, address);
@@ -259,11 +325,40 @@ static void ask_members(struct gathering *gathering)
     const struct fl__survey *survey = gathering->survey;
     for (unsigned i = 0; i < survey->count && lacks_answer(survey, false); i++) {
         const struct fl__view *view = &survey->views[i];
-        if (!view->answers || survey->scope.seed_count < survey->count)
-            ask_once(gathering, view->answers ? view->announced : view->address, view->answers);
+        if (!view->answers || fl__view_is_relayed(view))
+            ask_once(gathering, view->address, false);
+        else if (survey->scope.seed_count < survey->count)
+            ask_once(gathering, view->announced, true);
         if (has_namesakes_address(view))
             ask_once(gathering, view->address_listed, false);
     }
+}
+
+/* Asks the member through one relay at a time. A relay may refuse, because it runs an older version. */
+static void ask_through_relay(struct gathering *gathering, const struct fl__view *view)
+{
+    const struct fl__survey *survey = gathering->survey;
+    for (const struct fl__view *relay = survey->views; relay < survey->views + survey->count; relay++) {
+        struct fl__ask way = {.keep = false};
+        unsigned k = 0;
+        if (!fl__request_can_relay(survey, relay, view))
+            continue;
+        fl__request_address_through(&way, view, relay);
+        while (k < gathering->count && !fl__request_has_same_way(&gathering->asks[k], &way))
+            k++;
+        if (k == gathering->count)
+            begin_ask(gathering, &way);
+        if (k == ASKS_MAX || fl__ask_is_open(&gathering->asks[k]))
+            return;
+    }
+}
+
+static void ask_through_relays(struct gathering *gathering)
+{
+    const struct fl__survey *survey = gathering->survey;
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
+        if (!gathering->asker->is_direct && !view->answers && fl__request_needs_relay(view))
+            ask_through_relay(gathering, view);
 }
 
 /* The seed may be a load balancer, which leads to another node on each connection. It is asked again while it
@@ -276,7 +371,7 @@ static void probe_seed(struct gathering *gathering, unsigned seed, fl_time_us no
     struct reply reply = {.ask = NULL};
     bool is_answered = false;
     for (unsigned k = 0; k < gathering->count; k++) {
-        if (strcmp(gathering->asks[k].address, address) != 0)
+        if (!is_for_address(&gathering->asks[k], address))
             continue;
         count++;
         last = k;
@@ -298,17 +393,43 @@ static void probe_seed(struct gathering *gathering, unsigned seed, fl_time_us no
     for (unsigned k = 0; k < SAMPLES * (survey->count > 3 ? survey->count : 3); k++)
         add_ask(gathering, address);
     for (unsigned k = 0; k < gathering->count; k++)
-        gathering->is_optional[k] |= strcmp(gathering->asks[k].address, address) == 0;
+        gathering->is_optional[k] |= is_for_address(&gathering->asks[k], address);
+}
+
+/* Whether the address is no seed, and its member has answered through a relay. */
+static bool is_bypassed(const struct fl__survey *survey, const struct fl__ask *ask)
+{
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
+        if (fl__view_is_relayed(view) && is_for_address(ask, view->address))
+            return fl__survey_find_seed(survey, ask->address) < 0;
+    return false;
+}
+
+/* A bypassed address is still awaited, because it may refuse the login or be at maxclients. */
+static bool is_awaited(const struct gathering *gathering, unsigned k)
+{
+    const struct fl__survey *survey = gathering->survey;
+    const struct fl__ask *ask = &gathering->asks[k];
+    if (!fl__ask_is_open(ask))
+        return false;
+    if (is_forwarded(ask)) {
+        const struct fl__view *view = fl__member_find(survey, ask->member);
+        return view == NULL || (!view->answers && fl__request_needs_relay(view));
+    }
+    if (is_bypassed(survey, ask))
+        return !gathering->is_optional[k];
+    return !gathering->is_answered || lacks_answer(survey, false) ||
+           fl__survey_find_seed(survey, ask->address) >= 0;
 }
 
 /* A hasty command waits longer only for a seed, whose answer may change the choice of the cluster. */
 static fl_time_us find_patience(const struct gathering *gathering, unsigned k)
 {
     const struct fl__ask *ask = &gathering->asks[k];
+    const bool is_short =
+        gathering->is_optional[k] || (!ask->talk.is_connected && is_bypassed(gathering->survey, ask));
     if (!gathering->asker->is_hasty)
-        return gathering->is_optional[k] ? SHORT_US + gathering->first_us
-               : ask->talk.is_connected  ? REPLY_US
-                                         : CONNECT_US;
+        return is_short ? SHORT_US + gathering->first_us : ask->talk.is_connected ? REPLY_US : CONNECT_US;
     const bool may_choose = gathering->survey->scope.cluster_id[0] == '\0' &&
                             fl__survey_find_seed(gathering->survey, ask->address) >= 0;
     return gathering->first_us + (may_choose && !gathering->is_optional[k] ? CONNECT_US : SHORT_US);
@@ -317,12 +438,9 @@ static fl_time_us find_patience(const struct gathering *gathering, unsigned k)
 /* Until when the open questions are worth waiting for; 0: none is. */
 static fl_time_us find_end(const struct gathering *gathering)
 {
-    const bool is_complete = gathering->is_answered && !lacks_answer(gathering->survey, false);
     fl_time_us end = 0;
     for (unsigned k = 0; k < gathering->count; k++) {
-        const struct fl__ask *ask = &gathering->asks[k];
-        if (!fl__ask_is_open(ask) ||
-            (is_complete && fl__survey_find_seed(gathering->survey, ask->address) < 0))
+        if (!is_awaited(gathering, k))
             continue;
         const fl_time_us own =
             gathering->is_answered ? gathering->asked_at[k] + find_patience(gathering, k) : gathering->end;
@@ -346,6 +464,8 @@ static void run(struct gathering *gathering)
             gathering->end -= (gathering->end - now) / 2;
         if (gathering->is_answered)
             ask_members(gathering);
+        if (gathering->count == count)
+            ask_through_relays(gathering);
         for (unsigned seed = 0; seed < gathering->survey->scope.seed_count && gathering->count == count;
              seed++)
             probe_seed(gathering, seed, now);
@@ -365,19 +485,28 @@ bool fl__gather(struct fl__survey *survey, const struct fl__asker *asker)
     const bool is_patient = ++scope->round % 8 == 0; /* A silent address may only be slow. */
     for (unsigned k = 0; k < scope->seed_count; k++)
         ask_once(gathering, scope->seeds[k], !is_patient && (scope->silent_seeds >> k & 1));
-    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
-        ask_once(gathering, view->address, !is_patient && !view->answers);
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
+        ask_once(gathering, view->address,
+                 (!is_patient && !view->answers) || fl__request_is_address_silent(view));
+        if (fl__view_is_relayed(view) && !asker->is_direct)
+            ask_through_relay(gathering, view);
+    }
     run(gathering);
+    bool has_silent_forward = false;
     scope->silent_seeds = 0;
     for (unsigned k = 0; k < gathering->count; k++) {
         const struct fl__asker waited = {.timeout =
                                              (fl__now() - gathering->asked_at[k] + 25000) / 50000 * 50000};
         const int seed = fl__survey_find_seed(survey, gathering->asks[k].address);
-        if (seed >= 0 && fl__ask_is_open(&gathering->asks[k]) && !(gathering->sampled >> seed & 1))
+        if (is_forwarded(&gathering->asks[k]))
+            has_silent_forward |=
+                is_awaited(gathering, k) || gathering->asks[k].problem.cause == FL__CAUSE_OUTCOME_UNKNOWN;
+        else if (seed >= 0 && fl__ask_is_open(&gathering->asks[k]) && !(gathering->sampled >> seed & 1))
             scope->silent_seeds |= 1u << seed;
         fl__ask_end(&waited, &gathering->asks[k], 1);
     }
     const bool is_answered = fl__gather_read(survey, gathering->asks, gathering->count);
+    survey->has_silent_forward = has_silent_forward;
     fl__ask_release(gathering->asks, gathering->count);
     free(gathering);
     return is_answered;

@@ -260,6 +260,7 @@ struct tally {
 static void count_voter(const struct fl__survey *survey, const struct fl__view *view, struct tally *tally)
 {
     tally->running += view->is_up;
+    tally->denying += view->is_up && fl__view_is_relayed(view) && fl__problem_is_reply(&view->problem);
     if (!view->is_up)
         tally->cut_off += view->answers;
     else if (!view->answers && view->has_match && fl__survey_behind(survey, view) >= FL__FAR_BEHIND)

@@ -105,7 +105,7 @@ static void ask_once(const struct fl__view *leader, const struct fl__asker *aske
         memcpy(outcome->member, leader->name, sizeof outcome->member);
     } else if (fl__problem_is_reply(&ask.problem) && !fl__problem_may_pass(&ask.problem)) {
         outcome->result = FL__CHANGE_REFUSED;
-    } else if (ask.is_sent) {
+    } else if (ask.is_sent && !fl__request_was_not_forwarded(&ask)) {
         outcome->result = FL__CHANGE_UNKNOWN;
     }
     outcome->problem = ask.problem;

@@ -149,7 +149,7 @@ int fl__route_open(struct fl__route *route, const struct fl__settings *settings,
     route->survey_us = SURVEY_US;
     if (!fl__asker_init(&route->asker, settings))
         return FL__EXIT_REFUSED;
-    route->asker.is_hasty = true;
+    route->asker.is_hasty = route->asker.is_direct = true;
     if (goal == FL__ROUTE_TO_ADDRESS) {
         const char *list = fl__settings_text(settings, "node");
         route->known.health = FL__HEALTH_UNKNOWN;

@@ -51,7 +51,8 @@ static bool gather(struct fl__survey *survey, const struct fl__asker *asker)
     if (survey->leader_seen < survey->count && !survey->stranger.is_rival)
         memcpy(survey->scope.cluster_id, survey->cluster_id, sizeof survey->cluster_id);
     if (survey->scope.round == 1 && survey->health != FL__HEALTH_UNKNOWN &&
-        fl__survey_has_cause(survey, FL__CAUSE_SILENT) && !(asker->is_hasty && fl__survey_leader(survey)))
+        (fl__survey_has_cause(survey, FL__CAUSE_SILENT) || survey->has_silent_forward) &&
+        !(asker->is_hasty && fl__survey_leader(survey)))
         (void)fl__survey_again(survey, asker);
     return is_answered;
 }
@@ -74,8 +75,10 @@ static void survey_cluster(struct fl__survey *survey, const struct fl__asker *as
 void fl__survey_local(struct fl__survey *survey, const struct fl__asker *asker,
                       const struct fl__cluster *cluster)
 {
+    struct fl__asker direct = *asker;
+    direct.is_direct = true;
     memset(survey, 0, sizeof *survey);
-    survey_cluster(survey, asker, cluster);
+    survey_cluster(survey, &direct, cluster);
 }
 
 bool fl__survey_list(struct fl__survey *survey, const struct fl__asker *asker, const char *list)
@@ -98,7 +101,7 @@ static bool compare_silences(struct fl__survey *fresh, const struct fl__survey *
         if (view->problem.cause != FL__CAUSE_SILENT && view->problem.cause != FL__CAUSE_NAME)
             continue;
         for (const struct fl__view *old = survey->views; old < survey->views + survey->count; old++) {
-            has_lost |= old->answers && strcmp(old->name, view->name) == 0;
+            has_lost |= old->answers && !view->answers && strcmp(old->name, view->name) == 0;
             if (strcmp(old->address, view->address) == 0 && old->problem.cause == view->problem.cause)
                 view->problem = old->problem;
         }
@@ -133,7 +136,7 @@ bool fl__survey_hear(struct fl__survey *survey, const struct fl__ask *asks, unsi
     for (struct fl__view *view = survey->views; !answered && view < survey->views + survey->count; view++) {
         view->answers = false;
         for (unsigned k = 0; k < count; k++)
-            if (strcmp(asks[k].address, view->address) == 0)
+            if (asks[k].member[0] == '\0' && strcmp(asks[k].address, view->address) == 0)
                 view->problem = asks[k].problem;
     }
     free(fresh);

@@ -4,6 +4,9 @@
  * members. The survey has a view of each member of one cluster. It keeps two things apart: whether this
  * command reaches a member (`answers`), and whether the cluster does (`is_up`).
  *
+ * A member that is unreachable at its own address is asked through another member, the relay, with FAIRLEAD
+ * FORWARD. Its view then answers, and request.h sends later requests the same way.
+ *
  * gather.c asks the nodes, health.c judges the answers, and unreachable.c has the errors. */
 #ifndef FL_CLI_QUERY_SURVEY_H
 #define FL_CLI_QUERY_SURVEY_H
@@ -51,11 +54,18 @@ struct fl__job {
     uint64_t done, size, time_us;
 };
 
+/* A member that forwards requests to another one. */
+struct fl__relay {
+    char name[FL_NAME_MAX], address[FL_ADDRESS_MAX];
+    char id[24]; /* As `node_id` of struct fl__ask. */
+};
+
 /* What is known of one member. */
 struct fl__view {
     char address[FL_ADDRESS_MAX]; /* Of its Redis port; empty if unknown. */
     bool answers;                 /* This command reaches it. */
-    struct fl__problem problem;   /* Why it does not. */
+    struct fl__problem problem;   /* Why it does not answer at `address`. */
+    struct fl__relay relay;       /* The member through which it answers instead; without a name: none. */
     bool is_opening;              /* It still reads its log, and knows no members. */
     bool is_listed;               /* Some node lists it as a member. */
     bool is_up;                   /* The cluster reaches it: see health.c. */
@@ -117,7 +127,8 @@ struct fl__survey {
         char name[FL_NAME_MAX], address[FL_ADDRESS_MAX], cluster_id[33];
         bool is_rival; /* Its cluster has a leader, and may be the one that the user means. */
     } stranger;
-    bool is_new; /* The members have not all met yet: the cluster has not started. */
+    bool has_silent_forward; /* A forwarded request has got no reply in time. */
+    bool is_new;             /* The members have not all met yet: the cluster has not started. */
     struct fl__view views[FL_MEMBERS_MAX];
     unsigned count;
     unsigned leader;      /* The place of the leader, if it answers; otherwise `count`. */
@@ -153,7 +164,7 @@ enum fl__survey_mode {
 /* Calls fl__survey_reach(), and then `act` with what was found; returns its exit code, or that of what went
  * wrong before. `mode` has bits of enum fl__survey_mode. */
 int fl__survey_act(const struct fl__command_line *call, unsigned mode, fl__survey_action *act);
-/* Surveys the nodes of a local cluster. The first views are theirs, in their order. */
+/* Surveys the nodes of a local cluster, without relays. The first views are theirs, in their order. */
 void fl__survey_local(struct fl__survey *survey, const struct fl__asker *asker,
                       const struct fl__cluster *cluster);
 /* Surveys from addresses with commas between them, into a survey without views. False: no node answers. */
@@ -205,6 +216,12 @@ uint64_t fl__survey_behind(const struct fl__survey *survey, const struct fl__vie
 
 /* Whether a node of a local cluster runs and is no member: somebody has removed it by itself. */
 bool fl__survey_runs_removed(const struct fl__survey *survey, unsigned node);
+
+/* The member answers only through a relay, so it is of no use for client commands. */
+static inline bool fl__view_is_relayed(const struct fl__view *view)
+{
+    return view->answers && view->relay.name[0] != '\0';
+}
 
 /* Its log has another history than that of some member, and it follows no leader. */
 static inline bool fl__view_has_other_log(const struct fl__view *view)

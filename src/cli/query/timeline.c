@@ -195,20 +195,30 @@ static bool is_told(const struct fl__story *story, const struct fl__view *view)
     return false;
 }
 
+void fl__story_readdress(struct fl__story *story, const struct fl__survey *survey)
+{
+    for (unsigned k = 0; k < story->count; k++) {
+        const struct fl__view *view = fl__member_find(survey, story->tellers[k].name);
+        struct fl__ask way = {.keep = true};
+        if (view == NULL)
+            continue;
+        fl__request_address(&way, view);
+        if (fl__request_has_same_way(&way, &story->asks[k]))
+            continue;
+        fl__ask_release(&story->asks[k], 1);
+        story->asks[k] = way;
+    }
+}
+
 void fl__story_follow(struct fl__story *story, const struct fl__survey *survey)
 {
-    for (unsigned k = story->count; k-- > 0;) {
-        const struct fl__view *view = fl__member_find(survey, story->tellers[k].name);
-        if (view == NULL) {
+    for (unsigned k = story->count; k-- > 0;)
+        if (fl__member_find(survey, story->tellers[k].name) == NULL)
             remove_teller(story, k);
-        } else if (strcmp(view->address, story->asks[k].address) != 0) { /* It has moved. */
-            fl__ask_release(&story->asks[k], 1);
-            fl__request_address(&story->asks[k], view);
-        }
-    }
-    for (unsigned i = 0; i < survey->count; i++)
-        if (!is_told(story, &survey->views[i]) && survey->views[i].address[0] != '\0')
-            fl__story_add(story, &survey->views[i]);
+    fl__story_readdress(story, survey);
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
+        if (!is_told(story, view) && (view->answers || view->address[0] != '\0'))
+            fl__story_add(story, view);
 }
 
 uint64_t fl__story_count(const struct fl__story *story)

@@ -37,6 +37,8 @@ struct fl__story {
 };
 
 void fl__story_add(struct fl__story *story, const struct fl__view *view);
+/* The story's members are asked in the way that this survey has found. */
+void fl__story_readdress(struct fl__story *story, const struct fl__survey *survey);
 /* From now on these members are asked, and no others. */
 void fl__story_follow(struct fl__story *story, const struct fl__survey *survey);
 /* Asks all of them once; returns how many answered. */

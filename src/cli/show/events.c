@@ -114,8 +114,9 @@ static bool pause_for_reader(void)
     return poll(&out, 1, PAUSE_MS) <= 0 && !ferror(stdout);
 }
 
-static int tell(struct telling *telling, struct fl__asker asker)
+static int tell(struct telling *telling, struct fl__survey *survey, struct fl__asker asker)
 {
+    fl_time_us survey_at = 0;
     bool answers = fl__story_ask(&telling->story, &asker) > 0;
     print_all(telling, fl__settings_number(telling->settings, "count"));
     asker.deadline = 0;
@@ -123,8 +124,13 @@ static int tell(struct telling *telling, struct fl__asker asker)
     if (!fl__settings_given(telling->settings, "timeout"))
         asker.timeout = FOLLOWING_TIMEOUT_US;
     while (fl__settings_flag(telling->settings, "follow") && pause_for_reader()) {
-        (void)fl__story_ask(&telling->story, &asker);
+        const bool has_missed = fl__story_ask(&telling->story, &asker) < telling->story.count;
         print_all(telling, UINT64_MAX);
+        if (!has_missed || fl__now() < survey_at)
+            continue;
+        if (fl__survey_again(survey, &asker)) /* The member may need a relay, or another one. */
+            fl__story_readdress(&telling->story, survey);
+        survey_at = fl__now() + FOLLOWING_TIMEOUT_US;
     }
     return answers ? FL__EXIT_OK : FL__EXIT_UNREACHABLE;
 }
@@ -137,7 +143,7 @@ static int show(struct fl__survey *survey, const struct fl__asker *asker, const 
     struct telling telling = {.name_width = 0};
     prepare(&telling, &call->settings, asker->deadline - asker->timeout);
     add_tellers(&telling, survey, call);
-    const int code = tell(&telling, *asker);
+    const int code = tell(&telling, survey, *asker);
     fl__story_release(&telling.story);
     return code;
 }

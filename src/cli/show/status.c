@@ -21,9 +21,10 @@
  *       kind ("voter", "learner", "joining", "leaving"), name, listen (Redis port), role ("leader",
  *       "follower", ..., "down", "?"), up (the cluster reaches it), answers (this command does), term, pid, last, durable,
  *       commit, applied, behind, ready, damaged, damage, fatal (the entry at which it has stopped, or 0),
+ *       relay (the member through which it answers, if it does not at `listen`),
  *       applying (the long entry that it is applying, or 0), applying_us (for how long),
  *       id, peer, web, https (whether the web port speaks
- *       it), version, level_known, problem (why a node does not answer), drained (it takes no
+ *       it), version, level_known, problem (why it does not answer at `listen`), drained (it takes no
  *       clients), compacted (up to here its entries
  *       are in snapshots only), snapshot (the last entry of the newest one), snapshot_size (bytes), jobs (an
  *       array: kind, peer, done, size, time_us; the kinds are "save", "load", "get", "give") */
@@ -90,6 +91,7 @@ static cJSON *node_as_json(const struct fl__survey *survey, const struct fl__vie
     cJSON_AddStringToObject(json, "role", fl__status_role(survey, view));
     cJSON_AddBoolToObject(json, "up", view->is_up);
     cJSON_AddBoolToObject(json, "answers", up);
+    fl__json_add_text(json, "relay", view->relay.name);
     fl__json_add_number(json, "term", up, view->term);
     fl__json_add_number(json, "pid", up && view->pid != 0, view->pid);
     fl__json_add_number(json, "last", up, view->last);
@@ -331,6 +333,11 @@ static void print_reasons(const struct fl__survey *survey, FILE *out)
 {
     for (unsigned i = 0; i < survey->count; i++) {
         const struct fl__view *view = &survey->views[i];
+        if (fl__view_is_relayed(view) && view->problem.cause != FL__CAUSE_NONE)
+            fprintf(out, "  %s answers only through %s; at %s: %s\n", view->name, view->relay.name,
+                    view->address, view->problem.text);
+        else if (fl__view_is_relayed(view))
+            fprintf(out, "  %s answers through %s\n", view->name, view->relay.name);
         if (!view->answers)
             fprintf(out, "  %s: %s%s\n", view->name, view->problem.text,
                     view->is_up && view->address[0] != '\0' ? " (but the cluster reaches it)" : "");

@@ -8,6 +8,7 @@
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/common/node_access.h"
+#include "cli/query/request.h"
 
 #include <string.h>
 
@@ -16,27 +17,50 @@
 
 #define OWN_CLIENTS 2 /* A connection for the state of a node, and one for its events. */
 
+#define PATIENT_ROUNDS 8 /* One of so many rounds waits for a silent address, which may only be slow. */
+
+/* The member's last relay, or else each possible one in turn, because it may refuse. NULL: there is none. */
+static const struct fl__view *choose_relay(const struct fl__top_poll *poll, const struct fl__view *view)
+{
+    const struct fl__survey *survey = &poll->survey;
+    if (fl__view_is_relayed(view))
+        return fl__member_find(survey, view->relay.name);
+    for (unsigned k = 0; k < survey->count && fl__request_needs_relay(view); k++) {
+        const struct fl__view *relay = &survey->views[(poll->rate_count + k) % survey->count];
+        if (fl__request_can_relay(survey, relay, view))
+            return relay;
+    }
+    return NULL;
+}
+
 /* Keeps the connections to whom the survey still has. */
 static void follow_addresses(struct fl__top_poll *poll)
 {
     const struct fl__survey *survey = &poll->survey;
-    struct fl__ask next[FL_MEMBERS_MAX] = {{.keep = false}};
+    struct fl__ask next[FL__TOP_POLL_ASKS] = {{.keep = false}};
     unsigned count = 0;
-    for (unsigned i = 0; i < survey->count; i++) {
-        struct fl__ask *ask = &next[count];
-        if (survey->views[i].address[0] == '\0')
+    memset(poll->is_optional, 0, sizeof poll->is_optional);
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
+        const struct fl__view *relay = choose_relay(poll, view);
+        if (relay != NULL)
+            fl__request_address_through(&next[count++], view, relay);
+        if (view->address[0] == '\0')
             continue;
-        for (unsigned k = 0; k < poll->ask_count; k++) {
-            if (strcmp(poll->asks[k].address, survey->views[i].address) != 0)
-                continue;
+        poll->is_optional[count] =
+            fl__request_is_address_silent(view) && (poll->rate_count + 1) % PATIENT_ROUNDS != 0;
+        memcpy(next[count++].address, view->address, sizeof view->address);
+    }
+    for (struct fl__ask *ask = next; ask < next + count; ask++) {
+        unsigned k = 0;
+        while (k < poll->ask_count && !fl__request_has_same_way(&poll->asks[k], ask))
+            k++;
+        if (k < poll->ask_count) {
             *ask = poll->asks[k];
             poll->asks[k] = (struct fl__ask){.keep = false};
         }
-        memcpy(ask->address, survey->views[i].address, sizeof ask->address);
         ask->words[0] = "FAIRLEAD";
         ask->words[1] = "STATUS";
         ask->keep = true;
-        count++;
     }
     fl__ask_release(poll->asks, poll->ask_count);
     memcpy(poll->asks, next, sizeof next);
@@ -53,11 +77,13 @@ static void keep_events(struct fl__top_poll *poll)
     }
 }
 
-/* Of the clients that a node counts, two are these questions. */
+/* These questions count as clients of the member that they are for, or of its relay. */
 static void leave_out_own(struct fl__survey *survey)
 {
-    for (unsigned i = 0; i < survey->count; i++) {
-        uint64_t *clients = &survey->views[i].vitals.clients;
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
+        const struct fl__view *host =
+            fl__view_is_relayed(view) ? fl__member_find(survey, view->relay.name) : view;
+        uint64_t *clients = &survey->views[host - survey->views].vitals.clients;
         *clients -= *clients < OWN_CLIENTS ? *clients : OWN_CLIENTS;
     }
 }
@@ -110,6 +136,16 @@ static bool ask_again(struct fl__top_poll *poll)
     return asks;
 }
 
+/* Returns whether an ask is open for which the round waits. */
+static bool step_asks(struct fl__top_poll *poll, fl_time_us wait)
+{
+    bool is_waiting = false;
+    for (unsigned k = 0; k < poll->ask_count; k++)
+        is_waiting |= fl__ask_is_open(&poll->asks[k]) && !poll->is_optional[k];
+    (void)fl__ask_step(poll->asks, poll->ask_count, is_waiting ? wait : 0);
+    return is_waiting;
+}
+
 bool fl__top_poll_step(struct fl__top_poll *poll, fl_time_us wait)
 {
     fl_time_us now = fl__now();
@@ -117,7 +153,7 @@ bool fl__top_poll_step(struct fl__top_poll *poll, fl_time_us wait)
         return false;
     if (now < poll->end) {
         wait = poll->end - now < wait ? poll->end - now : wait;
-        bool is_open = fl__ask_step(poll->asks, poll->ask_count, wait);
+        bool is_open = step_asks(poll, wait);
         if (fl__ask_step(poll->story.asks, poll->story.count, is_open ? 0 : wait) || is_open ||
             ask_again(poll))
             return true;

@@ -12,16 +12,18 @@
 #include "cli/query/timeline.h"
 #include "client/client.h"
 
-#define FL__TOP_POLL_EVENTS 1024 /* So many events are kept. */
-#define FL__TOP_POLL_RATES 512   /* The rates of so many rounds are kept. */
+#define FL__TOP_POLL_EVENTS 1024               /* So many events are kept. */
+#define FL__TOP_POLL_RATES 512                 /* The rates of so many rounds are kept. */
+#define FL__TOP_POLL_ASKS (2 * FL_MEMBERS_MAX) /* Each member is asked at its address, and through a relay. */
 
 /* Begins as zeros. */
 struct fl__top_poll {
     struct fl__asker asker;
     struct fl__survey survey;
-    char options[FL__ADVICE_SIZE];       /* That say where the cluster is, for commands in advice. */
-    struct fl__ask asks[FL_MEMBERS_MAX]; /* FAIRLEAD STATUS, to each member with an address. */
-    bool was_kept[FL_MEMBERS_MAX];       /* The ask's connection is of an earlier round. */
+    char options[FL__ADVICE_SIZE];          /* That say where the cluster is, for commands in advice. */
+    struct fl__ask asks[FL__TOP_POLL_ASKS]; /* FAIRLEAD STATUS. */
+    bool was_kept[FL__TOP_POLL_ASKS];       /* The ask's connection is of an earlier round. */
+    bool is_optional[FL__TOP_POLL_ASKS];    /* The round does not wait for it. */
     unsigned ask_count;
     struct fl__story story;
     bool is_asking;
