@@ -83,9 +83,85 @@ static inline void silence(struct fl__exam *exam, unsigned k)
 
 static struct fl__findings findings;
 
+/* Leaves what an embedded node reports. */
+static inline void make_embedded(struct fl__exam *exam, const char *state_kind)
+{
+    exam->is_local = false;
+    for (struct fl__view *view = exam->survey.views; view < exam->survey.views + exam->survey.count; view++) {
+        struct fl__vitals *vitals = &view->vitals;
+        view->is_embedded = view->answers;
+        (void)snprintf(view->state_kind, sizeof view->state_kind, "%s", view->answers ? state_kind : "");
+        view->waiting[0] = view->damage[0] = '\0'; /* These are the node's own words. */
+        vitals->memory = vitals->memory_max = vitals->clients_max = vitals->clients_refused = 0;
+        vitals->backup_max_age_s = vitals->password_count = 0;
+        vitals->evicts = vitals->has_password_file = vitals->is_password_refused = false;
+        vitals->password_tag[0] = vitals->password_tags[0] = '\0';
+    }
+}
+
+static inline void assert_fits_embedded(const char *text)
+{
+    static const char *const words[] = {"--join",
+                                        "--replace",
+                                        "--members",
+                                        "--bootstrap",
+                                        "--cluster-id",
+                                        "--advertise",
+                                        "--peer",
+                                        "--listen",
+                                        "--name",
+                                        "--log-max",
+                                        "--zone",
+                                        "--reads",
+                                        "--election-timeout",
+                                        "--new-addresses",
+                                        "--ignore-successor",
+                                        "--tls-peers",
+                                        "--user",
+                                        " start n1 --",
+                                        " up 3",
+                                        " cli ",
+                                        "Redis",
+                                        "TTL",
+                                        " keys",
+                                        "password",
+                                        "maxmemory",
+                                        "maxclients",
+                                        "CONFIG",
+                                        "automatically"};
+    for (size_t k = 0; k < sizeof words / sizeof words[0]; k++)
+        if (strstr(text, words[k]) != NULL && strstr(text, "notices automatically") == NULL)
+            fail_msg("the advice for an embedded node has \"%s\": %s", words[k], text);
+}
+
+/* Each situation of the tests is also examined as one of an embedded cluster. */
+static inline void assert_embedded_advice(const struct fl__exam *original)
+{
+    struct fl__exam *exam = malloc(sizeof *exam);
+    struct fl__divergences differences = {.count = 0};
+    assert_non_null(exam);
+    *exam = *original;
+    make_embedded(exam, "memory");
+    if (original->differences != NULL)
+        differences = *original->differences;
+    for (unsigned k = 0; k < differences.count; k++)
+        differences.list[k].key_count = differences.list[k].problem[0] = 0;
+    exam->differences = &differences;
+    fl__survey_judge(&exam->survey);
+    fl__rules_apply(exam, &findings);
+    const bool is_known = fl__survey_first_answering(&exam->survey) != NULL;
+    free(exam);
+    for (unsigned k = 0; is_known && k < findings.count; k++) {
+        assert_fits_embedded(findings.list[k].title);
+        for (unsigned fact = 0; fact < findings.list[k].fact_count; fact++)
+            assert_fits_embedded(findings.list[k].facts[fact].text);
+    }
+}
+
 /* Applies the rules, and frees the exam: the findings' codes must be exactly these, ended by a 0. */
 static inline void assert_found(struct fl__exam *exam, const uint32_t *codes)
 {
+    assert_embedded_advice(exam);
     fl__survey_judge(&exam->survey);
     fl__rules_apply(exam, &findings);
     free(exam);

@@ -23,6 +23,13 @@ bool fl__backup_is_same_state(const struct fl_backup *one, const struct fl_backu
     return one->index == other->index && memcmp(one->id, other->id, sizeof one->id) == 0;
 }
 
+bool fl__backup_is_same_program(const struct fl__backup_facts *one, const struct fl__backup_facts *other)
+{
+    const char *name = one->head.application, *other_name = other->head.application;
+    return one->is_embedded == other->is_embedded &&
+           (name[0] == '\0' || other_name[0] == '\0' || strcmp(name, other_name) == 0);
+}
+
 /* Whether a cluster that was restored or recovered from this ancestor has all entries of the backup. */
 static bool is_shared(const struct fl_backup *backup, const struct fl_ancestor *ancestor)
 {
@@ -34,6 +41,8 @@ const char *fl__backup_file_objection(const struct fl__backup_facts *existing,
                                       const struct fl__backup_facts *fetched)
 {
     const struct fl_backup *before = &existing->head, *after = &fetched->head;
+    if (!fl__backup_is_same_program(existing, fetched))
+        return "it is a backup of another application";
     if (memcmp(before->cluster_id, after->cluster_id, sizeof before->cluster_id) != 0 &&
         !is_shared(before, &after->first) && !is_shared(before, &after->parent))
         return "it is a backup of another cluster";
@@ -48,7 +57,8 @@ const char *fl__backup_file_objection(const struct fl__backup_facts *existing,
     if (after->index == before->index || after->term < before->term || after->time_us < before->time_us)
         return "it has the same cluster id as the new backup, but another history";
     if (!fetched->has_keys && existing->has_keys)
-        return "it has keys, and the new backup has none";
+        return existing->is_embedded ? "it has a state, and that of the new backup is empty"
+                                     : "it has keys, and the new backup has none";
     return NULL;
 }
 
@@ -114,10 +124,10 @@ void fl__backup_file_choose(const char *target, const struct fl__backup_facts *f
 
 static void say_summary(const char *label, const char *path, const struct fl__backup_facts *summary)
 {
-    const uint64_t count = summary->has_keys ? summary->contents.keys : 0;
-    fl__say_fact(label, "%s: %s key%s, as of %s, entry %s of cluster %.8s", path, FL__COUNT_TEXT(count),
-                 count == 1 ? "" : "s", FL__DATE_TEXT(summary->head.wall_us),
-                 FL__COUNT_TEXT(summary->head.index), FL__ID_TEXT(summary->head.cluster_id));
+    const char *contents = summary->has_keys || summary->is_embedded ? FL__CONTENTS_TEXT(summary) : "0 keys";
+    fl__say_fact(label, "%s: %s, as of %s, entry %s of cluster %.8s", path, contents,
+                 FL__DATE_TEXT(summary->head.wall_us), FL__COUNT_TEXT(summary->head.index),
+                 FL__ID_TEXT(summary->head.cluster_id));
 }
 
 /* The new backup is an older state of the same log: it comes from nodes that have been away. */

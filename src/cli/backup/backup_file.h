@@ -9,6 +9,8 @@
 
 /* Whether both are backups of the same entry, with the same content. */
 bool fl__backup_is_same_state(const struct fl_backup *one, const struct fl_backup *other);
+/* Whether one program may have made both backups. An older backup may lack the application's name. */
+bool fl__backup_is_same_program(const struct fl__backup_facts *one, const struct fl__backup_facts *other);
 /* Why the backup `fetched` must not replace `existing`, in words about the latter; NULL: it may. */
 const char *fl__backup_file_objection(const struct fl__backup_facts *existing,
                                       const struct fl__backup_facts *fetched);

@@ -25,7 +25,10 @@ cJSON *fl__backup_json(const char *file, const struct fl__backup_facts *facts)
     fl__json_add_integer(json, "size", facts->stored_size);
     if (facts->is_compressed)
         fl__json_add_integer(json, "unpacked_size", backup->file_size);
-    fl__json_add_integer(json, "keys", contents->keys);
+    fl__json_add_text(json, "application", backup->application);
+    cJSON_AddBoolToObject(json, "embedded", facts->is_embedded);
+    fl__json_add_integer(json, "state_size", backup->size);
+    fl__json_add_number(json, "keys", !facts->is_embedded, contents->keys);
     cJSON *databases = cJSON_AddObjectToObject(json, "databases");
     for (unsigned k = 0; k < sizeof contents->in_databases / sizeof contents->in_databases[0]; k++) {
         snprintf(number, sizeof number, "%u", k);

@@ -11,6 +11,7 @@
 #include "cli/backup/snapshot.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
+#include "cli/query/wording.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -168,7 +169,7 @@ void fl__fetch_say_unlike(const struct fl__fetch *fetch)
                     fetch->nodes->views[k]->name, chosen,
                     fetch->is_disputed ? "and it is not known which is right" : "like most nodes");
     if (fetch->unlike != 0)
-        fprintf(stderr, "  to see which keys differ, use fairlead doctor\n");
+        fprintf(stderr, "  to see %s, use fairlead doctor\n", FL__WORDING(fetch->nodes->survey, DIFFERING));
     if (fetch->nodes->views[fetch->chosen]->outvoted != 0)
         fprintf(stderr, "  a majority has outvoted the data of %s, so it is probably wrong\n", chosen);
     if (fl__view_has_other_log(fetch->nodes->views[fetch->chosen]))

@@ -5,6 +5,8 @@
 #include "cli/backup/unpack.h"
 #include "cli/common/advice.h"
 #include "cli/common/file_wrapper.h"
+#include "cli/common/value.h"
+#include "cli/query/embedded.h"
 #include "keyspace/feed_state/feeds.h"
 #include "keyspace/store/snapshot_format.h"
 
@@ -327,12 +329,41 @@ static int find_keys(struct fl_io *io, const char *path, uint64_t keys, bool *ou
     return error;
 }
 
+struct checking {
+    const struct fl_server_examination *how;
+    uint64_t done, size;
+};
+
+static int count_bytes(void *context, const void *data, size_t size)
+{
+    struct checking *checking = context;
+    (void)data;
+    checking->done += size;
+    if (checking->how->progress != NULL)
+        checking->how->progress(checking->how->context, checking->done, checking->size);
+    return FL_OK;
+}
+
+static int examine_embedded(struct fl__backup_input *input, const struct fl_server_examination *how,
+                            struct fl__backup_facts *out, struct fl_error_report *report)
+{
+    struct checking checking = {.how = how, .size = out->head.size};
+    *report = (struct fl_error_report){.error = FL_OK};
+    out->contents = (struct fl_server_contents){.keys = 0};
+    out->has_keys = out->head.size > 0;
+    return fl_backup_read(input->io, input->name, &out->head, how->is_whole ? count_bytes : NULL, &checking,
+                          report);
+}
+
 int fl__backup_input_examine(struct fl__backup_input *input, const struct fl_server_examination *how,
                              struct fl__backup_facts *out, struct fl_error_report *report)
 {
     out->stored_size = input->stored_size;
     out->is_compressed = input->unpack != NULL;
     const int error = fl_server_backup(input->io, input->name, how, &out->head, &out->contents, report);
+    out->is_embedded = error == FL_ECLUSTER && strcmp(out->head.application, FL_SERVER_APPLICATION) != 0;
+    if (out->is_embedded)
+        return examine_embedded(input, how, out, report);
     return error != FL_OK ? error
                           : find_keys(input->io, input->name, out->contents.keys, &out->has_keys, report);
 }
@@ -346,6 +377,17 @@ int fl__backup_examine_file(const char *path, const struct fl_server_examination
         error = fl__backup_input_examine(input, how, out, report);
     fl__backup_input_close(input);
     return error;
+}
+
+char *fl__backup_contents_text(const struct fl__backup_facts *facts, char out[FL__CONTENTS_TEXT_SIZE])
+{
+    if (facts->is_embedded)
+        (void)snprintf(out, FL__CONTENTS_TEXT_SIZE, "%s of state of %s", FL__SIZE_TEXT(facts->head.size),
+                       FL__APPLICATION_TEXT(facts->head.application));
+    else
+        (void)snprintf(out, FL__CONTENTS_TEXT_SIZE, "%s key%s", FL__COUNT_TEXT(facts->contents.keys),
+                       facts->contents.keys == 1 ? "" : "s");
+    return out;
 }
 
 void fl__backup_input_defer_signals(struct fl__backup_input *input)

@@ -16,8 +16,16 @@ struct fl__backup_facts {
     struct fl_server_contents contents;
     uint64_t stored_size; /* Of the file as it is. */
     bool is_compressed;
-    bool has_keys; /* Other ones than change feeds, which outlive FLUSHALL. */
+    bool is_embedded; /* It is of another program than the server: only its checksums are checked. */
+    /* Other ones than change feeds, which outlive FLUSHALL. Of another program: its state is not empty. */
+    bool has_keys;
 };
+
+#define FL__CONTENTS_TEXT_SIZE (FL_NAME_MAX + 96)
+/* "12 keys", or "8 bytes of state of the application counter". Returns `out`. */
+char *fl__backup_contents_text(const struct fl__backup_facts *facts, char out[FL__CONTENTS_TEXT_SIZE]);
+/* The same; the text lasts until the end of the enclosing block. */
+#define FL__CONTENTS_TEXT(facts) fl__backup_contents_text(facts, (char[FL__CONTENTS_TEXT_SIZE]){0})
 
 /* Opens `path`; "-" is stdin. A pipe is first read to its end, into a file without a name in the directory
  * `spool`; with NULL there, a pipe is refused. Errors as for fl_backup_read(), and FL_EINVAL for
@@ -30,7 +38,7 @@ void fl__backup_input_close(struct fl__backup_input *input); /* NULL is allowed.
 struct fl_io *fl__backup_input_io(const struct fl__backup_input *input);
 const char *fl__backup_input_name(const struct fl__backup_input *input);
 
-/* Like fl_server_backup(). */
+/* Like fl_server_backup(), but it also accepts the backups of other programs. */
 FL_MUST_USE int fl__backup_input_examine(struct fl__backup_input *input,
                                          const struct fl_server_examination *how,
                                          struct fl__backup_facts *out, struct fl_error_report *report);

@@ -255,11 +255,13 @@ static void say_commands(const struct recovering *recovering, const char *id)
 static void say_embedded(const char *application)
 {
     tell("start",
-         "%s%s, on this directory, without bootstrap members and without the old cluster id. "
+         "%s%s, on this directory. Give fl_node_open() no bootstrap members, and not the old cluster id. "
          "The Fairlead server cannot use its data",
          application[0] != '\0' ? "the application " : "the program that embeds the library", application);
-    tell("more", "then let that program add new members, with empty directories and the new cluster id");
-    tell("next", "make a backup with that program");
+    tell(
+        "more",
+        "then start the other members with empty directories. Unless they join by themselves, through fl_member_open(), add them with `member add`");
+    tell("next", "make a backup: with `backup save` on the admin port, or with that program");
 }
 
 static int say_recovered(struct recovering *recovering, const uint8_t cluster_id[16])

@@ -15,6 +15,7 @@
 #include "cli/common/value.h"
 #include "cli/common/verb.h"
 #include "cli/local/cluster.h"
+#include "cli/query/embedded.h"
 #include "cli/query/progress.h"
 #include "cli/serve/start_command.h"
 
@@ -74,6 +75,39 @@ static bool choose_members(const struct fl__settings *settings, struct restoring
     return true;
 }
 
+/* The server's defaults do not fit another program. Without --bootstrap, its node is alone, and has the name
+ * and the address of a member of the backup. */
+static bool choose_embedded_member(const struct fl__command_line *call, const struct fl_backup *backup,
+                                   struct restoring *restoring)
+{
+    const char *name = fl__settings_text(&call->settings, "name");
+    if (call->rest_count > 0) {
+        fl__say_error(FL__CODE_EMBEDDED, "options of `serve` do not apply: the backup belongs to %s",
+                      FL__APPLICATION_TEXT(backup->application));
+        fl__say_fact("do", "leave out -- and what follows it");
+        return false;
+    }
+    if (fl__settings_given(&call->settings, "bootstrap"))
+        return true;
+    for (uint32_t k = 0; k < backup->member_count; k++) {
+        const struct fl_node_member *member = &backup->members[k];
+        if (name != NULL ? strcmp(member->name, name) != 0 : backup->member_count > 1)
+            continue;
+        memcpy(restoring->name, member->name, sizeof member->name);
+        memcpy(restoring->members[0].name, member->name, sizeof member->name);
+        memcpy(restoring->members[0].address, member->address, sizeof member->address);
+        return true;
+    }
+    fl__say_error(FL__CODE_USAGE, "which member is the one in --dir?");
+    for (uint32_t k = 0; k < backup->member_count; k++)
+        fl__say_fact(k == 0 ? "now" : "", "the backup has %s at %s", backup->members[k].name,
+                     backup->members[k].address);
+    fl__say_fact(
+        "do",
+        "choose one of them with --name; or give a new name and peer address: --bootstrap NAME=HOST:PORT");
+    return false;
+}
+
 static const struct fl_node_member *self_of(const struct restoring *restoring)
 {
     uint32_t k = 0;
@@ -110,19 +144,18 @@ static void say_other(const struct restoring *restoring, const struct fl_node_me
     free(command);
 }
 
-static void say_restored(const struct restoring *restoring, const struct fl_backup *backup,
-                         const struct fl_server_contents *contents, const char *id)
+static void say_restored(const struct restoring *restoring, const struct fl__backup_facts *facts,
+                         const char *id)
 {
     char *own = fl__start_own(&restoring->start), *check = fl__start_ask(&restoring->start, "status");
-    printf("%s has %s key%s, as of %s. It is the first node of the new cluster\n%s.\n", restoring->name,
-           FL__COUNT_TEXT(contents->keys), contents->keys == 1 ? "" : "s", FL__DATE_TEXT(backup->wall_us),
-           id);
+    printf("%s has %s, as of %s. It is the first node of the new cluster\n%s.\n", restoring->name,
+           FL__CONTENTS_TEXT(facts), FL__DATE_TEXT(facts->head.wall_us), id);
     printf("  users  are those of the backup: revoke again the passwords and permissions that were revoked "
            "since\n"
            "         if the password of that time is lost, start this node, and before the others:\n"
            "         %s reset-password --dir %s --password-file FILE\n",
            restoring->start.program, FL__SHELL_WORD(restoring->start.directory));
-    fl__eviction_notice_print("  policy ", contents, &restoring->start.serve.settings);
+    fl__eviction_notice_print("  policy ", &facts->contents, &restoring->start.serve.settings);
     fl__start_print_level();
     fl__start_print_notes(&restoring->start);
     if (own != NULL)
@@ -136,7 +169,33 @@ static void say_restored(const struct restoring *restoring, const struct fl_back
     free(check);
 }
 
-static void print_restored(const struct restoring *restoring, cJSON *backup, const char *id)
+static void say_embedded(const struct restoring *restoring, const struct fl__backup_facts *facts,
+                         const char *id)
+{
+    const struct fl_beginning *beginning = &restoring->beginning;
+    printf("%s has %s, as of %s.\nIt is the first node of the new cluster %s.\n", restoring->name,
+           FL__CONTENTS_TEXT(facts), FL__DATE_TEXT(facts->head.wall_us), id);
+    fl__start_print_level();
+    printf("  start  that program as %s, with the directory %s and the peer address %s\n"
+           "         give fl_node_open() and fl_group_open() no members, and not the old cluster id\n",
+           restoring->name, FL__SHELL_WORD(beginning->directory), self_of(restoring)->address);
+    for (const struct fl_node_member *member = restoring->members;
+         member < restoring->members + beginning->member_count; member++) {
+        char *made = member != self_of(restoring) ? made_directory(restoring, member) : NULL;
+        if (made != NULL)
+            printf("  %-6s move %s to %s, as its data directory, and start it\n", member->name,
+                   FL__SHELL_WORD(made), member->address);
+        free(made);
+    }
+    if (beginning->member_count == 1)
+        printf(
+            "  more   then start the other members with empty directories. Unless they join by themselves,\n"
+            "         through fl_member_open(), add them: %s help member add\n",
+            restoring->start.program);
+}
+
+/* Only the server's nodes have a known command and place. */
+static void print_restored(const struct restoring *restoring, cJSON *backup, const char *id, bool is_embedded)
 {
     cJSON *json = cJSON_CreateObject();
     cJSON_AddStringToObject(json, "cluster_id", id);
@@ -154,9 +213,9 @@ static void print_restored(const struct restoring *restoring, cJSON *backup, con
         cJSON_AddStringToObject(item, "name", member->name);
         cJSON_AddStringToObject(item, "address", member->address);
         cJSON_AddStringToObject(item, "directory", directory != NULL ? directory : "");
-        if (place != NULL)
+        if (place != NULL && !is_embedded)
             cJSON_AddStringToObject(item, "move_to", place);
-        cJSON_AddStringToObject(item, "start", command != NULL ? command : "");
+        fl__json_add_text(item, "start", command != NULL && !is_embedded ? command : "");
         free(directory);
         free(command);
         free(place);
@@ -201,6 +260,8 @@ static int restore(const struct fl__command_line *call, struct fl__backup_input 
     char id[33];
     if (!fl__backup_check(input, &facts)) /* The eviction policy comes after all keys. */
         return FL__EXIT_REFUSED;
+    if (facts.is_embedded && !choose_embedded_member(call, &facts.head, restoring))
+        return FL__EXIT_USAGE;
     restoring->progress = (struct fl__backup_progress){.kind = "restore", .began_at = fl__now()};
     restoring->beginning.progress = on_copied;
     restoring->beginning.opened = on_opened;
@@ -212,20 +273,23 @@ static int restore(const struct fl__command_line *call, struct fl__backup_input 
         return FL__EXIT_REFUSED;
     if (result != FL_OK)
         return fl__backup_complain(&report);
-    fl__eviction_notice_warn(&facts.contents, &restoring->start.serve.settings);
+    if (!facts.is_embedded)
+        fl__eviction_notice_warn(&facts.contents, &restoring->start.serve.settings);
     restoring->start.directory = restoring->beginning.directory;
     restoring->start.self = *self_of(restoring);
     if (fl__json_is_wanted(&call->settings))
-        print_restored(restoring, fl__backup_json(call->arguments[0], &facts), id);
+        print_restored(restoring, fl__backup_json(call->arguments[0], &facts), id, facts.is_embedded);
+    else if (facts.is_embedded)
+        say_embedded(restoring, &facts, id);
     else
-        say_restored(restoring, &facts.head, &facts.contents, id);
+        say_restored(restoring, &facts, id);
     return FL__EXIT_OK;
 }
 
 bool fl__backup_is_good(const char *path, const struct fl__settings *serve, bool is_quiet)
 {
     struct fl__backup_facts facts;
-    if (!fl__backup_check_file(path, NULL, &facts))
+    if (!fl__backup_check_file(path, NULL, &facts) || !fl__backup_check_keys(path, &facts))
         return false;
     if (!is_quiet)
         fl__eviction_notice_print("The backup brings ", &facts.contents, serve);
@@ -316,6 +380,7 @@ const struct fl__verb fl__verb_backup_restore = {
         "With several members in --bootstrap, --name selects which one is in --dir. For each other one there "
         "is a small directory member-NAME within it. Move that to the machine of the node, as its data "
         "directory, and use it once. The node gets the data from the others.\n\n"
+        "The backup of a program that embeds the library is restored for that program. Without --bootstrap, --name selects a member of the backup, which keeps its peer address. For a group, --dir is ROOT/group-ID.\n\n"
         "Keys expire as if the cluster had been running all the time: what has expired since the backup is "
         "gone.",
 };

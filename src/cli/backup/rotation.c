@@ -190,7 +190,8 @@ void fl__rotation_plan(struct fl__rotation *rotation, uint64_t keep)
 /* ------------------------------------------------------------------------------------------------ running */
 
 /* Without a `fresh` backup, each intact file that has its proper name is FL__ROTATION_OWN. */
-static void examine(const char *directory, struct fl__rotation_file *file, const struct fl_backup *fresh)
+static void examine(const char *directory, struct fl__rotation_file *file,
+                    const struct fl__backup_facts *fresh)
 {
     char path[PATH_MAX + FL__ROTATION_NAME_SIZE];
     struct fl__backup_facts found;
@@ -198,7 +199,9 @@ static void examine(const char *directory, struct fl__rotation_file *file, const
     snprintf(path, sizeof path, "%s/%s", directory, file->name);
     const int error = fl__backup_examine_file(path, &whole, &found, &report);
     if (error == FL_OK) {
-        file->kind = fl__rotation_judge(file->name, &found.head, fresh != NULL ? fresh : &found.head);
+        file->kind = fl__rotation_judge(file->name, &found.head, fresh != NULL ? &fresh->head : &found.head);
+        if (file->kind != FL__ROTATION_IGNORED && fresh != NULL && !fl__backup_is_same_program(&found, fresh))
+            file->kind = FL__ROTATION_FOREIGN;
         file->index = found.head.index;
         file->has_keys = file->kind == FL__ROTATION_OWN && found.has_keys;
     } else if (error != FL_ENOENT) {
@@ -244,7 +247,8 @@ static void say_kept(const struct fl__rotation *rotation, const struct fl__backu
     const bool is_empty = !fresh->has_keys;
     for (size_t k = 0; k < rotation->count && is_empty; k++) {
         if (rotation->files[k].kind == FL__ROTATION_OWN && rotation->files[k].has_keys) {
-            fprintf(stderr, "  the new backup has no keys, so it displaces no backup that has some\n");
+            fprintf(stderr, "  the new backup has no %s, so it displaces no backup that has some\n",
+                    fresh->is_embedded ? "data" : "keys");
             return;
         }
     }
@@ -255,7 +259,7 @@ bool fl__rotation_run(struct fl__rotation *rotation, const struct fl__backup_fac
     fflush(stdout);
     for (size_t k = 0; k < rotation->count; k++) {
         if (is_named_after(&rotation->files[k], FL__ID_TEXT(fresh->head.cluster_id)))
-            examine(rotation->directory, &rotation->files[k], &fresh->head);
+            examine(rotation->directory, &rotation->files[k], fresh);
         else
             rotation->files[k].kind = FL__ROTATION_FOREIGN;
     }

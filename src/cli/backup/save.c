@@ -21,6 +21,7 @@
 #include "cli/common/shared_options.h"
 #include "cli/common/value.h"
 #include "cli/common/verb.h"
+#include "cli/query/embedded.h"
 #include "cli/query/succession.h"
 
 #include <libgen.h>
@@ -179,8 +180,7 @@ static bool finish(struct saving *saving)
 static void say_saved(const struct saving *saving)
 {
     const struct fl__backup_facts *facts = &saving->facts;
-    printf("%s: %s key%s, as of %s, in %s; saved and checked in %s\n", saving->place.path,
-           FL__COUNT_TEXT(facts->contents.keys), facts->contents.keys == 1 ? "" : "s",
+    printf("%s: %s, as of %s, in %s; saved and checked in %s\n", saving->place.path, FL__CONTENTS_TEXT(facts),
            FL__DATE_TEXT(facts->head.wall_us), FL__SIZE_TEXT(facts->stored_size),
            FL__TIME_TEXT(fl__now() - saving->asked_at));
 }
@@ -253,7 +253,7 @@ static int save(struct saving *saving)
                          saving->place.objection == NULL && !saving->is_disputed && !saving->has_rival;
     saving->nodes.led_at = fl__now(); /* The download may have taken long. */
     if (is_good && !is_for_stdout(saving) && !fl__settings_flag(saving->settings, "no-record") &&
-        fl__backup_may_record(&saving->nodes))
+        !saving->facts.is_embedded && fl__backup_may_record(&saving->nodes))
         saving->is_recorded = fl__backup_record(&saving->nodes, &saving->facts.head);
     const bool is_tidy =
         saving->rotation.count == 0 || fl__rotation_run(&saving->rotation, &saving->facts, saving->keep);
@@ -276,7 +276,11 @@ static int refuse_stopped(const struct fl__survey *survey)
         "or",
         "to back up the old one, stop its node with the most complete log, and copy the directory to COPY. Then, with free ports:");
     fl__say_fact("", "fairlead recover --dir COPY --yes");
-    fl__say_fact("", "fairlead serve --dir COPY --listen 127.0.0.1:7690 --peer 127.0.0.1:7691 --web off");
+    if (fl__embedded_find(survey) != NULL)
+        fl__say_fact(
+            "", "start the program on COPY, with another peer address and the admin address 127.0.0.1:7690");
+    else
+        fl__say_fact("", "fairlead serve --dir COPY --listen 127.0.0.1:7690 --peer 127.0.0.1:7691 --web off");
     fl__say_fact("", "fairlead backup save old.backup --node 127.0.0.1:7690");
     return FL__EXIT_REFUSED;
 }
@@ -343,9 +347,34 @@ static bool names_stdout(const struct fl__command_line *call)
     return call->argument_count > 0 && strcmp(call->arguments[0], "-") == 0;
 }
 
+/* Returns whether the backup of an embedded node can go ahead. Otherwise the error was printed. */
+static bool check_embedded(const struct fl__view *view, const struct fl__survey *survey,
+                           const struct fl__settings *settings)
+{
+    if (!fl__snapshot_check_state(survey, "backup save"))
+        return false;
+    if (!fl__embedded_has_backups(survey)) {
+        fl__say_error(FL__CODE_EMBEDDED, "`backup save` does not apply: %s keeps its state on disk",
+                      FL__APPLICATION_TEXT(view->application));
+        fl__say_fact(
+            "do",
+            "copy its database with that database's own tools. fl_on_disk_bootstrap() begins a new cluster from such a copy: docs/library/database.md");
+        return false;
+    }
+    if (!fl__settings_given(settings, "max-age"))
+        return true;
+    fl__say_error(FL__CODE_EMBEDDED,
+                  "--max-age does not apply: an embedded cluster keeps no record of its backups");
+    fl__say_fact("do", "leave it out, and let your monitoring check the exit code of this command");
+    return false;
+}
+
 static int act(struct fl__survey *survey, const struct fl__asker *asker, const struct fl__command_line *call)
 {
     const struct fl__settings *settings = &call->settings;
+    const struct fl__view *embedded = fl__embedded_find(survey);
+    if (embedded != NULL && !check_embedded(embedded, survey, settings))
+        return FL__EXIT_REFUSED;
     struct saving saving = {
         .survey = survey,
         .settings = settings,
@@ -439,11 +468,11 @@ const struct fl__verb fl__verb_backup_save = {
     .name = "backup save",
     .arguments = "[FILE]",
     .arguments_max = 1,
-    .summary = "save all keys and values in a file",
+    .summary = "save the cluster's data in a file",
     .options = backup_save_options,
     .run = run_backup_save,
     .notes =
-        "Takes a snapshot on the nodes, copies it to FILE over the Redis port, and checks it. Writes and "
+        "Takes a snapshot on the nodes, copies it to FILE over the Redis port or the admin port, and checks it. Writes and "
         "reads continue meanwhile. With - as FILE, the backup is written to stdout; check it with `fairlead "
         "backup verify --record` where it arrives. --timeout limits the wait for a silent node and for an "
         "election, but not work that makes progress.\n\n"
@@ -455,6 +484,7 @@ const struct fl__verb fl__verb_backup_save = {
         "removes those of a former cluster; its latest one stays until this cluster has a backup with keys.\n\n"
         "--from-memory is for nodes whose files were deleted, or that are out of service. Of the nodes in "
         "--node, it saves the one that has applied the most entries.\n\n"
+        "An embedded node needs a state in memory, with snapshots. Its backups are checked by their checksums, and are not recorded in the cluster.\n\n"
         "Exit: 0 there is a new backup, 1 it failed, 4 no node answers, 5 saved, but beside FILE; or old "
         "backups could not be removed; or there is no leader, so it is an older snapshot; or nodes have "
         "different data, and it is not known which is right; or both a recovered cluster and the old one exist.",

@@ -14,6 +14,7 @@
 #include "cli/common/shared_options.h"
 #include "cli/common/value.h"
 #include "cli/common/verb.h"
+#include "cli/query/embedded.h"
 #include "cli/query/progress.h"
 #include "cli/query/remedy.h"
 
@@ -173,6 +174,17 @@ static int take(struct waiting *waiting, bool needs_leader)
     return code;
 }
 
+bool fl__snapshot_check_state(const struct fl__survey *survey, const char *verb)
+{
+    const struct fl__view *view = fl__embedded_find(survey);
+    if (view == NULL || strcmp(view->state_kind, "none") != 0)
+        return true;
+    fl__say_error(FL__CODE_EMBEDDED, "`%s` does not apply: %s takes no snapshots", verb,
+                  FL__APPLICATION_TEXT(view->application));
+    fl__say_fact("do", "let the program call fl_node_snapshots(): docs/library/guide.md");
+    return false;
+}
+
 int fl__snapshot_take(struct fl__nodes *nodes, bool needs_leader)
 {
     return take(&(struct waiting){.nodes = nodes, .is_one_enough = true}, needs_leader);
@@ -206,7 +218,8 @@ static void say_success(const struct waiting *waiting, fl_time_us took)
 
 static int act(struct fl__survey *survey, const struct fl__asker *asker, const struct fl__command_line *call)
 {
-    (void)call;
+    if (!fl__snapshot_check_state(survey, call->verb->name))
+        return FL__EXIT_REFUSED;
     struct fl__nodes nodes;
     struct waiting waiting = {.nodes = &nodes};
     const fl_time_us began = fl__now();
@@ -235,7 +248,7 @@ const struct fl__verb fl__verb_snapshot = {
     .options = snapshot_options,
     .run = run_snapshot,
     .notes =
-        "A snapshot is a file with all keys and values after one entry of the log. It shortens the startup "
+        "A snapshot is a file with the whole state after one entry of the log. It shortens the startup "
         "of a node, and allows log compaction: the entries before it can be removed. The nodes take "
         "snapshots automatically as the log grows. This command waits until all nodes that answer and have a leader have one, "
         "and prints its entry, its size, and the time that it took. Writes and reads continue meanwhile. --timeout limits "

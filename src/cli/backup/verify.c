@@ -14,6 +14,7 @@
 #include "cli/common/shared_options.h"
 #include "cli/common/value.h"
 #include "cli/common/verb.h"
+#include "cli/query/embedded.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -85,6 +86,16 @@ bool fl__backup_check_file(const char *path, const char *spool, struct fl__backu
     return is_good;
 }
 
+bool fl__backup_check_keys(const char *path, const struct fl__backup_facts *facts)
+{
+    if (!facts->is_embedded)
+        return true;
+    fl__say_error(FL__CODE_FILE, "the backup %s belongs to %s, not to the Fairlead server", path,
+                  FL__APPLICATION_TEXT(facts->head.application));
+    fl__say_fact("do", "to make a data directory for that program: fairlead backup restore --help");
+    return false;
+}
+
 /* -------------------------------------------------------------------------------------------------- verbs */
 
 static void print_backup(const struct fl__backup_facts *facts)
@@ -94,14 +105,18 @@ static void print_backup(const struct fl__backup_facts *facts)
     printf("cluster  %s\n", FL__ID_TEXT(backup->cluster_id));
     printf("state    as of %s, after entry %s\n", FL__DATE_TEXT(backup->wall_us),
            FL__COUNT_TEXT(backup->index));
-    printf("keys     %s\n", FL__COUNT_TEXT(contents->keys));
+    if (facts->is_embedded)
+        printf("holds    %s\n", FL__CONTENTS_TEXT(facts));
+    else
+        printf("keys     %s\n", FL__COUNT_TEXT(contents->keys));
     for (unsigned k = 0; k < 16 && contents->in_databases[0] != contents->keys; k++)
         if (contents->in_databases[k] > 0)
             printf("         %s in database %u\n", FL__COUNT_TEXT(contents->in_databases[k]), k);
     printf("size     %s%s%s\n", FL__SIZE_TEXT(facts->stored_size),
            facts->is_compressed ? ", compressed from " : "",
            facts->is_compressed ? FL__SIZE_TEXT(backup->file_size) : "");
-    fl__eviction_notice_print("policy   ", contents, NULL);
+    if (!facts->is_embedded)
+        fl__eviction_notice_print("policy   ", contents, NULL);
     for (uint32_t k = 0; k < backup->member_count; k++)
         printf("%-8s %s  %s\n", k == 0 ? "members" : "", backup->members[k].name, backup->members[k].address);
 }
@@ -151,9 +166,9 @@ static int run_backup_verify(const struct fl__command_line *call)
             cJSON_AddBoolToObject(json, "recorded", is_recorded);
         fl__backup_json_print(json);
     } else if (is_good) {
-        printf("%s is valid: all %s are as they were saved, with %s key%s\n",
+        printf("%s is valid: all %s are as they were saved, with %s\n",
                strcmp(path, "-") == 0 ? "the backup on stdin" : path, FL__SIZE_TEXT(facts.stored_size),
-               FL__COUNT_TEXT(facts.contents.keys), facts.contents.keys == 1 ? "" : "s");
+               FL__CONTENTS_TEXT(&facts));
     }
     return is_good ? FL__EXIT_OK : FL__EXIT_REFUSED;
 }

@@ -26,6 +26,8 @@ struct fl__backup_input *fl__backup_open_input(const char *path, const char *spo
 bool fl__backup_check(struct fl__backup_input *input, struct fl__backup_facts *out);
 /* The same for a file. `spool` is as above. */
 bool fl__backup_check_file(const char *path, const char *spool, struct fl__backup_facts *out);
+/* Whether a checked backup is the server's. If it is not, this prints an error. */
+bool fl__backup_check_keys(const char *path, const struct fl__backup_facts *facts);
 /* Prints the library's report about a file or directory that could not be used. Returns FL__EXIT_REFUSED. */
 int fl__backup_complain(const struct fl_error_report *report);
 

@@ -10,7 +10,7 @@ struct fl__settings;
 struct fl_tls_files;
 struct fl_tls_keys;
 
-/* Reads --timeout, --group, --user, --password-file and the --tls options. Says what is wrong and returns false. */
+/* Reads --timeout, --group, --user, --password-file and the --tls options. False: an error was printed. */
 bool fl__asker_init(struct fl__asker *asker, const struct fl__settings *settings);
 /* Takes over a password that was read from `path`. The asker reads that file again before each login, so that
  * it follows a change of the password. False: the password is NULL, or there is no memory. */

@@ -363,8 +363,18 @@ static void find_keys(struct search *search)
     }
 }
 
+/* Only the application knows the format of its state, so the checksums have to do. */
+static void find_bytes(struct search *search)
+{
+    const uint64_t part = find_part(search, 0);
+    if (part != UINT64_MAX)
+        snprintf(search->divergence->problem, sizeof search->divergence->problem,
+                 "the snapshots first differ in the %s from byte %llu on", FL__SIZE_TEXT(PART_SIZE),
+                 (ull)(part * PART_SIZE));
+}
+
 /* The states are the same, and their snapshots are not. All that these say comes from the log. */
-static void say_facts(struct search *search)
+static void say_facts(struct search *search, bool is_embedded)
 {
     struct fl__divergence *divergence = search->divergence;
     char differing[400] = "";
@@ -378,8 +388,8 @@ static void say_facts(struct search *search)
                             other);
     }
     divergence->is_in_log = true;
-    snprintf(divergence->problem, sizeof divergence->problem,
-             "all keys are the same, but their logs differ in %s",
+    snprintf(divergence->problem, sizeof divergence->problem, "%s the same, but their logs differ in %s",
+             is_embedded ? "the states are" : "all keys are",
              differing[0] != '\0' ? differing : "their records of the members or of the terms");
 }
 
@@ -387,6 +397,7 @@ void fl__divergence_find(const struct fl__asker *asker, const struct fl__survey 
                          struct fl__divergence *divergence)
 {
     const unsigned places[2] = {divergence->one, divergence->other};
+    const bool is_embedded = survey->views[divergence->one].is_embedded;
     struct search *search = calloc(1, sizeof *search);
     if (search == NULL)
         return;
@@ -400,9 +411,9 @@ void fl__divergence_find(const struct fl__asker *asker, const struct fl__survey 
     if (!survey->views[places[0]].answers || !survey->views[places[1]].answers)
         snprintf(divergence->problem, sizeof divergence->problem, "one of the two does not answer");
     else if (get_sums(search, &search->sides[0]) && get_sums(search, &search->sides[1]))
-        find_keys(search);
+        (is_embedded ? find_bytes : find_keys)(search);
     if (divergence->problem[0] == '\0' && divergence->key_count == 0)
-        say_facts(search);
+        say_facts(search, is_embedded);
     for (int k = 0; k < 2; k++) {
         fl__ask_release(&search->sides[k].ask, 1);
         free(search->sides[k].sums);

@@ -96,6 +96,8 @@ const struct fl__view *fl__absence_survivor(const struct fl__survey *survey);
 /* Adds the steps by which a member begins again with an empty directory. `condition` begins the sentence. */
 void fl__absence_say_rejoin(struct fl__findings *out, const struct fl__exam *exam,
                             const struct fl__view *view, const char *label, const char *condition);
+/* Adds the step that saves the state of a running node, which these options reach. */
+void fl__absence_say_rescue(struct fl__findings *out, const struct fl__exam *exam, const char *options);
 
 /* ------------------------------------------------- refused connections and certificates (rules_refusal.c) */
 

@@ -10,9 +10,11 @@
 #include "cli/doctor/doctor.h"
 #include "cli/doctor/fatal.h"
 #include "cli/doctor/long_entry.h"
+#include "cli/query/embedded.h"
 #include "cli/query/refusal.h"
 #include "cli/query/remedy.h"
 #include "cli/query/survey.h"
+#include "cli/query/wording.h"
 
 #include <string.h>
 
@@ -123,7 +125,7 @@ static void add_deleted_files(const struct fl__exam *exam, const struct fl__view
                     fl__view_name(view));
     fl__finding_say(out, "now", "%s", view->damage);
     fl__finding_say(out, "do", "stop no node yet. Find what deletes the files, and save the data:");
-    fl__finding_say(out, "", "%s backup save rescue.backup --from-memory%s", exam->program, exam->options);
+    fl__absence_say_rescue(out, exam, exam->options);
     if (exam->survey.health != FL__UNAVAILABLE)
         fl__absence_say_rejoin(out, exam, view, "", "then ");
     else
@@ -146,28 +148,35 @@ static void find_damaged(const struct fl__exam *exam, const struct fl__view *vie
     fl__finding_say(out, "do",
                     "keep its data directory. Check its disk, and the kernel's messages about that disk");
     fl__finding_say(out, "", "when the disk works again, %s",
-                    view->vitals.has_disk_failed
-                        ? "the process exits. Then restart the node, unless a supervisor does"
-                        : "restart the node");
+                    view->vitals.has_disk_failed ? FL__WORDING(&exam->survey, DISK_WORKS)
+                                                 : "restart the node");
     if (exam->survey.health != FL__UNAVAILABLE)
         fl__absence_say_rejoin(out, exam, view, "", "if it stays damaged, ");
 }
 
-static void say_keys(struct fl__findings *out, const struct fl__divergence *difference)
+static void say_keys(struct fl__findings *out, const struct fl__divergence *difference, bool is_embedded)
 {
     for (unsigned k = 0; k < difference->key_count; k++)
         fl__finding_say(out, "keys", "%s", difference->keys[k]);
     if (difference->key_count > 0 && difference->has_more)
         fl__finding_say(out, "", "there may be more");
     if (difference->problem[0] != '\0')
-        fl__finding_say(out, "keys", "%s", difference->problem);
+        fl__finding_say(out, is_embedded ? "state" : "keys", "%s", difference->problem);
 }
 
 static void find_outvoted(const struct fl__exam *exam, const struct fl__view *view, struct fl__findings *out)
 {
-    if (!view->answers || view->quarantines == 0)
+    if (!view->answers || (view->quarantines == 0 && view->outvoted == 0))
         return;
-    if (view->outvoted != 0) {
+    if (view->outvoted != 0 && view->is_embedded && !view->damaged) {
+        fl__finding_add(out, FL__PROBLEM, FL__CODE_DIFFERENT, "%s is quarantined", fl__view_name(view));
+        fl__finding_say(out, "now",
+                        "its data differs from that of a majority after entry %llu, but it still serves",
+                        (ull)view->outvoted);
+        fl__finding_say(
+            out, "do",
+            "let its program call fl_node_resync(), or restart it with fl_node_options.replace_outvoted_state");
+    } else if (view->outvoted != 0) {
         fl__finding_add(out, FL__PROBLEM, FL__CODE_DIFFERENT, "%s is quarantined", fl__view_name(view));
         fl__finding_say(out, "now",
                         "its data differs from that of a majority after entry %llu, so it answers no client",
@@ -190,6 +199,7 @@ static void find_outvoted(const struct fl__exam *exam, const struct fl__view *vi
 static void find_different_states(const struct fl__exam *exam, struct fl__findings *out)
 {
     const struct fl__divergences *differences = exam->differences;
+    const bool is_embedded = fl__embedded_find(&exam->survey) != NULL;
     for (unsigned k = 0; differences != NULL && k < differences->count; k++) {
         const struct fl__divergence *difference = &differences->list[k];
         const char *one = fl__view_name(&exam->survey.views[difference->one]);
@@ -205,18 +215,16 @@ static void find_different_states(const struct fl__exam *exam, struct fl__findin
             fl__finding_say(
                 out, "",
                 "it is not known which is wrong: among the nodes compared, neither state is more common");
-        say_keys(out, difference);
+        say_keys(out, difference, is_embedded);
         if (difference->is_in_log)
             fl__finding_say(out, "", "to compare the logs: %s log --diff%s", exam->program, exam->options);
         if (exam->survey.views[difference->other].outvoted != 0)
             continue; /* find_outvoted() has the advice. */
         fl__finding_say(out, "then", "the node that is wrong can return wrong data");
-        if (difference->is_in_log && !difference->is_judged) /* The address of either may be its own. */
-            fl__finding_say(
-                out, "do",
-                "start the node that is wrong with an empty directory, --join with the address of "
-                "another member, and --replace");
-        else if (difference->is_in_log)
+        const bool needs_replacing = difference->is_in_log || is_embedded;
+        if (needs_replacing && !difference->is_judged) /* The address of either may be its own. */
+            fl__finding_say(out, "do", "%s", FL__WORDING(&exam->survey, REPLACE_WRONG));
+        else if (needs_replacing)
             fl__absence_say_rejoin(out, exam, &exam->survey.views[difference->other], "do", "");
         else
             fl__finding_say(
@@ -318,6 +326,10 @@ static void find_upgrade(const struct fl__exam *exam, struct fl__findings *out)
 static void say_what_clocks_do(struct fl__findings *out, const struct fl__survey *survey)
 {
     bool has_two = survey->leader < survey->count && survey->views[survey->leader].level > 1;
+    if (fl__embedded_find(survey) != NULL) {
+        fl__finding_say(out, "then", "%s. No data is lost", FL__WORDING(survey, CLOCKS_MATTER));
+        return;
+    }
     fl__finding_say(
         out, "then",
         has_two
@@ -378,14 +390,18 @@ static void find_full_log(const struct fl__exam *exam, const struct fl__view *vi
         return;
     fl__finding_add(out, is_full ? FL__PROBLEM : FL__WARNING, FL__CODE_LOG_NEARLY_FULL,
                     "the log of %s has %sreached its limit", fl__view_name(view), is_full ? "" : "nearly ");
-    fl__finding_say(out, "now",
-                    "%s of %s (--log-max). Its newest snapshot is of entry %llu; the last entry is %llu",
+    fl__finding_say(out, "now", "%s of %s (%s). Its newest snapshot is of entry %llu; the last entry is %llu",
                     FL__SIZE_TEXT(view->vitals.log_used), FL__SIZE_TEXT(view->vitals.log_max),
-                    (ull)view->snapshot, (ull)view->last);
+                    FL__WORDING(&exam->survey, LOG_MAX), (ull)view->snapshot, (ull)view->last);
     fl__finding_say(out, "then",
                     is_full ? "writes are refused while this node leads, until the log is compacted"
                             : "at the limit, writes are refused until the log is compacted");
-    if (view->level < view->level_known)
+    if (strcmp(view->state_kind, "none") == 0)
+        fl__finding_say(
+            out, "do",
+            "restart the nodes one at a time with a larger %s. Only a program that calls fl_node_snapshots() or fl_node_on_disk() can compact its log",
+            FL__WORDING(&exam->survey, LOG_MAX));
+    else if (view->level < view->level_known)
         fl__finding_say(out, "do", "finish the upgrade, which log compaction needs: %s upgrade finish%s",
                         exam->program, exam->options);
     else if (has_failed)
@@ -393,7 +409,8 @@ static void find_full_log(const struct fl__exam *exam, const struct fl__view *vi
     else
         fl__finding_say(
             out, "do",
-            "check again in a moment. If it persists, restart the nodes one at a time with a larger --log-max");
+            "check again in a moment. If it persists, restart the nodes one at a time with a larger %s",
+            FL__WORDING(&exam->survey, LOG_MAX));
 }
 
 static void find_full_memory(const struct fl__exam *exam, const struct fl__view *view,
@@ -480,6 +497,7 @@ uint64_t fl__link_delay_us(const struct fl__survey *survey, const struct fl__vie
 
 static void find_slow_link(const struct fl__exam *exam, const struct fl__view *view, struct fl__findings *out)
 {
+    char setting[FL__WORDING_SIZE];
     const struct fl__view *leader = fl__survey_leading(&exam->survey);
     const uint64_t trip_us = fl__link_delay_us(&exam->survey, view),
                    timeout_us = view->vitals.election_timeout_us;
@@ -498,9 +516,8 @@ static void find_slow_link(const struct fl__exam *exam, const struct fl__view *v
         leader->peer, view->peer);
     if (trip_us < DISTANCE_MAX_US)
         fl__finding_say(
-            out, "",
-            "if they are that far apart, restart the nodes one at a time, with: --election-timeout %llu",
-            (ull)(2 * trip_us * TIMEOUT_ROUND_TRIPS / 1000));
+            out, "", "if they are that far apart, restart the nodes one at a time, with: %s",
+            fl__wording_election_timeout(&exam->survey, 2 * trip_us * TIMEOUT_ROUND_TRIPS / 1000, setting));
 }
 
 bool fl__certificate_has_expired(const struct fl__view *view)
@@ -534,8 +551,8 @@ static void say_renewal(struct fl__findings *out, const struct fl__exam *exam, c
         fl__finding_say(out, "do", "get a new certificate from the CA that issued it");
     else
         fl__finding_say(out, "do", "%s", fl__remedy_renew(&exam->survey, view->name, renew));
-    fl__finding_say(out, "",
-                    "copy the new .crt file over the old one on the node. The node reads it automatically");
+    fl__finding_say(out, "", "copy the new .crt file over the old one on the node. %s",
+                    FL__WORDING(&exam->survey, RELOADS));
 }
 
 static void find_certificates(const struct fl__exam *exam, const struct fl__view *view,
@@ -583,6 +600,8 @@ static void find_single(const struct fl__exam *exam, struct fl__findings *out)
     fl__finding_say(out, "then", "while it is down, nothing answers. If its disk is lost, the data is lost");
     if (exam->is_local)
         fl__finding_say(out, "do", "%s up 3%s", exam->program, exam->dir_option);
+    else if (fl__embedded_find(&exam->survey) != NULL)
+        fl__finding_say(out, "do", "for important data, add two more nodes: %s help member", exam->program);
     else
         fl__finding_say(out, "do", "for important data, start two more nodes with: --join %s",
                         fl__remedy_contact(&exam->survey, NULL, contact));

@@ -6,10 +6,12 @@
 #include "cli/common/value.h"
 #include "cli/doctor/doctor.h"
 #include "cli/doctor/fatal.h"
+#include "cli/query/embedded.h"
 #include "cli/query/member_wait.h"
 #include "cli/query/refusal.h"
 #include "cli/query/remedy.h"
 #include "cli/query/survey.h"
+#include "cli/query/wording.h"
 
 #include <string.h>
 
@@ -28,13 +30,25 @@ void fl__absence_say_rejoin(struct fl__findings *out, const struct fl__exam *exa
 {
     char contact[FL_ADDRESS_MAX], advertise[FL__REMEDY_SIZE];
     const bool is_learner = strcmp(view->kind, "learner") == 0 && !view->wants_vote;
-    fl__finding_say(out, label, "%sstart %s with an empty directory", condition, fl__view_name(view));
-    fl__finding_say(
-        out, "",
-        "if it has --members, it needs nothing else. Otherwise leave out --bootstrap and --cluster-id, and add:");
+    fl__finding_say(out, label, "%sstart %s %s", condition, fl__view_name(view),
+                    FL__WORDING(&exam->survey, EMPTY_DIRECTORY));
+    fl__finding_say(out, "", "%s", FL__WORDING(&exam->survey, JOINS));
+    if (fl__embedded_find(&exam->survey) != NULL) {
+        fl__finding_say(out, "", "%s member replace %s %s %s%s%s", exam->program, view->name, view->name,
+                        FL__SHELL_WORD(view->peer), is_learner ? " --learner" : "", exam->options);
+        return;
+    }
     fl__finding_say(out, "", "--join %s --replace%s", fl__remedy_contact(&exam->survey, view, contact),
                     is_learner ? " --learner" : "");
     fl__finding_say(out, "", "%s", fl__remedy_advertise(view->peer, advertise));
+}
+
+void fl__absence_say_rescue(struct fl__findings *out, const struct fl__exam *exam, const char *options)
+{
+    if (fl__embedded_has_backups(&exam->survey))
+        fl__finding_say(out, "", "%s backup save rescue.backup --from-memory%s", exam->program, options);
+    else
+        fl__finding_say(out, "", "copy its state with the application's own tools");
 }
 
 /* ------------------------------------------------------------------------------------------------ silence */
@@ -104,11 +118,13 @@ static void say_other_name(struct fl__findings *out, const struct fl__survey *su
     bool is_empty = false;
     for (const struct fl__view *other = survey->views; other < survey->views + survey->count; other++)
         is_empty |= other->answers && other->last == 0 && strcmp(other->address, view->address) == 0;
-    fl__finding_say(out, "do",
-                    is_empty
-                        ? "if that name is a mistake, start the node with --name %s and an empty directory"
-                        : "check that %s runs, and that each node has its own --listen and --advertise",
-                    view->name);
+    if (is_empty)
+        fl__finding_say(out, "do",
+                        "if that name is a mistake, start the node with %s %s and an empty directory",
+                        FL__WORDING(survey, NAME), view->name);
+    else
+        fl__finding_say(out, "do", "check that %s runs, and that each node has its own %s", view->name,
+                        FL__WORDING(survey, OWN_ADDRESSES));
 }
 
 static void say_silence(struct fl__findings *out, const struct fl__exam *exam, const struct fl__view *view)
@@ -127,13 +143,12 @@ static void say_silence(struct fl__findings *out, const struct fl__exam *exam, c
     else if (!refuses(view))
         say_start(out, exam, view);
     else if (view->problem.cause == FL__CAUSE_MAXCLIENTS)
-        fl__finding_say(out, "do", "close connections to this node: it has reached maxclients");
+        fl__finding_say(out, "do", "close connections to this node: %s",
+                        FL__WORDING(&exam->survey, TOO_MANY_CLIENTS));
     else if (view->problem.tls == FL__TLS_NOT_YET_VALID || view->problem.tls == FL__TLS_OWN_EXPIRED)
         fl__finding_say(out, "do", "wait until its certificate is valid, or correct the clock that is wrong");
     else
-        fl__finding_say(
-            out, "do",
-            "compare its password file and its certificates with those of the other nodes. A node with an empty directory knows only the user default: to see whether it is one, leave out --user");
+        fl__finding_say(out, "do", "%s", FL__WORDING(&exam->survey, LOGIN_DIFFERS));
 }
 
 static bool is_unchecked(const struct fl__view *view)
@@ -173,7 +188,8 @@ static void find_limits_of_view(const struct fl__survey *survey, struct fl__find
     if (count > 0)
         fl__finding_say(
             out, "do",
-            "run the command inside the nodes' network, or add an address of each to --node. If clients cannot reach them either, check the firewall and --advertise");
+            "run the command inside the nodes' network, or add an address of each to --node. If clients cannot reach them either, check the firewall and %s",
+            FL__WORDING(survey, ADVERTISE));
     if (survey->stranger.name[0] == '\0')
         return;
     fl__finding_add(out, FL__WARNING, FL__CODE_OTHER_CLUSTER, "%s leads to another cluster",
@@ -298,6 +314,14 @@ static void say_new_addresses(struct fl__findings *out, const struct fl__survey 
         guess_peer(survey, view, peer);
         fl__text_append(list, sizeof list, ",", "%s=%s", view->name, peer);
     }
+    if (fl__embedded_find(survey) != NULL) {
+        fl__finding_say(
+            out, label,
+            "%srestart each node with its own directory, never a copy. Give these addresses to fl_member_open(), or to fl_node_locate():",
+            condition);
+        fl__finding_say(out, "", "%s", list);
+        return;
+    }
     fl__finding_say(out, label,
                     "%srestart each node with its own directory, never a copy, and add:", condition);
     fl__finding_say(out, "", "--new-addresses %s", fl__shell_word(list, word, sizeof word));
@@ -411,8 +435,8 @@ static bool say_refusals(struct fl__findings *out, const struct fl__survey *surv
     if (owner != NULL)
         fl__finding_say(
             out, "do",
-            "%s runs and has the cluster's data. To see its state, repeat this command with its Redis address in --node",
-            owner->name);
+            "%s runs and has the cluster's data. To see its state, repeat this command with its %s address in --node",
+            owner->name, FL__WORDING(survey, PORT));
     else if (is_refused)
         fl__finding_say(out, "do", "follow FL%d: nodes refuse each other", FL__CODE_PEER_REFUSED);
     else if (is_empty)
@@ -512,7 +536,8 @@ void fl__absence_no_leader(const struct fl__exam *exam, struct fl__findings *out
     }
     const bool is_explained = say_refusals(out, survey) || say_disks(out, survey);
     if (!is_explained && survey->is_new) {
-        fl__finding_say(out, "do", "start all members, each with the same --bootstrap and --cluster-id");
+        fl__finding_say(out, "do", "start all members, each with the same %s",
+                        FL__WORDING(survey, BOOTSTRAP));
         fl__finding_say(out, "then", "after the bootstrap, %u of %u are enough", majority, survey->voters);
     } else if (!is_explained) {
         say_outage(out, exam);
@@ -530,7 +555,7 @@ void fl__absence_drained(const struct fl__exam *exam, const struct fl__view *vie
 
     fl__finding_add(out, FL__WARNING, FL__CODE_LEFT_DRAINED, "%s %s", view->name,
                     view->answers ? "is drained" : "accepts no clients, as after a drain");
-    fl__finding_say(out, "now", "it votes, but refuses clients and does not lead");
+    fl__finding_say(out, "now", "%s", FL__WORDING(&exam->survey, DRAINED));
     fl__finding_say(out, "do", "when the maintenance is finished: %s drain %s --undo%s", exam->program,
                     view->name, exam->options);
 }

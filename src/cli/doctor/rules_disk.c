@@ -2,6 +2,7 @@
 #include "cli/common/cli.h"
 #include "cli/common/value.h"
 #include "cli/doctor/doctor.h"
+#include "cli/query/wording.h"
 
 #include <string.h>
 
@@ -176,8 +177,8 @@ void fl__rules_disk_room(const struct fl__exam *exam, const struct fl__view *vie
                     FL__SIZE_TEXT(vitals->disk_free), FL__SIZE_TEXT(size));
     fl__finding_say(
         out, "then",
-        "without a new snapshot the log is not compacted: it grows up to --log-max, and then writes are "
-        "refused");
+        "without a new snapshot the log is not compacted: it grows up to %s, and then writes are refused",
+        FL__WORDING(&exam->survey, LOG_MAX));
     fl__finding_say(
         out, "do",
         "free space on the disk of its data directory, or give it a larger one. There must be space for "

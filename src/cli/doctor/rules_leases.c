@@ -3,6 +3,7 @@
 #include "cli/common/cli.h"
 #include "cli/common/value.h"
 #include "cli/doctor/doctor.h"
+#include "cli/query/wording.h"
 
 #define LEASE_LEVEL 11
 
@@ -84,6 +85,7 @@ static uint64_t say_short_promises(struct fl__findings *out, const struct fl__su
 
 static void report_missing_lease(const struct fl__exam *exam, struct fl__findings *out)
 {
+    char setting[FL__WORDING_SIZE];
     const struct fl__view *leader = &exam->survey.views[exam->survey.leader];
     fl__finding_add(out, FL__WARNING, FL__CODE_LEASES, "the leader %s cannot keep a lease",
                     fl__view_name(leader));
@@ -100,8 +102,9 @@ static void report_missing_lease(const struct fl__exam *exam, struct fl__finding
     }
     if (timeout_us < leader->vitals.election_timeout_us)
         timeout_us = leader->vitals.election_timeout_us;
-    fl__finding_say(out, "do", "restart the voters one at a time, all with: --election-timeout %llu",
-                    (unsigned long long)(timeout_us + 99999) / 100000 * 100);
+    fl__finding_say(
+        out, "do", "restart the voters one at a time, all with: %s",
+        fl__wording_election_timeout(&exam->survey, (timeout_us + 99999) / 100000 * 100, setting));
 }
 
 void fl__rules_leases_agree(const struct fl__exam *exam, struct fl__findings *out)
@@ -116,9 +119,9 @@ void fl__rules_leases_agree(const struct fl__exam *exam, struct fl__findings *ou
     const bool is_too_old = level < LEASE_LEVEL;
     if (!is_too_old && without == 0)
         return;
-    fl__finding_add(out, FL__WARNING, FL__CODE_LEASES, "%s",
-                    is_too_old ? "the cluster's level is too low for --reads lease"
-                               : "only some voters have --reads lease");
+    fl__finding_add(out, FL__WARNING, FL__CODE_LEASES, "%s %s",
+                    is_too_old ? "the cluster's level is too low for" : "only some voters have",
+                    FL__WORDING(survey, LEASES));
     if (is_too_old) {
         fl__finding_say(out, "now", "the cluster uses level %llu, and leases need level %d",
                         (unsigned long long)level, LEASE_LEVEL);
@@ -128,6 +131,6 @@ void fl__rules_leases_agree(const struct fl__exam *exam, struct fl__findings *ou
     }
     say_voters_without(out, survey);
     fl__finding_say(out, "then", "reads wait for a round trip unless the leader and a majority have leases");
-    fl__finding_say(out, "do", "restart these nodes one at a time, with: --reads lease");
+    fl__finding_say(out, "do", "restart these nodes one at a time, with: %s", FL__WORDING(survey, LEASES));
     fl__finding_say(out, "or", "restart the other voters without it");
 }

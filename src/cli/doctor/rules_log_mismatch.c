@@ -9,6 +9,7 @@
 void fl__rules_log_mismatch(const struct fl__exam *exam, const struct fl__view *view,
                             struct fl__findings *out)
 {
+    char options[FL__WORD_SIZE + FL__ADVICE_SIZE + 8];
     const char *name = fl__view_name(view);
     if (!fl__view_has_other_log(view))
         return;
@@ -24,8 +25,9 @@ void fl__rules_log_mismatch(const struct fl__exam *exam, const struct fl__view *
         return;
     }
     fl__finding_say(out, "do", "save its data, then stop it and move its directory away:");
-    fl__finding_say(out, "", "%s backup save rescue.backup --from-memory --node %s%s", exam->program,
-                    FL__SHELL_WORD(view->address), exam->login_options);
+    (void)snprintf(options, sizeof options, " --node %s%s", FL__SHELL_WORD(view->address),
+                   exam->login_options);
+    fl__absence_say_rescue(out, exam, options);
     fl__absence_say_rejoin(out, exam, view, "then", "");
     fl__finding_say(out, "see", "docs/server/disks.md on how to get the lost writes back");
 }

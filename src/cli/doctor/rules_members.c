@@ -1,6 +1,7 @@
 /* rules_members.c - doctor's rules about the configuration: two members of one name, and two voters. */
 #include "cli/common/cli.h"
 #include "cli/doctor/doctor.h"
+#include "cli/query/wording.h"
 
 #include <string.h>
 
@@ -53,7 +54,7 @@ void fl__rules_members_two_voters(const struct fl__exam *exam, struct fl__findin
         fl__finding_say(out, "do", "%s up 3%s", exam->program, exam->dir_option);
     } else {
         fl__finding_say(out, "do", "add a third node: %s help member", exam->program);
-        fl__finding_say(out, "",
-                        "a node that is in --members only needs to be started, with an empty directory");
+        fl__finding_say(out, "", "a node that is in %s only needs to be started, with an empty directory",
+                        FL__WORDING(&exam->survey, MEMBERS));
     }
 }

@@ -4,9 +4,11 @@
 #include "cli/common/cli.h"
 #include "cli/common/settings.h"
 #include "cli/doctor/doctor.h"
+#include "cli/query/embedded.h"
 #include "cli/query/refusal.h"
 #include "cli/query/remedy.h"
 #include "cli/query/survey.h"
+#include "cli/query/wording.h"
 
 #include <string.h>
 
@@ -67,18 +69,11 @@ bool fl__rules_refusal_blames(const struct fl__survey *survey, const struct fl__
     return !is_explained(survey, view) && (view->is_refused || find_blame(survey, view, &refusal));
 }
 
-/* Only the operator knows which of two clusters has the data that is to be kept. */
-static void say_other_cluster(struct fl__findings *out, const struct fl__exam *exam,
-                              const struct fl__view *view, const struct fl__view *other)
+static void say_join_options(struct fl__findings *out, const struct fl__view *view,
+                             const struct fl__view *other)
 {
     char host[FL_ADDRESS_MAX] = "HOST", address[FL_ADDRESS_MAX + 8], word[FL__WORD_SIZE],
          advertise[FL__REMEDY_SIZE];
-    if (is_with_leader(&exam->survey, other)) {
-        fl__finding_say(out, "do", "check which cluster's data the node at %s has, and keep its directory",
-                        view->peer);
-        fl__absence_say_rejoin(out, exam, view, "", "if this cluster is to continue, ");
-        return;
-    }
     (void)!fl_address_split(other->peer, host, NULL);
     snprintf(address, sizeof address, strchr(host, ':') != NULL ? "[%s]:PORT" : "%s:PORT", host);
     fl__finding_say(
@@ -88,10 +83,28 @@ static void say_other_cluster(struct fl__findings *out, const struct fl__exam *e
     fl__finding_say(out, "", "--join %s",
                     fl__shell_word(other->address[0] != '\0' ? other->address : address, word, sizeof word));
     fl__finding_say(out, "", "%s", fl__remedy_advertise(view->peer, advertise));
-    fl__finding_say(
-        out, "",
-        "otherwise compare --cluster-id and --dir of both, and see whether %s is still the peer address of %s",
-        other->peer, other->name);
+}
+
+/* Only the operator knows which of two clusters has the data that is to be kept. */
+static void say_other_cluster(struct fl__findings *out, const struct fl__exam *exam,
+                              const struct fl__view *view, const struct fl__view *other)
+{
+    if (is_with_leader(&exam->survey, other)) {
+        fl__finding_say(out, "do", "check which cluster's data the node at %s has, and keep its directory",
+                        view->peer);
+        fl__absence_say_rejoin(out, exam, view, "", "if this cluster is to continue, ");
+        return;
+    }
+    if (fl__embedded_find(&exam->survey) != NULL)
+        fl__finding_say(
+            out, "do",
+            "if the cluster of %s was recovered or restored, keep a copy of the data of %s, and start it %s. Unless it joins by itself, add it there: %s help member",
+            other->name, view->name, FL__WORDING(&exam->survey, EMPTY_DIRECTORY), exam->program);
+    else
+        say_join_options(out, view, other);
+    fl__finding_say(out, "",
+                    "otherwise compare %s of both, and see whether %s is still the peer address of %s",
+                    FL__WORDING(&exam->survey, IDENTITY), other->peer, other->name);
 }
 
 static void say_remedy(struct fl__findings *out, const struct fl__exam *exam, const struct fl__view *view,
@@ -102,23 +115,28 @@ static void say_remedy(struct fl__findings *out, const struct fl__exam *exam, co
     case FL_REFUSAL_NONE:
         fl__finding_say(
             out, "do",
-            "correct the certificate, or --tls-ca or --tls-peers, on the side that the reason names: docs/server/tls.md");
+            "correct the certificate, or %s, on the side that the reason names: docs/server/tls.md",
+            FL__WORDING(&exam->survey, TRUST));
         break;
     case FL_REFUSAL_CLUSTER:
         say_other_cluster(out, exam, view, view == refusal->refused ? refusal->refuser : refusal->refused);
         break;
+    case FL_REFUSAL_SNAPSHOTS:
+        fl__finding_say(out, "do",
+                        "run the same program on both: all members call fl_node_on_disk(), or none");
+        break;
     case FL_REFUSAL_VERSION:
-    case FL_REFUSAL_SNAPSHOTS: /* No server has its state on disk. */
         fl__finding_say(out, "do",
                         "start the older node with the version of the other one: docs/server/upgrades.md");
         break;
     case FL_REFUSAL_APPLICATION:
-        fl__finding_say(
-            out, "do",
-            "stop the node that is no Fairlead server, and give its program another cluster id and other addresses");
+        fl__finding_say(out, "do",
+                        "stop the node that %s, and give its program another cluster id and other addresses",
+                        FL__WORDING(&exam->survey, OTHER_APPLICATION));
         break;
     case FL_REFUSAL_NO_MEMBER:
-        fl__finding_say(out, "do", "stop %s; to rejoin, it needs an empty data directory and --join", name);
+        fl__finding_say(out, "do", "stop %s; to rejoin, it needs %s", name,
+                        FL__WORDING(&exam->survey, REJOINS));
         break;
     case FL_REFUSAL_DIRECTORY:
     case FL_REFUSAL_ROLLBACK:
@@ -135,10 +153,9 @@ static void say_remedy(struct fl__findings *out, const struct fl__exam *exam, co
                         exam->survey.cluster_id, name);
         break;
     case FL_REFUSAL_ADDRESS:
-        fl__finding_say(
-            out, "do",
-            "compare --peer and --advertise of %s with the address that the members have for it, %s", name,
-            view->peer_listed[0] != '\0' ? view->peer_listed : view->peer);
+        fl__finding_say(out, "do", "compare %s of %s with the address that the members have for it, %s",
+                        FL__WORDING(&exam->survey, PEER_ADDRESSES), name,
+                        view->peer_listed[0] != '\0' ? view->peer_listed : view->peer);
         break;
     }
 }
@@ -179,7 +196,6 @@ const char *fl__certificate_trouble(const struct fl__view *view)
 void fl__rules_refusal_files(const struct fl__exam *exam, const struct fl__view *view,
                              struct fl__findings *out)
 {
-    (void)exam;
     if (fl__certificate_trouble(view) == NULL)
         return;
     fl__finding_add(out, view->is_certificate_early ? FL__PROBLEM : FL__WARNING, FL__CODE_BAD_CERTIFICATE,
@@ -194,5 +210,6 @@ void fl__rules_refusal_files(const struct fl__exam *exam, const struct fl__view 
         fl__finding_say(out, "then",
                         "it keeps using the old files, but its next start loads the new ones, or fails");
     }
-    fl__finding_say(out, "do", "replace them with valid files. The node reloads them automatically");
+    fl__finding_say(out, "do", "replace them with valid files. %s",
+                    FL__WORDING(&exam->survey, RELOADS_FILES));
 }

@@ -3,9 +3,11 @@
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/doctor/doctor.h"
+#include "cli/query/embedded.h"
 #include "cli/query/remedy.h"
 #include "cli/query/succession.h"
 #include "cli/query/survey.h"
+#include "cli/query/wording.h"
 
 /* The Redis address of the recovered node, as far as this cluster knows it. */
 static const char *find_contact(const struct fl__survey *survey, const struct fl__view *witness)
@@ -16,9 +18,18 @@ static const char *find_contact(const struct fl__survey *survey, const struct fl
     return view != NULL && view->address[0] != '\0' ? view->address : "HOST:PORT";
 }
 
-static void say_joining(struct fl__findings *out, const char *contact)
+static void say_joining(struct fl__findings *out, const struct fl__exam *exam, const char *contact)
 {
     char advertise[FL__REMEDY_SIZE];
+    if (fl__embedded_find(&exam->survey) != NULL) {
+        fl__finding_say(
+            out, "do",
+            "to continue the new cluster: stop each old node, keep a copy of its data, and start it %s",
+            FL__WORDING(&exam->survey, EMPTY_DIRECTORY));
+        fl__finding_say(out, "", "unless they join by themselves, add them there: %s help member",
+                        exam->program);
+        return;
+    }
     fl__finding_say(
         out, "do",
         "to continue the new cluster: stop the old nodes, move their directories away, and start them with empty ones");
@@ -29,15 +40,14 @@ static void say_joining(struct fl__findings *out, const char *contact)
     fl__finding_say(out, "", "%s", fl__remedy_advertise("", advertise));
 }
 
-static void say_continuing(struct fl__findings *out, const char *successor_id)
+static void say_continuing(struct fl__findings *out, const struct fl__survey *survey,
+                           const char *successor_id)
 {
     fl__finding_say(
         out, "or",
         "to continue the old cluster: stop all nodes of the new one, and restart each old node that has stopped serving with:");
-    fl__finding_say(out, "", "--ignore-successor %s", successor_id);
-    fl__finding_say(
-        out, "",
-        "then replace the recovered member: start it with an empty directory, and --members or --join and --replace");
+    fl__finding_say(out, "", "%s %s", FL__WORDING(survey, IGNORE_SUCCESSOR), successor_id);
+    fl__finding_say(out, "", "then replace the recovered member: %s", FL__WORDING(survey, REPLACE_RECOVERED));
     fl__finding_say(out, "lost",
                     "writes that only the other cluster has. Keep its directories, or a backup of it");
 }
@@ -60,8 +70,8 @@ bool fl__rules_successor(const struct fl__exam *exam, struct fl__findings *out)
         if (survey->views[i].answers && survey->views[i].succession == FL_SUCCESSION_STOPPED)
             fl__finding_say(out, "", "%s neither votes nor serves, and keeps its data",
                             survey->views[i].name);
-    say_joining(out, find_contact(survey, view));
-    say_continuing(out, is_old ? view->other_cluster_id : survey->cluster_id);
+    say_joining(out, exam, find_contact(survey, view));
+    say_continuing(out, survey, is_old ? view->other_cluster_id : survey->cluster_id);
     if (!fl__succession_both_serve(survey, view))
         fl__finding_say(
             out, "",

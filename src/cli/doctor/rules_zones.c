@@ -4,6 +4,7 @@
 #include "cli/common/cli.h"
 #include "cli/common/value.h"
 #include "cli/doctor/doctor.h"
+#include "cli/query/wording.h"
 
 #include <string.h>
 
@@ -86,7 +87,8 @@ void fl__rules_zones_quorum(const struct fl__exam *exam, struct fl__findings *ou
         return;
     fl__finding_add(out, FL__HINT, FL__CODE_NO_ZONE, "no zone is known for %s", group.names);
     fl__finding_say(out, "then", "the failure of one zone may cost the quorum, and doctor cannot tell");
-    fl__finding_say(out, "do", "start %s with --zone NAME", group.count == 1 ? "that node" : "these nodes");
+    fl__finding_say(out, "do", "start %s with %s", group.count == 1 ? "that node" : "these nodes",
+                    FL__WORDING(survey, ZONE));
 }
 
 void fl__rules_zones_preference(const struct fl__exam *exam, struct fl__findings *out)

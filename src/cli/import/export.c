@@ -197,13 +197,24 @@ static int take_backup_piece(void *context, const void *data, size_t size)
     return take_state(export, data, size, export->total) ? FL_OK : FL_ECANCELED;
 }
 
-/* What goes to stdout cannot be taken back, so the backup is checked before. */
+/* What goes to stdout cannot be taken back, so the whole backup is checked before. */
+static bool check_backup(struct fl__backup_input *input, const char *path, bool is_for_stdout,
+                         struct fl__backup_facts *facts)
+{
+    struct fl_error_report report;
+    if (is_for_stdout)
+        return fl__backup_check(input, facts) && fl__backup_check_keys(path, facts);
+    /* The export itself reports a damaged backup. */
+    return fl__backup_input_examine(input, &(struct fl_server_examination){0}, facts, &report) != FL_OK ||
+           fl__backup_check_keys(path, facts);
+}
+
 static int read_backup(struct export *export, const char *path)
 {
     struct fl_error_report report = {.error = FL_OK};
     struct fl__backup_facts facts;
     struct fl__backup_input *input = fl__backup_open_input(path, NULL);
-    if (input == NULL || (export->path == NULL && !fl__backup_check(input, &facts))) {
+    if (input == NULL || !check_backup(input, path, export->path == NULL, &facts)) {
         fl__backup_input_close(input);
         return FL__EXIT_REFUSED;
     }

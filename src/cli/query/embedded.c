@@ -7,12 +7,27 @@
 #include "cli/query/remedy.h"
 #include "cli/query/survey.h"
 
+#include <string.h>
+
 const struct fl__view *fl__embedded_find(const struct fl__survey *survey)
 {
     for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
         if (view->is_embedded)
             return view;
     return NULL;
+}
+
+const char *fl__embedded_group(const struct fl__survey *survey)
+{
+    const struct fl__settings *settings = survey->scope.settings;
+    const bool has_option = settings != NULL && fl__settings_find(settings, "group") != NULL;
+    return has_option ? fl__settings_text(settings, "group") : NULL;
+}
+
+bool fl__embedded_has_backups(const struct fl__survey *survey)
+{
+    const struct fl__view *view = fl__embedded_find(survey);
+    return view == NULL || strcmp(view->state_kind, "memory") == 0;
 }
 
 char *fl__embedded_application(const char *name, char out[FL__APPLICATION_TEXT_SIZE])
@@ -47,10 +62,7 @@ int fl__embedded_refuse(const struct fl__survey *survey, const char *what)
 
 int fl__embedded_explain_group(const struct fl__survey *survey)
 {
-    const struct fl__settings *settings = survey->scope.settings;
-    if (settings == NULL || fl__settings_find(settings, "group") == NULL)
-        return FL__EXIT_OK;
-    const char *group = fl__settings_text(settings, "group");
+    const char *group = fl__embedded_group(survey);
     const struct fl__view *view = find_problem(survey, FL__CAUSE_MANY_GROUPS, 0);
     if (view != NULL) {
         fl__say_error(FL__CODE_GROUP, "this command needs --group: the process at %s runs many groups",

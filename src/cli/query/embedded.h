@@ -1,4 +1,4 @@
-/* embedded.h - the errors of verbs that meet an embedded node, or a process with many groups. */
+/* embedded.h - embedded nodes and groups in a survey, and the errors of verbs that do not apply to them. */
 #ifndef FL_CLI_QUERY_EMBEDDED_H
 #define FL_CLI_QUERY_EMBEDDED_H
 
@@ -11,6 +11,10 @@ struct fl__view;
 
 /* A node that answers and is embedded in another program; NULL: the nodes are servers, or none answers. */
 const struct fl__view *fl__embedded_find(const struct fl__survey *survey);
+/* The value of --group; NULL: the command has none. */
+const char *fl__embedded_group(const struct fl__survey *survey);
+/* Whether `backup save` can fetch the state of these nodes: it is that of a server, or is in memory. */
+bool fl__embedded_has_backups(const struct fl__survey *survey);
 /* "the application NAME", or other words if the name is empty. Returns `out`. */
 char *fl__embedded_application(const char *name, char out[FL__APPLICATION_TEXT_SIZE]);
 /* The same; the text lasts until the end of the enclosing block. */

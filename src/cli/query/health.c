@@ -15,6 +15,7 @@
 #include "cli/query/status_reply.h"
 #include "cli/query/succession.h"
 #include "cli/query/survey.h"
+#include "cli/query/wording.h"
 
 #include <string.h>
 
@@ -175,10 +176,11 @@ static void explain_silence(struct fl__survey *survey)
         const enum fl__cause cause = FL__CAUSE_NO_ADDRESS;
         if (witness != NULL)
             fl__problem_set(&view->problem, cause,
-                            "%s is connected to it, but does not know its Redis address yet", witness->name);
+                            "%s is connected to it, but does not know its %s address yet", witness->name,
+                            FL__WORDING(survey, PORT));
         else if (fl__refusal_find(survey, view, &refusal))
-            fl__problem_set(&view->problem, cause, "its Redis address is not known; %s",
-                            fl__refusal_text(&refusal, text));
+            fl__problem_set(&view->problem, cause, "its %s address is not known; %s",
+                            FL__WORDING(survey, PORT), fl__refusal_text(&refusal, text));
         else if (asked != NULL && view->peer[0] != '\0')
             fl__problem_set(&view->problem, cause, "%s does not reach its peer port, %s", asked->name,
                             view->peer);

@@ -8,10 +8,12 @@
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
+#include "cli/query/embedded.h"
 #include "cli/query/member_wait.h"
 #include "cli/query/remedy.h"
 #include "cli/query/request.h"
 #include "cli/query/survey.h"
+#include "cli/query/wording.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -230,12 +232,12 @@ static void say_place(const struct fl__survey *survey, const struct fl__membersh
         fl__say_fact("now", "%s answers at %s", outcome->member, address);
     else
         fl__say_fact("now", "tried %s, which has to be the new node's peer port", address);
-    fl__say_fact(
-        "do",
-        "start the node there with an empty directory, TLS and password options like the members', and with:");
-    fl__say_fact("", "--name %s --join %s%s%s", name, fl__remedy_contact(survey, NULL, contact),
-                 keeps_name ? " --replace" : "", change->is_learner ? " --learner" : "");
-    fl__say_fact("", "%s", fl__remedy_advertise(address, advertise));
+    fl__say_fact("do", "%s", FL__WORDING(survey, NEW_NODE));
+    if (fl__embedded_find(survey) == NULL) {
+        fl__say_fact("", "--name %s --join %s%s%s", name, fl__remedy_contact(survey, NULL, contact),
+                     keeps_name ? " --replace" : "", change->is_learner ? " --learner" : "");
+        fl__say_fact("", "%s", fl__remedy_advertise(address, advertise));
+    }
     say_command("", "then repeat the command", change, options);
 }
 

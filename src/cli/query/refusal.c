@@ -13,6 +13,7 @@ static const char *const reasons[] = {
     [FL_REFUSAL_ROLLBACK] = "its data directory is an older copy",
     [FL_REFUSAL_DUPLICATE] = "another process runs with a copy of its data directory",
     [FL_REFUSAL_CERTIFICATE] = "its certificate is not that of this member of this cluster",
+    [FL_REFUSAL_SNAPSHOTS] = "only one of them keeps its state on disk",
     [FL_REFUSAL_APPLICATION] = "they run different applications",
 };
 

@@ -4,6 +4,10 @@
  *     health      "healthy", "degraded", "unavailable", "unknown"
  *     verdict     the same with its reasons, for people
  *     cluster_id  32 hexadecimal digits, or null
+ *     application   the name of the nodes' state machine, or null
+ *     embedded      whether another program than the server runs the nodes; then also:
+ *     state         "memory", "disk" or "none" (no snapshots); else null
+ *     group         the value of --group, as text; or null
  *     leader      its name, or null
  *     term        the leader's, or null
  *     voters, up, tolerates   numbers
@@ -41,12 +45,15 @@
 #include "cli/doctor/doctor.h"
 #include "cli/doctor/fatal.h"
 #include "cli/doctor/long_entry.h"
+#include "cli/query/embedded.h"
 #include "cli/query/member_wait.h"
 #include "cli/query/progress.h"
 #include "cli/query/refusal.h"
 #include "cli/query/remedy.h"
 #include "cli/query/succession.h"
 #include "cli/query/survey.h"
+#include "cli/query/wording.h"
+#include "cli/show/group_summary.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -152,6 +159,17 @@ static const struct fl__view *find_lease_leader(const struct fl__survey *survey)
     return NULL;
 }
 
+static void add_application(cJSON *json, const struct fl__survey *survey)
+{
+    const struct fl__view *view = fl__survey_first_answering(survey);
+    const char *group = fl__embedded_group(survey);
+    fl__json_add_text(json, "application", view != NULL ? view->application : "");
+    cJSON_AddItemToObject(json, "embedded",
+                          view != NULL ? cJSON_CreateBool(view->is_embedded) : cJSON_CreateNull());
+    fl__json_add_text(json, "state", view != NULL ? view->state_kind : "");
+    fl__json_add_text(json, "group", group != NULL ? group : "");
+}
+
 static int print_json(const struct fl__survey *survey)
 {
     const struct fl__view *leader = fl__survey_leading(survey);
@@ -159,6 +177,7 @@ static int print_json(const struct fl__survey *survey)
     cJSON_AddStringToObject(json, "health", fl__health_word(survey->health));
     cJSON_AddStringToObject(json, "verdict", survey->verdict);
     fl__json_add_text(json, "cluster_id", survey->cluster_id);
+    add_application(json, survey);
     fl__json_add_text(json, "leader",
                       survey->leader_seen < survey->count ? survey->views[survey->leader_seen].name : "");
     fl__json_add_number(json, "term", leader != NULL, leader != NULL ? leader->term : 0);
@@ -306,6 +325,7 @@ static void add_row(struct fl__table *table, const struct fl__survey *survey, un
     const struct fl__view *view = &survey->views[node];
     char state[FL_NAME_MAX + 32];
     bool up = view->answers;
+    const bool is_server = fl__embedded_find(survey) == NULL;
     enum fl__colour colour = fl__status_colour(survey, node);
     fl__table_add(table, FL__BOLD, "%s", view->name[0] == '\0' ? "?" : view->name);
     fl__table_add(table, FL__PLAIN, "%s", view->address[0] == '\0' ? "?" : view->address);
@@ -318,9 +338,11 @@ static void add_row(struct fl__table *table, const struct fl__survey *survey, un
     add_count(table, up, view->applied);
     if (wide) {
         add_count(table, up, view->durable);
-        add_count(table, up && view->pid != 0, view->pid);
+        if (is_server)
+            add_count(table, up && view->pid != 0, view->pid);
         fl__table_add(table, FL__PLAIN, "%s", shorten(view->peer, view->address));
-        fl__table_add(table, FL__PLAIN, "%s", shorten(view->web, view->address));
+        if (is_server)
+            fl__table_add(table, FL__PLAIN, "%s", shorten(view->web, view->address));
         fl__table_add(table, FL__PLAIN, "%s", up && view->version[0] != '\0' ? view->version : "-");
         fl__table_add(table, FL__PLAIN, "%s", up && view->id[0] != '\0' ? view->id : "-");
     }
@@ -426,9 +448,9 @@ static void print_differences(const struct fl__survey *survey, const char *progr
     struct fl__divergences differences;
     fl__divergences_judge(survey, &differences);
     for (unsigned k = 0; k < differences.count; k++)
-        fprintf(out, "  %s and %s have different data: to see which keys, use %s doctor%s\n",
+        fprintf(out, "  %s and %s have different data: to see %s, use %s doctor%s\n",
                 survey->views[differences.list[k].one].name, survey->views[differences.list[k].other].name,
-                program, options);
+                FL__WORDING(survey, DIFFERENCE), program, options);
 }
 
 /* Which is no matter of health: what is written is safe, and what expires does so at another time. */
@@ -443,10 +465,7 @@ static void print_drift(const struct fl__survey *survey, FILE *out)
         fprintf(out, "  clocks: the cluster's wall clock is %s %s %s\n", FL__TIME_TEXT(drift.log_us),
                 drift.is_log_ahead ? "ahead of" : "behind", drift.leader->name);
     if (drift.ahead != NULL || drift.leader != NULL)
-        fprintf(
-            out,
-            "  keys with an absolute expiry time may expire too early or too late: let all machines use the "
-            "same time server\n");
+        fprintf(out, "  %s: let all machines use the same time server\n", FL__WORDING(survey, CLOCKS_MATTER));
 }
 
 /* Some nodes know more than the cluster uses. */
@@ -492,10 +511,24 @@ static void print_lease(const struct fl__survey *survey, const char *program, co
                 options);
 }
 
+static void print_application(const struct fl__survey *survey, FILE *out)
+{
+    const struct fl__view *view = fl__embedded_find(survey);
+    const char *group = fl__embedded_group(survey);
+    if (view == NULL)
+        return;
+    fprintf(out, "  application: %s%s%s, %s\n", view->application[0] != '\0' ? view->application : "unnamed",
+            group != NULL ? ", group " : "", group != NULL ? group : "",
+            strcmp(view->state_kind, "memory") == 0 ? "with its state in memory"
+            : strcmp(view->state_kind, "disk") == 0 ? "with its state on disk"
+                                                    : "without snapshots");
+}
+
 void fl__status_notes(const struct fl__survey *survey, const char *options, FILE *out)
 {
     char program[FL__WORD_SIZE];
     fl__program(program);
+    print_application(survey, out);
     fl__succession_print(survey, out);
     print_reasons(survey, out);
     print_refusals(survey, out);
@@ -552,16 +585,18 @@ static void print_notes(const struct fl__survey *survey, const struct fl__settin
     free(text);
 }
 
-static void init_table(struct fl__table *table, bool has_zones, bool wide)
+static void init_table(struct fl__table *table, const struct fl__survey *survey, bool wide)
 {
     static const char *const brief[] = {"ROLE", ">TERM", ">LAST", ">COMMIT", ">APPLIED"};
     static const char *const more[] = {">DURABLE", ">PID", "PEER", "WEB", "VERSION", "ID"};
     const char *titles[FL__COLUMNS_MAX] = {"NAME", "ADDRESS", "ZONE"};
-    unsigned count = has_zones ? 3 : 2;
+    const bool is_server = fl__embedded_find(survey) == NULL;
+    unsigned count = fl__placement_has_zones(survey) ? 3 : 2;
     for (size_t k = 0; k < sizeof brief / sizeof brief[0]; k++)
         titles[count++] = brief[k];
     for (size_t k = 0; wide && k < sizeof more / sizeof more[0]; k++)
-        titles[count++] = more[k];
+        if (is_server || (strcmp(more[k], ">PID") != 0 && strcmp(more[k], "WEB") != 0))
+            titles[count++] = more[k];
     titles[count++] = "";
     fl__table_init(table, count, titles);
 }
@@ -571,7 +606,7 @@ static int print_text(const struct fl__survey *survey, const struct fl__settings
     bool colours = fl__colours(settings);
     struct fl__table table;
     unsigned order[FL_MEMBERS_MAX];
-    init_table(&table, fl__placement_has_zones(survey), wide);
+    init_table(&table, survey, wide);
     table.wraps = !wide;
     fl__status_order(survey, order);
     for (unsigned i = 0; i < survey->count; i++)
@@ -632,6 +667,8 @@ static int print_twice(struct fl__survey *survey, const struct fl__asker *asker,
 static int show(struct fl__survey *survey, const struct fl__asker *asker, const struct fl__command_line *call)
 {
     const char *output = fl__settings_text(&call->settings, "output");
+    if (survey->health == FL__HEALTH_UNKNOWN && fl__survey_has_cause(survey, FL__CAUSE_MANY_GROUPS))
+        return fl__group_summary_show(survey, asker);
     fl__fatal_entry_describe(survey, asker);
     if (strcmp(output, "json") == 0)
         return print_json(survey);
@@ -667,5 +704,6 @@ const struct fl__verb fl__verb_status = {
     .run = run_status,
     .notes =
         "Queries each node. One that only this command cannot reach counts as up, and is shown as not checked. The exit code reports the health: 0 healthy, 3 unavailable (no quorum or no "
-        "leader), 4 no node answers, 5 degraded.",
+        "leader), 4 no node answers, 5 degraded.\n\n"
+        "For processes that run many groups, --group shows one group. Without it, the command prints a summary of each process in --node, and its groups with problems. The exit code is then 3 if any group has no leader.",
 };

@@ -17,6 +17,7 @@
 
 #include "cli/common/table.h"
 #include "cli/common/value.h"
+#include "cli/query/embedded.h"
 #include "cli/query/timeline.h"
 #include "cli/show/status.h"
 #include "cli/top/top_poll.h"
@@ -35,6 +36,7 @@
 /* ---------------------------------------------------------------------------------------------- the table */
 
 enum form { NUMBER, SIZE, TIME, TEXT };
+enum program { ANY, SERVER, EMBEDDED };
 
 #define AT(field) offsetof(struct fl__view, field)
 
@@ -44,17 +46,21 @@ static const struct column {
     unsigned rank;
     enum form form;
     size_t offset;
+    enum program program; /* Whose nodes have the column. */
 } columns[] = {
-    {">TERM", 4, NUMBER, AT(term)},
-    {">COMMIT", 3, NUMBER, AT(commit)},
-    {">WRITES/S", 1, NUMBER, AT(vitals.writes)},
-    {">READS/S", 2, NUMBER, AT(vitals.reads)},
-    {">CLIENTS", 5, NUMBER, AT(vitals.clients)},
-    {">MEMORY", 6, SIZE, AT(vitals.memory)},
-    {">LOG", 7, SIZE, AT(vitals.log_used)},
-    {">SYNC P99", 7, TIME, AT(vitals.sync_p99_us)},
-    {"ADDRESS", 8, TEXT, AT(address)},
-    {"VERSION", RANK_MAX, TEXT, AT(version)},
+    {">TERM", 4, NUMBER, AT(term), ANY},
+    {">COMMIT", 3, NUMBER, AT(commit), ANY},
+    {">APPLIED", 1, NUMBER, AT(applied), EMBEDDED},
+    {">PENDING", 5, NUMBER, AT(pending), EMBEDDED},
+    {">COMMIT P99", 2, TIME, AT(vitals.commit_p99_us), EMBEDDED},
+    {">WRITES/S", 1, NUMBER, AT(vitals.writes), SERVER},
+    {">READS/S", 2, NUMBER, AT(vitals.reads), SERVER},
+    {">CLIENTS", 5, NUMBER, AT(vitals.clients), SERVER},
+    {">MEMORY", 6, SIZE, AT(vitals.memory), SERVER},
+    {">LOG", 7, SIZE, AT(vitals.log_used), ANY},
+    {">SYNC P99", 7, TIME, AT(vitals.sync_p99_us), ANY},
+    {"ADDRESS", 8, TEXT, AT(address), ANY},
+    {"VERSION", RANK_MAX, TEXT, AT(version), ANY},
 };
 #define COLUMN_COUNT (sizeof columns / sizeof columns[0])
 
@@ -75,13 +81,19 @@ static const char *format_cell(const struct column *column, const struct fl__vie
     return out;
 }
 
+static bool is_shown(const struct column *column, const struct fl__survey *survey, unsigned rank)
+{
+    const enum program program = fl__embedded_find(survey) != NULL ? EMBEDDED : SERVER;
+    return column->rank <= rank && (column->program == ANY || column->program == program);
+}
+
 static void fill_table(struct fl__table *table, const struct fl__survey *survey, unsigned rank)
 {
     const char *titles[COLUMN_COUNT + 3] = {"NAME", "ROLE"};
     char state[FL_NAME_MAX + 32], cell[32];
     unsigned count = 2, order[FL_MEMBERS_MAX];
     for (size_t k = 0; k < COLUMN_COUNT; k++)
-        if (columns[k].rank <= rank)
+        if (is_shown(&columns[k], survey, rank))
             titles[count++] = columns[k].title;
     titles[count++] = "";
     fl__table_init(table, count, titles);
@@ -92,7 +104,7 @@ static void fill_table(struct fl__table *table, const struct fl__survey *survey,
         fl__table_add(table, FL__BOLD, "%s", view->name[0] == '\0' ? "?" : view->name);
         fl__table_add(table, colour, "%s", fl__status_role(survey, view));
         for (size_t k = 0; k < COLUMN_COUNT; k++)
-            if (columns[k].rank <= rank)
+            if (is_shown(&columns[k], survey, rank))
                 fl__table_add(table, FL__PLAIN, "%s", format_cell(&columns[k], view, cell));
         fl__status_state(survey, order[i], state, sizeof state);
         fl__table_add(table, colour == FL__GREEN ? FL__PLAIN : colour, "%s", state);
@@ -266,27 +278,31 @@ struct plan {
     bool is_airy; /* Empty lines between the parts. */
 };
 
-static struct plan make_plan(const struct fl__look *look, unsigned nodes, unsigned notes)
+static struct plan make_plan(const struct fl__look *look, unsigned nodes, unsigned notes, unsigned sums)
 {
     unsigned left = look->height > 2 ? look->height - 2 : 0; /* The verdict and the keys. */
-    struct plan plan = {.nodes = nodes, .notes = notes, .sums = 2, .events = EVENTS_PLAIN, .is_airy = true};
+    struct plan plan = {
+        .nodes = nodes, .notes = notes, .sums = sums, .events = EVENTS_PLAIN, .is_airy = true};
     if (look->height == 0)
         return plan;
     plan.nodes = nodes < left ? nodes : left;
     left -= plan.nodes;
     plan.notes = notes < left ? notes : left;
     left -= plan.notes;
-    plan.sums = left >= 2 + EVENTS_LEAST ? 2 : 0;
+    plan.sums = left >= sums + EVENTS_LEAST ? sums : 0;
     left -= plan.sums;
-    plan.is_airy = left >= 3 + EVENTS_LEAST;
-    plan.events = left - (plan.is_airy ? 3 : 0);
+    const unsigned gaps = sums > 0 ? 3 : 2;
+    plan.is_airy = left >= gaps + EVENTS_LEAST;
+    plan.events = left - (plan.is_airy ? gaps : 0);
     return plan;
 }
 
 static void print_parts(FILE *out, const struct fl__top_poll *poll, struct fl__look *look,
                         const struct part *nodes, const struct part *notes)
 {
-    struct plan plan = make_plan(look, nodes->lines, notes->lines);
+    const bool has_rates =
+        fl__embedded_find(&poll->survey) == NULL; /* Only the server counts its clients' calls. */
+    struct plan plan = make_plan(look, nodes->lines, notes->lines, has_rates ? 2 : 0);
     const char *gap = plan.is_airy ? "\n" : "";
     print_verdict(out, poll, look);
     if (plan.sums > 0) {

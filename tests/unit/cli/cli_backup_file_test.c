@@ -92,6 +92,18 @@ TEST(test_an_empty_state_does_not)
     expect_objection(&fetched, "has none");
 }
 
+TEST(test_a_state_of_another_application_does_not_although_the_cluster_id_is_equal)
+{
+    struct fl__backup_facts before = yesterday, after = today;
+    after.is_embedded = true;
+    expect_objection(&after, "another application");
+    before.is_embedded = true;
+    (void)snprintf(after.head.application, FL_NAME_MAX, "queue");
+    assert_null(fl__backup_file_objection(&before, &after)); /* The program has got a name since. */
+    (void)snprintf(before.head.application, FL_NAME_MAX, "counter");
+    assert_non_null(fl__backup_file_objection(&before, &after));
+}
+
 static char *path_of(const struct place *place, const char *name, char out[PATH_SIZE])
 {
     snprintf(out, PATH_SIZE, "%s/%s", place->path, name);
