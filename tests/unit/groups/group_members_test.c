@@ -390,3 +390,59 @@ TEST(test_a_full_address_book_is_saved_and_a_damaged_one_is_ignored)
     }
     set_destroy(set);
 }
+
+static char complaint[1024]; /* The last warning or error of any member. */
+
+static void note_complaint(void *context, int level, const char *line)
+{
+    (void)context;
+    if (level == FL_LOG_WARN || level == FL_LOG_ERROR)
+        snprintf(complaint, sizeof complaint, "%s", line);
+}
+
+static void listen_to_complaints(struct set_member *member, struct fl_node_options *options,
+                                 struct fl_machine *machine)
+{
+    (void)member, (void)machine;
+    options->log = note_complaint;
+}
+
+static struct group_set *start_with_complaints(void)
+{
+    struct group_set *set = set_create(3);
+    set->adjust = listen_to_complaints;
+    (void)start_set(set, 1);
+    complaint[0] = '\0';
+    return set;
+}
+
+TEST(test_a_move_logs_no_warning_and_no_error)
+{
+    for (int old = 0; old < 3; old++) { /* One of them is the leader. */
+        struct group_set *set = start_with_complaints();
+        change(set, 0, FL_CHANGE_REPLACE, 3, old);
+        fl__world_advance(set->world, 5 * SET_SECOND);
+        assert_true(is_removed(member_in(set, old)));
+        assert_non_null(
+            strstr(set_status(member_in(set, old)).damage, "close it, and call fl_group_delete()"));
+        assert_string_equal(complaint, "");
+        set_destroy(set);
+    }
+}
+
+TEST(test_the_remedy_for_a_group_that_was_created_again_works)
+{
+    struct group_set *set = start_with_complaints();
+    struct set_member *member = member_in(set, 2);
+    close_and_delete(member);
+    set->founder_count = 3;
+    assert_int_equal(set_open(member), FL_OK);
+    fl__world_advance(set->world, 5 * SET_SECOND);
+    const char *remedy = "close the node, call fl_group_delete(), and have it invited by FL_CHANGE_REPLACE";
+    assert_non_null(strstr(set_status(member).damage, remedy));
+    assert_non_null(strstr(complaint, remedy));
+    close_and_delete(member);
+    change(set, 0, FL_CHANGE_REPLACE, 2, 2);
+    assert_int_equal(set_add(member), FL_OK);
+    set_destroy(set);
+}

@@ -204,7 +204,7 @@ static void test_a_lost_file_can_be_put_back_from_a_whole_copy(void **unused)
         assert_int_equal(open_log(&machine), attempt == 0 ? FL_EDAMAGED : FL_OK);
         assert_int_equal(machine.found.lost > 0, attempt == 1);
         if (attempt == 0)
-            assert_non_null(strstr(machine.report.text, "put back a copy"));
+            assert_non_null(strstr(machine.report.text, path));
         else
             steps_check(&machine, attempt == 1 ? 0 : STEPS, "put back", (uint64_t)attempt, 0);
         halt(&machine);
