@@ -223,7 +223,8 @@ static int open_files(struct fl_node *node, struct fl_error_report *report)
     node->damaged = node->found.damaged;
     if (node->found.lost > 0 && node->damaged == 0)
         node->damaged = node->found.last + 1; /* Until a leader sends it again. */
-    memcpy(node->damage, node->found.damage, sizeof node->damage);
+    (void)snprintf(node->damage, sizeof node->damage, "%.*s", (int)sizeof node->damage - 1,
+                   node->found.damage);
     tell_findings(node);
     node->snapshots.repair.started_without = node->found.lacks_terms;
     fl__snapshot_repair_report(node);

@@ -9,7 +9,6 @@
 #include "host/node/clock_sync.h"
 #include "host/node/events.h"
 #include "host/node/host.h"
-#include "host/node/internal_entries.h"
 #include "host/node/lease.h"
 #include "host/node/leaving.h"
 #include "host/node/level.h"
@@ -17,6 +16,7 @@
 #include "host/node/reads.h"
 #include "host/node/snapshot_files.h"
 #include "host/node/succession.h"
+#include "host/offline/log_line.h"
 #include "host/on_disk/on_disk.h"
 #include "host/replication/crashes.h"
 #include "host/replication/forward.h"
@@ -386,36 +386,15 @@ void fl_node_status(const struct fl_node *node, struct fl_node_status *out)
 
 /* -------------------------------------------------------------------------------------- the log's entries */
 
-static const char *about(const struct fl_node *node, const struct fl__entry *entry)
-{
-    for (uint32_t k = 0; entry->kind == FL_ENTRY_CONFIGURATION && k < node->roster.skip_count; k++)
-        if (node->roster.skips[k].decided == entry->index)
-            return "skip";
-    uint32_t kind = fl__internal_entry_kind_of(entry);
-    return kind == 0 ? NULL : kind == FL__INTERNAL_ENTRY_MARKER ? "snapshot" : "date";
-}
-
 static void show(struct job *job, const struct fl__entry *entry)
 {
     const struct fl_node *node = job->node;
     const struct fl_status *status = &node->status;
-    size_t size;
-    const uint8_t *data = fl__entry_data(entry, &size);
-    bool is_command = entry->kind == FL_ENTRY_COMMAND;
-    const struct fl__skip *skip = fl__roster_skip_of(&node->roster, entry->index);
-    const struct fl_log_line line = {
-        .index = entry->index,
-        .term = entry->term,
-        .kind = entry->kind,
-        .committed = entry->index <= (node->raft ? status->commit : node->found.commit),
-        .durable = !node->raft || entry->index <= status->durable,
-        .data = is_command ? data : NULL,
-        .size = is_command ? size : 0,
-        .about = about(node, entry),
-        .is_skipped = skip && skip->decided <= status->commit,
-        .is_fatal = entry->index == node->fatal.halt.index ||
-                    fl__crashes_count(node->fatal.crashes, entry->index) >= FL__DEATHS_MAX,
-    };
+    struct fl_log_line line = fl__log_line_of(entry, &node->roster, status->commit);
+    line.committed = entry->index <= (node->raft ? status->commit : node->found.commit);
+    line.durable = !node->raft || entry->index <= status->durable;
+    line.is_fatal = entry->index == node->fatal.halt.index ||
+                    fl__crashes_count(node->fatal.crashes, entry->index) >= FL__DEATHS_MAX;
     job->next = entry->index + 1;
     job->line(job->context, &line);
 }

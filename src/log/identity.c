@@ -175,7 +175,7 @@ static int decode(const uint8_t *in, size_t size, struct fl__identity *out)
                                                                                                 : FL_EDAMAGED;
 }
 
-int fl__identity_load(struct fl_io *io, const char *directory, struct fl__identity *out,
+int fl__identity_read(struct fl_io *io, const char *directory, struct fl__identity *out,
                       struct fl_error_report *report)
 {
     char path[FL__PATH_MAX];
@@ -202,6 +202,16 @@ int fl__identity_load(struct fl_io *io, const char *directory, struct fl__identi
         return refuse(report, decoded, directory,
                       "damaged, so this node does not know its identity\n"
                       "  do     put back a copy of this file: only `fairlead recover` ever changes it");
+    return FL_OK;
+}
+
+int fl__identity_load(struct fl_io *io, const char *directory, struct fl__identity *out,
+                      struct fl_error_report *report)
+{
+    struct fl_io_op op = {0};
+    int64_t result = fl__identity_read(io, directory, out, report);
+    if (result != FL_OK)
+        return (int)result;
     io->vtable->sync_directory(io, &op, directory);
     result = io->vtable->wait(io, &op);
     return result < 0 ? refuse(report, (int)result, directory, "its directory cannot be synced") : FL_OK;

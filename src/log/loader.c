@@ -10,7 +10,8 @@ int64_t fl__loader_open(struct fl__loader *loader, uint64_t number, struct fl_io
     char path[FL__PATH_MAX];
     struct fl_io_op op = {0};
     fl__segment_path(loader->directory, number, path, sizeof path);
-    loader->io->vtable->open(loader->io, &op, path, FL_IO_READ | FL_IO_WRITE);
+    loader->io->vtable->open(loader->io, &op, path,
+                             loader->is_read_only ? FL_IO_READ : FL_IO_READ | FL_IO_WRITE);
     int64_t size = loader->io->vtable->wait(loader->io, &op);
     *file = size < 0 ? NULL : op.file;
     return size;

@@ -279,6 +279,9 @@ struct fl__wal_options {
     uint64_t log_size_max;
     uint64_t write_size_max; /* Bytes of one write, if it has more than one entry; 0: as is usual. */
     bool may_lack_snapshot;  /* It also opens if no snapshot's head can be read: see lacks_terms below. */
+    /* No file is written, repaired or removed. Only fl__wal_read(), queries and fl__wal_discard() may follow.
+     * After damage that a node refuses, the log ends with the last entry before it, and `damage` is set. */
+    bool is_read_only;
     /* Durable now: everything up to this ticket. */
     void (*on_durable)(void *context, fl_ticket ticket);
     /* The log is beyond use: a write or a sync failed. Called once; nothing is durable from here on. */
@@ -303,7 +306,7 @@ struct fl__wal_recovered {
     /* The highest commit hint in a valid mark, or the newest snapshot's index; at most last. */
     fl_index commit;
     fl_index damaged; /* First entry whose payload cannot be read; 0 if none. */
-    char damage[256]; /* File, offset and entry, in words. */
+    char damage[512]; /* File, offset and entry, in words. */
     /* The newest two configurations in the log; NULL. Of those up to the newest snapshot only the last one
      * is known, from there. */
     struct fl__entry *configuration, *previous;
@@ -326,6 +329,7 @@ FL_MUST_USE int fl__wal_open(struct fl__wal **out, struct fl_io *io, const struc
                              struct fl__wal_recovered *found, struct fl_error_report *report);
 /* Finishes what is in flight, writes a synced closing mark, has the log's end noted, closes files. */
 void fl__wal_close(struct fl__wal *wal, void (*closed)(void *context), void *context);
+void fl__wal_discard(struct fl__wal *wal); /* Closes a read-only log; waits for the disk. */
 
 /* Queues an entry (takes its own reference) or a truncation; indexes must continue the log as it then is.
  * `ticket` becomes durable with it. Nothing is written before fl__wal_flush(). */
@@ -494,6 +498,12 @@ struct fl__log_base {
 FL_MUST_USE int fl__vote_open(struct fl__vote **out, struct fl_io *io, const char *directory,
                               const uint8_t cluster_id[16], fl_id incarnation, bool is_new,
                               struct fl_error_report *report);
+/* Opens the copies that exist, and writes nothing. Only queries and fl__vote_discard() may follow. */
+FL_MUST_USE int fl__vote_open_read_only(struct fl__vote **out, struct fl_io *io, const char *directory,
+                                        const uint8_t cluster_id[16], fl_id incarnation,
+                                        struct fl_error_report *report);
+void fl__vote_discard(
+    struct fl__vote *vote); /* Closes it while nothing is being saved; waits for the disk. */
 /* As found, or as last asked to be saved. */
 struct fl__vote_state fl__vote_current(const struct fl__vote *vote);
 struct fl__newest_file fl__vote_newest(const struct fl__vote *vote);
@@ -543,6 +553,9 @@ struct fl__identity {
 };
 /* What it gives is durable. FL_ENOENT: the directory is unused. */
 FL_MUST_USE int fl__identity_load(struct fl_io *io, const char *directory, struct fl__identity *out,
+                                  struct fl_error_report *report);
+/* The same without a sync, which a read-only file system may refuse. */
+FL_MUST_USE int fl__identity_read(struct fl_io *io, const char *directory, struct fl__identity *out,
                                   struct fl_error_report *report);
 /* Written to a temporary name, synced, renamed, directory synced. */
 FL_MUST_USE int fl__identity_create(struct fl_io *io, const char *directory,

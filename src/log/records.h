@@ -65,6 +65,7 @@ FL_MUST_USE int fl__segment_check_header(const uint8_t *found, const uint8_t *ex
 struct fl__loader {
     struct fl_io *io;
     const char *directory;
+    bool is_read_only;
     uint8_t *data;    /* What was read last: */
     size_t size;      /* so many bytes. */
     bool *unreadable; /* Of each page of it. */

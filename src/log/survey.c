@@ -80,7 +80,12 @@ static int check_size(struct fl__scan *scan, uint64_t size)
         return FL_OK;
     snprintf(text, sizeof text, "the end of it is missing: it has %" PRIu64 " of %" PRIu64 " bytes", size,
              scan->newest.size);
-    return fl__scan_refuse(scan, FL_EDAMAGED, text);
+    const int result = fl__scan_refuse(scan, FL_EDAMAGED, text);
+    if (!scan->options->is_read_only)
+        return result;
+    snprintf(scan->found->damage, sizeof scan->found->damage, "%.*s", (int)strcspn(scan->report->text, "\n"),
+             scan->report->text);
+    return FL_OK;
 }
 
 int fl__scan_load(struct fl__scan *scan, uint64_t k, size_t most, struct fl_io_file **file, uint64_t *size)

@@ -85,6 +85,7 @@ struct request {
 
 struct fl__vote {
     struct fl_io *io;
+    bool is_read_only;
     uint8_t cluster_id[16];
     fl_id incarnation;
     struct fl_io_file *files[2];
@@ -290,12 +291,13 @@ static int64_t open_copy(struct fl__vote *vote, const char *directory, int k, ui
     char path[FL__PATH_MAX];
     struct fl_io_op op = {0};
     snprintf(path, sizeof path, "%s/vote-%d", directory, k + 1);
-    vote->io->vtable->open(vote->io, &op, path, FL_IO_READ | FL_IO_WRITE | FL_IO_CREATE);
+    vote->io->vtable->open(vote->io, &op, path,
+                           vote->is_read_only ? FL_IO_READ : FL_IO_READ | FL_IO_WRITE | FL_IO_CREATE);
     int64_t size = vote->io->vtable->wait(vote->io, &op);
-    if (size < 0)
-        return size;
-    vote->files[k] = op.file;
     memset(bytes, 0, COPY_SIZE);
+    if (size < 0)
+        return vote->is_read_only && size == FL_ENOENT ? 0 : size;
+    vote->files[k] = op.file;
     vote->io->vtable->read(vote->io, &op, vote->files[k], bytes, COPY_SIZE, 0);
     int64_t result = vote->io->vtable->wait(vote->io, &op);
     return result < 0 && result != FL_EIO ? result : size; /* What cannot be read is damaged. */
@@ -333,7 +335,8 @@ static int read_copies(struct fl__vote *vote, const char *directory, struct copi
         uint8_t bytes[COPY_SIZE];
         copies->sizes[k] = open_copy(vote, directory, k, bytes);
         if (copies->sizes[k] < 0)
-            return refuse(report, (int)copies->sizes[k], directory, "cannot be read, or opened for writing");
+            return refuse(report, (int)copies->sizes[k], directory,
+                          vote->is_read_only ? "cannot be read" : "cannot be read, or opened for writing");
         copies->results[k] = decode(vote, bytes, &copies->contents[k]);
         if (copies->results[k] == FL_EVERSION)
             return refuse(report, FL_EVERSION, directory,
@@ -378,7 +381,7 @@ static int recover(struct fl__vote *vote, const char *directory, struct fl_error
         vote->content.end = contents[1 - best].end;
     bool are_equal = results[0] == FL_OK && results[1] == FL_OK && is_same(&contents[0], &contents[1]);
     encode(vote);
-    return write_both(vote, directory, are_equal ? 1 : 0, report);
+    return vote->is_read_only ? FL_OK : write_both(vote, directory, are_equal ? 1 : 0, report);
 }
 
 static bool is_promise(const struct content *content)
@@ -404,7 +407,7 @@ static int create(struct fl__vote *vote, const char *directory, struct fl_error_
     return write_both(vote, directory, 0, report);
 }
 
-static void close_now(struct fl__vote *vote)
+void fl__vote_discard(struct fl__vote *vote)
 {
     for (int k = 0; k < 2; k++) {
         struct fl_io_op op = {0};
@@ -416,9 +419,11 @@ static void close_now(struct fl__vote *vote)
     free(vote);
 }
 
-int fl__vote_open(struct fl__vote **out, struct fl_io *io, const char *directory,
-                  const uint8_t cluster_id[16], fl_id incarnation, bool is_new,
-                  struct fl_error_report *report)
+enum open_mode { OPEN_EXISTING, OPEN_NEW, OPEN_READ_ONLY };
+
+static int open_vote(struct fl__vote **out, struct fl_io *io, const char *directory,
+                     const uint8_t cluster_id[16], fl_id incarnation, enum open_mode mode,
+                     struct fl_error_report *report)
 {
     *out = NULL;
     struct fl__vote *vote = calloc(1, sizeof *vote);
@@ -427,13 +432,27 @@ int fl__vote_open(struct fl__vote **out, struct fl_io *io, const char *directory
     vote->io = io;
     vote->incarnation = incarnation;
     memcpy(vote->cluster_id, cluster_id, 16);
-    int result = is_new ? create(vote, directory, report) : recover(vote, directory, report);
+    vote->is_read_only = mode == OPEN_READ_ONLY;
+    int result = mode == OPEN_NEW ? create(vote, directory, report) : recover(vote, directory, report);
     if (result != FL_OK) {
-        close_now(vote);
+        fl__vote_discard(vote);
         return result;
     }
     *out = vote;
     return FL_OK;
+}
+
+int fl__vote_open(struct fl__vote **out, struct fl_io *io, const char *directory,
+                  const uint8_t cluster_id[16], fl_id incarnation, bool is_new,
+                  struct fl_error_report *report)
+{
+    return open_vote(out, io, directory, cluster_id, incarnation, is_new ? OPEN_NEW : OPEN_EXISTING, report);
+}
+
+int fl__vote_open_read_only(struct fl__vote **out, struct fl_io *io, const char *directory,
+                            const uint8_t cluster_id[16], fl_id incarnation, struct fl_error_report *report)
+{
+    return open_vote(out, io, directory, cluster_id, incarnation, OPEN_READ_ONLY, report);
 }
 
 struct fl__vote_state fl__vote_current(const struct fl__vote *vote)

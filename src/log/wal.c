@@ -654,13 +654,14 @@ static int set_up(struct fl__wal *wal, struct fl__recovery *recovery, struct fl_
     return FL_OK;
 }
 
-static void close_files(struct fl__wal *wal)
+void fl__wal_discard(struct fl__wal *wal)
 {
     for (uint32_t k = 0; k < wal->layout.segment_count; k++) {
         struct fl_io_op op = {0};
         wal->io->vtable->close_file(wal->io, &op, wal->layout.segments[k].file);
         (void)wal->io->vtable->wait(wal->io, &op);
     }
+    free_wal(wal);
 }
 
 int fl__wal_open(struct fl__wal **out, struct fl_io *io, const struct fl__wal_options *options,
@@ -683,12 +684,11 @@ int fl__wal_open(struct fl__wal **out, struct fl_io *io, const struct fl__wal_op
     int result = fl__recovery_run(io, &wal->options, &recovery, found, report);
     int set = set_up(wal, &recovery, found);
     result = result == FL_OK ? set : result;
-    if (result == FL_OK && fl__layout_current(&wal->layout) && !wal->must_roll)
+    if (result == FL_OK && fl__layout_current(&wal->layout) && !wal->must_roll && !options->is_read_only)
         result =
             fl__prepare_check(&wal->preparer, fl__layout_current(&wal->layout), &wal->may_need_space, report);
     if (result != FL_OK) {
-        close_files(wal);
-        free_wal(wal);
+        fl__wal_discard(wal);
         fl__wal_recovered_release(found);
         return result;
     }

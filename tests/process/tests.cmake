@@ -118,6 +118,7 @@ fl_process_test(disasters.mjs ${fairlead} OWN_PORTS)
 fl_process_test(successor.mjs ${fairlead} OWN_PORTS)
 fl_process_test(ownership.mjs ${fairlead} OWN_PORTS)
 fl_process_test(watch.mjs ${fairlead} OWN_PORTS)
+fl_process_test(stored_logs.sh ${fairlead} OWN_PORTS)
 foreach(script cli_test rolling long_entry script_reservation memory_room certificates members member_list users passwords workers
         backup backup_replace backup_pipe rewrite machine jobs import import_changes import_sources import_breaks import_files
         import_aof import_check applications caching stream_applications feeds alerts proxies eviction explicit_defaults zones leases

@@ -12,6 +12,7 @@
 #include "cli/query/entries.h"
 #include "cli/query/survey.h"
 #include "cli/show/picture.h"
+#include "cli/show/stored.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -222,7 +223,9 @@ static void print_entries(const struct fl__asker *asker, const struct fl__strip 
     const fl_index last = first + ENTRIES_SHOWN - 1 < strip->last ? first + ENTRIES_SHOWN - 1 : strip->last;
     struct fl__entries entries;
     char problem[FL__PROBLEM_SIZE];
-    if (first > last || !fl__entries_get(asker, strip->view, first, last, &entries, problem))
+    if (first > last ||
+        !(strip->stored != NULL ? fl__stored_entries(strip->stored, first, last, &entries, problem)
+                                : fl__entries_get(asker, strip->view, first, last, &entries, problem)))
         return;
     for (size_t k = 0; k < entries.count; k++)
         printf("  %s  %llu  %s\n", strip->name, (unsigned long long)entries.list[k].index,
@@ -230,16 +233,9 @@ static void print_entries(const struct fl__asker *asker, const struct fl__strip 
     fl__entries_release(&entries);
 }
 
-static void print_text(const struct fl__asker *asker, const struct fl__picture *picture,
-                       const struct fl__survey *survey, bool colours)
+static void print_differences(const struct fl__asker *asker, const struct fl__picture *picture)
 {
     char sentence[512];
-    fl__diff_draw(picture, stdout, colours, fl__terminal_width());
-    if (!picture->strips[0].leads)
-        printf("%s. The others are compared with %s, the most complete log.\n",
-               fl__survey_leader_seen(survey) != NULL ? "The leader's log is out of reach"
-                                                      : "There is no leader",
-               picture->strips[0].name);
     for (unsigned i = 1; i < picture->count; i++) {
         fl__diff_sentence(&picture->strips[0], &picture->strips[i], sentence, sizeof sentence);
         printf("%s\n", sentence);
@@ -248,6 +244,18 @@ static void print_text(const struct fl__asker *asker, const struct fl__picture *
             print_entries(asker, &picture->strips[i], picture->strips[i].agrees + 1);
         }
     }
+}
+
+static void print_text(const struct fl__asker *asker, const struct fl__picture *picture,
+                       const struct fl__survey *survey, bool colours)
+{
+    fl__diff_draw(picture, stdout, colours, fl__terminal_width());
+    if (!picture->strips[0].leads)
+        printf("%s. The others are compared with %s, the most complete log.\n",
+               fl__survey_leader_seen(survey) != NULL ? "The leader's log is out of reach"
+                                                      : "There is no leader",
+               picture->strips[0].name);
+    print_differences(asker, picture);
     for (unsigned i = picture->count; i < picture->count + picture->hidden_count; i++)
         printf("%s: does not return its log (%s)\n", picture->strips[i].name, picture->strips[i].problem);
     for (unsigned i = 0; i < survey->count; i++) {
@@ -275,6 +283,12 @@ static void print_json(const struct fl__picture *picture)
         fl__json_add_integer(node, "extra", strip->last - strip->agrees);
         if (strip->has_other_history)
             cJSON_AddBoolToObject(node, "mismatch", true);
+        if (strip->is_foreign)
+            cJSON_AddBoolToObject(node, "other_cluster", true);
+        if (strip->stored != NULL)
+            fl__stored_add_json(strip->stored, node);
+        if (strip->stored != NULL && fl__stored_snapshots_differ(first->stored->log, strip->stored->log))
+            cJSON_AddBoolToObject(node, "other_snapshot", true);
     }
     fl__json_print(json, FL__EXIT_OK);
 }
@@ -301,4 +315,76 @@ int fl__diff(const struct fl__asker *asker, const struct fl__survey *survey,
         free(picture->strips[i].terms);
     free(picture);
     return code;
+}
+
+/* ------------------------------------------------------------------------------------------ stopped nodes */
+
+/* The log that would win an election, among those of the first directory's cluster. */
+static unsigned most_complete_stored(const struct fl__stored *list, unsigned count)
+{
+    unsigned best = 0;
+    for (unsigned i = 1; i < count; i++) {
+        const struct fl_stored_log *log = list[i].log, *other = list[best].log;
+        const fl_term term = fl__stored_term(log, log->last),
+                      other_term = fl__stored_term(other, other->last);
+        if (fl__stored_is_same_cluster(log, other) &&
+            (term != other_term ? term > other_term : log->last > other->last))
+            best = i;
+    }
+    return best;
+}
+
+/* False: the error was printed. */
+static bool add_stored_strip(struct fl__picture *picture, struct fl__stored *stored)
+{
+    struct fl__strip *strip = &picture->strips[picture->count++];
+    const struct fl_stored_log *log = stored->log;
+    *strip =
+        (struct fl__strip){.stored = stored, .last = log->last, .commit = log->commit, .agrees = log->last};
+    memcpy(strip->name, stored->label, sizeof strip->name);
+    strip->compacted = log->run_count > 0 ? log->runs[0].first - 1 : 0; /* All known terms are drawn. */
+    strip->terms = calloc(COLUMNS_MAX, sizeof *strip->terms);
+    strip->is_foreign = !fl__stored_is_same_cluster(log, picture->strips[0].stored->log);
+    if (strip->terms == NULL ||
+        (picture->count > 1 && !fl__stored_fork(picture->strips[0].stored->log, stored->log, &strip->agrees,
+                                                &strip->has_other_history))) {
+        fl__say_error(FL__CODE_SYSTEM, "there is not enough memory to compare the logs");
+        return false;
+    }
+    return true;
+}
+
+static void print_stored(struct fl__picture *picture, bool colours)
+{
+    for (unsigned i = 0; i < picture->count; i++) {
+        struct fl__strip *strip = &picture->strips[i];
+        fl__stored_print(strip->stored);
+        for (; strip->count < COLUMNS_MAX && picture->first + strip->count <= strip->last; strip->count++)
+            strip->terms[strip->count] = fl__stored_term(strip->stored->log, picture->first + strip->count);
+    }
+    fl__diff_draw(picture, stdout, colours, fl__terminal_width());
+    printf("The others are compared with %s, the most complete log.\n", picture->strips[0].name);
+    print_differences(NULL, picture);
+    for (unsigned i = 1; i < picture->count; i++)
+        fl__stored_print_compacted(picture->strips[0].stored, picture->strips[i].stored);
+}
+
+int fl__diff_stored(struct fl__stored *list, unsigned count, const struct fl__settings *settings)
+{
+    struct fl__picture *picture = calloc(1, sizeof *picture);
+    if (picture == NULL)
+        return FL__EXIT_REFUSED;
+    const unsigned first = most_complete_stored(list, count);
+    bool good = add_stored_strip(picture, &list[first]);
+    for (unsigned i = 0; good && i < count; i++)
+        good = i == first || add_stored_strip(picture, &list[i]);
+    choose_columns(picture, settings);
+    if (good && fl__json_is_wanted(settings))
+        print_json(picture);
+    else if (good)
+        print_stored(picture, fl__colours(settings));
+    for (unsigned i = 0; i < picture->count; i++)
+        free(picture->strips[i].terms);
+    free(picture);
+    return good ? FL__EXIT_OK : FL__EXIT_REFUSED;
 }

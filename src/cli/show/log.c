@@ -8,7 +8,7 @@
  *
  * Committed entries stay for ever; others may still be replaced. A skipped one is committed, but its commands
  * are never done. Those that are in a snapshot, and not in the
- * log any more, are one line. */
+ * log any more, are one line. The log is that of a running node, or is read from a directory (stored.h). */
 #include "cli/common/cli.h"
 #include "cli/common/json.h"
 #include "cli/common/message.h"
@@ -17,10 +17,13 @@
 #include "cli/common/table.h"
 #include "cli/common/value.h"
 #include "cli/common/verb.h"
+#include "cli/local/cluster.h"
 #include "cli/query/entries.h"
 #include "cli/query/survey.h"
 #include "cli/show/picture.h"
+#include "cli/show/stored.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define SHOWN 20
@@ -30,6 +33,7 @@
 struct listing {
     const struct fl__settings *settings;
     const struct fl__asker *asker;
+    struct fl__stored *stored; /* NULL: the node is asked. */
     const struct fl__view *view;
     fl_index first, last;
 };
@@ -38,17 +42,25 @@ struct listing {
 static bool get_entries(const struct listing *listing, fl_index first, fl_index last, struct fl__entries *out)
 {
     char problem[FL__PROBLEM_SIZE];
-    if (fl__entries_get(listing->asker, listing->view, first, last, out, problem))
+    if (listing->stored != NULL ? fl__stored_entries(listing->stored, first, last, out, problem)
+                                : fl__entries_get(listing->asker, listing->view, first, last, out, problem))
         return true;
     fl__say_error(FL__CODE_NODE_REFUSED, "%s does not return its log", listing->view->name);
     fl__say_fact("now", "%s", problem);
     return false;
 }
 
+/* The last entry of the piece that begins at `first`. All entries in a snapshot are one line. */
+static fl_index end_of_piece(const struct listing *listing, fl_index first)
+{
+    const fl_index from = first <= listing->view->compacted ? listing->view->compacted + 1 : first;
+    return listing->last < from + PIECE ? listing->last : from + PIECE - 1;
+}
+
 static const char *state_of(const struct fl__told_entry *entry)
 {
-    if (strcmp(entry->kind, "skipped") == 0)
-        return "skipped";
+    if (strcmp(entry->kind, "skipped") == 0 || strcmp(entry->kind, "damaged") == 0)
+        return entry->kind;
     return entry->committed ? "committed" : entry->durable ? "durable" : "in memory";
 }
 
@@ -89,9 +101,7 @@ static int print_text(const struct listing *listing)
         printf("The log of %s is empty.\n", view->name);
     for (fl_index first = listing->first, last; first <= listing->last; first = last + 1) {
         struct fl__entries entries;
-        /* All that are in a snapshot are one line. */
-        fl_index from = first <= view->compacted ? view->compacted + 1 : first;
-        last = listing->last < from + PIECE ? listing->last : from + PIECE - 1;
+        last = end_of_piece(listing, first);
         if (!get_entries(listing, first, last, &entries))
             return FL__EXIT_UNREACHABLE;
         print_piece(listing, &entries, first == listing->first);
@@ -129,6 +139,42 @@ static int print_json(const struct listing *listing)
     fl__json_print(json, FL__EXIT_OK);
     fl__entries_release(&entries);
     return FL__EXIT_OK;
+}
+
+/* Prints an object on one line, without its last `omitted` characters, and deletes it. */
+static bool print_json_part(cJSON *json, const char *before, size_t omitted)
+{
+    char *text = cJSON_PrintUnformatted(json);
+    cJSON_Delete(json);
+    if (text == NULL)
+        return false;
+    printf("%s%.*s", before, (int)(strlen(text) - omitted), text);
+    free(text);
+    return true;
+}
+
+/* The same fields and those of the directory, in pieces: the log may be larger than the memory. */
+static int stream_json(const struct listing *listing)
+{
+    cJSON *json = cJSON_CreateObject();
+    cJSON_AddStringToObject(json, "node", listing->view->name);
+    fl__json_add_integer(json, "last", listing->view->last);
+    fl__json_add_integer(json, "commit", listing->stored->log->commit);
+    fl__stored_add_json(listing->stored, json);
+    bool good = cJSON_AddArrayToObject(json, "entries") != NULL;
+    good = print_json_part(json, "", strlen("]}")) && good;
+    for (fl_index first = listing->first, last; good && first <= listing->last; first = last + 1) {
+        struct fl__entries entries;
+        last = end_of_piece(listing, first);
+        good = get_entries(listing, first, last, &entries);
+        for (size_t i = 0; good && i < entries.count; i++)
+            good = print_json_part(entry_as_json(&entries.list[i]),
+                                   i == 0 && first == listing->first ? "\n" : ",\n", 0);
+        fl__entries_release(&entries);
+    }
+    if (good)
+        printf("\n]}\n");
+    return good ? FL__EXIT_OK : FL__EXIT_REFUSED;
 }
 
 /* ------------------------------------------------------------------------------------------- what to show */
@@ -184,9 +230,60 @@ static int show(struct fl__survey *survey, const struct fl__asker *asker, const 
     return fl__json_is_wanted(&call->settings) ? print_json(&listing) : print_text(&listing);
 }
 
+static int show_stored(struct fl__stored *stored, const struct fl__settings *settings)
+{
+    const struct fl_stored_log *log = stored->log;
+    struct fl__view view = {.term = log->term, .last = log->last, .compacted = log->compacted};
+    struct listing listing = {.settings = settings, .stored = stored, .view = &view};
+    memcpy(view.name, log->name, sizeof view.name);
+    const int code = choose_range(&listing);
+    if (code != FL__EXIT_OK)
+        return code;
+    if (fl__json_is_wanted(settings))
+        return stream_json(&listing);
+    fl__stored_print(stored);
+    return print_text(&listing);
+}
+
+/* The directories that the command line names; 0: it names a running node. Names and addresses have no
+ * slash. A bare word is a directory only if no cluster is named, and a stopped node's data is there. */
+static unsigned find_directories(const struct fl__command_line *call, const char *out[FL_MEMBERS_MAX])
+{
+    const char *local = fl__settings_text(&call->settings, "dir");
+    const bool has_dir = fl__settings_given(&call->settings, "dir");
+    const bool has_nodes = fl__settings_text(&call->settings, "node") != NULL;
+    const bool has_cluster = has_nodes || fl__directory_has(local, FL__STATE_FILE);
+    if (call->argument_count == 0) {
+        out[0] = local;
+        return has_dir && !has_cluster && fl__directory_has(local, "identity");
+    }
+    for (unsigned k = 0; k < call->argument_count; k++)
+        out[k] = call->arguments[k];
+    if (call->argument_count > 1 || strchr(out[0], '/') != NULL)
+        return call->argument_count;
+    return !has_dir && !has_cluster && fl__directory_has(out[0], "identity") && !fl__stored_is_in_use(out[0]);
+}
+
 static int run_log(const struct fl__command_line *call)
 {
-    return fl__survey_act(call, 0, show);
+    const char *directories[FL_MEMBERS_MAX];
+    struct fl__stored list[FL_MEMBERS_MAX];
+    const unsigned count = find_directories(call, directories);
+    unsigned opened = 0;
+    int code = FL__EXIT_REFUSED;
+    if (count == 0)
+        return fl__survey_act(call, 0, show);
+    if (count == 1 && fl__settings_flag(&call->settings, "diff"))
+        return fl__say_usage("--diff needs the data directories of at least two nodes",
+                             "name them: fairlead log --diff PATH1 PATH2");
+    while (opened < count && fl__stored_open(list, opened, directories[opened]))
+        opened++;
+    if (opened == count)
+        code =
+            count == 1 ? show_stored(list, &call->settings) : fl__diff_stored(list, count, &call->settings);
+    while (opened > 0)
+        fl__stored_close(&list[--opened]);
+    return code;
 }
 
 /* --------------------------------------------------------------------------------------------------- verb */
@@ -213,13 +310,15 @@ static const struct fl__option log_options[] = {
 
 const struct fl__verb fl__verb_log = {
     .name = "log",
-    .arguments = "[NODE]",
-    .arguments_max = 1,
+    .arguments = "[NODE | PATH...]",
+    .arguments_max = FL_MEMBERS_MAX,
     .summary = "show log entries; --diff shows where the nodes differ",
     .options = log_options,
     .run = run_log,
     .notes =
         "Prints the entries of one node's log, whether committed or not. Without NODE it is the leader's "
         "log. With --diff it shows the logs of all nodes side by side, from where they differ, with the "
-        "leader's log first. It also describes how they differ.",
+        "leader's log first. It also describes how they differ.\n\n"
+        "With PATH it reads the data directory of a stopped node, of any application, and changes nothing. "
+        "With several it shows where their logs differ. Write ./n1 if n1 is also the name of a node.",
 };

@@ -148,6 +148,14 @@ void fl__diff_sentence(const struct fl__strip *first, const struct fl__strip *st
     unsigned long long next = (unsigned long long)strip->agrees + 1;
     const char *them = extra == 1 ? "it" : "them";
     char own[40], others[40], fate[FL_NAME_MAX + 40] = "";
+    if (strip->is_foreign) {
+        snprintf(out, size, "%s: belongs to another cluster than %s; ", strip->name, first->name);
+        if (strip->agrees == 0)
+            fl__text_append(out, size, "", "the logs have nothing in common");
+        else
+            fl__text_append(out, size, "", "no difference was found up to entry %llu", next - 1);
+        return;
+    }
     if (strip->has_other_history) {
         snprintf(out, size,
                  "%s: has another history than %s from %llu on, which is never repaired automatically [FL%d]",

@@ -10,13 +10,17 @@
 #include <stdio.h>
 
 struct fl__command_line;
+struct fl__settings;
+struct fl__stored;
 struct fl__survey;
 
 /* One log in the picture of Figure 7. */
 struct fl__strip {
     char name[FL_NAME_MAX];
     const struct fl__view *view;
+    struct fl__stored *stored; /* NULL: its node is asked. */
     bool leads;
+    bool is_foreign;        /* It belongs to another cluster than the first strip's log. */
     bool has_other_history; /* Its node reports a mismatch, which terms may not show. */
     fl_index last, commit;
     fl_index agrees; /* Up to here it equals the first strip's log. */
@@ -35,6 +39,8 @@ struct fl__picture {
 
 int fl__diff(const struct fl__asker *asker, const struct fl__survey *survey,
              const struct fl__command_line *call);
+/* The same for the logs of stopped nodes. */
+int fl__diff_stored(struct fl__stored *list, unsigned count, const struct fl__settings *settings);
 /* Up to where two logs agree. Terms never decrease along a log, and logs that agree in a term agree in all
  * before it (paper §5.3), so looking at log2(last) places is enough. term_at returns 0 if it cannot tell;
  * then *known is false. */

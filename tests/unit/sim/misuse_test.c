@@ -36,6 +36,7 @@ struct scene {
     struct fl_raft *raft;
     struct fl_tls_keys *keys;
     struct fl_batch *batch;
+    struct fl_stored_log *stored;
     struct fl_raft_config config;
     struct fl_node_options options;
     struct fl_sim_life life;
@@ -155,6 +156,12 @@ static void open_node(struct scene *s, struct fl_io *io, const char *directory, 
     s->options.directory = directory;
     if (fl_node_open(&s->node, io, &s->options, with, &report) != FL_OK)
         fail_msg("%s", report.text);
+}
+
+static struct fl_stored_log *open_stored(struct scene *s)
+{
+    assert_int_equal(fl_stored_log_open(&s->stored, s->io, "data", NULL), FL_OK);
+    return s->stored;
 }
 
 static struct scene *create_scene(void)
