@@ -18,7 +18,9 @@
 #include "host/members/change.h"
 #include "host/members/change_request.h"
 #include "host/members/founding.h"
+#include "host/members/joins.h"
 #include "host/members/locate.h"
+#include "host/members/unlisted.h"
 #include "host/node/clock_sync.h"
 #include "host/node/configuration.h"
 #include "host/node/core_status.h"
@@ -354,6 +356,8 @@ static void free_node(struct fl_node *node)
     fl__apply_release(node);
     fl__on_disk_destroy(node);
     fl__look_destroy(node);
+    fl__joins_destroy(node);
+    fl__unlisted_destroy(node);
     fl__wall_release(&node->wall);
     for (size_t k = MODULE_COUNT; k-- > 0;)
         modules[k].destroy(node);

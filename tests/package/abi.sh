@@ -22,7 +22,7 @@ cd "$scratch"
 # These may grow: the library allocates them and lends them for a call, or they lie in the union of fl_work, which has room.
 lent="fl_entry fl_node_event fl_log_line fl_snapshot_view fl_remains fl_persist fl_send fl_answer fl_read fl_note"
 
-printf '#include <fairlead/discovery.h>\n#include <fairlead/placement.h>\n#include <fairlead/tls.h>\n' >all.h
+printf '#include <fairlead/discovery.h>\n#include <fairlead/member.h>\n#include <fairlead/placement.h>\n#include <fairlead/tls.h>\n' >all.h
 clang -E -P -I"$include" -x c all.h >all.c
 {
     # Each struct is used once, for its layout to be told.
@@ -39,7 +39,7 @@ clang -std=c11 -fsyntax-only -Xclang -fdump-record-layouts used.c | awk -v lent=
 tr '\n' ' ' <all.c | grep -oE 'enum [a-z_]+ *\{[^}]*\}' | sed 's/.*{//; s/}//' | tr ',' '\n' |
     sed -n 's/^ *\([A-Z][A-Z_0-9]*\).*/\1/p' | grep -v '_KINDS$' >constants
 {
-    printf '#include <fairlead/discovery.h>\n#include <fairlead/placement.h>\n#include <stdio.h>\nint main(void)\n{\n'
+    printf '#include <fairlead/discovery.h>\n#include <fairlead/member.h>\n#include <fairlead/placement.h>\n#include <stdio.h>\nint main(void)\n{\n'
     sed 's/.*/printf("constant & %d\\n", (int)&);/' constants
     echo '}'
 } >constants.c

@@ -18,9 +18,9 @@ await() { # PATTERN FILE
     exit 1
 }
 
-start() { # PROGRAM CERTIFICATES NUMBER
+start() { # PROGRAM CERTIFICATES NUMBER [FOURTH-ADDRESS]
     : >"$2-$3.log"
-    "$1" --tls "$2" "data-$2-$3" "$3" 127.0.0.1:22321 127.0.0.1:22322 127.0.0.1:22323 >"$2-$3.log" 2>&1 &
+    "$1" --tls "$2" "data-$2-$3" "$3" 127.0.0.1:22321 127.0.0.1:22322 127.0.0.1:22323 ${4:+"$4"} >"$2-$3.log" 2>&1 &
     processes="$processes $!"
 }
 
@@ -36,3 +36,16 @@ start "$4" own 3
 for number in 1 2 3; do
     await "the counter is [1-9]" "own-$number.log"
 done
+
+# A fourth node joins with a longer list, and the third replaces itself after the loss of its directory.
+kill $!
+wait $!
+rm -r data-own-3
+start "$4" own 3
+"$1" tls init node-4 --dir own >/dev/null
+start "$2" own 4 127.0.0.1:22324
+for number in 3 4; do
+    await "has found the cluster" "own-$number.log"
+    await "the counter is [1-9]" "own-$number.log"
+done
+await "lacks the voters node-4" own-1.log

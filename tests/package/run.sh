@@ -25,7 +25,7 @@ expect() { # WANTED COMMAND...
 cmake --install "$build" --prefix "$scratch/first" >"$scratch/log" || fail "$(cat "$scratch/log")"
 mv "$scratch/first" "$scratch/moved"
 prefix=$scratch/moved
-for file in bin/fairlead include/fairlead/raft.h include/fairlead/io.h include/fairlead/node.h include/fairlead/inspect.h include/fairlead/backup.h include/fairlead/on_disk.h include/fairlead/groups.h include/fairlead/discovery.h include/fairlead/placement.h include/fairlead/tls.h include/fairlead/event.h include/fairlead/sim.h \
+for file in bin/fairlead include/fairlead/raft.h include/fairlead/io.h include/fairlead/node.h include/fairlead/inspect.h include/fairlead/backup.h include/fairlead/on_disk.h include/fairlead/groups.h include/fairlead/discovery.h include/fairlead/member.h include/fairlead/placement.h include/fairlead/tls.h include/fairlead/event.h include/fairlead/sim.h \
     share/man/man1/fairlead.1 share/man/man3/libfairlead.3 share/man/man5/fairlead.conf.5 \
     share/man/man7/fairlead-errors.7 share/doc/fairlead/NOTICE share/doc/fairlead/reference/events.md share/doc/fairlead/reference/scenarios.md \
     share/doc/fairlead/examples/counter.c share/doc/fairlead/examples/counter_sim.c share/doc/fairlead/examples/lease_sim.c share/doc/fairlead/examples/words.c \

@@ -87,9 +87,25 @@ async function checkErrors() {
   await hasThreeJobs(nodes[1]);
 }
 
+// Three empty nodes create a cluster. One loses its whole directory, and replaces itself.
+async function checkList() {
+  [1, 2, 3].forEach(startNode);
+  await add(nodes[3], jobs('listed', 10));
+  await finish(nodes[3]);
+  rmSync(path('n3'), { recursive: true });
+  assert.deepEqual(await send(startNode(3), ['!count']), ['10 jobs']);
+  for (const node of nodes.slice(1)) await finish(node);
+  for (const name of ['n1', 'n2', 'n3']) rmSync(path(name), { recursive: true });
+}
+
 try {
+  await checkList();
+
   // An existing database: that of another cluster, with one node.
   const expected = jobs('old', 300, 10000);
+  mkdirSync(path('old'));
+  sql('old', 'CREATE TABLE jobs (id INTEGER PRIMARY KEY, job TEXT)');
+  assert.equal(spawnSync(program, ['--bootstrap', path('old'), ADDRESSES[0]], { stdio: 'inherit' }).status, 0);
   assert.equal(runAlone(path('old'), expected.join('\n')).status, 0);
   mkdirSync(path('n1'));
   copyFileSync(path('old', 'state.db'), path('n1', 'state.db'));

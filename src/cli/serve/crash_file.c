@@ -117,3 +117,10 @@ void fl__crash_file_close(struct fl_node_options *options)
     munmap(options->crash_record, SIZE);
     options->crash_record = NULL;
 }
+
+void fl__crash_file_delete(const char *directory)
+{
+    char path[PATH_MAX];
+    if ((size_t)snprintf(path, sizeof path, "%s/crashes", directory) < sizeof path)
+        (void)unlink(path);
+}

@@ -12,5 +12,6 @@ void fl__crash_file_open(const struct fl_node_options *options);
 /* After the node is opened: makes the file if there was none. False, with errno: deaths are not counted. */
 bool fl__crash_file_create(const struct fl_node_options *options);
 void fl__crash_file_close(struct fl_node_options *options); /* After the node is closed. */
+void fl__crash_file_delete(const char *directory);          /* Of a closed node that gives up its log. */
 
 #endif

@@ -9,6 +9,7 @@
  * answer. So it owns what it works with; the last who lets go of that frees it. */
 #include "cli/serve/join.h"
 
+#include "admin/member/peer_join.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
 #include "cli/common/node_access.h"
@@ -34,7 +35,8 @@ struct fl__joiner {
     struct fl__serve_log *log; /* Under the mutex; NULL: the node is stopping. */
     unsigned holders;          /* Likewise: the thread, and whoever stops the node. */
     /* Likewise, for --members: */
-    bool is_done, is_refused_for_log;
+    bool is_done;
+    enum fl_change_refusal refusal;
     char waiting[FL__PROBLEM_SIZE + 464];           /* The line that was logged last. */
     struct fl_node_member contacts[FL_MEMBERS_MAX]; /* Members to ask next. */
     unsigned contact_count;
@@ -271,7 +273,7 @@ static void say_reason(struct fl__joiner *joiner, const struct fl__outcome *outc
     say(joiner, FL_LOG_WARN, line);
     pthread_mutex_lock(&joiner->mutex);
     snprintf(joiner->waiting, sizeof joiner->waiting, "%s", line);
-    joiner->is_refused_for_log = outcome->why == FL_CHANGE_USED;
+    joiner->refusal = outcome->why;
     pthread_mutex_unlock(&joiner->mutex);
 }
 
@@ -456,30 +458,20 @@ struct fl__joiner *fl__join_start_listed(struct fl_node *node, const struct fl_n
 
 void fl__join_use_contacts(struct fl__joiner *joiner, const struct fl_node_member *contacts, unsigned count)
 {
-    if (joiner == NULL)
-        return;
     pthread_mutex_lock(&joiner->mutex);
     memcpy(joiner->contacts, contacts, count * sizeof *contacts);
     joiner->contact_count = count;
     pthread_mutex_unlock(&joiner->mutex);
 }
 
-bool fl__join_is_done(struct fl__joiner *joiner, char *why, size_t size)
+void fl__join_progress_of(struct fl__joiner *joiner, struct fl__join_progress *out)
 {
     pthread_mutex_lock(&joiner->mutex);
-    const bool is_done = joiner->is_done;
-    snprintf(why, size, "%s",
+    out->is_added = joiner->is_done;
+    out->refusal = joiner->is_done ? FL_CHANGE_NOT_REFUSED : joiner->refusal;
+    snprintf(out->why, sizeof out->why, "%.*s", (int)sizeof out->why - 1,
              joiner->waiting[0] != '\0' ? joiner->waiting : "waits for the leader to add it");
     pthread_mutex_unlock(&joiner->mutex);
-    return is_done;
-}
-
-bool fl__join_is_refused_for_log(struct fl__joiner *joiner)
-{
-    pthread_mutex_lock(&joiner->mutex);
-    const bool is_refused = joiner->is_refused_for_log && !joiner->is_done;
-    pthread_mutex_unlock(&joiner->mutex);
-    return is_refused;
 }
 
 void fl__join_stop(struct fl__joiner *joiner)

@@ -8,6 +8,7 @@
 #include <fairlead/backup.h>
 
 struct fl__asker;
+struct fl__join_progress;
 struct fl__joiner;
 struct fl__serve_log;
 struct fl__settings;
@@ -38,12 +39,9 @@ void fl__join_stop(struct fl__joiner *joiner); /* Does not wait. NULL is allowed
 struct fl__joiner *fl__join_start_listed(struct fl_node *node, const struct fl_node_options *options,
                                          const struct fl__settings *settings, const char *password,
                                          struct fl__serve_log *log);
-/* The thread's next attempt begins at the client addresses of these members. A NULL joiner is allowed. */
+/* The thread's next attempt begins at the client addresses of these members. */
 void fl__join_use_contacts(struct fl__joiner *joiner, const struct fl_node_member *contacts, unsigned count);
-/* Whether the leader has added the node. Until then, `why` says what the node waits for. */
-bool fl__join_is_done(struct fl__joiner *joiner, char *why, size_t size);
-/* Whether the leader's last answer was that the node has a log and is no member. */
-bool fl__join_is_refused_for_log(struct fl__joiner *joiner);
+void fl__join_progress_of(struct fl__joiner *joiner, struct fl__join_progress *out);
 
 /* The credentials with which a joining node logs in. Release *asker also after a failure. */
 bool fl__join_make_asker(struct fl__asker *asker, const struct fl__settings *settings, const char *password);

@@ -165,7 +165,7 @@ static void set_node(struct serving *serving)
     const char *successor = fl__settings_text(settings, "ignore-successor");
     if (successor != NULL && fl__value_cluster_id(successor, serving->ignored_successor))
         node->ignored_successor = serving->ignored_successor;
-    serving->list.count = fl__addresses_read(settings, "members", serving->list.members);
+    serving->list.listed.member_count = fl__addresses_read(settings, "members", serving->list.listed.members);
     set_founding(serving);
     set_advertise(serving);
 }
@@ -281,7 +281,8 @@ static bool directory_is_known(struct serving *serving)
     const struct fl__settings *settings = serving->settings;
     const char *dir = fl__settings_text(settings, "dir");
     const int error = fl__directory_has(dir, "identity") ? 0 : errno;
-    if (error == 0 || fl__settings_text(settings, "bootstrap") != NULL || serving->list.count > 0)
+    if (error == 0 || fl__settings_text(settings, "bootstrap") != NULL ||
+        serving->list.listed.member_count > 0)
         return true;
     if (error != ENOENT) {
         fl__say_error(FL__CODE_SERVE, "the data directory %s cannot be read", dir);
@@ -471,7 +472,7 @@ static int discover(struct serving *serving, struct fl_error_report *report)
     struct fl__member_list *list = &serving->list;
     list->settings = serving->settings;
     list->password = serving->password;
-    list->certified_id = shown->is_member ? shown->cluster_id : NULL;
+    list->listed.cluster_id = shown->is_member ? shown->cluster_id : NULL;
     list->log = &serving->log;
     list->io = serving->io;
     list->server = serving->server;
@@ -531,7 +532,7 @@ static int run(struct serving *serving)
         return say_open_failed(serving->settings, &report);
     fl__memory_room_report(&serving->room, serving->settings, serving->options.memory_max, &serving->log);
     report.error = load(serving, &report);
-    if (report.error == FL_ESTOPPED && serving->list.count > 0) {
+    if (report.error == FL_ESTOPPED && serving->list.listed.member_count > 0) {
         fl__serve_log_line(&serving->log, FL_LOG_INFO, "stopping");
     } else if (report.error != FL_OK) {
         code = say_open_failed(serving->settings, &report);
@@ -562,6 +563,8 @@ static int run(struct serving *serving)
     stop(serving);
     fl__password_watch_stop(watch);
     fl__disk_recovery_stop(&serving->disk);
+    if (fl__member_list_end(&serving->list, &report) != FL_OK)
+        code = say_open_failed(serving->settings, &report);
     return serving->disk.is_recovered ? FL__EXIT_REFUSED : code;
 }
 

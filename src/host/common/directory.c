@@ -29,21 +29,29 @@ int64_t fl__directory_sync_parent(struct fl_io *io, const char *path)
     return io->vtable->wait(io, &op);
 }
 
-int fl__directory_lock(struct fl_io *io, const char *directory, struct fl_io_file **lock,
-                       struct fl_error_report *report)
+int fl__directory_create(struct fl_io *io, const char *directory, struct fl_error_report *report)
 {
-    struct fl_io_op op = {0};
-    char path[FL__PATH_MAX];
     if (!io->vtable->lock)
         return fl__report(
             report, FL_EINVAL,
             "this engine has no files\n  do     pass a TLS engine as `network`, and the engine below it as `io`");
-    int64_t result = make_directory(io, directory);
+    const int64_t result = make_directory(io, directory);
     if (result < 0)
         return fl__report(report, (int)result,
                           "the data directory %s cannot be created: %s\n"
                           "  do     make sure that its parent exists and can be written to",
                           directory, fl_error_text((int)result));
+    return FL_OK;
+}
+
+int fl__directory_lock(struct fl_io *io, const char *directory, struct fl_io_file **lock,
+                       struct fl_error_report *report)
+{
+    struct fl_io_op op = {0};
+    char path[FL__PATH_MAX];
+    int64_t result = fl__directory_create(io, directory, report);
+    if (result != FL_OK)
+        return (int)result;
     (void)snprintf(path, sizeof path, "%s/lock", directory);
     io->vtable->lock(io, &op, path);
     result = io->vtable->wait(io, &op);

@@ -11,6 +11,8 @@ struct fl_error_report;
 struct fl_io;
 struct fl_io_file;
 
+/* Creates the directory if it is missing. */
+FL_MUST_USE int fl__directory_create(struct fl_io *io, const char *directory, struct fl_error_report *report);
 /* Creates the directory if it is missing, and keeps other processes out until *lock is closed. */
 FL_MUST_USE int fl__directory_lock(struct fl_io *io, const char *directory, struct fl_io_file **lock,
                                    struct fl_error_report *report);

@@ -380,6 +380,9 @@ static enum fl__verdict plan_arrival(struct fl_node *node, const struct fl__rost
     if (request->what == FL_CHANGE_ADDRESS && !named)
         return refuse(request, FL_CHANGE_NO_MEMBER, request->name);
     uint32_t k = request->id != 0 ? fl__roster_place(now, request->id) : now->count;
+    if (k < now->count &&
+        strcmp(now->members[k].name, request->name) != 0) /* A joining node states its id. */
+        return refuse(request, FL_CHANGE_OTHER_NAME, now->members[k].name);
     bool is_known = request->probe && request->probe->is_answered;
     if (k == now->count && !is_known)
         return FL__VERDICT_ASKS;

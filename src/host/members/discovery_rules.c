@@ -181,7 +181,9 @@ static void plan_join(const struct fl__sightings *sightings, const struct fl__he
 {
     *out = (struct fl_discovery_plan){.step = FL_DISCOVERY_JOIN};
     memcpy(out->cluster_id, led->cluster_id, sizeof out->cluster_id);
-    if (sightings->has_certificate && memcmp(sightings->cluster_id, led->cluster_id, 16) != 0)
+    out->ancestry = led->ancestry;
+    if (out->ancestry.count == 0 && sightings->has_certificate &&
+        memcmp(sightings->cluster_id, led->cluster_id, 16) != 0)
         memcpy(out->ancestry.cluster_ids[out->ancestry.count++], sightings->cluster_id, 16);
     for (uint32_t k = 0; k < sightings->member_count; k++) {
         const struct fl__hello *hello = &sightings->answers[k].hello;

@@ -6,6 +6,7 @@
 #ifndef FL_HOST_NET_FRAME_H
 #define FL_HOST_NET_FRAME_H
 
+#include <fairlead/backup.h>
 #include <fairlead/placement.h>
 
 #include "host/common/limits.h"
@@ -58,6 +59,17 @@ struct fl__edition {
 
 #define FL__HOST_MAX 46 /* Of an IP address as text, with its terminator. */
 
+/* What has become of a request to join: see members/joins.h. Numbers are part of the format. */
+struct fl__join_answer {
+    enum fl__join_state {
+        FL__JOIN_IGNORED = 0, /* The node takes no such requests. */
+        FL__JOIN_PENDING = 1,
+        FL__JOIN_ENDED = 2,
+    } state;
+    int result; /* With FL__JOIN_ENDED, these two are those of struct fl_change_outcome. */
+    enum fl_change_refusal why;
+};
+
 struct fl__hello {
     uint16_t protocol_min, protocol_max;
     bool founded;
@@ -85,6 +97,10 @@ struct fl__hello {
     /* Since 0.7.0. */
     bool has_served_beside_successor; /* See node/succession.c. */
     char application[FL_NAME_MAX];    /* Empty: not sent. */
+    /* Since 0.8.0. The first two are of a probe, the others of its answer. */
+    bool asks_to_join, joins_as_learner;
+    struct fl__join_answer join;
+    struct fl_ancestry ancestry; /* If it does not fit, the oldest and the newest ids are sent. */
 };
 /* Whether the sender says that it has a leader. Versions before 0.3.0 say nothing about that. */
 bool fl__hello_has_leader(const struct fl__hello *hello);

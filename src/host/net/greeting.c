@@ -51,7 +51,9 @@ static bool may_have_pass(struct fl__transport *transport, const struct fl__chan
     return channel->slot && (channel->is_greeted || has_certificate_of_slot(transport, channel));
 }
 
-void fl__greeting_send(struct fl__transport *transport, struct fl__channel *channel, const char *target)
+/* `question` is the probe that this greeting answers, or NULL. */
+static void send_hello(struct fl__transport *transport, struct fl__channel *channel, const char *target,
+                       const struct fl__hello *question)
 {
     struct fl__buffer *control = fl__channel_control(channel);
     if (!control)
@@ -62,10 +64,19 @@ void fl__greeting_send(struct fl__transport *transport, struct fl__channel *chan
     const struct fl__slot *slot = channel->slot;
     hello.target_id = target[0] != '\0' && slot && slot->is_listed ? slot->member.id : 0;
     hello.is_question = channel->probe != NULL;
+    hello.asks_to_join = channel->probe && channel->probe->asks_to_join;
+    hello.joins_as_learner = channel->probe && channel->probe->joins_as_learner;
+    if (question && transport->events->on_question)
+        transport->events->on_question(transport->context, question, &hello);
     fl__address_hints_tell(transport, channel, &hello);
     if (!may_have_pass(transport, channel))
         hello.pass = 0;
     fl__frame_put_hello(control, &hello);
+}
+
+void fl__greeting_send(struct fl__transport *transport, struct fl__channel *channel, const char *target)
+{
+    send_hello(transport, channel, target, NULL);
 }
 
 /* -------------------------------------------------------------------------------------------------- words */
@@ -501,7 +512,7 @@ static int on_question(struct fl__transport *transport, struct fl__channel *chan
         fl__probe_answered(channel->probe, hello);
         return FL_OK;
     }
-    fl__greeting_send(transport, channel, "");
+    send_hello(transport, channel, "", hello);
     fl__channel_finish(channel, transport->io->vtable->now(transport->io) + FINISH_MAX_US);
     return FL_OK;
 }

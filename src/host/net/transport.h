@@ -33,6 +33,8 @@ struct fl__transport_events {
     struct fl__replica *(*claim_replica)(void *context, uint32_t number);
     /* The member has answered at its logged address that it was recovered as this cluster. */
     void (*on_successor)(void *context, const struct fl__slot *slot, const uint8_t cluster_id[16]);
+    /* A probe has come. `answer` is filled in by fill_hello(), and may be completed. May be NULL. */
+    void (*on_question)(void *context, const struct fl__hello *question, struct fl__hello *answer);
 };
 
 struct fl__transport {

@@ -39,6 +39,7 @@ struct fl__configuration;
 struct fl__driver;
 struct fl__fingerprint_file;
 struct fl__founding;
+struct fl__joins;
 struct fl__lease;
 struct fl__lease_record;
 struct fl__level;
@@ -53,6 +54,7 @@ struct fl__snapshot_tasks;
 struct fl__succession;
 struct fl__successor_record;
 struct fl__tickets;
+struct fl__unlisted;
 
 #define FL__FORWARD_WINDOW ((uint64_t)4 << 20)  /* Bytes of forwarded commands that are unanswered. */
 #define FL__FORWARD_FRAME_MAX ((size_t)1 << 20) /* A frame of commands is closed beyond this. */
@@ -109,6 +111,8 @@ struct fl_node {
     struct fl__fingerprint_file *fingerprint_file; /* replication/fingerprint_file.c */
     struct fl__commands *commands;                 /* replication/forward.c */
     struct fl__founding *founding;                 /* members/founding.c */
+    struct fl__joins *joins;                       /* members/joins.c; NULL: it takes no requests to join */
+    struct fl__unlisted *unlisted;                 /* members/unlisted.c; NULL without a list */
     struct fl__member_change *change;              /* members/change.c */
     struct fl__changes *changes;                   /* members/change_request.c */
     struct fl__address_change *address_change;     /* members/address_change.c */

@@ -118,6 +118,7 @@ static const char *const names[FL__MARK_COUNT] = {
     [FL__MARK_LIST_GREW_LISTED] = "a cluster grew by nodes that were added to the list",
     [FL__MARK_LIST_GREW_UNLISTED] = "a cluster grew by nodes that no list names",
     [FL__MARK_LIST_RETURNED] = "a removed node stayed out with its data, and returned with an empty volume",
+    [FL__MARK_LIST_JOINED_ON_PEER_PORT] = "a node was added on its request at a peer port",
     [FL__MARK_LIST_NAMESAKE_WAITED] = "a node waited because a member of its name answered",
     [FL__MARK_LIST_NAMESAKE_REFUSED] = "a leader refused to replace a running member by its namesake",
     [FL__MARK_RETURNED] = "the leadership was transferred to a preferred member",

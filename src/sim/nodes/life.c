@@ -188,9 +188,9 @@ static void close_all(struct fl_sim_life *life)
         struct fl__life_node *node = &life->nodes[n];
         if (fl__node_runs(node))
             fl__node_die(node, true);
-        for (uint32_t k = 0; node->power == FL__POWER_DYING && !node->is_closed && k < 10000; k++)
+        for (uint32_t k = 0; node->power == FL__POWER_DYING && !fl__node_is_closed(node) && k < 10000; k++)
             fl__world_advance(life->world, FL__MILLISECOND);
-        fl_assert(node->power == FL__POWER_OFF || node->is_closed);
+        fl_assert(node->power == FL__POWER_OFF || fl__node_is_closed(node));
         fl__node_unplug(node);
         fl__disk_destroy(node->disk);
     }

@@ -42,6 +42,7 @@ void fl__listed_cluster_draw(struct fl_sim_life *life)
         life->nodes[n].start_at = fl__chance_octave(&chance, 1, 1500) * FL__MILLISECOND;
         life->nodes[n].is_halted = n >= list->listed_count;
     }
+    list->joins_on_peer_port = fl__chance_is(&chance, 500);
     list->namesake.listed = &list->processes[FL__LIFE_NODES_MAX];
     list->chance = chance;
 }

@@ -1,6 +1,6 @@
 /* listed_cluster.h - runs in which each node starts from one list of members, as with `serve --members`.
  *
- * listed_node.c is a node's process, and calls the real decision code of fairlead/discovery.h.
+ * listed_node.c is a node's process, and runs the library's startup.
  * listed_faults.c is the operator, who moves nodes, loses volumes and changes the members.
  * listed_rules.c has the invariants. This header has the state that they share. */
 #ifndef FL_SIM_NODES_LISTED_CLUSTER_H
@@ -12,11 +12,12 @@
 
 struct fl__listed_cluster {
     struct fl__chance chance;
-    uint32_t listed_count; /* The list names the first nodes. A process reads it once, when it starts. */
-    uint32_t edition;      /* Rises when a listed address changes. */
-    bool has_certificates; /* They fix the id of each cluster that the nodes create. */
-    fl_time_us quiet_us;   /* See struct fl_discovery_options. */
-    uint32_t members;      /* The nodes that should be voters, as bits. */
+    uint32_t listed_count;   /* The list names the first nodes. A process reads it once, when it starts. */
+    uint32_t edition;        /* Rises when a listed address changes. */
+    bool has_certificates;   /* They fix the id of each cluster that the nodes create. */
+    bool joins_on_peer_port; /* As embedded nodes do. Otherwise a request goes straight to the leader. */
+    fl_time_us quiet_us;     /* See struct fl_discovery_options. */
+    uint32_t members;        /* The nodes that should be voters, as bits. */
     fl_time_us work_at;
 
     /* What the operator knows, and the rules rely on. */

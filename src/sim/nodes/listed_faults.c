@@ -184,7 +184,7 @@ static void hand_out_list(struct episode *episode)
     for (uint32_t n = 0; n < episode->life->plan.count; n++) {
         const struct fl__life_node *node = &episode->life->nodes[n];
         if (fl__node_runs(node) && node->listed->edition != episode->list->edition &&
-            (node->listed->discovery || n >= episode->list->listed_count))
+            (fl__listed_node_is_discovering(node) || n >= episode->list->listed_count))
             stop(episode, 1u << n);
     }
 }
@@ -227,12 +227,6 @@ static void operate(struct episode *episode)
     for (uint32_t n = 0; n < episode->life->plan.count; n++)
         if (episode->life->nodes[n].power == FL__POWER_ON)
             remove_members(episode, episode->life->nodes[n].node);
-    for (uint32_t n = 0; n < episode->life->plan.count; n++) {
-        if (!fl__listed_node_must_start_again(&episode->life->nodes[n]))
-            continue;
-        fl__life_tell(&episode->life->nodes[n], "note", true, "was never added, and must start again");
-        lose_volumes(episode, 1u << n);
-    }
     if (episode->is_calm)
         hand_out_list(episode);
 }
@@ -569,8 +563,9 @@ static void start_namesake(struct episode *episode)
     fl__life_tell(node, "members", false, "gets a NAMESAKE");
     for (uint32_t k = 0; k < 4; k++) {
         run_for(episode, 4 * OPERATOR_EVERY_US, UINT64_MAX);
-        mark(episode, node->listed->discovery != NULL && k == 3, FL__MARK_LIST_NAMESAKE_WAITED);
-        mark(episode, node->listed->refusal == FL_CHANGE_IS_UP, FL__MARK_LIST_NAMESAKE_REFUSED);
+        mark(episode, fl__listed_node_is_discovering(node) && k == 3, FL__MARK_LIST_NAMESAKE_WAITED);
+        mark(episode, node->listed->startup.progress.refusal == FL_CHANGE_IS_UP,
+             FL__MARK_LIST_NAMESAKE_REFUSED);
         fl__life_transfer(life);
     }
     if (fl__node_runs(node))

@@ -157,8 +157,9 @@ void fl__listed_rules_fail_to_heal(struct fl_sim_life *life)
             snprintf(text + used, sizeof text - used, " %s knows %u voters of %u%s;", node->name,
                      (unsigned)fl__roster_voters(&open->roster), (unsigned)open->roster.count,
                      open->status.has_leader ? "" : " and no leader");
-        else if (node->listed->discovery)
-            snprintf(text + used, sizeof text - used, " %s %.40s;", node->name, node->listed->plan.why);
+        else if (fl__listed_node_is_discovering(node))
+            snprintf(text + used, sizeof text - used, " %s %.40s;", node->name,
+                     node->listed->startup.waiting);
     }
     fl__life_fail(life, "V17", text);
 }

@@ -148,9 +148,9 @@ void fl__node_await_off(struct fl__life_node *node)
 {
     if (node->power != FL__POWER_DYING)
         return;
-    for (uint32_t k = 0; !node->is_closed && k < 10000; k++)
+    for (uint32_t k = 0; !fl__node_is_closed(node) && k < 10000; k++)
         fl__world_advance(node->life->world, FL__MILLISECOND);
-    fl_assert(node->is_closed);
+    fl_assert(fl__node_is_closed(node));
     set_off(node, fl__life_now(node->life));
 }
 
@@ -178,7 +178,7 @@ static void open_node(struct fl__life_node *node)
         fl__life_tell(node, "restarted", false, "starts");
         fl__promises_recall(node);
         if (node->listed)
-            fl__listed_node_opened(node);
+            fl__listed_node_opened(node, &options);
         return;
     }
     fl__applications_check_directory(node);
@@ -240,6 +240,11 @@ void fl__node_closed(void *context)
     node->is_closed = true;
 }
 
+bool fl__node_is_closed(const struct fl__life_node *node)
+{
+    return node->is_closed && !(node->listed && fl__startup_is_busy(&node->listed->startup));
+}
+
 void fl__node_die_in(struct fl__life_node *node, uint64_t calls)
 {
     fl__memory_crash_at(node->io, fl__memory_calls(node->io) + calls);
@@ -255,6 +260,8 @@ void fl__node_die(struct fl__life_node *node, bool is_killed)
     node->is_closed = false;
     node->power = FL__POWER_DYING;
     fl__life_tell(node, "crashed", false, is_killed ? "is KILLED" : "loses POWER");
+    if (node->listed)
+        fl__startup_stop(&node->listed->startup);
     if (has_server)
         node->life->tenant->close(node);
     else
@@ -294,12 +301,12 @@ void fl__node_look_after(struct fl__life_node *node)
     if (fl__node_runs(node) && fl__memory_is_crashed(node->io))
         fl__node_die(node, node->is_killed);
     fl__deletions_check(node);
-    if (node->power == FL__POWER_DYING && node->is_closed)
+    if (node->power == FL__POWER_DYING && fl__node_is_closed(node))
         set_off(node, life->is_peace || node->restarts_at_once ? fl__life_now(life)
                                                                : fl__life_after(life, 300 * FL__MILLISECOND));
     if (fl__node_start_time(node) <= fl__life_now(life))
         start(node);
-    if (node->power == FL__POWER_NO_SERVER && node->listed->has_discovered)
+    if (node->power == FL__POWER_NO_SERVER && node->listed->startup.phase == FL__STARTUP_READY)
         open_node(node);
     if (life->is_founded || node->power != FL__POWER_ON)
         return;

@@ -29,6 +29,7 @@ void fl__node_lose_unsynced(struct fl__life_node *node);
 void fl__node_observe(struct fl__life_node *node, const struct fl_node_event *event);
 /* For the tenant to call, with the node. */
 void fl__node_closed(void *node);
+bool fl__node_is_closed(const struct fl__life_node *node); /* Its dying process has nothing in flight. */
 /* Takes its engine away, if it has one, and what was in flight there. */
 void fl__node_unplug(struct fl__life_node *node);
 struct fl_node_status fl__node_status_of(const struct fl__life_node *node);

@@ -246,13 +246,18 @@ static void fail_disk(struct fl__life_node *node)
     fl__life_tell(node, "damaged", false, "its disk FAILS from now on");
 }
 
+void fl__rot_forget(struct fl__life_node *node)
+{
+    node->spoken_term = node->granted_term = 0; /* Another member, who has said nothing yet. */
+    node->lost = (struct fl_run){0};
+    node->kept = 0;
+}
+
 void fl__rot_wipe(struct fl__life_node *node)
 {
     fl__disk_destroy(node->disk);
     node->disk = fl__disk_create();
-    node->spoken_term = node->granted_term = 0; /* Another member, who has said nothing yet. */
-    node->lost = (struct fl_run){0};
-    node->kept = 0;
+    fl__rot_forget(node);
     fl__life_tell(node, "damaged", false, "its disk is EMPTY");
 }
 

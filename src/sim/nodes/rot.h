@@ -15,5 +15,7 @@ void fl__rot_victim(struct fl_sim_life *life, enum fl_sim_fault fault);
 void fl__rot_fill(struct fl__life_node *node);
 /* A disk that runs does not answer. */
 void fl__rot_hang(struct fl__life_node *node);
+/* The node has given up its identity, so the checkers forget what it has promised. */
+void fl__rot_forget(struct fl__life_node *node);
 
 #endif

@@ -107,6 +107,7 @@ CALL(ALWAYS, fl_backup_read, IO, R("none"), R(NEW(struct fl_backup)), NULL, NULL
 CALL(ALWAYS, fl_backup_restore, IO, R("none"), R(&beginning), R(s->id), REPORT)
 CALL(ALWAYS, fl_node_recover, IO, R("data"), R(on_remains), NULL, R(s->id), REPORT)
 CALL(ALWAYS, fl_on_disk_bootstrap, IO, R(&beginning), R(s->id), NULL, NULL, REPORT)
+CALL(ALWAYS, fl_member_open, R(NEW(struct fl_node *)), IO, R(&s->options), R(NEW(struct fl_member_options)), R(&machine), REPORT)
 CALL(ALWAYS, fl_discovery_start, R(&s->discovery), IO, R(&s->options), R(&list), REPORT)
 CALL(ALWAYS, fl_discovery_plan, R(s->discovery), R(NEW(struct fl_discovery_plan)))
 CALL(ALWAYS, fl_discovery_answer_of, R(s->discovery), R("a:1"), R(s->id))

@@ -3,6 +3,7 @@
  *
  * In misuse_calls.inc, R() marks a pointer whose absence must be named, and O() one that may be NULL. */
 #include <fairlead/discovery.h>
+#include <fairlead/member.h>
 #include <fairlead/on_disk.h>
 #include <fairlead/placement.h>
 

@@ -78,7 +78,7 @@ TEST(test_a_founder_that_comes_too_late_becomes_a_voter)
 static bool has_log_without_its_addition(const struct fl__life_node *node)
 {
     const struct fl_node *open = fl__listed_cluster_open_node(node);
-    return open && node->listed->unnamed == open->identity.incarnation && !fl_discovery_needs_adding(open) &&
+    return open && node->listed->startup.directory.is_marked && !fl_discovery_needs_adding(open) &&
            !fl__roster_find(&open->roster, open->identity.incarnation);
 }
 

@@ -1,0 +1,142 @@
+/* peer_join.c - a joining node asks on the peer ports of the members to be added: see peer_join.h. */
+#include "admin/member/peer_join.h"
+
+#include "host/net/probe.h"
+#include "host/node/host.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#define POLL_US ((fl_time_us)50000)
+#define PENDING_MAX_US ((fl_time_us)10000000) /* Then the next contact is asked. */
+#define PAUSE_US ((fl_time_us)500000)
+#define PAUSE_MAX_US ((fl_time_us)10000000)
+
+static void set_why(struct fl__join_progress *progress, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+static void set_why(struct fl__join_progress *progress, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(progress->why, sizeof progress->why, format, arguments);
+    va_end(arguments);
+}
+
+static const char *explain_refusal(enum fl_change_refusal why)
+{
+    switch (why) {
+    case FL_CHANGE_BUSY:
+        return "another membership change is under way. It keeps trying";
+    case FL_CHANGE_NO_QUORUM:
+        return "no majority of the voters would be connected. Start the members that are down";
+    case FL_CHANGE_WEAKENS:
+        return "the cluster would tolerate fewer failures, because a member is down. Start or remove that "
+               "member";
+    case FL_CHANGE_IS_UP:
+        return "another node of this name is a working member. Stop one of the two";
+    case FL_CHANGE_EXISTS:
+        return "its address belongs to a member of another name. Give it another address, or that name and "
+               "an empty directory";
+    case FL_CHANGE_TOO_MANY:
+        return "the cluster has the largest number of members. Remove one";
+    case FL_CHANGE_UNREACHABLE:
+        return "the leader does not reach its peer port. Check its address, and the firewall";
+    case FL_CHANGE_OTHER_NAME:
+        return "the leader finds another node at its address. Correct that address";
+    case FL_CHANGE_CLUSTER:
+        return "the leader finds a node of another cluster or application at its address. Correct that "
+               "address, or start this node with an empty directory";
+    case FL_CHANGE_USED:
+        return "it has a log, and is no member. Start it with an empty directory";
+    case FL_CHANGE_VERSION:
+        return "this node or a member runs a version that is too old. Upgrade it";
+    default:
+        return "the leader refuses the change";
+    }
+}
+
+/* Sets the reason, and the pause before the next request. The pause grows while a refusal stays the same. */
+static void take_failure(struct fl__peer_join *join, const struct fl_node *node,
+                         struct fl__join_progress *progress)
+{
+    const struct fl__probe *probe = join->probe;
+    const struct fl__join_answer *answer = &probe->hello.join;
+    const bool is_repeated = answer->why == progress->refusal && answer->why > FL_CHANGE_BUSY;
+    const fl_time_us longer_us = join->pause_us + join->pause_us / 2;
+    join->pause_us = !is_repeated ? PAUSE_US : longer_us < PAUSE_MAX_US ? longer_us : PAUSE_MAX_US;
+    progress->refusal = answer->why;
+    if (probe->result != FL_OK)
+        set_why(progress, "cannot ask %s at %s to add it (%s). It keeps trying", probe->name, probe->address,
+                fl_error_text(probe->result));
+    else if (answer->state == FL__JOIN_IGNORED)
+        set_why(progress,
+                "waits to be added, because the members take no requests to join on their peer ports. Add it "
+                "on a member, as %s at %s",
+                node->identity.name, node->advertise);
+    else if (answer->why != FL_CHANGE_NOT_REFUSED)
+        set_why(progress, "was not added to the cluster as %s at %s: %s", node->identity.name,
+                node->advertise, explain_refusal(answer->why));
+    else if (answer->result == FL_EVERSION)
+        set_why(progress, "was not added to the cluster: the leader runs an older version. Upgrade it");
+    else
+        set_why(progress,
+                "waits to be added: its request has got no answer from a leader (%s). It keeps trying",
+                fl_error_text(answer->result));
+}
+
+static void take_answer(struct fl__peer_join *join, const struct fl_node *node, fl_time_us now,
+                        struct fl__join_progress *progress)
+{
+    const struct fl__join_answer *answer = &join->probe->hello.join;
+    if (answer->state == FL__JOIN_PENDING && join->pending_since == 0)
+        join->pending_since = now;
+    if (answer->state == FL__JOIN_PENDING && now - join->pending_since < PENDING_MAX_US) {
+        join->ask_at = now + POLL_US + (now - join->pending_since) / 4;
+        return;
+    }
+    join->pending_since = 0;
+    join->turn++;
+    if (answer->state == FL__JOIN_ENDED && answer->result == FL_OK) {
+        *progress = (struct fl__join_progress){.is_added = true};
+        fl__say(&node->log, FL_LOG_INFO, "was added to the cluster, and is catching up");
+    } else if (answer->state != FL__JOIN_PENDING) {
+        take_failure(join, node, progress);
+        join->ask_at = now + join->pause_us;
+    }
+}
+
+void fl__peer_join_step(struct fl__peer_join *join, struct fl_node *node,
+                        const struct fl_discovery_plan *plan, bool is_learner,
+                        struct fl__join_progress *progress)
+{
+    const fl_time_us now = node->io->vtable->now(node->io);
+    if (join->probe && join->probe->is_answered) {
+        take_answer(join, node, now, progress);
+        fl__peer_join_end(join);
+    }
+    if (progress->is_added || join->probe || now < join->ask_at || node->transport.is_closing)
+        return;
+    if (!plan) {
+        set_why(progress,
+                "waits to be added, but reaches no listed node that has a leader. Start the members");
+        return;
+    }
+    if (join->pause_us == 0) /* No request has failed yet. */
+        set_why(progress, "waits for the leader to add it");
+    const struct fl_node_member *contact = &plan->members[join->turn % plan->member_count];
+    join->probe = fl__probe_begin(&node->transport, contact->address, contact->name);
+    if (!join->probe)
+        return;
+    join->probe->asks_to_join = true;
+    join->probe->joins_as_learner = is_learner;
+    fl__probe_allow_lookup(join->probe);
+    fl__node_wake(node);
+}
+
+void fl__peer_join_end(struct fl__peer_join *join)
+{
+    if (join->probe)
+        fl__probe_end(join->probe);
+    join->probe = NULL;
+}

@@ -1,0 +1,565 @@
+/* member_open_test.c - fl_member_open() on the engine in memory. The call waits, so each process runs it on a
+ * coroutine, which pauses in the engine's wait(). The state machine counts its commands. */
+#include <fairlead/backup.h>
+#include <fairlead/member.h>
+
+#include "host/net/probe.h"
+#include "host/node/host.h"
+#include "io/fiber.h"
+#include "io/memory.h"
+#include "support/test.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SECOND ((fl_time_us)1000000)
+#define PROCESSES 5
+#define PENDING 1 /* The call has not returned. */
+#define THREE "n0=127.0.0.1:7000,n1=127.0.0.1:7001,n2=127.0.0.1:7002"
+#define FOUR THREE ",n3=127.0.0.1:7003"
+
+struct process {
+    struct fl_io_vtable vtable; /* First: the engine's, but for wait() and is_stopping(). */
+    struct fl__disk *disk;
+    struct fl_io *io;
+    struct fl__fiber *fiber;
+    struct fl_io_op *awaited;
+    bool is_stopping;
+    char name[8];
+    struct fl_node_options options;
+    struct fl_member_options member;
+    struct fl_node *node;
+    int result;
+    struct fl_error_report report;
+    uint64_t count, saved;
+    uint32_t openings, restarts;
+    char log[16384];
+};
+
+static struct fl__world *world;
+static struct process processes[PROCESSES];
+
+/* -------------------------------------------------------------------------------------------- the machine */
+
+static void apply(void *state, const struct fl_entry *entry, struct fl_request *request)
+{
+    struct process *process = state;
+    (void)request;
+    process->count += entry->data != NULL;
+}
+
+static void *take(void *state)
+{
+    struct process *process = state;
+    process->saved = process->count + 1;
+    return process;
+}
+
+static int64_t read_view(void *state, void *view, void *out, size_t size)
+{
+    struct process *process = state;
+    (void)view;
+    if (process->saved == 0 || size < sizeof process->saved)
+        return process->saved == 0 ? 0 : FL_EBUSY;
+    process->saved--;
+    memcpy(out, &process->saved, sizeof process->saved);
+    process->saved = 0;
+    return sizeof process->saved;
+}
+
+static void release(void *state, void *view)
+{
+    (void)state, (void)view;
+}
+
+static int load(void *state, const void *data, size_t size)
+{
+    struct process *process = state;
+    if (!data)
+        process->count = 0;
+    else if (size == sizeof process->count)
+        memcpy(&process->count, data, size);
+    return FL_OK;
+}
+
+static const struct fl_snapshots snapshots = {
+    .take = take, .read = read_view, .release = release, .load = load};
+
+static int on_opened(void *state, struct fl_node *node, struct fl_error_report *report)
+{
+    struct process *process = state;
+    (void)report;
+    process->openings++;
+    return node == process->node ? FL_OK : FL_EIO;
+}
+
+static void on_starts_over(void *state)
+{
+    struct process *process = state;
+    process->restarts += process->node == NULL;
+}
+
+static void on_line(void *context, int level, const char *line)
+{
+    struct process *process = context;
+    const size_t used = strlen(process->log);
+    if (getenv("FL_TEST_TRACE"))
+        printf("%9.3f %s %s\n", (double)fl__world_now(world) / SECOND, process->name, line);
+    if (level <= FL_LOG_INFO)
+        snprintf(process->log + used, sizeof process->log - used, "%s\n", line);
+}
+
+/* ------------------------------------------------------------------------------------------ the processes */
+
+static struct process *process_of(const struct fl_io *io)
+{
+    return (struct process *)(uintptr_t)io->vtable;
+}
+
+static int64_t pause_for(struct fl_io *io, struct fl_io_op *op)
+{
+    struct process *process = process_of(io);
+    process->awaited = op;
+    while (op->engine)
+        fl__fiber_pause(process->fiber);
+    process->awaited = NULL;
+    return op->result;
+}
+
+static bool is_stopping(struct fl_io *io)
+{
+    return process_of(io)->is_stopping || fl__memory_is_crashed(io);
+}
+
+static void open_member(void *context)
+{
+    struct process *process = context;
+    const struct fl_machine machine = {.state = process, .apply = apply};
+    process->result = fl_member_open(&process->node, process->io, &process->options, &process->member,
+                                     &machine, &process->report);
+}
+
+/* The process crashes in its call number `crash_at` on files, unless that is 0. */
+static struct process *start_crashing(uint32_t n, const char *list, uint64_t crash_at)
+{
+    struct process *process = &processes[n];
+    process->io = fl__memory_create(world, process->disk);
+    fl__memory_place(process->io, n + 1);
+    fl__memory_crash_at(process->io, crash_at);
+    process->vtable = *process->io->vtable;
+    process->vtable.wait = pause_for;
+    process->vtable.is_stopping = is_stopping;
+    process->io->vtable = &process->vtable;
+    process->member.list = list;
+    process->result = PENDING;
+    process->is_stopping = false;
+    process->count = process->openings = process->restarts = 0;
+    process->log[0] = '\0';
+    fl__fiber_run(process->fiber, open_member, process);
+    return process;
+}
+
+static struct process *start(uint32_t n, const char *list)
+{
+    return start_crashing(n, list, 0);
+}
+
+static void step(void)
+{
+    const fl_time_us next = fl__world_next(world), now = fl__world_now(world);
+    fl__world_advance(world, next <= now ? 0 : next - now < SECOND / 100 ? next - now : SECOND / 100);
+    for (struct process *process = processes; process < processes + PROCESSES; process++)
+        if (process->awaited && !process->awaited->engine)
+            fl__fiber_resume(process->fiber);
+}
+
+#define AWAIT(condition)                                                                                     \
+    for (const fl_time_us until = fl__world_now(world) + 60 * SECOND; !(condition); step())                  \
+    assert_true(fl__world_now(world) < until)
+
+static void run(fl_time_us duration)
+{
+    const fl_time_us end = fl__world_now(world) + duration;
+    AWAIT(fl__world_now(world) >= end);
+}
+
+static void on_closed(void *context)
+{
+    struct process *process = context;
+    process->node = NULL;
+}
+
+static void stop(uint32_t n)
+{
+    struct process *process = &processes[n];
+    if (!process->io)
+        return;
+    process->is_stopping = true;
+    AWAIT(process->result != PENDING);
+    if (process->result == FL_OK)
+        fl_node_close(process->node, on_closed, process);
+    else
+        assert_null(process->node);
+    AWAIT(!process->node);
+    assert_int_equal(fl__memory_open_files(process->io) + fl__memory_open_streams(process->io), 0);
+    fl__memory_destroy(process->io);
+    process->io = NULL;
+}
+
+static void replace_disk(uint32_t n, struct fl__disk *disk)
+{
+    fl__disk_destroy(processes[n].disk);
+    processes[n].disk = disk;
+}
+
+static void begin(void)
+{
+    world = fl__world_create(1);
+    fl__world_set(world, &(struct fl__world_settings){.file_time_us_max = 500, .network_time_us_max = 500});
+    for (uint32_t n = 0; n < PROCESSES; n++) {
+        struct process *process = &processes[n];
+        *process = (struct process){.disk = fl__disk_create(), .fiber = fl__fiber_create(false)};
+        snprintf(process->name, sizeof process->name, "n%u", n);
+        fl_node_options_init(&process->options);
+        process->options.directory = "data";
+        process->options.name = process->name;
+        process->options.application = "count";
+        process->options.segment_size = 64 << 10;
+        process->options.log = on_line;
+        process->options.log_context = process;
+        process->member =
+            (struct fl_member_options){.snapshots = &snapshots, .opened = on_opened, .quiet_us = SECOND};
+    }
+}
+
+static void end(void)
+{
+    for (uint32_t n = 0; n < PROCESSES; n++) {
+        stop(n);
+        fl__disk_destroy(processes[n].disk);
+        fl__fiber_destroy(processes[n].fiber);
+    }
+    fl__world_destroy(world);
+}
+
+static bool has_file(uint32_t n, const char *path)
+{
+    size_t size;
+    return fl__disk_bytes(processes[n].disk, path, &size) != NULL;
+}
+
+static bool says(uint32_t n, const char *text)
+{
+    return strstr(processes[n].log, text) != NULL;
+}
+
+/* Whether the first `count` processes are the members, all vote, and all have applied `commands`. */
+static bool is_whole(uint32_t count, uint64_t commands)
+{
+    for (const struct process *process = processes; process < processes + count; process++) {
+        if (process->result != FL_OK || process->count != commands || !process->node->status.has_leader)
+            return false;
+        const struct fl__roster *roster = &process->node->roster;
+        if (roster->count != count || fl__roster_voters(roster) != count || fl__roster_is_joint(roster) ||
+            !fl__roster_find(roster, process->node->identity.incarnation))
+            return false;
+    }
+    return true;
+}
+
+#define COMMANDS 40
+
+/* n0 leads. */
+static void bootstrap(void)
+{
+    static struct fl_request requests[COMMANDS];
+    for (uint32_t n = 0; n < 3; n++)
+        start(n, THREE);
+    AWAIT(is_whole(3, 0));
+    memset(requests, 0, sizeof requests);
+    for (uint32_t k = 0; k < COMMANDS; k++)
+        assert_int_equal(fl_node_propose(processes[1].node, &requests[k], "x", 1), FL_OK);
+    AWAIT(is_whole(3, COMMANDS));
+    if (processes[0].node->status.role != FL_LEADER)
+        assert_int_equal(fl_node_ask_transfer(processes[0].node, "n0", NULL, NULL), FL_OK);
+    AWAIT(processes[0].node->status.role == FL_LEADER);
+    run(SECOND);
+}
+
+/* ---------------------------------------------------------------------------------------------- the tests */
+
+TEST(test_empty_nodes_bootstrap_and_a_member_restarts_without_the_others)
+{
+    begin();
+    start(0, " n0 = 127.0.0.1:7000, n1=127.0.0.1:7001\n n2=127.0.0.1:7002, ");
+    AWAIT(says(0, "waits for n1 at 127.0.0.1:7001"));
+    stop(0);
+    assert_int_equal(processes[0].result, FL_ESTOPPED);
+    assert_false(has_file(0, "data/identity"));
+    bootstrap();
+    for (uint32_t n = 0; n < 3; n++) {
+        assert_false(has_file(n, "data/joining"));
+        stop(n);
+    }
+    const fl_time_us before = fl__world_now(world);
+    start(2, THREE);
+    AWAIT(processes[2].result == FL_OK);
+    assert_true(fl__world_now(world) - before < SECOND / 10);
+    start(0, THREE);
+    start(1, THREE);
+    AWAIT(is_whole(3, COMMANDS));
+    end();
+}
+
+TEST(test_a_node_joins_through_a_follower_and_the_lists_are_found_short)
+{
+    begin();
+    bootstrap();
+    start(3, "n2=127.0.0.1:7002,n3=127.0.0.1:7003");
+    processes[4].options.listen = "127.0.0.1:7004";
+    start(4, "n1=127.0.0.1:7001");
+    AWAIT(is_whole(5, COMMANDS));
+    assert_int_equal(processes[0].node->status.role, FL_LEADER);
+    assert_true(says(2, "passed on the request of n3"));
+    assert_false(has_file(3, "data/joining"));
+    AWAIT(says(3, "the member list lacks the voters n0, n1") && says(0, "lacks the voters n"));
+    end();
+}
+
+TEST(test_a_learner_joins_and_restarts_without_a_leader)
+{
+    begin();
+    bootstrap();
+    processes[3].member.is_learner = true;
+    start(3, FOUR);
+    AWAIT(processes[3].result == FL_OK);
+    run(3 * SECOND);
+    assert_int_equal(processes[0].node->roster.count, 4);
+    assert_int_equal(fl__roster_voters(&processes[0].node->roster), 3);
+    for (uint32_t n = 0; n < 4; n++)
+        stop(n);
+    start(3, FOUR);
+    AWAIT(processes[3].result == FL_OK);
+    end();
+}
+
+TEST(test_a_node_replaces_itself_although_it_crashes_at_any_step)
+{
+    bool has_crashed = true;
+    for (uint64_t call = 1; has_crashed; call++) {
+        begin();
+        bootstrap();
+        stop(2);
+        replace_disk(2, fl__disk_create());
+        struct process *process = start_crashing(2, THREE, call);
+        AWAIT(process->result != PENDING);
+        has_crashed = fl__memory_is_crashed(process->io);
+        stop(2);
+        replace_disk(2, fl__disk_after_power_loss(process->disk, FL__SURVIVES_SOME, call));
+        start(2, THREE);
+        AWAIT(is_whole(3, COMMANDS));
+        assert_false(has_file(2, "data/joining"));
+        end();
+    }
+}
+
+/* The leader adds n3 without a majority, sends it a part of the log, and fails. */
+static void overwrite_addition(void)
+{
+    processes[0].options.limits.message_entries = processes[0].options.limits.window_messages = 1;
+    bootstrap();
+    struct process *joiner = start(3, FOUR);
+    AWAIT(joiner->node);
+    for (uint32_t place = 2; place <= 3; place++)
+        fl__world_link(world, 1, place, false);
+    AWAIT(joiner->count > 0);
+    fl__memory_crash(processes[0].io);
+    stop(0);
+    fl__disk_overwrite(joiner->disk, "data/log-of-my-own", 0, "x", 1);
+    AWAIT(says(3, "starts again with an empty directory"));
+    assert_true(joiner->count > 0);
+    for (uint32_t place = 2; place <= 3; place++)
+        fl__world_link(world, 1, place, true);
+    start(0, THREE);
+}
+
+TEST(test_a_node_whose_addition_was_overwritten_starts_over_with_an_empty_machine)
+{
+    begin();
+    processes[3].member.starts_over = on_starts_over;
+    overwrite_addition();
+    AWAIT(is_whole(4, COMMANDS));
+    assert_int_equal(processes[3].openings, 2);
+    assert_int_equal(processes[3].restarts, 1);
+    assert_true(has_file(3, "data/log-of-my-own"));
+    end();
+}
+
+TEST(test_a_node_that_starts_over_may_crash_at_any_step)
+{
+    bool has_crashed = true;
+    for (uint64_t call = 1; has_crashed; call++) {
+        struct process *joiner = &processes[3];
+        begin();
+        overwrite_addition();
+        fl__memory_crash_at(joiner->io, fl__memory_calls(joiner->io) + call);
+        AWAIT(joiner->result != PENDING || joiner->openings == 2);
+        has_crashed = fl__memory_is_crashed(joiner->io) && has_file(3, "data/joining");
+        stop(3);
+        replace_disk(3, fl__disk_after_power_loss(joiner->disk, FL__SURVIVES_SOME, call));
+        start(3, FOUR);
+        AWAIT(is_whole(4, COMMANDS));
+        end();
+    }
+}
+
+TEST(test_a_refused_node_says_why_and_can_be_stopped)
+{
+    begin();
+    bootstrap();
+    processes[3].options.name = "n1";
+    start(3, "n0=127.0.0.1:7000,n1=127.0.0.1:7003");
+    processes[4].options.application = "other";
+    start(4, THREE ",n4=127.0.0.1:7004");
+    AWAIT(says(3, "another node of this name is a working member") && says(4, "runs the application count"));
+    stop(3);
+    assert_int_equal(processes[3].result, FL_ESTOPPED);
+    assert_true(has_file(3, "data/joining") && is_whole(3, COMMANDS));
+    end();
+}
+
+TEST(test_members_that_refuse_joins_leave_the_addition_to_their_program)
+{
+    const struct fl_node_change change = {.what = FL_CHANGE_ADD, .name = "n3", .address = "127.0.0.1:7003"};
+    begin();
+    for (uint32_t n = 0; n < 3; n++)
+        processes[n].member.refuses_joins = true;
+    bootstrap();
+    start(3, FOUR);
+    AWAIT(says(3, "the members take no requests to join"));
+    assert_true(is_whole(3, COMMANDS));
+    assert_int_equal(fl_node_ask_change(processes[1].node, &change, NULL, NULL), FL_OK);
+    AWAIT(is_whole(4, COMMANDS));
+    end();
+}
+
+static bool agree(void *context, const struct fl_remains *remains)
+{
+    (void)context, (void)remains;
+    return true;
+}
+
+TEST(test_empty_nodes_join_a_recovered_cluster_and_know_its_ancestors)
+{
+    uint8_t ids[3][16];
+    begin();
+    bootstrap();
+    memcpy(ids[0], processes[0].node->identity.cluster_id, 16);
+    for (uint32_t k = 1; k < 3; k++) {
+        for (uint32_t n = 0; n < 3; n++)
+            stop(n);
+        struct fl_io *io = fl__memory_create(world, processes[0].disk);
+        assert_int_equal(fl_node_recover(io, "data", agree, NULL, ids[k], NULL), FL_OK);
+        fl__memory_destroy(io);
+        replace_disk(1, fl__disk_create());
+        replace_disk(2, fl__disk_create());
+        for (uint32_t n = 0; n < 3; n++)
+            start(n, THREE);
+        AWAIT(is_whole(3, COMMANDS));
+        assert_int_equal(processes[2].node->identity.ancestry.count, k);
+        assert_memory_equal(processes[2].node->identity.ancestry.cluster_ids, ids, (size_t)k * 16);
+    }
+    end();
+}
+
+static struct fl__hello forged; /* The fields that replace those of n3's greeting. */
+static const struct fl__transport_events *own_events;
+
+static void fill_forged_hello(void *context, struct fl__hello *hello)
+{
+    own_events->fill_hello(context, hello);
+    hello->incarnation = forged.incarnation;
+    memcpy(hello->application, forged.application, sizeof hello->application);
+}
+
+/* The outcome of a request of n3 at n1, with the forged greeting. */
+static struct fl__join_answer ask_with_forged_hello(void)
+{
+    struct fl_node *node = processes[3].node;
+    struct fl__transport_events events = *(own_events = node->transport.events);
+    struct fl__join_answer answer;
+    events.fill_hello = fill_forged_hello;
+    node->transport.events = &events;
+    do {
+        struct fl__probe *probe = fl__probe_begin(&node->transport, "127.0.0.1:7001", "n1");
+        probe->asks_to_join = true;
+        fl__node_wake(node);
+        AWAIT(probe->is_answered);
+        answer = probe->hello.join;
+        fl__probe_end(probe);
+    } while (answer.state == FL__JOIN_PENDING);
+    node->transport.events = own_events;
+    return answer;
+}
+
+/* With the id of a member that is down, a node could move that member to its own address. */
+TEST(test_a_node_cannot_ask_in_the_place_of_another_member)
+{
+    begin();
+    bootstrap();
+    start(3, FOUR);
+    AWAIT(is_whole(4, COMMANDS));
+    forged = (struct fl__hello){.incarnation = processes[2].node->identity.incarnation};
+    stop(2);
+    assert_int_equal(ask_with_forged_hello().why, FL_CHANGE_OTHER_NAME);
+    assert_string_equal(fl__roster_named(&processes[0].node->roster, "n2")->address, "127.0.0.1:7002");
+    forged = (struct fl__hello){.incarnation = 0};
+    assert_int_equal(ask_with_forged_hello().result, FL_EINVAL);
+    forged =
+        (struct fl__hello){.incarnation = processes[3].node->identity.incarnation, .application = "other"};
+    assert_int_equal(ask_with_forged_hello().why, FL_CHANGE_CLUSTER);
+    end();
+}
+
+static void assert_refused(const char *list, int error, const char *text)
+{
+    struct process *process = start(0, list);
+    const fl_time_us before = fl__world_now(world);
+    AWAIT(process->result != PENDING);
+    assert_true(fl__world_now(world) - before < SECOND / 10);
+    assert_int_equal(process->result, error);
+    if (!strstr(process->report.text, text))
+        fail_msg("\"%s\" lacks \"%s\"", process->report.text, text);
+    stop(0);
+}
+
+TEST(test_mistakes_are_reported_before_any_wait)
+{
+    char many[1024] = "";
+    struct fl_node_options *options = &processes[0].options;
+    begin();
+    for (int k = 0; k <= FL_MEMBERS_MAX; k++)
+        snprintf(many + strlen(many), sizeof many - strlen(many), "n%d=localhost:%d ", k, 7000 + k);
+    assert_refused(many, FL_EINVAL, "more than 16");
+    assert_refused(NULL, FL_EINVAL, "is empty");
+    assert_refused(" , ", FL_EINVAL, "is empty");
+    assert_refused("127.0.0.1:7000,127.0.0.1:7001", FL_EINVAL,
+                   "\"127.0.0.1:7000\" in the list of members has no");
+    assert_refused("n/0=127.0.0.1:7000", FL_EINVAL, "needs a name");
+    assert_refused("n0=127.0.0.1", FL_EINVAL, "needs the host and port");
+    assert_refused("n0=0.0.0.0:7000", FL_EINVAL, "needs the host and port");
+    assert_refused("n0= n1=127.0.0.1:7001", FL_EINVAL, "needs the host and port");
+    assert_refused("n0=127.0.0.1:7000,n0=127.0.0.1:7001", FL_EINVAL, "two members are named n0");
+    assert_refused("n0=127.0.0.1:7000,n1=127.0.0.1:7000", FL_EINVAL, "the same address");
+    assert_refused("n1=127.0.0.1:7001", FL_EINVAL, "n0 is not in the list");
+    options->advertise = "127.0.0.1:1";
+    assert_refused(THREE, FL_EINVAL, "advertises 127.0.0.1:1");
+    options->advertise = NULL;
+    options->cluster_id = (const uint8_t *)"sixteen bytes id";
+    assert_refused(THREE, FL_EINVAL, "leave them NULL");
+    options->cluster_id = NULL;
+    options->directory = "missing/data";
+    assert_refused(THREE, FL_ENOENT, "cannot be created");
+    end();
+}
