@@ -1,7 +1,6 @@
 /* link.h - circular doubly linked lists, whose links are members of the listed structs.
  *
- * Nothing here allocates memory, and no operation walks a list. All is inline, because libfairlead uses these
- * lists and nothing else of this folder. */
+ * Nothing here allocates memory, and no operation walks a list. */
 #ifndef FL_BASE_LINK_H
 #define FL_BASE_LINK_H
 

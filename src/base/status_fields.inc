@@ -1,8 +1,8 @@
 /* The fields of a node's status: the JSON of FAIRLEAD STATUS and /status.json. This list is the only one.
- * The server's writer (server/monitor/status.c), the program's reader (cli/query/status_reply.c) and the
- * reader's structs (cli/query/survey.h) are all made from it. A row is
+ * The writers (status_json.c of admin/monitor and of server/monitor), the program's reader
+ * (cli/query/status_reply.c) and the reader's structs (cli/query/survey.h) are all made from it. A row is
  *
- *     NODE(type, member of the reader's struct, name in the JSON, the server's expression for the value)
+ *     NODE(type, member of the reader's struct, name in the JSON, the writer's expression for the value)
  *
  * The type is uint64_t, bool or an array of char. WHEN(condition) before a row leaves the field out unless the
  * condition holds. A field that is absent, as on an older node, reads as 0, false or "". Names and meanings
@@ -10,29 +10,36 @@
  *
  * A file defines one of NODE, VITAL and MEMBER, and includes this list, which undefines the macro again. Only
  * the writer evaluates the expressions and defines WHEN. The nested fields "members", "jobs", "ancestors" and
- * "preference" are lists, which have their own writers. */
+ * "preference" are lists, which have their own writers.
+ *
+ * Each part has the rows of all nodes first, and then those that only a server has. The library's writer defines
+ * ONLY_COMMON, and its `overview` is a struct fl__node_overview. The server's defines ONLY_SERVER. */
 #ifndef WHEN
 #define WHEN(condition)
 #endif
 
 /* The node's identity and its state in Raft. They are members of struct fl__view.
- * The expressions use `overview` (struct fl__overview) and `node` (struct fl_node_status). */
+ * The expressions use `overview` and `node` (struct fl_node_status). */
 #ifdef NODE
+#ifndef ONLY_SERVER
 NODE(char[FL_NAME_MAX], name, "name", node->name)
 NODE(char[24], id, "id", ID_TEXT(node->id))
 /* All zeros until a new node has learned its cluster. The reader makes that "". */
 NODE(char[33], cluster_id, "cluster_id", CLUSTER_TEXT(node->cluster_id))
 NODE(char[24], version, "version", overview->version)
 /* The name of the state machine; empty: it has none. */
-NODE(char[FL_NAME_MAX], application, "application", FL_SERVER_APPLICATION)
+NODE(char[FL_NAME_MAX], application, "application", overview->application)
 /* A program embeds the node. Its state is in "memory" with snapshots, on "disk", or has "none" of the two. */
-WHEN(false)
+WHEN(overview->state_kind[0] != '\0')
     NODE(bool, is_embedded, "embedded", true)
-WHEN(false)
-    NODE(char[8], state_kind, "state", "")
+WHEN(overview->state_kind[0] != '\0')
+    NODE(char[8], state_kind, "state", overview->state_kind)
+/* The id of the group, in a process that has many. */
+WHEN(overview->group[0] != '\0')
+    NODE(char[24], group, "group", overview->group)
 NODE(char[16], role, "role", fl__role_text(node->role))
 NODE(uint64_t, term, "term", node->term)
-NODE(char[FL_NAME_MAX], leader, "leader", fl__overview_leader(overview))
+NODE(char[FL_NAME_MAX], leader, "leader", fl__overview_leader(node))
 NODE(bool, founded, "founded", node->founded)
 NODE(bool, ready, "ready", node->ready && !node->damaged)
 NODE(bool, damaged, "damaged", node->damaged)
@@ -45,8 +52,8 @@ NODE(bool, is_refused, "refused", node->is_refused)
  * quarantines since the process started. */
 WHEN(node->outvoted != 0)
     NODE(uint64_t, outvoted, "outvoted", node->outvoted)
-WHEN(overview->events[FL_NODE_OUTVOTED] != 0)
-    NODE(uint64_t, quarantines, "quarantines", overview->events[FL_NODE_OUTVOTED])
+WHEN(overview->events.counts[FL_NODE_OUTVOTED] != 0)
+    NODE(uint64_t, quarantines, "quarantines", overview->events.counts[FL_NODE_OUTVOTED])
 /* A recovered cluster and its predecessor both exist: see enum fl_succession. */
 WHEN(node->succession != FL_SUCCESSION_NONE)
     NODE(char[33], other_cluster_id, "other_cluster_id", CLUSTER_TEXT(node->other_cluster_id))
@@ -54,37 +61,26 @@ WHEN(node->succession != FL_SUCCESSION_NONE)
     NODE(char[FL_NAME_MAX], other_member, "other_member", node->other_member)
 WHEN(node->succession != FL_SUCCESSION_NONE)
     NODE(char[24], succession_word, "succession", succession_words[node->succession])
-/* With --members: why the node is not a member yet, and the voters that its list lacks. */
+/* With a list of members: why the node is not a member yet. */
 NODE(char[512], waiting, "waiting", overview->waiting)
-NODE(char[512], unlisted, "unlisted", overview->unlisted)
 /* The entry at which the node has stopped; 0: none. */
 NODE(uint64_t, fatal, "fatal", node->fatal)
 NODE(bool, fatal_was_applied, "fatal_was_applied", node->fatal_was_applied)
 NODE(bool, fatal_is_tick, "fatal_is_tick", node->fatal_is_tick)
-/* Memory has run out within an entry, since the process started. */
-NODE(bool, is_out_of_memory, "out_of_memory", overview->broken)
 NODE(uint64_t, skipped, "skipped", node->skipped)
 NODE(uint64_t, last, "last", node->last)
 NODE(uint64_t, durable, "durable", node->durable)
 NODE(uint64_t, commit, "commit", node->commit)
 NODE(uint64_t, applied, "applied", node->applied)
-/* The level in force at the last applied entry; 0: not known. */
-NODE(uint64_t, applied_level, "applied_level", overview->applied_level)
-/* The entry in which the node has paused (0: none), and how long ago that entry began. */
-NODE(uint64_t, applying, "applying", overview->applying)
-NODE(uint64_t, applying_us, "applying_us", overview->applying_us)
 NODE(uint64_t, log_size, "log_size", node->log_size)
 NODE(uint64_t, pending, "pending", node->pending)
 /* The level that the node uses, and the highest that it knows. */
 NODE(uint64_t, level, "level", node->level)
 NODE(uint64_t, level_known, "level_known", node->level_known)
 NODE(char[FL_NAME_MAX + 64], health, "health", health)
-NODE(uint64_t, pid, "pid", overview->process_id)
 /* The addresses on which the node listens. */
 NODE(char[FL_ADDRESS_MAX], listen, "listen", overview->listen)
 NODE(char[FL_ADDRESS_MAX], peer_listen, "peer", overview->peer)
-NODE(char[FL_ADDRESS_MAX], web, "web", overview->web)
-NODE(bool, has_https, "https", overview->web_has_https)
 /* Where members reach the node. fl__survey_choose_peers() may replace it by the address that they use. */
 NODE(char[FL_ADDRESS_MAX], peer, "advertise", overview->advertise)
 WHEN(overview->placement.zone[0] != '\0')
@@ -94,16 +90,31 @@ NODE(char[8], full, "full", full_text(node->log_room))
 /* Which disks these are, as a sentence: on a leader they may be those of other members. */
 WHEN(node->log_room == FL_ENOSPC)
     NODE(char[256], full_disks, "full_disks", full_disks)
-/* The node takes no clients, and so many are still connected. */
+/* The node takes no clients. */
 NODE(bool, drained, "drained", overview->is_drained)
-NODE(uint64_t, clients_left, "clients_left", overview->clients_left)
 NODE(uint64_t, compacted, "compacted", node->compacted)
 NODE(uint64_t, snapshot, "snapshot", node->snapshot)
 NODE(uint64_t, snapshot_size, "snapshot_size", node->snapshot_size)
 /* The newest snapshot that was too damaged to load, since the process started; 0: none. */
 NODE(uint64_t, unusable_snapshot, "snapshot_unusable", node->unusable_snapshot)
 NODE(bool, is_snapshot_due, "snapshot_due", node->snapshot_is_due)
-NODE(uint64_t, snapshots_failed, "snapshots_failed", overview->events[FL_NODE_SNAPSHOT_FAILED])
+NODE(uint64_t, snapshots_failed, "snapshots_failed", overview->events.counts[FL_NODE_SNAPSHOT_FAILED])
+#endif
+#ifndef ONLY_COMMON
+/* The voters that its list lacks. */
+NODE(char[512], unlisted, "unlisted", overview->unlisted)
+/* Memory has run out within an entry, since the process started. */
+NODE(bool, is_out_of_memory, "out_of_memory", overview->broken)
+/* The level in force at the last applied entry; 0: not known. */
+NODE(uint64_t, applied_level, "applied_level", overview->applied_level)
+/* The entry in which the node has paused (0: none), and how long ago that entry began. */
+NODE(uint64_t, applying, "applying", overview->applying)
+NODE(uint64_t, applying_us, "applying_us", overview->applying_us)
+NODE(uint64_t, pid, "pid", overview->process_id)
+NODE(char[FL_ADDRESS_MAX], web, "web", overview->web)
+NODE(bool, has_https, "https", overview->web_has_https)
+/* So many clients of a drained node are still connected. */
+NODE(uint64_t, clients_left, "clients_left", overview->clients_left)
 /* The certificate that expires first; whether it is a CA's, or that of --tls-clients-cert. */
 NODE(char[192], expiring, "certificate_expiring", overview->validity.earliest.expiring)
 NODE(bool, is_expiring_ca, "certificate_expiring_ca", overview->validity.earliest.is_ca)
@@ -114,38 +125,20 @@ NODE(bool, is_certificate_early, "certificate_early", overview->validity.is_earl
 /* What else is wrong with the certificate files in use, and why the node does not use newer files. */
 NODE(char[768], certificate_fault, "certificate_fault", overview->tls_faults.in_use)
 NODE(char[768], certificate_refused, "certificate_refused", overview->tls_faults.on_disk)
+#endif
 #undef NODE
 #endif
 
 /* The node's machine, load and settings. They are members of struct fl__vitals.
  * The expressions use the same variables. */
 #ifdef VITAL
+#ifndef ONLY_SERVER
 VITAL(char[24], boot, "boot", ID_TEXT(node->boot))
 VITAL(uint64_t, uptime_us, "uptime_us", overview->uptime_us)
 /* The node's wall clock; on a leader also the cluster's date at the same moment. */
 VITAL(uint64_t, wall_us, "wall_us", overview->wall_us)
 WHEN(node->leader_wall_us != 0)
     VITAL(uint64_t, log_us, "log_us", node->leader_wall_us)
-VITAL(uint64_t, clients, "clients", overview->counts.clients)
-VITAL(uint64_t, clients_max, "clients_max", overview->clients_max)
-VITAL(uint64_t, clients_refused, "clients_refused", overview->clients_refused)
-VITAL(uint64_t, commands, "commands", overview->counts.commands)
-/* Of the last second. FAIRLEAD VIEW uses the same names. */
-VITAL(uint64_t, writes, "writes", overview->writes.per_second)
-VITAL(uint64_t, writes_p99_us, "writes_p99_us", overview->writes.p99_us)
-VITAL(uint64_t, reads, "reads", overview->reads.per_second)
-VITAL(uint64_t, reads_p99_us, "reads_p99_us", overview->reads.p99_us)
-VITAL(uint64_t, keys, "keys", overview->counts.keys)
-VITAL(uint64_t, memory, "memory", overview->counts.memory)
-VITAL(uint64_t, memory_max, "memory_max", overview->memory_max)
-/* The bytes that maxmemory 100% means; 0: not known. */
-VITAL(uint64_t, memory_room, "memory_room", overview->memory_room)
-VITAL(char[24], policy, "maxmemory_policy", fl__policy_name(overview->eviction_policy))
-VITAL(char[48], evicted_databases, "maxmemory_databases", databases)
-/* Whether the policy evicts, how many keys it has evicted since the start, and how many it may evict. */
-VITAL(bool, evicts, "evicts", fl__policy_evicts(overview->eviction_policy))
-VITAL(uint64_t, evicted, "evicted", overview->evicted)
-VITAL(uint64_t, evictable, "evictable", overview->evictable)
 VITAL(uint64_t, syncs, "syncs", node->sync_time.count)
 VITAL(uint64_t, sync_p50_us, "sync_p50_us", percentile(&node->sync_time, 50))
 VITAL(uint64_t, sync_p99_us, "sync_p99_us", percentile(&node->sync_time, 99))
@@ -169,6 +162,40 @@ VITAL(uint64_t, heartbeat_us, "heartbeat_us", overview->heartbeat_us)
 /* The length of the node's promises for lease reads (0: it gives none), and whether it holds a lease now. */
 VITAL(uint64_t, lease_us, "lease_us", node->lease_us)
 VITAL(bool, has_lease, "has_lease", node->lease_left_us > 0)
+/* When the last scrub ended, and how many damaged parts it found. */
+VITAL(uint64_t, scrubbed_us, "scrubbed_us", node->scrubbed_us)
+VITAL(uint64_t, scrub_found, "scrub_found", node->scrub_found)
+/* When the node last found damage (0: never), how much it has repaired, and the first entry that it lacks. */
+VITAL(uint64_t, damaged_us, "damaged_us", overview->events.damaged_us)
+VITAL(uint64_t, mended, "mended", node->mended)
+VITAL(uint64_t, unreadable, "unreadable", node->unreadable)
+VITAL(uint64_t, snapshots_size, "snapshots_size", node->snapshots_size)
+/* Free bytes on the data disk; 0: not known. */
+VITAL(uint64_t, disk_free, "disk_free", overview->disk_free)
+/* Seconds since 1970; 0: the node has no certificate. */
+VITAL(uint64_t, certificate_expires_s, "certificate_expires_s", overview->certificate_expires_s)
+#endif
+#ifndef ONLY_COMMON
+VITAL(uint64_t, clients, "clients", overview->counts.clients)
+VITAL(uint64_t, clients_max, "clients_max", overview->clients_max)
+VITAL(uint64_t, clients_refused, "clients_refused", overview->clients_refused)
+VITAL(uint64_t, commands, "commands", overview->counts.commands)
+/* Of the last second. FAIRLEAD VIEW uses the same names. */
+VITAL(uint64_t, writes, "writes", overview->writes.per_second)
+VITAL(uint64_t, writes_p99_us, "writes_p99_us", overview->writes.p99_us)
+VITAL(uint64_t, reads, "reads", overview->reads.per_second)
+VITAL(uint64_t, reads_p99_us, "reads_p99_us", overview->reads.p99_us)
+VITAL(uint64_t, keys, "keys", overview->counts.keys)
+VITAL(uint64_t, memory, "memory", overview->counts.memory)
+VITAL(uint64_t, memory_max, "memory_max", overview->memory_max)
+/* The bytes that maxmemory 100% means; 0: not known. */
+VITAL(uint64_t, memory_room, "memory_room", overview->memory_room)
+VITAL(char[24], policy, "maxmemory_policy", fl__policy_name(overview->eviction_policy))
+VITAL(char[48], evicted_databases, "maxmemory_databases", databases)
+/* Whether the policy evicts, how many keys it has evicted since the start, and how many it may evict. */
+VITAL(bool, evicts, "evicts", fl__policy_evicts(overview->eviction_policy))
+VITAL(uint64_t, evicted, "evicted", overview->evicted)
+VITAL(uint64_t, evictable, "evictable", overview->evictable)
 VITAL(uint64_t, users, "users", overview->users)
 /* The default user has the password of the node's file, if there is such a file. */
 VITAL(bool, has_file_password, "file_password", overview->has_file_password)
@@ -182,30 +209,20 @@ VITAL(bool, is_password_overridden, "password_overridden", overview->passwords.i
  * if the password ends with its overlap, otherwise a '+'. */
 VITAL(uint64_t, password_count, "password_count", overview->passwords.count)
 VITAL(char[205], password_tags, "password_tags", overview->passwords.tags)
-/* When the last scrub ended, and how many damaged parts it found. */
-VITAL(uint64_t, scrubbed_us, "scrubbed_us", node->scrubbed_us)
-VITAL(uint64_t, scrub_found, "scrub_found", node->scrub_found)
-/* When the node last found damage (0: never), how much it has repaired, and the first entry that it lacks. */
-VITAL(uint64_t, damaged_us, "damaged_us", overview->damaged_us)
-VITAL(uint64_t, mended, "mended", node->mended)
-VITAL(uint64_t, unreadable, "unreadable", node->unreadable)
-VITAL(uint64_t, snapshots_size, "snapshots_size", node->snapshots_size)
-/* Free bytes on the data disk; 0: not known. */
-VITAL(uint64_t, disk_free, "disk_free", overview->disk_free)
 /* The date of the last good backup, and the limit for its age; 0: there is none. */
 VITAL(uint64_t, backup_date_s, "backup_date_s", overview->backup_date_s)
 VITAL(uint64_t, backup_max_age_s, "backup_max_age_s", overview->backup_max_age_s)
-/* Seconds since 1970; 0: the node has no certificate. */
-VITAL(uint64_t, certificate_expires_s, "certificate_expires_s", overview->certificate_expires_s)
+#endif
 #undef VITAL
 #endif
 
 /* One element of "members": a member as this node sees it. The expressions also use `peer` (struct
  * fl_node_peer), `placement` (struct fl_member_placement), `loss` (struct fl__loss), `handshake` and `match`. */
 #ifdef MEMBER
+#ifndef ONLY_SERVER
 MEMBER(char[FL_NAME_MAX], name, "name", peer->member.name)
 MEMBER(char[24], id, "id", ID_TEXT(peer->member.id))
-/* Its peer address and its Redis address. */
+/* Its peer address, and the address of its Redis port or admin port. */
 MEMBER(char[FL_ADDRESS_MAX], address, "address", peer->member.address)
 MEMBER(char[FL_ADDRESS_MAX], client, "client", client_address(overview, peer))
 MEMBER(bool, voter, "voter", peer->voter)
@@ -259,11 +276,14 @@ WHEN(peer->refuses != FL_REFUSAL_NONE)
     MEMBER(uint64_t, refuses, "refuses", peer->refuses)
 WHEN(peer->is_refused != FL_REFUSAL_NONE)
     MEMBER(uint64_t, is_refused, "is_refused", peer->is_refused)
+#endif
+#ifndef ONLY_COMMON
 WHEN(handshake != NULL)
     MEMBER(char[192], handshake, "handshake", handshake->reason)
 /* That handshake failed because the certificate of one side has expired. */
 WHEN(handshake != NULL)
     MEMBER(bool, is_handshake_expiry, "handshake_expiry", handshake->is_expiry)
+#endif
 #undef MEMBER
 #endif
 

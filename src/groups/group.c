@@ -7,11 +7,11 @@
  * Then its records are written back, and the mark is removed. */
 #include "groups/group.h"
 
+#include "admin/open/node.h"
 #include "groups/disk/attach.h"
 #include "groups/engine/groups.h"
 #include "host/common/options.h"
 #include "host/common/thread_check.h"
-#include "host/lifecycle.h"
 #include "host/node/host.h"
 
 #include <inttypes.h>
@@ -234,8 +234,10 @@ static void open_node(struct fl__group_io *base)
         return;
     group_of(base)->is_marked = true;
     struct fl_node *node;
-    if (fl__node_open(&node, &base->io, &opening->options, &opening->machine, &groups->budget,
-                      &opening->report) != FL_OK)
+    const struct fl__admin_group shared = {base->id, groups->admin_listen,
+                                           groups->network.streams.endpoint.io, &groups->budget};
+    if (fl__admin_open_node(&node, &base->io, &opening->options, &opening->machine, &shared,
+                            &opening->report) != FL_OK)
         unmark(base);
     base->node = node;
 }

@@ -1,6 +1,8 @@
 /* groups.c - opens and closes a struct fl_groups, and runs its turns. */
 #include "groups/engine/groups.h"
 
+#include "admin/port/port.h"
+#include "groups/admin_port.h"
 #include "groups/disk/checkpoint.h"
 #include "groups/disk/recovery.h"
 #include "groups/engine/engine.h"
@@ -128,6 +130,7 @@ static void free_groups(struct fl_groups *groups)
     fl__address_book_release(&groups->network.book);
     fl__streams_release(&groups->network.streams);
     fl__stores_release(&groups->files.stores);
+    fl__admin_port_destroy(groups->admin_port);
     free(groups->table);
     free(groups->directory);
     free(groups);
@@ -142,7 +145,7 @@ static void advance_close(struct fl_groups *groups)
     const bool is_network_closed = fl__network_close(&groups->network);
     if (!fl__checkpoint_close(&groups->files) || !is_network_closed || groups->tick.engine ||
         !fl__loop_close(&groups->loop) || groups->lock_close.engine || groups->limits.probe.engine ||
-        fl__file_check_is_busy(&groups->journal_check))
+        fl__file_check_is_busy(&groups->journal_check) || fl__admin_port_is_busy(groups->admin_port))
         return;
     if (groups->lock) {
         io->vtable->close_file(io, &groups->lock_close, groups->lock);
@@ -184,6 +187,7 @@ void fl_groups_close(struct fl_groups *groups, void (*closed)(void *context), vo
     groups->is_closing = groups->files.is_closing = true;
     groups->closed = closed;
     groups->closed_context = context;
+    fl__admin_port_close(groups->admin_port);
     for (size_t k = 0; k < groups->count; k++)
         fl__group_close(groups->table[k]);
     fl__loop_wake(&groups->loop);
@@ -289,6 +293,8 @@ int fl_groups_open(struct fl_groups **out, struct fl_io *io, const struct fl_gro
         fl__address_book_load(&groups->network.book, io, groups->directory);
         result = fl__network_listen(&groups->network, options->listen, report);
     }
+    if (result == FL_OK)
+        result = fl__groups_open_admin_port(groups, options, report);
     io->vtable->add_flush(io, flush, groups);
     if (result != FL_OK) {
         undo(groups);

@@ -361,6 +361,7 @@ static void free_node(struct fl_node *node)
     fl__wall_release(&node->wall);
     for (size_t k = MODULE_COUNT; k-- > 0;)
         modules[k].destroy(node);
+    node->observer->hooks->destroy(node->observer);
     fl__cache_destroy(node->cache);
     free(node->transport.slots);
     free(node->transport.probes);
@@ -402,7 +403,7 @@ static bool has_work_in_flight(const struct fl_node *node)
            !node->lifecycle->is_vote_closed || fl__driver_has_timer(node) || node->wake_is_set ||
            fl__snapshot_schedule_is_busy(node) || fl__lease_record_is_busy(node) ||
            fl__successor_record_is_busy(node) || fl__failed_sync_is_busy(node) ||
-           fl__fingerprint_file_is_busy(node);
+           fl__fingerprint_file_is_busy(node) || node->observer->hooks->is_busy(node->observer);
 }
 
 static void finish(struct fl_node *node)
@@ -445,6 +446,7 @@ static void begin_close(struct fl_node *node, void (*closed)(void *context), voi
     node->lifecycle->closed = closed;
     node->lifecycle->closed_context = context;
     fl__driver_cancel_timer(node);
+    node->observer->hooks->on_close(node->observer);
     node->lifecycle->is_wal_closed = !node->wal;
     node->lifecycle->is_vote_closed = !node->vote;
     if (node->wal)
@@ -532,24 +534,22 @@ static int open_all(struct fl_node *node, const struct fl_node_options *options,
 }
 
 int fl__node_open(struct fl_node **out, struct fl_io *io, const struct fl_node_options *options,
-                  const struct fl_machine *machine, struct fl__budget *budget, struct fl_error_report *report)
+                  const struct fl_machine *machine, struct fl__budget *budget, struct fl__observer *observer,
+                  struct fl_error_report *report)
 {
     *out = NULL;
-    *report = (struct fl_error_report){.error = FL_OK};
-    int result = fl__options_check(options, report);
-    if (result == FL_OK && !machine->apply && !machine->apply_batch)
-        result = fl__report(report, FL_EINVAL,
-                            "the state machine has no apply(), so the log could not be applied");
-    if (result != FL_OK)
-        return result;
+    if (!machine->apply && !machine->apply_batch)
+        return fl__report(report, FL_EINVAL,
+                          "the state machine has no apply(), so the log could not be applied");
     struct fl_node *node = create(io, options, machine);
     if (!node)
         return fl__report(report, FL_ENOMEM, "%s", fl_error_text(FL_ENOMEM));
     fl__budget_join(node, budget);
+    node->observer = observer;
     node->is_group = budget != NULL;
     node->transport.wording = (struct fl__wording){options->phrase, node->is_group};
     node->scratch = budget ? budget->scratch : NULL;
-    result = open_all(node, options, report);
+    const int result = open_all(node, options, report);
     if (result != FL_OK) {
         undo(node);
         if (report->text[0] == '\0')
@@ -574,15 +574,6 @@ int fl__node_open(struct fl_node **out, struct fl_io *io, const struct fl_node_o
     fl__node_wake(node);
     *out = node;
     return FL_OK;
-}
-
-int fl_node_open(struct fl_node **out, struct fl_io *io, const struct fl_node_options *options,
-                 const struct fl_machine *machine, struct fl_error_report *report)
-{
-    fl_require_arguments(out, io, options, machine);
-    report = report ? report : &(struct fl_error_report){0};
-    fl__thread_check(io, __func__);
-    return fl__node_open(out, io, options, machine, NULL, report);
 }
 
 /* ----------------------------------------------------------------------------------------------- requests */

@@ -39,7 +39,7 @@ bool fl__json_has_nul(const char *json, size_t size)
     return false;
 }
 
-void fl__json_text(struct fl__reply *out, const char *text)
+static void write_text(struct fl__reply *out, const char *text, const char *line_end)
 {
     struct fl__bytes rest = fl__bytes_of(text);
     fl__reply_raw(out, fl__bytes_of("\""));
@@ -47,9 +47,20 @@ void fl__json_text(struct fl__reply *out, const char *text)
         size_t size = fl__utf8_size(rest);
         if (rest.data[0] == '"' || rest.data[0] == '\\')
             fl__reply_raw(out, fl__bytes_of("\\"));
-        fl__reply_raw(out, size > 0 ? (struct fl__bytes){rest.data, size} : fl__bytes_of("?"));
+        fl__reply_raw(out, size > 0 ? (struct fl__bytes){rest.data, size}
+                                    : fl__bytes_of(rest.data[0] == '\n' ? line_end : "?"));
         rest.data += size > 0 ? size : 1;
         rest.size -= size > 0 ? size : 1;
     }
     fl__reply_raw(out, fl__bytes_of("\""));
+}
+
+void fl__json_text(struct fl__reply *out, const char *text)
+{
+    write_text(out, text, "?");
+}
+
+void fl__json_lines(struct fl__reply *out, const char *text)
+{
+    write_text(out, text, "\\n");
 }

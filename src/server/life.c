@@ -19,6 +19,7 @@
 #include "keyspace/store/store.h"
 #include "server/admin/drain.h"
 #include "server/admin/fatal.h"
+#include "server/admin/node_commands.h"
 #include "server/admin/password_reset.h"
 #include "server/admin/password_rotation.h"
 #include "server/blocking/requeue.h"
@@ -35,7 +36,6 @@
 #include "server/connection/output.h"
 #include "server/discovery/places.h"
 #include "server/discovery/sentinel.h"
-#include "server/monitor/events.h"
 #include "server/monitor/history.h"
 #include "server/monitor/publisher.h"
 #include "server/monitor/slowlog.h"
@@ -286,7 +286,6 @@ static void on_notice(void *context, struct fl_node *node)
 static void on_event(void *context, const struct fl_node_event *event)
 {
     struct fl_server *server = context;
-    fl__events_keep(server->events, event);
     fl__saves_event(server, event);
     fl__fatal_event(server, event);
     if (event->kind == FL_NODE_OUTVOTED) /* Stale reads must not go on until the next round. */
@@ -473,7 +472,6 @@ static bool create_modules(struct fl_server *server)
            (server->memory = fl__footprint_create(server)) != NULL &&
            (server->figures = fl__figures_create()) != NULL &&
            (server->slowlog = fl__slowlog_create()) != NULL &&
-           (server->events = fl__events_create()) != NULL &&
            (server->logins = fl__login_state_create(server->options.node.pass, server->settings.password)) !=
                NULL &&
            (server->waiters = fl__waiters_create(seed)) != NULL &&
@@ -537,7 +535,6 @@ static void free_server(struct fl_server *server)
     fl__fiber_destroy(server->task.fiber);
     fl__stats_destroy(server->stats);
     fl__slowlog_destroy(server->slowlog);
-    fl__events_destroy(server->events);
     fl__history_destroy(server->history);
     fl__login_state_destroy(server->logins);
     fl__waiters_destroy(server->waiters);
@@ -657,6 +654,7 @@ static int open_node(struct fl_server *server, struct fl_error_report *report)
     if (fl_server_check_directory(server->io, server->options.node.directory, report) != FL_OK ||
         fl_node_open(&server->node, server->io, &server->options.node, &machine, report) != FL_OK)
         return report->error;
+    fl__node_commands_attach(server);
     if (fl_node_zone(server->node, server->settings.zone) != FL_OK)
         return fail(report, FL_EINVAL, "a zone has only letters, digits, '-', '_' and '.'");
     /* The node applies nothing before the engine runs; and only now the cluster's id is known. */

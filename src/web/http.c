@@ -163,7 +163,7 @@ static void show_mode(const struct fl_web *web, struct fl__page *page)
                     web->published != NULL ? "true" : "false", web->may_act ? "true" : "false",
                     fl__file_find(CORE) != NULL ? "true" : "false");
     fl__reply_print(&page->text, ",\"name\":\"%s\",\"version\":\"%s\"}\n",
-                    latest != NULL ? latest->overview.node.name : "", web->version);
+                    latest != NULL ? latest->overview.common.node.name : "", web->version);
     free(latest);
 }
 

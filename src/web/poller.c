@@ -24,11 +24,11 @@
  *   8        The average time of an fsync in microseconds, or 0.
  *   9, 10    Bytes of keys and values in memory, and of the log on disk.
  *   11...    Only of a leader: how many entries each of the members was behind; -1: not known yet. */
+#include "admin/monitor/namesakes.h"
 #include "base/number.h"
 #include "resp/reply.h"
 #include "server/connection/login.h"
 #include "server/discovery/places.h"
-#include "server/state/namesakes.h"
 #include "web.h"
 
 #include <cjson/cJSON.h>
@@ -88,7 +88,7 @@ struct fl__poller {
 /* NULL: there is none of that name. */
 static const struct fl_node_peer *find_peer(const struct fl__publication *latest, const char *name)
 {
-    const struct fl_node_status *node = &latest->overview.node;
+    const struct fl_node_status *node = &latest->overview.common.node;
     for (uint32_t k = 0; k < node->peer_count; k++)
         if (strcmp(node->peers[k].member.name, name) == 0 && !fl__namesakes_is_hidden(node, &node->peers[k]))
             return &node->peers[k];
@@ -123,7 +123,7 @@ static void question(struct fl__poller *poller, struct member *member, const str
 /* Members come, and stay: a configuration without one leaves its place empty until nobody watches. */
 static void find_members(struct fl__poller *poller)
 {
-    const struct fl_node_status *node = &poller->latest->overview.node;
+    const struct fl_node_status *node = &poller->latest->overview.common.node;
     for (uint32_t k = 0; k < node->peer_count; k++) {
         const char *name = node->peers[k].member.name;
         uint32_t at = 0;
@@ -188,7 +188,7 @@ static void begin_round(struct fl__poller *poller, double now)
 {
     struct fl__publication *latest = fl__published_take(poller->published);
     poller->round_at = now + PERIOD_S;
-    if (latest == NULL || latest->overview.node.peer_count == 0) { /* Its node is not open yet. */
+    if (latest == NULL || latest->overview.common.node.peer_count == 0) { /* Its node is not open yet. */
         free(latest);
         return;
     }
@@ -294,8 +294,8 @@ static struct fl__caption caption_of(const struct fl__poller *poller, double now
 {
     const struct fl__publication *latest = poller->latest;
     double age_s = now > latest->moved_s ? now - latest->moved_s : 0;
-    return (struct fl__caption){.name = latest->overview.node.name,
-                                .time_us = latest->overview.uptime_us + (uint64_t)(age_s * 1e6),
+    return (struct fl__caption){.name = latest->overview.common.node.name,
+                                .time_us = latest->overview.common.uptime_us + (uint64_t)(age_s * 1e6),
                                 .wall_us = fl__wall_us()};
 }
 
@@ -380,10 +380,10 @@ static void end_errand(struct fl__poller *poller, struct fl__errand *errand, boo
 static bool locate_errand(const struct fl__publication *latest, const struct fl__errand *errand,
                           struct fl__place *out)
 {
-    const char *own = latest->overview.node.name;
+    const char *own = latest->overview.common.node.name;
     return errand->node[0] != '\0' && strcmp(errand->node, own) != 0
                ? locate(latest, errand->node, out)
-               : fl__places_locate(latest->client, latest->overview.peer, out);
+               : fl__places_locate(latest->client, latest->overview.common.peer, out);
 }
 
 /* As the user who wants it, and as nobody else. */

@@ -68,7 +68,7 @@ struct fl__published *fl__published_create(struct fl_server *server)
     published->latest = latest;
     latest->pass = server->options.node.pass;
     memcpy(latest->client, server->settings.client, sizeof latest->client);
-    memcpy(latest->overview.peer, server->settings.peer, sizeof latest->overview.peer);
+    memcpy(latest->overview.common.peer, server->settings.peer, sizeof latest->overview.common.peer);
     note_rights(server, latest);
     pthread_mutex_init(&published->mutex, NULL);
     fl__server_watch(server, on_publish, published);

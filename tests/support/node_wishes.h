@@ -13,6 +13,20 @@ int fl_node_transfer(struct fl_node *node, const char *name)
     return node->refuse_transfer;
 }
 
+int fl_node_campaign(struct fl_node *node)
+{
+    assert_false(node->in_callback);
+    node->campaigns++;
+    return node->refuse_campaign;
+}
+
+int64_t fl_node_rescue(struct fl_node *node, uint64_t *cursor, void *out, size_t size)
+{
+    (void)node;
+    memset(out, 'x', size);
+    return ++*cursor <= 2 ? 1 : *cursor == 3 ? FL_EBUSY : *cursor == 4 ? 0 : FL_ESTALE;
+}
+
 enum fl_eligibility fl_node_eligibility(struct fl_node *node, const char *name)
 {
     for (uint32_t k = 0; k < node->status.peer_count; k++)

@@ -12,6 +12,9 @@
 
 #include <fairlead/server.h>
 
+#include "admin/state/admin.h"
+#include "host/members/admin_forward.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -73,6 +76,9 @@ struct world_change {
 struct fl_node {
     struct world *world;
     struct fl_machine machine;
+    struct fl__admin admin;
+    struct fl_node_options options;
+    struct fl__admin_request forwarded; /* The last one; its data is gone. */
     struct fl_node_status status;
     struct fl_request *first, *last; /* What it was asked and did not answer, oldest first. */
     uint32_t waiting;
@@ -529,6 +535,8 @@ static inline void node_flush(void *context)
         node_answer(node, ASK_WAIT, FL_OK);
 }
 
+#include "support/node_admin.h"
+
 int fl_node_open(struct fl_node **out, struct fl_io *io, const struct fl_node_options *options,
                  const struct fl_machine *machine, struct fl_error_report *report)
 {
@@ -544,6 +552,7 @@ int fl_node_open(struct fl_node **out, struct fl_io *io, const struct fl_node_op
     struct fl_node *node = calloc(1, sizeof *node);
     node->world = world;
     node->machine = *machine;
+    node_create_admin(node, io, options);
     node->automatic = true;
     node->holders = 2;
     node->clock_us = WORLD_WALL_US;
@@ -578,6 +587,7 @@ void fl_node_close(struct fl_node *node, void (*closed)(void *context), void *co
     for (size_t k = 0; k < node->log_count; k++)
         free(node->log[k].data);
     free(node->log);
+    fl__events_release(&node->admin.events);
     free(node);
     world->node = NULL;
     closed(context);
@@ -624,13 +634,6 @@ int fl_node_wait(struct fl_node *node, struct fl_request *request, fl_index inde
         return node->refuse_wait;
     node_push(node, request, ASK_WAIT);
     return FL_OK;
-}
-
-int fl_node_campaign(struct fl_node *node)
-{
-    assert_false(node->in_callback);
-    node->campaigns++;
-    return node->refuse_campaign;
 }
 
 int fl_node_snapshots(struct fl_node *node, const struct fl_snapshots *snapshots)
@@ -687,13 +690,6 @@ int fl_node_log(struct fl_node *node, fl_index first, fl_index last,
     node->status.last = node->cut_to != 0 ? node->cut_to : node->status.last + node->grown_by;
     done(context, FL_OK);
     return FL_OK;
-}
-
-int64_t fl_node_rescue(struct fl_node *node, uint64_t *cursor, void *out, size_t size)
-{
-    (void)node;
-    memset(out, 'x', size);
-    return ++*cursor <= 2 ? 1 : *cursor == 3 ? FL_EBUSY : *cursor == 4 ? 0 : FL_ESTALE;
 }
 
 int fl_node_inspect(struct fl_node *node, fl_index index, uint64_t first, uint64_t count,

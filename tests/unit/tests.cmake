@@ -120,7 +120,7 @@ endif()
 if(TARGET scarcity_test)
     # scarcity_test has its own malloc for these floors: their objects are copied with the names exchanged.
     set(scarce "")
-    foreach(floor log host groups base resp keyspace server)
+    foreach(floor log host base resp admin groups keyspace server)
         set(archive ${PROJECT_BINARY_DIR}/libfl_${floor}_scarce.a)
         add_custom_command(OUTPUT ${archive} DEPENDS fl_${floor} VERBATIM
             COMMAND ${CMAKE_OBJCOPY} --redefine-sym malloc=fl__scarce_malloc --redefine-sym calloc=fl__scarce_calloc

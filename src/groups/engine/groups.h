@@ -11,6 +11,8 @@
 #include "host/node/scratch.h"
 #include "log/file_check.h"
 
+struct fl__admin_port;
+
 /* One pass of membership.c over the groups, in which it asks one process about them. */
 struct fl__search {
     uint32_t address; /* In the address book. */
@@ -37,7 +39,9 @@ struct fl_groups {
     struct fl__limits limits;
     struct fl_io_vtable vtable; /* Of each group's engine. */
     char *directory;
-    char advertise[FL_ADDRESS_MAX]; /* Empty: the port's address. */
+    char advertise[FL_ADDRESS_MAX];    /* Empty: the port's address. */
+    struct fl__admin_port *admin_port; /* NULL: there is none. */
+    char admin_listen[FL_ADDRESS_MAX]; /* Its address, or empty. */
     struct fl_io_file *lock;
     struct fl__file_check journal_check;
     /* The groups that are open, or are being opened, closed or deleted, in the order of their ids. */

@@ -4,7 +4,7 @@
 #ifndef FL_HOST_MEMBERS_ADMIN_FORWARD_H
 #define FL_HOST_MEMBERS_ADMIN_FORWARD_H
 
-#include "host/node/observer.h"
+#include "host/common/observer.h"
 
 struct fl__frame;
 struct fl__slot;

@@ -87,7 +87,7 @@ static void execute(struct fl_node *node, const struct fl__return_address *from,
 {
     struct fl__cursor in = fl__cursor_of(data, size);
     const uint64_t kind = fl__cursor_number(&in, 1);
-    if (kind == FL__ADMIN_COMMAND && node->observer) {
+    if (kind == FL__ADMIN_COMMAND) {
         node->observer->hooks->on_command(node->observer, from, (const char *)data + 1, size - 1);
         return;
     }

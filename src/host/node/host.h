@@ -15,6 +15,7 @@
 
 #include <fairlead/node.h>
 
+#include "host/common/observer.h"
 #include "host/common/report.h"
 #include "host/net/peer.h"
 #include "host/net/transport.h"
@@ -22,7 +23,6 @@
 #include "host/node/budget.h"
 #include "host/node/clock.h"
 #include "host/node/fatal_state.h"
-#include "host/node/observer.h"
 #include "host/node/replica.h"
 #include "host/node/roster.h"
 #include "host/node/scratch.h"
@@ -122,7 +122,7 @@ struct fl_node {
     struct fl__placement *placement;               /* placement/placement.c */
     struct fl__log_jobs *jobs;                     /* look.c; NULL until fl_node_log() */
     struct fl__lifecycle *lifecycle;               /* lifecycle.c */
-    struct fl__observer *observer;                 /* src/admin; may be NULL. */
+    struct fl__observer *observer;                 /* src/admin */
 
     struct fl_machine machine;
     struct fl__wal *wal;

@@ -140,14 +140,14 @@ void fl__tell(struct fl_node *node, int level, const struct fl_node_event *event
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
     fl__say(&node->log, level, "%s", text);
-    if (!node->machine.event)
-        return;
     struct fl_node_event told = *event;
     told.time_us = node->io->vtable->now(node->io);
     told.wall_us = node->io->vtable->wall_clock_us(node->io);
     told.term = event->term ? event->term : node->status.term;
     told.text = text;
-    node->machine.event(node->machine.state, &told);
+    node->observer->hooks->on_event(node->observer, &told);
+    if (node->machine.event)
+        node->machine.event(node->machine.state, &told);
 }
 
 void fl__node_answer(struct fl_node *node, struct fl_request *request, int outcome)

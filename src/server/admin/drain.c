@@ -17,7 +17,8 @@
  * any more. */
 #include "server/admin/drain.h"
 
-#include "server/admin/leadership.h"
+#include "admin/commands/commands.h"
+#include "server/admin/node_commands.h"
 #include "server/connection/client.h"
 #include "server/connection/output.h"
 #include "server/connection/pending.h"
@@ -184,24 +185,16 @@ static const char *why_last(const struct fl_server *server)
                                  : "this node is the only member: its clients";
 }
 
-static void begin(struct fl_server *server, struct fl__reply *reply)
+static void begin(struct fl_server *server, struct fl__admin_call *call)
 {
+    struct fl__reply *reply = &call->reply;
     const char *why = why_last(server);
     if (why != NULL) {
         fl__error(reply, FL__CODE_NO_SUBSTITUTE, "%s would have nowhere to go", why);
         return;
     }
-    int result = fl_node_transfer(server->node, NULL);
-    if (result == FL_EREFUSED) {
-        fl__leadership_refuse_all(server, reply);
+    if (!fl__admin_begin_drain(call))
         return;
-    }
-    if (result == FL_OK || result == FL_ENOTLEADER || result == FL_EBUSY)
-        result = fl_node_drain(server->node, true);
-    if (result != FL_OK) {
-        fl__error_outcome(reply, server, result, false);
-        return;
-    }
     server->availability.is_drained = true;
     server->availability.drained_at = server->now;
     server->availability.clients_left = count_left(server);
@@ -226,17 +219,13 @@ static void end(struct fl_server *server, struct fl__reply *reply)
     fl__reply_ok(reply);
 }
 
-void fl__local_fairlead_drain(struct fl__client *client, struct fl__reply *reply,
-                              const struct fl__bytes *args, uint32_t arg_count)
+void fl__server_drain(struct fl__admin_call *call, const struct fl__bytes *args, uint32_t arg_count)
 {
-    struct fl_server *server = client->server;
+    struct fl_server *server = call->admin->context;
+    struct fl__reply *reply = &call->reply;
     bool ends = arg_count == 3 && fl__bytes_is(args[2], "undo");
     if (arg_count > 2 && !ends)
         fl__reply_error(reply, "ERR FAIRLEAD DRAIN takes no argument, or UNDO");
-    else if (client->in_exec)
-        fl__error(reply, FL__CODE_NOT_IN_TRANSACTION, "FAIRLEAD DRAIN cannot be part of a transaction");
-    else if (server->stopping)
-        fl__error_outcome(reply, server, FL_ESTOPPED, false);
     else if (ends && server->drain->is_leaving)
         fl__error(reply, FL__CODE_NOT_VOTER,
                   "%s accepts no clients because of its removal from the cluster, which is no drain",
@@ -246,7 +235,7 @@ void fl__local_fairlead_drain(struct fl__client *client, struct fl__reply *reply
     else if (server->availability.is_drained)
         fl__reply_ok(reply);
     else
-        begin(server, reply);
+        begin(server, call);
 }
 
 /* A client that was connected when this node stopped serving would get only errors, and no messages. A later

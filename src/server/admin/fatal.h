@@ -1,5 +1,4 @@
-/* fatal.h - reports a *fatal entry*: one at which the node has stopped applying its log. fatal.c also has
- * FAIRLEAD SKIP, which gets the cluster past such an entry. */
+/* fatal.h - reports a *fatal entry*: one at which the node has stopped applying its log. */
 #ifndef FL_SERVER_ADMIN_FATAL_H
 #define FL_SERVER_ADMIN_FATAL_H
 

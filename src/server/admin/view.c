@@ -10,6 +10,10 @@
  * Invariant: no number of a view speaks of an entry behind its `last`, and where the log could be read, the
  * entries shown end there: a log that grew while they were collected is shown as it was before. Keys alone
  * may have been changed by entries behind it: they are told as they are. */
+#include "admin/monitor/jobs.h"
+#include "admin/monitor/namesakes.h"
+#include "admin/monitor/placement_status.h"
+#include "admin/state/events.h"
 #include "keyspace/apply/recent_keys.h"
 #include "keyspace/entry/payload.h"
 #include "resp/json.h"
@@ -17,11 +21,7 @@
 #include "server/admin/vitals.h"
 #include "server/connection/client.h"
 #include "server/connection/pending.h"
-#include "server/monitor/events.h"
-#include "server/monitor/placement_status.h"
 #include "server/monitor/status.h"
-#include "server/state/jobs.h"
-#include "server/state/namesakes.h"
 #include "server/state/server.h"
 
 #include <inttypes.h>
@@ -85,9 +85,9 @@ static bool is_voter(const struct fl_node_status *node)
 
 static void add_who(struct fl__reply *out, const struct fl__overview *overview)
 {
-    const struct fl_node_status *node = &overview->node;
+    const struct fl_node_status *node = &overview->common.node;
     char health[FL_NAME_MAX + 64];
-    fl__overview_health(overview, health, sizeof health);
+    fl__overview_health(&overview->common.node, health, sizeof health);
     fl__reply_print(out, "{\"name\":");
     fl__json_text(out, node->name);
     fl__reply_print(out, ",\"up\":true,\"paused\":false,\"voter\":%s", is_voter(node) ? "true" : "false");
@@ -95,13 +95,14 @@ static void add_who(struct fl__reply *out, const struct fl__overview *overview)
                     node->term);
     fl__json_text(out, node->has_vote ? name_of(node, node->vote) : "");
     fl__reply_print(out, ",\"leader\":");
-    fl__json_text(out, fl__overview_leader(overview));
+    fl__json_text(out, fl__overview_leader(&overview->common.node));
     fl__reply_print(out, ",\"health\":");
     fl__json_text(out, health);
     fl__reply_print(out, ",\"damage\":");
     fl__json_text(out, node->damaged ? node->damage : "");
     fl__reply_print(out, ",\"founded\":%s,\"leaderless_us\":%" PRIu64 ",\"election_timeout_us\":%" PRIu64,
-                    node->founded ? "true" : "false", overview->leaderless_us, overview->election_timeout_us);
+                    node->founded ? "true" : "false", overview->leaderless_us,
+                    overview->common.election_timeout_us);
 }
 
 static void add_entries(struct fl__reply *out, const struct view *view, uint32_t count)
@@ -151,7 +152,7 @@ static void add_snapshots(struct fl__reply *out, const struct fl_node_status *no
 
 static void add_counters(struct fl__reply *out, const struct fl__overview *overview)
 {
-    const struct fl_node_status *node = &overview->node;
+    const struct fl_node_status *node = &overview->common.node;
     fl__reply_print(out, ",\"counters\":{\"committed\":%" PRIu64, node->committed);
     fl__reply_print(out, ",\"syncs\":%" PRIu64 ",\"sync_us\":%" PRIu64, node->sync_time.count,
                     node->sync_time.sum_us);
@@ -165,7 +166,7 @@ static void add_counters(struct fl__reply *out, const struct fl__overview *overv
 static void write_view(struct fl__reply *out, struct fl_server *server, const struct fl__overview *overview,
                        const struct view *view, bool is_whole)
 {
-    const struct fl_node_status *node = &overview->node;
+    const struct fl_node_status *node = &overview->common.node;
     fl_index end = view->first + view->count; /* Behind the last one read; the log may have been cut since. */
     fl_index last = is_whole ? at_most(end - 1, node->last) : node->last;
     uint32_t count = (uint32_t)(at_most(end, last + 1) - at_most(view->first, last + 1));
@@ -183,12 +184,12 @@ static void write_view(struct fl__reply *out, struct fl_server *server, const st
     add_peers(out, node, last);
     add_counters(out, overview);
     add_snapshots(out, node, last);
-    fl__reply_print(out, ",\"drained\":%s", overview->is_drained ? "true" : "false");
-    if (overview->placement.zone[0] != '\0') {
+    fl__reply_print(out, ",\"drained\":%s", overview->common.is_drained ? "true" : "false");
+    if (overview->common.placement.zone[0] != '\0') {
         fl__reply_print(out, ",\"zone\":");
-        fl__json_text(out, overview->placement.zone);
+        fl__json_text(out, overview->common.placement.zone);
     }
-    if (fl__placement_status_is_preferred(&overview->placement, node))
+    if (fl__placement_status_is_preferred(&overview->common.placement, node))
         fl__reply_print(out, ",\"preferred\":true");
     fl__vitals_write(server, overview, out);
     fl__reply_print(out, "}");
@@ -208,7 +209,7 @@ static void reply_view(struct fl_server *server, const struct view *view, bool i
         fl__error(reply, FL__CODE_NO_MEMORY, "memory could not be allocated");
     } else {
         fl__reply_array(reply, 4);
-        fl__events_reply(server, &view->range, reply);
+        fl__events_reply(server->node, &view->range, reply);
         fl__reply_bulk(reply, (struct fl__bytes){json.data, json.size});
     }
     fl__reply_release(&json);

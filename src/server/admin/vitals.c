@@ -16,11 +16,11 @@
 
 static const char *own_address(const struct fl__overview *overview)
 {
-    const struct fl_node_status *node = &overview->node;
+    const struct fl_node_status *node = &overview->common.node;
     for (uint32_t k = 0; k < node->peer_count; k++)
         if (node->peers[k].self)
             return node->peers[k].member.address;
-    return overview->peer;
+    return overview->common.peer;
 }
 
 void fl__vitals_web(const struct fl__overview *overview, const char *client, char out[FL_ADDRESS_MAX])
@@ -50,15 +50,15 @@ void fl__vitals_write(const struct fl_server *server, const struct fl__overview 
     struct fl__rate writes, reads;
     fl__vitals_web(overview, server->settings.client, web);
     fl__reply_print(out, ",\"version\":");
-    fl__json_text(out, overview->version);
+    fl__json_text(out, overview->common.version);
     fl__reply_print(out, ",\"web\":");
     fl__json_text(out, web);
     fl__reply_print(out, ",\"https\":%s", overview->web_has_https ? "true" : "false");
     fl__reply_print(out, ",\"uptime_us\":%" PRIu64 ",\"vitals\":{\"memory_max\":%" PRIu64,
-                    overview->uptime_us, overview->memory_max);
+                    overview->common.uptime_us, overview->memory_max);
     if (overview->evictable > 0)
         fl__reply_print(out, ",\"evicts\":true");
-    fl__reply_print(out, ",\"disk_max\":%" PRIu64, overview->log_max);
+    fl__reply_print(out, ",\"disk_max\":%" PRIu64, overview->common.log_max);
     if (server->history != NULL) {
         fl__history_last(server->history, &writes, &reads);
         write_rate(out, "writes", &writes);

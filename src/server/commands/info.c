@@ -3,6 +3,8 @@
  * The roles in the section Replication are those of ROLE. loading:1 means that commands are refused with
  * -LOADING; a node that only catches up holds them until it has. More about the cluster is in the section
  * Raft. */
+#include "admin/monitor/jobs.h"
+#include "admin/monitor/placement_status.h"
 #include "io/process.h"
 #include "keyspace/keyspace.h"
 #include "keyspace/store/cluster_settings.h"
@@ -16,13 +18,11 @@
 #include "server/connection/client.h"
 #include "server/connection/pending.h"
 #include "server/discovery/places.h"
-#include "server/monitor/placement_status.h"
 #include "server/monitor/stats.h"
 #include "server/monitor/status.h"
 #include "server/pubsub/pubsub.h"
 #include "server/replica/save.h"
 #include "server/state/figures.h"
-#include "server/state/jobs.h"
 #include "server/state/loading.h"
 #include "server/state/server.h"
 #include "server/tracking/tracking.h"
@@ -82,8 +82,8 @@ static void add_server(struct info *info)
     add(info, "run_id:%s", server->settings.run_id);
     add(info, "tcp_port:%u", (unsigned)port);
     add(info, "server_time_usec:%" PRIu64, server->io->vtable->wall_clock_us(server->io));
-    add(info, "uptime_in_seconds:%" PRIu64, info->overview.uptime_us / 1000000);
-    add(info, "uptime_in_days:%" PRIu64, info->overview.uptime_us / 1000000 / 86400);
+    add(info, "uptime_in_seconds:%" PRIu64, info->overview.common.uptime_us / 1000000);
+    add(info, "uptime_in_days:%" PRIu64, info->overview.common.uptime_us / 1000000 / 86400);
     add(info, "hz:10");
     add(info, "configured_hz:10");
 }
@@ -150,10 +150,10 @@ static void add_loading(struct info *info)
 {
     struct fl__loading_step step;
     const struct fl__overview *overview = &info->overview;
-    uint64_t passed_s = overview->uptime_us / 1000000;
+    uint64_t passed_s = overview->common.uptime_us / 1000000;
     fl__loading_look_at(info->server, &step);
     double part = step.all == 0 ? 0 : (double)step.done / (double)step.all;
-    add(info, "loading_start_time:%" PRIu64, overview->wall_us / 1000000 - passed_s);
+    add(info, "loading_start_time:%" PRIu64, overview->common.wall_us / 1000000 - passed_s);
     add(info, "loading_total_bytes:%" PRIu64, step.all);
     add(info, "loading_loaded_bytes:%" PRIu64, step.done);
     add(info, "loading_loaded_perc:%.2f", part * 100);
@@ -163,8 +163,8 @@ static void add_loading(struct info *info)
 static void add_saves(struct info *info, uint64_t changes)
 {
     const struct fl__saves *saves = info->server->saves;
-    const struct fl_node_job *job = fl__job_find(&info->overview.node, FL_JOB_SAVE);
-    bool is_busy = fl__saves_are_busy(&info->overview.node);
+    const struct fl_node_job *job = fl__job_find(&info->overview.common.node, FL_JOB_SAVE);
+    bool is_busy = fl__saves_are_busy(&info->overview.common.node);
     add(info, "rdb_changes_since_last_save:%" PRIu64, changes - saves->changes);
     add(info, "rdb_bgsave_in_progress:%d", is_busy);
     add(info, "rdb_last_save_time:%" PRIu64, saves->wall_us / 1000000);
@@ -188,8 +188,8 @@ static void add_persistence(struct info *info)
     add(info, "aof_rewrite_in_progress:0");
     add(info, "aof_rewrite_scheduled:0");
     add(info, "aof_last_bgrewrite_status:ok");
-    add(info, "aof_last_write_status:%s", info->overview.node.damaged ? "err" : "ok");
-    add(info, "aof_current_size:%" PRIu64, info->overview.node.log_size);
+    add(info, "aof_last_write_status:%s", info->overview.common.node.damaged ? "err" : "ok");
+    add(info, "aof_current_size:%" PRIu64, info->overview.common.node.log_size);
     if (info->server->loading->is_loading)
         add_loading(info);
 }
@@ -255,8 +255,8 @@ static void add_replication(struct info *info)
     struct fl__places places;
     char replication_id[41] = "";
     for (int k = 0; k < 20; k++) /* One history, that of the cluster; its identity is shorter than Redis'. */
-        snprintf(replication_id + 2 * k, 3, "%02x", k < 16 ? overview->node.cluster_id[k] : 0);
-    fl__places_of(info->server, &overview->node, &places);
+        snprintf(replication_id + 2 * k, 3, "%02x", k < 16 ? overview->common.node.cluster_id[k] : 0);
+    fl__places_of(info->server, &overview->common.node, &places);
     if (info->server->options.is_standalone)
         fl__places_keep_self(&places);
     if (places.leads)
@@ -265,13 +265,13 @@ static void add_replication(struct info *info)
         add_slave(info, &places);
     add(info, "master_failover_state:no-failover");
     add(info, "master_replid:%s", replication_id);
-    add(info, "master_repl_offset:%" PRIu64, overview->node.applied);
+    add(info, "master_repl_offset:%" PRIu64, overview->common.node.applied);
 }
 
 /* Long work, a line each. */
 static void add_jobs(struct info *info)
 {
-    const struct fl_node_job *jobs = info->overview.node.jobs;
+    const struct fl_node_job *jobs = info->overview.common.node.jobs;
     for (uint32_t k = 0; k < FL_JOBS_MAX && jobs[k].kind != FL_JOB_NONE; k++)
         add(info,
             "raft_job_%u:kind=%s,peer=%s,index=%" PRIu64 ",done=%" PRIu64 ",size=%" PRIu64
@@ -304,14 +304,14 @@ static void add_placement(struct info *info, const struct fl_placement *placemen
 static void add_raft(struct info *info)
 {
     const struct fl__overview *overview = &info->overview;
-    const struct fl_node_status *node = &overview->node;
+    const struct fl_node_status *node = &overview->common.node;
     char health[FL_NAME_MAX + 64];
-    fl__overview_health(overview, health, sizeof health);
+    fl__overview_health(&overview->common.node, health, sizeof health);
     add(info, "raft_name:%s", node->name);
     add(info, "raft_id:%016" PRIx64, node->id);
     add(info, "raft_role:%s", fl__role_text(node->role));
     add(info, "raft_term:%" PRIu64, node->term);
-    add(info, "raft_leader:%s", fl__overview_leader(overview));
+    add(info, "raft_leader:%s", fl__overview_leader(&overview->common.node));
     add(info, "raft_health:%s", health);
     add(info, "raft_ready:%d", node->ready && !node->damaged);
     add(info, "raft_has_lease:%d", node->lease_left_us > 0);
@@ -324,8 +324,8 @@ static void add_raft(struct info *info)
     add(info, "raft_snapshot_index:%" PRIu64, node->snapshot);
     add(info, "raft_snapshot_size:%" PRIu64, node->snapshot_size);
     add_jobs(info);
-    add(info, "raft_drained:%d", overview->is_drained);
-    add_placement(info, &overview->placement);
+    add(info, "raft_drained:%d", overview->common.is_drained);
+    add_placement(info, &overview->common.placement);
     add(info, "raft_level:%u", (unsigned)node->level);
     add(info, "raft_level_known:%u", (unsigned)node->level_known);
     add(info, "raft_diverged:%u", (unsigned)count_diverged(node));
@@ -334,7 +334,7 @@ static void add_raft(struct info *info)
         const struct fl_node_peer *peer = &node->peers[k];
         add(info, "raft_member_%u:name=%s,peer=%s,client=%s,voter=%d,up=%d,match=%" PRIu64 ",next=%" PRIu64,
             (unsigned)k, peer->member.name, peer->member.address,
-            peer->self ? overview->listen : peer->member.client, peer->voter, peer->up || peer->self,
+            peer->self ? overview->common.listen : peer->member.client, peer->voter, peer->up || peer->self,
             peer->self ? node->durable : peer->match, peer->self ? node->last + 1 : peer->next);
     }
 }

@@ -111,6 +111,8 @@ static void describe_client(const struct fl__client *client, char out[WHO_SIZE])
     put_field(&text, "address", fl__bytes_of(address), ADDRESS_SIZE_MAX);
     if (client->name != NULL)
         put_field(&text, "name", fl__bytes_of(client->name), NAME_SIZE);
+    if (client->forward_to.data != NULL)
+        put_field(&text, "to", client->forward_to, NAME_SIZE);
 }
 
 /* --------------------------------------------------------------------------------------------------- what */

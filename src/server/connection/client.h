@@ -87,6 +87,7 @@ struct fl__client {
     bool deferred;
     char *name, *library, *library_version;
     const struct fl__command *last_command;
+    struct fl__bytes forward_to; /* While the call within FAIRLEAD FORWARD is started: the member. */
     fl_index last_write;
     struct fl__multi *multi;           /* multi.c's; NULL outside of transactions. */
     struct fl__subscriber *subscriber; /* pubsub.c's; NULL: listens to nothing. */

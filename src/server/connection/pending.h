@@ -27,7 +27,7 @@ enum fl__pending_kind {
     FL__PENDING_WATCH,            /* A read of its keys' revisions, which stay with the client. */
     FL__PENDING_SUBSCRIBE,
     FL__PENDING_WAIT,
-    FL__PENDING_LOG,     /* FAIRLEAD LOG, VIEW and MEMBER. */
+    FL__PENDING_LOG,     /* A subcommand of FAIRLEAD. */
     FL__PENDING_FILE,    /* CONFIG REWRITE. */
     FL__PENDING_SAVE,    /* SAVE. */
     FL__PENDING_BLOCKED, /* BLPOP and its like: it has a waiter. */
@@ -61,7 +61,7 @@ struct fl__pending {
     struct fl__reply reply;    /* If it was answered before its turn. */
     uint64_t weight;           /* See pipelined_reads.c; 0 before it was weighed. */
     fl_index index;            /* WAIT: the client's last write. */
-    uint32_t count;            /* WAIT: how many voters are to hold it. LOG: lines so far. */
+    uint32_t count;            /* WAIT: how many voters are to hold it. */
     bool is_waitaof;           /* WAIT: the reply has the form of WAITAOF. */
     fl_time_us until;          /* WAIT: 0 is for ever. */
     struct fl__waiter *waiter; /* BLOCKED. */

@@ -22,8 +22,8 @@
  * some clients give up at once if they are told of a master that is down. */
 #include "server/discovery/places.h"
 
+#include "admin/monitor/namesakes.h"
 #include "server/connection/client.h"
-#include "server/state/namesakes.h"
 #include "server/state/server.h"
 
 #include <inttypes.h>

@@ -13,10 +13,10 @@
  * the older ones are forgotten. */
 #include "server/monitor/history.h"
 
+#include "admin/monitor/namesakes.h"
 #include "resp/json.h"
 #include "server/monitor/stats.h"
 #include "server/monitor/status.h"
-#include "server/state/namesakes.h"
 #include "server/state/server.h"
 
 #include <inttypes.h>
@@ -114,9 +114,9 @@ static void begin_span(struct span *span, const struct fl__usage usage[KINDS],
 {
     memcpy(span->usage, usage, sizeof span->usage);
     span->since = now;
-    span->number = overview->wall_us / SECOND_US / SAMPLE_S;
-    span->syncs = overview->node.sync_time.count;
-    span->sync_us = overview->node.sync_time.sum_us;
+    span->number = overview->common.wall_us / SECOND_US / SAMPLE_S;
+    span->syncs = overview->common.node.sync_time.count;
+    span->sync_us = overview->common.node.sync_time.sum_us;
 }
 
 static int64_t lag_of(const struct fl_node_status *node, const struct fl_node_peer *peer)
@@ -129,9 +129,9 @@ static int64_t lag_of(const struct fl_node_status *node, const struct fl_node_pe
 static void keep_sample(struct fl__hour *history, const struct fl__usage usage[KINDS],
                         const struct fl__overview *overview, fl_time_us now)
 {
-    const struct fl_node_status *node = &overview->node;
+    const struct fl_node_status *node = &overview->common.node;
     const struct span *span = &history->sample;
-    uint64_t end_s = overview->wall_us / SECOND_US / SAMPLE_S * SAMPLE_S,
+    uint64_t end_s = overview->common.wall_us / SECOND_US / SAMPLE_S * SAMPLE_S,
              syncs = since(node->sync_time.count, span->syncs);
     if (history->count > 0 && history->ring[(history->count - 1) % KEPT].end_s >= end_s)
         history->first = history->count;
@@ -161,7 +161,7 @@ static void advance(struct fl__hour *history, const struct fl_server *server,
     bool is_first = history->second.since == 0;
     bool is_second = now - history->second.since >= SECOND_US;
     bool is_sample = now - history->sample.since >= SECOND_US &&
-                     overview->wall_us / SECOND_US / SAMPLE_S != history->sample.number;
+                     overview->common.wall_us / SECOND_US / SAMPLE_S != history->sample.number;
     if (!is_first && !is_second && !is_sample)
         return;
     count_usage(server, usage);
@@ -210,7 +210,7 @@ static void write_sample(struct fl__reply *out, const struct sample *sample, uin
 void fl__history_write(const struct fl__hour *history, const struct fl__overview *overview, uint64_t after_s,
                        struct fl__reply *out)
 {
-    const struct fl_node_status *node = &overview->node;
+    const struct fl_node_status *node = &overview->common.node;
     const char *comma = "";
     uint32_t shown = 0;
     fl__reply_print(out, "{\"name\":");

@@ -33,7 +33,7 @@ static void write_tag(uint64_t pass, const char *hash, char out[TAG_SIZE])
 void fl__password_status_fill(const struct fl_server *server, struct fl__overview *out)
 {
     const struct fl__user *user = server->users->plain;
-    const uint64_t pass = leader_pass(server, &out->node);
+    const uint64_t pass = leader_pass(server, &out->common.node);
     struct fl__own_file own = *fl__store_own_file(server->task.store);
     struct fl__text_list valid;
     struct fl__bytes hash;

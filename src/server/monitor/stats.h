@@ -8,9 +8,9 @@
 
 #include <fairlead/raft.h>
 
+#include "admin/state/restarts.h"
 #include "base/number.h"
 #include "resp/reply.h"
-#include "server/monitor/restarts.h"
 
 struct fl__command;
 struct fl__script_report;

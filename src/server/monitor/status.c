@@ -3,15 +3,14 @@
  * FAIRLEAD STATUS, /status.json, /readyz and /metrics all come from it, so they agree. */
 #include "server/monitor/status.h"
 
+#include "admin/monitor/jobs.h"
 #include "keyspace/acl/acl.h"
 #include "keyspace/keyspace.h"
 #include "keyspace/store/cluster_settings.h"
 #include "keyspace/store/store.h"
-#include "server/monitor/events.h"
 #include "server/monitor/password_status.h"
 #include "server/monitor/stats.h"
 #include "server/state/figures.h"
-#include "server/state/jobs.h"
 #include "server/state/loading.h"
 #include "server/state/server.h"
 
@@ -31,7 +30,7 @@ static void copy_text(char *out, size_t out_size, const char *text)
  * Its read barriers show that: see fl__confirm_round(). */
 static void check_readiness(const struct fl_server *server, struct fl__overview *out)
 {
-    const struct fl_node_job *get = fl__job_find(&out->node, FL_JOB_GET);
+    const struct fl_node_job *get = fl__job_find(&out->common.node, FL_JOB_GET);
     const fl_time_us election_us = server->options.node.election_timeout_us;
     const fl_time_us late_us =
         (election_us > READ_LATE_US ? election_us : READ_LATE_US) + server->availability.extension_us;
@@ -42,28 +41,27 @@ static void check_readiness(const struct fl_server *server, struct fl__overview 
     const fl_time_us waited_us = server->availability.reads_wait_since != 0 ? server->now - since : 0;
     if (server->stopping)
         snprintf(out->behind, sizeof out->behind, "it is stopping");
-    else if (out->node.is_disk_hung)
+    else if (out->common.node.is_disk_hung)
         snprintf(out->behind, sizeof out->behind, "its disk hangs");
-    else if ((get != NULL && get->index > out->node.applied) || fl__job_find(&out->node, FL_JOB_LOAD) != NULL)
+    else if ((get != NULL && get->index > out->common.node.applied) ||
+             fl__job_find(&out->common.node, FL_JOB_LOAD) != NULL)
         snprintf(out->behind, sizeof out->behind, "it installs a snapshot");
-    else if (out->node.ready && waited_us > late_us)
+    else if (out->common.node.ready && waited_us > late_us)
         snprintf(out->behind, sizeof out->behind, "a read has waited for %" PRIu64 " ms", waited_us / 1000);
-    out->node.ready = out->node.ready && out->behind[0] == '\0';
+    out->common.node.ready = out->common.node.ready && out->behind[0] == '\0';
 }
 
 /* Adds what only the server knows: the way past a fatal entry, and a keyspace that ran out of memory. */
 static void describe_damage(struct fl_server *server, struct fl__overview *out)
 {
-    if (out->node.fatal != 0) {
-        char remedy[FL__SKIP_ADVICE_SIZE + 8] = "; ";
-        const size_t used = strlen(out->node.damage);
-        fl__skip_advice(server, out->node.fatal, remedy + strlen(remedy));
-        if (used + strlen(remedy) < sizeof out->node.damage) /* Half a command is of no use. */
-            memcpy(out->node.damage + used, remedy, strlen(remedy) + 1);
+    if (out->common.node.fatal != 0) {
+        char advice[FL__SKIP_ADVICE_SIZE];
+        fl__skip_advice(server, out->common.node.fatal, advice);
+        fl__overview_add_skip_advice(&out->common.node, advice);
     }
-    if (server->availability.broken && !out->node.damaged) {
-        out->node.damaged = true;
-        snprintf(out->node.damage, sizeof out->node.damage,
+    if (server->availability.broken && !out->common.node.damaged) {
+        out->common.node.damaged = true;
+        snprintf(out->common.node.damage, sizeof out->common.node.damage,
                  "keyspace: memory ran out while entry %" PRIu64 " was applied; restart this node",
                  fl__figures_index(server));
     }
@@ -73,7 +71,7 @@ static void describe_start(const struct fl_server *server, struct fl__overview *
 {
     if (server->loading->is_loading)
         fl__loading_say(server, out->loading, sizeof out->loading);
-    copy_text(out->waiting, sizeof out->waiting, server->loading->waiting);
+    copy_text(out->common.waiting, sizeof out->common.waiting, server->loading->waiting);
     copy_text(out->unlisted, sizeof out->unlisted, server->loading->unlisted);
 }
 
@@ -100,13 +98,11 @@ static void copy_cluster_values(const struct fl__cluster_values *values, struct 
 
 static void take_node(const struct fl_server *server, struct fl__overview *out)
 {
-    copy_text(out->placement.zone, sizeof out->placement.zone, server->settings.zone);
+    copy_text(out->common.placement.zone, sizeof out->common.placement.zone, server->settings.zone);
     if (server->node == NULL)
         return;
-    fl_node_status(server->node, &out->node);
-    fl_node_ancestry(server->node, &out->ancestry);
-    fl_node_placement(server->node, &out->placement);
-    out->restarts = server->stats->restarts;
+    fl__overview_of_node(server->node, &out->common);
+    out->common.restarts = server->stats->restarts;
 }
 
 void fl__overview_take(struct fl_server *server, struct fl__overview *out)
@@ -135,20 +131,21 @@ void fl__overview_take(struct fl_server *server, struct fl__overview *out)
     out->process_id = server->options.process_id;
     out->memory_max = server->options.memory_max;
     out->clients_max = server->options.clients_max;
-    out->log_max = server->options.node.log_size_max;
-    out->election_timeout_us = server->options.node.election_timeout_us;
-    out->heartbeat_us = server->options.node.heartbeat_us;
-    out->deadline_extension_us = server->availability.extension_us;
-    out->certificate_expires_s = server->options.certificate_expires_s;
+    out->common.log_max = server->options.node.log_size_max;
+    out->common.election_timeout_us = server->options.node.election_timeout_us;
+    out->common.heartbeat_us = server->options.node.heartbeat_us;
+    out->common.deadline_extension_us = server->availability.extension_us;
+    out->common.certificate_expires_s = server->options.certificate_expires_s;
     out->validity = server->availability.validity;
+    out->common.has_unfit_certificate = fl__validity_is_over(&out->validity);
     out->tls_faults = server->tls_faults;
     fl__tls_faults_expire(&out->tls_faults, server->now);
-    out->wall_us = server->io->vtable->wall_clock_us(server->io);
+    out->common.wall_us = server->io->vtable->wall_clock_us(server->io);
     if (server->options.disk_free != NULL)
-        out->disk_free = __atomic_load_n(server->options.disk_free, __ATOMIC_RELAXED);
-    fl__events_sum(server->events, out);
-    out->uptime_us = server->now - server->stats->started;
-    out->leaderless_us = out->node.has_leader ? 0 : server->now - server->availability.leaderless_since;
+        out->common.disk_free = __atomic_load_n(server->options.disk_free, __ATOMIC_RELAXED);
+    out->common.uptime_us = server->now - server->stats->started;
+    out->leaderless_us =
+        out->common.node.has_leader ? 0 : server->now - server->availability.leaderless_since;
     if (server->task.held == FL__HELD_BEGUN) {
         out->applying = server->task.held_entry.index;
         out->applying_us = server->now - server->task.begun_at;
@@ -156,74 +153,21 @@ void fl__overview_take(struct fl_server *server, struct fl__overview *out)
     out->applied_level = server->task.level;
     out->memory_room = server->options.machine_memory;
     out->broken = server->availability.broken;
-    out->is_drained = server->availability.is_drained;
+    out->common.is_drained = server->availability.is_drained;
     out->clients_left = server->availability.clients_left;
     out->users = server->users->count;
     fl__password_status_fill(server, out);
     check_readiness(server, out);
     describe_start(server, out);
     if (server->node == NULL) /* So that people see whose it is. */
-        copy_text(out->node.name, sizeof out->node.name, server->settings.name);
-    copy_text(out->listen, sizeof out->listen, server->settings.listen);
-    copy_text(out->peer, sizeof out->peer, server->settings.peer);
-    copy_text(out->advertise, sizeof out->advertise,
+        copy_text(out->common.node.name, sizeof out->common.node.name, server->settings.name);
+    copy_text(out->common.listen, sizeof out->common.listen, server->settings.listen);
+    copy_text(out->common.peer, sizeof out->common.peer, server->settings.peer);
+    copy_text(out->common.advertise, sizeof out->common.advertise,
               server->settings.advertise[0] != '\0' ? server->settings.advertise : server->settings.peer);
     copy_text(out->web, sizeof out->web, server->settings.web);
     out->web_has_https = server->options.web_has_https;
-    copy_text(out->version, sizeof out->version, server->settings.version);
+    copy_text(out->common.version, sizeof out->common.version, server->settings.version);
+    copy_text(out->common.application, sizeof out->common.application, FL_SERVER_APPLICATION);
     describe_damage(server, out);
-}
-
-static void describe_full_disks(const struct fl_node_status *node, char *out, size_t out_size)
-{
-    char disks[FL__FULL_DISKS_SIZE];
-    fl__overview_full_disks(node, disks);
-    snprintf(out, out_size, "degraded: %s, writes are refused", disks);
-}
-
-void fl__overview_health(const struct fl__overview *overview, char *out, size_t out_size)
-{
-    uint32_t voters, up;
-    fl__overview_voters(&overview->node, &voters, &up);
-    uint32_t needed = voters / 2 + 1;
-    if (voters == 0 || !overview->node.founded)
-        copy_text(out, out_size, "unknown");
-    else if (overview->node.fatal != 0)
-        snprintf(out, out_size, "degraded: %s has stopped at entry %" PRIu64, overview->node.name,
-                 overview->node.fatal);
-    else if (!overview->node.has_leader || up < needed)
-        copy_text(out, out_size, "unavailable");
-    else if (overview->node.role == FL_LEADER && overview->node.log_room == FL_ENOSPC)
-        describe_full_disks(&overview->node, out, out_size);
-    else if (overview->node.role == FL_LEADER && overview->node.log_room != FL_OK)
-        snprintf(out, out_size, "degraded: %s's log is full, writes are refused until it is compacted",
-                 overview->node.name);
-    else if (overview->node.is_disk_hung)
-        snprintf(out, out_size, "degraded: the disk of %s hangs", overview->node.name);
-    else if (up == voters)
-        copy_text(out, out_size, "healthy");
-    else
-        snprintf(out, out_size, "degraded: %u of %u up, tolerates %u more", (unsigned)up, (unsigned)voters,
-                 (unsigned)(up - needed));
-}
-
-const char *fl__overview_leader(const struct fl__overview *overview)
-{
-    const struct fl_node_peer *leader = fl__overview_leading_peer(&overview->node);
-    return leader != NULL ? leader->member.name : "";
-}
-
-const char *fl__role_text(enum fl_role role)
-{
-    switch (role) {
-    case FL_FOLLOWER:
-        return "follower";
-    case FL_PRECANDIDATE:
-        return "precandidate";
-    case FL_CANDIDATE:
-        return "candidate";
-    case FL_LEADER:
-        return "leader";
-    }
-    return "unknown";
 }

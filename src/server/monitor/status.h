@@ -5,12 +5,11 @@
 #ifndef FL_SERVER_MONITOR_STATUS_H
 #define FL_SERVER_MONITOR_STATUS_H
 
-#include <fairlead/placement.h>
 #include <fairlead/server.h>
 
+#include "admin/monitor/overview.h"
 #include "keyspace/keyspace.h"
 #include "keyspace/store/database.h"
-#include "server/monitor/restarts.h"
 #include "server/state/availability.h"
 #include "server/state/tls_faults.h"
 
@@ -19,23 +18,11 @@ struct fl__rate {
     uint64_t per_second, p50_us, p99_us;
 };
 
-/* A member had lost what it had acknowledged, and did not know why: this node found that as a leader, or of
- * itself, as a leader told it. */
-struct fl__loss {
-    fl_id peer;
-    uint64_t wall_us;  /* When; 0: there is no such. */
-    fl_index had, has; /* Its last entry before, and then. */
-};
-
 /* What people look at, all of one moment. A plain value: the web port's thread has a copy. */
 struct fl__overview {
-    uint64_t certificate_expires_s; /* Since 1970; 0: it has none. */
+    struct fl__node_overview common;
     struct fl__validity validity;
     struct fl__tls_faults tls_faults;
-    struct fl_node_status node;
-    struct fl_ancestry ancestry;
-    struct fl_placement placement;
-    struct fl__restarts restarts;
     struct fl_server_counts counts;
     struct fl__database_counts databases[FL__DATABASE_COUNT];
     uint64_t expires, expired, hits, misses, clients_memory, clients_refused, process_id, memory_max;
@@ -45,19 +32,12 @@ struct fl__overview {
     uint64_t memory_room;        /* Bytes that maxmemory 100% means; 0: not known. */
     uint32_t spared;             /* The databases that maxmemory-databases leaves out, as bits. */
     uint32_t backup_date_s, backup_max_age_s; /* As in struct fl__cluster_values. */
-    uint64_t clients_accepted, clients_max, bytes_received, bytes_sent, applied_commands, log_max;
-    uint64_t events[FL_NODE_EVENT_KINDS];   /* How many of each kind. */
-    struct fl__loss losses[FL_MEMBERS_MAX]; /* The last of each member, in no order. */
-    uint64_t damaged_us; /* When it last found damage in its log; 0: never in this process. */
-    uint64_t disk_free;  /* Bytes, for the data directory; 0: it is not known. */
-    uint64_t wall_us;    /* This machine's clock. */
-    fl_time_us uptime_us, election_timeout_us, heartbeat_us, deadline_extension_us;
+    uint64_t clients_accepted, clients_max, bytes_received, bytes_sent, applied_commands;
     fl_time_us leaderless_us; /* How long no leader is known; 0: one is. */
     fl_index applying;        /* The entry in which the server has paused; 0: none. */
     fl_time_us applying_us;   /* How long ago that entry began. */
     uint32_t applied_level;   /* In force at the latest entry; 0: there was none in this process. */
     bool broken;              /* The keyspace cannot follow the log. */
-    bool is_drained;          /* The node was told to take no clients. */
     uint32_t users;           /* How many there are, as ACL USERS tells them. */
     bool web_has_https;
     bool has_file_password; /* The default user has the password of this node's file, if it has one. */
@@ -69,17 +49,12 @@ struct fl__overview {
     uint32_t clients_left; /* Of a drained node: those who are still to be sent away. */
     char behind[96];       /* Why node.ready is false although the node had caught up; else empty. */
     char loading[96];      /* What it does before it can serve; empty: it is ready to. */
-    char waiting[512], unlisted[512]; /* See fl_server_set_waiting(). */
-    char listen[FL_ADDRESS_MAX], peer[FL_ADDRESS_MAX], web[FL_ADDRESS_MAX], version[64];
-    char advertise[FL_ADDRESS_MAX]; /* The peer address that the node tells the others. */
-    struct fl__rate writes, reads;  /* Of the last second that is over; history.c knows them. */
+    char unlisted[512];    /* See fl_server_set_unlisted(). */
+    char web[FL_ADDRESS_MAX];
+    struct fl__rate writes, reads; /* Of the last second that is over; history.c knows them. */
 };
 
 void fl__overview_take(struct fl_server *server, struct fl__overview *out);
-/* "healthy", "degraded: 2 of 3 up, tolerates 0 more", "unavailable", "unknown". */
-void fl__overview_health(const struct fl__overview *overview, char *out, size_t out_size);
-const char *fl__overview_leader(const struct fl__overview *overview); /* Its name; "" if there is none. */
-const char *fl__role_text(enum fl_role role);
 char *fl__overview_json(const struct fl__overview *overview); /* One object, from malloc; NULL: no memory. */
 /* The members alone, as a JSON array from malloc. NULL: no memory. */
 char *fl__overview_members(const struct fl__overview *overview);

@@ -1,20 +1,19 @@
-/* save.c - SAVE, BGSAVE, LASTSAVE and FAIRLEAD SNAPSHOT: snapshots, as clients ask for them.
+/* save.c - SAVE, BGSAVE and LASTSAVE: snapshots, as clients ask for them.
  *
  * The members take them by themselves, all at the same entry. Whoever asks has all members take one more,
  * through whichever node. It is the one that is wanted if its last entry is above what was applied here when
  * it was asked for: then it has every write that was acknowledged to the client before.
  *
  *   SAVE               answers once this node has it on disk
- *   BGSAVE             answers at once; until it is there, INFO has rdb_bgsave_in_progress:1
- *   FAIRLEAD SNAPSHOT  the index above which the snapshot's last entry is; `fairlead snapshot` waits for it
- *                      on all members */
+ *   BGSAVE             answers at once; until it is there, INFO has rdb_bgsave_in_progress:1 */
 #include "server/replica/save.h"
 
+#include "admin/commands/commands.h"
+#include "admin/monitor/jobs.h"
 #include "keyspace/store/store.h"
 #include "server/connection/client.h"
 #include "server/connection/pending.h"
 #include "server/state/figures.h"
-#include "server/state/jobs.h"
 #include "server/state/server.h"
 
 void fl__saves_taken(struct fl_server *server)
@@ -99,21 +98,8 @@ void fl__saves_round(struct fl_server *server)
 /* Has a snapshot taken. False: an error was replied. */
 static bool ask(struct fl__client *client, struct fl__reply *reply, fl_index *behind)
 {
-    struct fl_server *server = client->server;
-    struct fl_node_status status;
-    int result = server->stopping ? FL_ESTOPPED : fl_node_ask_snapshot(server->node);
-    if (result == FL_OK) {
-        fl_node_status(server->node, &status);
-        *behind = status.applied;
-        return true;
-    }
-    if (result == FL_EVERSION)
-        fl__error(
-            reply, FL__CODE_NOT_BEFORE_UPGRADE,
-            "the cluster takes no snapshots before its upgrade is complete; see fairlead upgrade check");
-    else
-        fl__error_outcome(reply, server, result, false);
-    return false;
+    const struct fl__error_source source = fl__server_error_source(client->server);
+    return fl__admin_ask_snapshot(&source, reply, behind);
 }
 
 static bool is_saving(const struct fl_server *server)
@@ -169,31 +155,4 @@ void fl__local_lastsave(struct fl__client *client, struct fl__reply *reply, cons
     (void)args;
     (void)arg_count;
     fl__reply_integer(reply, (int64_t)(client->server->saves->wall_us / 1000000));
-}
-
-/* Such a follower has not passed the read barrier (session/confirm.c). If it catches up later, an old marker
- * would seem to answer the request. */
-static bool has_lost_its_leader(const struct fl_server *server)
-{
-    struct fl_node_status status = {.peer_count = 0};
-    if (server->node != NULL)
-        fl_node_status(server->node, &status);
-    for (uint32_t k = 0; status.has_leader && k < status.peer_count; k++)
-        if (status.peers[k].member.id == status.leader)
-            return !status.peers[k].self && !status.peers[k].up;
-    return false;
-}
-
-void fl__local_fairlead_snapshot(struct fl__client *client, struct fl__reply *reply,
-                                 const struct fl__bytes *args, uint32_t arg_count)
-{
-    fl_index behind;
-    (void)args;
-    (void)arg_count;
-    if (client->in_exec)
-        fl__error(reply, FL__CODE_NOT_IN_TRANSACTION, "FAIRLEAD SNAPSHOT cannot be part of a transaction");
-    else if (has_lost_its_leader(client->server))
-        fl__error_outcome(reply, client->server, FL_ENOLEADER, false);
-    else if (ask(client, reply, &behind))
-        fl__reply_integer(reply, (int64_t)behind);
 }

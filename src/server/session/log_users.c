@@ -8,6 +8,7 @@
  * limit discards it. */
 #include "server/session/log_users.h"
 
+#include "admin/monitor/jobs.h"
 #include "keyspace/acl/acl.h"
 #include "keyspace/acl/acl_check.h"
 #include "keyspace/apply/apply.h"
@@ -18,7 +19,6 @@
 #include "server/connection/login.h"
 #include "server/session/confirm.h"
 #include "server/state/figures.h"
-#include "server/state/jobs.h"
 #include "server/state/server.h"
 
 #include <stdlib.h>

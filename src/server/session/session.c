@@ -27,6 +27,7 @@
  * to evict keys first. */
 #include "server/session/session.h"
 
+#include "admin/commands/forward.h"
 #include "base/text_list.h"
 #include "keyspace/commands/blocking.h"
 #include "keyspace/entry/command_level.h"
@@ -37,6 +38,7 @@
 #include "keyspace/store/database.h"
 #include "keyspace/store/forecast.h"
 #include "server/admin/drain.h"
+#include "server/admin/node_commands.h"
 #include "server/commands/acl.h"
 #include "server/commands/blocking.h"
 #include "server/commands/control.h"
@@ -240,7 +242,10 @@ typedef void run_fn(struct fl__client *client, const struct fl__command *command
 static void run_local(struct fl__client *client, const struct fl__command *command,
                       const struct fl__bytes *args, uint32_t arg_count, struct fl__reply *reply)
 {
-    command->local(client, reply, args, arg_count);
+    if (client->forward_to.data != NULL)
+        fl__node_commands_forward(client, command, args, arg_count, reply);
+    else
+        command->local(client, reply, args, arg_count);
 }
 
 /* A call that was answered here and now; its reply is empty if that comes later. */
@@ -560,9 +565,19 @@ static bool try_call(struct fl__client *client, const struct fl__bytes *args, ui
     return true;
 }
 
+/* FAIRLEAD FORWARD has no row. The row of the command within it decides on rights, limits and the audit
+ * line. */
 bool fl__session_call(struct fl__client *client, const struct fl__bytes *args, uint32_t arg_count)
 {
+    struct fl__bytes inner[FL__ADMIN_ARGS_MAX];
+    if (args[0].size == sizeof "fairlead" - 1 && client->multi == NULL &&
+        fl__admin_unwrap("forward", args, arg_count, inner)) {
+        client->forward_to = args[2];
+        args = inner;
+        arg_count -= 2;
+    }
     const bool is_started = try_call(client, args, arg_count);
+    client->forward_to.data = NULL;
     fl__confirm_call_end(client, is_started);
     return is_started;
 }

@@ -10,6 +10,8 @@
 
 #include <fairlead/server.h>
 
+#include "admin/state/voters.h"
+
 /* The certificates of the node: discovery/validity.c. */
 enum { FL__VALIDITY_PROBLEM_SIZE = 256 };
 
@@ -61,11 +63,5 @@ bool fl__server_is_away(const struct fl_server *server, const struct fl_node_sta
 bool fl__server_refuses(const struct fl_server *server); /* It stops, and does no command any more. */
 /* Why nothing can be asked of the node; FL_OK if it can. */
 int fl__server_obstacle(const struct fl_server *server);
-/* Voters, and how many of them are reached from here, this node included. */
-void fl__overview_voters(const struct fl_node_status *status, uint32_t *voters, uint32_t *up);
-const struct fl_node_peer *fl__overview_leading_peer(const struct fl_node_status *status); /* NULL: none. */
-/* Why a write is refused with FL_ENOSPC: "the disks of n2, n3 are full". */
-enum { FL__FULL_DISKS_SIZE = 256 };
-void fl__overview_full_disks(const struct fl_node_status *status, char out[FL__FULL_DISKS_SIZE]);
 
 #endif

@@ -12,11 +12,6 @@
 
 #include "server/state/server.h"
 
-#include <inttypes.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
-
 /* clang-format off */
 static const struct fl_explanation explanations[] = {
     {FL__CODE_NO_QUORUM, "CLUSTERDOWN", "no quorum, or no leader",
@@ -175,6 +170,18 @@ static const struct fl_explanation explanations[] = {
      "The node keeps its leadership and its clients, because no other member can take them. Nothing was done.",
      "The other members are down, drained or unfit to lead. If the node leads, the message names each one's cause.",
      "Make one of these members available, and repeat the command. fairlead doctor gives the remedies."},
+    {FL__CODE_NOT_FORWARDED, "TRYAGAIN", "not forwarded to that member", "Nothing was done.",
+     "FAIRLEAD FORWARD passes a subcommand to another member. That member is unknown here or not connected, runs a "
+     "version before 0.8.0, is in another term, or does not take administration from this node.",
+     "Send the subcommand to that member itself, or try again through another one."},
+    {FL__CODE_NOT_EMBEDDED, "ERR", "does not apply to an embedded node", "Nothing was done.",
+     "The node belongs to a program that embeds the library. Its admin port has no keys, and takes only the "
+     "subcommands of FAIRLEAD that concern Raft. Some of these need a state machine with snapshots.",
+     "Use the program's own interface for its data."},
+    {FL__CODE_NO_GROUP, "ERR", "no group is selected", "Nothing was done.",
+     "The process runs many Raft groups, and the command names none that is open there. Or it names a group, and "
+     "the process runs a single node.",
+     "Select an open group with --group ID. fairlead status shows whether a process has groups."},
     {FL__CODE_NOT_HERE, "ERR", "not applicable to a Raft cluster", "Nothing was done.",
      "The command reconfigures a Redis Cluster or a Sentinel by hand. In Fairlead the members elect their "
      "leader automatically, one shard has all slots, and each member monitors the others.",
@@ -226,232 +233,27 @@ const struct fl_explanation *fl_explain_after(uint32_t code)
     return next;
 }
 
-void fl__error(struct fl__reply *reply, enum fl__code code, const char *format, ...)
+struct fl__error_source fl__server_error_source(const struct fl_server *server)
 {
-    if (reply == NULL)
-        return;
-    char text[512];
-    va_list list;
-    va_start(list, format);
-    vsnprintf(text, sizeof text, format, list);
-    va_end(list);
-    fl__reply_error_format(reply, "%s %s [FL%d]", fl_explain(code)->word, text, (int)code);
-}
-
-static void explain_damage(struct fl__reply *reply, struct fl_server *server, const char *what)
-{
-    struct fl_node_status status = {0};
-    if (server->node != NULL)
-        fl_node_status(server->node, &status);
-    if (status.succession == FL_SUCCESSION_STOPPED ||
-        (status.succession == FL_SUCCESSION_SUCCESSOR_RUNS && status.is_refused)) {
-        fl__error(reply, FL__CODE_DAMAGED,
-                  "%s is out of service: `recover` has replaced its cluster by a new one; %s",
-                  server->settings.name, what);
-        return;
-    }
-    if (status.fatal == 0) {
-        fl__error(reply, FL__CODE_DAMAGED, "%s is %s, ask another node; %s", server->settings.name,
-                  status.is_refused      ? "refused by the other members"
-                  : status.outvoted != 0 ? "out of service until its outvoted data is replaced"
-                                         : "out of service",
-                  what);
-        return;
-    }
-    char advice[FL__SKIP_ADVICE_SIZE];
-    fl__skip_advice(server, status.fatal, advice);
-    fl__error(reply, FL__CODE_FATAL_ENTRY, "%s cannot apply entry %llu of the log; %s; for the operator: %s",
-              server->settings.name, (unsigned long long)status.fatal, what, advice);
-}
-
-static bool loads_snapshot(const struct fl_node_status *status)
-{
-    for (uint32_t k = 0; k < FL_JOBS_MAX; k++)
-        if (status->jobs[k].kind == FL_JOB_LOAD)
-            return true;
-    return false;
-}
-
-/* Why a call has timed out on a node that knows a leader, and reaches enough voters. */
-static void explain_delay(struct fl__reply *reply, const struct fl_node_status *status, bool is_write)
-{
-    const enum fl_read_delay delay = status->read_delay;
-    char cause[2 * FL_NAME_MAX + 128];
-    if (loads_snapshot(status))
-        snprintf(cause, sizeof cause, "behind: %s loads a snapshot", status->name);
-    else if (is_write)
-        snprintf(cause, sizeof cause, "no answer: the write through %s has not reached the log",
-                 status->name);
-    else if (delay == FL_READ_BEHIND)
-        snprintf(cause, sizeof cause,
-                 "behind: %s has applied entry %" PRIu64 ", and the read needs entry %" PRIu64, status->name,
-                 status->applied, status->read_index);
-    else if (delay == FL_READ_UNCOMMITTED)
-        snprintf(cause, sizeof cause,
-                 "no commit: reads at %s wait until a majority has stored entry %" PRIu64, status->name,
-                 status->read_index);
-    else if (delay == FL_READ_UNCONFIRMED)
-        snprintf(cause, sizeof cause, "no answer: the leader has not confirmed the read to %s", status->name);
-    else
-        snprintf(cause, sizeof cause, "no commit: the read at %s waits for a new entry of the log",
-                 status->name);
-    fl__error(reply, FL__CODE_NO_QUORUM, "%s; %s, safe to retry", cause,
-              is_write ? "not written" : "not read");
-}
-
-/* Says why nobody could be asked, or why nobody has answered in time. */
-static void explain_no_quorum(struct fl__reply *reply, struct fl_server *server, bool is_write)
-{
-    const char *what = is_write ? "not written" : "not read";
-    if (server->node == NULL) {
-        fl__error(reply, FL__CODE_NO_QUORUM, "no quorum: the node is not open; %s, safe to retry", what);
-        return;
-    }
-    struct fl_node_status status;
-    uint32_t voters, up;
-    fl_node_status(server->node, &status);
-    if (status.fatal != 0) {
-        explain_damage(reply, server, what);
-        return;
-    }
-    if (status.is_disk_hung) {
-        fl__error(reply, FL__CODE_NO_QUORUM, "the disk of %s hangs, ask another node; %s, safe to retry",
-                  server->settings.name, what);
-        return;
-    }
-    fl__overview_voters(&status, &voters, &up);
-    uint32_t needed = voters / 2 + 1;
-    if (!status.founded && voters > 0) {
-        fl__error(reply, FL__CODE_NO_QUORUM,
-                  "not bootstrapped yet: all %u members must be connected once, and %s reaches %u; %s, safe "
-                  "to retry",
-                  (unsigned)voters, server->settings.name, (unsigned)up, what);
-        return;
-    }
-    /* A leader that reaches enough of them but is not confirmed: they are frozen, or their disks hang. */
-    const enum fl_read_delay delay = status.read_delay;
-    bool is_unconfirmed = up >= needed && status.role == FL_LEADER &&
-                          (delay == FL_READ_NOT_DELAYED ? !status.ready : delay == FL_READ_UNCONFIRMED);
-    if (status.has_leader && !is_unconfirmed && (up >= needed || delay == FL_READ_BEHIND)) {
-        explain_delay(reply, &status, is_write);
-        return;
-    }
-    fl__error(reply, FL__CODE_NO_QUORUM, "%s: %s reaches %u of %u, needs %u%s; %s, safe to retry",
-              up < needed || is_unconfirmed ? "no quorum" : "no leader", server->settings.name, (unsigned)up,
-              (unsigned)voters, (unsigned)needed, is_unconfirmed ? " that answer, and has fewer" : "", what);
-}
-
-void fl__error_not_leader(struct fl__reply *reply, const struct fl_server *server)
-{
-    struct fl_node_status status;
-    fl_node_status(server->node, &status);
-    const struct fl_node_peer *leader = fl__overview_leading_peer(&status);
-    if (leader != NULL && !leader->self)
-        fl__error(reply, FL__CODE_NOT_LEADER, "%s does not lead: send the command to %s",
-                  server->settings.name, leader->member.name);
-    else
-        fl__error(reply, FL__CODE_NOT_LEADER, "%s does not lead, and knows no leader", server->settings.name);
-}
-
-static void explain_no_space(struct fl__reply *reply, const struct fl_server *server, const char *what)
-{
-    struct fl_node_status status = {.peer_count = 0};
-    char disks[FL__FULL_DISKS_SIZE];
-    if (server->node != NULL)
-        fl_node_status(server->node, &status);
-    fl__overview_full_disks(&status, disks);
-    fl__error(reply, FL__CODE_LOG_FULL, "%s; %s", disks, what);
-}
-
-static bool is_disk_hung(const struct fl_server *server)
-{
-    struct fl_node_status status = {0};
-    if (server->node != NULL)
-        fl_node_status(server->node, &status);
-    return status.is_disk_hung;
-}
-
-bool fl__outcome_is_unknown(int outcome)
-{
-    static const int definite[] = {
-        FL_OK,       FL_EUNAVAILABLE, FL_ENOLEADER, FL_ENOTLEADER, FL_ESTOPPED, FL_ENOSPC,
-        FL_ELOGFULL, FL_ETOOBIG,      FL_EFULL,     FL_EDAMAGED,   FL_EREFUSED, FL_ENOMEM,
-    };
-    for (size_t k = 0; k < sizeof definite / sizeof *definite; k++)
-        if (outcome == definite[k])
-            return false;
-    return true; /* Whatever is not known to be definite is not. */
+    return (struct fl__error_source){.node = server->node,
+                                     .name = server->settings.name,
+                                     .address = server->settings.client,
+                                     .is_stopping = server->stopping,
+                                     .lacks_memory = server->availability.broken};
 }
 
 void fl__error_outcome(struct fl__reply *reply, struct fl_server *server, int outcome, bool is_write)
 {
-    const char *what = is_write ? "not written" : "not read";
-    if (reply == NULL)
-        return;
-    switch (outcome) {
-    case FL_EUNAVAILABLE:
-    case FL_ENOLEADER:
-    case FL_ENOTLEADER:
-        explain_no_quorum(reply, server, is_write);
-        return;
-    case FL_ESTOPPED:
-        fl__error(reply, FL__CODE_STOPPING, "%s is stopping; %s, safe to retry", server->settings.name, what);
-        return;
-    case FL_ENOSPC:
-        explain_no_space(reply, server, what);
-        return;
-    case FL_ELOGFULL:
-        fl__error(reply, FL__CODE_LOG_FULL, "the log has reached its size limit (log-max); %s", what);
-        return;
-    case FL_ETOOBIG:
-        fl__error(reply, FL__CODE_TOO_BIG, "the command is larger than one log entry may be (%u bytes); %s",
-                  (unsigned)FL_COMMAND_MAX, what);
-        return;
-    case FL_EFULL:
-        fl__error(reply, FL__CODE_BUSY, "too many commands are waiting for an answer; %s, safe to retry",
-                  what);
-        return;
-    case FL_EDAMAGED:
-        explain_damage(reply, server, what);
-        return;
-    case FL_EREFUSED:
-        fl__error(reply, FL__CODE_REFUSED, "a change of leader replaced it; %s, safe to retry", what);
-        return;
-    case FL_ENOMEM:
-        fl__error(reply, FL__CODE_NO_MEMORY, "memory could not be allocated; %s", what);
-        return;
-    default:
-        break;
-    }
-    if (!is_write)
-        fl__error(reply, FL__CODE_IO, "%s; %s", fl_error_text(outcome), what);
-    else if (server->stopping)
-        fl__error(reply, FL__CODE_UNKNOWN,
-                  "outcome unknown: it was sent to the log, and %s is stopping; read before retrying",
-                  server->settings.name);
-    else if (is_disk_hung(server))
-        fl__error(reply, FL__CODE_UNKNOWN,
-                  "outcome unknown: it was sent to the log, and the disk of %s hangs; read from another node "
-                  "before retrying",
-                  server->settings.name);
+    const struct fl__error_source source = fl__server_error_source(server);
+    if (outcome == FL_ELOGFULL)
+        fl__error(reply, FL__CODE_LOG_FULL, "the log has reached its size limit (log-max); %s",
+                  is_write ? "not written" : "not read");
     else
-        fl__error(reply, FL__CODE_UNKNOWN,
-                  "outcome unknown: it was sent to the log, not confirmed in time; read before retrying");
+        fl__error_explain(reply, &source, outcome, is_write);
 }
 
 void fl__skip_advice(const struct fl_server *server, fl_index index, char out[FL__SKIP_ADVICE_SIZE])
 {
-    struct fl_node_status status = {.peer_count = 0};
-    const char *address = server->settings.client;
-    if (server->node != NULL)
-        fl_node_status(server->node, &status);
-    for (uint32_t k = 0; k < status.peer_count; k++) /* There the address has a host instead of 0.0.0.0. */
-        if (status.peers[k].self && status.peers[k].member.client[0] != '\0')
-            address = status.peers[k].member.client;
-    const char *quote = address[0] == '[' ? "'" : ""; /* A shell reads the brackets of IPv6 as a pattern. */
-    const bool lacks_memory = server->availability.broken;
-    snprintf(out, FL__SKIP_ADVICE_SIZE, "%s, run: fairlead skip %" PRIu64 "%s --node %s%s%s",
-             lacks_memory ? "restart the node with more memory (ulimit, cgroup); if it stays stopped"
-                          : "to try again, add --retry; to get past the entry",
-             index, lacks_memory ? " --retry" : "", quote, address, quote);
+    const struct fl__error_source source = fl__server_error_source(server);
+    fl__error_skip_advice(&source, index, out);
 }

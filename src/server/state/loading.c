@@ -5,7 +5,7 @@
  * clients wait. */
 #include "server/state/loading.h"
 
-#include "server/state/jobs.h"
+#include "admin/monitor/jobs.h"
 #include "server/state/server.h"
 
 #include <stdio.h>

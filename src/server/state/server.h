@@ -79,7 +79,6 @@ struct fl_server {
     struct fl__figures *figures;             /* state/figures.c */
     struct fl__stats *stats;                 /* monitor/stats.h */
     struct fl__slowlog *slowlog;             /* monitor/slowlog.c */
-    struct fl__events *events;               /* monitor/events.c */
     struct fl__hour *history;                /* monitor/history.c; NULL: nothing was ever published. */
     struct fl__publisher *publisher;         /* monitor/publisher.h */
     struct fl__login_state *logins;          /* connection/login.h */

@@ -33,14 +33,30 @@ static void ignore(void *context, const struct fl_change_outcome *outcome)
         fl__mark(life->result, FL__MARK_MEMBERS_CHANGED);
 }
 
+/* A forwarded removal may reach the leader as late as its answer comes. */
+static void on_removal(void *context, const struct fl_change_outcome *outcome)
+{
+    struct fl_sim_life *life = context;
+    life->membership.removed_at = fl__life_now(life);
+    ignore(life, outcome);
+}
+
 static bool is_on(const struct fl__life_node *node)
 {
     return node->power == FL__POWER_ON && node->node && !fl__memory_is_crashed(node->io);
 }
 
-/* On each that believes to lead: one of them does. */
+/* On each that believes to lead: one of them does. Every other time, one node forwards it to its leader. */
 static void ask(struct fl_sim_life *life, const struct fl_node_change *change)
 {
+    const uint64_t turn = fl__life_now(life) / ASK_US;
+    const struct fl__life_node *any = &life->nodes[turn / 2 % life->plan.count];
+    if (turn % 2 == 1 && is_on(any) && fl__node_status_of(any).has_leader &&
+        fl_node_ask_change(any->node, change, change->what == FL_CHANGE_REMOVE ? on_removal : ignore, life) ==
+            FL_OK) {
+        fl__life_tell(any, "members", true, "is asked to forward a change of the members");
+        return;
+    }
     for (uint32_t n = 0; n < life->plan.count; n++) {
         const struct fl__life_node *node = &life->nodes[n];
         if (is_on(node) && fl_node_change(node->node, change, ignore, life) == FL_OK)

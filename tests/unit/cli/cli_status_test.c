@@ -31,10 +31,11 @@ static int make_overview(void **state)
 {
     (void)state;
     overview = (struct fl__overview){
-        .node = {.name = "n1", .id = 1, .role = FL_LEADER, .level_known = 13, .peer_count = 2},
-        .wall_us = 1798357117761350};
-    overview.node.peers[0] = (struct fl_node_peer){.member = {.name = "n1", .id = 1}, .self = true};
-    overview.node.peers[1] = (struct fl_node_peer){.member = {.name = "n2", .id = 2, .address = "b:7601"}};
+        .common.node = {.name = "n1", .id = 1, .role = FL_LEADER, .level_known = 13, .peer_count = 2},
+        .common.wall_us = 1798357117761350};
+    overview.common.node.peers[0] = (struct fl_node_peer){.member = {.name = "n1", .id = 1}, .self = true};
+    overview.common.node.peers[1] =
+        (struct fl_node_peer){.member = {.name = "n2", .id = 2, .address = "b:7601"}};
     return 0;
 }
 
@@ -82,8 +83,8 @@ static void test_the_program_reads_what_the_server_writes(void **state)
 {
     (void)state;
     overview.memory_max = UINT64_MAX - 1;
-    overview.node.peers[1].match = 9007199254740993;
-    overview.is_drained = true;
+    overview.common.node.peers[1].match = 9007199254740993;
+    overview.common.is_drained = true;
     const struct fl__view *view = read_overview();
     assert_string_equal(view->id, "0000000000000001");
     assert_true(view->drained);
@@ -95,8 +96,8 @@ static void test_the_program_reads_what_the_server_writes(void **state)
 static void test_faults_are_known_by_their_fields_in_any_words(void **state)
 {
     (void)state;
-    overview.node.damaged = overview.node.is_refused = true;
-    overview.node.unusable_snapshot = 40;
+    overview.common.node.damaged = overview.common.node.is_refused = true;
+    overview.common.node.unusable_snapshot = 40;
     overview.validity =
         (struct fl__validity){.earliest = {.expiring = "the certificate for clients x", .is_ca = true},
                               .problem = "x",

@@ -9,6 +9,7 @@
 
 static void tell(struct world *world, const struct fl_node_event *event)
 {
+    fl__events_keep(&world->node->admin.events, event);
     world->node->machine.event(world->node->machine.state, event);
 }
 

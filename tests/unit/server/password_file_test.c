@@ -294,7 +294,7 @@ static struct fl__overview overview;
 
 static const char *own_tag(struct world *world)
 {
-    overview.node = world->node->status;
+    overview.common.node = world->node->status;
     fl__password_status_fill(world->server, &overview);
     return overview.passwords.own_tag;
 }

@@ -1,5 +1,5 @@
 /* restarts_test.c - a node counts the restarts of the other members. */
-#include "server/monitor/restarts.h"
+#include "admin/state/restarts.h"
 
 #include "support/test.h"
 

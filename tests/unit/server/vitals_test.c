@@ -152,12 +152,12 @@ TEST(test_a_clock_that_is_set_back_forgets_what_was_later)
     for (unsigned k = 1; k <= 3; k++) {
         world_wait(world, 5 * SECOND);
         fl__overview_take(world->server, &overview);
-        overview.wall_us -= 3600 * SECOND;
+        overview.common.wall_us -= 3600 * SECOND;
         fl__history_look(world->server, &overview);
     }
     cJSON *history = ask_history(client, "FAIRLEAD HISTORY");
     assert_int_equal(cJSON_GetArraySize(samples_of(history)), 3);
-    assert_int_equal(number(samples_of(history), 2, END_S), overview.wall_us / SECOND / 5 * 5);
+    assert_int_equal(number(samples_of(history), 2, END_S), overview.common.wall_us / SECOND / 5 * 5);
     cJSON_Delete(history);
     world_destroy(world);
 }
@@ -192,9 +192,9 @@ TEST(test_a_web_address_is_told_only_if_others_can_use_it)
     for (size_t k = 0; k < sizeof cases / sizeof cases[0]; k++) {
         struct fl__overview *overview = calloc(1, sizeof *overview);
         snprintf(overview->web, sizeof overview->web, "%s", cases[k].web);
-        overview->node.peer_count = 2;
-        overview->node.peers[1].self = true;
-        snprintf(overview->node.peers[1].member.address, FL_ADDRESS_MAX, "%s", cases[k].peer);
+        overview->common.node.peer_count = 2;
+        overview->common.node.peers[1].self = true;
+        snprintf(overview->common.node.peers[1].member.address, FL_ADDRESS_MAX, "%s", cases[k].peer);
         fl__vitals_web(overview, cases[k].client, web);
         assert_string_equal(web, cases[k].told);
         free(overview);

@@ -214,7 +214,7 @@ static char *text_of(const struct fl_node_status *status)
     struct fl__overview *overview = calloc(1, sizeof *overview);
     uint64_t *calls = calloc(fl__commands.count, sizeof *calls);
     struct fl__reply page;
-    overview->node = *status;
+    overview->common.node = *status;
     fl__reply_init(&page, 2, 1u << 20);
     fl__metrics_write(&page, overview, calls);
     char *text = calloc(1, page.size + 1);

@@ -4,7 +4,7 @@
  * snapshot's last entry, bytes of its state, and for how long that has been going on. Kinds: save (takes a
  * snapshot), load (reads one into the keyspace), get and give (from and to the member `peer`). Of a save,
  * size is that of the snapshot before; 0: it is not known. */
-#include "server/state/jobs.h"
+#include "admin/monitor/jobs.h"
 
 #include "resp/json.h"
 #include "resp/reply.h"

@@ -2,8 +2,8 @@
  *
  * While a node with a new disk takes a member's place, the configuration has both. Metrics, the page and the
  * lists for Redis clients have room for one. FAIRLEAD STATUS, FAIRLEAD MEMBER LIST and INFO show both. */
-#ifndef FL_SERVER_STATE_NAMESAKES_H
-#define FL_SERVER_STATE_NAMESAKES_H
+#ifndef FL_ADMIN_MONITOR_NAMESAKES_H
+#define FL_ADMIN_MONITOR_NAMESAKES_H
 
 #include <fairlead/node.h>
 

@@ -1,7 +1,7 @@
 /* jobs.h - the background jobs of a node, such as saving or sending a snapshot: finds them in the node's
  * status, and writes them as JSON for FAIRLEAD STATUS, VIEW and /status.json. */
-#ifndef FL_SERVER_STATE_JOBS_H
-#define FL_SERVER_STATE_JOBS_H
+#ifndef FL_ADMIN_MONITOR_JOBS_H
+#define FL_ADMIN_MONITOR_JOBS_H
 
 #include <fairlead/node.h>
 

@@ -2,12 +2,10 @@
  *
  *   CAMPAIGN          +OK if this node starts an election now
  *   TRANSFER [name]   +OK if this node begins to transfer its leadership to that member, or to any
+ *   DRAIN [UNDO]      +OK if this node hands its leadership over, and takes none until UNDO or a restart
  *
  * A refusal names the one reason that holds. Its code tells a program whether to wait, or what to repair. */
-#include "server/admin/leadership.h"
-
-#include "server/connection/client.h"
-#include "server/state/server.h"
+#include "admin/commands/commands.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -37,92 +35,110 @@ static const struct reason {
 };
 
 /* After a refusal. `name` is NULL for this node. */
-static const struct reason *find_reason(struct fl_server *server, const char *name)
+static const struct reason *find_reason(const struct fl__admin *admin, const char *name)
 {
-    const enum fl_eligibility eligibility = fl_node_eligibility(server->node, name);
+    const enum fl_eligibility eligibility = fl_node_eligibility(admin->node, name);
     return &reasons[eligibility == FL_ELIGIBLE ? FL_INELIGIBLE_BEHIND : eligibility];
 }
 
-void fl__leadership_refuse_all(struct fl_server *server, struct fl__reply *reply)
+static void refuse_all(const struct fl__admin *admin, struct fl__reply *reply)
 {
     struct fl_node_status status;
     enum fl__code code = FL__CODE_NO_SUBSTITUTE;
     char facts[384] = "";
-    fl_node_status(server->node, &status);
+    fl_node_status(admin->node, &status);
     for (uint32_t k = 0; k < status.peer_count; k++) {
         const char *name = status.peers[k].member.name;
         const size_t used = strlen(facts);
         if (status.peers[k].self)
             continue;
-        const struct reason *reason = find_reason(server, name);
+        const struct reason *reason = find_reason(admin, name);
         code = reason->code == FL__CODE_NOT_YET ? FL__CODE_NOT_YET : code;
         (void)snprintf(facts + used, sizeof facts - used, "%s%s %s", used > 0 ? ", " : "", name,
                        reason->fact);
     }
-    fl__error(reply, code, "%s leads, and no other member can take over now: %s", server->settings.name,
+    fl__error(reply, code, "%s leads, and no other member can take over now: %s", admin->name,
               facts[0] != '\0' ? facts : "it is the only member");
 }
 
-static void refuse(struct fl_server *server, struct fl__reply *reply, const char *name)
+static void refuse(const struct fl__admin *admin, struct fl__reply *reply, const char *name)
 {
-    const struct reason *reason = find_reason(server, name);
-    fl__error(reply, reason->code, "%s cannot %s: it %s; %s", name != NULL ? name : server->settings.name,
+    const struct reason *reason = find_reason(admin, name);
+    fl__error(reply, reason->code, "%s cannot %s: it %s; %s", name != NULL ? name : admin->name,
               name != NULL ? "take over" : "start an election", reason->fact, reason->remedy);
 }
 
-void fl__local_fairlead_campaign(struct fl__client *client, struct fl__reply *reply,
-                                 const struct fl__bytes *args, uint32_t arg_count)
+void fl__admin_campaign(struct fl__admin_call *call, const struct fl__bytes *args, uint32_t arg_count)
 {
-    struct fl_server *server = client->server;
-    (void)args;
-    (void)arg_count;
-    if (client->in_exec) {
-        fl__error(reply, FL__CODE_NOT_IN_TRANSACTION, "FAIRLEAD CAMPAIGN cannot be part of a transaction");
-        return;
-    }
-    const int result = server->stopping ? FL_ESTOPPED : fl_node_campaign(server->node);
+    const int result = fl_node_campaign(call->admin->node);
+    (void)args, (void)arg_count;
     if (result == FL_OK)
-        fl__reply_ok(reply);
+        fl__reply_ok(&call->reply);
     else if (result == FL_EINVAL)
-        fl__reply_error_format(reply, "ERR %s leads already", server->settings.name);
+        fl__reply_error_format(&call->reply, "ERR %s leads already", call->admin->name);
     else if (result == FL_EREFUSED)
-        refuse(server, reply, NULL);
+        refuse(call->admin, &call->reply, NULL);
     else
-        fl__error_outcome(reply, server, result, false);
+        fl__admin_call_fail(call, result, false);
 }
 
-static void transfer(struct fl_server *server, struct fl__reply *reply, const char *name)
+static void transfer(struct fl__admin_call *call, const char *name)
 {
-    const int result = server->stopping ? FL_ESTOPPED : fl_node_transfer(server->node, name);
+    const struct fl__admin *admin = call->admin;
+    struct fl__reply *reply = &call->reply;
+    const int result = fl_node_transfer(admin->node, name);
     if (result == FL_OK)
         fl__reply_ok(reply);
     else if (result == FL_ENOTLEADER)
-        fl__error_not_leader(reply, server);
+        fl__error_not_leader(reply, admin->node);
     else if (result == FL_EBUSY)
         fl__error(reply, FL__CODE_NOT_YET, "another member is about to take over; try again later");
     else if (result != FL_EINVAL && result != FL_EREFUSED)
-        fl__error_outcome(reply, server, result, false);
+        fl__admin_call_fail(call, result, false);
     else if (name == NULL)
-        fl__leadership_refuse_all(server, reply);
-    else if (strcmp(name, server->settings.name) == 0)
+        refuse_all(admin, reply);
+    else if (strcmp(name, admin->name) == 0)
         fl__reply_error_format(reply, "ERR %s leads already", name);
     else
-        refuse(server, reply, name);
+        refuse(admin, reply, name);
 }
 
-void fl__local_fairlead_transfer(struct fl__client *client, struct fl__reply *reply,
-                                 const struct fl__bytes *args, uint32_t arg_count)
+void fl__admin_transfer(struct fl__admin_call *call, const struct fl__bytes *args, uint32_t arg_count)
 {
     char name[FL_NAME_MAX] = "";
-    if (arg_count > 3 || (arg_count == 3 && args[2].size >= sizeof name)) {
-        fl__command_complain_count(&fl__commands, args, reply);
-        return;
-    }
-    if (client->in_exec) {
-        fl__error(reply, FL__CODE_NOT_IN_TRANSACTION, "FAIRLEAD TRANSFER cannot be part of a transaction");
+    if (arg_count == 3 && args[2].size >= sizeof name) {
+        fl__reply_error(&call->reply, "ERR invalid member name: it has at most 63 characters");
         return;
     }
     if (arg_count == 3)
         memcpy(name, args[2].data, args[2].size);
-    transfer(client->server, reply, arg_count == 3 ? name : NULL);
+    transfer(call, arg_count == 3 ? name : NULL);
+}
+
+bool fl__admin_begin_drain(struct fl__admin_call *call)
+{
+    int result = fl_node_transfer(call->admin->node, NULL);
+    if (result == FL_EREFUSED) {
+        refuse_all(call->admin, &call->reply);
+        return false;
+    }
+    if (result == FL_OK || result == FL_ENOTLEADER || result == FL_EBUSY)
+        result = fl_node_drain(call->admin->node, true);
+    if (result != FL_OK)
+        fl__admin_call_fail(call, result, false);
+    return result == FL_OK;
+}
+
+/* The server has its own, which also moves its clients. */
+void fl__admin_drain(struct fl__admin_call *call, const struct fl__bytes *args, uint32_t arg_count)
+{
+    const bool ends = arg_count == 3 && fl__bytes_is(args[2], "undo");
+    if (arg_count > 2 && !ends) {
+        fl__reply_error(&call->reply, "ERR FAIRLEAD DRAIN takes no argument, or UNDO");
+    } else if (ends ? fl_node_drain(call->admin->node, false) == FL_OK : fl__admin_begin_drain(call)) {
+        call->admin->is_drained = !ends;
+        fl__reply_ok(&call->reply);
+    } else if (ends) {
+        fl__admin_call_fail(call, FL_ESTOPPED, false);
+    }
 }

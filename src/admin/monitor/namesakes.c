@@ -1,5 +1,5 @@
 /* namesakes.c - chooses one of two members that have the same name: see namesakes.h. */
-#include "server/state/namesakes.h"
+#include "admin/monitor/namesakes.h"
 
 #include <string.h>
 

@@ -1,17 +1,13 @@
 /* placement_status.h - zones and the preferred leader in FAIRLEAD STATUS, INFO and the metrics.
  *
  * What is not set is left out, so a cluster without zones and without a preference shows nothing of them. */
-#ifndef FL_SERVER_MONITOR_PLACEMENT_STATUS_H
-#define FL_SERVER_MONITOR_PLACEMENT_STATUS_H
+#ifndef FL_ADMIN_MONITOR_PLACEMENT_STATUS_H
+#define FL_ADMIN_MONITOR_PLACEMENT_STATUS_H
 
 #include <fairlead/placement.h>
 
-struct cJSON;
-
 #define FL__PREFERRED_NAMES_SIZE ((size_t)FL_MEMBERS_MAX * FL_NAME_MAX)
 
-/* Adds "preference": {"zone", "members", "held"}. */
-void fl__placement_status_add_preference(struct cJSON *root, const struct fl_placement *placement);
 /* The preferred names with commas between them; empty if there are none. */
 void fl__placement_status_names(const struct fl_preference *preference, char out[FL__PREFERRED_NAMES_SIZE]);
 /* Whether this node is one of the preferred members. */

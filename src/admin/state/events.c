@@ -8,33 +8,24 @@
  * number, those between are lost; if the boot nonce is another one, the process is, and counts from 1 again.
  *
  * The ring has a fixed size, and keeping an event allocates nothing. */
-#include "server/monitor/events.h"
+#include "admin/state/events.h"
 
+#include "admin/state/admin.h"
 #include "resp/json.h"
-#include "server/monitor/status.h"
-#include "server/state/server.h"
+#include "resp/reply.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define KEPT 1024
 #define COUNT_DEFAULT 100
 #define TEXT_SIZE 256
 #define JSON_SIZE_MAX 2048
 
-struct kept {
+struct fl__kept_event {
     struct fl_node_event event; /* Its texts are these; `message` is static: */
     char peer[FL_NAME_MAX], leader[FL_NAME_MAX], text[TEXT_SIZE];
-};
-
-struct fl__events {
-    uint64_t next; /* The next one's number; it goes to its remainder by KEPT. */
-    uint64_t counts[FL_NODE_EVENT_KINDS];
-    uint64_t damaged_us; /* When the last of FL_NODE_DAMAGED came. */
-    struct fl__loss losses[FL_MEMBERS_MAX];
-    struct kept ring[KEPT];
 };
 
 static const char *const names[] = {
@@ -43,17 +34,16 @@ static const char *const names[] = {
 #undef FL_NODE_EVENT_NAME
 };
 
-struct fl__events *fl__events_create(void)
+bool fl__events_init(struct fl__events *events, uint32_t capacity)
 {
-    struct fl__events *events = calloc(1, sizeof *events);
-    if (events != NULL)
-        events->next = 1;
-    return events;
+    *events = (struct fl__events){.next = 1, .capacity = capacity};
+    events->ring = capacity > 0 ? malloc(capacity * sizeof *events->ring) : NULL;
+    return capacity == 0 || events->ring != NULL;
 }
 
-void fl__events_destroy(struct fl__events *events)
+void fl__events_release(struct fl__events *events)
 {
-    free(events);
+    free(events->ring);
 }
 
 const char *fl__events_name(enum fl_node_event_kind kind)
@@ -61,37 +51,31 @@ const char *fl__events_name(enum fl_node_event_kind kind)
     return names[kind];
 }
 
-void fl__events_sum(const struct fl__events *events, struct fl__overview *out)
-{
-    memcpy(out->events, events->counts, sizeof events->counts);
-    out->damaged_us = events->damaged_us;
-    memcpy(out->losses, events->losses, sizeof events->losses);
-}
-
 /* Takes the place of what was known of that member, or else of the oldest. */
-static void keep_loss(struct fl__events *events, const struct fl_node_event *event)
+static void keep_loss(struct fl__event_totals *totals, const struct fl_node_event *event)
 {
-    struct fl__loss *loss = &events->losses[0];
+    struct fl__loss *loss = &totals->losses[0];
     for (uint32_t k = 1; k < FL_MEMBERS_MAX && loss->peer != event->peer_id; k++)
-        if (events->losses[k].peer == event->peer_id || events->losses[k].wall_us < loss->wall_us)
-            loss = &events->losses[k];
+        if (totals->losses[k].peer == event->peer_id || totals->losses[k].wall_us < loss->wall_us)
+            loss = &totals->losses[k];
     *loss = (struct fl__loss){event->peer_id, event->wall_us, event->index, event->other};
 }
 
 void fl__events_keep(struct fl__events *events, const struct fl_node_event *event)
 {
-    struct kept *kept = &events->ring[events->next % KEPT];
+    events->totals.counts[event->kind]++;
+    if (event->kind == FL_NODE_DAMAGED)
+        events->totals.damaged_us = event->wall_us;
+    if (event->kind == FL_NODE_DATA_LOSS && !event->is_known)
+        keep_loss(&events->totals, event);
+    if (events->capacity == 0)
+        return;
+    struct fl__kept_event *kept = &events->ring[events->next++ % events->capacity];
     kept->event = *event;
     snprintf(kept->peer, sizeof kept->peer, "%s", event->peer != NULL ? event->peer : "");
     snprintf(kept->leader, sizeof kept->leader, "%s", event->leader != NULL ? event->leader : "");
     snprintf(kept->text, sizeof kept->text, "%s", event->text);
     kept->event.peer = kept->event.leader = kept->event.text = NULL;
-    events->counts[event->kind]++;
-    if (event->kind == FL_NODE_DAMAGED)
-        events->damaged_us = event->wall_us;
-    if (event->kind == FL_NODE_DATA_LOSS && !event->is_known)
-        keep_loss(events, event);
-    events->next++;
 }
 
 /* --------------------------------------------------------------------------------------------------- JSON */
@@ -110,7 +94,8 @@ static void add_text(struct fl__reply *out, const char *name, const char *text)
     fl__json_text(out, text);
 }
 
-static void write_json(struct fl__reply *out, const struct kept *kept, uint64_t sequence, const char *node)
+static void write_json(struct fl__reply *out, const struct fl__kept_event *kept, uint64_t sequence,
+                       const char *node)
 {
     const struct fl_node_event *event = &kept->event;
     fl__reply_print(out, "{\"sequence\":%" PRIu64 ",\"time_us\":%" PRIu64 ",\"wall_us\":%" PRIu64, sequence,
@@ -152,19 +137,16 @@ bool fl__events_range_parse(const struct fl__bytes *args, uint32_t arg_count, st
     return true;
 }
 
-static uint64_t boot_of(const struct fl_server *server)
-{
-    struct fl_node_status status = {.boot = 0};
-    if (server->node != NULL)
-        fl_node_status(server->node, &status);
-    return status.boot;
-}
-
-void fl__events_reply(const struct fl_server *server, const struct fl__events_range *range,
+void fl__events_reply(const struct fl_node *node, const struct fl__events_range *range,
                       struct fl__reply *reply)
 {
-    const struct fl__events *events = server->events;
-    uint64_t end = events->next, oldest = end > KEPT ? end - KEPT : 1, most = (uint64_t)range->count;
+    const struct fl__events none = {.next = 1};
+    struct fl_node_status status = {.boot = 0};
+    const struct fl__events *events = node != NULL ? &fl__admin_of(node)->events : &none;
+    if (node != NULL)
+        fl_node_status(node, &status);
+    uint64_t end = events->next, oldest = end > events->capacity ? end - events->capacity : 1,
+             most = (uint64_t)range->count;
     uint64_t first = end - oldest > most ? end - most : oldest;
     struct fl__reply json; /* One after the other. */
     char boot[17];
@@ -173,14 +155,14 @@ void fl__events_reply(const struct fl_server *server, const struct fl__events_ra
         first = since < oldest ? oldest : since < end ? since : end;
         end = end - first > most ? first + most : end;
     }
-    snprintf(boot, sizeof boot, "%016" PRIx64, boot_of(server));
+    snprintf(boot, sizeof boot, "%016" PRIx64, status.boot);
     fl__reply_text(reply, boot);
     fl__reply_integer(reply, (int64_t)end);
     fl__reply_array(reply, (uint32_t)(end - first));
     fl__reply_init(&json, 2, JSON_SIZE_MAX);
     for (uint64_t k = first; k < end; k++) {
         json.size = 0;
-        write_json(&json, &events->ring[k % KEPT], k, server->settings.name);
+        write_json(&json, &events->ring[k % events->capacity], k, status.name);
         fl__reply_bulk(reply, (struct fl__bytes){json.data, json.size});
     }
     reply->failed |= json.failed;

@@ -2,8 +2,8 @@
  *
  * Such a member is down for much of the time, and cannot report that itself. Each process tells the others a
  * new random pass (fl_node_options.pass), so they can tell a restart from a connection that was lost. */
-#ifndef FL_SERVER_MONITOR_RESTARTS_H
-#define FL_SERVER_MONITOR_RESTARTS_H
+#ifndef FL_ADMIN_STATE_RESTARTS_H
+#define FL_ADMIN_STATE_RESTARTS_H
 
 #include <fairlead/node.h>
 
@@ -21,7 +21,7 @@ struct fl__restarts {
     } members[FL_MEMBERS_MAX]; /* In the order of the status' peers. */
 };
 
-/* Call it in each round of the server's timer. */
+/* Call it several times a second. */
 void fl__restarts_update(struct fl__restarts *restarts, const struct fl_node_status *status, fl_time_us now);
 
 #endif

@@ -7,10 +7,7 @@
  * Only the leader takes the command. It replies +OK when the change is committed. */
 #include <fairlead/placement.h>
 
-#include "server/admin/node_call.h"
-#include "server/connection/client.h"
-#include "server/connection/pending.h"
-#include "server/state/server.h"
+#include "admin/commands/commands.h"
 
 #include <string.h>
 
@@ -36,22 +33,21 @@ static bool read_names(struct fl__bytes list, struct fl_preference *out)
 }
 
 /* The request has waited in vain for its turn to append a configuration. */
-static void refuse_busy(const struct fl_server *server, struct fl__reply *reply)
+static void refuse_busy(const struct fl_node *node, struct fl__reply *reply)
 {
-    struct fl_node_status status = {.is_changing = false};
-    if (server->node != NULL)
-        fl_node_status(server->node, &status);
+    struct fl_node_status status;
+    fl_node_status(node, &status);
     fl__error(reply, FL__CODE_NOT_YET, "%s; not done, safe to retry",
               status.is_changing ? "the members are being changed"
                                  : "the leader could not append the change in time");
 }
 
 /* Names the zone, or the first name, that has no voter. */
-static void refuse_no_voter(const struct fl_server *server, struct fl__reply *reply,
+static void refuse_no_voter(const struct fl_node *node, struct fl__reply *reply,
                             const struct fl_preference *preference)
 {
     struct fl_node_status status;
-    fl_node_status(server->node, &status);
+    fl_node_status(node, &status);
     for (uint32_t n = 0; n < preference->name_count; n++) {
         bool is_member = false, is_voter = false;
         for (uint32_t k = 0; k < status.peer_count; k++) {
@@ -72,12 +68,13 @@ static void refuse_no_voter(const struct fl_server *server, struct fl__reply *re
         fl__error(reply, FL__CODE_NOT_VOTER, "a named voter is being replaced by a learner");
 }
 
-static void write_result(struct fl_server *server, struct fl__reply *reply, int result)
+static void write_result(struct fl__admin_call *call, int result)
 {
+    struct fl__reply *reply = &call->reply;
     if (result == FL_OK)
         fl__reply_ok(reply);
     else if (result == FL_ENOTLEADER)
-        fl__error_not_leader(reply, server);
+        fl__error_not_leader(reply, call->admin->node);
     else if (result == FL_EINVAL)
         fl__reply_error(reply,
                         "ERR a zone or a name has 1 to 63 letters, digits, '-', '_' or '.'; at most 16 "
@@ -87,53 +84,42 @@ static void write_result(struct fl_server *server, struct fl__reply *reply, int 
                   "a preferred leader needs version 0.3.0 on all nodes, and a complete upgrade: see fairlead "
                   "upgrade check");
     else if (result == FL_EBUSY)
-        refuse_busy(server, reply);
+        refuse_busy(call->admin->node, reply);
     else
-        fl__error_outcome(reply, server, result, true);
+        fl__admin_call_fail(call, result, true);
 }
 
-static void on_done(void *context, int result)
+static void on_done(void *call, int result)
 {
-    struct fl__pending *p = context;
-    struct fl__reply *reply = fl__pending_reply(p);
-    if (reply != NULL)
-        write_result(p->server, reply, result);
-    fl__node_call_end(p);
+    write_result(call, result);
+    fl__admin_call_release(call);
 }
 
-static void begin(struct fl__client *client, struct fl__reply *reply, const struct fl_preference *preference)
+static void begin(struct fl__admin_call *call, const struct fl_preference *preference)
 {
-    struct fl__pending *p = fl__node_call_begin(client, reply);
-    if (p == NULL)
-        return;
-    const int result = fl_node_prefer(client->server->node, preference, on_done, p);
+    const int result = fl_node_prefer(call->admin->node, preference, on_done, fl__admin_call_hold(call));
     if (result == FL_OK)
         return;
     if (result == FL_ENOENT)
-        refuse_no_voter(client->server, fl__pending_reply(p), preference);
+        refuse_no_voter(call->admin->node, &call->reply, preference);
     else if (result == FL_EBUSY)
-        fl__error(fl__pending_reply(p), FL__CODE_NOT_YET,
+        fl__error(&call->reply, FL__CODE_NOT_YET,
                   "another change of the preference is pending; not done, safe to retry");
     else
-        write_result(client->server, fl__pending_reply(p), result);
-    fl__node_call_end(p);
+        write_result(call, result);
+    fl__admin_call_release(call);
 }
 
-void fl__local_fairlead_prefer(struct fl__client *client, struct fl__reply *reply,
-                               const struct fl__bytes *args, uint32_t arg_count)
+void fl__admin_prefer(struct fl__admin_call *call, const struct fl__bytes *args, uint32_t arg_count)
 {
     struct fl_preference preference = {.name_count = 0};
     const bool has_zone = arg_count == 4 && fl__bytes_is(args[2], "zone");
     const bool has_names = arg_count == 4 && fl__bytes_is(args[2], "members");
     if (!has_zone && !has_names && (arg_count != 3 || !fl__bytes_is(args[2], "none")))
-        fl__reply_error(reply, "ERR FAIRLEAD PREFER takes ZONE zone, MEMBERS name[,name...], or NONE");
+        fl__reply_error(&call->reply, "ERR FAIRLEAD PREFER takes ZONE zone, MEMBERS name[,name...], or NONE");
     else if ((has_zone && !copy_name(preference.zone, args[3].data, args[3].size)) ||
              (has_names && !read_names(args[3], &preference)))
-        write_result(client->server, reply, FL_EINVAL);
-    else if (client->in_exec)
-        fl__error(reply, FL__CODE_NOT_IN_TRANSACTION, "FAIRLEAD PREFER cannot be part of a transaction");
-    else if (client->server->stopping)
-        write_result(client->server, reply, FL_ESTOPPED);
+        write_result(call, FL_EINVAL);
     else
-        begin(client, reply, &preference);
+        begin(call, &preference);
 }

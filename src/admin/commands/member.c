@@ -17,11 +17,9 @@
  *     now, then   the voters before and after: {"voters", "up", "needed"}
  *
  * Asking again for what is done or under way does no harm. */
-#include "server/admin/node_call.h"
-#include "server/connection/client.h"
-#include "server/connection/pending.h"
-#include "server/monitor/status.h"
-#include "server/state/server.h"
+#include "admin/commands/commands.h"
+#include "admin/monitor/overview.h"
+#include "admin/monitor/status_json.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -135,92 +133,68 @@ static void write_outcome(struct fl__reply *reply, const char *result,
     fl__reply_text(reply, text);
 }
 
-/* Names who leads, where that is known here. */
-static void write_not_leader(struct fl_server *server, struct fl__reply *reply)
-{
-    struct fl_change_outcome outcome = {.result = FL_ENOTLEADER};
-    struct fl__overview overview;
-    fl__overview_take(server, &overview);
-    snprintf(outcome.member, sizeof outcome.member, "%s", fl__overview_leader(&overview));
-    write_outcome(reply, "not-leader", &outcome);
-}
-
-static void answer(struct fl_server *server, struct fl__reply *reply, const struct fl_change_outcome *outcome)
-{
-    if (reply == NULL)
-        return;
-    switch (outcome->result) {
-    case FL_OK:
-        write_outcome(reply, "done", outcome);
-        return;
-    case FL_EREFUSED:
-    case FL_EBUSY:
-        write_outcome(reply, "refused", outcome);
-        return;
-    case FL_ENOTLEADER:
-        write_not_leader(server, reply);
-        return;
-    case FL_EUNKNOWN:
-        write_outcome(reply, "unknown", outcome);
-        return;
-    default:
-        fl__error_outcome(reply, server, outcome->result, false);
-    }
-}
-
 static void on_done(void *context, const struct fl_change_outcome *outcome)
 {
-    struct fl__pending *p = context;
-    answer(p->server, fl__pending_reply(p), outcome);
-    fl__node_call_end(p);
+    struct fl__admin_call *call = context;
+    struct fl_change_outcome redirect = {.result = FL_ENOTLEADER};
+    struct fl_node_status status;
+    switch (outcome->result) {
+    case FL_OK:
+        write_outcome(&call->reply, "done", outcome);
+        break;
+    case FL_EREFUSED:
+    case FL_EBUSY:
+        write_outcome(&call->reply, "refused", outcome);
+        break;
+    case FL_ENOTLEADER:
+        fl_node_status(call->admin->node, &status);
+        snprintf(redirect.member, sizeof redirect.member, "%s", fl__overview_leader(&status));
+        write_outcome(&call->reply, "not-leader", &redirect);
+        break;
+    case FL_EUNKNOWN:
+        write_outcome(&call->reply, "unknown", outcome);
+        break;
+    default:
+        fl__admin_call_fail(call, outcome->result, false);
+    }
+    fl__admin_call_release(call);
 }
 
 /* -------------------------------------------------------------------------------------------- the command */
 
-static void begin(struct fl__client *client, struct fl__reply *reply, const struct fl_node_change *change)
+static void begin(struct fl__admin_call *call, const struct fl_node_change *change)
 {
-    struct fl__pending *p = fl__node_call_begin(client, reply);
-    if (p == NULL)
-        return;
-    int result = fl_node_change(client->server->node, change, on_done, p);
+    const int result = fl_node_change(call->admin->node, change, on_done, fl__admin_call_hold(call));
     if (result == FL_EINVAL) {
         const bool is_address = change->address != NULL && fl_address_split(change->address, NULL, NULL) == 0;
-        fl__reply_error(fl__pending_reply(p),
-                        is_address ? "ERR invalid member address: write it as HOST:PORT"
-                                   : "ERR invalid member name: use letters, digits, '-', '_' and '.'");
-        fl__node_call_end(p);
+        fl__reply_error(&call->reply, is_address
+                                          ? "ERR invalid member address: write it as HOST:PORT"
+                                          : "ERR invalid member name: use letters, digits, '-', '_' and '.'");
+        fl__admin_call_release(call);
     } else if (result < 0) {
-        on_done(p, &(struct fl_change_outcome){.result = result});
+        on_done(call, &(struct fl_change_outcome){.result = result});
     }
 }
 
-static void list(struct fl_server *server, struct fl__reply *reply)
+static void list(struct fl__admin_call *call)
 {
-    struct fl__overview overview;
-    fl__overview_take(server, &overview);
-    char *json = fl__overview_members(&overview);
-    if (json != NULL)
-        fl__reply_text(reply, json);
-    else
-        fl__error(reply, FL__CODE_NO_MEMORY, "memory could not be allocated");
-    free(json);
+    struct fl__node_overview overview;
+    struct fl__reply json;
+    fl__overview_of_embedded(call->admin, &overview);
+    fl__reply_init(&json, 2, FL__STATUS_SIZE_MAX);
+    fl__status_write_members(&json, &overview, NULL);
+    fl__admin_call_reply_text(call, &json);
 }
 
-void fl__local_fairlead_member(struct fl__client *client, struct fl__reply *reply,
-                               const struct fl__bytes *args, uint32_t arg_count)
+void fl__admin_member(struct fl__admin_call *call, const struct fl__bytes *args, uint32_t arg_count)
 {
-    struct fl_server *server = client->server;
     struct wish wish = {.change = {.name = NULL}};
     if (arg_count == 3 && fl__bytes_is(args[2], "list"))
-        list(server, reply);
-    else if (!read_wish(&wish, args + 2, arg_count - 2))
-        fl__reply_error(reply,
+        list(call);
+    else if (read_wish(&wish, args + 2, arg_count - 2))
+        begin(call, &wish.change);
+    else
+        fl__reply_error(&call->reply,
                         "ERR FAIRLEAD MEMBER takes LIST, ADD name address, REMOVE name, or REPLACE old name "
                         "address; then ID id, LEARNER, FORCE");
-    else if (client->in_exec)
-        fl__error(reply, FL__CODE_NOT_IN_TRANSACTION, "FAIRLEAD MEMBER cannot be part of a transaction");
-    else if (server->stopping)
-        fl__error_outcome(reply, server, FL_ESTOPPED, false);
-    else
-        begin(client, reply, &wish.change);
 }

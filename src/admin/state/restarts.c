@@ -1,5 +1,5 @@
 /* restarts.c - counts the restarts of the other members: see restarts.h. */
-#include "server/monitor/restarts.h"
+#include "admin/state/restarts.h"
 
 void fl__restarts_update(struct fl__restarts *restarts, const struct fl_node_status *status, fl_time_us now)
 {

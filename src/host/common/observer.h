@@ -1,6 +1,6 @@
 /* observer.h - the hooks through which the layer src/admin follows a node. */
-#ifndef FL_HOST_NODE_OBSERVER_H
-#define FL_HOST_NODE_OBSERVER_H
+#ifndef FL_HOST_COMMON_OBSERVER_H
+#define FL_HOST_COMMON_OBSERVER_H
 
 #include <fairlead/node.h>
 
@@ -14,7 +14,8 @@ struct fl__observer;
 
 struct fl__observer_hooks {
     void (*on_event)(struct fl__observer *observer, const struct fl_node_event *event);
-    void (*look)(struct fl__observer *observer); /* In the maintenance of a node that has a core. */
+    void (*look)(struct fl__observer *observer,
+                 fl_time_us now); /* In the maintenance of a node that has a core. */
     /* A member has forwarded a command. The observer must call fl__admin_forward_reply(), now or later. */
     void (*on_command)(struct fl__observer *observer, const struct fl__return_address *from, const void *data,
                        size_t size);

@@ -1,0 +1,125 @@
+/* overview.c - takes the overview of a node, and judges its health: see overview.h. */
+#include "admin/monitor/overview.h"
+
+#include "admin/state/admin.h"
+#include "admin/state/errors.h"
+#include "admin/state/voters.h"
+#include "host/observe.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+void fl__overview_of_node(const struct fl_node *node, struct fl__node_overview *out)
+{
+    fl_node_status(node, &out->node);
+    fl_node_ancestry(node, &out->ancestry);
+    fl_node_placement(node, &out->placement);
+    out->events = fl__admin_of(node)->events.totals;
+}
+
+void fl__overview_add_skip_advice(struct fl_node_status *status, const char *advice)
+{
+    const size_t used = strlen(status->damage);
+    if (used + strlen(advice) + sizeof "; " <= sizeof status->damage) /* Half a command is of no use. */
+        snprintf(status->damage + used, sizeof status->damage - used, "; %s", advice);
+}
+
+static void take_open_node(const struct fl__admin *admin, struct fl__node_overview *out)
+{
+    struct fl_node *node = admin->node;
+    const struct fl__node_facts facts = fl__node_facts(node);
+    const struct fl_node_options *options = facts.options;
+    fl__overview_of_node(node, out);
+    out->log_max = options->log_size_max;
+    out->disk_free = fl__node_disk_free(node);
+    out->election_timeout_us = options->election_timeout_us;
+    out->heartbeat_us = options->heartbeat_us;
+    if (out->node.request_timeout_us > options->request_timeout_us)
+        out->deadline_extension_us = out->node.request_timeout_us - options->request_timeout_us;
+    out->is_drained = facts.is_drained;
+    snprintf(out->state_kind, sizeof out->state_kind, "%s", facts.state_kind);
+    snprintf(out->peer, sizeof out->peer, "%s", options->listen);
+    snprintf(out->advertise, sizeof out->advertise, "%s", options->advertise);
+    if (out->node.fatal != 0 && admin->listen[0] != '\0') {
+        char advice[FL__SKIP_ADVICE_SIZE];
+        const struct fl__error_source source = fl__admin_error_source(admin);
+        fl__error_skip_advice(&source, out->node.fatal, advice);
+        fl__overview_add_skip_advice(&out->node, advice);
+    }
+}
+
+void fl__overview_of_embedded(const struct fl__admin *admin, struct fl__node_overview *out)
+{
+    struct fl_io *io = admin->io, *network = admin->network;
+    memset(out, 0, sizeof *out);
+    memcpy(out->node.name, admin->name, sizeof out->node.name);
+    memcpy(out->application, admin->application, sizeof out->application);
+    memcpy(out->listen, admin->listen, sizeof out->listen);
+    snprintf(out->version, sizeof out->version, "%s", FL_VERSION_STRING);
+    snprintf(out->state_kind, sizeof out->state_kind, "none");
+    snprintf(out->waiting, sizeof out->waiting, "%s", admin->waiting ? admin->waiting : "");
+    if (admin->is_group)
+        snprintf(out->group, sizeof out->group, "%" PRIu64, admin->group_id);
+    out->restarts = admin->restarts;
+    out->hides_clients = admin->hides_clients;
+    out->wall_us = io->vtable->wall_clock_us(io);
+    out->uptime_us = io->vtable->now(io) - admin->started_at;
+    if (network && network->vtable->certificate_expiry)
+        out->certificate_expires_s = network->vtable->certificate_expiry(network);
+    if (admin->node)
+        take_open_node(admin, out);
+}
+
+static void describe_full_disks(const struct fl_node_status *node, char *out, size_t out_size)
+{
+    char disks[FL__FULL_DISKS_SIZE];
+    fl__overview_full_disks(node, disks);
+    snprintf(out, out_size, "degraded: %s, writes are refused", disks);
+}
+
+void fl__overview_health(const struct fl_node_status *node, char *out, size_t out_size)
+{
+    uint32_t voters, up;
+    fl__overview_voters(node, &voters, &up);
+    uint32_t needed = voters / 2 + 1;
+    if (voters == 0 || !node->founded)
+        snprintf(out, out_size, "unknown");
+    else if (node->fatal != 0)
+        snprintf(out, out_size, "degraded: %s has stopped at entry %" PRIu64, node->name, node->fatal);
+    else if (!node->has_leader || up < needed)
+        snprintf(out, out_size, "unavailable");
+    else if (node->role == FL_LEADER && node->log_room == FL_ENOSPC)
+        describe_full_disks(node, out, out_size);
+    else if (node->role == FL_LEADER && node->log_room != FL_OK)
+        snprintf(out, out_size, "degraded: %s's log is full, writes are refused until it is compacted",
+                 node->name);
+    else if (node->is_disk_hung)
+        snprintf(out, out_size, "degraded: the disk of %s hangs", node->name);
+    else if (up == voters)
+        snprintf(out, out_size, "healthy");
+    else
+        snprintf(out, out_size, "degraded: %u of %u up, tolerates %u more", (unsigned)up, (unsigned)voters,
+                 (unsigned)(up - needed));
+}
+
+const char *fl__overview_leader(const struct fl_node_status *node)
+{
+    const struct fl_node_peer *leader = fl__overview_leading_peer(node);
+    return leader != NULL ? leader->member.name : "";
+}
+
+const char *fl__role_text(enum fl_role role)
+{
+    switch (role) {
+    case FL_FOLLOWER:
+        return "follower";
+    case FL_PRECANDIDATE:
+        return "precandidate";
+    case FL_CANDIDATE:
+        return "candidate";
+    case FL_LEADER:
+        return "leader";
+    }
+    return "unknown";
+}

@@ -1,0 +1,52 @@
+/* overview.h - all that people and monitoring see of a node at one moment.
+ *
+ * The status and the metrics are made from it, so they agree. It is a plain value without pointers, so other
+ * threads can have copies. The server extends it: src/server/monitor/status.h. */
+#ifndef FL_ADMIN_MONITOR_OVERVIEW_H
+#define FL_ADMIN_MONITOR_OVERVIEW_H
+
+#include <fairlead/backup.h>
+#include <fairlead/placement.h>
+
+#include "admin/state/events.h"
+#include "admin/state/restarts.h"
+
+struct fl__admin;
+
+struct fl__node_overview {
+    struct fl_node_status node;
+    struct fl_ancestry ancestry;
+    struct fl_placement placement;
+    struct fl__restarts restarts;
+    struct fl__event_totals events;
+    uint64_t certificate_expires_s; /* Since 1970; 0: the node has no certificate. */
+    uint64_t log_max;
+    uint64_t disk_free; /* Bytes, for the data directory; 0: not known. */
+    uint64_t wall_us;   /* This machine's clock. */
+    fl_time_us uptime_us, election_timeout_us, heartbeat_us, deadline_extension_us;
+    bool is_drained;            /* The node was told to take no clients. */
+    bool has_unfit_certificate; /* No client can connect. */
+    bool hides_clients;         /* As in struct fl__admin. */
+    char state_kind[8];         /* As in struct fl__node_facts; empty on a server. */
+    char group[24];             /* The id in decimal; empty on a lone node. */
+    char waiting[512];          /* Why the node is no member yet. */
+    char application[FL_NAME_MAX], version[64];
+    char listen[FL_ADDRESS_MAX]; /* The Redis port or the admin port. */
+    char peer[FL_ADDRESS_MAX];
+    char advertise[FL_ADDRESS_MAX]; /* The peer address that the node tells the others. */
+};
+
+/* Fills in what the node itself knows: the status, the ancestry, the placement and the events. */
+void fl__overview_of_node(const struct fl_node *node, struct fl__node_overview *out);
+/* Fills in all of it, for an embedded node, which need not be open yet. */
+void fl__overview_of_embedded(const struct fl__admin *admin, struct fl__node_overview *out);
+/* Adds the advice to the damage of a node that has stopped at an entry, if it fits. */
+void fl__overview_add_skip_advice(struct fl_node_status *status, const char *advice);
+
+#define FL__HEALTH_SIZE (FL_NAME_MAX + 64)
+/* "healthy", "degraded: 2 of 3 up, tolerates 0 more", "unavailable", "unknown". */
+void fl__overview_health(const struct fl_node_status *node, char *out, size_t out_size);
+const char *fl__overview_leader(const struct fl_node_status *node); /* Its name; "" if there is none. */
+const char *fl__role_text(enum fl_role role);
+
+#endif

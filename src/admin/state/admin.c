@@ -1,0 +1,22 @@
+/* admin.c - see admin.h. */
+#include "admin/state/admin.h"
+
+#include "admin/state/errors.h"
+#include "host/observe.h"
+
+struct fl__admin *fl__admin_of(const struct fl_node *node)
+{
+    return node ? (struct fl__admin *)fl__node_facts(node).observer : NULL;
+}
+
+struct fl__error_source fl__admin_error_source(const struct fl__admin *admin)
+{
+    struct fl__error_source source = {.node = admin->node,
+                                      .name = admin->name,
+                                      .address = admin->listen,
+                                      .hides_clients = admin->hides_clients,
+                                      .is_stopping = admin->node && fl__node_facts(admin->node).is_closing};
+    if (admin->hooks)
+        admin->hooks->fill_source(admin->context, &source);
+    return source;
+}

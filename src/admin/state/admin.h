@@ -1,0 +1,52 @@
+/* admin.h - struct fl__admin: what this layer keeps about one node.
+ *
+ * Each node has one, as its observer, and frees it. The server sets hooks in it, for the few things that
+ * concern its keyspace and its clients. */
+#ifndef FL_ADMIN_STATE_ADMIN_H
+#define FL_ADMIN_STATE_ADMIN_H
+
+#include "admin/state/events.h"
+#include "admin/state/restarts.h"
+#include "base/number.h"
+#include "host/common/observer.h"
+#include "host/common/report.h"
+
+struct fl__admin_command;
+struct fl__admin_port;
+struct fl__error_source;
+
+struct fl__admin_hooks {
+    /* Subcommands that add to the common ones, or take their place. The last row has no name. */
+    const struct fl__admin_command *commands;
+    void (*describe_entry)(struct fl__bytes command, char *out, size_t out_size);
+    void (*fill_source)(void *context, struct fl__error_source *source);
+};
+
+struct fl__admin {
+    struct fl__observer observer; /* First. */
+    struct fl_io *io;
+    struct fl_io *network; /* The engine that has the node's certificate; NULL: none has. */
+    struct fl__logger log;
+    struct fl_node *node;                /* NULL until it is open. */
+    const struct fl__admin_hooks *hooks; /* NULL on an embedded node. */
+    void *context;
+    struct fl__admin_port *port; /* Of a lone node that has one. */
+    struct fl__events events;
+    struct fl__restarts restarts;
+    fl_time_us started_at, look_at;
+    bool is_drained;    /* By an operator. */
+    bool hides_clients; /* The members' client addresses are the application's, and no admin ports. */
+    bool is_group;
+    bool has_cluster_id; /* The options have named this one. It counts until the node is open. */
+    uint8_t cluster_id[16];
+    uint64_t group_id;
+    const char *waiting; /* Why the node is no member yet; NULL: it does not wait. Borrowed. */
+    char name[FL_NAME_MAX], application[FL_NAME_MAX];
+    char listen[FL_ADDRESS_MAX]; /* Of the admin port; empty: there is none. */
+};
+
+struct fl__admin *fl__admin_of(const struct fl_node *node); /* NULL if `node` is NULL. */
+/* What an error reply needs to know about the node. */
+struct fl__error_source fl__admin_error_source(const struct fl__admin *admin);
+
+#endif

@@ -1,0 +1,23 @@
+/* observe.c - see observe.h. */
+#include "host/observe.h"
+
+#include "host/node/host.h"
+#include "host/snapshot/free_space.h"
+
+struct fl__node_facts fl__node_facts(const struct fl_node *node)
+{
+    const bool has_snapshots = node->snapshots.functions.take != NULL;
+    return (struct fl__node_facts){.observer = node->observer,
+                                   .options = &node->options,
+                                   .state_kind = node->on_disk_tasks ? "disk"
+                                                 : has_snapshots     ? "memory"
+                                                                     : "none",
+                                   .is_closing = node->is_closing,
+                                   .is_drained = node->transport.state.is_drained};
+}
+
+uint64_t fl__node_disk_free(struct fl_node *node)
+{
+    const uint64_t size = fl__free_space_poll(node);
+    return size != FL__FREE_SPACE_UNKNOWN ? size : 0;
+}

@@ -1,0 +1,18 @@
+/* observe.h - what src/admin reads of a node besides the public interface. */
+#ifndef FL_HOST_OBSERVE_H
+#define FL_HOST_OBSERVE_H
+
+#include "host/common/observer.h"
+
+struct fl__node_facts {
+    struct fl__observer *observer;
+    const struct fl_node_options *options;
+    const char *state_kind; /* "memory": the state machine has snapshots; "disk": see on_disk.h; or "none". */
+    bool is_closing, is_drained;
+};
+
+struct fl__node_facts fl__node_facts(const struct fl_node *node);
+/* The free bytes on its disk as last measured; 0: not known. Begins the next measurement. */
+uint64_t fl__node_disk_free(struct fl_node *node);
+
+#endif

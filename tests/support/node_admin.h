@@ -1,0 +1,41 @@
+/* node_admin.h - what src/admin needs of the fake node of server_world.h: a part of that header. */
+#ifndef FAIRLEAD_TEST_NODE_ADMIN_H
+#define FAIRLEAD_TEST_NODE_ADMIN_H
+
+#include "host/observe.h"
+
+static void node_create_admin(struct fl_node *node, struct fl_io *io, const struct fl_node_options *options)
+{
+    node->options = *options;
+    node->admin = (struct fl__admin){.io = io, .node = node, .log = {options->log, options->log_context}};
+    (void)snprintf(node->admin.name, sizeof node->admin.name, "%s", options->name);
+    assert_true(fl__events_init(&node->admin.events, 1024));
+}
+
+struct fl__node_facts fl__node_facts(const struct fl_node *node)
+{
+    return (struct fl__node_facts){
+        .observer = &node->world->node->admin.observer, .options = &node->options, .state_kind = "memory"};
+}
+
+uint64_t fl__node_disk_free(struct fl_node *node)
+{
+    (void)node;
+    return 0;
+}
+
+/* No other member is ever reached. */
+int fl__admin_forward_send(struct fl_node *node, const struct fl__admin_request *request)
+{
+    node->forwarded = *request;
+    return FL_EUNAVAILABLE;
+}
+
+void fl__admin_forward_reply(struct fl_node *node, const struct fl__return_address *to, int result,
+                             const void *data, size_t size)
+{
+    (void)node, (void)to, (void)result, (void)data, (void)size;
+    fail_msg("the fake node has forwarded no command");
+}
+
+#endif
