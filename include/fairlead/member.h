@@ -57,7 +57,7 @@ struct fl_member_options {
  * new node. A state on disk is kept, and `opened` resumes it again.
  *
  * After an error *out is NULL and nothing is left to close. Errors, with a report: FL_ESTOPPED
- * (fl_io_uv_stop() was called), FL_EINVAL (the list or an option), those of fl_node_open() and of `opened`,
+ * (fl_io_uv_stop() was called; the next fl_io_uv_run() still returns at once), FL_EINVAL (the list or an option), those of fl_node_open() and of `opened`,
  * and FL_EDAMAGED or the disk's error if the node has failed meanwhile. FL_EREFUSED: the node must start
  * over, but nothing empties its machine; start the program again. */
 FL_MUST_USE int fl_member_open(struct fl_node **out, struct fl_io *io, const struct fl_node_options *options,

@@ -94,8 +94,20 @@ async function checkList() {
   await finish(nodes[3]);
   rmSync(path('n3'), { recursive: true });
   assert.deepEqual(await send(startNode(3), ['!count']), ['10 jobs']);
-  for (const node of nodes.slice(1)) await finish(node);
+
+  // A second n2, at the address of n3, is refused. When it later finds another cluster at the listed address, it starts over.
+  const startNamesake = () => start(program, [path('namesake'), '2', ADDRESSES[0], ADDRESSES[2]], { stdin: 'pipe' });
+  await finish(nodes[3]);
+  await says(startNamesake(), /its address belongs to a member of another name/);
+  await stopAll();
   for (const name of ['n1', 'n2', 'n3']) rmSync(path(name), { recursive: true });
+  const alone = start(program, [path('n1'), '1', ADDRESSES[0]], { stdin: 'pipe' });
+  await add(alone, ['anew']);
+  const namesake = startNamesake();
+  assert.deepEqual(await send(namesake, ['!count']), ['1 jobs']);
+  assert.match(namesake.stderr, /starts again with an empty directory/);
+  for (const node of [namesake, alone]) await finish(node);
+  rmSync(path('n1'), { recursive: true });
 }
 
 try {

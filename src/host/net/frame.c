@@ -308,7 +308,8 @@ static int get_for_joiner(struct fl__cursor *cursor, struct fl__hello *out)
 
 void fl__frame_put_hello(struct fl__buffer *out, const struct fl__hello *hello)
 {
-    const bool is_for_joiner = hello->join.state != FL__JOIN_IGNORED || hello->ancestry.count > 0;
+    const bool is_for_joiner =
+        hello->level != 0 && (hello->join.state != FL__JOIN_IGNORED || hello->ancestry.count > 0);
     size_t begin = fl__frame_begin(out, FL__FRAME_HELLO);
     fl__buffer_put(out, MAGIC, MAGIC_SIZE);
     fl__buffer_number(out, hello->protocol_min, 2);

@@ -259,6 +259,46 @@ static void test_a_greeting_with_all_that_it_can_have_is_not_too_long(void **sta
     fl__buffer_release(&out);
 }
 
+static struct fl__hello write_and_read(const struct fl__hello *sent)
+{
+    struct fl__hello got;
+    struct fl__buffer out = {0};
+    struct fl__frame frame;
+    fl__frame_put_hello(&out, sent);
+    assert_true(out.size <= FL__GREETING_SIZE_MAX);
+    assert_int_equal(fl__frame_open(out.data, out.size, &frame), FL_OK);
+    assert_int_equal(fl__frame_get_hello(&frame, &got), FL_OK);
+    fl__buffer_release(&out);
+    return got;
+}
+
+static void test_an_answer_to_a_joining_node_has_as_many_ancestors_as_fit(void **state)
+{
+    struct fl__hello sent = {.level = 4,
+                             .name = "n1",
+                             .join = {FL__JOIN_ENDED, FL_EREFUSED, FL_CHANGE_USED},
+                             .ancestry.count = FL_ANCESTORS_MAX};
+    (void)state;
+    for (uint8_t k = 0; k < FL_ANCESTORS_MAX; k++)
+        sent.ancestry.cluster_ids[k][15] = k + 1;
+    memset(sent.address, 'a', sizeof sent.address - 1);
+    struct fl__hello got = write_and_read(&sent);
+    assert_memory_equal(&got.ancestry, &sent.ancestry, sizeof sent.ancestry);
+    assert_memory_equal(&got.join, &sent.join, sizeof sent.join);
+
+    memset(sent.name, 'n', sizeof sent.name - 1);
+    memset(sent.client, 'c', sizeof sent.client - 1);
+    memset(sent.seen_host, 's', sizeof sent.seen_host - 1);
+    memset(sent.application, 'p', sizeof sent.application - 1);
+    got = write_and_read(&sent);
+    assert_in_range(got.ancestry.count, 7, FL_ANCESTORS_MAX - 1);
+    assert_int_equal(got.ancestry.cluster_ids[0][15], 1);
+    assert_int_equal(got.ancestry.cluster_ids[got.ancestry.count - 1][15], FL_ANCESTORS_MAX);
+
+    sent.level = 0; /* The form of the first release has no place for them. */
+    assert_int_equal(write_and_read(&sent).ancestry.count, 0);
+}
+
 static void test_forwarded_commands_read_in_their_order(void **state)
 {
     struct fl__buffer out = {0};
@@ -310,6 +350,7 @@ int main(void)
         cmocka_unit_test(test_a_damaged_size_is_known_before_the_frame_is_whole),
         cmocka_unit_test(test_a_greeting_reads_as_it_was_written),
         cmocka_unit_test(test_a_greeting_with_all_that_it_can_have_is_not_too_long),
+        cmocka_unit_test(test_an_answer_to_a_joining_node_has_as_many_ancestors_as_fit),
         cmocka_unit_test(test_forwarded_commands_read_in_their_order),
         cmocka_unit_test(test_clocks_read_as_they_were_written),
     };
