@@ -2,7 +2,7 @@
  *
  * Invariants:
  *   P1  Beyond loopback the port exists only on an engine that demands certificates.
- *   P2  On an engine with TLS, a connection is closed before its first command unless it has shown the
+ *   P2  On an engine with TLS, a connection gets only an error unless it has shown the
  *       certificate of a member or a client of this cluster.
  *   P3  A request must be an array. So a browser cannot be made to send one: its request line ends the
  *       connection.
@@ -34,13 +34,15 @@ struct connection {
     struct fl__admin_port *port;
     struct fl_io_stream *stream;
     struct fl_io_stream_events events;
-    struct fl_io_op send, close;
+    struct fl_io_op send, shutdown, close;
+    uint32_t ending_count; /* Of the last two operations, those in flight. */
     struct fl__parser parser;
     struct fl__admin_call *call; /* The command that is running. */
     struct fl__reply reply;      /* What is being sent. */
     bool is_sending, is_admitted, is_closing;
     bool has_ended; /* No more input will come. */
-    bool is_over;   /* No more input is read. */
+    bool
+        is_over; /* The last reply is written. Input is dropped, because unread input would reset the connection. */
     char who[WHO_SIZE];
     size_t input_size;
     char input[INPUT_SIZE];
@@ -53,9 +55,12 @@ static struct fl_io *io_of(const struct connection *connection)
 
 /* ------------------------------------------------------------------------------------------------ closing */
 
+/* The shutdown or the close has completed. */
 static void on_closed(struct fl_io_op *op)
 {
     struct connection *connection = op->owner;
+    if (--connection->ending_count > 0 || !connection->is_closing)
+        return;
     connection->port->count--;
     fl__parser_release(&connection->parser);
     fl__reply_release(&connection->reply);
@@ -72,6 +77,7 @@ static void close_connection(struct connection *connection)
         connection->call->owner = NULL;
     connection->port->open_count--;
     fl__link_remove(&connection->link);
+    connection->ending_count++;
     connection->close = (struct fl_io_op){.done = on_closed, .owner = connection};
     io->vtable->close(io, &connection->close, connection->stream);
 }
@@ -167,6 +173,11 @@ static void on_sent(struct fl_io_op *op)
     fl__reply_release(&connection->reply);
     if (op->result < 0)
         close_connection(connection);
+    if (connection->is_over && !connection->is_closing) {
+        connection->ending_count++;
+        connection->shutdown = (struct fl_io_op){.done = on_closed, .owner = connection};
+        io_of(connection)->vtable->shutdown(io_of(connection), &connection->shutdown, connection->stream);
+    }
     advance(connection);
 }
 
@@ -206,10 +217,17 @@ static void answer(struct connection *connection, const char *error)
     fl__admin_call_release(call);
 }
 
+static void consume(struct connection *connection, size_t size)
+{
+    if (size == 0 || connection->is_closing)
+        return;
+    memmove(connection->input, connection->input + size, connection->input_size -= size);
+    io_of(connection)->vtable->add_credit(io_of(connection), connection->stream, size);
+}
+
 /* Takes the next request, if it is complete. False: it is not. */
 static bool take_request(struct connection *connection)
 {
-    struct fl_io *io = io_of(connection);
     size_t used = 0;
     if (connection->input[0] != '*') { /* P3. */
         close_connection(connection);
@@ -226,19 +244,18 @@ static bool take_request(struct connection *connection)
         answer(connection, "ERR Protocol error: a request on the admin port has at most 4096 bytes");
     else if (parsed != FL__PARSED_EMPTY)
         answer(connection, parsed == FL__PARSED_ERROR ? connection->parser.error : NULL);
-    if (used > 0 && !connection->is_closing) {
-        memmove(connection->input, connection->input + used, connection->input_size -= used);
-        io->vtable->add_credit(io, connection->stream, used);
-    }
+    consume(connection, used);
     return true;
 }
 
 static void advance(struct connection *connection)
 {
     while (!connection->is_closing && !connection->call && !connection->is_sending) {
-        if (!connection->is_over && connection->input_size > 0 && take_request(connection))
+        if (connection->is_over)
+            consume(connection, connection->input_size);
+        if (connection->input_size > 0 && take_request(connection))
             continue;
-        if (connection->is_over || connection->has_ended)
+        if (connection->has_ended)
             close_connection(connection);
         return;
     }

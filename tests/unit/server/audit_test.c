@@ -229,6 +229,26 @@ static int reset_password(struct world *world, const char *user, bool gives_all_
     return reset.answer.result;
 }
 
+TEST(test_a_forwarded_command_needs_the_right_for_itself_and_is_logged_with_its_member)
+{
+    struct world *world = begin();
+    struct fl_io_stream *client = client_connect(world), *ann = client_connect(world);
+    say(client, "ACL SETUSER ann on nopass +fairlead|status");
+    expect(ann, "AUTH ann any", OK);
+    lines[0] = '\0';
+    expect_part(ann, "FAIRLEAD FORWARD n2 MEMBER REMOVE n3", "-NOPERM");
+    assert_int_equal(world->node->forwarded.to, 0);
+    expect_part(ann, "FAIRLEAD FORWARD n2 STATUS", "not connected");
+    assert_false(world->node->forwarded.is_change);
+    expect_part(client, "FAIRLEAD FORWARD n3 TRANSFER n1", "[FL3027]");
+    assert_true(world->node->forwarded.is_change && world->node->forwarded.to == 0xabc3);
+    assert_int_equal(world->node->forwarded.known, UINT64_MAX);
+    assert_non_null(strstr(lines, "outcome=refused " WHO " to=\"n3\" command=\"FAIRLEAD TRANSFER n1\""));
+    say(client, "MULTI");
+    expect_part(client, "FAIRLEAD FORWARD n2 STATUS", "-ERR unknown subcommand");
+    world_destroy(world);
+}
+
 TEST(test_a_reset_replaces_the_passwords_once_and_is_logged)
 {
     struct world *world = begin();

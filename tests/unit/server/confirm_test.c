@@ -41,6 +41,7 @@ static const char *const guarded[] = {
     "PUBSUB CHANNELS\r\n",
     "SLOWLOG GET\r\n",
     "FAIRLEAD LOG\r\n",
+    "FAIRLEAD FORWARD n2 LOG\r\n",
     "FAIRLEAD VIEW\r\n",
     "FAIRLEAD BACKUP 1 0\r\n",
     "FAIRLEAD ITEMS 1 0 0\r\n",
@@ -426,6 +427,19 @@ TEST(test_without_a_quorum_operators_get_in_by_the_end_of_the_nodes_own_log)
     world_destroy(world);
 }
 
+/* The member that executes the command may know of a revocation that this node lacks. */
+TEST(test_without_a_quorum_a_forwarded_command_says_how_much_of_the_log_has_admitted_it)
+{
+    struct world *world = begin_lagging("old", FL_READS_LINEAR);
+    lose_quorum(world);
+    struct fl_io_stream *client = log_in_provisionally(world, "AUTH old\r\n");
+    expect_part(client, "FAIRLEAD FORWARD n2 LOG", "[FL3027]");
+    assert_int_equal(world->node->forwarded.known, world->node->log_count);
+    expect_part(client, "FAIRLEAD FORWARD n2 STATUS", "[FL3027]");
+    assert_int_equal(world->node->forwarded.known, UINT64_MAX);
+    world_destroy(world);
+}
+
 /* The transaction may have been discarded, by a WATCH or at a limit. */
 TEST(test_without_a_quorum_a_transaction_that_changes_users_admits_nobody)
 {
@@ -586,20 +600,20 @@ TEST(test_a_node_is_not_ready_while_its_reads_wait_or_it_installs_a_snapshot)
     catch_up(world);
     fl__server_watch(world->server, keep_overview, &seen);
     world_wait(world, 3000000);
-    assert_true(seen.node.ready);
+    assert_true(seen.common.node.ready);
     world->node->holds_reads = true;
     world_wait(world, 1800000);
-    assert_false(seen.node.ready);
+    assert_false(seen.common.node.ready);
     assert_non_null(strstr(seen.behind, "a read has waited for "));
     node_answer(world->node, ASK_READ, FL_EUNAVAILABLE);
     world_wait(world, 300000);
-    assert_false(seen.node.ready);
+    assert_false(seen.common.node.ready);
     catch_up(world);
     world_wait(world, 100000);
-    assert_true(seen.node.ready);
+    assert_true(seen.common.node.ready);
     world->node->status.jobs[0] = (struct fl_node_job){.kind = FL_JOB_GET, .index = 100};
     world_wait(world, 100000);
-    assert_false(seen.node.ready);
+    assert_false(seen.common.node.ready);
     assert_string_equal(seen.behind, "it installs a snapshot");
     world_destroy(world);
 }
@@ -617,7 +631,7 @@ TEST(test_a_leader_with_a_lease_needs_no_probe)
     uint64_t asked = node->asked;
     world_wait(world, 3000000);
     assert_int_equal(node->asked, asked);
-    assert_true(seen.node.ready && fl__confirm_is_recent(world->server));
+    assert_true(seen.common.node.ready && fl__confirm_is_recent(world->server));
 
     struct fl_io_stream *client = client_connect(world);
     expect(client, "PING", "+PONG\r\n"); /* A login still has a real barrier. */
@@ -631,11 +645,11 @@ TEST(test_a_leader_with_a_lease_needs_no_probe)
     node->status.lease_left_us = 0; /* The leader is cut off. */
     node->holds_reads = true;
     world_wait(world, 1800000);
-    assert_false(seen.node.ready || fl__confirm_is_recent(world->server));
+    assert_false(seen.common.node.ready || fl__confirm_is_recent(world->server));
     node->status.lease_left_us = 400000; /* Only a real barrier ends the wait after one that failed. */
     node_answer(node, ASK_READ, FL_EUNAVAILABLE);
     catch_up(world);
     world_wait(world, 300000);
-    assert_true(seen.node.ready);
+    assert_true(seen.common.node.ready);
     world_destroy(world);
 }

@@ -222,7 +222,7 @@ static void test_every_code_has_a_page(void **state)
                     strlen(page->why) > 0 && strlen(page->remedy) > 0);
     }
     assert_null(fl_explain(3000));
-    assert_null(fl_explain(FL__CODE_NOT_HERE - 1));
+    assert_null(fl_explain(FL__CODE_NOT_HERE + 1));
     assert_string_equal(fl_explain(FL__CODE_UNKNOWN)->word, "TIMEOUT");
     assert_string_equal(fl_explain(FL__CODE_ANSWER_LOST)->word, "TIMEOUT");
 }

@@ -90,7 +90,8 @@ TEST(test_a_client_is_sent_away_when_it_pauses)
     expect_text(client, "");
     world_wait(world, 5000000);
     assert_false(operator_->was_shutdown);
-    expect_part(operator_, "FAIRLEAD STATUS", "\"drained\":true,\"clients_left\":0,");
+    expect_part(operator_, "FAIRLEAD STATUS", "\"drained\":true,");
+    expect_part(operator_, "FAIRLEAD STATUS", "\"clients_left\":0,");
     world_destroy(world);
 }
 

@@ -1,4 +1,5 @@
 /* leadership_test.c - refusals name the cause that holds, and end with its code. The node is n1 of three. */
+#include "admin/state/errors.h"
 #include "server/state/availability.h"
 #include "support/places_world.h"
 #include "support/test.h"
@@ -30,6 +31,12 @@ TEST(test_each_reason_against_a_transfer_has_its_text_and_code)
         expect_part(client, "FAIRLEAD TRANSFER n2", expected[k][1]);
     }
     world_destroy(world);
+}
+
+TEST(test_each_error_begins_with_the_word_that_its_explanation_names)
+{
+    for (const struct fl_explanation *page = fl_explain_after(0); page; page = fl_explain_after(page->code))
+        assert_string_equal(fl__error_word((enum fl__code)page->code), page->word);
 }
 
 TEST(test_a_transfer_to_any_member_may_be_repeated_if_one_catches_up)

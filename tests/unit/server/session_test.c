@@ -598,7 +598,8 @@ static void test_fairlead_status_is_one_json_object(void **state)
     const char *text = client_take(client);
     assert_non_null(strstr(text, "{\"name\":\"n1\",\"id\":\"000000000000abc1\""));
     assert_non_null(strstr(text, "\"role\":\"leader\",\"term\":3,\"leader\":\"n1\""));
-    assert_non_null(strstr(text, "\"health\":\"healthy\",\"pid\":4711,\"listen\":\"127.0.0.1:7600\""));
+    assert_non_null(strstr(text, "\"health\":\"healthy\",\"listen\":\"127.0.0.1:7600\""));
+    assert_non_null(strstr(text, ",\"pid\":4711,"));
     assert_non_null(strstr(text, "\"members\":[{\"name\":\"n1\""));
     world_destroy(world);
 }

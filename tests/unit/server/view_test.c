@@ -310,10 +310,10 @@ static void test_events_come_along_as_with_events(void **state)
     (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
-    const struct fl_machine *machine = &world->node->machine;
     world->node->status.boot = 0xbeef;
     for (uint32_t k = 0; k < 120; k++)
-        machine->event(machine->state, &(struct fl_node_event){.kind = FL_NODE_READY, .text = "x"});
+        fl__events_keep(&world->node->admin.events,
+                        &(struct fl_node_event){.kind = FL_NODE_READY, .text = "x"});
     struct answer answer = ask(client, "FAIRLEAD VIEW");
     assert_string_equal(answer.boot, "000000000000beef");
     assert_int_equal(answer.event_count, 100);
