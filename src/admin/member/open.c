@@ -3,6 +3,8 @@
 
 #include "admin/member/list.h"
 #include "admin/member/startup.h"
+#include "admin/open/node.h"
+#include "admin/state/admin.h"
 #include "host/common/directory.h"
 #include "host/common/options.h"
 #include "host/common/thread_check.h"
@@ -85,6 +87,24 @@ static int prepare(struct opening *opening, struct fl_error_report *report)
 
 /* ------------------------------------------------------------------------------------------------ opening */
 
+/* Meanwhile the admin port answers without a node, so that the status can say why the node waits. */
+static int discover(struct opening *opening, struct fl_error_report *report)
+{
+    struct fl__startup *startup = &opening->startup;
+    struct fl_node_options options = opening->options;
+    struct fl__admin *admin = NULL;
+    int result = fl__startup_begin(startup, opening->io, &options, &opening->settings, report);
+    options.cluster_id = opening->member->cluster_id;
+    if (result == FL_OK && startup->phase != FL__STARTUP_READY)
+        result = fl__admin_create(&admin, opening->io, &options, NULL, report);
+    if (!admin)
+        return result;
+    admin->waiting = startup->waiting;
+    result = fl__startup_discover(startup);
+    fl__admin_discard(admin);
+    return result;
+}
+
 static int open_node(struct opening *opening, struct fl_error_report *report)
 {
     const struct fl_member_options *member = opening->member;
@@ -122,6 +142,7 @@ static int await_membership(struct opening *opening, struct fl_error_report *rep
     const struct fl_node *node = *opening->node;
     if (was_added(opening))
         return FL_OK;
+    fl__admin_of(node)->waiting = startup->waiting;
     for (fl__startup_step(startup); startup->phase == FL__STARTUP_JOINING; fl__startup_step(startup)) {
         if (node->is_failed && !is_superseded(node))
             return fl__report(report, node->disk_error != FL_OK ? node->disk_error : FL_EDAMAGED, "%s",
@@ -175,9 +196,7 @@ static int run(struct opening *opening, struct fl_error_report *report)
 {
     struct fl__startup *startup = &opening->startup;
     for (;;) {
-        int result = fl__startup_begin(startup, opening->io, &opening->options, &opening->settings, report);
-        if (result == FL_OK)
-            result = fl__startup_discover(startup);
+        int result = discover(opening, report);
         if (result == FL_OK)
             result = open_node(opening, report);
         if (result == FL_OK)
@@ -187,6 +206,7 @@ static int run(struct opening *opening, struct fl_error_report *report)
             return result;
         }
         if (startup->phase != FL__STARTUP_STARTS_OVER) {
+            fl__admin_of(*opening->node)->waiting = NULL;
             fl__startup_finish(startup);
             return FL_OK;
         }

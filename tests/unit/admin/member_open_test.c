@@ -7,6 +7,7 @@
 #include "host/node/host.h"
 #include "io/fiber.h"
 #include "io/memory.h"
+#include "support/admin_client.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -441,6 +442,35 @@ TEST(test_members_that_refuse_joins_leave_the_addition_to_their_program)
     assert_true(is_whole(3, COMMANDS));
     assert_int_equal(fl_node_ask_change(processes[1].node, &change, NULL, NULL), FL_OK);
     AWAIT(is_whole(4, COMMANDS));
+    end();
+}
+
+static bool has_status(const char *text)
+{
+    struct admin_client client;
+    admin_client_open(&client, world, "127.0.0.1:8003");
+    const bool is_found = strstr(admin_client_ask(&client, "FAIRLEAD STATUS"), text) != NULL;
+    admin_client_close(&client);
+    return is_found;
+}
+
+TEST(test_the_admin_port_says_why_the_node_waits)
+{
+    const struct fl_node_change change = {.what = FL_CHANGE_ADD, .name = "n3", .address = "127.0.0.1:7003"};
+    begin();
+    processes[3].options.admin = "127.0.0.1:8003";
+    start(3, "n0=127.0.0.1:7000,n3=127.0.0.1:7003");
+    run(SECOND);
+    assert_true(has_status("waits for n0 at 127.0.0.1:7000"));
+    stop(3);
+    processes[0].member.refuses_joins = true;
+    bootstrap();
+    start(3, "n0=127.0.0.1:7000,n3=127.0.0.1:7003");
+    run(SECOND);
+    assert_true(has_status("the members take no requests to join"));
+    assert_int_equal(fl_node_ask_change(processes[1].node, &change, NULL, NULL), FL_OK);
+    AWAIT(is_whole(4, COMMANDS));
+    assert_true(has_status("healthy") && !has_status("no requests"));
     end();
 }
 
