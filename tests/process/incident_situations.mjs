@@ -46,7 +46,7 @@ export class Scene extends Operator {
     return this.situation.contacts(this).join();
   }
 
-  // Whether a command can reach this working node.
+  // Whether a command can connect to this working node.
   reaches(name) {
     return this.situation.announced === 'open' || this.situation.contacts(this).includes(this.address(name));
   }

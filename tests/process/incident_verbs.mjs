@@ -4,8 +4,7 @@
 // words     the command line, without --node and --timeout; a text, or a function of the scene and of `before`
 // last      the words that must follow all options
 // line      instead of `words`: the whole command line
-// needs     the node that it has to reach: "none", "any", the "leader", or the one "named" by `before`. Without that
-//           node it may end with 4
+// needs     the node that it has to reach: "none", or "any", which forwards its requests. Without one it ends with 4
 // changes   it runs alone, because it changes what other commands look at
 // elects    it may change the leader
 // transient the next election outdates its `check` or `happened`
@@ -65,8 +64,8 @@ function writeRdb(scene) {
 const isRemoved = async (scene, name) => (await scene.member(name)) === undefined;
 const dismiss = (scene, name) => scene.dismiss(name);
 
-// The follower to drain or to make the leader: one that the command reaches, if there is one.
-const pickFollower = (scene) => scene.followers.find((name) => scene.reaches(name)) ?? scene.followers[0];
+// The follower to drain or to make the leader: one that the command cannot connect to, if there is one.
+const pickFollower = (scene) => scene.followers.find((name) => !scene.reaches(name)) ?? scene.followers[0];
 
 export const ROWS = {
   status: {
@@ -124,7 +123,7 @@ export const ROWS = {
     words: 'events',
     history: EVENT_LINE,
     check(scene, { stdout }) {
-      for (const name of scene.working.filter((each) => scene.reaches(each)))
+      for (const name of scene.working)
         assert.match(stdout, new RegExp(`^\\S+( \\S+)? +${name} `, 'm'), `the events of ${name}`);
     },
   },
@@ -155,7 +154,7 @@ export const ROWS = {
   },
   'upgrade check': {
     verb: 'upgrade',
-    needs: 'leader',
+    needs: 'any',
     transient: true,
     words: 'upgrade check -o json',
     check(scene, { stdout }) {
@@ -163,15 +162,14 @@ export const ROWS = {
       expectMembers(scene, JSON.parse(stdout).members);
     },
   },
-  'upgrade finish': { verb: 'upgrade', needs: 'leader', words: 'upgrade finish' },
+  'upgrade finish': { verb: 'upgrade', needs: 'any', words: 'upgrade finish' },
   skip: {
     needs: 'any',
     words: 'skip 1 --yes',
     codes: () => [1],
     check(scene, { output }) {
       assert.match(output, /\[FL1063\]/);
-      for (const name of scene.working.filter((each) => !scene.reaches(each)))
-        assert.ok(output.includes(name), `it does not say that it could not check ${name}`);
+      if (!isElecting(scene)) assert.doesNotMatch(output, /was not checked/);
     },
   },
   'cli GET': {
@@ -224,7 +222,7 @@ export const ROWS = {
     async check(scene, { output }) {
       const isRecorded = (await scene.statusOf(scene.leader)).backup_date_s > 0;
       assert.equal(isRecorded, !/^warning: /m.test(output), 'whether the cluster has recorded the backup');
-      assert.ok(isRecorded || !scene.reaches(scene.leader), 'the backup is not recorded');
+      assert.ok(isRecorded || !scene.working.some((name) => scene.reaches(name)), 'the backup is not recorded');
     },
   },
   'backup save': {
@@ -247,12 +245,12 @@ export const ROWS = {
     },
     words: 'snapshot',
     async check(scene, result, commit) {
-      for (const name of scene.working.filter((each) => scene.reaches(each)))
+      for (const name of scene.working)
         assert.ok((await scene.statusOf(name)).snapshot >= commit, `${name} has no new snapshot`);
     },
   },
   'member add': {
-    needs: 'leader',
+    needs: 'any',
     changes: true,
     before: (scene) => scene.startSpare(),
     // While a voter is down, the cluster rightly refuses a fourth one.
@@ -264,7 +262,7 @@ export const ROWS = {
     after: dismiss,
   },
   'member remove': {
-    needs: 'leader',
+    needs: 'any',
     changes: true,
     before: (scene) => scene.addLearner(),
     words: (scene, name) => `member remove ${name} --user operator`,
@@ -272,7 +270,7 @@ export const ROWS = {
     after: dismiss,
   },
   'member replace': {
-    needs: 'leader',
+    needs: 'any',
     changes: true,
     async before(scene) {
       const old = await scene.addLearner();
@@ -289,7 +287,7 @@ export const ROWS = {
     },
   },
   'member keep': {
-    needs: 'leader',
+    needs: 'any',
     changes: true,
     before: (scene) => scene.addLearner(),
     words: `member keep ${VOTERS.join(' ')} --user operator`,
@@ -297,7 +295,7 @@ export const ROWS = {
     after: dismiss,
   },
   serve: {
-    needs: 'leader',
+    needs: 'any',
     changes: true,
     async before(scene) {
       await scene.call('ACL', 'SETUSER', 'default', '+@all');
@@ -311,7 +309,7 @@ export const ROWS = {
     },
   },
   drain: {
-    needs: 'named',
+    needs: 'any',
     changes: true,
     elects: true, // The follower may have won the situation's election.
     before: pickFollower,
@@ -321,7 +319,7 @@ export const ROWS = {
   },
   'leader move': {
     verb: 'leader',
-    needs: 'leader',
+    needs: 'any',
     transient: true,
     changes: true,
     elects: true,
@@ -331,7 +329,7 @@ export const ROWS = {
   },
   'leader prefer': {
     verb: 'leader',
-    needs: 'leader',
+    needs: 'any',
     changes: true,
     elects: true,
     before: pickFollower,

@@ -65,13 +65,13 @@ class Lateness extends Error {}
 
 let lastTurn = Promise.resolve();
 
-async function run(scene, { row, subject, reach }) {
+async function run(scene, { row, subject, reachesAny }) {
   await (lastTurn = lastTurn.then(() => sleep(10))); // To start a process blocks this one, and with it the relays.
   const words = typeof row.words === 'function' ? row.words(scene, subject) : row.words;
   const line = `fairlead ${words} --node ${scene.contacts} --timeout ${scene.timeout}s ${row.last?.(subject) ?? ''}`;
   const job = scene.serve(row.line?.(scene, subject) ?? line);
   const begin = Date.now();
-  const end = begin + (row.line && reach.reachesNeeded ? JOIN_S : scene.timeout * MARGIN) * 1000;
+  const end = begin + (row.line && reachesAny ? JOIN_S : scene.timeout * MARGIN) * 1000;
   let isStopped = false;
   while (job.isRunning() && Date.now() < end) {
     if (!isStopped && (await row.runsUntil?.(scene, job, subject))) isStopped = job.child.kill('SIGINT');
@@ -96,15 +96,15 @@ function checkWords(scene, row, output, isDisturbed) {
   }
 }
 
-// `reach` says what the command could reach when it began. `isDisturbed`: a stall has caused an election that the test
+// `reachesAny`: the command could reach a node at its start. `isDisturbed`: a stall has caused an election that the test
 // did not ask for, so the leader and the health during the command are unknown. Data and effects must still be true.
-async function judge(scene, { row, subject, result, reach }, { isDisturbed, hasExtraTerms }) {
-  const { code } = result, { reachesAny, reachesNeeded } = reach;
+async function judge(scene, { row, subject, result, reachesAny }, { isDisturbed, hasExtraTerms }) {
+  const { code } = result;
   checkWords(scene, row, result.output, isDisturbed);
   // A node that cannot join yet is right to keep trying.
-  if (result.isLate && !(row.line && !reachesNeeded)) throw new Lateness('it did not end in time');
+  if (result.isLate && !(row.line && !reachesAny)) throw new Lateness('it did not end in time');
   const codes = row.codes?.(scene) ?? [0];
-  const allowed = !reachesAny ? [UNREACHABLE] : reachesNeeded ? codes : [...codes, UNREACHABLE];
+  const allowed = reachesAny ? codes : [UNREACHABLE];
   if (!row.line && !allowed.includes(code)) {
     const text = `exit code ${code} instead of ${allowed}`;
     assert.ok(reachesAny && code !== 0, text);
@@ -118,12 +118,6 @@ async function judge(scene, { row, subject, result, reach }, { isDisturbed, hasE
   if (codes.includes(code)) await row.check?.(scene, result, subject);
 }
 
-function findReach(scene, row, subject) {
-  const reachesAny = row.needs === 'none' || scene.working.some((name) => scene.reaches(name));
-  const needed = { leader: scene.leader, named: subject }[row.needs];
-  return { reachesAny, reachesNeeded: needed === undefined ? reachesAny : scene.reaches(needed) };
-}
-
 // ---------------------------------------------------------------------------------------------------- one situation
 
 // Runs these rows side by side, and returns their failures.
@@ -135,7 +129,7 @@ async function runTogether(scene, names, isFirstRun) {
   const { term } = scene;
   await strike?.(scene);
   await Promise.all(runs.map(async (one) => {
-    one.reach = findReach(scene, one.row, one.subject);
+    one.reachesAny = one.row.needs === 'none' || scene.working.some((name) => scene.reaches(name));
     one.result = await run(scene, one);
   }));
   await scene.settle();

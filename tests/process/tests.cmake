@@ -122,7 +122,7 @@ fl_process_test(stored_logs.sh ${fairlead} OWN_PORTS)
 foreach(script cli_test rolling long_entry script_reservation memory_room certificates members member_list users passwords workers
         backup backup_replace backup_pipe rewrite machine jobs import import_changes import_sources import_breaks import_files
         import_aof import_check applications caching stream_applications feeds alerts proxies eviction explicit_defaults zones leases
-        backup_incidents full_queues route)
+        backup_incidents full_queues route port_forward)
     fl_process_test(${script}.mjs ${fairlead})
 endforeach()
 fl_process_test(coordination.py ${fairlead})

@@ -65,6 +65,22 @@ TEST(test_a_node_that_only_the_command_cannot_reach_is_no_problem)
     assert_int_equal(findings.list[0].gravity, FL__HINT);
 }
 
+TEST(test_a_relay_does_not_hide_the_fault_of_an_address)
+{
+    struct fl__exam *exam = make_exam(3);
+    struct fl__view *view = &exam->survey.views[2];
+    memcpy(view->relay.name, "n1", sizeof "n1");
+    fl__problem_set(&view->problem, FL__CAUSE_SILENT, "no answer within 2 s");
+    ASSERT_FOUND(exam, 4070);
+    assert_says("it was checked through n1");
+    exam = make_exam(3);
+    view = &exam->survey.views[2];
+    memcpy(view->relay.name, "n1", sizeof "n1");
+    fl__problem_of_error(&view->problem, "ERR max number of clients reached");
+    ASSERT_FOUND(exam, 4001);
+    assert_says("it has reached maxclients");
+}
+
 #define TAG_A "aaaaaaaaaaaaaaaa"
 #define TAG_B "bbbbbbbbbbbbbbbb"
 

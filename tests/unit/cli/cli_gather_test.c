@@ -180,3 +180,61 @@ TEST(test_a_request_through_a_balancer_insists_on_its_node)
     assert_string_equal(ask.address, "n2:1");
     assert_string_equal(ask.node_id, "");
 }
+
+/* n2 answers at a tunnel, and forwards to `target`. The address of n1 has this problem. */
+static void hear_forwarded(const struct node *target, enum fl__cause cause)
+{
+    struct fl__ask asks[3] = {{.address = "n1:1", .problem = {.cause = cause}}};
+    answer(&asks[1], target);
+    snprintf(asks[1].member, sizeof asks[1].member, "n%u", target->number);
+    memcpy(asks[1].node_id, "02", sizeof "02");
+    answer(&asks[2], &(const struct node)NODE("tunnel:1", 2, 1, "+++"));
+    survey = (struct fl__survey){.scope = {.is_named = true, .seeds = {"tunnel:1"}, .seed_count = 1}};
+    assert_true(fl__survey_hear(&survey, asks, 3));
+    fl__ask_release(asks, 3);
+}
+
+static const struct node forwarded_leader = NODE("tunnel:1", 1, 1, "+++");
+
+TEST(test_a_request_takes_the_way_by_which_the_member_has_answered)
+{
+    struct fl__ask ask = {.keep = false};
+    hear_forwarded(&forwarded_leader, FL__CAUSE_NOT_LISTENING);
+    assert_string_equal(survey.verdict, "healthy: 3 of 3 up, tolerates 1 more");
+    const struct fl__view *leader = fl__survey_leader(&survey);
+    assert_string_equal(leader->relay.name, "n2");
+    assert_string_equal(leader->address, "n1:1");
+    assert_int_equal(leader->problem.cause, FL__CAUSE_NOT_LISTENING);
+    fl__request_address(&ask, leader);
+    assert_string_equal(ask.address, "tunnel:1");
+    assert_string_equal(ask.node_id, "02");
+    assert_string_equal(ask.member, "01");
+    fl__request_address(&ask, fl__member_find(&survey, "n2"));
+    assert_string_equal(ask.member, "");
+}
+
+TEST(test_a_relay_does_not_hide_that_a_member_is_at_maxclients)
+{
+    hear_forwarded(&forwarded_leader, FL__CAUSE_MAXCLIENTS);
+    assert_non_null(fl__survey_leader(&survey));
+    assert_string_equal(survey.verdict, "degraded: 3 of 3 up, 1 turning this command away, tolerates 1 more");
+}
+
+TEST(test_a_relay_is_no_way_around_a_refused_login)
+{
+    static const enum fl__cause causes[] = {FL__CAUSE_NOAUTH, FL__CAUSE_WRONGPASS, FL__CAUSE_NOPERM,
+                                            FL__CAUSE_CERTIFICATE_USER, FL__CAUSE_TLS};
+    for (size_t k = 0; k < sizeof causes / sizeof causes[0]; k++) {
+        hear_forwarded(&forwarded_leader, causes[k]);
+        assert_false(fl__member_find(&survey, "n1")->answers);
+        assert_int_equal(survey.health, FL__DEGRADED);
+    }
+}
+
+TEST(test_a_forwarded_answer_of_another_cluster_is_ignored)
+{
+    hear_forwarded(&(const struct node)NODE("tunnel:1", 1, 1, "+++", .cluster = NEW, .ancestor = OLD),
+                   FL__CAUSE_SILENT);
+    assert_string_equal(survey.cluster_id, OLD);
+    assert_false(fl__member_find(&survey, "n1")->answers);
+}
