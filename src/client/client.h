@@ -213,7 +213,7 @@ struct fl__ask {
     /* The id of the node that is meant, where the address may be a load balancer's. The command is sent only
      * to a node that has given this id on the same connection. Empty: to whichever node answers. */
     char node_id[24];
-    /* The name or id of the member to which that node forwards the FAIRLEAD command. Empty: it is for itself. */
+    /* The name or id of the member to which that node forwards the FAIRLEAD command. Empty: to none. */
     char member[FL_NAME_MAX];
     const char *words[FL__ASK_WORDS]; /* Up to the first NULL. */
     bool keep;                        /* The connection, for the next question. */

@@ -96,7 +96,7 @@ function checkWords(scene, row, output, isDisturbed) {
   }
 }
 
-// `reachesAny`: the command could reach a node at its start. `isDisturbed`: a stall has caused an election that the test
+// `reachesAny`: the command could reach a node. `isDisturbed`: a stall has caused an election that the test
 // did not ask for, so the leader and the health during the command are unknown. Data and effects must still be true.
 async function judge(scene, { row, subject, result, reachesAny }, { isDisturbed, hasExtraTerms }) {
   const { code } = result;

@@ -4,8 +4,8 @@
  *
  * The seeds are asked first. Then come the addresses that the members announce, which may be out of reach
  * from here. A member that does not answer there is asked through a relay: a node that answers, and is
- * connected to it. If members are still missing, a seed is asked on more connections, because it may be a load
- * balancer. Once a node has answered, the others get only a part of the time: the command needs the rest.
+ * connected to it. If members are still missing, a seed is asked on more connections, because it may be a
+ * load balancer. Once a node has answered, the others get only a part of the time: the verb needs the rest.
  *
  * A forwarded answer never counts in the choice of the cluster, and never replaces a direct one. */
 #include "cli/query/gather.h"
