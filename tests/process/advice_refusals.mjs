@@ -61,7 +61,7 @@ async function oneNodeIsOutOfReach(site) {
   const { host, port } = site.place('n2');
   await site.restart('n2', ['--listen', `127.0.0.9:${port}`, '--advertise', host]);
   await site.finding(4070, /n2 at [^]*it was checked through n[13][^]*check the firewall/, [4001, 4002]);
-  await site.expect(0, /n2 answers only through n[13]; at [^]*healthy: 3 of 3 up/, 'status');
+  await site.expect(0, /healthy: 3 of 3 up.*\n +n2 answers only through n[13]; at /, 'status');
   site.places.set('n2', { host: '127.0.0.9', port });
   await site.healthy(4070);
 }

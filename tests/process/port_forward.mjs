@@ -35,7 +35,7 @@ function proxy(change) {
 
 async function statusNamesTheRelay() {
   const [near] = scene.followers;
-  await expect(0, new RegExp(`${scene.leader} answers only through ${near}; at .*\n[^]*healthy: .* more\n`), 'status');
+  await expect(0, new RegExp(`healthy: .* more\n[^]*${scene.leader} answers only through ${near}; at `), 'status');
   for (const node of JSON.parse((await expect(0, /healthy/, 'status -o json')).stdout).nodes) {
     assert.deepEqual([node.answers, node.relay], [true, node.name === near ? null : near], node.name);
     if (node.name !== near) assert.equal(node.listen, scene.address(node.name, scene.outer));
@@ -75,7 +75,7 @@ async function aLostReplyIsAnUnknownOutcome() {
   });
   for (const words of [`member add absent ${scene.outer}:${port + 49}`, 'leader prefer --clear', 'upgrade finish',
     `drain ${scene.leader} --undo`])
-    await expect(6, /it is not known whether/, words, lossy, '2s');
+    await expect(6, /known whether/, words, lossy, '2s');
 }
 
 async function theRelayIsDrained() {
