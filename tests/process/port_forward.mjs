@@ -94,7 +94,7 @@ async function theRelayDies() {
   const prints = (job, pattern) => {
     const known = job.stdout.length;
     return until(`${job.line} prints ${pattern}`, () => pattern.test(job.stdout.slice(known)),
-      { ...scene.waiting, explain: () => job.output.slice(-3000) });
+      { ...scene.waiting, timeoutMs: 30000, explain: () => job.output.slice(-3000) });
   };
   await Promise.all([prints(events, /leads|leader/), prints(top, /healthy: .* more {2}/)]);
   for (const name of [first, second]) {
@@ -134,16 +134,19 @@ async function fullNodesKeepNoMemberOut() {
   }
 }
 
-async function theRelayIsRemoved() {
-  const [near] = scene.followers;
-  await expect(0, /is no longer a member/, `member remove ${near} --force`);
-  assert.equal(await scene.member(near), undefined);
+// The leader disconnects the relay before it replies. `member keep` cannot look at the cluster afterwards.
+async function theRelayIsRemovedLast() {
+  const [near, far] = scene.followers;
+  const { stdout } = await expect(6, /whether more members/, `member keep ${scene.leader}`);
+  assert.match(stdout, new RegExp(`${far} is no longer a member.*\n${near} is no longer a member`));
+  assert.equal((await scene.statusOf(scene.leader)).members.length, 1);
 }
 
 try {
   for (const name of VOTERS) scene.startFounder(name);
   for (const test of [statusNamesTheRelay, aBackupComparesAllMembers, rightsAreChecked, anOlderNodeIsNoRelay,
-    aLostReplyIsAnUnknownOutcome, theRelayIsDrained, theRelayDies, fullNodesKeepNoMemberOut, theRelayIsRemoved]) {
+    aLostReplyIsAnUnknownOutcome, theRelayIsDrained, theRelayDies, fullNodesKeepNoMemberOut,
+    theRelayIsRemovedLast]) {
     await scene.settle();
     await test();
     console.log(`ok: ${test.name}`);

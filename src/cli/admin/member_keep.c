@@ -29,7 +29,9 @@ static const struct fl__view *choose(const struct fl__survey *survey, const stru
     unsigned lowest = 0;
     for (unsigned k = 0; k < survey->count; k++) {
         const struct fl__view *view = &survey->views[k];
-        const unsigned rank = is_working_voter(view) + (k == survey->leader);
+        /* The relay goes last, because it may be the command's only way to the leader. */
+        const bool is_relay = strcmp(view->name, survey->views[survey->leader].relay.name) == 0;
+        const unsigned rank = is_relay ? 3 : is_working_voter(view) + (k == survey->leader);
         if (fl__survey_is_gone(survey, view) || fl__call_has_argument(call, view->name) ||
             (chosen != NULL && rank >= lowest))
             continue;

@@ -19,6 +19,7 @@
 #include <string.h>
 
 #define PAUSE_US 100000u
+#define REMOVAL_LOOKS 15 /* A member dials a lost connection again within about a second. */
 
 /* `word` is the refusal's name in the reply to FAIRLEAD MEMBER. */
 static const struct refusal {
@@ -114,6 +115,36 @@ static void ask_once(const struct fl__view *leader, const struct fl__asker *aske
     fl__ask_release(&ask, 1);
 }
 
+/* Whether members refuse this node as removed. They do that only when the removal is committed. */
+static bool is_told_of_removal(const struct fl__asker *asker, const struct fl__view *node)
+{
+    struct fl__ask ask = {.words = {"FAIRLEAD", "STATUS"}};
+    const cJSON *member;
+    bool is_told = false;
+    cJSON *json = fl__request(asker, node, &ask) ? fl__json_parse(fl__ask_text(&ask)) : NULL;
+    cJSON_ArrayForEach(member, fl__json_item(json, "members")) is_told |=
+        fl__json_integer(member, "refuses") == FL_REFUSAL_NO_MEMBER;
+    is_told &= strcmp(fl__json_string(json, "id"), node->id) == 0;
+    cJSON_Delete(json);
+    fl__ask_release(&ask, 1);
+    return is_told;
+}
+
+/* The leader disconnects a removed member before it replies. So a relay never gets the reply to its own
+ * removal, but it soon learns the outcome. */
+static bool has_removed_relay(const struct fl__survey *survey, const struct fl__asker *asker,
+                              const struct fl__view *leader, const struct fl__membership_request *change)
+{
+    if (change->name != NULL || change->id != NULL || strcmp(leader->relay.name, change->old) != 0)
+        return false;
+    for (unsigned k = 0; k < REMOVAL_LOOKS && fl__now() + PAUSE_US < asker->deadline; k++) {
+        fl__pause(PAUSE_US);
+        if (is_told_of_removal(asker, fl__member_find(survey, change->old)))
+            return true;
+    }
+    return false;
+}
+
 bool fl__member_change_ask(struct fl__survey *survey, const struct fl__asker *asker,
                            const struct fl__membership_request *change, struct fl__outcome *outcome)
 {
@@ -122,6 +153,8 @@ bool fl__member_change_ask(struct fl__survey *survey, const struct fl__asker *as
     *outcome = (struct fl__outcome){.result = FL__CHANGE_NO_LEADER};
     for (const struct fl__view *leader; (leader = fl__survey_await_leader(survey, &brief)) != NULL;) {
         ask_once(leader, &brief, change, outcome);
+        if (outcome->result == FL__CHANGE_UNKNOWN && has_removed_relay(survey, &brief, leader, change))
+            *outcome = (struct fl__outcome){.result = FL__CHANGE_DONE};
         if (outcome->result >= FL__CHANGE_REFUSED || fl__now() + PAUSE_US >= brief.deadline)
             break;
         fl__pause(PAUSE_US);

@@ -116,7 +116,9 @@ static void take_silence(struct fl__storyteller *teller, const struct fl__ask *a
     if (teller->was_kept || teller->is_silent)
         return;
     teller->is_silent = true;
-    add_own(teller, "silent", "does not answer: %s",
+    const bool is_relayed = ask->member[0] != '\0';
+    add_own(teller, "silent", "does not answer%s%s: %s", is_relayed ? " through " : "",
+            is_relayed ? ask->address : "",
             ask->problem.cause != FL__CAUSE_NONE ? ask->problem.text : "it does not report events");
 }
 

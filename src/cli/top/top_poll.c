@@ -33,11 +33,23 @@ static const struct fl__view *choose_relay(const struct fl__top_poll *poll, cons
     return NULL;
 }
 
-/* Keeps the connections to whom the survey still has. */
-static void follow_addresses(struct fl__top_poll *poll)
+/* A member that has restarted may answer only at its seed, which its view no longer has. */
+static bool is_seed_needed(const struct fl__survey *survey, const char *seed)
+{
+    bool lacks_address = false;
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
+        if (strcmp(view->address, seed) == 0)
+            return false;
+        lacks_address |= !view->answers || fl__view_is_relayed(view);
+    }
+    return lacks_address;
+}
+
+/* Addresses the asks of the next round, and returns their number. */
+static unsigned plan_asks(struct fl__top_poll *poll, struct fl__ask *next)
 {
     const struct fl__survey *survey = &poll->survey;
-    struct fl__ask next[FL__TOP_POLL_ASKS] = {{.keep = false}};
+    const bool is_patient = (poll->rate_count + 1) % PATIENT_ROUNDS == 0;
     unsigned count = 0;
     memset(poll->is_optional, 0, sizeof poll->is_optional);
     for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
@@ -46,10 +58,23 @@ static void follow_addresses(struct fl__top_poll *poll)
             fl__request_address_through(&next[count++], view, relay);
         if (view->address[0] == '\0')
             continue;
-        poll->is_optional[count] =
-            fl__request_is_address_silent(view) && (poll->rate_count + 1) % PATIENT_ROUNDS != 0;
+        poll->is_optional[count] = !is_patient && fl__request_is_address_silent(view);
         memcpy(next[count++].address, view->address, sizeof view->address);
     }
+    for (unsigned k = 0; k < survey->scope.seed_count; k++) {
+        if (!is_seed_needed(survey, survey->scope.seeds[k]))
+            continue;
+        poll->is_optional[count] = !is_patient && survey->health != FL__HEALTH_UNKNOWN;
+        memcpy(next[count++].address, survey->scope.seeds[k], FL_ADDRESS_MAX);
+    }
+    return count;
+}
+
+/* Keeps the connections to whom the survey still has. */
+static void follow_addresses(struct fl__top_poll *poll)
+{
+    struct fl__ask next[FL__TOP_POLL_ASKS] = {{.keep = false}};
+    const unsigned count = plan_asks(poll, next);
     for (struct fl__ask *ask = next; ask < next + count; ask++) {
         unsigned k = 0;
         while (k < poll->ask_count && !fl__request_has_same_way(&poll->asks[k], ask))

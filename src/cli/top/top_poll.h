@@ -14,7 +14,7 @@
 
 #define FL__TOP_POLL_EVENTS 1024               /* So many events are kept. */
 #define FL__TOP_POLL_RATES 512                 /* The rates of so many rounds are kept. */
-#define FL__TOP_POLL_ASKS (2 * FL_MEMBERS_MAX) /* Each member is asked at its address, and through a relay. */
+#define FL__TOP_POLL_ASKS (3 * FL_MEMBERS_MAX) /* The members' addresses, their relays, and the seeds. */
 
 /* Begins as zeros. */
 struct fl__top_poll {
