@@ -96,7 +96,8 @@ async function checkList() {
   assert.deepEqual(await send(startNode(3), ['!count']), ['10 jobs']);
 
   // A second n2, at the address of n3, is refused. When it later finds another cluster at the listed address, it starts over.
-  const startNamesake = () => start(program, [path('namesake'), '2', ADDRESSES[0], ADDRESSES[2]], { stdin: 'pipe' });
+  const startNamesake = () =>
+    start(program, [path('namesake'), '2', ADDRESSES[0], ADDRESSES[2]], { stdin: 'pipe' });
   await finish(nodes[3]);
   await says(startNamesake(), /its address belongs to a member of another name/);
   await stopAll();

@@ -519,9 +519,10 @@ static void print_application(const struct fl__survey *survey, FILE *out)
         return;
     fprintf(out, "  application: %s%s%s, %s\n", view->application[0] != '\0' ? view->application : "unnamed",
             group != NULL ? ", group " : "", group != NULL ? group : "",
-            strcmp(view->state_kind, "memory") == 0 ? "with its state in memory"
-            : strcmp(view->state_kind, "disk") == 0 ? "with its state on disk"
-                                                    : "without snapshots");
+            view->waiting[0] != '\0'                  ? "not a member yet"
+            : strcmp(view->state_kind, "memory") == 0 ? "with its state in memory"
+            : strcmp(view->state_kind, "disk") == 0   ? "with its state on disk"
+                                                      : "without snapshots");
 }
 
 void fl__status_notes(const struct fl__survey *survey, const char *options, FILE *out)

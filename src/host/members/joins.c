@@ -3,8 +3,8 @@
  * Invariants:
  *   J1  The change has the name, the id and the address of the greeting, and is never forced. With TLS that
  *       name is the certificate's. So a node adds only itself, and replaces only a member of its own name.
- *   J2  A node has at most one open request here, and gets each outcome once. Its next probe is a new
- *       request. */
+ *   J2  A process has at most one open request here, and gets each outcome once. Its next probe is a new
+ *       request. A later process of the node may have another address, so it gets no earlier outcome. */
 #include "host/members/joins.h"
 
 #include <fairlead/backup.h>
@@ -18,6 +18,7 @@
 struct request {
     struct fl_node *node;
     fl_id id; /* 0: the place is free. */
+    uint64_t boot;
     char name[FL_NAME_MAX];
     struct fl__join_answer answer;
     fl_time_us asked_at;
@@ -51,7 +52,8 @@ static void on_outcome(void *context, const struct fl_change_outcome *outcome)
 static struct request *find_request(struct fl__joins *joins, const struct fl__hello *question)
 {
     for (struct request *request = joins->requests; request < joins->requests + FL_MEMBERS_MAX; request++)
-        if (request->id == question->incarnation && strcmp(request->name, question->name) == 0)
+        if (request->id == question->incarnation && request->boot == question->boot &&
+            strcmp(request->name, question->name) == 0)
             return request;
     return NULL;
 }
@@ -79,6 +81,7 @@ static int begin(struct fl_node *node, const struct fl__hello *question)
         return result;
     *request = (struct request){.node = node,
                                 .id = question->incarnation,
+                                .boot = question->boot,
                                 .answer.state = FL__JOIN_PENDING,
                                 .asked_at = fl__node_now(node)};
     memcpy(request->name, question->name, sizeof request->name);

@@ -365,6 +365,21 @@ TEST(test_a_node_replaces_itself_although_it_crashes_at_any_step)
     }
 }
 
+/* The member that it asks still has the outcome of its first request, for the old address. */
+TEST(test_a_node_that_moves_before_it_gets_the_log_is_added_at_its_new_address)
+{
+    begin();
+    bootstrap();
+    start(3, FOUR);
+    AWAIT(processes[0].node->roster.count == 4);
+    fl__memory_crash(processes[3].io);
+    stop(3);
+    AWAIT(says(0, "passed on the request of n3"));
+    start(3, THREE ",n3=127.0.0.1:7004");
+    AWAIT(is_whole(4, COMMANDS));
+    end();
+}
+
 /* The leader adds n3 without a majority, sends it a part of the log, and fails. */
 static void overwrite_addition(void)
 {
@@ -448,7 +463,7 @@ TEST(test_members_that_refuse_joins_leave_the_addition_to_their_program)
 static bool has_status(const char *text)
 {
     struct admin_client client;
-    admin_client_open(&client, world, "127.0.0.1:8003");
+    admin_client_open(&client, world, "127.0.0.1:7103");
     const bool is_found = strstr(admin_client_ask(&client, "FAIRLEAD STATUS"), text) != NULL;
     admin_client_close(&client);
     return is_found;
@@ -458,7 +473,7 @@ TEST(test_the_admin_port_says_why_the_node_waits)
 {
     const struct fl_node_change change = {.what = FL_CHANGE_ADD, .name = "n3", .address = "127.0.0.1:7003"};
     begin();
-    processes[3].options.admin = "127.0.0.1:8003";
+    processes[3].options.admin = "127.0.0.1:7103";
     start(3, "n0=127.0.0.1:7000,n3=127.0.0.1:7003");
     run(SECOND);
     assert_true(has_status("waits for n0 at 127.0.0.1:7000"));
