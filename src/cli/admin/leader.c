@@ -34,7 +34,8 @@ static int print_leader(const struct fl__survey *survey, const struct fl__comman
     const uint64_t term = leader != NULL ? term_of(survey, leader) : 0;
     if (!fl__json_is_wanted(&call->settings)) {
         if (leader != NULL)
-            printf("%s  %s  leads term %llu\n", leader->name, leader->address, (unsigned long long)term);
+            printf("%s  %s  leads term %llu\n", leader->name,
+                   leader->address[0] != '\0' ? leader->address : "?", (unsigned long long)term);
         return code;
     }
     cJSON *json = cJSON_CreateObject();
