@@ -25,6 +25,7 @@
 #define TROUBLE_US (3 * FL__SECOND)
 #define HEALING_US (120 * FL__SECOND)
 #define OPERATOR_EVERY_US (100 * FL__MILLISECOND)
+#define PATIENCE_US (60 * FL__SECOND)
 #define STEP_EVENTS 8
 #define PAUSE_TIMEOUTS_MAX 3 /* No pause lasts for more election time-outs. */
 #define AIMED_FAULTS_MAX 4
@@ -40,6 +41,7 @@ struct episode {
     uint32_t victims; /* The nodes whose volumes may be lost at any time, as bits. */
     bool is_calm, may_move;
     bool has_lost, has_lost_learner, has_crashed_founder;
+    fl_time_us founder_lost_at;     /* When a founder lost its log before the first commit; 0: none has. */
     struct fl__life_node *leaving;  /* The operator removes it; NULL: none. */
     struct fl__life_node *returned; /* It has its old volume again; NULL: none has. */
     fl_id returned_id;
@@ -221,8 +223,26 @@ static void empty_late_volume(struct episode *episode)
     }
 }
 
+/* A founder may lose the only log of a new cluster. The others have heard of that log, and cannot know that
+ * it is gone, so they wait. The operator does what their message says, and begins again. */
+static void give_up_lost_bootstrap(struct episode *episode)
+{
+    struct fl_sim_life *life = episode->life;
+    if (episode->founder_lost_at == 0 || episode->list->record.exists ||
+        fl__life_now(life) < episode->founder_lost_at + PATIENCE_US)
+        return;
+    for (uint32_t n = 0; n < life->plan.count; n++) {
+        const struct fl_node *open = fl__listed_cluster_open_node(&life->nodes[n]);
+        if (open && open->roster.index > 0)
+            return;
+    }
+    episode->founder_lost_at = 0;
+    lose_volumes(episode, episode->list->members);
+}
+
 static void operate(struct episode *episode)
 {
+    give_up_lost_bootstrap(episode);
     empty_late_volume(episode);
     for (uint32_t n = 0; n < episode->life->plan.count; n++)
         if (episode->life->nodes[n].power == FL__POWER_ON)
@@ -264,6 +284,8 @@ static void aim_fault(struct episode *episode)
     if (loses) {
         episode->has_lost |= stage != STAGE_CLOSED;
         episode->has_lost_learner |= stage == STAGE_CORE || stage == STAGE_LEARNER;
+        if (stage == STAGE_VOTER && !episode->list->record.exists)
+            episode->founder_lost_at = fl__life_now(episode->life);
         lose_volumes(episode, 1u << node->number);
     } else if (way == 0 && episode->may_move) {
         move(episode, 1u << node->number & movable_nodes(episode));
