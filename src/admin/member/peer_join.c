@@ -119,7 +119,8 @@ void fl__peer_join_step(struct fl__peer_join *join, struct fl_node *node,
         return;
     if (!plan) {
         set_why(progress,
-                "waits to be added, but reaches no listed node that has a leader. Start the members");
+                "waits to be added, but reaches no listed node that has a leader. Start the members, or "
+                "restart this node with their present addresses");
         return;
     }
     if (join->pause_us == 0) /* No request has failed yet. */
