@@ -10,7 +10,8 @@
  * Whatever is written here stands before the log's own syncs in the disk's queue, and clients wait for those.
  * So the zeros go piece by piece, each synced, with pauses in which the disk is the log's alone; only when
  * the log has come to the end of its file and waits for this one is the rest of it made at once. The
- * same holds on a disk that is very slow, or was full.
+ * same holds on a disk that is very slow, or was full. While the log is busy, the pauses last until it needs
+ * the next piece: the file is then ready when the current one is half full.
  *
  * The zeros make later syncs faster, but double the bytes that the disk writes. So the space is only reserved
  * while the log's writes are large or wait for the file, and where a journal takes the small writes.
@@ -29,6 +30,7 @@
 #define PIECE_MAX ((uint64_t)256 << 10)
 #define LARGE_WRITE ((uint64_t)128 << 10)
 #define PAUSE_PART 3 /* A pause is so many times as long as the piece before it took. */
+#define LEAD 2       /* Beside a busy log, the zeros are written at so many times its pace. */
 
 enum step {
     NOTHING,
@@ -186,8 +188,17 @@ static void pause(struct fl__preparer *preparer)
 {
     struct fl_io *io = preparer->io;
     fl_time_us now = io->vtable->now(io);
+    if (preparer->step != PAUSING)
+        preparer->pause_us = (now - preparer->began_at) * PAUSE_PART;
     preparer->step = PAUSING;
-    io->vtable->timer(io, &preparer->op, now + (now - preparer->began_at) * PAUSE_PART);
+    preparer->is_log_busy = false;
+    io->vtable->timer(io, &preparer->op, now + preparer->pause_us);
+}
+
+/* Whether the next piece would delay the log's writes, and is not needed yet. */
+static bool is_ahead_of_busy_log(const struct fl__preparer *preparer)
+{
+    return preparer->is_log_busy && !preparer->is_hurried && preparer->filled > LEAD * preparer->log_end;
 }
 
 static void remove_spare(struct fl__preparer *preparer)
@@ -295,6 +306,8 @@ static void on_step(struct fl_io_op *op)
     } else if (preparer->step == PAUSING) {
         if (preparer->is_closing)
             close_file(preparer);
+        else if (is_ahead_of_busy_log(preparer))
+            pause(preparer);
         else
             fill(preparer);
     } else if (preparer->step == DROPPING) { /* One that could not be removed is at the next start. */
@@ -362,8 +375,10 @@ void fl__prepare_retry(struct fl__preparer *preparer)
     preparer->io->vtable->cancel(preparer->io, &preparer->op);
 }
 
-void fl__prepare_count_write(struct fl__preparer *preparer, uint64_t size)
+void fl__prepare_count_write(struct fl__preparer *preparer, uint64_t size, uint64_t end)
 {
+    preparer->is_log_busy = true;
+    preparer->log_end = end;
     preparer->usual_write_size = (preparer->usual_write_size * 7 + size) / 8;
 }
 

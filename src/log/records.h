@@ -166,8 +166,10 @@ struct fl__preparer {
     struct fl__segment next;
     uint64_t filled;           /* Its bytes, zeros. */
     uint64_t usual_write_size; /* A moving average. */
+    uint64_t log_end;          /* In the current file. */
+    bool is_log_busy;          /* It has written since this pause began. */
     int failure;               /* Why it will never be, once its file is closed. */
-    fl_time_us began_at, step_began_at, synced_at;
+    fl_time_us began_at, step_began_at, synced_at, pause_us;
     uint8_t header[FL__SEGMENT_HEADER];
     struct fl_io_buffer beginning[2]; /* The header, and zeros. */
     bool was_refused; /* The disk has had no space for a file, at some time since the start. */
@@ -177,10 +179,11 @@ struct fl__preparer {
  * first. If there is no space for it and it falls back, one of the usual size will do, or the one that was
  * ready. Where there is a spare one, that is the next file, and of the usual size at first. */
 void fl__prepare_start(struct fl__preparer *preparer, uint64_t size, bool falls_back, uint32_t surplus);
-void fl__prepare_hurry(struct fl__preparer *preparer);                      /* Somebody waits for it. */
-void fl__prepare_retry(struct fl__preparer *preparer);                      /* Space has become free. */
-bool fl__prepare_is_waiting(const struct fl__preparer *preparer);           /* For space. */
-void fl__prepare_count_write(struct fl__preparer *preparer, uint64_t size); /* Of a batch of the log. */
+void fl__prepare_hurry(struct fl__preparer *preparer);            /* Somebody waits for it. */
+void fl__prepare_retry(struct fl__preparer *preparer);            /* Space has become free. */
+bool fl__prepare_is_waiting(const struct fl__preparer *preparer); /* For space. */
+/* The log writes a batch of `size` bytes, which ends at the offset `end` of the current file. */
+void fl__prepare_count_write(struct fl__preparer *preparer, uint64_t size, uint64_t end);
 bool fl__prepare_uses_disk(const struct fl__preparer *preparer);
 bool fl__prepare_is_idle(const struct fl__preparer *preparer); /* Nothing is made or ready. */
 const struct fl__segment *fl__prepare_ready(const struct fl__preparer *preparer); /* NULL: it is not. */

@@ -396,7 +396,7 @@ static void start_batch(struct fl__wal *wal)
     wal->wants_mark = false;
     wal->is_writing = true;
     write_batch(wal);
-    fl__prepare_count_write(&wal->preparer, need);
+    fl__prepare_count_write(&wal->preparer, need, fl__layout_current(&wal->layout)->end);
     /* Thousands of quiet groups would each make a file at every start. */
     const bool is_quiet = fl__wal_written(wal) < wal->options.first_segment_size / 8 &&
                           !wal->is_behind_marker && !wal->may_need_space;
