@@ -10,12 +10,8 @@ import { Operator } from './operator.mjs';
 import { ONE_CONNECTION, relay } from './proxy_site.mjs';
 import { until } from './until.mjs';
 
-export const VOTERS = ['node-a', 'node-b', 'node-c'];
+export const VOTERS = ['node-1', 'node-2', 'node-3'];
 const HANGING_NAME = 'nodes.incident.test';
-
-// The reply of a node to one command, or the Error.
-const ask = (address, words, username) =>
-  withClient(address, { ...ONE_CONNECTION, username }, (client) => client.call(...words)).catch((error) => error);
 
 export class Scene extends Operator {
   constructor({ binary, name, port, number, situation, timeout }) {
@@ -27,6 +23,7 @@ export class Scene extends Operator {
     this.relays = [];
     this.faulty = null; // The name of the member that does not work.
     this.isolated = null;
+    this.asOperator = ' --user operator'; // The options of a command that changes members.
   }
 
   address(name, host = this.situation.announced === 'open' ? this.outer : this.inner) {
@@ -84,6 +81,12 @@ export class Scene extends Operator {
     else this.startNode(name, `--bootstrap ${members} --cluster-id ${'ab'.repeat(16)}`);
   }
 
+  async found(names = VOTERS) {
+    for (const name of names) this.startFounder(name, names);
+    await this.settle(names);
+    await this.call('ACL', 'SETUSER', 'operator', 'on', 'nopass', '+@all');
+  }
+
   // Starts an empty node that waits to be added. It cannot add itself: only the user `operator` may change members.
   async startSpare() {
     const name = `spare-${this.places.size}`;
@@ -105,8 +108,19 @@ export class Scene extends Operator {
 
   // ---------------------------------------------------------------------------------------------------- the truth
 
+  // The options of the test's own connections.
+  login(username) {
+    return { username };
+  }
+
+  // The reply of a node to one command, or the Error.
+  ask(address, words, username) {
+    const options = { ...ONE_CONNECTION, ...this.login(username) };
+    return withClient(address, options, (client) => client.call(...words)).catch((error) => error);
+  }
+
   async statusOf(name) {
-    const reply = await ask(this.address(name), ['FAIRLEAD', 'STATUS']);
+    const reply = await this.ask(this.address(name), ['FAIRLEAD', 'STATUS']);
     return typeof reply === 'string' ? JSON.parse(reply) : null;
   }
 
@@ -132,7 +146,7 @@ export class Scene extends Operator {
   // Counts the elections that the working voters have won after this term. A split vote does not count.
   async countLeadersAfter(term) {
     const eventsOf = (name) => until(`the events of ${name}`, async () =>
-      (await ask(this.address(name), ['FAIRLEAD', 'EVENTS', 'COUNT', '1000']))[2], this.waiting);
+      (await this.ask(this.address(name), ['FAIRLEAD', 'EVENTS', 'COUNT', '1000']))[2], this.waiting);
     const events = (await Promise.all(this.working.map(eventsOf))).flat().map((text) => JSON.parse(text));
     return events.filter((one) => one.event === 'leader' && one.term > term).length;
   }
@@ -140,7 +154,7 @@ export class Scene extends Operator {
   async call(...words) {
     let reply;
     await until(words.join(' '), async () => {
-      reply = await ask(this.address(this.leader), words);
+      reply = await this.ask(this.address(this.leader), words);
       return !(reply instanceof Error && /^(CLUSTERDOWN|TIMEOUT|TRYAGAIN)/.test(reply.message));
     }, this.waiting);
     assert.ok(!(reply instanceof Error), `${words.join(' ')}: ${reply}`);
@@ -154,7 +168,7 @@ export class Scene extends Operator {
   changeMembers(...words) {
     return until(`MEMBER ${words.join(' ')}`, async () => {
       await this.settle();
-      const reply = await ask(this.address(this.leader), ['FAIRLEAD', 'MEMBER', ...words, 'FORCE'], 'operator');
+      const reply = await this.ask(this.address(this.leader), ['FAIRLEAD', 'MEMBER', ...words, 'FORCE'], 'operator');
       return typeof reply === 'string' && JSON.parse(reply).result === 'done';
     }, this.waiting);
   }
@@ -174,34 +188,30 @@ export class Scene extends Operator {
 
 // ------------------------------------------------------------------------------------------------------- situations
 
-async function found(scene, names = VOTERS) {
-  for (const name of names) scene.startFounder(name, names);
-  await scene.settle(names);
-  await scene.call('ACL', 'SETUSER', 'operator', 'on', 'nopass', '+@all');
-}
+const found = (scene) => scene.found();
 
-// The former cluster was recovered on node-a. Then its member node-z has come back with its old data.
+// The former cluster was recovered on node-1. Then its member node-z has come back with its old data.
 async function recoverWithoutOne(scene) {
-  const former = ['node-z', 'node-a', 'node-b'];
-  await found(scene, former);
+  const former = ['node-z', 'node-1', 'node-2'];
+  await scene.found(former);
   await scene.must(`fairlead snapshot --node ${scene.address(scene.leader)} --timeout 60s`);
   await scene.killAll();
-  scene.remove('node-b');
-  await scene.must('fairlead recover --dir node-a --yes');
-  scene.startNode('node-a', '');
-  await scene.settle(['node-a']);
-  for (const name of ['node-b', 'node-c']) scene.startNode(name, `--join ${scene.address('node-a')}`);
+  scene.remove('node-2');
+  await scene.must('fairlead recover --dir node-1 --yes');
+  scene.startNode('node-1', '');
+  await scene.settle(['node-1']);
+  for (const name of ['node-2', 'node-3']) scene.startNode(name, `--join ${scene.address('node-1')}`);
   await scene.settle();
   scene.startNode('node-z', '');
   await until('node-z runs', () => scene.statusOf('node-z'), scene.waiting);
 }
 
 async function keepWriting(scene) {
-  for (; !scene.isClosed; await sleep(100)) await ask(scene.address(scene.leader), ['INCR', 'visits']);
+  for (; !scene.isClosed; await sleep(100)) await scene.ask(scene.address(scene.leader), ['INCR', 'visits']);
 }
 
 async function cutOffLeader(scene) {
-  await found(scene);
+  await scene.found();
   scene.faulty = scene.isolated = scene.leader;
   await scene.settle();
   keepWriting(scene);
@@ -237,6 +247,7 @@ const faultyFirst = (scene) => [scene.faulty, ...scene.working].map((name) => sc
 // prepare    builds the situation
 // cutsLinks  the peers reach each other through relays
 // strike     happens just before each command, and `mend` takes it back afterwards
+// Scene      the class of its scene, and `rows` its verbs, if the nodes are no servers: see incident_counter.mjs
 export const SITUATIONS = {
   'leader-refused': { announced: 'refused', contacts: ofLeader, prepare: found },
   'leader-silent': { announced: 'silent', contacts: ofLeader, prepare: found },

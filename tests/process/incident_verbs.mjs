@@ -254,7 +254,8 @@ export const ROWS = {
     changes: true,
     before: (scene) => scene.startSpare(),
     // While a voter is down, the cluster rightly refuses a fourth one.
-    words: (scene, name) => `member add ${name} ${scene.peer(name)} --user operator${scene.faulty ? ' --learner' : ''}`,
+    words: (scene, name) =>
+      `member add ${name} ${scene.peer(name)}${scene.asOperator}${scene.faulty ? ' --learner' : ''}`,
     happened: async (scene, name) => !(await isRemoved(scene, name)),
     async check(scene, result, name) {
       assert.equal((await scene.member(name)).kind, scene.faulty ? 'learner' : 'voter');
@@ -265,7 +266,7 @@ export const ROWS = {
     needs: 'any',
     changes: true,
     before: (scene) => scene.addLearner(),
-    words: (scene, name) => `member remove ${name} --user operator`,
+    words: (scene, name) => `member remove ${name}${scene.asOperator}`,
     happened: isRemoved,
     after: dismiss,
   },
@@ -279,7 +280,7 @@ export const ROWS = {
       return { old, name: await scene.startSpare() };
     },
     words: (scene, { old, name }) =>
-      `member replace ${old} ${name} ${scene.peer(name)} --learner --user operator`,
+      `member replace ${old} ${name} ${scene.peer(name)} --learner${scene.asOperator}`,
     happened: async (scene, { old, name }) => (await isRemoved(scene, old)) && !(await isRemoved(scene, name)),
     async after(scene, { old, name }) {
       await scene.dismiss(name);
@@ -290,7 +291,7 @@ export const ROWS = {
     needs: 'any',
     changes: true,
     before: (scene) => scene.addLearner(),
-    words: `member keep ${VOTERS.join(' ')} --user operator`,
+    words: (scene) => `member keep ${VOTERS.join(' ')}${scene.asOperator}`,
     happened: isRemoved,
     after: dismiss,
   },

@@ -1,6 +1,7 @@
-// incidents.mjs BINARY [--port N] [--situation NAME]... [--verb TEXT]... [--show]
+// incidents.mjs BINARY COUNTER_NODE [--port N] [--situation NAME]... [--verb TEXT]... [--show]
 //
 // Runs every verb of the command line (incident_verbs.mjs) in each situation of an incident (incident_situations.mjs).
+// Some situations also run with an embedded cluster of the example COUNTER_NODE (incident_counter.mjs).
 // Each command must end within its --timeout, and what it says must agree with what has really happened.
 // A new verb fails this test until it has a row. --verb chooses the rows whose names begin with TEXT, and --show
 // prints the output of the commands that pass, too.
@@ -17,11 +18,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 
 import { Cluster } from './cluster.mjs';
-import { SITUATIONS, Scene } from './incident_situations.mjs';
+import { COUNTER_SITUATIONS } from './incident_counter.mjs';
+import { SITUATIONS as SERVER_SITUATIONS, Scene } from './incident_situations.mjs';
 import { LOCAL_ROWS, OFFLINE_VERBS, ROWS } from './incident_verbs.mjs';
 import { until } from './until.mjs';
 
-const { values: options, positionals: [binary] } = parseArgs({
+const SITUATIONS = { ...SERVER_SITUATIONS, ...COUNTER_SITUATIONS };
+const rowsOf = (situation) => situation?.rows ?? ROWS;
+
+const { values: options, positionals: [binary, counter] } = parseArgs({
   allowPositionals: true,
   options: {
     port: { type: 'string', default: '7600' },
@@ -125,7 +130,8 @@ async function runTogether(scene, names, isFirstRun) {
   const { strike, mend } = scene.situation;
   const runs = [];
   await scene.settle();
-  for (const name of names) runs.push({ name, row: ROWS[name], subject: await ROWS[name].before?.(scene) });
+  const rows = rowsOf(scene.situation);
+  for (const name of names) runs.push({ name, row: rows[name], subject: await rows[name].before?.(scene) });
   const { term } = scene;
   await strike?.(scene);
   await Promise.all(runs.map(async (one) => {
@@ -159,7 +165,8 @@ let sceneCount = 0;
 async function runSituation(name, names, slowness) {
   const situation = SITUATIONS[name];
   const timeout = slowness * (situation.strike ? ELECTION_TIMEOUT_S : TIMEOUT_S);
-  const scene = new Scene({ binary, name, port: Number(options.port), number: ++sceneCount, situation, timeout });
+  const port = Number(options.port);
+  const scene = new (situation.Scene ?? Scene)({ binary, counter, name, port, number: ++sceneCount, situation, timeout });
   const failures = [];
   try {
     await situation.prepare(scene);
@@ -271,7 +278,8 @@ process.setMaxListeners(0); // Each scene stops its nodes at a signal.
 let questionCount = 0;
 if (options.apart) createSocket('udp4', () => questionCount++).bind(53, '127.0.0.1').unref();
 const possible = options.situation.filter((name) => options.apart || !usesNames(name));
-await Promise.all(possible.map((name) => checkSituation(name, names)));
+const namesIn = (situation) => names.filter((name) => name in rowsOf(SITUATIONS[situation]));
+await Promise.all(possible.map((name) => checkSituation(name, namesIn(name))));
 if (options.apart) assert.ok(questionCount > 0, 'no command has asked the name server');
 if (needsNames && !options.apart && !process.exitCode) {
   console.log('skipped: the situations with a name server, because `unshare` or `ip` does not work here');

@@ -1,9 +1,9 @@
 // shards.mjs - examples/shards.c moves groups to a sixth process under load and kill -9, and loses no write.
-// Then a process loses its directory, and gets all its groups again.
+// Then a process loses its directory, and gets all its groups again. `fairlead` operates the groups meanwhile.
 //
-//   node shards.mjs PROGRAM
+//   node shards.mjs PROGRAM FAIRLEAD
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -13,6 +13,7 @@ import { start, stopAll } from '../process/start.mjs';
 import { until } from '../process/until.mjs';
 
 const ADDRESSES = [24511, 24512, 24513, 24514, 24515, 24516].map((port) => `127.0.0.1:${port}`);
+const ADMINS = [24521, 24522, 24523, 24524, 24525, 24526].map((port) => `127.0.0.1:${port}`);
 const CLIENTS = 16;
 const home = mkdtempSync(join(tmpdir(), 'fairlead-shards-'));
 const processes = [];
@@ -22,7 +23,8 @@ const guard = () => processes.forEach((one) => assert.equal(one.child.exitCode, 
 const directory = (number) => join(home, `p${number}`);
 
 function startProcess(number, ...options) {
-  const one = start(process.argv[2], [...options, directory(number), `${number}`, ...ADDRESSES], { stdin: 'pipe' });
+  const words = [...options, '--admin', ADMINS[number - 1], directory(number), `${number}`, ...ADDRESSES];
+  const one = start(process.argv[2], words, { stdin: 'pipe' });
   one.waiting = new Map(); // By the second word of the answer.
   one.child.stdin.on('error', () => {});
   createInterface(one.child.stdout).on('line', (line) => one.waiting.get(line.split(' ')[1])?.(line));
@@ -84,9 +86,52 @@ function assertEven(counts) {
   assert.ok(counts.every((count) => Math.abs(count - mean) <= 2), `${counts}`);
 }
 
+// Runs the program against the first five processes, and repeats that until it exits with one of these codes.
+function fairlead(line, ...codes) {
+  let job;
+  return until(`exit code ${codes} of ${line}`, async () => {
+    job = start(process.argv[3], [...line.split(' '), '--node', ADMINS.slice(0, 5).join()], { cwd: home });
+    return codes.includes(await job.ended) && job.output;
+  }, { explain: () => job.output, guard, pauseMs: 200, timeoutMs: 30000 });
+}
+
+async function operate({ has }) {
+  const { processes: summaries } = JSON.parse(await fairlead('status -o json', 0));
+  assert.deepEqual(summaries.map(({ name, groups }) => [name, groups.count]), has.map((count, k) => [`p${k + 1}`, count]));
+  assert.match(await fairlead('status', 0), /\np5 .*\nhealthy: 5 of 5 processes answer\n/);
+  assert.match(await fairlead('member list', 2), /needs --group/);
+  assert.match(await fairlead('status --group 64', 1), /group 64 is not open/);
+  const { application, group, nodes } = JSON.parse(await fairlead('status --group 7 -o json', 0));
+  assert.deepEqual([application, group, nodes.map(({ name }) => name).sort()], ['shards', '7', ['p3', 'p4', 'p5']]);
+}
+
+// Group 0 is on p1, p2 and p3 until p6 comes. Its backup makes a process of its own.
+async function backUpGroup() {
+  const hashOf = (text) => [...text].reduce((hash, byte) => Math.imul(hash ^ byte.charCodeAt(0), 16777619), 2166136261);
+  const key = Array.from({ length: 1000 }, (_, k) => `saved-${k}`).find((name) => (hashOf(name) & 63) === 0);
+  await run(`set ${key} saved`);
+  assert.match(await fairlead('backup save 0.backup --group 0', 0), /of the application shards/);
+  return key;
+}
+
+async function restoreGroup(key) {
+  rmSync(directory(1), { recursive: true });
+  mkdirSync(directory(1));
+  const words = ['backup', 'restore', '0.backup', '--dir', 'p1/group-0', '--name', 'p1'];
+  const job = start(process.argv[3], words, { cwd: home });
+  assert.equal(await job.ended, 0, job.output);
+  startProcess(1);
+  const isAnswered = (answer) => /^(value|missing) /.test(answer) && answer;
+  const answer = await until('the restored group', async () => isAnswered(await ask(1, `get ${key}`)), { explain });
+  assert.equal(answer, `value ${key} saved`);
+}
+
 try {
   for (const number of [1, 2, 3, 4, 5]) startProcess(number, '--create');
-  Object.values(await settled()).forEach(assertEven);
+  const before = await settled();
+  Object.values(before).forEach(assertEven);
+  await operate(before);
+  const savedKey = await backUpGroup();
   const load = { runs: true }, clients = Array.from({ length: CLIENTS }, (_, client) => write(client, load));
   await writes(1000);
 
@@ -104,6 +149,7 @@ try {
   assert.deepEqual(directories.map((names) => names.filter(isGroup).length), after.has);
 
   await processes[1].stop();
+  await until('degraded groups in the summary', async () => /p\d: group \d+: degraded/.test(await fairlead('status', 5)));
   rmSync(directory(1), { recursive: true });
   startProcess(1);
   assert.deepEqual(await settled(), after);
@@ -123,6 +169,7 @@ try {
   assert.equal(await run('get nothing'), 'missing nothing');
   processes.forEach((one) => one.child.stdin.end());
   for (const one of processes.slice(1)) assert.equal(await one.ended, 0, explain());
+  await restoreGroup(savedKey);
   console.log(`all ${acknowledged.size} writes were kept; the processes have ${after.has} groups`);
 } finally {
   await stopAll();
