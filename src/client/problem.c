@@ -15,6 +15,7 @@ static const struct {
     enum fl__cause cause;
 } errors[] = {
     {"NOAUTH ", "The client certificate is for the user", FL__CAUSE_CERTIFICATE_USER},
+    {"NOAUTH ", "The admin port ", FL__CAUSE_ADMIN_CERTIFICATE},
     {"NOAUTH ", NULL, FL__CAUSE_NOAUTH},
     {"WRONGPASS ", NULL, FL__CAUSE_WRONGPASS},
     {"NOPERM ", " to access ", FL__CAUSE_NOPERM_KEY},
@@ -138,7 +139,7 @@ bool fl__problem_is_denial(const struct fl__problem *problem)
 {
     return problem->cause == FL__CAUSE_NOAUTH || problem->cause == FL__CAUSE_WRONGPASS ||
            problem->cause == FL__CAUSE_NOPERM || problem->cause == FL__CAUSE_NOPERM_KEY ||
-           problem->cause == FL__CAUSE_CERTIFICATE_USER;
+           problem->cause == FL__CAUSE_CERTIFICATE_USER || problem->cause == FL__CAUSE_ADMIN_CERTIFICATE;
 }
 
 bool fl__problem_may_pass(const struct fl__problem *problem)

@@ -37,6 +37,7 @@ enum fl__cause {
     FL__CAUSE_WRONGPASS,
     FL__CAUSE_NOPERM,
     FL__CAUSE_CERTIFICATE_USER,  /* The user of the client certificate does not exist or is off. */
+    FL__CAUSE_ADMIN_CERTIFICATE, /* An admin port does not accept this kind of certificate, or its cluster. */
     FL__CAUSE_NEEDS_NO_PASSWORD, /* A password was sent, and the default user has none. */
     FL__CAUSE_UNKNOWN_COMMAND,
     FL__CAUSE_UNKNOWN_SUBCOMMAND,

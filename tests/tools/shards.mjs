@@ -100,7 +100,7 @@ async function operate({ has }) {
   assert.deepEqual(summaries.map(({ name, groups }) => [name, groups.count]), has.map((count, k) => [`p${k + 1}`, count]));
   assert.match(await fairlead('status', 0), /\np5 .*\nhealthy: 5 of 5 processes answer\n/);
   assert.match(await fairlead('member list', 2), /needs --group/);
-  assert.match(await fairlead('status --group 64', 1), /group 64 is not open/);
+  assert.match(await fairlead('status --group 64', 1), /has no open group 64/);
   const { application, group, nodes } = JSON.parse(await fairlead('status --group 7 -o json', 0));
   assert.deepEqual([application, group, nodes.map(({ name }) => name).sort()], ['shards', '7', ['p3', 'p4', 'p5']]);
 }

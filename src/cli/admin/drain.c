@@ -9,6 +9,7 @@
 #include "cli/query/remedy.h"
 #include "cli/query/request.h"
 #include "cli/query/survey.h"
+#include "cli/query/wording.h"
 
 #include <string.h>
 
@@ -84,7 +85,7 @@ static int drain(struct fl__survey *survey, const struct fl__asker *asker,
     memcpy(name, view->name, sizeof name);
     const int code = view->answers ? request_drain(survey, asker, view, ends) : say_unreachable(survey, view);
     if (code == FL__EXIT_OK && ends)
-        printf("%s accepts clients\n", name);
+        printf("%s %s\n", name, FL__WORDING(survey, UNDRAINED));
     if (code != FL__EXIT_OK || ends)
         return code;
     const char *obstacle;
@@ -93,7 +94,8 @@ static int drain(struct fl__survey *survey, const struct fl__asker *asker,
         continue;
     fl__remedy_options(survey, options);
     if (obstacle == NULL) {
-        printf("%s is drained, and has no clients; %s leads\n", name, fl__survey_leader_seen(survey)->name);
+        printf("%s is drained, and %s; %s leads\n", name, FL__WORDING(survey, DRAIN_DONE),
+               fl__survey_leader_seen(survey)->name);
         printf("  to undo that, restart the node, or use %s drain %s --undo%s\n", call->program, name,
                options);
         return FL__EXIT_OK;
@@ -125,6 +127,7 @@ const struct fl__verb fl__verb_drain = {
         "The node NAME transfers its leadership, if it leads, and accepts no new clients. Connected clients "
         "get their pending replies, and are then disconnected within a few seconds. They find another node "
         "as they do after a crash. The node stays a member of the cluster, and keeps replicating the log.\n\n"
+        "An embedded node only gives up the leadership: its program sees the drain in fl_node_status(), and decides about its clients.\n\n"
         "To end the drain, use --undo, or restart the node.\n\n"
         "Exit: 0 done, 1 refused or timed out, 4 the node does not answer, 6 the outcome is unknown.",
 };

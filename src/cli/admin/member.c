@@ -280,7 +280,7 @@ const struct fl__verb fl__verb_member_add = {
     .run = run_change,
     .notes =
         "H:P is the peer address of the new node. A node that is started with `serve --join` requests this "
-        "automatically.\n\n"
+        "automatically, and so does an embedded node with fl_member_open(), unless the members refuse joins. Another embedded node must wait with fl_node_options.join.\n\n"
         "The node joins as a learner, and becomes a voter once it has caught up. The command shows the "
         "progress, and returns when the change is complete. It waits as long as the node makes progress, also beyond --timeout. Ctrl-C stops the waiting, not the change.\n\n"
         "The cluster refuses a change after which it tolerates fewer failures than now, unless you give "

@@ -66,6 +66,11 @@ static void print_page(const struct fl_explanation *page)
     fl__print_wrapped(stdout, page->why, 2, width);
     printf("\nWhat to do\n");
     fl__print_wrapped(stdout, fl__advice(page->remedy, remedy, sizeof remedy), 2, width);
+    if (page->code >= FL__CODE_SILENT)
+        fl__print_wrapped(
+            stdout,
+            "These steps are for the server. For an embedded node, follow those that `doctor` prints.", 2,
+            width);
 }
 
 static int run_explain(const struct fl__command_line *call)

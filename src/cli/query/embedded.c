@@ -74,14 +74,16 @@ int fl__embedded_explain_group(const struct fl__survey *survey)
     if (group == NULL)
         return FL__EXIT_OK;
     if ((view = find_problem(survey, FL__CAUSE_ERROR, FL__REPLY_NO_GROUP)) != NULL) {
-        fl__say_error(FL__CODE_GROUP, "the group %s is not open in the process at %s", group, view->address);
-        fl__say_fact("do", "check the id, or give --node the admin address of a member of this group");
+        fl__say_error(FL__CODE_GROUP, "the process at %s has no open group %s", view->address, group);
+        fl__say_fact("now", "%s", view->problem.text);
+        fl__say_fact("do", "check the id, and give --node the admin address of a member of this group");
+        fl__say_fact("or", "if the process runs a single node, leave out --group");
         return FL__EXIT_REFUSED;
     }
-    if ((view = find_problem(survey, FL__CAUSE_UNKNOWN_SUBCOMMAND, 0)) == NULL &&
-        (view = find_problem(survey, FL__CAUSE_ERROR, FL__REPLY_NOT_APPLICABLE)) == NULL)
+    if ((view = find_problem(survey, FL__CAUSE_UNKNOWN_SUBCOMMAND, 0)) == NULL)
         return FL__EXIT_OK;
-    fl__say_error(FL__CODE_GROUP, "--group does not apply: the process at %s runs a single node",
+    fl__say_error(FL__CODE_GROUP,
+                  "--group does not apply: the process at %s is a server, which has no groups",
                   view->address);
     fl__say_fact("do", "leave out --group");
     return FL__EXIT_USAGE;

@@ -11,6 +11,8 @@
 
 #include <string.h>
 
+#define ADMIN_LOGIN "a certificate of `tls init --client`: --tls-ca FILE --tls-cert FILE --tls-key FILE"
+
 bool fl__survey_has_cause(const struct fl__survey *survey, enum fl__cause cause)
 {
     for (unsigned i = 0; i < survey->count; i++)
@@ -23,7 +25,7 @@ bool fl__survey_has_cause(const struct fl__survey *survey, enum fl__cause cause)
 static bool is_no_redis_port(const struct fl__view *view)
 {
     return view->problem.cause == FL__CAUSE_CLOSED || view->problem.cause == FL__CAUSE_NOT_REDIS ||
-           view->problem.tls == FL__TLS_OWN_MISSING; /* Only a peer port does. */
+           view->problem.tls == FL__TLS_OWN_MISSING; /* A peer port or an admin port does. */
 }
 
 /* Says which port was reached; returns the address of the Redis port, if that is known. */
@@ -65,6 +67,8 @@ static void say_wrong_port(const struct fl__survey *survey)
         fl__say_fact("do", "name the Redis port: %s %s", option, redis);
     else
         fl__say_fact("do", "name the Redis port of a node, which is its --listen: %s HOST:PORT", option);
+    if (redis[0] == '\0' && !survey->scope.is_joining)
+        fl__say_fact("or", "name the admin port of an embedded node. With TLS, it needs " ADMIN_LOGIN);
 }
 
 /* What else there is to do if nobody answers. */
@@ -89,6 +93,10 @@ static void say_how_to_reach(const struct fl__survey *survey)
     if (faults >> FL__TLS_NOT_YET_VALID & 1) {
         fl__say_fact(
             "do", "compare the clocks of this machine and the nodes, or wait until the certificate is valid");
+        return;
+    }
+    if (fl__survey_has_cause(survey, FL__CAUSE_ADMIN_CERTIFICATE)) {
+        fl__say_fact("do", "from the directory of this cluster's certificates, give " ADMIN_LOGIN);
         return;
     }
     if (fl__survey_has_cause(survey, FL__CAUSE_NEEDS_TLS)) {

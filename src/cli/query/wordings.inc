@@ -25,8 +25,8 @@ WORDING(EMPTY_DIRECTORY, "with an empty directory", "with an empty directory",
         "without its data of this group: its program deletes that with fl_group_delete()")
 WORDING(JOINS,
         "if it has --members, it needs nothing else. Otherwise leave out --bootstrap and --cluster-id, and add:",
-        "a program that uses fl_member_open() and allows joins needs nothing else. Otherwise run, once the node "
-        "waits with fl_member_open() or fl_node_options.join:",
+        "with fl_member_open() it replaces itself. If the members refuse joins, or it uses fl_node_options.join, then "
+        "run:",
         "its program must accept invitations (fl_groups_options.invited). Unless the leader's program replaces lost "
         "members, run this until it succeeds:")
 WORDING(REJOINS, "an empty data directory and --join", "an empty data directory, and must be added again",
@@ -62,5 +62,7 @@ WORDING(DIFFERENCE, "which keys", "more")
 WORDING(DIFFERING, "which keys differ", "more")
 WORDING(CLOCKS_MATTER, "keys with an absolute expiry time may expire too early or too late",
         "the dates in the log's entries may be wrong")
+WORDING(DRAIN_DONE, "has no clients", "its program decides about its clients")
+WORDING(UNDRAINED, "accepts clients", "is no longer drained")
 WORDING(DRAINED, "it votes, but refuses clients and does not lead", "it votes, but does not lead")
 #undef WORDING
