@@ -1,4 +1,4 @@
-// incidents.mjs BINARY COUNTER_NODE [--port N] [--situation NAME]... [--verb TEXT]... [--show]
+// incidents.mjs BINARY [COUNTER_NODE] [--port N] [--situation NAME]... [--verb TEXT]... [--show]
 //
 // Runs every verb of the command line (incident_verbs.mjs) in each situation of an incident (incident_situations.mjs).
 // Some situations also run with an embedded cluster of the example COUNTER_NODE (incident_counter.mjs).
@@ -277,7 +277,8 @@ checkTable();
 process.setMaxListeners(0); // Each scene stops its nodes at a signal.
 let questionCount = 0;
 if (options.apart) createSocket('udp4', () => questionCount++).bind(53, '127.0.0.1').unref();
-const possible = options.situation.filter((name) => options.apart || !usesNames(name));
+const possible = options.situation.filter((name) => (options.apart || !usesNames(name)) && (counter || !COUNTER_SITUATIONS[name]));
+if (!counter) console.log('skipped: the situations of an embedded cluster, because COUNTER_NODE was not given');
 const namesIn = (situation) => names.filter((name) => name in rowsOf(SITUATIONS[situation]));
 await Promise.all(possible.map((name) => checkSituation(name, namesIn(name))));
 if (options.apart) assert.ok(questionCount > 0, 'no command has asked the name server');

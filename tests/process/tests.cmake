@@ -33,8 +33,6 @@ set(fairlead $<TARGET_FILE:fairlead>)
 set(faulty ${PROJECT_BINARY_DIR}/tests/fairlead_faulty)
 set(client ${PROJECT_BINARY_DIR}/tests/hiredis_client)
 set(counter ${PROJECT_BINARY_DIR}/tests/hiredis_counter)
-set(counter_node $<TARGET_FILE:example_counter_node>)
-add_dependencies(process-tests example_counter_node)
 set(next_port 11000) # The range is in tests/ports.
 set(last_port 16999)
 
@@ -106,8 +104,12 @@ endif()
 
 fl_process_test(../containers/run.py ${fairlead} OWN_PORTS WITH ALONE)
 fl_process_test(real_clients.mjs ${fairlead} ${counter} --members WITH ALONE)
+if(TARGET example_counter_node) # A build that measures coverage has no examples.
+    set(counter_node $<TARGET_FILE:example_counter_node>)
+    add_dependencies(process-tests example_counter_node)
+    fl_process_test(embedded.mjs ${fairlead} ${counter_node})
+endif()
 fl_process_test(incidents.mjs ${fairlead} ${counter_node} WITH ALONE)
-fl_process_test(embedded.mjs ${fairlead} ${counter_node})
 fl_process_test(real_clients.mjs ${fairlead} ${counter} EVERYDAY)
 fl_process_test(state_paths.mjs ${fairlead} PORT 25500) # Its data names the ports.
 fl_process_test(compare.sh ${fairlead})
