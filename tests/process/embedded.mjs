@@ -58,10 +58,8 @@ async function grow() {
   for (const number of [4, 5]) startNode(number, 5);
   await healthy(5);
   for (const number of [4, 5]) assert.ok((await firstCount(number)) >= before);
-  await expect(`member add node-5 ${peer(5)} --learner --force ${CLUSTER}`, 0);
-  assert.match((await memberIds())[4], / learner$/);
-  await expect(`member add node-5 ${peer(5)} ${CLUSTER}`, 0);
-  await healthy(5);
+  await expect(`member add node-5 ${peer(5)} --learner ${CLUSTER}`, 0, /keeps its vote/);
+  await expect(`member add node-6 ${peer(6)} ${CLUSTER}`, 1, /\n {2}do .*fl_member_open\(\).*\n +then repeat/);
 }
 
 async function replaceLostDisk() {

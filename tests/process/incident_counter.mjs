@@ -42,12 +42,11 @@ class CounterScene extends Scene {
     await this.settle(names);
   }
 
-  // A new node joins by itself, as a voter.
+  // The example joins by itself, and only as a voter.
   async addLearner() {
     const name = NAMES[this.nextSpare++];
     this.startNode(name);
     await until(`${name} votes`, async () => (await this.member(name))?.kind === 'voter', this.waiting);
-    await this.changeMembers('ADD', name, this.peer(name), 'LEARNER');
     return name;
   }
 }

@@ -167,7 +167,10 @@ static int await_new_member(struct fl__survey *survey, const struct fl__asker *a
                      "to try again, start the new node with an empty directory, and repeat the command");
         return FL__EXIT_DEGRADED;
     }
-    if (wish->is_learner)
+    const struct fl__view *view = fl__member_find(survey, wish->name);
+    if (wish->is_learner && wish->old == NULL && view != NULL && view->voter)
+        printf("%s is a member already, and keeps its vote.\n", wish->name);
+    else if (wish->is_learner)
         printf("%s is a member now, and has caught up. It does not vote.\n", wish->name);
     else if (wish->old != NULL && strcmp(wish->old, wish->name) == 0)
         printf("%s votes again. It has all data.\n", wish->name);
