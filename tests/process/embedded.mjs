@@ -81,7 +81,11 @@ async function replaceLostDisk() {
 }
 
 async function refuseStrangers() {
-  await shell.must(`fairlead tls init --dir neighbour --ca-cert tls/ca.crt --ca-key tls/ca.key --client admin`);
+  // The same CA signs two certificates that differ only in their cluster.
+  for (const [name, id] of [['own', (await ask('status')).cluster_id], ['neighbour', 'cd'.repeat(16)]])
+    await shell.must('openssl req -x509 -CA tls/ca.crt -CAkey tls/ca.key -newkey ec -pkeyopt ec_paramgen_curve:P-256 ' +
+      `-nodes -subj /CN=admin -keyout tls/${name}.key -out tls/${name}.crt -addext basicConstraints=CA:FALSE ` +
+      `-addext subjectAltName=URI:fairlead://${id}/client/admin`);
   await shell.must('fairlead tls init --dir foreign --client admin');
   const before = await memberIds();
   const { leader } = await ask('status');
@@ -92,12 +96,12 @@ async function refuseStrangers() {
     const tls = name && { ca: read('tls/ca.crt'), checkServerIdentity: () => undefined, ...certificate };
     return withClient(address, { ...ONE_CONNECTION, tls }, (client) => client.call('FAIRLEAD', ...words));
   };
-  assert.match(await send('tls/admin', ['STATUS']), /"counter"/);
-  for (const name of [undefined, 'no certificate', 'tls/alice', 'neighbour/admin', 'foreign/admin']) {
+  assert.match(await send('tls/own', ['STATUS']), /"counter"/);
+  for (const name of [undefined, 'no certificate', 'tls/alice', 'tls/neighbour', 'foreign/admin']) {
     for (const words of [['STATUS'], ['BACKUP', 'MEMORY', '0'], ['MEMBER', 'REMOVE', 'node-5', 'FORCE'], ['DRAIN']])
       await assert.rejects(send(name, words), `${name}: ${words}`);
     const login = name === undefined ? '' : name.includes('/') ? loginAs(name) : '--tls-ca tls/ca.crt';
-    await expect(`member remove node-5 --node ${address} ${login}`, 4, /\n {2}do .*(--tls-ca|--tls-cert)/);
+    await expect(`member remove node-5 --node ${address} ${login}`, 4, /\n {2}(do|or) .*(--tls-ca|--tls-cert)/);
   }
   assert.deepEqual(await memberIds(), before);
   assert.ok((await ask('status')).nodes.every(({ drained }) => !drained));

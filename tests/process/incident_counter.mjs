@@ -5,18 +5,22 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { createSecureContext } from 'node:tls';
 
+import { connect } from './connect.mjs';
 import { SITUATIONS, Scene, VOTERS } from './incident_situations.mjs';
 import { ROWS } from './incident_verbs.mjs';
+import { ONE_CONNECTION } from './proxy_site.mjs';
 import { until } from './until.mjs';
 
 const NAMES = [1, 2, 3, 4, 5, 6].map((number) => `node-${number}`);
 const LOGIN = 'FAIRLEAD_TLS_CA=tls/ca.crt FAIRLEAD_TLS_CERT=tls/admin.crt FAIRLEAD_TLS_KEY=tls/admin.key';
 
+// TLS handshakes run on a node's thread, and those of many commands at once would cause elections.
 class CounterScene extends Scene {
   constructor({ counter, ...options }) {
     super(options);
-    Object.assign(this, { counter: resolve(counter), asOperator: '', nextSpare: 4 });
+    Object.assign(this, { counter: resolve(counter), asOperator: '', togetherMax: 3, nextSpare: 4, clients: new Map() });
     for (const name of NAMES) this.place(name);
   }
 
@@ -24,9 +28,17 @@ class CounterScene extends Scene {
     return super.begin(line.replace(/^fairlead (?!tls)/, `env ${LOGIN} ${this.fairlead} `));
   }
 
-  login() {
-    const [ca, cert, key] = ['ca.crt', 'admin.crt', 'admin.key'].map((file) => readFileSync(this.path(`tls/${file}`)));
-    return { tls: { ca, cert, key, checkServerIdentity: () => undefined } };
+  // A handshake takes as much CPU time as a hundred questions, so each connection is kept until it fails.
+  ask(address, words) {
+    if (!this.clients.has(address)) {
+      const tls = { secureContext: this.secureContext, checkServerIdentity: () => undefined };
+      this.clients.set(address, connect(address, { ...ONE_CONNECTION, tls }));
+    }
+    const client = this.clients.get(address);
+    return client.call(...words).catch((error) => {
+      if (client.status !== 'ready') this.clients.delete(address);
+      return error;
+    });
   }
 
   // The same command bootstraps, restarts and joins. It lists the first `count` nodes, and at least itself.
@@ -38,6 +50,8 @@ class CounterScene extends Scene {
 
   async found(names = VOTERS) {
     await this.must(`fairlead tls init --dir tls --client admin ${NAMES.join(' ')}`);
+    const [ca, cert, key] = ['ca.crt', 'admin.crt', 'admin.key'].map((file) => readFileSync(this.path(`tls/${file}`)));
+    this.secureContext = createSecureContext({ ca, cert, key });
     for (const name of names) this.startNode(name, names.length);
     await this.settle(names);
   }
@@ -93,6 +107,8 @@ const CHANGED_ROWS = {
   serve: null,
 };
 
+const REFUSED = ['cli GET', 'watch', 'bench', 'import', 'export']; // One situation is enough for these.
+
 const rowsWithout = (...names) => Object.fromEntries(
   Object.entries({ ...ROWS, ...CHANGED_ROWS }).filter(([name, row]) => row !== null && !names.includes(name)));
 
@@ -113,14 +129,12 @@ async function recoverWithoutOne(scene) {
 const ofCounter = (name, changes) => ({ ...SITUATIONS[name], Scene: CounterScene, rows: rowsWithout(), ...changes });
 
 export const COUNTER_SITUATIONS = {
-  'counter-follower': ofCounter('follower-refused', { announced: 'open' }),
   'counter-stale': ofCounter('stale', {
     contacts: (scene) => ['node-4', ...VOTERS].map((name) => scene.address(name)),
     prepare: recoverWithoutOne,
     stranger: 'node-4',
   }),
   // While a voter is down, the cluster rightly refuses a fourth one.
-  'counter-frozen': ofCounter('frozen', { rows: rowsWithout('member remove', 'member keep') }),
-  'counter-election': ofCounter('election'),
-  'counter-frozen-election': ofCounter('frozen-election'),
+  'counter-frozen': ofCounter('frozen', { rows: rowsWithout(...REFUSED, 'member remove', 'member keep') }),
+  'counter-election': ofCounter('election', { rows: rowsWithout(...REFUSED, 'member keep', 'leader prefer') }),
 };

@@ -23,6 +23,7 @@ export class Scene extends Operator {
     this.relays = [];
     this.faulty = null; // The name of the member that does not work.
     this.isolated = null;
+    this.togetherMax = Infinity; // Commands that run side by side.
     this.asOperator = ' --user operator'; // The options of a command that changes members.
   }
 
@@ -108,14 +109,9 @@ export class Scene extends Operator {
 
   // ---------------------------------------------------------------------------------------------------- the truth
 
-  // The options of the test's own connections.
-  login(username) {
-    return { username };
-  }
-
   // The reply of a node to one command, or the Error.
   ask(address, words, username) {
-    const options = { ...ONE_CONNECTION, ...this.login(username) };
+    const options = { ...ONE_CONNECTION, username };
     return withClient(address, options, (client) => client.call(...words)).catch((error) => error);
   }
 

@@ -173,8 +173,9 @@ async function runSituation(name, names, slowness) {
     // Commands that reach no node change nothing. But `serve` must not meet the spare nodes of other rows.
     const reachesAny = scene.working.some((node) => scene.reaches(node));
     const alone = names.filter((row) => ROWS[row].changes && (reachesAny || ROWS[row].line));
-    const groups = [names.filter((row) => !alone.includes(row)), ...alone.map((row) => [row])];
-    for (const group of groups.filter((rows) => rows.length > 0))
+    const groups = [], others = names.filter((row) => !alone.includes(row));
+    while (others.length > 0) groups.push(others.splice(0, scene.togetherMax));
+    for (const group of [...groups, ...alone.map((row) => [row])])
       failures.push(...(await runTogether(scene, group, slowness === 1)));
   } catch (error) {
     failures.push({ text: `${name}: ${error.stack}` });
@@ -280,7 +281,11 @@ if (options.apart) createSocket('udp4', () => questionCount++).bind(53, '127.0.0
 const possible = options.situation.filter((name) => (options.apart || !usesNames(name)) && (counter || !COUNTER_SITUATIONS[name]));
 if (!counter) console.log('skipped: the situations of an embedded cluster, because COUNTER_NODE was not given');
 const namesIn = (situation) => names.filter((name) => name in rowsOf(SITUATIONS[situation]));
-await Promise.all(possible.map((name) => checkSituation(name, namesIn(name))));
+const check = (name) => checkSituation(name, namesIn(name));
+const ofServers = possible.filter((name) => !COUNTER_SITUATIONS[name]).map(check);
+// The example has a short election time-out, so it waits until the machine is less busy.
+if (ofServers.length > 0) await Promise.race(ofServers);
+await Promise.all([...ofServers, ...possible.filter((name) => COUNTER_SITUATIONS[name]).map(check)]);
 if (options.apart) assert.ok(questionCount > 0, 'no command has asked the name server');
 if (needsNames && !options.apart && !process.exitCode) {
   console.log('skipped: the situations with a name server, because `unshare` or `ip` does not work here');

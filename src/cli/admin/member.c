@@ -22,6 +22,7 @@
 #include "cli/query/member_wait.h"
 #include "cli/query/remedy.h"
 #include "cli/query/survey.h"
+#include "cli/query/wording.h"
 #include "cli/show/status.h"
 
 #include <string.h>
@@ -83,7 +84,8 @@ static int list_as_json(const struct fl__survey *survey)
 static int list(struct fl__survey *survey, const struct fl__asker *asker, const struct fl__command_line *call)
 {
     const bool has_zones = fl__placement_has_zones(survey);
-    const char *const titles[] = {"NAME", "PEER PORT", "REDIS PORT", "PART", has_zones ? "ZONE" : "", ""};
+    const char *const titles[] = {
+        "NAME", "PEER PORT", FL__WORDING(survey, PORT_TITLE), "PART", has_zones ? "ZONE" : "", ""};
     struct fl__table table;
     unsigned order[FL_MEMBERS_MAX];
     char state[FL_NAME_MAX + 32];

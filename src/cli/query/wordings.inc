@@ -6,6 +6,7 @@
 
 /* Ports and settings. */
 WORDING(PORT, "Redis", "admin")
+WORDING(PORT_TITLE, "REDIS PORT", "ADMIN PORT")
 WORDING(NAME, "--name", "the name")
 WORDING(ADVERTISE, "--advertise", "fl_node_options.advertise", "fl_groups_options.advertise")
 WORDING(OWN_ADDRESSES, "--listen and --advertise", "admin address")
