@@ -97,9 +97,11 @@ async function refuseStrangers() {
     return withClient(address, { ...ONE_CONNECTION, tls }, (client) => client.call('FAIRLEAD', ...words));
   };
   assert.match(await send('tls/own', ['STATUS']), /"counter"/);
-  for (const name of [undefined, 'no certificate', 'tls/alice', 'tls/neighbour', 'foreign/admin']) {
-    for (const words of [['STATUS'], ['BACKUP', 'MEMORY', '0'], ['MEMBER', 'REMOVE', 'node-5', 'FORCE'], ['DRAIN']])
-      await assert.rejects(send(name, words), `${name}: ${words}`);
+  const strangers = [undefined, 'no certificate', 'tls/alice', 'tls/neighbour', 'foreign/admin']; // First without TLS.
+  const commands = [['STATUS'], ['BACKUP', 'MEMORY', '0'], ['MEMBER', 'REMOVE', 'node-5', 'FORCE'], ['DRAIN']];
+  await Promise.all(strangers.flatMap((name) =>
+    commands.map((words) => assert.rejects(send(name, words), `${name}: ${words}`))));
+  for (const name of strangers) {
     const login = name === undefined ? '' : name.includes('/') ? loginAs(name) : '--tls-ca tls/ca.crt';
     await expect(`member remove node-5 --node ${address} ${login}`, 4, /\n {2}(do|or) .*(--tls-ca|--tls-cert)/);
   }
@@ -117,7 +119,10 @@ async function saveBackups() {
   await expect(`backup save late.backup --max-age 1h ${CLUSTER}`, 1, /FL1069/);
   await expect(`backup save memory.backup --from-memory ${CLUSTER}`, 0);
   await expect(`backup save - --compress ${CLUSTER} > piped.backup`, 0);
-  await expect('backup verify - < piped.backup', 0, /is valid/);
+  await expect('backup verify piped.backup', 0, /is valid/);
+  const pipe = (words) => shell.run(`cat night.backup | ${shell.fairlead} backup verify - ${words}`);
+  assert.match((await pipe('')).output, /add --embedded/);
+  assert.match((await pipe('--embedded')).output, /is valid/);
 
   const rotate = () => ask('backup save --into rotated --keep 1');
   const damaged = shell.path((await rotate()).file), bytes = readFileSync(damaged);

@@ -151,13 +151,12 @@ static int check_kind(struct fl_error_report *report, const char *name, const ch
 static int refuse_start(struct fl_error_report *report, const char *name, const char start[START_SIZE])
 {
     const int error = check_kind(report, name, start);
-    return error != FL_OK
-               ? error
-               : refuse(report, FL_EDAMAGED, name, "it is not a backup, or its beginning is damaged");
+    return error != FL_OK ? error : refuse(report, FL_EDAMAGED, name, "it is not a backup, or it is damaged");
 }
 
 /* Replaces the input's descriptor by that of a copy. Other data than a backup is refused at its start. */
-static int store_stream(struct fl__backup_input *input, const char *spool, struct fl_error_report *report)
+static int store_stream(struct fl__backup_input *input, const struct fl__backup_spool *spool,
+                        struct fl_error_report *report)
 {
     char start[START_SIZE] = "", problem[400];
     size_t size = 0;
@@ -170,15 +169,19 @@ static int store_stream(struct fl__backup_input *input, const char *spool, struc
     }
     if (size == 0)
         return refuse(report, FL_EDAMAGED, input->name, "it is empty");
-    if (!begins_with(start, FL__SNAPSHOT_MAGIC) && !fl__unpack_is_zstd(start))
-        return refuse_start(report, input->name, start);
-    const int copy = fl__spool(input->file, start, size, spool, problem, sizeof problem);
+    if (!spool->takes_any_start && !begins_with(start, FL__SNAPSHOT_MAGIC) && !fl__unpack_is_zstd(start)) {
+        const int error = refuse_start(report, input->name, start);
+        fl__text_append(report->text, sizeof report->text, "\n",
+                        "  or     if it is the backup of a program that embeds the library, add --embedded");
+        return error;
+    }
+    const int copy = fl__spool(input->file, start, size, spool->directory, problem, sizeof problem);
     close(input->file);
     input->file = copy;
     return copy >= 0 ? FL_OK : refuse(report, FL_EIO, input->name, problem);
 }
 
-static int open_file(struct fl__backup_input *input, const char *path, const char *spool,
+static int open_file(struct fl__backup_input *input, const char *path, const struct fl__backup_spool *spool,
                      struct fl_error_report *report)
 {
     struct stat about;
@@ -205,11 +208,22 @@ static int open_file(struct fl__backup_input *input, const char *path, const cha
     return FL_OK;
 }
 
+/* The state of another program may begin with any bytes, so only the head at the end marks its backup. */
+static bool has_head(struct fl__backup_input *input)
+{
+    struct fl_backup head;
+    struct fl_error_report report;
+    const int error = fl_backup_read(input->io, input->name, &head, NULL, NULL, &report);
+    return error == FL_OK || error == FL_EVERSION;
+}
+
 static int maybe_unpack(struct fl__backup_input *input, struct fl_error_report *report)
 {
     char start[START_SIZE] = "";
     if (read_plain(input->file, start, sizeof start, 0) < 0)
         return refuse_errno(report, input->name);
+    if (begins_with(start, FL__SNAPSHOT_MAGIC) || has_head(input))
+        return FL_OK;
     if (!fl__unpack_is_zstd(start))
         return check_kind(report, input->name, start);
     input->unpack = fl__unpack_create(input->file);
@@ -217,18 +231,18 @@ static int maybe_unpack(struct fl__backup_input *input, struct fl_error_report *
         return refuse(report, FL_ENOMEM, input->name, fl_error_text(FL_ENOMEM));
     memset(start, 0, sizeof start);
     int64_t size = fl__unpack_read(input->unpack, start, sizeof start, 0);
-    if (size >= 0 && !begins_with(start, FL__SNAPSHOT_MAGIC))
-        return refuse_start(report, input->name, start);
     if (size >= 0)
         size = fl__unpack_scan(input->unpack);
     if (size < 0)
         return refuse(report, (int)size, input->name, fl__unpack_problem(input->unpack));
     input->plain_size = (uint64_t)size;
-    return FL_OK;
+    return begins_with(start, FL__SNAPSHOT_MAGIC) || has_head(input)
+               ? FL_OK
+               : refuse_start(report, input->name, start);
 }
 
-int fl__backup_input_open(struct fl__backup_input **out, const char *path, const char *spool,
-                          struct fl_error_report *report)
+int fl__backup_input_open(struct fl__backup_input **out, const char *path,
+                          const struct fl__backup_spool *spool, struct fl_error_report *report)
 {
     struct fl__backup_input *input = calloc(1, sizeof *input);
     *out = NULL;
@@ -236,17 +250,18 @@ int fl__backup_input_open(struct fl__backup_input **out, const char *path, const
     if (input == NULL)
         return refuse(report, FL_ENOMEM, path, fl_error_text(FL_ENOMEM));
     int error = open_file(input, path, spool, report);
-    if (error == FL_OK)
-        error = maybe_unpack(input, report);
     if (error == FL_OK && (error = fl_io_uv_create(&input->io)) != FL_OK) {
         input->io = NULL;
         (void)refuse(report, error, input->name, fl_error_text(error));
+    }
+    if (error == FL_OK) {
+        take_over_engine(input);
+        error = maybe_unpack(input, report);
     }
     if (error != FL_OK) {
         fl__backup_input_close(input);
         return error;
     }
-    take_over_engine(input);
     *out = input;
     return FL_OK;
 }

@@ -27,11 +27,18 @@ char *fl__backup_contents_text(const struct fl__backup_facts *facts, char out[FL
 /* The same; the text lasts until the end of the enclosing block. */
 #define FL__CONTENTS_TEXT(facts) fl__backup_contents_text(facts, (char[FL__CONTENTS_TEXT_SIZE]){0})
 
-/* Opens `path`; "-" is stdin. A pipe is first read to its end, into a file without a name in the directory
- * `spool`; with NULL there, a pipe is refused. Errors as for fl_backup_read(), and FL_EINVAL for
+/* How a pipe is read: to its end, into a file without a name. */
+struct fl__backup_spool {
+    const char *directory;
+    /* Only the server's backups and compressed ones have a known beginning. Other data may be endless, so it is
+     * refused at once unless this is set. */
+    bool takes_any_start;
+};
+
+/* Opens `path`; "-" is stdin. If `spool` is NULL, a pipe is refused. Errors as for fl_backup_read(), and FL_EINVAL for
  * another kind of file; *out is NULL then. */
-FL_MUST_USE int fl__backup_input_open(struct fl__backup_input **out, const char *path, const char *spool,
-                                      struct fl_error_report *report);
+FL_MUST_USE int fl__backup_input_open(struct fl__backup_input **out, const char *path,
+                                      const struct fl__backup_spool *spool, struct fl_error_report *report);
 void fl__backup_input_close(struct fl__backup_input *input); /* NULL is allowed. */
 
 /* The engine and the name for the functions of fairlead/backup.h. */

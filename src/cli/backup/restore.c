@@ -343,7 +343,8 @@ static int run_backup_restore(const struct fl__command_line *call)
     struct restoring restoring = {.beginning.directory = directory};
     int code = FL__EXIT_USAGE;
     if (fl__start_init(&restoring.start, call) && choose_members(&call->settings, &restoring)) {
-        struct fl__backup_input *input = fl__backup_open_input(call->arguments[0], directory);
+        const struct fl__backup_spool spool = {directory, fl__settings_flag(&call->settings, "embedded")};
+        struct fl__backup_input *input = fl__backup_open_input(call->arguments[0], &spool);
         code = input != NULL ? restore(call, input, &restoring) : FL__EXIT_REFUSED;
         fl__backup_input_close(input);
     }
@@ -360,6 +361,7 @@ static const struct fl__option restore_options[] = {
      .kind = FL__MEMBERS,
      .shown = "this node alone",
      .help = "members of the new cluster; H:P is the --peer of each"},
+    ROW_EMBEDDED,
     ROW_JSON,
     ROWS_LAST,
 };

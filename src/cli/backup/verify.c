@@ -39,7 +39,7 @@ int fl__backup_complain(const struct fl_error_report *report)
 
 /* ------------------------------------------------------------------------------------------------ opening */
 
-struct fl__backup_input *fl__backup_open_input(const char *path, const char *spool)
+struct fl__backup_input *fl__backup_open_input(const char *path, const struct fl__backup_spool *spool)
 {
     struct fl__backup_input *input;
     struct fl_error_report report;
@@ -49,10 +49,11 @@ struct fl__backup_input *fl__backup_open_input(const char *path, const char *spo
 }
 
 /* A backup may be larger than the memory, and /tmp is often in memory. */
-static const char *temporary_directory(void)
+static struct fl__backup_spool temporary_spool(const struct fl__settings *settings)
 {
     const char *directory = getenv("TMPDIR");
-    return directory != NULL && directory[0] != '\0' ? directory : "/var/tmp";
+    return (struct fl__backup_spool){directory != NULL && directory[0] != '\0' ? directory : "/var/tmp",
+                                     fl__settings_flag(settings, "embedded")};
 }
 
 /* ----------------------------------------------------------------------------------------------- checking */
@@ -78,7 +79,8 @@ bool fl__backup_check(struct fl__backup_input *input, struct fl__backup_facts *o
     return result == FL_OK;
 }
 
-bool fl__backup_check_file(const char *path, const char *spool, struct fl__backup_facts *out)
+bool fl__backup_check_file(const char *path, const struct fl__backup_spool *spool,
+                           struct fl__backup_facts *out)
 {
     struct fl__backup_input *input = fl__backup_open_input(path, spool);
     const bool is_good = input != NULL && fl__backup_check(input, out);
@@ -124,7 +126,8 @@ static void print_backup(const struct fl__backup_facts *facts)
 static int run_backup_show(const struct fl__command_line *call)
 {
     struct fl__backup_facts facts;
-    if (!fl__backup_check_file(call->arguments[0], temporary_directory(), &facts))
+    const struct fl__backup_spool spool = temporary_spool(&call->settings);
+    if (!fl__backup_check_file(call->arguments[0], &spool, &facts))
         return FL__EXIT_REFUSED;
     if (fl__json_is_wanted(&call->settings))
         fl__backup_json_print(fl__backup_json(call->arguments[0], &facts));
@@ -156,7 +159,8 @@ static int run_backup_verify(const struct fl__command_line *call)
 {
     const char *path = call->arguments[0];
     struct fl__backup_facts facts;
-    const bool is_good = fl__backup_check_file(path, temporary_directory(), &facts);
+    const struct fl__backup_spool spool = temporary_spool(&call->settings);
+    const bool is_good = fl__backup_check_file(path, &spool, &facts);
     const bool records = is_good && fl__settings_flag(&call->settings, "record");
     const bool is_recorded = records && record(&call->settings, &facts.head);
     if (fl__json_is_wanted(&call->settings)) {
@@ -173,7 +177,7 @@ static int run_backup_verify(const struct fl__command_line *call)
     return is_good ? FL__EXIT_OK : FL__EXIT_REFUSED;
 }
 
-static const struct fl__option show_options[] = {ROW_JSON, ROWS_LAST};
+static const struct fl__option show_options[] = {ROW_EMBEDDED, ROW_JSON, ROWS_LAST};
 
 const struct fl__verb fl__verb_backup_show = {
     .name = "backup show",
@@ -185,6 +189,7 @@ const struct fl__verb fl__verb_backup_show = {
 
 static const struct fl__option verify_options[] = {
     {.name = "record", .kind = FL__FLAG, .help = "tell the cluster that this backup is good"},
+    ROW_EMBEDDED,
     ROW_JSON,
     ROWS_SERVER("5s"),
     ROWS_LAST,

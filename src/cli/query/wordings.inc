@@ -23,7 +23,7 @@ WORDING(IGNORE_SUCCESSOR, "--ignore-successor", "fl_node_options.ignored_success
 
 /* Joining. */
 WORDING(EMPTY_DIRECTORY, "with an empty directory", "with an empty directory",
-        "without its data of this group: its program deletes that with fl_group_delete()")
+        "without data of this group (its program can remove that with fl_group_delete())")
 WORDING(JOINS,
         "if it has --members, it needs nothing else. Otherwise leave out --bootstrap and --cluster-id, and add:",
         "with fl_member_open() it replaces itself. If the members refuse joins, or it uses fl_node_options.join, then "
