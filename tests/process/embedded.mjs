@@ -28,7 +28,8 @@ const nodes = [];
 
 function startNode(number, count) {
   const list = NUMBERS.slice(0, count).map(peer).join(' ');
-  nodes[number] = shell.serve(`${resolve(counter)} --tls tls --admin ${admin(number)} data-${number} ${number} ${list}`);
+  const words = `--tls tls --admin ${admin(number)} data-${number} ${number} ${list}`;
+  nodes[number] = shell.serve(`${resolve(counter)} ${words}`);
 }
 
 async function expect(line, code, pattern = /(?:)/) {
@@ -41,8 +42,10 @@ async function expect(line, code, pattern = /(?:)/) {
 
 const ask = async (words) => JSON.parse(await shell.must(`fairlead ${words} -o json ${CLUSTER}`));
 const healthy = (count) => shell.healthy(`fairlead status ${CLUSTER}`, count);
-const memberIds = async () => (await ask('member list')).members.map(({ name, id, kind }) => `${name} ${id} ${kind}`).sort();
-const countsOf = (number) => Array.from(nodes[number].stdout.matchAll(/the counter is (\d+)/g), ([, text]) => Number(text));
+const memberIds = async () =>
+  (await ask('member list')).members.map(({ name, id, kind }) => `${name} ${id} ${kind}`).sort();
+const countsOf = (number) =>
+  Array.from(nodes[number].stdout.matchAll(/the counter is (\d+)/g), ([, text]) => Number(text));
 const highestCount = () => Math.max(0, ...NUMBERS.filter((number) => nodes[number]).flatMap(countsOf));
 const firstCount = async (number) => (await until(`a count of node-${number}`, () => countsOf(number).length > 0 &&
   countsOf(number), shell.waiting))[0];
@@ -159,7 +162,7 @@ async function restore(saved) {
 }
 
 try {
-  await shell.must(`fairlead tls init --dir tls --client admin --user alice ${NUMBERS.map((k) => `node-${k}`).join(' ')}`);
+  await shell.must('fairlead tls init --dir tls --client admin --user alice node-1 node-2 node-3 node-4 node-5');
   await grow();
   await replaceLostDisk();
   await refuseStrangers();

@@ -20,7 +20,8 @@ const LOGIN = 'FAIRLEAD_TLS_CA=tls/ca.crt FAIRLEAD_TLS_CERT=tls/admin.crt FAIRLE
 class CounterScene extends Scene {
   constructor({ counter, ...options }) {
     super(options);
-    Object.assign(this, { counter: resolve(counter), asOperator: '', togetherMax: 3, nextSpare: 4, clients: new Map() });
+    Object.assign(this, { counter: resolve(counter), asOperator: '', togetherMax: 3 });
+    Object.assign(this, { nextSpare: 4, clients: new Map() });
     for (const name of NAMES) this.place(name);
   }
 
@@ -45,7 +46,8 @@ class CounterScene extends Scene {
   startNode(name, count) {
     const number = NAMES.indexOf(name) + 1;
     const list = NAMES.slice(0, Math.max(count || VOTERS.length, number)).map((each) => this.peer(each)).join(' ');
-    this.jobs.set(name, this.serve(`${this.counter} --tls tls --admin ${this.address(name)} ${name} ${number} ${list}`));
+    const words = `--tls tls --admin ${this.address(name)} ${name} ${number} ${list}`;
+    this.jobs.set(name, this.serve(`${this.counter} ${words}`));
   }
 
   async found(names = VOTERS) {
@@ -74,7 +76,8 @@ function refused(words) {
     needs: 'any',
     words,
     codes: () => [1],
-    check: (scene, { output }) => assert.match(output, /^error: .* embedded node.*\[FL1069\]\n.* the application counter/),
+    check: (scene, { output }) =>
+      assert.match(output, /^error: .* embedded node.*\[FL1069\]\n.* the application counter/),
   };
 }
 

@@ -165,8 +165,8 @@ let sceneCount = 0;
 async function runSituation(name, names, slowness) {
   const situation = SITUATIONS[name];
   const timeout = slowness * (situation.strike ? ELECTION_TIMEOUT_S : TIMEOUT_S);
-  const port = Number(options.port);
-  const scene = new (situation.Scene ?? Scene)({ binary, counter, name, port, number: ++sceneCount, situation, timeout });
+  const port = Number(options.port), number = ++sceneCount;
+  const scene = new (situation.Scene ?? Scene)({ binary, counter, name, port, number, situation, timeout });
   const failures = [];
   try {
     await situation.prepare(scene);
@@ -278,7 +278,8 @@ checkTable();
 process.setMaxListeners(0); // Each scene stops its nodes at a signal.
 let questionCount = 0;
 if (options.apart) createSocket('udp4', () => questionCount++).bind(53, '127.0.0.1').unref();
-const possible = options.situation.filter((name) => (options.apart || !usesNames(name)) && (counter || !COUNTER_SITUATIONS[name]));
+const possible = options.situation
+  .filter((name) => (options.apart || !usesNames(name)) && (counter || !COUNTER_SITUATIONS[name]));
 if (!counter) console.log('skipped: the situations of an embedded cluster, because COUNTER_NODE was not given');
 const namesIn = (situation) => names.filter((name) => name in rowsOf(SITUATIONS[situation]));
 const check = (name) => checkSituation(name, namesIn(name));

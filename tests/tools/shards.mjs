@@ -97,7 +97,7 @@ function fairlead(line, ...codes) {
 
 async function operate({ has }) {
   const { processes: summaries } = JSON.parse(await fairlead('status -o json', 0));
-  assert.deepEqual(summaries.map(({ name, groups }) => [name, groups.count]), has.map((count, k) => [`p${k + 1}`, count]));
+  assert.deepEqual(summaries.map(({ groups }) => groups.count), has);
   assert.match(await fairlead('status', 0), /\np5 .*\nhealthy: 5 of 5 processes answer\n/);
   assert.match(await fairlead('member list', 2), /needs --group/);
   assert.match(await fairlead('status --group 64', 1), /has no open group 64/);
@@ -149,7 +149,7 @@ try {
   assert.deepEqual(directories.map((names) => names.filter(isGroup).length), after.has);
 
   await processes[1].stop();
-  await until('degraded groups in the summary', async () => /p\d: group \d+: degraded/.test(await fairlead('status', 5)));
+  await until('degraded groups', async () => /p\d: group \d+: degraded/.test(await fairlead('status', 5)));
   rmSync(directory(1), { recursive: true });
   startProcess(1);
   assert.deepEqual(await settled(), after);

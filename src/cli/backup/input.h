@@ -30,8 +30,8 @@ char *fl__backup_contents_text(const struct fl__backup_facts *facts, char out[FL
 /* How a pipe is read: to its end, into a file without a name. */
 struct fl__backup_spool {
     const char *directory;
-    /* Only the server's backups and compressed ones have a known beginning. Other data may be endless, so it is
-     * refused at once unless this is set. */
+    /* Only the server's backups and compressed ones have a known beginning. Other data may be endless, so it
+     * is refused at once unless this is set. */
     bool takes_any_start;
 };
 
