@@ -129,7 +129,9 @@ async function recoverWithoutOne(scene) {
   await until('node-4 runs', () => scene.statusOf('node-4'), scene.waiting);
 }
 
-const ofCounter = (name, changes) => ({ ...SITUATIONS[name], Scene: CounterScene, rows: rowsWithout(), ...changes });
+// Each round of questions begins with TLS handshakes, so the commands get more time.
+const ofCounter = (name, changes) =>
+  ({ ...SITUATIONS[name], Scene: CounterScene, rows: rowsWithout(), timeout: 5, ...changes });
 
 export const COUNTER_SITUATIONS = {
   'counter-stale': ofCounter('stale', {

@@ -164,7 +164,7 @@ let sceneCount = 0;
 
 async function runSituation(name, names, slowness) {
   const situation = SITUATIONS[name];
-  const timeout = slowness * (situation.strike ? ELECTION_TIMEOUT_S : TIMEOUT_S);
+  const timeout = slowness * (situation.strike ? ELECTION_TIMEOUT_S : situation.timeout ?? TIMEOUT_S);
   const port = Number(options.port), number = ++sceneCount;
   const scene = new (situation.Scene ?? Scene)({ binary, counter, name, port, number, situation, timeout });
   const failures = [];
