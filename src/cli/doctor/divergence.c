@@ -370,7 +370,7 @@ static void find_bytes(struct search *search)
     if (part != UINT64_MAX)
         snprintf(search->divergence->problem, sizeof search->divergence->problem,
                  "the snapshots first differ in the %s from byte %llu on", FL__SIZE_TEXT(PART_SIZE),
-                 (ull)(part * PART_SIZE));
+                 (ull)part * PART_SIZE);
 }
 
 /* The states are the same, and their snapshots are not. All that these say comes from the log. */

@@ -373,7 +373,9 @@ static void print_reasons(const struct fl__survey *survey, FILE *out)
         else if (view->fatal != 0)
             fprintf(out, "  %s: %.*s\n", view->name, (int)strcspn(view->damage, ";"), view->damage);
         else if (fl__view_is_quarantined(view))
-            fprintf(out, "  %s is quarantined: %s\n", view->name, view->damage);
+            fprintf(out, "  %s is quarantined: %s\n", view->name,
+                    view->damaged || !view->is_embedded ? view->damage
+                                                        : "a majority has other data, but it still serves");
         else if (view->damaged)
             fprintf(out, "  %s%s: %s\n", view->name,
                     view->is_refused || view->succession == FL_SUCCESSION_STOPPED ? "" : " is damaged",

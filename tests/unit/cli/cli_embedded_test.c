@@ -100,9 +100,11 @@ TEST(test_top_names_the_application_and_has_no_columns_of_the_server)
     assert_non_null(poll);
     poll->survey = exam->survey;
     (void)snprintf(poll->survey.views[0].application, FL_NAME_MAX, "queue");
+    poll->survey.views[2].outvoted = 4000;
     char *text = fl__top_render(poll, &(struct fl__look){.width = 160, .height = 24, .interval = 1000000});
     assert_non_null(strstr(text, "application: queue, with its state on disk"));
     assert_non_null(strstr(text, "APPLIED"));
+    assert_non_null(strstr(text, "n3 is quarantined: a majority has other data"));
     static const char *const absent[] = {"WRITES/S", "CLIENTS", "MEMORY", "writes"};
     for (size_t k = 0; k < sizeof absent / sizeof absent[0]; k++)
         assert_null(strstr(text, absent[k]));
