@@ -14,7 +14,8 @@
  * among them.
  *
  * The snapshots of an on-disk state are only heads. There the machine's checksums take the place of the ids.
- * They are not stored, so a restart forgets them. */
+ * So they do for a machine in memory that gives checksums. Such a checksum has the version of its program in
+ * id[1], and is compared only within that version. Checksums are not stored, so a restart forgets them. */
 #include "host/snapshot/compare.h"
 
 #include "host/net/channel.h"
@@ -82,16 +83,27 @@ static void tell_difference(struct fl_node *node, const struct fl__slot *slot, f
         (unsigned long long)index, peer);
 }
 
+bool fl__compare_uses_checksums(const struct fl_node *node)
+{
+    return node->snapshots.is_on_disk || node->snapshots.functions.checksum;
+}
+
+static bool are_comparable(const struct fl_node *node, const struct fl__snapshot_id *a,
+                           const struct fl__snapshot_id *b)
+{
+    return !fl__compare_uses_checksums(node) || a->id[1] == b->id[1];
+}
+
 static const struct fl__noted *own_ids(const struct fl_node *node)
 {
     const struct fl__compare *mine = node->snapshot_tasks->compare;
-    return node->snapshots.is_on_disk ? &mine->checksums : &mine->noted;
+    return fl__compare_uses_checksums(node) ? &mine->checksums : &mine->noted;
 }
 
 static const struct fl__noted *ids_of(const struct fl_node *node, const struct fl__slot *slot)
 {
     const struct fl__comparison *comparison = &slot->replica->comparison;
-    return node->snapshots.is_on_disk ? &comparison->checksums : &comparison->noted;
+    return fl__compare_uses_checksums(node) ? &comparison->checksums : &comparison->noted;
 }
 
 /* Compares the newest snapshot that both lists have. */
@@ -103,7 +115,8 @@ static void compare(struct fl_node *node, struct fl__slot *slot)
     const struct fl__snapshot_id *own = NULL;
     for (uint32_t k = 0; k < FL__NOTED_MAX; k++) {
         const struct fl__snapshot_id *one = &ours->list[k];
-        if (one->index > (own ? own->index : 0) && find(theirs, one->index))
+        const struct fl__snapshot_id *other = find(theirs, one->index);
+        if (one->index > (own ? own->index : 0) && other && are_comparable(node, one, other))
             own = one;
     }
     if (!own || own->index < comparison->compared)
@@ -145,6 +158,16 @@ int fl__compare_hear_checksum(struct fl_node *node, struct fl__slot *slot, const
 
 /* ---------------------------------------------------------------------------------------------- checksums */
 
+void fl__compare_add_checksum(struct fl_node *node, const struct fl__snapshot_id *checksum)
+{
+    if (fl__fatal_is_void(node, checksum->index))
+        return;
+    (void)remember(&node->snapshot_tasks->compare->checksums, checksum);
+    for (uint32_t k = 0; k < node->transport.slot_count; k++)
+        if (node->transport.slots[k].used)
+            compare(node, &node->transport.slots[k]);
+}
+
 static void poll_checksum(struct fl_node *node)
 {
     struct fl__on_disk_state *on_disk = &node->snapshots.on_disk;
@@ -163,12 +186,8 @@ static void poll_checksum(struct fl_node *node)
         fl__say(&node->log, FL_LOG_WARN,
                 "cannot compare its state after entry %llu: deferred_checksum() failed: %s",
                 (unsigned long long)index, fl_error_text(result));
-    if (result != FL_OK || fl__fatal_is_void(node, index))
-        return;
-    (void)remember(&node->snapshot_tasks->compare->checksums, &checksum);
-    for (uint32_t k = 0; k < node->transport.slot_count; k++)
-        if (node->transport.slots[k].used)
-            compare(node, &node->transport.slots[k]);
+    else
+        fl__compare_add_checksum(node, &checksum);
 }
 
 void fl__compare_begin_checksum(struct fl_node *node)
@@ -216,7 +235,7 @@ static const struct fl__snapshot_id *find_majority(const struct fl_node *node,
     for (uint32_t k = 0; k < node->transport.slot_count; k++) {
         const struct fl__slot *slot = &node->transport.slots[k];
         const struct fl__snapshot_id *id = slot->used ? find(ids_of(node, slot), own->index) : NULL;
-        if (id && id->term == own->term && has_majority(node, id))
+        if (id && id->term == own->term && are_comparable(node, id, own) && has_majority(node, id))
             return id;
     }
     return NULL;
@@ -283,7 +302,7 @@ static void tell_snapshots(const struct fl_node *node, struct fl__slot *slot)
     comparison->channel = channel->number;
     const struct fl__compare *mine = node->snapshot_tasks->compare;
     tell_ids(channel, &mine->noted, &comparison->told, fl__snapshot_frame_put_noted);
-    if (node->snapshots.is_on_disk && channel->protocol >= FL__PROTOCOL_VIEWS)
+    if (fl__compare_uses_checksums(node) && channel->protocol >= FL__PROTOCOL_VIEWS)
         tell_ids(channel, &mine->checksums, &comparison->told_checksum, fl__snapshot_frame_put_checksum);
 }
 

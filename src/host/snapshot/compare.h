@@ -20,8 +20,10 @@ void fl__compare_destroy(struct fl_node *node);
 FL_MUST_USE int fl__compare_hear(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame);
 FL_MUST_USE int fl__compare_hear_checksum(struct fl_node *node, struct fl__slot *slot,
                                           const struct fl__frame *frame);
+bool fl__compare_uses_checksums(const struct fl_node *node); /* In place of the ids of snapshots. */
+void fl__compare_add_checksum(struct fl_node *node, const struct fl__snapshot_id *checksum);
 void fl__compare_begin_checksum(struct fl_node *node);   /* An on-disk state has just applied a marker. */
-void fl__compare_forget_checksums(struct fl_node *node); /* That state has been replaced. */
+void fl__compare_forget_checksums(struct fl_node *node); /* The state is being replaced. */
 fl_time_us fl__compare_look(struct fl_node *node);       /* Once a turn; returns when to come again. */
 
 struct fl__state_verdict {

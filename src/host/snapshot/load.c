@@ -12,6 +12,7 @@
 #include "host/replication/apply.h"
 #include "host/replication/fatal.h"
 #include "host/replication/forward.h"
+#include "host/snapshot/compare.h"
 #include "host/snapshot/missing_terms.h"
 #include "host/snapshot/quarantine.h"
 #include "host/snapshot/receive.h"
@@ -52,6 +53,7 @@ struct fl__loading {
     int64_t read;         /* The result of reading `ahead`: a size, or an error. */
     int error;            /* Not FL_OK: this snapshot is of no use. */
     bool is_refused;      /* A candidate failed, but not from damage: no repair would help. */
+    bool is_busy;         /* The state machine has not taken the last piece, or the end. */
     bool is_waiting;      /* For a repair; the candidates are chosen again afterwards. */
     fl_time_us began_at;
 };
@@ -148,9 +150,14 @@ static int hand_over(struct fl_node *node, const void *data, size_t size)
     if (!data) {
         fl__save_drop(node);
         fl__rescue_end(node);
+        fl__compare_forget_checksums(node);
     }
+    struct fl__loading *loading = node->snapshot_tasks->loading;
     const int result = node->snapshots.functions.load(node->machine.state, data, size);
-    node->snapshot_tasks->loading->is_refused |= result != FL_OK;
+    loading->is_busy = data && result == FL_EBUSY;
+    if (loading->is_busy)
+        return FL_OK;
+    loading->is_refused |= result != FL_OK;
     return result;
 }
 
@@ -337,8 +344,9 @@ static int hand_on(struct fl_node *node)
     const uint8_t *from = loading->chunk + loading->chunk_size - loading->left;
     choose_piece(loading, node->io->vtable->now(node->io));
     const size_t size = loading->left < loading->piece_size ? loading->left : loading->piece_size;
-    loading->left -= size;
-    return hand_over(node, from, size);
+    const int result = hand_over(node, from, size);
+    loading->left -= loading->is_busy ? 0 : size;
+    return result;
 }
 
 /* Reads the chunk at `at`, if there is one, while the state machine loads the previous one. */
@@ -393,6 +401,8 @@ static void go_on(struct fl_node *node)
     }
     if (result != FL_OK)
         reject(node, result);
+    else if (loading->is_busy)
+        node->io->vtable->timer(node->io, begin_step(node, PAUSING), node->now + TURN_US);
     else if (is_last)
         finish(node);
     else

@@ -88,6 +88,16 @@ static void maybe_resync(struct fl_node *node, struct fl__quarantine *quarantine
     quarantine->resync_at = node->now + quarantine->pause_us;
 }
 
+/* The others see a difference of checksums until the next comparison. Asking each time could be a loop. */
+static void ask_for_comparison(struct fl_node *node)
+{
+    if (!fl__compare_uses_checksums(node) || node->snapshots.quarantine.pause_us > RESYNC_PAUSE_US)
+        return;
+    node->snapshots.is_requested = false; /* The leader must see the resync's own request end. */
+    fl__peer_state_tell(node);
+    fl__snapshot_request_make(node);
+}
+
 void fl__quarantine_loaded(struct fl_node *node, fl_index index)
 {
     struct fl__quarantine *quarantine = &node->snapshots.quarantine;
@@ -95,8 +105,10 @@ void fl__quarantine_loaded(struct fl_node *node, fl_index index)
     if (index != quarantine->received)
         return;
     quarantine->received = 0;
-    if (quarantine->outvoted != 0 && index > quarantine->outvoted)
-        quarantine->cleared = index;
+    if (quarantine->outvoted == 0 || index <= quarantine->outvoted)
+        return;
+    quarantine->cleared = index;
+    ask_for_comparison(node);
 }
 
 void fl__quarantine_installed(struct fl_node *node, fl_index index)
@@ -107,12 +119,7 @@ void fl__quarantine_installed(struct fl_node *node, fl_index index)
     if (quarantine->outvoted == 0)
         return;
     quarantine->cleared = index;
-    /* The others see a difference until the next comparison. Asking each time could be a loop. */
-    if (quarantine->pause_us > RESYNC_PAUSE_US)
-        return;
-    node->snapshots.is_requested = false; /* The leader must see the resync's own request end. */
-    fl__peer_state_tell(node);
-    fl__snapshot_request_make(node);
+    ask_for_comparison(node);
 }
 
 /* ------------------------------------------------------------------------------------------------- ending */

@@ -19,6 +19,7 @@
 #include "host/node/level.h"
 #include "host/node/snapshot_files.h"
 #include "host/replication/fatal.h"
+#include "host/snapshot/compare.h"
 #include "host/snapshot/receive.h"
 #include "host/snapshot/tasks.h"
 #include "log/log.h"
@@ -166,6 +167,19 @@ static void rest(struct fl_node *node, fl_time_us worked)
         saver->rests_until = fl__node_now(node) + worked * PAUSE_PART;
 }
 
+static void end_view(struct fl_node *node)
+{
+    const struct fl__saver *saver = node->snapshot_tasks->saver;
+    struct fl__snapshot_id checksum = {.index = saver->head.index,
+                                       .term = fl_raft_term_at(node->raft, saver->head.index)};
+    if (node->snapshots.functions.checksum) {
+        checksum.id[0] =
+            node->snapshots.functions.checksum(node->machine.state, saver->view, &checksum.id[1]);
+        fl__compare_add_checksum(node, &checksum);
+    }
+    release_view(node);
+}
+
 /* Reads the view for up to TURN_US, and writes the chunk if it is full. */
 static void fill(struct fl_node *node)
 {
@@ -193,7 +207,7 @@ static void fill(struct fl_node *node)
     }
     rest(node, now - began);
     if (saver->is_whole)
-        release_view(node);
+        end_view(node);
     if (saver->is_whole || saver->filled == FL__CHUNK_SIZE)
         write_chunk(node);
 }
