@@ -36,7 +36,7 @@ set(FL_PGO "" CACHE STRING "Profile-guided optimization with gcc: generate or us
 option(FL_URING "The engine on io_uring, where the kernel's headers know it" ON)
 set(FL_ONLY_FLOORS "" CACHE STRING "Folders of src/ to build, fewer while one does not compile; empty: all")
 if(FL_LIBRARY_ONLY)
-    set(FL_ONLY_FLOORS core io tls log host base resp admin groups scenario sim)
+    set(FL_ONLY_FLOORS core io tls log host base resp admin replica groups scenario sim)
 endif()
 
 if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE)
@@ -200,7 +200,7 @@ fl_floor(tls LINK PkgConfig::openssl)
 fl_floor(log LINK PkgConfig::xxhash)
 fl_floor(host LINK PkgConfig::xxhash)
 fl_floor(base LINK PkgConfig::xxhash)
-set(library_base "/(describe|number|utf8)[^/]*$") # The files of src/base that libfairlead has. They need no other library.
+set(library_base "/(describe|number|pack_format|utf8)[^/]*$") # The files of src/base that libfairlead has. They need no other library.
 if(TARGET fl_base AND TARGET PkgConfig::cjson)
     target_link_libraries(fl_base PUBLIC PkgConfig::cjson)
 elseif(TARGET fl_base)
@@ -210,6 +210,7 @@ elseif(TARGET fl_base)
 endif()
 fl_floor(resp)
 fl_floor(admin LINK PkgConfig::xxhash)
+fl_floor(replica LINK PkgConfig::libuv PkgConfig::xxhash)
 fl_floor(groups LINK PkgConfig::xxhash)
 fl_floor(keyspace LINK PkgConfig::xxhash PkgConfig::cjson fl_lua OBJECTS ${lua_objects})
 fl_floor(server LINK PkgConfig::cjson PkgConfig::xxhash)
@@ -381,7 +382,7 @@ endfunction()
 # libfairlead is what an embedder needs: the core, the host, its administration, groups and an engine, without the server, and
 # without the engine in memory, which is for tests, and the statistics of the process, which only the server uses.
 set(library_objects "$<FILTER:$<TARGET_OBJECTS:fl_base>,INCLUDE,${library_base}>")
-foreach(floor core io log host resp admin groups)
+foreach(floor core io log host resp admin replica groups)
     if(TARGET fl_${floor})
         list(APPEND library_objects "$<FILTER:$<TARGET_OBJECTS:fl_${floor}>,EXCLUDE,/(memory|process)[^/]*$>")
     endif()
@@ -408,7 +409,7 @@ if(TARGET fl_host AND NOT FL_SANITIZE AND NOT FL_FUZZ AND NOT FL_COVERAGE)
     install(TARGETS fairlead_static EXPORT fairlead-static INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
     install(FILES include/fairlead/raft.h include/fairlead/io.h include/fairlead/node.h include/fairlead/backup.h
                   include/fairlead/discovery.h include/fairlead/placement.h include/fairlead/inspect.h include/fairlead/on_disk.h
-                  include/fairlead/groups.h include/fairlead/member.h
+                  include/fairlead/groups.h include/fairlead/member.h include/fairlead/replica.h
             DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/fairlead)
     fl_package(fairlead fairlead fairlead-static)
 
@@ -468,7 +469,7 @@ endif()
 # libfairlead-sim is for tests of embedders: the simulator and all that lives in it, the library too.
 if(TARGET fl_sim AND TARGET fairlead_static)
     add_library(fairlead_sim STATIC)
-    foreach(floor core io log host base resp admin groups scenario sim)
+    foreach(floor core io log host base resp admin replica groups scenario sim)
         target_sources(fairlead_sim PRIVATE $<TARGET_OBJECTS:fl_${floor}>)
     endforeach()
     set_target_properties(fairlead_sim PROPERTIES OUTPUT_NAME fairlead-sim LINKER_LANGUAGE C)

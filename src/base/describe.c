@@ -1,6 +1,9 @@
 /* describe.c - describes bytes of an unknown format in one line: see describe.h. */
 #include "base/describe.h"
 
+#include "base/pack_format.h"
+
+#include <inttypes.h>
 #include <stdio.h>
 
 #define SHOWN_MAX 64
@@ -13,7 +16,7 @@ static size_t escape(unsigned char byte, char *out, size_t size)
     return (size_t)snprintf(out, size, byte >= ' ' && byte <= '~' ? "%c" : "\\x%02x", byte);
 }
 
-void fl__bytes_describe(const void *data, size_t size, char *out, size_t out_size)
+static void describe_bytes(const void *data, size_t size, char *out, size_t out_size)
 {
     const unsigned char *bytes = data;
     size_t shown = 0;
@@ -25,4 +28,30 @@ void fl__bytes_describe(const void *data, size_t size, char *out, size_t out_siz
            used + escape(bytes[shown], NULL, 0) + sizeof CUT_END <= out_size)
         used += escape(bytes[shown++], out + used, out_size - used);
     (void)snprintf(out + used, out_size - used, "%s", shown < size ? CUT_END : "\"");
+}
+
+void fl__bytes_describe(const void *data, size_t size, char *out, size_t out_size)
+{
+    const int64_t count = fl__pack_count(data, size);
+    struct fl__pack_head head;
+    if (count < 0 || !fl__pack_get_head(data, size, &head)) {
+        describe_bytes(data, size, out, out_size);
+        return;
+    }
+    if (head.kind == FL__PACK_REGISTRATION) {
+        (void)snprintf(out, out_size, "a new session, of application version %" PRIu32, head.version);
+        return;
+    }
+    const uint8_t *at = (const uint8_t *)data + FL__PACK_HEAD_SIZE;
+    const size_t used =
+        (size_t)snprintf(out, out_size, "pack of %" PRId64 " command%s%s", count, count == 1 ? "" : "s",
+                         count > 1 ? "; the first has "
+                         : count   ? "; "
+                                   : "");
+    for (struct fl__pack_command first;
+         used < out_size && fl__pack_next(&at, (const uint8_t *)data + size, &first);)
+        if (!first.is_canceled) {
+            describe_bytes(first.data, first.size, out + used, out_size - used);
+            return;
+        }
 }

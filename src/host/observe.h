@@ -2,7 +2,9 @@
 #ifndef FL_HOST_OBSERVE_H
 #define FL_HOST_OBSERVE_H
 
-#include "host/common/observer.h"
+#include <fairlead/node.h>
+
+struct fl__observer;
 
 struct fl__node_facts {
     struct fl__observer *observer;

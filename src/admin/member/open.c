@@ -87,6 +87,12 @@ static int prepare(struct opening *opening, struct fl_error_report *report)
 
 /* ------------------------------------------------------------------------------------------------ opening */
 
+static void announce_wait(const struct opening *opening)
+{
+    if (opening->member->waits)
+        opening->member->waits(opening->machine->state);
+}
+
 /* Meanwhile the admin port answers without a node, so that the status can say why the node waits. */
 static int discover(struct opening *opening, struct fl_error_report *report)
 {
@@ -100,6 +106,7 @@ static int discover(struct opening *opening, struct fl_error_report *report)
     if (!admin)
         return result;
     admin->waiting = startup->waiting;
+    announce_wait(opening);
     result = fl__startup_discover(startup);
     fl__admin_discard(admin);
     return result;
@@ -143,6 +150,7 @@ static int await_membership(struct opening *opening, struct fl_error_report *rep
     if (was_added(opening))
         return FL_OK;
     fl__admin_of(node)->waiting = startup->waiting;
+    announce_wait(opening);
     for (fl__startup_step(startup); startup->phase == FL__STARTUP_JOINING; fl__startup_step(startup)) {
         if (node->is_failed && !is_superseded(node))
             return fl__report(report, node->disk_error != FL_OK ? node->disk_error : FL_EDAMAGED, "%s",

@@ -7,9 +7,9 @@
  *     health, verdict   as in `status`
  *     leader            its name, or null
  *     members           array, by name: name, id, peer, listen (Redis port), kind ("voter", "learner",
- *                       "joining", "leaving"), voter, leader, up, answers (as in `status`), ready, drained, zone, preferred, successor
- *                       (the id of a new node of this name that is to replace it); what is not
- *                       known is null */
+ *                       "joining", "leaving"), voter, leader, up, answers (as in `status`), ready, drained,
+ *                       zone, preferred, successor (the id of a new node of this name that is to replace it);
+ *                       what is not known is null */
 #include "cli/common/cli.h"
 #include "cli/common/json.h"
 #include "cli/common/message.h"

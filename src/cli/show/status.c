@@ -23,15 +23,14 @@
  *     nodes       array, in the order of the configuration; what is not known is null:
  *       zone, preferred (it should lead),
  *       kind ("voter", "learner", "joining", "leaving"), name, listen (Redis port), role ("leader",
- *       "follower", ..., "down", "?"), up (the cluster reaches it), answers (this command does), term, pid, last, durable,
- *       commit, applied, behind, ready, damaged, damage, fatal (the entry at which it has stopped, or 0),
- *       relay (the member through which it answers, if it does not at `listen`),
- *       applying (the long entry that it is applying, or 0), applying_us (for how long),
- *       id, peer, web, https (whether the web port speaks
- *       it), version, level_known, problem (why it does not answer at `listen`), drained (it takes no
- *       clients), compacted (up to here its entries
- *       are in snapshots only), snapshot (the last entry of the newest one), snapshot_size (bytes), jobs (an
- *       array: kind, peer, done, size, time_us; the kinds are "save", "load", "get", "give") */
+ *       "follower", ..., "down", "?"), up (the cluster reaches it), answers (this command does), term, pid,
+ *       last, durable, commit, applied, behind, ready, damaged, damage, fatal (the entry at which it has
+ *       stopped, or 0), relay (the member through which it answers, if it does not at `listen`), applying
+ *       (the long entry that it is applying, or 0), applying_us (for how long), id, peer, web, https (whether
+ *       the web port speaks it), version, level_known, problem (why it does not answer at `listen`), drained
+ *       (it takes no clients), compacted (up to here its entries are in snapshots only), snapshot (the last
+ *       entry of the newest one), snapshot_size (bytes), jobs (an array: kind, peer, done, size, time_us; the
+ *       kinds are "save", "load", "get", "give") */
 #include "cli/show/status.h"
 
 #include "cli/common/advice.h"

@@ -269,6 +269,27 @@ void fl_batch_fail(struct fl_batch *shown, const char *why)
     destroy_batch(batch);
 }
 
+struct fl_io_buffer fl__batch_command(const struct fl_batch *shown, uint32_t place)
+{
+    const struct fl__open_batch *batch = (const struct fl__open_batch *)shown;
+    const struct fl__entry *entry = batch->held[place];
+    struct fl_io_buffer command = {0};
+    if (entry->kind == FL_ENTRY_COMMAND)
+        command.data = fl__entry_data(entry, &command.size);
+    return command;
+}
+
+uint32_t fl__batch_members(const struct fl_batch *shown, fl_id out[FL_MEMBERS_MAX])
+{
+    const struct fl__entry *entry = ((const struct fl__open_batch *)shown)->held[shown->count - 1];
+    struct fl__roster roster;
+    if (entry->kind != FL_ENTRY_CONFIGURATION || fl__roster_from_entry(entry, &roster) != FL_OK)
+        return 0;
+    for (uint32_t k = 0; k < roster.count; k++)
+        out[k] = roster.members[k].id;
+    return roster.count;
+}
+
 void fl__batch_detach(struct fl_node *node)
 {
     struct fl__applier *applier = &node->applier;

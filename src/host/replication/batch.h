@@ -2,9 +2,16 @@
 #ifndef FL_HOST_REPLICATION_BATCH_H
 #define FL_HOST_REPLICATION_BATCH_H
 
-struct fl_node;
+#include <fairlead/on_disk.h>
 
 void fl__batch_apply_some(struct fl_node *node); /* Once a round, in place of fl__apply_some(). */
 void fl__batch_detach(struct fl_node *node);     /* The node closes. Open batches stay valid without it. */
+
+/* What a batch does not show, for src/replica. Any thread may call these two while the batch is open. */
+
+/* The command of entries[place], also if it is skipped. `data` is NULL if the entry holds no command. */
+struct fl_io_buffer fl__batch_command(const struct fl_batch *batch, uint32_t place);
+/* If the last entry is a configuration, the number of its members, and their ids. Otherwise 0. */
+uint32_t fl__batch_members(const struct fl_batch *batch, fl_id out[FL_MEMBERS_MAX]);
 
 #endif

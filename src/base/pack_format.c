@@ -1,0 +1,86 @@
+/* pack_format.c - encodes and decodes the log entries of a replica: see pack_format.h. */
+#include "base/pack_format.h"
+
+#include <string.h>
+
+static const uint8_t magic_and_version[4] = {0xf1, 'R', 'P', 1};
+
+static void put_number(uint8_t *out, uint64_t number, size_t size)
+{
+    for (size_t k = 0; k < size; k++)
+        out[k] = (uint8_t)(number >> (8 * k));
+}
+
+static uint64_t get_number(const uint8_t *at, size_t size)
+{
+    uint64_t number = 0;
+    for (size_t k = 0; k < size; k++)
+        number |= (uint64_t)at[k] << (8 * k);
+    return number;
+}
+
+void fl__pack_put_head(uint8_t out[FL__PACK_HEAD_SIZE], const struct fl__pack_head *head)
+{
+    memcpy(out, magic_and_version, sizeof magic_and_version);
+    out[4] = (uint8_t)head->kind;
+    put_number(out + 5, head->session, 8);
+    put_number(out + 13, head->number, 8);
+    put_number(out + 21, head->floor, 8);
+    put_number(out + 29, head->version, 4);
+}
+
+size_t fl__pack_put_prefix(uint8_t out[FL__PACK_PREFIX_MAX], size_t command_size)
+{
+    size_t number = 2 * command_size, size = 0;
+    for (; number >= 0x80; number >>= 7)
+        out[size++] = (uint8_t)(number | 0x80);
+    out[size++] = (uint8_t)number;
+    return size;
+}
+
+bool fl__pack_get_head(const void *data, size_t size, struct fl__pack_head *out)
+{
+    const uint8_t *bytes = data;
+    if (size < FL__PACK_HEAD_SIZE || memcmp(bytes, magic_and_version, sizeof magic_and_version) != 0)
+        return false;
+    *out = (struct fl__pack_head){.kind = bytes[4],
+                                  .session = get_number(bytes + 5, 8),
+                                  .number = get_number(bytes + 13, 8),
+                                  .floor = get_number(bytes + 21, 8),
+                                  .version = (uint32_t)get_number(bytes + 29, 4)};
+    if (out->kind == FL__PACK_REGISTRATION)
+        return size == FL__PACK_HEAD_SIZE && out->floor == 0;
+    return out->kind == FL__PACK_COMMANDS && out->version == 0 && out->number < INT64_MAX &&
+           out->floor <= out->number && out->number - out->floor < FL__PACK_WINDOW;
+}
+
+bool fl__pack_next(const uint8_t **at, const uint8_t *end, struct fl__pack_command *out)
+{
+    const uint8_t *next = *at;
+    size_t number = 0;
+    for (unsigned k = 0;; k++) {
+        if (next == end || k == FL__PACK_PREFIX_MAX)
+            return false;
+        number |= (size_t)(*next & 0x7f) << (7 * k);
+        if (*next++ < 0x80)
+            break;
+    }
+    if (number / 2 > (size_t)(end - next))
+        return false;
+    *out = (struct fl__pack_command){.data = next, .size = number / 2, .is_canceled = number & 1};
+    *at = next + out->size;
+    return true;
+}
+
+int64_t fl__pack_count(const void *data, size_t size)
+{
+    struct fl__pack_head head;
+    struct fl__pack_command command;
+    int64_t count = 0;
+    if (!fl__pack_get_head(data, size, &head))
+        return -1;
+    const uint8_t *at = (const uint8_t *)data + FL__PACK_HEAD_SIZE, *end = (const uint8_t *)data + size;
+    while (fl__pack_next(&at, end, &command))
+        count += !command.is_canceled;
+    return at == end ? count : -1;
+}

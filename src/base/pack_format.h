@@ -1,0 +1,67 @@
+/* pack_format.h - the log entries of a replica (fairlead/replica.h). docs/reference/formats.md specifies
+ * them.
+ *
+ * An entry registers a session, or is a pack: commands of one session. Numbers are little-endian.
+ *
+ *      0  3  F1 52 50
+ *      3  1  the format's version: 1
+ *      4  1  kind: 1 registers a session, 2 is a pack
+ *      5  8  a pack's session         | the session that this one replaces; 0: none
+ *     13  8  the pack's number        | a random number of the process
+ *     21  8  the lowest open number   | 0
+ *     29  4  0                        | the application's version
+ *     33     a pack's commands, up to the end of the entry
+ *
+ * Each command is a LEB128 number of at most four bytes, and then its bytes. The number is twice the size,
+ * plus 1 if the command was canceled before the pack reached any log. */
+#ifndef FL_BASE_PACK_FORMAT_H
+#define FL_BASE_PACK_FORMAT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define FL__PACK_HEAD_SIZE 33
+#define FL__PACK_PREFIX_MAX 4 /* Bytes before a command. */
+#define FL__PACK_WINDOW 64    /* A pack's number is less than this above the lowest open one. */
+
+enum fl__pack_kind { FL__PACK_REGISTRATION = 1, FL__PACK_COMMANDS = 2 };
+
+struct fl__pack_head {
+    enum fl__pack_kind kind;
+    uint64_t session;
+    union {
+        uint64_t number, nonce;
+    };
+    uint64_t floor;
+    uint32_t version;
+};
+
+struct fl__pack_command {
+    const uint8_t *data;
+    size_t size;
+    bool is_canceled;
+};
+
+void fl__pack_put_head(uint8_t out[FL__PACK_HEAD_SIZE], const struct fl__pack_head *head);
+/* Writes what goes before a command of less than 128 MiB, and returns its size. */
+size_t fl__pack_put_prefix(uint8_t out[FL__PACK_PREFIX_MAX], size_t command_size);
+/* `prefix` is the command's first byte in the pack. */
+static inline void fl__pack_cancel(uint8_t *prefix)
+{
+    *prefix |= 1;
+}
+
+static inline bool fl__pack_is_canceled(const uint8_t *prefix)
+{
+    return *prefix & 1;
+}
+
+/* False: the bytes are no entry of this format. */
+bool fl__pack_get_head(const void *data, size_t size, struct fl__pack_head *out);
+/* Reads the command at *at, and moves *at past it. False: it is the end, or the command is malformed. */
+bool fl__pack_next(const uint8_t **at, const uint8_t *end, struct fl__pack_command *out);
+/* Checks the whole entry, and returns how many commands it has that are not canceled. -1: it is malformed. */
+int64_t fl__pack_count(const void *data, size_t size);
+
+#endif

@@ -1,0 +1,208 @@
+/* calls.c - the calls that any thread makes on a replica. A write or a read is a submission that waits. */
+#include "replica/threads.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define TIMEOUT_DEFAULT_US 10000000u
+/* The applier ends a call at its deadline, and knows whether the outcome is definite. If a callback blocks
+ * it, the caller leaves this much later. */
+#define GRACE_US 100000u
+
+/* The caller frees it, unless it has left. */
+struct waiter {
+    pthread_mutex_t lock;
+    pthread_cond_t condition;
+    bool wants_result, is_done, has_left;
+    int outcome;
+    struct fl_result result;
+};
+
+static struct waiter *create_waiter(bool wants_result)
+{
+    struct waiter *waiter = malloc(sizeof *waiter);
+    if (!waiter)
+        return NULL;
+    *waiter = (struct waiter){.wants_result = wants_result};
+    pthread_mutex_init(&waiter->lock, NULL);
+    fl__replica_condition_init(&waiter->condition);
+    return waiter;
+}
+
+static void destroy_waiter(struct waiter *waiter)
+{
+    pthread_cond_destroy(&waiter->condition);
+    pthread_mutex_destroy(&waiter->lock);
+    free(waiter);
+}
+
+static void wake_waiter(void *context, int outcome, const void *result, size_t size)
+{
+    struct waiter *waiter = context;
+    const bool has_result = outcome == FL_OK && waiter->wants_result;
+    char *copy = has_result ? malloc(size + 1) : NULL;
+    if (copy) {
+        memcpy(copy, result, size);
+        copy[size] = '\0';
+    }
+    pthread_mutex_lock(&waiter->lock);
+    const bool has_left = waiter->has_left;
+    waiter->is_done = true;
+    waiter->outcome = has_result && !copy ? FL_ENORESULT : outcome;
+    waiter->result = (struct fl_result){copy, copy ? size : 0};
+    pthread_cond_signal(&waiter->condition);
+    pthread_mutex_unlock(&waiter->lock);
+    if (has_left) {
+        free(copy);
+        destroy_waiter(waiter);
+    }
+}
+
+/* Returns `otherwise` if the time passes first. */
+static int await(struct waiter *waiter, fl_time_us until, int otherwise, struct fl_result *result)
+{
+    pthread_mutex_lock(&waiter->lock);
+    while (!waiter->is_done && fl__replica_now() < until)
+        fl__replica_condition_wait(&waiter->condition, &waiter->lock, until);
+    const bool has_left = waiter->has_left = !waiter->is_done;
+    pthread_mutex_unlock(&waiter->lock);
+    if (has_left)
+        return otherwise;
+    const int outcome = waiter->outcome;
+    if (result)
+        *result = waiter->result;
+    destroy_waiter(waiter);
+    return outcome;
+}
+
+static fl_time_us later(fl_time_us time, uint64_t by_us)
+{
+    return by_us < UINT64_MAX - time ? time + by_us : UINT64_MAX;
+}
+
+static fl_time_us deadline_after(uint64_t timeout_us)
+{
+    return later(fl__replica_now(), timeout_us ? timeout_us : TIMEOUT_DEFAULT_US);
+}
+
+static int check_call(const struct fl_replica *replica, const void *data, size_t size,
+                      bool is_in_done_allowed)
+{
+    if (!replica || (!data && size > 0))
+        return FL_EINVAL;
+    if (size > FL_REPLICA_COMMAND_MAX)
+        return FL_ETOOBIG;
+    if (fl__replica_is_forked(replica))
+        return FL_EFORKED;
+    if (is_in_done_allowed && fl__replica_is_on(replica, FL__APPLIER) && replica->dispatcher.is_in_done)
+        return FL_OK;
+    return fl__replica_is_in_callback(replica) ? FL_EDEADLOCK : FL_OK;
+}
+
+static int call_and_wait(struct fl_replica *replica, bool is_read, const void *data, size_t size,
+                         uint64_t timeout_us, struct fl_result *result)
+{
+    if (result)
+        *result = (struct fl_result){0};
+    int outcome = check_call(replica, data, size, false);
+    if (outcome != FL_OK)
+        return outcome;
+    struct waiter *waiter = create_waiter(result != NULL);
+    if (!waiter)
+        return FL_ENOMEM;
+    const struct fl__call call = {
+        .done = wake_waiter, .context = waiter, .deadline = deadline_after(timeout_us)};
+    outcome = fl__dispatcher_call(&replica->dispatcher, is_read, data, size, call, false);
+    if (outcome == FL_OK)
+        return await(waiter, later(call.deadline, GRACE_US), is_read ? FL_EUNAVAILABLE : FL_EUNKNOWN, result);
+    destroy_waiter(waiter);
+    return outcome;
+}
+
+int fl_replica_write(struct fl_replica *replica, const void *command, size_t size, uint64_t timeout_us,
+                     struct fl_result *result)
+{
+    const int outcome = call_and_wait(replica, false, command, size, timeout_us, result);
+    return outcome == FL_ENORESULT && !result ? FL_OK : outcome;
+}
+
+int fl_replica_read(struct fl_replica *replica, const void *query, size_t size, uint64_t timeout_us,
+                    struct fl_result *result)
+{
+    return call_and_wait(replica, true, query, size, timeout_us, result);
+}
+
+int fl_replica_submit(struct fl_replica *replica, const void *command, size_t size, uint64_t timeout_us,
+                      void (*done)(void *context, int outcome, const void *result, size_t size),
+                      void *context)
+{
+    const int outcome = done ? check_call(replica, command, size, true) : FL_EINVAL;
+    if (outcome != FL_OK)
+        return outcome;
+    const struct fl__call call = {.done = done, .context = context, .deadline = deadline_after(timeout_us)};
+    return fl__dispatcher_call(&replica->dispatcher, false, command, size, call,
+                               fl__replica_is_on(replica, FL__APPLIER));
+}
+
+struct node_call {
+    struct fl_replica *replica;
+    void (*call)(void *context, struct fl_node *node);
+    void *context;
+    struct waiter *waiter;
+};
+
+static void run_node_call(void *context)
+{
+    const struct node_call *call = context;
+    const struct fl__dispatcher *dispatcher = &call->replica->dispatcher;
+    if (dispatcher->node)
+        call->call(call->context, dispatcher->node);
+    const int error = dispatcher->outbox.closed_error; /* Only this thread writes it. */
+    wake_waiter(call->waiter, dispatcher->node ? FL_OK : error != FL_OK ? error : FL_EUNAVAILABLE, NULL, 0);
+}
+
+int fl_replica_with_node(struct fl_replica *replica, void (*call)(void *context, struct fl_node *node),
+                         void *context)
+{
+    int outcome = call ? check_call(replica, NULL, 0, false) : FL_EINVAL;
+    if (outcome != FL_OK)
+        return outcome;
+    struct node_call node_call = {replica, call, context, create_waiter(false)};
+    if (!node_call.waiter)
+        return FL_ENOMEM;
+    pthread_mutex_lock(&replica->lock); /* The engine's last turn follows the setting of closed_error. */
+    outcome = replica->dispatcher.outbox.closed_error;
+    if (outcome == FL_OK)
+        outcome = fl_io_uv_post(replica->io, run_node_call, &node_call);
+    pthread_mutex_unlock(&replica->lock);
+    if (outcome == FL_OK)
+        return await(node_call.waiter, UINT64_MAX, FL_OK, NULL);
+    destroy_waiter(node_call.waiter);
+    return outcome;
+}
+
+const char *fl_replica_error_text(int outcome)
+{
+    switch (outcome) {
+    case FL_EINVAL:
+        return "an argument is NULL: the replica, the callback, or a command that has a size";
+    case FL_ETOOBIG:
+        return "the command or query is larger than 64 MiB; split it";
+    case FL_EFULL:
+        return "the replica's queue is full; wait for earlier calls to end, or raise queue_size_max";
+    case FL_EUNKNOWN:
+        return "the time-out or a stop came first; the command is applied once or never";
+    case FL_EUNAVAILABLE:
+        return "this member did not reach a majority, or did not catch up, in time; nothing was done";
+    case FL_ENOSPC:
+        return "the disks of the leader or of a majority are full; nothing was done";
+    case FL_EDAMAGED:
+        return "this member is out of service, and its log says why; nothing was done";
+    case FL_ESTOPPED:
+        return "the replica has stopped; nothing was done";
+    case FL_EREFUSED:
+        return "an operator has skipped the command's entry; it is never applied";
+    default:
+        return fl_error_text(outcome);
+    }
+}

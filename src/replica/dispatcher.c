@@ -1,0 +1,365 @@
+/* dispatcher.c - passes work between the callers, the node and the application: see dispatcher.h.
+ *
+ * No function of the node and no callback of the application is called with the lock held. */
+#include "replica/dispatcher.h"
+
+#include "host/replication/batch.h"
+
+#define QUEUE_SIZE_DEFAULT ((uint64_t)256 << 20)
+#define EMPTY_STATE_MAX ((size_t)64 << 20)
+#define STALL_US 10000u /* Between two turns while calls wait for the node. */
+#define EXPIRED_MAX 256 /* Calls that end in one piece of work. */
+
+static void lock(const struct fl__dispatcher *dispatcher)
+{
+    dispatcher->driver->lock(dispatcher->driver);
+}
+
+static void unlock(const struct fl__dispatcher *dispatcher)
+{
+    dispatcher->driver->unlock(dispatcher->driver);
+}
+
+static fl_time_us now_of(const struct fl__dispatcher *dispatcher)
+{
+    return dispatcher->driver->now(dispatcher->driver);
+}
+
+static void unlock_and_wake_engine(struct fl__dispatcher *dispatcher)
+{
+    const bool was_woken = dispatcher->is_engine_woken;
+    dispatcher->is_engine_woken = true;
+    unlock(dispatcher);
+    if (!was_woken)
+        dispatcher->driver->wake(dispatcher->driver, FL__ENGINE);
+}
+
+/* ------------------------------------------------------------------------------------------------- callers */
+
+static int save_empty_state(struct fl__dispatcher *dispatcher, struct fl_error_report *report)
+{
+    const struct fl_application *application = &dispatcher->application;
+    struct fl_output out = {.size_max = EMPTY_STATE_MAX};
+    const bool is_saved = application->save(application->state, &out);
+    dispatcher->empty_state = out.bytes;
+    if (out.bytes.failed)
+        return fl__report(report, FL_EINVAL,
+                          "save() wrote more than 64 MiB for the empty state, or more than fits in memory\n"
+                          "  do     open the replica with an empty state, and fill it with commands");
+    if (!is_saved)
+        return fl__report(report, FL_EINVAL, "save() returned false for the empty state");
+    struct fl_input in = {.at = out.bytes.data, .left = out.bytes.size};
+    if (!application->load(application->state, &in))
+        return fl__report(report, FL_EINVAL,
+                          "load() returned false for what save() wrote of the empty state");
+    if (in.left > 0)
+        return fl__report(report, FL_EINVAL, "load() read only %zu of the %zu bytes that save() wrote",
+                          out.bytes.size - in.left, out.bytes.size);
+    return FL_OK;
+}
+
+int fl__dispatcher_init(struct fl__dispatcher *dispatcher, struct fl__driver *driver,
+                        const struct fl_application *application, struct fl__logger log,
+                        uint64_t queue_size_max, struct fl_error_report *report)
+{
+    const char *missing = !application->name    ? "name"
+                          : !application->apply ? "apply()"
+                          : !application->query ? "query()"
+                          : !application->save  ? "save()"
+                          : !application->load  ? "load()"
+                                                : NULL;
+    dispatcher->driver = driver;
+    dispatcher->application = *application;
+    dispatcher->log = log;
+    dispatcher->outbox = (struct fl__outbox){.size_max = queue_size_max ? queue_size_max : QUEUE_SIZE_DEFAULT,
+                                             .deadline = UINT64_MAX,
+                                             .node_error = FL_EUNAVAILABLE,
+                                             .version = application->version};
+    if (missing)
+        return fl__report(report, FL_EINVAL, "struct fl_application has no %s", missing);
+    if (!application->take_view != !application->release_view)
+        return fl__report(report, FL_EINVAL,
+                          "struct fl_application needs both take_view() and release_view(), or neither");
+    return save_empty_state(dispatcher, report);
+}
+
+int fl__dispatcher_call(struct fl__dispatcher *dispatcher, bool is_read, const void *data, size_t size,
+                        struct fl__call call, bool is_applier)
+{
+    lock(dispatcher);
+    const bool is_earliest = call.deadline < dispatcher->outbox.deadline;
+    const int result = fl__outbox_add(&dispatcher->outbox, is_read, data, size, call);
+    if (result != FL_OK ||
+        is_applier) { /* The applier wakes the engine when it has delivered a whole pack. */
+        unlock(dispatcher);
+        return result;
+    }
+    unlock_and_wake_engine(dispatcher);
+    if (is_earliest)
+        dispatcher->driver->wake(dispatcher->driver, FL__APPLIER);
+    return FL_OK;
+}
+
+/* --------------------------------------------------------------------------------------------- the applier */
+
+void fl__dispatcher_push(struct fl__dispatcher *dispatcher, struct fl__task *task, bool is_urgent)
+{
+    task->next = is_urgent ? dispatcher->first_task : NULL;
+    *(is_urgent || !dispatcher->first_task ? &dispatcher->first_task : &dispatcher->last_task->next) = task;
+    if (!task->next)
+        dispatcher->last_task = task;
+}
+
+void fl__dispatcher_deliver(struct fl__dispatcher *dispatcher)
+{
+    struct fl__pack *pack;
+    lock(dispatcher);
+    const fl_id self = dispatcher->self;
+    while ((pack = fl__outbox_take_applied(&dispatcher->outbox, &dispatcher->sessions, self))) {
+        const struct fl__session *session = fl__sessions_find(&dispatcher->sessions, self);
+        unlock(dispatcher);
+        dispatcher->is_in_done = true;
+        fl__pack_deliver(pack, &session->records[pack->number % FL__PACK_WINDOW]);
+        dispatcher->is_in_done = false;
+        lock(dispatcher);
+        fl__outbox_release(&dispatcher->outbox, pack);
+    }
+    if (dispatcher->outbox.writes.first)
+        unlock_and_wake_engine(dispatcher);
+    else
+        unlock(dispatcher);
+}
+
+/* Results are delivered after a whole entry. If a later command of it ends the process, an operator may skip
+ * the entry, and then none of its commands may have been acknowledged. */
+static void run_batch(struct fl__dispatcher *dispatcher, void *owner)
+{
+    struct fl__batch_task *task = owner;
+    const struct fl_batch *batch = task->batch;
+    fl_id members[FL_MEMBERS_MAX];
+    lock(dispatcher);
+    const fl_id self = dispatcher->self;
+    unlock(dispatcher);
+    for (uint32_t place = 0; place < batch->count; place++) {
+        const struct fl_entry *entry = &batch->entries[place];
+        fl__sessions_apply(&dispatcher->sessions, &dispatcher->application, entry,
+                           fl__batch_command(batch, place), self);
+        if (entry->origin == self)
+            fl__dispatcher_deliver(dispatcher);
+        fl__sessions_trim(&dispatcher->sessions);
+    }
+    const uint32_t member_count = fl__batch_members(batch, members);
+    if (member_count > 0) {
+        fl__sessions_retain(&dispatcher->sessions, members, member_count);
+        fl__dispatcher_deliver(dispatcher);
+    }
+    lock(dispatcher);
+    task->is_done = true;
+    unlock_and_wake_engine(dispatcher);
+}
+
+static void run_read(struct fl__dispatcher *dispatcher, void *owner)
+{
+    fl__pack_query(owner, &dispatcher->application);
+    lock(dispatcher);
+    fl__outbox_release(&dispatcher->outbox, owner);
+    unlock(dispatcher);
+}
+
+static bool end_expired_calls(struct fl__dispatcher *dispatcher)
+{
+    struct fl__call calls[EXPIRED_MAX];
+    const uint32_t count = fl__outbox_expire(&dispatcher->outbox, now_of(dispatcher), calls, EXPIRED_MAX);
+    if (count == 0)
+        return false;
+    unlock(dispatcher);
+    dispatcher->is_in_done = true;
+    for (uint32_t k = 0; k < count; k++)
+        calls[k].done(calls[k].context, calls[k].outcome, NULL, 0);
+    dispatcher->is_in_done = false;
+    lock(dispatcher);
+    unlock_and_wake_engine(dispatcher);
+    lock(dispatcher);
+    return true;
+}
+
+/* Tasks go first, so that a result which is at hand is not reported as unknown. */
+bool fl__dispatcher_work(struct fl__dispatcher *dispatcher)
+{
+    const struct fl__task *task = dispatcher->first_task;
+    const bool is_ready = task && (!task->is_ready || task->is_ready(dispatcher, task->owner));
+    if (is_ready) {
+        const struct fl__task copy = *task;
+        dispatcher->first_task = task->next;
+        unlock(dispatcher);
+        copy.run(dispatcher, copy.owner);
+        lock(dispatcher);
+    }
+    return end_expired_calls(dispatcher) || is_ready;
+}
+
+void fl__dispatcher_wait(struct fl__dispatcher *dispatcher, enum fl__actor actor)
+{
+    if (actor != FL__APPLIER)
+        dispatcher->driver->wait(dispatcher->driver, actor, UINT64_MAX);
+    else if (!end_expired_calls(dispatcher))
+        dispatcher->driver->wait(dispatcher->driver, actor, dispatcher->outbox.deadline);
+}
+
+/* ---------------------------------------------------------------------------------------------- the engine */
+
+static struct fl__batch_task *batch_at(struct fl__dispatcher *dispatcher, uint32_t place)
+{
+    return &dispatcher->batches[(dispatcher->first_batch + place) % FL_BATCHES_MAX];
+}
+
+static bool is_readable(const struct fl_batch *batch)
+{
+    for (const struct fl_entry *entry = batch->entries; entry < batch->entries + batch->count; entry++)
+        if (entry->data && fl__pack_count(entry->data, entry->size) < 0)
+            return false;
+    return true;
+}
+
+static void on_batch(void *state, struct fl_batch *batch)
+{
+    struct fl__dispatcher *dispatcher = state;
+    const bool is_unreadable =
+        (dispatcher->batch_count > 0 && batch_at(dispatcher, 0)->is_unreadable) || !is_readable(batch);
+    fl_assert(dispatcher->batch_count < FL_BATCHES_MAX);
+    struct fl__batch_task *task = batch_at(dispatcher, dispatcher->batch_count++);
+    batch->owner = dispatcher;
+    lock(dispatcher);
+    *task = (struct fl__batch_task){.task = {.owner = task, .run = run_batch},
+                                    .batch = batch,
+                                    .is_unreadable = is_unreadable,
+                                    .is_done = is_unreadable};
+    if (is_unreadable) {
+        unlock_and_wake_engine(dispatcher);
+        return;
+    }
+    fl__dispatcher_push(dispatcher, &task->task, false);
+    unlock(dispatcher);
+    dispatcher->driver->wake(dispatcher->driver, FL__APPLIER);
+}
+
+static void on_answer(void *state, struct fl_request *request, int outcome)
+{
+    struct fl__dispatcher *dispatcher = state;
+    lock(dispatcher);
+    struct fl__pack *read = fl__outbox_answer(&dispatcher->outbox, request, outcome, now_of(dispatcher));
+    if (read) {
+        read->task = (struct fl__task){.owner = read, .run = run_read};
+        fl__dispatcher_push(dispatcher, &read->task, false);
+    }
+    if (read && !dispatcher->outbox.reads.first)
+        unlock(dispatcher);
+    else
+        unlock_and_wake_engine(dispatcher);
+    if (read)
+        dispatcher->driver->wake(dispatcher->driver, FL__APPLIER);
+}
+
+static void on_applied(const struct fl_batch *batch, uint32_t place, struct fl_request *request)
+{
+    struct fl__dispatcher *dispatcher = batch->owner;
+    (void)place;
+    lock(dispatcher);
+    (void)fl__outbox_answer(&dispatcher->outbox, request, FL_OK, 0);
+    unlock(dispatcher);
+}
+
+static void on_notice(void *state, struct fl_node *node)
+{
+    struct fl__dispatcher *dispatcher = state;
+    (void)node;
+    dispatcher->has_notice = true;
+    lock(dispatcher);
+    unlock_and_wake_engine(dispatcher);
+}
+
+struct fl_machine fl__dispatcher_machine(struct fl__dispatcher *dispatcher)
+{
+    return (struct fl_machine){
+        .state = dispatcher, .apply_batch = on_batch, .answer = on_answer, .notice = on_notice};
+}
+
+void fl__dispatcher_start(struct fl__dispatcher *dispatcher, struct fl_node *node)
+{
+    dispatcher->node = node;
+    on_notice(dispatcher, node);
+}
+
+static void end_batches(struct fl__dispatcher *dispatcher)
+{
+    while (dispatcher->batch_count > 0) {
+        lock(dispatcher);
+        const struct fl__batch_task task = *batch_at(dispatcher, 0);
+        unlock(dispatcher);
+        if (!task.is_done)
+            return;
+        dispatcher->first_batch++;
+        dispatcher->batch_count--;
+        if (task.is_unreadable)
+            fl_batch_fail(task.batch, "no replica of this version of the library wrote the entry");
+        else
+            fl_batch_end(task.batch, on_applied);
+    }
+}
+
+/* Without a leader nothing is proposed, so a call that expires meanwhile gets a definite error. */
+static void read_status(struct fl__dispatcher *dispatcher)
+{
+    struct fl_node_status status;
+    fl_node_status(dispatcher->node, &status);
+    lock(dispatcher);
+    dispatcher->self = status.id;
+    dispatcher->outbox.nonce = status.boot;
+    dispatcher->outbox.node_error = status.damaged ? FL_EDAMAGED : status.ready ? FL_OK : FL_EUNAVAILABLE;
+    unlock(dispatcher);
+}
+
+fl_time_us fl__dispatcher_turn(struct fl__dispatcher *dispatcher)
+{
+    const fl_time_us now = now_of(dispatcher);
+    struct fl__attempt attempt;
+    lock(dispatcher);
+    dispatcher->is_engine_woken = false;
+    const bool was_stalled = fl__outbox_is_stalled(&dispatcher->outbox);
+    unlock(dispatcher);
+    end_batches(dispatcher);
+    if (!dispatcher->node)
+        return UINT64_MAX;
+    if (dispatcher->has_notice || was_stalled)
+        read_status(dispatcher);
+    dispatcher->has_notice = false;
+    lock(dispatcher);
+    while (fl__outbox_next_attempt(&dispatcher->outbox, now, &attempt)) {
+        unlock(dispatcher);
+        const int result =
+            attempt.data ? fl_node_propose(dispatcher->node, attempt.request, attempt.data, attempt.size)
+                         : fl_node_read(dispatcher->node, attempt.request);
+        lock(dispatcher);
+        if (result != FL_OK)
+            (void)fl__outbox_answer(&dispatcher->outbox, attempt.request, result, now);
+    }
+    const bool is_stalled = fl__outbox_is_stalled(&dispatcher->outbox);
+    unlock(dispatcher);
+    return is_stalled ? STALL_US : UINT64_MAX;
+}
+
+void fl__dispatcher_close(struct fl__dispatcher *dispatcher, int error)
+{
+    dispatcher->node = NULL;
+    lock(dispatcher);
+    fl__outbox_close(&dispatcher->outbox, error);
+    unlock(dispatcher);
+    dispatcher->driver->wake(dispatcher->driver, FL__APPLIER);
+}
+
+void fl__dispatcher_release(struct fl__dispatcher *dispatcher)
+{
+    end_batches(dispatcher);
+    fl__sessions_clear(&dispatcher->sessions);
+    fl__buffer_release(&dispatcher->empty_state);
+}

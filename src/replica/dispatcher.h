@@ -1,0 +1,95 @@
+/* dispatcher.h - a replica without its threads: passes work between the callers, the node and the
+ * application.
+ *
+ * Three actors share it. The engine runs the node, the applier runs the application's callbacks and `done`,
+ * and the saver saves views. A driver runs each of them: threads.c on threads, and the simulator in turns.
+ * The applier does its tasks in the order in which the node gave them. */
+#ifndef FL_REPLICA_DISPATCHER_H
+#define FL_REPLICA_DISPATCHER_H
+
+#include <fairlead/on_disk.h>
+
+#include "host/common/report.h"
+#include "replica/outbox.h"
+
+enum fl__actor { FL__ENGINE, FL__APPLIER, FL__SAVER };
+
+/* Each function gets the driver itself. */
+struct fl__driver {
+    void (*lock)(struct fl__driver *driver);
+    void (*unlock)(struct fl__driver *driver);
+    fl_time_us (*now)(struct fl__driver *driver);
+    /* Has the actor's function below called soon, or ends its wait(). The lock is not held. */
+    void (*wake)(struct fl__driver *driver, enum fl__actor actor);
+    /* Releases the lock until the actor is woken, or until that time. NULL: actors cannot wait, so snapshots
+     * are buffered whole. */
+    void (*wait)(struct fl__driver *driver, enum fl__actor actor, fl_time_us until);
+};
+
+struct fl__transfer; /* A snapshot on its way between the node and the application: see transfer.h. */
+
+struct fl__batch_task {
+    struct fl__task task;
+    struct fl_batch *batch;
+    bool is_unreadable; /* It or the one before has an entry of an unknown format: it is not applied. */
+    bool is_done;
+};
+
+struct fl__dispatcher {
+    struct fl__driver *driver;
+    struct fl_application application;
+    struct fl__logger log;
+    struct fl__buffer empty_state; /* What save() wrote at the start. Loading it resets the state. */
+
+    /* The engine's. */
+    struct fl_node *node;              /* NULL: it is not a member yet, or it is closing. */
+    bool has_notice;                   /* The node's status must be read again. */
+    uint32_t first_batch, batch_count; /* The open ones in `batches`. */
+    struct fl__transfer *loading;
+
+    /* The applier's. */
+    struct fl__sessions sessions;
+    bool is_in_done;
+
+    /* Under the lock. */
+    fl_id self; /* 0: not known yet. */
+    struct fl__outbox outbox;
+    struct fl__task *first_task, *last_task;
+    struct fl__batch_task batches[FL_BATCHES_MAX];
+    struct fl__transfer *view; /* The transfer whose view is not released yet. */
+    bool is_engine_woken;
+};
+
+/* Checks the application, and saves and loads its empty state. Errors, with a report: FL_EINVAL,
+ * FL_ENOMEM. */
+FL_MUST_USE int fl__dispatcher_init(struct fl__dispatcher *dispatcher, struct fl__driver *driver,
+                                    const struct fl_application *application, struct fl__logger log,
+                                    uint64_t queue_size_max, struct fl_error_report *report);
+/* After fl__dispatcher_close(), once the applier and the saver have no work. On the engine's thread. */
+void fl__dispatcher_release(struct fl__dispatcher *dispatcher);
+
+/* Any thread. `is_applier`: the call comes from `done`. Errors as for fl__outbox_add(). */
+FL_MUST_USE int fl__dispatcher_call(struct fl__dispatcher *dispatcher, bool is_read, const void *data,
+                                    size_t size, struct fl__call call, bool is_applier);
+
+/* The engine. The node is opened with this machine, and with fl__transfer_functions(). */
+struct fl_machine fl__dispatcher_machine(struct fl__dispatcher *dispatcher);
+void fl__dispatcher_start(struct fl__dispatcher *dispatcher, struct fl_node *node); /* It is a member now. */
+/* Ends batches, and sends packs. Returns the time until its next call; UINT64_MAX: until a wake(). */
+fl_time_us fl__dispatcher_turn(struct fl__dispatcher *dispatcher);
+/* The node has closed: all calls end, and later ones fail with this error. fl__transfer_cancel_load() must
+ * follow. */
+void fl__dispatcher_close(struct fl__dispatcher *dispatcher, int error);
+
+/* The applier, with the lock held. Does one piece of work. False: there is none before it is woken, or
+ * before outbox.deadline. */
+bool fl__dispatcher_work(struct fl__dispatcher *dispatcher);
+
+/* For transfer.c. The first two need the lock. */
+void fl__dispatcher_push(struct fl__dispatcher *dispatcher, struct fl__task *task, bool is_urgent);
+/* Waits once, within a callback of the application. The applier ends expired calls meanwhile. */
+void fl__dispatcher_wait(struct fl__dispatcher *dispatcher, enum fl__actor actor);
+/* The table of sessions has changed: ends the calls that it has applied. On the applier, without the lock. */
+void fl__dispatcher_deliver(struct fl__dispatcher *dispatcher);
+
+#endif

@@ -1,0 +1,127 @@
+/* open.c - fl_replica_open() and fl_replica_free(): turn a replica's options into those of its node. */
+#include "replica/threads.h"
+#include "replica/tls_hooks.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static void log_line(void *context, int level, const char *line)
+{
+    const struct fl_replica *replica = context;
+    if (replica->options.log)
+        replica->options.log(replica->options.context, level, line);
+    else if (level <= FL_LOG_WARN)
+        (void)fprintf(stderr, "fairlead: %s: %s\n", replica->node_options.name, line);
+}
+
+static void log_refusal(void *context, const char *line)
+{
+    log_line(context, FL_LOG_WARN, line);
+}
+
+/* The node may open long after fl_replica_open() has returned. */
+static int copy_texts(struct fl_replica *replica)
+{
+    struct fl_node_options *node = &replica->node_options;
+    const char **const texts[] = {
+        &node->directory, &node->name,  &node->listen,      &node->advertise,
+        &node->client,    &node->admin, &node->application, &replica->member_options.list};
+    const size_t count = sizeof texts / sizeof *texts;
+    size_t size = 1;
+    for (size_t k = 0; k < count; k++)
+        size += *texts[k] ? strlen(*texts[k]) + 1 : 0;
+    char *at = replica->texts = malloc(size);
+    for (size_t k = 0; at && k < count; k++) {
+        if (!*texts[k])
+            continue;
+        size = strlen(*texts[k]) + 1;
+        *texts[k] = memcpy(at, *texts[k], size);
+        at += size;
+    }
+    return at ? FL_OK : FL_ENOMEM;
+}
+
+static int set_options(struct fl_replica *replica)
+{
+    const struct fl_replica_options *options = &replica->options;
+    struct fl_node_options *node = &replica->node_options;
+    fl_node_options_init(node);
+    node->directory = options->directory;
+    node->name = options->name;
+    node->listen = options->listen;
+    node->insecure = options->insecure;
+    node->admin = options->admin;
+    node->application = replica->dispatcher.application.name;
+    node->replace_outvoted_state = true;
+    node->log = log_line;
+    node->log_context = replica;
+    replica->member_options.list = options->members;
+    fl__replica_crash_file_read(&replica->crashes, node);
+    if (options->tune)
+        options->tune(options->context, node, &replica->member_options);
+    return copy_texts(replica);
+}
+
+static int start(struct fl_replica *replica, const struct fl_application *application)
+{
+    const struct fl_replica_options *options = &replica->options;
+    struct fl_error_report *report = &replica->report;
+    const char *missing = !options->directory ? "directory"
+                          : !options->name    ? "name"
+                          : !options->members ? "members"
+                                              : NULL;
+    if (missing)
+        return fl__report(report, FL_EINVAL, "struct fl_replica_options has no %s", missing);
+    int result = fl__dispatcher_init(&replica->dispatcher, &replica->driver, application,
+                                     (struct fl__logger){log_line, replica}, options->queue_size_max, report);
+    if (result == FL_OK)
+        result = set_options(replica);
+    if (result == FL_OK)
+        result = fl_io_uv_create(&replica->io);
+    if (result == FL_OK && options->tls) {
+        result = options->tls->create(&replica->node_options.network, replica->io, options, log_refusal,
+                                      replica, replica->cluster_id, report);
+        replica->member_options.cluster_id = replica->cluster_id;
+    }
+    return result == FL_OK ? fl__replica_threads_start(replica) : result;
+}
+
+int fl_replica_open(struct fl_replica **out, const struct fl_replica_options *options,
+                    const struct fl_application *application, struct fl_error_report *report)
+{
+    report = report ? report : &(struct fl_error_report){0};
+    *report = (struct fl_error_report){.error = FL_OK};
+    if (out)
+        *out = NULL;
+    if (!out || !options || !application)
+        return fl__report(report, FL_EINVAL, "`out`, `options` and `application` must not be NULL");
+    struct fl_replica *replica = calloc(1, sizeof *replica);
+    if (!replica)
+        return fl__report(report, FL_ENOMEM, "%s", fl_error_text(FL_ENOMEM));
+    replica->options = *options;
+    fl__replica_threads_init(replica);
+    const int result = start(replica, application);
+    if (result == FL_OK) {
+        *out = replica;
+        return FL_OK;
+    }
+    (void)fl__report(report, result, "%s",
+                     replica->report.text[0] ? replica->report.text : fl_error_text(result));
+    fl_replica_free(replica);
+    return result;
+}
+
+void fl_replica_free(struct fl_replica *replica)
+{
+    if (!replica || fl__replica_is_forked(replica))
+        return;
+    fl_require(!fl__replica_is_in_callback(replica), "a callback cannot free its replica: stop it there");
+    fl_replica_stop(replica);
+    fl__replica_threads_release(replica);
+    fl__dispatcher_release(&replica->dispatcher);
+    if (replica->options.tls)
+        replica->options.tls->destroy(replica->node_options.network);
+    fl_io_uv_destroy(replica->io);
+    free(replica->texts);
+    free(replica);
+}

@@ -1,0 +1,352 @@
+/* outbox.c - the open calls of one replica: see outbox.h. */
+#include "replica/outbox.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define PACK_SIZE_MAX ((size_t)64 << 10) /* A larger command has a pack of its own. */
+#define RETRY_PAUSE_US 10000u
+
+/* --------------------------------------------------------------------------------------------------- packs */
+
+static struct fl__pack_queue *queue_of(struct fl__outbox *outbox, bool is_read)
+{
+    return is_read ? &outbox->reads : &outbox->writes;
+}
+
+static struct fl__call *calls_of(const struct fl__pack *pack, size_t *count)
+{
+    *count = pack->calls.size / sizeof(struct fl__call);
+    return (struct fl__call *)(void *)pack->calls.data;
+}
+
+static void free_pack(struct fl__pack *pack)
+{
+    fl__buffer_release(&pack->bytes);
+    fl__buffer_release(&pack->calls);
+    free(pack);
+}
+
+static struct fl__pack *take(struct fl__outbox *outbox, struct fl__pack *pack)
+{
+    struct fl__pack_queue *queue = queue_of(outbox, pack->is_read);
+    struct fl__pack *before = NULL;
+    for (struct fl__pack *other = queue->first; other != pack; other = other->next)
+        before = other;
+    *(before ? &before->next : &queue->first) = pack->next;
+    if (queue->last == pack)
+        queue->last = before;
+    pack->is_taken = true;
+    return pack;
+}
+
+void fl__outbox_release(struct fl__outbox *outbox, struct fl__pack *pack)
+{
+    outbox->size -= pack->queued_size;
+    pack->is_released = true;
+    if (!pack->is_sent)
+        free_pack(pack);
+}
+
+/* False: memory is short, and the pack is as it was. */
+static bool append(struct fl__pack *pack, const void *data, size_t size, struct fl__call call)
+{
+    uint8_t prefix[FL__PACK_PREFIX_MAX];
+    const size_t prefix_size = fl__pack_put_prefix(prefix, size), before = pack->bytes.size;
+    const size_t offset = before > 0 ? before : FL__PACK_HEAD_SIZE;
+    call.offset = (uint32_t)offset;
+    if (fl__buffer_extend(&pack->bytes, offset - before + prefix_size + size))
+        fl__buffer_put(&pack->calls, &call, sizeof call);
+    if (pack->bytes.failed || pack->calls.failed) {
+        pack->bytes.failed = pack->calls.failed = false;
+        pack->bytes.size = before;
+        return false;
+    }
+    memcpy(pack->bytes.data + offset, prefix, prefix_size);
+    if (size > 0)
+        memcpy(pack->bytes.data + offset + prefix_size, data, size);
+    if (pack->open_count++ == 0 || call.deadline < pack->deadline)
+        pack->deadline = call.deadline;
+    return true;
+}
+
+int fl__outbox_add(struct fl__outbox *outbox, bool is_read, const void *data, size_t size,
+                   struct fl__call call)
+{
+    struct fl__pack_queue *queue = queue_of(outbox, is_read);
+    struct fl__pack *pack = queue->last;
+    const size_t queued_size = size + sizeof call;
+    if (outbox->closed_error != FL_OK)
+        return outbox->closed_error;
+    if (outbox->size > 0 && outbox->size + queued_size > outbox->size_max)
+        return FL_EFULL;
+    const bool joins = pack && !pack->is_sealed && pack->bytes.size + size <= PACK_SIZE_MAX;
+    if (!joins && !(pack = calloc(1, sizeof *pack)))
+        return FL_ENOMEM;
+    if (!append(pack, data, size, call)) {
+        if (!joins)
+            free_pack(pack);
+        return FL_ENOMEM;
+    }
+    if (!joins) {
+        pack->is_read = is_read;
+        *(queue->last ? &queue->last->next : &queue->first) = pack;
+        queue->last = pack;
+    }
+    pack->queued_size += queued_size;
+    outbox->size += queued_size;
+    outbox->deadline = call.deadline < outbox->deadline ? call.deadline : outbox->deadline;
+    return FL_OK;
+}
+
+/* ------------------------------------------------------------------------------------------------ attempts */
+
+static bool may_send(struct fl__pack_queue *queue, fl_time_us now)
+{
+    if (queue->has_failed && queue->sent_count == 0 && now >= queue->retry_at)
+        queue->has_failed = false;
+    return !queue->has_failed && queue->sent_count < FL__PACK_WINDOW;
+}
+
+static struct fl__pack *first_unsent(const struct fl__pack_queue *queue)
+{
+    struct fl__pack *pack = queue->first;
+    while (pack && pack->is_sent)
+        pack = pack->next;
+    return pack;
+}
+
+static bool next_read(struct fl__outbox *outbox, struct fl__attempt *out)
+{
+    struct fl__pack *pack = first_unsent(&outbox->reads);
+    if (!pack)
+        return false;
+    pack->is_sealed = pack->is_sent = true;
+    outbox->reads.sent_count++;
+    *out = (struct fl__attempt){.request = &pack->request};
+    return true;
+}
+
+static bool next_registration(struct fl__outbox *outbox, struct fl__attempt *out)
+{
+    const struct fl__pack_head head = {.kind = FL__PACK_REGISTRATION,
+                                       .session = outbox->previous,
+                                       .nonce = outbox->nonce,
+                                       .version = outbox->version};
+    if (outbox->writes.sent_count > 0)
+        return false;
+    fl__pack_put_head(outbox->registration_bytes, &head);
+    outbox->writes.sent_count++;
+    *out = (struct fl__attempt){&outbox->registration, outbox->registration_bytes, FL__PACK_HEAD_SIZE};
+    return true;
+}
+
+static bool next_write(struct fl__outbox *outbox, struct fl__attempt *out)
+{
+    const struct fl__pack *first = outbox->writes.first;
+    struct fl__pack *pack = first_unsent(&outbox->writes);
+    if (!pack || first->end_cause != FL_OK)
+        return false;
+    if (!pack->is_sealed)
+        pack->number = outbox->next_number;
+    if (pack->number - first->number >= FL__PACK_WINDOW)
+        return false;
+    outbox->next_number += !pack->is_sealed;
+    const struct fl__pack_head head = {.kind = FL__PACK_COMMANDS,
+                                       .session = outbox->session,
+                                       .number = pack->number,
+                                       .floor = first->number};
+    fl__pack_put_head(pack->bytes.data, &head);
+    pack->is_sealed = pack->is_sent = true;
+    outbox->writes.sent_count++;
+    *out = (struct fl__attempt){&pack->request, pack->bytes.data, pack->bytes.size};
+    return true;
+}
+
+bool fl__outbox_next_attempt(struct fl__outbox *outbox, fl_time_us now, struct fl__attempt *out)
+{
+    if (outbox->node_error != FL_OK || outbox->closed_error != FL_OK)
+        return false;
+    if (may_send(&outbox->reads, now) && next_read(outbox, out))
+        return true;
+    return may_send(&outbox->writes, now) &&
+           (outbox->session == 0 ? next_registration(outbox, out) : next_write(outbox, out));
+}
+
+static void fail_queue(struct fl__pack_queue *queue, int outcome, fl_time_us now)
+{
+    const bool is_refused = outcome != FL_OK && outcome != FL_EUNKNOWN;
+    queue->has_failed = true;
+    if (is_refused) {
+        queue->error = outcome;
+        queue->retry_at = now + RETRY_PAUSE_US;
+    }
+}
+
+struct fl__pack *fl__outbox_answer(struct fl__outbox *outbox, struct fl_request *request, int outcome,
+                                   fl_time_us now)
+{
+    if (request == &outbox->registration) {
+        outbox->writes.sent_count--;
+        if (outbox->session == 0)
+            fail_queue(&outbox->writes, outcome, now);
+        return NULL;
+    }
+    struct fl__pack *pack = (struct fl__pack *)request;
+    struct fl__pack_queue *queue = queue_of(outbox, pack->is_read);
+    queue->sent_count--;
+    queue->error = outcome == FL_OK ? FL_OK : queue->error;
+    pack->is_sent = false;
+    pack->may_be_logged |= outcome == FL_OK || outcome == FL_EUNKNOWN;
+    if (pack->is_released)
+        free_pack(pack);
+    else if (pack->is_read && outcome == FL_OK)
+        return take(outbox, pack);
+    else if (!pack->is_taken)
+        fail_queue(queue, outcome, now); /* With FL_OK: the session has ignored the pack. */
+    return NULL;
+}
+
+bool fl__outbox_is_stalled(const struct fl__outbox *outbox)
+{
+    if (outbox->node_error != FL_OK)
+        return outbox->writes.first || outbox->reads.first;
+    return outbox->writes.has_failed || outbox->reads.has_failed;
+}
+
+/* ------------------------------------------------------------------------------------------------- results */
+
+/* The packs of a session that has ended must not move to another one, which could apply them again. */
+static void follow_session(struct fl__outbox *outbox, const struct fl__session *session)
+{
+    const fl_index id = session && session->nonce == outbox->nonce ? session->id : 0;
+    outbox->previous = session ? session->id : 0;
+    if (id == outbox->session)
+        return;
+    outbox->session = id;
+    for (struct fl__pack *pack = outbox->writes.first; pack && pack->is_sealed; pack = pack->next) {
+        pack->end_cause = FL_EUNAVAILABLE;
+        outbox->deadline = 0;
+    }
+}
+
+struct fl__pack *fl__outbox_take_applied(struct fl__outbox *outbox, const struct fl__sessions *sessions,
+                                         fl_id self)
+{
+    const struct fl__session *session = fl__sessions_find(sessions, self);
+    struct fl__pack *pack = outbox->writes.first;
+    if (sessions->applied < outbox->session)
+        return NULL; /* The state is being rebuilt from an older snapshot. */
+    follow_session(outbox, session);
+    if (!session || !pack || !pack->is_sealed || pack->end_cause != FL_OK || pack->number >= session->next)
+        return NULL;
+    return take(outbox, pack);
+}
+
+void fl__pack_deliver(const struct fl__pack *pack, const struct fl__pack_record *record)
+{
+    struct fl__cursor results = fl__cursor_of(record->results.data, record->results.size);
+    size_t count;
+    const struct fl__call *calls = calls_of(pack, &count);
+    for (const struct fl__call *call = calls; call < calls + count; call++) {
+        if (fl__pack_is_canceled(pack->bytes.data + call->offset))
+            continue;
+        const struct fl_io_buffer result = fl__result_next(&results);
+        const int outcome = record->is_skipped ? FL_EREFUSED : result.data ? FL_OK : FL_ENORESULT;
+        if (call->done)
+            call->done(call->context, outcome, result.data, result.size);
+    }
+}
+
+void fl__pack_query(const struct fl__pack *pack, const struct fl_application *application)
+{
+    struct fl_output result = {.size_max = FL__RESULTS_SIZE_MAX};
+    const uint8_t *at = pack->bytes.data + FL__PACK_HEAD_SIZE, *end = pack->bytes.data + pack->bytes.size;
+    struct fl__pack_command query;
+    size_t count;
+    for (const struct fl__call *call = calls_of(pack, &count); fl__pack_next(&at, end, &query); call++) {
+        if (!call->done)
+            continue;
+        result.bytes.size = 0;
+        result.bytes.failed = false;
+        application->query(application->state, query.data, query.size, &result);
+        if (result.bytes.failed)
+            call->done(call->context, FL_ENORESULT, NULL, 0);
+        else
+            call->done(call->context, FL_OK, result.bytes.data ? result.bytes.data : at, result.bytes.size);
+    }
+    fl__buffer_release(&result.bytes);
+}
+
+/* ----------------------------------------------------------------------------------------------- deadlines */
+
+static int outcome_at_deadline(struct fl__outbox *outbox, const struct fl__pack *pack)
+{
+    const int error = queue_of(outbox, pack->is_read)->error;
+    if (!pack->is_read && (pack->is_sent || pack->may_be_logged))
+        return FL_EUNKNOWN;
+    if (pack->end_cause != FL_OK)
+        return pack->end_cause;
+    if (outbox->node_error != FL_OK)
+        return outbox->node_error;
+    return error == FL_ENOSPC || error == FL_ELOGFULL ? error : FL_EUNAVAILABLE;
+}
+
+static uint32_t expire_pack(struct fl__outbox *outbox, struct fl__pack *pack, fl_time_us now,
+                            struct fl__call *out, uint32_t count_max)
+{
+    const int outcome = outcome_at_deadline(outbox, pack);
+    uint32_t ended = 0;
+    size_t count;
+    struct fl__call *calls = calls_of(pack, &count);
+    pack->deadline = UINT64_MAX;
+    for (struct fl__call *call = calls; call < calls + count; call++) {
+        const bool is_due = call->deadline <= now || pack->end_cause != FL_OK;
+        if (call->done && is_due && ended < count_max) {
+            out[ended] = *call;
+            out[ended++].outcome = outcome;
+            call->done = NULL;
+            if (outcome != FL_EUNKNOWN)
+                fl__pack_cancel(pack->bytes.data + call->offset);
+        } else if (call->done && call->deadline < pack->deadline) {
+            pack->deadline = call->deadline;
+        }
+    }
+    pack->open_count -= ended;
+    return ended;
+}
+
+uint32_t fl__outbox_expire(struct fl__outbox *outbox, fl_time_us now, struct fl__call *out,
+                           uint32_t count_max)
+{
+    struct fl__pack *const firsts[] = {outbox->writes.first, outbox->reads.first};
+    uint32_t ended = 0;
+    if (now < outbox->deadline)
+        return 0;
+    outbox->deadline = UINT64_MAX;
+    for (size_t k = 0; k < 2; k++)
+        for (struct fl__pack *pack = firsts[k], *next; pack; pack = next) {
+            next = pack->next;
+            if (pack->deadline <= now || pack->end_cause != FL_OK)
+                ended += expire_pack(outbox, pack, now, out + ended, count_max - ended);
+            if (pack->open_count == 0)
+                fl__outbox_release(outbox, take(outbox, pack));
+            else if (pack->deadline < outbox->deadline)
+                outbox->deadline = pack->deadline;
+            if (ended == count_max) {
+                outbox->deadline = 0;
+                return ended;
+            }
+        }
+    return ended;
+}
+
+void fl__outbox_close(struct fl__outbox *outbox, int error)
+{
+    struct fl__pack *const firsts[] = {outbox->writes.first, outbox->reads.first};
+    outbox->closed_error = error;
+    outbox->deadline = 0;
+    for (size_t k = 0; k < 2; k++)
+        for (struct fl__pack *pack = firsts[k]; pack; pack = pack->next)
+            pack->end_cause = error;
+}

@@ -1,0 +1,102 @@
+/* outbox.h - the open calls of one replica: it packs them, retries the packs, and decides their outcomes.
+ *
+ * Calls wait in the last pack of a queue until that pack is first sent. Writes and reads have a queue each.
+ * The caller of each function holds the replica's lock, unless the function says otherwise.
+ *
+ *   O1  A pack keeps its session, its number and its commands in all attempts.
+ *   O2  A write gets a definite error only while no copy of its pack can be in any log. Its command is
+ *       canceled then, which is the one exception to O1.
+ *   O3  A pack is closed when all its calls have ended. The lowest open number tells the session so.
+ *   O4  After a failed attempt, the queue waits for the answers to all others. It then sends again from its
+ *       first pack, because a session ignores a pack that overtakes another. */
+#ifndef FL_REPLICA_OUTBOX_H
+#define FL_REPLICA_OUTBOX_H
+
+#include "replica/sessions.h"
+#include "replica/task.h"
+
+struct fl__call {
+    void (*done)(void *context, int outcome, const void *result, size_t size); /* NULL: it has ended. */
+    void *context;
+    fl_time_us deadline;
+    uint32_t offset; /* Of its command in the pack. */
+    int outcome;     /* Of a copy from fl__outbox_expire(). */
+};
+
+struct fl__pack {
+    struct fl_request request; /* First: the node's pointer is one to the pack. */
+    struct fl__pack *next;
+    struct fl__task task;           /* Of a confirmed read. */
+    struct fl__buffer bytes, calls; /* The entry, and an array of struct fl__call. */
+    uint64_t number;
+    uint32_t open_count; /* Calls that have not ended. */
+    size_t queued_size;  /* What it adds to the outbox's size. */
+    fl_time_us deadline; /* No open call has an earlier one. */
+    int end_cause;       /* Not FL_OK: its calls end now, with this error unless the outcome is unknown. */
+    bool is_read;
+    bool is_sealed;     /* It takes no more calls. */
+    bool is_sent;       /* The node has its request. */
+    bool may_be_logged; /* An earlier attempt was not refused. */
+    bool is_taken;      /* It has left its queue, and fl__outbox_release() follows. */
+    bool is_released;
+};
+
+struct fl__pack_queue {
+    struct fl__pack *first, *last;
+    uint32_t sent_count;
+    bool has_failed; /* See O4. */
+    fl_time_us retry_at;
+    int error; /* Why the last attempt was refused; FL_OK: it was not. */
+};
+
+/* Zero it, and set size_max and version. */
+struct fl__outbox {
+    struct fl__pack_queue writes, reads;
+    uint64_t size, size_max; /* Bytes of all packs. */
+    uint64_t next_number;
+    fl_time_us deadline; /* No open call has an earlier one; 0: look at once. */
+    int node_error;      /* Why nothing is sent now, if the node is the cause; else FL_OK. */
+    int closed_error;    /* Not FL_OK: all calls fail with it. */
+    uint64_t nonce;      /* Of this process. */
+    uint32_t version;    /* The application's. */
+    fl_index session;    /* 0: none is registered. */
+    fl_index previous;   /* The session that a registration must replace. */
+    struct fl_request registration;
+    uint8_t registration_bytes[FL__PACK_HEAD_SIZE];
+};
+
+/* What the engine's thread passes to fl_node_propose(), or to fl_node_read() if `data` is NULL. */
+struct fl__attempt {
+    struct fl_request *request;
+    const void *data;
+    size_t size;
+};
+
+/* Copies a call. Errors: FL_EFULL, FL_ENOMEM, and closed_error. */
+FL_MUST_USE int fl__outbox_add(struct fl__outbox *outbox, bool is_read, const void *data, size_t size,
+                               struct fl__call call);
+
+/* False: nothing can be sent now. Otherwise fl__outbox_answer() must follow. */
+bool fl__outbox_next_attempt(struct fl__outbox *outbox, fl_time_us now, struct fl__attempt *out);
+/* FL_OK: the entry was applied, or the read is confirmed. Returns a confirmed read, which is taken. */
+struct fl__pack *fl__outbox_answer(struct fl__outbox *outbox, struct fl_request *request, int outcome,
+                                   fl_time_us now);
+/* Whether something waits for a retry or for the node, so that time alone may let it be sent. */
+bool fl__outbox_is_stalled(const struct fl__outbox *outbox);
+
+/* Compares the outbox with the table after an entry or a snapshot. Returns the next pack that the session
+ * has applied or skipped, which is taken; NULL: there is none. */
+struct fl__pack *fl__outbox_take_applied(struct fl__outbox *outbox, const struct fl__sessions *sessions,
+                                         fl_id self);
+/* Without the lock: these end the calls of a taken pack. */
+void fl__pack_deliver(const struct fl__pack *pack, const struct fl__pack_record *record);
+void fl__pack_query(const struct fl__pack *pack, const struct fl_application *application);
+void fl__outbox_release(struct fl__outbox *outbox, struct fl__pack *pack);
+
+/* Ends up to `count_max` calls whose time has come, and returns how many. The caller calls their `done`. */
+uint32_t fl__outbox_expire(struct fl__outbox *outbox, fl_time_us now, struct fl__call *out,
+                           uint32_t count_max);
+/* Refuses new calls with this error, and makes all open ones expire. The node must have answered all. */
+void fl__outbox_close(struct fl__outbox *outbox, int error);
+
+#endif

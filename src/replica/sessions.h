@@ -1,0 +1,58 @@
+/* sessions.h - the replicated table of client sessions, which applies each pack at most once, and in order.
+ *
+ * Each member has at most one session. Its id is the index of the entry that registered it.
+ *
+ *   S1  A pack is applied only in the session that it names, and only if its number is the session's `next`.
+ *   S2  `next` never falls. It passes a pack that was not applied only if the client has closed that pack.
+ *   S3  A registration replaces only the session that it names. So a repeated or late one changes nothing.
+ *   S4  The table depends on the log alone, except for results: any of them may be dropped. */
+#ifndef FL_REPLICA_SESSIONS_H
+#define FL_REPLICA_SESSIONS_H
+
+#include "base/pack_format.h"
+#include "replica/stream.h"
+
+#define FL__SESSIONS_MAX (2 * FL_MEMBERS_MAX)
+#define FL__SESSION_RESULTS_MAX ((size_t)16 << 20) /* Bytes of results that one session keeps. */
+
+struct fl__pack_record {
+    struct fl__buffer results; /* Of the commands that were not canceled; empty if they are dropped. */
+    bool is_skipped;           /* An operator has skipped the entry. */
+};
+
+struct fl__session {
+    fl_id member;
+    fl_index id;
+    uint64_t nonce; /* Of the process that registered it. */
+    uint32_t version;
+    uint64_t floor, next; /* The packs from `floor` to before `next` have a record. */
+    size_t results_size;
+    struct fl__pack_record records[FL__PACK_WINDOW]; /* By the pack's number, modulo the window. */
+};
+
+/* All zero: the table is empty. */
+struct fl__sessions {
+    fl_index applied; /* The last entry. */
+    uint32_t count;
+    struct fl__session list[FL__SESSIONS_MAX]; /* The oldest first. */
+};
+
+void fl__sessions_clear(struct fl__sessions *sessions);
+/* NULL: the member has no session. */
+const struct fl__session *fl__sessions_find(const struct fl__sessions *sessions, fl_id member);
+
+/* Applies an entry. `bytes` is its command, which fl__pack_count() has accepted, or empty; entry->data is
+ * NULL if that command is skipped. The results of the member `self` are kept whatever their size, until
+ * fl__sessions_trim(). */
+void fl__sessions_apply(struct fl__sessions *sessions, const struct fl_application *application,
+                        const struct fl_entry *entry, struct fl_io_buffer bytes, fl_id self);
+/* Drops the oldest results of each session that has too many. */
+void fl__sessions_trim(struct fl__sessions *sessions);
+/* Ends the sessions of all but these members. */
+void fl__sessions_retain(struct fl__sessions *sessions, const fl_id *members, uint32_t count);
+
+void fl__sessions_save(const struct fl__sessions *sessions, struct fl__buffer *out);
+/* Replaces the table. Errors: FL_EVERSION (the bytes are no table of this version), FL_ENOMEM. */
+FL_MUST_USE int fl__sessions_load(struct fl__sessions *sessions, struct fl_input *in);
+
+#endif

@@ -1,0 +1,54 @@
+/* stream.c - struct fl_output and struct fl_input: see stream.h. */
+#include "replica/stream.h"
+
+#include <string.h>
+
+bool fl_output_write(struct fl_output *out, const void *data, size_t size)
+{
+    fl_require(out && (data || size == 0), "`out` and `data` must not be NULL");
+    const uint8_t *bytes = data;
+    while (!out->bytes.failed && size > out->size_max - out->bytes.size) {
+        const size_t part = out->flush ? out->size_max - out->bytes.size : 0;
+        fl__buffer_put(&out->bytes, bytes, part);
+        out->bytes.failed |= !out->flush || out->bytes.failed || !out->flush(out->context);
+        bytes += part;
+        size -= part;
+    }
+    if (size > 0)
+        fl__buffer_put(&out->bytes, bytes, size);
+    return !out->bytes.failed;
+}
+
+size_t fl_input_read(struct fl_input *in, void *data, size_t size)
+{
+    fl_require(in && (data || size == 0), "`in` and `data` must not be NULL");
+    size_t done = 0;
+    while (done < size && (in->left > 0 || (in->refill && in->refill(in->context)))) {
+        const size_t part = size - done < in->left ? size - done : in->left;
+        memcpy((uint8_t *)data + done, in->at, part);
+        in->at += part;
+        in->left -= part;
+        done += part;
+    }
+    return done;
+}
+
+size_t fl__result_begin(struct fl_output *results)
+{
+    (void)fl_output_write(results, "\0\0\0", 4);
+    return results->bytes.size;
+}
+
+void fl__result_end(struct fl_output *results, size_t begin)
+{
+    if (!results->bytes.failed)
+        fl__store32(results->bytes.data + begin - 4, (uint32_t)(results->bytes.size - begin));
+}
+
+struct fl_io_buffer fl__result_next(struct fl__cursor *results)
+{
+    const uint8_t *prefix = fl__cursor_bytes(results, 4);
+    const size_t size = prefix ? fl__load32(prefix) : 0;
+    const uint8_t *data = fl__cursor_bytes(results, size);
+    return (struct fl_io_buffer){data, data ? size : 0};
+}

@@ -1,0 +1,32 @@
+/* stream.h - struct fl_output and struct fl_input, through which an application gives and takes bytes. */
+#ifndef FL_REPLICA_STREAM_H
+#define FL_REPLICA_STREAM_H
+
+#include <fairlead/replica.h>
+
+#include "log/log.h"
+
+struct fl_output {
+    struct fl__buffer bytes; /* `failed` stays set after the first write that was not taken. */
+    size_t size_max;
+    /* Empties `bytes` when they have reached size_max, and more come. NULL or false: the output fails. */
+    bool (*flush)(void *context);
+    void *context;
+};
+
+struct fl_input {
+    const uint8_t *at;
+    size_t left;
+    /* Sets the two above when `left` is 0. NULL or false: the input has ended. */
+    bool (*refill)(void *context);
+    void *context;
+};
+
+/* Results are stored one after the other, each with its size in four bytes before it. */
+#define FL__RESULTS_SIZE_MAX ((size_t)INT32_MAX)
+size_t fl__result_begin(struct fl_output *results);
+void fl__result_end(struct fl_output *results, size_t begin);
+/* The next result; `data` is NULL if there is none. */
+struct fl_io_buffer fl__result_next(struct fl__cursor *results);
+
+#endif

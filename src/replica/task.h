@@ -1,0 +1,17 @@
+/* task.h - a piece of work for the thread that runs the application's callbacks. */
+#ifndef FL_REPLICA_TASK_H
+#define FL_REPLICA_TASK_H
+
+#include <stdbool.h>
+
+struct fl__dispatcher;
+
+struct fl__task {
+    struct fl__task *next;
+    void *owner;
+    /* With the lock. While it returns false, later tasks wait too. NULL: the task is always ready. */
+    bool (*is_ready)(const struct fl__dispatcher *dispatcher, const void *owner);
+    void (*run)(struct fl__dispatcher *dispatcher, void *owner); /* Without the lock. */
+};
+
+#endif

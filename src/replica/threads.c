@@ -1,0 +1,340 @@
+/* threads.c - runs the actors of a dispatcher on threads: see threads.h.
+ *
+ * The engine's thread owns the node from its opening to its close, and then waits for the applier. */
+#include "replica/threads.h"
+
+#include "io/engine.h"
+#include "replica/transfer.h"
+
+#include <poll.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <time.h>
+#include <unistd.h>
+
+#define STACK_SIZE ((size_t)8 << 20) /* As for a main thread. The default of musl is 128 KiB. */
+
+/* ---------------------------------------------------------------------------------------------- the driver */
+
+fl_time_us fl__replica_now(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return (fl_time_us)now.tv_sec * 1000000 + (fl_time_us)now.tv_nsec / 1000;
+}
+
+void fl__replica_condition_init(pthread_cond_t *condition)
+{
+    pthread_condattr_t attributes;
+    pthread_condattr_init(&attributes);
+    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
+    pthread_cond_init(condition, &attributes);
+    pthread_condattr_destroy(&attributes);
+}
+
+void fl__replica_condition_wait(pthread_cond_t *condition, pthread_mutex_t *lock, fl_time_us until)
+{
+    const struct timespec at = {.tv_sec = (time_t)(until / 1000000),
+                                .tv_nsec = (long)(until % 1000000) * 1000};
+    if (until / 1000000 > INT32_MAX)
+        pthread_cond_wait(condition, lock);
+    else
+        pthread_cond_timedwait(condition, lock, &at);
+}
+
+static struct fl_replica *replica_of(struct fl__driver *driver)
+{
+    return (struct fl_replica *)(void *)((char *)driver - offsetof(struct fl_replica, driver));
+}
+
+static void on_lock(struct fl__driver *driver)
+{
+    pthread_mutex_lock(&replica_of(driver)->lock);
+}
+
+static void on_unlock(struct fl__driver *driver)
+{
+    pthread_mutex_unlock(&replica_of(driver)->lock);
+}
+
+static fl_time_us on_now(struct fl__driver *driver)
+{
+    (void)driver;
+    return fl__replica_now();
+}
+
+static void on_wait(struct fl__driver *driver, enum fl__actor actor, fl_time_us until)
+{
+    struct fl_replica *replica = replica_of(driver);
+    fl__replica_condition_wait(&replica->wakes[actor], &replica->lock, until);
+}
+
+static void on_timer(struct fl_io_op *op);
+
+static void turn(void *context)
+{
+    struct fl_replica *replica = context;
+    struct fl__dispatcher *dispatcher = &replica->dispatcher;
+    struct fl_io *io = replica->io;
+    const fl_time_us idle_us = fl__dispatcher_turn(dispatcher);
+    if (idle_us != UINT64_MAX && !replica->is_timer_set) {
+        replica->is_timer_set = true;
+        replica->timer = (struct fl_io_op){.done = on_timer, .owner = replica};
+        io->vtable->timer(io, &replica->timer, io->vtable->now(io) + idle_us);
+    }
+    if (replica->crashes.file < 0)
+        return;
+    pthread_mutex_lock(&replica->lock);
+    const bool has_replayed = dispatcher->outbox.session != 0 && dispatcher->batch_count == 0;
+    pthread_mutex_unlock(&replica->lock);
+    if (has_replayed)
+        fl__replica_crash_file_close(&replica->crashes);
+    else
+        fl__replica_crash_file_update(&replica->crashes);
+}
+
+static void on_timer(struct fl_io_op *op)
+{
+    struct fl_replica *replica = op->owner;
+    replica->is_timer_set = false;
+    turn(replica);
+}
+
+static void on_wake(struct fl__driver *driver, enum fl__actor actor)
+{
+    struct fl_replica *replica = replica_of(driver);
+    if (actor != FL__ENGINE)
+        pthread_cond_signal(&replica->wakes[actor]);
+    else
+        while (fl_io_uv_post(replica->io, turn, replica) != FL_OK) /* It needs a few bytes of memory. */
+            usleep(1000);
+}
+
+/* ------------------------------------------------------------------------------- the application's threads */
+
+static void set_phase(struct fl_replica *replica, enum fl__replica_phase phase)
+{
+    pthread_mutex_lock(&replica->lock);
+    replica->phase = phase;
+    replica->has_opened |= phase == FL__REPLICA_OPEN;
+    for (int actor = 0; actor < FL__ACTORS; actor++)
+        pthread_cond_broadcast(&replica->wakes[actor]);
+    pthread_mutex_unlock(&replica->lock);
+}
+
+static void *run_applier(void *context)
+{
+    struct fl_replica *replica = context;
+    pthread_mutex_lock(&replica->lock);
+    for (;;) {
+        if (fl__dispatcher_work(&replica->dispatcher))
+            continue;
+        if (replica->phase == FL__REPLICA_CLOSED && !replica->dispatcher.view)
+            break;
+        on_wait(&replica->driver, FL__APPLIER, replica->dispatcher.outbox.deadline);
+    }
+    pthread_mutex_unlock(&replica->lock);
+    set_phase(replica, FL__REPLICA_DRAINED);
+    return NULL;
+}
+
+static void *run_saver(void *context)
+{
+    struct fl_replica *replica = context;
+    pthread_mutex_lock(&replica->lock);
+    while (replica->phase < FL__REPLICA_DRAINED)
+        if (!fl__transfer_save_view(&replica->dispatcher))
+            on_wait(&replica->driver, FL__SAVER, UINT64_MAX);
+    pthread_mutex_unlock(&replica->lock);
+    return NULL;
+}
+
+/* ------------------------------------------------------------------------------------- the engine's thread */
+
+static void on_waits(void *state)
+{
+    set_phase(state, FL__REPLICA_OPEN);
+}
+
+static int on_opened(void *state, struct fl_node *node, struct fl_error_report *report)
+{
+    struct fl_replica *replica = state;
+    (void)node, (void)report;
+    fl__replica_crash_file_open(&replica->crashes, replica->node_options.directory);
+    return FL_OK;
+}
+
+/* The batches of the closed node must end before the next node hands out any. */
+static void on_starts_over(void *state)
+{
+    struct fl_replica *replica = state;
+    for (; replica->dispatcher.batch_count > 0; usleep(1000))
+        turn(replica);
+}
+
+static void on_batch(void *state, struct fl_batch *batch)
+{
+    struct fl_replica *replica = state;
+    fl__replica_crash_file_update(&replica->crashes);
+    fl__dispatcher_machine(&replica->dispatcher).apply_batch(state, batch);
+}
+
+static void on_closed(void *context)
+{
+    *(bool *)context = true;
+}
+
+static void run_until(struct fl_io *io, const bool *flag, bool value)
+{
+    while (*flag != value) {
+        const fl_time_us idle_us = fl_io_uv_turn(io);
+        struct pollfd ready = {.fd = fl_io_uv_fd(io), .events = POLLIN};
+        if (*flag != value)
+            (void)poll(&ready, 1, idle_us < 1000000 ? (int)(idle_us / 1000) : 1000);
+    }
+}
+
+static void serve(struct fl_replica *replica, struct fl_node *node)
+{
+    bool is_closed = false;
+    fl__dispatcher_start(&replica->dispatcher, node);
+    set_phase(replica, FL__REPLICA_OPEN);
+    fl_io_uv_run(replica->io);
+    replica->dispatcher.node = NULL;
+    fl_node_close(node, on_closed, &is_closed);
+    run_until(replica->io, &is_closed, true);
+    run_until(replica->io, &replica->is_timer_set, false);
+}
+
+static void end_threads(struct fl_replica *replica, int error)
+{
+    fl__dispatcher_close(&replica->dispatcher, error);
+    fl__transfer_cancel_load(&replica->dispatcher);
+    set_phase(replica, FL__REPLICA_CLOSED);
+    (void)fl_io_uv_turn(replica->io); /* Answers the last fl_replica_with_node(). */
+    pthread_mutex_lock(&replica->lock);
+    while (replica->has_thread[FL__APPLIER] && replica->phase != FL__REPLICA_DRAINED)
+        pthread_cond_wait(&replica->wakes[FL__ENGINE], &replica->lock);
+    pthread_mutex_unlock(&replica->lock);
+    fl__dispatcher_release(&replica->dispatcher);
+    fl__replica_crash_file_close(&replica->crashes);
+    set_phase(replica, FL__REPLICA_STOPPED);
+}
+
+static void *run_engine(void *context)
+{
+    struct fl_replica *replica = context;
+    const struct fl_snapshots snapshots = fl__transfer_functions(&replica->dispatcher);
+    struct fl_machine machine = fl__dispatcher_machine(&replica->dispatcher);
+    struct fl_member_options member = replica->member_options;
+    struct fl_node *node;
+    machine.apply_batch = on_batch;
+    member.snapshots = &snapshots;
+    member.opened = on_opened;
+    member.starts_over = on_starts_over;
+    member.waits = on_waits;
+    pthread_mutex_lock(&replica->lock); /* Until then, `threads` is not complete. */
+    pthread_mutex_unlock(&replica->lock);
+    const int result =
+        fl_member_open(&node, replica->io, &replica->node_options, &member, &machine, &replica->report);
+    const bool has_failed = result != FL_OK && result != FL_ESTOPPED;
+    if (result == FL_OK)
+        serve(replica, node);
+    else if (has_failed && replica->has_opened)
+        fl__say(&replica->dispatcher.log, FL_LOG_ERROR, "is out of service: %s", replica->report.text);
+    end_threads(replica, has_failed ? FL_EDAMAGED : FL_ESTOPPED);
+    return NULL;
+}
+
+/* ------------------------------------------------------------------------------------- starting and ending */
+
+/* The new thread takes no signals but faults, so the program's handlers run on its own threads. */
+static bool start_thread(struct fl_replica *replica, enum fl__actor actor, void *(*run)(void *context),
+                         const char *name)
+{
+    pthread_attr_t attributes;
+    const sigset_t before = fl__thread_block_signals();
+    pthread_attr_init(&attributes);
+    pthread_attr_setstacksize(&attributes, STACK_SIZE);
+    replica->has_thread[actor] = pthread_create(&replica->threads[actor], &attributes, run, replica) == 0;
+    pthread_attr_destroy(&attributes);
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    if (replica->has_thread[actor])
+        (void)pthread_setname_np(replica->threads[actor], name);
+    return replica->has_thread[actor];
+}
+
+int fl__replica_threads_start(struct fl_replica *replica)
+{
+    pthread_mutex_lock(&replica->lock);
+    const bool has_started = start_thread(replica, FL__APPLIER, run_applier, "fl-apply") &&
+                             (!replica->dispatcher.application.take_view ||
+                              start_thread(replica, FL__SAVER, run_saver, "fl-save")) &&
+                             start_thread(replica, FL__ENGINE, run_engine, "fl-node");
+    while (has_started && replica->phase == FL__REPLICA_OPENING)
+        pthread_cond_wait(&replica->wakes[FL__ENGINE], &replica->lock);
+    const bool is_open = replica->has_opened;
+    pthread_mutex_unlock(&replica->lock);
+    if (has_started)
+        return is_open ? FL_OK : replica->report.error;
+    end_threads(replica, FL_ESTOPPED);
+    return fl__report(&replica->report, FL_ENOMEM,
+                      "cannot start a thread\n  do     raise the limit on threads (ulimit -u), or on memory");
+}
+
+void fl_replica_stop(struct fl_replica *replica)
+{
+    if (!replica || fl__replica_is_forked(replica) || !replica->has_thread[FL__ENGINE])
+        return;
+    fl_io_uv_stop(replica->io);
+    if (fl__replica_is_in_callback(replica))
+        return;
+    pthread_mutex_lock(&replica->lock);
+    while (replica->phase != FL__REPLICA_STOPPED)
+        pthread_cond_wait(&replica->wakes[FL__ENGINE], &replica->lock);
+    pthread_mutex_unlock(&replica->lock);
+}
+
+void fl__replica_threads_init(struct fl_replica *replica)
+{
+    replica->driver = (struct fl__driver){on_lock, on_unlock, on_now, on_wake, on_wait};
+    replica->crashes.file = -1;
+    pthread_mutex_init(&replica->lock, NULL);
+    for (int actor = 0; actor < FL__ACTORS; actor++)
+        fl__replica_condition_init(&replica->wakes[actor]);
+    replica->process = getpid();
+    uint8_t *page = mmap(NULL, 1, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    if (page != MAP_FAILED && madvise(page, 1, MADV_WIPEONFORK) == 0)
+        *(replica->parent_mark = page) = 1;
+    else if (page != MAP_FAILED)
+        munmap(page, 1);
+}
+
+void fl__replica_threads_release(struct fl_replica *replica)
+{
+    for (int actor = 0; actor < FL__ACTORS; actor++)
+        if (replica->has_thread[actor]) /* Not earlier: a new thread could get its id. */
+            pthread_join(replica->threads[actor], NULL);
+    if (replica->parent_mark)
+        munmap(replica->parent_mark, 1);
+    for (int actor = 0; actor < FL__ACTORS; actor++)
+        pthread_cond_destroy(&replica->wakes[actor]);
+    pthread_mutex_destroy(&replica->lock);
+}
+
+bool fl__replica_is_on(const struct fl_replica *replica, enum fl__actor actor)
+{
+    return replica->has_thread[actor] && pthread_equal(replica->threads[actor], pthread_self());
+}
+
+bool fl__replica_is_in_callback(const struct fl_replica *replica)
+{
+    return fl__replica_is_on(replica, FL__ENGINE) || fl__replica_is_on(replica, FL__APPLIER) ||
+           fl__replica_is_on(replica, FL__SAVER);
+}
+
+/* getpid() is a system call, which would cost more than the rest of fl_replica_submit(). */
+bool fl__replica_is_forked(const struct fl_replica *replica)
+{
+    return replica->parent_mark ? *replica->parent_mark == 0 : replica->process != getpid();
+}

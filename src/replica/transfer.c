@@ -1,0 +1,343 @@
+/* transfer.c - streams snapshots between the node and the application: see transfer.h.
+ *
+ * A producer appends bytes to a shared buffer of a few MiB, and the consumer exchanges that buffer for its
+ * own empty one. When the application has to wait for the other side it blocks, and the node gets
+ * FL_EBUSY. */
+#include "replica/transfer.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <xxhash.h>
+
+#define SHARED_SIZE_MAX ((size_t)4 << 20)
+#define BLOCK_SIZE ((size_t)64 << 10) /* The checksum of a canonical state depends on it. */
+
+struct fl__transfer {
+    struct fl__task task;
+    struct fl__dispatcher *dispatcher;
+    struct fl__buffer own; /* The consumer's. */
+    struct fl_input input; /* What is left of `own`. */
+    struct fl_output output;
+    void *view;
+    uint64_t checksum;
+
+    /* Under the lock. */
+    struct fl__buffer shared;
+    enum fl__actor actor; /* That runs the callback. */
+    uint32_t references;  /* The node's, and the applier's. */
+    bool is_complete;     /* The node has given the last bytes of a load. */
+    bool is_canceled;     /* The node has lost interest. */
+    int result;           /* Of the callback; FL_EBUSY until it has returned. */
+};
+
+static void lock(const struct fl__dispatcher *dispatcher)
+{
+    dispatcher->driver->lock(dispatcher->driver);
+}
+
+static void unlock(const struct fl__dispatcher *dispatcher)
+{
+    dispatcher->driver->unlock(dispatcher->driver);
+}
+
+static void unlock_and_wake(const struct fl__dispatcher *dispatcher, enum fl__actor actor)
+{
+    unlock(dispatcher);
+    dispatcher->driver->wake(dispatcher->driver, actor);
+}
+
+static struct fl__transfer *begin(struct fl__dispatcher *dispatcher, struct fl__task task)
+{
+    struct fl__transfer *transfer = malloc(sizeof *transfer);
+    if (!transfer)
+        return NULL;
+    *transfer = (struct fl__transfer){
+        .task = task, .dispatcher = dispatcher, .actor = FL__APPLIER, .references = 2, .result = FL_EBUSY};
+    transfer->task.owner = transfer;
+    lock(dispatcher);
+    fl__dispatcher_push(dispatcher, &transfer->task, false);
+    unlock_and_wake(dispatcher, FL__APPLIER);
+    return transfer;
+}
+
+/* Each side calls this once. */
+static void leave(struct fl__transfer *transfer, bool is_node)
+{
+    const struct fl__dispatcher *dispatcher = transfer->dispatcher;
+    lock(dispatcher);
+    transfer->is_canceled |= is_node;
+    if (--transfer->references > 0) {
+        unlock_and_wake(dispatcher, transfer->actor);
+        return;
+    }
+    unlock(dispatcher);
+    fl__buffer_release(&transfer->own);
+    fl__buffer_release(&transfer->shared);
+    free(transfer);
+}
+
+static void set_result(struct fl__transfer *transfer, int result)
+{
+    lock(transfer->dispatcher);
+    transfer->result = result;
+    unlock(transfer->dispatcher);
+}
+
+static bool is_full(const struct fl__transfer *transfer)
+{
+    return transfer->dispatcher->driver->wait && transfer->shared.size >= SHARED_SIZE_MAX;
+}
+
+/* With the lock: the consumer takes the shared bytes. */
+static void exchange(struct fl__transfer *transfer)
+{
+    const struct fl__buffer filled = transfer->shared;
+    transfer->shared = transfer->own;
+    transfer->shared.size = 0;
+    transfer->own = filled;
+    transfer->input.at = filled.data;
+    transfer->input.left = filled.size;
+}
+
+static bool has_no_view(const struct fl__dispatcher *dispatcher, const void *owner)
+{
+    (void)owner;
+    return !dispatcher->view;
+}
+
+/* -------------------------------------------------------------------------------------------------- saving */
+
+static bool flush(void *context)
+{
+    struct fl__transfer *transfer = context;
+    struct fl__dispatcher *dispatcher = transfer->dispatcher;
+    struct fl__buffer *block = &transfer->output.bytes;
+    if (dispatcher->application.is_canonical)
+        transfer->checksum = XXH3_64bits_withSeed(block->data, block->size, transfer->checksum);
+    lock(dispatcher);
+    while (is_full(transfer) && !transfer->is_canceled)
+        fl__dispatcher_wait(dispatcher, transfer->actor);
+    if (!transfer->is_canceled && block->size > 0)
+        fl__buffer_put(&transfer->shared, block->data, block->size);
+    const bool is_taken = !transfer->is_canceled && !transfer->shared.failed;
+    unlock(dispatcher);
+    block->size = 0;
+    return is_taken;
+}
+
+static void save_state(struct fl__transfer *transfer, void *state)
+{
+    const struct fl_application *application = &transfer->dispatcher->application;
+    struct fl_output *output = &transfer->output;
+    *output = (struct fl_output){.size_max = BLOCK_SIZE, .flush = flush, .context = transfer};
+    const bool is_saved = application->save(state, output);
+    const bool is_taken = !output->bytes.failed && flush(transfer);
+    fl__buffer_release(&output->bytes);
+    if (is_taken && !is_saved)
+        fl__say(&transfer->dispatcher->log, FL_LOG_WARN, "cannot take a snapshot: save() returned false");
+    if (is_taken && is_saved && application->checksum)
+        transfer->checksum = application->checksum(state);
+    set_result(transfer, !is_taken ? FL_ENOMEM : is_saved ? FL_OK : FL_ECANCELED);
+}
+
+static void run_release(struct fl__dispatcher *dispatcher, void *owner)
+{
+    struct fl__transfer *transfer = owner;
+    dispatcher->application.release_view(dispatcher->application.state, transfer->view);
+    lock(dispatcher);
+    dispatcher->view = NULL;
+    unlock(dispatcher);
+    leave(transfer, false);
+}
+
+bool fl__transfer_save_view(struct fl__dispatcher *dispatcher)
+{
+    struct fl__transfer *transfer = dispatcher->view;
+    if (!transfer || transfer->result != FL_EBUSY)
+        return false;
+    unlock(dispatcher);
+    save_state(transfer, transfer->view);
+    lock(dispatcher);
+    transfer->task = (struct fl__task){.owner = transfer, .run = run_release};
+    fl__dispatcher_push(dispatcher, &transfer->task, true); /* The first task may wait for this one. */
+    unlock_and_wake(dispatcher, FL__APPLIER);
+    lock(dispatcher);
+    return true;
+}
+
+static void run_save(struct fl__dispatcher *dispatcher, void *owner)
+{
+    const struct fl_application *application = &dispatcher->application;
+    struct fl__transfer *transfer = owner;
+    struct fl__buffer table = {0};
+    fl__sessions_save(&dispatcher->sessions, &table);
+    if (!table.failed && application->take_view)
+        transfer->view = application->take_view(application->state);
+    lock(dispatcher);
+    fl__buffer_release(&transfer->shared);
+    transfer->shared = table;
+    if (transfer->view) {
+        transfer->actor = FL__SAVER;
+        dispatcher->view = transfer;
+        unlock_and_wake(dispatcher, FL__SAVER);
+        return;
+    }
+    unlock(dispatcher);
+    if (table.failed) {
+        set_result(transfer, FL_ENOMEM);
+    } else if (application->take_view) {
+        fl__say(&dispatcher->log, FL_LOG_WARN, "cannot take a snapshot: take_view() returned NULL");
+        set_result(transfer, FL_ECANCELED);
+    } else {
+        save_state(transfer, application->state);
+    }
+    leave(transfer, false);
+}
+
+static void *on_take(void *state)
+{
+    return begin(state, (struct fl__task){.is_ready = has_no_view, .run = run_save});
+}
+
+static int64_t on_read(void *state, void *picture, void *out, size_t size)
+{
+    struct fl__dispatcher *dispatcher = state;
+    struct fl__transfer *transfer = picture;
+    if (transfer->input.left > 0)
+        return (int64_t)fl_input_read(&transfer->input, out, size);
+    lock(dispatcher);
+    const int result = transfer->shared.failed ? FL_ENOMEM : transfer->result;
+    if (transfer->shared.size == 0 || (result != FL_OK && result != FL_EBUSY)) {
+        unlock(dispatcher);
+        return result;
+    }
+    exchange(transfer);
+    unlock_and_wake(dispatcher, transfer->actor);
+    return (int64_t)fl_input_read(&transfer->input, out, size);
+}
+
+static uint64_t on_checksum(void *state, void *picture, uint64_t *version)
+{
+    *version = ((const struct fl__dispatcher *)state)->application.version;
+    return ((const struct fl__transfer *)picture)->checksum;
+}
+
+static void on_release(void *state, void *picture)
+{
+    (void)state;
+    leave(picture, true);
+}
+
+/* Without a view, commands wait until the save has ended. */
+static bool on_is_urgent(void *state, void *picture)
+{
+    (void)picture;
+    return !((const struct fl__dispatcher *)state)->application.take_view;
+}
+
+/* ------------------------------------------------------------------------------------------------- loading */
+
+/* The node may apply entries right after it has asked for this, so a failure could not be reported. */
+static void run_reset(struct fl__dispatcher *dispatcher, void *owner)
+{
+    struct fl_input in = {.at = dispatcher->empty_state.data, .left = dispatcher->empty_state.size};
+    fl__sessions_clear(&dispatcher->sessions);
+    if (!dispatcher->application.load(dispatcher->application.state, &in))
+        fl_panic("struct fl_application", 0, "load() returned false for the empty state");
+    leave(owner, false);
+}
+
+static bool refill(void *context)
+{
+    struct fl__transfer *transfer = context;
+    lock(transfer->dispatcher);
+    while (transfer->shared.size == 0 && !transfer->is_complete && !transfer->is_canceled)
+        fl__dispatcher_wait(transfer->dispatcher, FL__APPLIER);
+    const bool has_bytes = transfer->shared.size > 0 && !transfer->is_canceled;
+    if (has_bytes)
+        exchange(transfer);
+    unlock(transfer->dispatcher);
+    return has_bytes;
+}
+
+static bool may_load(const struct fl__dispatcher *dispatcher, const void *owner)
+{
+    const struct fl__transfer *transfer = owner;
+    return dispatcher->driver->wait || transfer->is_complete || transfer->is_canceled;
+}
+
+static void run_load(struct fl__dispatcher *dispatcher, void *owner)
+{
+    struct fl__transfer *transfer = owner;
+    struct fl_input *in = &transfer->input;
+    uint8_t rest;
+    *in = (struct fl_input){.refill = refill, .context = transfer};
+    const int result = fl__sessions_load(&dispatcher->sessions, in);
+    const char *why = result == FL_EVERSION ? "no replica of this version of the library wrote it"
+                      : result != FL_OK     ? fl_error_text(result)
+                      : !dispatcher->application.load(dispatcher->application.state, in)
+                          ? "load() returned false"
+                      : fl_input_read(in, &rest, 1) > 0 ? "load() did not read all of it"
+                                                        : NULL;
+    lock(dispatcher);
+    const bool is_canceled = transfer->is_canceled;
+    unlock(dispatcher);
+    if (why && !is_canceled)
+        fl__say(&dispatcher->log, FL_LOG_ERROR, "cannot load a snapshot: %s", why);
+    set_result(transfer, !why ? FL_OK : result != FL_OK ? result : FL_ECANCELED);
+    if (!why && !is_canceled)
+        fl__dispatcher_deliver(dispatcher);
+    leave(transfer, false);
+}
+
+void fl__transfer_cancel_load(struct fl__dispatcher *dispatcher)
+{
+    if (dispatcher->loading)
+        leave(dispatcher->loading, true);
+    dispatcher->loading = NULL;
+}
+
+static int reset(struct fl__dispatcher *dispatcher)
+{
+    fl__transfer_cancel_load(dispatcher);
+    struct fl__transfer *transfer =
+        begin(dispatcher, (struct fl__task){.is_ready = has_no_view, .run = run_reset});
+    if (transfer)
+        leave(transfer, true);
+    return transfer ? FL_OK : FL_ENOMEM;
+}
+
+static int on_load(void *state, const void *data, size_t size)
+{
+    struct fl__dispatcher *dispatcher = state;
+    if (!data)
+        return reset(dispatcher);
+    if (!dispatcher->loading)
+        dispatcher->loading = begin(dispatcher, (struct fl__task){.is_ready = may_load, .run = run_load});
+    struct fl__transfer *transfer = dispatcher->loading;
+    if (!transfer)
+        return FL_ENOMEM;
+    lock(dispatcher);
+    int result = transfer->result;
+    transfer->is_complete |= size == 0;
+    if (result == FL_EBUSY && size > 0 && !is_full(transfer)) {
+        fl__buffer_put(&transfer->shared, data, size);
+        result = transfer->shared.failed ? FL_ENOMEM : FL_OK;
+    }
+    unlock_and_wake(dispatcher, FL__APPLIER);
+    if (result != FL_EBUSY && (result != FL_OK || size == 0))
+        fl__transfer_cancel_load(dispatcher);
+    return result;
+}
+
+struct fl_snapshots fl__transfer_functions(const struct fl__dispatcher *dispatcher)
+{
+    const bool is_compared = dispatcher->application.checksum || dispatcher->application.is_canonical;
+    return (struct fl_snapshots){.take = on_take,
+                                 .read = on_read,
+                                 .release = on_release,
+                                 .load = on_load,
+                                 .is_urgent = on_is_urgent,
+                                 .varies = true, /* Members may have dropped different results. */
+                                 .checksum = is_compared ? on_checksum : NULL};
+}
