@@ -77,7 +77,7 @@ struct fl_application {
     void *reserved[8];
 };
 
-/* ------------------------------------------------------------------------------------ opening and stopping */
+/* ----------------------------------------------------------------------------------- opening and stopping */
 
 struct fl_replica;
 struct fl__replica_tls;

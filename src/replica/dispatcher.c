@@ -34,7 +34,7 @@ static void unlock_and_wake_engine(struct fl__dispatcher *dispatcher)
         dispatcher->driver->wake(dispatcher->driver, FL__ENGINE);
 }
 
-/* ------------------------------------------------------------------------------------------------- callers */
+/* ------------------------------------------------------------------------------------------------ callers */
 
 static int save_empty_state(struct fl__dispatcher *dispatcher, struct fl_error_report *report)
 {
@@ -100,7 +100,7 @@ int fl__dispatcher_call(struct fl__dispatcher *dispatcher, bool is_read, const v
     return FL_OK;
 }
 
-/* --------------------------------------------------------------------------------------------- the applier */
+/* -------------------------------------------------------------------------------------------- the applier */
 
 void fl__dispatcher_push(struct fl__dispatcher *dispatcher, struct fl__task *task, bool is_urgent)
 {
@@ -206,7 +206,7 @@ void fl__dispatcher_wait(struct fl__dispatcher *dispatcher, enum fl__actor actor
         dispatcher->driver->wait(dispatcher->driver, actor, dispatcher->outbox.deadline);
 }
 
-/* ---------------------------------------------------------------------------------------------- the engine */
+/* --------------------------------------------------------------------------------------------- the engine */
 
 static struct fl__batch_task *batch_at(struct fl__dispatcher *dispatcher, uint32_t place)
 {

@@ -7,7 +7,7 @@
 #define PACK_SIZE_MAX ((size_t)64 << 10) /* A larger command has a pack of its own. */
 #define RETRY_PAUSE_US 10000u
 
-/* --------------------------------------------------------------------------------------------------- packs */
+/* -------------------------------------------------------------------------------------------------- packs */
 
 static struct fl__pack_queue *queue_of(struct fl__outbox *outbox, bool is_read)
 {
@@ -99,7 +99,7 @@ int fl__outbox_add(struct fl__outbox *outbox, bool is_read, const void *data, si
     return FL_OK;
 }
 
-/* ------------------------------------------------------------------------------------------------ attempts */
+/* ----------------------------------------------------------------------------------------------- attempts */
 
 static bool may_send(struct fl__pack_queue *queue, fl_time_us now)
 {
@@ -214,7 +214,7 @@ bool fl__outbox_is_stalled(const struct fl__outbox *outbox)
     return outbox->writes.has_failed || outbox->reads.has_failed;
 }
 
-/* ------------------------------------------------------------------------------------------------- results */
+/* ------------------------------------------------------------------------------------------------ results */
 
 /* The packs of a session that has ended must not move to another one, which could apply them again. */
 static void follow_session(struct fl__outbox *outbox, const struct fl__session *session)
@@ -278,7 +278,7 @@ void fl__pack_query(const struct fl__pack *pack, const struct fl_application *ap
     fl__buffer_release(&result.bytes);
 }
 
-/* ----------------------------------------------------------------------------------------------- deadlines */
+/* ---------------------------------------------------------------------------------------------- deadlines */
 
 static int outcome_at_deadline(struct fl__outbox *outbox, const struct fl__pack *pack)
 {

@@ -12,7 +12,7 @@
 
 #define MAGIC_AND_VERSION 0x015352f1u
 
-/* ------------------------------------------------------------------------------------------------ the table */
+/* ---------------------------------------------------------------------------------------------- the table */
 
 static struct fl__pack_record *record_of(struct fl__session *session, uint64_t number)
 {
@@ -82,7 +82,7 @@ void fl__sessions_retain(struct fl__sessions *sessions, const fl_id *members, ui
     }
 }
 
-/* ------------------------------------------------------------------------------------------------ applying */
+/* ----------------------------------------------------------------------------------------------- applying */
 
 /* Only restores that no configuration has followed can fill the table, with sessions of former clusters. */
 static void register_session(struct fl__sessions *sessions, const struct fl_entry *entry,
@@ -149,7 +149,7 @@ void fl__sessions_apply(struct fl__sessions *sessions, const struct fl_applicati
     session->results_size += record->results.size;
 }
 
-/* ----------------------------------------------------------------------------------------------- snapshots */
+/* ---------------------------------------------------------------------------------------------- snapshots */
 
 void fl__sessions_save(const struct fl__sessions *sessions, struct fl__buffer *out)
 {

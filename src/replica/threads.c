@@ -14,7 +14,7 @@
 
 #define STACK_SIZE ((size_t)8 << 20) /* As for a main thread. The default of musl is 128 KiB. */
 
-/* ---------------------------------------------------------------------------------------------- the driver */
+/* --------------------------------------------------------------------------------------------- the driver */
 
 fl_time_us fl__replica_now(void)
 {
@@ -110,7 +110,7 @@ static void on_wake(struct fl__driver *driver, enum fl__actor actor)
             usleep(1000);
 }
 
-/* ------------------------------------------------------------------------------- the application's threads */
+/* ------------------------------------------------------------------------------ the application's threads */
 
 static void set_phase(struct fl_replica *replica, enum fl__replica_phase phase)
 {
@@ -149,7 +149,7 @@ static void *run_saver(void *context)
     return NULL;
 }
 
-/* ------------------------------------------------------------------------------------- the engine's thread */
+/* ------------------------------------------------------------------------------------ the engine's thread */
 
 static void on_waits(void *state)
 {
@@ -246,7 +246,7 @@ static void *run_engine(void *context)
     return NULL;
 }
 
-/* ------------------------------------------------------------------------------------- starting and ending */
+/* ------------------------------------------------------------------------------------ starting and ending */
 
 /* The new thread takes no signals but faults, so the program's handlers run on its own threads. */
 static bool start_thread(struct fl_replica *replica, enum fl__actor actor, void *(*run)(void *context),

@@ -105,7 +105,7 @@ static bool has_no_view(const struct fl__dispatcher *dispatcher, const void *own
     return !dispatcher->view;
 }
 
-/* -------------------------------------------------------------------------------------------------- saving */
+/* ------------------------------------------------------------------------------------------------- saving */
 
 static bool flush(void *context)
 {
@@ -235,7 +235,7 @@ static bool on_is_urgent(void *state, void *picture)
     return !((const struct fl__dispatcher *)state)->application.take_view;
 }
 
-/* ------------------------------------------------------------------------------------------------- loading */
+/* ------------------------------------------------------------------------------------------------ loading */
 
 /* The node may apply entries right after it has asked for this, so a failure could not be reported. */
 static void run_reset(struct fl__dispatcher *dispatcher, void *owner)
