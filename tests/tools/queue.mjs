@@ -95,7 +95,7 @@ async function checkList() {
   rmSync(path('n3'), { recursive: true });
   assert.deepEqual(await send(startNode(3), ['!count']), ['10 jobs']);
 
-  // A second n2, at the address of n3, is refused. When it later finds another cluster at the listed address, it starts over.
+  // A second n2, at the address of n3, is refused. It starts over when the listed node has another cluster.
   const startNamesake = () =>
     start(program, [path('namesake'), '2', ADDRESSES[0], ADDRESSES[2]], { stdin: 'pipe' });
   await finish(nodes[3]);
