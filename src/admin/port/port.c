@@ -41,8 +41,8 @@ struct connection {
     struct fl__reply reply;      /* What is being sent. */
     bool is_sending, is_admitted, is_closing;
     bool has_ended; /* No more input will come. */
-    bool
-        is_over; /* The last reply is written. Input is dropped, because unread input would reset the connection. */
+    /* The last reply is written. Input is dropped, because unread input would reset the connection. */
+    bool is_over;
     char who[WHO_SIZE];
     size_t input_size;
     char input[INPUT_SIZE];
