@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#define ADDRESS "127.0.0.1:9000"
+#define ADDRESS "127.0.0.1:7900"
 
 static void apply(void *state, const struct fl_entry *entry, struct fl_request *request)
 {

@@ -15,8 +15,8 @@
             fail_msg("\"%.900s\" lacks \"%s\"", whole, part);                                                \
     } while (0)
 
-static const char *const addresses[] = {"127.0.0.1:9000", "127.0.0.1:9001", "127.0.0.1:9002",
-                                        "127.0.0.1:9003"};
+static const char *const addresses[] = {"127.0.0.1:7900", "127.0.0.1:7901", "127.0.0.1:7902",
+                                        "127.0.0.1:7903"};
 
 struct rig {
     struct nodes nodes;
@@ -65,8 +65,8 @@ TEST(test_the_status_names_the_application_and_the_admin_ports_and_no_keys)
     const char *status = admin_client_ask(&rig->client, "FAIRLEAD STATUS");
     assert_has(status, "\"application\":\"list\",\"embedded\":true,\"state\":\"memory\"");
     assert_has(status, "\"health\":\"healthy\"");
-    assert_has(status, "\"client\":\"127.0.0.1:9000\"");
-    assert_has(status, "\"client\":\"127.0.0.1:9002\"");
+    assert_has(status, "\"client\":\"127.0.0.1:7900\"");
+    assert_has(status, "\"client\":\"127.0.0.1:7902\"");
     assert_null(strstr(status, "\"keys\""));
     assert_has(admin_client_ask(&rig->client, "FAIRLEAD EVENTS"), "\"event\":\"opened\"");
     nodes_propose(&rig->nodes, rig->follower);
@@ -229,7 +229,7 @@ TEST(test_a_port_beyond_loopback_needs_tls_and_a_failed_opening_frees_it)
     struct nodes nodes;
     nodes_init(&nodes, 2, 1);
     nodes.options.insecure = true;
-    nodes.options.admin = "0.0.0.0:9000";
+    nodes.options.admin = "0.0.0.0:7900";
     assert_int_equal(nodes_open(&nodes, 0), FL_EINVAL);
     assert_has(nodes.hosts[0].report.text, "fl_tls_create()");
     nodes.options.admin = "127.0.0.1:7000"; /* The peer port. */
@@ -344,9 +344,9 @@ TEST(test_a_process_with_groups_gives_a_summary_and_each_group)
     admin_client_open(&client, set->world, addresses[0]);
     assert_has(admin_client_ask(&client, "FAIRLEAD STATUS"), "\"problems\":[],\"groups\":{\"count\":30,");
     assert_has(admin_client_ask(&client, "FAIRLEAD GROUP 7 STATUS"), "\"group\":\"7\"");
-    assert_has(client.received, "\"client\":\"127.0.0.1:9002\"");
+    assert_has(client.received, "\"client\":\"127.0.0.1:7902\"");
     assert_has(admin_client_ask(&client, "FAIRLEAD GROUP 7 FORWARD %s STATUS", set->addresses[2].name),
-               "\"listen\":\"127.0.0.1:9002\"");
+               "\"listen\":\"127.0.0.1:7902\"");
     assert_has(admin_client_ask(&client, "FAIRLEAD GROUP 7 EVENTS"), "\"event\":\"ready\"");
     assert_has(admin_client_ask(&client, "FAIRLEAD GROUP 30 STATUS"), "no open group 30 [FL3029]");
     assert_has(admin_client_ask(&client, "FAIRLEAD GROUP 18446744073709551623 STATUS"), "[FL3029]");

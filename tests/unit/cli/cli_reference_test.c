@@ -126,7 +126,7 @@ static void test_every_code_has_a_page_and_every_page_a_code(void **state)
     (void)state;
     unsigned codes = for_each_code("src/cli/common/cli.h", expect_page), pages = 0;
     assert_true(codes > 20);
-    codes += for_each_code("src/server/state/errors.h", expect_page);
+    codes += for_each_code("src/admin/state/errors.h", expect_page);
     for (const struct fl_explanation *page = fl__explanation_after(0); page != NULL;
          page = fl__explanation_after(page->code))
         pages++;
