@@ -72,7 +72,7 @@ bool fl__pack_next(const uint8_t **at, const uint8_t *end, struct fl__pack_comma
     return true;
 }
 
-int64_t fl__pack_count(const void *data, size_t size)
+int64_t fl__pack_command_count(const void *data, size_t size)
 {
     struct fl__pack_head head;
     struct fl__pack_command command;

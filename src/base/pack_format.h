@@ -62,6 +62,6 @@ bool fl__pack_get_head(const void *data, size_t size, struct fl__pack_head *out)
 /* Reads the command at *at, and moves *at past it. False: it is the end, or the command is malformed. */
 bool fl__pack_next(const uint8_t **at, const uint8_t *end, struct fl__pack_command *out);
 /* Checks the whole entry, and returns how many commands it has that are not canceled. -1: it is malformed. */
-int64_t fl__pack_count(const void *data, size_t size);
+int64_t fl__pack_command_count(const void *data, size_t size);
 
 #endif

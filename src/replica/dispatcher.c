@@ -216,7 +216,7 @@ static struct fl__batch_task *batch_at(struct fl__dispatcher *dispatcher, uint32
 static bool is_readable(const struct fl_batch *batch)
 {
     for (const struct fl_entry *entry = batch->entries; entry < batch->entries + batch->count; entry++)
-        if (entry->data && fl__pack_count(entry->data, entry->size) < 0)
+        if (entry->data && fl__pack_command_count(entry->data, entry->size) < 0)
             return false;
     return true;
 }

@@ -41,9 +41,9 @@ void fl__sessions_clear(struct fl__sessions *sessions);
 /* NULL: the member has no session. */
 const struct fl__session *fl__sessions_find(const struct fl__sessions *sessions, fl_id member);
 
-/* Applies an entry. `bytes` is its command, which fl__pack_count() has accepted, or empty; entry->data is
- * NULL if that command is skipped. The results of the member `self` are kept whatever their size, until
- * fl__sessions_trim(). */
+/* Applies an entry. `bytes` is its command, which fl__pack_command_count() has accepted, or empty;
+ * entry->data is NULL if that command is skipped. The results of the member `self` are kept whatever their
+ * size, until fl__sessions_trim(). */
 void fl__sessions_apply(struct fl__sessions *sessions, const struct fl_application *application,
                         const struct fl_entry *entry, struct fl_io_buffer bytes, fl_id self);
 /* Drops the oldest results of each session that has too many. */
