@@ -8,13 +8,15 @@ struct member {
     struct load load;
     struct fl_node *node;
     struct fl_request *requests;
-    char *command;
+    char *commands;    /* One for each request. */
     bool has_commands; /* A later leader does not measure again. */
 };
 
 static void propose(struct member *member, struct fl_request *request)
 {
-    const int error = fl_node_propose(member->node, request, member->command, member->load.size);
+    char *command = member->commands + (size_t)(request - member->requests) * member->load.size;
+    load_number(&member->load, command);
+    const int error = fl_node_propose(member->node, request, command, member->load.size);
     if (error != FL_OK)
         load_fail(fl_error_text(error));
 }
@@ -26,7 +28,7 @@ static void begin_if_leading(struct member *member)
     if (status.role != FL_LEADER)
         return;
     member->has_commands = true;
-    member->load.began = load_now();
+    load_begin(&member->load);
     for (size_t k = 0; k < member->load.in_flight; k++)
         propose(member, &member->requests[k]);
 }
@@ -35,6 +37,8 @@ static void apply(void *state, const struct fl_entry *entry, struct fl_request *
 {
     struct member *member = state;
     member->has_commands |= entry->data != NULL;
+    if (entry->data)
+        load_apply(&member->load, entry->data, entry->size);
     if (request) {
         load_count(&member->load);
         propose(member, request);
@@ -58,8 +62,8 @@ int main(int count, char **words)
     struct fl_io *io;
     load_start(&member.load, count, words);
     member.requests = calloc(member.load.in_flight, sizeof *member.requests);
-    member.command = calloc(1, member.load.size);
-    if (!member.requests || !member.command ||
+    member.commands = calloc(member.load.in_flight, member.load.size);
+    if (!member.requests || !member.commands ||
         (fl_io_uring_create(&io) != FL_OK && fl_io_uv_create(&io) != FL_OK))
         load_fail("out of memory");
     for (int k = 0; k < MEMBERS; k++) {

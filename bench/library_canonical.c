@@ -1,15 +1,19 @@
 /* library_canonical.c - canonical/raft with its libuv backend, under the load of library_load.h. It takes no
- * snapshots, as bench_library.c takes none. */
+ * snapshots, as bench_library.c takes none. In the mode `packed`, commands share entries of up to 64 KiB,
+ * as those of fairlead/replica.h do. */
 #include "library_load.h"
 
 #include <limits.h>
 #include <raft.h>
 #include <raft/uv.h>
 
+enum { PACK_SIZE_MAX = 64 << 10 };
+
 struct member {
     struct load load;
     struct raft raft;
     struct raft_apply *requests;
+    size_t pack_count; /* Commands in each entry. */
 };
 
 static void check(int error)
@@ -18,9 +22,12 @@ static void check(int error)
         load_fail(raft_strerror(error));
 }
 
-static int apply(struct raft_fsm *machine, const struct raft_buffer *command, void **result)
+static int apply(struct raft_fsm *machine, const struct raft_buffer *entry, void **result)
 {
-    (void)machine, (void)command;
+    struct member *member = machine->data;
+    const size_t size = entry->len / member->pack_count;
+    for (size_t k = 0; k < member->pack_count; k++)
+        load_apply(&member->load, (const char *)entry->base + k * size, size);
     *result = NULL;
     return 0;
 }
@@ -29,9 +36,13 @@ static void on_applied(struct raft_apply *request, int status, void *result);
 
 static void propose(struct member *member, struct raft_apply *request)
 {
-    const struct raft_buffer command = {raft_calloc(1, member->load.size), member->load.size};
+    const size_t size = member->pack_count * member->load.size;
+    const struct raft_buffer entry = {raft_calloc(1, size), size};
+    check(entry.base ? 0 : RAFT_NOMEM);
+    for (size_t at = 0; at < size; at += member->load.size)
+        load_number(&member->load, (char *)entry.base + at);
     request->data = member;
-    check(command.base ? raft_apply(&member->raft, request, &command, 1, on_applied) : RAFT_NOMEM);
+    check(raft_apply(&member->raft, request, &entry, 1, on_applied));
 }
 
 static void on_applied(struct raft_apply *request, int status, void *result)
@@ -39,7 +50,8 @@ static void on_applied(struct raft_apply *request, int status, void *result)
     struct member *member = request->data;
     (void)result;
     check(status);
-    load_count(&member->load);
+    for (size_t k = 0; k < member->pack_count; k++)
+        load_count(&member->load);
     propose(member, request);
 }
 
@@ -49,8 +61,8 @@ static void begin_if_leading(uv_timer_t *timer)
     if (raft_state(&member->raft) != RAFT_LEADER)
         return;
     uv_timer_stop(timer);
-    member->load.began = load_now();
-    for (size_t k = 0; k < member->load.in_flight; k++)
+    load_begin(&member->load);
+    for (size_t k = 0; k < member->load.in_flight / member->pack_count; k++)
         propose(member, &member->requests[k]);
 }
 
@@ -59,10 +71,13 @@ int main(int count, char **words)
     struct member member = {0};
     struct raft_uv_transport transport = {0};
     struct raft_io io = {0};
-    struct raft_fsm machine = {.version = 1, .apply = apply};
+    struct raft_fsm machine = {.version = 1, .data = &member, .apply = apply};
     struct raft_configuration configuration;
     uv_timer_t timer = {.data = &member};
     load_start(&member.load, count, words);
+    member.pack_count = strcmp(member.load.mode, "packed") == 0 ? member.load.in_flight : 1;
+    while (member.pack_count > 1 && member.pack_count * member.load.size > PACK_SIZE_MAX)
+        member.pack_count /= 2;
     signal(SIGPIPE, SIG_IGN);
     member.requests = calloc(member.load.in_flight, sizeof *member.requests);
     check(member.requests ? raft_uv_tcp_init(&transport, uv_default_loop()) : RAFT_NOMEM);
