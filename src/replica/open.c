@@ -1,6 +1,5 @@
 /* open.c - fl_replica_open() and fl_replica_free(): turn a replica's options into those of its node. */
 #include "replica/threads.h"
-#include "replica/tls_hooks.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -12,11 +11,6 @@ static void log_line(void *context, int level, const char *line)
         replica->options.log(replica->options.context, level, line);
     else if (level <= FL_LOG_WARN)
         (void)fprintf(stderr, "fairlead: %s: %s\n", replica->node_options.name, line);
-}
-
-static void log_refusal(void *context, const char *line)
-{
-    log_line(context, FL_LOG_WARN, line);
 }
 
 /* The node may open long after fl_replica_open() has returned. */
@@ -76,13 +70,6 @@ static int start(struct fl_replica *replica, const struct fl_application *applic
                                      (struct fl__logger){log_line, replica}, options->queue_size_max, report);
     if (result == FL_OK)
         result = set_options(replica);
-    if (result == FL_OK)
-        result = fl_io_uv_create(&replica->io);
-    if (result == FL_OK && options->tls) {
-        result = options->tls->create(&replica->node_options.network, replica->io, options, log_refusal,
-                                      replica, replica->cluster_id, report);
-        replica->member_options.cluster_id = replica->cluster_id;
-    }
     return result == FL_OK ? fl__replica_threads_start(replica) : result;
 }
 
@@ -119,9 +106,6 @@ void fl_replica_free(struct fl_replica *replica)
     fl_replica_stop(replica);
     fl__replica_threads_release(replica);
     fl__dispatcher_release(&replica->dispatcher);
-    if (replica->options.tls)
-        replica->options.tls->destroy(replica->node_options.network);
-    fl_io_uv_destroy(replica->io);
     free(replica->texts);
     free(replica);
 }

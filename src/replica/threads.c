@@ -1,14 +1,17 @@
 /* threads.c - runs the actors of a dispatcher on threads: see threads.h.
  *
- * The engine's thread owns the node from its opening to its close, and then waits for the applier. */
+ * The engine's thread owns the node from its opening to its close, and then waits for the applier. It also
+ * creates and destroys the engine, because an io_uring belongs to one thread. */
 #include "replica/threads.h"
 
 #include "io/engine.h"
+#include "replica/tls_hooks.h"
 #include "replica/transfer.h"
 
 #include <poll.h>
 #include <signal.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -211,7 +214,8 @@ static void end_threads(struct fl_replica *replica, int error)
     fl__dispatcher_close(&replica->dispatcher, error);
     fl__transfer_cancel_load(&replica->dispatcher);
     set_phase(replica, FL__REPLICA_CLOSED);
-    (void)fl_io_uv_turn(replica->io); /* Answers the last fl_replica_with_node(). */
+    if (replica->io)
+        (void)fl_io_uv_turn(replica->io); /* Answers the last fl_replica_with_node(). */
     pthread_mutex_lock(&replica->lock);
     while (replica->has_thread[FL__APPLIER] && replica->phase != FL__REPLICA_DRAINED)
         pthread_cond_wait(&replica->wakes[FL__ENGINE], &replica->lock);
@@ -221,28 +225,64 @@ static void end_threads(struct fl_replica *replica, int error)
     set_phase(replica, FL__REPLICA_STOPPED);
 }
 
+static void log_refusal(void *context, const char *line)
+{
+    struct fl_replica *replica = context;
+    fl__say(&replica->dispatcher.log, FL_LOG_WARN, "%s", line);
+}
+
+/* A seccomp filter may kill the process for a call of io_uring, as that of systemd does by default. */
+static int create_engine(struct fl_replica *replica)
+{
+    const struct fl_replica_options *options = &replica->options;
+    const bool has_ring = prctl(PR_GET_SECCOMP) == 0 && fl_io_uring_create(&replica->io) == FL_OK;
+    int result = has_ring ? FL_OK : fl_io_uv_create(&replica->io);
+    if (result == FL_OK && options->tls) {
+        result = options->tls->create(&replica->node_options.network, replica->io, options, log_refusal,
+                                      replica, replica->cluster_id, &replica->report);
+        replica->member_options.cluster_id = replica->cluster_id;
+    }
+    replica->report.error = result;
+    return result;
+}
+
+/* Other threads may wake or stop the engine until the replica is freed. */
+static void destroy_engine(struct fl_replica *replica)
+{
+    pthread_mutex_lock(&replica->lock);
+    while (replica->phase != FL__REPLICA_FREED)
+        pthread_cond_wait(&replica->wakes[FL__ENGINE], &replica->lock);
+    pthread_mutex_unlock(&replica->lock);
+    if (replica->options.tls)
+        replica->options.tls->destroy(replica->node_options.network);
+    fl_io_uv_destroy(replica->io);
+}
+
 static void *run_engine(void *context)
 {
     struct fl_replica *replica = context;
     const struct fl_snapshots snapshots = fl__transfer_functions(&replica->dispatcher);
     struct fl_machine machine = fl__dispatcher_machine(&replica->dispatcher);
-    struct fl_member_options member = replica->member_options;
+    struct fl_member_options *member = &replica->member_options;
     struct fl_node *node;
     machine.apply_batch = on_batch;
-    member.snapshots = &snapshots;
-    member.opened = on_opened;
-    member.starts_over = on_starts_over;
-    member.waits = on_waits;
+    member->snapshots = &snapshots;
+    member->opened = on_opened;
+    member->starts_over = on_starts_over;
+    member->waits = on_waits;
     pthread_mutex_lock(&replica->lock); /* Until then, `threads` is not complete. */
     pthread_mutex_unlock(&replica->lock);
-    const int result =
-        fl_member_open(&node, replica->io, &replica->node_options, &member, &machine, &replica->report);
+    int result = create_engine(replica);
+    if (result == FL_OK)
+        result =
+            fl_member_open(&node, replica->io, &replica->node_options, member, &machine, &replica->report);
     const bool has_failed = result != FL_OK && result != FL_ESTOPPED;
     if (result == FL_OK)
         serve(replica, node);
     else if (has_failed && replica->has_opened)
         fl__say(&replica->dispatcher.log, FL_LOG_ERROR, "is out of service: %s", replica->report.text);
     end_threads(replica, has_failed ? FL_EDAMAGED : FL_ESTOPPED);
+    destroy_engine(replica);
     return NULL;
 }
 
@@ -286,7 +326,8 @@ void fl_replica_stop(struct fl_replica *replica)
 {
     if (!replica || fl__replica_is_forked(replica) || !replica->has_thread[FL__ENGINE])
         return;
-    fl_io_uv_stop(replica->io);
+    if (replica->io)
+        fl_io_uv_stop(replica->io);
     if (fl__replica_is_in_callback(replica))
         return;
     pthread_mutex_lock(&replica->lock);
@@ -312,9 +353,12 @@ void fl__replica_threads_init(struct fl_replica *replica)
 
 void fl__replica_threads_release(struct fl_replica *replica)
 {
-    for (int actor = 0; actor < FL__ACTORS; actor++)
+    for (int actor = FL__ACTORS; actor-- > 0;) {
+        if (actor == FL__ENGINE) /* The last one: the others may still be waking it. */
+            set_phase(replica, FL__REPLICA_FREED);
         if (replica->has_thread[actor]) /* Not earlier: a new thread could get its id. */
             pthread_join(replica->threads[actor], NULL);
+    }
     if (replica->parent_mark)
         munmap(replica->parent_mark, 1);
     for (int actor = 0; actor < FL__ACTORS; actor++)

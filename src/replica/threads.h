@@ -15,6 +15,7 @@ enum fl__replica_phase {
     FL__REPLICA_CLOSED,  /* The node is gone. */
     FL__REPLICA_DRAINED, /* The applier has ended all tasks and calls. */
     FL__REPLICA_STOPPED,
+    FL__REPLICA_FREED, /* No other thread uses the engine any more. */
 };
 
 struct fl_replica {
@@ -27,7 +28,7 @@ struct fl_replica {
     uint8_t cluster_id[16];
     uint8_t *parent_mark; /* A page that is 0 in a forked child. NULL: the kernel has none. */
     pid_t process;
-    struct fl_io *io;
+    struct fl_io *io; /* NULL: it could not be created. */
 
     /* The engine's. */
     struct fl_io_op timer;

@@ -3,6 +3,7 @@
  * transfer. */
 #include <fairlead/replica.h>
 
+#include "support/forbidden.h"
 #include "support/place.h"
 #include "support/test.h"
 
@@ -12,6 +13,7 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <uv.h>
 
 #define ONE "n0=127.0.0.1:24120"
 #define THREE ONE ",n1=127.0.0.1:24121,n2=127.0.0.1:24122"
@@ -471,6 +473,29 @@ static void assert_wrong_member_is_repaired(void)
     AWAIT(status_of(0)->peers[0].diverged + status_of(0)->peers[1].diverged +
               status_of(0)->peers[2].diverged ==
           0);
+    end();
+}
+
+TEST(test_a_replica_serves_under_a_filter_that_kills_for_io_uring)
+{
+    const bool may_kill = uv_version() < 0x012d00; /* Since 1.45, libuv makes that call itself. */
+    struct member *member = &members[0];
+    int status;
+    begin(ONE);
+    const pid_t child = fork();
+    if (child == 0) {
+        member->state.member = member;
+        (void)(may_kill ? filter_io_uring(SECCOMP_RET_KILL_PROCESS) : forbid_io_uring());
+        const bool serves =
+            fl_replica_open(&member->replica, &member->options, &member->application, NULL) == FL_OK &&
+            fl_replica_write(member->replica, "+", 1, PATIENCE, NULL) == FL_OK;
+        halt(0);
+        _exit(serves ? 0 : 1);
+    }
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_int_equal(status, 0);
+    start(0);
+    assert_int_equal(read_from(0), 1);
     end();
 }
 
