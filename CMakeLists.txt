@@ -414,11 +414,10 @@ if(TARGET fl_host AND NOT FL_SANITIZE AND NOT FL_FUZZ AND NOT FL_COVERAGE)
     fl_package(fairlead fairlead fairlead-static)
 
     # libfairlead(3), with an example that is built like all the others.
-    file(READ examples/words.c FL_EXAMPLE)
-    string(REGEX REPLACE "[^\n]*clang-format[^\n]*\n" "" FL_EXAMPLE "${FL_EXAMPLE}")
+    file(READ examples/replica_counter.c FL_EXAMPLE)
     string(REPLACE "\\" "\\e" FL_EXAMPLE "${FL_EXAMPLE}")
     string(REPLACE "-" "\\-" FL_EXAMPLE "${FL_EXAMPLE}")
-    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS examples/words.c)
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS examples/replica_counter.c)
     configure_file(docs/man/libfairlead.3.in libfairlead.3 @ONLY)
     install(FILES ${PROJECT_BINARY_DIR}/libfairlead.3 DESTINATION ${CMAKE_INSTALL_MANDIR}/man3)
 endif()

@@ -26,6 +26,10 @@ fl_example_test(foreign_directories_are_refused LOCKS ports_of_examples
 fl_example_test(shards_are_kept COMMAND node ${scripts}/shards.mjs $<TARGET_FILE:example_shards> $<TARGET_FILE:fairlead>)
 fl_example_test(released_shards_data_opens LOCKS ports_of_examples
                 COMMAND node ${scripts}/released_data.mjs shards $<TARGET_FILE:example_shards>)
+foreach(kind counter kv)
+    fl_example_test(replica_${kind}_runs WAITS
+                    COMMAND node ${scripts}/replica_examples.mjs ${kind} $<TARGET_FILE:example_replica_${kind}> $<TARGET_FILE:fairlead>)
+endforeach()
 if(TARGET example_queue)
     fl_example_test(jobs_are_kept COMMAND node ${scripts}/queue.mjs $<TARGET_FILE:example_queue>)
     fl_example_test(released_queue_data_opens COMMAND node ${scripts}/released_data.mjs queue $<TARGET_FILE:example_queue>)

@@ -1,5 +1,5 @@
-/* pack_format.h - the log entries of a replica (fairlead/replica.h). docs/reference/formats.md specifies
- * them.
+/* pack_format.h - the log entries of a replica (fairlead/replica.h). docs/internals/formats.md says what
+ * they do.
  *
  * An entry registers a session, or is a pack: commands of one session. Numbers are little-endian.
  *

@@ -20,9 +20,9 @@ trap 'rm -rf "$scratch"' EXIT
 cd "$scratch"
 
 # These may grow: the library allocates them and lends them for a call, or they lie in the union of fl_work, which has room.
-lent="fl_entry fl_node_event fl_log_line fl_snapshot_view fl_remains fl_persist fl_send fl_answer fl_read fl_note"
+lent="fl_command fl_entry fl_node_event fl_log_line fl_snapshot_view fl_remains fl_persist fl_send fl_answer fl_read fl_note"
 
-printf '#include <fairlead/discovery.h>\n#include <fairlead/member.h>\n#include <fairlead/placement.h>\n#include <fairlead/tls.h>\n' >all.h
+printf '#include <fairlead/discovery.h>\n#include <fairlead/member.h>\n#include <fairlead/placement.h>\n#include <fairlead/replica.h>\n#include <fairlead/tls.h>\n' >all.h
 clang -E -P -I"$include" -x c all.h >all.c
 {
     # Each struct is used once, for its layout to be told.

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The encrypted counter of docs/library/guide.md on three nodes, each a build of examples/counter_node.c. The third first comes with a
+# The encrypted counter of docs/library/event-loop.md on three nodes, each a build of examples/counter_node.c. The third first comes with a
 # certificate of another CA, and is refused with the reason.
 #
 #   counter.sh FAIRLEAD PROGRAM PROGRAM PROGRAM

@@ -25,19 +25,19 @@ expect() { # WANTED COMMAND...
 cmake --install "$build" --prefix "$scratch/first" >"$scratch/log" || fail "$(cat "$scratch/log")"
 mv "$scratch/first" "$scratch/moved"
 prefix=$scratch/moved
-for file in bin/fairlead include/fairlead/raft.h include/fairlead/io.h include/fairlead/node.h include/fairlead/inspect.h include/fairlead/backup.h include/fairlead/on_disk.h include/fairlead/groups.h include/fairlead/discovery.h include/fairlead/member.h include/fairlead/placement.h include/fairlead/tls.h include/fairlead/event.h include/fairlead/sim.h \
+for file in bin/fairlead include/fairlead/raft.h include/fairlead/io.h include/fairlead/node.h include/fairlead/inspect.h include/fairlead/backup.h include/fairlead/on_disk.h include/fairlead/groups.h include/fairlead/discovery.h include/fairlead/member.h include/fairlead/replica.h include/fairlead/placement.h include/fairlead/tls.h include/fairlead/event.h include/fairlead/sim.h \
     share/man/man1/fairlead.1 share/man/man3/libfairlead.3 share/man/man5/fairlead.conf.5 \
     share/man/man7/fairlead-errors.7 share/doc/fairlead/NOTICE share/doc/fairlead/reference/events.md share/doc/fairlead/reference/scenarios.md \
     share/doc/fairlead/examples/counter.c share/doc/fairlead/examples/counter_sim.c share/doc/fairlead/examples/lease_sim.c share/doc/fairlead/examples/words.c \
     share/doc/fairlead/examples/threads.c share/doc/fairlead/examples/own_loop.c \
-    share/doc/fairlead/examples/queue.c share/doc/fairlead/examples/bank_sim.c \
+    share/doc/fairlead/examples/queue.c share/doc/fairlead/examples/bank_sim.c share/doc/fairlead/examples/replica_kv.c \
     share/bash-completion/completions/fairlead share/zsh/site-functions/_fairlead \
     share/fish/vendor_completions.d/fairlead.fish share/fairlead/grafana/fairlead.json \
     share/fairlead/prometheus/alerts.yml "share/fairlead/systemd/fairlead@.service"; do
     [ -s "$prefix/$file" ] || fail "$file is not installed"
 done
 case $("$prefix/bin/fairlead" version) in "fairlead "*) ;; *) fail "the program does not run" ;; esac
-grep -q 'struct words' "$prefix/share/man/man3/libfairlead.3" || fail "libfairlead(3) has no example"
+grep -q 'struct fl_application counter' "$prefix/share/man/man3/libfairlead.3" || fail "libfairlead(3) has no example"
 if grep -rqF "$scratch/first" "$prefix/lib" "$prefix/share"; then
     fail "the first prefix is written down in: $(grep -rlF "$scratch/first" "$prefix/lib" "$prefix/share")"
 fi
@@ -81,6 +81,15 @@ done
 cc -o "$scratch/counter_node" "$prefix/share/doc/fairlead/examples/counter_node.c" $(pkg-config --cflags --libs fairlead-tls)
 LD_LIBRARY_PATH="$(pkg-config --variable=libdir fairlead)" sh "$here/counter.sh" "$prefix/bin/fairlead" \
     "$scratch/counter_node" "$scratch/project/counter_tls" "$scratch/project/counter_tls-static" || fail "see above"
+cc -o "$scratch/replica_counter" "$prefix/share/doc/fairlead/examples/replica_counter.c" $(pkg-config --cflags --libs fairlead-tls)
+(
+    cd "$scratch"
+    export LD_LIBRARY_PATH="$(pkg-config --variable=libdir fairlead)"
+    "$prefix/bin/fairlead" tls init n1 >log
+    # The reads wait for the bootstrap.
+    echo '? ? ? +' | ./replica_counter replica-data n1 n1=127.0.0.1:22320 fairlead-tls/n1.crt fairlead-tls/n1.key fairlead-tls/ca.crt >log
+    expect 1 tail -n 1 log
+)
 if objdump -p "$(pkg-config --variable=libdir fairlead)/libfairlead.so" | grep -E 'NEEDED.*lib(ssl|crypto)'; then
     fail "libfairlead needs OpenSSL"
 fi

@@ -181,7 +181,7 @@ bool fl__snapshot_check_state(const struct fl__survey *survey, const char *verb)
         return true;
     fl__say_error(FL__CODE_EMBEDDED, "`%s` does not apply: %s takes no snapshots", verb,
                   FL__APPLICATION_TEXT(view->application));
-    fl__say_fact("do", "let the program call fl_node_snapshots(): docs/library/guide.md");
+    fl__say_fact("do", "let the program call fl_node_snapshots(): docs/library/event-loop.md");
     return false;
 }
 

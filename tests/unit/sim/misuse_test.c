@@ -6,7 +6,9 @@
 #include <fairlead/member.h>
 #include <fairlead/on_disk.h>
 #include <fairlead/placement.h>
+#include <fairlead/replica.h>
 
+#include "replica/stream.h"
 #include "sim/nodes/life.h"
 #include "support/certificates.h"
 #include "support/group_set.h"
@@ -38,6 +40,7 @@ struct scene {
     struct fl_tls_keys *keys;
     struct fl_batch *batch;
     struct fl_stored_log *stored;
+    struct fl_replica *replica;
     struct fl_raft_config config;
     struct fl_node_options options;
     struct fl_sim_life life;
@@ -163,6 +166,46 @@ static struct fl_stored_log *open_stored(struct scene *s)
 {
     assert_int_equal(fl_stored_log_open(&s->stored, s->io, "data", NULL), FL_OK);
     return s->stored;
+}
+
+static void on_command(UNUSED void *state, UNUSED const struct fl_command *command,
+                       UNUSED struct fl_output *out)
+{
+}
+static void on_query(UNUSED void *state, UNUSED const void *query, UNUSED size_t size,
+                     UNUSED struct fl_output *out)
+{
+}
+static void on_result(UNUSED void *context, UNUSED int outcome, UNUSED const void *result, UNUSED size_t size)
+{
+}
+static void on_node(UNUSED void *context, UNUSED struct fl_node *node)
+{
+}
+
+static bool on_save(UNUSED void *state, UNUSED struct fl_output *out)
+{
+    return true;
+}
+
+static bool on_load(UNUSED void *state, UNUSED struct fl_input *in)
+{
+    return true;
+}
+
+static const struct fl_application application = {
+    .name = "test", .apply = on_command, .query = on_query, .save = on_save, .load = on_load};
+
+#define REPLICA_OPTIONS                                                                                      \
+    (&(struct fl_replica_options){                                                                           \
+        .directory = s->place.path, .name = "n1", .members = "n1=127.0.0.1:1", .listen = "127.0.0.1:0"})
+
+/* A replica's calls return FL_EINVAL for NULL, so their rows mark those pointers as optional. */
+static struct fl_replica *replica(struct scene *s)
+{
+    if (!s->replica)
+        assert_int_equal(fl_replica_open(&s->replica, REPLICA_OPTIONS, &application, NULL), FL_OK);
+    return s->replica;
 }
 
 static struct scene *create_scene(void)
@@ -299,6 +342,7 @@ TEST(test_each_function_takes_null_a_second_call_and_the_wrong_time)
 {
     struct scene *s = create_scene();
     bool is_right = true;
+    place_make(&s->place);
     for (const struct call *call = calls; call < CALLS_END; call++) {
         char message[64];
         snprintf(message, sizeof message, "%s: `", call->name);
@@ -318,6 +362,7 @@ TEST(test_each_function_takes_null_a_second_call_and_the_wrong_time)
             is_right &= ends_as_expected(s, call->name, call_while_closing, NULL);
         }
     }
+    place_remove(&s->place);
     destroy_scene(s);
     assert_true(is_right);
 }
