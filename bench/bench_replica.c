@@ -10,7 +10,7 @@
 
 #include <pthread.h>
 
-enum { LEADER_POLL_US = 10000 };
+enum { LEADER_POLL_US = 10000, QUIET_US = 100000 };
 
 struct member {
     struct load load;
@@ -130,6 +130,13 @@ static void start_mode(struct member *member)
 
 /* --------------------------------------------------------------------------------------------- the members */
 
+/* By default, new members wait eight seconds before they bootstrap. */
+static void bootstrap_soon(void *context, struct fl_node_options *node, struct fl_member_options *member)
+{
+    (void)context, (void)node;
+    member->quiet_us = QUIET_US;
+}
+
 static void get_status(void *context, struct fl_node *node)
 {
     fl_node_status(node, context);
@@ -157,7 +164,7 @@ int main(int count, char **words)
     snprintf(members, sizeof members, "n0=%s,n1=%s,n2=%s", load->addresses[0], load->addresses[1],
              load->addresses[2]);
     const struct fl_replica_options options = {
-        .directory = load->directory, .name = name, .members = members};
+        .directory = load->directory, .name = name, .members = members, .tune = bootstrap_soon};
     const struct fl_application application = {
         .name = "benchmark", .state = load, .apply = apply, .query = query, .save = save, .load = restore};
     if (fl_replica_open(&member.replica, &options, &application, &report) != FL_OK)

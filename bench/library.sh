@@ -13,8 +13,8 @@
 #   baseline    bench_library.c with the library of another checkout, if BENCH_BASELINE names one that is built
 #
 # BENCH_LOADS ("1x256 16x256 128x256 8192x256 8192x16"), BENCH_READS ("1x16 64x16"), BENCH_PEERS ("skeleton canonical packed"),
-# BENCH_SECONDS (2), BENCH_ROUNDS (5).
-: "${BENCH_SECONDS:=2}" "${BENCH_ROUNDS:=5}"
+# BENCH_SECONDS (3), BENCH_ROUNDS (5).
+: "${BENCH_SECONDS:=3}" "${BENCH_ROUNDS:=5}"
 . "$(dirname "$0")/common.sh"
 peers=${BENCH_PEERS-skeleton canonical packed}
 build_with_library library_canonical
