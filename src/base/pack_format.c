@@ -54,24 +54,6 @@ bool fl__pack_get_head(const void *data, size_t size, struct fl__pack_head *out)
            out->floor <= out->number && out->number - out->floor < FL__PACK_WINDOW;
 }
 
-bool fl__pack_next(const uint8_t **at, const uint8_t *end, struct fl__pack_command *out)
-{
-    const uint8_t *next = *at;
-    size_t number = 0;
-    for (unsigned k = 0;; k++) {
-        if (next == end || k == FL__PACK_PREFIX_MAX)
-            return false;
-        number |= (size_t)(*next & 0x7f) << (7 * k);
-        if (*next++ < 0x80)
-            break;
-    }
-    if (number / 2 > (size_t)(end - next))
-        return false;
-    *out = (struct fl__pack_command){.data = next, .size = number / 2, .is_canceled = number & 1};
-    *at = next + out->size;
-    return true;
-}
-
 int64_t fl__pack_command_count(const void *data, size_t size)
 {
     struct fl__pack_head head;

@@ -60,7 +60,24 @@ static inline bool fl__pack_is_canceled(const uint8_t *prefix)
 /* False: the bytes are no entry of this format. */
 bool fl__pack_get_head(const void *data, size_t size, struct fl__pack_head *out);
 /* Reads the command at *at, and moves *at past it. False: it is the end, or the command is malformed. */
-bool fl__pack_next(const uint8_t **at, const uint8_t *end, struct fl__pack_command *out);
+static inline bool fl__pack_next(const uint8_t **at, const uint8_t *end, struct fl__pack_command *out)
+{
+    const uint8_t *next = *at;
+    size_t number = 0;
+    for (unsigned k = 0;; k++) {
+        if (next == end || k == FL__PACK_PREFIX_MAX)
+            return false;
+        number |= (size_t)(*next & 0x7f) << (7 * k);
+        if (*next++ < 0x80)
+            break;
+    }
+    if (number / 2 > (size_t)(end - next))
+        return false;
+    *out = (struct fl__pack_command){.data = next, .size = number / 2, .is_canceled = number & 1};
+    *at = next + out->size;
+    return true;
+}
+
 /* Checks the whole entry, and returns how many commands it has that are not canceled. -1: it is malformed. */
 int64_t fl__pack_command_count(const void *data, size_t size);
 

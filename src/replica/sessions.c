@@ -8,6 +8,8 @@
 #include "replica/sessions.h"
 
 #include <string.h>
+
+#define XXH_INLINE_ALL
 #include <xxhash.h>
 
 #define MAGIC_AND_VERSION 0x015352f1u

@@ -3,10 +3,8 @@
 
 #include <string.h>
 
-bool fl_output_write(struct fl_output *out, const void *data, size_t size)
+static bool grow_and_write(struct fl_output *out, const uint8_t *bytes, size_t size)
 {
-    fl_require(out && (data || size == 0), "`out` and `data` must not be NULL");
-    const uint8_t *bytes = data;
     while (!out->bytes.failed && size > out->size_max - out->bytes.size) {
         const size_t part = out->flush ? out->size_max - out->bytes.size : 0;
         fl__buffer_put(&out->bytes, bytes, part);
@@ -17,6 +15,24 @@ bool fl_output_write(struct fl_output *out, const void *data, size_t size)
     if (size > 0)
         fl__buffer_put(&out->bytes, bytes, size);
     return !out->bytes.failed;
+}
+
+/* Most results are a few bytes, and fit into the buffer as it is. */
+static inline bool write_bytes(struct fl_output *out, const void *data, size_t size)
+{
+    struct fl__buffer *bytes = &out->bytes;
+    if (bytes->failed || size == 0 || size > bytes->capacity - bytes->size ||
+        size > out->size_max - bytes->size)
+        return grow_and_write(out, data, size);
+    memcpy(bytes->data + bytes->size, data, size);
+    bytes->size += size;
+    return true;
+}
+
+bool fl_output_write(struct fl_output *out, const void *data, size_t size)
+{
+    fl_require(out && (data || size == 0), "`out` and `data` must not be NULL");
+    return write_bytes(out, data, size);
 }
 
 size_t fl_input_read(struct fl_input *in, void *data, size_t size)
@@ -35,7 +51,7 @@ size_t fl_input_read(struct fl_input *in, void *data, size_t size)
 
 size_t fl__result_begin(struct fl_output *results)
 {
-    (void)fl_output_write(results, "\0\0\0", 4);
+    (void)write_bytes(results, "\0\0\0", 4);
     return results->bytes.size;
 }
 
