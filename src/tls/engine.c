@@ -165,9 +165,11 @@ void fl__tls_log_refusal(struct fl_io_stream *stream, const char *why)
         memcpy(host, address, sizeof host);
     if (!tls->options.on_refused || !is_news(tls, stream->is_dialled ? address : host, why))
         return;
+    char port[16];
+    (void)snprintf(port, sizeof port, "port %u", stream->listen_port);
     (void)snprintf(line, sizeof line,
                    stream->is_dialled ? "%s: no connection to %s: %s" : "%s refuses %s: %s",
-                   tls->options.port_name, address, why);
+                   stream->listen_port != 0 ? port : tls->options.port_name, address, why);
     tls->options.on_refused(tls->options.context, line);
 }
 
@@ -249,8 +251,14 @@ static void on_accept(void *context, struct fl_io_stream *below)
 {
     struct fl_io_listener *listener = context;
     struct fl_io_stream *stream = below ? fl__tls_stream_create(listener->tls, below, false) : NULL;
+    char address[FL_ADDRESS_MAX];
     if (below && !stream)
         discard(listener->tls, below);
+    if (stream && listener->tls->listener_count > 1) {
+        listener->tls->below->vtable->local_address(listener->tls->below, listener->below, address,
+                                                    sizeof address);
+        (void)fl_address_split(address, NULL, &stream->listen_port);
+    }
     listener->on_accept(listener->context, stream);
 }
 

@@ -75,6 +75,8 @@ struct fl_io_stream {
     SSL *ssl; /* NULL: the stream is plaintext, or still undecided. */
     enum fl__tls_stage stage;
     bool is_dialled;
+    uint8_t first_byte;   /* Of its input; 0 until then. */
+    uint16_t listen_port; /* That accepted it, if the engine listens on several; otherwise 0. */
     struct fl_io_identity identity;
     bool is_identified;
 

@@ -266,7 +266,8 @@ static void refuse(struct fl_io_stream *stream)
         break_off(stream, FL_ECERTIFICATE);
         return;
     }
-    if (failure.fault == FL__TLS_NOT_SPOKEN && !stream->is_dialled && stream->tls->options.is_for_clients)
+    if (failure.fault == FL__TLS_NOT_SPOKEN && !stream->is_dialled &&
+        (options->is_for_clients || stream->first_byte == '*')) /* A Redis request, as on an admin port. */
         answer_in_clear(stream);
     stream->stage = FL__TLS_REFUSED;
     fl__tls_bytes_empty(&stream->in);
@@ -496,6 +497,8 @@ static void on_data(void *context, const void *data, size_t size)
     fl__tls_enter(tls);
     stream->in_is_ended = size == 0;
     stream->owed += size;
+    if (stream->first_byte == 0 && size > 0)
+        stream->first_byte = *(const uint8_t *)data;
     if (!fl__tls_bytes_put(&stream->in, data, size))
         break_off(stream, FL_ENOMEM);
     go_on(stream);

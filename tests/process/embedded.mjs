@@ -100,6 +100,7 @@ async function refuseStrangers() {
     return withClient(address, { ...ONE_CONNECTION, tls }, (client) => client.call('FAIRLEAD', ...words));
   };
   assert.match(await send('tls/own', ['STATUS']), /"counter"/);
+  await assert.rejects(send(undefined, ['STATUS']), /this port is encrypted/);
   const strangers = [undefined, 'no certificate', 'tls/alice', 'tls/neighbour', 'foreign/admin']; // First without TLS.
   const commands = [['STATUS'], ['BACKUP', 'MEMORY', '0'], ['MEMBER', 'REMOVE', 'node-5', 'FORCE'], ['DRAIN']];
   await Promise.all(strangers.flatMap((name) =>

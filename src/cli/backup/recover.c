@@ -254,10 +254,11 @@ static void say_commands(const struct recovering *recovering, const char *id)
 
 static void say_embedded(const char *application)
 {
-    tell("start",
-         "%s%s, on this directory. Give fl_node_open() no bootstrap members, and not the old cluster id. "
-         "The Fairlead server cannot use its data",
-         application[0] != '\0' ? "the application " : "the program that embeds the library", application);
+    tell(
+        "start",
+        "%s%s, on this directory, as before. If it calls fl_node_open(), give that no members, and not the old cluster id. "
+        "The Fairlead server cannot use its data",
+        application[0] != '\0' ? "the application " : "the program that embeds the library", application);
     tell(
         "more",
         "then start the other members with empty directories. Unless they join by themselves, through fl_member_open(), add them with `member add`");

@@ -176,9 +176,10 @@ static void say_embedded(const struct restoring *restoring, const struct fl__bac
     printf("%s has %s, as of %s.\nIt is the first node of the new cluster %s.\n", restoring->name,
            FL__CONTENTS_TEXT(facts), FL__DATE_TEXT(facts->head.wall_us), id);
     fl__start_print_level();
-    printf("  start  that program as %s, with the directory %s and the peer address %s\n"
-           "         give fl_node_open() and fl_group_open() no members, and not the old cluster id\n",
-           restoring->name, FL__SHELL_WORD(beginning->directory), self_of(restoring)->address);
+    printf(
+        "  start  that program as %s, with the directory %s and the peer address %s\n"
+        "         if it calls fl_node_open() or fl_group_open(), give them no members, and not the old cluster id\n",
+        restoring->name, FL__SHELL_WORD(beginning->directory), self_of(restoring)->address);
     for (const struct fl_node_member *member = restoring->members;
          member < restoring->members + beginning->member_count; member++) {
         char *made = member != self_of(restoring) ? made_directory(restoring, member) : NULL;

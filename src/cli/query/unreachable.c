@@ -101,6 +101,8 @@ static void say_how_to_reach(const struct fl__survey *survey)
     }
     if (fl__survey_has_cause(survey, FL__CAUSE_NEEDS_TLS)) {
         fl__say_fact("do", "give the certificate authority (CA) of the nodes' certificates: --tls-ca FILE");
+        if (survey->scope.is_named && !survey->scope.is_joining)
+            fl__say_fact("", "the admin port of an embedded node needs " ADMIN_LOGIN);
         return;
     }
     if ((faults >> FL__TLS_OTHER_CA & 1) || (faults >> FL__TLS_OWN_OTHER_CA & 1)) {
@@ -128,7 +130,8 @@ static void say_problems(const struct fl__survey *survey)
     for (unsigned i = 0; i < survey->count; i++)
         fl__say_fact(i == 0 ? "now" : "", "%s%s%s: %s", survey->views[i].name,
                      survey->views[i].name[0] == '\0' ? "" : " at ", survey->views[i].address,
-                     survey->views[i].problem.text);
+                     survey->views[i].answers ? "it runs, but is no voter: it was removed, or is a learner"
+                                              : survey->views[i].problem.text);
 }
 
 /* The nodes answer, but the user may not ask them. False: they give another reason. */

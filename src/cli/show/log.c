@@ -246,7 +246,8 @@ static int show_stored(struct fl__stored *stored, const struct fl__settings *set
 }
 
 /* The directories that the command line names; 0: it names a running node. Names and addresses have no
- * slash. A bare word is a directory only if no cluster is named, and a stopped node's data is there. */
+ * slash. A bare word is a directory if it holds the data of a node with another name. With the same name,
+ * that node must be stopped, and no cluster be named. */
 static unsigned find_directories(const struct fl__command_line *call, const char *out[FL_MEMBERS_MAX])
 {
     const char *local = fl__settings_text(&call->settings, "dir");
@@ -261,7 +262,8 @@ static unsigned find_directories(const struct fl__command_line *call, const char
         out[k] = call->arguments[k];
     if (call->argument_count > 1 || strchr(out[0], '/') != NULL)
         return call->argument_count;
-    return !has_dir && !has_cluster && fl__directory_has(out[0], "identity") && !fl__stored_is_in_use(out[0]);
+    return fl__directory_has(out[0], "identity") &&
+           (fl__stored_has_other_name(out[0]) || (!has_dir && !has_cluster && !fl__stored_is_in_use(out[0])));
 }
 
 static int run_log(const struct fl__command_line *call)

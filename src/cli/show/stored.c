@@ -38,6 +38,17 @@ bool fl__stored_is_in_use(const char *directory)
     return is_locked;
 }
 
+bool fl__stored_has_other_name(const char *directory)
+{
+    char name[FL_NAME_MAX];
+    struct fl_io *io;
+    if (fl_io_uv_create(&io) != FL_OK)
+        return false;
+    const bool is_other = fl_node_name_in(io, directory, name) == FL_OK && strcmp(name, directory) != 0;
+    fl_io_uv_destroy(io);
+    return is_other;
+}
+
 /* The directory of a local cluster, or of a process with groups, has the nodes' directories in it. */
 static void suggest_directory(const char *directory)
 {

@@ -119,12 +119,15 @@ int fl_stored_log_open(struct fl_stored_log **out, struct fl_io *io, const char 
     int result = open_files(reader, directory, report);
     if (result == FL_OK && (result = fl_node_application_in(io, directory, reader->log.application)) != FL_OK)
         (void)fl__report(report, result, "%s cannot be listed: %s", directory, fl_error_text(result));
-    if (result == FL_EDAMAGED && reader->log.needs_journal)
+    if (result == FL_EDAMAGED && reader->log.needs_journal) {
+        const struct fl_error_report cause = *report;
         result =
             fl__report(report, FL_ELOCKED,
                        "%s belongs to a group that was not closed, and cannot be read without the journal\n"
+                       "  now    %.*s\n"
                        "  do     start its process, or a copy of it, and stop it in order",
-                       directory);
+                       directory, (int)strcspn(cause.text, "\n"), cause.text);
+    }
     if (result != FL_OK) {
         fl_stored_log_close(&reader->log);
         return result;

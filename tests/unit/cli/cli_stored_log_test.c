@@ -170,6 +170,16 @@ TEST(test_a_directory_is_named_as_a_path_a_word_or_with_dir)
     end();
 }
 
+TEST(test_a_bare_word_is_a_directory_if_its_node_has_another_name)
+{
+    begin();
+    make_node("a", 1, "111", 0);
+    assert_int_equal(rename("a", "data-1"), 0);
+    (void)run_log("data-1 --node 127.0.0.1:1");
+    assert_int_equal(exit_code, 0);
+    end();
+}
+
 TEST(test_a_running_node_and_an_open_group_get_a_warning)
 {
     begin();
