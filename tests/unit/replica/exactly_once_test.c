@@ -79,7 +79,7 @@ static struct copy *send_one(void)
     struct copy *copy = &world.copies[world.copy_count++];
     copy->request = attempt.request;
     fl__buffer_put(&copy->bytes, attempt.data, attempt.size);
-    assert_true(fl__pack_check(attempt.data, attempt.size) >= 0);
+    assert_true(fl__pack_command_count(attempt.data, attempt.size) >= 0);
     return copy;
 }
 
@@ -409,7 +409,7 @@ TEST(test_a_truncated_table_or_pack_is_refused)
     for (size_t size = 0; size <= copy->bytes.size; size++) {
         const bool is_whole = size >= FL__PACK_HEAD_SIZE && (size - FL__PACK_HEAD_SIZE) % 5 == 0;
         void *bytes = memcpy(malloc(size + !size), copy->bytes.data, size);
-        assert_int_equal(fl__pack_check(bytes, size),
+        assert_int_equal(fl__pack_command_count(bytes, size),
                          is_whole ? (int64_t)(size - FL__PACK_HEAD_SIZE) / 5 : -1);
         free(bytes);
     }
