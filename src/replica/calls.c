@@ -9,11 +9,12 @@
  * it, the caller leaves this much later. */
 #define GRACE_US 100000u
 
-/* The caller frees it, unless it has left. */
+/* The caller and the thread that wakes it each release it, because the caller may leave first. */
 struct waiter {
     pthread_mutex_t lock;
     pthread_cond_t condition;
-    bool wants_result, is_done, has_left;
+    int references; /* Atomic. */
+    bool wants_result, is_done;
     int outcome;
     struct fl_result result;
 };
@@ -23,7 +24,7 @@ static struct waiter *create_waiter(bool wants_result)
     struct waiter *waiter = malloc(sizeof *waiter);
     if (!waiter)
         return NULL;
-    *waiter = (struct waiter){.wants_result = wants_result};
+    *waiter = (struct waiter){.references = 2, .wants_result = wants_result};
     pthread_mutex_init(&waiter->lock, NULL);
     fl__replica_condition_init(&waiter->condition);
     return waiter;
@@ -33,7 +34,14 @@ static void destroy_waiter(struct waiter *waiter)
 {
     pthread_cond_destroy(&waiter->condition);
     pthread_mutex_destroy(&waiter->lock);
+    free(waiter->result.data);
     free(waiter);
+}
+
+static void release_waiter(struct waiter *waiter)
+{
+    if (__atomic_sub_fetch(&waiter->references, 1, __ATOMIC_ACQ_REL) == 0)
+        destroy_waiter(waiter);
 }
 
 static void wake_waiter(void *context, int outcome, const void *result, size_t size)
@@ -46,16 +54,12 @@ static void wake_waiter(void *context, int outcome, const void *result, size_t s
         copy[size] = '\0';
     }
     pthread_mutex_lock(&waiter->lock);
-    const bool has_left = waiter->has_left;
     waiter->is_done = true;
     waiter->outcome = has_result && !copy ? FL_ENORESULT : outcome;
     waiter->result = (struct fl_result){copy, copy ? size : 0};
-    pthread_cond_signal(&waiter->condition);
     pthread_mutex_unlock(&waiter->lock);
-    if (has_left) {
-        free(copy);
-        destroy_waiter(waiter);
-    }
+    pthread_cond_signal(&waiter->condition); /* Under the lock, the caller would wake only to wait for it. */
+    release_waiter(waiter);
 }
 
 /* Returns `otherwise` if the time passes first. */
@@ -64,14 +68,13 @@ static int await(struct waiter *waiter, fl_time_us until, int otherwise, struct 
     pthread_mutex_lock(&waiter->lock);
     while (!waiter->is_done && fl__replica_now() < until)
         fl__replica_condition_wait(&waiter->condition, &waiter->lock, until);
-    const bool has_left = waiter->has_left = !waiter->is_done;
-    pthread_mutex_unlock(&waiter->lock);
-    if (has_left)
-        return otherwise;
-    const int outcome = waiter->outcome;
-    if (result)
+    const int outcome = waiter->is_done ? waiter->outcome : otherwise;
+    if (result) {
         *result = waiter->result;
-    destroy_waiter(waiter);
+        waiter->result.data = NULL;
+    }
+    pthread_mutex_unlock(&waiter->lock);
+    release_waiter(waiter);
     return outcome;
 }
 
