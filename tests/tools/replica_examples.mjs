@@ -50,8 +50,9 @@ async function checkCounter() {
   const source = readFileSync(new URL('../../examples/replica_counter.c', import.meta.url), 'utf8');
   assert.ok(source.trimEnd().split('\n').length <= 60, 'the manual promises at most 60 lines');
   assert.equal(spawnSync(program).status, 2);
-  const open = spawnSync(program, ['open', 'n1', `n1=0.0.0.0:${FIRST_PORT}`], { cwd: home, encoding: 'utf8' });
+  const open = spawnSync(program, ['open', 'n1', `n1=192.0.2.1:${FIRST_PORT}`], { cwd: home, encoding: 'utf8' });
   assert.equal(open.status, 1, open.stderr);
+  assert.match(open.stderr, /nothing is encrypted[^]*fl_replica_use_tls[^]*that you trust\n$/);
 
   for (const number of NUMBERS) startNode(number);
   for (const number of NUMBERS) await serves(number, '?');
