@@ -105,7 +105,7 @@ static bool may_send(struct fl__pack_queue *queue, fl_time_us now)
 {
     if (queue->has_failed && queue->sent_count == 0 && now >= queue->retry_at)
         queue->has_failed = false;
-    return !queue->has_failed && queue->sent_count < FL__PACK_WINDOW;
+    return !queue->has_failed && queue->sent_count < (queue->is_probing ? 1 : FL__PACK_WINDOW);
 }
 
 static struct fl__pack *first_unsent(const struct fl__pack_queue *queue)
@@ -176,7 +176,7 @@ bool fl__outbox_next_attempt(struct fl__outbox *outbox, fl_time_us now, struct f
 static void fail_queue(struct fl__pack_queue *queue, int outcome, fl_time_us now)
 {
     const bool is_refused = outcome != FL_OK && outcome != FL_EUNKNOWN;
-    queue->has_failed = true;
+    queue->has_failed = queue->is_probing = true;
     if (is_refused) {
         queue->error = outcome;
         queue->retry_at = now + RETRY_PAUSE_US;
@@ -196,6 +196,8 @@ struct fl__pack *fl__outbox_answer(struct fl__outbox *outbox, struct fl_request 
     struct fl__pack_queue *queue = queue_of(outbox, pack->is_read);
     queue->sent_count--;
     queue->error = outcome == FL_OK ? FL_OK : queue->error;
+    if (outcome == FL_OK && !queue->has_failed)
+        queue->is_probing = false;
     pack->is_sent = false;
     pack->may_be_logged |= outcome == FL_OK || outcome == FL_EUNKNOWN;
     if (pack->is_released)

@@ -8,7 +8,9 @@
  *       canceled then, which is the one exception to O1.
  *   O3  A pack is closed when all its calls have ended. The lowest open number tells the session so.
  *   O4  After a failed attempt, the queue waits for the answers to all others. It then sends again from its
- *       first pack, because a session ignores a pack that overtakes another. */
+ *       first pack, because a session ignores a pack that overtakes another.
+ *   O5  It sends one pack at a time until one succeeds. Otherwise the packs behind a refused one, which are
+ *       ignored, could keep the log or a link too full for it for ever. */
 #ifndef FL_REPLICA_OUTBOX_H
 #define FL_REPLICA_OUTBOX_H
 
@@ -45,6 +47,7 @@ struct fl__pack_queue {
     struct fl__pack *first, *last;
     uint32_t sent_count;
     bool has_failed; /* See O4. */
+    bool is_probing; /* See O5. */
     fl_time_us retry_at;
     int error; /* Why the last attempt was refused; FL_OK: it was not. */
 };

@@ -203,6 +203,28 @@ TEST(test_a_refusal_is_definite_unless_an_earlier_attempt_is_unknown)
     end();
 }
 
+TEST(test_after_a_failure_one_pack_goes_alone_until_it_succeeds)
+{
+    struct copy *copies[3];
+    begin();
+    for (int k = 0; k < 3; k++) {
+        call(1000000);
+        copies[k] = send_one();
+    }
+    answer(copies[0], FL_ELOGFULL);
+    commit(copies[1]), commit(copies[2]);
+    pass(100000);
+    copies[0] = send_one();
+    assert_null(send_one());
+    commit(copies[0]);
+    copies[1] = send_one();
+    copies[2] = send_one();
+    assert_non_null(copies[2]);
+    commit(copies[1]), commit(copies[2]);
+    assert_int_equal(world.outcomes[1] | world.outcomes[2] | world.outcomes[3], FL_OK);
+    end();
+}
+
 TEST(test_an_abandoned_pack_blocks_no_later_one_and_is_not_applied_after_it)
 {
     begin();
@@ -226,11 +248,10 @@ TEST(test_a_skipped_pack_is_refused_and_its_retry_is_ignored)
     answer(first, FL_EUNKNOWN);
     struct copy *retry = send_one();
     call(100);
-    struct copy *next = send_one();
     apply_entry(first, true, SELF);
     save_and_load();
     commit(retry);
-    commit(next);
+    commit(send_one());
     assert_int_equal(world.outcomes[1], FL_EREFUSED);
     assert_int_equal(world.outcomes[2], FL_OK);
     end();
