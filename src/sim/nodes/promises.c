@@ -133,7 +133,8 @@ static bool is_sampled(const struct fl_message *message)
 static void judge_acknowledgement(struct fl__life_node *node, const struct fl_message *message)
 {
     char text[160];
-    if (!node->node || message->last == 0 || !is_sampled(message))
+    /* In a later term the node may have replaced these entries, while the frame waited to be sent. */
+    if (!node->node || message->last == 0 || !is_sampled(message) || node->node->status.term > message->term)
         return;
     fl_index last = find_last(node, message->last);
     if (last >= message->last)
