@@ -10,6 +10,8 @@
 #include "sim/cores/lasting.h"
 #include "sim/cores/membership.h"
 #include "sim/durable_machine.h"
+#include "sim/machines/replica_machine.h"
+#include "sim/machines/replica_workload.h"
 #include "sim/nodes/group_process.h"
 #include "sim/nodes/life.h"
 #include "sim/nodes/rollbacks.h"
@@ -236,6 +238,17 @@ bool fl__seed_has_groups(const struct fl_sim_options *options)
                                    : fl__group_process_is_drawn(options->seed);
 }
 
+/* Replicas run no groups. They have few of the other seeds of state machines. */
+bool fl__seed_has_replicas(const struct fl_sim_options *options)
+{
+    const uint64_t seed = options->seed;
+    if (options->machine || fl__seed_has_groups(options))
+        return false;
+    if (options->lasting_faults)
+        return fl__mix64(seed) % 16 == 4;
+    return options->mode == FL_SIM_ANY ? seed % 50 == 40 : seed % 16 == 12;
+}
+
 /* Whole nodes run the user's machine, one of the simulator's own, or servers. */
 static void live_whole(const struct fl_sim_options *options, const struct fl__life_plan *plan,
                        struct fl_sim_result *result)
@@ -244,6 +257,10 @@ static void live_whole(const struct fl_sim_options *options, const struct fl__li
     const enum state_machine drawn = draw_state_machine(options);
     if (options->machine) {
         fl__life_live(options, plan, &fl__machine_tenant, options->machine, result);
+    } else if (plan->has_replicas) {
+        struct fl_sim_machine machine;
+        fl_sim_replica_machine(&machine, &fl__replica_workload);
+        fl__life_live(options, plan, &fl__machine_tenant, &machine, result);
     } else if (drawn != SERVER || !server_tenant) {
         struct fl_sim_machine machine;
         if (drawn == ON_DISK)
@@ -275,6 +292,8 @@ void fl_sim_run(const struct fl_sim_options *options, struct fl_sim_result *resu
         fl__plan_draw_life(&whole, options->seed, options->without);
         if (options->lasting_faults)
             fl__lasting_faults_plan(&whole);
+        whole.has_replicas =
+            options->machine ? fl__is_replica_machine(options->machine) : fl__seed_has_replicas(options);
         live_whole(options, &whole, result);
         return;
     }

@@ -17,5 +17,7 @@ void fl__seed_live(const struct fl_sim_options *options, const struct fl__core_p
                    struct fl__acts *acts, struct fl_sim_result *result);
 /* Whether the processes have several groups, if the seed runs whole nodes. */
 bool fl__seed_has_groups(const struct fl_sim_options *options);
+/* Whether the nodes run replicas, if the seed runs whole nodes. */
+bool fl__seed_has_replicas(const struct fl_sim_options *options);
 
 #endif

@@ -65,6 +65,7 @@ struct fl__life_node {
     bool had_wrong_state;       /* The simulator has made its state wrong at some time. */
     bool has_loaded;            /* Its process has loaded a snapshot: its own, or one that it received. */
     fl_time_us start_at;        /* FL__NEVER: when somebody says so. */
+    uint32_t call_count;        /* Open calls of its replica, of which the node may not know. */
     int32_t drift;              /* Of its clock, in millionths. */
     fl_time_us lease_us;        /* Of its latest process. */
     fl_time_us suspended_clock; /* What its clock showed when it was last suspended. */
@@ -123,8 +124,9 @@ struct fl_sim_life {
     const struct fl_sim_options *options;
     struct fl_sim_result *result;
     const struct fl__tenant *tenant;
-    struct fl_sim_machine machine; /* Of the machines' tenant. */
-    void *home;                    /* The tenant's. */
+    struct fl_sim_machine machine;      /* Of the machines' tenant. */
+    void (*end_machine)(void *context); /* Frees what its begin() has made; may be NULL. */
+    void *home;                         /* The tenant's. */
     struct fl__world *world;
     struct fl__chance faults, workload, disk, moves;
     struct fl__chance ends;      /* What befalls the end of a log, */

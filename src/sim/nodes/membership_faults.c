@@ -207,7 +207,8 @@ void fl__membership_faults_begin(struct fl_sim_life *life)
         return;
     }
     /* Without snapshots a cluster stays at its first level, at which members are for ever. */
-    bool can_change = life->tenant->runs_servers || (!life->options->machine && life->machine.on_disk);
+    bool can_change = life->tenant->runs_servers || (!life->options->machine && life->machine.on_disk) ||
+                      life->plan.has_replicas;
     const struct fl__world_settings *world = &life->plan.world;
     /* Where links or disks are slow a lone voter writes what no learner keeps up with, and clients write more
      * in that long time than anybody could read in the end. */

@@ -320,6 +320,12 @@ static bool is_urgent(void *state, void *picture)
     return user->is_urgent && user->is_urgent(lodging->machine.state, picture);
 }
 
+static uint64_t checksum(void *state, void *picture, uint64_t *version)
+{
+    struct lodging *lodging = state;
+    return functions_of(lodging)->checksum(lodging->machine.state, picture, version);
+}
+
 static void release(void *state, void *picture)
 {
     struct lodging *lodging = state;
@@ -344,7 +350,8 @@ static void give_snapshots(struct lodging *lodging)
                                          .release = release,
                                          .load = load,
                                          .is_urgent = is_urgent,
-                                         .varies = user->varies};
+                                         .varies = user->varies,
+                                         .checksum = user->checksum ? checksum : NULL};
     int result = fl_node_snapshots(lodging->node->node, &wrapped);
     fl_assert(result == FL_OK); /* Nothing is applied yet. */
 }
@@ -493,6 +500,8 @@ static void begin(struct fl_sim_life *life)
 
 static void end(struct fl_sim_life *life)
 {
+    if (life->end_machine)
+        life->end_machine(life->machine.context);
     free(home_of(life)->list);
     free(life->home);
 }
@@ -540,8 +549,9 @@ static void probe(struct fl__life_node *node, uint32_t size, bool is_alone)
 
 static enum fl__probe_state probe_state(const struct fl__life_node *node)
 {
-    return fl__node_status_of(node).pending > 0 ? FL__PROBE_WAITS
-                                                : home_of(node->life)->lodgings[node->number].probe;
+    return fl__node_status_of(node).pending > 0 || node->call_count > 0
+               ? FL__PROBE_WAITS
+               : home_of(node->life)->lodgings[node->number].probe;
 }
 
 static void rest(struct fl_sim_life *life)
@@ -559,7 +569,7 @@ static bool settle(struct fl_sim_life *life)
     for (uint32_t n = 0; n < life->plan.count; n++) {
         if (!fl__life_counts(&life->nodes[n]))
             continue;
-        if (life->nodes[n].power != FL__POWER_ON)
+        if (life->nodes[n].power != FL__POWER_ON || life->nodes[n].call_count > 0)
             return false;
         struct fl_node_status status = fl__node_status_of(&life->nodes[n]);
         bool is_last = status.applied == status.last && (applied == 0 || status.applied == applied);

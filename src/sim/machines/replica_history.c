@@ -1,0 +1,321 @@
+/* replica_history.c - wraps the application of simulated replicas, and checks their calls: see
+ * replica_history.h. */
+#include "sim/machines/replica_history.h"
+
+#include "base/array.h"
+#include "sim/common/history.h"
+#include "sim/common/marks.h"
+#include "sim/common/sim.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define TAG_SIZE 8       /* The call's number, and the size of what the application gets. */
+#define COMPARE_EVERY 16 /* Commands. States are also compared at each snapshot, and in the end. */
+
+struct fl__replica_position {
+    const struct fl__replica_call *call;
+    uint64_t state_hash; /* 0: no state was compared here yet. */
+};
+
+void fl__replica_state_fail(const struct fl__replica_state *state, const char *rule, const char *what)
+{
+    char text[320];
+    (void)snprintf(text, sizeof text, "%s: %s, after %" PRIu64 " commands: %s", rule, state->member->name,
+                   state->position, what);
+    fl__life_fail(state->history->life, rule, text);
+}
+
+static void require(const struct fl__replica_state *state, bool holds, const char *rule, const char *what)
+{
+    if (!holds)
+        fl__replica_state_fail(state, rule, what);
+}
+
+static uint64_t hash_and_release(struct fl_output *out)
+{
+    const uint64_t hash = fl__history_hash(out->bytes.data, out->bytes.size);
+    fl__buffer_release(&out->bytes);
+    return hash;
+}
+
+static void add_position(struct fl__replica_history *history, const struct fl__replica_call *call)
+{
+    if (!FL__ARRAY_RESERVE(history->positions, history->position_capacity, history->position_count + 1, 256))
+        fl_panic(__FILE__, __LINE__, "out of memory");
+    history->positions[history->position_count++] = (struct fl__replica_position){.call = call};
+}
+
+/* ------------------------------------------------------------------------------------------------- states */
+
+void fl__replica_state_init(struct fl__replica_state *state, struct fl__replica_history *history, uint32_t n)
+{
+    const struct fl_sim_replica *user = history->user;
+    *state = (struct fl__replica_state){.history = history,
+                                        .member = &history->life->nodes[n],
+                                        .inner = user->create ? user->create(user->context)
+                                                              : fl__memory_take(user->state_size),
+                                        .first_call = SIZE_MAX};
+}
+
+void fl__replica_state_release(struct fl__replica_state *state)
+{
+    const struct fl_sim_replica *user = state->history->user;
+    if (user->destroy)
+        user->destroy(user->context, state->inner);
+    else
+        free(state->inner);
+}
+
+/* 0: the application's states cannot be compared. */
+static uint64_t hash_state(const struct fl__replica_state *state)
+{
+    const struct fl_application *application = state->history->user->application;
+    struct fl_output out = {.size_max = SIZE_MAX};
+    if (!application->checksum && !application->is_canonical)
+        return 0;
+    const bool is_saved = !application->is_canonical || application->save(state->inner, &out);
+    const uint64_t hash = hash_and_release(&out);
+    return is_saved ? fl__mix64(hash + (application->checksum ? application->checksum(state->inner) : 0)) | 1
+                    : 0;
+}
+
+static void compare(const struct fl__replica_state *state, const char *rule, const char *what)
+{
+    const uint64_t hash = hash_state(state);
+    uint64_t *known = &state->history->positions[state->position].state_hash;
+    if (*known == 0)
+        *known = hash;
+    require(state, hash == 0 || hash == *known, rule, what);
+}
+
+void fl__replica_state_compare(const struct fl__replica_state *state)
+{
+    compare(state, "state", "the state differs from another one after the same commands");
+}
+
+/* ----------------------------------------------------------------------------------- commands and queries */
+
+struct fl__replica_call *fl__replica_call_begin(struct fl__replica_state *state, bool is_read,
+                                                size_t padding_size, struct fl_output *out)
+{
+    struct fl__replica_history *history = state->history;
+    const struct fl_sim_replica *user = history->user;
+    void (*draw)(void *, uint64_t, struct fl_output *) = is_read ? user->draw_query : user->draw_command;
+    fl__buffer_number(&out->bytes, history->call_count, TAG_SIZE);
+    if (draw)
+        draw(user->context, fl__mix64(fl__chance_below(&history->chance, UINT64_MAX)), out);
+    const size_t size = out->bytes.size - TAG_SIZE;
+    uint8_t *padding = fl__buffer_extend(&out->bytes, padding_size);
+    if (out->bytes.failed ||
+        !FL__ARRAY_RESERVE(history->calls, history->call_capacity, history->call_count + 1, 256))
+        fl_panic(__FILE__, __LINE__, "out of memory");
+    if (padding_size > 0)
+        memset(padding, 0, padding_size);
+    fl__store32(out->bytes.data + 4, (uint32_t)size);
+    if (state->first_call == SIZE_MAX)
+        state->first_call = history->call_count;
+    struct fl__replica_call *call = history->calls[history->call_count++] = fl__memory_take(sizeof *call);
+    *call = (struct fl__replica_call){
+        .first_call = state->first_call, .returned = history->returned, .is_read = is_read};
+    return call;
+}
+
+void fl__replica_call_end(struct fl__replica_state *state, struct fl__replica_call *call, int outcome,
+                          struct fl_io_buffer result)
+{
+    struct fl__replica_history *history = state->history;
+    require(state, !call->is_done, "done", "a call ends twice");
+    require(state, outcome != FL_ENORESULT, "done", "a call has lost its result");
+    require(state, outcome != FL_EUNKNOWN || !call->is_read, "done", "a read ends as unknown");
+    call->is_done = true;
+    call->is_refused = outcome != FL_OK && outcome != FL_EUNKNOWN;
+    require(state, !call->is_refused || !call->is_applied, "definite",
+            "a command that was applied gets a definite error");
+    if (outcome != FL_OK)
+        return;
+    require(state, call->is_applied, "once", "a call succeeds, although it was not applied");
+    require(state, fl__history_hash(result.data, result.size) == call->result_hash, "done",
+            "a call gets another result than the application wrote");
+    require(state, call->position >= call->returned, "stale",
+            "a call misses a command that another call had seen before it began");
+    if (!call->is_applied_by_caller)
+        fl__mark(history->life->result, FL__MARK_RESULT_FROM_SNAPSHOT);
+    if (call->position > history->returned)
+        history->returned = call->position;
+}
+
+static void note_first_application(struct fl__replica_state *state, uint32_t number, uint64_t result_hash)
+{
+    struct fl__replica_history *history = state->history;
+    struct fl__replica_call *call = history->calls[number], *first = history->calls[call->first_call];
+    require(state, !call->is_applied, "once", "a command is applied twice");
+    require(state, !call->is_refused, "definite", "a command is applied after it got a definite error");
+    require(state, number >= first->last_applied, "order",
+            "a command is applied after a later one of its process");
+    first->last_applied = number;
+    call->is_applied = true;
+    call->position = state->position;
+    call->result_hash = result_hash;
+    add_position(history, call);
+}
+
+static void apply(void *context, const struct fl_command *tagged, struct fl_output *result)
+{
+    struct fl__replica_state *state = context;
+    struct fl__replica_history *history = state->history;
+    const uint8_t *tag = tagged->data;
+    struct fl__replica_call *call = history->calls[fl__load32(tag)];
+    struct fl_output out = {.size_max = SIZE_MAX};
+    struct fl_command command = *tagged;
+    command.data = tag + TAG_SIZE;
+    command.size = fl__load32(tag + 4);
+    history->user->application->apply(state->inner, &command, &out);
+    (void)fl_output_write(result, out.bytes.data, out.bytes.size);
+    const uint64_t result_hash = hash_and_release(&out);
+    if (++state->position == history->position_count)
+        note_first_application(state, fl__load32(tag), result_hash);
+    require(state, history->positions[state->position].call == call, "result",
+            "another command was applied at this position before");
+    require(state, call->result_hash == result_hash, "result",
+            "apply() gives another result than it did before for this command: it is not deterministic, or "
+            "a snapshot lacks a part of the state");
+    call->is_applied_by_caller |= call->first_call == state->first_call;
+    if (state->position % COMPARE_EVERY == 0)
+        fl__replica_state_compare(state);
+}
+
+static void query(void *context, const void *data, size_t size, struct fl_output *result)
+{
+    struct fl__replica_state *state = context;
+    const uint8_t *tag = data;
+    struct fl__replica_call *call = state->history->calls[fl__load32(tag)];
+    struct fl_output out = {.size_max = SIZE_MAX};
+    (void)size;
+    fl__replica_state_compare(state);
+    state->history->user->application->query(state->inner, tag + TAG_SIZE, fl__load32(tag + 4), &out);
+    compare(state, "state", "query() has changed the state");
+    (void)fl_output_write(result, out.bytes.data, out.bytes.size);
+    call->is_applied = call->is_applied_by_caller = true;
+    call->position = state->position;
+    call->result_hash = hash_and_release(&out);
+}
+
+/* ---------------------------------------------------------------------------------------------- snapshots */
+
+static bool draws_failure(const struct fl__replica_state *state)
+{
+    struct fl__replica_history *history = state->history;
+    return state->may_fail && history->life->fault_at != FL__NEVER &&
+           fl__chance_is(&history->chance, history->failure_chance);
+}
+
+static void check_loading(const struct fl__replica_state *state, const struct fl__buffer *bytes)
+{
+    struct fl_input in = {.at = bytes->data, .left = bytes->size};
+    struct fl__replica_state copy;
+    fl__replica_state_init(&copy, state->history, state->member->number);
+    copy.position = state->position;
+    require(state, state->history->user->application->load(copy.inner, &in), "snapshot",
+            "load() returns false for what save() wrote");
+    require(state, in.left == 0, "snapshot", "load() does not read all that save() wrote");
+    compare(&copy, "snapshot", "save() and load() give another state");
+    fl__replica_state_release(&copy);
+}
+
+static bool save(void *context, struct fl_output *out)
+{
+    const struct fl__replica_state *state = context;
+    struct fl_output inner = {.size_max = SIZE_MAX};
+    uint8_t position[8];
+    if (!state->origin)
+        fl__replica_state_compare(state);
+    else
+        compare(state, "state", "a view differs from the state of which it was taken");
+    if (state->origin && state->origin->position > state->position)
+        fl__mark(state->history->life->result, FL__MARK_VIEW_OUTDATED);
+    const bool is_saved = state->history->user->application->save(state->inner, &inner);
+    if (is_saved)
+        check_loading(state, &inner.bytes);
+    fl__store64(position, state->position);
+    (void)fl_output_write(out, position, sizeof position);
+    (void)fl_output_write(out, inner.bytes.data, inner.bytes.size);
+    fl__buffer_release(&inner.bytes);
+    return is_saved && !draws_failure(state);
+}
+
+/* A snapshot with a damaged file may be abandoned at any byte. */
+static bool load(void *context, struct fl_input *in)
+{
+    struct fl__replica_state *state = context;
+    uint8_t position[8];
+    if (fl_input_read(in, position, sizeof position) != sizeof position)
+        return false;
+    state->position = fl__load64(position);
+    fl_assert(state->position < state->history->position_count);
+    if (!state->history->user->application->load(state->inner, in))
+        return false;
+    compare(state, "snapshot", "load() into a state that was in use gives another state than was saved");
+    return true;
+}
+
+static void *take_view(void *context)
+{
+    const struct fl__replica_state *state = context;
+    fl__replica_state_compare(state);
+    void *inner = draws_failure(state) ? NULL : state->history->user->application->take_view(state->inner);
+    if (!inner)
+        return NULL;
+    struct fl__replica_state *view = fl__memory_take(sizeof *view);
+    *view = *state;
+    view->inner = inner;
+    view->origin = state;
+    return view;
+}
+
+static void release_view(void *context, void *view)
+{
+    const struct fl__replica_state *state = context;
+    state->history->user->application->release_view(state->inner, ((struct fl__replica_state *)view)->inner);
+    free(view);
+}
+
+static uint64_t checksum(void *context)
+{
+    const struct fl__replica_state *state = context;
+    return fl__mix64(state->position) + state->history->user->application->checksum(state->inner);
+}
+
+/* ------------------------------------------------------------------------------------------------ the run */
+
+/* Some runs do without the views, or the checksum, that the application has. */
+void fl__replica_history_init(struct fl__replica_history *history, struct fl_sim_life *life,
+                              const struct fl_sim_replica *user)
+{
+    const struct fl_application *application = user->application;
+    *history = (struct fl__replica_history){
+        .life = life, .user = user, .chance = fl__chance_begin(life->plan.seed, FL__STREAM_REPLICAS)};
+    const bool has_views = fl__chance_is(&history->chance, 700) && application->take_view;
+    const bool has_checksum = fl__chance_is(&history->chance, 600) && application->checksum;
+    history->failure_chance = fl__chance_is(&history->chance, 300) ? 100 : 0;
+    history->wrapper = (struct fl_application){.name = "simulated",
+                                               .apply = apply,
+                                               .query = query,
+                                               .save = save,
+                                               .load = load,
+                                               .take_view = has_views ? take_view : NULL,
+                                               .release_view = has_views ? release_view : NULL,
+                                               .checksum = has_checksum ? checksum : NULL,
+                                               .is_canonical = application->is_canonical,
+                                               .version = application->version};
+    add_position(history, NULL);
+}
+
+void fl__replica_history_release(struct fl__replica_history *history)
+{
+    for (size_t k = 0; k < history->call_count; k++)
+        free(history->calls[k]);
+    free((void *)history->calls);
+    free(history->positions);
+}

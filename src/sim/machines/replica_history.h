@@ -1,0 +1,75 @@
+/* replica_history.h - wraps the application of simulated replicas, and checks their calls against the order
+ * in which commands were applied.
+ *
+ * Each command and query carries the number of its call, which the wrapper strips. The wrapper counts the
+ * commands that a state holds, and saves that position before the application's bytes. The first member that
+ * reaches a position records its call and its result. These are the rules, by the names that failures have:
+ *
+ *   once      No command is applied twice, and one that has succeeded is applied.
+ *   order     No command is applied after a later one of its process, even if it has ended as unknown.
+ *   definite  A command with a definite error is never applied.
+ *   done      Each call ends once, and with its own result.
+ *   stale     A read sees each position that a call had returned before the read began.
+ *   result    All members, and all replays, apply the same call at a position, and get the same result.
+ *   state     They have the same checksum, or canonical bytes, there. Queries and views keep them.
+ *   snapshot  load() takes all that save() wrote, and gives the same state. */
+#ifndef FL_SIM_MACHINES_REPLICA_HISTORY_H
+#define FL_SIM_MACHINES_REPLICA_HISTORY_H
+
+#include "replica/stream.h"
+#include "sim/nodes/life.h"
+
+struct fl__replica_position;
+
+struct fl__replica_history {
+    struct fl_sim_life *life;
+    const struct fl_sim_replica *user;
+    struct fl__chance chance;
+    struct fl_application wrapper; /* Its `state` is a struct fl__replica_state. */
+    uint32_t failure_chance;       /* Of save() and take_view(), in a thousand. */
+    struct fl__replica_call **calls;
+    size_t call_count, call_capacity;
+    struct fl__replica_position *positions; /* From 0, which is the empty state. */
+    size_t position_count, position_capacity;
+    uint64_t returned; /* The highest position that a call has returned. */
+};
+
+/* Of a process, or a view of that. */
+struct fl__replica_state {
+    struct fl__replica_history *history;
+    struct fl__life_node *member;
+    void *inner; /* The application's. */
+    uint64_t position;
+    size_t first_call;                      /* Its number names this process. SIZE_MAX: none was made. */
+    const struct fl__replica_state *origin; /* Of a view. */
+    bool may_fail;                          /* The replica has opened. */
+};
+
+struct fl__replica_call {
+    void *owner;
+    size_t first_call;   /* Of its process. */
+    size_t last_applied; /* In a process's first call: the latest of its calls that was applied. */
+    fl_time_us deadline;
+    uint64_t returned;    /* The history's, when the call began. */
+    uint64_t position;    /* After its command, or where its query ran. */
+    uint64_t result_hash; /* Of what the application wrote there. */
+    bool is_read, is_applied, is_applied_by_caller, is_done, is_refused;
+};
+
+void fl__replica_history_init(struct fl__replica_history *history, struct fl_sim_life *life,
+                              const struct fl_sim_replica *user);
+void fl__replica_history_release(struct fl__replica_history *history);
+void fl__replica_state_init(struct fl__replica_state *state, struct fl__replica_history *history, uint32_t n);
+void fl__replica_state_release(struct fl__replica_state *state);
+/* Compares it with the other states that were seen at its position. */
+void fl__replica_state_compare(const struct fl__replica_state *state);
+/* The run fails; `what` follows the member's name. */
+void fl__replica_state_fail(const struct fl__replica_state *state, const char *rule, const char *what);
+
+/* Draws a command or a query, and writes it to *out, with padding that the wrapper strips. */
+struct fl__replica_call *fl__replica_call_begin(struct fl__replica_state *state, bool is_read,
+                                                size_t padding_size, struct fl_output *out);
+void fl__replica_call_end(struct fl__replica_state *state, struct fl__replica_call *call, int outcome,
+                          struct fl_io_buffer result);
+
+#endif

@@ -1,0 +1,490 @@
+/* replica_machine.c - runs a replica (fairlead/replica.h) on each simulated node, with clients.
+ *
+ * Timers with drawn delays stand in for the replica's three threads. Clients draw their time-outs, and
+ * sometimes come in bursts. replica_history.h has the rules for their results, and this file adds two:
+ *
+ *   early  A call fails only at its deadline, at a stop, or when a removal has ended its session.
+ *   V1     In peace, calls have no deadline, and the run does not end before they have. */
+#include "sim/machines/replica_machine.h"
+
+#include "host/node/host.h"
+#include "host/replication/batch.h"
+#include "replica/transfer.h"
+#include "sim/common/marks.h"
+#include "sim/common/sim.h"
+#include "sim/machines/replica_history.h"
+#include "sim/nodes/fatal_entries.h"
+
+#include <stdlib.h>
+
+#define ACTORS (FL__SAVER + 1)
+#define ENTRY_SIZE_MAX (96 << 10) /* More than a full pack. The log must have room for one. */
+#define REST_US (50 * FL__MILLISECOND)
+#define CALLS_MAX 200 /* Open ones of a process. */
+
+struct process;
+
+struct run {
+    struct fl__replica_history history;
+    struct fl_snapshots snapshots;
+    struct process *processes[FL__LIFE_NODES_MAX];
+    struct fl__sessions sessions; /* Follows the log, only to set coverage marks. */
+    fl_time_us delay_max_us[ACTORS];
+    fl_time_us request_timeout_us; /* Of the nodes, until the faults end. A short one causes duplicates. */
+    fl_time_us rest_until;         /* After the faults, clients come less often. */
+    uint64_t queue_size_max, padding_max;
+    uint32_t stall_chance, burst_chance, hurry_chance, cut_chance; /* In a thousand. */
+};
+
+struct actor {
+    struct fl_io_op timer;
+    fl_time_us due_at; /* FL__NEVER: it sleeps. */
+    bool is_timer_set, is_timer_canceled;
+};
+
+struct process {
+    struct fl__dispatcher dispatcher; /* First: the node's `state` is the address of both. */
+    struct fl__driver driver;
+    struct fl__replica_state state;
+    struct run *run;
+    struct fl_io *io; /* NULL: the process stops. */
+    struct actor actors[ACTORS];
+    bool is_locked;
+};
+
+/* --------------------------------------------------------------------------------------------- the driver */
+
+static struct process *process_of(struct fl__driver *driver)
+{
+    return (struct process *)(void *)((char *)driver - offsetof(struct process, driver));
+}
+
+static void lock(struct fl__driver *driver)
+{
+    fl_assert(!process_of(driver)->is_locked);
+    process_of(driver)->is_locked = true;
+}
+
+static void unlock(struct fl__driver *driver)
+{
+    fl_assert(process_of(driver)->is_locked);
+    process_of(driver)->is_locked = false;
+}
+
+static fl_time_us now(struct fl__driver *driver)
+{
+    struct fl_io *io = process_of(driver)->io;
+    return io ? io->vtable->now(io) : 0;
+}
+
+static bool has_faults(const struct run *run)
+{
+    return run->history.life->fault_at != FL__NEVER;
+}
+
+static void on_timer(struct fl_io_op *op);
+
+static void set_timer(struct process *process, struct actor *actor)
+{
+    actor->timer = (struct fl_io_op){.done = on_timer, .owner = process};
+    actor->is_timer_set = true;
+    process->io->vtable->timer(process->io, &actor->timer, actor->due_at);
+}
+
+/* The actor runs a drawn delay after `at`, unless it is due earlier. */
+static void schedule(struct process *process, enum fl__actor which, fl_time_us at)
+{
+    struct run *run = process->run;
+    struct fl__chance *chance = &run->history.chance;
+    struct actor *actor = &process->actors[which];
+    if (!process->io || at >= actor->due_at)
+        return;
+    const fl_time_us delay_max_us = !has_faults(run)                           ? 100
+                                    : fl__chance_is(chance, run->stall_chance) ? FL__SECOND
+                                                                               : run->delay_max_us[which];
+    at += fl__chance_from(chance, 1, delay_max_us);
+    if (at >= actor->due_at)
+        return;
+    actor->due_at = at;
+    if (!actor->is_timer_set) {
+        set_timer(process, actor);
+    } else if (!actor->is_timer_canceled) {
+        actor->is_timer_canceled = true;
+        process->io->vtable->cancel(process->io, &actor->timer);
+    }
+}
+
+static void wake(struct fl__driver *driver, enum fl__actor actor)
+{
+    fl_assert(!process_of(driver)->is_locked);
+    schedule(process_of(driver), actor, now(driver));
+}
+
+static void run_engine(struct process *process)
+{
+    const struct run *run = process->run;
+    if (process->dispatcher.node)
+        process->dispatcher.node->options.request_timeout_us =
+            has_faults(run) ? run->request_timeout_us : run->history.life->plan.request_timeout_us;
+    const fl_time_us idle_us = fl__dispatcher_turn(&process->dispatcher);
+    if (idle_us != UINT64_MAX)
+        schedule(process, FL__ENGINE, now(&process->driver) + idle_us);
+    if (process->dispatcher.outbox.writes.sent_count == FL__PACK_WINDOW)
+        fl__mark(run->history.life->result, FL__MARK_PACK_WINDOW_FULL);
+}
+
+/* One step of the applier or the saver. False: it had no work. */
+static bool step(struct process *process, enum fl__actor actor)
+{
+    lock(&process->driver);
+    const bool has_worked = actor == FL__APPLIER ? fl__dispatcher_work(&process->dispatcher)
+                                                 : fl__transfer_save_view(&process->dispatcher);
+    unlock(&process->driver);
+    return has_worked;
+}
+
+static void run_applier(struct process *process)
+{
+    bool has_worked = step(process, FL__APPLIER);
+    while (has_worked && fl__chance_is(&process->run->history.chance, 750))
+        has_worked = step(process, FL__APPLIER);
+    schedule(process, FL__APPLIER, has_worked ? now(&process->driver) : process->dispatcher.outbox.deadline);
+}
+
+static void on_timer(struct fl_io_op *op)
+{
+    struct process *process = op->owner;
+    struct actor *actor = (struct actor *)op;
+    actor->is_timer_set = false;
+    if (process->state.member->power == FL__POWER_DYING)
+        return; /* stop() does the rest. */
+    if (actor->is_timer_canceled) {
+        actor->is_timer_canceled = false;
+        set_timer(process, actor);
+        return;
+    }
+    actor->due_at = FL__NEVER;
+    if (actor == &process->actors[FL__ENGINE])
+        run_engine(process);
+    else if (actor == &process->actors[FL__APPLIER])
+        run_applier(process);
+    else
+        (void)step(process, FL__SAVER);
+}
+
+/* ------------------------------------------------------------------------------------------------ clients */
+
+static void submit(struct process *process, bool is_read, bool is_applier);
+
+static bool is_removed(const struct process *process)
+{
+    const struct fl__dispatcher *dispatcher = &process->dispatcher;
+    return process->run->history.life->membership.every > 0 &&
+           !fl__sessions_find(&dispatcher->sessions, dispatcher->self);
+}
+
+static void on_done(void *context, int outcome, const void *result, size_t size)
+{
+    struct fl__replica_call *call = context;
+    struct process *process = call->owner;
+    struct run *run = process->run;
+    struct fl_sim_life *life = run->history.life;
+    fl_assert(!process->is_locked);
+    process->state.member->call_count--;
+    fl__replica_call_end(&process->state, call, outcome, (struct fl_io_buffer){result, size});
+    if (outcome == FL_EREFUSED && life->fatal_entries)
+        fl__mark(life->result, FL__MARK_PACK_SKIPPED);
+    else if (outcome != FL_OK && process->io && now(&process->driver) < call->deadline &&
+             !is_removed(process))
+        fl__replica_state_fail(&process->state, "early", "a call fails before its deadline");
+    if (process->dispatcher.is_in_done && has_faults(run) && fl__chance_is(&run->history.chance, 100))
+        submit(process, false, true);
+}
+
+/* With lasting faults, a call must end as soon as a request to the node would. */
+static fl_time_us draw_deadline(struct process *process)
+{
+    struct run *run = process->run;
+    struct fl__chance *chance = &run->history.chance;
+    const struct fl_sim_life *life = run->history.life;
+    const fl_time_us time = now(&process->driver);
+    if (has_faults(run) && fl__chance_is(chance, run->hurry_chance))
+        return time + fl__chance_octave(chance, 100, life->plan.request_timeout_us);
+    if (life->options->lasting_faults && (!life->is_peace || life->lasting.is_active))
+        return time + life->plan.request_timeout_us;
+    return life->is_peace || fl__chance_is(chance, 100) ? UINT64_MAX : time + 10 * FL__SECOND;
+}
+
+static void submit(struct process *process, bool is_read, bool is_applier)
+{
+    struct run *run = process->run;
+    struct fl__chance *chance = &run->history.chance;
+    struct fl_output out = {.size_max = FL_REPLICA_COMMAND_MAX};
+    size_t padding_size = run->history.life->padding_size;
+    if (has_faults(run) && fl__chance_is(chance, 50))
+        padding_size = (size_t)fl__chance_octave(chance, 1, run->padding_max);
+    struct fl__replica_call *call = fl__replica_call_begin(&process->state, is_read, padding_size, &out);
+    call->owner = process;
+    call->deadline = draw_deadline(process);
+    const int result = fl__dispatcher_call(
+        &process->dispatcher, is_read, out.bytes.data, out.bytes.size,
+        (struct fl__call){.done = on_done, .context = call, .deadline = call->deadline}, is_applier);
+    fl__buffer_release(&out.bytes);
+    if (result == FL_OK)
+        process->state.member->call_count++;
+    else
+        fl__replica_call_end(&process->state, call, result, (struct fl_io_buffer){0});
+}
+
+/* The leader gets the node's commands, but the node hears nothing until it needs a snapshot. */
+static void cut_link_from_leader(struct fl_sim_life *life, uint32_t n)
+{
+    const int leader = fl__life_leader(life);
+    if (leader < 0 || (uint32_t)leader == n || life->plan.weights[FL_SIM_CUT] == 0)
+        return;
+    fl__world_link(life->world, (uint32_t)leader + 1, n + 1, false);
+    fl__life_tell(&life->nodes[n], "cut", false, "its link from the leader is cut");
+}
+
+/* The commands of a burst share a pack, or the engine runs between them, so that each gets its own. */
+static void work(void *context, struct fl_sim_life *life, uint32_t n, struct fl_node *node, uint64_t random)
+{
+    struct run *run = context;
+    struct process *process = run->processes[n];
+    struct fl__chance *chance = &run->history.chance;
+    (void)node;
+    if (life->nodes[n].call_count >= CALLS_MAX ||
+        (fl__life_now(life) < run->rest_until && !life->lasting.is_active))
+        return;
+    if (!has_faults(run))
+        run->rest_until = fl__life_now(life) + REST_US;
+    submit(process, random % 3 == 0 && life->padding_size == 0, false);
+    if (has_faults(run) && life->is_founded && fl__chance_is(chance, run->cut_chance))
+        cut_link_from_leader(life, n);
+    if (!has_faults(run) || !fl__chance_is(chance, run->burst_chance))
+        return;
+    const uint32_t turn_chance = (uint32_t)fl__chance_below(chance, 3) * 500;
+    for (uint64_t left = fl__chance_octave(chance, 4, (uint64_t)2 * FL__PACK_WINDOW); left > 0; left--) {
+        if (fl__chance_is(chance, turn_chance))
+            run_engine(process);
+        submit(process, false, false);
+    }
+}
+
+/* ------------------------------------------------------------------------------------------------ batches */
+
+static void ignore_command(void *state, const struct fl_command *command, struct fl_output *result)
+{
+    (void)state, (void)command, (void)result;
+}
+
+static void mark_entry(struct run *run, const struct fl_entry *entry)
+{
+    struct fl_sim_result *result = run->history.life->result;
+    const struct fl__session *session = fl__sessions_find(&run->sessions, entry->origin);
+    struct fl__pack_head head;
+    struct fl__pack_command command;
+    if (!session || !entry->data || !fl__pack_get_head(entry->data, entry->size, &head))
+        return;
+    if (head.kind == FL__PACK_REGISTRATION)
+        fl__mark(result,
+                 head.session == session->id ? FL__MARK_SESSION_REPLACED : FL__MARK_REGISTRATION_IGNORED);
+    if (head.kind == FL__PACK_REGISTRATION || head.session != session->id)
+        return;
+    const uint64_t next = head.floor > session->next ? head.floor : session->next;
+    if (next > session->next)
+        fl__mark(result, FL__MARK_PACK_ABANDONED);
+    if (head.number != next) {
+        fl__mark(result, head.number < next ? FL__MARK_PACK_DUPLICATE : FL__MARK_PACK_OVERTOOK);
+        return;
+    }
+    const uint8_t *at = entry->data, *end = at + entry->size;
+    for (at += FL__PACK_HEAD_SIZE; fl__pack_next(&at, end, &command);)
+        if (command.is_canceled)
+            fl__mark(result, FL__MARK_COMMAND_CANCELED);
+}
+
+static void mark_batch(struct run *run, const struct fl_batch *batch)
+{
+    const struct fl_application application = {.apply = ignore_command};
+    for (uint32_t place = 0; place < batch->count; place++) {
+        const struct fl_entry *entry = &batch->entries[place];
+        if (entry->index != run->sessions.applied + 1)
+            continue;
+        mark_entry(run, entry);
+        fl__sessions_apply(&run->sessions, &application, entry, fl__batch_command(batch, place), 0);
+    }
+}
+
+/* The replica sees a fatal entry as one of an unknown format. It fails the batch, until an operator acts. */
+static void on_batch(void *state, struct fl_batch *batch)
+{
+    struct process *process = state;
+    struct fl_sim_life *life = process->run->history.life;
+    const struct fl_machine machine = fl__dispatcher_machine(&process->dispatcher);
+    for (uint32_t place = 0; life->fatal_entries && place < batch->count; place++) {
+        struct fl_entry *entry = (struct fl_entry *)(uintptr_t)&batch->entries[place];
+        const size_t size = entry->size;
+        if (!fl__fatal_entries_is_fatal(life, entry))
+            continue;
+        entry->size = 0;
+        machine.apply_batch(state, batch);
+        entry->size = size;
+        return;
+    }
+    mark_batch(process->run, batch);
+    machine.apply_batch(state, batch);
+}
+
+/* ---------------------------------------------------------------------------------------------- processes */
+
+static void on_event(void *state, const struct fl_node_event *event)
+{
+    const struct process *process = state;
+    if (event->kind == FL_NODE_DIVERGED)
+        fl__replica_state_fail(&process->state, "state", "the members' snapshots have different checksums");
+}
+
+static void on_line(void *context, int level, const char *line)
+{
+    fl__life_tell(context, "log", level > FL_LOG_INFO, line);
+}
+
+static void start(void *context, struct fl_sim_life *life, uint32_t n, struct fl_machine *machine)
+{
+    struct run *run = context;
+    struct fl_error_report report;
+    if (!run)
+        return;
+    struct process *process = run->processes[n] = fl__memory_take(sizeof *process);
+    struct fl_application application = run->history.wrapper;
+    process->driver = (struct fl__driver){.lock = lock, .unlock = unlock, .now = now, .wake = wake};
+    process->run = run;
+    process->io = life->nodes[n].io;
+    for (int actor = 0; actor < ACTORS; actor++)
+        process->actors[actor].due_at = FL__NEVER;
+    fl__replica_state_init(&process->state, &run->history, n);
+    application.state = &process->state;
+    if (fl__dispatcher_init(&process->dispatcher, &process->driver, &application,
+                            (struct fl__logger){on_line, &life->nodes[n]}, run->queue_size_max,
+                            &report) != FL_OK)
+        fl__replica_state_fail(&process->state, "snapshot", report.text);
+    process->state.may_fail = true;
+    run->snapshots = fl__transfer_functions(&process->dispatcher);
+    *machine = fl__dispatcher_machine(&process->dispatcher);
+    machine->apply_batch = on_batch;
+    machine->event = on_event;
+}
+
+static void opened(void *context, struct fl_sim_life *life, uint32_t n, struct fl_node *node, void *state)
+{
+    (void)context, (void)life, (void)n;
+    fl__dispatcher_start(state, node);
+}
+
+/* A process that dies ends as a replica that stops, so each of its calls gets an outcome to check. */
+static void stop(void *context, uint32_t n, void *state)
+{
+    struct process *process = state;
+    (void)context, (void)n;
+    if (!process)
+        return;
+    process->io = NULL;
+    fl__dispatcher_close(&process->dispatcher, FL_ESTOPPED);
+    fl__transfer_cancel_load(&process->dispatcher);
+    while (step(process, FL__APPLIER) || step(process, FL__SAVER))
+        continue;
+    if (process->state.member->call_count > 0 || process->dispatcher.outbox.size > 0)
+        fl__replica_state_fail(&process->state, "done", "the replica has stopped, and a call has not ended");
+    fl__dispatcher_release(&process->dispatcher);
+    fl__replica_state_release(&process->state);
+    free(process);
+}
+
+static void judge(void *context, struct fl_sim_life *life, uint32_t n, const void *state)
+{
+    const struct process *process = state;
+    (void)context, (void)life, (void)n;
+    if (process->state.position < process->run->history.returned)
+        fl__replica_state_fail(&process->state, "once",
+                               "the final state lacks a command that a call has seen");
+    fl__replica_state_compare(&process->state);
+}
+
+/* ------------------------------------------------------------------------------------------------ the run */
+
+static void end(void *context)
+{
+    struct run *run = context;
+    fl__replica_history_release(&run->history);
+    fl__sessions_clear(&run->sessions);
+    free(run);
+}
+
+static bool is_complete(const struct fl_sim_replica *user)
+{
+    const struct fl_application *application = user->application;
+    return application && application->apply && application->query && application->save &&
+           application->load && !application->take_view == !application->release_view &&
+           (user->create || user->state_size > 0);
+}
+
+/* The life has a copy of the machine, which gets this run as its context. */
+static void begin(void *context, struct fl_sim_life *life)
+{
+    life->machine.context = NULL;
+    if (!is_complete(context)) {
+        fl__life_fail(life, "machine",
+                      "machine: struct fl_sim_replica needs create() or state_size, and an application with "
+                      "apply(), query(), save(), load(), and both or none of the functions for views");
+        return;
+    }
+    struct run *run = life->machine.context = fl__memory_take(sizeof *run);
+    struct fl__chance *chance = &run->history.chance;
+    life->machine.snapshots = &run->snapshots;
+    life->end_machine = end;
+    life->replaces_outvoted = true;
+    fl__replica_history_init(&run->history, life, context);
+    run->delay_max_us[FL__ENGINE] = fl__chance_octave(chance, 1, 10 * FL__MILLISECOND);
+    run->delay_max_us[FL__APPLIER] = fl__chance_octave(chance, 1, 50 * FL__MILLISECOND);
+    run->delay_max_us[FL__SAVER] = fl__chance_octave(chance, 100, FL__SECOND);
+    run->stall_chance = fl__chance_is(chance, 500) ? (uint32_t)fl__chance_octave(chance, 1, 16) : 0;
+    run->burst_chance = fl__chance_is(chance, 700) ? (uint32_t)fl__chance_octave(chance, 4, 128) : 0;
+    run->hurry_chance = (uint32_t)fl__chance_octave(chance, 30, 1000);
+    run->queue_size_max = fl__chance_is(chance, 200) ? fl__chance_octave(chance, 64, 16384) : 0;
+    /* Slow links and disks would need minutes for large commands, or for the copies after short time-outs. */
+    const bool is_slow = life->plan.world.link_rate > 0 || life->plan.world.disk_rate > 0;
+    run->padding_max = fl__chance_octave(chance, 16, is_slow ? 4096 : ENTRY_SIZE_MAX - 8192);
+    run->request_timeout_us = life->plan.request_timeout_us;
+    if (life->plan.log_size_max < 2 * life->plan.segment_size + ENTRY_SIZE_MAX)
+        life->plan.log_size_max = 2 * life->plan.segment_size + ENTRY_SIZE_MAX;
+    if (life->options->lasting_faults)
+        return;
+    if (fl__chance_is(chance, 500) && !is_slow)
+        run->request_timeout_us = fl__chance_octave(chance, 200, 50 * FL__MILLISECOND);
+    if (fl__chance_is(chance, 400)) {
+        run->cut_chance = 10;
+        life->plan.segment_size = 4096; /* The log is compacted soon. */
+        life->save_at = life->save_every = fl__chance_octave(chance, 10, 100) * FL__MILLISECOND;
+    }
+    fl__fatal_entries_draw_for_batches(life);
+}
+
+void fl_sim_replica_machine(struct fl_sim_machine *machine, const struct fl_sim_replica *replica)
+{
+    static const struct fl_snapshots until_begin; /* Tells the plan that the machine has snapshots. */
+    fl_require_arguments(machine, replica);
+    *machine = (struct fl_sim_machine){.context = (void *)(uintptr_t)replica,
+                                       .begin = begin,
+                                       .start = start,
+                                       .opened = opened,
+                                       .work = work,
+                                       .stop = stop,
+                                       .judge = judge,
+                                       .snapshots = &until_begin};
+}
+
+bool fl__is_replica_machine(const struct fl_sim_machine *machine)
+{
+    return machine->start == start;
+}

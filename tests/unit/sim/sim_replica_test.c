@@ -1,0 +1,207 @@
+/* sim_replica_test.c - replicas in the simulator: its own workload, and the mistakes of an application that
+ * it must find.
+ *
+ * FL_TEST_CASES sets the number of runs, and FL_TEST_LONG=1 makes it large. */
+#include <fairlead/sim.h>
+
+#include "sim/common/marks.h"
+#include "sim/machines/replica_workload.h"
+#include "sim/seed.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "support/seeds.h"
+#include "support/test.h"
+
+#define RUNS_MAX 400
+
+static void run_next_seed(struct fl_sim_options *options, struct fl_sim_result *reached)
+{
+    struct fl_sim_result result;
+    do
+        options->seed++;
+    while (!fl__seed_is_whole(options) || !fl__seed_has_replicas(options));
+    fl_sim_run(options, &result);
+    if (result.failed)
+        fail_msg("seed %" PRIu64 ": %s", options->seed, result.text);
+    fl__marks_add(reached, &result);
+}
+
+static const char *find_missing(const struct fl_sim_result *reached)
+{
+    for (uint32_t mark = FL__MARK_PACK_DUPLICATE; mark <= FL__MARK_SESSION_REPLACED; mark++)
+        if (!fl_sim_has_mark(reached, mark))
+            return fl_sim_mark_name(mark);
+    return fl_sim_has_mark(reached, FL__MARK_MEMBERS_CHANGED) ? NULL : "a membership change";
+}
+
+TEST(test_replicas_keep_their_promises_through_all_faults)
+{
+    struct fl_sim_result reached = {0};
+    struct fl_sim_options options;
+    fl_sim_options_init(&options);
+    for (uint64_t k = 0;
+         k < seeds_count(30, 5000) || (k < seeds_to_search(RUNS_MAX) && find_missing(&reached)); k++)
+        run_next_seed(&options, &reached);
+    if (!seeds_are_brief() && find_missing(&reached))
+        fail_msg("never: %s", find_missing(&reached));
+}
+
+TEST(test_replicas_serve_with_lasting_faults)
+{
+    struct fl_sim_result reached = {0};
+    struct fl_sim_options options;
+    fl_sim_options_init(&options);
+    options.lasting_faults = true;
+    for (uint64_t k = 0; k < seeds_count(3, 500); k++)
+        run_next_seed(&options, &reached);
+}
+
+/* ------------------------------------------------------------------------------ an application's mistakes */
+
+static uint8_t outside; /* It is no part of any state. */
+
+/* The workload, but with this application. */
+static void expect_failure(const struct fl_application *application, const char *rule, const char *text)
+{
+    struct fl_sim_replica replica = fl__replica_workload;
+    struct fl_sim_machine machine;
+    struct fl_sim_options options;
+    struct fl_sim_result result = {0};
+    replica.application = application;
+    fl_sim_replica_machine(&machine, &replica);
+    fl_sim_options_init(&options);
+    options.machine = &machine;
+    for (; options.seed <= 20 && !result.failed; options.seed++)
+        fl_sim_run(&options, &result);
+    if (strcmp(result.rule, rule) != 0 || !strstr(result.text, text))
+        fail_msg("expected %s with \"%s\", got \"%s\"", rule, text, result.text);
+}
+
+static void apply_with_a_varying_result(void *state, const struct fl_command *command,
+                                        struct fl_output *result)
+{
+    (void)state, (void)command;
+    outside++;
+    (void)fl_output_write(result, &outside, 1);
+}
+
+static void apply_to_a_varying_state(void *state, const struct fl_command *command, struct fl_output *result)
+{
+    (void)command, (void)result;
+    *(uint8_t *)state = outside++;
+}
+
+TEST(test_a_nondeterministic_apply_is_found)
+{
+    struct fl_application application = *fl__replica_workload.application;
+    application.apply = apply_with_a_varying_result;
+    expect_failure(&application, "result", "not deterministic");
+    application.apply = apply_to_a_varying_state;
+    application.is_canonical = false;
+    expect_failure(&application, "state", "differs");
+    application.is_canonical = true;
+    application.checksum = NULL;
+    expect_failure(&application, "state", "differs");
+}
+
+static void query_that_writes(void *state, const void *query, size_t size, struct fl_output *result)
+{
+    (void)query, (void)size, (void)result;
+    ++*(uint8_t *)state;
+}
+
+TEST(test_a_query_that_changes_the_state_is_found)
+{
+    struct fl_application application = *fl__replica_workload.application;
+    application.query = query_that_writes;
+    expect_failure(&application, "state", "query()");
+}
+
+static bool load_that_forgets(void *state, struct fl_input *in)
+{
+    const bool is_loaded = fl__replica_workload.application->load(state, in);
+    memset(state, 0, fl__replica_workload.state_size / 2);
+    return is_loaded;
+}
+
+static bool load_that_reads_nothing(void *state, struct fl_input *in)
+{
+    (void)state, (void)in;
+    return true;
+}
+
+TEST(test_a_snapshot_that_loses_state_is_found)
+{
+    struct fl_application application = *fl__replica_workload.application;
+    application.load = load_that_reads_nothing;
+    expect_failure(&application, "snapshot", "does not read all");
+    application.load = load_that_forgets;
+    expect_failure(&application, "snapshot", "another state");
+    application.checksum = NULL;
+    application.is_canonical = false;
+    expect_failure(&application, "result", "a snapshot lacks");
+}
+
+static void *take_no_copy(void *state)
+{
+    return state;
+}
+
+static void release_nothing(void *state, void *view)
+{
+    (void)state, (void)view;
+}
+
+TEST(test_a_view_that_changes_is_found)
+{
+    struct fl_application application = *fl__replica_workload.application;
+    application.take_view = take_no_copy;
+    application.release_view = release_nothing;
+    expect_failure(&application, "state", "a view");
+}
+
+TEST(test_a_missing_callback_is_named)
+{
+    struct fl_application application = *fl__replica_workload.application;
+    application.load = NULL;
+    expect_failure(&application, "machine", "load()");
+    expect_failure(NULL, "machine", "an application");
+}
+
+static void *create(void *context)
+{
+    ++*(int *)context;
+    return calloc(1, fl__replica_workload.state_size);
+}
+
+static void destroy(void *context, void *state)
+{
+    --*(int *)context;
+    free(state);
+}
+
+TEST(test_a_run_follows_from_its_seed_and_destroys_each_state)
+{
+    struct fl_sim_replica replica = fl__replica_workload;
+    struct fl_sim_machine machine;
+    struct fl_sim_options options;
+    struct fl_sim_result first, second;
+    int state_count = 0;
+    fl_sim_replica_machine(&machine, &replica);
+    fl_sim_options_init(&options);
+    options.machine = &machine;
+    fl_sim_run(&options, &first);
+    replica = (struct fl_sim_replica){.application = replica.application,
+                                      .create = create,
+                                      .destroy = destroy,
+                                      .draw_command = replica.draw_command,
+                                      .draw_query = replica.draw_query,
+                                      .context = &state_count};
+    fl_sim_run(&options, &second);
+    assert_false(first.failed || second.failed);
+    assert_int_equal(first.trace_hash, second.trace_hash);
+    assert_int_equal(state_count, 0);
+}
