@@ -60,7 +60,7 @@ function begin(member) {
   jobs.push(member.job);
 }
 
-const logs = () => jobs.map(({ name, stderr }, k) => `--- ${name}, life ${k + 1}\n${stderr.slice(-4000)}`).join('\n');
+const logs = () => jobs.map(({ name, stderr }, k) => `--- ${name}, life ${k + 1}\n${stderr.slice(-10000)}`).join('\n');
 const waiting = {
   pauseMs: 50,
   guard: () => members.forEach(({ name, job }) => assert.ok(job.isEnded || job.isRunning(), `${name} has ended`)),

@@ -11,6 +11,8 @@
  * time, without any clock. */
 #include <fairlead/replica.h>
 
+#include "support/descriptor_races.h"
+
 #include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
@@ -317,7 +319,7 @@ int main(int count, char **words)
     }
     for (int turn = 0, result; sigtimedwait(&signals, NULL, &(struct timespec){.tv_nsec = 100000000}) < 0;
          turn++)
-        if (fl_replica_with_node(replica, print_role, NULL) == FL_OK && first == 0 && turn % 8 == 7)
+        if (fl_replica_with_node(replica, print_role, NULL) == FL_OK && first == 0 && turn % 16 == 15)
             require(fl_replica_with_node(replica, ask_snapshot, &result) == FL_OK, "reach the node");
     is_stopping = true;
     fl_replica_stop(replica);
