@@ -117,6 +117,7 @@ void fl__dispatcher_deliver(struct fl__dispatcher *dispatcher)
     const fl_id self = dispatcher->self;
     while ((pack = fl__outbox_take_applied(&dispatcher->outbox, &dispatcher->sessions, self))) {
         const struct fl__session *session = fl__sessions_find(&dispatcher->sessions, self);
+        fl__outbox_make_room(&dispatcher->outbox, pack);
         unlock(dispatcher);
         dispatcher->is_in_done = true;
         fl__pack_deliver(pack, &session->records[pack->number % FL__PACK_WINDOW]);
@@ -160,6 +161,9 @@ static void run_batch(struct fl__dispatcher *dispatcher, void *owner)
 
 static void run_read(struct fl__dispatcher *dispatcher, void *owner)
 {
+    lock(dispatcher);
+    fl__outbox_make_room(&dispatcher->outbox, owner);
+    unlock(dispatcher);
     fl__pack_query(owner, &dispatcher->application);
     lock(dispatcher);
     fl__outbox_release(&dispatcher->outbox, owner);

@@ -40,9 +40,15 @@ static struct fl__pack *take(struct fl__outbox *outbox, struct fl__pack *pack)
     return pack;
 }
 
-void fl__outbox_release(struct fl__outbox *outbox, struct fl__pack *pack)
+void fl__outbox_make_room(struct fl__outbox *outbox, struct fl__pack *pack)
 {
     outbox->size -= pack->queued_size;
+    pack->queued_size = 0;
+}
+
+void fl__outbox_release(struct fl__outbox *outbox, struct fl__pack *pack)
+{
+    fl__outbox_make_room(outbox, pack);
     pack->is_released = true;
     if (!pack->is_sent)
         free_pack(pack);

@@ -91,6 +91,8 @@ bool fl__outbox_is_stalled(const struct fl__outbox *outbox);
  * has applied or skipped, which is taken; NULL: there is none. */
 struct fl__pack *fl__outbox_take_applied(struct fl__outbox *outbox, const struct fl__sessions *sessions,
                                          fl_id self);
+/* The calls of a taken pack are about to end. Their callers must find room for their next ones. */
+void fl__outbox_make_room(struct fl__outbox *outbox, struct fl__pack *pack);
 /* Without the lock: these end the calls of a taken pack. */
 void fl__pack_deliver(const struct fl__pack *pack, const struct fl__pack_record *record);
 void fl__pack_query(const struct fl__pack *pack, const struct fl_application *application);

@@ -19,7 +19,7 @@
 
 struct fl__rescue {
     uint64_t cursor;
-    fl_time_us expires;
+    fl_time_us read_at;
     void *view; /* NULL: the whole state was read. */
     struct fl__snapshot_head head;
     struct fl__buffer runs, checksums;
@@ -43,11 +43,21 @@ void fl__rescue_end(struct fl_node *node)
     node->snapshot_tasks->rescue = NULL;
 }
 
+/* A machine without a view of its state cannot end its batch before the rescue has ended. */
+static fl_time_us expiry_of(const struct fl_node *node, const struct fl__rescue *rescue)
+{
+    const struct fl_snapshots *functions = &node->snapshots.functions;
+    const bool blocks_batch = rescue->view && node->applier.batch_count > 0 && functions->is_urgent &&
+                              functions->is_urgent(node->machine.state, rescue->view);
+    return rescue->read_at + (blocks_batch ? node->options.request_timeout_us : IDLE_US);
+}
+
 fl_time_us fl__rescue_look(struct fl_node *node)
 {
     const struct fl__rescue *rescue = node->snapshot_tasks->rescue;
-    if (rescue && node->now < rescue->expires)
-        return rescue->expires;
+    const fl_time_us expires = rescue ? expiry_of(node, rescue) : 0;
+    if (node->now < expires)
+        return expires;
     fl__rescue_end(node);
     return UINT64_MAX;
 }
@@ -160,7 +170,7 @@ int64_t fl_node_rescue(struct fl_node *node, uint64_t *cursor, void *out, size_t
     if (!rescue || (*cursor != 0 && *cursor != rescue->cursor))
         return FL_ESTALE;
     *cursor = ++rescue->cursor;
-    rescue->expires = fl__node_now(node) + IDLE_US;
+    rescue->read_at = fl__node_now(node);
     if (rescue->view)
         result = read_state(node, rescue, out, size);
     if (result == 0)

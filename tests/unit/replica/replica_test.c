@@ -1,8 +1,10 @@
 /* replica_test.c - fairlead/replica.h on real threads, files and sockets: up to three replicas in this
  * process. The state is a counter, followed in snapshots by a ballast that is larger than the buffers of a
  * transfer. */
+#include <fairlead/backup.h>
 #include <fairlead/replica.h>
 
+#include "support/descriptor_races.h"
 #include "support/forbidden.h"
 #include "support/place.h"
 #include "support/test.h"
@@ -391,6 +393,52 @@ TEST(test_a_stop_ends_open_calls_and_refuses_later_ones)
     fl_replica_stop(chain.replica);
     assert_int_equal(fl_replica_write(chain.replica, "+", 1, 0, NULL), FL_ESTOPPED);
     assert_int_equal(fl_replica_with_node(chain.replica, copy_status, NULL), FL_ESTOPPED);
+    end();
+}
+
+TEST(test_a_call_has_left_the_queue_when_its_caller_learns_the_result)
+{
+    begin(ONE);
+    members[0].options.queue_size_max = 1; /* One call always fits. */
+    start(0);
+    begin_chain(0, 1, 9, 0);
+    AWAIT(chain.open == 0);
+    assert_int_equal(chain.last, 10);
+    for (uint64_t k = 11; k < 100; k++) {
+        assert_int_equal(write_to(0, "+"), k);
+        assert_int_equal(read_from(0), k);
+    }
+    end();
+}
+
+struct rescue {
+    uint64_t cursor;
+    int64_t result;
+};
+
+static void rescue_one_byte(void *context, struct fl_node *node)
+{
+    struct rescue *rescue = context;
+    rescue->result = fl_node_rescue(node, &rescue->cursor, &(char){0}, 1);
+}
+
+static void hurry_requests(void *context, struct fl_node_options *node, struct fl_member_options *member)
+{
+    hurry(context, node, member);
+    node->request_timeout_us = 300 * MS;
+}
+
+TEST(test_an_abandoned_backup_from_memory_does_not_block_commands)
+{
+    struct rescue rescue = {0};
+    begin(ONE);
+    members[0].options.tune = hurry_requests;
+    start(0);
+    write_to(0, "b");
+    AWAIT(fl_replica_with_node(members[0].replica, rescue_one_byte, &rescue) == FL_OK && rescue.result == 1);
+    assert_int_equal(fl_replica_write(members[0].replica, "+", 1, PATIENCE / 3, NULL), FL_OK);
+    assert_int_equal(fl_replica_with_node(members[0].replica, rescue_one_byte, &rescue), FL_OK);
+    assert_int_equal(rescue.result, FL_ESTALE);
     end();
 }
 
