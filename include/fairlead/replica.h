@@ -39,7 +39,8 @@ struct fl_command {
 };
 
 /* Zero it first. The callbacks run on one thread of the replica, so the state needs no lock, and no other
- * thread may use it. They may block: that delays this member's calls, and causes no election. */
+ * thread may use it. They may block: that delays this member's calls, and causes no election.
+ * After 30 seconds the member counts as stuck: it gives up the leadership, until the callback returns. */
 struct fl_application {
     /* Letters, digits, '-', '_' and '.', the same in all versions. Members and directories with another name
      * are refused. */
@@ -137,7 +138,7 @@ struct fl_result {
     size_t size;
 };
 
-/* Applies a command on all members, and waits for its result. `timeout_us` 0 means 10 seconds, and UINT64_MAX
+/* Applies a command on all members, and waits for its result. `timeout_us` 0 means 30 seconds, and UINT64_MAX
  * no limit. `result` may be NULL.
  *
  *   FL_OK          The command is durable on a majority, and was applied exactly once.

@@ -13,6 +13,16 @@ static void log_line(void *context, int level, const char *line)
         (void)fprintf(stderr, "fairlead: %s: %s\n", replica->node_options.name, line);
 }
 
+/* The library's own remedies name calls that a user of a replica does not make. */
+static const char *find_phrase(enum fl_phrase which)
+{
+    if (which == FL_PHRASE_JOIN || which == FL_PHRASE_REPLACE)
+        return "start this member with an empty directory";
+    if (which == FL_PHRASE_GIVE_ADDRESSES)
+        return "give each the addresses of all, in options.members:";
+    return which == FL_PHRASE_MEMBER_LIST || which == FL_PHRASE_ADDRESS_HINTS ? "options.members" : NULL;
+}
+
 /* The node may open long after fl_replica_open() has returned. */
 static int copy_texts(struct fl_replica *replica)
 {
@@ -47,6 +57,7 @@ static int set_options(struct fl_replica *replica)
     node->admin = options->admin;
     node->application = replica->dispatcher.application.name;
     node->replace_outvoted_state = true;
+    node->phrase = find_phrase;
     node->log = log_line;
     node->log_context = replica;
     replica->member_options.list = options->members;
