@@ -114,7 +114,7 @@ void fl_replica_use_tls(struct fl_replica_options *options, const char *certific
 
 /* Opens the directory and the ports, and starts the replica's threads. It does not wait for other members;
  * the first calls do. A new cluster starts once all listed members run. The options and the application are
- * copied. `report` may be NULL.
+ * copied. `report` may be NULL. Callbacks may run before it returns, so prepare all that they use.
  *
  * After an error *out is NULL: FL_EINVAL (an option or a callback), FL_ELOCKED (another process uses the
  * directory), FL_EADDR, FL_EDAMAGED, FL_ECLUSTER, FL_ENOMEM, and the errors of the disk. */

@@ -98,14 +98,14 @@ int fl_replica_open(struct fl_replica **out, const struct fl_replica_options *op
         return fl__report(report, FL_ENOMEM, "%s", fl_error_text(FL_ENOMEM));
     replica->options = *options;
     fl__replica_threads_init(replica);
+    *out = replica; /* Callbacks may read it before this function returns. */
     const int result = start(replica, application);
-    if (result == FL_OK) {
-        *out = replica;
+    if (result == FL_OK)
         return FL_OK;
-    }
     (void)fl__report(report, result, "%s",
                      replica->report.text[0] ? replica->report.text : fl_error_text(result));
     fl_replica_free(replica);
+    *out = NULL;
     return result;
 }
 

@@ -37,11 +37,15 @@ static int read_member(const char **text, struct fl_node_member *member, struct 
                           "or '.'" FORM,
                           shown, start, FL_NAME_MAX - 1);
     *text = read_word(at + 1 + strspn(at + 1, BLANKS), SEPARATORS, member->address, sizeof member->address);
-    if (fl_address_split(member->address, NULL, &port) == 0 || port == 0 || strchr(member->address, '=') ||
-        fl__address_is_any(member->address))
+    if (fl_address_split(member->address, NULL, &port) == 0 || port == 0 || strchr(member->address, '='))
         return fl__report(report, FL_EINVAL,
                           "\"%.*s\" in the list of members needs the host and port at which the others reach "
                           "that node" FORM,
+                          shown, start);
+    if (fl__address_is_any(member->address))
+        return fl__report(report, FL_EINVAL,
+                          "\"%.*s\" in the list of members needs the host and port at which the others reach "
+                          "that node\n  do     list that address, and give this one as the option listen",
                           shown, start);
     return FL_OK;
 }

@@ -44,7 +44,7 @@ static int find_addresses(struct opening *opening, struct fl_error_report *repor
     if (options->name && (!address || fl__address_is_any(address)))
         return fl__report(report, FL_EINVAL,
                           "%s is not in the list of members, and has no address at which they reach it\n"
-                          "  do     add it to the list, or set the options listen and advertise",
+                          "  do     correct the name, or add it to the list",
                           options->name);
     return FL_OK;
 }

@@ -20,6 +20,7 @@
 #define EXAMINE_US ((fl_time_us)250000)
 #define CHECK_AGAIN_US ((fl_time_us)5000000) /* Each failed login is a line in a member's audit log. */
 #define SETTLE_US ((fl_time_us)1000000)      /* A reason is logged once it has lasted so long, */
+#define WARN_US ((fl_time_us)15000000)       /* as a warning this much later, */
 #define REPEAT_US ((fl_time_us)60000000)     /* and then so often. */
 
 static fl_time_us now_of(const struct fl__startup *startup)
@@ -48,8 +49,9 @@ static void log_waiting(struct fl__startup *startup)
 {
     const fl_time_us now = now_of(startup);
     const bool is_repeated = strcmp(startup->waiting, startup->logged) == 0;
+    const bool has_warned = startup->logged_at >= startup->waiting_since + WARN_US;
     if (startup->waiting[0] == '\0' || now - startup->waiting_since < SETTLE_US ||
-        (is_repeated && now - startup->logged_at < REPEAT_US))
+        (is_repeated && now - startup->logged_at < (has_warned ? REPEAT_US : WARN_US)))
         return;
     memcpy(startup->logged, startup->waiting, sizeof startup->logged);
     startup->logged_at = now;

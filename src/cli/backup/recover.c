@@ -261,7 +261,7 @@ static void say_embedded(const char *application)
         application[0] != '\0' ? "the application " : "the program that embeds the library", application);
     tell(
         "more",
-        "then start the other members with empty directories. Unless they join by themselves, through fl_member_open(), add them with `member add`");
+        "then start the other members with empty directories. A replica, and a node of fl_member_open(), joins by itself if its list has this member. Add others with `member add`");
     tell("next", "make a backup: with `backup save` on the admin port, or with that program");
 }
 

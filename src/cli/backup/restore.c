@@ -190,9 +190,9 @@ static void say_embedded(const struct restoring *restoring, const struct fl__bac
     }
     if (beginning->member_count == 1)
         printf(
-            "  more   then start the other members with empty directories. Unless they join by themselves,\n"
-            "         through fl_member_open(), add them: %s help member add\n",
-            restoring->start.program);
+            "  more   then start the other members with empty directories, and a list of members that has %s.\n"
+            "         A replica, and a node of fl_member_open(), joins by itself. Add others: %s help member add\n",
+            restoring->name, restoring->start.program);
 }
 
 /* Only the server's nodes have a known command and place. */

@@ -65,6 +65,14 @@ static enum fl__refusal check(void *context, const struct fl__hello *hello, cons
     return FL__REFUSED_OTHER;
 }
 
+static void on_question(void *context, const struct fl__hello *question, struct fl__hello *answer)
+{
+    struct fl_discovery *discovery = context;
+    (void)answer;
+    if (question->founded)
+        fl__sightings_call(&discovery->sightings, question, now_of(discovery));
+}
+
 /* A restored cluster may show certificates of ids that this node cannot know. A node with data answers only
  * if it accepts this node's certificate, and empty nodes compare their ids in the hash of the list. */
 static bool accepts_cluster(void *context, const uint8_t cluster_id[16])
@@ -84,8 +92,11 @@ static void on_news(void *context, enum fl_node_event_kind kind, const char *nam
 }
 
 /* The other events are about slots, and there are none. */
-static const struct fl__transport_events events = {
-    .fill_hello = fill_hello, .check = check, .accepts_cluster = accepts_cluster, .on_news = on_news};
+static const struct fl__transport_events events = {.fill_hello = fill_hello,
+                                                   .check = check,
+                                                   .on_question = on_question,
+                                                   .accepts_cluster = accepts_cluster,
+                                                   .on_news = on_news};
 
 /* ------------------------------------------------------------------------------------------------- asking */
 

@@ -518,6 +518,35 @@ TEST(test_empty_nodes_join_a_recovered_cluster_and_know_its_ancestors)
     end();
 }
 
+TEST(test_a_recovered_node_keeps_nodes_whose_list_lacks_it_from_a_bootstrap)
+{
+    uint8_t id[16];
+    begin();
+    bootstrap();
+    start(3, FOUR);
+    AWAIT(is_whole(4, COMMANDS));
+    for (uint32_t n = 0; n < 4; n++)
+        stop(n);
+    struct fl_io *io = fl__memory_create(world, processes[3].disk);
+    assert_int_equal(fl_node_recover(io, "data", agree, NULL, id, NULL), FL_OK);
+    fl__memory_destroy(io);
+    start(3, FOUR);
+    for (uint32_t n = 0; n < 3; n++) {
+        replace_disk(n, fl__disk_create());
+        processes[n].member.quiet_us = 0;
+        start(n, THREE);
+    }
+    run(20 * SECOND);
+    for (uint32_t n = 0; n < 3; n++) {
+        assert_int_equal(processes[n].result, PENDING);
+        assert_true(says(n, "creates no cluster, because n3 at 127.0.0.1:7003 has data"));
+        stop(n);
+        start(n, FOUR);
+    }
+    AWAIT(is_whole(4, COMMANDS));
+    end();
+}
+
 static struct fl__hello forged; /* The fields that replace those of n3's greeting. */
 static const struct fl__transport_events *own_events;
 
