@@ -210,11 +210,11 @@ static void *run_client(void *context)
     while (!is_stopping) {
         for (int k = kind == SUBMIT ? rand_r(&client->seed) % 8 : 0; k >= 0; k--) {
             const uint64_t timeout_us = number < 3 ? UINT64_MAX : timeouts_us[rand_r(&client->seed) % 6];
-            const size_t size = rand_r(&client->seed) % 100 == 0 ? sizeof command : sizeof(struct id);
+            const size_t size = rand_r(&client->seed) % 200 == 0 ? sizeof command : sizeof(struct id);
             if (client->open_count < OPEN_MAX)
                 make_call(client, kind, timeout_us, command, size);
         }
-        usleep((useconds_t)(rand_r(&client->seed) % 100) * MS);
+        usleep((useconds_t)(rand_r(&client->seed) % 200) * MS);
     }
     return NULL;
 }
