@@ -31,8 +31,10 @@ static struct fl__pack *take(struct fl__outbox *outbox, struct fl__pack *pack)
 {
     struct fl__pack_queue *queue = queue_of(outbox, pack->is_read);
     struct fl__pack *before = NULL;
-    for (struct fl__pack *other = queue->first; other != pack; other = other->next)
+    for (struct fl__pack *other = queue->first; other != pack; other = other->next) {
+        fl_assert(other);
         before = other;
+    }
     *(before ? &before->next : &queue->first) = pack->next;
     if (queue->last == pack)
         queue->last = before;

@@ -87,7 +87,7 @@ static bool may_begin(const struct fl_node *node)
     const struct fl__applier *applier = &node->applier;
     return applier->applied + applier->handed < fl__apply_limit(node) && fl__node_is_sure(node) &&
            !node->is_closing && node->fatal.halt.index == 0 && !node->snapshots.is_marked &&
-           (applier->batch_count == 0 || may_overlap(node));
+           node->now >= applier->paused_until && (applier->batch_count == 0 || may_overlap(node));
 }
 
 /* How many entries from `first` on are at hand, and may go into one batch. */

@@ -80,10 +80,13 @@ static void collect_runs(const struct fl_raft *raft, struct fl__rescue *rescue)
 
 static int begin(struct fl_node *node)
 {
-    const struct fl__applier *applier = &node->applier;
+    struct fl__applier *applier = &node->applier;
     if (!node->raft || !node->snapshots.configuration || node->snapshots.must_load || node->fatal.is_ruined ||
         applier->resumed != 0 || fl_raft_term_at(node->raft, applier->applied) == 0)
         return FL_EUNAVAILABLE;
+    /* Under load some batch is always open, unless the next one waits for the caller's next try. */
+    applier->paused_until =
+        applier->batch_count > 0 ? fl__node_now(node) + node->options.election_timeout_us / 4 : 0;
     if (applier->applying != FL__APPLYING_NOTHING && applier->applying != FL__APPLYING_AGAIN)
         return FL_EBUSY;
     fl__rescue_end(node);

@@ -414,11 +414,15 @@ TEST(test_a_call_has_left_the_queue_when_its_caller_learns_the_result)
 struct rescue {
     uint64_t cursor;
     int64_t result;
+    fl_index unapplied; /* Committed entries, at the last call. */
 };
 
 static void rescue_one_byte(void *context, struct fl_node *node)
 {
     struct rescue *rescue = context;
+    struct fl_node_status status;
+    fl_node_status(node, &status);
+    rescue->unapplied = status.commit - status.applied;
     rescue->result = fl_node_rescue(node, &rescue->cursor, &(char){0}, 1);
 }
 
@@ -439,6 +443,37 @@ TEST(test_an_abandoned_backup_from_memory_does_not_block_commands)
     assert_int_equal(fl_replica_write(members[0].replica, "+", 1, PATIENCE / 3, NULL), FL_OK);
     assert_int_equal(fl_replica_with_node(members[0].replica, rescue_one_byte, &rescue), FL_OK);
     assert_int_equal(rescue.result, FL_ESTALE);
+    end();
+}
+
+static void slow_down(void *context, struct fl_node_options *node, struct fl_member_options *member)
+{
+    hurry(context, node, member);
+    node->election_timeout_us = 8000 * MS;
+}
+
+TEST(test_a_backup_from_memory_goes_before_commands_that_wait)
+{
+    struct rescue rescue = {0};
+    begin(ONE);
+    members[0].options.tune = slow_down;
+    start(0);
+    write_to(0, "+");
+    members[0].is_blocked = true;
+    for (int k = 0; k < 4; k++) {
+        const fl_index commit = status_of(0)->commit;
+        assert_int_equal(fl_replica_submit(members[0].replica, "+", 1, PATIENCE, ignore, NULL), FL_OK);
+        AWAIT(status_of(0)->commit > commit);
+    }
+    assert_int_equal(fl_replica_with_node(members[0].replica, rescue_one_byte, &rescue), FL_OK);
+    assert_int_equal(rescue.result, FL_EBUSY);
+    members[0].is_blocked = false;
+    do {
+        usleep(50 * MS);
+        assert_int_equal(fl_replica_with_node(members[0].replica, rescue_one_byte, &rescue), FL_OK);
+    } while (rescue.cursor == 0);
+    assert_true(rescue.unapplied > 0);
+    assert_int_equal(read_from(0), 5);
     end();
 }
 
