@@ -14,6 +14,7 @@
 #include "sim/common/sim.h"
 #include "sim/machines/replica_history.h"
 #include "sim/nodes/fatal_entries.h"
+#include "sim/nodes/harm.h"
 
 #include <stdlib.h>
 
@@ -33,7 +34,8 @@ struct run {
     fl_time_us request_timeout_us; /* Of the nodes, until the faults end. A short one causes duplicates. */
     fl_time_us rest_until;         /* After the faults, clients come less often. */
     uint64_t queue_size_max, padding_max;
-    uint32_t stall_chance, burst_chance, hurry_chance, cut_chance; /* In a thousand. */
+    uint32_t stall_chance, burst_chance, hurry_chance; /* In a thousand. */
+    bool may_isolate;
 };
 
 struct actor {
@@ -120,6 +122,26 @@ static void wake(struct fl__driver *driver, enum fl__actor actor)
     schedule(process_of(driver), actor, now(driver));
 }
 
+/* Cuts off a follower whose packs the leader has appended. A snapshot may then bring their results. */
+static void maybe_isolate(struct process *process)
+{
+    struct run *run = process->run;
+    struct fl_sim_life *life = run->history.life;
+    const struct fl__life_node *member = process->state.member;
+    const int leader = run->may_isolate && has_faults(run) && life->is_founded ? fl__life_leader(life) : -1;
+    const struct fl__pack *pack = process->dispatcher.outbox.writes.first;
+    if (leader < 0 || (uint32_t)leader == member->number || !member->node || !pack || !pack->is_sent)
+        return;
+    const struct fl_node *node = life->nodes[leader].node;
+    const struct fl__entry *last = fl__cache_get(node->cache, node->status.last, node->status.term);
+    if (!last || last->origin != process->dispatcher.self || member->node->status.last >= last->index)
+        return;
+    run->may_isolate = false;
+    fl__harm_isolate(life, member->number);
+    for (uint32_t k = 0; k < life->plan.count; k++) /* A cut link only delays what it holds. */
+        (void)fl__memory_reset_one(member->io, 0);
+}
+
 static void run_engine(struct process *process)
 {
     const struct run *run = process->run;
@@ -164,6 +186,9 @@ static void on_timer(struct fl_io_op *op)
         return;
     }
     actor->due_at = FL__NEVER;
+    for (uint32_t n = 0; process->run->may_isolate && n < process->run->history.life->plan.count; n++)
+        if (process->run->history.life->nodes[n].power == FL__POWER_ON)
+            maybe_isolate(process->run->processes[n]);
     if (actor == &process->actors[FL__ENGINE])
         run_engine(process);
     else if (actor == &process->actors[FL__APPLIER])
@@ -236,16 +261,6 @@ static void submit(struct process *process, bool is_read, bool is_applier)
         fl__replica_call_end(&process->state, call, result, (struct fl_io_buffer){0});
 }
 
-/* The leader gets the node's commands, but the node hears nothing until it needs a snapshot. */
-static void cut_link_from_leader(struct fl_sim_life *life, uint32_t n)
-{
-    const int leader = fl__life_leader(life);
-    if (leader < 0 || (uint32_t)leader == n || life->plan.weights[FL_SIM_CUT] == 0)
-        return;
-    fl__world_link(life->world, (uint32_t)leader + 1, n + 1, false);
-    fl__life_tell(&life->nodes[n], "cut", false, "its link from the leader is cut");
-}
-
 /* The commands of a burst share a pack, or the engine runs between them, so that each gets its own. */
 static void work(void *context, struct fl_sim_life *life, uint32_t n, struct fl_node *node, uint64_t random)
 {
@@ -259,8 +274,6 @@ static void work(void *context, struct fl_sim_life *life, uint32_t n, struct fl_
     if (!has_faults(run))
         run->rest_until = fl__life_now(life) + REST_US;
     submit(process, random % 3 == 0 && life->padding_size == 0, false);
-    if (has_faults(run) && life->is_founded && fl__chance_is(chance, run->cut_chance))
-        cut_link_from_leader(life, n);
     if (!has_faults(run) || !fl__chance_is(chance, run->burst_chance))
         return;
     const uint32_t turn_chance = (uint32_t)fl__chance_below(chance, 3) * 500;
@@ -429,6 +442,18 @@ static bool is_complete(const struct fl_sim_replica *user)
            (user->create || user->state_size > 0);
 }
 
+/* The isolated member's calls must stay open, and its links cut, until the leader has compacted its log. */
+static void plan_isolation(struct run *run)
+{
+    struct fl_sim_life *life = run->history.life;
+    run->may_isolate = true;
+    run->hurry_chance = run->burst_chance = 0;
+    life->plan.segment_size = 4096;
+    life->plan.think_us = 10 * FL__MILLISECOND;
+    life->plan.fault_every = 2 * FL__SECOND;
+    life->save_at = life->save_every = 100 * FL__MILLISECOND;
+}
+
 /* The life has a copy of the machine, which gets this run as its context. */
 static void begin(void *context, struct fl_sim_life *life)
 {
@@ -462,11 +487,8 @@ static void begin(void *context, struct fl_sim_life *life)
         return;
     if (fl__chance_is(chance, 500) && !is_slow)
         run->request_timeout_us = fl__chance_octave(chance, 200, 50 * FL__MILLISECOND);
-    if (fl__chance_is(chance, 400)) {
-        run->cut_chance = 10;
-        life->plan.segment_size = 4096; /* The log is compacted soon. */
-        life->save_at = life->save_every = fl__chance_octave(chance, 10, 100) * FL__MILLISECOND;
-    }
+    if (fl__chance_is(chance, 250) && !(life->options->without >> FL_SIM_ISOLATE & 1))
+        plan_isolation(run);
     fl__fatal_entries_draw_for_batches(life);
 }
 
