@@ -34,8 +34,8 @@ struct run {
     fl_time_us request_timeout_us; /* Of the nodes, until the faults end. A short one causes duplicates. */
     fl_time_us rest_until;         /* After the faults, clients come less often. */
     uint64_t queue_size_max, padding_max;
-    uint32_t stall_chance, burst_chance, hurry_chance; /* In a thousand. */
-    bool may_isolate;
+    uint32_t stall_chance, burst_chance, hurry_chance, loss_chance; /* In a thousand. */
+    bool may_isolate, has_lasted;
 };
 
 struct actor {
@@ -85,6 +85,7 @@ static bool has_faults(const struct run *run)
 }
 
 static void on_timer(struct fl_io_op *op);
+static void submit(struct process *process, bool is_read, bool is_applier);
 
 static void set_timer(struct process *process, struct actor *actor)
 {
@@ -142,13 +143,34 @@ static void maybe_isolate(struct process *process)
         (void)fl__memory_reset_one(member->io, 0);
 }
 
+/* A leader that is short of room refuses one pack, and takes the later ones. Real faults do that too
+ * rarely. */
+static fl_time_us turn_and_lose_a_pack(struct process *process)
+{
+    struct fl__outbox *outbox = &process->dispatcher.outbox;
+    struct fl__attempt attempt;
+    const bool is_lost = fl__outbox_next_attempt(outbox, now(&process->driver), &attempt);
+    const struct fl__pack *last = outbox->writes.last;
+    if (is_lost && last && last->is_sealed) /* Something is to overtake it. */
+        submit(process, false, false);
+    const fl_time_us idle_us = fl__dispatcher_turn(&process->dispatcher);
+    if (!is_lost)
+        return idle_us;
+    const struct fl_machine machine = fl__dispatcher_machine(&process->dispatcher);
+    machine.answer(machine.state, attempt.request,
+                   fl__chance_is(&process->run->history.chance, 500) ? FL_EUNAVAILABLE : FL_EUNKNOWN);
+    return idle_us;
+}
+
 static void run_engine(struct process *process)
 {
-    const struct run *run = process->run;
+    struct run *run = process->run;
     if (process->dispatcher.node)
         process->dispatcher.node->options.request_timeout_us =
             has_faults(run) ? run->request_timeout_us : run->history.life->plan.request_timeout_us;
-    const fl_time_us idle_us = fl__dispatcher_turn(&process->dispatcher);
+    const fl_time_us idle_us = has_faults(run) && fl__chance_is(&run->history.chance, run->loss_chance)
+                                   ? turn_and_lose_a_pack(process)
+                                   : fl__dispatcher_turn(&process->dispatcher);
     if (idle_us != UINT64_MAX)
         schedule(process, FL__ENGINE, now(&process->driver) + idle_us);
     if (process->dispatcher.outbox.writes.sent_count == FL__PACK_WINDOW)
@@ -199,8 +221,6 @@ static void on_timer(struct fl_io_op *op)
 
 /* ------------------------------------------------------------------------------------------------ clients */
 
-static void submit(struct process *process, bool is_read, bool is_applier);
-
 static bool is_removed(const struct process *process)
 {
     const struct fl__dispatcher *dispatcher = &process->dispatcher;
@@ -235,7 +255,8 @@ static fl_time_us draw_deadline(struct process *process)
     const fl_time_us time = now(&process->driver);
     if (has_faults(run) && fl__chance_is(chance, run->hurry_chance))
         return time + fl__chance_octave(chance, 100, life->plan.request_timeout_us);
-    if (life->options->lasting_faults && (!life->is_peace || life->lasting.is_active))
+    run->has_lasted |= life->lasting.is_active;
+    if (life->options->lasting_faults && (!run->has_lasted || life->lasting.is_active))
         return time + life->plan.request_timeout_us;
     return life->is_peace || fl__chance_is(chance, 100) ? UINT64_MAX : time + 10 * FL__SECOND;
 }
@@ -487,6 +508,7 @@ static void begin(void *context, struct fl_sim_life *life)
         return;
     if (fl__chance_is(chance, 500) && !is_slow)
         run->request_timeout_us = fl__chance_octave(chance, 200, 50 * FL__MILLISECOND);
+    run->loss_chance = fl__chance_is(chance, 500) ? (uint32_t)fl__chance_octave(chance, 16, 256) : 0;
     if (fl__chance_is(chance, 250) && !(life->options->without >> FL_SIM_ISOLATE & 1))
         plan_isolation(run);
     fl__fatal_entries_draw_for_batches(life);

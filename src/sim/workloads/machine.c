@@ -46,6 +46,7 @@ struct lodging {
     struct applied offered; /* That, but for the state after it. */
     struct fl_batch *withheld[FL_BATCHES_MAX]; /* A lasting fault keeps them from the machine. */
     uint32_t withheld_count;
+    bool is_probed;
     struct fl_request probe_read;
     enum fl__probe_state probe; /* FL__PROBE_SERVED until a request fails. */
 };
@@ -536,6 +537,7 @@ static void probe(struct fl__life_node *node, uint32_t size, bool is_alone)
     const struct fl_sim_machine *user = lodging->home->user;
     const struct fl_node_status status = fl__node_status_of(node);
     lodging->probe = FL__PROBE_SERVED;
+    lodging->is_probed = true;
     if ((status.role == FL_LEADER && status.log_room != FL_OK) ||
         (!is_alone && fl_node_read(node->node, &lodging->probe_read) != FL_OK))
         lodging->probe = FL__PROBE_FAILED;
@@ -547,11 +549,14 @@ static void probe(struct fl__life_node *node, uint32_t size, bool is_alone)
     }
 }
 
+/* Each process of a replica begins with a request of its own, which registers its session. */
 static enum fl__probe_state probe_state(const struct fl__life_node *node)
 {
-    return fl__node_status_of(node).pending > 0 || node->call_count > 0
-               ? FL__PROBE_WAITS
-               : home_of(node->life)->lodgings[node->number].probe;
+    const struct lodging *lodging = &home_of(node->life)->lodgings[node->number];
+    const bool is_asked = lodging->is_probed || !node->life->plan.has_replicas;
+    if (node->call_count > 0 || (is_asked && fl__node_status_of(node).pending > 0))
+        return FL__PROBE_WAITS;
+    return lodging->probe;
 }
 
 static void rest(struct fl_sim_life *life)
