@@ -50,7 +50,8 @@ static void wake_waiter(void *context, int outcome, const void *result, size_t s
     const bool has_result = outcome == FL_OK && waiter->wants_result;
     char *copy = has_result ? malloc(size + 1) : NULL;
     if (copy) {
-        memcpy(copy, result, size);
+        if (size > 0)
+            memcpy(copy, result, size);
         copy[size] = '\0';
     }
     pthread_mutex_lock(&waiter->lock);
