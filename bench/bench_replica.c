@@ -45,7 +45,7 @@ static void query(void *state, const void *question, size_t size, struct fl_outp
     (void)save(state, result);
 }
 
-/* ---------------------------------------------------------------------------------------------- the modes */
+/* --------------------------------------------------------------------------------------------- the modes */
 
 static void check(int outcome)
 {
@@ -128,7 +128,7 @@ static void start_mode(struct member *member)
         load_fail("the modes are submit, read, and write with one in flight");
 }
 
-/* -------------------------------------------------------------------------------------------- the members */
+/* ------------------------------------------------------------------------------------------- the members */
 
 /* By default, new members wait eight seconds before they bootstrap. */
 static void bootstrap_soon(void *context, struct fl_node_options *node, struct fl_member_options *member)

@@ -114,7 +114,7 @@ static int call_and_wait(struct fl_replica *replica, bool is_read, const void *d
     struct waiter *waiter = create_waiter(result != NULL);
     if (!waiter)
         return FL_ENOMEM;
-    const struct fl__call call = {
+    const struct fl__open_call call = {
         .done = wake_waiter, .context = waiter, .deadline = deadline_after(timeout_us)};
     outcome = fl__dispatcher_call(&replica->dispatcher, is_read, data, size, call, false);
     if (outcome == FL_OK)
@@ -143,7 +143,8 @@ int fl_replica_submit(struct fl_replica *replica, const void *command, size_t si
     const int outcome = done ? check_call(replica, command, size, true) : FL_EINVAL;
     if (outcome != FL_OK)
         return outcome;
-    const struct fl__call call = {.done = done, .context = context, .deadline = deadline_after(timeout_us)};
+    const struct fl__open_call call = {
+        .done = done, .context = context, .deadline = deadline_after(timeout_us)};
     return fl__dispatcher_call(&replica->dispatcher, false, command, size, call,
                                fl__replica_is_on(replica, FL__APPLIER));
 }

@@ -58,7 +58,7 @@ static int save_empty_state(struct fl__dispatcher *dispatcher, struct fl_error_r
     return FL_OK;
 }
 
-int fl__dispatcher_init(struct fl__dispatcher *dispatcher, struct fl__driver *driver,
+int fl__dispatcher_init(struct fl__dispatcher *dispatcher, struct fl__actor_driver *driver,
                         const struct fl_application *application, struct fl__logger log,
                         uint64_t queue_size_max, struct fl_error_report *report)
 {
@@ -84,7 +84,7 @@ int fl__dispatcher_init(struct fl__dispatcher *dispatcher, struct fl__driver *dr
 }
 
 int fl__dispatcher_call(struct fl__dispatcher *dispatcher, bool is_read, const void *data, size_t size,
-                        struct fl__call call, bool is_applier)
+                        struct fl__open_call call, bool is_applier)
 {
     lock(dispatcher);
     const bool is_earliest = call.deadline < dispatcher->outbox.deadline;
@@ -102,7 +102,7 @@ int fl__dispatcher_call(struct fl__dispatcher *dispatcher, bool is_read, const v
 
 /* -------------------------------------------------------------------------------------------- the applier */
 
-void fl__dispatcher_push(struct fl__dispatcher *dispatcher, struct fl__task *task, bool is_urgent)
+void fl__dispatcher_push(struct fl__dispatcher *dispatcher, struct fl__applier_task *task, bool is_urgent)
 {
     task->next = is_urgent ? dispatcher->first_task : NULL;
     *(is_urgent || !dispatcher->first_task ? &dispatcher->first_task : &dispatcher->last_task->next) = task;
@@ -172,7 +172,7 @@ static void run_read(struct fl__dispatcher *dispatcher, void *owner)
 
 static bool end_expired_calls(struct fl__dispatcher *dispatcher)
 {
-    struct fl__call calls[EXPIRED_MAX];
+    struct fl__open_call calls[EXPIRED_MAX];
     const uint32_t count = fl__outbox_expire(&dispatcher->outbox, now_of(dispatcher), calls, EXPIRED_MAX);
     if (count == 0)
         return false;
@@ -190,10 +190,10 @@ static bool end_expired_calls(struct fl__dispatcher *dispatcher)
 /* Tasks go first, so that a result which is at hand is not reported as unknown. */
 bool fl__dispatcher_work(struct fl__dispatcher *dispatcher)
 {
-    const struct fl__task *task = dispatcher->first_task;
+    const struct fl__applier_task *task = dispatcher->first_task;
     const bool is_ready = task && (!task->is_ready || task->is_ready(dispatcher, task->owner));
     if (is_ready) {
-        const struct fl__task copy = *task;
+        const struct fl__applier_task copy = *task;
         dispatcher->first_task = task->next;
         unlock(dispatcher);
         copy.run(dispatcher, copy.owner);
@@ -253,7 +253,7 @@ static void on_answer(void *state, struct fl_request *request, int outcome)
     lock(dispatcher);
     struct fl__pack *read = fl__outbox_answer(&dispatcher->outbox, request, outcome, now_of(dispatcher));
     if (read) {
-        read->task = (struct fl__task){.owner = read, .run = run_read};
+        read->task = (struct fl__applier_task){.owner = read, .run = run_read};
         fl__dispatcher_push(dispatcher, &read->task, false);
     }
     if (read && !dispatcher->outbox.reads.first)

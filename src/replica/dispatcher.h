@@ -15,28 +15,28 @@
 enum fl__actor { FL__ENGINE, FL__APPLIER, FL__SAVER };
 
 /* Each function gets the driver itself. */
-struct fl__driver {
-    void (*lock)(struct fl__driver *driver);
-    void (*unlock)(struct fl__driver *driver);
-    fl_time_us (*now)(struct fl__driver *driver);
+struct fl__actor_driver {
+    void (*lock)(struct fl__actor_driver *driver);
+    void (*unlock)(struct fl__actor_driver *driver);
+    fl_time_us (*now)(struct fl__actor_driver *driver);
     /* Has the actor's function below called soon, or ends its wait(). The lock is not held. */
-    void (*wake)(struct fl__driver *driver, enum fl__actor actor);
+    void (*wake)(struct fl__actor_driver *driver, enum fl__actor actor);
     /* Releases the lock until the actor is woken, or until that time. NULL: actors cannot wait, so snapshots
      * are buffered whole. */
-    void (*wait)(struct fl__driver *driver, enum fl__actor actor, fl_time_us until);
+    void (*wait)(struct fl__actor_driver *driver, enum fl__actor actor, fl_time_us until);
 };
 
 struct fl__transfer; /* A snapshot on its way between the node and the application: see transfer.h. */
 
 struct fl__batch_task {
-    struct fl__task task;
+    struct fl__applier_task task;
     struct fl_batch *batch;
     bool is_unreadable; /* It or the one before has an entry of an unknown format: it is not applied. */
     bool is_done;
 };
 
 struct fl__dispatcher {
-    struct fl__driver *driver;
+    struct fl__actor_driver *driver;
     struct fl_application application;
     struct fl__logger log;
     struct fl__buffer empty_state; /* What save() wrote at the start. Loading it resets the state. */
@@ -54,7 +54,7 @@ struct fl__dispatcher {
     /* Under the lock. */
     fl_id self; /* 0: not known yet. */
     struct fl__outbox outbox;
-    struct fl__task *first_task, *last_task;
+    struct fl__applier_task *first_task, *last_task;
     struct fl__batch_task batches[FL_BATCHES_MAX];
     struct fl__transfer *view; /* The transfer whose view is not released yet. */
     bool is_engine_woken;
@@ -62,7 +62,7 @@ struct fl__dispatcher {
 
 /* Checks the application, and saves and loads its empty state. Errors, with a report: FL_EINVAL,
  * FL_ENOMEM. */
-FL_MUST_USE int fl__dispatcher_init(struct fl__dispatcher *dispatcher, struct fl__driver *driver,
+FL_MUST_USE int fl__dispatcher_init(struct fl__dispatcher *dispatcher, struct fl__actor_driver *driver,
                                     const struct fl_application *application, struct fl__logger log,
                                     uint64_t queue_size_max, struct fl_error_report *report);
 /* After fl__dispatcher_close(), once the applier and the saver have no work. On the engine's thread. */
@@ -70,7 +70,7 @@ void fl__dispatcher_release(struct fl__dispatcher *dispatcher);
 
 /* Any thread. `is_applier`: the call comes from `done`. Errors as for fl__outbox_add(). */
 FL_MUST_USE int fl__dispatcher_call(struct fl__dispatcher *dispatcher, bool is_read, const void *data,
-                                    size_t size, struct fl__call call, bool is_applier);
+                                    size_t size, struct fl__open_call call, bool is_applier);
 
 /* The engine. The node is opened with this machine, and with fl__transfer_functions(). */
 struct fl_machine fl__dispatcher_machine(struct fl__dispatcher *dispatcher);
@@ -86,7 +86,7 @@ void fl__dispatcher_close(struct fl__dispatcher *dispatcher, int error);
 bool fl__dispatcher_work(struct fl__dispatcher *dispatcher);
 
 /* For transfer.c. The first two need the lock. */
-void fl__dispatcher_push(struct fl__dispatcher *dispatcher, struct fl__task *task, bool is_urgent);
+void fl__dispatcher_push(struct fl__dispatcher *dispatcher, struct fl__applier_task *task, bool is_urgent);
 /* Waits once, within a callback of the application. The applier ends expired calls meanwhile. */
 void fl__dispatcher_wait(struct fl__dispatcher *dispatcher, enum fl__actor actor);
 /* The table of sessions has changed: ends the calls that it has applied. On the applier, without the lock. */

@@ -14,10 +14,10 @@ static struct fl__pack_queue *queue_of(struct fl__outbox *outbox, bool is_read)
     return is_read ? &outbox->reads : &outbox->writes;
 }
 
-static struct fl__call *calls_of(const struct fl__pack *pack, size_t *count)
+static struct fl__open_call *calls_of(const struct fl__pack *pack, size_t *count)
 {
-    *count = pack->calls.size / sizeof(struct fl__call);
-    return (struct fl__call *)(void *)pack->calls.data;
+    *count = pack->calls.size / sizeof(struct fl__open_call);
+    return (struct fl__open_call *)(void *)pack->calls.data;
 }
 
 static void free_pack(struct fl__pack *pack)
@@ -57,7 +57,7 @@ void fl__outbox_release(struct fl__outbox *outbox, struct fl__pack *pack)
 }
 
 /* False: memory is short, and the pack is as it was. */
-static bool append(struct fl__pack *pack, const void *data, size_t size, struct fl__call call)
+static bool append(struct fl__pack *pack, const void *data, size_t size, struct fl__open_call call)
 {
     uint8_t prefix[FL__PACK_PREFIX_MAX];
     const size_t prefix_size = fl__pack_put_prefix(prefix, size), before = pack->bytes.size;
@@ -79,7 +79,7 @@ static bool append(struct fl__pack *pack, const void *data, size_t size, struct 
 }
 
 int fl__outbox_add(struct fl__outbox *outbox, bool is_read, const void *data, size_t size,
-                   struct fl__call call)
+                   struct fl__open_call call)
 {
     struct fl__pack_queue *queue = queue_of(outbox, is_read);
     struct fl__pack *pack = queue->last;
@@ -257,8 +257,8 @@ void fl__pack_deliver(const struct fl__pack *pack, const struct fl__pack_record 
 {
     struct fl__cursor results = fl__cursor_of(record->results.data, record->results.size);
     size_t count;
-    const struct fl__call *calls = calls_of(pack, &count);
-    for (const struct fl__call *call = calls; call < calls + count; call++) {
+    const struct fl__open_call *calls = calls_of(pack, &count);
+    for (const struct fl__open_call *call = calls; call < calls + count; call++) {
         if (fl__pack_is_canceled(pack->bytes.data + call->offset))
             continue;
         const struct fl_io_buffer result = fl__result_next(&results);
@@ -274,7 +274,7 @@ void fl__pack_query(const struct fl__pack *pack, const struct fl_application *ap
     const uint8_t *at = pack->bytes.data + FL__PACK_HEAD_SIZE, *end = pack->bytes.data + pack->bytes.size;
     struct fl__pack_command query;
     size_t count;
-    for (const struct fl__call *call = calls_of(pack, &count); fl__pack_next(&at, end, &query); call++) {
+    for (const struct fl__open_call *call = calls_of(pack, &count); fl__pack_next(&at, end, &query); call++) {
         if (!call->done)
             continue;
         result.bytes.size = 0;
@@ -303,14 +303,14 @@ static int outcome_at_deadline(struct fl__outbox *outbox, const struct fl__pack 
 }
 
 static uint32_t expire_pack(struct fl__outbox *outbox, struct fl__pack *pack, fl_time_us now,
-                            struct fl__call *out, uint32_t count_max)
+                            struct fl__open_call *out, uint32_t count_max)
 {
     const int outcome = outcome_at_deadline(outbox, pack);
     uint32_t ended = 0;
     size_t count;
-    struct fl__call *calls = calls_of(pack, &count);
+    struct fl__open_call *calls = calls_of(pack, &count);
     pack->deadline = UINT64_MAX;
-    for (struct fl__call *call = calls; call < calls + count; call++) {
+    for (struct fl__open_call *call = calls; call < calls + count; call++) {
         const bool is_due = call->deadline <= now || pack->end_cause != FL_OK;
         if (call->done && is_due && ended < count_max) {
             out[ended] = *call;
@@ -326,7 +326,7 @@ static uint32_t expire_pack(struct fl__outbox *outbox, struct fl__pack *pack, fl
     return ended;
 }
 
-uint32_t fl__outbox_expire(struct fl__outbox *outbox, fl_time_us now, struct fl__call *out,
+uint32_t fl__outbox_expire(struct fl__outbox *outbox, fl_time_us now, struct fl__open_call *out,
                            uint32_t count_max)
 {
     struct fl__pack *const firsts[] = {outbox->writes.first, outbox->reads.first};

@@ -17,7 +17,7 @@
 #include "replica/sessions.h"
 #include "replica/task.h"
 
-struct fl__call {
+struct fl__open_call {
     void (*done)(void *context, int outcome, const void *result, size_t size); /* NULL: it has ended. */
     void *context;
     fl_time_us deadline;
@@ -28,8 +28,8 @@ struct fl__call {
 struct fl__pack {
     struct fl_request request; /* First: the node's pointer is one to the pack. */
     struct fl__pack *next;
-    struct fl__task task;           /* Of a confirmed read. */
-    struct fl__buffer bytes, calls; /* The entry, and an array of struct fl__call. */
+    struct fl__applier_task task;   /* Of a confirmed read. */
+    struct fl__buffer bytes, calls; /* The entry, and an array of struct fl__open_call. */
     uint64_t number;
     uint32_t open_count; /* Calls that have not ended. */
     size_t queued_size;  /* What it adds to the outbox's size. */
@@ -77,7 +77,7 @@ struct fl__attempt {
 
 /* Copies a call. Errors: FL_EFULL, FL_ENOMEM, and closed_error. */
 FL_MUST_USE int fl__outbox_add(struct fl__outbox *outbox, bool is_read, const void *data, size_t size,
-                               struct fl__call call);
+                               struct fl__open_call call);
 
 /* False: nothing can be sent now. Otherwise fl__outbox_answer() must follow. */
 bool fl__outbox_next_attempt(struct fl__outbox *outbox, fl_time_us now, struct fl__attempt *out);
@@ -99,7 +99,7 @@ void fl__pack_query(const struct fl__pack *pack, const struct fl_application *ap
 void fl__outbox_release(struct fl__outbox *outbox, struct fl__pack *pack);
 
 /* Ends up to `count_max` calls whose time has come, and returns how many. The caller calls their `done`. */
-uint32_t fl__outbox_expire(struct fl__outbox *outbox, fl_time_us now, struct fl__call *out,
+uint32_t fl__outbox_expire(struct fl__outbox *outbox, fl_time_us now, struct fl__open_call *out,
                            uint32_t count_max);
 /* Refuses new calls with this error, and makes all open ones expire. The node must have answered all. */
 void fl__outbox_close(struct fl__outbox *outbox, int error);

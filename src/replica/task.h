@@ -6,8 +6,8 @@
 
 struct fl__dispatcher;
 
-struct fl__task {
-    struct fl__task *next;
+struct fl__applier_task {
+    struct fl__applier_task *next;
     void *owner;
     /* With the lock. While it returns false, later tasks wait too. NULL: the task is always ready. */
     bool (*is_ready)(const struct fl__dispatcher *dispatcher, const void *owner);

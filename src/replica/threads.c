@@ -45,28 +45,28 @@ void fl__replica_condition_wait(pthread_cond_t *condition, pthread_mutex_t *lock
         pthread_cond_timedwait(condition, lock, &at);
 }
 
-static struct fl_replica *replica_of(struct fl__driver *driver)
+static struct fl_replica *replica_of(struct fl__actor_driver *driver)
 {
     return (struct fl_replica *)(void *)((char *)driver - offsetof(struct fl_replica, driver));
 }
 
-static void on_lock(struct fl__driver *driver)
+static void on_lock(struct fl__actor_driver *driver)
 {
     pthread_mutex_lock(&replica_of(driver)->lock);
 }
 
-static void on_unlock(struct fl__driver *driver)
+static void on_unlock(struct fl__actor_driver *driver)
 {
     pthread_mutex_unlock(&replica_of(driver)->lock);
 }
 
-static fl_time_us on_now(struct fl__driver *driver)
+static fl_time_us on_now(struct fl__actor_driver *driver)
 {
     (void)driver;
     return fl__replica_now();
 }
 
-static void on_wait(struct fl__driver *driver, enum fl__actor actor, fl_time_us until)
+static void on_wait(struct fl__actor_driver *driver, enum fl__actor actor, fl_time_us until)
 {
     struct fl_replica *replica = replica_of(driver);
     fl__replica_condition_wait(&replica->wakes[actor], &replica->lock, until);
@@ -103,7 +103,7 @@ static void on_timer(struct fl_io_op *op)
     turn(replica);
 }
 
-static void on_wake(struct fl__driver *driver, enum fl__actor actor)
+static void on_wake(struct fl__actor_driver *driver, enum fl__actor actor)
 {
     struct fl_replica *replica = replica_of(driver);
     if (actor != FL__ENGINE)
@@ -338,7 +338,7 @@ void fl_replica_stop(struct fl_replica *replica)
 
 void fl__replica_threads_init(struct fl_replica *replica)
 {
-    replica->driver = (struct fl__driver){on_lock, on_unlock, on_now, on_wake, on_wait};
+    replica->driver = (struct fl__actor_driver){on_lock, on_unlock, on_now, on_wake, on_wait};
     replica->crashes.file = -1;
     pthread_mutex_init(&replica->lock, NULL);
     for (int actor = 0; actor < FL__ACTORS; actor++)

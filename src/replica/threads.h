@@ -20,7 +20,7 @@ enum fl__replica_phase {
 
 struct fl_replica {
     struct fl__dispatcher dispatcher; /* First: the machine's `state` is the replica's address too. */
-    struct fl__driver driver;
+    struct fl__actor_driver driver;
     struct fl_replica_options options; /* Its texts are valid only within fl_replica_open(). */
     struct fl_node_options node_options;
     struct fl_member_options member_options;

@@ -13,7 +13,7 @@
 #define BLOCK_SIZE ((size_t)64 << 10) /* The checksum of a canonical state depends on it. */
 
 struct fl__transfer {
-    struct fl__task task;
+    struct fl__applier_task task;
     struct fl__dispatcher *dispatcher;
     struct fl__buffer own; /* The consumer's. */
     struct fl_input input; /* What is left of `own`. */
@@ -46,7 +46,7 @@ static void unlock_and_wake(const struct fl__dispatcher *dispatcher, enum fl__ac
     dispatcher->driver->wake(dispatcher->driver, actor);
 }
 
-static struct fl__transfer *begin(struct fl__dispatcher *dispatcher, struct fl__task task)
+static struct fl__transfer *begin(struct fl__dispatcher *dispatcher, struct fl__applier_task task)
 {
     struct fl__transfer *transfer = malloc(sizeof *transfer);
     if (!transfer)
@@ -158,7 +158,7 @@ bool fl__transfer_save_view(struct fl__dispatcher *dispatcher)
     unlock(dispatcher);
     save_state(transfer, transfer->view);
     lock(dispatcher);
-    transfer->task = (struct fl__task){.owner = transfer, .run = run_release};
+    transfer->task = (struct fl__applier_task){.owner = transfer, .run = run_release};
     fl__dispatcher_push(dispatcher, &transfer->task, true); /* The first task may wait for this one. */
     unlock_and_wake(dispatcher, FL__APPLIER);
     lock(dispatcher);
@@ -196,7 +196,7 @@ static void run_save(struct fl__dispatcher *dispatcher, void *owner)
 
 static void *on_take(void *state)
 {
-    return begin(state, (struct fl__task){.is_ready = has_no_view, .run = run_save});
+    return begin(state, (struct fl__applier_task){.is_ready = has_no_view, .run = run_save});
 }
 
 static int64_t on_read(void *state, void *picture, void *out, size_t size)
@@ -301,7 +301,7 @@ static int reset(struct fl__dispatcher *dispatcher)
 {
     fl__transfer_cancel_load(dispatcher);
     struct fl__transfer *transfer =
-        begin(dispatcher, (struct fl__task){.is_ready = has_no_view, .run = run_reset});
+        begin(dispatcher, (struct fl__applier_task){.is_ready = has_no_view, .run = run_reset});
     if (transfer)
         leave(transfer, true);
     return transfer ? FL_OK : FL_ENOMEM;
@@ -313,7 +313,8 @@ static int on_load(void *state, const void *data, size_t size)
     if (!data)
         return reset(dispatcher);
     if (!dispatcher->loading)
-        dispatcher->loading = begin(dispatcher, (struct fl__task){.is_ready = may_load, .run = run_load});
+        dispatcher->loading =
+            begin(dispatcher, (struct fl__applier_task){.is_ready = may_load, .run = run_load});
     struct fl__transfer *transfer = dispatcher->loading;
     if (!transfer)
         return FL_ENOMEM;

@@ -98,14 +98,14 @@ static void enter_phase(struct fl__startup *startup, enum fl__startup_phase phas
     startup->discovery = NULL;
 }
 
-static enum fl__admission check_admission(struct fl__startup *startup, struct fl_discovery_plan *plan)
+static enum fl__join_admission check_admission(struct fl__startup *startup, struct fl_discovery_plan *plan)
 {
     const struct fl__startup_settings *settings = startup->settings;
     if (!settings->hooks.check_admission)
         return FL__ADMISSION_GRANTED;
     if (now_of(startup) < startup->check_at)
         return FL__ADMISSION_PENDING;
-    const enum fl__admission admission = settings->hooks.check_admission(settings->context, plan);
+    const enum fl__join_admission admission = settings->hooks.check_admission(settings->context, plan);
     startup->is_checking = admission == FL__ADMISSION_PENDING;
     if (!startup->is_checking)
         startup->check_at = now_of(startup) + CHECK_AGAIN_US;
@@ -136,9 +136,9 @@ static bool has_plan(struct fl__startup *startup)
     struct fl_discovery_plan *plan = &startup->plan;
     if (!startup->is_checking)
         fl_discovery_plan(startup->discovery, plan);
-    const enum fl__admission admission = plan->step == FL_DISCOVERY_JOIN   ? check_admission(startup, plan)
-                                         : plan->step == FL_DISCOVERY_WAIT ? FL__ADMISSION_REFUSED
-                                                                           : FL__ADMISSION_GRANTED;
+    const enum fl__join_admission admission = plan->step == FL_DISCOVERY_JOIN ? check_admission(startup, plan)
+                                              : plan->step == FL_DISCOVERY_WAIT ? FL__ADMISSION_REFUSED
+                                                                                : FL__ADMISSION_GRANTED;
     if (admission == FL__ADMISSION_REFUSED)
         show_waiting(startup, plan->why);
     return admission == FL__ADMISSION_GRANTED;

@@ -18,7 +18,7 @@
 #include "admin/member/directory.h"
 #include "admin/member/peer_join.h"
 
-enum fl__admission {
+enum fl__join_admission {
     FL__ADMISSION_PENDING,
     FL__ADMISSION_GRANTED,
     FL__ADMISSION_REFUSED,
@@ -30,7 +30,7 @@ struct fl__startup_hooks {
     void (*on_waiting)(void *context, const char *why);
     /* Asks in the background whether the plan's cluster admits this node, and is polled for the result.
      * Granted, it sets the plan's ancestry; refused, its `why`. NULL: the answer on the peer port counts. */
-    enum fl__admission (*check_admission)(void *context, struct fl_discovery_plan *plan);
+    enum fl__join_admission (*check_admission)(void *context, struct fl_discovery_plan *plan);
     /* Takes the place of fl__peer_join_step(), and logs the reasons itself. */
     void (*ask_leader)(void *context, const struct fl_discovery_plan *plan,
                        struct fl__join_progress *progress);

@@ -15,7 +15,7 @@ static const struct {
 #include "cli/query/wordings.inc"
 };
 
-const char *fl__wording_text(const struct fl__survey *survey, enum fl__wording wording)
+const char *fl__wording_text(const struct fl__survey *survey, enum fl__advice_wording wording)
 {
     if (fl__embedded_group(survey) != NULL && wordings[wording].group[0] != '\0')
         return wordings[wording].group;

@@ -9,13 +9,13 @@
 
 struct fl__survey;
 
-enum fl__wording {
+enum fl__advice_wording {
 #define WORDING(name, ...) FL__WORDING_##name,
 #include "cli/query/wordings.inc"
 };
 
 /* The variant for the nodes of this survey. */
-const char *fl__wording_text(const struct fl__survey *survey, enum fl__wording wording);
+const char *fl__wording_text(const struct fl__survey *survey, enum fl__advice_wording wording);
 #define FL__WORDING(survey, name) fl__wording_text(survey, FL__WORDING_##name)
 
 #define FL__WORDING_SIZE 64

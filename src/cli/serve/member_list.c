@@ -28,7 +28,7 @@ static void on_waiting(void *context, const char *why)
     fl__notify_waiting(why);
 }
 
-static enum fl__admission check_admission(void *context, struct fl_discovery_plan *plan)
+static enum fl__join_admission check_admission(void *context, struct fl_discovery_plan *plan)
 {
     struct fl__member_list *list = context;
     if (list->check == NULL)

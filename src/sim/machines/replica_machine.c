@@ -46,7 +46,7 @@ struct actor {
 
 struct process {
     struct fl__dispatcher dispatcher; /* First: the node's `state` is the address of both. */
-    struct fl__driver driver;
+    struct fl__actor_driver driver;
     struct fl__replica_state state;
     struct run *run;
     struct fl_io *io; /* NULL: the process stops. */
@@ -56,24 +56,24 @@ struct process {
 
 /* --------------------------------------------------------------------------------------------- the driver */
 
-static struct process *process_of(struct fl__driver *driver)
+static struct process *process_of(struct fl__actor_driver *driver)
 {
     return (struct process *)(void *)((char *)driver - offsetof(struct process, driver));
 }
 
-static void lock(struct fl__driver *driver)
+static void lock(struct fl__actor_driver *driver)
 {
     fl_assert(!process_of(driver)->is_locked);
     process_of(driver)->is_locked = true;
 }
 
-static void unlock(struct fl__driver *driver)
+static void unlock(struct fl__actor_driver *driver)
 {
     fl_assert(process_of(driver)->is_locked);
     process_of(driver)->is_locked = false;
 }
 
-static fl_time_us now(struct fl__driver *driver)
+static fl_time_us now(struct fl__actor_driver *driver)
 {
     struct fl_io *io = process_of(driver)->io;
     return io ? io->vtable->now(io) : 0;
@@ -117,7 +117,7 @@ static void schedule(struct process *process, enum fl__actor which, fl_time_us a
     }
 }
 
-static void wake(struct fl__driver *driver, enum fl__actor actor)
+static void wake(struct fl__actor_driver *driver, enum fl__actor actor)
 {
     fl_assert(!process_of(driver)->is_locked);
     schedule(process_of(driver), actor, now(driver));
@@ -274,7 +274,7 @@ static void submit(struct process *process, bool is_read, bool is_applier)
     call->deadline = draw_deadline(process);
     const int result = fl__dispatcher_call(
         &process->dispatcher, is_read, out.bytes.data, out.bytes.size,
-        (struct fl__call){.done = on_done, .context = call, .deadline = call->deadline}, is_applier);
+        (struct fl__open_call){.done = on_done, .context = call, .deadline = call->deadline}, is_applier);
     fl__buffer_release(&out.bytes);
     if (result == FL_OK)
         process->state.member->call_count++;
@@ -392,7 +392,7 @@ static void start(void *context, struct fl_sim_life *life, uint32_t n, struct fl
         return;
     struct process *process = run->processes[n] = fl__memory_take(sizeof *process);
     struct fl_application application = run->history.wrapper;
-    process->driver = (struct fl__driver){.lock = lock, .unlock = unlock, .now = now, .wake = wake};
+    process->driver = (struct fl__actor_driver){.lock = lock, .unlock = unlock, .now = now, .wake = wake};
     process->run = run;
     process->io = life->nodes[n].io;
     for (int actor = 0; actor < ACTORS; actor++)

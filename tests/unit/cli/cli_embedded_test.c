@@ -27,7 +27,7 @@ static void select_group(struct fl__settings *settings)
 
 TEST(test_no_wording_for_embedded_nodes_names_the_server)
 {
-    static const enum fl__wording all[] = {
+    static const enum fl__advice_wording all[] = {
 #define WORDING(name, ...) FL__WORDING_##name,
 #include "cli/query/wordings.inc"
     };

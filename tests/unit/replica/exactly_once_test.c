@@ -64,7 +64,7 @@ static void done(void *context, int outcome, const void *result, size_t size)
 static uint32_t call(fl_time_us timeout_us)
 {
     const uint32_t serial = ++world.call_count;
-    const struct fl__call call = {done, &world.outcomes[serial], .deadline = world.now + timeout_us};
+    const struct fl__open_call call = {done, &world.outcomes[serial], .deadline = world.now + timeout_us};
     world.outcomes[serial] = OPEN;
     assert_int_equal(fl__outbox_add(&world.outbox, false, &serial, sizeof serial, call), FL_OK);
     return serial;
@@ -140,7 +140,7 @@ static void commit_by_snapshot(struct copy *copy)
 
 static void pass(fl_time_us time_us)
 {
-    struct fl__call calls[3];
+    struct fl__open_call calls[3];
     world.now += time_us;
     for (uint32_t count; (count = fl__outbox_expire(&world.outbox, world.now, calls, 3)) > 0;)
         for (uint32_t k = 0; k < count; k++)
