@@ -12,7 +12,7 @@
 #include "base/pack_format.h"
 #include "replica/stream.h"
 
-#define FL__SESSIONS_MAX (2 * FL_MEMBERS_MAX)
+#define FL__SESSIONS_MAX 32                        /* The members before and after a change. */
 #define FL__SESSION_RESULTS_MAX ((size_t)16 << 20) /* Bytes of results that one session keeps. */
 
 struct fl__pack_record {

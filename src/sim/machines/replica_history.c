@@ -108,8 +108,9 @@ struct fl__replica_call *fl__replica_call_begin(struct fl__replica_state *state,
         draw(user->context, fl__mix64(fl__chance_below(&history->chance, UINT64_MAX)), out);
     const size_t size = out->bytes.size - TAG_SIZE;
     uint8_t *padding = fl__buffer_extend(&out->bytes, padding_size);
-    if (out->bytes.failed || // NOLINTNEXTLINE(bugprone-sizeof-expression): the items are pointers.
-        !FL__ARRAY_RESERVE(history->calls, history->call_capacity, history->call_count + 1, 256))
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): the items are pointers. */
+    const bool fits = FL__ARRAY_RESERVE(history->calls, history->call_capacity, history->call_count + 1, 256);
+    if (out->bytes.failed || !fits)
         fl_panic(__FILE__, __LINE__, "out of memory");
     if (padding_size > 0)
         memset(padding, 0, padding_size);
