@@ -16,7 +16,7 @@ fl_restart_test(one_node_becomes_three "./grow $0" "./grow $0" "counted to 3.*co
 
 fl_example_test(figure_7_is_repaired COMMAND ./figure7)
 fl_example_test(counter_lives PRINTS "20 runs" COMMAND ./counter_sim 1 20)
-fl_example_test(replica_counter_is_simulated PRINTS "20 runs" COMMAND ./replica_counter_sim 20)
+fl_example_test(replica_counter_is_simulated PRINTS "no run has failed" COMMAND ./replica_counter_sim 20)
 fl_example_test(leases_hold PRINTS "20 runs" COMMAND ./lease_sim 1 20)
 fl_example_test(money_stays PRINTS "20 runs" COMMAND ./bank_sim 1 20)
 

@@ -301,6 +301,24 @@ void fl_sim_run(const struct fl_sim_options *options, struct fl_sim_result *resu
     fl__seed_live(options, &plan, NULL, result);
 }
 
+uint64_t fl_sim_test_replica(const struct fl_sim_replica *replica, uint64_t runs,
+                             struct fl_sim_result *result)
+{
+    fl_require_arguments(replica, result);
+    struct fl_sim_machine machine;
+    struct fl_sim_options options;
+    fl_sim_replica_machine(&machine, replica);
+    fl_sim_options_init(&options);
+    options.machine = &machine;
+    *result = (struct fl_sim_result){0};
+    for (options.seed = 1; options.seed <= runs; options.seed++) {
+        fl_sim_run(&options, result);
+        if (result->failed)
+            return options.seed;
+    }
+    return 0;
+}
+
 /* ----------------------------------------------------------------------------------------- scenario files */
 
 int fl_sim_play(const char *script, size_t size, const struct fl_sim_options *options,

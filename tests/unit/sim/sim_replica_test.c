@@ -205,3 +205,22 @@ TEST(test_a_run_follows_from_its_seed_and_destroys_each_state)
     assert_int_equal(first.trace_hash, second.trace_hash);
     assert_int_equal(state_count, 0);
 }
+
+static bool refuse_to_load(void *state, struct fl_input *in)
+{
+    (void)state, (void)in;
+    return false;
+}
+
+TEST(test_one_call_returns_the_first_seed_that_fails)
+{
+    struct fl_sim_replica replica = fl__replica_workload;
+    struct fl_application broken = *replica.application;
+    struct fl_sim_result result;
+    assert_int_equal(fl_sim_test_replica(&replica, 1, &result), 0);
+    assert_true(result.events > 0);
+    broken.load = refuse_to_load;
+    replica.application = &broken;
+    assert_int_equal(fl_sim_test_replica(&replica, 9, &result), 1);
+    assert_true(result.failed);
+}
