@@ -3,6 +3,7 @@
 // The verbs through a port-forward to a follower, which forwards their requests. The announced addresses refuse
 // connections. incidents.mjs runs every verb that way; here the follower is old, full or drained, dies, or is removed.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { parseArgs } from 'node:util';
 
 import { connectOnce } from './connect.mjs';
@@ -27,9 +28,10 @@ async function expect(code, pattern, words, nodes = follower(), timeout = '60s')
 
 // Returns the address of a proxy in front of the first follower, which changes the bytes that pass.
 let proxyCount = 0;
-function proxy(change) {
+async function proxy(change) {
   const address = `${scene.inner}:${port + 50 + proxyCount++}`;
-  relay(address, follower, { rewrite: (bytes) => Buffer.from(change(bytes.toString('latin1')), 'latin1') });
+  const rewrite = (bytes) => Buffer.from(change(bytes.toString('latin1')), 'latin1');
+  await once(relay(address, follower, { rewrite }), 'listening');
   return address;
 }
 
@@ -60,7 +62,7 @@ async function rightsAreChecked() {
 }
 
 async function anOlderNodeIsNoRelay() {
-  const older = proxy((text) => text.replace('FORWARD', 'UNKNOWN'));
+  const older = await proxy((text) => text.replace('FORWARD', 'UNKNOWN'));
   await expect(0, /not checked[^]*healthy: .* sees it/, 'status', older);
   await expect(4, /leads, but this command cannot reach it[^]*older versions/, 'upgrade check', older);
   await expect(0, /level/, 'upgrade check', `${older},${scene.address(scene.followers[1])}`);
@@ -69,7 +71,7 @@ async function anOlderNodeIsNoRelay() {
 // The requests reach the leader, and the replies never come back.
 async function aLostReplyIsAnUnknownOutcome() {
   let isChanging = false;
-  const lossy = proxy((text) => {
+  const lossy = await proxy((text) => {
     if (text.startsWith('*')) isChanging = /FORWARD[^]*\n(MEMBER|PREFER|DRAIN|UPGRADE)\r/.test(text);
     return isChanging && !text.startsWith('*') && !text.includes('"cluster_id"') ? '' : text;
   });
