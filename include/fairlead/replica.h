@@ -36,7 +36,24 @@ struct fl_command {
     uint64_t wall_us; /* The date: microseconds since 1970, UTC. */
     uint64_t seed;    /* A random number. */
     uint64_t index;   /* Of the log entry. Several commands may share one. */
+    /* The lowest `version` with which the members have last started. A member counts from its first start
+     * until its removal, also while it is down. So apply() can refuse a command that a member does not know
+     * yet, and all members decide alike. */
+    uint32_t lowest_version;
 };
+
+/* The commands of one log entry, or queries that were confirmed together. It is valid during the callback. */
+struct fl_pack;
+
+/* Returns the next command, or NULL after the last one. Its data stays valid until the callback returns, and
+ * the struct until the next call. A query has only `data` and `size`. */
+const struct fl_command *fl_pack_next(struct fl_pack *pack);
+/* Adds the next result: one for each command, in their order. A command without one gets FL_ENORESULT. */
+void fl_pack_add_result(struct fl_pack *pack, const void *data, size_t size);
+/* This member cannot apply the pack, as when memory runs out. The state may hold a part of it. The member
+ * stops before the entry and logs `why`, up to 159 bytes; it still votes. After a restart or `fairlead skip`
+ * it rebuilds the state with load(). In query_pack(), the queries get FL_ENORESULT and nothing stops. */
+void fl_pack_fail(struct fl_pack *pack, const char *why);
 
 /* Zero it first. The callbacks run on one thread of the replica, so the state needs no lock, and no other
  * thread may use it. They may block: that delays this member's calls, and causes no election.
@@ -73,9 +90,14 @@ struct fl_application {
     uint64_t (*checksum)(void *state);
     bool is_canonical;
     /* States are compared only between equal versions. Raise it whenever the checksum or the saved bytes of
-     * a state change. */
+     * a state change, or a new kind of command comes: see `lowest_version` in struct fl_command. */
     uint32_t version;
-    void *reserved[8];
+
+    /* These take the place of apply() and query(), and get a whole pack in one call. They are for an
+     * application that can fail locally, or for which each call is costly, as in another language. */
+    void (*apply_pack)(void *state, struct fl_pack *pack);
+    void (*query_pack)(void *state, struct fl_pack *pack);
+    void *reserved[6];
 };
 
 /* ----------------------------------------------------------------------------------- opening and stopping */
@@ -156,7 +178,8 @@ FL_MUST_USE int fl_replica_write(struct fl_replica *replica, const void *command
                                  uint64_t timeout_us, struct fl_result *result);
 
 /* Passes a query to query() on this member, once its state has all writes that were acknowledged anywhere
- * before this call. Otherwise it is like a write, but never ends with FL_EUNKNOWN. */
+ * before this call. Otherwise it is like a write, but never ends with FL_EUNKNOWN, and FL_EDAMAGED may come
+ * before the time-out. */
 FL_MUST_USE int fl_replica_read(struct fl_replica *replica, const void *query, size_t size,
                                 uint64_t timeout_us, struct fl_result *result);
 
@@ -164,11 +187,16 @@ FL_MUST_USE int fl_replica_read(struct fl_replica *replica, const void *query, s
  *
  * After FL_OK, `done` is called once, with an outcome of fl_replica_write() and a result that is valid during
  * the call. It runs on the thread of the application's callbacks, so a slow one delays it, also beyond the
- * time-out. It must not use the state. It may call fl_replica_submit(). */
+ * time-out. It must not use the state. It may submit writes and reads. */
 FL_MUST_USE int fl_replica_submit(struct fl_replica *replica, const void *command, size_t size,
                                   uint64_t timeout_us,
                                   void (*done)(void *context, int outcome, const void *result, size_t size),
                                   void *context);
+
+/* A read that does not wait, like fl_replica_submit(). It sees a submitted write once that is done. */
+FL_MUST_USE int fl_replica_submit_read(
+    struct fl_replica *replica, const void *query, size_t size, uint64_t timeout_us,
+    void (*done)(void *context, int outcome, const void *result, size_t size), void *context);
 
 /* Runs `call` on the thread of the replica's node, and waits for it: for fl_node_status(), fl_node_metrics()
  * or fl_node_ask_change(). It must not block, propose, read or close the node. Errors: FL_EUNAVAILABLE (the

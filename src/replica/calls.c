@@ -136,17 +136,32 @@ int fl_replica_read(struct fl_replica *replica, const void *query, size_t size, 
     return call_and_wait(replica, true, query, size, timeout_us, result);
 }
 
+static int submit(struct fl_replica *replica, bool is_read, const void *data, size_t size,
+                  struct fl__open_call call)
+{
+    const int outcome = call.done ? check_call(replica, data, size, true) : FL_EINVAL;
+    if (outcome != FL_OK)
+        return outcome;
+    return fl__dispatcher_call(&replica->dispatcher, is_read, data, size, call,
+                               fl__replica_is_on(replica, FL__APPLIER));
+}
+
 int fl_replica_submit(struct fl_replica *replica, const void *command, size_t size, uint64_t timeout_us,
                       void (*done)(void *context, int outcome, const void *result, size_t size),
                       void *context)
 {
-    const int outcome = done ? check_call(replica, command, size, true) : FL_EINVAL;
-    if (outcome != FL_OK)
-        return outcome;
-    const struct fl__open_call call = {
-        .done = done, .context = context, .deadline = deadline_after(timeout_us)};
-    return fl__dispatcher_call(&replica->dispatcher, false, command, size, call,
-                               fl__replica_is_on(replica, FL__APPLIER));
+    return submit(
+        replica, false, command, size,
+        (struct fl__open_call){.done = done, .context = context, .deadline = deadline_after(timeout_us)});
+}
+
+int fl_replica_submit_read(struct fl_replica *replica, const void *query, size_t size, uint64_t timeout_us,
+                           void (*done)(void *context, int outcome, const void *result, size_t size),
+                           void *context)
+{
+    return submit(
+        replica, true, query, size,
+        (struct fl__open_call){.done = done, .context = context, .deadline = deadline_after(timeout_us)});
 }
 
 struct node_call {
@@ -205,6 +220,9 @@ const char *fl_replica_error_text(int outcome)
         return "this member is out of service, and its log says why; nothing was done";
     case FL_ESTOPPED:
         return "the replica has stopped; nothing was done";
+    case FL_EFORKED:
+        return "this process is a forked child, and the replica's threads stayed in its parent; open the "
+               "replica after the fork";
     case FL_EREFUSED:
         return "an operator has skipped the command's entry; it is never applied";
     default:

@@ -16,12 +16,16 @@ static int open_file(const char *directory, int flags)
     return open(path, flags | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
 }
 
-/* A new build may have fixed the crash. */
-static uint64_t find_program_id(void)
+/* The version's number is not enough: a fix may come without a new one. */
+uint64_t fl__program_id(void)
 {
     struct stat program = {0};
+    uint64_t id = 0;
     (void)stat("/proc/self/exe", &program);
-    return (uint64_t)program.st_size * 0x9e3779b97f4a7c15u + (uint64_t)program.st_mtime;
+    for (const char *at = FL_VERSION_STRING; *at != '\0'; at++)
+        id = id * 131 + (uint8_t)*at;
+    return (id * 0x9e3779b97f4a7c15u + (uint64_t)program.st_size) * 0x9e3779b97f4a7c15u +
+           (uint64_t)program.st_mtime;
 }
 
 void fl__replica_crash_file_read(struct fl__crash_file *crashes, struct fl_node_options *options)
@@ -33,7 +37,7 @@ void fl__replica_crash_file_read(struct fl__crash_file *crashes, struct fl_node_
     if (file >= 0)
         close(file);
     options->crash_record = &crashes->record;
-    options->program_id = find_program_id();
+    options->program_id = fl__program_id();
 }
 
 void fl__replica_crash_file_open(struct fl__crash_file *crashes, const char *directory)

@@ -5,20 +5,12 @@
 
 #include "host/replication/batch.h"
 
+#include <string.h>
+
 #define QUEUE_SIZE_DEFAULT ((uint64_t)256 << 20)
 #define EMPTY_STATE_MAX ((size_t)64 << 20)
 #define STALL_US 10000u /* Between two turns while calls wait for the node. */
 #define EXPIRED_MAX 256 /* Calls that end in one piece of work. */
-
-static void lock(const struct fl__dispatcher *dispatcher)
-{
-    dispatcher->driver->lock(dispatcher->driver);
-}
-
-static void unlock(const struct fl__dispatcher *dispatcher)
-{
-    dispatcher->driver->unlock(dispatcher->driver);
-}
 
 static fl_time_us now_of(const struct fl__dispatcher *dispatcher)
 {
@@ -29,7 +21,7 @@ static void unlock_and_wake_engine(struct fl__dispatcher *dispatcher)
 {
     const bool was_woken = dispatcher->is_engine_woken;
     dispatcher->is_engine_woken = true;
-    unlock(dispatcher);
+    fl__dispatcher_unlock(dispatcher);
     if (!was_woken)
         dispatcher->driver->wake(dispatcher->driver, FL__ENGINE);
 }
@@ -62,12 +54,12 @@ int fl__dispatcher_init(struct fl__dispatcher *dispatcher, struct fl__actor_driv
                         const struct fl_application *application, struct fl__logger log,
                         uint64_t queue_size_max, struct fl_error_report *report)
 {
-    const char *missing = !application->name    ? "name"
-                          : !application->apply ? "apply()"
-                          : !application->query ? "query()"
-                          : !application->save  ? "save()"
-                          : !application->load  ? "load()"
-                                                : NULL;
+    const char *missing = !application->name                                ? "name"
+                          : !application->apply && !application->apply_pack ? "apply()"
+                          : !application->query && !application->query_pack ? "query()"
+                          : !application->save                              ? "save()"
+                          : !application->load                              ? "load()"
+                                                                            : NULL;
     dispatcher->driver = driver;
     dispatcher->application = *application;
     dispatcher->log = log;
@@ -86,12 +78,12 @@ int fl__dispatcher_init(struct fl__dispatcher *dispatcher, struct fl__actor_driv
 int fl__dispatcher_call(struct fl__dispatcher *dispatcher, bool is_read, const void *data, size_t size,
                         struct fl__open_call call, bool is_applier)
 {
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     const bool is_earliest = call.deadline < dispatcher->outbox.deadline;
     const int result = fl__outbox_add(&dispatcher->outbox, is_read, data, size, call);
     if (result != FL_OK ||
         is_applier) { /* The applier wakes the engine when it has delivered a whole pack. */
-        unlock(dispatcher);
+        fl__dispatcher_unlock(dispatcher);
         return result;
     }
     unlock_and_wake_engine(dispatcher);
@@ -110,25 +102,40 @@ void fl__dispatcher_push(struct fl__dispatcher *dispatcher, struct fl__applier_t
         dispatcher->last_task = task;
 }
 
+/* With the lock, which is released while the calls' `done` run. */
+static void end_calls(struct fl__dispatcher *dispatcher, struct fl__pack *pack,
+                      const struct fl__buffer *results, int error)
+{
+    fl__outbox_make_room(&dispatcher->outbox, pack);
+    fl__dispatcher_unlock(dispatcher);
+    dispatcher->is_in_done = true;
+    fl__pack_deliver(pack, results, error);
+    dispatcher->is_in_done = false;
+    fl__dispatcher_lock(dispatcher);
+    fl__outbox_release(&dispatcher->outbox, pack);
+}
+
+/* A `done` may have submitted more calls. */
+static void unlock_after_done(struct fl__dispatcher *dispatcher)
+{
+    const struct fl__pack *read = dispatcher->outbox.reads.last;
+    if (dispatcher->outbox.writes.first || (read && !read->is_sealed))
+        unlock_and_wake_engine(dispatcher);
+    else
+        fl__dispatcher_unlock(dispatcher);
+}
+
 void fl__dispatcher_deliver(struct fl__dispatcher *dispatcher)
 {
     struct fl__pack *pack;
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     const fl_id self = dispatcher->self;
     while ((pack = fl__outbox_take_applied(&dispatcher->outbox, &dispatcher->sessions, self))) {
         const struct fl__session *session = fl__sessions_find(&dispatcher->sessions, self);
-        fl__outbox_make_room(&dispatcher->outbox, pack);
-        unlock(dispatcher);
-        dispatcher->is_in_done = true;
-        fl__pack_deliver(pack, &session->records[pack->number % FL__PACK_WINDOW]);
-        dispatcher->is_in_done = false;
-        lock(dispatcher);
-        fl__outbox_release(&dispatcher->outbox, pack);
+        const struct fl__pack_record *record = &session->records[pack->number % FL__PACK_WINDOW];
+        end_calls(dispatcher, pack, &record->results, record->is_skipped ? FL_EREFUSED : FL_OK);
     }
-    if (dispatcher->outbox.writes.first)
-        unlock_and_wake_engine(dispatcher);
-    else
-        unlock(dispatcher);
+    unlock_after_done(dispatcher);
 }
 
 /* Results are delivered after a whole entry. If a later command of it ends the process, an operator may skip
@@ -138,36 +145,48 @@ static void run_batch(struct fl__dispatcher *dispatcher, void *owner)
     struct fl__batch_task *task = owner;
     const struct fl_batch *batch = task->batch;
     fl_id members[FL_MEMBERS_MAX];
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     const fl_id self = dispatcher->self;
-    unlock(dispatcher);
-    for (uint32_t place = 0; place < batch->count; place++) {
+    fl__dispatcher_unlock(dispatcher);
+    const char *failure = dispatcher->sessions.failure;
+    uint32_t place = 0;
+    for (; place < batch->count && !failure[0]; place++) {
         const struct fl_entry *entry = &batch->entries[place];
         fl__sessions_apply(&dispatcher->sessions, &dispatcher->application, entry,
                            fl__batch_command(batch, place), self);
+        if (failure[0])
+            break;
         if (entry->origin == self)
             fl__dispatcher_deliver(dispatcher);
         fl__sessions_trim(&dispatcher->sessions);
     }
     const uint32_t member_count = fl__batch_members(batch, members);
-    if (member_count > 0) {
+    if (member_count > 0 && !failure[0]) {
         fl__sessions_retain(&dispatcher->sessions, members, member_count);
         fl__dispatcher_deliver(dispatcher);
     }
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
+    if (failure[0])
+        memcpy(task->failure, failure, sizeof task->failure);
+    task->applied_count = place;
     task->is_done = true;
     unlock_and_wake_engine(dispatcher);
 }
 
 static void run_read(struct fl__dispatcher *dispatcher, void *owner)
 {
-    lock(dispatcher);
-    fl__outbox_make_room(&dispatcher->outbox, owner);
-    unlock(dispatcher);
-    fl__pack_query(owner, &dispatcher->application);
-    lock(dispatcher);
-    fl__outbox_release(&dispatcher->outbox, owner);
-    unlock(dispatcher);
+    const struct fl_application *application = &dispatcher->application;
+    struct fl__pack *read = owner;
+    struct fl_pack queries = {
+        .rest = {read->bytes.data + FL__PACK_HEAD_SIZE, read->bytes.size - FL__PACK_HEAD_SIZE},
+        .results = {.size_max = FL__RESULTS_SIZE_MAX}};
+    const int error = dispatcher->sessions.failure[0] ? FL_EDAMAGED : FL_OK;
+    if (error == FL_OK)
+        fl__pack_run(&queries, application, application->state, true);
+    fl__dispatcher_lock(dispatcher);
+    end_calls(dispatcher, read, &queries.results.bytes, error);
+    unlock_after_done(dispatcher);
+    fl__buffer_release(&queries.results.bytes);
 }
 
 static bool end_expired_calls(struct fl__dispatcher *dispatcher)
@@ -176,14 +195,14 @@ static bool end_expired_calls(struct fl__dispatcher *dispatcher)
     const uint32_t count = fl__outbox_expire(&dispatcher->outbox, now_of(dispatcher), calls, EXPIRED_MAX);
     if (count == 0)
         return false;
-    unlock(dispatcher);
+    fl__dispatcher_unlock(dispatcher);
     dispatcher->is_in_done = true;
     for (uint32_t k = 0; k < count; k++)
         calls[k].done(calls[k].context, calls[k].outcome, NULL, 0);
     dispatcher->is_in_done = false;
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     unlock_and_wake_engine(dispatcher);
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     return true;
 }
 
@@ -195,9 +214,9 @@ bool fl__dispatcher_work(struct fl__dispatcher *dispatcher)
     if (is_ready) {
         const struct fl__applier_task copy = *task;
         dispatcher->first_task = task->next;
-        unlock(dispatcher);
+        fl__dispatcher_unlock(dispatcher);
         copy.run(dispatcher, copy.owner);
-        lock(dispatcher);
+        fl__dispatcher_lock(dispatcher);
     }
     return end_expired_calls(dispatcher) || is_ready;
 }
@@ -233,7 +252,7 @@ static void on_batch(void *state, struct fl_batch *batch)
     fl_assert(dispatcher->batch_count < FL_BATCHES_MAX);
     struct fl__batch_task *task = batch_at(dispatcher, dispatcher->batch_count++);
     batch->owner = dispatcher;
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     *task = (struct fl__batch_task){.task = {.owner = task, .run = run_batch},
                                     .batch = batch,
                                     .is_unreadable = is_unreadable,
@@ -243,21 +262,21 @@ static void on_batch(void *state, struct fl_batch *batch)
         return;
     }
     fl__dispatcher_push(dispatcher, &task->task, false);
-    unlock(dispatcher);
+    fl__dispatcher_unlock(dispatcher);
     dispatcher->driver->wake(dispatcher->driver, FL__APPLIER);
 }
 
 static void on_answer(void *state, struct fl_request *request, int outcome)
 {
     struct fl__dispatcher *dispatcher = state;
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     struct fl__pack *read = fl__outbox_answer(&dispatcher->outbox, request, outcome, now_of(dispatcher));
     if (read) {
         read->task = (struct fl__applier_task){.owner = read, .run = run_read};
         fl__dispatcher_push(dispatcher, &read->task, false);
     }
     if (read && !dispatcher->outbox.reads.first)
-        unlock(dispatcher);
+        fl__dispatcher_unlock(dispatcher);
     else
         unlock_and_wake_engine(dispatcher);
     if (read)
@@ -268,9 +287,9 @@ static void on_applied(const struct fl_batch *batch, uint32_t place, struct fl_r
 {
     struct fl__dispatcher *dispatcher = batch->owner;
     (void)place;
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     (void)fl__outbox_answer(&dispatcher->outbox, request, FL_OK, 0);
-    unlock(dispatcher);
+    fl__dispatcher_unlock(dispatcher);
 }
 
 static void on_notice(void *state, struct fl_node *node)
@@ -278,7 +297,7 @@ static void on_notice(void *state, struct fl_node *node)
     struct fl__dispatcher *dispatcher = state;
     (void)node;
     dispatcher->has_notice = true;
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     unlock_and_wake_engine(dispatcher);
 }
 
@@ -297,15 +316,17 @@ void fl__dispatcher_start(struct fl__dispatcher *dispatcher, struct fl_node *nod
 static void end_batches(struct fl__dispatcher *dispatcher)
 {
     while (dispatcher->batch_count > 0) {
-        lock(dispatcher);
+        fl__dispatcher_lock(dispatcher);
         const struct fl__batch_task task = *batch_at(dispatcher, 0);
-        unlock(dispatcher);
+        fl__dispatcher_unlock(dispatcher);
         if (!task.is_done)
             return;
         dispatcher->first_batch++;
         dispatcher->batch_count--;
         if (task.is_unreadable)
             fl_batch_fail(task.batch, "no replica of this version of the library wrote the entry");
+        else if (task.failure[0])
+            fl__batch_abandon(task.batch, task.applied_count, task.failure);
         else
             fl_batch_end(task.batch, on_applied);
     }
@@ -316,48 +337,48 @@ static void read_status(struct fl__dispatcher *dispatcher)
 {
     struct fl_node_status status;
     fl_node_status(dispatcher->node, &status);
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     dispatcher->self = status.id;
     dispatcher->outbox.nonce = status.boot;
     dispatcher->outbox.node_error = status.damaged ? FL_EDAMAGED : status.ready ? FL_OK : FL_EUNAVAILABLE;
-    unlock(dispatcher);
+    fl__dispatcher_unlock(dispatcher);
 }
 
 fl_time_us fl__dispatcher_turn(struct fl__dispatcher *dispatcher)
 {
     const fl_time_us now = now_of(dispatcher);
     struct fl__attempt attempt;
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     dispatcher->is_engine_woken = false;
     const bool was_stalled = fl__outbox_is_stalled(&dispatcher->outbox);
-    unlock(dispatcher);
+    fl__dispatcher_unlock(dispatcher);
     end_batches(dispatcher);
     if (!dispatcher->node)
         return UINT64_MAX;
     if (dispatcher->has_notice || was_stalled)
         read_status(dispatcher);
     dispatcher->has_notice = false;
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     while (fl__outbox_next_attempt(&dispatcher->outbox, now, &attempt)) {
-        unlock(dispatcher);
+        fl__dispatcher_unlock(dispatcher);
         const int result =
             attempt.data ? fl_node_propose(dispatcher->node, attempt.request, attempt.data, attempt.size)
                          : fl_node_read(dispatcher->node, attempt.request);
-        lock(dispatcher);
+        fl__dispatcher_lock(dispatcher);
         if (result != FL_OK)
             (void)fl__outbox_answer(&dispatcher->outbox, attempt.request, result, now);
     }
     const bool is_stalled = fl__outbox_is_stalled(&dispatcher->outbox);
-    unlock(dispatcher);
+    fl__dispatcher_unlock(dispatcher);
     return is_stalled ? STALL_US : UINT64_MAX;
 }
 
 void fl__dispatcher_close(struct fl__dispatcher *dispatcher, int error)
 {
     dispatcher->node = NULL;
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     fl__outbox_close(&dispatcher->outbox, error);
-    unlock(dispatcher);
+    fl__dispatcher_unlock(dispatcher);
     dispatcher->driver->wake(dispatcher->driver, FL__APPLIER);
 }
 

@@ -33,6 +33,8 @@ struct fl__batch_task {
     struct fl_batch *batch;
     bool is_unreadable; /* It or the one before has an entry of an unknown format: it is not applied. */
     bool is_done;
+    uint32_t applied_count;
+    char failure[FL__PACK_FAILURE_SIZE]; /* Why the entry after these has failed; empty: none has. */
 };
 
 struct fl__dispatcher {
@@ -85,7 +87,18 @@ void fl__dispatcher_close(struct fl__dispatcher *dispatcher, int error);
  * before outbox.deadline. */
 bool fl__dispatcher_work(struct fl__dispatcher *dispatcher);
 
-/* For transfer.c. The first two need the lock. */
+/* For transfer.c. */
+static inline void fl__dispatcher_lock(const struct fl__dispatcher *dispatcher)
+{
+    dispatcher->driver->lock(dispatcher->driver);
+}
+
+static inline void fl__dispatcher_unlock(const struct fl__dispatcher *dispatcher)
+{
+    dispatcher->driver->unlock(dispatcher->driver);
+}
+
+/* The next two need the lock. */
 void fl__dispatcher_push(struct fl__dispatcher *dispatcher, struct fl__applier_task *task, bool is_urgent);
 /* Waits once, within a callback of the application. The applier ends expired calls meanwhile. */
 void fl__dispatcher_wait(struct fl__dispatcher *dispatcher, enum fl__actor actor);

@@ -253,39 +253,19 @@ struct fl__pack *fl__outbox_take_applied(struct fl__outbox *outbox, const struct
     return take(outbox, pack);
 }
 
-void fl__pack_deliver(const struct fl__pack *pack, const struct fl__pack_record *record)
+void fl__pack_deliver(const struct fl__pack *pack, const struct fl__buffer *bytes, int error)
 {
-    struct fl__cursor results = fl__cursor_of(record->results.data, record->results.size);
+    struct fl__cursor results = fl__cursor_of(bytes->data, bytes->size);
     size_t count;
     const struct fl__open_call *calls = calls_of(pack, &count);
     for (const struct fl__open_call *call = calls; call < calls + count; call++) {
         if (fl__pack_is_canceled(pack->bytes.data + call->offset))
             continue;
         const struct fl_io_buffer result = fl__result_next(&results);
-        const int outcome = record->is_skipped ? FL_EREFUSED : result.data ? FL_OK : FL_ENORESULT;
+        const int outcome = error != FL_OK ? error : result.data ? FL_OK : FL_ENORESULT;
         if (call->done)
             call->done(call->context, outcome, result.data, result.size);
     }
-}
-
-void fl__pack_query(const struct fl__pack *pack, const struct fl_application *application)
-{
-    struct fl_output result = {.size_max = FL__RESULTS_SIZE_MAX};
-    const uint8_t *at = pack->bytes.data + FL__PACK_HEAD_SIZE, *end = pack->bytes.data + pack->bytes.size;
-    struct fl__pack_command query;
-    size_t count;
-    for (const struct fl__open_call *call = calls_of(pack, &count); fl__pack_next(&at, end, &query); call++) {
-        if (!call->done)
-            continue;
-        result.bytes.size = 0;
-        result.bytes.failed = false;
-        application->query(application->state, query.data, query.size, &result);
-        if (result.bytes.failed)
-            call->done(call->context, FL_ENORESULT, NULL, 0);
-        else
-            call->done(call->context, FL_OK, result.bytes.data ? result.bytes.data : at, result.bytes.size);
-    }
-    fl__buffer_release(&result.bytes);
 }
 
 /* ---------------------------------------------------------------------------------------------- deadlines */

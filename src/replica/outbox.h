@@ -93,9 +93,8 @@ struct fl__pack *fl__outbox_take_applied(struct fl__outbox *outbox, const struct
                                          fl_id self);
 /* The calls of a taken pack are about to end. Their callers must find room for their next ones. */
 void fl__outbox_make_room(struct fl__outbox *outbox, struct fl__pack *pack);
-/* Without the lock: these end the calls of a taken pack. */
-void fl__pack_deliver(const struct fl__pack *pack, const struct fl__pack_record *record);
-void fl__pack_query(const struct fl__pack *pack, const struct fl_application *application);
+/* Without the lock: ends the calls of a taken pack with the results in `bytes`, unless there is an error. */
+void fl__pack_deliver(const struct fl__pack *pack, const struct fl__buffer *bytes, int error);
 void fl__outbox_release(struct fl__outbox *outbox, struct fl__pack *pack);
 
 /* Ends up to `count_max` calls whose time has come, and returns how many. The caller calls their `done`. */

@@ -9,9 +9,6 @@
 
 #include <string.h>
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #define MAGIC_AND_VERSION 0x015352f1u
 
 /* ---------------------------------------------------------------------------------------------- the table */
@@ -56,6 +53,7 @@ void fl__sessions_clear(struct fl__sessions *sessions)
 {
     fl__sessions_retain(sessions, NULL, 0);
     sessions->applied = 0;
+    sessions->failure[0] = '\0';
 }
 
 const struct fl__session *fl__sessions_find(const struct fl__sessions *sessions, fl_id member)
@@ -99,29 +97,30 @@ static void register_session(struct fl__sessions *sessions, const struct fl_entr
         .member = entry->origin, .id = entry->index, .nonce = head->nonce, .version = head->version};
 }
 
-static struct fl__buffer apply_commands(const struct fl_application *application,
+static uint32_t lowest_version(const struct fl__sessions *sessions)
+{
+    uint32_t lowest = UINT32_MAX;
+    for (uint32_t k = 0; k < sessions->count; k++)
+        lowest = sessions->list[k].version < lowest ? sessions->list[k].version : lowest;
+    return lowest;
+}
+
+static struct fl__buffer apply_commands(struct fl__sessions *sessions,
+                                        const struct fl_application *application,
                                         const struct fl_entry *entry, size_t results_max)
 {
-    const uint8_t *at = (const uint8_t *)entry->data + FL__PACK_HEAD_SIZE;
-    const uint8_t *end = (const uint8_t *)entry->data + entry->size;
-    struct fl_output results = {.size_max = results_max};
-    struct fl_command command = {.time_us = entry->time_us, .wall_us = entry->wall_us, .index = entry->index};
-    struct fl__pack_command packed;
-    for (uint64_t place = 0; fl__pack_next(&at, end, &packed); place++) {
-        uint8_t place_bytes[8];
-        if (packed.is_canceled)
-            continue;
-        fl__store64(place_bytes, place);
-        command.data = packed.data;
-        command.size = packed.size;
-        command.seed = XXH3_64bits_withSeed(place_bytes, sizeof place_bytes, entry->seed);
-        const size_t begin = fl__result_begin(&results);
-        application->apply(application->state, &command, &results);
-        fl__result_end(&results, begin);
-    }
-    if (results.bytes.failed)
-        fl__buffer_release(&results.bytes);
-    return results.bytes;
+    struct fl_pack pack = {
+        .rest = {(const uint8_t *)entry->data + FL__PACK_HEAD_SIZE, entry->size - FL__PACK_HEAD_SIZE},
+        .seed = entry->seed,
+        .command = {.time_us = entry->time_us,
+                    .wall_us = entry->wall_us,
+                    .index = entry->index,
+                    .lowest_version = lowest_version(sessions)},
+        .results = {.size_max = results_max}};
+    fl__pack_run(&pack, application, application->state, false);
+    if (pack.failure[0])
+        memcpy(sessions->failure, pack.failure, sizeof sessions->failure);
+    return pack.results.bytes;
 }
 
 void fl__sessions_apply(struct fl__sessions *sessions, const struct fl_application *application,
@@ -146,8 +145,9 @@ void fl__sessions_apply(struct fl__sessions *sessions, const struct fl_applicati
     struct fl__pack_record *record = record_of(session, session->next++);
     record->is_skipped = !entry->data;
     if (entry->data)
-        record->results = apply_commands(
-            application, entry, entry->origin == self ? FL__RESULTS_SIZE_MAX : FL__SESSION_RESULTS_MAX);
+        record->results =
+            apply_commands(sessions, application, entry,
+                           entry->origin == self ? FL__RESULTS_SIZE_MAX : FL__SESSION_RESULTS_MAX);
     session->results_size += record->results.size;
 }
 

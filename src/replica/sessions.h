@@ -10,7 +10,7 @@
 #define FL_REPLICA_SESSIONS_H
 
 #include "base/pack_format.h"
-#include "replica/stream.h"
+#include "replica/pack_reader.h"
 
 #define FL__SESSIONS_MAX 32                        /* The members before and after a change. */
 #define FL__SESSION_RESULTS_MAX ((size_t)16 << 20) /* Bytes of results that one session keeps. */
@@ -35,6 +35,9 @@ struct fl__sessions {
     fl_index applied; /* The last entry. */
     uint32_t count;
     struct fl__session list[FL__SESSIONS_MAX]; /* The oldest first. */
+    /* Why the last entry has failed; empty: it has not. The table and the application's state then hold a
+     * part of that entry, and must not be used until they are loaded again. */
+    char failure[FL__PACK_FAILURE_SIZE];
 };
 
 void fl__sessions_clear(struct fl__sessions *sessions);

@@ -30,19 +30,9 @@ struct fl__transfer {
     int result;           /* Of the callback; FL_EBUSY until it has returned. */
 };
 
-static void lock(const struct fl__dispatcher *dispatcher)
-{
-    dispatcher->driver->lock(dispatcher->driver);
-}
-
-static void unlock(const struct fl__dispatcher *dispatcher)
-{
-    dispatcher->driver->unlock(dispatcher->driver);
-}
-
 static void unlock_and_wake(const struct fl__dispatcher *dispatcher, enum fl__actor actor)
 {
-    unlock(dispatcher);
+    fl__dispatcher_unlock(dispatcher);
     dispatcher->driver->wake(dispatcher->driver, actor);
 }
 
@@ -54,7 +44,7 @@ static struct fl__transfer *begin(struct fl__dispatcher *dispatcher, struct fl__
     *transfer = (struct fl__transfer){
         .task = task, .dispatcher = dispatcher, .actor = FL__APPLIER, .references = 2, .result = FL_EBUSY};
     transfer->task.owner = transfer;
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     fl__dispatcher_push(dispatcher, &transfer->task, false);
     unlock_and_wake(dispatcher, FL__APPLIER);
     return transfer;
@@ -64,13 +54,13 @@ static struct fl__transfer *begin(struct fl__dispatcher *dispatcher, struct fl__
 static void leave(struct fl__transfer *transfer, bool is_node)
 {
     const struct fl__dispatcher *dispatcher = transfer->dispatcher;
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     transfer->is_canceled |= is_node;
     if (--transfer->references > 0) {
         unlock_and_wake(dispatcher, transfer->actor);
         return;
     }
-    unlock(dispatcher);
+    fl__dispatcher_unlock(dispatcher);
     fl__buffer_release(&transfer->own);
     fl__buffer_release(&transfer->shared);
     free(transfer);
@@ -78,9 +68,9 @@ static void leave(struct fl__transfer *transfer, bool is_node)
 
 static void set_result(struct fl__transfer *transfer, int result)
 {
-    lock(transfer->dispatcher);
+    fl__dispatcher_lock(transfer->dispatcher);
     transfer->result = result;
-    unlock(transfer->dispatcher);
+    fl__dispatcher_unlock(transfer->dispatcher);
 }
 
 static bool is_full(const struct fl__transfer *transfer)
@@ -114,13 +104,13 @@ static bool flush(void *context)
     struct fl__buffer *block = &transfer->output.bytes;
     if (dispatcher->application.is_canonical)
         transfer->checksum = XXH3_64bits_withSeed(block->data, block->size, transfer->checksum);
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     while (is_full(transfer) && !transfer->is_canceled)
         fl__dispatcher_wait(dispatcher, transfer->actor);
     if (!transfer->is_canceled && block->size > 0)
         fl__buffer_put(&transfer->shared, block->data, block->size);
     const bool is_taken = !transfer->is_canceled && !transfer->shared.failed;
-    unlock(dispatcher);
+    fl__dispatcher_unlock(dispatcher);
     block->size = 0;
     return is_taken;
 }
@@ -144,9 +134,9 @@ static void run_release(struct fl__dispatcher *dispatcher, void *owner)
 {
     struct fl__transfer *transfer = owner;
     dispatcher->application.release_view(dispatcher->application.state, transfer->view);
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     dispatcher->view = NULL;
-    unlock(dispatcher);
+    fl__dispatcher_unlock(dispatcher);
     leave(transfer, false);
 }
 
@@ -155,13 +145,13 @@ bool fl__transfer_save_view(struct fl__dispatcher *dispatcher)
     struct fl__transfer *transfer = dispatcher->view;
     if (!transfer || transfer->result != FL_EBUSY)
         return false;
-    unlock(dispatcher);
+    fl__dispatcher_unlock(dispatcher);
     save_state(transfer, transfer->view);
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     transfer->task = (struct fl__applier_task){.owner = transfer, .run = run_release};
     fl__dispatcher_push(dispatcher, &transfer->task, true); /* The first task may wait for this one. */
     unlock_and_wake(dispatcher, FL__APPLIER);
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     return true;
 }
 
@@ -170,10 +160,15 @@ static void run_save(struct fl__dispatcher *dispatcher, void *owner)
     const struct fl_application *application = &dispatcher->application;
     struct fl__transfer *transfer = owner;
     struct fl__buffer table = {0};
+    if (dispatcher->sessions.failure[0]) {
+        set_result(transfer, FL_ECANCELED);
+        leave(transfer, false);
+        return;
+    }
     fl__sessions_save(&dispatcher->sessions, &table);
     if (!table.failed && application->take_view)
         transfer->view = application->take_view(application->state);
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     fl__buffer_release(&transfer->shared);
     transfer->shared = table;
     if (transfer->view) {
@@ -182,7 +177,7 @@ static void run_save(struct fl__dispatcher *dispatcher, void *owner)
         unlock_and_wake(dispatcher, FL__SAVER);
         return;
     }
-    unlock(dispatcher);
+    fl__dispatcher_unlock(dispatcher);
     if (table.failed) {
         set_result(transfer, FL_ENOMEM);
     } else if (application->take_view) {
@@ -205,10 +200,10 @@ static int64_t on_read(void *state, void *picture, void *out, size_t size)
     struct fl__transfer *transfer = picture;
     if (transfer->input.left > 0)
         return (int64_t)fl_input_read(&transfer->input, out, size);
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     const int result = transfer->shared.failed ? FL_ENOMEM : transfer->result;
     if (transfer->shared.size == 0 || (result != FL_OK && result != FL_EBUSY)) {
-        unlock(dispatcher);
+        fl__dispatcher_unlock(dispatcher);
         return result;
     }
     exchange(transfer);
@@ -250,13 +245,13 @@ static void run_reset(struct fl__dispatcher *dispatcher, void *owner)
 static bool refill(void *context)
 {
     struct fl__transfer *transfer = context;
-    lock(transfer->dispatcher);
+    fl__dispatcher_lock(transfer->dispatcher);
     while (transfer->shared.size == 0 && !transfer->is_complete && !transfer->is_canceled)
         fl__dispatcher_wait(transfer->dispatcher, FL__APPLIER);
     const bool has_bytes = transfer->shared.size > 0 && !transfer->is_canceled;
     if (has_bytes)
         exchange(transfer);
-    unlock(transfer->dispatcher);
+    fl__dispatcher_unlock(transfer->dispatcher);
     return has_bytes;
 }
 
@@ -279,9 +274,9 @@ static void run_load(struct fl__dispatcher *dispatcher, void *owner)
                           ? "load() returned false"
                       : fl_input_read(in, &rest, 1) > 0 ? "load() did not read all of it"
                                                         : NULL;
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     const bool is_canceled = transfer->is_canceled;
-    unlock(dispatcher);
+    fl__dispatcher_unlock(dispatcher);
     if (why && !is_canceled)
         fl__say(&dispatcher->log, FL_LOG_ERROR, "cannot load a snapshot: %s", why);
     set_result(transfer, !why ? FL_OK : result != FL_OK ? result : FL_ECANCELED);
@@ -318,7 +313,7 @@ static int on_load(void *state, const void *data, size_t size)
     struct fl__transfer *transfer = dispatcher->loading;
     if (!transfer)
         return FL_ENOMEM;
-    lock(dispatcher);
+    fl__dispatcher_lock(dispatcher);
     int result = transfer->result;
     transfer->is_complete |= size == 0;
     if (result == FL_EBUSY && size > 0 && !is_full(transfer)) {

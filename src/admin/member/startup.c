@@ -19,9 +19,9 @@
 #define STEP_US ((fl_time_us)20000)
 #define EXAMINE_US ((fl_time_us)250000)
 #define CHECK_AGAIN_US ((fl_time_us)5000000) /* Each failed login is a line in a member's audit log. */
-#define SETTLE_US ((fl_time_us)1000000)      /* A reason is logged once it has lasted so long, */
-#define WARN_US ((fl_time_us)15000000)       /* as a warning this much later, */
-#define REPEAT_US ((fl_time_us)60000000)     /* and then so often. */
+#define SETTLE_US ((fl_time_us)1000000)      /* A reason is logged once it has lasted so long. */
+#define WARN_US ((fl_time_us)15000000)       /* A wait of this length is a warning, whatever its reasons, */
+#define REPEAT_US ((fl_time_us)60000000)     /* which is repeated so often. */
 
 static fl_time_us now_of(const struct fl__startup *startup)
 {
@@ -39,8 +39,10 @@ static void show_waiting(struct fl__startup *startup, const char *why)
     const struct fl__startup_settings *settings = startup->settings;
     if (strncmp(why, startup->waiting, sizeof startup->waiting - 1) == 0)
         return;
+    startup->reason_since = now_of(startup);
+    if (startup->waiting[0] == '\0')
+        startup->warn_at = startup->reason_since + WARN_US;
     (void)snprintf(startup->waiting, sizeof startup->waiting, "%s", why);
-    startup->waiting_since = now_of(startup);
     if (settings->hooks.on_waiting)
         settings->hooks.on_waiting(settings->context, why);
 }
@@ -48,15 +50,16 @@ static void show_waiting(struct fl__startup *startup, const char *why)
 static void log_waiting(struct fl__startup *startup)
 {
     const fl_time_us now = now_of(startup);
-    const bool is_repeated = strcmp(startup->waiting, startup->logged) == 0;
-    const bool has_warned = startup->logged_at >= startup->waiting_since + WARN_US;
-    if (startup->waiting[0] == '\0' || now - startup->waiting_since < SETTLE_US ||
-        (is_repeated && now - startup->logged_at < (has_warned ? REPEAT_US : WARN_US)))
+    const bool is_new =
+        strcmp(startup->waiting, startup->logged) != 0 && now - startup->reason_since >= SETTLE_US;
+    const bool is_long = now >= startup->warn_at;
+    if (startup->waiting[0] == '\0' || !(is_new || is_long))
         return;
     memcpy(startup->logged, startup->waiting, sizeof startup->logged);
-    startup->logged_at = now;
+    if (is_long)
+        startup->warn_at = now + REPEAT_US;
     const bool is_refused = startup->progress.refusal > FL_CHANGE_BUSY;
-    say(startup, is_repeated || is_refused ? FL_LOG_WARN : FL_LOG_INFO, startup->waiting);
+    say(startup, is_long || is_refused ? FL_LOG_WARN : FL_LOG_INFO, startup->waiting);
 }
 
 static int start_discovery(struct fl__startup *startup, const struct fl_node_options *options,

@@ -76,7 +76,7 @@ struct fl__startup {
     struct fl__peer_join peer_join;
     struct fl__join_progress progress;
     char waiting[512], logged[512];
-    fl_time_us waiting_since, logged_at;
+    fl_time_us reason_since, warn_at;
 };
 
 /* Waits for the disk. The settings and options->directory must outlive the startup. Errors: those of

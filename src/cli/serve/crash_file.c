@@ -8,6 +8,7 @@
 
 #include "cli/common/cli.h"
 #include "cli/serve/side_file.h"
+#include "replica/crash_file.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -45,18 +46,6 @@ static void on_bus_error(int number, siginfo_t *info, void *context)
     errno = error;
 }
 
-/* The version's number is not enough: a fix may come without a new one. */
-static uint64_t find_program_id(void)
-{
-    struct stat program = {0};
-    uint64_t id = 0;
-    (void)stat("/proc/self/exe", &program);
-    for (const char *at = FL_VERSION_STRING; *at != '\0'; at++)
-        id = id * 131 + (uint8_t)*at;
-    return (id * 0x9e3779b97f4a7c15u + (uint64_t)program.st_size) * 0x9e3779b97f4a7c15u +
-           (uint64_t)program.st_mtime;
-}
-
 void fl__crash_file_prepare(struct fl_node_options *options)
 {
     const struct sigaction action = {.sa_sigaction = on_bus_error, .sa_flags = SA_SIGINFO};
@@ -65,7 +54,7 @@ void fl__crash_file_prepare(struct fl_node_options *options)
         return;
     crash_mapping.record = options->crash_record = record;
     crash_mapping.has_file = false;
-    options->program_id = find_program_id();
+    options->program_id = fl__program_id();
     sigaction(SIGBUS, &action, &crash_mapping.previous);
 }
 

@@ -41,7 +41,7 @@ struct fl__fatal {
     struct fl__crashes *crashes; /* The embedder's record, or `own`. */
     struct fl__crashes own;
     struct fl__halt halt;
-    bool is_ruined;   /* The entry is partly applied: fl_node_abandon(). */
+    bool is_ruined;   /* The entry is partly applied: fl_node_abandon(), fl__batch_abandon(). */
     bool must_reload; /* The state must be rebuilt from a snapshot and the log. */
     bool is_in_doubt; /* The state may contain an entry whose skip is not committed here yet. */
     fl_index checked; /* The state agrees with all skips that were decided up to here. */

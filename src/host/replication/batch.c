@@ -240,7 +240,8 @@ void fl_batch_end(struct fl_batch *shown,
     destroy_batch(batch);
 }
 
-static void count_as_failed(struct fl_node *node, const struct fl__open_batch *batch, const char *why)
+static void count_as_failed(struct fl_node *node, const struct fl__open_batch *batch, uint32_t place,
+                            bool is_ruined, const char *why)
 {
     struct fl__crashes *crashes = node->fatal.crashes;
     take_back(node, batch);
@@ -250,23 +251,36 @@ static void count_as_failed(struct fl_node *node, const struct fl__open_batch *b
     for (uint32_t k = 0; k < node->applier.batch_count; k++)
         node->applier.batches[k]->follows_failure = true;
     crashes->alone_until = last_of(batch)->index;
-    if (batch->shown.count == 1)
-        fl__fatal_halt(node, batch->held[0], is_skipped(batch, 0), why);
+    node->fatal.is_ruined |= is_ruined;
+    if (place > 0) /* The earlier entries may have been acknowledged, so a skip must know of them. */
+        fl__crashes_pass(crashes, batch->views[place - 1].index);
+    if (is_ruined || batch->shown.count == 1)
+        fl__fatal_halt(node, batch->held[place], is_skipped(batch, place), why);
+}
+
+static void fail(struct fl_batch *shown, uint32_t place, bool is_ruined, const char *why)
+{
+    struct fl__open_batch *batch = (struct fl__open_batch *)shown;
+    struct fl_node *node = batch->node;
+    if (node) {
+        fl__thread_check(node->io, "fl_batch_fail");
+        fl__node_now(node);
+        count_as_failed(node, batch, place, is_ruined, why);
+        fl__fatal_look(node); /* A skip may have been decided meanwhile. */
+        fl__node_wake(node);
+    }
+    destroy_batch(batch);
 }
 
 void fl_batch_fail(struct fl_batch *shown, const char *why)
 {
     fl_require(shown, "`batch` must not be NULL");
-    struct fl__open_batch *batch = (struct fl__open_batch *)shown;
-    struct fl_node *node = batch->node;
-    if (node) {
-        fl__thread_check(node->io, __func__);
-        fl__node_now(node);
-        count_as_failed(node, batch, why);
-        fl__fatal_look(node); /* A skip may have been decided meanwhile. */
-        fl__node_wake(node);
-    }
-    destroy_batch(batch);
+    fail(shown, 0, false, why);
+}
+
+void fl__batch_abandon(struct fl_batch *shown, uint32_t place, const char *why)
+{
+    fail(shown, place, true, why);
 }
 
 struct fl_io_buffer fl__batch_command(const struct fl_batch *shown, uint32_t place)

@@ -7,6 +7,10 @@
 void fl__batch_apply_some(struct fl_node *node); /* Once a round, in place of fl__apply_some(). */
 void fl__batch_detach(struct fl_node *node);     /* The node closes. Open batches stay valid without it. */
 
+/* Like fl_batch_fail(), for a state that holds the entries before entries[place], and a part of that one. The
+ * node stops at that entry, and has the state loaded again before it goes on. */
+void fl__batch_abandon(struct fl_batch *batch, uint32_t place, const char *why);
+
 /* What a batch does not show, for src/replica. Any thread may call these two while the batch is open. */
 
 /* The command of entries[place], also if it is skipped. `data` is NULL if the entry holds no command. */

@@ -12,6 +12,7 @@
 #include "host/node/host.h"
 #include "host/node/level.h"
 #include "host/node/peer_state.h"
+#include "host/node/snapshot_files.h"
 #include "host/node/sync_time.h"
 #include "host/snapshot/tasks.h"
 
@@ -38,8 +39,12 @@ void fl__snapshot_request_destroy(struct fl_node *node)
 static bool is_open(const struct fl_node *node)
 {
     const struct fl__snapshot_request *request = node->snapshot_tasks->request;
-    return node->snapshots.is_requested && node->snapshots.marker <= request->after &&
-           node->now < fl__sync_time_stretch(node, request->until);
+    if (!node->snapshots.is_requested || node->snapshots.marker > request->after)
+        return false;
+    /* A member that has caught up by a snapshot never applies its marker. */
+    const bool has_passed_marker =
+        node->applier.applied > request->after && fl__snapshot_files_newest(node).index > request->after;
+    return !has_passed_marker && node->now < fl__sync_time_stretch(node, request->until);
 }
 
 static void begin(struct fl_node *node, fl_index after)

@@ -159,6 +159,7 @@ static const char *const names[FL__MARK_COUNT] = {
     [FL__MARK_PACK_ABANDONED] = "a session passed a pack that its replica had abandoned",
     [FL__MARK_PACK_WINDOW_FULL] = "a replica filled its window of packs",
     [FL__MARK_PACK_SKIPPED] = "a replica refused a command because an operator had skipped its pack",
+    [FL__MARK_PACK_FAILED] = "a replica stopped because its application failed within a pack",
     [FL__MARK_COMMAND_CANCELED] = "a pack was applied without a canceled command",
     [FL__MARK_RESULT_FROM_SNAPSHOT] = "a replica took the result of its command from a snapshot",
     [FL__MARK_VIEW_OUTDATED] = "a replica applied commands between take_view() and save()",

@@ -3,6 +3,8 @@
 #include "sim/machines/replica_history.h"
 
 #include "base/array.h"
+#include "base/pack_format.h"
+#include "replica/pack_reader.h"
 #include "sim/common/history.h"
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
@@ -90,8 +92,14 @@ static void compare(const struct fl__replica_state *state, const char *rule, con
     require(state, hash == 0 || hash == *known, rule, what);
 }
 
+static void require_whole(const struct fl__replica_state *state)
+{
+    require(state, !state->is_ruined, "ruined", "a state is used after its pack has failed");
+}
+
 void fl__replica_state_compare(const struct fl__replica_state *state)
 {
+    require_whole(state);
     compare(state, "state", "the state differs from another one after the same commands");
 }
 
@@ -162,19 +170,45 @@ static void note_first_application(struct fl__replica_state *state, uint32_t num
     add_position(history, call);
 }
 
+static bool draws_failure(const struct fl__replica_state *state, uint32_t chance)
+{
+    struct fl__replica_history *history = state->history;
+    return state->may_fail && history->life->fault_at != FL__NEVER && fl__chance_is(&history->chance, chance);
+}
+
+/* The user's application gets a pack of one command, whichever of the callbacks it has. Returns the hash of
+ * the result. */
+static uint64_t run_inner(struct fl__replica_state *state, const struct fl_command *tagged, bool is_read,
+                          struct fl_output *result)
+{
+    const uint8_t *tag = tagged->data;
+    uint8_t prefix[FL__PACK_PREFIX_MAX];
+    struct fl__buffer bytes = {0};
+    fl__buffer_put(&bytes, prefix, fl__pack_put_prefix(prefix, fl__load32(tag + 4)));
+    fl__buffer_put(&bytes, tag + TAG_SIZE, fl__load32(tag + 4));
+    struct fl_pack pack = {.rest = {bytes.data, bytes.size},
+                           .seed = tagged->seed,
+                           .command = *tagged,
+                           .results = {.size_max = SIZE_MAX}};
+    require_whole(state);
+    fl__pack_run(&pack, state->history->user->application, state->inner, is_read);
+    struct fl__cursor results = fl__cursor_of(pack.results.bytes.data, pack.results.bytes.size);
+    const struct fl_io_buffer written = fl__result_next(&results);
+    require(state, written.data, "result", pack.failure[0] ? pack.failure : "a command has no result");
+    (void)fl_output_write(result, written.data, written.size);
+    const uint64_t hash = fl__history_hash(written.data, written.size);
+    fl__buffer_release(&pack.results.bytes);
+    fl__buffer_release(&bytes);
+    return hash;
+}
+
 static void apply(void *context, const struct fl_command *tagged, struct fl_output *result)
 {
     struct fl__replica_state *state = context;
     struct fl__replica_history *history = state->history;
     const uint8_t *tag = tagged->data;
     struct fl__replica_call *call = history->calls[fl__load32(tag)];
-    struct fl_output out = {.size_max = SIZE_MAX};
-    struct fl_command command = *tagged;
-    command.data = tag + TAG_SIZE;
-    command.size = fl__load32(tag + 4);
-    history->user->application->apply(state->inner, &command, &out);
-    (void)fl_output_write(result, out.bytes.data, out.bytes.size);
-    const uint64_t result_hash = hash_and_release(&out);
+    const uint64_t result_hash = run_inner(state, tagged, false, result);
     if (++state->position == history->position_count)
         note_first_application(state, fl__load32(tag), result_hash);
     require(state, history->positions[state->position].call == call, "result",
@@ -192,25 +226,30 @@ static void query(void *context, const void *data, size_t size, struct fl_output
     struct fl__replica_state *state = context;
     const uint8_t *tag = data;
     struct fl__replica_call *call = state->history->calls[fl__load32(tag)];
-    struct fl_output out = {.size_max = SIZE_MAX};
-    (void)size;
     fl__replica_state_compare(state);
-    state->history->user->application->query(state->inner, tag + TAG_SIZE, fl__load32(tag + 4), &out);
+    call->result_hash = run_inner(state, &(struct fl_command){.data = data, .size = size}, true, result);
     compare(state, "state", "query() has changed the state");
-    (void)fl_output_write(result, out.bytes.data, out.bytes.size);
     call->is_applied = call->is_applied_by_caller = true;
     call->position = state->position;
-    call->result_hash = hash_and_release(&out);
+}
+
+static void apply_pack(void *context, struct fl_pack *pack)
+{
+    struct fl__replica_state *state = context;
+    for (const struct fl_command *command; (command = fl_pack_next(pack));) {
+        struct fl_output out = {.size_max = SIZE_MAX};
+        apply(state, command, &out);
+        fl_pack_add_result(pack, out.bytes.data, out.bytes.size);
+        fl__buffer_release(&out.bytes);
+        if (draws_failure(state, state->history->pack_failure_chance)) {
+            fl_pack_fail(pack, "the simulator fails this pack");
+            state->is_ruined = true;
+            return;
+        }
+    }
 }
 
 /* ---------------------------------------------------------------------------------------------- snapshots */
-
-static bool draws_failure(const struct fl__replica_state *state)
-{
-    struct fl__replica_history *history = state->history;
-    return state->may_fail && history->life->fault_at != FL__NEVER &&
-           fl__chance_is(&history->chance, history->failure_chance);
-}
 
 static void check_loading(const struct fl__replica_state *state, const struct fl__buffer *bytes)
 {
@@ -243,7 +282,7 @@ static bool save(void *context, struct fl_output *out)
     (void)fl_output_write(out, position, sizeof position);
     (void)fl_output_write(out, inner.bytes.data, inner.bytes.size);
     fl__buffer_release(&inner.bytes);
-    return is_saved && !draws_failure(state);
+    return is_saved && !draws_failure(state, state->history->failure_chance);
 }
 
 /* A snapshot with a damaged file may be abandoned at any byte. */
@@ -254,6 +293,7 @@ static bool load(void *context, struct fl_input *in)
     if (fl_input_read(in, position, sizeof position) != sizeof position)
         return false;
     state->position = fl__load64(position);
+    state->is_ruined = false;
     fl_assert(state->position < state->history->position_count);
     if (!state->history->user->application->load(state->inner, in))
         return false;
@@ -265,7 +305,9 @@ static void *take_view(void *context)
 {
     const struct fl__replica_state *state = context;
     fl__replica_state_compare(state);
-    void *inner = draws_failure(state) ? NULL : state->history->user->application->take_view(state->inner);
+    void *inner = draws_failure(state, state->history->failure_chance)
+                      ? NULL
+                      : state->history->user->application->take_view(state->inner);
     if (!inner)
         return NULL;
     struct fl__replica_state *view = fl__memory_take(sizeof *view);
@@ -299,9 +341,11 @@ void fl__replica_history_init(struct fl__replica_history *history, struct fl_sim
         .life = life, .user = user, .chance = fl__chance_begin(life->plan.seed, FL__STREAM_REPLICAS)};
     const bool has_views = fl__chance_is(&history->chance, 700) && application->take_view;
     const bool has_checksum = fl__chance_is(&history->chance, 600) && application->checksum;
+    const bool has_packs = fl__chance_is(&history->chance, 500);
     history->failure_chance = fl__chance_is(&history->chance, 300) ? 100 : 0;
     history->wrapper = (struct fl_application){.name = "simulated",
                                                .apply = apply,
+                                               .apply_pack = has_packs ? apply_pack : NULL,
                                                .query = query,
                                                .save = save,
                                                .load = load,

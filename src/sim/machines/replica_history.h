@@ -12,7 +12,8 @@
  *   stale     A read sees each position that a call had returned before the read began.
  *   result    All members, and all replays, apply the same call at a position, and get the same result.
  *   state     They have the same checksum, or canonical bytes, there. Queries and views keep them.
- *   snapshot  load() takes all that save() wrote, and gives the same state. */
+ *   snapshot  load() takes all that save() wrote, and gives the same state.
+ *   ruined    After fl_pack_fail(), the state is not used until load() has replaced it. */
 #ifndef FL_SIM_MACHINES_REPLICA_HISTORY_H
 #define FL_SIM_MACHINES_REPLICA_HISTORY_H
 
@@ -27,6 +28,7 @@ struct fl__replica_history {
     struct fl__chance chance;
     struct fl_application wrapper; /* Its `state` is a struct fl__replica_state. */
     uint32_t failure_chance;       /* Of save() and take_view(), in a thousand. */
+    uint32_t pack_failure_chance;  /* Of apply_pack(), after each command. */
     struct fl__replica_call **calls;
     size_t call_count, call_capacity;
     struct fl__replica_position *positions; /* From 0, which is the empty state. */
@@ -43,6 +45,7 @@ struct fl__replica_state {
     size_t first_call;                      /* Its number names this process. SIZE_MAX: none was made. */
     const struct fl__replica_state *origin; /* Of a view. */
     bool may_fail;                          /* The replica has opened. */
+    bool is_ruined;                         /* It holds a part of a pack that has failed. */
 };
 
 struct fl__replica_call {

@@ -3,7 +3,8 @@
  * Timers with drawn delays stand in for the replica's three threads. Clients draw their time-outs, and
  * sometimes come in bursts. replica_history.h has the rules for their results, and this file adds two:
  *
- *   early  A call fails only at its deadline, at a stop, or when a removal has ended its session.
+ *   early  A call fails only at its deadline, at a stop, or when a removal has ended its session. A read may
+ *          also fail because a pack before it has.
  *   V1     In peace, calls have no deadline, and the run does not end before they have. */
 #include "sim/machines/replica_machine.h"
 
@@ -35,7 +36,7 @@ struct run {
     fl_time_us rest_until;         /* After the faults, clients come less often. */
     uint64_t queue_size_max, padding_max;
     uint32_t stall_chance, burst_chance, hurry_chance, loss_chance; /* In a thousand. */
-    bool may_isolate, has_lasted;
+    bool may_isolate, has_lasted, has_versions;
 };
 
 struct actor {
@@ -162,6 +163,22 @@ static fl_time_us turn_and_lose_a_pack(struct process *process)
     return idle_us;
 }
 
+/* The operator has a member whose pack has failed try again, or copy another member's state. */
+static void maybe_resume(struct process *process)
+{
+    struct run *run = process->run;
+    struct fl_node *node = process->dispatcher.node;
+    struct fl_error_report report;
+    if (!node || !node->fatal.is_ruined || node->fatal.halt.index == 0)
+        return;
+    fl__mark(run->history.life->result, FL__MARK_PACK_FAILED);
+    const enum fl_skip how = fl__chance_is(&run->history.chance, 300) ? FL_SKIP_COPY : FL_SKIP_RETRY;
+    if (fl__chance_is(&run->history.chance, 200) &&
+        fl_node_skip(node, node->fatal.halt.index, how, &report) == FL_OK)
+        fl__life_tell(process->state.member, "user", true, "is asked to get past a failed pack");
+    schedule(process, FL__ENGINE, now(&process->driver) + REST_US);
+}
+
 static void run_engine(struct process *process)
 {
     struct run *run = process->run;
@@ -173,6 +190,7 @@ static void run_engine(struct process *process)
                                    : fl__dispatcher_turn(&process->dispatcher);
     if (idle_us != UINT64_MAX)
         schedule(process, FL__ENGINE, now(&process->driver) + idle_us);
+    maybe_resume(process);
     if (process->dispatcher.outbox.writes.sent_count == FL__PACK_WINDOW)
         fl__mark(run->history.life->result, FL__MARK_PACK_WINDOW_FULL);
 }
@@ -240,10 +258,10 @@ static void on_done(void *context, int outcome, const void *result, size_t size)
     if (outcome == FL_EREFUSED && life->fatal_entries)
         fl__mark(life->result, FL__MARK_PACK_SKIPPED);
     else if (outcome != FL_OK && process->io && now(&process->driver) < call->deadline &&
-             !is_removed(process))
+             !is_removed(process) && !(call->is_read && process->state.is_ruined))
         fl__replica_state_fail(&process->state, "early", "a call fails before its deadline");
     if (process->dispatcher.is_in_done && has_faults(run) && fl__chance_is(&run->history.chance, 100))
-        submit(process, false, true);
+        submit(process, fl__chance_is(&run->history.chance, 300), true);
 }
 
 /* With lasting faults, a call must end as soon as a request to the node would. */
@@ -392,6 +410,8 @@ static void start(void *context, struct fl_sim_life *life, uint32_t n, struct fl
         return;
     struct process *process = run->processes[n] = fl__memory_take(sizeof *process);
     struct fl_application application = run->history.wrapper;
+    if (run->has_versions) /* Each start may be an upgrade or a rollback. */
+        application.version += (uint32_t)fl__chance_below(&run->history.chance, 3);
     process->driver = (struct fl__actor_driver){.lock = lock, .unlock = unlock, .now = now, .wake = wake};
     process->run = run;
     process->io = life->nodes[n].io;
@@ -458,9 +478,9 @@ static void end(void *context)
 static bool is_complete(const struct fl_sim_replica *user)
 {
     const struct fl_application *application = user->application;
-    return application && application->apply && application->query && application->save &&
-           application->load && !application->take_view == !application->release_view &&
-           (user->create || user->state_size > 0);
+    return application && (application->apply || application->apply_pack) &&
+           (application->query || application->query_pack) && application->save && application->load &&
+           !application->take_view == !application->release_view && (user->create || user->state_size > 0);
 }
 
 /* The isolated member's calls must stay open, and its links cut, until the leader has compacted its log. */
@@ -496,6 +516,7 @@ static void begin(void *context, struct fl_sim_life *life)
     run->delay_max_us[FL__SAVER] = fl__chance_octave(chance, 100, FL__SECOND);
     run->stall_chance = fl__chance_is(chance, 500) ? (uint32_t)fl__chance_octave(chance, 1, 16) : 0;
     run->burst_chance = fl__chance_is(chance, 700) ? (uint32_t)fl__chance_octave(chance, 4, 128) : 0;
+    run->has_versions = fl__chance_is(chance, 300);
     run->hurry_chance = (uint32_t)fl__chance_octave(chance, 30, 1000);
     run->queue_size_max = fl__chance_is(chance, 200) ? fl__chance_octave(chance, 64, 16384) : 0;
     /* Slow links and disks would need minutes for large commands, or for the copies after short time-outs. */
@@ -512,6 +533,8 @@ static void begin(void *context, struct fl_sim_life *life)
     if (fl__chance_is(chance, 250) && !(life->options->without >> FL_SIM_ISOLATE & 1))
         plan_isolation(run);
     fl__fatal_entries_draw_for_batches(life);
+    if (!life->fatal_entries && fl__chance_is(chance, 700)) /* That operator would skip acknowledged packs. */
+        run->history.pack_failure_chance = (uint32_t)fl__chance_octave(chance, 1, 16);
 }
 
 void fl_sim_replica_machine(struct fl_sim_machine *machine, const struct fl_sim_replica *replica)

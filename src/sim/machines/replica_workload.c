@@ -15,7 +15,7 @@ static void apply(void *state, const struct fl_command *command, struct fl_outpu
     uint8_t *bytes = state;
     uint64_t hash = fl__history_hash(command->data, command->size) ^ fl__history_hash(state, STATE_SIZE);
     hash = fl__mix64(hash + command->seed) + command->time_us;
-    hash = fl__mix64(fl__mix64(hash + command->wall_us) + command->index);
+    hash = fl__mix64(fl__mix64(hash + command->wall_us) + command->index) + command->lowest_version;
     bytes[hash % STATE_SIZE] += (uint8_t)(hash >> 8 | 1);
     (void)fl_output_write(result, state, (size_t)(hash >> 16 & 0xffff) % STATE_SIZE);
 }

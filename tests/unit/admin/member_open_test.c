@@ -34,7 +34,7 @@ struct process {
     int result;
     struct fl_error_report report;
     uint64_t count, saved;
-    uint32_t openings, restarts;
+    uint32_t openings, restarts, warnings;
     char log[16384];
 };
 
@@ -107,6 +107,7 @@ static void on_line(void *context, int level, const char *line)
     const size_t used = strlen(process->log);
     if (getenv("FL_TEST_TRACE"))
         printf("%9.3f %s %s\n", (double)fl__world_now(world) / SECOND, process->name, line);
+    process->warnings += level == FL_LOG_WARN && strstr(line, "creates no cluster");
     if (level <= FL_LOG_INFO)
         snprintf(process->log + used, sizeof process->log - used, "%s\n", line);
 }
@@ -544,6 +545,23 @@ TEST(test_a_recovered_node_keeps_nodes_whose_list_lacks_it_from_a_bootstrap)
         start(n, FOUR);
     }
     AWAIT(is_whole(4, COMMANDS));
+    end();
+}
+
+TEST(test_a_long_wait_is_a_warning_although_its_reason_alternates)
+{
+    begin();
+    bootstrap();
+    for (uint32_t n = 0; n < 3; n++)
+        stop(n);
+    replace_disk(0, fl__disk_create());
+    processes[0].member.quiet_us = 0;
+    start(1, THREE);
+    start(2, THREE);
+    start(0, "n0=127.0.0.1:7000,n3=127.0.0.1:7003");
+    run(20 * SECOND);
+    assert_int_equal(processes[0].result, PENDING);
+    assert_int_equal(processes[0].warnings, 1);
     end();
 }
 

@@ -94,7 +94,8 @@ static void deliver(void)
 {
     for (struct fl__pack *pack; (pack = fl__outbox_take_applied(&world.outbox, &world.sessions, SELF));) {
         const struct fl__session *session = fl__sessions_find(&world.sessions, SELF);
-        fl__pack_deliver(pack, &session->records[pack->number % FL__PACK_WINDOW]);
+        const struct fl__pack_record *record = &session->records[pack->number % FL__PACK_WINDOW];
+        fl__pack_deliver(pack, &record->results, record->is_skipped ? FL_EREFUSED : FL_OK);
         fl__outbox_release(&world.outbox, pack);
     }
     fl__sessions_trim(&world.sessions);

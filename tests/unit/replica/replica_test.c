@@ -35,8 +35,8 @@ struct member {
     struct fl_replica_options options;
     struct fl_application application;
     char name[8], directory[160];
-    atomic_bool is_blocked, is_save_blocked, is_wrong;
-    atomic_int saves, loads, nested;
+    atomic_bool is_blocked, is_save_blocked, is_wrong, fails;
+    atomic_int saves, loads, nested, packs, lowest_version;
     uint64_t salt; /* Of the checksum. */
 };
 
@@ -72,6 +72,29 @@ static void query(void *state, const void *data, size_t size, struct fl_output *
 {
     (void)data, (void)size;
     fl_output_write(result, state, sizeof(uint64_t));
+}
+
+/* It fails after the command 'f' has changed the state. */
+static void apply_pack(void *state, struct fl_pack *pack)
+{
+    struct counter *counter = state;
+    struct member *member = counter->member;
+    member->packs++;
+    while (member->is_blocked)
+        usleep(1000);
+    for (const struct fl_command *command; (command = fl_pack_next(pack));) {
+        member->lowest_version = (int)command->lowest_version;
+        counter->value++;
+        fl_pack_add_result(pack, &counter->value, sizeof counter->value);
+        if (member->fails && *(const char *)command->data == 'f')
+            fl_pack_fail(pack, "the test fails it");
+    }
+}
+
+static void query_pack(void *state, struct fl_pack *pack)
+{
+    while (fl_pack_next(pack))
+        fl_pack_add_result(pack, state, sizeof(uint64_t));
 }
 
 static bool save(void *state, struct fl_output *out)
@@ -619,5 +642,131 @@ TEST(test_states_of_different_versions_are_not_compared)
         }
     assert_int_equal(compared, 2);
     assert_int_equal(status_of(2)->outvoted + members[2].loads, 0);
+    end();
+}
+
+static void begin_with_packs(const char *list)
+{
+    begin(list);
+    for (int n = 0; n < 3; n++) {
+        struct fl_application *application = &members[n].application;
+        application->apply = NULL;
+        application->query = NULL;
+        application->apply_pack = apply_pack;
+        application->query_pack = query_pack;
+    }
+}
+
+TEST(test_commands_that_wait_together_reach_apply_pack_in_one_call)
+{
+    begin_with_packs(THREE);
+    start(0);
+    begin_chain(0, 100, 0, 0);
+    start(1);
+    start(2);
+    AWAIT(chain.open == 0);
+    assert_int_equal(chain.failed, 0);
+    assert_int_equal(read_from(0), 100);
+    assert_int_equal(members[0].packs, 1);
+    end();
+}
+
+static void on_read_link(void *context, int outcome, const void *result, size_t size)
+{
+    chain.failed += outcome != FL_OK || size != sizeof(uint64_t) || memcmp(result, context, size) != 0;
+    if (chain.left-- <= 0 ||
+        fl_replica_submit_read(chain.replica, "", 0, PATIENCE, on_read_link, context) != FL_OK)
+        chain.open--;
+}
+
+TEST(test_a_read_that_does_not_wait_can_submit_the_next_one)
+{
+    begin(ONE);
+    start(0);
+    uint64_t value = write_to(0, "+");
+    chain = (struct chain){.replica = members[0].replica, .left = 20, .open = 1};
+    assert_int_equal(fl_replica_submit_read(chain.replica, "", 0, PATIENCE, on_read_link, &value), FL_OK);
+    AWAIT(chain.open == 0);
+    assert_int_equal(chain.left, -1);
+    assert_int_equal(chain.failed, 0);
+    end();
+}
+
+static void get_past_entry(void *context, struct fl_node *node)
+{
+    struct fl_node_status status;
+    struct fl_error_report report;
+    fl_node_status(node, &status);
+    if (status.fatal != 0 &&
+        fl_node_skip(node, status.fatal, *(const enum fl_skip *)context, &report) != FL_OK)
+        log_line(members[0].name, FL_LOG_INFO, report.text);
+}
+
+static void resume(int n, enum fl_skip how)
+{
+    AWAIT(fl_replica_with_node(members[n].replica, get_past_entry, &how) == FL_OK &&
+          status_of(n)->fatal == 0);
+}
+
+TEST(test_a_member_whose_pack_fails_stops_and_later_rebuilds_its_state)
+{
+    begin_with_packs(THREE);
+    for (int n = 0; n < 3; n++)
+        start(n);
+    uint64_t value = 0;
+    for (int round = 0; round < 3; round++) { /* From the empty state, from a snapshot, and from a copy. */
+        assert_int_equal(write_to(2, "+"), ++value);
+        members[2].fails = true;
+        assert_int_equal(write_to(0, "f"), ++value);
+        assert_int_equal(write_to(1, "+"), ++value);
+        AWAIT(status_of(2)->fatal != 0);
+        assert_non_null(strstr(status_of(2)->damage, "the test fails it"));
+        assert_int_not_equal(fl_replica_read(members[2].replica, "", 0, 20 * MS, NULL), FL_OK);
+        members[2].fails = round == 2;
+        resume(2, round == 2 ? FL_SKIP_COPY : FL_SKIP_RETRY);
+        assert_int_equal(read_from(2), value);
+        take_snapshot(2);
+    }
+    end();
+}
+
+TEST(test_a_skip_of_a_failed_pack_keeps_the_entries_before_it_in_its_batch)
+{
+    begin_with_packs(ONE);
+    start(0);
+    write_to(0, "+");
+    members[0].is_blocked = members[0].fails = true;
+    for (const char *command = "++++f+"; *command; command++) {
+        const fl_index commit = status_of(0)->commit;
+        assert_int_equal(fl_replica_submit(members[0].replica, command, 1, PATIENCE, ignore, NULL), FL_OK);
+        AWAIT(status_of(0)->commit > commit);
+    }
+    const fl_index last = status_of(0)->commit;
+    members[0].is_blocked = false;
+    AWAIT(status_of(0)->fatal != 0);
+    assert_int_equal(status_of(0)->fatal, last - 1);
+    resume(0, FL_SKIP_EVERYWHERE);
+    assert_int_equal(write_to(0, "+"), 7);
+    end();
+}
+
+TEST(test_the_lowest_version_rises_when_the_last_member_has_restarted)
+{
+    begin_with_packs(THREE);
+    for (int n = 0; n < 3; n++) {
+        members[n].application.version = 1;
+        start(n);
+    }
+    for (int n = 0; n < 3; n++)
+        write_to(n, "+");
+    for (int n = 0; n < 3; n++) {
+        halt(n);
+        write_to((n + 1) % 3, "+");
+        assert_int_equal(members[(n + 1) % 3].lowest_version, 1);
+        members[n].application.version = 2;
+        start(n);
+        write_to(n, "+");
+        assert_int_equal(members[n].lowest_version, n < 2 ? 1 : 2);
+    }
     end();
 }

@@ -8,7 +8,7 @@
 #include <fairlead/placement.h>
 #include <fairlead/replica.h>
 
-#include "replica/stream.h"
+#include "replica/pack_reader.h"
 #include "sim/nodes/life.h"
 #include "support/certificates.h"
 #include "support/group_set.h"

@@ -1,0 +1,64 @@
+/* pack_reader.c - struct fl_pack: see pack_reader.h. */
+#include "replica/pack_reader.h"
+
+#include "base/pack_format.h"
+
+#include <stdio.h>
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+static inline const struct fl_command *next_command(struct fl_pack *pack)
+{
+    const uint8_t *at = pack->rest.data, *end = at + pack->rest.size;
+    struct fl__pack_command packed;
+    uint8_t place[8];
+    do {
+        if (!fl__pack_next(&at, end, &packed))
+            return NULL;
+        pack->rest = (struct fl_io_buffer){at, (size_t)(end - at)};
+        fl__store64(place, pack->place++);
+    } while (packed.is_canceled);
+    pack->command.data = packed.data;
+    pack->command.size = packed.size;
+    pack->command.seed = XXH3_64bits_withSeed(place, sizeof place, pack->seed);
+    return &pack->command;
+}
+
+const struct fl_command *fl_pack_next(struct fl_pack *pack)
+{
+    fl_require(pack, "`pack` must not be NULL");
+    return next_command(pack);
+}
+
+void fl_pack_add_result(struct fl_pack *pack, const void *data, size_t size)
+{
+    fl_require(pack && (data || size == 0), "`pack` and `data` must not be NULL");
+    const size_t begin = fl__result_begin(&pack->results);
+    (void)fl_output_write(&pack->results, data, size);
+    fl__result_end(&pack->results, begin);
+}
+
+void fl_pack_fail(struct fl_pack *pack, const char *why)
+{
+    fl_require(pack, "`pack` must not be NULL");
+    (void)snprintf(pack->failure, sizeof pack->failure, "%s",
+                   why && why[0] ? why : "apply_pack() has failed");
+}
+
+void fl__pack_run(struct fl_pack *pack, const struct fl_application *application, void *state, bool is_read)
+{
+    void (*run_all)(void *, struct fl_pack *) = is_read ? application->query_pack : application->apply_pack;
+    if (run_all)
+        run_all(state, pack);
+    for (const struct fl_command *command; !run_all && (command = next_command(pack));) {
+        const size_t begin = fl__result_begin(&pack->results);
+        if (is_read)
+            application->query(state, command->data, command->size, &pack->results);
+        else
+            application->apply(state, command, &pack->results);
+        fl__result_end(&pack->results, begin);
+    }
+    if (pack->results.bytes.failed || pack->failure[0])
+        fl__buffer_release(&pack->results.bytes);
+}

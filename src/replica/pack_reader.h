@@ -1,0 +1,23 @@
+/* pack_reader.h - struct fl_pack: passes the commands of one pack to the application, and takes results. */
+#ifndef FL_REPLICA_PACK_READER_H
+#define FL_REPLICA_PACK_READER_H
+
+#include "replica/stream.h"
+
+#define FL__PACK_FAILURE_SIZE 160
+
+/* Set the first four fields, and zero the others. */
+struct fl_pack {
+    struct fl_io_buffer rest;  /* The commands that are not read yet, as base/pack_format.h has them. */
+    uint64_t seed;             /* The entry's. */
+    struct fl_command command; /* The fields that all commands share. */
+    struct fl_output results;
+    uint64_t place;
+    char failure[FL__PACK_FAILURE_SIZE]; /* From fl_pack_fail(); empty: the pack has not failed. */
+};
+
+/* Passes all commands, or all queries, to the application. The caller releases pack->results.bytes, which
+ * are empty if they did not fit or if the pack has failed. */
+void fl__pack_run(struct fl_pack *pack, const struct fl_application *application, void *state, bool is_read);
+
+#endif
