@@ -309,7 +309,7 @@ foreach(document ${documents})
     string(REGEX REPLACE "[^/]+$" "" up ${up}) # From the document's folder to docs.
     string(REPLACE "](${up}../examples" "](${up}examples" text "${text}")
     string(REPLACE "](${up}../include/fairlead/" "](${up}${headers}/" text "${text}")
-    string(REGEX REPLACE "\\[([^]]*)\\]\\((\\.\\./)*(bench|contrib|proof/|src|tests|tools|web/|en/|zh/|pictures|[A-Z]+\\.md)[^)]*\\)" "\\1"
+    string(REGEX REPLACE "\\[([^]]*)\\]\\((\\.\\./)*(bench|contrib|proof/|python/|src|tests|tools|web/|en/|zh/|pictures|[A-Z]+\\.md)[^)]*\\)" "\\1"
            text "${text}")
     file(WRITE ${PROJECT_BINARY_DIR}/documents/${document} "${text}")
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS docs/${document})
@@ -444,6 +444,26 @@ if(TARGET fl_tls AND TARGET fairlead_static)
     fl_package(fairlead-tls fairlead-tls fairlead-tls-static)
 endif()
 
+# The Python package, in python/fairlead of the build directory. setup.py builds its extension module with this target too.
+file(GLOB python_includes /usr/include/python3.1[1-9])
+if(PROJECT_IS_TOP_LEVEL AND NOT FL_LIBRARY_ONLY)
+    find_path(FL_PYTHON_INCLUDE Python.h HINTS ${python_includes} NO_DEFAULT_PATH DOC "The headers of Python 3.11 or later")
+endif()
+if(FL_PYTHON_INCLUDE AND TARGET fairlead_tls_static)
+    file(GLOB python_sources CONFIGURE_DEPENDS python/native/*.c)
+    file(GLOB python_files RELATIVE ${PROJECT_SOURCE_DIR} CONFIGURE_DEPENDS python/fairlead/*.py* python/fairlead/py.typed)
+    add_library(fairlead_python MODULE ${python_sources})
+    target_include_directories(fairlead_python SYSTEM PRIVATE ${FL_PYTHON_INCLUDE})
+    target_link_libraries(fairlead_python PRIVATE fairlead_tls_static)
+    target_link_options(fairlead_python PRIVATE -Wl,--exclude-libs,ALL) # The process may have another libfairlead.
+    set_target_properties(fairlead_python PROPERTIES PREFIX "" OUTPUT_NAME _native.abi3 C_VISIBILITY_PRESET hidden
+                          LIBRARY_OUTPUT_DIRECTORY python/fairlead SKIP_BUILD_RPATH ON)
+    file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/python/fairlead)
+    foreach(file ${python_files})
+        file(CREATE_LINK ${PROJECT_SOURCE_DIR}/${file} ${PROJECT_BINARY_DIR}/${file} COPY_ON_ERROR SYMBOLIC)
+    endforeach()
+endif()
+
 # Another project's programs need the shared libraries after that project is installed. CMake ignores the install rules of an
 # excluded directory, so these go into the top one. OPTIONAL skips a library that nothing has linked, and so was not built.
 if(NOT PROJECT_IS_TOP_LEVEL AND TARGET fairlead_shared)
@@ -546,7 +566,7 @@ if(TARGET fl_web)
 endif()
 
 # What follows is for who works on Fairlead itself.
-if(NOT PROJECT_IS_TOP_LEVEL)
+if(NOT PROJECT_IS_TOP_LEVEL OR NOT EXISTS ${PROJECT_SOURCE_DIR}/tests/tests.cmake) # The Python package's archive has no tests.
     return()
 endif()
 

@@ -1,0 +1,43 @@
+"""The clocks and random numbers that all members share."""
+from contextvars import ContextVar
+from functools import cached_property
+from random import Random
+
+
+class Command:
+    """What a write may use in place of the modules `time` and `random`. All members get the same values.
+
+    A unit test without a cluster makes its own: `with fairlead.Command(monotonic=5.0): lock.acquire("a")`.
+    """
+
+    def __init__(self, monotonic: float = 0.0, time: float = 0.0, index: int = 0, lowest_version: int = 1,
+                 seed: int = 0) -> None:
+        self.monotonic = monotonic  # Seconds, for durations. It never goes back, and is no date.
+        self.time = time  # Seconds since 1970, UTC.
+        self.index = index  # Of the log entry. Several writes may share one.
+        self.lowest_version = lowest_version  # With which the members have last started.
+        self.seed = seed
+
+    @cached_property
+    def random(self) -> Random:
+        """A generator for this write alone."""
+        return Random(self.seed)
+
+    def __enter__(self) -> "Command":
+        self._token = current.set(self)
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        current.reset(self._token)
+
+
+current: ContextVar[Command | None] = ContextVar("fairlead.command", default=None)
+
+
+def command() -> Command:
+    """The write that is being applied."""
+    found = current.get()
+    if found is None:
+        raise RuntimeError("fairlead.command() works only within a method that is marked with @fairlead.write. "
+                           "In a unit test, call the method within `with fairlead.Command():`")
+    return found

@@ -1,0 +1,116 @@
+"""The user's object as a state machine. python/native/application.c calls it, on one thread of the replica.
+
+Both formats are values of _codec.py. They are stored, so they never change.
+
+    command   [the method's name, its `since`, [arguments], {keyword arguments}]
+    snapshot  [[the attributes that __init__() sets], the attributes or the result of __getstate__()]
+"""
+import inspect
+import logging
+import threading
+from typing import Any
+
+from . import _codec, _command, _outcomes
+from ._methods import find_methods
+
+Pack = list[tuple[bytes, int]]  # Each command, and its seed.
+Entry = tuple[int, int, int, int]  # Its two clocks in microseconds, its index, and the members' lowest version.
+
+
+class _CannotApply(Exception):
+    """This member's class differs from the caller's. A result here would differ from the other members' results."""
+
+
+class Machine:
+    def __init__(self, cls: type, log: "logging.LoggerAdapter[Any]") -> None:
+        self.methods = find_methods(cls)
+        self.thread = 0  # That runs the methods.
+        self._cls = cls
+        self._log = log
+        self._has_own_state = hasattr(cls, "__setstate__")
+        if not self.methods:
+            raise TypeError(f"{cls.__qualname__} has no method with @fairlead.write or @fairlead.read")
+        self._object = cls()
+        has_hidden_state = any(vars(base).get("__slots__") or inspect.isbuiltin(vars(base).get("__new__"))
+                               for base in cls.__mro__[:-1])  # Slots, or a base in C such as dict.
+        if not self._has_own_state and (has_hidden_state or not hasattr(self._object, "__dict__")):
+            raise TypeError(f"{cls.__qualname__} keeps state outside of its __dict__. Keep all state in ordinary "
+                            "attributes, or define __getstate__() and __setstate__()")
+        self._initial_names = sorted(getattr(self._object, "__dict__", ()))
+        self._decode_state(self._encode_state())
+
+    def _run(self, data: bytes, lowest_version: int, is_read: bool) -> bytes:
+        name, since, args, kwargs = _codec.decode(data)
+        if since > lowest_version:  # A member without the method can tell this too.
+            return _outcomes.of_refusal(f"{name}() needs version {since}, and a member has last started with version "
+                                        f"{lowest_version}. Upgrade that member, or remove it; nothing was done")
+        method = self.methods.get(name)
+        if method is None or method.is_read != is_read:
+            raise _CannotApply(f"its class has no write {name}(); start it with a version that has")
+        try:
+            result = method.function(self._object, *args, **kwargs)
+        except MemoryError:
+            raise
+        except BaseException as error:
+            if isinstance(error, TypeError) and method.find_mismatch(args, kwargs):
+                raise _CannotApply(f"its {name}() takes other arguments; start it with the caller's version") from None
+            return _outcomes.of_exception(error)
+        return _outcomes.of_value(name, result)
+
+    def apply(self, pack: Pack, entry: Entry) -> list[bytes] | str:
+        """Returns the results, or why this member must stop at the entry."""
+        monotonic, time, index, lowest_version = entry[0] / 1e6, entry[1] / 1e6, entry[2], entry[3]
+        results = []
+        self.thread = threading.get_ident()
+        try:
+            for data, seed in pack:
+                _command.current.set(_command.Command(monotonic, time, index, lowest_version, seed))
+                results.append(self._run(data, lowest_version, False))
+        except _CannotApply as error:
+            return str(error)
+        finally:
+            _command.current.set(None)
+        return results
+
+    def query(self, pack: Pack, entry: Entry) -> list[bytes]:
+        results = []
+        self.thread = threading.get_ident()
+        for data, _ in pack:
+            try:
+                results.append(self._run(data, 1, True))
+            except MemoryError as error:
+                results.append(_outcomes.of_exception(error))
+        return results
+
+    def _encode_state(self) -> bytes:
+        # After an upgrade, the order of the attributes depends on the snapshot from which a member has started.
+        state = self._object.__getstate__() if self._has_own_state else dict(sorted(vars(self._object).items()))
+        return _codec.encode([self._initial_names, state], "", ("", "the state"), _codec.STATE_DEPTH_MAX)
+
+    def _decode_state(self, data: bytes) -> None:
+        self._object = None  # Frees the old state first.
+        initial_names, state = _codec.decode(data)
+        self._object = self._cls()
+        if self._has_own_state:
+            self._object.__setstate__(state)
+            return
+        # An attribute that a newer __init__() adds keeps its initial value. One that a method has deleted stays away.
+        added = {name: value for name, value in vars(self._object).items()
+                 if name not in state and name not in initial_names}
+        self._object.__dict__ = state | added
+
+    def save(self) -> bytes | None:
+        try:
+            return self._encode_state()
+        except Exception:
+            self._log.exception("cannot take a snapshot, so its log grows. No write is lost. Restart it with a class "
+                                "whose __getstate__() and __setstate__() convert the state")
+            return None
+
+    def load(self, data: bytes) -> bool:
+        try:
+            self._decode_state(data)
+            return True
+        except Exception:
+            self._log.exception("cannot load a snapshot")
+            return False

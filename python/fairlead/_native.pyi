@@ -1,0 +1,47 @@
+"""The extension module in python/native. A code is 0, or a negative error code of fairlead/replica.h."""
+from typing import NewType
+
+Inbox = NewType("Inbox", object)
+Handle = NewType("Handle", object)
+
+FL_VERSION_STRING: str
+FL_EUNKNOWN: int
+FL_ENORESULT: int
+FL_EUNAVAILABLE: int
+FL_ESTOPPED: int
+FL_EVERSION: int
+
+
+def create_inbox(has_descriptor: bool, /) -> tuple[Inbox, int]:
+    """The descriptor is readable while the inbox has messages, or it is -1."""
+
+
+def take(inbox: Inbox, timeout_ms: int, /) -> list[tuple[int, int, bytes]]:
+    """Removes all messages: id, code and bytes. Only an inbox without a descriptor waits."""
+
+
+def wake(inbox: Inbox, /) -> None:
+    """Posts an empty message."""
+
+
+def open(machine_name_version: tuple[object, str, int], log_and_level: tuple[Inbox, int],
+         directory_name_members_listen_admin_insecure: tuple[bytes, str, str, str | None, str | None, bool],
+         certificate_key_ca: tuple[bytes, ...],
+         queue_election_quiet_log_source: tuple[int, int, int, int, int], /) -> tuple[int, bytes, Handle]:
+    """Returns a code, the cause of an error, and the replica. Log lines have their level as their id."""
+
+
+def submit(replica: Handle, inbox: Inbox, id: int, is_read: bool, data: bytes, timeout_us: int, /) -> int:
+    """Unless it returns an error, the inbox later gets one message with this id."""
+
+
+def metrics(replica: Handle, /) -> tuple[int, str]:
+    """Returns a code, and the text for Prometheus."""
+
+
+def stop(replica: Handle, /) -> None:
+    """Waits until the replica has closed."""
+
+
+def describe(code: int, /) -> tuple[str, str]:
+    """Returns the name and the cause of an error."""

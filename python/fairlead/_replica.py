@@ -1,0 +1,169 @@
+"""Opens and closes one member of a cluster."""
+import asyncio
+import atexit
+import contextlib
+import inspect
+import logging
+import os
+import threading
+import zlib
+from collections.abc import Mapping, MutableMapping
+from concurrent.futures import Future
+from pathlib import Path
+from typing import Any, Generic, NamedTuple, NoReturn, TypeVar, cast
+
+from . import _native
+from ._errors import OpenError, error_for
+from ._machine import Machine
+from ._methods import Call, check_version
+from ._waiting import Connection, to_microseconds
+
+T = TypeVar("T")
+PathText = str | os.PathLike[str]
+LEVELS = (logging.ERROR, logging.WARNING, logging.INFO, logging.DEBUG)
+EXIT_TIMEOUT = 10.0  # Seconds that the interpreter's exit waits for a method that does not return.
+
+
+class TLS(NamedTuple):
+    """Paths of PEM files, as `fairlead tls init` makes them."""
+    certificate: PathText
+    key: PathText
+    ca: PathText
+
+
+class _MemberLog(logging.LoggerAdapter):  # type: ignore[type-arg]
+    def process(self, msg: Any, kwargs: MutableMapping[str, Any]) -> tuple[Any, MutableMapping[str, Any]]:
+        return f"{(self.extra or {})['member']}: {msg}", {**kwargs, "extra": self.extra}
+
+
+class _Proxy:
+    """The base of each proxy's class, which adds the calls."""
+
+    def __getattr__(self, name: str) -> NoReturn:
+        raise AttributeError(f"the replicated {type(self).__name__} has no `{name}`: only methods with "
+                             "@fairlead.write or @fairlead.read can be used from outside")
+
+    def __setattr__(self, name: str, value: object) -> NoReturn:
+        raise AttributeError(f"cannot set `{name}`: only a method with @fairlead.write can change the state")
+
+
+def _source_id(cls: type) -> int:
+    """Changes with the class's file, so that a fixed class retries an entry that has crashed the process."""
+    try:
+        return zlib.crc32(Path(inspect.getfile(cls)).read_bytes())
+    except (OSError, TypeError):
+        return 0
+
+
+class Replica(Generic[T]):
+    """One member of a cluster that replicates an instance of `cls`. `with` gives its proxy, and closes it.
+
+    The member keeps its data in `directory`. `members` has the names and addresses of all, as a mapping or as
+    "n1=host1:7701,n2=host2:7701,n3=host3:7701". Opening does not wait for the others; the first call does.
+    Times are in seconds, and sizes in bytes. docs/library/python.md explains each option.
+    """
+
+    def __init__(self, cls: type[T], directory: PathText, name: str, members: str | Mapping[str, str], *,
+                 admin: str | None = None, listen: str | None = None, tls: TLS | None = None, insecure: bool = False,
+                 timeout: float | None = 30.0, version: int = 1, application: str | None = None,
+                 election_timeout: float = 1.0, bootstrap_delay: float | None = None, log_size_max: int = 16 << 30,
+                 queue_size_max: int = 256 << 20) -> None:
+        if not isinstance(cls, type):
+            raise TypeError(f"Replica() takes a class, such as {type(cls).__name__}, and makes its instance itself")
+        if not 64 << 10 <= log_size_max < 1 << 64 or not 0 < queue_size_max < 1 << 64:
+            raise ValueError("`log_size_max` must be at least 64 KiB, and `queue_size_max` more than 0")
+        if tls is not None and (len(tls) != 3 or not all(tls)):
+            raise ValueError("`tls` needs three paths: fairlead.TLS(certificate, key, ca)")
+        to_microseconds("timeout", timeout)
+        self._log = _MemberLog(logging.getLogger("fairlead"), {"member": name})
+        machine = Machine(cls, self._log)
+        version = max(check_version("version", version), *(method.since for method in machine.methods.values()))
+        if not isinstance(members, str):
+            members = ",".join(f"{member}={address}" for member, address in members.items())
+        Path(directory).parent.mkdir(parents=True, exist_ok=True)
+        self._lines, _ = _native.create_inbox(False)
+        self._machine = machine
+        self._process = os.getpid()
+        self._is_closing = False
+        self._closed = threading.Event()
+        self._opened: Future[Connection] = Future()
+        options = ((machine, application or cls.__name__, version),
+                   (self._lines, 3 if self._log.isEnabledFor(logging.DEBUG) else 2),
+                   (os.fsencode(directory), name, members, listen, admin, insecure),
+                   tuple(map(os.fsencode, tls or ("", "", ""))),
+                   (queue_size_max, to_microseconds("election_timeout", election_timeout),
+                    0 if bootstrap_delay is None else to_microseconds("bootstrap_delay", bootstrap_delay),
+                    log_size_max, _source_id(cls) + version))
+        self._thread = threading.Thread(target=self._run, args=options, name=f"fairlead-{name}", daemon=True)
+        self._thread.start()
+        try:
+            atexit.register(self._close_at_exit)
+            connection = self._opened.result()
+        except BaseException:
+            self.close()
+            raise
+        calls = {key: Call(connection, key, method, timeout) for key, method in machine.methods.items()}
+        self.proxy: T = cast(T, type(cls.__name__, (_Proxy,), calls)())
+
+    def _forward_log(self, timeout_ms: int) -> None:
+        for level, _, line in _native.take(self._lines, timeout_ms):
+            if line:
+                with contextlib.suppress(Exception):  # A faulty log filter must not end the replica.
+                    self._log.log(LEVELS[level], "%s", line.decode(errors="backslashreplace"))
+
+    def _run(self, *options: Any) -> None:
+        """Opens, logs and stops. On the caller's thread, Ctrl-C could not interrupt an open or a stop."""
+        try:
+            code, cause, handle = _native.open(*options)
+            if code:
+                self._forward_log(0)
+                raise OpenError(os.fsdecode(cause), _native.describe(code)[0])
+        except Exception as error:
+            self._closed.set()
+            self._opened.set_exception(error)
+            return
+        connection = Connection(handle)
+        self._opened.set_result(connection)
+        while not self._is_closing:
+            self._forward_log(60000)
+        _native.stop(handle)
+        connection.close()
+        del handle
+        self._forward_log(0)
+        self._closed.set()
+
+    def _close(self, timeout: float | None) -> bool:
+        if os.getpid() != self._process:
+            return True
+        self._is_closing = True
+        _native.wake(self._lines)
+        return self._closed.wait(timeout)
+
+    def _close_at_exit(self) -> None:
+        if not self._close(EXIT_TIMEOUT):
+            self._log.warning("exits although a method has not returned; no acknowledged write is lost")
+
+    def close(self) -> None:
+        """Ends the open calls, and closes the directory and the ports. The interpreter's exit does this too."""
+        is_own_thread = threading.get_ident() in (self._thread.ident, self._machine.thread)
+        if self._close(0 if is_own_thread else None):
+            atexit.unregister(self._close_at_exit)
+
+    def metrics(self) -> str:
+        """This member's metrics, in the text format of Prometheus."""
+        code, text = _native.metrics(self._opened.result().handle())
+        if code:
+            raise error_for(code)
+        return text
+
+    def __enter__(self) -> T:
+        return self.proxy
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+    async def __aenter__(self) -> T:
+        return self.proxy
+
+    async def __aexit__(self, *exception: object) -> None:
+        await asyncio.to_thread(self.close)

@@ -1,0 +1,104 @@
+"""Submits encoded calls to a replica, and waits for their outcomes: in a thread, or in an event loop."""
+import asyncio
+import itertools
+import math
+import time
+import weakref
+
+from . import _native
+from ._errors import Error, error_for
+
+NO_LIMIT_US = 2**64 - 1
+SLICE_MS = 100  # Between two slices of a wait, Python runs signal handlers.
+# The replica ends a call at its time-out, and knows whether the outcome is definite. If a slow method blocks the
+# replica's thread, the caller gives up this much later.
+GRACE = 0.25
+
+
+def to_microseconds(name: str, seconds: float | None) -> int:
+    if seconds is not None and not seconds > 0:
+        raise ValueError(f"`{name}` must be more than 0 seconds, not {seconds!r}")
+    return NO_LIMIT_US if seconds is None else math.ceil(min(seconds * 1e6, NO_LIMIT_US))
+
+
+def _overdue(is_read: bool) -> Error:
+    code, rest = (_native.FL_EUNAVAILABLE, "nothing was done") if is_read else (
+        _native.FL_EUNKNOWN, "the write is applied once or never")
+    return error_for(code, f"the time-out came while a method or a snapshot kept this member busy; {rest}")
+
+
+class _LoopCalls:
+    """The open calls of one event loop. The loop wakes once for all results that have arrived."""
+
+    def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
+        self.inbox, descriptor = _native.create_inbox(True)
+        self.ids = itertools.count()
+        self.open: dict[int, tuple[asyncio.Future[bytes], float, bool]] = {}  # With the deadline, and is_read.
+        self.is_watched = False
+        loop.add_reader(descriptor, self.deliver)
+
+    def deliver(self) -> None:
+        for number, code, data in _native.take(self.inbox, 0):
+            call = self.open.pop(number, None)
+            if call is None or call[0].done():
+                continue
+            if code == 0:
+                call[0].set_result(data)
+            else:
+                call[0].set_exception(error_for(code))
+
+    def watch(self) -> None:
+        """One timer for all calls costs less than a timer for each."""
+        self.deliver()
+        now = time.monotonic()
+        for number in [number for number, call in self.open.items() if call[1] < now]:
+            future, _, is_read = self.open.pop(number)
+            if not future.done():
+                future.set_exception(_overdue(is_read))
+        self.is_watched = bool(self.open)
+        if self.is_watched:
+            asyncio.get_running_loop().call_later(GRACE, self.watch)
+
+
+_loops: "weakref.WeakKeyDictionary[asyncio.AbstractEventLoop, _LoopCalls]" = weakref.WeakKeyDictionary()
+
+
+class Connection:
+    def __init__(self, handle: "_native.Handle") -> None:
+        self._handle: _native.Handle | None = handle
+
+    def handle(self) -> "_native.Handle":
+        handle = self._handle
+        if handle is None:
+            raise error_for(_native.FL_ESTOPPED)
+        return handle
+
+    def close(self) -> None:
+        """The replica's memory is freed as soon as no call uses it."""
+        self._handle = None
+
+    def call(self, is_read: bool, data: bytes, timeout_us: int) -> bytes:
+        inbox, _ = _native.create_inbox(False)
+        deadline = time.monotonic() + timeout_us / 1e6 + GRACE
+        if code := _native.submit(self.handle(), inbox, 0, is_read, data, timeout_us):
+            raise error_for(code)
+        while not (messages := _native.take(inbox, SLICE_MS)):
+            if time.monotonic() > deadline:
+                raise _overdue(is_read)
+        _, code, result = messages[0]
+        if code:
+            raise error_for(code)
+        return result
+
+    def begin(self, is_read: bool, data: bytes, timeout_us: int) -> asyncio.Future[bytes]:
+        loop = asyncio.get_running_loop()
+        calls = _loops.get(loop) or _loops.setdefault(loop, _LoopCalls(loop))
+        number = next(calls.ids)
+        if code := _native.submit(self.handle(), calls.inbox, number, is_read, data, timeout_us):
+            raise error_for(code)
+        future: asyncio.Future[bytes] = loop.create_future()
+        calls.open[number] = (future, time.monotonic() + timeout_us / 1e6 + GRACE, is_read)
+        if not calls.is_watched:
+            calls.is_watched = True
+            loop.call_later(GRACE, calls.watch)
+        return future

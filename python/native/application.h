@@ -1,0 +1,12 @@
+/* application.h - the callbacks of fairlead/replica.h, which call a Machine of _machine.py. */
+#ifndef FL_PYTHON_APPLICATION_H
+#define FL_PYTHON_APPLICATION_H
+
+#include "inbox.h"
+
+#include <fairlead/replica.h>
+
+/* Each callback takes the GIL once. The caller keeps `machine` alive, and sets the name and the version. */
+struct fl_application fl__python_application(PyObject *machine);
+
+#endif

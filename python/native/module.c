@@ -1,0 +1,199 @@
+/* module.c - fairlead._native: opens, calls and stops a replica. _native.pyi describes the functions. */
+#include "application.h"
+
+#define CAPSULE "fairlead.replica"
+#define LOG_LINES_MAX 10000 /* That wait for a slow log handler. Later ones are dropped. */
+#define METRICS_SIZE ((size_t)256 << 10)
+
+struct python_replica {
+    struct fl_replica *replica;
+    PyObject *machine, *log_capsule;
+    struct fl__inbox *log;
+    int log_level;
+    unsigned long long election_timeout_us, quiet_us, log_size_max, source_id;
+    bool is_stopped;
+};
+
+static void on_line(void *context, int level, const char *line)
+{
+    const struct python_replica *handle = context;
+    if (level > handle->log_level || fl__inbox_count(handle->log) >= LOG_LINES_MAX)
+        return;
+    struct fl__message *message = fl__message_create(handle->log, (uint64_t)level);
+    if (message)
+        fl__message_post(message, FL_OK, line, strlen(line));
+}
+
+static void tune(void *context, struct fl_node_options *node, struct fl_member_options *member)
+{
+    const struct python_replica *handle = context;
+    node->election_timeout_us = handle->election_timeout_us;
+    node->heartbeat_us = handle->election_timeout_us / 10;
+    node->log_size_max = handle->log_size_max;
+    if (node->segment_size > node->log_size_max / 4)
+        node->segment_size = node->log_size_max / 4;
+    member->quiet_us = handle->quiet_us;
+    node->program_id += handle->source_id; /* The interpreter stays the same when a script is fixed. */
+}
+
+/* A replica that still runs, as in a forked child or at a forced exit, is left to the end of the process. */
+static void destroy_handle(PyObject *capsule)
+{
+    struct python_replica *handle = PyCapsule_GetPointer(capsule, CAPSULE);
+    if (handle->replica && !handle->is_stopped)
+        return;
+    fl_replica_free(handle->replica);
+    Py_DECREF(handle->machine);
+    Py_DECREF(handle->log_capsule);
+    free(handle);
+}
+
+static PyObject *open_replica(PyObject *module, PyObject *args)
+{
+    struct python_replica parsed = {0};
+    struct fl_replica_options options = {.log = on_line, .tune = tune};
+    struct fl_error_report report;
+    const char *application_name, *certificate, *key, *ca;
+    unsigned version;
+    int insecure;
+    unsigned long long queue_size_max;
+    (void)module;
+    if (!PyArg_ParseTuple(args, "(OsI)(Oi)(ysszzp)(yyy)(KKKKK)", &parsed.machine, &application_name, &version,
+                          &parsed.log_capsule, &parsed.log_level, &options.directory, &options.name,
+                          &options.members, &options.listen, &options.admin, &insecure, &certificate, &key,
+                          &ca, &queue_size_max, &parsed.election_timeout_us, &parsed.quiet_us,
+                          &parsed.log_size_max, &parsed.source_id) ||
+        !(parsed.log = fl__inbox_of(parsed.log_capsule)))
+        return NULL;
+    struct python_replica *handle = malloc(sizeof *handle);
+    PyObject *capsule = handle ? PyCapsule_New(handle, CAPSULE, destroy_handle) : NULL;
+    if (!capsule) {
+        free(handle);
+        return PyErr_NoMemory();
+    }
+    *handle = parsed;
+    Py_INCREF(handle->machine);
+    Py_INCREF(handle->log_capsule);
+    struct fl_application application = fl__python_application(handle->machine);
+    application.name = application_name;
+    application.version = version;
+    options.context = handle;
+    options.insecure = insecure;
+    options.queue_size_max = queue_size_max;
+    if (certificate[0])
+        fl_replica_use_tls(&options, certificate, key, ca);
+    PyThreadState *thread = PyEval_SaveThread();
+    const int result = fl_replica_open(&handle->replica, &options, &application, &report);
+    PyEval_RestoreThread(thread);
+    return Py_BuildValue("iyN", result, report.text, capsule);
+}
+
+static PyObject *submit(PyObject *module, PyObject *args)
+{
+    PyObject *capsule, *inbox_capsule;
+    const char *data;
+    Py_ssize_t size;
+    unsigned long long id, timeout_us;
+    int is_read;
+    (void)module;
+    if (!PyArg_ParseTuple(args, "OOKpy#K", &capsule, &inbox_capsule, &id, &is_read, &data, &size,
+                          &timeout_us))
+        return NULL;
+    const struct python_replica *handle = PyCapsule_GetPointer(capsule, CAPSULE);
+    struct fl__inbox *inbox = handle ? fl__inbox_of(inbox_capsule) : NULL;
+    if (!inbox)
+        return NULL;
+    struct fl__message *message = fl__message_create(inbox, id);
+    if (!message)
+        return PyLong_FromLong(FL_ENOMEM);
+    const int result = (is_read ? fl_replica_submit_read : fl_replica_submit)(
+        handle->replica, data, (size_t)size, timeout_us, fl__message_post, message);
+    if (result != FL_OK)
+        fl__message_destroy(message);
+    return PyLong_FromLong(result);
+}
+
+static PyObject *stop(PyObject *module, PyObject *capsule)
+{
+    struct python_replica *handle = PyCapsule_GetPointer(capsule, CAPSULE);
+    (void)module;
+    if (!handle)
+        return NULL;
+    PyThreadState *thread = PyEval_SaveThread();
+    fl_replica_stop(handle->replica);
+    PyEval_RestoreThread(thread);
+    handle->is_stopped = true;
+    Py_RETURN_NONE;
+}
+
+static PyObject *wake(PyObject *module, PyObject *capsule)
+{
+    struct fl__inbox *inbox = fl__inbox_of(capsule);
+    (void)module;
+    if (!inbox)
+        return NULL;
+    struct fl__message *message = fl__message_create(inbox, 0);
+    if (!message)
+        return PyErr_NoMemory();
+    fl__message_post(message, FL_OK, NULL, 0);
+    Py_RETURN_NONE;
+}
+
+static void copy_metrics(void *text, struct fl_node *node)
+{
+    if (fl_node_metrics(node, text, METRICS_SIZE) < 0)
+        *(char *)text = '\0';
+}
+
+static PyObject *metrics(PyObject *module, PyObject *capsule)
+{
+    const struct python_replica *handle = PyCapsule_GetPointer(capsule, CAPSULE);
+    (void)module;
+    if (!handle)
+        return NULL;
+    char *text = calloc(1, METRICS_SIZE);
+    if (!text)
+        return PyErr_NoMemory();
+    PyThreadState *thread = PyEval_SaveThread();
+    const int result = fl_replica_with_node(handle->replica, copy_metrics, text);
+    PyEval_RestoreThread(thread);
+    PyObject *answer = Py_BuildValue("is", result, text);
+    free(text);
+    return answer;
+}
+
+static PyObject *describe(PyObject *module, PyObject *args)
+{
+    int code;
+    (void)module;
+    if (!PyArg_ParseTuple(args, "i", &code))
+        return NULL;
+    return Py_BuildValue("ss", fl_error_name(code), fl_replica_error_text(code));
+}
+
+PyMODINIT_FUNC PyInit__native(void);
+
+PyMODINIT_FUNC PyInit__native(void)
+{
+    static PyMethodDef functions[] = {
+        {"create_inbox", fl__inbox_create, METH_VARARGS, NULL},
+        {"take", fl__inbox_take, METH_VARARGS, NULL},
+        {"wake", wake, METH_O, NULL},
+        {"open", open_replica, METH_VARARGS, NULL},
+        {"submit", submit, METH_VARARGS, NULL},
+        {"metrics", metrics, METH_O, NULL},
+        {"stop", stop, METH_O, NULL},
+        {"describe", describe, METH_VARARGS, NULL},
+        {0},
+    };
+    static PyModuleDef definition = {PyModuleDef_HEAD_INIT, .m_name = "fairlead._native",
+                                     .m_methods = functions};
+    PyObject *module = PyModule_Create(&definition);
+    if (module &&
+        (PyModule_AddStringMacro(module, FL_VERSION_STRING) < 0 ||
+         PyModule_AddIntMacro(module, FL_EUNKNOWN) < 0 || PyModule_AddIntMacro(module, FL_ENORESULT) < 0 ||
+         PyModule_AddIntMacro(module, FL_EUNAVAILABLE) < 0 || PyModule_AddIntMacro(module, FL_ESTOPPED) < 0 ||
+         PyModule_AddIntMacro(module, FL_EVERSION) < 0))
+        Py_CLEAR(module);
+    return module;
+}

@@ -1,0 +1,333 @@
+"""One member in this process: results, exceptions, snapshots, time-outs, and wrong uses."""
+import asyncio
+import collections
+import dataclasses
+import gc
+import inspect
+import json
+import logging
+import os
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+import fairlead
+from fairlead import _machine, _outcomes
+from support import PATIENCE, take_snapshot, wait_for
+
+PORT = 24210
+ADMIN = "127.0.0.1:24211"
+ACTIONS = {}  # Code that the tests run within a method.
+
+
+class Store:
+    def __init__(self):
+        self.data = {}
+        self.count = 0
+
+    @fairlead.write
+    def __setitem__(self, key, value):
+        self.data[key] = value
+
+    @fairlead.read
+    def __getitem__(self, key):
+        return self.data[key]
+
+    @fairlead.write
+    def add(self, amount=1):
+        """Returns the new count."""
+        self.count += amount
+        return self.count
+
+    @fairlead.write
+    def run(self, action):
+        return ACTIONS[action](self)
+
+    @fairlead.read
+    def look(self, action):
+        return ACTIONS[action](self)
+
+
+def action(function):
+    ACTIONS[name := str(len(ACTIONS))] = function
+    return name
+
+
+def raising(error):
+    def fail(store):
+        store.add()
+        raise error
+    return action(fail)
+
+
+class Overdrawn(ValueError):
+    def __init__(self, account, *, missing):
+        super().__init__(f"{account} lacks {missing}")
+        self.missing = missing
+
+
+def test_threads_and_tasks_each_get_their_own_result(open_one):
+    store = open_one(Store).proxy
+
+    async def add_many():
+        return await asyncio.gather(*(store.add.aio(amount=1) for _ in range(500)))
+
+    with ThreadPoolExecutor(16) as pool:
+        loops = [pool.submit(asyncio.run, add_many()) for _ in range(2)]
+        results = list(pool.map(store.add, [1] * 500))
+    assert all(loop.result() == sorted(loop.result()) for loop in loops)
+    assert sorted(results + loops[0].result() + loops[1].result()) == list(range(1, 1501))
+
+
+def test_python_is_entered_once_for_each_pack(open_one, monkeypatch):
+    sizes, apply = [], _machine.Machine.apply
+    monkeypatch.setattr(_machine.Machine, "apply", lambda *args: sizes.append(len(args[1])) or apply(*args))
+    store = open_one(Store, bootstrap_delay=0.5).proxy  # The calls wait together until the cluster has started.
+
+    async def add_many():
+        await asyncio.gather(*(store.add.aio() for _ in range(200)))
+
+    asyncio.run(add_many())
+    assert sum(sizes) == 200 and len(sizes) < 100
+
+
+@pytest.mark.parametrize("error", [
+    KeyError((1, "a")), Overdrawn("alice", missing=3), FileNotFoundError(2, "No such file", "name"),
+    json.JSONDecodeError("bad", "text", 1), UnicodeDecodeError("utf-8", b"\xff", 0, 1, "bad"), StopIteration(1)])
+def test_an_exception_is_the_result_and_the_changes_before_it_stay(open_one, error):
+    store = open_one(Store).proxy
+    expected = (type(error), error.args, str(error), vars(error).copy())
+    with pytest.raises(type(error)) as raised:
+        store.run(raising(error))
+    assert "in fail" in vars(raised.value).pop("__notes__")[0]
+    assert (type(raised.value), raised.value.args, str(raised.value), vars(raised.value)) == expected
+    assert raised.value is not error and store.add() == 2
+
+
+def test_an_exception_that_a_snapshot_brings_is_found_by_its_name():
+    data = _outcomes.of_exception(Overdrawn("bob", missing=1))
+    _outcomes._raised.clear()
+    with pytest.raises(Overdrawn):
+        _outcomes.deliver(data)
+    with pytest.raises(fairlead.MethodError, match="Overdrown: bob lacks 1"):
+        _outcomes.deliver(data.replace(b"Overdrawn", b"Overdrown"))
+
+
+@pytest.mark.parametrize("error, kind", [
+    (SystemExit(3), fairlead.MethodError), (fairlead.RefusedError("inner"), fairlead.MethodError),
+    (ExceptionGroup("two", [ValueError(), KeyError()]), fairlead.MethodError), (ValueError(object()), ValueError)])
+def test_an_exception_that_would_mislead_or_cannot_be_copied_keeps_its_text(open_one, error, kind):
+    with pytest.raises(kind) as raised:
+        open_one(Store).proxy.run(raising(error))
+    assert str(error) in str(raised.value)
+
+
+def test_a_wrong_argument_is_refused_before_it_is_sent(open_one):
+    store = open_one(Store).proxy
+    with pytest.raises(TypeError, match=r"add\(\): kwargs\['amount'\] has the type complex"):
+        store.add(amount=1j)
+    with pytest.raises(TypeError, match=r"add\(\): too many positional arguments"):
+        store.add(1, 2)
+    with pytest.raises(fairlead.RefusedError, match="64 MiB") as raised:
+        store["large"] = bytes(64 << 20)
+    assert raised.value.code == "FL_ETOOBIG" and store.add() == 1
+    with pytest.raises(TypeError, match="unsupported operand"):  # The method's own.
+        store.add("text")
+    assert store.add() == 2
+
+
+def test_a_result_that_cannot_be_copied_is_no_refusal(open_one):
+    store = open_one(Store).proxy
+    with pytest.raises(fairlead.NoResultError, match=r"run\(\) has run, but its result has the type dict_keys"):
+        store.run(action(lambda self: self.add() and self.data.keys()))
+    assert store.add() == 2
+
+
+def test_the_caller_shares_nothing_with_the_state(open_one):
+    store, value = open_one(Store).proxy, [1]
+    store["a"] = value
+    value.append(2)
+    store["a"].append(3)
+    assert store["a"] == [1]
+    for misuse in (lambda: store.data, lambda: setattr(store, "count", 1)):
+        with pytest.raises(AttributeError, match="@fairlead.write"):
+            misuse()
+
+
+def test_a_read_without_memory_fails_alone(open_one):
+    store = open_one(Store).proxy
+    with pytest.raises(MemoryError):
+        store.look(action(lambda self: bytearray(1 << 60)))
+    assert store.add() == 1
+
+
+def test_a_snapshot_keeps_types_order_shared_lists_and_deleted_attributes(open_one):
+    def change(self):
+        self.data.update({"z": (1, {2}), 5: [], (1, 2): b"x", "a": None})
+        self.alias = self.data[5]
+        del self.count
+
+    with open_one(Store, admin=ADMIN) as store:
+        store.run(action(change))
+        take_snapshot(ADMIN)
+    ACTIONS.clear()  # A replay of the log would fail now.
+    with open_one(Store) as store:
+        store.run(action(lambda self: self.alias.append(1)))
+        assert repr(store.look(action(vars))) == repr({"alias": [1], "data": {"z": (1, {2}), 5: [1], (1, 2): b"x",
+                                                                              "a": None}})
+
+
+def test_a_state_that_cannot_be_saved_loses_nothing_and_can_be_converted_later(open_one, caplog):
+    class Converting(Store):
+        def __getstate__(self):
+            return {key: list(queue) for key, queue in self.data.items()}
+
+        def __setstate__(self, state):
+            self.data = {key: collections.deque(items) for key, items in state.items()}
+
+    with open_one(Store, log_size_max=256 << 10) as store:
+        store.run(action(lambda self: self.data.update(jobs=collections.deque([1]))))
+        wait_for(lambda: store.add() and "the state['data']['jobs'] has the type deque" in caplog.text)
+    for _ in range(2):
+        with open_one(Converting, application="Store", admin=ADMIN) as store:
+            assert store.look(action(lambda self: repr(self.data))) == "{'jobs': deque([1])}"
+            take_snapshot(ADMIN)
+
+
+def test_a_write_has_replicated_clocks_and_random_numbers(open_one):
+    def note(self):
+        now = fairlead.command()
+        self.data[len(self.data)] = (now.monotonic, now.time, now.index, now.random.random(), now.random.random())
+
+    with open_one(Store) as store:
+        store.run(name := action(note))
+        store.run(name)
+        first, second = store[0], store[1]
+        with pytest.raises(RuntimeError, match="only within a method that is marked with @fairlead.write"):
+            store.look(name)
+    assert first[0] < second[0] and abs(first[1] - time.time()) < PATIENCE and first[2] < second[2]
+    assert len({*first[3:], *second[3:]}) == 4
+    with open_one(Store) as store:
+        assert (store[0], store[1]) == (first, second)
+
+
+def test_a_plain_instance_works_without_a_cluster():
+    store = Store()
+    with fairlead.Command(monotonic=5.0):
+        assert store.run(action(lambda self: (self.add(2), fairlead.command().monotonic))) == (2, 5.0)
+    assert Store.add(store) == 3
+
+
+def test_a_proxy_shows_the_signature_and_the_text_of_a_method(open_one):
+    add = open_one(Store).proxy.add
+    assert (str(inspect.signature(add)), add.__doc__) == ("(amount=1)", "Returns the new count.")
+
+
+def test_without_a_majority_calls_are_refused_at_their_time_out(open_one):
+    store = open_one(Store, f"n1=127.0.0.1:{PORT},n2=127.0.0.1:24212", timeout=0.1).proxy
+    for call in (store.add, lambda: store["a"], lambda: asyncio.run(store.add.aio())):
+        with pytest.raises(fairlead.RefusedError, match="did not reach a majority"):
+            call()
+
+
+def test_callers_leave_a_blocked_method_at_their_time_out(open_one):
+    store, release = open_one(Store).proxy, threading.Event()
+    store.add()
+    try:
+        with pytest.raises(fairlead.UnknownOutcomeError):
+            store.run.with_timeout(0.2)(action(lambda self: release.wait(PATIENCE)))
+        with pytest.raises(fairlead.UnknownOutcomeError):
+            asyncio.run(store.add.with_timeout(0.05).aio())
+        with pytest.raises(fairlead.RefusedError):
+            store.__getitem__.with_timeout(0.05)("a")
+        with pytest.raises(TimeoutError):  # The task is canceled, and its loop is gone when the result comes.
+            asyncio.run(asyncio.wait_for(store.add.aio(), 0.05))
+    finally:
+        release.set()
+    assert store.add() in (2, 3, 4)
+
+
+def test_a_method_that_calls_its_own_replica_does_not_hang(open_one):
+    replica = open_one(Store)
+    with pytest.raises(fairlead.MethodError, match="would never return"):
+        replica.proxy.run(action(lambda self: replica.proxy.add()))
+    replica.proxy.run(action(lambda self: replica.close()))
+    replica.close()
+    with pytest.raises(fairlead.RefusedError, match="has stopped"):
+        replica.proxy.add()
+
+
+def test_closing_ends_open_calls_and_frees_threads_and_descriptors(open_one):
+    def usage():
+        gc.collect()
+        return len(os.listdir("/proc/self/fd")), len(os.listdir("/proc/self/task"))
+
+    async def use():
+        replica = open_one(Store, f"n1=127.0.0.1:{PORT},n2=127.0.0.1:24212", timeout=None)
+        async with replica as store:
+            call = asyncio.create_task(store.add.aio())
+            await asyncio.sleep(0)
+        with pytest.raises(fairlead.RefusedError, match="has stopped"):
+            await call
+
+    asyncio.run(use())  # libuv keeps threads and descriptors for the process.
+    before = usage()
+    for _ in range(3):
+        asyncio.run(use())
+    wait_for(lambda: all(now <= then for now, then in zip(usage(), before)))
+
+
+def test_log_lines_and_metrics_name_the_member(open_one, caplog):
+    caplog.set_level(logging.INFO, "fairlead")
+    replica = open_one(Store)
+    replica.proxy.add()
+    assert "fairlead_" in replica.metrics()
+    replica.close()
+    assert any((record.name, record.member, record.levelname) == ("fairlead", "n1", "INFO") and
+               record.getMessage().startswith("n1: became leader") for record in caplog.records)
+
+
+def test_opening_names_what_is_wrong(open_one):
+    @dataclasses.dataclass(slots=True)
+    class Slots:
+        count: int = 0
+        add = Store.add
+
+    class Mapping(dict):
+        add = Store.add
+
+    class Counter(Store):
+        def __init__(self):
+            self.counts = collections.Counter()
+
+    for cls, options, kind, text in [
+            (Store(), {}, TypeError, "takes a class"), (object, {}, TypeError, "has no method with"),
+            (Slots, {}, TypeError, "outside of its __dict__"), (Mapping, {}, TypeError, "outside of its __dict__"),
+            (Counter, {}, TypeError, r"\['counts'\] has the type Counter"),
+            (Store, {"timeout": 0}, ValueError, "more than 0 seconds"), (Store, {"version": 0}, ValueError, "version"),
+            (Store, {"members": {"n1": "192.0.2.1:7000"}}, fairlead.OpenError, "insecure"),
+            (Store, {"members": {"n2": "127.0.0.1:7000"}}, fairlead.OpenError, "n1"),
+            (Store, {"tls": ("no.crt", "no.key", "no-ca.crt")}, fairlead.OpenError, "no.*crt")]:
+        with pytest.raises(kind, match=text):
+            open_one(cls, **options)
+    with open_one(Store) as store:
+        store.add()
+        with pytest.raises(fairlead.OpenError) as raised:
+            open_one(Store)
+        assert raised.value.code == "FL_ELOCKED"
+    with pytest.raises(fairlead.OpenError, match="Other"):
+        open_one(Store, application="Other")
+
+
+def test_a_method_that_would_run_later_cannot_be_marked():
+    async def coroutine(self):
+        pass
+
+    def generator(self):
+        yield
+
+    for function in (coroutine, generator, staticmethod(len)):
+        with pytest.raises(TypeError, match="mark an ordinary method"):
+            fairlead.write(function)

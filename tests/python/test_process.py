@@ -1,0 +1,151 @@
+"""A process that forks, gets Ctrl-C, exits or crashes while it has a replica."""
+import signal
+import subprocess
+import sys
+
+import pytest
+
+from support import PATIENCE, QUICK
+
+PORT = 24220
+HEAD = f"""
+import asyncio, os, sys, threading, time, fairlead
+ONE = "n1=127.0.0.1:{PORT}"
+NO_MAJORITY = ONE + ",n2=127.0.0.1:{PORT + 1}"
+
+class Counter:
+    def __init__(self):
+        self.count = 0
+
+    @fairlead.write
+    def add(self):
+        self.count += 1
+        return self.count
+
+    @fairlead.write
+    def spin(self):
+        print("ready", flush=True)
+        while True:
+            pass
+
+    @fairlead.write
+    def crash(self):
+        if CRASHES:
+            os._exit(9)
+
+def open_counter(members=ONE):
+    return fairlead.Replica(Counter, "data", "n1", members, **{QUICK!r})
+"""
+
+
+@pytest.fixture
+def start(tmp_path):
+    started = []
+
+    def start_script(body):
+        (tmp_path / "script.py").write_text(HEAD + body)
+        started.append(subprocess.Popen([sys.executable, "script.py"], cwd=tmp_path, text=True, stdout=subprocess.PIPE,
+                                        stderr=subprocess.PIPE))
+        return started[-1]
+
+    yield start_script
+    for process in started:
+        process.kill()
+        process.wait()
+
+
+def finish(process):
+    output, errors = process.communicate(timeout=PATIENCE)
+    return process.returncode, output, errors
+
+
+def test_a_forked_child_gets_a_clear_error_and_leaves_the_replica_alone(start):
+    status, output, errors = finish(start("""
+with open_counter() as counter:
+    counter.add()
+    if os.fork() == 0:
+        for call in (counter.add, lambda: asyncio.run(counter.add.aio())):
+            try:
+                call()
+            except fairlead.RefusedError as error:
+                print(error.code, error)
+        sys.exit(0)
+    print(os.wait()[1], counter.add())
+"""))
+    assert status == 0, errors
+    assert output.count("FL_EFORKED") == output.count("after the fork") == 2 and output.endswith("0 2\n")
+
+
+def test_a_child_can_open_a_replica_after_its_parent_has_closed_one(start):
+    status, output, errors = finish(start("""
+with open_counter() as counter:
+    asyncio.run(counter.add.aio())
+if os.fork() == 0:
+    with open_counter() as counter:
+        print(asyncio.run(counter.add.aio()))
+    sys.exit(0)
+print(os.wait()[1])
+"""))
+    assert (status, output) == (0, "2\n0\n"), errors
+
+
+@pytest.mark.parametrize("call", ["counter.add.with_timeout(None)()", "asyncio.run(counter.add.aio())"])
+def test_ctrl_c_interrupts_a_call(start, call):
+    process = start(f"""
+with open_counter(NO_MAJORITY) as counter:
+    threading.Timer(0.2, lambda: print("ready", flush=True)).start()
+    {call}
+""")
+    assert process.stdout.readline() == "ready\n"
+    process.send_signal(signal.SIGINT)
+    status, _, errors = finish(process)
+    assert status == -signal.SIGINT and errors.endswith("KeyboardInterrupt\n")
+
+
+def test_the_interpreter_exits_while_threads_call_a_replica_that_was_not_closed(start):
+    for _ in range(3):
+        status, _, errors = finish(start("""
+counter = open_counter().proxy
+def add_forever():
+    while True:
+        try:
+            counter.add()
+        except fairlead.Error:
+            time.sleep(0.001)
+for _ in range(8):
+    threading.Thread(target=add_forever, daemon=True).start()
+for _ in range(20):
+    counter.add()
+sys.exit(3)
+"""))
+        assert (status, errors) == (3, "")
+
+
+def test_the_interpreter_exits_although_a_method_never_returns(start):
+    process = start("""
+fairlead._replica.EXIT_TIMEOUT = 0.2
+with open_counter() as counter:
+    try:
+        counter.spin()
+    except KeyboardInterrupt:
+        threading.Timer(0.2, lambda: print("closing", flush=True)).start()
+""")
+    for line in ("ready\n", "closing\n"):
+        assert process.stdout.readline() == line
+        process.send_signal(signal.SIGINT)
+    status, _, errors = finish(process)
+    assert status == -signal.SIGINT and "exits although a method has not returned" in errors
+
+
+def test_a_fixed_class_applies_the_entry_that_has_crashed_the_process(start):
+    script = """
+CRASHES = {}
+with open_counter() as counter:
+    print(counter.add.with_timeout({})())
+    counter.crash()
+"""
+    runs = [finish(start(script.format(True, 2)))]
+    while runs[-1][0] == 9 and len(runs) < 8:
+        runs.append(finish(start(script.format(True, 2))))
+    assert "has stopped at entry" in runs[-1][2]
+    assert finish(start(script.format(False, PATIENCE)))[:2] == (0, "2\n")
