@@ -19,6 +19,7 @@ SCALARS = frozenset({type(None), bool, int, float, str, bytes})
 MUTABLE = (list, dict, set)
 CONTAINERS = frozenset({*MUTABLE, tuple, frozenset})
 TUPLE, SET, FROZENSET, BIG_INT, SHARED = range(1, 6)
+_idle_packers: list[Any] = []
 
 
 class _Unsupported(Exception):
@@ -62,8 +63,14 @@ def _pack_extension(value: Any) -> Any:
 
 
 def _pack(value: Any) -> bytes:
-    packer = msgpack.Packer(default=_pack_extension, strict_types=True, unicode_errors="surrogatepass")
+    """A new packer costs more than a small value, so packers are kept. Each has one user at a time."""
+    try:
+        packer = _idle_packers.pop()
+    except IndexError:
+        packer = msgpack.Packer(default=_pack_extension, strict_types=True, unicode_errors="surrogatepass")
     data: bytes = packer.pack(value)
+    if len(data) < 65536 and len(_idle_packers) < 8:  # A packer never shrinks its buffer.
+        _idle_packers.append(packer)
     return data
 
 
@@ -79,10 +86,11 @@ def _with_references(value: Any, references: dict[int, Any], is_definition: bool
 
 def encode(value: Any, name: str, names: tuple[str, ...] = (), depth_max: int = DEPTH_MAX) -> bytes:
     """Raises TypeError for a part that would not survive. The message calls the value `name`, or its items `names`."""
+    if type(value) in SCALARS:
+        return _pack([value])
     shared: dict[int, Any] = {}
     try:
-        if type(value) not in SCALARS:
-            _inspect(value, depth_max, set(), shared)
+        _inspect(value, depth_max, set(), shared)
     except _Unsupported as error:
         problem, *steps = error.args
         name = names[int(steps.pop()[1:-1])] if names else name
@@ -93,6 +101,13 @@ def encode(value: Any, name: str, names: tuple[str, ...] = (), depth_max: int = 
                   for place, (key, container) in enumerate(shared.items(), 1)}
     return _pack([_with_references(value, references),
                   *(_with_references(container, references, True) for container in shared.values())])
+
+
+def encode_call(name: str, since: int, args: tuple[object, ...], kwargs: dict[str, object]) -> bytes:
+    call = [name, since, list(args), kwargs]
+    if not kwargs and SCALARS.issuperset(map(type, args)):
+        return _pack([call])
+    return encode(call, "", ("", "", f"{name}(): args", f"{name}(): kwargs"))
 
 
 def _unpack_extension(shared: dict[int, Any], code: int, data: bytes) -> Any:

@@ -3,7 +3,8 @@
 Both formats are values of _codec.py. They are stored, so they never change.
 
     command   [the method's name, its `since`, [arguments], {keyword arguments}]
-    snapshot  [[the attributes that __init__() sets], the attributes or the result of __getstate__()]
+    snapshot  [[the attributes that __init__() sets], [those that still have that value],
+               the attributes or the result of __getstate__()]
 """
 import inspect
 import logging
@@ -36,7 +37,6 @@ class Machine:
         if not self._has_own_state and (has_hidden_state or not hasattr(self._object, "__dict__")):
             raise TypeError(f"{cls.__qualname__} keeps state outside of its __dict__. Keep all state in ordinary "
                             "attributes, or define __getstate__() and __setstate__()")
-        self._initial_names = sorted(getattr(self._object, "__dict__", ()))
         self._decode_state(self._encode_state())
 
     def _run(self, data: bytes, lowest_version: int, is_read: bool) -> bytes:
@@ -83,21 +83,27 @@ class Machine:
         return results
 
     def _encode_state(self) -> bytes:
-        # After an upgrade, the order of the attributes depends on the snapshot from which a member has started.
-        state = self._object.__getstate__() if self._has_own_state else dict(sorted(vars(self._object).items()))
-        return _codec.encode([self._initial_names, state], "", ("", "the state"), _codec.STATE_DEPTH_MAX)
+        if self._has_own_state:
+            parts = [[], [], self._object.__getstate__()]
+        else:
+            # After an upgrade, the order of the attributes depends on the snapshot from which a member has started.
+            state, initial = dict(sorted(vars(self._object).items())), vars(self._cls())
+            unchanged = [name for name in state if name in initial and state[name] == initial[name]]
+            parts = [sorted(initial), unchanged, state]
+        return _codec.encode(parts, "", ("", "", "the state"), _codec.STATE_DEPTH_MAX)
 
     def _decode_state(self, data: bytes) -> None:
         self._object = None  # Frees the old state first.
-        initial_names, state = _codec.decode(data)
+        initial_names, unchanged, state = _codec.decode(data)
         self._object = self._cls()
         if self._has_own_state:
             self._object.__setstate__(state)
             return
-        # An attribute that a newer __init__() adds keeps its initial value. One that a method has deleted stays away.
-        added = {name: value for name, value in vars(self._object).items()
-                 if name not in state and name not in initial_names}
-        self._object.__dict__ = state | added
+        # Another version may have saved it. Attributes that only this version's __init__() sets keep their initial
+        # values. Those that only the other one sets are dropped, unless a write has changed them.
+        own = vars(self._object)
+        self._object.__dict__ = {name: value for name, value in own.items() if name not in initial_names} | {
+            name: value for name, value in state.items() if name in own or name not in unchanged}
 
     def save(self) -> bytes | None:
         try:

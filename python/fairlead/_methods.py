@@ -77,7 +77,6 @@ class Call(Generic[P, R]):
         self._name = name
         self._method = method
         self._timeout_us = to_microseconds("timeout", timeout)
-        self._names = ("", "", f"{name}(): args", f"{name}(): kwargs")
         self._shapes: set[tuple[object, ...]] = set()  # Of the arguments that fit the signature.
         self.__doc__ = method.__doc__
         self.__signature__ = inspect.signature(method.function.__get__(self))
@@ -89,7 +88,7 @@ class Call(Generic[P, R]):
                 raise TypeError(f"{self._name}(): {mismatch}")
             if len(self._shapes) < 100:
                 self._shapes.add(shape)
-        return _codec.encode([self._name, self._method.since, list(args), kwargs], "", self._names)
+        return _codec.encode_call(self._name, self._method.since, args, kwargs)
 
     def __call__(self, /, *args: P.args, **kwargs: P.kwargs) -> R:
         data = self._connection.call(self._method.is_read, self._encode(args, kwargs), self._timeout_us)
@@ -98,7 +97,7 @@ class Call(Generic[P, R]):
 
     async def aio(self, /, *args: P.args, **kwargs: P.kwargs) -> R:
         """The same call for asyncio. A write whose task is canceled is applied once or never."""
-        data = await self._connection.begin(self._method.is_read, self._encode(args, kwargs), self._timeout_us)
+        data = await self._connection.call_async(self._method.is_read, self._encode(args, kwargs), self._timeout_us)
         result: R = _outcomes.deliver(data)
         return result
 

@@ -45,17 +45,17 @@ def _can_encode(value: object) -> bool:
 
 def of_exception(error: BaseException) -> bytes:
     kind = type(error)
-    _raised[kind.__module__, kind.__qualname__] = kind
-    try:
-        text = str(error)
-    except Exception:  # A wrong __str__() must not stop all members.
-        text = "<str() failed>"
-    args = _builtin_base(kind).__reduce__(error)[1]  # An OSError has its file's name only here.
-    attributes = {name: value for name, value in vars(error).items() if _can_encode([[value]])}
     lines = [f'  File "{frame.f_code.co_filename}", line {line}, in {frame.f_code.co_name}'
              for frame, line in traceback.walk_tb(error.__traceback__)][1:][-10:]
-    return b"E" + _codec.encode([kind.__module__, kind.__qualname__, text,
-                                 args if _can_encode([args]) else (text,), attributes, lines], "")
+    try:
+        _raised[kind.__module__, kind.__qualname__] = kind
+        text = str.__str__(str(error))  # __str__() may return a subclass of str.
+        args = _builtin_base(kind).__reduce__(error)[1]  # An OSError has its file's name only here.
+        attributes = {name: value for name, value in vars(error).items() if _can_encode([[value]])}
+        return b"E" + _codec.encode([kind.__module__, kind.__qualname__, text,
+                                     args if _can_encode([args]) else (text,), attributes, lines], "")
+    except Exception:  # A faulty exception must not stop all members.
+        return b"E" + _codec.encode(["", kind.__qualname__, "it has no text", (), {}, lines], "")
 
 
 def _rebuild(module: str, name: str, text: str, args: tuple[object, ...], attributes: dict[str, object]) -> Exception:
@@ -66,8 +66,9 @@ def _rebuild(module: str, name: str, text: str, args: tuple[object, ...], attrib
         error = base.__new__(kind, *args)
         base.__init__(error, *args)
         vars(error).update(attributes)
-        # SystemExit would end the caller, and RefusedError would claim that the method has not run.
-        if isinstance(error, Exception) and not isinstance(error, Error):
+        str(error)  # It fails if it needs an attribute that was left out.
+        # SystemExit would end the caller, StopIteration its loop, and RefusedError would deny that the method has run.
+        if isinstance(error, Exception) and not isinstance(error, (Error, StopIteration)):
             return error
     except Exception:
         pass
@@ -84,5 +85,6 @@ def deliver(data: bytes) -> Any:
     if letter != b"E":
         raise error_for(_native.FL_ENORESULT if letter == b"N" else _native.FL_EVERSION, value)
     error = _rebuild(*value[:5])
-    error.add_note("\n".join(["Raised in the replicated method:", *value[5]]))
+    note = "\n".join(["Raised in the replicated method:", *value[5]])
+    vars(error)["__notes__"] = [*vars(error).get("__notes__", ()), note]  # add_note() fails on a frozen dataclass.
     raise error

@@ -47,6 +47,15 @@ class _Proxy:
         raise AttributeError(f"cannot set `{name}`: only a method with @fairlead.write can change the state")
 
 
+def _list_members(members: object) -> str:
+    if isinstance(members, Mapping) and all(isinstance(address, str) for address in members.values()):
+        return ",".join(f"{name}={address}" for name, address in members.items())
+    if not isinstance(members, str):
+        raise TypeError('`members` must be like {"n1": "host1:7701", "n2": "host2:7701"}, or like '
+                        '"n1=host1:7701,n2=host2:7701"')
+    return members
+
+
 def _source_id(cls: type) -> int:
     """Changes with the class's file, so that a fixed class retries an entry that has crashed the process."""
     try:
@@ -78,8 +87,10 @@ class Replica(Generic[T]):
         self._log = _MemberLog(logging.getLogger("fairlead"), {"member": name})
         machine = Machine(cls, self._log)
         version = max(check_version("version", version), *(method.since for method in machine.methods.values()))
-        if not isinstance(members, str):
-            members = ",".join(f"{member}={address}" for member, address in members.items())
+        members = _list_members(members)
+        for option, text in {"name": name, "admin": admin, "listen": listen, "application": application}.items():
+            if not isinstance(text, str | None):
+                raise TypeError(f"`{option}` must be a str, not {text!r}")
         Path(directory).parent.mkdir(parents=True, exist_ok=True)
         self._lines, _ = _native.create_inbox(False)
         self._machine = machine

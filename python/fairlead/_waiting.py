@@ -90,7 +90,7 @@ class Connection:
             raise error_for(code)
         return result
 
-    def begin(self, is_read: bool, data: bytes, timeout_us: int) -> asyncio.Future[bytes]:
+    async def call_async(self, is_read: bool, data: bytes, timeout_us: int) -> bytes:
         loop = asyncio.get_running_loop()
         calls = _loops.get(loop) or _loops.setdefault(loop, _LoopCalls(loop))
         number = next(calls.ids)
@@ -101,4 +101,7 @@ class Connection:
         if not calls.is_watched:
             calls.is_watched = True
             loop.call_later(GRACE, calls.watch)
-        return future
+        try:
+            return await future
+        finally:  # The future of a canceled call would keep its loop alive.
+            calls.open.pop(number, None)

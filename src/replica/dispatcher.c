@@ -150,6 +150,7 @@ static void run_batch(struct fl__dispatcher *dispatcher, void *owner)
     fl__dispatcher_unlock(dispatcher);
     const char *failure = dispatcher->sessions.failure;
     uint32_t place = 0;
+    dispatcher->sessions.members = task->members;
     for (; place < batch->count && !failure[0]; place++) {
         const struct fl_entry *entry = &batch->entries[place];
         fl__sessions_apply(&dispatcher->sessions, &dispatcher->application, entry,
@@ -251,10 +252,13 @@ static void on_batch(void *state, struct fl_batch *batch)
         (dispatcher->batch_count > 0 && batch_at(dispatcher, 0)->is_unreadable) || !is_readable(batch);
     fl_assert(dispatcher->batch_count < FL_BATCHES_MAX);
     struct fl__batch_task *task = batch_at(dispatcher, dispatcher->batch_count++);
+    struct fl__member_ids members = {0};
+    members.count = fl__batch_members_before(batch, members.ids);
     batch->owner = dispatcher;
     fl__dispatcher_lock(dispatcher);
     *task = (struct fl__batch_task){.task = {.owner = task, .run = run_batch},
                                     .batch = batch,
+                                    .members = members,
                                     .is_unreadable = is_unreadable,
                                     .is_done = is_unreadable};
     if (is_unreadable) {

@@ -31,6 +31,7 @@ struct fl__transfer; /* A snapshot on its way between the node and the applicati
 struct fl__batch_task {
     struct fl__applier_task task;
     struct fl_batch *batch;
+    struct fl__member_ids members; /* The configuration before it. */
     bool is_unreadable; /* It or the one before has an entry of an unknown format: it is not applied. */
     bool is_done;
     uint32_t applied_count;

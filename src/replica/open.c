@@ -19,8 +19,8 @@ static const char *find_phrase(enum fl_phrase which)
     if (which == FL_PHRASE_JOIN || which == FL_PHRASE_REPLACE)
         return "start this member with an empty directory";
     if (which == FL_PHRASE_GIVE_ADDRESSES)
-        return "give each the addresses of all, in options.members:";
-    return which == FL_PHRASE_MEMBER_LIST || which == FL_PHRASE_ADDRESS_HINTS ? "options.members" : NULL;
+        return "give each the addresses of all, in the option members:";
+    return which == FL_PHRASE_MEMBER_LIST || which == FL_PHRASE_ADDRESS_HINTS ? "the option members" : NULL;
 }
 
 /* The node may open long after fl_replica_open() has returned. */

@@ -97,11 +97,14 @@ static void register_session(struct fl__sessions *sessions, const struct fl_entr
         .member = entry->origin, .id = entry->index, .nonce = head->nonce, .version = head->version};
 }
 
-static uint32_t lowest_version(const struct fl__sessions *sessions)
+static uint32_t lowest_version(const struct fl__sessions *sessions, fl_id origin)
 {
-    uint32_t lowest = UINT32_MAX;
-    for (uint32_t k = 0; k < sessions->count; k++)
-        lowest = sessions->list[k].version < lowest ? sessions->list[k].version : lowest;
+    uint32_t lowest = fl__sessions_find(sessions, origin)->version;
+    for (uint32_t k = 0; k < sessions->members.count; k++) {
+        const struct fl__session *session = fl__sessions_find(sessions, sessions->members.ids[k]);
+        if (session && session->version < lowest)
+            lowest = session->version;
+    }
     return lowest;
 }
 
@@ -115,7 +118,7 @@ static struct fl__buffer apply_commands(struct fl__sessions *sessions,
         .command = {.time_us = entry->time_us,
                     .wall_us = entry->wall_us,
                     .index = entry->index,
-                    .lowest_version = lowest_version(sessions)},
+                    .lowest_version = lowest_version(sessions, entry->origin)},
         .results = {.size_max = results_max}};
     fl__pack_run(&pack, application, application->state, false);
     if (pack.failure[0])

@@ -30,11 +30,19 @@ struct fl__session {
     struct fl__pack_record records[FL__PACK_WINDOW]; /* By the pack's number, modulo the window. */
 };
 
+struct fl__member_ids {
+    uint32_t count;
+    fl_id ids[FL_MEMBERS_MAX];
+};
+
 /* All zero: the table is empty. */
 struct fl__sessions {
     fl_index applied; /* The last entry. */
     uint32_t count;
     struct fl__session list[FL__SESSIONS_MAX]; /* The oldest first. */
+    /* The configuration at the next entry, which the caller sets. The table can also have sessions of others:
+     * of the cluster that a backup came from, or from a registration that followed a removal. */
+    struct fl__member_ids members;
     /* Why the last entry has failed; empty: it has not. The table and the application's state then hold a
      * part of that entry, and must not be used until they are loaded again. */
     char failure[FL__PACK_FAILURE_SIZE];

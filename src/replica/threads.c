@@ -159,10 +159,28 @@ static void on_waits(void *state)
     set_phase(state, FL__REPLICA_OPEN);
 }
 
+/* This happens when TLS is turned on for existing data, because a new CA comes with a new cluster id. */
+static void check_certificate(const struct fl_replica *replica, const struct fl_node *node)
+{
+    struct fl_node_status status;
+    char id[2 * sizeof status.cluster_id + 1];
+    if (!replica->options.tls || fl_node_accepts_cluster(node, replica->cluster_id))
+        return;
+    fl_node_status(node, &status);
+    for (size_t k = 0; k < sizeof status.cluster_id; k++)
+        (void)snprintf(id + 2 * k, 3, "%02x", status.cluster_id[k]);
+    fl__say(
+        &replica->dispatcher.log, FL_LOG_ERROR,
+        "has a certificate for another cluster than its directory, so the members will refuse it. Make the "
+        "certificates of all members with `fairlead tls init --cluster-id %s`",
+        id);
+}
+
 static int on_opened(void *state, struct fl_node *node, struct fl_error_report *report)
 {
     struct fl_replica *replica = state;
-    (void)node, (void)report;
+    (void)report;
+    check_certificate(replica, node);
     fl__replica_crash_file_open(&replica->crashes, replica->node_options.directory);
     return FL_OK;
 }

@@ -2,11 +2,13 @@
 import asyncio
 import collections
 import dataclasses
+import enum
 import gc
 import inspect
 import json
 import logging
 import os
+import re
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -14,8 +16,8 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 import fairlead
-from fairlead import _machine, _outcomes
-from support import PATIENCE, take_snapshot, wait_for
+from fairlead import _machine, _outcomes, _waiting
+from support import PATIENCE, program, take_snapshot, wait_for
 
 PORT = 24210
 ADMIN = "127.0.0.1:24211"
@@ -68,6 +70,23 @@ class Overdrawn(ValueError):
         self.missing = missing
 
 
+class Color(enum.StrEnum):
+    RED = "red"
+
+
+@dataclasses.dataclass(frozen=True)
+class Frozen(Exception):
+    size: int
+
+
+class WithEnum(Exception):
+    def __init__(self):
+        self.color = Color.RED
+
+    def __str__(self):
+        return self.color
+
+
 def test_threads_and_tasks_each_get_their_own_result(open_one):
     store = open_one(Store).proxy
 
@@ -95,7 +114,7 @@ def test_python_is_entered_once_for_each_pack(open_one, monkeypatch):
 
 @pytest.mark.parametrize("error", [
     KeyError((1, "a")), Overdrawn("alice", missing=3), FileNotFoundError(2, "No such file", "name"),
-    json.JSONDecodeError("bad", "text", 1), UnicodeDecodeError("utf-8", b"\xff", 0, 1, "bad"), StopIteration(1)])
+    json.JSONDecodeError("bad", "text", 1), UnicodeDecodeError("utf-8", b"\xff", 0, 1, "bad"), Frozen(1)])
 def test_an_exception_is_the_result_and_the_changes_before_it_stay(open_one, error):
     store = open_one(Store).proxy
     expected = (type(error), error.args, str(error), vars(error).copy())
@@ -117,7 +136,8 @@ def test_an_exception_that_a_snapshot_brings_is_found_by_its_name():
 
 @pytest.mark.parametrize("error, kind", [
     (SystemExit(3), fairlead.MethodError), (fairlead.RefusedError("inner"), fairlead.MethodError),
-    (ExceptionGroup("two", [ValueError(), KeyError()]), fairlead.MethodError), (ValueError(object()), ValueError)])
+    (ExceptionGroup("two", [ValueError(), KeyError()]), fairlead.MethodError), (ValueError(object()), ValueError),
+    (StopIteration(1), fairlead.MethodError), (WithEnum(), fairlead.MethodError)])
 def test_an_exception_that_would_mislead_or_cannot_be_copied_keeps_its_text(open_one, error, kind):
     with pytest.raises(kind) as raised:
         open_one(Store).proxy.run(raising(error))
@@ -225,7 +245,8 @@ def test_a_proxy_shows_the_signature_and_the_text_of_a_method(open_one):
     assert (str(inspect.signature(add)), add.__doc__) == ("(amount=1)", "Returns the new count.")
 
 
-def test_without_a_majority_calls_are_refused_at_their_time_out(open_one):
+def test_without_a_majority_calls_are_refused_at_their_time_out(open_one, monkeypatch):
+    monkeypatch.setattr(_waiting, "GRACE", PATIENCE)  # On a busy machine, the replica may answer late.
     store = open_one(Store, f"n1=127.0.0.1:{PORT},n2=127.0.0.1:24212", timeout=0.1).proxy
     for call in (store.add, lambda: store["a"], lambda: asyncio.run(store.add.aio())):
         with pytest.raises(fairlead.RefusedError, match="did not reach a majority"):
@@ -271,6 +292,12 @@ def test_closing_ends_open_calls_and_frees_threads_and_descriptors(open_one):
             await asyncio.sleep(0)
         with pytest.raises(fairlead.RefusedError, match="has stopped"):
             await call
+        with open_one(Store, f"n1=127.0.0.1:{PORT},n2=127.0.0.1:24212") as store:  # Its loop never gets the outcome.
+            await asyncio.to_thread(abandon, store)
+
+    def abandon(store):
+        with pytest.raises(TimeoutError):
+            asyncio.run(asyncio.wait_for(store.add.aio(), 0.01))
 
     asyncio.run(use())  # libuv keeps threads and descriptors for the process.
     before = usage()
@@ -306,6 +333,8 @@ def test_opening_names_what_is_wrong(open_one):
             (Store(), {}, TypeError, "takes a class"), (object, {}, TypeError, "has no method with"),
             (Slots, {}, TypeError, "outside of its __dict__"), (Mapping, {}, TypeError, "outside of its __dict__"),
             (Counter, {}, TypeError, r"\['counts'\] has the type Counter"),
+            (Store, {"admin": 7801}, TypeError, "`admin` must be a str"),
+            (Store, {"members": {"n1": ("127.0.0.1", 7000)}}, TypeError, "`members` must be"),
             (Store, {"timeout": 0}, ValueError, "more than 0 seconds"), (Store, {"version": 0}, ValueError, "version"),
             (Store, {"members": {"n1": "192.0.2.1:7000"}}, fairlead.OpenError, "insecure"),
             (Store, {"members": {"n2": "127.0.0.1:7000"}}, fairlead.OpenError, "n1"),
@@ -319,6 +348,19 @@ def test_opening_names_what_is_wrong(open_one):
         assert raised.value.code == "FL_ELOCKED"
     with pytest.raises(fairlead.OpenError, match="Other"):
         open_one(Store, application="Other")
+
+
+def test_a_certificate_for_another_cluster_is_reported_with_the_id_that_it_needs(open_one, tmp_path, caplog):
+    def open_with_tls(*words):
+        keys = tmp_path / f"keys{len(words)}"
+        program("tls", "init", "n1", "--dir", keys, *words)
+        open_one(Store, tls=fairlead.TLS(keys / "n1.crt", keys / "n1.key", keys / "ca.crt")).close()
+        return re.findall(r"tls init --cluster-id (\w+)", caplog.text)
+
+    with open_one(Store) as store:
+        store.add()
+    ids = open_with_tls()
+    assert len(ids) == 1 and open_with_tls("--cluster-id", ids[0]) == ids
 
 
 def test_a_method_that_would_run_later_cannot_be_marked():

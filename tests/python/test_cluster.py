@@ -116,6 +116,26 @@ def test_a_rolling_upgrade_adds_a_method_that_is_refused_until_all_members_have_
     assert (entries.count("early"), entries.count("late")) == (0, 2)
 
 
+def test_a_rollback_before_the_first_new_call_leaves_equal_states(cluster):
+    cluster.start_all()
+    for cls in ("Upgraded", "Ledger"):
+        cluster.start(1, cls)
+        cluster[1].ok("append", cls)
+        take_snapshot(cluster.admin(1))
+    take_snapshot(cluster.admin(1))
+    assert not any(member.says("differ") for member in cluster.values())
+
+
+def test_the_members_of_a_backup_do_not_hold_back_the_version_of_the_restored_cluster(cluster):
+    cluster.start_all()
+    program("backup", "save", cluster.directory / "backup", "--node", cluster.admin(1))
+    cluster.close()
+    shutil.rmtree(cluster.directory / "n1")
+    program("backup", "restore", cluster.directory / "backup", "--dir", cluster.directory / "n1", "--name", "n1")
+    cluster.start(1, "Upgraded")
+    assert cluster[1].ok("append_twice", "late") == ((5, "late"), "new")
+
+
 def stopped_at(member):
     return wait_for(lambda: re.findall(r"has stopped at entry (\d+): (.*?)\. It votes", member.log.read_text()))[-1]
 
@@ -155,6 +175,7 @@ def test_an_entry_for_which_no_member_has_memory_can_be_skipped(cluster):
     with ThreadPoolExecutor() as pool:
         call = pool.submit(cluster[2].call, "append_with_memory", "too large", ".")
         entries = {stopped_at(member)[0] for member in cluster.values()}
+        assert len(entries) == 1
         program("skip", entries.pop(), "--yes", "--node", cluster.admin(1))
         assert call.result()[0] == "RefusedError"
     assert [cluster[n].ok("count") for n in (1, 2, 3)] == [3, 3, 3]
@@ -189,6 +210,8 @@ def test_members_talk_over_tls(cluster):
     for n in (1, 2, 3):
         cluster.start(n, tls=tuple(str(keys / name) for name in (f"n{n}.crt", f"n{n}.key", "ca.crt")))
     assert cluster[1].ok("append", "secret") == (1, "secret")
+    cluster.start(3)  # Without TLS.
+    assert cluster[3].call("count", timeout=1)[0] == "RefusedError"
     assert cluster[2].ok("count") == 1
     assert "leader" not in program("status", "--node", cluster.admin(1), "--timeout", "1", check=False)
     assert "leader" in program("status", "--node", cluster.admin(1), "--tls-ca", keys / "ca.crt",

@@ -68,9 +68,10 @@ def test_one_process_runs_the_job_and_tokens_rise_through_a_pause_and_a_kill(sta
     holder = wait_for(runs)[-1][0]
     assert_operable(holder)
     for how in (signal.SIGSTOP, signal.SIGKILL):
-        count = len(runs())
-        holder = wait_for(lambda: runs()[count:])[-1][0]  # Right after a job, so that the database is not locked.
-        members[holder].send_signal(how)
+        with contextlib.closing(sqlite3.connect(tmp_path / "jobs.sqlite", timeout=PATIENCE)) as database:
+            database.execute("BEGIN EXCLUSIVE")  # The holder must not be paused while it locks the database.
+            holder, count = database.execute("SELECT member, max(rowid) FROM runs").fetchone()
+            members[holder].send_signal(how)
         wait_for(lambda: any(member != holder for member, _ in runs()[count:][-1:]))
         members[holder].send_signal(signal.SIGCONT)
     tokens = [token for _, token in runs()]

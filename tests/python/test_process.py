@@ -9,7 +9,8 @@ from support import PATIENCE, QUICK
 
 PORT = 24220
 HEAD = f"""
-import asyncio, os, sys, threading, time, fairlead
+import asyncio, os, signal, sys, threading, time, fairlead
+signal.signal(signal.SIGINT, signal.default_int_handler)  # The test may have inherited it as ignored.
 ONE = "n1=127.0.0.1:{PORT}"
 NO_MAJORITY = ONE + ",n2=127.0.0.1:{PORT + 1}"
 
@@ -141,11 +142,15 @@ def test_a_fixed_class_applies_the_entry_that_has_crashed_the_process(start):
     script = """
 CRASHES = {}
 with open_counter() as counter:
-    print(counter.add.with_timeout({})())
+    print(counter.add())
     counter.crash()
 """
-    runs = [finish(start(script.format(True, 2)))]
-    while runs[-1][0] == 9 and len(runs) < 8:
-        runs.append(finish(start(script.format(True, 2))))
-    assert "has stopped at entry" in runs[-1][2]
-    assert finish(start(script.format(False, PATIENCE)))[:2] == (0, "2\n")
+    for _ in range(8):
+        process = start(script.format(True))
+        if any("has stopped at entry" in line for line in process.stderr):
+            break
+        assert process.wait() == 9
+    assert process.poll() is None
+    process.kill()
+    process.wait()
+    assert finish(start(script.format(False)))[:2] == (0, "2\n")

@@ -328,8 +328,8 @@ int fl__admin_port_open(struct fl__admin_port **out, const struct fl__admin_port
             report, FL_EINVAL,
             "the admin port %s is open to others, and no certificate is demanded\n"
             "  why    any host that reaches this port could copy the data, and remove members\n"
-            "  do     call fl_replica_use_tls(), or give a node an engine of fl_tls_create() as its option "
-            "network; or use a loopback address",
+            "  do     use TLS, or a loopback address. In C, fl_replica_use_tls() turns TLS on, or an engine of "
+            "fl_tls_create() as a node's option network",
             options->address);
     struct fl__admin_port *port = calloc(1, sizeof *port);
     if (!port)

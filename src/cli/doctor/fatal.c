@@ -12,6 +12,7 @@
 #include <string.h>
 
 #define TEXT_COLUMNS 120
+#define NEWER_PROGRAM "if a newer version of your program can apply the entry, start that, and skip nothing"
 #define MORE_MEMORY "restart the stopped nodes with more memory (ulimit, cgroup)"
 
 static void add_name(char list[FL__NAMES_SIZE], const struct fl__view *view)
@@ -88,6 +89,14 @@ void fl__fatal_entry_describe(struct fl__survey *survey, const struct fl__asker 
     }
 }
 
+static bool is_embedded(const struct fl__survey *survey)
+{
+    for (unsigned i = 0; i < survey->count; i++)
+        if (survey->views[i].is_embedded)
+            return true;
+    return false;
+}
+
 void fl__fatal_entry_print(const struct fl__survey *survey, const char *program, const char *options,
                            FILE *out)
 {
@@ -110,6 +119,8 @@ void fl__fatal_entry_print(const struct fl__survey *survey, const char *program,
         fprintf(out, "  to try it again, use %s skip %" PRIu64 " --retry%s\n", program, index, options);
         return;
     }
+    if (is_embedded(survey))
+        fprintf(out, "  " NEWER_PROGRAM "\n");
     fprintf(out, "  to get past it, use %s skip %" PRIu64 "%s\n", program, index, options);
     fprintf(out, "  if the nodes were only killed or lacked memory, use %s skip %" PRIu64 " --retry%s\n",
             program, index, options);
@@ -146,6 +157,8 @@ void fl__fatal_entry_examine(const struct fl__exam *exam, struct fl__findings *o
         return;
     }
     fl__finding_say(out, "do", "%s skip %" PRIu64 "%s", exam->program, index, exam->options);
+    if (is_embedded(&exam->survey))
+        fl__finding_say(out, "", NEWER_PROGRAM);
     fl__finding_say(out, "", "or, if the nodes were killed or lacked memory: %s skip %" PRIu64 " --retry%s",
                     exam->program, index, exam->options);
 }

@@ -232,6 +232,8 @@ static void find_different_states(const struct fl__exam *exam, struct fl__findin
                 "write these keys again, with the right values, or delete them: then all nodes agree");
         fl__finding_say(out, "", "then let the nodes compare again: %s snapshot%s", exam->program,
                         exam->options);
+        if (is_embedded && !difference->is_in_log)
+            fl__finding_say(out, "", "check that your program's writes use no clock and no random numbers");
         fl__finding_say(out, "", "check the memory of the machine whose node is wrong");
     }
 }

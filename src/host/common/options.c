@@ -210,8 +210,8 @@ int fl__options_check_peer_port(const struct fl_node_options *options, struct fl
             report, FL_EINVAL,
             "the peer port %s is open to others, and nothing is encrypted\n"
             "  why    any host that reaches this port can read and change everything\n"
-            "  do     call fl_replica_use_tls(), or give a node an engine of fl_tls_create() as its option "
-            "network; or use a loopback address; or set the option insecure, on a network that you trust",
+            "  do     use TLS, or a loopback address; or set the option insecure, on a network that you trust. "
+            "In C, fl_replica_use_tls() turns TLS on, or an engine of fl_tls_create() as a node's option network",
             options->listen);
     return FL_OK;
 }

@@ -293,15 +293,24 @@ struct fl_io_buffer fl__batch_command(const struct fl_batch *shown, uint32_t pla
     return command;
 }
 
-uint32_t fl__batch_members(const struct fl_batch *shown, fl_id out[FL_MEMBERS_MAX])
+static uint32_t list_members(const struct fl__entry *entry, fl_id out[FL_MEMBERS_MAX])
 {
-    const struct fl__entry *entry = ((const struct fl__open_batch *)shown)->held[shown->count - 1];
     struct fl__roster roster;
-    if (entry->kind != FL_ENTRY_CONFIGURATION || fl__roster_from_entry(entry, &roster) != FL_OK)
+    if (!entry || entry->kind != FL_ENTRY_CONFIGURATION || fl__roster_from_entry(entry, &roster) != FL_OK)
         return 0;
     for (uint32_t k = 0; k < roster.count; k++)
         out[k] = roster.members[k].id;
     return roster.count;
+}
+
+uint32_t fl__batch_members(const struct fl_batch *shown, fl_id out[FL_MEMBERS_MAX])
+{
+    return list_members(((const struct fl__open_batch *)shown)->held[shown->count - 1], out);
+}
+
+uint32_t fl__batch_members_before(const struct fl_batch *shown, fl_id out[FL_MEMBERS_MAX])
+{
+    return list_members(((const struct fl__open_batch *)shown)->node->snapshots.configuration, out);
 }
 
 void fl__batch_detach(struct fl_node *node)

@@ -11,6 +11,9 @@ void fl__batch_detach(struct fl_node *node);     /* The node closes. Open batche
  * node stops at that entry, and has the state loaded again before it goes on. */
 void fl__batch_abandon(struct fl_batch *batch, uint32_t place, const char *why);
 
+/* Within apply_batch(): the members of the last configuration before the batch, and their number. */
+uint32_t fl__batch_members_before(const struct fl_batch *batch, fl_id out[FL_MEMBERS_MAX]);
+
 /* What a batch does not show, for src/replica. Any thread may call these two while the batch is open. */
 
 /* The command of entries[place], also if it is skipped. `data` is NULL if the entry holds no command. */
