@@ -35,9 +35,24 @@ static void add_results(struct fl_pack *pack, PyObject *results)
     }
 }
 
+/* Python's state of the replica's thread. It is kept, because making it costs more than a small pack. */
+static _Thread_local PyThreadState *kept_thread;
+
+static void end_thread(void *machine)
+{
+    (void)machine;
+    if (!kept_thread)
+        return;
+    PyEval_RestoreThread(kept_thread);
+    PyGILState_Release(PyGILState_UNLOCKED);
+}
+
 static void run_pack(PyObject *machine, struct fl_pack *pack, const char *method)
 {
-    const PyGILState_STATE lock = PyGILState_Ensure();
+    if (kept_thread)
+        PyEval_RestoreThread(kept_thread);
+    else
+        (void)PyGILState_Ensure();
     PyObject *commands = PyList_New(0), *results = NULL;
     struct fl_command last = {0};
     bool is_complete = commands != NULL;
@@ -51,7 +66,7 @@ static void run_pack(PyObject *machine, struct fl_pack *pack, const char *method
     add_results(pack, results);
     Py_XDECREF(results);
     Py_XDECREF(commands);
-    PyGILState_Release(lock);
+    kept_thread = PyEval_SaveThread();
 }
 
 static void apply_pack(void *machine, struct fl_pack *pack)
@@ -117,5 +132,6 @@ struct fl_application fl__python_application(PyObject *machine)
                                    .query_pack = query_pack,
                                    .save = save,
                                    .load = load,
+                                   .end_thread = end_thread,
                                    .is_canonical = true};
 }

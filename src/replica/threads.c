@@ -128,6 +128,7 @@ static void set_phase(struct fl_replica *replica, enum fl__replica_phase phase)
 static void *run_applier(void *context)
 {
     struct fl_replica *replica = context;
+    const struct fl_application *application = &replica->dispatcher.application;
     pthread_mutex_lock(&replica->lock);
     for (;;) {
         if (fl__dispatcher_work(&replica->dispatcher))
@@ -137,6 +138,8 @@ static void *run_applier(void *context)
         on_wait(&replica->driver, FL__APPLIER, replica->dispatcher.outbox.deadline);
     }
     pthread_mutex_unlock(&replica->lock);
+    if (application->end_thread)
+        application->end_thread(application->state);
     set_phase(replica, FL__REPLICA_DRAINED);
     return NULL;
 }
