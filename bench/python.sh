@@ -5,7 +5,7 @@
 # BENCH_LOADS ("threads1 threads16 tasks1000"), BENCH_PEERS (the keys of SETTINGS), BENCH_SECONDS (2), BENCH_ROUNDS (5).
 : "${BENCH_SECONDS:=2}" "${BENCH_ROUNDS:=5}"
 . "$(dirname "$0")/common.sh"
-peers=${BENCH_PEERS-default unbatched ticks200us ticks1ms ticks5ms}
+peers=${BENCH_PEERS-default unbatched ticks50us ticks200us ticks1ms}
 export PYTHONPATH="$tree/python"
 /usr/bin/python3 -c 'import fairlead, pysyncobj' || fail "run tools/install-packages bench, and then make"
 

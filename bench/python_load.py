@@ -20,9 +20,9 @@ WARM_UP = 0.5  # Seconds.
 SETTINGS: dict[str, dict[str, object]] = {
     "default": {},
     "unbatched": {"appendEntriesUseBatch": False},
+    "ticks50us": {"autoTickPeriod": 0.00005, "appendEntriesPeriod": 0.00005},
     "ticks1ms": {"autoTickPeriod": 0.001, "appendEntriesPeriod": 0.001},
     "ticks200us": {"autoTickPeriod": 0.0002, "appendEntriesPeriod": 0.0002},
-    "ticks5ms": {"autoTickPeriod": 0.001, "appendEntriesPeriod": 0.005},
 }
 Write = Callable[[int], int]
 AsyncWrite = Callable[[int], Awaitable[int]]
