@@ -7,7 +7,6 @@ These extension types add what MessagePack lacks. The format is stored, so it ne
     4 int beyond 64 bits          two's complement, big-endian
     5 shared container            an array: its place in the outer array, and 0 (list), 1 (dict) or 2 (set)
 """
-from functools import partial
 from typing import Any
 
 import msgpack
@@ -19,6 +18,7 @@ SCALARS = frozenset({type(None), bool, int, float, str, bytes})
 MUTABLE = (list, dict, set)
 CONTAINERS = frozenset({*MUTABLE, tuple, frozenset})
 TUPLE, SET, FROZENSET, BIG_INT, SHARED = range(1, 6)
+ERRORS = "surrogatepass"  # A str may hold half of a surrogate pair.
 _idle_packers: list[Any] = []
 
 
@@ -67,7 +67,7 @@ def _pack(value: Any) -> bytes:
     try:
         packer = _idle_packers.pop()
     except IndexError:
-        packer = msgpack.Packer(default=_pack_extension, strict_types=True, unicode_errors="surrogatepass")
+        packer = msgpack.Packer(default=_pack_extension, strict_types=True, unicode_errors=ERRORS)
     data: bytes = packer.pack(value)
     if len(data) < 65536 and len(_idle_packers) < 8:  # A packer never shrinks its buffer.
         _idle_packers.append(packer)
@@ -110,23 +110,21 @@ def encode_call(name: str, since: int, args: tuple[object, ...], kwargs: dict[st
     return encode(call, "", ("", "", f"{name}(): args", f"{name}(): kwargs"))
 
 
-def _unpack_extension(shared: dict[int, Any], code: int, data: bytes) -> Any:
-    if code == BIG_INT:
-        return int.from_bytes(data, "big", signed=True)
-    items = _unpack(data, shared)
-    if code == SHARED:
-        return shared.setdefault(items[0], MUTABLE[items[1]]())
-    return {TUPLE: tuple, SET: set, FROZENSET: frozenset}[code](items)
+class _Shared(dict[int, Any]):
+    """The shared containers of one value, by their places."""
 
-
-def _unpack(data: bytes, shared: dict[int, Any]) -> Any:
-    return msgpack.unpackb(data, ext_hook=partial(_unpack_extension, shared), strict_map_key=False,
-                           unicode_errors="surrogatepass")
+    def unpack_extension(self, code: int, data: bytes) -> Any:
+        if code == BIG_INT:
+            return int.from_bytes(data, "big", signed=True)
+        items = msgpack.unpackb(data, ext_hook=self.unpack_extension, strict_map_key=False, unicode_errors=ERRORS)
+        if code == SHARED:
+            return self.setdefault(items[0], MUTABLE[items[1]]())
+        return {TUPLE: tuple, SET: set, FROZENSET: frozenset}[code](items)
 
 
 def decode(data: bytes) -> Any:
-    shared: dict[int, Any] = {}
-    parts = _unpack(data, shared)
+    shared = _Shared()
+    parts = msgpack.unpackb(data, ext_hook=shared.unpack_extension, strict_map_key=False, unicode_errors=ERRORS)
     for place, container in shared.items():
         (container.extend if type(container) is list else container.update)(parts[place])
     return parts[0]

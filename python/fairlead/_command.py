@@ -1,6 +1,5 @@
 """The clocks and random numbers that all members share."""
 from contextvars import ContextVar
-from functools import cached_property
 from random import Random
 
 
@@ -16,12 +15,14 @@ class Command:
         self.time = time  # Seconds since 1970, UTC.
         self.index = index  # Of the log entry. Several writes may share one.
         self.lowest_version = lowest_version  # With which the members have last started.
-        self.seed = seed
+        self._seed = seed
+        self._random: Random | None = None
 
-    @cached_property
+    @property
     def random(self) -> Random:
         """A generator for this write alone."""
-        return Random(self.seed)
+        self._random = self._random or Random(self._seed)
+        return self._random
 
     def __enter__(self) -> "Command":
         self._token = current.set(self)

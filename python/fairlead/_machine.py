@@ -59,17 +59,16 @@ class Machine:
 
     def apply(self, pack: Pack, entry: Entry) -> list[bytes] | str:
         """Returns the results, or why this member must stop at the entry."""
-        monotonic, time, index, lowest_version = entry[0] / 1e6, entry[1] / 1e6, entry[2], entry[3]
+        command = _command.Command(entry[0] / 1e6, entry[1] / 1e6, entry[2], entry[3])
         results = []
         self.thread = threading.get_ident()
         try:
-            for data, seed in pack:
-                _command.current.set(_command.Command(monotonic, time, index, lowest_version, seed))
-                results.append(self._run(data, lowest_version, False))
+            with command:
+                for data, seed in pack:
+                    command._seed, command._random = seed, None
+                    results.append(self._run(data, entry[3], False))
         except _CannotApply as error:
             return str(error)
-        finally:
-            _command.current.set(None)
         return results
 
     def query(self, pack: Pack, entry: Entry) -> list[bytes]:
