@@ -97,7 +97,7 @@ struct fl_application {
      * application that can fail locally, or for which each call is costly, as in another language. */
     void (*apply_pack)(void *state, struct fl_pack *pack);
     void (*query_pack)(void *state, struct fl_pack *pack);
-    /* The last call on the callbacks' thread, when the replica stops: to detach it from a language's runtime. */
+    /* The last call on the callbacks' thread, at the stop: to detach it from a language's runtime. */
     void (*end_thread)(void *state);
     void *reserved[5];
 };

@@ -1,11 +1,12 @@
 /* crash_file.c - keeps the node's crash record in a file: see crash_file.h. */
 #include "replica/crash_file.h"
 
+#include "base/program_id.h"
+
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 static int open_file(const char *directory, int flags)
@@ -14,18 +15,6 @@ static int open_file(const char *directory, int flags)
     if ((size_t)snprintf(path, sizeof path, "%s/crashes", directory) >= sizeof path)
         return -1;
     return open(path, flags | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
-}
-
-/* The version's number is not enough: a fix may come without a new one. */
-uint64_t fl__program_id(void)
-{
-    struct stat program = {0};
-    uint64_t id = 0;
-    (void)stat("/proc/self/exe", &program);
-    for (const char *at = FL_VERSION_STRING; *at != '\0'; at++)
-        id = id * 131 + (uint8_t)*at;
-    return (id * 0x9e3779b97f4a7c15u + (uint64_t)program.st_size) * 0x9e3779b97f4a7c15u +
-           (uint64_t)program.st_mtime;
 }
 
 void fl__replica_crash_file_read(struct fl__crash_file *crashes, struct fl_node_options *options)

@@ -13,9 +13,6 @@ struct fl__crash_file {
     int file; /* -1: it is closed. Then, or after a failed write, deaths are not counted. */
 };
 
-/* Differs between builds of the program, and between versions of the library: see options.program_id. */
-uint64_t fl__program_id(void);
-
 /* The node is about to open: reads the file, if it exists, and sets the options. */
 void fl__replica_crash_file_read(struct fl__crash_file *crashes, struct fl_node_options *options);
 /* The node has locked the directory. */

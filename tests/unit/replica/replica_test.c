@@ -36,7 +36,7 @@ struct member {
     struct fl_application application;
     char name[8], directory[160];
     atomic_bool is_blocked, is_save_blocked, is_wrong, fails;
-    atomic_int saves, loads, nested, packs, lowest_version;
+    atomic_int saves, loads, nested, packs, lowest_version, thread_ends;
     uint64_t salt; /* Of the checksum. */
 };
 
@@ -645,6 +645,12 @@ TEST(test_states_of_different_versions_are_not_compared)
     end();
 }
 
+static void end_thread(void *state)
+{
+    struct member *member = ((struct counter *)state)->member;
+    member->thread_ends += fl_replica_read(member->replica, "", 0, 0, NULL) == FL_EDEADLOCK;
+}
+
 static void begin_with_packs(const char *list)
 {
     begin(list);
@@ -654,6 +660,7 @@ static void begin_with_packs(const char *list)
         application->query = NULL;
         application->apply_pack = apply_pack;
         application->query_pack = query_pack;
+        application->end_thread = end_thread;
     }
 }
 
@@ -669,6 +676,7 @@ TEST(test_commands_that_wait_together_reach_apply_pack_in_one_call)
     assert_int_equal(read_from(0), 100);
     assert_int_equal(members[0].packs, 1);
     end();
+    assert_int_equal(members[0].thread_ends, 1);
 }
 
 static void on_read_link(void *context, int outcome, const void *result, size_t size)
