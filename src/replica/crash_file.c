@@ -1,7 +1,7 @@
 /* crash_file.c - keeps the node's crash record in a file: see crash_file.h. */
 #include "replica/crash_file.h"
 
-#include "base/program_id.h"
+#include "io/program_id.h"
 
 #include <fcntl.h>
 #include <limits.h>

@@ -6,9 +6,9 @@
  * the mapping's place: this process then counts no deaths. */
 #include "cli/serve/crash_file.h"
 
-#include "base/program_id.h"
 #include "cli/common/cli.h"
 #include "cli/serve/side_file.h"
+#include "io/program_id.h"
 
 #include <errno.h>
 #include <signal.h>

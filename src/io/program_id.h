@@ -1,6 +1,6 @@
 /* program_id.h - a number that differs between builds of the running program: see options.program_id. */
-#ifndef FL_BASE_PROGRAM_ID_H
-#define FL_BASE_PROGRAM_ID_H
+#ifndef FL_IO_PROGRAM_ID_H
+#define FL_IO_PROGRAM_ID_H
 
 #include <fairlead/raft.h>
 
