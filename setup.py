@@ -21,8 +21,8 @@ class BuildWithCMake(build_ext):  # type: ignore[misc]
         tree = Path(self.build_temp).resolve()
         environment = os.environ | {"CFLAGS": f"-O2 {os.environ.get('CFLAGS', '')}"}
         try:
-            subprocess.run(["cmake", "-S", str(ROOT), "-B", str(tree), "-DFL_LIBRARY_ONLY=ON", "-DCMAKE_BUILD_TYPE=None",
-                            "-DCMAKE_COMPILE_WARNING_AS_ERROR=OFF",
+            subprocess.run(["cmake", "-S", str(ROOT), "-B", str(tree), "-DFL_LIBRARY_ONLY=ON",
+                            "-DCMAKE_BUILD_TYPE=None", "-DCMAKE_COMPILE_WARNING_AS_ERROR=OFF",
                             f"-DFL_PYTHON_INCLUDE={sysconfig.get_path('include')}"], env=environment, check=True)
             subprocess.run(["cmake", "--build", str(tree), "--target", "fairlead_python", "--parallel",
                             os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or str(os.cpu_count() or 1)], check=True)

@@ -9,7 +9,6 @@ import time
 from collections.abc import Awaitable, Callable
 from concurrent.futures import ThreadPoolExecutor
 from multiprocessing.synchronize import Event
-from typing import Any
 
 import pysyncobj
 
@@ -103,7 +102,7 @@ def run_load(load: str, seconds: float, write: Write, begin: AsyncWrite) -> floa
 
 def run_member(arguments: list[str], n: int, is_done: Event) -> None:
     program, load, directory, port, seconds = arguments
-    member: tuple[Any, ...] = (directory, n, [f"127.0.0.1:{int(port) + k}" for k in range(3)])
+    member = (directory, n, [f"127.0.0.1:{int(port) + k}" for k in range(3)])
     is_leader, write, begin = open_fairlead(*member) if program == "fairlead" else open_peer(*member, program)
     while not is_done.wait(0.5):
         if is_leader():
