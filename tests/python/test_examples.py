@@ -64,7 +64,7 @@ def test_one_process_runs_the_job_and_tokens_rise_through_a_pause_and_a_kill(sta
                 return database.execute("SELECT member, token FROM runs ORDER BY rowid").fetchall()
         return []
 
-    members = {name: start("lock.py", name) for name in ADMIN}
+    members = {name: start("leased_lock.py", name) for name in ADMIN}
     holder = wait_for(runs)[-1][0]
     assert_operable(holder)
     for how in (signal.SIGSTOP, signal.SIGKILL):
@@ -81,7 +81,7 @@ def test_one_process_runs_the_job_and_tokens_rise_through_a_pause_and_a_kill(sta
 def test_the_lock_follows_its_lease_and_the_job_refuses_an_old_token(monkeypatch, tmp_path):
     monkeypatch.syspath_prepend(EXAMPLES)
     monkeypatch.chdir(tmp_path)
-    example = importlib.import_module("lock")
+    example = importlib.import_module("leased_lock")
     lock, tokens = example.Lock(), []
     for owner, now in [("a", 0), ("b", 2.9), ("a", 2.9), ("b", 5.8), ("b", 6), ("a", 6)]:
         with fairlead.Command(monotonic=now):
