@@ -24,6 +24,7 @@ export function create(element, page) {
 
   function update() {
     set(element, { 'aria-label': page.t('lessons.title'), hidden: !page.lessonsAreOpen });
+    document.body.classList.toggle('reading', page.lessonsAreOpen && page.lesson !== null);
     say(heading, page.t('lessons.title'));
     say(all, page.t('lessons.all'));
     set(all, { hidden: page.lesson === null });

@@ -5,14 +5,14 @@
 //
 // FL_SCREENSHOTS=DIR: pictures of it are written there.
 import assert from 'node:assert/strict';
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 
 import { until } from '../process/until.mjs';
 import { violations } from './axe.mjs';
 import {
-  check, choose, find, findAll, finish, key, launch, learn, mustBeQuiet, openPlayground, openTab, press,
+  check, choose, find, findAll, finish, key, launch, learn, mustBeQuiet, openPlayground, openTab, press, settled,
 } from './browser.mjs';
 
 const [binary, ...options] = process.argv.slice(2);
@@ -147,12 +147,85 @@ await check('words in the ring have 11 pixels at least, however small it is', as
     }
 });
 
-await check('on a low window a lesson has all of it', async () => {
-  const tab = await openTab(browser, { width: 740, height: 360 });
-  await openPlayground(tab, server.site, 'leader-election');
-  assert.equal(await tab.$eval('.work', (work) => getComputedStyle(work).position), 'static');
-  await tab.close();
-});
+// ---- on a telephone
+
+const LESSONS = JSON.parse(readFileSync(new URL('../../docs/learn/index.json', import.meta.url), 'utf8'));
+const DIGIT_MIN = 11; // Pixels.
+
+// Runs in the page: the share of the window that shows the lesson's text, the size of the logs' smallest digit, and
+// the parts of the picture and its sentence that are cut off or covered.
+function measureReading() {
+  const all = (selector) => [...document.querySelectorAll(selector)].filter((one) => one.getClientRects().length > 0);
+  const isAt = (selector, x, y) => Boolean(document.elementFromPoint(x, y)?.closest(selector));
+  const card = document.querySelector('.lessons').getBoundingClientRect();
+  const lines = Array.from({ length: innerHeight }, (_, y) => isAt('.lesson', card.left + card.width / 2, y));
+  const digits = all('.matrix-frame .digit').map((digit) =>
+    parseFloat(getComputedStyle(digit).fontSize) * digit.getScreenCTM().a);
+  const parts = all('.matrix .row .name, .ring .node .name, .pair-cell, .pair-way th, .voters .sum, .guide-words');
+  const covered = parts.filter((part) => {
+    const { left, top, width, height } = part.getBoundingClientRect();
+    const home = part.closest('.work') ? '.work' : '.guide';
+    return [top + 2, top + height - 2].some((y) => !isAt(home, left + width / 2, y));
+  });
+  return {
+    share: (lines.filter(Boolean).length / innerHeight) * (card.width > 0.9 * innerWidth ? 1 : card.width / innerWidth),
+    digit: digits.length > 0 ? Math.min(...digits) : 0,
+    covered: covered.map((part) => part.textContent),
+  };
+}
+
+// With reduced motion, a step is shown at once.
+async function openPhone(width, height, language) {
+  const tab = await openTab(browser, { width, height, language, tools: false });
+  await tab.emulateMediaFeatures([{ name: 'prefers-reduced-motion', value: 'reduce' }]);
+  await tab.evaluateOnNewDocument(() => location.protocol === 'about:' || localStorage.removeItem('fairlead-tools'));
+  return tab;
+}
+
+async function mustBeReadable(tab, when) {
+  await settled(tab);
+  const { share, digit, covered } = await tab.evaluate(measureReading);
+  assert.ok(share >= 0.5, `${when}: the text has ${Math.round(100 * share)}% of the screen`);
+  if (await tab.$('.voters:not([hidden])')) assert.ok(digit >= DIGIT_MIN, `${when}: digits of ${digit} pixels`);
+  assert.deepEqual(covered, [], when);
+}
+
+for (const [width, height, language] of [[375, 667, 'en'], [375, 667, 'zh'], [740, 360, 'en']])
+  await check(`a lesson's text has half of ${width} x ${height}, beside the whole picture (${language})`, async () => {
+    const tab = await openPhone(width, height, language);
+    for (const { id } of width < height ? LESSONS : LESSONS.slice(0, 1)) {
+      await openPlayground(tab, server.site, id);
+      await tab.waitForSelector('.lesson-nav');
+      await mustBeReadable(tab, `${id}, on opening`);
+      const link = (await tab.$$('.lesson :is(p, li) .play-link')).at(-1);
+      await link.evaluate((node) => node.scrollIntoView({ block: 'center' }));
+      await tab.evaluate(() => scrollBy(0, -40)); // The margin at the end of the page is not text.
+      await mustBeReadable(tab, `${id}, after scrolling`);
+      await link.click();
+      await settled(tab);
+      await tab.waitForSelector('.guide:not(.tells)');
+      await mustBeReadable(tab, `${id}, after its last link`);
+      await shoot(tab, `${id}-${width}-${language}`);
+    }
+    await tab.close();
+  });
+
+for (const language of ['en', 'zh'])
+  await check(`the logs of Figure 10 are legible at 375 x 667 (${language})`, async () => {
+    const tab = await openPhone(375, 667, language);
+    const mustBeLegible = async (when) => {
+      await settled(tab);
+      const { digit, covered } = await tab.evaluate(measureReading);
+      assert.ok(digit >= DIGIT_MIN, `${when}: the digits have ${digit.toFixed(1)} pixels`);
+      assert.deepEqual(covered, [], when);
+    };
+    await openPlayground(tab, server.site, 'joint-configuration');
+    await mustBeLegible('at the beginning');
+    await press(tab, '(b)');
+    await tab.waitForSelector('.voters tbody + tbody');
+    await mustBeLegible('with two configurations');
+    await tab.close();
+  });
 
 await check('axe-core finds nothing in Chinese, in the rules and in the list of keys', async () => {
   const tab = await openTab(browser, { language: 'zh' });

@@ -13,6 +13,7 @@ import { leaderOf, termAt } from './logs.js';
 import { isJoint, roleOf, shapeOf } from './ring.js';
 import { termClass } from './terms.js';
 import { valuesOf } from './values.js';
+import { hasPlainMembers } from './voters.js';
 
 const WIDE = { label: 112, fold: 40 };
 const NARROW = { label: 76, fold: 22 }; // On a telephone.
@@ -39,6 +40,7 @@ const HEAD = 34;
 // How high a row is, and where in it its cells begin.
 const AIRY = { row: 50, top: 12 };
 const DENSE = { row: 45, top: 9 };
+const TIGHT = { row: 30, top: 1 }; // On a telephone, where a story's logs share the room with the configurations.
 const AIRY_MAX = 5; // Rows.
 const FOOT = 4; // For what stands out of the last row.
 const COLUMNS_MIN = 4;
@@ -141,6 +143,7 @@ export function pictureOf(view, { width, start, follow, isGuided = false, show =
   const peers = new Map(leader?.peers.map((peer) => [peer.name, peer]));
   const nodes = leader && view.live ? [leader, ...view.nodes.filter((node) => node !== leader)] : view.nodes;
   const truth = committedTerms(view);
+  const told = isNarrow && !show?.next && !hasPlainMembers(view) ? TIGHT : { row: TOLD.row, top: TOLD.top };
   return {
     ...range,
     last,
@@ -150,7 +153,7 @@ export function pictureOf(view, { width, start, follow, isGuided = false, show =
     fold: fits ? 0 : fold,
     step,
     letters,
-    ...(isGuided ? { row: TOLD.row, top: TOLD.top } : nodes.length > AIRY_MAX ? DENSE : AIRY),
+    ...(isGuided ? told : nodes.length > AIRY_MAX ? DENSE : AIRY),
     isGuided,
     hasTerms,
     show,
@@ -395,7 +398,7 @@ function drawRow(group, { node, peer, leads, cells }, shown, page) {
     transform: `translate(0 ${HEAD + at * shown.row})`,
     class: ['row', `role-${role}`, ...classes.filter(Boolean)].join(' '),
   });
-  set(parts.back, { width: xOf(shown.start + shown.visible, shown), height: shown.row - 6 });
+  set(parts.back, { width: xOf(shown.start + shown.visible, shown), height: Math.max(shown.row - 6, TIGHT.row) });
   set(parts.shape, {
     d: shapeOf(role, 9),
     class: `shape ${termClass(node.term)}`,

@@ -4,6 +4,10 @@ import { h, put, set } from '../dom.js';
 
 const FIRST = 1; // The entry in which the first leader records the initial members.
 
+// Whether all nodes vote and the members have never changed. This panel is hidden then.
+export const hasPlainMembers = ({ nodes }) =>
+  nodes.every(({ voter, configuration }) => voter && configuration <= FIRST);
+
 // The nodes by the configuration that they use: [{index, users, counter, sets: [{names, needs, counted}]}]. `counted`
 // has the voters that count for the node `counter`; it is null where nobody counts. While a story counts, only the
 // configurations of the nodes that it points at are listed.
@@ -46,7 +50,7 @@ export function create(element, page) {
   function update() {
     const { nodes } = page.view;
     const show = page.isGuided ? page.moment.show : null;
-    const isPlain = nodes.every(({ voter, configuration }) => voter && configuration <= FIRST);
+    const isPlain = hasPlainMembers(page.view);
     const groups = isPlain ? [] : configurationsOf(page.view, show);
     const state = JSON.stringify([page.language, groups, show?.copies, nodes.map(({ name }) => name)]);
     if (state === drawn) return;
