@@ -319,7 +319,7 @@ const en = {
   'group.log': 'Logs and their repair',
   'group.commit': 'Committing',
   'group.network': 'Networks that fail',
-  'group.growth': 'Snapshots and new members',
+  'group.growth': 'Disks, snapshots and new members',
 
   'tabs.title': 'Details',
   'panel.inspector': 'Node',
@@ -653,7 +653,7 @@ const zh = {
   'group.log': '日志及其修复',
   'group.commit': '提交',
   'group.network': '网络故障',
-  'group.growth': '快照与成员变更',
+  'group.growth': '持久化、快照与成员变更',
 
   'tabs.title': '详情',
   'panel.inspector': '节点',

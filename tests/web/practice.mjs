@@ -1,4 +1,4 @@
-// The practice: its generated questions and the exercise "be the network", first in Node.js on the served core, then in
+// The practice: its questions and the exercise "be the network", first in Node.js on the served core, then in
 // a browser, where they are answered rightly and wrongly. FL_TEST_LONG=1 tries more rounds and more random moves.
 //
 //   node practice.mjs BINARY [--port 23710]
@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 
 import { LogCheck } from '../../web/log_check.js';
 import { PlaygroundSource } from '../../web/playground.js';
+import { FIXED } from '../../web/practice/fixed.js';
 import { hintOf, moveOf, movesOf, outcomeOf, scenarioOf, SERVERS } from '../../web/practice/network.js';
 import { mistakeIn, questionOf, TOPICS } from '../../web/practice/questions.js';
 import { languages } from '../../web/strings.js';
@@ -52,7 +53,7 @@ async function mustRefute(question, key, history) {
 
 await check('each question has right and wrong choices, and the history of a mistake shows the opposite', async () => {
   for (let seed = 0; seed < ROUNDS; seed++)
-    for (const [topic, kinds] of Object.entries(TOPICS))
+    for (const [topic, kinds] of Object.entries(TOPICS).filter(([id]) => !(id in FIXED)))
       for (const number of kinds.keys()) {
         const question = questionOf(checker, { topic, seed, number }, 'en');
         const { right, rows, what } = question;
@@ -70,7 +71,30 @@ await check('each question has right and wrong choices, and the history of a mis
       }
 });
 
-await check("each round of the last lesson has Figure 8's trap, and rounds differ", () => {
+// Whether the scenario plays to its end, and these expectations hold there.
+async function holds(text, expectations) {
+  const source = await open(text + expectations.map((one) => `expect ${one}\n`).join(''));
+  const { failure } = source;
+  const events = Array.from({ length: source.length }, (_, k) => source.events(k)).flat();
+  source.close();
+  return failure === null && !events.some(({ event }) => event === 'not-held');
+}
+
+for (const [topic, questions] of Object.entries(FIXED))
+  for (const [number, { choices }] of questions.entries())
+    await check(`${topic}, question ${number + 1}: the core confirms the right answer, and no other`, async () => {
+      for (const language of ['en', 'zh']) {
+        const { ask, right, about } = questionOf(checker, { topic, seed: 0, number }, language);
+        const { text, history } = about();
+        assert.ok(ask[1] && text, language);
+        const confirmed = [];
+        for (const [key, { expect }] of choices.entries())
+          if (await holds(history.text, expect.split('; '))) confirmed.push(key);
+        assert.deepEqual(confirmed, right, history.text);
+      }
+    });
+
+await check("each round of the lesson on repair has Figure 8's trap, and rounds differ", () => {
   const seen = new Set();
   for (let seed = 0; seed < 4 * ROUNDS; seed++) {
     const { servers, among, right, rows } = questionOf(checker, { topic: REPAIR, seed, number: 2 }, 'en');
@@ -245,6 +269,29 @@ await check('a wrong answer plays its refutation, and leads back to the same que
   await press(tab, question(3).right[0] === 'possible' ? /^Yes/ : /^No/);
   await tells(tab, 'Right.');
   await press(tab, 'More questions');
+  await shows(tab, '.practice h2', 'question 1 of 4');
+});
+
+await check('a wrong choice plays the scenario of a fixed question, and the right one leads on', async () => {
+  const [{ ask, why }] = FIXED.clients;
+  await tab.goto(`${server.site}/learn#practice=clients`);
+  await shows(tab, '.practice-ask', ask.en);
+  await mustBeUsable(tab);
+  await press(tab, 'x=1');
+  await tells(tab, `That is wrong. ${why.en}`);
+  await shows(tab, '.guide-words', 'the situation of the question');
+  await press(tab, '中文');
+  await shows(tab, '.guide-words', '题目里的局面');
+  await tab.keyboard.press('End');
+  await shows(tab, '.guide-words', '答案是：得不到答复');
+  await press(tab, 'English');
+  await press(tab, 'Back to the question');
+  for (const [number, { choices, right }] of FIXED.clients.entries()) {
+    await shows(tab, '.practice h2', `question ${number + 1} of 4`);
+    await press(tab, choices[right].en);
+    await tells(tab, 'Right.');
+    await press(tab, number < 3 ? 'Next question' : 'Start again');
+  }
   await shows(tab, '.practice h2', 'question 1 of 4');
 });
 

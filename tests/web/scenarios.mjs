@@ -65,7 +65,9 @@ async function checkScenario({ file, title }) {
     if (branch) await choose(tab, 'Branch', branch);
     assert.equal((await place(tab)).step, 0);
     await playToTheEnd();
-    if (name !== 'figure-8-unsafe' && !/^direct\b|in one step/.test(branch)) assert.equal(await complaint(tab), '');
+    if (name.startsWith('forgotten-')) assert.match(await complaint(tab), /Safety is broken/);
+    else if (name !== 'figure-8-unsafe' && !/^direct\b|in one step/.test(branch))
+      assert.equal(await complaint(tab), '');
   }
   for (const { expectations, failure, notHeld } of await judge(read(`web/scenarios/${file}`))) {
     assert.ok(expectations > 0);
@@ -122,7 +124,7 @@ async function checkLesson(lesson, language) {
     for (const [, words] of text.replaceAll('\n', ' ').matchAll(/\[([^\]]+)\]\((?:scenario|step):[^)]+\)/g)) {
       await press(
         reader,
-        new RegExp(`^(?:▸ )?${words.replace(/[.*+?^${}()|[\]\\]/g, '\\$&').replaceAll(' ', '\\s+')}$`),
+        new RegExp(`^(?:▸ )?${words.replace(/[.*+?^${}()|[\]\\]/g, '\\$&').replace(/ +/g, '\\s+')}$`),
       );
       await settled(reader);
       assert.doesNotMatch(await complaint(reader), /step|步/);

@@ -3,6 +3,7 @@
 import { h, put, say, set } from '../dom.js';
 import { nodeOf } from '../panels/logs.js';
 import { hintOf, isUnsafe, moveOf, movesOf, outcomeOf, scenarioOf, SERVERS, untilMistake } from './network.js';
+import { EXERCISE_LESSON } from './questions.js';
 
 const VERBS = ['campaign', 'send', 'power'];
 const LOST_ELECTION = ['network.loses', 'network.hears-later']; // The reasons must not end below the screen.
@@ -44,7 +45,7 @@ export function create(page) {
 
   // From the wrong rule to the right one, with the same moves up to the leader's mistake; from there to the questions.
   async function goOn() {
-    if (!isUnsafe(newest())) return page.practise(page.lessons.at(-1).id);
+    if (!isUnsafe(newest())) return page.practise(EXERCISE_LESSON);
     await begin('never', untilMistake(moves()));
     goal.focus();
   }

@@ -6,7 +6,7 @@
 import { h, put, say, set } from '../dom.js';
 import { icon } from '../icons.js';
 import * as network from './network_panel.js';
-import { TOPICS } from './questions.js';
+import { EXERCISE_LESSON, TOPICS } from './questions.js';
 import * as questions from './questions_panel.js';
 
 // The lesson whose questions fit a story: by the story's name, or else by its group.
@@ -17,9 +17,14 @@ const TOPIC_OF = {
   network: 'log-replication',
   log: 'repairing-inconsistent-logs',
   commit: 'network',
+  growth: 'persistence-and-snapshots',
+  'joint-configuration': 'membership-changes',
+  'stale-read': 'clients',
+  'read-index': 'clients',
+  'retried-command': 'clients',
 };
 
-// Buttons that open the questions of these lessons; with the last lesson also the exercise.
+// Buttons that open the questions of these lessons; with the lesson on Figure 8 also the exercise.
 export function invitations(page, lessons) {
   const button = (topic, words) =>
     h('button', { type: 'button', class: 'play-link', onclick: () => page.practise(topic) }, words);
@@ -29,7 +34,7 @@ export function invitations(page, lessons) {
     { class: 'practice-links' },
     h('h3', {}, page.t('practice.title')),
     lessons.filter(({ id }) => id in TOPICS).map((lesson) => button(lesson.id, wordsOf(lesson))),
-    lessons.includes(page.lessons.at(-1)) && button('network', page.t('network.invite')),
+    lessons.some(({ id }) => id === EXERCISE_LESSON) && button('network', page.t('network.invite')),
   );
 }
 
@@ -71,7 +76,8 @@ export function create(page, { stage, foot }) {
   const screenOf = (topic) => (topic === 'network' ? screens.network : screens.questions);
 
   async function leave() {
-    const lesson = page.lessons.find(({ id }) => id === page.practice.topic) ?? page.lessons.at(-1);
+    const topic = page.practice.topic === 'network' ? EXERCISE_LESSON : page.practice.topic;
+    const lesson = page.lessons.find(({ id }) => id === topic);
     const address = origin ? (origin.lessonsAreOpen && origin.lesson) || origin.name : lesson.scenario;
     page.hasTools ||= hadTools;
     await page.trail.go(address && `#${address}`, () => (origin ? page.takeUp(origin) : page.loadNamed(address)));

@@ -2,14 +2,21 @@
 //
 // LogCheck makes the logs, and gives every answer and every reason. This file chooses logs that are worth a question.
 // An answer is a list of keys as in log_rows.js: a server's number, or "SERVER:INDEX" for an entry.
+// The questions of fixed.js have no generated logs, and their key is the place of a choice.
+import { languages } from '../strings.js';
+import { FIXED } from './fixed.js';
 
-// The kinds of question of each lesson, by its id.
+// The questions of each lesson, by its id: their kinds, or the questions themselves.
 export const TOPICS = {
   'leader-election': ['elect', 'elect-long', 'elect-short'],
   'state-machine-replication': ['safe', 'elect', 'safe'],
   'log-replication': ['occur', 'miss', 'occur', 'safe'],
   'repairing-inconsistent-logs': ['miss-long', 'delete', 'safe-majority', 'occur'],
+  ...FIXED,
 };
+
+// The lesson that the exercise "be the network" belongs to.
+export const EXERCISE_LESSON = 'repairing-inconsistent-logs';
 
 const TRIES_MAX = 2000; // Logs for one question. The rarest kind needs far fewer.
 
@@ -104,9 +111,29 @@ const KINDS = {
   occur,
 };
 
+// A question of fixed.js, in the form of the others. Its `history` is {text}, a whole scenario.
+function fixed({ ask, given, outcome, choices, right, why }, language) {
+  const words = languages[language];
+  const lines = [
+    `title ${words['practice.title']}`,
+    ...given,
+    `say ${words['practice.given']}`,
+    ...outcome,
+    `say ${words['practice.outcome'].replace('{0}', choices[right][language])}`,
+  ];
+  return {
+    ask: ['practice.ask.fixed', ask[language]],
+    what: 'choice',
+    choices: choices.map((one) => one[language]),
+    right: [right],
+    about: () => ({ text: why[language], marks: [], history: { text: `${lines.join('\n')}\n` } }),
+  };
+}
+
 // The question `number`, from 0, of the round `seed` of a lesson: what its kind returns, with its `rows` and `servers`.
 export function questionOf(checker, { topic, seed, number }, language) {
   const kind = TOPICS[topic][number];
+  if (topic in FIXED) return fixed(kind, language);
   const first = (seed * TOPICS[topic].length + number) * TRIES_MAX;
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const rows = checker.generate((first + tries) % 2 ** 31, { mayBeImpossible: kind === 'occur' });

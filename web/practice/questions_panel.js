@@ -6,7 +6,7 @@
 import { h, put, say, set } from '../dom.js';
 import { LogCheck } from '../log_check.js';
 import { logRows } from '../panels/log_rows.js';
-import { mistakeIn, questionOf, TOPICS } from './questions.js';
+import { EXERCISE_LESSON, mistakeIn, questionOf, TOPICS } from './questions.js';
 
 export function create(page) {
   const ask = h('p', { class: 'practice-ask', tabindex: '-1' });
@@ -52,23 +52,26 @@ export function create(page) {
   }
 
   function watch(history, step = 0) {
-    const text = checker.history(drawn.question.rows, { ...history, language: page.language });
+    const text = history.text ?? checker.history(drawn.question.rows, { ...history, language: page.language });
     return page.load(text, { step, practice: { ...page.practice, phase: 'watching', language: page.language } });
   }
 
   const button = (key, onclick, looks) => h('button', { type: 'button', class: looks, onclick }, page.t(key));
 
-  function buttonsOf({ topic, number, phase }, { what }, chosen) {
+  function buttonsOf({ topic, number, phase }, { what, choices }, chosen) {
     if (phase === 'watching') return button('practice.back', page.backToQuestion);
     const next = () => become({ number: number + 1, chosen: [], phase: 'open' }, ask);
     const looks = phase === 'right' ? 'primary' : 'quiet';
     const isLast = number + 1 === TOPICS[topic].length;
     const more = () => page.practise(topic);
-    const onward = isLast ? button('practice.more', more, looks) : button('practice.next', next, looks);
+    const again = choices ? 'network.again' : 'practice.more';
+    const onward = isLast ? button(again, more, looks) : button('practice.next', next, looks);
     if (phase === 'right') {
-      const hasExercise = isLast && topic === page.lessons.at(-1).id;
+      const hasExercise = isLast && topic === EXERCISE_LESSON;
       return [onward, hasExercise && button('network.invite', () => page.practise('network'))];
     }
+    const choice = (words, key) => h('button', { type: 'button', onclick: () => answer([key]) }, words);
+    if (choices) return [choices.map(choice), onward];
     if (what !== 'verdict') return [button('practice.check', () => answer([...chosen]), 'primary'), onward];
     return [['possible', 'impossible'].map((one) => button(`practice.${one}`, () => answer([one]))), onward];
   }
@@ -100,7 +103,7 @@ export function create(page) {
     const { words, marks } = verdictOf(practice, question);
     const pick = question.what === 'verdict' ? null : { what: question.what, among: question.among, chosen };
     say(ask, page.t(...question.ask));
-    put(logs, logRows(page, question.servers, { marks, pick }));
+    put(logs, question.servers && logRows(page, question.servers, { marks, pick }));
     for (const one of logs.querySelectorAll('button')) one.disabled = ['right', 'watching'].includes(practice.phase);
     set(put(status, words), { 'data-verdict': practice.phase });
     put(buttons, buttonsOf(practice, question, chosen));

@@ -1,4 +1,4 @@
-// strings.js - the words of the practice. The reasons for answers are not here: LogCheck gives them.
+// strings.js - the words of the practice. The reasons for answers are not here: LogCheck and fixed.js give them.
 
 export const en = {
   'practice.title': 'Practice',
@@ -12,6 +12,10 @@ export const en = {
   'practice.ask.miss': 'Server {0} has just been elected. Which followers lack at least one of its entries?',
   'practice.ask.delete': 'Server {0} has just been elected, and repairs all logs. Which entries will be deleted?',
   'practice.ask.occur': 'Can Raft produce these logs?',
+  'practice.ask.fixed': '{0}',
+  'practice.given': 'This is the situation of the question. Continue to see what the core does.',
+  'practice.outcome': 'The core has played it. The answer is: {0}.',
+  'practice.how.choice': 'Choose one answer.',
   'practice.how.servers': 'Each row is a log, and each number is the term of an entry. Click all servers that fit.',
   'practice.how.entries': 'Each row is a log, and each number is the term of an entry. Click all entries that fit.',
   'practice.how.verdict': 'Each row is a log, and each number is the term of an entry.',
@@ -97,6 +101,10 @@ export const zh = {
   'practice.ask.miss': '节点 {0} 刚刚当选。哪些跟随者至少缺少它的一个条目？',
   'practice.ask.delete': '节点 {0} 刚刚当选，将修复所有日志。哪些条目会被删除？',
   'practice.ask.occur': 'Raft 能产生这些日志吗？',
+  'practice.ask.fixed': '{0}',
+  'practice.given': '这就是题目里的局面。按「继续」，看看 Raft 核心怎么做。',
+  'practice.outcome': '演示完毕。答案是：{0}。',
+  'practice.how.choice': '请选择一个答案。',
   'practice.how.servers': '每行是一份日志，数字是条目的任期。请点选所有符合的节点。',
   'practice.how.entries': '每行是一份日志，数字是条目的任期。请点选所有符合的条目。',
   'practice.how.verdict': '每行是一份日志，数字是条目的任期。',
