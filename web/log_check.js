@@ -6,6 +6,20 @@ import { Module, load } from './playground.js';
 const LANGUAGES = ['en', 'zh'];
 const KINDS = ['origin', 'election', 'overwrite', 'survive', 'repair', 'start'];
 
+// If the text is JSON, lets JSON.parse decode each string and number, and writes it back without needless escapes. The
+// layout stays, so that a refusal has the right line. src/cli/serve/learn_check.c does the same.
+function decodeJson(text) {
+  try {
+    JSON.parse(text);
+  } catch {
+    return text;
+  }
+  return text.replace(/"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g, (typed) => {
+    const plain = JSON.stringify(JSON.parse(typed));
+    return plain.length < typed.length && plain !== 'null' ? plain : typed;
+  });
+}
+
 export class LogCheck {
   static async create({ core = null } = {}) {
     if (core) await load(core);
@@ -16,7 +30,8 @@ export class LogCheck {
     this.module = module;
   }
 
-  // All answers. Throws an Error with `line` and `text` if the rows are refused.
+  // All answers. If the rows are refused, throws an Error with `text` and `line`. Unless that is 0, it also has
+  // `column`, `row`: the line's characters, and `plain`: the row in the plain form, if one is at fault.
   check(rows, { language = 'en', leader = null } = {}) {
     return JSON.parse(this.ask('logs_report', rows, language, leader ?? -1));
   }
@@ -32,8 +47,12 @@ export class LogCheck {
 
   ask(name, rows, language, ...rest) {
     const number = Math.max(0, LANGUAGES.indexOf(language));
-    const address = this.module.withText(rows, (start, size) => this.module.call(name, start, size, number, ...rest));
-    if (address === 0) throw this.module.refusal();
-    return this.module.read(address);
+    const input = decodeJson(rows);
+    const address = this.module.withText(input, (start, size) => this.module.call(name, start, size, number, ...rest));
+    if (address !== 0) return this.module.read(address);
+    const error = this.module.refusal();
+    const [text, column, plain] = error.text.split('\n');
+    const row = [...(input.split(/\r\n?|\n/)[error.line - 1] ?? '')];
+    throw Object.assign(error, { text, column: Number(column), row, plain });
   }
 }

@@ -14,7 +14,7 @@ const TYPING_MS = 150; // The logs are judged when no key was pressed for this l
 const [LINES_MIN, LINES_MAX] = [4, 8]; // The height of the text area.
 const SERVERS_MAX = 15;
 const SIZE_LINE = /^(?:servers|节点数) *[:：] *(\d+) *(?:\n|$)/m;
-const QUOTE_MAX = 120; // Characters of a refused line that are shown.
+const QUOTE_MAX = 60; // Characters that are shown on each side of a refused place.
 
 // Returns a panel with its three elements: the screen, the button that opens it, and the way back from a history.
 export function create(page) {
@@ -127,11 +127,18 @@ export function create(page) {
     mark(null);
   }
 
-  function refuse({ line, text, message }) {
-    const words = line > 0 ? page.t('own.line', line, text) : (text ?? page.t('error.core', message));
-    const quoted = area.value.split('\n')[line - 1] ?? '';
-    put(refusal, words, quoted && h('code', {}, quoted.slice(0, QUOTE_MAX), quoted.length > QUOTE_MAX && '…'));
+  function refuse({ line, column, row, plain, text, message }) {
+    const words = line > 0 ? page.t('own.line', line, column, text) : (text ?? page.t('error.core', message));
+    put(refusal, words, line > 0 && quote(row, column - 1), plain && [page.t('own.plain'), h('code', {}, plain)]);
     say(status, words);
+  }
+
+  // The row, in which the word at this place is marked. Its blanks are kept, because they may be the cause.
+  function quote(row, at) {
+    const part = (from, to) => row.slice(Math.max(0, from), to).join('').replace(/\s/g, '\u00a0');
+    const [, word, rest] = /^(.?[\p{L}\p{N}]*)(.*)/u.exec(part(at, at + QUOTE_MAX));
+    return h('code', {}, at > QUOTE_MAX && '…', part(at - QUOTE_MAX, at), h('mark', {}, h('u', {}, word)), rest,
+      row.length > at + QUOTE_MAX && '…');
   }
 
   // Draws the rows with these marks; null: with those of the verdict.

@@ -42,11 +42,12 @@ struct fl_logs {
     uint32_t leaders;     /* The bit of the server that the text calls the leader, if there is one. */
     uint32_t leader_term; /* 0: it is not given. */
     /* How the text was read. */
-    uint32_t first_index; /* Of the first entry that was typed; 1 unless the text has indexes. */
-    bool is_filled;       /* Equal entries were put before it. Otherwise it is entry 1 here. */
-    bool has_commands;    /* They were left out. */
-    bool has_digits;      /* Each digit of a row was taken for a term. */
-    uint32_t term_column; /* Which of an entry's several numbers was taken for its term, from 1. */
+    uint32_t first_index;  /* Of the first entry that was typed; 1 unless the text has indexes. */
+    bool is_filled;        /* Equal entries were put before it. Otherwise it is entry 1 here. */
+    bool has_commands;     /* They were left out. */
+    bool has_other_values; /* Such as a commit index or a time. They were left out too. */
+    bool has_digits;       /* Each digit of a row was taken for a term. */
+    uint32_t term_column;  /* Which of an entry's several numbers was taken for its term, from 1. */
     /* These are 0 in logs that were read. */
     uint32_t hidden; /* Further servers. Their logs are taken as empty, so they vote for everybody. */
     uint32_t term;   /* A term that has begun, though no log shows it. */
@@ -60,8 +61,9 @@ struct fl_logs_output {
     char *text; /* The caller's, of FL_LOGS_OUTPUT_SIZE bytes; it gets a zero byte at the end. */
 };
 
-/* Reads one row of terms for each server from UTF-8 text. FL_EINVAL: the `line` (0: the whole text) and the
- * `text` of *refusal say why not. */
+/* Reads one row of terms for each server from UTF-8 text. Escapes of JSON are the caller's to decode.
+ * FL_EINVAL: the `text` of *refusal says why not. Unless its `line` is 0, that text has two further lines:
+ * the column, in characters from 1, and the row in the plain form, which is empty if no row is at fault. */
 FL_MUST_USE int fl_logs_read(struct fl_logs *logs, struct fl_word text, enum fl_language language,
                              struct fl_scenario_result *refusal);
 /* Writes the rows in the form "a: 1 1 2", with the cluster's size and its leader if these are given. */

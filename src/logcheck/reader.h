@@ -1,7 +1,10 @@
 /* reader.h - what the files that read typed logs share: tokens.c, entries.c and rows.c.
  *
  * Some forms can be told only from the whole text, such as which number of a pair is the term. So the text is
- * read several times. Each pass uses what the one before has learned, and only the last one refuses. */
+ * read several times. Each pass uses what the one before has learned, and only the last one refuses.
+ *
+ * No number is dropped silently. Code that gives a piece of the text a meaning claims that piece, and a digit
+ * that is neither claimed nor in a comment is refused. So a form that nobody foresaw ends in a refusal. */
 #ifndef FAIRLEAD_LOGCHECK_READER_H
 #define FAIRLEAD_LOGCHECK_READER_H
 
@@ -17,7 +20,8 @@ enum fl__token_kind { FL__END, FL__LINE_END, FL__SEPARATOR, FL__COLON, FL__WORD,
 struct fl__token {
     enum fl__token_kind kind;
     char sign;                 /* The separator, or the opening bracket. */
-    const char *start;         /* In the text. */
+    const char *start;         /* In the text, */
+    size_t length;             /* with quotes and brackets. */
     struct fl_word inside;     /* Of a group. */
     char word[FL__TOKEN_SIZE]; /* Full-width characters are ASCII here. A longer word is cut. */
 };
@@ -25,6 +29,8 @@ struct fl__token {
 /* Takes one character, and returns the ASCII character that it stands for; a letter of another script stays
  * what it is. *bytes is its UTF-8. */
 uint32_t fl__take_character(struct fl_word *text, struct fl_word *bytes);
+/* As fl__take_token(), but each bracket is a token: FL__UNCLOSED if it opens, and FL__GROUP if it closes. */
+struct fl__token fl__take_flat(struct fl_word *text);
 /* Takes the next token. Brackets with all that is between them are one token, and so is a quoted text. */
 struct fl__token fl__take_token(struct fl_word *text);
 /* The next token that is neither a separator nor the end of a line. */
@@ -35,11 +41,29 @@ bool fl__has_separator(struct fl_word text, const char *separators);
 
 /* `words` are separated by blanks, and in lower case. */
 bool fl__token_is(const struct fl__token *token, const char *words);
+/* Whether the word consists of such parts. Chinese and "commitIndex" have no blanks between their words. */
+bool fl__token_has_only(const struct fl__token *token, const char *parts);
+bool fl__token_has_number(const struct fl__token *token, uint64_t *number); /* Only one, as in "entry3". */
 bool fl__token_number(const struct fl__token *token, uint64_t *number);
 /* The value after "KEY:" or "KEY=", for one of these keys; FL__END if there is none. */
 struct fl__token fl__find_key(struct fl_word text, const char *keys);
-/* Where the text has this part, in any case; NULL if it does not. */
-const char *fl__find_part(struct fl_word text, const char *part);
+/* Where the text has one of these parts, in any case; NULL if it has none. Blanks separate the parts. */
+const char *fl__find_part(struct fl_word text, const char *parts);
+
+static inline struct fl_word fl__between(const char *start, const char *end)
+{
+    return (struct fl_word){start, (size_t)(end - start)};
+}
+
+static inline struct fl_word fl__text_of(const struct fl__token *token)
+{
+    return (struct fl_word){token->start, token->length};
+}
+
+static inline bool fl__is_number(const struct fl__token *token)
+{
+    return token->kind == FL__WORD && token->word[0] >= '0' && token->word[0] <= '9';
+}
 
 static inline struct fl__token fl__peek_token(struct fl_word text)
 {
@@ -56,18 +80,26 @@ static inline struct fl__token fl__peek_value(struct fl_word text)
 #define FL__EMPTY_WORDS "- _ empty none nil null 空"
 #define FL__TERM_WORDS "term t 任期"
 #define FL__INDEX_WORDS "index indexes idx i 索引"
+#define FL__LEADER_PARTS "leader leads 领导"
+#define FL__SERVER_WORDS "server servers node nodes peer replica name id me 节点 服务器"
+#define FL__LOG_WORDS "log logs terms entries 日志"
+#define FL__DIGITS "0 1 2 3 4 5 6 7 8 9"
 #define FL__TUPLE_SIZE 3
+#define FL__LINE_WIDTH 256 /* Entries further to the right are not compared with those of other lines. */
 
 /* What a pass has found. Sets of columns have a bit for each place in a tuple such as "{1 101}". */
 struct fl__text_facts {
     uint32_t lines;                                   /* That are neither empty nor the cluster's size. */
     char tuple_sign;                                  /* 0: there are no tuples. */
     uint32_t not_numbers, large_numbers, not_indexes; /* Columns in which some tuple has such a value. */
-    uint32_t absent, numbers; /* Columns that some tuple lacks, and that one has a number in. */
-    uint32_t longest;         /* Of the logs. */
-    bool has_commands;        /* A row has cells such as "1 add". */
-    bool has_digit_row;       /* A row is one number of three or more digits, */
-    bool has_plain_row;       /* and one cannot be such a number. */
+    uint32_t absent, numbers, words; /* Columns that some tuple lacks, or has a number or a bare word in. */
+    uint32_t longest, tuples;        /* The most entries in a log, and the most in a log of tuples. */
+    /* For each column of the screen, a bit for each entry there; and for each that blanks have not moved. */
+    uint32_t placed[FL__LINE_WIDTH], unpadded[FL__LINE_WIDTH];
+    uint32_t entry_form; /* Of the first entry; see note_form(). */
+    bool has_commands;   /* A row has cells such as "1 add". */
+    bool has_digit_row;  /* A row is one number of three or more digits, */
+    bool has_plain_row;  /* and one cannot be such a number. */
 };
 
 struct fl__reader {
@@ -78,31 +110,48 @@ struct fl__reader {
     const char *refused_at; /* NULL: nothing was refused. */
     char quoted[FL__TOKEN_SIZE];
     const char *first_line, *name_starts[FL_LOGS_SERVERS_MAX];
-    const char *line;                               /* Where the present line begins. */
-    bool has_first_index;                           /* A head, or an entry, has set logs->first_index. */
-    uint32_t head_offsets[FL_LOGS_ENTRIES_MAX + 1]; /* Of the head's indexes in its line; 0: there is none. */
-    uint32_t ended;                                 /* The servers whose logs have had an empty cell. */
-    uint32_t leaders;                               /* The servers that are called the leader. */
+    const char *line;             /* Where the present line begins. */
+    const struct fl_log_row *row; /* The one that is being read, or NULL. */
+    const struct fl_log_row *refused_row;
+    uint32_t refused_after; /* Entries of that row. */
+    bool has_first_index;   /* A head, or an entry, has set logs->first_index. */
+    uint32_t placeholders;  /* The servers whose logs begin with an entry of term 0. */
+    uint32_t ended;         /* The servers whose logs have had an empty cell. */
+    uint32_t leaders;       /* The servers that are called the leader. */
     bool has_head, has_name_column, has_index_column;
-    bool has_server_columns; /* Each line has one entry of each server. */
-    uint32_t column_length;  /* Such lines so far. */
-    bool has_other_columns;  /* Only a row's first number is its log. */
-    bool may_be_title;       /* The first row. */
-    uint32_t colons;         /* The servers whose names end with a colon. */
+    bool has_server_columns;                /* Each line has one entry of each server. */
+    uint32_t column_length;                 /* Such lines so far. */
+    bool has_other_columns;                 /* Only a row's first number is its log. */
+    bool may_be_title;                      /* The first row. */
+    bool may_be_row;                        /* The head. */
+    bool has_rule;                          /* Below the first line. */
+    uint32_t colons;                        /* The servers whose names end with a colon. */
+    uint8_t claimed[FL_LOGS_INPUT_MAX / 8]; /* A bit for each byte of the text. */
 };
 
-/* Notes the first refusal, and returns false. `token` may be NULL; its word is quoted. */
-bool fl__refuse(struct fl__reader *reader, enum fl__sentence sentence, const struct fl__token *token,
+/* Notes the first refusal; reading goes on, so that the whole row can be shown. `token` may be NULL. */
+void fl__refuse(struct fl__reader *reader, enum fl__sentence sentence, const struct fl__token *token,
                 uint32_t count);
-/* False: the logs begin at another index. */
-bool fl__note_first_index(struct fl__reader *reader, uint64_t index);
-/* If the text calls the server the leader, notes that, and the term that it names. */
-bool fl__note_leader(struct fl__reader *reader, uint32_t server, struct fl_word text);
+void fl__claim(struct fl__reader *reader, struct fl_word text);
+void fl__leave_out(struct fl__reader *reader, struct fl_word text); /* Claims it, and the answer says so. */
+/* Refuses the first number in the text that is not claimed. */
+void fl__check_claims(struct fl__reader *reader, struct fl_word text);
+/* Claims the values whose labels show that they do not change a log: all commands of an entry, or the
+ * harmless parts of a server's state. */
+void fl__claim_fields(struct fl__reader *reader, struct fl_word text, bool is_entry);
+/* Refuses entry or head number `index` if blanks have moved it to where another line has a later one. */
+void fl__check_column(struct fl__reader *reader, uint32_t index, const struct fl__token *token);
+/* Refuses it if other logs begin at another index. */
+void fl__note_first_index(struct fl__reader *reader, uint64_t index);
+/* Takes a role such as "leader for term 4" or "(leader)", if the text begins with one. */
+struct fl_word fl__take_role(struct fl_word *text);
+/* Notes what a role, or a name with a role, says about a server. True: the server is the leader. */
+bool fl__read_role(struct fl__reader *reader, uint32_t server, struct fl_word text);
 /* Appends the entries in a text to a server's log. */
-bool fl__read_entries(struct fl__reader *reader, uint32_t server, struct fl_word text);
+void fl__read_entries(struct fl__reader *reader, uint32_t server, struct fl_word text);
 /* The same for all that follows a row's name, which may be digits without blanks; and for a log in
  * brackets. */
-bool fl__read_log(struct fl__reader *reader, uint32_t server, struct fl_word text);
-bool fl__read_group(struct fl__reader *reader, uint32_t server, const struct fl__token *group);
+void fl__read_log(struct fl__reader *reader, uint32_t server, struct fl_word text);
+void fl__read_group(struct fl__reader *reader, uint32_t server, const struct fl__token *group);
 
 #endif

@@ -78,6 +78,7 @@ static void put_notes(struct report *report)
         {logs->has_digits, {FL__SAY_NOTE_DIGITS, {0}}},
         {logs->term_column > 0, {FL__SAY_NOTE_COLUMN, {.count = logs->term_column}}},
         {logs->has_commands, {FL__SAY_NOTE_COMMANDS, {0}}},
+        {logs->has_other_values, {FL__SAY_NOTE_OTHER_VALUES, {0}}},
         {logs->leader_term > 0, {FL__SAY_NOTE_LEADER, {.set = logs->leaders, .term = logs->leader_term}}},
         {logs->is_filled, {FL__SAY_NOTE_FILLED, {.first = 1, .last = logs->first_index - 1}}},
         {logs->first_index != 1 && !logs->is_filled, {FL__SAY_NOTE_RENUMBERED, {.first = logs->first_index}}},

@@ -7,32 +7,17 @@
 #define PASSES 4 /* The first one only counts the lines. */
 #define DEPTH_MAX 8
 #define CELLS_MAX 32 /* Of a head with names. */
-#define SERVER_WORDS "server servers node nodes peer replica name id me 节点 服务器"
-#define LOG_WORDS "log logs terms entries 日志"
 #define LIST_WORDS "servers nodes peers followers map"
 #define HEAD_WORDS "index indexes indices idx log-index position slot no. # 索引 日志索引 下标 位置 序号"
 #define SKIPPED_WORDS "sep command commands cmd 命令" /* Spreadsheets name their separator as "sep=;". */
+#define STATE_PARTS "term index commit applied voted snapshot compact -from 任期 索引 快照"
+#define TITLE_PARTS "index entry 条目 - _ # " FL__LOG_WORDS " s " FL__DIGITS
 #define SIZE_WORDS "servers nodes cluster size cluster_size 节点数 服务器数 个节点 集群 集群大小"
-
-static struct fl_word between(const char *start, const char *end)
-{
-    return (struct fl_word){start, (size_t)(end - start)};
-}
-
-static bool is_number(const struct fl__token *token)
-{
-    return token->kind == FL__WORD && token->word[0] >= '0' && token->word[0] <= '9';
-}
 
 static bool is_name(const struct fl__token *token)
 {
-    return token->kind == FL__WORD && !is_number(token) && token->word[0] != '-' &&
+    return token->kind == FL__WORD && !fl__is_number(token) && token->word[0] != '-' &&
            !fl__token_is(token, FL__EMPTY_WORDS);
-}
-
-static bool names_leader(const struct fl__token *token)
-{
-    return fl__token_is(token, "leader leads") || fl__find_part(fl_word_of(token->word), "领导") != NULL;
 }
 
 /* -------------------------------------------------------------------------------------------------- names */
@@ -44,17 +29,17 @@ static struct fl_word take_name_with_colon(struct fl_word *text)
     for (bool follows_number = false;;) {
         const struct fl__token token = fl__take_token(&rest);
         if (token.kind == FL__COLON) {
-            const struct fl_word name = between(text->start, token.start);
+            const struct fl_word name = fl__between(text->start, token.start);
             *text = rest;
             return name;
         }
         const bool is_part = token.kind == FL__GROUP ? token.sign != '['
-                             : follows_number
-                                 ? names_leader(&token) || fl__token_is(&token, FL__TERM_WORDS " " LOG_WORDS)
-                                 : token.kind == FL__WORD || token.sign == ',';
+                             : follows_number ? fl__find_part(fl_word_of(token.word), FL__LEADER_PARTS) ||
+                                                    fl__token_is(&token, FL__TERM_WORDS " " FL__LOG_WORDS)
+                                              : token.kind == FL__WORD || token.sign == ',';
         if (!is_part)
             return (struct fl_word){0};
-        follows_number = is_number(&token);
+        follows_number = fl__is_number(&token);
     }
 }
 
@@ -74,19 +59,16 @@ static struct fl_word take_bare_name(const struct fl__reader *reader, struct fl_
             rest = *text;
     } else if (!is_name(&first)) {
         rest = *text;
-    } else if (fl__token_is(&first, SERVER_WORDS)) {
+    } else if (fl__token_is(&first, FL__SERVER_WORDS)) {
         const struct fl__token number = fl__take_token(&after), next = fl__peek_token(after);
-        if (is_number(&number) && (next.kind == FL__GROUP || next.kind == FL__SEPARATOR))
+        if (fl__is_number(&number) && (next.kind == FL__GROUP || next.kind == FL__SEPARATOR))
             rest = after;
     }
-    for (struct fl__token token = first; names_leader(&first); rest = after) {
-        const bool may_be_term = fl__token_is(&token, FL__TERM_WORDS);
-        after = rest;
-        token = fl__take_token(&after);
-        if (!fl__token_is(&token, "for of in " FL__TERM_WORDS) && !(may_be_term && is_number(&token)))
-            break;
-    }
-    const struct fl_word name = between(text->start, rest.start);
+    after = *text;
+    if (fl__find_part(fl_word_of(first.word), FL__LEADER_PARTS) && fl__take_role(&after).length > 0 &&
+        after.start > rest.start)
+        rest = after;
+    const struct fl_word name = fl__between(text->start, rest.start);
     *text = rest;
     return name;
 }
@@ -112,32 +94,70 @@ static size_t reduce_name(struct fl_word text, char *name)
     return length - (length > 0 && name[length - 1] == '-');
 }
 
-/* Adds a server with an empty log. An empty name is filled in later. */
+/* In "Server 1 1" beside "Server 2: 1", the first number may belong to the name. */
+static bool are_same(const char *name, const char *other)
+{
+    const struct fl__token word = fl__peek_token(fl_word_of(name));
+    const size_t length = fl_word_of(name).length;
+    return length <= fl_word_of(other).length && fl_word_is((struct fl_word){other, length}, name) &&
+           (other[length] == '\0' || (other[length] == '-' && fl__token_is(&word, FL__SERVER_WORDS)));
+}
+
+/* Reads the role in "S1 (leader)", "Node 1 leads" or "leader for term 4", and returns the name without it. */
+static struct fl_word read_name(struct fl__reader *reader, struct fl_word name)
+{
+    struct fl_word rest = name, role = name;
+    struct fl__token token = fl__take_value(&rest);
+    do
+        token = fl__take_token(&rest);
+    while (token.kind == FL__WORD && !fl__token_is(&token, "leads is for of in term"));
+    const struct fl_word own = fl__between(name.start, token.start);
+    /* "alice (leader)" has a name. In "alice leader" or "stale leader", the first word may belong to the role. */
+    if (!fl__find_part(own, FL__LEADER_PARTS) || fl__token_is(&token, "leads"))
+        role = fl__between(token.start, name.start + name.length);
+    name = fl__read_role(reader, reader->logs->count, role) ? own : name;
+    /* A name has one number. A further one, as in "S2 (up to 3)", may change the log. */
+    rest = name;
+    for (uint64_t number; (token = fl__take_flat(&rest)).kind != FL__END;)
+        if (fl__token_number(&token, &number)
+                ? !fl__find_part(fl__between(name.start, token.start), FL__DIGITS)
+                : token.kind == FL__WORD)
+            fl__claim(reader, fl__text_of(&token));
+    return name;
+}
+
+/* Adds a server with an empty log, unless there is no room. An empty name is filled in later. */
 static bool add_server(struct fl__reader *reader, struct fl_word name)
 {
-    static const char *const remarks[] = {" leads", " for ", " of ", " in ", " term", "(term"};
     struct fl_logs *logs = reader->logs;
-    struct fl__token word = {.kind = FL__WORD, .start = name.start};
-    if (logs->count == FL_LOGS_SERVERS_MAX)
-        return fl__refuse(reader, FL__SAY_TOO_MANY_SERVERS, &word, FL_LOGS_SERVERS_MAX);
-    const bool is_leader = fl__note_leader(reader, logs->count, name);
-    for (size_t k = 0; is_leader && k < sizeof remarks / sizeof *remarks; k++)
-        if (fl__find_part(name, remarks[k]) != NULL)
-            name = between(name.start, fl__find_part(name, remarks[k]));
-    size_t length = reduce_name(name, word.word);
+    const struct fl__token first = fl__peek_value(name);
+    struct fl__token word = {.kind = FL__WORD, .start = first.start};
+    reader->row = NULL;
+    if (logs->count == FL_LOGS_SERVERS_MAX) {
+        fl__refuse(reader, FL__SAY_TOO_MANY_SERVERS, &word, FL_LOGS_SERVERS_MAX);
+        return false;
+    }
+    if (fl__find_part(name, "\\u \\x"))
+        fl__refuse(reader, FL__SAY_ESCAPE, &word, 0);
+    reader->row = &logs->rows[logs->count];
+    size_t length = reduce_name(read_name(reader, name), word.word);
     word.word[length] = '\0';
+    if (fl__token_is(&word, LIST_WORDS) && reader->known.tuple_sign == '[')
+        fl__refuse(reader, FL__SAY_NO_SERVER, &word, 0);
     /* These words have another meaning where a scenario file, or a row, has a name. */
     if (fl__token_is(&word, "kept torn commit damaged votes messages next repair copies") ||
         fl__token_is(&word, HEAD_WORDS " " SKIPPED_WORDS " " SIZE_WORDS) ||
         (fl__find_part(fl_word_of(word.word), FL__HIDDEN_NAME) == word.word && word.word[length - 1] != '_'))
         memcpy(word.word + length++, "_", 2);
+    if (length == 0 && fl__peek_value(name).kind != FL__END)
+        fl__refuse(reader, FL__SAY_UNKNOWN_WORD, &first, 0);
     if (length >= FL_WORLD_NAME_MAX)
-        return fl__refuse(reader, FL__SAY_NAME_TOO_LONG, &word, FL_WORLD_NAME_MAX - 1);
+        fl__refuse(reader, FL__SAY_NAME_TOO_LONG, &word, FL_WORLD_NAME_MAX - 1);
     for (uint32_t other = 0; other < logs->count && length > 0; other++)
-        if (fl_word_is(fl_word_of(word.word), logs->rows[other].name))
-            return fl__refuse(reader, FL__SAY_NAME_TWICE, &word, 0);
-    reader->name_starts[logs->count] = name.start;
-    memcpy(logs->rows[logs->count++].name, word.word, length);
+        if (are_same(word.word, logs->rows[other].name) || are_same(logs->rows[other].name, word.word))
+            fl__refuse(reader, FL__SAY_NAME_TWICE, &word, 0);
+    reader->name_starts[logs->count] = word.start;
+    memcpy(logs->rows[logs->count++].name, word.word, length < FL_WORLD_NAME_MAX ? length : 0);
     return true;
 }
 
@@ -153,7 +173,7 @@ static bool are_alike(const char *one, const char *other)
 /* What a group stands for if it has a key such as "log", or a list of servers; otherwise FL__END. */
 static struct fl__token find_content(struct fl_word inside)
 {
-    const struct fl__token log = fl__find_key(inside, LOG_WORDS),
+    const struct fl__token log = fl__find_key(inside, FL__LOG_WORDS),
                            list = fl__find_key(inside, "servers nodes");
     return log.kind == FL__GROUP ? log : list.kind == FL__GROUP ? list : (struct fl__token){.kind = FL__END};
 }
@@ -182,7 +202,7 @@ static struct fl__token take_member(struct fl_word *text, struct fl_word *name)
         is_value = token.kind == FL__COLON;
         token = fl__take_value(text);
     }
-    *name = between(start, token.start);
+    *name = fl__between(start, token.start);
     return token;
 }
 
@@ -195,7 +215,7 @@ static uint32_t count_logs(struct fl_word text, char outer_sign, bool needs_name
         const struct fl__token first = fl__peek_value(name);
         if (value.kind == FL__GROUP ? is_entry(&value, outer_sign) : outer_sign == '[')
             return 0;
-        if (is_number(&first) && !fl__find_part(name, ":"))
+        if (fl__is_number(&first) && !fl__find_part(name, ":"))
             return 0;
         count += value.kind == FL__GROUP;
         named += value.kind == FL__GROUP && name.length > 0;
@@ -209,69 +229,81 @@ struct nesting {
     uint32_t depth;
 };
 
+static void note_size(struct fl__reader *reader, const struct fl__token *token, uint64_t size)
+{
+    if (size == 0 || size > FL_LOGS_CLUSTER_MAX || (reader->logs->size != 0 && reader->logs->size != size))
+        fl__refuse(reader, FL__SAY_WRONG_SIZE, token, FL_LOGS_CLUSTER_MAX);
+    reader->logs->size = (uint32_t)size;
+    fl__claim(reader, fl__text_of(token));
+}
+
 /* Reads a group that is one log, or enters one that has several. A group with the key "log" stands for that. */
-static bool read_group(struct fl__reader *reader, struct nesting *nesting, struct fl_word name,
+static void read_group(struct fl__reader *reader, struct nesting *nesting, struct fl_word name,
                        struct fl__token group)
 {
+    struct fl_word records[DEPTH_MAX] = {group.inside};
+    uint32_t depth = 0;
     uint64_t size;
-    for (uint32_t depth = 0; depth < DEPTH_MAX && find_content(group.inside).kind == FL__GROUP;
-         depth++, group = find_content(group.inside)) {
-        const struct fl__token own = fl__find_key(group.inside, SERVER_WORDS),
+    for (; depth < DEPTH_MAX && find_content(group.inside).kind == FL__GROUP;
+         group = find_content(group.inside)) {
+        const struct fl__token own = fl__find_key(group.inside, FL__SERVER_WORDS),
                                count = fl__find_key(group.inside, SIZE_WORDS);
-        if (fl__token_number(&count, &size) && size <= FL_LOGS_CLUSTER_MAX)
-            reader->logs->size = (uint32_t)size;
-        else if (own.kind == FL__WORD)
-            name = own.inside.start != NULL ? own.inside
-                                            : (struct fl_word){own.start, fl_word_of(own.word).length};
+        records[depth++] = group.inside;
+        if (fl__token_number(&count, &size)) {
+            note_size(reader, &count, size);
+        } else if (own.kind == FL__WORD) {
+            fl__claim(reader, name);
+            name = fl__text_of(&own);
+        }
     }
     const struct fl__token word = fl__peek_value(name);
-    const bool may_be_list =
-        fl__token_is(&word, LIST_WORDS " logs") || (reader->known.lines == 1 && nesting->depth == 0 &&
-                                                    (word.kind == FL__END || fl__token_is(&word, LOG_WORDS)));
-    if (nesting->depth < DEPTH_MAX && count_logs(group.inside, group.sign, !may_be_list) > 0) {
+    const bool may_be_list = fl__token_is(&word, LIST_WORDS " logs") ||
+                             (reader->known.lines == 1 && nesting->depth == 0 &&
+                              (word.kind == FL__END || fl__token_is(&word, FL__LOG_WORDS)));
+    const bool is_list = nesting->depth < DEPTH_MAX && count_logs(group.inside, group.sign, !may_be_list) > 0;
+    if (is_list)
         nesting->rests[nesting->depth++] = group.inside;
-        return true;
-    }
-    return add_server(reader, name) && fl__read_group(reader, reader->logs->count - 1, &group);
+    else if (add_server(reader, name))
+        fl__read_group(reader, reader->logs->count - 1, &group);
+    while (depth > 0)
+        fl__claim_fields(reader, records[--depth], false);
+    if (!is_list)
+        fl__check_claims(reader, records[0]);
 }
 
 /* "servers: 5", "cluster size = 5" or "5 servers". */
 static bool read_size(struct fl__reader *reader, struct fl_word line)
 {
-    uint32_t numbers = 0, words = 0;
+    struct fl__token token, number = {0};
     uint64_t size = 0;
-    for (struct fl__token token; (token = fl__take_token(&line)).kind != FL__END;) {
-        if (fl__token_number(&token, &size))
-            numbers++;
-        else if (fl__token_is(&token, SIZE_WORDS))
-            words++;
-        else if (token.kind != FL__COLON && token.kind != FL__SEPARATOR && !fl__token_is(&token, "of"))
+    bool has_word = false;
+    while ((token = fl__take_value(&line)).kind != FL__END) {
+        if (number.kind == FL__END && fl__token_number(&token, &size))
+            number = token;
+        else if (token.kind != FL__COLON && !fl__token_is(&token, SIZE_WORDS " of"))
             return false;
+        has_word |= fl__token_is(&token, SIZE_WORDS);
     }
-    if (numbers != 1 || words == 0)
-        return false;
-    if (size == 0 || size > FL_LOGS_CLUSTER_MAX || (reader->logs->size != 0 && reader->logs->size != size))
-        (void)fl__refuse(reader, FL__SAY_WRONG_SIZE, NULL, FL_LOGS_CLUSTER_MAX);
-    reader->logs->size = (uint32_t)size;
-    return true;
+    if (has_word && number.kind != FL__END)
+        note_size(reader, &number, size);
+    return has_word && number.kind != FL__END;
 }
 
-static bool read_nested(struct fl__reader *reader, struct nesting *nesting)
+static void read_nested(struct fl__reader *reader, struct nesting *nesting)
 {
-    bool is_fine = true;
-    for (struct fl_word name; is_fine && nesting->depth > 0;) {
+    for (struct fl_word name; nesting->depth > 0; reader->row = NULL) {
         struct fl_word *rest = &nesting->rests[nesting->depth - 1];
         const struct fl__token value = take_member(rest, &name), key = fl__peek_value(name);
-        if (value.kind == FL__END)
+        if (value.kind == FL__END ||
+            (reader->logs->count == FL_LOGS_SERVERS_MAX && reader->refused_at != NULL))
             nesting->depth--;
         else if (value.kind == FL__GROUP)
-            is_fine = read_group(reader, nesting, name, value);
+            read_group(reader, nesting, name, value);
         else if (fl__token_is(&value, FL__EMPTY_WORDS))
-            is_fine = add_server(reader, name);
-        else if (!read_size(reader, between(name.start, rest->start)))
-            is_fine = fl__refuse(reader, FL__SAY_UNKNOWN_WORD, &key, 0);
+            (void)add_server(reader, name);
+        else if (!read_size(reader, fl__between(name.start, rest->start)))
+            fl__refuse(reader, FL__SAY_UNKNOWN_WORD, &key, 0);
     }
-    return is_fine;
 }
 
 /* ------------------------------------------------------------------------------------------------- tables */
@@ -279,10 +311,13 @@ static bool read_nested(struct fl__reader *reader, struct nesting *nesting)
 /* The line between the head and the body of a table. */
 static bool is_rule(struct fl_word line)
 {
-    for (size_t k = 0; k < line.length; k++)
-        if (!fl__find_part(fl_word_of("-=:+| \t"), (char[]){line.start[k], '\0'}))
+    for (struct fl_word rest = line; rest.length > 0;) {
+        const struct fl__token token = fl__take_token(&rest);
+        if (token.kind == FL__WORD ? !fl__token_has_only(&token, "- +")
+                                   : token.kind != FL__END && !fl__find_part(fl__text_of(&token), "= : | \t"))
             return false;
-    return fl__find_part(line, "--") || fl__find_part(line, "==") || fl__find_part(line, "|-");
+    }
+    return fl__find_part(line, "-- == |-") != NULL;
 }
 
 /* Whether the text is numbers that rise by one. *first gets the first of them. */
@@ -297,17 +332,28 @@ static bool are_indexes(struct fl_word text, uint64_t *first)
     return count > 0;
 }
 
-static bool read_indexes(struct fl__reader *reader, struct fl_word text)
+/* Reads the indexes in a head. With `has_titles`, they may be such as "Entry 1", or be missing, as in "Log". */
+static void read_indexes(struct fl__reader *reader, struct fl_word text, bool has_titles)
 {
-    uint64_t first = 1;
+    uint64_t count = 0, index = 0;
     if (fl__peek_value(text).kind == FL__GROUP)
         text = fl__peek_value(text).inside;
-    if (!are_indexes(text, &first))
-        return fl__refuse(reader, FL__SAY_NOT_INDEXES, NULL, 0);
-    for (uint32_t k = 0; k <= FL_LOGS_ENTRIES_MAX && fl__peek_value(text).kind != FL__END; k++)
-        reader->head_offsets[k] = (uint32_t)(fl__take_value(&text).start - reader->line);
+    for (struct fl__token token; (token = fl__take_value(&text)).kind != FL__END;) {
+        if (!fl__token_has_only(&token, has_titles ? TITLE_PARTS : FL__DIGITS))
+            fl__refuse(reader, has_titles ? FL__SAY_OTHER_COLUMN : FL__SAY_NOT_INDEXES, &token, 0);
+        if (!fl__token_has_number(&token, &index))
+            continue;
+        if (count == 0)
+            fl__note_first_index(reader, index);
+        if (index != reader->logs->first_index + count)
+            fl__refuse(reader, FL__SAY_NOT_INDEXES, &token, 0);
+        if (count++ < FL_LOGS_ENTRIES_MAX)
+            fl__check_column(reader, (uint32_t)count, &token);
+        fl__claim(reader, fl__text_of(&token));
+    }
+    if (count == 0 && !has_titles)
+        fl__refuse(reader, FL__SAY_NOT_INDEXES, NULL, 0);
     reader->has_head = true;
-    return fl__note_first_index(reader, first);
 }
 
 /* A cell ends at a separator; in a line without any, at a blank. */
@@ -316,45 +362,45 @@ static struct fl_word take_cell(struct fl_word *line, bool has_separators)
     if (has_separators)
         return fl__take_part(line, FL__CELL_ENDS);
     const char *start = fl__take_token(line).start;
-    return between(start, line->start);
+    return fl__between(start, line->start);
 }
 
-static bool read_column_names(struct fl__reader *reader, struct fl_word line)
+static void read_column_names(struct fl__reader *reader, struct fl_word line)
 {
     const bool has_separators = fl__has_separator(line, FL__CELL_ENDS);
     reader->has_head = reader->has_server_columns = true;
     for (uint32_t k = 0; k < CELLS_MAX && fl__peek_value(line).kind != FL__END; k++) {
         const struct fl_word cell = take_cell(&line, has_separators);
-        if ((fl__peek_value(cell).kind != FL__END || reader->logs->count > 0) && !add_server(reader, cell))
-            return false;
+        if (fl__peek_value(cell).kind != FL__END || reader->logs->count > 0)
+            (void)add_server(reader, cell);
     }
-    return true;
 }
 
-static bool read_columns(struct fl__reader *reader, struct fl_word line)
+static void read_columns(struct fl__reader *reader, struct fl_word line)
 {
     const bool has_separators = fl__has_separator(line, FL__CELL_ENDS);
     const uint32_t count = reader->logs->count;
-    uint64_t index;
+    uint64_t index = 0;
     if (reader->has_index_column) {
         const struct fl__token token = fl__peek_value(take_cell(&line, has_separators));
-        if (!fl__token_number(&token, &index) ||
-            (reader->column_length > 0 && index != reader->logs->first_index + reader->column_length))
-            return fl__refuse(reader, FL__SAY_NOT_INDEXES, NULL, 0);
-        if (reader->column_length == 0 && !fl__note_first_index(reader, index))
-            return false;
+        if (fl__token_number(&token, &index) && reader->column_length == 0)
+            fl__note_first_index(reader, index);
+        if (!fl__is_number(&token) || index != reader->logs->first_index + reader->column_length)
+            fl__refuse(reader, FL__SAY_NOT_INDEXES, &token, 0);
+        fl__claim(reader, fl__text_of(&token));
     }
     reader->column_length++;
     for (uint32_t server = 0; server < count; server++) {
         const struct fl_word cell = take_cell(&line, has_separators);
         const bool is_empty = fl__peek_value(cell).kind == FL__END;
         reader->ended |= (uint32_t)is_empty << server;
-        if (!fl__read_entries(reader, server, cell))
-            return false;
+        fl__read_entries(reader, server, cell);
+        reader->row = NULL;
         if ((is_empty && !has_separators) || reader->logs->rows[server].last > reader->column_length)
-            return fl__refuse(reader, FL__SAY_CELLS, NULL, count);
+            fl__refuse(reader, FL__SAY_CELLS, NULL, count);
     }
-    return fl__peek_value(line).kind == FL__END || fl__refuse(reader, FL__SAY_CELLS, NULL, count);
+    if (fl__peek_value(line).kind != FL__END)
+        fl__refuse(reader, FL__SAY_CELLS, NULL, count);
 }
 
 static bool begins_with_name(struct fl_word line)
@@ -383,22 +429,22 @@ static bool read_head(struct fl__reader *reader, struct fl_word line, struct fl_
     struct fl_word rest = line;
     const struct fl__token first = fl__take_value(&rest), second = fl__peek_value(rest);
     uint64_t index;
-    if (fl__token_is(&first, SERVER_WORDS) && fl__peek_token(rest).kind != FL__COLON &&
-        ((are_indexes(rest, &index) && index == 1) ||
+    reader->has_rule = is_rule(next);
+    if (fl__token_is(&first, FL__SERVER_WORDS) && fl__peek_token(rest).kind != FL__COLON &&
+        ((are_indexes(rest, &index) &&
+          (fl__has_separator(line, FL__CELL_ENDS) ? fl__peek_token(rest).kind == FL__SEPARATOR
+                                                  : index == 1)) ||
          (is_name(&second) && fl__has_separator(line, FL__CELL_ENDS)))) {
-        reader->has_head = reader->has_name_column = true;
-        for (struct fl__token title; (title = fl__take_value(&rest)).kind != FL__END;)
-            if (is_name(&title) && !fl__token_is(&title, "index " LOG_WORDS) &&
-                !fl__find_part(fl_word_of(title.word), "entry") &&
-                !fl__find_part(fl_word_of(title.word), "条目"))
-                (void)fl__refuse(reader, FL__SAY_OTHER_COLUMN, &title, 0);
-    } else if (are_indexes(line, &index) && (is_rule(next) || begins_with_name(next))) {
-        (void)read_indexes(reader, line);
+        reader->has_name_column = true;
+        read_indexes(reader, rest, true);
+    } else if (are_indexes(line, &index) && (reader->has_rule || begins_with_name(next))) {
+        reader->may_be_row = !reader->has_rule && first.start == line.start;
+        read_indexes(reader, line, false);
     } else if (has_only_names(line) && !begins_with_name(next) && fl__peek_value(next).kind != FL__END &&
                (fl__has_separator(line, FL__CELL_ENDS) || are_alike(first.word, second.word))) {
         const bool has_label = fl__token_is(&first, "entry pos no row 条目");
         reader->has_index_column = has_label || fl__peek_token(line).kind == FL__SEPARATOR;
-        (void)read_column_names(reader, has_label ? rest : line);
+        read_column_names(reader, has_label ? rest : line);
     }
     return reader->has_head;
 }
@@ -406,63 +452,82 @@ static bool read_head(struct fl__reader *reader, struct fl_word line, struct fl_
 /* -------------------------------------------------------------------------------------------------- lines */
 
 /* A name without a colon and without entries is a server only in a table, or below a similar one. */
-static bool check_row(struct fl__reader *reader, const struct fl__token *name, struct fl_word log,
+static void check_row(struct fl__reader *reader, const struct fl__token *name, struct fl_word log,
                       bool has_colon)
 {
     const uint32_t server = reader->logs->count - 1;
     const struct fl_log_row *row = &reader->logs->rows[server];
-    const bool is_bare = fl__peek_token(log).kind == FL__END;
+    const bool is_bare = row->last == 0 && !(reader->ended >> server & 1) &&
+                         !(reader->placeholders >> server & 1) && !fl__has_separator(log, FL__CELL_ENDS);
     reader->colons |= (uint32_t)has_colon << server;
     if (server == 0 && !reader->has_head && !(reader->leaders & 1) &&
         (is_bare || (!has_colon && row->last == 1)))
         reader->may_be_title = true;
     const bool is_indented = reader->line[0] == ' ' || reader->line[0] == '\t';
     if (row->name[0] == '\0' && server > 0 && row[-1].name[0] != '\0' && (is_indented || row[-1].last == 0))
-        return fl__refuse(reader, FL__SAY_MAY_CONTINUE, name, 0);
-    if (is_bare && !has_colon && (server == 0 || !are_alike(row->name, row[-1].name)))
-        return fl__refuse(reader, FL__SAY_UNKNOWN_WORD, name, 0);
-    return true;
+        fl__refuse(reader, FL__SAY_MAY_CONTINUE, name, 0);
+    const bool is_similar =
+        server > 0 && are_alike(row->name, row[-1].name) &&
+        (row->name[0] == row[-1].name[0] || row->name[1] == row[-1].name[1] || row->name[0] & 0x80);
+    if (is_bare && !has_colon && (!is_similar || row->name[0] == '\0'))
+        fl__refuse(reader, FL__SAY_UNKNOWN_WORD, name, 0);
 }
 
-static bool read_row(struct fl__reader *reader, struct fl_word line)
+/* Reads a line such as "12:00:01 Server 1 state=Leader term=3 log=[1 1]". */
+static void read_state(struct fl__reader *reader, struct nesting *nesting, struct fl_word line,
+                       struct fl__token log)
+{
+    const uint32_t server = reader->logs->count;
+    struct fl_word rest = line;
+    struct fl__token word = {0};
+    while (!is_name(&word))
+        word = fl__take_value(&rest);
+    const struct fl__token next = fl__peek_token(rest), state = fl__find_key(line, "state role status"),
+                           flag = fl__find_key(line, "leader isleader is_leader"),
+                           term = fl__find_key(line, "term currentterm current_term 任期");
+    uint64_t number;
+    if (fl__is_number(&next))
+        (void)fl__take_token(&rest);
+    fl__leave_out(reader, fl__between(line.start, word.start));
+    read_group(reader, nesting, fl__between(word.start, rest.start), log);
+    fl__claim_fields(reader, rest, false);
+    if (reader->logs->count == server)
+        return;
+    reader->leaders |= (uint32_t)fl__token_is(&flag, "true") << server;
+    if (fl__read_role(reader, server,
+                      state.kind == FL__WORD || flag.kind == FL__WORD ? fl__text_of(&state)
+                                                                      : fl__take_role(&rest)) &&
+        fl__token_number(&term, &number) && number <= FL_LOGS_TERM_MAX)
+        reader->logs->leader_term = (uint32_t)number;
+}
+
+static void read_row(struct fl__reader *reader, struct fl_word line)
 {
     struct nesting nesting = {.depth = 0};
     struct fl_word rest = line, log = line;
-    const struct fl__token first = fl__take_value(&rest), keyed = fl__find_key(rest, LOG_WORDS);
-    struct fl_word name = take_name_with_colon(&log);
-    const bool has_colon = name.start != NULL;
-    if (first.kind == FL__END)
-        return true;
-    if (keyed.kind == FL__GROUP) { /* As in "12:00:01 Server 1 term=3 log=[1 1]". */
-        struct fl__token word = first;
-        while (!is_name(&word))
-            word = fl__take_value(&rest);
-        name = between(word.start, rest.start);
-        word = fl__take_token(&rest);
-        name = is_number(&word) ? between(name.start, rest.start) : name;
-        const uint32_t server = reader->logs->count;
-        const bool is_fine = read_group(reader, &nesting, name, keyed) && read_nested(reader, &nesting);
-        if (is_fine && reader->logs->count == server + 1)
-            (void)fl__note_leader(reader, server, between(name.start, keyed.start));
-        return is_fine;
-    }
-    if (!has_colon)
-        name = take_bare_name(reader, &log);
-    if (reader->known.lines == 1 && count_logs(line, '[', false) > 1) {
-        nesting.rests[nesting.depth++] = line;
-        return read_nested(reader, &nesting);
-    }
+    const struct fl__token first = fl__take_value(&rest), keyed = fl__find_key(rest, FL__LOG_WORDS);
+    const struct fl_word before_colon = take_name_with_colon(&log);
+    const bool has_colon = before_colon.start != NULL;
+    const struct fl_word name = has_colon ? before_colon : take_bare_name(reader, &log);
     rest = log;
     const struct fl__token group = fl__take_value(&rest);
-    if (group.kind == FL__GROUP && fl__peek_value(rest).kind == FL__END) {
+    if (keyed.kind == FL__GROUP) {
+        read_state(reader, &nesting, line, keyed);
+    } else if (reader->known.lines == 1 && count_logs(line, '[', false) > 1) {
+        nesting.rests[nesting.depth++] = line;
+    } else if (group.kind == FL__GROUP && fl__peek_value(rest).kind == FL__END &&
+               fl__take_role(&(struct fl_word){group.start, group.length}).length == 0) {
         reader->colons |= (uint32_t)has_colon << reader->logs->count;
-        return read_group(reader, &nesting, name, group) && read_nested(reader, &nesting);
+        read_group(reader, &nesting, name, group);
+    } else if (first.kind != FL__END && add_server(reader, name)) {
+        fl__read_log(reader, reader->logs->count - 1, log);
+        check_row(reader, &first, log, has_colon);
     }
-    return add_server(reader, name) && fl__read_log(reader, reader->logs->count - 1, log) &&
-           check_row(reader, &first, log, has_colon);
+    read_nested(reader, &nesting);
+    fl__check_claims(reader, line);
 }
 
-static bool read_line(struct fl__reader *reader, struct fl_word line, struct fl_word next)
+static void read_line(struct fl__reader *reader, struct fl_word line, struct fl_word next)
 {
     struct fl_word rest = line;
     if (fl__take_token(&rest).sign == '|' && reader->known.lines > 1) /* As in Markdown. */
@@ -472,33 +537,38 @@ static bool read_line(struct fl__reader *reader, struct fl_word line, struct fl_
     const struct fl__token second = fl__peek_value(rest);
     if (fl__token_is(&first, "log") && fl__token_is(&second, FL__INDEX_WORDS))
         first = fl__take_value(&rest);
-    if (reader->has_server_columns)
-        return read_columns(reader, line);
-    if (fl__token_is(&first, SKIPPED_WORDS))
-        return true;
-    if (fl__token_is(&first, "before") && fl__token_is(&second, "rejections")) /* Of examples/figure7.c. */
-        return reader->has_other_columns = true;
-    if (fl__token_is(&first, HEAD_WORDS)) {
+    if (reader->has_server_columns) {
+        read_columns(reader, line);
+    } else if (fl__token_is(&first, SKIPPED_WORDS)) {
+        if (!fl__token_is(&first, "sep"))
+            fl__claim(reader, line);
+        reader->logs->has_commands |= !fl__token_is(&first, "sep");
+    } else if (fl__token_is(&first, "before") && fl__token_is(&second, "rejections")) {
+        reader->has_other_columns = true; /* Of examples/figure7.c. */
+    } else if (fl__token_is(&first, HEAD_WORDS)) {
         if (fl__peek_token(rest).kind == FL__COLON)
             (void)fl__take_token(&rest);
         first = fl__peek_value(rest);
         reader->has_index_column = is_name(&first) && reader->logs->count == 0;
-        return reader->has_index_column ? read_column_names(reader, rest) : read_indexes(reader, rest);
+        if (reader->has_index_column && fl__has_separator(rest, FL__CELL_ENDS) &&
+            fl__peek_token(rest).kind != FL__SEPARATOR)
+            fl__refuse(reader, FL__SAY_OTHER_COLUMN, &first, 0);
+        else if (reader->has_index_column)
+            read_column_names(reader, rest);
+        else
+            read_indexes(reader, rest, false);
+    } else if (reader->logs->count > 0 || reader->has_head || reader->known.lines == 1 ||
+               !read_head(reader, line, next)) {
+        /* In a text of one line, these separate the servers. */
+        rest = line;
+        const bool has_cells = take_name_with_colon(&rest).start != NULL && !fl__find_part(rest, ":");
+        const char *ends = reader->known.lines > 1         ? ""
+                           : fl__has_separator(line, ";/") ? ";/"
+                           : has_cells                     ? ""
+                                                           : "|";
+        while (line.length > 0)
+            read_row(reader, fl__take_part(&line, ends));
     }
-    if (reader->logs->count == 0 && !reader->has_head && reader->known.lines > 1 &&
-        read_head(reader, line, next))
-        return true;
-    /* In a text of one line, these separate the servers. */
-    rest = line;
-    const bool has_cells = take_name_with_colon(&rest).start != NULL && !fl__find_part(rest, ":");
-    const char *ends = reader->known.lines > 1         ? ""
-                       : fl__has_separator(line, ";/") ? ";/"
-                       : has_cells                     ? ""
-                                                       : "|";
-    while (line.length > 0)
-        if (!read_row(reader, fl__take_part(&line, ends)))
-            return false;
-    return true;
 }
 
 /* The next line that is not empty. */
@@ -520,14 +590,16 @@ static void read_lines(struct fl__reader *reader)
         for (struct fl_word rest = line; rest.length > 0;) {
             const struct fl__token token = fl__take_token(&rest);
             if (token.kind == FL__UNCLOSED)
-                (void)fl__refuse(reader, FL__SAY_UNCLOSED, &token, 0);
+                fl__refuse(reader, FL__SAY_UNCLOSED, &token, 0);
         }
         if (is_rule(line) || read_size(reader, line))
             continue;
         if (reader->found.lines++ == 0)
             reader->first_line = line.start;
         if (reader->known.lines > 0)
-            (void)read_line(reader, line, next);
+            read_line(reader, line, next);
+        reader->row = NULL;
+        fl__check_claims(reader, line);
     }
 }
 
@@ -565,13 +637,13 @@ static void fill_beginning(struct fl_logs *logs, uint32_t longest)
     logs->is_filled = true;
 }
 
-/* Whether the row is 1 2 3 ..., and at least as long as each other one. */
-static bool may_be_indexes(const struct fl__reader *reader, const struct fl_log_row *row)
+/* Whether the row's terms rise by one, as indexes do. */
+static bool are_rising(const struct fl_log_row *row)
 {
     for (uint32_t index = 1; index <= row->last; index++)
-        if (row->terms[index] != index)
+        if (row->terms[index] != row->terms[1] + index - 1)
             return false;
-    return row->last >= 3 && row->last == reader->found.longest;
+    return row->last > 0;
 }
 
 /* Whether rows without names begin with 1, 2, 3 ... */
@@ -585,44 +657,84 @@ static bool may_be_numbered(const struct fl_logs *logs)
 
 static void check_whole(struct fl__reader *reader)
 {
-    static const char *const states[] = {"term", "index", "commit", "applied", "voted", "任期", "索引"};
     const struct fl_logs *logs = reader->logs;
+    const struct fl_log_row *first = logs->rows;
+    struct fl__token title = fl__peek_value(fl_word_of(first->name));
+    title.start = reader->name_starts[0];
     const bool is_odd = logs->count > 1 && logs->rows[0].name[0] != '\0' && !reader->has_head &&
                         !(reader->leaders & 1) && !are_alike(logs->rows[0].name, logs->rows[1].name);
     reader->line = reader->first_line;
     if (is_odd && (reader->may_be_title || reader->colons == fl__logs_all(logs) - 1 ||
-                   may_be_indexes(reader, &logs->rows[0])))
-        (void)fl__refuse(reader, FL__SAY_TITLE_OR_ROW, NULL, 0);
+                   (are_rising(first) && first->last == reader->found.longest && first->last >= 3 &&
+                    first->terms[1] == 1)))
+        fl__refuse(reader, FL__SAY_TITLE_OR_ROW, NULL, 0);
+    /* A head that is not quite regular must not become a log. */
+    if (logs->count > 1 && !reader->has_head && !(reader->colons & 1) && reader->known.lines > 1 &&
+        are_rising(first) &&
+        (fl__token_is(&title, FL__SERVER_WORDS) ||
+         (first->last == reader->found.longest &&
+          (reader->has_rule || (first->name[0] == '\0' ? first[logs->count - 1].name[0] != '\0'
+                                                       : first->last >= 3 && reader->colons & 2)))))
+        fl__refuse(reader, FL__SAY_TITLE_OR_ROW, NULL, 0);
+    if (reader->has_server_columns && !reader->has_index_column && logs->count > 1 &&
+        !(reader->leaders & 1) && !are_alike(first->name, first[1].name) && first->last >= 2 &&
+        are_rising(first))
+        fl__refuse(reader, FL__SAY_OTHER_COLUMN, &title, 0);
+    /* What looks like the only log may be a list of logs. */
+    if (logs->count == 1 &&
+        (reader->found.tuple_sign == '[' || (reader->found.tuples == 1 && first->name[0] == '\0')))
+        fl__refuse(reader, FL__SAY_PAIRS, NULL, 0);
     if (reader->known.lines > 1 && may_be_numbered(logs))
-        (void)fl__refuse(reader, FL__SAY_MAY_BE_NUMBERED, NULL, 0);
-    for (uint32_t server = 0; server < logs->count && logs->count > 1; server++) {
+        fl__refuse(reader, FL__SAY_MAY_BE_NUMBERED, NULL, 0);
+    for (uint32_t server = 0; server < logs->count && (logs->count > 1 || reader->may_be_row); server++) {
         struct fl__token name = {.kind = FL__WORD, .start = reader->name_starts[server]};
         memcpy(name.word, logs->rows[server].name, FL_WORLD_NAME_MAX);
-        for (size_t k = 0; k < sizeof states / sizeof *states && !(reader->leaders >> server & 1); k++)
-            if (fl__find_part(fl_word_of(name.word), states[k]) != NULL)
-                (void)fl__refuse(reader, FL__SAY_NO_SERVER, &name, 0);
-        if (fl__token_is(&name, "n") && logs->rows[server].last == 1 && logs->rows[server].terms[1] > 1)
-            (void)fl__refuse(reader, FL__SAY_MAY_BE_SIZE, &name, logs->rows[server].terms[1]);
+        if (!(reader->leaders >> server & 1) && fl__find_part(fl_word_of(name.word), STATE_PARTS))
+            fl__refuse(reader, FL__SAY_NO_SERVER, &name, 0);
+        if (reader->may_be_row && (name.word[0] == '\0' || logs->count == 1))
+            fl__refuse(reader, FL__SAY_TITLE_OR_ROW, NULL, 0);
+        if ((fl__token_is(&name, "n") ||
+             (name.word[0] != '\0' && fl__token_has_only(&name, SIZE_WORDS " _"))) &&
+            logs->rows[server].last == 1 && logs->rows[server].terms[1] > 1)
+            fl__refuse(reader, FL__SAY_MAY_BE_SIZE, &name, logs->rows[server].terms[1]);
     }
-    if (!reader->has_first_index &&
-        (fl__find_part(reader->text, "lastincluded") || fl__find_part(reader->text, "snapshotindex")))
-        (void)fl__refuse(reader, FL__SAY_SNAPSHOT, NULL, 0);
     if (logs->size != 0 && logs->size < logs->count)
-        (void)fl__refuse(reader, FL__SAY_SIZE_TOO_SMALL, NULL, logs->count);
+        fl__refuse(reader, FL__SAY_SIZE_TOO_SMALL, NULL, logs->count);
 }
 
-static uint32_t count_lines(struct fl_word text)
+static void write_refusal(const struct fl__reader *reader, enum fl_language language,
+                          struct fl_scenario_result *refusal)
 {
-    uint32_t count = 1;
-    for (size_t k = 0; k < text.length; k++)
-        count += text.start[k] == '\r' || (text.start[k] == '\n' && (k == 0 || text.start[k - 1] != '\r'));
-    return count;
+    struct fl__writer writer = {reader->logs, language, refusal->text, sizeof refusal->text, 0};
+    const enum fl__sentence cause = reader->refusal.sentence;
+    const struct fl_log_row *row = reader->refused_row;
+    uint32_t column = 1;
+    fl__write_sentence(&writer, cause, reader->refusal.values);
+    refusal->line = reader->refused_at != NULL;
+    if (reader->refused_at == NULL)
+        return;
+    for (const char *at = reader->text.start; at < reader->refused_at; at++) {
+        refusal->line += *at == '\n' || (*at == '\r' && (at + 1 == reader->refused_at || at[1] != '\n'));
+        column = *at == '\n' || *at == '\r' ? 1 : column + ((*at & 0xc0) != 0x80);
+    }
+    fl__write(&writer, "\n{count}\n", (struct fl__values){.count = column});
+    if (row == NULL || row >= reader->logs->rows + reader->logs->count || cause == FL__SAY_TOO_MANY_ENTRIES)
+        return;
+    const size_t length = writer.length;
+    const bool has_gap = cause == FL__SAY_HOLE || cause == FL__SAY_SHIFTED || cause == FL__SAY_NOT_A_TERM;
+    fl__write(&writer, row->last == 0 && !has_gap ? "{server}: -" : "{server}:",
+              (struct fl__values){.server = (uint32_t)(row - reader->logs->rows)});
+    for (uint32_t index = 0; index <= row->last; index++) {
+        fl__write(&writer, index > 0 ? " {term}" : "", (struct fl__values){.term = row->terms[index]});
+        fl__write(&writer, has_gap && index == reader->refused_after ? " ?" : "", (struct fl__values){0});
+    }
+    if (writer.size - writer.length <= FL_WORLD_NAME_MAX) /* A part of the row may be missing. */
+        refusal->text[length] = '\0';
 }
 
 int fl_logs_read(struct fl_logs *logs, struct fl_word text, enum fl_language language,
                  struct fl_scenario_result *refusal)
 {
-    struct fl__writer writer = {logs, language, refusal->text, sizeof refusal->text, 0};
     struct fl__reader reader = {.logs = logs};
     *logs = (struct fl_logs){0};
     for (int pass = 0; pass < PASSES && text.length <= FL_LOGS_INPUT_MAX; pass++) {
@@ -631,13 +743,13 @@ int fl_logs_read(struct fl_logs *logs, struct fl_word text, enum fl_language lan
         read_lines(&reader);
         check_whole(&reader);
     }
-    refusal->line = reader.refused_at != NULL ? count_lines(between(text.start, reader.refused_at)) : 0;
     if (text.length > FL_LOGS_INPUT_MAX)
         reader.refusal = (struct fl__statement){FL__SAY_TOO_LONG, {.count = FL_LOGS_INPUT_MAX >> 10}};
     else if (reader.refused_at == NULL)
         reader.refusal.sentence = FL__SAY_NO_ROWS;
     if (reader.refused_at != NULL || logs->count == 0) {
-        fl__write_sentence(&writer, reader.refusal.sentence, reader.refusal.values);
+        name_the_rest(logs);
+        write_refusal(&reader, language, refusal);
         return FL_EINVAL;
     }
     logs->leaders = fl__set_size(reader.leaders) == 1 ? reader.leaders : 0;

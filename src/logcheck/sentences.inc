@@ -36,8 +36,21 @@ SENTENCE(MAY_CONTINUE, "this line may continue the one above; write each log on 
 SENTENCE(MAY_BE_NUMBERED,
          "the rows begin with 1, 2, 3, which may be their numbers; give each row a name, such as \"a: 1 1 2\"",
          "各行依次以 1、2、3 开头，这可能是编号；请给每一行加上名称，例如“a: 1 1 2”")
-SENTENCE(SNAPSHOT, "these logs may begin after snapshots; write each of them from the same index on",
-         "这些日志可能是从快照之后开始的；请让每份日志都从同一个索引写起")
+SENTENCE(STRAY_NUMBER,
+         "it is not clear what \"{word}\" means for the log; write each log from the same index on, and put remarks after #",
+         "看不出“{word}”对日志有什么含义；请让每份日志都从同一个索引写起，并把说明写在 # 之后")
+SENTENCE(SHIFTED,
+         "this may be entry {count}, or a later one, as its column suggests; fill in the missing terms, or remove the blanks",
+         "这可能是条目 {count}，按它所在的列也可能是更靠后的条目；请补上缺少的任期，或去掉多余的空格")
+SENTENCE(ROLE,
+         "\"{word}\" may change whether this server leads now; write only \"(leader)\", or put the remark after #",
+         "“{word}”可能影响这个节点现在是不是领导者；请只写“(领导者)”，或把说明写在 # 之后")
+SENTENCE(LEADER_TERM, "give the leader's term once, such as \"a leads term 4: 1 1 2\"",
+         "领导者的任期只能给出一次，例如“a (任期 4 的领导者): 1 1 2”")
+SENTENCE(OTHER_FORM, "this may be an entry or a remark; write all entries in the same form, and put remarks after #",
+         "这可能是条目，也可能是说明；请用同一种形式写所有条目，并把说明写在 # 之后")
+SENTENCE(ESCAPE, "this name has an escape, but the text is not valid JSON; write the characters themselves",
+         "这个名称里有转义序列，但文本不是有效的 JSON；请直接写出字符")
 SENTENCE(NOT_INDEXES, "the indexes of a table must be numbers that rise by one", "表格的索引必须是逐个加一的整数")
 SENTENCE(OTHER_FIRST_INDEX, "this log begins at another index than the others; show all logs from the same index on",
          "这份日志的起始索引与其他日志不同；请让所有日志从同一个索引开始")
@@ -65,6 +78,8 @@ SENTENCE(NOTE_COLUMN, "Of the numbers in each entry, number {count} was read as 
          "每个条目里的第 {count} 个数被读作它的任期。")
 SENTENCE(NOTE_COMMANDS, "Only terms are compared. Entries with the same index and term must also have the same command.",
          "只比较任期。索引和任期都相同的条目，命令也必须相同。")
+SENTENCE(NOTE_OTHER_VALUES, "Values beside the logs, such as a commit index, a current term or a time, were left out.",
+         "日志以外的数值（例如提交索引、当前任期或时间）没有参与检查。")
 SENTENCE(NOTE_LEADER, "{set} is taken as the leader of term {term}.", "{set} 被当作任期 {term} 的领导者。")
 SENTENCE(NOTE_FILLED, "The text does not show {entries}. The check takes {them} as equal on all servers.",
          "文本没有给出{entries}。检查时假定{them}在所有节点上都相同。")

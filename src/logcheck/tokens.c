@@ -33,8 +33,15 @@ uint32_t fl__take_character(struct fl_word *text, struct fl_word *bytes)
         return 'x';
     if ((code >= 0x2010 && code <= 0x2015) || code == 0x2205) /* Dashes, and the empty set. */
         return '-';
-    const bool is_letter = (code >= 0xc0 && code < 0x530) || (code >= 0x3041 && code < 0xd7a4);
-    return is_letter ? code : ' ';
+    /* Letters, other kinds of digits, and dots that stand for an omission. Other symbols are decoration. */
+    static const uint32_t kept[][2] = {
+        {0xb2, 0xb3},     {0xb9, 0xb9},     {0xbc, 0x52f},    {0x660, 0x669},    {0x6f0, 0x6f9},
+        {0x966, 0x96f},   {0x2025, 0x2026}, {0x2070, 0x2089}, {0x2150, 0x2189},  {0x22ee, 0x22ef},
+        {0x2460, 0x24ff}, {0x2776, 0x2793}, {0x3041, 0xd7a3}, {0x1d7ce, 0x1d7ff}};
+    for (size_t k = 0; k < sizeof kept / sizeof *kept; k++)
+        if (code >= kept[k][0] && code <= kept[k][1])
+            return code;
+    return ' ';
 }
 
 static uint32_t peek_character(struct fl_word text)
@@ -59,15 +66,16 @@ static bool take_quoted(struct fl_word *text, uint32_t quote, struct fl__token *
     struct fl__token token = {.kind = FL__WORD, .sign = '[', .start = out->start, .inside = *text};
     struct fl_word rest = *text, bytes;
     bool is_list = true, has_gap = false;
-    for (uint32_t previous = 0, character; !is_one_of(peek_character(rest), "\r\n"); previous = character) {
-        character = fl__take_character(&rest, &bytes);
-        if (character == quote && previous != '\\') {
+    for (bool is_escaped = false; !is_one_of(peek_character(rest), "\r\n");) {
+        const uint32_t character = fl__take_character(&rest, &bytes);
+        if (character == quote && !is_escaped && *bytes.start == *out->start) {
             token.inside.length = (size_t)(bytes.start - token.inside.start);
             token.kind = is_list && has_gap ? FL__GROUP : FL__WORD;
             *out = token;
             *text = rest;
             return true;
         }
+        is_escaped = character == '\\' && !is_escaped;
         is_list &= is_one_of(character, "0123456789 ,[]");
         has_gap |= is_one_of(character, " ,[");
         add_to_word(&token, character, bytes);
@@ -89,8 +97,7 @@ static bool is_cell_end(struct fl_word text)
     return is_one_of(peek_character(text), FL__CELL_ENDS);
 }
 
-/* As fl__take_token(), but each bracket is a token: FL__UNCLOSED if it opens, and FL__GROUP if it closes. */
-static struct fl__token take_flat(struct fl_word *text)
+static struct fl__token scan(struct fl_word *text)
 {
     while (text->length > 0) {
         struct fl__token token = {.start = text->start};
@@ -100,10 +107,13 @@ static struct fl__token take_flat(struct fl_word *text)
             return token;
         if (character == '#' && is_cell_end(*text)) /* The head of a column of indexes. */
             return (struct fl__token){.kind = FL__WORD, .start = token.start, .word = "#"};
-        if (character == '#' || (character == '`' && peek_character(*text) == '`')) {
-            while (!is_one_of(peek_character(*text), "\r\n"))
-                (void)fl__take_character(text, &bytes);
-        }
+        struct fl_word line = *text;
+        const bool is_fence = character == '`' && peek_character(line) == '`'; /* As in "```text". */
+        while ((character == '#' || is_fence) &&
+               !is_one_of(peek_character(line), is_fence ? "\r\n123456789:[{" : "\r\n"))
+            (void)fl__take_character(&line, &bytes);
+        if (is_one_of(peek_character(line), "\r\n"))
+            *text = line;
         if (is_one_of(character, " #`\"'"))
             continue;
         token.sign = (char)character;
@@ -125,6 +135,13 @@ static struct fl__token take_flat(struct fl_word *text)
     return (struct fl__token){.kind = FL__END, .start = text->start};
 }
 
+struct fl__token fl__take_flat(struct fl_word *text)
+{
+    struct fl__token token = scan(text);
+    token.length = (size_t)(text->start - token.start);
+    return token;
+}
+
 static bool is_closing(const struct fl__token *token)
 {
     return token->kind == FL__GROUP && token->inside.start == NULL;
@@ -132,20 +149,21 @@ static bool is_closing(const struct fl__token *token)
 
 struct fl__token fl__take_token(struct fl_word *text)
 {
-    struct fl__token token = take_flat(text);
+    struct fl__token token = fl__take_flat(text);
     if (is_closing(&token)) /* As in "1)". */
         token.kind = token.sign == ')' ? FL__COLON : FL__UNCLOSED;
     if (token.kind != FL__UNCLOSED || !is_one_of((uint8_t)token.sign, OPENING))
         return token;
     token.inside.start = text->start;
     for (uint32_t depth = 1; depth > 0;) {
-        const struct fl__token inner = take_flat(text);
+        const struct fl__token inner = fl__take_flat(text);
         if (inner.kind == FL__END)
             return token;
         depth += (uint32_t)(inner.kind == FL__UNCLOSED) - is_closing(&inner);
         token.inside.length = (size_t)(inner.start - token.inside.start);
     }
     token.kind = FL__GROUP;
+    token.length = (size_t)(text->start - token.start);
     return token;
 }
 
@@ -165,7 +183,7 @@ struct fl_word fl__take_part(struct fl_word *text, const char *separators)
         const struct fl__token token = fl__take_token(text);
         if (token.kind == FL__END || token.kind == FL__LINE_END ||
             (token.kind == FL__SEPARATOR && is_one_of((uint8_t)token.sign, separators)))
-            return (struct fl_word){start, (size_t)(token.start - start)};
+            return fl__between(start, token.start);
     }
 }
 
@@ -177,23 +195,41 @@ bool fl__has_separator(struct fl_word text, const char *separators)
 
 /* -------------------------------------------------------------------------------------------------- words */
 
-static bool begins_with(const char *text, const char *part, size_t length)
+/* The length of the first of these words with which the text begins, or which it is; 0 if there is none. */
+static size_t match_word(struct fl_word text, const char *words, bool is_whole)
 {
-    size_t k = 0;
-    while (k < length && (text[k] >= 'A' && text[k] <= 'Z' ? text[k] + 'a' - 'A' : text[k]) == part[k])
-        k++;
-    return k == length;
+    for (size_t length; *words != '\0'; words += length + (words[length] == ' ')) {
+        bool is_same = true;
+        for (length = 0; words[length] != '\0' && words[length] != ' '; length++) {
+            const int byte = length < text.length ? text.start[length] : 0;
+            is_same &= (byte >= 'A' && byte <= 'Z' ? byte + 'a' - 'A' : byte) == words[length];
+        }
+        if (is_same && (!is_whole || length == text.length))
+            return length;
+    }
+    return 0;
 }
 
 bool fl__token_is(const struct fl__token *token, const char *words)
 {
-    for (size_t length; token->kind == FL__WORD && *words != '\0'; words += length + (words[length] == ' ')) {
-        for (length = 0; words[length] != '\0' && words[length] != ' ';)
-            length++;
-        if (begins_with(token->word, words, length) && token->word[length] == '\0')
-            return true;
-    }
-    return false;
+    return token->kind == FL__WORD && match_word(fl_word_of(token->word), words, true) > 0;
+}
+
+bool fl__token_has_only(const struct fl__token *token, const char *parts)
+{
+    const char *at = token->word;
+    for (size_t length; (length = *at == ' ' ? 1 : match_word(fl_word_of(at), parts, false)) > 0;)
+        at += length;
+    return token->kind == FL__WORD && *at == '\0';
+}
+
+bool fl__token_has_number(const struct fl__token *token, uint64_t *number)
+{
+    struct fl_word digits = {fl__find_part(fl_word_of(token->word), FL__DIGITS), 0};
+    while (digits.start != NULL && is_one_of((uint8_t)digits.start[digits.length], "0123456789"))
+        digits.length++;
+    return digits.start != NULL && fl__word_number(digits, number) &&
+           !fl__find_part(fl_word_of(digits.start + digits.length), FL__DIGITS);
 }
 
 bool fl__token_number(const struct fl__token *token, uint64_t *number)
@@ -213,11 +249,10 @@ struct fl__token fl__find_key(struct fl_word text, const char *keys)
     return token;
 }
 
-const char *fl__find_part(struct fl_word text, const char *part)
+const char *fl__find_part(struct fl_word text, const char *parts)
 {
-    const size_t length = fl_word_of(part).length;
-    for (size_t at = 0; at + length <= text.length; at++)
-        if (begins_with(text.start + at, part, length))
-            return text.start + at;
+    for (; text.length > 0; text.start++, text.length--)
+        if (match_word(text, parts, false) > 0)
+            return text.start;
     return NULL;
 }

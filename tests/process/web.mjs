@@ -256,7 +256,10 @@ async function checkTypedLogs() {
   const inChinese = { input: figure8, encoding: 'utf8', env: { LANG: 'en_US.UTF-8', LC_MESSAGES: 'zh_CN.UTF-8' } };
   assert.match(execFileSync(binary, ['learn', '--check', '-'], inChinese), /谁能当选？\n {2}S1 可以当选/);
   await expect(check('1;1;2 2;2 3;5 5;5 6;5 6'), 6, /The search gave up/);
-  await expect(check('1\n1x21\n'), 2, /logs.txt, line 2: this log has more than 20 entries/);
+  await expect(check('1\n1x21\n'), 2, /logs.txt, line 2, column 1: this log has more than 20 entries/);
+  await expect(check('甲: 1 1 2\r\n乙:     2\r\n'), 2, /\n {5}乙: {5}2\n {13}\^\n.*plain form.*\n {5}乙: \? 2\n/);
+  const escaped = await expect(check('{"\\u7532": [1, 1.0], "\\u4e59": [1]}', '-o', 'json'), 0, /^{/);
+  assert.deepEqual(JSON.parse(escaped).servers.map(({ name, terms }) => [name, ...terms]), [['甲', 1, 1], ['乙', 1]]);
   await expect(cluster.command('learn', '--leader', 'a'), 2, /options of --check/);
 }
 

@@ -73,9 +73,15 @@ await check('a part of a cluster gets a verdict for each follower, and its size 
 
 await check('a refusal quotes its line as text, and no old answer stays', async () => {
   await paste('a: 1\nb: 1 <img src=x>\nc: 1');
-  await shows('.own-refusal', /^Line 2: /);
-  assert.deepEqual(await texts('.own-refusal code'), ['b: 1 <img src=x>']);
+  await shows('.own-refusal', /^Line 2, column 6: /);
+  assert.deepEqual(await texts('.own-refusal code'), ['b: 1 <img src=x>'.replaceAll(' ', '\u00a0'), 'b: 1']);
+  assert.deepEqual(await texts('.own-refusal mark'), ['<img']);
   assert.deepEqual(await texts('.own img, .own h3, .own table'), []);
+});
+
+await check('the escapes of JSON are decoded', async () => {
+  await paste('{"\\u7532": [1, 1.0], "\\u4e59": [1]}');
+  await shows('.own tbody th', /^甲$/);
 });
 
 await check('Figure 8: the entry on a majority is hatched, and its history leads back to its button', async () => {

@@ -15,6 +15,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define QUOTE_MAX 36 /* Characters that are shown on each side of a refused place. */
+
 struct check {
     const struct fl__settings *settings;
     struct fl_logs logs;
@@ -34,7 +36,9 @@ enum phrase {
     WAY,
     STEPS = WAY + 4,
     LINK,
-    LINE
+    LINE,
+    COLUMN,
+    PLAIN
 };
 static const char *const phrases[][2] = {
     [INDEX] = {"index", "索引"},
@@ -55,6 +59,9 @@ static const char *const phrases[][2] = {
     [LINK] = {"To play the histories, start `fairlead learn`, and open",
               "要播放这些历史，请运行 `fairlead learn`，然后打开"},
     [LINE] = {"line", "行"},
+    [COLUMN] = {"column", "列"},
+    [PLAIN] = {"Correct this row in the plain form, and use it instead:",
+               "请改正下面这行简单写法，再用它替换原文："},
 };
 
 /* By the variables of the locale, in the order of POSIX. */
@@ -94,6 +101,68 @@ static int say_no_memory(void)
 
 /* -------------------------------------------------------------------------------------------------- input */
 
+/* If the text is JSON, lets cJSON decode each string and number, and writes it back without needless escapes.
+ * The layout stays, so that a refusal has the right line. web/log_check.js does the same. */
+static void decode_json(char *text)
+{
+    cJSON *whole = cJSON_ParseWithOpts(text, NULL, true);
+    char *to = text;
+    if (whole == NULL)
+        return;
+    cJSON_Delete(whole);
+    for (const char *at = text, *end; *at != '\0'; at = end) {
+        cJSON *value = strchr("\"-0123456789", *at) != NULL ? cJSON_ParseWithOpts(at, &end, false) : NULL;
+        char *plain = value != NULL ? cJSON_PrintUnformatted(value) : NULL;
+        end = value != NULL ? end : at + 1;
+        const bool is_shorter =
+            plain != NULL && strlen(plain) < (size_t)(end - at) && strcmp(plain, "null") != 0;
+        const size_t size = is_shorter ? strlen(plain) : (size_t)(end - at);
+        memmove(to, is_shorter ? plain : at, size);
+        to += size;
+        cJSON_free(plain);
+        cJSON_Delete(value);
+    }
+    *to = '\0';
+}
+
+/* Prints a line of the text, and below it a mark at the column. */
+static void print_place(const char *text, uint32_t line, unsigned long column)
+{
+    size_t width = 0;
+    for (; line > 1 && *text != '\0'; text++)
+        line -= *text == '\n' || (*text == '\r' && text[1] != '\n');
+    fputs(column > QUOTE_MAX ? "  ..." : "     ", stderr);
+    for (unsigned long at = 0; !strchr("\r\n", *text); text++) {
+        const unsigned char byte = (unsigned char)*text;
+        const bool is_first = (byte & 0xc0) != 0x80,
+                   is_control = byte == 0xc2 && (unsigned char)text[1] < 0xa0 && text[1] != '\0';
+        at += is_first;
+        text += is_control;
+        if (at + QUOTE_MAX <= column || at > column + QUOTE_MAX)
+            continue;
+        fputc(is_control || byte < ' ' || byte == 0x7f ? ' ' : byte, stderr);
+        width += is_first && at < column ? 1 + (byte >= 0xe3) : 0;
+    }
+    fprintf(stderr, "\n     %*s^\n", (int)width, "");
+}
+
+static void say_refusal(const struct check *check, const char *path, const char *text,
+                        struct fl_scenario_result *refusal)
+{
+    char *rest = strchr(refusal->text, '\n');
+    if (rest == NULL) {
+        fl__say_error(FL__CODE_FILE, "%s: %s", path, refusal->text);
+        return;
+    }
+    *rest = '\0';
+    const unsigned long column = strtoul(rest + 1, &rest, 10);
+    fl__say_error(FL__CODE_FILE, "%s, %s %u, %s %lu: %s", path, say(check, LINE), (unsigned)refusal->line,
+                  say(check, COLUMN), column, refusal->text);
+    print_place(text, refusal->line, column);
+    if (rest[0] != '\0' && rest[1] != '\0')
+        fprintf(stderr, "  %s\n     %s\n", say(check, PLAIN), rest + 1);
+}
+
 static bool read_logs(struct check *check)
 {
     const char *path = fl__text_file_or_input(fl__settings_text(check->settings, "check"));
@@ -101,13 +170,11 @@ static bool read_logs(struct check *check)
     char *text = fl__text_file_read(FL__CODE_FILE, "logs", path, FL__STRAYS_REFUSED);
     if (text == NULL)
         return false;
+    decode_json(text);
     const int error = fl_logs_read(&check->logs, fl_word_of(text), check->output.language, &refusal);
+    if (error != FL_OK)
+        say_refusal(check, path, text, &refusal);
     free(text);
-    if (error != FL_OK && refusal.line > 0)
-        fl__say_error(FL__CODE_FILE, "%s, %s %u: %s", path, say(check, LINE), (unsigned)refusal.line,
-                      refusal.text);
-    else if (error != FL_OK)
-        fl__say_error(FL__CODE_FILE, "%s: %s", path, refusal.text);
     if (error != FL_OK || !fl__settings_given(check->settings, "servers"))
         return error == FL_OK;
     check->logs.size = (uint32_t)fl__settings_number(check->settings, "servers");

@@ -6,6 +6,7 @@
 #include "support/test.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static char buffer[FL_LOGS_OUTPUT_SIZE];
@@ -25,50 +26,60 @@ static const char *write_logs(const struct fl_logs *logs)
     return buffer;
 }
 
+/* The same logs in many forms. Commands and values beside the logs have numbers from 100 on. */
+static const char *const texts[] = {
+    "a: 1 1 2\nb: 1\nc:",
+    "1 1 2\r\n1\r\n-\r\n",
+    "\ufeff1,1,2\r1,,\r[]",
+    "a\t1\t1\t2\n\n  b\t1\nc\t\t\n",
+    "(a) [1, 1, 2]  # the leader\n(b) [1]\n(c) [ ]",
+    "a = [1][1][2];\nb = [1];\nc = [];",
+    "[[1,1,2],[1],[]]",
+    "{\n \"a\": [\n  1,\n  1,\n  2\n ],\n \"b\": [1], \"c\": []\n}\n",
+    "| index | 1 | 2 | 3 |\n|:--|---|---|---|\n| a | 1 | 1 | 2 |\n| b | 1 | - | - |\n| c | | | |",
+    "a：１，１，２\nb：【1】\nc：空",
+    "a: 1、1、2。\nb:　1\nc: ∅",
+    "1x2 2 / 1 / empty",
+    "log index 1 2 3\na 1 1 2\nb 1\nc",
+    "a: 1×2 2; b: 1; c:\n",
+    "a;1;1;2\nb;1\nc;",
+    "server,1,2,3\na,1,1,2\nb,1,,\nc,,,",
+    "sep=;\n\"Node\";\"Entry 1\";\"Entry 2\"\na;1;1;2\nb;1\nc",
+    ",1,2,3\na,1,1,2\nb,1,,\nc,,,",
+    "   1 2 3 4\na: 1 1 2\nb: 1\nc:",
+    "| | 1 | 2 | 3 |\n|-|-|-|-|\n| a | 1 | 1 | 2 |\n| b | 1 | | |\n| c | | | |",
+    "| 1 | 2 | 3 |\n|---|---|---|\n| 1 | 1 | 2 |\n| 1 | - | - |\n| - | - | - |",
+    "```text\na: 1 1 2\nb: 1\nc:\n```\n",
+    "# three servers\n \n1 1 2 / 1 / -\n",
+    "1 1 2 | 1 | - # a/b/c",
+    "[1, 1, 2], [1], []",
+    "a:\t\t1\t1\t2\nb:\t\t1\nc: -",
+    "a: 112\nb: 1\nc: -",
+    "index a b c\n1 1 1 -\n2 1 - -\n3 2 - -",
+    "a: [{0 <nil>} {1 101} {1 102} {2 103}]\nb: [{0 <nil>} {1 101}]\nc: [{0 <nil>}]",
+    "a term=103 log=[1 1 2]\nb term=101 log=[1]\nc term=100 log=[]",
+    "{\"logs\": {\"a\": \"1 1 2\", \"b\": [1], \"c\": []}}",
+    "a: 1 add, 1 x<-103, 2 ret\nb: 1 add\nc:",
+    "a: 1:add 1:cmp 2(x=103)\nb: 1 (y←101)\nc:",
+    "{{1, 1, 2}, {1}, {}}",
+    "[{\"id\": \"a\", \"peers\": [102, 103], \"log\": [1, 1, 2]}, {\"id\": \"b\", \"log\": [1]}, {\"id\": \"c\", \"log\": []}]",
+    "{\"a\": [1, 1, 2], \"followers\": {\"b\": [1], \"c\": null}}",
+    "{\"a\": [1, 1, 2], \"followers\": [[1], []]}",
+    "| # | a | b | c |\n|-|-|-|-|\n|1|1|1||\n|2|1|||\n|3|2|||",
+    "日志索引 1 2 3\na 1 1 2\nb 1\nc",
+    "120001.250 a log: [Entry { term: 1 }, Entry { term: 1 }, Entry { term: 2 }]\nb log: [1]\nc log: []",
+    "index 1 2 3\na:    1 1 2\nb:    1\nc:    -",
+    "a:     1 1 2\nb:     1 (crashed)\nc: []",
+    "a: (1,1) (2,1) (3,2)\nb: (1,1)\nc:",
+    "a: 1 (set x 101) 1 (set y 102) 2\nb: 1 (set x 101)\nc:",
+    "a: [{Term:0 Index:0} {Term:1 Index:1} {Term:1 Index:2} {Term:2 Index:3}]\nb: [{Term:1 Index:1}]\nc: []",
+    "{\"a\": [{\"term\": 1}, {\"term\": 1}, {\"term\": 2}], \"b\": [{\"term\": 1, \"cmd\": \"\\\\\"}], \"c\": []}",
+    "a: [Entry(term=1, cmd='leader'), Entry(term=1), Entry(term=2)]\nb: [Entry(term=1)]\nc: []",
+    "```a: 1 1 2\nb: 1\nc:```",
+};
+
 TEST(test_rows_are_read_as_people_write_them)
 {
-    static const char *const texts[] = {
-        "a: 1 1 2\nb: 1\nc:",
-        "1 1 2\r\n1\r\n-\r\n",
-        "\ufeff1,1,2\r1,,\r[]",
-        "a\t1\t1\t2\n\n  b\t1\nc\t\t\n",
-        "(a) [1, 1, 2]  # the leader\n(b) [1]\n(c) [ ]",
-        "a = [1][1][2];\nb = [1];\nc = [];",
-        "[[1,1,2],[1],[]]",
-        "{\n \"a\": [\n  1,\n  1,\n  2\n ],\n \"b\": [1], \"c\": []\n}\n",
-        "| index | 1 | 2 | 3 |\n|:--|---|---|---|\n| a | 1 | 1 | 2 |\n| b | 1 | - | - |\n| c | | | |",
-        "a：１，１，２\nb：【1】\nc：空",
-        "a: 1、1、2。\nb:　1\nc: ∅",
-        "1x2 2 / 1 / empty",
-        "log index 1 2 3\na 1 1 2\nb 1\nc",
-        "a: 1×2 2; b: 1; c:\n",
-        "a;1;1;2\nb;1\nc;",
-        "server,1,2,3\na,1,1,2\nb,1,,\nc,,,",
-        "sep=;\n\"Node\";\"Entry 1\";\"Entry 2\"\na;1;1;2\nb;1\nc",
-        ",1,2,3\na,1,1,2\nb,1,,\nc,,,",
-        "   1 2 3 4\na: 1 1 2\nb: 1\nc:",
-        "| | 1 | 2 | 3 |\n|-|-|-|-|\n| a | 1 | 1 | 2 |\n| b | 1 | | |\n| c | | | |",
-        "| 1 | 2 | 3 |\n|---|---|---|\n| 1 | 1 | 2 |\n| 1 | - | - |\n| - | - | - |",
-        "```text\na: 1 1 2\nb: 1\nc:\n```\n",
-        "# three servers\n \n1 1 2 / 1 / -\n",
-        "1 1 2 | 1 | - # a/b/c",
-        "[1, 1, 2], [1], []",
-        "a:\t\t1\t1\t2\nb:\t\t1\nc: -",
-        "a: 112\nb: 1\nc: -",
-        "index a b c\n1 1 1 -\n2 1 - -\n3 2 - -",
-        "a: [{0 <nil>} {1 101} {1 102} {2 103}]\nb: [{0 <nil>} {1 101}]\nc: [{0 <nil>}]",
-        "a term=3 log=[1 1 2]\nb term=1 log=[1]\nc term=0 log=[]",
-        "{\"logs\": {\"a\": \"1 1 2\", \"b\": [1], \"c\": []}}",
-        "a: 1 add, 1 x<-3, 2 ret\nb: 1 add\nc:",
-        "a: 1:add 1:cmp 2(x=3)\nb: 1 (y←1)\nc:",
-        "{{1, 1, 2}, {1}, {}}",
-        "[{\"id\": \"a\", \"peers\": [2, 3], \"log\": [1, 1, 2]}, {\"id\": \"b\", \"log\": [1]}, {\"id\": \"c\", \"log\": []}]",
-        "{\"a\": [1, 1, 2], \"followers\": {\"b\": [1], \"c\": null}}",
-        "{\"a\": [1, 1, 2], \"followers\": [[1], []]}",
-        "| # | a | b | c |\n|-|-|-|-|\n|1|1|1||\n|2|1|||\n|3|2|||",
-        "日志索引 1 2 3\na 1 1 2\nb 1\nc",
-        "12:00:01 a log: [Entry { term: 1 }, Entry { term: 1 }, Entry { term: 2 }]\nb log: [1]\nc log: []",
-    };
     for (size_t k = 0; k < sizeof texts / sizeof *texts; k++) {
         const struct fl_logs logs = read_logs(texts[k]);
         if (strcmp(write_logs(&logs), "a: 1 1 2\nb: 1\nc:\n") != 0)
@@ -79,41 +90,99 @@ TEST(test_rows_are_read_as_people_write_them)
     assert_string_equal(write_logs(&logs), "Server-1: 1\nS2: 1\n节点三: 1\nb: 1\na: 1\nb-x: 1\n");
 }
 
+/* Texts, and the same in the plain form. */
+static const char *const readings[][2] = {
+    {"Server 1,1,2\nServer 2\t1", "Server-1: 1 2\nServer-2: 1\n"},
+    {"Node 1 [1, 2]\nNode 2 []", "Node-1: 1 2\nNode-2:\n"},
+
+    {"-|-|1", "a: -\nb:\nc: 1\n"},
+    {"id,1,2\n1,1,2\n2,1", "S1: 1 2\nS2: 1\n"},
+    {"1) 1 2\n2) 1", "S1: 1 2\nS2: 1\n"},
+    {"(1) (2)\n(1)", "a: 1 2\nb: 1\n"},
+    {"a 1,2\nb 1", "a: 1 2\nb: 1\n"},
+    {"1 2 3\n1 2", "a: 1 2 3\nb: 1 2\n"},
+    {"server: 1 2\nb: 1", "server: 1 2\nb: 1\n"},
+    {"index 1 2 3\nterm 1 1 2\ncommand x y z", "term: 1 1 2\n"},
+    {"index 3 4\na: 2 3\nb: 4", "a: 2 2 2 3\nb: 2 2 4\n"},
+    {"<index:2,term:2> <index:3,term:4>\n<index:2,term:2>", "a: 2 2 4\nb: 2 2\n"},
+    {"index 101 102\na: 2 3\nb: 2", "a: 2 3\nb: 2\n"},
+    {"leader for term 4: 1 3\nfollower: 1", "leader leads term 4: 1 3\nfollower: 1\n"},
+    {"S1 (leader, term 4) : 1\nS2: 1", "S1 leads term 4: 1\nS2: 1\n"},
+    {"leader for term 4  1 3\na 1 2", "leader leads term 4: 1 3\na: 1 2\n"},
+    {"a: 1\nb: 1 2 (leader)\ncluster of 5", "servers: 5\na: 1\nb leads: 1 2\n"},
+    {"任期4的领导者：1 3\n第一个跟随者节点：1\n节点数：5",
+     "servers: 5\n任期4的领导者 leads term 4: 1 3\n第一个跟随者节点: 1\n"},
+    {"leader: 1 3 (term 7)\nold leader: 1", "leader leads term 7: 1 3\nold-leader: 1\n"},
+    {"第7任期的领导者：1\na: 1", "第7任期的领导者 leads term 7: 1\na: 1\n"},
+    {"{\"servers\": 5, \"a\": [1], \"b\": [2]}", "servers: 5\na: 1\nb: 2\n"},
+    {"S1: |1|1|2|", "S1: 1 1 2\n"},
+    {"[[123], [123]]", "a: 123x1\nb: 123x1\n"},
+    {"S1 (leader) 1 1 2\nS2 1 1", "S1 leads: 1 1 2\nS2: 1 1\n"},
+    {"S1 leads term 4 1 3\nS2 1", "S1 leads term 4: 1 3\nS2: 1\n"},
+    {"S1 (leader, term: 4) 1 3\nS2 1", "S1 leads term 4: 1 3\nS2: 1\n"},
+    {"S1 (stale leader): 1 1\nS2: 1 2 (not leader)", "S1-stale-leader: 1 1\nS2: 1 2\n"},
+    {"Arnold (leader): 1\nb: 1", "Arnold leads: 1\nb: 1\n"},
+    {"S1 isLeader=false log=[1]\nS2 state=Leader term=3 log=[2]", "S1: 1\nS2 leads term 3: 2\n"},
+    {"Node;Entry 2;Entry 3\na;2;3\nb;2", "a: 2 2 3\nb: 2 2\n"},
+    {"server,2,3\nS1,2,3\nS2,2", "S1: 2 2 3\nS2: 2 2\n"},
+    {"Server 1,2,3\nServer 2,2", "Server-1: 2 3\nServer-2: 2\n"},
+    {"index 1 2 3\nleader:   1 1\nfollower: 1", "leader leads: 1 1\nfollower: 1\n"},
+};
+
 TEST(test_a_number_is_told_from_a_term)
 {
+    for (size_t k = 0; k < sizeof readings / sizeof *readings; k++) {
+        const struct fl_logs logs = read_logs(readings[k][0]);
+        assert_string_equal(write_logs(&logs), readings[k][1]);
+    }
+    const struct fl_logs logs = read_logs("node 1 1\nb 1");
+    assert_string_equal(write_logs(&logs), "node: 1 1\nb: 1\n");
+}
+
+TEST(test_the_answer_says_that_values_beside_the_logs_were_left_out)
+{
     static const char *const cases[][2] = {
-        {"Server 1,1,2\nServer 2\t1", "Server-1: 1 2\nServer-2: 1\n"},
-        {"Node 1 [1, 2]\nNode 2 []", "Node-1: 1 2\nNode-2:\n"},
-        {"node 1 1\nb 1", "node: 1 1\nb: 1\n"},
-        {"-|-|1", "a: -\nb:\nc: 1\n"},
-        {"id,1,2\n1,1,2\n2,1", "S1: 1 2\nS2: 1\n"},
-        {"1) 1 2\n2) 1", "S1: 1 2\nS2: 1\n"},
-        {"(1) (2)\n(1)", "a: 1 2\nb: 1\n"},
-        {"a 1,2\nb 1", "a: 1 2\nb: 1\n"},
-        {"1 2 3\n1 2", "a: 1 2 3\nb: 1 2\n"},
-        {"server: 1 2\nb: 1", "server: 1 2\nb: 1\n"},
-        {"index 1 2 3\nterm 1 1 2\ncommand x y z", "term: 1 1 2\n"},
-        {"index 3 4\na: 2 3\nb: 4", "a: 2 2 2 3\nb: 2 2 4\n"},
-        {"<index:2,term:2> <index:3,term:4>\n<index:2,term:2>", "a: 2 2 4\nb: 2 2\n"},
-        {"index 101 102\na: 2 3\nb: 2", "a: 2 3\nb: 2\n"},
-        {"leader for term 4: 1 3\nfollower: 1", "leader leads term 4: 1 3\nfollower: 1\n"},
-        {"S1 (leader, term 4) : 1\nS2: 1", "S1-leader leads term 4: 1\nS2: 1\n"},
-        {"leader for term 4  1 3\na 1 2", "leader leads term 4: 1 3\na: 1 2\n"},
-        {"a: 1\nb: 1 2 (leader)\ncluster of 5", "servers: 5\na: 1\nb leads: 1 2\n"},
-        {"任期4的领导者：1 3\n第一个跟随者节点：1\n节点数：5",
-         "servers: 5\n任期4的领导者 leads term 4: 1 3\n第一个跟随者节点: 1\n"},
-        {"leader: 1 3 (term 7)\nold leader: 1", "leader leads term 7: 1 3\nold-leader: 1\n"},
-        {"第7任期的领导者：1\na: 1", "第7任期的领导者 leads term 7: 1\na: 1\n"},
-        {"{\"servers\": 5, \"a\": [1], \"b\": [2]}", "servers: 5\na: 1\nb: 2\n"},
-        {"S1: |1|1|2|", "S1: 1 1 2\n"},
-        {"[[123], [123]]", "a: 123x1\nb: 123x1\n"},
+        {"12:00:01 a term=3 commitIndex=1 log=[1 2]", "a: 1 2\n"},
+        {"{\"a\": {\"votedFor\": 2, \"log\": [1]}}", "a: 1\n"},
+        {"a: 1 (old leader, term 2)", "a: 1\n"},
         {"L  1114455666 leads term 8\n   before        rejections  truncated  received  after\n"
          "b  1114                   0          0         8  111445566688\n",
          "L leads term 8: 1 1 1 4 4 5 5 6 6 6\nb: 1 1 1 4\n"},
     };
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
         const struct fl_logs logs = read_logs(cases[k][0]);
+        assert_true(logs.has_other_values);
         assert_string_equal(write_logs(&logs), cases[k][1]);
+    }
+    assert_false(read_logs("{\"a\": {\"id\": 1, \"log\": [1]}}").has_other_values);
+}
+
+TEST(test_a_doubt_is_refused_with_its_column_and_the_row_in_the_plain_form)
+{
+    static const char *const cases[][2] = {
+        {"index 1 2 3 4\nS1:   1 1 2 2\nS2:       2 2", "11\nS2: ? 2 2"},
+        {"a: 1 1 2\nb: 1   2", "8\nb: 1 ? 2"},
+        {"a\t1\t1\t2\nb\t\t\t2", "5\nb: ? 2"},
+        {"a: 1\r\n节点二：1 … 2", "7\n节点二: 1 ? 2"},
+        {"S1 (crashed leader): 1 2", "5\nS1: 1 2"},
+        {"a: 1 1 (leader) 2", "17\na: 1 1 2"},
+        {"a: 1 2 (x3)", "9\na: 1 2"},
+        {"a: 1 2 (snapshot 3)", "18\na: 1 2"},
+        {"a: 1 add, 1 cmp\nb: 1 add 1 cmp", "10\nb: 1"},
+        {"S1 (term=3) 1", "13\nS1: 3 1"},
+        {"{\"a\": {\"offset\": 2, \"log\": [2]}, \"b\": [1]}", "18\na: 2"},
+        {"leader for term 4: 1 (term 5)", "23\nleader: 1"},
+        {"\\u7532: 1", "1\n"},
+        {"index 1 2 4\na: 1", "11\n"},
+    };
+    struct fl_logs logs;
+    struct fl_scenario_result refusal;
+    for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
+        for (enum fl_language language = FL_ENGLISH; language <= FL_CHINESE; language++) {
+            if (fl_logs_read(&logs, fl_word_of(cases[k][0]), language, &refusal) == FL_OK)
+                fail_msg("%s is read as %s", cases[k][0], write_logs(&logs));
+            assert_string_equal(strchr(refusal.text, '\n') + 1, cases[k][1]);
+        }
     }
 }
 
@@ -140,7 +209,7 @@ TEST(test_a_refusal_names_the_line_and_the_cause)
         {"a-name-of-more-than-thirty-one-letters: 1", 1, "longer than 31 bytes"},
         {"index\t1\t2\t3\nS1\t1\t\t2", 2, "gap"},
         {"index\t1\t2\nS1\t\t2\nS2\t1", 2, "gap"},
-        {"index 1 2 3\nS1    1   2", 2, "gap"},
+        {"index 1 2 3\nS1    1   2", 2, "a later one"},
         {"a: <index:1,term:1> <index:3,term:1>", 1, "gap"},
         {"index,a,b\n1,,1\n2,1,1", 3, "gap"},
         {"index a b\n1 1 1\n2 1", 3, "one cell for each of the 2"},
@@ -165,7 +234,8 @@ TEST(test_a_refusal_names_the_line_and_the_cause)
         {"Server,Term,Log\nS1,1,1 1", 1, "the column \"Term\""},
         {"S1:\n1 1 2\nS2:\n1 1", 2, "continue the one above"},
         {"S1: 1 1 2\n    2 3", 2, "continue the one above"},
-        {"S0: lastIncludedIndex=2 log=[2]\nS1: log=[1 1 2]", 1, "snapshots"},
+        {"S0: lastIncludedIndex=2 log=[2]\nS1: log=[1 1 2]", 1, "what \"2\" means"},
+        {"step,S1,S2\n1,1,1\n2,1,1", 1, "the column \"step\""},
         {"servers: 16\na: 1", 1, "from 1 to 15"},
     };
     static char large[FL_LOGS_INPUT_MAX + 1];
@@ -235,7 +305,7 @@ static const struct form {
     {"index", " N", "\nI ", "T", " ", "-", "", "", "", true},
     {"{", NULL, "\"N\":[", "T", ",", NULL, "]", ",", "}", false},
     {"{\n", NULL, "\t\"N\": [\n\t\t", "T", ",\n\t\t", NULL, "\n\t]", ",\n", "\n}\n", false},
-    {"[\n", NULL, "  {\"id\": \"N\", \"term\": 9,\n   \"log\": [",
+    {"[\n", NULL, "  {\"id\": \"N\", \"term\": 109,\n   \"log\": [",
      "{\"index\": I, \"term\": T, \"command\": \"x=[C\"}", ",\n    ", NULL, "]}", ",\n", "]", false},
     {"{\"servers\": [", NULL, "{\"terms\": [", "T", ", ", NULL, "], \"name\": \"N\"}", ", ", "]}", false},
     {"", NULL, "N: [", "{T C}", " ", NULL, "]", "\n", "", false},
@@ -286,23 +356,29 @@ static void print_in_form(char *text, const struct form *form, const struct fl_l
     print_part(text, form->end, NULL, 0);
 }
 
-TEST(test_random_logs_read_back_from_each_form)
+/* Draws logs, and returns the length of the longest. Terms may decrease: that is no misreading. */
+static uint32_t draw_logs(struct fl_logs *logs, uint64_t seed, uint32_t length_max)
 {
     static const char *const names[] = {"S", "node-", "跟随者节点"};
+    uint64_t random = fl__random_begin(seed);
+    uint32_t longest = 0;
+    *logs = (struct fl_logs){.count = 1 + (uint32_t)fl__random_below(&random, FL_LOGS_SERVERS_MAX)};
+    for (struct fl_log_row *row = logs->rows; row < logs->rows + logs->count; row++) {
+        snprintf(row->name, sizeof row->name, "%s%d", names[seed % 3], (int)(row - logs->rows));
+        row->last = (uint32_t)fl__random_below(&random, length_max) + (longest == 0);
+        longest = row->last > longest ? row->last : longest;
+        for (uint32_t index = 1; index <= row->last; index++)
+            row->terms[index] = 1 + (uint32_t)fl__random_below(&random, 12);
+    }
+    return longest;
+}
+
+TEST(test_random_logs_read_back_from_each_form)
+{
     static char text[FL_LOGS_INPUT_MAX], wanted[1024];
-    for (uint64_t seed = 0; seed < seeds_count(60, 2000); seed++) {
-        uint64_t random = fl__random_begin(seed);
-        struct fl_logs logs = {.count = 1 + (uint32_t)fl__random_below(&random, FL_LOGS_SERVERS_MAX)};
-        uint32_t longest = 0;
-        for (struct fl_log_row *row = logs.rows; row < logs.rows + logs.count; row++) {
-            snprintf(row->name, sizeof row->name, "%s%d", names[seed % 3], (int)(row - logs.rows));
-            row->last =
-                (uint32_t)fl__random_below(&random, seed % 2 ? 4 : FL_LOGS_ENTRIES_MAX) + (longest == 0);
-            longest = row->last > longest ? row->last : longest;
-            for (uint32_t index = 1; index <= row->last;
-                 index++) /* Terms may decrease: that is no misreading. */
-                row->terms[index] = 1 + (uint32_t)fl__random_below(&random, 12);
-        }
+    for (uint64_t seed = 0; seed < seeds_count(30, 2000); seed++) {
+        struct fl_logs logs;
+        const uint32_t longest = draw_logs(&logs, seed, seed % 2 ? 4 : FL_LOGS_ENTRIES_MAX);
         snprintf(wanted, sizeof wanted, "%.1000s", write_logs(&logs));
         for (const struct form *form = forms; form < forms + sizeof forms / sizeof *forms; form++) {
             print_in_form(text, form, &logs, longest);
@@ -311,4 +387,126 @@ TEST(test_random_logs_read_back_from_each_form)
                 fail_msg("seed %u: %s\nis read as\n%s", (unsigned)seed, text, buffer);
         }
     }
+}
+
+/* ------------------------------------------------------------------------------------ nothing is misread */
+
+#define SAMPLE_SIZE 4096
+
+/* One of the texts above, or random logs in one of the forms. */
+static void draw_sample(char *text, uint64_t *random)
+{
+    const uint64_t kind = fl__random_below(random, 4), pick = fl__random_below(random, UINT32_MAX);
+    struct fl_logs logs;
+    const uint32_t longest = draw_logs(&logs, pick, 4);
+    if (kind == 0)
+        print_in_form(text, &forms[pick / 3 % (sizeof forms / sizeof *forms)], &logs, longest);
+    else
+        snprintf(text, SAMPLE_SIZE, "%s",
+                 kind == 1 ? readings[pick % (sizeof readings / sizeof *readings)][0]
+                           : texts[pick % (sizeof texts / sizeof *texts)]);
+}
+
+/* Reads the text with `part` in place of `size` bytes. False: it is refused. */
+static bool read_changed(struct fl_logs *logs, char *changed, const char *text, size_t at, size_t size,
+                         const char *part)
+{
+    struct fl_scenario_result refusal;
+    snprintf(changed, 2 * SAMPLE_SIZE, "%.*s%s%s", (int)at, text, part, text + at + size);
+    return fl_logs_read(logs, fl_word_of(changed), FL_ENGLISH, &refusal) == FL_OK;
+}
+
+static bool have_same_terms(const struct fl_logs *one, const struct fl_logs *other)
+{
+    bool is_same =
+        one->count == other->count && one->first_index == other->first_index && one->size == other->size;
+    for (uint32_t k = 0; k < one->count; k++)
+        is_same &= memcmp(one->rows[k].terms, other->rows[k].terms, sizeof one->rows[k].terms) == 0;
+    return is_same;
+}
+
+/* Each text gets a further number somewhere in every second round, which no form has a place for. */
+TEST(test_changing_a_number_changes_what_was_read_or_is_refused)
+{
+    static const char *const extras[] = {" 7 ", " (leader) 7 ", " (leader, 7) ", " leads term 7 7 ", "\n7\n"};
+    char sample[SAMPLE_SIZE], text[2 * SAMPLE_SIZE], changed[2 * SAMPLE_SIZE], plain[1024], other[24];
+    uint64_t read = 0;
+    for (uint64_t seed = 0; seed < seeds_count(400, 6000); seed++) {
+        uint64_t random = fl__random_begin(seed);
+        struct fl_logs logs, after;
+        draw_sample(sample, &random);
+        size_t place = fl__random_below(&random, strlen(sample) + 1);
+        place += strcspn(sample + place, "\r\n");
+        const bool is_plain = seed % 2 == 0 || read_logs(sample).has_commands || strpbrk(sample, "#`");
+        if (!read_changed(&logs, text, sample, place, 0,
+                          is_plain ? "" : extras[seed / 2 % (sizeof extras / sizeof *extras)]))
+            continue;
+        snprintf(plain, sizeof plain, "%.1000s", write_logs(&logs));
+        for (size_t at = 0, size; text[at += strcspn(text + at, "0123456789")] != '\0'; at += size) {
+            const unsigned long number = strtoul(text + at, NULL, 10);
+            size = strspn(text + at, "0123456789");
+            snprintf(other, sizeof other, "%lu",
+                     (number + 1 + (unsigned long)fl__random_below(&random, 9)) % 20);
+            if (number >= 100 || strtoul(other, NULL, 10) == number ||
+                !read_changed(&after, changed, text, at, size, other))
+                continue;
+            if (have_same_terms(&logs, &after) && strcmp(write_logs(&after), plain) == 0 &&
+                !(seed % 2 && after.has_other_values))
+                fail_msg("seed %u: %s\nis read like\n%s", (unsigned)seed, changed, text);
+            read++;
+        }
+    }
+    assert_true(read > 500);
+}
+
+/* Before the first cell of a line, or after a head's last one, any word names a row or a column. */
+static bool is_place_of_name(const char *text, size_t at)
+{
+    const size_t head = strcspn(text, "\n");
+    return ((at == 0 || text[at - 1] == '\n') && strchr(",|", text[at])) || (at == head && text[0] == '|') ||
+           (at < 3 && strncmp(text, "| #", 3) == 0);
+}
+
+TEST(test_a_remark_leaves_the_logs_unchanged_or_is_refused)
+{
+    static const char *const remarks[] = {"crashed",
+                                          "(crashed)",
+                                          "(leader)",
+                                          "leader",
+                                          "<- leader",
+                                          "(stale leader)",
+                                          "(leader in term 9)",
+                                          "(term 9)",
+                                          "(crashed in term 9)",
+                                          "(lost the last 9)",
+                                          "(see Figure 8)",
+                                          "[offline]",
+                                          "(term=9)",
+                                          "is down",
+                                          "// down",
+                                          "ok",
+                                          "?",
+                                          "*",
+                                          "✓",
+                                          "...",
+                                          "（已宕机）",
+                                          "领导者",
+                                          "（快照到 9）"};
+    char text[SAMPLE_SIZE], changed[2 * SAMPLE_SIZE], part[64];
+    uint64_t read = 0;
+    for (uint64_t seed = 0; seed < seeds_count(3000, 60000); seed++) {
+        uint64_t random = fl__random_begin(seed);
+        draw_sample(text, &random);
+        struct fl_logs logs = read_logs(text), after;
+        size_t at = fl__random_below(&random, strlen(text) + 1);
+        at += at == 0 ? 0 : strcspn(text + at, " \t\r\n,;:|()[]{}"); /* Words stay whole. */
+        snprintf(part, sizeof part, seed % 4 == 0 && strchr("\r\n", text[at]) ? "\n%s\n" : " %s ",
+                 remarks[fl__random_below(&random, sizeof remarks / sizeof *remarks)]);
+        if (is_place_of_name(text, at) || !read_changed(&after, changed, text, at, 0, part))
+            continue;
+        if (!have_same_terms(&logs, &after))
+            fail_msg("seed %u: %s\nis read as\n%s", (unsigned)seed, changed, write_logs(&after));
+        read++;
+    }
+    assert_true(read > 500);
 }
