@@ -52,7 +52,7 @@ async function checkCounter() {
   assert.equal(spawnSync(program).status, 2);
   const open = spawnSync(program, ['open', 'n1', `n1=192.0.2.1:${FIRST_PORT}`], { cwd: home, encoding: 'utf8' });
   assert.equal(open.status, 1, open.stderr);
-  assert.match(open.stderr, /nothing is encrypted[^]*fl_replica_use_tls[^]*that you trust\n$/);
+  assert.match(open.stderr, /nothing is encrypted[^]*that you trust[^]*fl_replica_use_tls.*option network\n$/);
 
   for (const number of NUMBERS) startNode(number);
   for (const number of NUMBERS) await serves(number, '?');
