@@ -7,8 +7,8 @@
 
 enum {
     CLOSE_US = 4 * FL__SPIN_US, /* Events are close together if the usual wait is no longer. */
-    COUNTED_MAX_US = 10000,     /* Of one wait: after a rest, some thirty short ones make up for it. */
-    AVERAGE_PART = 8,           /* By such a part of the difference a wait counts. */
+    COUNTED_MAX_US = 10000,     /* Caps a long wait, so that thirty short ones outweigh it. */
+    AVERAGE_PART = 8,           /* Each wait has the weight 1/8 in the moving average. */
     CROWDED_US = 100,           /* A poll that takes so long has given way to others with work to do. */
     PAUSE_FACTOR = 25,          /* So such polls delay the loop for 4 % of the time at most. */
     PAUSE_MAX_US = 1000000

@@ -67,7 +67,8 @@ static bool is_said(const struct fl__selector *selector, char sign, struct fl__b
     return said == sign;
 }
 
-/* Leaves out rules that say nothing new since others are gone: so the same ones come of reading them back. */
+/* Removes rules that became redundant when other rules were removed. Parsing the printed list of rules then
+ * gives the same list again. */
 static bool tidy(struct fl__selector *selector)
 {
     struct fl__selector kept = {.has_all_commands = selector->has_all_commands};

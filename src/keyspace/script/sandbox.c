@@ -41,17 +41,18 @@
 _Static_assert(sizeof(struct fl__block) <= FL__SANDBOX_HEADER_SIZE, "the header must end before Lua's state");
 _Static_assert(3 * PAID_SIZE_MAX <= IMAGES_SIZE_MAX, "paid images must leave room");
 
-/* An entry below FL__FUNCTION_COST_LEVEL runs a library as OLD_LIBRARY_KIND. The NEWER kinds begin at
- * FL__NEWER_LUA_LEVEL, and the JSON kinds at FL__JSON_ARRAYS_LEVEL. */
+/* How a text is compiled depends on the level of its entry. Level 8 counts all work (FL__LIMITS_LEVEL), 12
+ * makes FCALL cheap (FL__FUNCTION_COST_LEVEL), 14 adds Lua names (FL__NEWER_LUA_LEVEL), and 15 marks arrays
+ * for cjson (FL__JSON_ARRAYS_LEVEL). The code compares kinds, so those from 14 on must stay last. */
 enum kind {
-    SCRIPT_KIND,
-    LEGACY_KIND,
-    OLD_LIBRARY_KIND,
-    LIBRARY_KIND,
-    NEWER_SCRIPT_KIND,
-    NEWER_LIBRARY_KIND,
-    JSON_SCRIPT_KIND,
-    JSON_LIBRARY_KIND
+    SCRIPT_FROM_8,
+    SCRIPT_BELOW_8,
+    LIBRARY_BELOW_12,
+    LIBRARY_FROM_12,
+    SCRIPT_FROM_14,
+    LIBRARY_FROM_14,
+    SCRIPT_FROM_15,
+    LIBRARY_FROM_15
 };
 
 struct image {
@@ -94,8 +95,8 @@ struct fl__sandbox {
 
 static bool is_library_kind(enum kind kind)
 {
-    return kind == LIBRARY_KIND || kind == OLD_LIBRARY_KIND || kind == NEWER_LIBRARY_KIND ||
-           kind == JSON_LIBRARY_KIND;
+    return kind == LIBRARY_FROM_12 || kind == LIBRARY_BELOW_12 || kind == LIBRARY_FROM_14 ||
+           kind == LIBRARY_FROM_15;
 }
 
 static void put_back(struct fl__sandbox *sandbox, const struct image *image)
@@ -244,7 +245,7 @@ static bool make_bare(struct fl__sandbox *sandbox)
     fl__sandbox_check_layout(lua);
     memset(block->free, 0, sizeof block->free); /* So that nothing new lies among the libraries. */
     sandbox->top_max = block->sealed = block->top;
-    return keep(sandbox, &sandbox->bare, SCRIPT_KIND);
+    return keep(sandbox, &sandbox->bare, SCRIPT_FROM_8);
 }
 
 struct fl__sandbox *fl__sandbox_create(void)
@@ -324,9 +325,10 @@ static struct image *find_oldest(struct fl__sandbox *sandbox, bool may_be_empty)
     for (struct image *image = sandbox->images; image < sandbox->images + IMAGES; image++) {
         if (oldest != NULL && image->used >= oldest->used)
             continue;
-        if (image->data == NULL ? may_be_empty
-                                : image->kind == LEGACY_KIND || !(is_paid(&sandbox->paid[0], image->hash) ||
-                                                                  is_paid(&sandbox->paid[1], image->hash)))
+        if (image->data == NULL
+                ? may_be_empty
+                : image->kind == SCRIPT_BELOW_8 ||
+                      !(is_paid(&sandbox->paid[0], image->hash) || is_paid(&sandbox->paid[1], image->hash)))
             oldest = image;
     }
     return oldest;
@@ -445,11 +447,11 @@ struct source {
 static void compile_source(lua_State *lua, void *context)
 {
     struct source *source = context;
-    if (source->kind >= NEWER_SCRIPT_KIND)
-        fl__sandbox_open_newer(lua, source->kind >= JSON_SCRIPT_KIND);
-    if (source->kind == LEGACY_KIND)
+    if (source->kind >= SCRIPT_FROM_14)
+        fl__sandbox_open_newer(lua, source->kind >= SCRIPT_FROM_15);
+    if (source->kind == SCRIPT_BELOW_8)
         compile_legacy(lua, &source->text);
-    else if (source->kind == OLD_LIBRARY_KIND)
+    else if (source->kind == LIBRARY_BELOW_12)
         compile_old_library(lua, &source->text);
     else if (is_library_kind(source->kind))
         compile_library(lua, &source->text);
@@ -463,12 +465,12 @@ static bool make_image(struct fl__sandbox *sandbox, struct fl__store *store, str
                        const uint8_t *hash, enum kind kind, int64_t units_max)
 {
     struct source source = {text, kind};
-    const bool is_legacy = kind == LEGACY_KIND;
+    const bool is_legacy = kind == SCRIPT_BELOW_8;
     struct fl__block *block = sandbox->block;
     put_back(sandbox, &sandbox->bare);
     block->store = store;
     block->is_legacy = is_legacy;
-    block->is_newer = kind >= NEWER_SCRIPT_KIND;
+    block->is_newer = kind >= SCRIPT_FROM_14;
     if (!is_legacy) {
         block->size = FL__SANDBOX_SIZE;
         block->reply.capacity = block->reply.size_max = FL__SANDBOX_REPLY_SIZE_MAX;
@@ -503,12 +505,12 @@ static int64_t units_left_for(const struct fl__call *call, uint64_t taken)
 static enum kind kind_of(const struct fl__store *store, bool is_library)
 {
     if (fl__store_command_level(store) >= FL__JSON_ARRAYS_LEVEL)
-        return is_library ? JSON_LIBRARY_KIND : JSON_SCRIPT_KIND;
+        return is_library ? LIBRARY_FROM_15 : SCRIPT_FROM_15;
     if (fl__store_command_level(store) >= FL__NEWER_LUA_LEVEL)
-        return is_library ? NEWER_LIBRARY_KIND : NEWER_SCRIPT_KIND;
+        return is_library ? LIBRARY_FROM_14 : SCRIPT_FROM_14;
     if (!is_library)
-        return fl__work_is_legacy(store) ? LEGACY_KIND : SCRIPT_KIND;
-    return store->level < FL__FUNCTION_COST_LEVEL ? OLD_LIBRARY_KIND : LIBRARY_KIND;
+        return fl__work_is_legacy(store) ? SCRIPT_BELOW_8 : SCRIPT_FROM_8;
+    return store->level < FL__FUNCTION_COST_LEVEL ? LIBRARY_BELOW_12 : LIBRARY_FROM_12;
 }
 
 /* Leaves the block with the compiled script, and adds the work to *taken. False: the call was answered. */
@@ -540,7 +542,7 @@ static bool enter(struct fl__sandbox *sandbox, const struct fl__call *call, stru
     if (!is_free && !is_cached_read) {
         *taken += (uint64_t)(is_cached ? image->units : fl__sandbox_units(block));
         if (is_compiled &&
-            block->top <= (is_library && kind != OLD_LIBRARY_KIND ? PAID_SIZE_MAX : IMAGE_SIZE_MAX))
+            block->top <= (is_library && kind != LIBRARY_BELOW_12 ? PAID_SIZE_MAX : IMAGE_SIZE_MAX))
             note_paid(paid, hash, block->top);
     }
     if (block->limit != FL__SANDBOX_NO_LIMIT)

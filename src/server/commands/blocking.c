@@ -1,8 +1,9 @@
 /* blocking.c - BLPOP and the other blocking commands: see blocking.h.
  *
- * A call joins its queues at once. If its keys are empty as far as this node knows, it asks for a moment as a
- * read does: a key may have another type, and a node without a quorum says so. After that, waiting costs no
- * messages. XREAD BLOCK is a read altogether: see blocking/stream_waiters.h.
+ * A call joins the queues of its keys at once. If these keys are empty on this node, the call makes one
+ * linearizable read (ReadIndex), because this node may be behind: a key may have another type by now, and a
+ * node without a quorum must report that. After that read, waiting costs no messages. XREAD BLOCK consists of
+ * reads alone: see blocking/stream_waiters.h.
  *
  * A write of another node may bring elements for a client here. This node then proposes an entry that carries
  * only waiters. Nodes compete that way; a waiter that comes too late gets nothing, and keeps its place.

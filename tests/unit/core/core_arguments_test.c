@@ -2,6 +2,8 @@
 #include "sim/cores/acts.h"
 #include "support/test.h"
 
+#include <stdio.h>
+
 static const struct fl_run run = {.term = 2, .first = 1};
 static const struct fl_member self = {.id = 1, .kind = FL_VOTER};
 
@@ -78,4 +80,13 @@ TEST(test_the_stored_state_must_be_consistent)
     EXPECT_LIMIT(start.promised_us, (1ull << 48) - 1, 1ull << 48);
     EXPECT_LIMIT(start.members.index, 5, 6);
     EXPECT_LIMIT(start.previous.count, 0, 1); /* It has no list. */
+}
+
+TEST(test_the_library_gives_its_version_as_a_number_and_as_text)
+{
+    char text[32];
+    const unsigned number = fl_version();
+    (void)snprintf(text, sizeof text, "%u.%u.%u", number / 10000, number / 100 % 100, number % 100);
+    assert_int_equal(number, FL_VERSION_NUMBER);
+    assert_string_equal(fl_version_string(), text);
 }

@@ -1,5 +1,7 @@
 /* One row for each public function: see misuse_test.c. */
 CALL(ALWAYS, fl_error_text, -999)
+CALL(ALWAYS, fl_version)
+CALL(ALWAYS, fl_version_string)
 CALL(ALWAYS, fl_error_name, -999)
 CALL(ALWAYS, fl_members_agree, R(&members), R(NEW(uint64_t)))
 CALL(ALWAYS, fl_raft_config_init, R(&s->config))
