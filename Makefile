@@ -3,7 +3,7 @@ JOBS ?= $(shell nproc)
 BUILD = cmake --build build -j$(JOBS)
 
 .DEFAULT_GOAL = all
-.PHONY: all run test test-all unit test-long asan tsan fuzz mutants proof check check-long bench bench-core bench-repair bench-server bench-distance bench-tail bench-timed bench-counted bench-memory bench-profile bench-counts bench-failover bench-degraded bench-web bench-snapshot bench-sqlite bench-library bench-python bench-groups bench-members bench-tls bench-types bench-polling bench-work bench-lua bench-feed \
+.PHONY: all run figures test test-all unit test-long asan tsan fuzz mutants proof check check-long bench bench-core bench-repair bench-server bench-distance bench-tail bench-timed bench-counted bench-memory bench-profile bench-counts bench-failover bench-degraded bench-web bench-snapshot bench-sqlite bench-library bench-python bench-groups bench-members bench-tls bench-types bench-polling bench-work bench-lua bench-feed \
         amalgamation optimized deb test-deb static test-static install uninstall clean
 
 all: build/compile_commands.json
@@ -16,6 +16,11 @@ build/compile_commands.json:
 run:
 	@JOBS=$(JOBS) tools/progress "Building Fairlead" tools/tree release fairlead
 	@build/fairlead up
+
+# Figures 7 and 8 of the Raft paper, in the terminal.
+figures:
+	@JOBS=$(JOBS) tools/progress "Building Fairlead" tools/tree release fairlead example_figure7
+	@tools/figures build
 
 # The everyday tests, as ./test runs them. The last line counts them, but for make's own "Error 1" if one failed.
 test:

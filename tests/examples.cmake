@@ -15,6 +15,8 @@ fl_restart_test(counter_counts "./counter $0" "./counter $0" "counts 300.*counts
 fl_restart_test(one_node_becomes_three "./grow $0" "./grow $0" "counted to 3.*counted to 6")
 
 fl_example_test(figure_7_is_repaired COMMAND ./figure7)
+fl_example_test(figures_are_played PRINTS "f  11122233333 .*BROKEN INVARIANT R6.*a committed entry is gone.*Entry 3 is committed"
+                COMMAND ${PROJECT_SOURCE_DIR}/tools/figures ${PROJECT_BINARY_DIR})
 fl_example_test(counter_lives PRINTS "20 runs" COMMAND ./counter_sim 1 20)
 fl_example_test(replica_counter_is_simulated PRINTS "no run has failed" COMMAND ./replica_counter_sim 20)
 fl_example_test(leases_hold PRINTS "20 runs" COMMAND ./lease_sim 1 20)
