@@ -19,7 +19,12 @@ echo "${0##*/} $* long=${FL_TEST_LONG:-} jobs=${FL_TEST_JOBS:-}" >>calls
 END
     chmod +x "$program"
 done
-unset FL_TEST_LONG FL_TEST_JOBS DEB_OLDER
+cat >bin/git <<'END'
+#!/bin/sh
+cat "git-$1" 2>/dev/null
+END
+chmod +x bin/git
+unset FL_TEST_LONG FL_TEST_JOBS DEB_OLDER JOBS
 export PATH="$scratch/bin:$PATH" REDIS_SOURCE="/a source" FIRST_SEED=11
 
 fail() {
@@ -41,9 +46,11 @@ has() { # FILE PATTERN
     grep -q -- "$2" "$1" || fail "$1 lacks \"$2\""
 }
 
-ends_with "13 passed, 0 failed" 0
+ends_with "17 passed, 0 failed" 0
 has calls "^debian13 user "
-has calls "^test all long=1"
+for suite in plain asan tsan fuzz; do
+    has calls "^test $suite long=1"
+done
 has calls "^all  long=1"
 has calls "^test proof long=1"
 has calls "stream_applications long= jobs=100000"
@@ -63,7 +70,7 @@ echo 'echo "skipped: this needs root"; exit 77' >ending-deb.sh
 echo 'echo "9 passed, 0 failed, 2 skipped"' >ending-test
 echo '[ "$1" != i386 ] || { echo "skipped: no such programs run here"; exit 77; }' >ending-platform
 REDIS_SOURCE=
-ends_with "7 passed, 0 failed, 6 skipped" 77
+ends_with "8 passed, 0 failed, 9 skipped" 77
 has said "^skipped  i386 .* no such programs run here"
 has said "^skipped  deb .* this needs root"
 has said "^skipped  tests .* 2 skipped"
@@ -71,8 +78,21 @@ has said "^skipped  redis .* REDIS_SOURCE"
 
 echo 'echo "a mutant survived"; exit 1' >ending-mutants
 echo 'exit 2' >ending-make
-ends_with "5 passed, 3 failed, 5 skipped" 1
+ends_with "6 passed, 3 failed, 8 skipped" 1
 has said "^failed   mutants"
 has said "^passed   campaign"
 has build/release-check/mutants.log "a mutant survived"
 ! grep -q "^deb.sh" calls || fail "a package was tested although its build failed"
+
+echo aaaaaaaa >git-rev-parse
+ends_with "1 passed, 1 failed" 1 --continue musl mutants
+has said "^passed   musl .* on aaaaaaaa$"
+ends_with "1 passed, 1 failed" 1 --continue musl mutants
+has said "^passed   musl .* in an earlier run"
+has calls "^mutants"
+! grep -q "^platform" calls || fail "a part that had passed has run again"
+for change in "echo bbbbbbbb >git-rev-parse" "echo M file >git-status" true; do
+    eval "$change"
+    ends_with "1 passed, 0 failed" 0 --continue musl
+    has calls "^platform musl"
+done
