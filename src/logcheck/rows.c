@@ -294,6 +294,9 @@ static void read_nested(struct fl__reader *reader, struct nesting *nesting)
     for (struct fl_word name; nesting->depth > 0; reader->row = NULL) {
         struct fl_word *rest = &nesting->rests[nesting->depth - 1];
         const struct fl__token value = take_member(rest, &name), key = fl__peek_value(name);
+        struct fl_word after = name;
+        if (fl__take_part(&after, ",").length < name.length && fl__peek_value(after).kind == FL__WORD)
+            fl__refuse(reader, FL__SAY_UNKNOWN_WORD, &key, 0); /* It stands before the next name. */
         if (value.kind == FL__END ||
             (reader->logs->count == FL_LOGS_SERVERS_MAX && reader->refused_at != NULL))
             nesting->depth--;
