@@ -1,7 +1,7 @@
 # A Fairlead cluster of three or five nodes on one machine. docs/server/compose.md says how to create its secrets and start it.
 #
 # The containers and the volumes are named after this file's directory, or after COMPOSE_PROJECT_NAME. In 0.4.0, that name was always
-# fairlead: if your cluster is that old, read "A cluster from 0.4.0" in docs/server/compose.md before you start it with this file.
+# fairlead: if your cluster is that old, add COMPOSE_PROJECT_NAME=fairlead to .env before you start it with this file.
 #
 # Settings, for a file .env beside this one:
 #   IMAGE             the image that you built from the Containerfile

@@ -98,7 +98,7 @@ async def take_the_new_file(site: Site) -> None:
                     lambda: "--create-cluster auto" in service.container.process.text())
         expect(not await service.passes_check(), f"{name} is healthy on an empty volume")
     await site.manual.run("docker compose down")
-    await site.manual.follow("A cluster from 0.4.0")
+    await site.manual.run("echo COMPOSE_PROJECT_NAME=fairlead >>.env")
     await site.manual.run("docker compose up --wait")
     await site.expect_cluster("the new file", THREE)
 

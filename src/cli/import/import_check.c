@@ -20,7 +20,7 @@
 #define TOOL_COMMANDS                                                                                        \
     "bgrewriteaof client cluster commandlog debug failover hotkeys migrate pfdebug pfselftest replconf "     \
     "replicaof restore-asking sflush slaveof trimslots xidmprecord"
-#define PROCESS_SIZE ((uint64_t)1280 << 20) /* Beside the data: see docs/reference/configuration.md. */
+#define PROCESS_SIZE ((uint64_t)1280 << 20) /* Beside the data: see docs/server/sizing.md. */
 
 /* Adds a name to a list, once. */
 static void note(char list[FL__LACKING_SIZE], const char *name)
