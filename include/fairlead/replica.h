@@ -122,7 +122,8 @@ struct fl_replica_options {
     /* Gets log lines without a newline, on several threads, and must not block. Levels: 0 error, 1 warning,
      * 2 information, and above that debugging. NULL: errors and warnings go to stderr. */
     void (*log)(void *context, int level, const char *line);
-    /* Changes further options, such as the election time-out, within fl_replica_open(). May be NULL. */
+    /* Changes further options, such as the election time-out, within fl_replica_open(). Names and addresses
+     * are copied; what other pointers point to must stay valid until the replica stops. May be NULL. */
     void (*tune)(void *context, struct fl_node_options *node, struct fl_member_options *member);
     void *context; /* For these two. */
     /* Set by fl_replica_use_tls(). */
@@ -163,7 +164,7 @@ struct fl_result {
 };
 
 /* Applies a command on all members, and waits for its result. `timeout_us` 0 means 30 seconds, and UINT64_MAX
- * no limit. `result` may be NULL.
+ * no limit. `result` may be NULL; FL_ENORESULT then counts as FL_OK.
  *
  *   FL_OK          The command is durable on a majority, and was applied exactly once.
  *   FL_ENORESULT   The same, but the result is lost: memory ran out, or this member caught up by a snapshot,
@@ -175,7 +176,7 @@ struct fl_result {
  * After any other error the command is never applied. At the time-out: FL_EUNAVAILABLE (no majority),
  * FL_ENOSPC or FL_ELOGFULL (the leader has no space), FL_EDAMAGED (this member is out of service; its log
  * says why). At once: FL_EINVAL, FL_ETOOBIG, FL_EFULL (queue_size_max), FL_ENOMEM, FL_ESTOPPED, FL_EDEADLOCK
- * (called in a callback), FL_EFORKED. FL_EREFUSED: an operator has skipped its entry. */
+ * (called in a callback), FL_EFORKED, FL_EDAMAGED (the replica has failed for good). FL_EREFUSED: an operator has skipped its entry. */
 FL_MUST_USE int fl_replica_write(struct fl_replica *replica, const void *command, size_t size,
                                  uint64_t timeout_us, struct fl_result *result);
 
