@@ -157,6 +157,8 @@ static void run_batch(struct fl__dispatcher *dispatcher, void *owner)
                            fl__batch_command(batch, place), self);
         if (failure[0])
             break;
+        if (dispatcher->driver->applied && (entry->origin == self || place + 1 == batch->count))
+            dispatcher->driver->applied(dispatcher->driver, entry->index);
         if (entry->origin == self)
             fl__dispatcher_deliver(dispatcher);
         fl__sessions_trim(&dispatcher->sessions);

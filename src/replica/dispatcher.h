@@ -24,6 +24,9 @@ struct fl__actor_driver {
     /* Releases the lock until the actor is woken, or until that time. NULL: actors cannot wait, so snapshots
      * are buffered whole. */
     void (*wait)(struct fl__actor_driver *driver, enum fl__actor actor, fl_time_us until);
+    /* On the applier, without the lock: the entries up to here are applied, and calls may end with their
+     * results. May be NULL. */
+    void (*applied)(struct fl__actor_driver *driver, fl_index index);
 };
 
 struct fl__transfer; /* A snapshot on its way between the node and the application: see transfer.h. */

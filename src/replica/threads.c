@@ -72,6 +72,11 @@ static void on_wait(struct fl__actor_driver *driver, enum fl__actor actor, fl_ti
     fl__replica_condition_wait(&replica->wakes[actor], &replica->lock, until);
 }
 
+static void on_applied(struct fl__actor_driver *driver, fl_index index)
+{
+    fl__replica_crash_file_note_applied(&replica_of(driver)->crashes, index);
+}
+
 static void on_timer(struct fl_io_op *op);
 
 static void turn(void *context)
@@ -85,15 +90,13 @@ static void turn(void *context)
         replica->timer = (struct fl_io_op){.done = on_timer, .owner = replica};
         io->vtable->timer(io, &replica->timer, io->vtable->now(io) + idle_us);
     }
-    if (replica->crashes.file < 0)
+    if (!replica->crashes.is_replaying)
         return;
     pthread_mutex_lock(&replica->lock);
     const bool has_replayed = dispatcher->outbox.session != 0 && dispatcher->batch_count == 0;
     pthread_mutex_unlock(&replica->lock);
-    if (has_replayed)
-        fl__replica_crash_file_close(&replica->crashes);
-    else
-        fl__replica_crash_file_update(&replica->crashes);
+    fl__replica_crash_file_update(&replica->crashes);
+    replica->crashes.is_replaying = !has_replayed;
 }
 
 static void on_timer(struct fl_io_op *op)
@@ -359,7 +362,7 @@ void fl_replica_stop(struct fl_replica *replica)
 
 void fl__replica_threads_init(struct fl_replica *replica)
 {
-    replica->driver = (struct fl__actor_driver){on_lock, on_unlock, on_now, on_wake, on_wait};
+    replica->driver = (struct fl__actor_driver){on_lock, on_unlock, on_now, on_wake, on_wait, on_applied};
     replica->crashes.file = -1;
     pthread_mutex_init(&replica->lock, NULL);
     for (int actor = 0; actor < FL__ACTORS; actor++)

@@ -181,6 +181,21 @@ def test_an_entry_for_which_no_member_has_memory_can_be_skipped(cluster):
     assert [cluster[n].ok("count") for n in (1, 2, 3)] == [3, 3, 3]
 
 
+def test_an_acknowledged_write_that_fails_in_a_replay_is_not_skipped_without_force(cluster):
+    cluster.start_all(cls="Careless")
+    cluster[1].ok("clear")
+    cluster[1].ok("append", "later")
+    cluster.close()
+    for n in (1, 2, 3):
+        cluster.start(n, "Ledger")
+    entries = [stopped_at(member)[0] for member in cluster.values()]
+    wait_for(lambda: status(cluster.admin(1)).get("leader"))
+    program("skip", entries[0], "--yes", "--node", cluster.admin(1), check=False)
+    for n in (1, 2, 3):
+        cluster.start(n, "Careless")
+    assert cluster[1].ok("contents")[0] == ["later"]
+
+
 def test_a_member_whose_state_differs_fetches_the_state_of_the_others(cluster):
     cluster.start_all()
     cluster[1].ok("append_if_named", "n2")
