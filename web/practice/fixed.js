@@ -26,12 +26,12 @@ const numbers = (list, expectOf) => list.map((number) => choice(expectOf(number)
 const PERSISTENCE = [
   {
     ask: {
-      en: 'A, B and C have empty logs. B decides to vote for A in term 1, but loses power before the vote is on its disk. B restarts, and C asks for its vote in term 1. All replies that B has sent arrive. Who leads term 1?',
-      zh: 'A、B、C 的日志都是空的。B 决定在任期 1 投给 A，但投票还没落盘就断电了。B 重启后，C 在任期 1 向它拉票。B 发出过的回复全部送达。谁领导任期 1？',
+      en: 'A, B and C have empty logs. B decides to vote for A in term 1, but loses power before the vote is on its disk. B restarts, and then only C asks for its vote, also in term 1. All replies that B has sent arrive. Who leads term 1?',
+      zh: 'A、B、C 的日志都是空的。B 决定在任期 1 投给 A，但投票还没落盘就断电了。B 重启后，只有 C 向它拉票，也是在任期 1。B 发出过的回复全部送达。谁是任期 1 的领导者？',
     },
     given: [...THREE, 'at vote disk B slow; campaign A; deliver vote to B; drop vote; crash B; restart B; disk B fast'],
     outcome: ['at other campaign C; deliver vote to B; deliver vote-reply'],
-    choices: [choice('A is leader', 'A'), choice('C is leader', 'C'), choice('no leader', 'Nobody', '没有人')],
+    choices: [choice('A is leader', 'A'), choice('C is leader', 'C'), choice('no leader', 'Nobody', '没有领导者')],
     right: 1,
     why: {
       en: 'A reply leaves only after the vote is on disk, so A never got one. B is free to vote for C.',
@@ -112,8 +112,8 @@ const MEMBERSHIP = [
   },
   {
     ask: {
-      en: "Entry 2 is committed. It is a joint configuration of the old voters S1, S2, S3 and the new voters S3, S4, S5. All entries are of the leader S3's term. S1 has stored them up to 3, S2 up to 2, S3 and S4 up to 5, and S5 up to 4. Up to which index may S3 commit?",
-      zh: '2 号条目已提交，它是联合配置：旧投票者为 S1、S2、S3，新投票者为 S3、S4、S5。所有条目都属于领导者 S3 的任期。S1 存到 3 号，S2 到 2 号，S3 和 S4 到 5 号，S5 到 4 号。S3 最多可以提交到哪个索引？',
+      en: "Entry 2 is committed. It is a joint configuration of the old voters S1, S2, S3 and the new voters S3, S4, S5. Entries 3 to 5 are client commands, and all entries are of the leader S3's term. S1 has stored them up to 3, S2 up to 2, S3 and S4 up to 5, and S5 up to 4. Up to which index may S3 commit?",
+      zh: '2 号条目已提交，它是联合配置：旧投票者为 S1、S2、S3，新投票者为 S3、S4、S5。3 到 5 号都是客户端命令，所有条目都属于领导者 S3 的任期。S1 存到 3 号，S2 到 2 号，S3 和 S4 到 5 号，S5 到 4 号。S3 最多可以提交到哪个索引？',
     },
     given: [
       ...FIVE,
@@ -133,7 +133,7 @@ const MEMBERSHIP = [
   {
     ask: {
       en: 'The voters S1, S2 and S3 are to be joined by S4 and S5. The joint configuration is only in the logs of S3, S4 and S5. In term 2, S1 gets the votes of S1 and S2, and S5 those of S3, S4 and S5. Who wins?',
-      zh: '投票者 S1、S2、S3 之外要加入 S4 和 S5。联合配置只在 S3、S4、S5 的日志里。在任期 2，S1 得到 S1、S2 的票，S5 得到 S3、S4、S5 的票。谁当选？',
+      zh: '投票者原是 S1、S2、S3，现在要加入 S4 和 S5。联合配置只在 S3、S4、S5 的日志里。在任期 2，S1 得到 S1、S2 的票，S5 得到 S3、S4、S5 的票。谁当选？',
     },
     given: [...FIVE, JOINING, ARRIVAL],
     outcome: [
@@ -176,7 +176,7 @@ const CLIENTS = [
   {
     ask: {
       en: 'A leads term 1, commits x=1, and is cut off. B wins term 2 and commits x=2. A still believes that it leads, and uses ReadIndex. A client asks it for x. What does the client get while A still believes so?',
-      zh: 'A 领导任期 1，提交 x=1 之后被隔绝。B 赢得任期 2，提交了 x=2。A 仍以为自己在领导，并使用 ReadIndex。客户端向它读 x。只要 A 还这样以为，客户端会得到什么？',
+      zh: 'A 是任期 1 的领导者，提交 x=1 之后被网络隔离。B 赢得任期 2，提交了 x=2。A 仍以为自己在领导，并使用 ReadIndex。客户端向它读 x。在 A 发现自己已不是领导者之前，客户端会得到什么？',
     },
     given: [...LED, 'at cut write A x=1; settle; isolate A', 'at elect elect B term 2 with C; write B x=2; run 200ms'],
     outcome: ['at read read A r; run 200ms', 'expect A is leader'],
@@ -212,8 +212,8 @@ const CLIENTS = [
   },
   {
     ask: {
-      en: 'The leader A holds entries 1 to 4, and has committed up to 3. The follower B has applied up to 2. A client reads from B, which uses ReadIndex. Up to which index must B apply before it answers?',
-      zh: '领导者 A 持有 1 到 4 号条目，已提交到 3 号。跟随者 B 应用到了 2 号。客户端向 B 读，B 使用 ReadIndex。B 至少要应用到哪个索引才能作答？',
+      en: 'The leader A holds entries 1 to 4, all of its own term, and has committed up to 3. The follower B has applied up to 2. A client reads from B, which uses ReadIndex. Up to which index must B apply before it answers?',
+      zh: '领导者 A 持有 1 到 4 号条目，都属于它自己的任期，已提交到 3 号。跟随者 B 应用到了 2 号。客户端向 B 读，B 使用 ReadIndex。B 至少要应用到哪个索引才能作答？',
     },
     given: [
       ...LED,
@@ -238,8 +238,8 @@ const CLIENTS = [
     choices: [choice('log C 1 2 2', '1'), choice('log C 1 1 2 2; commit 4 on C', '2')],
     right: 1,
     why: {
-      en: 'A leader never deletes its own entries, so B commits the first attempt too. The log holds the command twice.',
-      zh: '领导者从不删除自己的条目，所以第一次发出的命令也被 B 提交了。这条命令在日志里出现了两次。',
+      en: 'A leader never deletes entries from its log, so B commits the first attempt too. The log holds the command twice.',
+      zh: '领导者从不删除自己日志里的条目，所以第一次发出的命令也被 B 提交了。这条命令在日志里出现了两次。',
     },
   },
 ];
