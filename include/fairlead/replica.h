@@ -176,7 +176,8 @@ struct fl_result {
  * After any other error the command is never applied. At the time-out: FL_EUNAVAILABLE (no majority),
  * FL_ENOSPC or FL_ELOGFULL (the leader has no space), FL_EDAMAGED (this member is out of service; its log
  * says why). At once: FL_EINVAL, FL_ETOOBIG, FL_EFULL (queue_size_max), FL_ENOMEM, FL_ESTOPPED, FL_EDEADLOCK
- * (called in a callback), FL_EFORKED, FL_EDAMAGED (the replica has failed for good). FL_EREFUSED: an operator has skipped its entry. */
+ * (called in a callback), FL_EFORKED, FL_EDAMAGED (the replica has failed for good). FL_EREFUSED: an
+ * operator has skipped its entry. */
 FL_MUST_USE int fl_replica_write(struct fl_replica *replica, const void *command, size_t size,
                                  uint64_t timeout_us, struct fl_result *result);
 
