@@ -11,7 +11,7 @@ from support import ROOT
 PORT = 24240
 DEBIAN_WHEELS = ["--no-index", "--find-links", "/usr/share/python-wheels"]  # Has the build backend.
 ENVIRONMENT = {key: value for key, value in os.environ.items() if key != "PYTHONPATH"} | {
-    "CFLAGS": "-O0", "PIP_DISABLE_PIP_VERSION_CHECK": "1", "PIP_NO_CACHE_DIR": "1"}
+    "CFLAGS": "-O0", "PIP_DISABLE_PIP_VERSION_CHECK": "1"}
 USE = f"""
 import fairlead, importlib.metadata, pathlib, ssl, sys
 package = pathlib.Path(fairlead.__file__).parent
@@ -36,7 +36,7 @@ def install(interpreter, directory, *words):
     """The environment sees the interpreter's msgpack and pip, and no Fairlead."""
     run(interpreter, "-m", "venv", "--system-site-packages", "--without-pip", "venv", cwd=directory)
     python = directory / "venv/bin/python"
-    run(python, "-m", "pip", "install", *words, cwd=directory)
+    run(python, "-m", "pip", "install", "--cache-dir", directory / "cache", *words, cwd=directory)
     run(python, "-c", USE, cwd=directory)
     return python
 
@@ -54,15 +54,17 @@ def repository(tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
-def archive(repository):
+def from_archive(repository, tmp_path_factory):
+    """An environment with the newest setuptools and msgpack, which has installed the source archive."""
     run("/usr/bin/python3", "-m", "build", "--sdist", "--no-isolation", cwd=repository)
-    return next((repository / "dist").glob("*.tar.gz"))
+    archive = next((repository / "dist").glob("*.tar.gz"))
+    return install(conda("3.14"), tmp_path_factory.mktemp("archive"), "--no-index", "--no-build-isolation", archive)
 
 
-@pytest.fixture(scope="module")
-def wheel(archive):
-    run("/usr/bin/python3", "-m", "pip", "wheel", "--no-deps", *DEBIAN_WHEELS, archive, cwd=archive.parent)
-    return next(archive.parent.glob("fairlead-*-cp311-abi3-*.whl"))
+@pytest.fixture
+def wheel(from_archive):
+    """pip has built it on the way, which saves compiling the library again."""
+    return next(from_archive.parents[2].glob("cache/**/fairlead-*-cp311-abi3-*.whl"))
 
 
 def conda(version):
@@ -85,9 +87,9 @@ def test_debians_python_installs_from_a_git_url(repository, tmp_path):
     install("/usr/bin/python3", tmp_path, *DEBIAN_WHEELS, f"git+file://{repository}")
 
 
-def test_the_newest_setuptools_and_msgpack_work_with_the_source_archive(archive, tmp_path):
-    run_tests(install(conda("3.14"), tmp_path, "--no-index", "--no-build-isolation", archive), "values")
+def test_the_newest_setuptools_and_msgpack_work_with_the_source_archive(from_archive):
+    run_tests(from_archive, "values")
 
 
-def test_the_newest_python_passes_the_tests_with_debians_wheel(wheel, tmp_path):
+def test_the_newest_python_passes_the_tests_with_the_same_wheel(wheel, tmp_path):
     run_tests(install(conda("3.15"), tmp_path, "--no-index", wheel), "calls", "process")
