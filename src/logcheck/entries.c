@@ -3,7 +3,7 @@
 
 #define SMALL_MAX 99 /* In a tuple with such a number and a larger one, the larger one is the command. */
 #define ROLE_WORDS_MAX 10
-#define FORMER_PARTS "old former stale deposed previous ex non not 旧 前 原 非"
+#define FORMER_PARTS "old former stale deposed previous ex non not 旧 前任 前 原 非"
 #define ROLE_PARTS                                                                                           \
     FORMER_PARTS                                                                                             \
     " 领导者 领导人 " FL__LEADER_PARTS                                                                       \
@@ -190,6 +190,8 @@ static void add_terms(struct fl__reader *reader, uint32_t server, const struct f
                    FL_LOGS_TERM_MAX);
         return;
     }
+    if (row->terms[row->last] > SMALL_MAX && term <= SMALL_MAX) /* That may be a port, or a whole log. */
+        fl__refuse(reader, FL__SAY_STRAY_NUMBER, token, 0);
     if (reader->ended >> server & 1)
         fl__refuse(reader, FL__SAY_HOLE, token, 0);
     if (row->last + count > FL_LOGS_ENTRIES_MAX)
@@ -286,6 +288,7 @@ static void read_entry(struct fl__reader *reader, uint32_t server, const struct 
     const struct fl__token first = fl__take_value(&rest);
     const bool is_alone = is_term(&first) && fl__peek_value(rest).kind == FL__END; /* As in "[1][1][2]". */
     note_form(reader, group, is_alone ? 1 : 2 * (uint32_t)group->sign + (term.kind != FL__END));
+    reader->found.has_records |= fl__find_part(group->inside, "[ server node") != NULL;
     if (term.kind == FL__END)
         term = read_tuple(reader, server, group);
     else
@@ -348,7 +351,8 @@ void fl__read_entries(struct fl__reader *reader, uint32_t server, struct fl_word
 {
     const struct fl_log_row *row = reader->row = &reader->logs->rows[server];
     const bool is_with_commands = has_commands(reader, text);
-    bool is_cell_empty = false, has_lines = false, follows_term = false;
+    bool is_cell_empty = false, has_lines = false, follows_term = false, follows_type = false;
+    uint32_t gaps = 0, groups = 0; /* A bit for each kind that the log has had. */
     for (uint32_t commands = row->last; fl__peek_token(text).kind != FL__END;) {
         const struct fl_word role = fl__take_role(&text);
         struct fl__token token = role.length > 0 ? fl__peek_token(role) : fl__take_token(&text);
@@ -370,23 +374,28 @@ void fl__read_entries(struct fl__reader *reader, uint32_t server, struct fl_word
         } else if (follows_term && (token.kind == FL__COLON || token.kind == FL__GROUP)) {
             read_command(reader, &token, &text, ++commands == row->last);
         } else if (token.kind == FL__GROUP) {
-
+            groups |= follows_type ? 1 : 2;
+            if (groups == 3)
+                fl__refuse(reader, FL__SAY_OTHER_FORM, &token, 0);
             read_entry(reader, server, &token);
         } else if (token.kind != FL__LINE_END &&
                    (is_term(&token) || next.kind != FL__GROUP ||
                     fl__find_key(next.inside, FL__TERM_WORDS).kind == FL__END)) {
             if (is_term(&token))
-                note_form(reader, &token, 1);
+                note_form(reader, &token, groups != 0 ? 2 : 1);
+            gaps |= follows_term ? 1 : is_cell_empty && row->last > 0 ? 2 : 0; /* Blanks, or a separator. */
+            if (gaps == 3)
+                fl__refuse(reader, FL__SAY_MIXED, &token, 0);
             add_terms(reader, server, &token); /* Unless it names a type, as in "Entry { term: 1 }". */
             if (is_with_commands && is_term(&token)) {
                 claim_command(reader, fl__take_part(&text, FL__CELL_ENDS));
                 token.kind = FL__SEPARATOR;
             }
         }
-
         is_cell_empty = token.kind == FL__SEPARATOR || (token.kind == FL__LINE_END && is_cell_empty);
         has_lines |= token.kind == FL__LINE_END;
         follows_term = is_term(&token);
+        follows_type = token.kind == FL__WORD && !follows_term && role.length == 0;
     }
 }
 

@@ -6,7 +6,7 @@
  * Like the core, this folder is freestanding: the program and the web page run the same code.
  *
  *   sentences.c  all sentences, in English and Chinese
- *   tokens.c, entries.c, rows.c  read logs as people write and paste them: see reader.h
+ *   tokens.c, entries.c, rows.c, reader.c  read logs as people write and paste them: see reader.h
  *   logs.c       compares logs, and applies one term of a history to them
  *   origin.c     searches for a history that leads to the logs
  *   overwrite.c  finds the servers that can ever be elected

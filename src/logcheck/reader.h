@@ -1,4 +1,4 @@
-/* reader.h - what the files that read typed logs share: tokens.c, entries.c and rows.c.
+/* reader.h - what the files that read typed logs share: tokens.c, entries.c, rows.c and reader.c.
  *
  * Some forms can be told only from the whole text, such as which number of a pair is the term. So the text is
  * read several times. Each pass uses what the one before has learned, and only the last one refuses.
@@ -97,6 +97,7 @@ struct fl__text_facts {
     /* For each column of the screen, a bit for each entry there; and for each that blanks have not moved. */
     uint32_t placed[FL__LINE_WIDTH], unpadded[FL__LINE_WIDTH];
     uint32_t entry_form; /* Of the first entry; see note_form(). */
+    bool has_records;    /* An entry names a server, or holds a list. */
     bool has_commands;   /* A row has cells such as "1 add". */
     bool has_digit_row;  /* A row is one number of three or more digits, */
     bool has_plain_row;  /* and one cannot be such a number. */
@@ -125,6 +126,7 @@ struct fl__reader {
     bool may_be_title;                      /* The first row. */
     bool may_be_row;                        /* The head. */
     bool has_rule;                          /* Below the first line. */
+    uint32_t bare;                          /* The servers with nothing after their names. */
     uint32_t colons;                        /* The servers whose names end with a colon. */
     uint8_t claimed[FL_LOGS_INPUT_MAX / 8]; /* A bit for each byte of the text. */
 };
@@ -153,5 +155,16 @@ void fl__read_entries(struct fl__reader *reader, uint32_t server, struct fl_word
  * brackets. */
 void fl__read_log(struct fl__reader *reader, uint32_t server, struct fl_word text);
 void fl__read_group(struct fl__reader *reader, uint32_t server, const struct fl__token *group);
+
+/* ------------------------------------------------------------------------------------------------- rows.c */
+
+#define FL__LIST_WORDS "servers nodes peers followers map"
+#define FL__SIZE_WORDS "servers nodes cluster size cluster_size 节点数 服务器数 个节点 集群 集群大小"
+
+/* Whether two names look like those of one cluster: both are short, or they begin alike. */
+bool fl__are_alike(const char *one, const char *other);
+/* Whether two names are of one series, as "S1" and "S2" are, or "a" and "b". */
+bool fl__are_in_series(const char *one, const char *other);
+void fl__read_lines(struct fl__reader *reader); /* One pass over the text. */
 
 #endif

@@ -4,15 +4,12 @@
  * terminal. */
 #include "reader.h"
 
-#define PASSES 4 /* The first one only counts the lines. */
 #define DEPTH_MAX 8
 #define CELLS_MAX 32 /* Of a head with names. */
-#define LIST_WORDS "servers nodes peers followers map"
-#define HEAD_WORDS "index indexes indices idx log-index position slot no. # 索引 日志索引 下标 位置 序号"
+#define HEAD_WORDS                                                                                           \
+    FL__INDEX_WORDS " indices ix log-index position pos slot entry no. # 条目 日志索引 下标 位置 序号"
 #define SKIPPED_WORDS "sep command commands cmd 命令" /* Spreadsheets name their separator as "sep=;". */
-#define STATE_PARTS "term index commit applied voted snapshot compact -from 任期 索引 快照"
 #define TITLE_PARTS "index entry 条目 - _ # " FL__LOG_WORDS " s " FL__DIGITS
-#define SIZE_WORDS "servers nodes cluster size cluster_size 节点数 服务器数 个节点 集群 集群大小"
 
 static bool is_name(const struct fl__token *token)
 {
@@ -103,6 +100,31 @@ static bool are_same(const char *name, const char *other)
            (other[length] == '\0' || (other[length] == '-' && fl__token_is(&word, FL__SERVER_WORDS)));
 }
 
+bool fl__are_in_series(const char *one, const char *other)
+{
+    size_t same = 0;
+    while (one[same] == other[same] && one[same] != '\0' && (one[same] < '0' || one[same] > '9'))
+        same++;
+    if (same > 0)
+        return one[same] >= '0' && one[same] <= '9' && other[same] >= '0' && other[same] <= '9';
+    return one[0] > '9' && other[0] > '9' && (one[1] == '\0' || one[1] == '-') &&
+           (other[1] == '\0' || other[1] == '-');
+}
+
+/* Whether a name is such as "S1, S2", "S1-S3", "a and b" or "a (x2)". */
+static bool names_several(struct fl_word name)
+{
+    const struct fl__token first = fl__take_value(&name);
+    const char *dash = fl__find_part(fl_word_of(first.word), "- ~");
+    bool is_several = dash != NULL && dash[1] == first.word[0] && fl__are_in_series(first.word, dash + 1);
+    for (struct fl__token token; (token = fl__take_value(&name)).kind != FL__END;) {
+        const struct fl__token inner = fl__peek_value(token.inside);
+        is_several |= fl__are_in_series(first.word, token.word) ||
+                      (inner.word[0] == 'x' && fl__are_in_series("x2", inner.word));
+    }
+    return is_several;
+}
+
 /* Reads the role in "S1 (leader)", "Node 1 leads" or "leader for term 4", and returns the name without it. */
 static struct fl_word read_name(struct fl__reader *reader, struct fl_word name)
 {
@@ -139,14 +161,16 @@ static bool add_server(struct fl__reader *reader, struct fl_word name)
     }
     if (fl__find_part(name, "\\u \\x"))
         fl__refuse(reader, FL__SAY_ESCAPE, &word, 0);
+    if (names_several(name))
+        fl__refuse(reader, FL__SAY_SEVERAL, &word, 0);
     reader->row = &logs->rows[logs->count];
     size_t length = reduce_name(read_name(reader, name), word.word);
     word.word[length] = '\0';
-    if (fl__token_is(&word, LIST_WORDS) && reader->known.tuple_sign == '[')
+    if (fl__token_is(&word, FL__LIST_WORDS) && reader->known.tuple_sign == '[')
         fl__refuse(reader, FL__SAY_NO_SERVER, &word, 0);
     /* These words have another meaning where a scenario file, or a row, has a name. */
     if (fl__token_is(&word, "kept torn commit damaged votes messages next repair copies") ||
-        fl__token_is(&word, HEAD_WORDS " " SKIPPED_WORDS " " SIZE_WORDS) ||
+        fl__token_is(&word, HEAD_WORDS " " SKIPPED_WORDS " " FL__SIZE_WORDS) ||
         (fl__find_part(fl_word_of(word.word), FL__HIDDEN_NAME) == word.word && word.word[length - 1] != '_'))
         memcpy(word.word + length++, "_", 2);
     if (length == 0 && fl__peek_value(name).kind != FL__END)
@@ -161,8 +185,7 @@ static bool add_server(struct fl__reader *reader, struct fl_word name)
     return true;
 }
 
-/* Whether two names look like those of one cluster: both are short, or they begin alike. */
-static bool are_alike(const char *one, const char *other)
+bool fl__are_alike(const char *one, const char *other)
 {
     const size_t longer = fl__higher(fl_word_of(one).length, fl_word_of(other).length);
     return longer <= 3 || (one[0] == other[0] && one[1] == other[1] && one[1] != '\0' && one[2] == other[2]);
@@ -237,17 +260,38 @@ static void note_size(struct fl__reader *reader, const struct fl__token *token, 
     fl__claim(reader, fl__text_of(token));
 }
 
+/* Reads whether the last server leads, from fields such as "state=Leader term=3" or "isLeader: true". */
+static void read_status(struct fl__reader *reader, struct fl_word fields)
+{
+    const uint32_t server = reader->logs->count - 1;
+    const struct fl__token state = fl__find_key(fields, "state role status type 状态 角色"),
+                           flag = fl__find_key(fields, "leader isleader is_leader"),
+                           term = fl__find_key(fields, "term currentterm current_term 任期");
+    uint64_t number;
+    reader->leaders |= (uint32_t)fl__token_is(&flag, "true") << server;
+    for (struct fl__token token, last = {0}; (token = fl__take_token(&fields)).kind != FL__END; last = token)
+        if ((last.kind == FL__COLON ? token.start == state.start
+                                    : fl__peek_token(fields).kind != FL__COLON) &&
+            fl__find_part(fl__text_of(&token), FL__LEADER_PARTS) && token.sign != '{')
+            (void)fl__read_role(reader, server,
+                                fl__between(is_name(&last) ? last.start : token.start, fields.start));
+    if (reader->leaders >> server & 1 && fl__token_number(&term, &number) && number <= FL_LOGS_TERM_MAX)
+        reader->logs->leader_term = (uint32_t)number;
+}
+
 /* Reads a group that is one log, or enters one that has several. A group with the key "log" stands for that. */
 static void read_group(struct fl__reader *reader, struct nesting *nesting, struct fl_word name,
                        struct fl__token group)
 {
     struct fl_word records[DEPTH_MAX] = {group.inside};
+    const struct fl_word key = name;
+    const uint32_t server = reader->logs->count;
     uint32_t depth = 0;
     uint64_t size;
     for (; depth < DEPTH_MAX && find_content(group.inside).kind == FL__GROUP;
          group = find_content(group.inside)) {
         const struct fl__token own = fl__find_key(group.inside, FL__SERVER_WORDS),
-                               count = fl__find_key(group.inside, SIZE_WORDS);
+                               count = fl__find_key(group.inside, FL__SIZE_WORDS);
         records[depth++] = group.inside;
         if (fl__token_number(&count, &size)) {
             note_size(reader, &count, size);
@@ -257,16 +301,24 @@ static void read_group(struct fl__reader *reader, struct nesting *nesting, struc
         }
     }
     const struct fl__token word = fl__peek_value(name);
-    const bool may_be_list = fl__token_is(&word, LIST_WORDS " logs") ||
+    const bool may_be_list = fl__token_is(&word, FL__LIST_WORDS " logs") ||
                              (reader->known.lines == 1 && nesting->depth == 0 &&
                               (word.kind == FL__END || fl__token_is(&word, FL__LOG_WORDS)));
     const bool is_list = nesting->depth < DEPTH_MAX && count_logs(group.inside, group.sign, !may_be_list) > 0;
     if (is_list)
         nesting->rests[nesting->depth++] = group.inside;
     else if (add_server(reader, name))
-        fl__read_group(reader, reader->logs->count - 1, &group);
-    while (depth > 0)
-        fl__claim_fields(reader, records[--depth], false);
+        fl__read_group(reader, server, &group);
+    if (reader->logs->count > server && name.start != key.start && fl__find_part(key, FL__LEADER_PARTS))
+        (void)fl__read_role(reader, server, key);
+    while (depth > 0) {
+        const struct fl__token leader = fl__find_key(records[--depth], "leader leaderid leader_id");
+        if (reader->logs->count > server)
+            read_status(reader, records[depth]);
+        else if (leader.kind == FL__WORD && !fl__token_is(&leader, FL__EMPTY_WORDS))
+            fl__refuse(reader, FL__SAY_WHO_LEADS, &leader, 0);
+        fl__claim_fields(reader, records[depth], false);
+    }
     if (!is_list)
         fl__check_claims(reader, records[0]);
 }
@@ -280,9 +332,9 @@ static bool read_size(struct fl__reader *reader, struct fl_word line)
     while ((token = fl__take_value(&line)).kind != FL__END) {
         if (number.kind == FL__END && fl__token_number(&token, &size))
             number = token;
-        else if (token.kind != FL__COLON && !fl__token_is(&token, SIZE_WORDS " of"))
+        else if (token.kind != FL__COLON && !fl__token_is(&token, FL__SIZE_WORDS " of"))
             return false;
-        has_word |= fl__token_is(&token, SIZE_WORDS);
+        has_word |= fl__token_is(&token, FL__SIZE_WORDS);
     }
     if (has_word && number.kind != FL__END)
         note_size(reader, &number, size);
@@ -432,6 +484,8 @@ static bool read_head(struct fl__reader *reader, struct fl_word line, struct fl_
     struct fl_word rest = line;
     const struct fl__token first = fl__take_value(&rest), second = fl__peek_value(rest);
     uint64_t index;
+    const bool has_corner = fl__is_number(&first) && fl__peek_token(line).kind == FL__SEPARATOR &&
+                            fl__peek_token(next).kind == FL__WORD && fl__has_separator(next, FL__CELL_ENDS);
     reader->has_rule = is_rule(next);
     if (fl__token_is(&first, FL__SERVER_WORDS) && fl__peek_token(rest).kind != FL__COLON &&
         ((are_indexes(rest, &index) &&
@@ -440,12 +494,13 @@ static bool read_head(struct fl__reader *reader, struct fl_word line, struct fl_
          (is_name(&second) && fl__has_separator(line, FL__CELL_ENDS)))) {
         reader->has_name_column = true;
         read_indexes(reader, rest, true);
-    } else if (are_indexes(line, &index) && (reader->has_rule || begins_with_name(next))) {
+    } else if (has_corner || (are_indexes(line, &index) && (reader->has_rule || begins_with_name(next)))) {
+        reader->has_name_column = has_corner;
         reader->may_be_row = !reader->has_rule && first.start == line.start;
         read_indexes(reader, line, false);
     } else if (has_only_names(line) && !begins_with_name(next) && fl__peek_value(next).kind != FL__END &&
-               (fl__has_separator(line, FL__CELL_ENDS) || are_alike(first.word, second.word))) {
-        const bool has_label = fl__token_is(&first, "entry pos no row 条目");
+               (fl__has_separator(line, FL__CELL_ENDS) || fl__are_alike(first.word, second.word))) {
+        const bool has_label = fl__token_is(&first, "no row");
         reader->has_index_column = has_label || fl__peek_token(line).kind == FL__SEPARATOR;
         read_column_names(reader, has_label ? rest : line);
     }
@@ -463,6 +518,7 @@ static void check_row(struct fl__reader *reader, const struct fl__token *name, s
     const bool is_bare = row->last == 0 && !(reader->ended >> server & 1) &&
                          !(reader->placeholders >> server & 1) && !fl__has_separator(log, FL__CELL_ENDS);
     reader->colons |= (uint32_t)has_colon << server;
+    reader->bare |= (uint32_t)is_bare << server;
     if (server == 0 && !reader->has_head && !(reader->leaders & 1) &&
         (is_bare || (!has_colon && row->last == 1)))
         reader->may_be_title = true;
@@ -470,7 +526,7 @@ static void check_row(struct fl__reader *reader, const struct fl__token *name, s
     if (row->name[0] == '\0' && server > 0 && row[-1].name[0] != '\0' && (is_indented || row[-1].last == 0))
         fl__refuse(reader, FL__SAY_MAY_CONTINUE, name, 0);
     const bool is_similar =
-        server > 0 && are_alike(row->name, row[-1].name) &&
+        server > 0 && fl__are_alike(row->name, row[-1].name) &&
         (row->name[0] == row[-1].name[0] || row->name[1] == row[-1].name[1] || row->name[0] & 0x80);
     if (is_bare && !has_colon && (!is_similar || row->name[0] == '\0'))
         fl__refuse(reader, FL__SAY_UNKNOWN_WORD, name, 0);
@@ -485,10 +541,7 @@ static void read_state(struct fl__reader *reader, struct nesting *nesting, struc
     struct fl__token word = {0};
     while (!is_name(&word))
         word = fl__take_value(&rest);
-    const struct fl__token next = fl__peek_token(rest), state = fl__find_key(line, "state role status"),
-                           flag = fl__find_key(line, "leader isleader is_leader"),
-                           term = fl__find_key(line, "term currentterm current_term 任期");
-    uint64_t number;
+    const struct fl__token next = fl__peek_token(rest);
     if (fl__is_number(&next))
         (void)fl__take_token(&rest);
     fl__leave_out(reader, fl__between(line.start, word.start));
@@ -496,12 +549,23 @@ static void read_state(struct fl__reader *reader, struct nesting *nesting, struc
     fl__claim_fields(reader, rest, false);
     if (reader->logs->count == server)
         return;
-    reader->leaders |= (uint32_t)fl__token_is(&flag, "true") << server;
-    if (fl__read_role(reader, server,
-                      state.kind == FL__WORD || flag.kind == FL__WORD ? fl__text_of(&state)
-                                                                      : fl__take_role(&rest)) &&
-        fl__token_number(&term, &number) && number <= FL_LOGS_TERM_MAX)
-        reader->logs->leader_term = (uint32_t)number;
+    struct fl_word after = rest;
+    const struct fl_word role = fl__take_role(&after);
+    const bool is_label = fl__peek_token(after).kind == FL__COLON; /* As in "leader=false". */
+    (void)fl__read_role(reader, server, is_label ? (struct fl_word){0} : role);
+    read_status(reader, is_label ? rest : after);
+}
+
+/* Between rows without names, a row of separators may be an empty log. `rest` is the text after it. */
+static void check_gap(struct fl__reader *reader, struct fl_word gap, struct fl_word rest)
+{
+    const struct fl_logs *logs = reader->logs;
+    if (logs->count == 0 || logs->rows[logs->count - 1].name[0] != '\0' ||
+        fl__peek_value(gap).kind != FL__END)
+        return;
+    for (struct fl__token token; (token = fl__take_token(&gap)).kind != FL__END;)
+        if (token.kind == FL__SEPARATOR && token.sign != '\t' && fl__peek_value(rest).kind != FL__END)
+            fl__refuse(reader, FL__SAY_EMPTY_ROW, &token, 0);
 }
 
 static void read_row(struct fl__reader *reader, struct fl_word line)
@@ -514,6 +578,7 @@ static void read_row(struct fl__reader *reader, struct fl_word line)
     const struct fl_word name = has_colon ? before_colon : take_bare_name(reader, &log);
     rest = log;
     const struct fl__token group = fl__take_value(&rest);
+    const struct fl_word role = group.sign == '[' ? fl__take_role(&rest) : (struct fl_word){0};
     if (keyed.kind == FL__GROUP) {
         read_state(reader, &nesting, line, keyed);
     } else if (reader->known.lines == 1 && count_logs(line, '[', false) > 1) {
@@ -522,6 +587,8 @@ static void read_row(struct fl__reader *reader, struct fl_word line)
                fl__take_role(&(struct fl_word){group.start, group.length}).length == 0) {
         reader->colons |= (uint32_t)has_colon << reader->logs->count;
         read_group(reader, &nesting, name, group);
+        if (role.length > 0 && nesting.depth == 0)
+            (void)fl__read_role(reader, reader->logs->count - 1, role);
     } else if (first.kind != FL__END && add_server(reader, name)) {
         fl__read_log(reader, reader->logs->count - 1, log);
         check_row(reader, &first, log, has_colon);
@@ -533,10 +600,11 @@ static void read_row(struct fl__reader *reader, struct fl_word line)
 static void read_line(struct fl__reader *reader, struct fl_word line, struct fl_word next)
 {
     struct fl_word rest = line;
-    if (fl__take_token(&rest).sign == '|' && reader->known.lines > 1) /* As in Markdown. */
+    struct fl__token first = fl__take_token(&rest);
+    if ((first.sign == '|' || fl__token_is(&first, "*")) && reader->known.lines > 1) /* As in Markdown. */
         line = rest;
     rest = line;
-    struct fl__token first = fl__take_value(&rest);
+    first = fl__take_value(&rest);
     const struct fl__token second = fl__peek_value(rest);
     if (fl__token_is(&first, "log") && fl__token_is(&second, FL__INDEX_WORDS))
         first = fl__take_value(&rest);
@@ -569,8 +637,10 @@ static void read_line(struct fl__reader *reader, struct fl_word line, struct fl_
                            : fl__has_separator(line, ";/") ? ";/"
                            : has_cells                     ? ""
                                                            : "|";
-        while (line.length > 0)
+        for (const char *start = line.start; line.length > 0; start = line.start) {
             read_row(reader, fl__take_part(&line, ends));
+            check_gap(reader, fl__between(start, line.start), line);
+        }
     }
 }
 
@@ -584,7 +654,7 @@ static struct fl_word take_line(struct fl_word *text)
     return line;
 }
 
-static void read_lines(struct fl__reader *reader)
+void fl__read_lines(struct fl__reader *reader)
 {
     struct fl_word text = reader->text;
     for (struct fl_word line = take_line(&text), next; fl__peek_value(line).kind != FL__END; line = next) {
@@ -603,161 +673,6 @@ static void read_lines(struct fl__reader *reader)
             read_line(reader, line, next);
         reader->row = NULL;
         fl__check_claims(reader, line);
+        check_gap(reader, fl__between(line.start + line.length, next.start), next);
     }
-}
-
-/* ----------------------------------------------------------------------------------------- the whole text */
-
-/* A server without a name gets the first letter that is free. */
-static void name_the_rest(struct fl_logs *logs)
-{
-    for (struct fl_log_row *row = logs->rows; row < logs->rows + logs->count; row++) {
-        for (char letter = 'a'; row->name[0] == '\0'; letter++) {
-            bool is_taken = false;
-            for (uint32_t other = 0; other < logs->count; other++)
-                is_taken |= fl_word_is((struct fl_word){&letter, 1}, logs->rows[other].name);
-            if (!is_taken)
-                row->name[0] = letter;
-        }
-    }
-}
-
-/* Puts entries before those that were typed, so that the answers have the same indexes. */
-static void fill_beginning(struct fl_logs *logs, uint32_t longest)
-{
-    const uint32_t count = logs->first_index - 1;
-    uint32_t term = FL_LOGS_TERM_MAX;
-    if (logs->first_index < 2 || longest == 0 || count + longest > FL_LOGS_ENTRIES_MAX)
-        return;
-    for (const struct fl_log_row *row = logs->rows; row < logs->rows + logs->count; row++)
-        term = row->last > 0 && row->terms[1] < term ? row->terms[1] : term;
-    for (struct fl_log_row *row = logs->rows; row < logs->rows + logs->count; row++) {
-        memmove(row->terms + 1 + count, row->terms + 1, row->last * sizeof *row->terms);
-        for (uint32_t index = 1; index <= count; index++)
-            row->terms[index] = term;
-        row->last += count;
-    }
-    logs->is_filled = true;
-}
-
-/* Whether the row's terms rise by one, as indexes do. */
-static bool are_rising(const struct fl_log_row *row)
-{
-    for (uint32_t index = 1; index <= row->last; index++)
-        if (row->terms[index] != row->terms[1] + index - 1)
-            return false;
-    return row->last > 0;
-}
-
-/* Whether rows without names begin with 1, 2, 3 ... */
-static bool may_be_numbered(const struct fl_logs *logs)
-{
-    for (uint32_t k = 0; k < logs->count; k++)
-        if (logs->rows[k].name[0] != '\0' || logs->rows[k].last < 2 || logs->rows[k].terms[1] != k + 1)
-            return false;
-    return logs->count >= 3;
-}
-
-static void check_whole(struct fl__reader *reader)
-{
-    const struct fl_logs *logs = reader->logs;
-    const struct fl_log_row *first = logs->rows;
-    struct fl__token title = fl__peek_value(fl_word_of(first->name));
-    title.start = reader->name_starts[0];
-    const bool is_odd = logs->count > 1 && logs->rows[0].name[0] != '\0' && !reader->has_head &&
-                        !(reader->leaders & 1) && !are_alike(logs->rows[0].name, logs->rows[1].name);
-    reader->line = reader->first_line;
-    if (is_odd && (reader->may_be_title || reader->colons == fl__logs_all(logs) - 1 ||
-                   (are_rising(first) && first->last == reader->found.longest && first->last >= 3 &&
-                    first->terms[1] == 1)))
-        fl__refuse(reader, FL__SAY_TITLE_OR_ROW, NULL, 0);
-    /* A head that is not quite regular must not become a log. */
-    if (logs->count > 1 && !reader->has_head && !(reader->colons & 1) && reader->known.lines > 1 &&
-        are_rising(first) &&
-        (fl__token_is(&title, FL__SERVER_WORDS) ||
-         (first->last == reader->found.longest &&
-          (reader->has_rule || (first->name[0] == '\0' ? first[logs->count - 1].name[0] != '\0'
-                                                       : first->last >= 3 && reader->colons & 2)))))
-        fl__refuse(reader, FL__SAY_TITLE_OR_ROW, NULL, 0);
-    if (reader->has_server_columns && !reader->has_index_column && logs->count > 1 &&
-        !(reader->leaders & 1) && !are_alike(first->name, first[1].name) && first->last >= 2 &&
-        are_rising(first))
-        fl__refuse(reader, FL__SAY_OTHER_COLUMN, &title, 0);
-    /* What looks like the only log may be a list of logs. */
-    if (logs->count == 1 &&
-        (reader->found.tuple_sign == '[' || (reader->found.tuples == 1 && first->name[0] == '\0')))
-        fl__refuse(reader, FL__SAY_PAIRS, NULL, 0);
-    if (reader->known.lines > 1 && may_be_numbered(logs))
-        fl__refuse(reader, FL__SAY_MAY_BE_NUMBERED, NULL, 0);
-    for (uint32_t server = 0; server < logs->count && (logs->count > 1 || reader->may_be_row); server++) {
-        struct fl__token name = {.kind = FL__WORD, .start = reader->name_starts[server]};
-        memcpy(name.word, logs->rows[server].name, FL_WORLD_NAME_MAX);
-        if (!(reader->leaders >> server & 1) && fl__find_part(fl_word_of(name.word), STATE_PARTS))
-            fl__refuse(reader, FL__SAY_NO_SERVER, &name, 0);
-        if (reader->may_be_row && (name.word[0] == '\0' || logs->count == 1))
-            fl__refuse(reader, FL__SAY_TITLE_OR_ROW, NULL, 0);
-        if ((fl__token_is(&name, "n") ||
-             (name.word[0] != '\0' && fl__token_has_only(&name, SIZE_WORDS " _"))) &&
-            logs->rows[server].last == 1 && logs->rows[server].terms[1] > 1)
-            fl__refuse(reader, FL__SAY_MAY_BE_SIZE, &name, logs->rows[server].terms[1]);
-    }
-    if (logs->size != 0 && logs->size < logs->count)
-        fl__refuse(reader, FL__SAY_SIZE_TOO_SMALL, NULL, logs->count);
-}
-
-static void write_refusal(const struct fl__reader *reader, enum fl_language language,
-                          struct fl_scenario_result *refusal)
-{
-    struct fl__writer writer = {reader->logs, language, refusal->text, sizeof refusal->text, 0};
-    const enum fl__sentence cause = reader->refusal.sentence;
-    const struct fl_log_row *row = reader->refused_row;
-    uint32_t column = 1;
-    fl__write_sentence(&writer, cause, reader->refusal.values);
-    refusal->line = reader->refused_at != NULL;
-    if (reader->refused_at == NULL)
-        return;
-    for (const char *at = reader->text.start; at < reader->refused_at; at++) {
-        refusal->line += *at == '\n' || (*at == '\r' && (at + 1 == reader->refused_at || at[1] != '\n'));
-        column = *at == '\n' || *at == '\r' ? 1 : column + ((*at & 0xc0) != 0x80);
-    }
-    fl__write(&writer, "\n{count}\n", (struct fl__values){.count = column});
-    if (row == NULL || row >= reader->logs->rows + reader->logs->count || cause == FL__SAY_TOO_MANY_ENTRIES)
-        return;
-    const size_t length = writer.length;
-    const bool has_gap = cause == FL__SAY_HOLE || cause == FL__SAY_SHIFTED || cause == FL__SAY_NOT_A_TERM;
-    fl__write(&writer, row->last == 0 && !has_gap ? "{server}: -" : "{server}:",
-              (struct fl__values){.server = (uint32_t)(row - reader->logs->rows)});
-    for (uint32_t index = 0; index <= row->last; index++) {
-        fl__write(&writer, index > 0 ? " {term}" : "", (struct fl__values){.term = row->terms[index]});
-        fl__write(&writer, has_gap && index == reader->refused_after ? " ?" : "", (struct fl__values){0});
-    }
-    if (writer.size - writer.length <= FL_WORLD_NAME_MAX) /* A part of the row may be missing. */
-        refusal->text[length] = '\0';
-}
-
-int fl_logs_read(struct fl_logs *logs, struct fl_word text, enum fl_language language,
-                 struct fl_scenario_result *refusal)
-{
-    struct fl__reader reader = {.logs = logs};
-    *logs = (struct fl_logs){0};
-    for (int pass = 0; pass < PASSES && text.length <= FL_LOGS_INPUT_MAX; pass++) {
-        *logs = (struct fl_logs){.first_index = 1};
-        reader = (struct fl__reader){.logs = logs, .text = text, .known = reader.found};
-        read_lines(&reader);
-        check_whole(&reader);
-    }
-    if (text.length > FL_LOGS_INPUT_MAX)
-        reader.refusal = (struct fl__statement){FL__SAY_TOO_LONG, {.count = FL_LOGS_INPUT_MAX >> 10}};
-    else if (reader.refused_at == NULL)
-        reader.refusal.sentence = FL__SAY_NO_ROWS;
-    if (reader.refused_at != NULL || logs->count == 0) {
-        name_the_rest(logs);
-        write_refusal(&reader, language, refusal);
-        return FL_EINVAL;
-    }
-    logs->leaders = fl__set_size(reader.leaders) == 1 ? reader.leaders : 0;
-    logs->leader_term = logs->leaders != 0 ? logs->leader_term : 0;
-    name_the_rest(logs);
-    fill_beginning(logs, reader.found.longest);
-    return FL_OK;
 }

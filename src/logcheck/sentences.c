@@ -125,8 +125,9 @@ void fl_logs_write(const struct fl_logs *logs, const struct fl_logs_output *outp
                                     : "{server} leads:",
                   values);
         fl__write_terms(&writer, row);
-        /* A first name alone could be a title, and a single long number would be read digit by digit. */
-        fl__write(&writer, row->last == 0 && server == 0 ? " -" : "", values);
+        /* A name alone could be a heading, and a single long number would be read digit by digit. */
+        fl__write(&writer, row->last == 0 && (server == 0 || fl_word_of(row->name).length > 2) ? " -" : "",
+                  values);
         fl__write(&writer, row->last == 1 && row->terms[1] > 99 ? "x1\n" : "\n", values);
     }
 }

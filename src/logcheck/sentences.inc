@@ -49,6 +49,14 @@ SENTENCE(LEADER_TERM, "give the leader's term once, such as \"a leads term 4: 1 
          "领导者的任期只能给出一次，例如“a (任期 4 的领导者): 1 1 2”")
 SENTENCE(OTHER_FORM, "this may be an entry or a remark; write all entries in the same form, and put remarks after #",
          "这可能是条目，也可能是说明；请用同一种形式写所有条目，并把说明写在 # 之后")
+SENTENCE(WHO_LEADS, "this may say which server leads; mark that server's row instead, such as \"a (leader): 1 1 2\"",
+         "这可能是在说哪个节点是领导者；请改为在那个节点的行里标明，例如“a (领导者): 1 1 2”")
+SENTENCE(SEVERAL, "this name may stand for several servers; write one row for each server",
+         "这个名称可能代表多个节点；请为每个节点各写一行")
+SENTENCE(MIXED, "this may be more than one log; separate all terms in the same way, and write each log on its own line",
+         "这可能不止一份日志；请用同一种方式分隔所有任期，并把每份日志单独写一行")
+SENTENCE(EMPTY_ROW, "this may be a server with an empty log; write - for it, or remove the separators",
+         "这可能是一个日志为空的节点；请为它写上 -，或去掉多余的分隔符")
 SENTENCE(ESCAPE, "this name has an escape, but the text is not valid JSON; write the characters themselves",
          "这个名称里有转义序列，但文本不是有效的 JSON；请直接写出字符")
 SENTENCE(NOT_INDEXES, "the indexes of a table must be numbers that rise by one", "表格的索引必须是逐个加一的整数")

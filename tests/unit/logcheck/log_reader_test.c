@@ -76,6 +76,8 @@ static const char *const texts[] = {
     "{\"a\": [{\"term\": 1}, {\"term\": 1}, {\"term\": 2}], \"b\": [{\"term\": 1, \"cmd\": \"\\\\\"}], \"c\": []}",
     "a: [Entry(term=1, cmd='leader'), Entry(term=1), Entry(term=2)]\nb: [Entry(term=1)]\nc: []",
     "```a: 1 1 2\nb: 1\nc:```",
+    "* 1 1 2\n* 1\n* -",
+    "i 1 2 3\na 1 1 2\nb 1\nc",
 };
 
 TEST(test_rows_are_read_as_people_write_them)
@@ -86,15 +88,14 @@ TEST(test_rows_are_read_as_people_write_them)
             fail_msg("%s is read as %s", texts[k], buffer);
     }
     const struct fl_logs logs =
-        read_logs("Server 1: 1\n2: 1\n节点三: 1\n1\na: 1\n<b>\x1b\xe2\x80\xae\xe2\x80\xac*x: 1");
-    assert_string_equal(write_logs(&logs), "Server-1: 1\nS2: 1\n节点三: 1\nb: 1\na: 1\nb-x: 1\n");
+        read_logs("Server 1: 1\n2: 1\n节点三: 1 1\n1\na: 1\n<b>\x1b\xe2\x80\xae\xe2\x80\xac*x: 1");
+    assert_string_equal(write_logs(&logs), "Server-1: 1\nS2: 1\n节点三: 1 1\nb: 1\na: 1\nb-x: 1\n");
 }
 
 /* Texts, and the same in the plain form. */
 static const char *const readings[][2] = {
     {"Server 1,1,2\nServer 2\t1", "Server-1: 1 2\nServer-2: 1\n"},
-    {"Node 1 [1, 2]\nNode 2 []", "Node-1: 1 2\nNode-2:\n"},
-
+    {"Node 1 [1, 2]\nNode 2 []", "Node-1: 1 2\nNode-2: -\n"},
     {"-|-|1", "a: -\nb:\nc: 1\n"},
     {"id,1,2\n1,1,2\n2,1", "S1: 1 2\nS2: 1\n"},
     {"1) 1 2\n2) 1", "S1: 1 2\nS2: 1\n"},
@@ -127,6 +128,20 @@ static const char *const readings[][2] = {
     {"server,2,3\nS1,2,3\nS2,2", "S1: 2 2 3\nS2: 2 2\n"},
     {"Server 1,2,3\nServer 2,2", "Server-1: 2 3\nServer-2: 2\n"},
     {"index 1 2 3\nleader:   1 1\nfollower: 1", "leader leads: 1 1\nfollower: 1\n"},
+    {"[{\"id\": 1, \"state\": \"leader\", \"term\": 3, \"log\": [2]}, {\"id\": 2, \"log\": [1]}]",
+     "S1 leads term 3: 2\nS2: 1\n"},
+    {"{\"a\": {\"isLeader\": true, \"log\": [2]}, \"b\": {\"isLeader\": false, \"log\": [1]}}",
+     "a leads: 2\nb: 1\n"},
+    {"{\"leader\": {\"id\": \"a\", \"log\": [2]}, \"b\": {\"votedFor\": \"leader\", \"log\": [1]}}",
+     "a leads: 2\nb: 1\n"},
+    {"Node { id: 1, state: Leader, log: [2] }\nNode { id: 2, log: [1] }", "S1 leads: 2\nS2: 1\n"},
+    {"S1 log=[2] (leader)\nS2 log=[1] old leader", "S1 leads: 2\nS2: 1\n"},
+    {"S1: [1, 2] (leader)\nS2 (前任领导者): [1]", "S1 leads: 1 2\nS2-前任领导者: 1\n"},
+    {",1,2\n1,1,2\n2,1,", "S1: 1 2\nS2: 1\n"},
+    {"Entry,2,3\nS1,2,3\nS2,2,", "S1: 2 2 3\nS2: 2 2\n"},
+    {"a: 1 2\nb: 1\nc (crashed): 1", "a: 1 2\nb: 1\nc-crashed: 1\n"},
+    {"L: 1 2 3\nF1: 1 2\nF2: 1\ncandidate: 1\nspare: -",
+     "L: 1 2 3\nF1: 1 2\nF2: 1\ncandidate: 1\nspare: -\n"},
 };
 
 TEST(test_a_number_is_told_from_a_term)
@@ -174,6 +189,9 @@ TEST(test_a_doubt_is_refused_with_its_column_and_the_row_in_the_plain_form)
         {"leader for term 4: 1 (term 5)", "23\nleader: 1"},
         {"\\u7532: 1", "1\n"},
         {"index 1 2 4\na: 1", "11\n"},
+        {"Server 1 1 1\nServer 2 1", "1\n"},
+        {"S1: (4,2) (5,3)\nS2: (4,2)", "5\nS1: ?"},
+        {"a: 1\nb: 1 <down>", "6\nb: 1"},
     };
     struct fl_logs logs;
     struct fl_scenario_result refusal;
@@ -186,65 +204,87 @@ TEST(test_a_doubt_is_refused_with_its_column_and_the_row_in_the_plain_form)
     }
 }
 
+static const struct {
+    const char *text;
+    uint32_t line;
+    const char *part;
+} refusals[] = {
+    {" \n# nothing\n", 0, "no logs"},
+    {"1\r\n1\r\n1\r\n1\r\n1\r\n1\r\n1\r\n1\r\n", 8, "more than 7 servers"},
+    {"1\n1x20 1", 2, "more than 20 entries"},
+    {"a: 1\nb: 1 two", 2, "\"two\" is not a term"},
+    {"a: 1 -2", 1, "\"-2\" is not a term"},
+    {"1.1 2.1", 1, "\"1.1\" is not a term"},
+    {"1 1000000000", 1, "from 1 to 999999999"},
+    {"a: (1,1)\nb: (1,1) (2,1)", 1, "which number of an entry"},
+    {"0 1 1", 1, "terms begin at 1"},
+    {"a: 1 - 2", 1, "gap"},
+    {"a,1,1,2\nb,1, ,2", 2, "gap"},
+    {"\nFigure 7\na: 1\nb: 1", 2, "a title"},
+    {"a: 1\n\na: 1", 3, "two servers are called \"a\""},
+    {"a-name-of-more-than-thirty-one-letters: 1", 1, "longer than 31 bytes"},
+    {"index\t1\t2\t3\nS1\t1\t\t2", 2, "gap"},
+    {"index\t1\t2\nS1\t\t2\nS2\t1", 2, "gap"},
+    {"index 1 2 3\nS1    1   2", 2, "a later one"},
+    {"a: <index:1,term:1> <index:3,term:1>", 1, "gap"},
+    {"index,a,b\n1,,1\n2,1,1", 3, "gap"},
+    {"index a b\n1 1 1\n2 1", 3, "one cell for each of the 2"},
+    {"index,a,b\n1,1,1\n3,1,1", 3, "rise by one"},
+    {"index 1 2 4\na: 1", 1, "rise by one"},
+    {"a: <index:1,term:1>\nb: <index:2,term:1>", 2, "another index"},
+    {"a: 1 1\nb: 1\nthanks", 3, "\"thanks\" is no log"},
+    {"Logs:\na: 1\nb: 1", 1, "a title"},
+    {"Figure 7\nS1 1 1\nS2 1", 1, "a title"},
+    {"a: 1\nb: [1, 2\nc: 1", 2, "has no partner"},
+    {"a: 1 add\nb: 1", 1, "\"add\" is not a term"},
+    {"servers: 1\na: 1\nb: 1", 2, "at least 2 servers"},
+    {"[0] [1 1 2]\n[1] [1 1]", 1, "which number of an entry"},
+    {"1 [1 1 2]\n2 [1 1]", 1, "which number of an entry"},
+    {"S1: 1/1 1/2\nS2: 1/1", 1, "which number of an entry"},
+    {"S0: [{10 1} {20 2} {30 3}]", 1, "which number of an entry"},
+    {"# S1 S2\n1 1 1\n2 1 1\n3 2 2", 2, "may be their numbers"},
+    {"place: 1 2 3\nS1: 1 1 2", 1, "a title"},
+    {"n: 5\na: 1 1\nb: 1 2", 1, "\"n\" may be the cluster's size"},
+    {"a: 1 1\nb: 1 2\nN = 5", 3, "\"N\" may be the cluster's size"},
+    {"S1: 1 1\nS2: 1\ncommitIndex: 2", 3, "\"commitIndex\" seems to be no server"},
+    {"Server,Term,Log\nS1,1,1 1", 1, "the column \"Term\""},
+    {"S1:\n1 1 2\nS2:\n1 1", 2, "continue the one above"},
+    {"S1: 1 1 2\n    2 3", 2, "continue the one above"},
+    {"S0: lastIncludedIndex=2 log=[2]\nS1: log=[1 1 2]", 1, "what \"2\" means"},
+    {"step,S1,S2\n1,1,1\n2,1,1", 1, "the column \"step\""},
+    {"servers: 16\na: 1", 1, "from 1 to 15"},
+    {"S1: 1 1\nS2: 1\nquorum = 2", 3, "\"quorum\" seems to be no server"},
+    {"total: 5\na: 1 1\nb: 1", 1, "\"total\" seems to be no server"},
+    {"Leader: 1 2\nFollowers:\na: 1 1\nb: 1", 2, "\"Followers\" seems to be no server"},
+    {"Q3:\nS1: 1 1\nS2: 1", 1, "\"Q3\" seems to be no server"},
+    {"Log 1 2 3\nS1 1 1 2\nS2 1", 1, "\"Log\" seems to be no server"},
+    {"S1: 1 1\nS2: 1\nleader: 2", 3, "which server leads"},
+    {"{\"leader\": \"a\", \"logs\": {\"a\": [1], \"b\": [1]}}", 1, "which server leads"},
+    {"S1, S2: 1 1\nS3: 1", 1, "several servers"},
+    {"a: 1 1\nb and c: 1", 2, "several servers"},
+    {"S1-S3: 1 1\nS4: 1", 1, "several servers"},
+    {"a (x2): 1 1\nb: 1", 1, "several servers"},
+    {"1 1 2, 1 1, 1", 1, "in the same way"},
+    {"S1,3,1 1 2\nS2,3,1", 1, "in the same way"},
+    {"S1 (3) 1 1\nS2 (3) 1", 1, "an entry or a remark"},
+    {"[(1, [1, 1]), (2, [1])]", 1, "which number of an entry"},
+    {"[{\"server\": \"a\", \"term\": 1}, {\"server\": \"b\", \"term\": 1}]", 1, "which number of an entry"},
+    {"a: [Entry(term=1) (term=9)]\nb: []", 1, "an entry or a remark"},
+    {"112 11 1", 1, "what \"11\" means"},
+    {"a:8001 1 2\nb:8002 1", 1, "what \"1\" means"},
+    {"1 1 / / 1", 1, "an empty log"},
+    {"1,1\n,\n1,", 2, "an empty log"},
+};
+
 TEST(test_a_refusal_names_the_line_and_the_cause)
 {
-    static const struct {
-        const char *text;
-        uint32_t line;
-        const char *part;
-    } cases[] = {
-        {" \n# nothing\n", 0, "no logs"},
-        {"1\r\n1\r\n1\r\n1\r\n1\r\n1\r\n1\r\n1\r\n", 8, "more than 7 servers"},
-        {"1\n1x20 1", 2, "more than 20 entries"},
-        {"a: 1\nb: 1 two", 2, "\"two\" is not a term"},
-        {"a: 1 -2", 1, "\"-2\" is not a term"},
-        {"1.1 2.1", 1, "\"1.1\" is not a term"},
-        {"1 1000000000", 1, "from 1 to 999999999"},
-        {"a: (1,1)\nb: (1,1) (2,1)", 1, "which number of an entry"},
-        {"0 1 1", 1, "terms begin at 1"},
-        {"a: 1 - 2", 1, "gap"},
-        {"a,1,1,2\nb,1, ,2", 2, "gap"},
-        {"\nFigure 7\na: 1\nb: 1", 2, "a title"},
-        {"a: 1\n\na: 1", 3, "two servers are called \"a\""},
-        {"a-name-of-more-than-thirty-one-letters: 1", 1, "longer than 31 bytes"},
-        {"index\t1\t2\t3\nS1\t1\t\t2", 2, "gap"},
-        {"index\t1\t2\nS1\t\t2\nS2\t1", 2, "gap"},
-        {"index 1 2 3\nS1    1   2", 2, "a later one"},
-        {"a: <index:1,term:1> <index:3,term:1>", 1, "gap"},
-        {"index,a,b\n1,,1\n2,1,1", 3, "gap"},
-        {"index a b\n1 1 1\n2 1", 3, "one cell for each of the 2"},
-        {"index,a,b\n1,1,1\n3,1,1", 3, "rise by one"},
-        {"index 1 2 4\na: 1", 1, "rise by one"},
-        {"a: <index:1,term:1>\nb: <index:2,term:1>", 2, "another index"},
-        {"a: 1 1\nb: 1\nthanks", 3, "\"thanks\" is no log"},
-        {"Logs:\na: 1\nb: 1", 1, "a title"},
-        {"Figure 7\nS1 1 1\nS2 1", 1, "a title"},
-        {"a: 1\nb: [1, 2\nc: 1", 2, "has no partner"},
-        {"a: 1 add\nb: 1", 1, "\"add\" is not a term"},
-        {"servers: 1\na: 1\nb: 1", 2, "at least 2 servers"},
-        {"[0] [1 1 2]\n[1] [1 1]", 1, "which number of an entry"},
-        {"1 [1 1 2]\n2 [1 1]", 1, "which number of an entry"},
-        {"S1: 1/1 1/2\nS2: 1/1", 1, "which number of an entry"},
-        {"S0: [{10 1} {20 2} {30 3}]", 1, "which number of an entry"},
-        {"# S1 S2\n1 1 1\n2 1 1\n3 2 2", 2, "may be their numbers"},
-        {"place: 1 2 3\nS1: 1 1 2", 1, "a title"},
-        {"n: 5\na: 1 1\nb: 1 2", 1, "\"n\" may be the cluster's size"},
-        {"a: 1 1\nb: 1 2\nN = 5", 3, "\"N\" may be the cluster's size"},
-        {"S1: 1 1\nS2: 1\ncommitIndex: 2", 3, "\"commitIndex\" seems to be no server"},
-        {"Server,Term,Log\nS1,1,1 1", 1, "the column \"Term\""},
-        {"S1:\n1 1 2\nS2:\n1 1", 2, "continue the one above"},
-        {"S1: 1 1 2\n    2 3", 2, "continue the one above"},
-        {"S0: lastIncludedIndex=2 log=[2]\nS1: log=[1 1 2]", 1, "what \"2\" means"},
-        {"step,S1,S2\n1,1,1\n2,1,1", 1, "the column \"step\""},
-        {"servers: 16\na: 1", 1, "from 1 to 15"},
-    };
     static char large[FL_LOGS_INPUT_MAX + 1];
     struct fl_logs logs;
     struct fl_scenario_result refusal;
-    for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
-        assert_int_equal(fl_logs_read(&logs, fl_word_of(cases[k].text), FL_ENGLISH, &refusal), FL_EINVAL);
-        if (refusal.line != cases[k].line || strstr(refusal.text, cases[k].part) == NULL)
-            fail_msg("%s: line %u: %s", cases[k].text, refusal.line, refusal.text);
+    for (size_t k = 0; k < sizeof refusals / sizeof *refusals; k++) {
+        assert_int_equal(fl_logs_read(&logs, fl_word_of(refusals[k].text), FL_ENGLISH, &refusal), FL_EINVAL);
+        if (refusal.line != refusals[k].line || strstr(refusal.text, refusals[k].part) == NULL)
+            fail_msg("%s: line %u: %s", refusals[k].text, refusal.line, refusal.text);
     }
     for (size_t k = 0; k < sizeof large; k++)
         large[k] = "1 "[k % 2];

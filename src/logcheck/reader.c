@@ -1,0 +1,191 @@
+/* reader.c - reads a typed text in several passes, checks its rows as a whole, and writes the refusal. */
+#include "reader.h"
+
+#define PASSES 4 /* The first one only counts the lines. */
+#define STATE_PARTS "term index commit applied voted snapshot compact -from 任期 索引 快照"
+#define NAME_PARTS FL__LEADER_PARTS " follower candidate learner new 跟随者 候选 新 " FL__DIGITS
+
+/* A server without a name gets the first letter that is free. */
+static void name_the_rest(struct fl_logs *logs)
+{
+    for (struct fl_log_row *row = logs->rows; row < logs->rows + logs->count; row++) {
+        for (char letter = 'a'; row->name[0] == '\0'; letter++) {
+            bool is_taken = false;
+            for (uint32_t other = 0; other < logs->count; other++)
+                is_taken |= fl_word_is((struct fl_word){&letter, 1}, logs->rows[other].name);
+            if (!is_taken)
+                row->name[0] = letter;
+        }
+    }
+}
+
+/* Puts entries before those that were typed, so that the answers have the same indexes. */
+static void fill_beginning(struct fl_logs *logs, uint32_t longest)
+{
+    const uint32_t count = logs->first_index - 1;
+    uint32_t term = FL_LOGS_TERM_MAX;
+    if (logs->first_index < 2 || longest == 0 || count + longest > FL_LOGS_ENTRIES_MAX)
+        return;
+    for (const struct fl_log_row *row = logs->rows; row < logs->rows + logs->count; row++)
+        term = row->last > 0 && row->terms[1] < term ? row->terms[1] : term;
+    for (struct fl_log_row *row = logs->rows; row < logs->rows + logs->count; row++) {
+        memmove(row->terms + 1 + count, row->terms + 1, row->last * sizeof *row->terms);
+        for (uint32_t index = 1; index <= count; index++)
+            row->terms[index] = term;
+        row->last += count;
+    }
+    logs->is_filled = true;
+}
+
+/* Whether the row's terms rise by one, as indexes do. */
+static bool are_rising(const struct fl_log_row *row)
+{
+    for (uint32_t index = 1; index <= row->last; index++)
+        if (row->terms[index] != row->terms[1] + index - 1)
+            return false;
+    return row->last > 0;
+}
+
+/* Whether rows without names begin with 1, 2, 3 ... */
+static bool may_be_numbered(const struct fl_logs *logs)
+{
+    for (uint32_t k = 0; k < logs->count; k++)
+        if (logs->rows[k].name[0] != '\0' || logs->rows[k].last < 2 || logs->rows[k].terms[1] != k + 1)
+            return false;
+    return logs->count >= 3;
+}
+
+/* Beside a series such as S1 and S2, a row with another name and hardly a log may be a heading or a value. */
+static void check_outsider(struct fl__reader *reader, uint32_t server, const struct fl__token *name)
+{
+    const struct fl_logs *logs = reader->logs;
+    const struct fl_log_row *row = &logs->rows[server], *end = logs->rows + logs->count, *series = NULL;
+    for (const struct fl_log_row *one = logs->rows; one < end; one++)
+        for (const struct fl_log_row *other = logs->rows; other < end; other++)
+            if (one != other && series != row && fl__are_in_series(one->name, other->name))
+                series = one;
+    if (series == NULL || series == row || name->word[0] == '\0' || reader->has_server_columns)
+        return;
+    const struct fl_word word = fl_word_of(name->word);
+    const bool is_long = word.length > 2 && !(reader->leaders >> server & 1) &&
+                         (fl__token_is(name, FL__LIST_WORDS) || !fl__find_part(word, NAME_PARTS));
+    if ((server == 0 && reader->may_be_title) ||
+        (is_long && (reader->bare >> server & 1 || row->last == 1 ||
+                     (server == 0 && are_rising(row) && row->last == reader->found.longest))))
+        fl__refuse(reader, FL__SAY_NO_SERVER, name, 0);
+    if (fl__token_is(name, FL__LEADER_PARTS) && row->last == 1 && logs->leader_term == 0 &&
+        series->name[1] != '\0' && (series->name[0] | 0x20) != 'f')
+        fl__refuse(reader, FL__SAY_WHO_LEADS, name, 0);
+}
+
+static void check_whole(struct fl__reader *reader)
+{
+    const struct fl_logs *logs = reader->logs;
+    const struct fl_log_row *first = logs->rows;
+    struct fl__token title = fl__peek_value(fl_word_of(first->name));
+    title.start = reader->name_starts[0];
+    const bool is_odd = logs->count > 1 && logs->rows[0].name[0] != '\0' && !reader->has_head &&
+                        !(reader->leaders & 1) && !fl__are_alike(logs->rows[0].name, logs->rows[1].name);
+    reader->line = reader->first_line;
+    if (is_odd && (reader->may_be_title || reader->colons == fl__logs_all(logs) - 1 ||
+                   (are_rising(first) && first->last == reader->found.longest && first->last >= 3 &&
+                    first->terms[1] == 1)))
+        fl__refuse(reader, FL__SAY_TITLE_OR_ROW, NULL, 0);
+    /* A head that is not quite regular must not become a log. */
+    if (logs->count > 1 && !reader->has_head && !(reader->colons & 1) && reader->known.lines > 1 &&
+        are_rising(first) &&
+        (fl__token_is(&title, FL__SERVER_WORDS) ||
+         (first->last == reader->found.longest &&
+          (reader->has_rule || (first->name[0] == '\0' ? first[logs->count - 1].name[0] != '\0'
+                                                       : first->last >= 3 && reader->colons & 2)))))
+        fl__refuse(reader, FL__SAY_TITLE_OR_ROW, NULL, 0);
+    if (reader->has_server_columns && !reader->has_index_column && logs->count > 1 &&
+        !(reader->leaders & 1) && !fl__are_alike(first->name, first[1].name) && first->last >= 2 &&
+        are_rising(first))
+        fl__refuse(reader, FL__SAY_OTHER_COLUMN, &title, 0);
+    /* What looks like the only log may be a list of logs. */
+    if (logs->count == 1 &&
+        (reader->found.tuple_sign == '[' ||
+         ((reader->found.tuples == 1 || reader->found.has_records) && first->name[0] == '\0')))
+        fl__refuse(reader, FL__SAY_PAIRS, NULL, 0);
+    if (reader->known.lines > 1 && may_be_numbered(logs))
+        fl__refuse(reader, FL__SAY_MAY_BE_NUMBERED, NULL, 0);
+    for (uint32_t server = 0; server < logs->count && (logs->count > 1 || reader->may_be_row); server++) {
+        struct fl__token name = {.kind = FL__WORD, .start = reader->name_starts[server]};
+        memcpy(name.word, logs->rows[server].name, FL_WORLD_NAME_MAX);
+        if (!(reader->leaders >> server & 1) && fl__find_part(fl_word_of(name.word), STATE_PARTS))
+            fl__refuse(reader, FL__SAY_NO_SERVER, &name, 0);
+        if (reader->may_be_row && (name.word[0] == '\0' || logs->count == 1))
+            fl__refuse(reader, FL__SAY_TITLE_OR_ROW, NULL, 0);
+        if ((fl__token_is(&name, "n") ||
+             (name.word[0] != '\0' && fl__token_has_only(&name, FL__SIZE_WORDS " _"))) &&
+            logs->rows[server].last == 1 && logs->rows[server].terms[1] > 1)
+            fl__refuse(reader, FL__SAY_MAY_BE_SIZE, &name, logs->rows[server].terms[1]);
+        check_outsider(reader, server, &name);
+    }
+    if (logs->size != 0 && logs->size < logs->count)
+        fl__refuse(reader, FL__SAY_SIZE_TOO_SMALL, NULL, logs->count);
+}
+
+static void write_refusal(const struct fl__reader *reader, enum fl_language language,
+                          struct fl_scenario_result *refusal)
+{
+    struct fl__writer writer = {reader->logs, language, refusal->text, sizeof refusal->text, 0};
+    const enum fl__sentence cause = reader->refusal.sentence;
+    const struct fl_log_row *row = reader->refused_row;
+    uint32_t column = 1;
+    fl__write_sentence(&writer, cause, reader->refusal.values);
+    refusal->line = reader->refused_at != NULL;
+    if (reader->refused_at == NULL)
+        return;
+    for (const char *at = reader->text.start; at < reader->refused_at; at++) {
+        refusal->line += *at == '\n' || (*at == '\r' && (at + 1 == reader->refused_at || at[1] != '\n'));
+        column = *at == '\n' || *at == '\r' ? 1 : column + ((*at & 0xc0) != 0x80);
+    }
+    fl__write(&writer, "\n{count}\n", (struct fl__values){.count = column});
+    if (row == NULL || row >= reader->logs->rows + reader->logs->count || cause == FL__SAY_TOO_MANY_ENTRIES ||
+        cause == FL__SAY_NAME_TWICE || cause == FL__SAY_UNKNOWN_WORD || cause == FL__SAY_MIXED)
+        return;
+    /* Terms that were read from unclear entries are guesses. */
+    const bool is_guess = cause == FL__SAY_PAIRS && (row->last == 0 || row->last > reader->refused_after);
+    const uint32_t last = is_guess ? 0 : row->last;
+    const size_t length = writer.length;
+    const bool has_gap =
+        cause == FL__SAY_HOLE || cause == FL__SAY_SHIFTED || cause == FL__SAY_NOT_A_TERM || is_guess;
+    fl__write(&writer, row->last == 0 && !has_gap ? "{server}: -" : "{server}:",
+              (struct fl__values){.server = (uint32_t)(row - reader->logs->rows)});
+    for (uint32_t index = 0; index <= last; index++) {
+        fl__write(&writer, index > 0 ? " {term}" : "", (struct fl__values){.term = row->terms[index]});
+        fl__write(&writer, has_gap && index == fl__lower(reader->refused_after, last) ? " ?" : "",
+                  (struct fl__values){0});
+    }
+    if (writer.size - writer.length <= FL_WORLD_NAME_MAX) /* A part of the row may be missing. */
+        refusal->text[length] = '\0';
+}
+
+int fl_logs_read(struct fl_logs *logs, struct fl_word text, enum fl_language language,
+                 struct fl_scenario_result *refusal)
+{
+    struct fl__reader reader = {.logs = logs};
+    *logs = (struct fl_logs){0};
+    for (int pass = 0; pass < PASSES && text.length <= FL_LOGS_INPUT_MAX; pass++) {
+        *logs = (struct fl_logs){.first_index = 1};
+        reader = (struct fl__reader){.logs = logs, .text = text, .known = reader.found};
+        fl__read_lines(&reader);
+        check_whole(&reader);
+    }
+    if (text.length > FL_LOGS_INPUT_MAX)
+        reader.refusal = (struct fl__statement){FL__SAY_TOO_LONG, {.count = FL_LOGS_INPUT_MAX >> 10}};
+    else if (reader.refused_at == NULL)
+        reader.refusal.sentence = FL__SAY_NO_ROWS;
+    if (reader.refused_at != NULL || logs->count == 0) {
+        name_the_rest(logs);
+        write_refusal(&reader, language, refusal);
+        return FL_EINVAL;
+    }
+    logs->leaders = fl__set_size(reader.leaders) == 1 ? reader.leaders : 0;
+    logs->leader_term = logs->leaders != 0 ? logs->leader_term : 0;
+    name_the_rest(logs);
+    fill_beginning(logs, reader.found.longest);
+    return FL_OK;
+}
