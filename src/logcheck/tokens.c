@@ -70,7 +70,8 @@ static bool take_quoted(struct fl_word *text, uint32_t quote, struct fl__token *
         const uint32_t character = fl__take_character(&rest, &bytes);
         if (character == quote && !is_escaped && *bytes.start == *out->start) {
             token.inside.length = (size_t)(bytes.start - token.inside.start);
-            token.kind = is_list && has_gap ? FL__GROUP : FL__WORD;
+            token.kind =
+                is_list && has_gap && fl__find_part(token.inside, FL__DIGITS " [") ? FL__GROUP : FL__WORD;
             *out = token;
             *text = rest;
             return true;
@@ -103,8 +104,11 @@ static struct fl__token scan(struct fl_word *text)
         struct fl__token token = {.start = text->start};
         struct fl_word bytes;
         uint32_t character = fl__take_character(text, &bytes);
-        if (is_one_of(character, "\"'") && take_quoted(text, character, &token) && token.word[0] != '\0')
+        const bool is_quoted = is_one_of(character, "\"'") && take_quoted(text, character, &token);
+        if (is_quoted && token.word[0] != '\0')
             return token;
+        if (character == '"' && !is_quoted) /* It may be a ditto mark. */
+            return (struct fl__token){.kind = FL__WORD, .start = token.start, .word = "\""};
         if (character == '#' && is_cell_end(*text)) /* The head of a column of indexes. */
             return (struct fl__token){.kind = FL__WORD, .start = token.start, .word = "#"};
         struct fl_word line = *text;

@@ -253,6 +253,8 @@ static const struct {
     {"S0: lastIncludedIndex=2 log=[2]\nS1: log=[1 1 2]", 1, "what \"2\" means"},
     {"step,S1,S2\n1,1,1\n2,1,1", 1, "the column \"step\""},
     {"servers: 16\na: 1", 1, "from 1 to 15"},
+    {"S1: 1 1\nS2: \"\nS3: 1", 2, "is not a term"},
+    {"S1: 1 1\nS2: \" \" 2", 2, "is not a term"},
     {"S1: 1 1\nS2: 1\nquorum = 2", 3, "\"quorum\" seems to be no server"},
     {"total: 5\na: 1 1\nb: 1", 1, "\"total\" seems to be no server"},
     {"Leader: 1 2\nFollowers:\na: 1 1\nb: 1", 2, "\"Followers\" seems to be no server"},
