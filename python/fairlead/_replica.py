@@ -135,13 +135,16 @@ class Replica(Generic[T]):
             return
         connection = Connection(handle)
         self._opened.set_result(connection)
-        while not self._is_closing:
-            self._forward_log(60000)
-        _native.stop(handle)
-        connection.close()
-        del handle
-        self._forward_log(0)
-        self._closed.set()
+        try:
+            while not self._is_closing:
+                self._forward_log(60000)
+        finally:
+            _native.stop(handle)
+            connection.close()
+            del handle
+            with contextlib.suppress(Exception):  # close() must return, even if memory has run out.
+                self._forward_log(0)
+            self._closed.set()
 
     def _close(self, timeout: float | None) -> bool:
         if os.getpid() != self._process:

@@ -57,8 +57,9 @@ static void run_pack(PyObject *machine, struct fl_pack *pack, const char *method
     struct fl_command last = {0};
     bool is_complete = commands != NULL;
     for (const struct fl_command *command; is_complete && (command = fl_pack_next(pack)); last = *command)
-        is_complete = append(commands, Py_BuildValue("y#K", command->data, (Py_ssize_t)command->size,
-                                                     (unsigned long long)command->seed));
+        is_complete = append(
+            commands, Py_BuildValue("NK", PyBytes_FromStringAndSize(command->data, (Py_ssize_t)command->size),
+                                    (unsigned long long)command->seed));
     if (is_complete)
         results = PyObject_CallMethod(machine, method, "O(KKKI)", commands, (unsigned long long)last.time_us,
                                       (unsigned long long)last.wall_us, (unsigned long long)last.index,

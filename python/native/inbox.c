@@ -164,8 +164,8 @@ PyObject *fl__inbox_take(PyObject *module, PyObject *args)
     PyObject *list = PyList_New((Py_ssize_t)count);
     Py_ssize_t place = 0;
     for (const struct fl__message *message = first; list && message; message = message->next) {
-        PyObject *item = Py_BuildValue("Kiy#", (unsigned long long)message->id, message->code,
-                                       message->data ? message->data : "", (Py_ssize_t)message->size);
+        PyObject *item = Py_BuildValue("KiN", (unsigned long long)message->id, message->code,
+                                       PyBytes_FromStringAndSize(message->data, (Py_ssize_t)message->size));
         if (!item || PyList_SetItem(list, place++, item) < 0)
             Py_CLEAR(list);
     }

@@ -5,8 +5,9 @@
 #ifndef FL_PYTHON_INBOX_H
 #define FL_PYTHON_INBOX_H
 
-#define Py_LIMITED_API 0x030b0000 /* One build serves Python 3.11 and all later versions. */
-#define PY_SSIZE_T_CLEAN
+/* One build serves Python 3.11 and all later versions. With the headers of a later version, that holds only
+ * for code without Py_RETURN_NONE, and without '#' in the formats of arguments and values. */
+#define Py_LIMITED_API 0x030b0000
 #include <Python.h>
 
 #include <stdint.h>

@@ -90,14 +90,11 @@ static PyObject *open_replica(PyObject *module, PyObject *args)
 
 static PyObject *submit(PyObject *module, PyObject *args)
 {
-    PyObject *capsule, *inbox_capsule;
-    const char *data;
-    Py_ssize_t size;
+    PyObject *capsule, *inbox_capsule, *bytes;
     unsigned long long id, timeout_us;
     int is_read;
     (void)module;
-    if (!PyArg_ParseTuple(args, "OOKpy#K", &capsule, &inbox_capsule, &id, &is_read, &data, &size,
-                          &timeout_us))
+    if (!PyArg_ParseTuple(args, "OOKpSK", &capsule, &inbox_capsule, &id, &is_read, &bytes, &timeout_us))
         return NULL;
     const struct python_replica *handle = PyCapsule_GetPointer(capsule, CAPSULE);
     struct fl__inbox *inbox = handle ? fl__inbox_of(inbox_capsule) : NULL;
@@ -107,7 +104,8 @@ static PyObject *submit(PyObject *module, PyObject *args)
     if (!message)
         return PyLong_FromLong(FL_ENOMEM);
     const int result = (is_read ? fl_replica_submit_read : fl_replica_submit)(
-        handle->replica, data, (size_t)size, timeout_us, fl__message_post, message);
+        handle->replica, PyBytes_AsString(bytes), (size_t)PyBytes_Size(bytes), timeout_us, fl__message_post,
+        message);
     if (result != FL_OK)
         fl__message_destroy(message);
     return PyLong_FromLong(result);
@@ -123,7 +121,7 @@ static PyObject *stop(PyObject *module, PyObject *capsule)
     fl_replica_stop(handle->replica);
     PyEval_RestoreThread(thread);
     handle->is_stopped = true;
-    Py_RETURN_NONE;
+    return Py_NewRef(Py_None);
 }
 
 static PyObject *wake(PyObject *module, PyObject *capsule)
@@ -136,7 +134,7 @@ static PyObject *wake(PyObject *module, PyObject *capsule)
     if (!message)
         return PyErr_NoMemory();
     fl__message_post(message, FL_OK, NULL, 0);
-    Py_RETURN_NONE;
+    return Py_NewRef(Py_None);
 }
 
 static void copy_metrics(void *text, struct fl_node *node)

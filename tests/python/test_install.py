@@ -28,7 +28,7 @@ with fairlead.Replica(Echo, "data", "n1", "n1=127.0.0.1:{PORT}", bootstrap_delay
 
 
 def run(*words, cwd):
-    done = subprocess.run(words, cwd=cwd, env=ENVIRONMENT, capture_output=True, text=True)
+    done = subprocess.run(words, cwd=cwd, env=ENVIRONMENT, capture_output=True, text=True, timeout=600)
     assert done.returncode == 0, done.stdout[-4000:] + done.stderr[-4000:]
 
 
@@ -79,8 +79,8 @@ def run_tests(python, *names):
     run(python, "-m", "pytest", "-q", "-p", "no:cacheprovider", *files, cwd=python.parent)
 
 
-def test_debians_python_installs_the_wheel(wheel, tmp_path):
-    install("/usr/bin/python3", tmp_path, "--no-index", wheel)
+def test_debians_python_passes_the_tests_with_the_wheel_of_a_newer_one(wheel, tmp_path):
+    run_tests(install("/usr/bin/python3", tmp_path, "--no-index", wheel), "calls")
 
 
 def test_debians_python_installs_from_a_git_url(repository, tmp_path):
