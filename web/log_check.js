@@ -7,7 +7,7 @@ const LANGUAGES = ['en', 'zh'];
 const KINDS = ['origin', 'election', 'overwrite', 'survive', 'repair', 'start'];
 
 // If the text is JSON, lets JSON.parse decode each string and number, and writes it back without needless escapes. The
-// layout stays, so that a refusal has the right line. src/cli/serve/learn_check.c does the same.
+// layout stays, so that a refusal has the right line. fl__json_decode_in_place() does the same in C.
 function decodeJson(text) {
   try {
     JSON.parse(text);

@@ -164,3 +164,25 @@ void fl__json_copy_string(const cJSON *object, const char *key, char *out, size_
 {
     snprintf(out, size, "%s", fl__json_string(object, key));
 }
+
+void fl__json_decode_in_place(char *text)
+{
+    cJSON *whole = cJSON_ParseWithOpts(text, NULL, true);
+    char *to = text;
+    if (whole == NULL)
+        return;
+    cJSON_Delete(whole);
+    for (const char *at = text, *end; *at != '\0'; at = end) {
+        cJSON *value = strchr("\"-0123456789", *at) != NULL ? cJSON_ParseWithOpts(at, &end, false) : NULL;
+        char *plain = value != NULL ? cJSON_PrintUnformatted(value) : NULL;
+        end = value != NULL ? end : at + 1;
+        const bool is_shorter =
+            plain != NULL && strlen(plain) < (size_t)(end - at) && strcmp(plain, "null") != 0;
+        const size_t size = is_shorter ? strlen(plain) : (size_t)(end - at);
+        memmove(to, is_shorter ? plain : at, size);
+        to += size;
+        cJSON_free(plain);
+        cJSON_Delete(value);
+    }
+    *to = '\0';
+}

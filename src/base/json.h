@@ -23,6 +23,9 @@ void fl__json_add_thousandths(cJSON *object, const char *key, uint64_t value);
 cJSON *fl__json_parse(const char *text);
 cJSON *fl__json_parse_bytes(const char *text, size_t size);
 bool fl__json_is_number(const cJSON *item);
+/* If the text is JSON, writes each string and number without needless escapes or digits, as JavaScript's
+ * JSON.stringify() would. The layout stays. Unlike the functions above, this reads numbers as doubles. */
+void fl__json_decode_in_place(char *text);
 
 /* These read a member of a parsed object. The object may be NULL. A member that is absent or has another type
  * reads as NULL, false, 0 or "". */

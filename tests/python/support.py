@@ -83,6 +83,10 @@ class Member:
     def says(self, text):
         return text in self.log.read_text()
 
+    def pause(self):
+        self.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, self.process.pid, os.WSTOPPED)  # Until then, its threads may still answer.
+
     def end(self, how=signal.SIGKILL):
         self.process.send_signal(how)
         self.process.wait(PATIENCE)

@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from support import program, status, take_snapshot, wait_for
+from support import PATIENCE, program, status, take_snapshot, wait_for
 
 PORT = 24200
 
@@ -78,7 +78,7 @@ def test_no_result_is_wrong_while_members_are_killed_paused_and_replaced(cluster
             clients.advance()
             cluster.start(n, **options)
             cluster[n].ok("count")
-            cluster[n].process.send_signal(signal.SIGSTOP)
+            cluster[n].pause()
             clients.advance()
             time.sleep(0.4)
             cluster[n].process.send_signal(signal.SIGCONT)
@@ -206,17 +206,17 @@ def test_a_member_whose_state_differs_fetches_the_state_of_the_others(cluster):
 
 
 def test_without_a_majority_a_write_is_unknown_and_later_refused(cluster):
-    cluster.start_all(election_timeout=1.0)
+    cluster.start_all(election_timeout=2.0)
     leader = int(status(cluster.admin(1))["leader"][1:])
     for n in {1, 2, 3} - {leader}:
-        cluster[n].process.send_signal(signal.SIGSTOP)
+        cluster[n].pause()
     assert cluster[leader].call("append", "maybe", timeout=1.0)[0] == "UnknownOutcomeError"
-    wait_for(lambda: cluster[leader].call("append", "never or maybe", timeout=0.1)[0] == "RefusedError")
-    assert cluster[leader].call("append", "never", timeout=0.1)[0] == "RefusedError"
+    tries = (f"try {number}." for number in range(10 * PATIENCE))
+    refused = next(entry for entry in tries if cluster[leader].call("append", entry, timeout=0.1)[0] == "RefusedError")
     for member in cluster.values():
         member.process.send_signal(signal.SIGCONT)
     cluster[leader].ok("append", "after")
-    assert "never" not in cluster[leader].ok("contents")[0]
+    assert refused not in cluster[leader].ok("contents")[0]
 
 
 def test_members_talk_over_tls(cluster):

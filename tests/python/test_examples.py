@@ -1,6 +1,7 @@
 """The programs of examples/python, as three processes each, and with the program `fairlead`."""
 import contextlib
 import importlib
+import os
 import signal
 import sqlite3
 import subprocess
@@ -72,6 +73,7 @@ def test_one_process_runs_the_job_and_tokens_rise_through_a_pause_and_a_kill(sta
             database.execute("BEGIN EXCLUSIVE")  # The holder must not be paused while it locks the database.
             holder, count = database.execute("SELECT member, max(rowid) FROM runs").fetchone()
             members[holder].send_signal(how)
+            os.waitid(os.P_PID, members[holder].pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
         wait_for(lambda: any(member != holder for member, _ in runs()[count:][-1:]))
         members[holder].send_signal(signal.SIGCONT)
     tokens = [token for _, token in runs()]

@@ -101,30 +101,6 @@ static int say_no_memory(void)
 
 /* -------------------------------------------------------------------------------------------------- input */
 
-/* If the text is JSON, lets cJSON decode each string and number, and writes it back without needless escapes.
- * The layout stays, so that a refusal has the right line. web/log_check.js does the same. */
-static void decode_json(char *text)
-{
-    cJSON *whole = cJSON_ParseWithOpts(text, NULL, true);
-    char *to = text;
-    if (whole == NULL)
-        return;
-    cJSON_Delete(whole);
-    for (const char *at = text, *end; *at != '\0'; at = end) {
-        cJSON *value = strchr("\"-0123456789", *at) != NULL ? cJSON_ParseWithOpts(at, &end, false) : NULL;
-        char *plain = value != NULL ? cJSON_PrintUnformatted(value) : NULL;
-        end = value != NULL ? end : at + 1;
-        const bool is_shorter =
-            plain != NULL && strlen(plain) < (size_t)(end - at) && strcmp(plain, "null") != 0;
-        const size_t size = is_shorter ? strlen(plain) : (size_t)(end - at);
-        memmove(to, is_shorter ? plain : at, size);
-        to += size;
-        cJSON_free(plain);
-        cJSON_Delete(value);
-    }
-    *to = '\0';
-}
-
 /* Prints a line of the text, and below it a mark at the column. */
 static void print_place(const char *text, uint32_t line, unsigned long column)
 {
@@ -170,7 +146,7 @@ static bool read_logs(struct check *check)
     char *text = fl__text_file_read(FL__CODE_FILE, "logs", path, FL__STRAYS_REFUSED);
     if (text == NULL)
         return false;
-    decode_json(text);
+    fl__json_decode_in_place(text); /* As web/log_check.js does. Refusals keep their line. */
     const int error = fl_logs_read(&check->logs, fl_word_of(text), check->output.language, &refusal);
     if (error != FL_OK)
         say_refusal(check, path, text, &refusal);
