@@ -324,7 +324,7 @@ TEST(test_any_text_is_refused_or_reads_the_same_when_written_again)
             fail_msg("%s is read as %s", written, write_logs(&again));
         read++;
     }
-    assert_true(read > 100);
+    assert_true(read > 100 / seeds_step());
     guard_destroy(&guard);
 }
 
@@ -550,5 +550,5 @@ TEST(test_a_remark_leaves_the_logs_unchanged_or_is_refused)
             fail_msg("seed %u: %s\nis read as\n%s", (unsigned)seed, changed, write_logs(&after));
         read++;
     }
-    assert_true(read > 500);
+    assert_true(read > 500 / seeds_step());
 }
