@@ -5,6 +5,7 @@
 #include "cli/common/table.h"
 #include "cli/common/value.h"
 #include "cli/doctor/doctor.h"
+#include "cli/query/embedded.h"
 #include "cli/query/entries.h"
 #include "cli/query/survey.h"
 
@@ -89,14 +90,6 @@ void fl__fatal_entry_describe(struct fl__survey *survey, const struct fl__asker 
     }
 }
 
-static bool is_embedded(const struct fl__survey *survey)
-{
-    for (unsigned i = 0; i < survey->count; i++)
-        if (survey->views[i].is_embedded)
-            return true;
-    return false;
-}
-
 void fl__fatal_entry_print(const struct fl__survey *survey, const char *program, const char *options,
                            FILE *out)
 {
@@ -119,7 +112,7 @@ void fl__fatal_entry_print(const struct fl__survey *survey, const char *program,
         fprintf(out, "  to try it again, use %s skip %" PRIu64 " --retry%s\n", program, index, options);
         return;
     }
-    if (is_embedded(survey))
+    if (fl__embedded_find(survey) != NULL)
         fprintf(out, "  " NEWER_PROGRAM "\n");
     fprintf(out, "  to get past it, use %s skip %" PRIu64 "%s\n", program, index, options);
     fprintf(out, "  if the nodes were only killed or lacked memory, use %s skip %" PRIu64 " --retry%s\n",
@@ -157,7 +150,7 @@ void fl__fatal_entry_examine(const struct fl__exam *exam, struct fl__findings *o
         return;
     }
     fl__finding_say(out, "do", "%s skip %" PRIu64 "%s", exam->program, index, exam->options);
-    if (is_embedded(&exam->survey))
+    if (fl__embedded_find(&exam->survey) != NULL)
         fl__finding_say(out, "", NEWER_PROGRAM);
     fl__finding_say(out, "", "or, if the nodes were killed or lacked memory: %s skip %" PRIu64 " --retry%s",
                     exam->program, index, exam->options);
