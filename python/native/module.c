@@ -137,10 +137,15 @@ static PyObject *wake(PyObject *module, PyObject *capsule)
     return Py_NewRef(Py_None);
 }
 
-static void copy_metrics(void *text, struct fl_node *node)
+struct metrics_call {
+    int result; /* Of fl_node_metrics(). */
+    char text[METRICS_SIZE];
+};
+
+static void copy_metrics(void *context, struct fl_node *node)
 {
-    if (fl_node_metrics(node, text, METRICS_SIZE) < 0)
-        *(char *)text = '\0';
+    struct metrics_call *call = context;
+    call->result = fl_node_metrics(node, call->text, sizeof call->text);
 }
 
 static PyObject *metrics(PyObject *module, PyObject *capsule)
@@ -149,14 +154,14 @@ static PyObject *metrics(PyObject *module, PyObject *capsule)
     (void)module;
     if (!handle)
         return NULL;
-    char *text = calloc(1, METRICS_SIZE);
-    if (!text)
+    struct metrics_call *call = calloc(1, sizeof *call);
+    if (!call)
         return PyErr_NoMemory();
     PyThreadState *thread = PyEval_SaveThread();
-    const int result = fl_replica_with_node(handle->replica, copy_metrics, text);
+    const int result = fl_replica_with_node(handle->replica, copy_metrics, call);
     PyEval_RestoreThread(thread);
-    PyObject *answer = Py_BuildValue("is", result, text);
-    free(text);
+    PyObject *answer = call->result == FL_ENOMEM ? PyErr_NoMemory() : Py_BuildValue("is", result, call->text);
+    free(call);
     return answer;
 }
 

@@ -25,7 +25,7 @@
 NODE(char[FL_NAME_MAX], name, "name", node->name)
 NODE(char[24], id, "id", ID_TEXT(node->id))
 /* All zeros until a new node has learned its cluster. The reader makes that "". */
-NODE(char[33], cluster_id, "cluster_id", CLUSTER_TEXT(node->cluster_id))
+NODE(char[33], cluster_id, "cluster_id", FL__ID_TEXT(node->cluster_id))
 NODE(char[24], version, "version", overview->version)
 /* The name of the state machine; empty: it has none. */
 NODE(char[FL_NAME_MAX], application, "application", overview->application)
@@ -56,7 +56,7 @@ WHEN(overview->events.counts[FL_NODE_OUTVOTED] != 0)
     NODE(uint64_t, quarantines, "quarantines", overview->events.counts[FL_NODE_OUTVOTED])
 /* A recovered cluster and its predecessor both exist: see enum fl_succession. */
 WHEN(node->succession != FL_SUCCESSION_NONE)
-    NODE(char[33], other_cluster_id, "other_cluster_id", CLUSTER_TEXT(node->other_cluster_id))
+    NODE(char[33], other_cluster_id, "other_cluster_id", FL__ID_TEXT(node->other_cluster_id))
 WHEN(node->succession != FL_SUCCESSION_NONE)
     NODE(char[FL_NAME_MAX], other_member, "other_member", node->other_member)
 WHEN(node->succession != FL_SUCCESSION_NONE)

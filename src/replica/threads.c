@@ -4,6 +4,7 @@
  * creates and destroys the engine, because an io_uring belongs to one thread. */
 #include "replica/threads.h"
 
+#include "base/cluster_id.h"
 #include "io/engine.h"
 #include "replica/tls_hooks.h"
 #include "replica/transfer.h"
@@ -169,17 +170,14 @@ static void on_waits(void *state)
 static void check_certificate(const struct fl_replica *replica, const struct fl_node *node)
 {
     struct fl_node_status status;
-    char id[2 * sizeof status.cluster_id + 1];
     if (!replica->options.tls || fl_node_accepts_cluster(node, replica->cluster_id))
         return;
     fl_node_status(node, &status);
-    for (size_t k = 0; k < sizeof status.cluster_id; k++)
-        (void)snprintf(id + 2 * k, 3, "%02x", status.cluster_id[k]);
     fl__say(
         &replica->dispatcher.log, FL_LOG_ERROR,
         "has a certificate for another cluster than its directory, so the members will refuse it. Make the "
         "certificates of all members with `fairlead tls init --cluster-id %s`",
-        id);
+        FL__ID_TEXT(status.cluster_id));
 }
 
 static int on_opened(void *state, struct fl_node *node, struct fl_error_report *report)

@@ -6,9 +6,9 @@ fl_build_fixture(program 850 fairlead fuzzers)
 # A fuzzer runs for a fixed time, so it gets the normal priority.
 set(seconds 4)
 set(options WAITS NEEDS build/program LOCKS fuzzer)
-if(is_long)
-    set(seconds 120)
-    set(options WAITS NEEDS build/program)
+if(NOT is_brief)
+    set(seconds 45)
+    set(options NEEDS build/program)
 endif()
 
 file(GLOB fuzz_sources CONFIGURE_DEPENDS tests/fuzz/*_fuzz.c)

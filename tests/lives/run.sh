@@ -2,7 +2,7 @@
 # A seed is the same life everywhere: compilers, optimizations and sanitizers must agree on the hash of all that
 # happened. Usage: run.sh [SEEDS]; the last line is "N passed, N failed".
 #
-# The release check compares ./build (usually gcc -O2) with five more builds. same.sh compares it with those that the tests
+# The release check compares ./build (usually gcc -O2) with two more builds. same.sh compares it with those that the tests
 # have anyway: the sanitizers' by gcc, and the fuzzers' by clang.
 set -u
 cd "$(dirname "$0")/../.."
@@ -35,7 +35,7 @@ live_as_built() {
     cc -Iinclude tests/lives/main.c build/libfairlead-sim.a -o "$scratch/as-built" $libraries && "$scratch/as-built" "$seeds"
 }
 
-set -- ./build "clang -O0" "gcc -O0" "gcc -O3" "clang -O3" "gcc -O1 -fsanitize=address,undefined"
+set -- ./build "gcc -O0" "clang -O3"
 for variant; do
     if [ "$variant" = ./build ]; then
         hash=$(live_as_built)

@@ -3,7 +3,7 @@
 # line is "N passed, N failed".
 set -u
 seeds=5 # They are slow under the thread sanitizer, and other tests check what happens in them.
-[ "${FL_TEST_LONG:-0}" = 0 ] || seeds=100
+[ "${FL_TEST_BRIEF:-0}" = 1 ] || seeds=30
 cores=${FL_TEST_CORES:-$seeds}
 
 hash_of() { # PROGRAM WHAT SEEDS

@@ -3,7 +3,7 @@ if(FL_SANITIZE)
     # This test also needs the fixture of the plain build directory, which `./test` runs in the same CTest.
     fl_test(lives/same CI COUNTS LABELS sim NEEDS build/program COMMAND sh tests/lives/same.sh build/fairlead $<TARGET_FILE:fairlead>)
     set_property(TEST lives/same${variant_suffix} APPEND PROPERTY FIXTURES_REQUIRED build/program)
-    if(FL_FUZZ AND NOT is_long) # Another compiler may evaluate arguments in another order.
+    if(FL_FUZZ) # Another compiler may evaluate arguments in another order.
         set_property(TEST lives/same${variant_suffix} APPEND PROPERTY ENVIRONMENT FL_TEST_CORES=24)
     endif()
     return()

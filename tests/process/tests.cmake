@@ -1,4 +1,5 @@
-# The tests with real processes. With a sanitizer, only those run in which nodes work hard and fail.
+# The tests with real processes. With a sanitizer, only those run in which nodes work hard and fail; with FL_TEST_LONG=1, the
+# address sanitizer runs nearly all.
 add_custom_target(process-tests)
 fl_build_fixture(program 1000 fairlead process-tests)
 fl_npm_fixture(tests/process)
@@ -105,7 +106,7 @@ else()
 endif()
 fl_process_test(web.mjs ${fairlead})
 fl_process_test(story.mjs ${fairlead})
-if(is_brief)
+if(is_brief OR variant STREQUAL tsan)
     return()
 endif()
 

@@ -44,10 +44,10 @@ if(FL_LIBRARY_ONLY)
             endif()
         endforeach()
     endforeach()
-elseif(is_brief AND variant STREQUAL tsan)
+elseif(variant STREQUAL tsan)
     list(JOIN threaded_tests | pattern)
     list(FILTER test_sources INCLUDE REGEX "/(${pattern})_test\\.c$")
-elseif(is_brief) # The search goes through the same lines a million times. explore_threads_test runs them with the sanitizers.
+elseif(FL_SANITIZE) # The search goes through the same lines a million times. explore_threads_test runs them with the sanitizers.
     list(FILTER test_sources EXCLUDE REGEX "/explore_test\\.c$")
 endif()
 
@@ -95,7 +95,7 @@ foreach(source ${test_sources})
     if(name IN_LIST program_tests)
         list(APPEND options NEEDS build/program)
     endif()
-    if(is_brief AND variant STREQUAL asan AND (name IN_LIST simulating_tests OR name MATCHES "^sim_"))
+    if(variant STREQUAL asan AND (name IN_LIST simulating_tests OR name MATCHES "^sim_"))
         list(APPEND options ENVIRONMENT ASAN_OPTIONS=${asan_options}:detect_stack_use_after_return=0)
     endif()
 

@@ -4,6 +4,7 @@
 #include "admin/monitor/jobs.h"
 #include "admin/monitor/overview.h"
 #include "admin/state/voters.h"
+#include "base/cluster_id.h"
 #include "resp/json.h"
 #include "resp/reply.h"
 
@@ -14,7 +15,6 @@
 
 /* An identity is a text, because many readers of JSON cannot hold a number of 64 bits. */
 #define ID_TEXT(id) id_text(id, (char[17]){0})
-#define CLUSTER_TEXT(id) cluster_text(id, (char[33]){0})
 
 static const char *const succession_words[] = {
     [FL_SUCCESSION_STOPPED] = "stopped",
@@ -33,13 +33,6 @@ static const char *const obstacle_words[] = {
 static const char *id_text(fl_id id, char out[17])
 {
     snprintf(out, 17, "%016" PRIx64, id);
-    return out;
-}
-
-static const char *cluster_text(const uint8_t id[16], char out[33])
-{
-    for (size_t k = 0; k < 16; k++)
-        snprintf(out + 2 * k, 3, "%02x", id[k]);
     return out;
 }
 
@@ -165,7 +158,7 @@ static void add_ancestors(struct fl__reply *out, const struct fl_ancestry *ances
 {
     for (uint32_t k = 0; k < ancestry->count; k++)
         fl__reply_print(out, "%s\"%s\"%s", k == 0 ? ",\"ancestors\":[" : ",",
-                        CLUSTER_TEXT(ancestry->cluster_ids[k]), k + 1 == ancestry->count ? "]" : "");
+                        FL__ID_TEXT(ancestry->cluster_ids[k]), k + 1 == ancestry->count ? "]" : "");
 }
 
 static void add_preference(struct fl__reply *out, const struct fl_placement *placement)

@@ -585,13 +585,6 @@ char *fl__date_text(uint64_t wall_us, char *out, size_t size)
     return out;
 }
 
-char *fl__cluster_id_text(const uint8_t id[16], char out[33])
-{
-    for (int k = 0; k < 16; k++)
-        snprintf(out + (ptrdiff_t)2 * k, 3, "%02x", id[k]);
-    return out;
-}
-
 bool fl__ancestry_has(const struct fl_ancestry *ancestry, const uint8_t cluster_id[16])
 {
     for (uint32_t k = 0; k < ancestry->count; k++)

@@ -7,6 +7,7 @@
 
 #include <fairlead/node.h>
 
+#include "base/cluster_id.h"
 #include "base/number.h"
 
 struct fl_ancestry;
@@ -110,14 +111,12 @@ const char *fl__value_nearest(const char *text, const char *const *words);
 const char *fl__grouped(uint64_t value, char out[32]); /* 1234567 -> "1,234,567" */
 /* A date as people read it: "2026-12-23 20:15:03 UTC". */
 char *fl__date_text(uint64_t wall_us, char *out, size_t size);
-char *fl__cluster_id_text(const uint8_t id[16], char out[33]);
 /* The functions above return `out`. With these macros the text lasts until the end of the enclosing block. */
 #define FL__SIZE_TEXT(size) fl__value_size_text(size, (char[32]){0}, 32)
 #define FL__TIME_TEXT(time_us) fl__value_time_text(time_us, (char[32]){0}, 32)
 #define FL__DURATION_TEXT(duration) fl__value_duration_text(duration, (char[32]){0}, 32)
 #define FL__COUNT_TEXT(count) fl__grouped(count, (char[32]){0})
 #define FL__DATE_TEXT(wall_us) fl__date_text(wall_us, (char[40]){0}, 40)
-#define FL__ID_TEXT(id) fl__cluster_id_text(id, (char[33]){0})
 
 bool fl__ancestry_has(const struct fl_ancestry *ancestry, const uint8_t cluster_id[16]);
 

@@ -1,6 +1,7 @@
 /* options.c - what an embedder may ask for, and whether it agrees with what the data directory is. */
 #include "host/common/options.h"
 
+#include "base/cluster_id.h"
 #include "host/common/limits.h"
 #include "host/common/report.h"
 #include "log/log.h"
@@ -241,12 +242,6 @@ static int contradict(struct fl_error_report *report, const char *directory, con
                       directory, what, is, asked, advice);
 }
 
-void fl__options_print_id(const uint8_t id[16], char out[33])
-{
-    for (int k = 0; k < 16; k++)
-        (void)snprintf(out + 2 * k, 3, "%02x", id[k]);
-}
-
 int fl__options_agree(const struct fl_node_options *options, const struct fl__identity *identity,
                       struct fl_error_report *report)
 {
@@ -255,8 +250,8 @@ int fl__options_agree(const struct fl_node_options *options, const struct fl__id
                           "start it under its own name");
     if (options->cluster_id && memcmp(options->cluster_id, identity->cluster_id, 16) != 0) {
         char is[33], asked[33];
-        fl__options_print_id(identity->cluster_id, is);
-        fl__options_print_id(options->cluster_id, asked);
+        fl__cluster_id_text(identity->cluster_id, is);
+        fl__cluster_id_text(options->cluster_id, asked);
         return fl__report(report, FL_EINVAL,
                           "%s belongs to cluster %s, not %s\n"
                           "  do     if it was recovered or restored from a backup, name no cluster id and no "

@@ -28,7 +28,5 @@ FL_MUST_USE int fl__options_agree(const struct fl_node_options *options, const s
 bool fl__options_is_name(const char *name); /* Valid for a member; NULL is not. */
 /* Bytes of one part of a large frame. */
 size_t fl__options_part_size(const struct fl_node_options *options);
-/* A cluster id as 32 hexadecimal digits. */
-void fl__options_print_id(const uint8_t id[16], char out[33]);
 
 #endif

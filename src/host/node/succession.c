@@ -12,6 +12,7 @@
  *       from before the recovery proves nothing: each survivor of a real loss has had one. */
 #include "host/node/succession.h"
 
+#include "base/cluster_id.h"
 #include "host/common/options.h"
 #include "host/node/host.h"
 #include "host/node/successor_record.h"
@@ -93,7 +94,7 @@ bool fl__succession_answer(struct fl_node *node, const struct fl__hello *hello)
     if (hello->is_leaderless || node->succession->state == FL_SUCCESSION_STOPPED ||
         !note(node, FL_SUCCESSION_PREDECESSOR_RUNS, hello->name, hello->cluster_id))
         return true;
-    fl__options_print_id(hello->cluster_id, id);
+    fl__cluster_id_text(hello->cluster_id, id);
     fl__tell(node, FL_LOG_ERROR, &(struct fl_node_event){.kind = FL_NODE_PREDECESSOR, .peer = hello->name},
              "finds that two clusters serve: this one was recovered from cluster %s, in which %s still has a "
              "leader. Their data diverges: stop one of them",
@@ -107,7 +108,7 @@ static void stop(struct fl_node *node)
 {
     const char *name = node->succession->other_member;
     char id[33];
-    fl__options_print_id(node->succession->other_cluster_id, id);
+    fl__cluster_id_text(node->succession->other_cluster_id, id);
     fl__tell(node, FL_LOG_ERROR,
              &(struct fl_node_event){.kind = FL_NODE_SUCCESSOR, .peer = name[0] != '\0' ? name : NULL},
              "neither votes nor serves: `recover` has made cluster %s the successor of its cluster. Its data "
@@ -182,7 +183,7 @@ void fl__succession_hear(struct fl_node *node, const char *name, const uint8_t c
         fl__successor_record_write(node, cluster_id);
         stop(node);
     } else if (note(node, FL_SUCCESSION_SUCCESSOR_RUNS, name, cluster_id)) {
-        fl__options_print_id(cluster_id, id);
+        fl__cluster_id_text(cluster_id, id);
         fl__tell(node, FL_LOG_ERROR, &(struct fl_node_event){.kind = FL_NODE_SUCCESSOR, .peer = name},
                  "finds that two clusters serve: %s was recovered as cluster %s, and this one goes on. Their "
                  "data diverges: stop one of them",

@@ -4,6 +4,7 @@
  * counts only for the incarnation in its name, and so not after a recovery of the directory. */
 #include "host/node/successor_record.h"
 
+#include "base/cluster_id.h"
 #include "host/common/options.h"
 #include "host/node/host.h"
 
@@ -40,7 +41,7 @@ static const char *make_path(struct fl_node *node, const uint8_t cluster_id[16])
 {
     struct fl__successor_record *record = node->successor_record;
     char id[ID_DIGITS + 1];
-    fl__options_print_id(cluster_id, id);
+    fl__cluster_id_text(cluster_id, id);
     (void)snprintf(record->path, sizeof record->path, "%s/" PREFIX "%s", node->directory,
                    node->identity.incarnation, id);
     return record->path;
