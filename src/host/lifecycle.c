@@ -473,7 +473,7 @@ void fl_node_close(struct fl_node *node, void (*closed)(void *context), void *co
     fl__look_end(node);
     fl__snapshot_schedule_end(node);
     fl__on_disk_end(node);
-    fl__node_wake(node); /* Nothing is called back inside this call. */
+    fl__node_wake(node); /* `closed` is not called inside this call. */
     begin_close(node, closed, context);
 }
 

@@ -40,7 +40,7 @@ set(faulty ${PROJECT_BINARY_DIR}/tests/fairlead_faulty)
 set(client ${PROJECT_BINARY_DIR}/tests/hiredis_client)
 set(counter ${PROJECT_BINARY_DIR}/tests/hiredis_counter)
 set(next_port 11000) # The range is in tests/ports.
-set(last_port 16999)
+set(last_port 17999)
 
 # fl_process_test(SCRIPT ARGUMENTS... [options]) runs the script with its arguments, and with --port and the first of 100 ports.
 #
