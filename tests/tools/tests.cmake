@@ -5,4 +5,4 @@ fl_test(release_parts_are_counted LABELS tools COST 10 COMMAND sh tests/tools/re
 fl_test(missing_packages_are_skipped LABELS tools COUNTS COST 10 COMMAND sh tests/tools/install_packages.sh)
 # FL_TEST_LONG=1 registers more tests, which need ports too.
 fl_test(release_check_configures LABELS tools SLOW COST 10 ENVIRONMENT FL_TEST_LONG=1
-        COMMAND sh -c "${CMAKE_COMMAND} -S . -B \"$TMPDIR/tree\" --log-level=WARNING")
+        COMMAND ${CMAKE_COMMAND} -S . -B ${PROJECT_BINARY_DIR}/long-tests --log-level=WARNING)

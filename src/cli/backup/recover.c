@@ -118,7 +118,7 @@ static void explain(const struct recovering *recovering, const struct fl_remains
              others, remains->name);
         if (!chosen(recovering)->is_embedded)
             tell("users", "a password or permission works again if its revocation is lost: check ACL LIST");
-        tell("before",
+        tell("first",
              "if the disk of another node can still be read, give its directory too, with another --dir: the "
              "node with the most complete log continues");
     }

@@ -160,6 +160,10 @@ static void say_restored(const struct restoring *restoring, const struct fl__bac
     fl__start_print_notes(&restoring->start);
     if (own != NULL)
         printf("  start  %s\n", own);
+    if (!restoring->start.is_known && restoring->beginning.member_count == 1)
+        printf(
+            "  or     if the nodes use --members: start %s and then the others, with their usual settings\n",
+            restoring->name);
     for (uint32_t k = 0; k < restoring->beginning.member_count; k++)
         if (strcmp(restoring->members[k].name, restoring->name) != 0)
             say_other(restoring, &restoring->members[k]);

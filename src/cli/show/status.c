@@ -705,7 +705,7 @@ const struct fl__verb fl__verb_status = {
     .options = status_options,
     .run = run_status,
     .notes =
-        "Queries each node. One that only this command cannot reach counts as up, and is shown as not checked. The exit code reports the health: 0 healthy, 3 unavailable (no quorum or no "
+        "Queries each node, through another member if necessary. A node that the cluster reaches counts as up; if it gives this command no answer, it is shown as not checked. The exit code reports the health: 0 healthy, 3 unavailable (no quorum or no "
         "leader), 4 no node answers, 5 degraded.\n\n"
         "For processes that run many groups, --group shows one group. Without it, the command prints a summary of each process in --node, and its groups with problems. The exit code is then 3 if any group has no leader.",
 };

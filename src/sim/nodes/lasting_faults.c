@@ -14,6 +14,7 @@
 
 #define FAULTS_MAX 4
 #define DRAWS_MAX 64 /* Many draws do not fit the run, or would leave no able majority. */
+#define LEADER_RESTARTS_MAX 16
 
 enum need { ANY_RUN, MACHINE, COMPACTION, ON_DISK, GROUPS };
 enum effect { STAYS_ABLE, DISABLES, DISABLES_TRANSFERS };
@@ -271,6 +272,19 @@ void fl__lasting_faults_begin(struct fl_sim_life *life)
 
 /* ---------------------------------------------------------------------------------------------- processes */
 
+/* A member in a restart loop can win each election, if its rivals wait for the vote of a slow member. The
+ * cluster then serves between the restarts, as promised, but its leader cannot stay. So the operator stops
+ * that member for good. */
+static void restart(struct fl__life_node *node)
+{
+    struct fl__lasting_faults *lasting = &node->life->lasting;
+    const bool leads = fl__life_leader(node->life) == (int)node->number;
+    if (leads && lasting->sync_us > 0 && ++lasting->leader_restarts >= LEADER_RESTARTS_MAX)
+        take_down(node);
+    else
+        fl__node_die(node, true);
+}
+
 void fl__lasting_faults_work(struct fl_sim_life *life, bool is_log_compacted)
 {
     struct fl__lasting_faults *lasting = &life->lasting;
@@ -283,7 +297,7 @@ void fl__lasting_faults_work(struct fl_sim_life *life, bool is_log_compacted)
     lasting->restart_at = fl__life_now(life) + lasting->restart_every;
     for (struct fl__life_node *node = life->nodes; node < life->nodes + life->plan.count; node++)
         if (has(node, FL__MARK_LASTING_RESTARTS) && fl__node_runs(node))
-            fl__node_die(node, true);
+            restart(node);
 }
 
 void fl__lasting_faults_kill_leader(struct fl_sim_life *life)

@@ -29,7 +29,8 @@ struct fl__lasting_faults {
     uint32_t large_size; /* With a slow link: the size of a large command, */
     fl_time_us large_us; /* and its time on that link. */
     fl_time_us restart_every, restart_at;
-    fl_term handed_term; /* The latest term whose leader has asked a voter to take over. */
+    uint32_t leader_restarts; /* How often a member in a restart loop was the leader when it died. */
+    fl_term handed_term;      /* The latest term whose leader has asked a voter to take over. */
 };
 
 /* Changes a plan for this mode: the product's default time-outs and limits, and little data. */

@@ -424,6 +424,7 @@ static void test_a_cluster_can_begin_with_a_backup(void **state)
     assert_runs(place, 0, "cli", "get", "saved");
     assert_said(place, "early");
     assert_runs(place, 0, "start", "n1", "--timeout", PATIENCE);
+    assert_null(strstr(place->output, "cut off"));
     assert_runs(place, 0, "up", "1");
     assert_runs(place, 0, "down", "--timeout", PATIENCE);
     assert_runs(place, 0, "up", "--timeout", PATIENCE); /* Alone, it has nobody to join. */
