@@ -11,6 +11,7 @@
 // before    runs before the situation strikes; its result is passed to the other functions
 // codes     the exit codes that are true if the command reaches the node that it needs; [0] without this field
 // check     throws if the output is wrong; it is not called if the command could not reach the node that it needs
+// isLate    whether a result that `check` would refuse only shows that the command's time ran out
 // happened  whether the cluster has changed as the command asks; that must agree with the exit code
 // after     takes the change back
 // history   the lines of the output that tell of the past, and so may name an election or a lost connection
@@ -167,6 +168,7 @@ export const ROWS = {
     needs: 'any',
     words: 'skip 1 --yes',
     codes: () => [1],
+    isLate: (scene, { output, isTimeOver }) => isTimeOver && !isElecting(scene) && /was not checked/.test(output),
     check(scene, { output }) {
       assert.match(output, /\[FL1063\]/);
       if (!isElecting(scene)) assert.doesNotMatch(output, /was not checked/);

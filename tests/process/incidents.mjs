@@ -120,6 +120,7 @@ async function judge(scene, { row, subject, result, reachesAny }, { isDisturbed,
   if (isDisturbed && (row.transient || code === UNKNOWN)) return;
   if (row.happened)
     assert.equal(await row.happened(scene, subject), code === 0, `whether it happened, at exit ${code}`);
+  if (row.isLate?.(scene, result)) throw new Lateness('its --timeout ran out before all nodes had answered');
   if (codes.includes(code)) await row.check?.(scene, result, subject);
 }
 

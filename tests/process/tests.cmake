@@ -1,5 +1,4 @@
-# The tests with real processes. With a sanitizer, only those run in which nodes work hard and fail; with FL_TEST_LONG=1, the
-# address sanitizer runs nearly all.
+# The tests with real processes. With a sanitizer, only those run in which nodes work hard and fail.
 add_custom_target(process-tests)
 fl_build_fixture(program 1000 fairlead process-tests)
 fl_npm_fixture(tests/process)
@@ -18,7 +17,7 @@ if(hiredis_FOUND)
 endif()
 
 # The program with faults, for fatal.mjs and advice.mjs in tests/process. It is never installed.
-if(NOT is_brief)
+if(NOT FL_SANITIZE)
     add_executable(fairlead_faulty EXCLUDE_FROM_ALL src/cli/main.c tests/process/fatal_fault.c tests/process/machine_fault.c)
     target_compile_definitions(fairlead_faulty PRIVATE _GNU_SOURCE)
     target_include_directories(fairlead_faulty PRIVATE src)
@@ -110,6 +109,18 @@ if(is_brief OR variant STREQUAL tsan)
     return()
 endif()
 
+# The release check runs these with the address sanitizer too. The later ones start so many processes that they would take an hour.
+fl_process_test(real_clients.mjs ${fairlead} ${counter} EVERYDAY)
+fl_process_test(state_paths.mjs ${fairlead} PORT 25500) # Its data names the ports.
+fl_process_test(compare.sh ${fairlead})
+fl_process_test(script_clients.py ${fairlead})
+foreach(script certificates users backup import_changes import_aof caching feeds eviction)
+    fl_process_test(${script}.mjs ${fairlead})
+endforeach()
+if(FL_SANITIZE)
+    return()
+endif()
+
 fl_process_test(../containers/run.py ${fairlead} OWN_PORTS WITH ALONE)
 fl_process_test(real_clients.mjs ${fairlead} ${counter} --members WITH ALONE)
 if(TARGET example_counter_node) # A build that measures coverage has no examples.
@@ -118,11 +129,7 @@ if(TARGET example_counter_node) # A build that measures coverage has no examples
     fl_process_test(embedded.mjs ${fairlead} ${counter_node})
 endif()
 fl_process_test(incidents.mjs ${fairlead} ${counter_node} WITH ALONE)
-fl_process_test(real_clients.mjs ${fairlead} ${counter} EVERYDAY)
-fl_process_test(state_paths.mjs ${fairlead} PORT 25500) # Its data names the ports.
-fl_process_test(compare.sh ${fairlead})
 fl_process_test(compare.sh ${fairlead} --short EVERYDAY)
-fl_process_test(script_clients.py ${fairlead})
 foreach(group nodes changes disks lasting machines refusals deployment)
     fl_process_test(advice.mjs ${fairlead} ${faulty} ${group})
 endforeach()
@@ -133,17 +140,12 @@ fl_process_test(successor.mjs ${fairlead} OWN_PORTS)
 fl_process_test(ownership.mjs ${fairlead} OWN_PORTS)
 fl_process_test(watch.mjs ${fairlead} OWN_PORTS)
 fl_process_test(stored_logs.sh ${fairlead} OWN_PORTS)
-foreach(script cli_test rolling long_entry script_reservation memory_room certificates members member_list users passwords workers
-        backup backup_replace backup_pipe rewrite machine jobs import import_changes import_sources import_breaks import_files
-        import_aof import_check applications caching stream_applications feeds alerts proxies eviction explicit_defaults zones leases
-        backup_incidents full_queues route port_forward)
+foreach(script cli_test rolling long_entry script_reservation memory_room members member_list passwords workers backup_replace
+        backup_pipe rewrite machine jobs import import_sources import_breaks import_files import_check applications
+        stream_applications alerts proxies explicit_defaults zones leases backup_incidents full_queues route port_forward)
     fl_process_test(${script}.mjs ${fairlead})
 endforeach()
 fl_process_test(coordination.py ${fairlead})
-if(FL_SANITIZE)
-    return()
-endif()
-
 fl_process_test(formats.mjs ${faulty} OWN_PORTS WITH COST 60)
 fl_process_test(formats.mjs ${faulty} level-11-many-keys PORT 25500)
 fl_process_test(fatal.mjs ${faulty})

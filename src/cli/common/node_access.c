@@ -80,6 +80,7 @@ bool fl__asker_use_password(struct fl__asker *asker, char *password, const char 
         free(password);
         return false;
     }
+    free(asker->password_file);
     asker->password_file = strdup(path);
     asker->renew_password = asker->password_file != NULL ? renew_password : NULL;
     return true;
