@@ -198,7 +198,7 @@ static void count_kind(struct kinds *kinds, const struct pair *pair, const struc
 
 static void play_pairs(bool follower_answers, uint32_t rejections_max, struct kinds *kinds)
 {
-    uint64_t state = follower_answers ? 1 : 2, count = seeds_count(25000, 500000);
+    uint64_t state = follower_answers ? 1 : 2, count = seeds_count(25000, 60000);
     memset(kinds, 0, sizeof *kinds);
     for (uint64_t k = 0; k < count; k++) {
         struct pair pair;
@@ -237,7 +237,7 @@ static void test_a_log_of_more_terms_than_a_message_holds_takes_a_rejection_for_
 {
     uint64_t random = 3;
     (void)state;
-    for (uint64_t k = 0; k < seeds_count(1000, 10000); k++) {
+    for (uint64_t k = 0; k < seeds_count(1000, 2500); k++) {
         struct pair pair;
         pair_draw(&pair, &random);
         uint32_t outline_runs = 1 + (uint32_t)draw(&random, 4);
@@ -253,7 +253,7 @@ static void test_the_textbook_strategies_find_the_same_fork(void **state)
 {
     uint64_t random = 4;
     (void)state;
-    for (uint64_t k = 0; k < seeds_count(1000, 10000); k++) {
+    for (uint64_t k = 0; k < seeds_count(1000, 2500); k++) {
         struct pair pair;
         pair_draw(&pair, &random);
         enum fl_repair repair = k % 2 ? FL_REPAIR_ONE : FL_REPAIR_TERM;

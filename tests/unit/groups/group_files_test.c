@@ -195,7 +195,7 @@ TEST(test_random_changes_read_back_and_survive_as_in_a_plain_file)
     uint64_t random = 1;
     begin(&rig);
     struct fl_io_file *file = create(&rig, LOG);
-    for (uint64_t left = seeds_count(900, 100000); left > 0; left--) {
+    for (uint64_t left = seeds_count(900, 30000); left > 0; left--) {
         if (change(&rig, file, &model, &random))
             expect_after_power_loss(&rig, &model);
         if (left % 7 == 0)

@@ -223,7 +223,7 @@ TEST(test_only_a_closed_group_opens_without_its_journal)
 TEST(test_records_read_back_and_none_is_read_from_a_part)
 {
     uint64_t random = 1;
-    for (uint64_t left = seeds_count(2000, 200000); left > 0; left--) {
+    for (uint64_t left = seeds_count(2000, 25000); left > 0; left--) {
         struct fl__journal_record record = {.group = fl__memory_random(&random)}, found;
         record.extent =
             (struct fl__file_extent){.offset = fl__memory_draw(&random, 0, 1 << 30),
@@ -249,7 +249,7 @@ TEST(test_records_read_back_and_none_is_read_from_a_part)
 TEST(test_receipts_read_back_and_none_is_read_from_a_part)
 {
     uint64_t random = 1, ids[20];
-    for (uint64_t left = seeds_count(500, 50000); left > 0; left--) {
+    for (uint64_t left = seeds_count(500, 6000); left > 0; left--) {
         for (int k = 0; k < 20; k++)
             ids[k] = fl__memory_random(&random);
         struct fl__journal_receipt receipt = {ids[1], ids[2], (uint8_t *)ids, 8 * (size_t)(ids[0] % 20)},

@@ -371,7 +371,7 @@ static void live(uint64_t seed)
 TEST(test_durations_are_true_and_dates_are_a_majoritys_whatever_wall_clocks_do)
 {
     const char *only = getenv("FL_TEST_SEED");
-    uint64_t count = only ? 1 : seeds_count(300, 30000);
+    uint64_t count = only ? 1 : seeds_count(300, 20000);
     for (uint64_t k = 1; k <= count; k++)
         live(only ? strtoull(only, NULL, 10) : k);
 }

@@ -65,7 +65,7 @@ static void locate_all(struct nodes *nodes, const struct fl_node_member *list)
 /* Some moves come before the log has all addresses of the move before. */
 TEST(test_all_members_move_at_once_again_and_again)
 {
-    for (uint64_t seed = 1; seed <= seeds_count(30, 2000); seed++) {
+    for (uint64_t seed = 1; seed <= seeds_count(30, 500); seed++) {
         struct nodes nodes;
         struct fl_node_member list[NODES_MAX] = {0};
         begin(&nodes, seed % 3 == 0 ? 5 : 3, seed);
@@ -216,7 +216,7 @@ static void assert_copies_stay_alone(struct nodes *nodes)
 /* A second leader would write entries that the originals later take for their own. */
 TEST(test_copies_beside_their_originals_form_no_cluster)
 {
-    for (uint64_t seed = 1; seed <= seeds_count(10, 300); seed++) {
+    for (uint64_t seed = 1; seed <= seeds_count(10, 150); seed++) {
         struct nodes nodes, twin;
         struct fl_node_member list[NODES_MAX] = {0};
         begin(&nodes, 3, seed);

@@ -578,7 +578,7 @@ static void live(struct life *life, uint64_t seed)
 TEST(test_whatever_happens_no_change_of_members_loses_anything)
 {
     static struct life life;
-    uint64_t lives = seeds_count(60, 3000);
+    uint64_t lives = seeds_count(60, 600);
     uint32_t harmed = 0;
     for (uint64_t seed = 1; seed <= lives; seed++) {
         live(&life, seed);

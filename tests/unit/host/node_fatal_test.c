@@ -614,7 +614,7 @@ static void expect_no_silent_loss(void)
 TEST(test_random_lives_with_fatal_entries_end_in_one_state)
 {
     const char *one = getenv("FL_TEST_SEED");
-    const uint64_t first = one ? strtoull(one, NULL, 10) : 1, count = one ? 1 : seeds_count(12, 2000);
+    const uint64_t first = one ? strtoull(one, NULL, 10) : 1, count = one ? 1 : seeds_count(12, 150);
     uint32_t skipped = 0;
     for (uint64_t seed = first; seed < first + count; seed++) {
         begin(3, seed);

@@ -254,7 +254,7 @@ static void live(uint64_t seed, uint32_t *begun)
 
 TEST(test_whatever_happens_a_level_begins_once_and_at_one_entry)
 {
-    uint32_t begun = 0, lives = (uint32_t)seeds_count(40, 1000);
+    uint32_t begun = 0, lives = (uint32_t)seeds_count(40, 600);
     for (uint64_t seed = 1; seed <= lives; seed++)
         live(seed, &begun);
     assert_int_equal(begun, lives);

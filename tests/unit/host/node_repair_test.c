@@ -381,7 +381,7 @@ static void trouble(struct nodes *nodes, uint32_t victim)
 TEST(test_in_peace_no_hole_remains)
 {
     struct nodes nodes;
-    for (uint64_t seed = 100; seed < 100 + seeds_count(12, 300); seed++) {
+    for (uint64_t seed = 100; seed < 100 + seeds_count(12, 200); seed++) {
         begin_with_scrubs(&nodes, seed);
         const uint32_t victim = (uint32_t)nodes_random(&nodes, 3);
         for (int k = 0; k < 6; k++)

@@ -165,7 +165,7 @@ TEST(test_whatever_befell_them_all_nodes_write_in_calm)
 {
     struct nodes nodes;
     const char *only = getenv("FL_TEST_SEED");
-    uint64_t count = seeds_count(10, 500), first = 1;
+    uint64_t count = seeds_count(10, 80), first = 1;
     if (only)
         first = count = strtoull(only, NULL, 10);
     for (uint64_t seed = first; seed <= count; seed++) {

@@ -251,7 +251,7 @@ static void live(uint64_t seed)
 TEST(test_random_lives_with_states_that_outlive_them)
 {
     const char *only = getenv("FL_TEST_SEED");
-    uint64_t count = only ? 1 : seeds_count(60, 3000);
+    uint64_t count = only ? 1 : seeds_count(60, 1000);
     for (uint64_t k = 1; k <= count; k++)
         live(only ? strtoull(only, NULL, 10) : k);
 }

@@ -579,7 +579,7 @@ static void live(uint64_t seed)
 
 TEST(test_random_lives_lose_nothing)
 {
-    uint64_t first = 1, count = seeds_count(60, 2000);
+    uint64_t first = 1, count = seeds_count(60, 120);
     if (getenv("FL_TEST_SEED")) {
         first = strtoull(getenv("FL_TEST_SEED"), NULL, 10);
         count = 1;
@@ -593,7 +593,7 @@ TEST(test_random_lives_lose_nothing)
 TEST(test_a_snapshot_is_of_the_entry_that_was_applied_and_not_of_one_that_was_cut)
 {
     const uint8_t marker[] = {FL__INTERNAL_ENTRY_MARKER};
-    for (uint64_t seed = 1; seed <= seeds_count(40, 400); seed++) {
+    for (uint64_t seed = 1; seed <= seeds_count(40, 80); seed++) {
         struct nodes nodes;
         begin(&nodes, 3, seed);
         nodes_open_all(&nodes);

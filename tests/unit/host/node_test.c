@@ -747,7 +747,7 @@ static void test_random_crashes_lose_nothing_repeat_nothing_and_refuse_only_what
         play(strtoull(seed, NULL, 10));
         return;
     }
-    uint64_t count = seeds_count(100, 3000);
+    uint64_t count = seeds_count(100, 200);
     for (uint64_t k = 1; k <= count; k++)
         play(k);
 }

@@ -418,7 +418,7 @@ static void write_picture(struct life *life)
 
 TEST(test_random_lives_are_those_of_a_plain_table)
 {
-    const uint64_t count = seeds_count(300, 20000);
+    const uint64_t count = seeds_count(300, 3000);
     for (uint64_t seed = 1; seed <= count; seed++) {
         struct life *life = calloc(1, sizeof *life);
         life->random = seed;

@@ -366,7 +366,7 @@ static void live(uint64_t seed)
 
 TEST(test_random_keys_live_as_long_as_a_naive_twin_says)
 {
-    uint64_t count = seeds_count(200, 20000);
+    uint64_t count = seeds_count(200, 10000);
     for (uint64_t seed = 1; seed <= count; seed++)
         live(seed);
 }

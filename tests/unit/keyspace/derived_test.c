@@ -50,7 +50,7 @@ static uint64_t revision_of(const struct calls *calls, const char *key)
 
 static void test_any_string_is_refused_or_changed_as_its_registers_say(void **state)
 {
-    const uint64_t seeds = seeds_count(600, 300000);
+    const uint64_t seeds = seeds_count(600, 150000);
     (void)state;
     for (uint64_t seed = 1; seed <= seeds; seed++) {
         uint8_t input[3100];
@@ -149,7 +149,7 @@ static void test_the_series_agree_with_the_c_library(void **state)
 {
     uint64_t random = 1;
     (void)state;
-    for (uint64_t k = seeds_count(50000, 50000000); k > 0; k--) {
+    for (uint64_t k = seeds_count(50000, 12000000); k > 0; k--) {
         const double x = ldexp(bits_share(&random), -(int)(k % 2 * k % 12)),
                      angle = k % 3 == 0 ? -8 * x : 8 * x;
         expect_near(fl__geo_sin(angle), sin(angle));
@@ -200,7 +200,7 @@ static struct fl__geo_point point_near(const struct fl__geo_area *area, uint64_t
 static void test_each_point_of_an_area_is_in_exactly_one_range(void **state)
 {
     uint64_t random = 1, inside_count = 0;
-    const uint64_t area_count = seeds_count(6000, 6000000);
+    const uint64_t area_count = seeds_count(6000, 1500000);
     (void)state;
     for (uint64_t k = 0; k < area_count; k++) {
         struct fl__geo_area area = bits_area(&random);

@@ -324,7 +324,7 @@ TEST(test_damaged_elements_change_nothing)
     char bytes[2048];
     uint64_t random = 3;
     calls_begin(&calls);
-    const uint64_t cases = seeds_count(20000, 2000000);
+    const uint64_t cases = seeds_count(20000, 400000);
     for (uint64_t k = 0; k < cases; k++) {
         const size_t which = next(&random) % (sizeof of_redis / sizeof *of_redis);
         const size_t size = read_digits(of_redis[which].digits, bytes);

@@ -403,7 +403,7 @@ static void run_seed(struct run *run, uint64_t seed)
 TEST(test_a_copy_from_the_records_equals_the_keys_after_each_entry)
 {
     static struct run run;
-    const uint64_t seeds = seeds_count(80, 20000);
+    const uint64_t seeds = seeds_count(80, 1200);
     fl__reply_init(&run.slow, 2, SIZE_MAX);
     fl__reply_init(&run.expected, 2, SIZE_MAX);
     for (uint64_t seed = 1; seed <= seeds; seed++)

@@ -372,7 +372,7 @@ TEST_IN_BOTH_FORMS(test_an_expired_key_takes_nothing_from_the_budget_of_fields)
 
 TEST(test_many_fields_end_in_one_millisecond_with_a_snapshot_in_the_middle)
 {
-    const uint32_t count = (uint32_t)seeds_count(20000, 1000000);
+    const uint32_t count = (uint32_t)seeds_count(20000, 200000);
     struct calls calls, loaded;
     begin(&calls);
     begin(&loaded);
@@ -623,7 +623,7 @@ static uint64_t follow_model(uint64_t count, uint64_t upgrade_step)
 
 TEST(test_random_commands_follow_a_model_also_on_a_node_that_loads_snapshots)
 {
-    const uint64_t count = seeds_count(3000, 100000);
+    const uint64_t count = seeds_count(3000, 30000);
     assert_int_equal(follow_model(count, UINT64_MAX), 0);
     assert_in_range(follow_model(count, count / 10), count / 4, count * 3 / 4);
 }

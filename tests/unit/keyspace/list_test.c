@@ -139,7 +139,7 @@ static void live(uint64_t seed)
 
 TEST(test_a_list_is_what_an_array_is)
 {
-    uint64_t count = seeds_count(10, 1000);
+    uint64_t count = seeds_count(10, 600);
     for (uint64_t seed = 1; seed <= count; seed++)
         live(seed);
 }

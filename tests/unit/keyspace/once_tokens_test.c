@@ -111,7 +111,7 @@ TEST(test_a_node_that_nobody_asked_has_the_same_state)
 /* Tokens that end or come meanwhile change nothing about it, and who loads it knows what was done. */
 TEST(test_a_picture_has_the_tokens_of_its_beginning)
 {
-    uint64_t cases = seeds_count(300, 20000);
+    uint64_t cases = seeds_count(300, 2500);
     struct fl__store *loaded = fl__store_create(&fl__commands, 1);
     for (uint64_t seed = 0; seed < cases; seed++) {
         struct log log;

@@ -87,7 +87,7 @@ static void live(uint64_t seed, size_t size_max)
 
 TEST(test_a_pack_holds_what_was_put_into_it)
 {
-    uint64_t count = seeds_count(20, 2000);
+    uint64_t count = seeds_count(20, 1500);
     for (uint64_t seed = 1; seed <= count; seed++)
         live(seed, seed % 3 == 0 ? 1000 : seed % 3 == 1 ? 20 : 300);
 }

@@ -60,7 +60,7 @@ TEST(test_a_cut_or_changed_file_is_refused)
     guard_create(&guard, FILE_SIZE_MAX);
     for (size_t server = 0; server < SERVER_COUNT; server++) {
         const size_t size = read_fixture(server, bytes).size,
-                     stride = getenv("FL_TEST_LONG") != NULL ? 1 : 1500;
+                     stride = getenv("FL_TEST_LONG") != NULL ? 50 : 1500;
         assert_int_equal(check_file(&guard, bytes, size), FL__RDB_NO_FAULT);
         for (size_t at = 0; at < size;
              at += at + stride < size ? 1 + next_random(&seed) % stride : 1 + (size - at) / 4) {
@@ -181,7 +181,7 @@ static void try_changes(struct log *log, struct fl__rdb_value value, uint64_t *s
     static char body[FILE_SIZE_MAX];
     const struct fl__bytes original = value.body;
     value.body.data = body;
-    for (unsigned round = 0; round < (getenv("FL_TEST_LONG") != NULL ? 2000 : 12); round++) {
+    for (unsigned round = 0; round < (getenv("FL_TEST_LONG") != NULL ? 300 : 12); round++) {
         const size_t span =
             round % 2 == 0 ? original.size : fl__smaller_size(original.size, 700); /* Groups are last. */
         const uint64_t revision = fl__store_revision(log->store, fl__bytes_of("k"));

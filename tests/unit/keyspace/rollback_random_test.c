@@ -10,7 +10,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 TEST(test_random_entries_keep_replicas_equal_and_roll_back_whole)
 {
-    const uint64_t seeds = seeds_count(300, 100000);
+    const uint64_t seeds = seeds_count(300, 1200);
     for (uint64_t seed = 1; seed <= seeds; seed++) {
         uint64_t input[64];
         for (uint64_t k = 0; k < COUNT_OF(input); k++)

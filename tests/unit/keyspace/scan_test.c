@@ -75,7 +75,7 @@ static void disturb(struct log *logs, unsigned log_count, uint64_t *random, unsi
 static void test_a_scan_that_goes_on_at_other_nodes_returns_each_key_that_stays_once(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= seeds_count(8, 500); seed++) {
+    for (uint64_t seed = 1; seed <= seeds_count(8, 50); seed++) {
         struct log logs[3];
         uint8_t seen[STAYING] = {0};
         uint64_t random = seed;

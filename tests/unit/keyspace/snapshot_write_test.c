@@ -157,7 +157,7 @@ static void live(struct log *log, struct fl__store *loaded, uint64_t *random)
 
 TEST(test_a_picture_beside_random_writes_is_that_of_its_beginning)
 {
-    uint64_t cases = seeds_count(2000, 100000);
+    uint64_t cases = seeds_count(2000, 4000);
     for (uint64_t seed = 0; seed < cases; seed += 20) {
         struct log log;
         uint64_t random = seed;

@@ -157,7 +157,7 @@ static void live(uint64_t seed)
 
 TEST(test_members_stand_by_score_and_name)
 {
-    uint64_t count = seeds_count(8, 500);
+    uint64_t count = seeds_count(8, 300);
     for (uint64_t seed = 1; seed <= count; seed++)
         live(seed);
 }

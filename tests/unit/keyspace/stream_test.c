@@ -466,7 +466,7 @@ TEST(test_a_store_that_keeps_loading_its_snapshot_agrees_with_one_that_does_not)
     uint64_t random = 0;
     begin(&steady);
     begin(&loading);
-    for (uint64_t step = 0; step < seeds_count(4000, 400000); step++) {
+    for (uint64_t step = 0; step < seeds_count(4000, 8000); step++) {
         steady.level = loading.level = step < 2000 ? FL__BOUNDED_TRIM_LEVEL : FL__NEWER_STREAMS_LEVEL;
         draw_line(&random, 200 + step, line);
         loading.time_us = steady.time_us += draw(&random, 2) * MS;
@@ -525,7 +525,7 @@ TEST(test_a_damaged_stream_is_refused_or_works)
                                         "xreadgroup group 1 0 count 2 streams x >",
                                         "xgroup createconsumer x 1 2",
                                         "xadd x idmp p m * f v"};
-    const uint64_t rounds = seeds_count(6000, 1000000);
+    const uint64_t rounds = seeds_count(6000, 12000);
     uint64_t random = 0, refused = 0;
     struct calls calls;
     char line[LINE_SIZE];

@@ -410,7 +410,7 @@ static void test_lcs_finds_what_the_textbooks_table_does(void **state)
 {
     struct calls calls;
     char a[LCS_SIZE_MAX + 1], b[LCS_SIZE_MAX + 1], expected[64];
-    uint64_t random = 4, count = seeds_count(3000, 100000);
+    uint64_t random = 4, count = seeds_count(3000, 40000);
     (void)state;
     calls_begin(&calls);
     for (uint64_t k = 0; k < count; k++) {

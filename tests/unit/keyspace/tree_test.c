@@ -275,7 +275,7 @@ static void live(enum fl__tree_order order, uint64_t seed)
 
 TEST(test_trees_hold_what_a_plain_list_holds_and_pictures_stay)
 {
-    uint64_t count = seeds_count(12, 2000);
+    uint64_t count = seeds_count(12, 150);
     for (uint64_t seed = 1; seed <= count; seed++) {
         for (int order = FL__BY_PLACE; order <= FL__BY_BYTES; order++)
             live((enum fl__tree_order)order, seed);

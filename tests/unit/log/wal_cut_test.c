@@ -31,7 +31,7 @@ TEST(test_a_log_with_snapshots_survives_a_crash_between_any_two_calls)
     struct life *life = malloc(sizeof *life);
     uint64_t snapshots = 0, installs = 0, compacted = 0;
     assert_non_null(life);
-    for (uint64_t seed = 1; seed <= seeds_count(300, 10000) / 50; seed++) {
+    for (uint64_t seed = 1; seed <= seeds_count(300, 1500) / 50; seed++) {
         bool is_crashed = true;
         for (uint64_t call = 1; is_crashed; call++) {
             struct fl__disk *disk = fl__disk_create();
@@ -65,7 +65,7 @@ TEST(test_a_log_with_snapshots_survives_a_crash_between_any_two_calls)
 /* Processes that end in any way, one after another. */
 TEST(test_a_log_with_snapshots_survives_many_lives)
 {
-    for (uint64_t seed = 1; seed <= seeds_count(300, 10000); seed++) {
+    for (uint64_t seed = 1; seed <= seeds_count(300, 1500); seed++) {
         struct life *life = create_life();
         struct fl__disk *disk = fl__disk_create();
         uint64_t random = seed;

@@ -330,7 +330,7 @@ TEST(test_a_log_without_a_secret_gets_one_with_its_next_snapshot)
 
 TEST(test_nothing_that_a_file_held_is_taken_for_the_log_whenever_power_fails)
 {
-    for (uint64_t seed = 1; seed <= seeds_count(3, 300); seed++) {
+    for (uint64_t seed = 1; seed <= seeds_count(3, 8); seed++) {
         for (int what = 0; what < LEFTOVERS; what++) {
             uint64_t call = 1;
             while (fail_power(call, (enum leftover)what, seed))

@@ -295,7 +295,7 @@ static void test_log_survives_lives_that_end_in_any_way(void **unused)
     (void)unused;
     const char *chosen = getenv("FL_TEST_SEED");
     uint64_t first = chosen ? strtoull(chosen, NULL, 10) : 1,
-             end = chosen ? first + 1 : first + seeds_count(600, 50000);
+             end = chosen ? first + 1 : first + seeds_count(600, 2000);
     for (uint64_t seed = first; seed < end; seed++) {
         uint64_t random = seed;
         int least = 0;

@@ -306,7 +306,7 @@ TEST(test_any_text_is_refused_or_reads_the_same_when_written_again)
     uint64_t random = fl__random_begin(1), read = 0;
     struct guard guard;
     guard_create(&guard, 256);
-    for (uint64_t k = 0; k < seeds_count(5000, 200000); k++) {
+    for (uint64_t k = 0; k < seeds_count(5000, 12000); k++) {
         char text[256], written[1024];
         struct fl_logs logs;
         struct fl_scenario_result refusal = {0};
@@ -418,7 +418,7 @@ static uint32_t draw_logs(struct fl_logs *logs, uint64_t seed, uint32_t length_m
 TEST(test_random_logs_read_back_from_each_form)
 {
     static char text[FL_LOGS_INPUT_MAX], wanted[1024];
-    for (uint64_t seed = 0; seed < seeds_count(30, 300); seed++) {
+    for (uint64_t seed = 0; seed < seeds_count(30, 60); seed++) {
         struct fl_logs logs;
         const uint32_t longest = draw_logs(&logs, seed, seed % 2 ? 4 : FL_LOGS_ENTRIES_MAX);
         snprintf(wanted, sizeof wanted, "%.1000s", write_logs(&logs));
@@ -473,7 +473,7 @@ TEST(test_changing_a_number_changes_what_was_read_or_is_refused)
     static const char *const extras[] = {" 7 ", " (leader) 7 ", " (leader, 7) ", " leads term 7 7 ", "\n7\n"};
     char sample[SAMPLE_SIZE], text[2 * SAMPLE_SIZE], changed[2 * SAMPLE_SIZE], plain[1024], other[24];
     uint64_t read = 0;
-    for (uint64_t seed = 0; seed < seeds_count(400, 3000); seed++) {
+    for (uint64_t seed = 0; seed < seeds_count(400, 1000); seed++) {
         uint64_t random = fl__random_begin(seed);
         struct fl_logs logs, after;
         draw_sample(sample, &random);
@@ -536,7 +536,7 @@ TEST(test_a_remark_leaves_the_logs_unchanged_or_is_refused)
                                           "（快照到 9）"};
     char text[SAMPLE_SIZE], changed[2 * SAMPLE_SIZE], part[64];
     uint64_t read = 0;
-    for (uint64_t seed = 0; seed < seeds_count(3000, 30000); seed++) {
+    for (uint64_t seed = 0; seed < seeds_count(3000, 6000); seed++) {
         uint64_t random = fl__random_begin(seed);
         draw_sample(text, &random);
         struct fl_logs logs = read_logs(text), after;

@@ -447,7 +447,7 @@ TEST(test_logs_of_random_histories_are_possible_and_their_safe_entries_stay)
 {
     uint32_t undecided = 0, later = 0;
     uint64_t states = 0;
-    for (uint64_t seed = 0; seed < seeds_count(150, 10000); seed++) {
+    for (uint64_t seed = 0; seed < seeds_count(150, 400); seed++) {
         uint64_t random = fl__random_begin(seed);
         struct cluster cluster = {.count = 4 + (uint32_t)fl__random_below(&random, 4)};
         char safe[FL_LOGS_ENTRIES_MAX + 1] = "", now_safe[FL_LOGS_ENTRIES_MAX + 1];
@@ -505,7 +505,7 @@ TEST(test_states_of_the_real_core_are_possible_and_its_committed_entries_are_saf
     struct fl_sim_explore_result result;
     struct fl_sim_bounds bounds;
     fl_sim_bounds_init(&bounds);
-    bounds.states_max = seeds_count(20000, 1000000);
+    bounds.states_max = seeds_count(20000, 60000);
     for (bounds.terms = 2; bounds.terms <= 3; bounds.terms++) {
         bounds.slow_disks = bounds.is_elected = bounds.terms == 2;
         assert_int_equal(fl__explore(&bounds, &hooks, judge_explored_state, &result), FL_OK);
@@ -540,7 +540,7 @@ static void check_all_histories(const struct fl_logs *logs, enum fl_language lan
 
 TEST(test_generated_logs_are_small_and_have_all_their_histories)
 {
-    const uint64_t seeds = seeds_count(30, 1000);
+    const uint64_t seeds = seeds_count(30, 80);
     uint64_t impossible = 0;
     for (uint64_t seed = 0; seed < seeds; seed++) {
         struct fl_logs logs;

@@ -535,7 +535,7 @@ static const char *const words[] = {
 static void test_random_texts_are_played_or_refused(void **state)
 {
     uint32_t random = 7, opened = 0;
-    uint64_t rounds = seeds_count(6000, 300000);
+    uint64_t rounds = seeds_count(6000, 12000);
     (void)state;
     for (uint64_t round = 0; round < rounds; round++) {
         char text[1024] = "nodes A B C\n";

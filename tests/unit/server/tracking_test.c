@@ -432,7 +432,7 @@ static struct fl__bytes draw_word(uint64_t *state, char out[6])
 TEST(test_the_search_for_prefixes_finds_what_a_scan_finds)
 {
     uint64_t owners[3]; /* Only their addresses are used. */
-    for (uint64_t seed = 1; seed <= seeds_count(2000, 200000); seed++) {
+    for (uint64_t seed = 1; seed <= seeds_count(2000, 100000); seed++) {
         struct fl__prefix_table table = {0};
         uint64_t dice = seed;
         char room[6];

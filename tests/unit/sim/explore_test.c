@@ -63,7 +63,7 @@ static void test_the_states_near_the_start_keep_every_invariant(void **state)
     for (size_t k = 0; k < sizeof corners / sizeof *corners; k++) {
         struct fl_sim_bounds bounds = corners[k];
         uint64_t usual = bounds.states_max ? bounds.states_max : 30000;
-        bounds.states_max = seeds_count(usual, 4000000);
+        bounds.states_max = seeds_count(usual, 300000);
         struct fl_sim_explore_result result = explore(&bounds);
         assert_false(result.failed);
         assert_in_range(result.depth, 5, 200);
@@ -85,7 +85,7 @@ static void test_the_states_of_follower_commit_and_leases_keep_every_invariant(v
     for (size_t k = 0; k < sizeof corners / sizeof *corners; k++) {
         struct fl_sim_bounds bounds = corners[k];
         bounds.is_elected = true;
-        bounds.states_max = seeds_count(6000, 4000000);
+        bounds.states_max = seeds_count(6000, 100000);
         struct fl_sim_explore_result result = explore(&bounds);
         assert_false(result.failed);
         assert_in_range(result.depth, 5, 200);

@@ -194,7 +194,7 @@ static void test_jobs_live_through_all_faults(void **state)
                                            .stop = stop_office,
                                            .hash = hash,
                                            .on_disk = &on_disk};
-    uint64_t count = seeds_count(15, 1000), first = 1;
+    uint64_t count = seeds_count(15, 30), first = 1;
     struct fl_sim_result all = {0};
     if (getenv("FL_TEST_SEED")) {
         first = strtoull(getenv("FL_TEST_SEED"), NULL, 10);

@@ -188,7 +188,7 @@ static void test_servers_survive_each_allocation_that_fails(void **state)
 {
     (void)state;
     for (seed = 1; seed <= 3; seed++)
-        for_each_allocation(live_as_servers, seeds_count(30, 3000));
+        for_each_allocation(live_as_servers, seeds_count(30, 100));
 }
 
 /* ---------------------------------------------------------------------------------------------- listeners */

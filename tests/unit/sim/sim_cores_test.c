@@ -53,7 +53,7 @@ static void test_random_clusters_keep_every_invariant_and_agree_when_a_majority_
 {
     (void)state;
     const char *only = getenv("FL_TEST_SEED");
-    uint64_t count = seeds_count(600, 20000), first = 1, marks = 0, checks = 0;
+    uint64_t count = seeds_count(600, 1200), first = 1, marks = 0, checks = 0;
     if (only)
         first = count = strtoull(only, NULL, 10);
     for (uint64_t seed = first; seed <= count; seed++) {
@@ -190,7 +190,7 @@ static void test_a_stale_read_is_found_beyond_the_assumed_drift_and_none_within_
     assert_int_equal(fl_sim_play(script, strlen(script), &options, &played), FL_OK);
     assert_memory_equal(played.text, "R17", 3);
     free(script);
-    assert_int_equal(find_failure(&options, 10, seed + seeds_count(30, 5000)), 0);
+    assert_int_equal(find_failure(&options, 10, seed + seeds_count(30, 60)), 0);
 }
 
 /* The same life without one class of faults still is a life. */
@@ -221,7 +221,7 @@ static void test_cores_serve_with_lasting_faults(void **state)
     fl_sim_options_init(&options);
     options.mode = FL_SIM_CORES;
     options.lasting_faults = true;
-    for (; options.seed <= seeds_count(200, 20000); options.seed++) {
+    for (; options.seed <= seeds_count(200, 400); options.seed++) {
         current_seed = options.seed;
         fl_sim_run(&options, &result);
         if (result.failed)

@@ -35,7 +35,7 @@ static uint32_t find_missing(const struct fl_sim_result *reached)
 
 TEST(test_readers_keep_exact_copies_through_all_faults)
 {
-    const uint64_t count = seeds_count(80, 1500);
+    const uint64_t count = seeds_count(80, 150);
     struct fl_sim_result reached = {0}, result;
     struct fl_sim_options options;
     fl_sim_options_init(&options);

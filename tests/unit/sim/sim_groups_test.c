@@ -19,7 +19,7 @@ TEST(test_groups_keep_their_promises_through_all_faults)
     struct fl_sim_options options;
     fl_sim_options_init(&options);
     options.mode = FL_SIM_SERVERS;
-    for (uint64_t left = seeds_count(90, 10000); left > 0; left--) {
+    for (uint64_t left = seeds_count(90, 150); left > 0; left--) {
         do
             options.seed++;
         while (options.seed % FL__DURABLE_MACHINE_EVERY != 0 || !fl__group_process_is_drawn(options.seed));

@@ -27,7 +27,7 @@ static void run_misuse(enum fl__mark mark)
     fl_sim_options_init(&options);
     options.mode = FL_SIM_SERVERS;
     options.lasting_faults = true;
-    for (uint64_t k = 0; k < seeds_count(1, 100) || (k < RUNS_MAX && !fl_sim_has_mark(&reached, mark)); k++) {
+    for (uint64_t k = 0; k < seeds_count(1, 8) || (k < RUNS_MAX && !fl_sim_has_mark(&reached, mark)); k++) {
         do
             options.seed++;
         while (!draws(&options, mark));

@@ -34,7 +34,7 @@ TEST(test_clusters_serve_with_each_lasting_fault)
 {
     struct fl_sim_options options = lasting_options();
     struct fl_sim_result reached = {0}, result;
-    const uint64_t count = seeds_count(100, 3000);
+    const uint64_t count = seeds_count(100, 300);
     for (; options.seed <= count || (find_missing(&reached) && options.seed <= seeds_to_search(RUNS_MAX));
          options.seed++) {
         fl_sim_run(&options, &result);

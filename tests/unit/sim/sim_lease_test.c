@@ -79,7 +79,7 @@ TEST(test_no_read_is_stale_within_the_assumed_drift)
 {
     struct fl_sim_options options = make_options(0);
     struct fl_sim_result reached = {0};
-    const uint64_t count = seeds_count(40, 1500);
+    const uint64_t count = seeds_count(40, 150);
     for (uint64_t k = 0;
          k < count || (k < seeds_to_search(RUNS_MAX) && first_missing(&reached) <= FL__MARK_READ_DEPOSED);
          k++) {

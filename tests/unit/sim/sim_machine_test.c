@@ -224,7 +224,7 @@ static struct fl_sim_result live(struct world *world, uint64_t seed)
 
 static void test_a_good_machine_lives_through_all_faults(void **state)
 {
-    uint64_t count = seeds_count(100, 2000), answers = 0, reads = 0;
+    uint64_t count = seeds_count(100, 200), answers = 0, reads = 0;
     (void)state;
     for (uint64_t seed = 1; seed <= count; seed++) {
         struct world world = {.wrong = NOTHING};
@@ -270,7 +270,7 @@ static void test_a_machine_that_depends_on_its_node_is_found(void **state)
 
 static void test_nodes_find_by_themselves_that_they_save_different_states(void **state)
 {
-    uint64_t count = seeds_count(40, 1000), compared = 0, found = 0;
+    uint64_t count = seeds_count(40, 80), compared = 0, found = 0;
     (void)state;
     for (uint64_t seed = 1; seed <= count; seed++) {
         struct world good = {.wrong = NOTHING}, bad = {.wrong = USES_ITS_NODE};

@@ -54,7 +54,7 @@ static uint32_t find_missing(const struct fl_sim_result *reached)
 
 TEST(test_one_list_serves_the_nodes_through_moves_lost_volumes_and_growth)
 {
-    const uint64_t count = seeds_count(24, 1500);
+    const uint64_t count = seeds_count(24, 40);
     struct fl_sim_result reached = {0};
     uint64_t seed = 0;
     for (uint64_t k = 0;

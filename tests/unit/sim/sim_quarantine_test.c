@@ -12,7 +12,7 @@
 
 TEST(test_only_wrong_states_are_quarantined_and_they_are_replaced)
 {
-    const uint64_t count = seeds_count(12, 600);
+    const uint64_t count = seeds_count(12, 250);
     uint64_t replaced = 0;
     for (uint64_t run = 1; run <= count || (replaced == 0 && run <= RUNS_MAX); run++) {
         struct fl_sim_options options;

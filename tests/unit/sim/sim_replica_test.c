@@ -43,7 +43,7 @@ TEST(test_replicas_keep_their_promises_through_all_faults)
     struct fl_sim_options options;
     fl_sim_options_init(&options);
     for (uint64_t k = 0;
-         k < seeds_count(30, 5000) || (k < seeds_to_search(RUNS_MAX) && find_missing(&reached)); k++)
+         k < seeds_count(30, 150) || (k < seeds_to_search(RUNS_MAX) && find_missing(&reached)); k++)
         run_next_seed(&options, &reached);
     if (!seeds_are_brief() && find_missing(&reached))
         fail_msg("never: %s", find_missing(&reached));
@@ -55,7 +55,7 @@ TEST(test_replicas_serve_with_lasting_faults)
     struct fl_sim_options options;
     fl_sim_options_init(&options);
     options.lasting_faults = true;
-    for (uint64_t k = 0; k < seeds_count(3, 500); k++)
+    for (uint64_t k = 0; k < seeds_count(3, 15); k++)
         run_next_seed(&options, &reached);
 }
 

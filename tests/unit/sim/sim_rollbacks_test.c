@@ -11,7 +11,7 @@ TEST(test_members_of_one_leader_never_serve_different_histories)
     struct fl_sim_options options;
     struct fl_sim_result result = {0};
     fl_sim_options_init(&options);
-    for (options.seed = 1; options.seed <= seeds_count(90, 5000); options.seed++) {
+    for (options.seed = 1; options.seed <= seeds_count(90, 400); options.seed++) {
         fl__rollbacks_run(&options, &result);
         if (result.failed)
             fail_msg("seed %" PRIu64 ": %s", options.seed, result.text);

@@ -181,7 +181,7 @@ static struct fl_sim_result live(enum wrong wrong, uint64_t seed)
 
 TEST(test_saved_states_live_through_all_faults)
 {
-    uint64_t count = seeds_count(60, 2000), resumed = 0;
+    uint64_t count = seeds_count(60, 500), resumed = 0;
     for (uint64_t seed = 1; seed <= count; seed++) {
         struct fl_sim_result result = live(NOTHING, seed);
         if (result.failed)

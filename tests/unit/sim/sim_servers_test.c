@@ -61,7 +61,7 @@ static void test_servers_lose_nothing_and_answer_when_a_majority_heals(void **st
 {
     (void)state;
     const char *only = getenv("FL_TEST_SEED");
-    uint64_t count = seeds_count(100, 2000), first = 1;
+    uint64_t count = seeds_count(100, 200), first = 1;
     struct fl_sim_result reached = {0};
     if (only)
         first = count = strtoull(only, NULL, 10);

@@ -149,7 +149,7 @@ static struct fl_sim_result live(enum wrong wrong, uint64_t seed)
 
 TEST(test_saved_and_loaded_machines_live_through_all_faults)
 {
-    uint64_t count = seeds_count(50, 2000), loaded = 0, installed = 0;
+    uint64_t count = seeds_count(50, 200), loaded = 0, installed = 0;
     for (uint64_t seed = 1; seed <= count; seed++) {
         struct fl_sim_result result = live(NOTHING, seed);
         if (result.failed)

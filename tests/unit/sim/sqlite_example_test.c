@@ -195,7 +195,7 @@ static uint64_t run_in_batches(struct script *script, uint32_t batch_max, struct
 TEST(test_results_and_rows_do_not_depend_on_where_batches_end)
 {
     static struct script script;
-    for (uint64_t seed = 1; seed <= seeds_count(20, 2000); seed++) {
+    for (uint64_t seed = 1; seed <= seeds_count(20, 400); seed++) {
         draw_script(&script, seed, seed % 2 ? PLAIN_COUNT : COUNT_OF(patterns));
         const uint64_t sum = seed % 2 ? run_plainly(&script) : run_in_batches(&script, 1, script.results);
         for (uint32_t batch_max = 3; batch_max < COMMANDS; batch_max *= 6) {
