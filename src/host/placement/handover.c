@@ -14,7 +14,8 @@
 #define WAIT_TIMEOUTS 5
 #define WAIT_SYNCS                                                                                           \
     8 /* Of the target. With slow disks a handover costs more, and members differ for longer. */
-#define FORGET_FACTOR 2 /* So a voter must rank higher for more than two thirds of the time. */
+#define FORGET_FACTOR 2            /* So a voter must rank higher for more than two thirds of the time. */
+#define FORGET_REFUSALS_DIVISOR 16 /* See H1. */
 #define DOUBLINGS_MAX 6
 #define CALM_WAITS 12 /* After so many waiting times without an attempt, the next one counts as the first. */
 #define APPLY_TIMEOUTS 4
@@ -109,18 +110,27 @@ static void tell_reason(const struct fl__handover *handover, struct fl_node *nod
                  (unsigned)to->state.health.reach - 1);
 }
 
+static void count_outranked(struct fl__handover *handover, const struct fl_node *node, bool is_outranked,
+                            fl_time_us passed_us)
+{
+    handover->lacked_quorum &= handover->outranked_us > 0;
+    if (is_outranked) {
+        handover->outranked_us += passed_us;
+        handover->lacked_quorum |= !fl__peer_state_reaches_quorum(node);
+        return;
+    }
+    const fl_time_us forgotten_us =
+        handover->lacked_quorum ? passed_us / FORGET_REFUSALS_DIVISOR : passed_us * FORGET_FACTOR;
+    handover->outranked_us -= forgotten_us < handover->outranked_us ? forgotten_us : handover->outranked_us;
+}
+
 static void maybe_hand_over(struct fl__handover *handover, struct fl_node *node, fl_time_us passed_us)
 {
     const struct fl__slot *best = fl__ranking_best(node);
     /* On a full link, the voter's report is out of date, and a transfer would take too long. */
     const bool is_current = best && best->replica->round_trip_us < node->options.election_timeout_us;
     const int lead = is_current ? fl__ranking_compare(node, best) : -1;
-    if (lead > 0)
-        handover->outranked_us += passed_us;
-    else
-        handover->outranked_us -= FORGET_FACTOR * passed_us < handover->outranked_us
-                                      ? FORGET_FACTOR * passed_us
-                                      : handover->outranked_us;
+    count_outranked(handover, node, lead > 0, passed_us);
     if (lead < 0 || node->now < handover->retry_at)
         return;
     const fl_time_us sync_us = best->state.health.sync_us;

@@ -4,7 +4,8 @@
  * itself with the best other voter (members/ranking.h):
  *
  *   H1  It hands over to a voter that has ranked higher for most of a waiting time. So a flapping link, or a
- *       log that is full until the next snapshot, moves nothing.
+ *       log that is full until the next snapshot, moves nothing. But the times in which it lacked a majority
+ *       with working disks add up over minutes, because no client could write then.
  *   H2  It hands over to a voter of the same rank at once, if a majority stores much faster than it.
  *   H3  It never hands over to a lower rank, so the leadership does not circle.
  *   H4  Each attempt doubles the pause before the next one, because a successor may fail or not last.
@@ -23,6 +24,7 @@ struct fl__handover {
     fl_index applied;        /* At the last look. */
     fl_time_us applied_at;   /* When the node last applied an entry, or had none to apply. */
     fl_time_us outranked_us; /* Rises while another voter ranks higher, and falls otherwise. */
+    bool lacked_quorum;      /* During a part of outranked_us. */
     uint32_t attempts;
     fl_time_us retry_at;
     bool yields;                  /* As the core was told. */

@@ -1,5 +1,6 @@
 /* node_degraded_test.c - clusters with default settings serve with slow disks, broken links and a sick
  * leader. */
+#include "host/node/peer_state.h"
 #include <fairlead/placement.h>
 
 #include "support/nodes.h"
@@ -255,6 +256,31 @@ TEST(test_the_leadership_finds_a_fit_voter_that_the_full_leader_does_not_reach)
     }
     assert_int_equal(nodes_status(&nodes, 1).role, FL_LEADER);
     assert_int_equal(await_outcome(&nodes, nodes_propose(&nodes, 2)), FL_OK);
+    nodes_release(&nodes);
+}
+
+/* In this ring, node 0 needs node 1 for a majority, and node 3 does not. */
+TEST(test_a_leader_hands_over_if_a_disk_that_only_it_needs_is_full_again_and_again)
+{
+    struct nodes nodes;
+    begin(&nodes, 4, 138);
+    set_link(&nodes, 0, 2, false);
+    set_link(&nodes, 1, 3, false);
+    nodes.command_size = 1 << 20;
+    struct fl__disk *disk = nodes.hosts[1].disk;
+    for (int k = 0; k < 8 && nodes_status(&nodes, 3).role != FL_LEADER; k++) {
+        fl__disk_set_capacity(disk, 0);
+        for (int tries = 0; tries < 100 && !fl__peer_state_is_full(nodes.hosts[1].node); tries++) {
+            (void)nodes_propose(&nodes, 0);
+            nodes_run(&nodes, SECOND / 10);
+        }
+        assert_true(fl__peer_state_is_full(nodes.hosts[1].node));
+        nodes_run(&nodes, 2 * SECOND);
+        fl__disk_set_capacity(disk, UINT64_MAX);
+        nodes_run(&nodes, 10 * SECOND);
+    }
+    assert_int_equal(nodes_status(&nodes, 3).role, FL_LEADER);
+    assert_int_equal(await_outcome(&nodes, nodes_propose(&nodes, 0)), FL_OK);
     nodes_release(&nodes);
 }
 
