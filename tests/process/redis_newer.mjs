@@ -173,6 +173,14 @@ function normalize(kind, words, { reply, events }) {
   return JSON.stringify([lines, OTHER_EVENTS[kind].includes(name) ? [] : events]);
 }
 
+// Redis prints a script's numbers with Grisu2, which gives about one in a thousand more digits than it needs.
+function hasOnlyMoreDigits(words, results) {
+  if (!String(words[1]).startsWith("return redis.call('echo'")) return false;
+  const [theirs, ours] = results.map(({ reply }) => reply.split('\r\n')[1]);
+  const countDigits = (text) => text.replace(/e.*|\D/g, '').replace(/^0+|0+$/g, '').length;
+  return Number(theirs) === Number(ours) && countDigits(theirs) > countDigits(ours);
+}
+
 async function compare(kind, addresses, count) {
   let differences = 0;
   for (const protocol of [2, 3]) {
@@ -181,7 +189,7 @@ async function compare(kind, addresses, count) {
     for (const words of [...(kind === 'redis' ? [...redisCases, ...redisScripts] : []), ...calls]) {
       const results = await Promise.all(servers.map((server) => run(server, words)));
       const [theirs, ours] = results.map((result) => normalize(kind, words, result));
-      if (theirs !== ours && differences++ < 20)
+      if (theirs !== ours && !hasOnlyMoreDigits(words, results) && differences++ < 20)
         console.log(`different: ${words.join(' ')}\n  ${kind} ${theirs}\n  fairlead ${ours}`);
     }
     for (const { client, listener } of servers) {

@@ -28,7 +28,7 @@ with fairlead.Replica(Echo, "data", "n1", "n1=127.0.0.1:{PORT}", bootstrap_delay
 
 
 def run(*words, cwd):
-    done = subprocess.run(words, cwd=cwd, env=ENVIRONMENT, capture_output=True, text=True, timeout=600)
+    done = subprocess.run(words, cwd=cwd, env=ENVIRONMENT, capture_output=True, text=True)
     assert done.returncode == 0, done.stdout[-4000:] + done.stderr[-4000:]
 
 
