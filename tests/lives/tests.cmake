@@ -9,7 +9,7 @@ if(FL_SANITIZE)
     return()
 endif()
 if(is_long AND TARGET fairlead_sim)
-    fl_test(lives/compilers SLOW COUNTS LABELS sim NEEDS build/all COMMAND sh tests/lives/run.sh)
+    fl_test(lives/compilers SLOW COST 40 COUNTS LABELS sim NEEDS build/all COMMAND sh tests/lives/run.sh)
 endif()
 
 set(run LABELS sim NEEDS build/program COMMAND $<TARGET_FILE:fairlead> sim fuzz --quiet --seeds)
