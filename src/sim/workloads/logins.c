@@ -201,20 +201,25 @@ static void acknowledge_step(struct fl__password_files *files)
 
 /* ------------------------------------------------------------------------------------------- the operator */
 
+void fl__password_files_reread(const struct fl__password_files *files, const struct fl__life_node *node)
+{
+    char name[32];
+    const char *password = fl__password_files_name(files, files->files[node->number], name);
+    if (fl_server_change_password(node->server, password, false) != FL_OK)
+        fl_panic(__FILE__, __LINE__, "a server refuses a password");
+}
+
 static void write_file(struct fl__password_files *files, const struct fl__life_node *node)
 {
     struct fl__sim_secret *state = &files->secrets[files->target];
-    char name[32];
     files->files[node->number] = files->target;
     state->was_written = state->may_be_held = true;
     if (state->added == FL__PASSWORD_VALID)
         state->added = FL__PASSWORD_UNSURE;
     if (files->target != files->common && state_in_file(files, files->target) != FL__PASSWORD_REVOKED)
         files->common = 0;
-    if (node->power == FL__POWER_ON &&
-        fl_server_change_password(node->server, fl__password_files_name(files, files->target, name), false) !=
-            FL_OK)
-        fl_panic(__FILE__, __LINE__, "a server refuses a password");
+    if (node->power == FL__POWER_ON)
+        fl__password_files_reread(files, node);
     note_step(files);
 }
 

@@ -87,6 +87,8 @@ struct fl__logins {
 
 /* Numbers from FL__SIM_SECRETS on stand for the secrets of the cluster before a restore or a recovery. */
 const char *fl__password_files_name(const struct fl__password_files *files, uint32_t secret, char out[32]);
+/* The server of that node notices that its file has changed. */
+void fl__password_files_reread(const struct fl__password_files *files, const struct fl__life_node *node);
 /* In some of the runs, and before the first node starts. */
 void fl__logins_open(struct fl__logins *logins, struct fl__redis *redis);
 /* A node is about to start: clients come at once. */

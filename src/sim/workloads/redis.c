@@ -99,9 +99,8 @@ static int open_server(struct fl__life_node *node, const struct fl_node_options 
     server.node = *options;
     server.node.phrase = fl__server_phrase;
     server.listen = node->client;
-    server.password = logins->has_file ? fl__password_files_name(&logins->files,
-                                                                 logins->files.files[node->number], password)
-                                       : NULL;
+    const uint32_t *file = &logins->files.files[node->number], secret = *file;
+    server.password = logins->has_file ? fl__password_files_name(&logins->files, secret, password) : NULL;
     server.password_reset = &logins->resets[node->number];
     fl__logins_visit(logins, node->number);
     int error = fl_server_open(&node->server, node->io, &server, &node->report);
@@ -116,6 +115,8 @@ static int open_server(struct fl__life_node *node, const struct fl_node_options 
         fl__checkpoints_watch(node);
     if (redis_of(node->life)->feed_history)
         fl__sim_feed_history_watch(redis_of(node->life)->feed_history, node);
+    if (*file != secret) /* Opening takes time, and the operator has written the file meanwhile. */
+        fl__password_files_reread(&logins->files, node);
     return FL_OK;
 }
 
