@@ -419,12 +419,12 @@ TEST(test_verdicts_agree_with_a_brute_force_search)
     const bool is_long = seeds_count(0, 1) > 0;
     compare_with_brute_force(1, 3, 3, 1);
     compare_with_brute_force(2, 3, 4, 4);
-    compare_with_brute_force(3, is_long ? 4 : 3, is_long ? 5 : 4, is_long ? 1 : 40);
-    compare_with_brute_force(4, is_long ? 3 : 2, is_long ? 5 : 4, is_long ? 1 : 40);
-    compare_with_brute_force(5, is_long ? 3 : 2, is_long ? 5 : 4, is_long ? 1 : 80);
+    compare_with_brute_force(3, is_long ? 4 : 3, is_long ? 5 : 4, 40);
+    compare_with_brute_force(4, is_long ? 3 : 2, is_long ? 5 : 4, 40);
+    compare_with_brute_force(5, is_long ? 3 : 2, is_long ? 5 : 4, is_long ? 400 : 80);
     if (is_long) {
-        compare_with_brute_force(5, 2, 7, 1);
-        compare_with_brute_force(7, 2, 4, 1);
+        compare_with_brute_force(5, 2, 7, 400);
+        compare_with_brute_force(7, 2, 4, 400);
     }
 }
 
