@@ -42,7 +42,7 @@ test-long:
 asan tsan fuzz:
 	@JOBS=$(JOBS) tools/test $@
 
-# Does the testing bite? Each small fault of tests/mutants is put in, and must be noticed. Twenty minutes.
+# Does the testing bite? Each small fault of tests/mutants is put in, and must be noticed.
 mutants:
 	@JOBS=$(JOBS) tools/mutants
 

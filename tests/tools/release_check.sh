@@ -54,7 +54,7 @@ done
 has calls "^all  long=1"
 has calls "^test proof long=1"
 has calls "stream_applications long= jobs=100000"
-has calls "^fairlead sim fuzz --seeds 11..100010"
+has calls "^fairlead sim fuzz --seeds 11..30010"
 has calls "^fairlead sim fuzz --lasting --seeds 11..50010"
 has calls "^redis-suite /a source"
 for platform in musl i386 aarch64; do
