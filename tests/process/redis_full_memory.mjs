@@ -33,7 +33,10 @@ export async function compareFullMemory(comparison, openPair, { random, make, ma
     ...some().filter(([name]) => !NOT_IN_SCRIPTS.includes(name)).flatMap((words) => [words.length, ...words])];
   const any = () => (random(2) === 0 ? single() : script(FIRST_LINES));
 
-  await comparison.run(pair, [['flushall']]);
+  await comparison.run(pair, [['flushall'], ['multi'], ['set', 'a', 1], ['get']]);
+  await limit(1);
+  await comparison.run(pair, [['exec']]); // There are two reasons to discard it.
+  await limit(0);
   for (let done = 0; done < count; done += 20) {
     await comparison.run(pair, Array.from({ length: 8 }, single));
     const queued = [...some(), ...(random(2) === 0 ? [script(FINISHING_LINES)] : [])];

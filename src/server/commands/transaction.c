@@ -269,10 +269,10 @@ void fl__local_exec(struct fl__client *client, struct fl__reply *reply, const st
     }
     if (client->server->observer_count > 0 && !is_refused(client) && !is_refused_by_memory(client))
         fl__monitors_show_queue(client);
-    if (is_refused(client))
-        fl__reply_error(reply, "EXECABORT Transaction discarded because of previous errors.");
-    else if (is_refused_by_memory(client))
+    if (is_refused_by_memory(client))
         refuse_for_memory(client, reply);
+    else if (is_refused(client))
+        fl__reply_error(reply, "EXECABORT Transaction discarded because of previous errors.");
     else if (is_about_nothing(client))
         answer_here(client, reply);
     else
