@@ -109,7 +109,7 @@ if(is_brief OR variant STREQUAL tsan)
     return()
 endif()
 
-# The release check runs these with the address sanitizer too. The later ones start so many processes that they would take an hour.
+# The release check also runs these with the address sanitizer. With it, the later ones would take an hour.
 fl_process_test(real_clients.mjs ${fairlead} ${counter} EVERYDAY)
 fl_process_test(state_paths.mjs ${fairlead} PORT 25500) # Its data names the ports.
 fl_process_test(compare.sh ${fairlead})
