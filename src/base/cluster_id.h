@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Returns `out`. It is inline because libfairlead-tls cannot call the private functions of libfairlead. */
+/* Returns `out`. */
 static inline char *fl__cluster_id_text(const uint8_t id[16], char out[33])
 {
     for (size_t k = 0; k < 16; k++) {
