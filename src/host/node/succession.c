@@ -13,7 +13,6 @@
 #include "host/node/succession.h"
 
 #include "base/cluster_id.h"
-#include "host/common/options.h"
 #include "host/node/host.h"
 #include "host/node/successor_record.h"
 

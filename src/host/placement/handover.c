@@ -15,7 +15,7 @@
 #define WAIT_SYNCS                                                                                           \
     8 /* Of the target. With slow disks a handover costs more, and members differ for longer. */
 #define FORGET_FACTOR 2            /* So a voter must rank higher for more than two thirds of the time. */
-#define FORGET_REFUSALS_DIVISOR 16 /* See H1. */
+#define FORGET_REFUSALS_DIVISOR 16 /* So lacking a majority for a 17th of the time leads to a handover. */
 #define DOUBLINGS_MAX 6
 #define CALM_WAITS 12 /* After so many waiting times without an attempt, the next one counts as the first. */
 #define APPLY_TIMEOUTS 4

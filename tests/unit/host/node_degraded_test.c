@@ -1,8 +1,8 @@
 /* node_degraded_test.c - clusters with default settings serve with slow disks, broken links and a sick
  * leader. */
-#include "host/node/peer_state.h"
 #include <fairlead/placement.h>
 
+#include "host/node/peer_state.h"
 #include "support/nodes.h"
 #include "support/test.h"
 
