@@ -27,10 +27,11 @@ void fl__check_quorum_begin(struct fl_raft *raft)
     set_stall_limit(raft, raft->stall_us);
 }
 
-/* The target of a transfer is silent while it saves its vote. */
+/* A voter is silent while it saves its vote. The target of a transfer does that, and so may the voters that
+ * were too slow to elect this leader. The allowance for them ends with the leader's first commit. */
 static bool is_heard(const struct fl_raft *raft, const struct fl__peer *peer)
 {
-    return raft->now - peer->heard_at < raft->config.election_timeout_us ||
+    return raft->now - peer->heard_at < raft->config.election_timeout_us + fl__election_allowance_us(raft) ||
            (raft->is_transferring && raft->transfer_to == peer->id);
 }
 
@@ -92,8 +93,6 @@ bool fl__check_quorum_defers(const struct fl_raft *raft)
 
 void fl__check_quorum_tick(struct fl_raft *raft)
 {
-    if (fl__log_term(&raft->log, raft->commit) == raft->term)
-        raft->votes_without_leader = 0;
     note_progress(raft);
     raft->is_outpaced = is_outpaced(raft);
     const bool checks = raft->config.check_quorum && raft->voter_count > 1;

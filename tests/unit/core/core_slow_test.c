@@ -58,7 +58,20 @@ static fl_time_us time_as_candidate(struct single *single)
     return single->now - began;
 }
 
-TEST(test_failed_elections_lengthen_the_timer_and_failed_pre_votes_do_not)
+/* Replica 2 leads the current term, and has committed its first entry. */
+static void follow_commit(struct single *single)
+{
+    const struct fl_status status = single_look(single);
+    const struct fl_run run = {.first = status.last + 1, .term = status.term};
+    struct fl_message append = single_append(2, status.term, status.last, status.last_term, run.first);
+    append.last = run.first;
+    append.runs = &run;
+    append.run_count = 1;
+    assert_int_equal(single_receive(single, &append), FL_OK);
+    assert_int_equal(single_look(single).commit, run.first);
+}
+
+TEST(test_failed_elections_lengthen_the_timer_until_a_leader_commits_and_failed_pre_votes_do_not)
 {
     static const fl_time_us allowances[] = {0, 0, 0, 2, 4, 8, 16, 16};
     struct single single;
@@ -69,7 +82,10 @@ TEST(test_failed_elections_lengthen_the_timer_and_failed_pre_votes_do_not)
             const fl_time_us took_us = time_as_candidate(&single);
             assert_in_range(took_us, (1 + allowances[k]) * TIMEOUT, (2 + 3 * allowances[k]) * TIMEOUT);
         }
-        votes_hear(&single, 2, single_look(&single).term);
+        votes_hear(&single, 2, single_look(&single).term); /* This leader commits nothing. */
+        pass(&single, 3 * TIMEOUT);
+        assert_true(time_as_candidate(&single) > 16 * TIMEOUT);
+        follow_commit(&single);
     }
     single_release(&single);
 }
@@ -82,7 +98,9 @@ TEST(test_a_voter_whose_leaderships_commit_nothing_leaves_time_for_others)
         become_candidate(&single);
         votes_grant(&single, 2, single_look(&single).term);
         assert_int_equal(single_look(&single).role, FL_LEADER);
-        pass(&single, 4 * TIMEOUT);
+        while (single_look(&single).role == FL_LEADER)
+            pass(&single, HEARTBEAT);
+        pass(&single, 3 * TIMEOUT);
         if (round != 3)
             assert_int_equal(single_look(&single).role, round < 3 ? FL_PRECANDIDATE : FL_FOLLOWER);
         pass(&single, 50 * TIMEOUT);
@@ -193,6 +211,26 @@ static fl_time_us lead_for(struct single *single, fl_id last_follower, fl_time_u
         pass(single, HEARTBEAT);
     }
     return led_us;
+}
+
+/* Replica 2 has elected it and is gone. Replica 3 is as slow as the leader, and still saves its vote. */
+TEST(test_a_new_leader_waits_for_a_voter_that_saves_its_vote_but_only_until_its_first_commit)
+{
+    struct single single;
+    votes_start_as_served(&single, 3, TERM - 1);
+    single.persist_at_once = false;
+    become_candidate(&single);
+    pass(&single, 5 * TIMEOUT);
+    single_persist(&single);
+    single.persist_at_once = true;
+    votes_grant(&single, 2, TERM);
+    pass(&single, 5 * TIMEOUT);
+    votes_check_role(&single, FL_LEADER, TERM);
+    acknowledge(&single, 3, 1, 1);
+    assert_int_equal(single_look(&single).commit, 1);
+    pass(&single, TIMEOUT);
+    votes_check_role(&single, FL_FOLLOWER, TERM);
+    single_release(&single);
 }
 
 TEST(test_a_leader_hands_over_only_to_a_much_faster_majority)
