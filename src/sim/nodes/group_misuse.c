@@ -70,18 +70,20 @@ static bool stop_applying(struct fl__life_node *target)
     return load(next_of(target), 4, 16 * KIB) > 16 * target->life->plan.cache_size;
 }
 
-/* Keeps the target's member closed until the others have compacted entries that it lacks. */
+/* Keeps the target's member closed until the others have compacted entries that it lacks. Logs are compacted
+ * by whole files, so a follower may need one snapshot more than the leader, which starts them all. */
 static void leave_behind(const struct fl__life_node *target, uint32_t id)
 {
     struct fl__neighbor *member = fl__neighbor_on(target, id);
     member->faults.stays_closed = false;
     for (const struct fl__life_node *node = next_of(target); node != target; node = next_of(node)) {
-        struct fl__neighbor *other = fl__neighbor_on(node, id);
-        if (!other->node || fl__neighbor_status(other).compacted > member->last_at_close + 1)
-            continue;
-        member->faults.stays_closed = true;
-        fl__neighbor_snapshot(other);
+        const struct fl__neighbor *other = fl__neighbor_on(node, id);
+        if (other->node && fl__neighbor_status(other).compacted <= member->last_at_close + 1)
+            member->faults.stays_closed = true;
     }
+    for (const struct fl__life_node *node = next_of(target); node != target; node = next_of(node))
+        if (member->faults.stays_closed && fl__neighbor_on(node, id)->node)
+            fl__neighbor_snapshot(fl__neighbor_on(node, id));
 }
 
 static void send_slowly(struct fl_node_options *options, uint32_t id)
