@@ -214,8 +214,8 @@ static int wait_for_node(struct one *one)
         if (!fl__process_runs(&one->cluster, one->node))
             return fl__process_say_died(&one->cluster, one->node, "exited during startup");
         fl__survey_local(&one->survey, &one->asker, &one->cluster);
-        /* The leader may have answered this survey before the node connected to it. */
-        bool is_done = view->ready && view->is_up &&
+        /* The leader may have answered this survey before the node connected to it, or before it won. */
+        bool is_done = view->ready && view->is_up && one->survey.leader_seen < one->survey.count &&
                        (!one->cluster.nodes[one->node].joined || fl__member_is_settled(&one->survey, view));
         if (view->answers && (is_done || view->damaged || !has_quorum(one)))
             return FL__EXIT_OK;

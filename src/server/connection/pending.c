@@ -186,7 +186,7 @@ static void count(const struct fl__pending *p)
 static void go_on(struct fl__client *client)
 {
     if (client->out.failed) {
-        fl__client_cut(client, "replies that it did not read exceed client-output-max");
+        fl__client_cut(client, "its unread replies exceed client-output-max, or memory ran out");
         return;
     }
     fl__client_touch(client);

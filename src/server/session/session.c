@@ -112,7 +112,7 @@ static bool is_http(struct fl__bytes name)
 static void after_reply(struct fl__client *client)
 {
     if (client->out.failed)
-        fl__client_cut(client, "replies that it did not read exceed client-output-max");
+        fl__client_cut(client, "its unread replies exceed client-output-max, or memory ran out");
     else
         fl__client_touch(client);
 }
