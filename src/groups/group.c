@@ -129,9 +129,10 @@ static void remove_group(struct fl__group_io *base)
 
 /* ------------------------------------------------------------------------------------------------ closing */
 
+/* A group that is being opened closes itself, in on_opened(). */
 void fl__group_close(struct fl__group_io *group)
 {
-    if (group->node && !group->node->is_closing)
+    if (group->node && !group->node->is_closing && !group_of(group)->opening)
         fl_node_close(group->node, NULL, NULL);
 }
 
@@ -242,6 +243,20 @@ static void open_node(struct fl__group_io *base)
     base->node = node;
 }
 
+static void end_opening(struct opening *opening, struct fl_node *node)
+{
+    opening->opened(opening->machine.state, node, &opening->report);
+    free(opening);
+}
+
+/* The caller may free the machine's state when it learns of the failure, so the node is closed first. */
+static void on_closed_unused(void *context)
+{
+    struct opening *opening = context;
+    (void)fl__report(&opening->report, FL_ESTOPPED, "the groups of this process are being closed");
+    end_opening(opening, NULL);
+}
+
 static void on_opened(struct fl__group_io *base)
 {
     struct opening *opening = group_of(base)->opening;
@@ -249,13 +264,12 @@ static void on_opened(struct fl__group_io *base)
     if (!base->node) {
         fl__disk_explain(&fl__groups_of(base)->files, base, &opening->report);
         remove_group(base);
+        end_opening(opening, NULL);
     } else if (fl__groups_of(base)->is_closing) {
-        fl__group_close(base);
-        (void)fl__report(&opening->report, FL_ESTOPPED, "the groups of this process are being closed");
+        fl_node_close(base->node, on_closed_unused, opening);
+    } else {
+        end_opening(opening, base->node);
     }
-    opening->opened(opening->machine.state, opening->report.error == FL_OK ? base->node : NULL,
-                    &opening->report);
-    free(opening);
 }
 
 static void *copy_if(void *out, const void *in, size_t size)

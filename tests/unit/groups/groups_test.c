@@ -2,6 +2,7 @@
 #include <fairlead/backup.h>
 #include <fairlead/tls.h>
 
+#include "groups/group.h"
 #include "support/certificates.h"
 #include "support/group_set.h"
 #include "support/test.h"
@@ -278,6 +279,38 @@ TEST(test_closing_ends_the_openings_that_are_under_way)
     set_stop(process);
     for (int id = 0; id < 40; id++)
         assert_int_equal(process->members[id].report.error, FL_ESTOPPED);
+    set_destroy(set);
+}
+
+struct failed_opening {
+    struct fl_groups *groups;
+    int error;
+};
+
+static void expect_no_node(void *state, struct fl_node *node, const struct fl_error_report *report)
+{
+    struct failed_opening *opening = state;
+    assert_null(node);
+    assert_null(fl__groups_find(opening->groups, 0));
+    opening->error = report->error;
+}
+
+/* The caller may free the state in `opened`. */
+TEST(test_an_opening_that_is_ended_reports_only_after_its_node_is_gone)
+{
+    struct group_set *set = set_create(1);
+    struct set_process *process = &set->processes[0];
+    struct fl_node_options options;
+    uint8_t cluster_id[16];
+    assert_int_equal(set_start(process), FL_OK);
+    struct failed_opening opening = {.groups = process->groups};
+    struct fl_machine machine = set_machine(&process->members[0]);
+    machine.state = &opening;
+    set_node_options(&process->members[0], &options, cluster_id);
+    assert_int_equal(fl_group_open(process->groups, 0, &options, &machine, expect_no_node, NULL), FL_OK);
+    fl__world_advance(set->world, 1000);
+    set_stop(process);
+    assert_int_equal(opening.error, FL_ESTOPPED);
     set_destroy(set);
 }
 
