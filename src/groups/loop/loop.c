@@ -133,6 +133,7 @@ struct fl_io_op *fl__group_forward(struct fl__group_io *group, struct fl_io_op *
 
 static void end_timer(struct fl__group_io *group, int result)
 {
+    fl_assert(group->timer != NULL);
     fl__link_remove(&group->in_wheel);
     queue(group, group->timer, result);
     group->timer = NULL;

@@ -77,8 +77,10 @@ static struct fl_io_op *begin_step(struct sender *sender, enum step step)
 static struct sender *sender_of(struct fl_node *node, const struct fl__slot *slot)
 {
     struct fl__snapshot_senders *senders = node->snapshot_tasks->senders;
-    if (!senders->list)
+    if (!senders->list) {
         senders->list = malloc((size_t)FL__SLOTS_MAX * sizeof *senders->list);
+        senders->count = 0;
+    }
     if (!senders->list)
         return NULL;
     for (; senders->count < node->transport.slot_count; senders->count++)

@@ -55,6 +55,7 @@ bool fl__idle_entries_find(const struct fl__stream *stream, const struct fl__gro
     struct fl__pending_entry pending;
     bool was_full = false;
     count_max = fl__at_most(count_max, walk.left + 1);
+    fl_assert(count_max > 0);
     *out = (struct fl__idle_entries){.list = malloc(2 * (size_t)count_max * sizeof *out->list)};
     while (out->list != NULL && fl__pending_walk_next(&walk, &pending)) {
         fl__work_progress(stream->store, STEP_COST);
