@@ -255,7 +255,8 @@ static void test_an_address_that_is_silent_leaves_time_for_the_next(void **state
     assert_int_equal(by_name, FL_OK);
     assert_int_equal(came, 1);
     assert_int_equal(by_number, FL_ETIMEOUT);
-    assert_true(taken >= FL_IO_CONNECT_US);
+    /* The limit runs on libuv's clock, which counts whole milliseconds of a clock that may lag by one. */
+    assert_true(taken + 2000 >= FL_IO_CONNECT_US);
 }
 
 /* ----------------------------------------------------------------------------------------------- patience */
