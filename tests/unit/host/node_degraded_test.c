@@ -372,3 +372,20 @@ TEST(test_a_large_value_in_a_links_buffer_costs_no_election)
         end(&nodes);
     }
 }
+
+TEST(test_a_connection_that_breaks_again_and_again_is_reported_only_until_that_is_known)
+{
+    struct nodes nodes;
+    nodes_init(&nodes, 2, 1);
+    nodes_open_all(&nodes);
+    nodes_run(&nodes, 5 * NODES_SECOND);
+    const uint32_t before = nodes_told(&nodes, 0, FL_NODE_CONNECTED);
+    for (int k = 0; k < 40; k++) {
+        nodes_reset(&nodes, 0, 1);
+        nodes_run(&nodes, NODES_SECOND / 4);
+    }
+    assert_int_equal(nodes_told(&nodes, 0, FL_NODE_CONNECTED), before + 1);
+    nodes_run(&nodes, 10 * NODES_SECOND);
+    assert_int_equal(nodes_told(&nodes, 0, FL_NODE_CONNECTED), before + 2); /* This connection has lasted. */
+    nodes_end(&nodes);
+}
