@@ -281,6 +281,8 @@ TEST(test_a_file_without_a_secret_is_made_anew)
     life_check(life, "there are spare files");
     while (fl__vote_newest(life->machine.vote).number == newest)
         life_append(life, 1, false);
+    assert_int_equal(fl__layout_current(&life->machine.wal->layout)->number, newest + 1);
+    assert_false(is_used_again(life, disk));
     begin_again(life, disk);
     end(life, disk);
 }
