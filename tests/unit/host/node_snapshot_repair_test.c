@@ -274,6 +274,21 @@ TEST(test_a_scrub_replaces_a_snapshot_that_was_deleted_under_an_idle_node)
     nodes_end(&nodes);
 }
 
+/* Only a scrub looks at the older snapshot. The node watches the newest one all the time. */
+TEST(test_a_scrub_finds_that_the_older_snapshot_was_deleted)
+{
+    struct nodes nodes;
+    struct fl__snapshot_id kept[2];
+    set_up(&nodes, 3, 5);
+    nodes.options.scrub_every_us = 20 * NODES_SECOND;
+    const uint32_t n = start(&nodes);
+    fl__wal_snapshots(nodes.hosts[n].node->wal, kept);
+    harm_file(nodes.hosts[n].disk, &kept[1], MISSING);
+    nodes_run(&nodes, 25 * NODES_SECOND);
+    assert_int_equal(nodes_status(&nodes, n).scrub_found, 1);
+    nodes_end(&nodes);
+}
+
 TEST(test_a_state_that_varies_or_outlives_its_process_is_repaired_too)
 {
     for (int k = 0; k < 2; k++) {
