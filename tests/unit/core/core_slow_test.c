@@ -71,9 +71,11 @@ static void follow_commit(struct single *single)
     assert_int_equal(single_look(single).commit, run.first);
 }
 
+/* In election time-outs, by the number of failed elections before. */
+static const fl_time_us allowances[] = {0, 0, 0, 2, 4, 8, 16, 16};
+
 TEST(test_failed_elections_lengthen_the_timer_until_a_leader_commits_and_failed_pre_votes_do_not)
 {
-    static const fl_time_us allowances[] = {0, 0, 0, 2, 4, 8, 16, 16};
     struct single single;
     votes_start_as_served(&single, 3, TERM);
     for (int round = 0; round < 2; round++) {
@@ -98,8 +100,10 @@ TEST(test_a_voter_whose_leaderships_commit_nothing_leaves_time_for_others)
         become_candidate(&single);
         votes_grant(&single, 2, single_look(&single).term);
         assert_int_equal(single_look(&single).role, FL_LEADER);
-        while (single_look(&single).role == FL_LEADER)
+        for (fl_time_us led_us = 0; single_look(&single).role == FL_LEADER; led_us += HEARTBEAT) {
+            assert_true(led_us < (1 + allowances[round]) * TIMEOUT);
             pass(&single, HEARTBEAT);
+        }
         pass(&single, 3 * TIMEOUT);
         if (round != 3)
             assert_int_equal(single_look(&single).role, round < 3 ? FL_PRECANDIDATE : FL_FOLLOWER);
