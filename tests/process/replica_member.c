@@ -11,7 +11,7 @@
  * time, without any clock. */
 #include <fairlead/replica.h>
 
-#include "support/descriptor_races.h"
+#include "support/tsan_close.h"
 
 #include <fcntl.h>
 #include <pthread.h>

@@ -4,10 +4,10 @@
 #include <fairlead/backup.h>
 #include <fairlead/replica.h>
 
-#include "support/descriptor_races.h"
 #include "support/forbidden.h"
 #include "support/place.h"
 #include "support/test.h"
+#include "support/tsan_close.h"
 
 #include <stdatomic.h>
 #include <stdio.h>
