@@ -1,10 +1,9 @@
 """One member of examples/replica_kv.c saves and loads its state: see save.sh."""
-import contextlib
 import random
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
 
 PROGRAM, FAIRLEAD, DIRECTORY = sys.argv[1:4]
@@ -16,20 +15,17 @@ CALM_S = 2
 Member = subprocess.Popen[str]
 
 
-@contextlib.contextmanager
-def run_member(options: list[str]) -> Iterator[Member]:
-    """The member stops at the end of its input."""
-    with subprocess.Popen([PROGRAM, "--admin", ADMIN, *options, DIRECTORY, "n1", f"n1=127.0.0.1:{PORT}"],
-                          stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as member:
-        yield member
+def run_member(options: list[str]) -> Member:
+    """The member stops at the end of its input, which a `with` block closes."""
+    return subprocess.Popen([PROGRAM, "--admin", ADMIN, *options, DIRECTORY, "n1", f"n1=127.0.0.1:{PORT}"],
+                            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
 
-def ask(member: Member, line: str) -> str:
+def ask(member: Member, line: str) -> None:
     print(line, file=member.stdin, flush=True)
     answer = member.stdout.readline() if member.stdout else ""
     if not answer.startswith(("ok", "value")):
         sys.exit(f"error: {line[:20]} was answered with {answer!r}")
-    return answer
 
 
 def measure_longest_write(member: Member, goes_on: Callable[[], bool]) -> float:
