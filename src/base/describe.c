@@ -32,9 +32,9 @@ static void describe_bytes(const void *data, size_t size, char *out, size_t out_
 
 void fl__bytes_describe(const void *data, size_t size, char *out, size_t out_size)
 {
-    const int64_t count = fl__pack_command_count(data, size);
     struct fl__pack_head head;
-    if (count < 0 || !fl__pack_get_head(data, size, &head)) {
+    const int64_t count = fl__pack_command_count(data, size, &head);
+    if (count < 0) {
         describe_bytes(data, size, out, out_size);
         return;
     }

@@ -5,15 +5,18 @@
 
 static const uint8_t magic[3] = {0xf1, 'R', 'P'};
 
-static void put_number(uint8_t *out, uint64_t number, size_t size)
+/* Unrolled, each of these two loops becomes one instruction. */
+static inline void put_number(uint8_t *out, uint64_t number, size_t size)
 {
+#pragma GCC unroll 8
     for (size_t k = 0; k < size; k++)
         out[k] = (uint8_t)(number >> (8 * k));
 }
 
-static uint64_t get_number(const uint8_t *at, size_t size)
+static inline uint64_t get_number(const uint8_t *at, size_t size)
 {
     uint64_t number = 0;
+#pragma GCC unroll 8
     for (size_t k = 0; k < size; k++)
         number |= (uint64_t)at[k] << (8 * k);
     return number;
@@ -62,15 +65,14 @@ bool fl__pack_get_head(const void *data, size_t size, struct fl__pack_head *out)
            out->floor <= out->number && out->number - out->floor < FL__PACK_WINDOW;
 }
 
-int64_t fl__pack_command_count(const void *data, size_t size)
+int64_t fl__pack_command_count(const void *data, size_t size, struct fl__pack_head *head)
 {
-    struct fl__pack_head head;
     struct fl__pack_command command;
     int64_t count = 0;
-    if (!fl__pack_get_head(data, size, &head))
+    if (!fl__pack_get_head(data, size, head))
         return -1;
     const uint8_t *at = (const uint8_t *)data + FL__PACK_HEAD_SIZE;
-    const uint8_t *end = fl__pack_commands_end(&head, data, size);
+    const uint8_t *end = fl__pack_commands_end(head, data, size);
     while (fl__pack_next(&at, end, &command))
         count += !command.is_canceled;
     return at == end ? count : -1;

@@ -90,7 +90,8 @@ static inline bool fl__pack_next(const uint8_t **at, const uint8_t *end, struct 
     return true;
 }
 
-/* Checks the whole entry, and returns how many commands it has that are not canceled. -1: it is malformed. */
-int64_t fl__pack_command_count(const void *data, size_t size);
+/* Checks the whole entry, decodes its head, and returns how many commands it has that are not canceled.
+ * -1: it is malformed. */
+int64_t fl__pack_command_count(const void *data, size_t size, struct fl__pack_head *head);
 
 #endif

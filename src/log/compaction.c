@@ -94,6 +94,19 @@ static void answer(struct fl__keeper *keeper, int result)
     done(keeper->done_context, result);
 }
 
+/* `next` is about to become the base. */
+static void track_early(struct fl__keeper *keeper)
+{
+    const struct fl__snapshot_id *before = keeper->base.snapshots, *after = keeper->next.snapshots;
+    if (after[1].index != before[1].index || keeper->next.last > keeper->displaced.index)
+        keeper->displaced = (struct fl__snapshot_id){0};
+    if (after[0].index != keeper->early)
+        return;
+    if (before[0].index != keeper->noted_early && before[0].index != after[1].index)
+        keeper->displaced = before[0];
+    keeper->noted_early = keeper->early;
+}
+
 static void on_noted(void *context, int error)
 {
     struct fl__keeper *keeper = context;
@@ -102,6 +115,7 @@ static void on_noted(void *context, int error)
     keeper->is_noting = keeper->is_noting_wanted = false;
     if (error == FL_OK) {
         uint32_t count = layout->leaving_count;
+        track_early(keeper);
         keeper->base = keeper->next;
         while (count < layout->segment_count && layout->segments[count].number < keeper->base.oldest)
             count++;
@@ -177,6 +191,21 @@ bool fl__keep_is_asked(const struct fl__keeper *keeper)
     return keeper->done && !keeper->is_starting && !keeper->is_noting;
 }
 
+/* The snapshot that is noted beside the wanted one. */
+static struct fl__snapshot_id choose_older(const struct fl__keeper *keeper)
+{
+    const struct fl__snapshot_id newest = keeper->base.snapshots[0], older = keeper->base.snapshots[1];
+    if (keeper->wanted.index == newest.index)
+        return older;
+    if (older.index == 0 && keeper->base.last != 0)
+        return newest; /* The log needs it as its beginning. */
+    if (keeper->wanted.index == keeper->early)
+        return older;
+    if (newest.index != keeper->noted_early)
+        return newest;
+    return keeper->displaced.index != 0 ? keeper->displaced : older;
+}
+
 void fl__keep_advance(struct fl__keeper *keeper, fl_index last, struct fl__noter *noter)
 {
     const struct fl__snapshot_id *newest = &keeper->base.snapshots[0], *wanted = &keeper->wanted;
@@ -185,12 +214,9 @@ void fl__keep_advance(struct fl__keeper *keeper, fl_index last, struct fl__noter
         answer(keeper, FL_ESTALE);
         return;
     }
-    const bool has_beginning = keeper->base.snapshots[1].index != 0 || keeper->base.last == 0;
-    const bool keeps_older =
-        wanted->index == newest->index || (wanted->index == keeper->early && has_beginning);
-    const fl_index older = keeper->base.snapshots[keeps_older].index;
-    const bool retains = keeper->retained != 0 && keeper->retained < older;
-    const struct fl__segment *first = find_first(keeper->layout, retains ? keeper->retained : older);
+    const struct fl__snapshot_id older = choose_older(keeper);
+    const bool retains = keeper->retained != 0 && keeper->retained < older.index;
+    const struct fl__segment *first = find_first(keeper->layout, retains ? keeper->retained : older.index);
     if (fl__snapshot_is_same(wanted, newest) && (!first || first->number <= keeper->base.oldest)) {
         answer(keeper, FL_OK);
         return;
@@ -200,8 +226,7 @@ void fl__keep_advance(struct fl__keeper *keeper, fl_index last, struct fl__noter
         return;
     *next = keeper->base;
     next->snapshots[0] = *wanted;
-    if (!keeps_older)
-        next->snapshots[1] = *newest;
+    next->snapshots[1] = older;
     begin_at(next, first);
     keeper->is_noting_wanted = true;
     note(keeper, fl__note_beside(noter));

@@ -349,9 +349,11 @@ FL_MUST_USE int fl__wal_install(struct fl__wal *wal, const struct fl__snapshot_i
  * before that: those below the newest that is noted, but for the other one. */
 void fl__wal_snapshot(struct fl__wal *wal, const struct fl__snapshot_id *snapshot,
                       void (*done)(void *context, int result), void *context);
-/* A snapshot of this entry will replace the newest one, so that it releases no log. It is noted beside the
- * newest one only if the log needs that one as its beginning. */
+/* A snapshot of this entry will be *early*: it releases no log, neither now nor with the next regular one. It
+ * displaces the newest regular snapshot, which later becomes the older one, as it would have otherwise. */
 void fl__wal_expect_early(struct fl__wal *wal, fl_index index);
+/* The snapshot whose file must stay for that, although it is not noted; 0: none. A restart forgets it. */
+fl_index fl__wal_displaced(const struct fl__wal *wal);
 /* Snapshots that are noted from now on leave the entries after `index` in the log; 0: no such limit. To cut
  * the log once the limit is gone, call fl__wal_snapshot() again with the newest snapshot. */
 void fl__wal_retain(struct fl__wal *wal, fl_index index);

@@ -278,7 +278,9 @@ struct fl__keeper {
     struct fl__log_base base; /* As noted, without snapshots that cannot be read. */
     fl_index compacted;       /* Up to here entries are in no file, or may not be. */
     fl_index retained;        /* See fl__wal_retain(). */
-    fl_index early;           /* See fl__wal_expect_early(). */
+    /* See fl__wal_expect_early(). */
+    fl_index early, noted_early;
+    struct fl__snapshot_id displaced;
     /* Something has come to its end; an error: it could not be noted. */
     void (*changed)(void *context, int error);
     bool (*wants_spare)(void *context); /* Whether a file that leaves is kept, to be used again. */

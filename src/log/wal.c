@@ -481,6 +481,11 @@ void fl__wal_expect_early(struct fl__wal *wal, fl_index index)
     wal->keeper.early = index;
 }
 
+fl_index fl__wal_displaced(const struct fl__wal *wal)
+{
+    return wal->keeper.displaced.index;
+}
+
 void fl__wal_snapshots(const struct fl__wal *wal, struct fl__snapshot_id out[2])
 {
     memcpy(out, wal->keeper.base.snapshots, sizeof wal->keeper.base.snapshots);

@@ -315,8 +315,7 @@ static bool survey(const struct fl_batch *batch, struct fl__batch_task *task)
         struct fl__pack_head head;
         if (!entry->data)
             continue;
-        if (fl__pack_command_count(entry->data, entry->size) < 0 ||
-            !fl__pack_get_head(entry->data, entry->size, &head))
+        if (fl__pack_command_count(entry->data, entry->size, &head) < 0)
             return false;
         task->has_commands |= head.kind == FL__PACK_COMMANDS;
         task->has_new_process |=

@@ -22,7 +22,9 @@ static void apply_entries(struct fl_input *in)
     char text[100];
     while (fl_input_read(in, prefix, 2) == 2 && prefix[1] <= in->left) {
         const struct fl_io_buffer bytes = {in->at, prefix[1]};
-        const bool is_skipped = prefix[0] >= 0x80 || fl__pack_command_count(bytes.data, bytes.size) < 0;
+        struct fl__pack_head head;
+        const bool is_skipped =
+            prefix[0] >= 0x80 || fl__pack_command_count(bytes.data, bytes.size, &head) < 0;
         const struct fl_entry entry = {.index = sessions.applied + 1,
                                        .origin = prefix[0] & 0x7f,
                                        .level = sessions.applied > 0 ? 16 : 15,

@@ -9,6 +9,16 @@
 #define FL__PROBLEM_TEXT_SIZE 160
 #define FL__RESULT_SUMMARY_SIZE 100
 
+/* Results that differ from a digest in the log. */
+struct fl__difference {
+    fl_index index;   /* Of the entry whose results differ; 0: there is no difference. */
+    fl_index noticed; /* The entry with the other digest. */
+    bool has_agreed;  /* This member has matched that digest before. */
+    bool is_accepted; /* By an operator. The member is then not strict about it. */
+    bool must_stop;
+    char summary[FL__RESULT_SUMMARY_SIZE]; /* May be empty. */
+};
+
 struct fl__machine_report {
     /* Is called once in each heartbeat interval. NULL: the machine is no replica. */
     void (*watch)(void *context);

@@ -5,7 +5,7 @@
  *
  * The order is fixed: a new file is complete and durable, then the log notes it, and only then is the file
  * that it replaces deleted. So there may be more files than are needed, but never fewer. Any older file that
- * is not noted is deleted. */
+ * is not noted is deleted, except one that an early snapshot has displaced. */
 #include "host/node/snapshot_files.h"
 
 #include "host/node/configuration.h"
@@ -81,7 +81,8 @@ static void on_name(void *context, const char *name)
     const bool is_abandoned = is_part && (index > node->applier.applied ? index < snapshots->first_part
                                                                         : index < snapshots->own_part &&
                                                                               index != snapshots->first_part);
-    if (!is_abandoned && (index >= kept[0].index || (!is_part && index == kept[1].index)))
+    const bool is_kept = index == kept[1].index || index == fl__wal_displaced(node->wal);
+    if (!is_abandoned && (index >= kept[0].index || (!is_part && is_kept)))
         return;
     snapshots->victim = index;
     snapshots->victim_is_part = is_part;

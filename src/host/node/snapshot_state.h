@@ -10,6 +10,7 @@
 #include <fairlead/on_disk.h>
 #include <fairlead/raft.h>
 
+#include "host/node/machine_report.h"
 #include "log/log.h"
 
 /* The search for a replacement of a snapshot that cannot be read: see snapshot/replace_unreadable.c. */
@@ -48,19 +49,19 @@ struct fl__early {
     fl_time_us marked_at, pause_us; /* The last marker, and the least time from it to a comparison. */
     fl_time_us save_us;             /* How long the last save took; 0: this process has not saved. */
     fl_time_us apply_us;            /* Spent on applying since the last snapshot. */
-    fl_index comparison;            /* The last marker of a comparison that this node has appended. */
+    fl_index appended;              /* The last marker of early.h that this node has appended. */
     fl_time_us grants_at;           /* As a leader: when it may next append one that a member asks for. */
     bool owes_file;                 /* A save to a file has failed, and none has succeeded since. */
+    bool owes_regular;              /* No save to a file has succeeded since the last regular marker. */
     fl_time_us retry_at, retry_pause_us;
 };
 
 /* The decision about results that differ from the log's digests: see snapshot/result_mismatch.h. */
 struct fl__result_mismatch {
-    fl_index noticed;  /* The entry whose digest showed the latest difference. */
+    struct fl__difference difference; /* The latest one. */
     fl_index withheld; /* At this marker, the last one, a member in doubt only compared its state; 0: none. */
     fl_time_us waits_since, request_at, pause_us;
     bool is_strict, is_harmless, is_asking;
-    bool has_agreed, is_accepted; /* As in struct fl__difference. */
 };
 
 /* What snapshot/ and on_disk/ tell each other, for a machine whose state is its own snapshot. */

@@ -5,6 +5,7 @@
 #include "host/node/host.h"
 #include "host/node/internal_entries.h"
 #include "host/node/level.h"
+#include "host/node/reads.h"
 #include "host/node/snapshot_files.h"
 #include "host/snapshot/save.h"
 
@@ -42,16 +43,27 @@ void fl__early_note_marker(struct fl_node *node)
     early->pause_us = fl__backoff(early->pause_us, FIRST_PAUSE_US);
     if (kind != FL__INTERNAL_ENTRY_COMPARISON)
         early->apply_us = 0;
-    if (kind == FL__INTERNAL_ENTRY_EARLY_MARKER)
-        fl__wal_expect_early(node->wal, node->applier.applied);
+    early->owes_regular |= kind == FL__INTERNAL_ENTRY_MARKER;
 }
 
-bool fl__early_only_compares(const struct fl_node *node)
+static void save_file(struct fl_node *node)
+{
+    if (!node->snapshots.early.owes_regular)
+        fl__wal_expect_early(node->wal, node->applier.applied);
+    fl__save_begin(node);
+}
+
+void fl__early_save(struct fl_node *node, bool may_write)
 {
     const struct fl__machine_report *report = &node->machine_report;
-    const uint32_t kind = node->snapshots.marked_kind;
-    return kind == FL__INTERNAL_ENTRY_COMPARISON ||
-           (kind == FL__INTERNAL_ENTRY_EARLY_MARKER && (report->differs != 0 || report->overruled != 0));
+    const bool is_suspect =
+        report->differs != 0 || report->overruled != 0 || node->snapshots.quarantine.outvoted != 0;
+    if (node->snapshots.marked_kind == FL__INTERNAL_ENTRY_EARLY_MARKER && !is_suspect) {
+        if (may_write)
+            save_file(node);
+    } else if (fl__reads_is_ready(node) && fl__node_is_sure(node)) { /* A replay passes old comparisons. */
+        fl__save_for_comparison(node);
+    }
 }
 
 bool fl__early_is_comparison_wanted(const struct fl_node *node)
@@ -65,9 +77,9 @@ bool fl__early_is_comparison_wanted(const struct fl_node *node)
            fl__node_level(node) >= FL__LEVEL_RESULTS;
 }
 
-void fl__early_note_comparison(struct fl_node *node, bool was_wanted)
+void fl__early_note_appended(struct fl_node *node, bool was_wanted)
 {
-    node->snapshots.early.comparison = node->status.last;
+    node->snapshots.early.appended = node->status.last;
     if (was_wanted)
         node->snapshots.early.grants_at = node->now + FIRST_PAUSE_US;
 }
@@ -75,16 +87,17 @@ void fl__early_note_comparison(struct fl_node *node, bool was_wanted)
 uint32_t fl__early_find_due_marker(const struct fl_node *node)
 {
     const struct fl__early *early = &node->snapshots.early;
-    if (early->changed_at == 0 || node->now < early->changed_at + FIRST_PAUSE_US ||
-        node->applier.applied < early->comparison || node->snapshots.is_saving ||
+    const bool is_slow = early->apply_us >= REPLAY_US;
+    if ((early->changed_at == 0 && !is_slow) || node->now < early->changed_at + FIRST_PAUSE_US ||
+        node->applier.applied < early->appended || node->snapshots.is_saving ||
         fl__node_level(node) < FL__LEVEL_RESULTS)
         return 0;
     const fl_time_us save_us = estimate_save(node);
     const fl_time_us paused_us =
         node->now - (early->marked_at != 0 ? early->marked_at : fl__level_opened_at(node));
-    if (early->apply_us >= REPLAY_US && early->apply_us / SNAPSHOT_SHARE >= save_us)
+    if (is_slow && early->apply_us / SNAPSHOT_SHARE >= save_us)
         return FL__INTERNAL_ENTRY_EARLY_MARKER;
-    return paused_us >= early->pause_us && paused_us / COMPARISON_SHARE >= save_us
+    return early->changed_at != 0 && paused_us >= early->pause_us && paused_us / COMPARISON_SHARE >= save_us
                ? FL__INTERNAL_ENTRY_COMPARISON
                : 0;
 }
@@ -108,7 +121,7 @@ void fl__early_maybe_save_again(struct fl_node *node)
     early->retry_at = node->now + early->retry_pause_us;
     early->owes_file &= fl__snapshot_files_newest(node).index < node->machine_report.snapshot_failed;
     if (early->owes_file)
-        fl__save_begin(node);
+        save_file(node);
     else
         fl__save_for_comparison(node);
 }

@@ -7,8 +7,8 @@
  * A member whose results differ asks for a comparison at once: see result_mismatch.h.
  *
  * An *early snapshot* keeps replays short. It follows when applying since the last snapshot has taken ten
- * seconds, and ten times as long as a save. It replaces the newer snapshot. The older one stays, and so does
- * the log after it. A member whose results have differed writes no early snapshot.
+ * seconds, and ten times as long as a save. It releases no log: see fl__wal_expect_early(). A member that is
+ * too busy leaves it out, and a member whose state is suspect only compares. It answers no request.
  *
  * A member whose save has failed tries again by itself, so that its report ends with the cause. */
 #ifndef FL_HOST_SNAPSHOT_EARLY_H
@@ -20,10 +20,11 @@ struct fl_node;
 
 /* The machine has changed its state, in so much time. `is_new`: a process has started, or first written. */
 void fl__early_note_change(struct fl_node *node, fl_time_us apply_us, bool is_new);
-void fl__early_note_marker(struct fl_node *node);         /* The entry that was applied last is a marker. */
-bool fl__early_only_compares(const struct fl_node *node); /* At that marker. */
-bool fl__early_is_comparison_wanted(const struct fl_node *node); /* As a leader: a member asks for one. */
-void fl__early_note_comparison(struct fl_node *node, bool was_wanted); /* The leader has appended one. */
+void fl__early_note_marker(struct fl_node *node); /* The entry that was applied last is a marker. */
+/* That marker is no regular one. `may_write`: the node is not too busy for a file. */
+void fl__early_save(struct fl_node *node, bool may_write);
+bool fl__early_is_comparison_wanted(const struct fl_node *node);     /* As a leader: a member asks for one. */
+void fl__early_note_appended(struct fl_node *node, bool was_wanted); /* The leader has appended a marker. */
 /* As a leader: the enum fl__internal_entry_kind of the marker that is due; 0: none is. */
 uint32_t fl__early_find_due_marker(const struct fl_node *node);
 void fl__early_maybe_save_again(struct fl_node *node); /* Once a turn. */

@@ -58,13 +58,11 @@ void fl__mismatch_report(struct fl_node *node, const struct fl__difference *diff
     if (mismatch->is_harmless || node->machine_report.differs != 0)
         return;
     set_difference(node, index, detail);
-    mismatch->noticed = difference->noticed;
-    mismatch->has_agreed = difference->has_agreed;
-    mismatch->is_accepted = difference->is_accepted;
+    mismatch->difference = *difference;
     schedule_request(mismatch, fl__node_now(node));
-    if (mismatch->is_accepted) /* Without a snapshot, the next build would stop at this entry again. */
+    if (difference->is_accepted) /* Without a snapshot, the next build would stop at this entry again. */
         node->snapshots.missed = node->fatal.crashes->agreement.accepted;
-    node->machine_report.is_in_doubt = mismatch->is_strict && !mismatch->is_accepted;
+    node->machine_report.is_in_doubt = mismatch->is_strict && !difference->is_accepted;
     fl__say(&node->log, FL_LOG_ERROR,
             "has computed other results for entry %" PRIu64 " than the caller got%s%s. %s", index,
             detail[0] ? ": " : "", detail,
@@ -86,11 +84,11 @@ void fl__mismatch_forget(struct fl_node *node)
 static void settle(struct fl_node *node, const struct fl__result_poll *poll)
 {
     const fl_index index = node->machine_report.differs;
-    const struct fl__result_mismatch *mismatch = &node->snapshots.mismatch;
-    const bool has_callers_state = poll->has_witness || (poll->is_unanimous && !mismatch->has_agreed);
+    const struct fl__difference *difference = &node->snapshots.mismatch.difference;
+    const bool has_callers_state = poll->has_witness || (poll->is_unanimous && !difference->has_agreed);
     const bool is_harmless =
-        poll->is_equal && has_callers_state && !poll->has_dissent && !mismatch->is_accepted;
-    if (poll->is_shared && !mismatch->is_accepted && !is_harmless) {
+        poll->is_equal && has_callers_state && !poll->has_dissent && !difference->is_accepted;
+    if (poll->is_shared && !difference->is_accepted && !is_harmless) {
         node->machine_report.overruled = index;
         fl__say(&node->log, FL_LOG_ERROR,
                 "goes on with its state: the caller of entry %" PRIu64
@@ -107,38 +105,53 @@ static void settle(struct fl_node *node, const struct fl__result_poll *poll)
     fl__node_wake(node);
 }
 
-/* Returns whether the member needs a comparison. */
-static bool decide(struct fl_node *node)
+static void serve_undecided(struct fl_node *node, const struct fl__result_poll *poll)
 {
-    struct fl__result_mismatch *mismatch = &node->snapshots.mismatch;
-    struct fl__machine_report *report = &node->machine_report;
-    const struct fl__result_poll poll = fl__compare_poll_results(node, mismatch->noticed);
-    if (node->fatal.halt.index != 0 || !fl__node_is_sure(node) || node->snapshots.quarantine.outvoted != 0 ||
-        !fl__reads_is_ready(node) || (node->snapshots.is_saving && poll.index == 0)) {
-        mismatch->waits_since = node->now;
-        return false;
-    }
+    node->machine_report.is_in_doubt = false;
+    fl__say(&node->log, FL_LOG_ERROR,
+            "serves again, although no majority has decided about its results of entry %" PRIu64
+            ". Its state may be wrong: %s",
+            node->machine_report.differs,
+            node->machine_report.snapshot_failed != 0 ? "fix its save(), which the comparison needs"
+            : poll->index == 0                        ? "it still waits for a comparison of the states"
+                                                      : "start all members, with one version of the program");
+}
+
+/* A member that is stopped, outvoted or still saving has no verdict to wait for. */
+static bool can_decide(const struct fl_node *node, const struct fl__result_poll *poll)
+{
+    return node->fatal.halt.index == 0 && fl__node_is_sure(node) &&
+           node->snapshots.quarantine.outvoted == 0 && fl__reads_is_ready(node) &&
+           (!node->snapshots.is_saving || poll->index != 0);
+}
+
+static void decide(struct fl_node *node, const struct fl__result_poll *poll)
+{
+    const struct fl__result_mismatch *mismatch = &node->snapshots.mismatch;
     const bool is_over =
-        poll.is_complete || node->now >= mismatch->waits_since + fl__sync_time_stretch(node, PATIENCE_US);
-    if (poll.is_equal ? is_over || poll.is_contradicted || poll.has_dissent : poll.is_shared && is_over) {
-        settle(node, &poll);
-    } else if (poll.is_contradicted && is_over && mismatch->is_strict && !mismatch->is_accepted) {
+        poll->is_complete || node->now >= mismatch->waits_since + fl__sync_time_stretch(node, PATIENCE_US);
+    if (poll->is_equal ? is_over || poll->is_contradicted || poll->has_dissent : poll->is_shared && is_over)
+        settle(node, poll);
+    else if (is_over && poll->is_contradicted && mismatch->is_strict && !mismatch->difference.is_accepted)
         stop(node);
-    } else if (is_over && report->is_in_doubt) {
-        report->is_in_doubt = false;
-        fl__say(&node->log, FL_LOG_ERROR,
-                "serves again, although no majority has decided about its results of entry %" PRIu64
-                ". Its state may be wrong: start all members, with one version of the program",
-                report->differs);
-    }
-    return poll.index == 0;
+    else if (is_over && node->machine_report.is_in_doubt)
+        serve_undecided(node, poll);
 }
 
 void fl__mismatch_look(struct fl_node *node)
 {
     struct fl__result_mismatch *mismatch = &node->snapshots.mismatch;
-    const bool asks = node->machine_report.differs != 0 && fl__compare_uses_checksums(node) && decide(node) &&
-                      node->now >= mismatch->request_at && node->machine_report.snapshot_failed == 0;
+    bool asks = false;
+    if (node->machine_report.differs != 0 && fl__compare_uses_checksums(node)) {
+        const struct fl__result_poll poll = fl__compare_poll_results(node, mismatch->difference.noticed);
+        if (can_decide(node, &poll)) {
+            decide(node, &poll);
+            asks = poll.index == 0 && node->now >= mismatch->request_at &&
+                   node->machine_report.snapshot_failed == 0;
+        } else {
+            mismatch->waits_since = node->now;
+        }
+    }
     if (asks == mismatch->is_asking)
         return;
     mismatch->is_asking = asks;

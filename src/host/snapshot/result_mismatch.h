@@ -21,15 +21,6 @@
 
 struct fl_node;
 
-struct fl__difference {
-    fl_index index;   /* Of the entry whose results differ; 0: there is no difference. */
-    fl_index noticed; /* The entry with the other digest. */
-    bool has_agreed;  /* This member has matched that digest before. */
-    bool is_accepted; /* By an operator. The member is then not strict about it. */
-    bool must_stop;
-    char summary[FL__RESULT_SUMMARY_SIZE]; /* May be empty. */
-};
-
 void fl__mismatch_report(struct fl_node *node, const struct fl__difference *difference);
 void fl__mismatch_stop(struct fl_node *node, const struct fl__difference *difference); /* For must_stop. */
 void fl__mismatch_forget(struct fl_node *node); /* The state is being replaced. */

@@ -275,7 +275,7 @@ static void end(struct fl_node *node)
     fl_time_us took = fl__node_now(node) - saver->began_at;
     node->snapshots.taken++;
     node->snapshots.deleted = node->machine_report.snapshot_failed = 0;
-    node->snapshots.early.owes_file = false;
+    node->snapshots.early.owes_file = node->snapshots.early.owes_regular = false;
     const struct fl_node_event event = {.kind = FL_NODE_SNAPSHOT, .index = id.index};
     if (saver->head.lacks_state)
         fl__tell(node, FL_LOG_INFO, &event,

@@ -22,7 +22,6 @@
 #include "host/node/internal_entries.h"
 #include "host/node/level.h"
 #include "host/node/peer_state.h"
-#include "host/node/reads.h"
 #include "host/node/snapshot_files.h"
 #include "host/snapshot/compare.h"
 #include "host/snapshot/deleted_files.h"
@@ -57,6 +56,15 @@
 
 /* ------------------------------------------------------------------------------------------------ markers */
 
+static bool may_write(const struct fl_node *node)
+{
+    const bool is_far = node->applier.commit - node->applier.applied > FAR;
+    const bool is_half_full = fl__wal_used(node->wal) > node->options.log_size_max / 2;
+    const bool has_backlog = node->snapshots.next.index != 0; /* Two saved files wait to be recorded. */
+    return (!is_far || is_half_full) && !has_backlog && !fl__save_is_busy(node) &&
+           !fl__snapshot_receive_is_busy(node) && !fl__save_is_withheld(node);
+}
+
 /* Handles the marker that was just applied. No further entry is applied until this has run. */
 static void take(struct fl_node *node)
 {
@@ -64,19 +72,14 @@ static void take(struct fl_node *node)
     const struct fl__applier *applier = &node->applier;
     snapshots->is_marked = false;
     fl__early_note_marker(node);
-    if (fl__early_only_compares(node)) {
-        if (fl__reads_is_ready(node) && fl__node_is_sure(node)) /* A replay passes old comparisons. */
-            fl__save_for_comparison(node);
+    if (snapshots->marked_kind != FL__INTERNAL_ENTRY_MARKER) {
+        fl__early_save(node, may_write(node));
         return;
     }
     snapshots->marker = applier->applied > snapshots->marker ? applier->applied : snapshots->marker;
-    if (snapshots->marked_kind == FL__INTERNAL_ENTRY_MARKER) {
-        snapshots->grown_before = fl__wal_written(node->wal);
-        snapshots->grown_at_start = 0;
-        snapshots->hasty_until = node->now + HASTY_US;
-    }
-    bool is_far = applier->commit - applier->applied > FAR;
-    bool is_half_full = fl__wal_used(node->wal) > node->options.log_size_max / 2;
+    snapshots->grown_before = fl__wal_written(node->wal);
+    snapshots->grown_at_start = 0;
+    snapshots->hasty_until = node->now + HASTY_US;
     snapshots->missed = 0;
     snapshots->mismatch.withheld = node->machine_report.is_in_doubt ? applier->applied : 0;
     if (snapshots->is_on_disk) {
@@ -86,14 +89,12 @@ static void take(struct fl_node *node)
     }
     if (fl__resync_pauses_at_marker(node))
         return;
-    const bool has_backlog = snapshots->next.index != 0; /* Two saved files wait to be recorded. */
     if (node->machine_report.is_in_doubt && !fl__save_is_busy(node))
         fl__save_for_comparison(node);
-    else if ((is_far && !is_half_full) || has_backlog || fl__save_is_busy(node) ||
-             fl__snapshot_receive_is_busy(node) || fl__save_is_withheld(node))
-        snapshots->missed = applier->applied;
-    else
+    else if (may_write(node))
         fl__save_begin(node);
+    else
+        snapshots->missed = applier->applied;
 }
 
 static uint64_t grown(const struct fl_node *node)
@@ -126,12 +127,8 @@ static void maybe_append_early_marker(struct fl_node *node)
     const uint8_t kind = is_wanted               ? FL__INTERNAL_ENTRY_COMPARISON
                          : applies_markers(node) ? (uint8_t)fl__early_find_due_marker(node)
                                                  : 0;
-    if (kind == 0 || fl__internal_entry_append(node, &kind, sizeof kind) != FL_OK)
-        return;
-    if (kind == FL__INTERNAL_ENTRY_COMPARISON)
-        fl__early_note_comparison(node, is_wanted);
-    else
-        node->snapshots.marker = node->status.last;
+    if (kind != 0 && fl__internal_entry_append(node, &kind, sizeof kind) == FL_OK)
+        fl__early_note_appended(node, is_wanted);
 }
 
 /* The last marker is not applied, or its snapshot not finished. */

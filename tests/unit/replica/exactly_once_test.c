@@ -80,7 +80,7 @@ static struct copy *send_one(void)
     struct copy *copy = &world.copies[world.copy_count++];
     copy->request = attempt.request;
     fl__buffer_put(&copy->bytes, attempt.data, attempt.size);
-    assert_true(fl__pack_command_count(attempt.data, attempt.size) >= 0);
+    assert_true(fl__pack_command_count(attempt.data, attempt.size, &(struct fl__pack_head){0}) >= 0);
     return copy;
 }
 
@@ -434,7 +434,7 @@ TEST(test_a_truncated_table_or_pack_is_refused)
     for (size_t size = 0; size <= copy->bytes.size; size++) {
         const bool is_whole = size >= FL__PACK_HEAD_SIZE && (size - FL__PACK_HEAD_SIZE) % 5 == 0;
         void *bytes = memcpy(malloc(size + !size), copy->bytes.data, size);
-        assert_int_equal(fl__pack_command_count(bytes, size),
+        assert_int_equal(fl__pack_command_count(bytes, size, &(struct fl__pack_head){0}),
                          is_whole ? (int64_t)(size - FL__PACK_HEAD_SIZE) / 5 : -1);
         free(bytes);
     }

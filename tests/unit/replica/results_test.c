@@ -161,6 +161,41 @@ TEST(test_a_slow_replay_gets_an_early_snapshot_that_leaves_the_older_one_and_its
     faulty_end();
 }
 
+static bool has_snapshot_file(fl_index index)
+{
+    char path[FL__PATH_MAX];
+    fl__snapshot_path(faulty[0].directory, index, false, path, sizeof path);
+    return access(path, F_OK) == 0;
+}
+
+/* The early snapshot fails first, so the member makes up for it by itself. */
+TEST(test_the_regular_snapshot_after_an_early_one_keeps_the_regular_one_before_it)
+{
+    fl_index regular[2];
+    begin(1, true, true);
+    for (int k = 0; k < 2; k++) {
+        faulty_write(0);
+        faulty_snapshot(0);
+        regular[k] = look(0)->status.snapshot;
+    }
+    faulty[0].apply_us = 10100000;
+    faulty[0].troubles[FL__CALLBACK_SAVE] = TROUBLE_FAILS;
+    faulty_write(0);
+    faulty[0].apply_us = 0;
+    AWAIT(look(0)->report.snapshot_failed != 0);
+    faulty[0].troubles[FL__CALLBACK_SAVE] = TROUBLE_NONE;
+    AWAIT(look(0)->status.snapshot > regular[1]);
+    const fl_index early = look(0)->status.snapshot;
+    assert_true(has_snapshot_file(regular[0]));
+    faulty_write(0);
+    faulty_snapshot(0);
+    AWAIT(!has_snapshot_file(regular[0]) && !has_snapshot_file(early));
+    assert_true(has_snapshot_file(regular[1]));
+    restart(0, 1);
+    assert_int_equal(faulty_read(0), 4);
+    faulty_end();
+}
+
 TEST(test_a_stopped_member_recovers_by_itself_or_from_a_copy)
 {
     begin(3, true, true);
