@@ -90,7 +90,8 @@ export class Replica {
     const campaigns = core.role === CANDIDATE && core.term > state.currentTerm(node);
     cluster.reachTerm(node, campaigns ? core.term - 1 : core.term);
     if ((campaigns || core.role < CANDIDATE) && (state.leader(node) || state.candidate(node))) this.step('StepDown');
-    if (core.role !== LEADER && cluster.entry(core.last, core.lastTerm) !== this.log) this.#accept(call);
+    const last = this.#lastAccepted(call);
+    if (last !== this.log) this.#accept(call, last);
     const damaged = this.log.prefix(Math.min(core.damaged, this.log.length));
     if (damaged !== state.damaged(node)) this.step('Damage', damaged);
     if (core.lost === 0 && state.lost(node) !== cluster.empty) this.step('EndLoss');
@@ -101,9 +102,17 @@ export class Replica {
     }
   }
 
-  /** @param {Call} call */
-  #accept({ name, message }) {
-    const { cluster, core, log } = this, next = cluster.entry(core.last, core.lastTerm), fork = next.fork(log);
+  /** @type {(call: Call) => Log} One call can fetch the rest of a log, and then win with the votes that it had. */
+  #lastAccepted({ name, message }) {
+    const { cluster, core } = this;
+    if (core.role !== LEADER) return cluster.entry(core.last, core.lastTerm);
+    const isFetched = name === 'receive' && message?.type === MESSAGE.FETCH_REPLY && !this.state.leader(this.node);
+    return isFetched && message.outline ? cluster.entry(message.outline.low, message.outline.lowTerm) : this.log;
+  }
+
+  /** @type {(call: Call, next: Log) => void} */
+  #accept({ name, message }, next) {
+    const { cluster, log } = this, fork = next.fork(log);
     if (name === 'install') this.step('InstallSnapshot', next, fork, cluster.commitOf(next));
     if (name === 'receive' && message) {
       const { type, prev, prevTerm, outline } = message;
@@ -129,7 +138,8 @@ export class Replica {
     const { cluster, core, log, node, state } = this;
     if (state.leader(node) && core.last === log.length) return;
     const voters = name === 'change' ? [core.oldVoters, core.newVoters] : undefined;
-    const next = cluster.grow(log, core.last, core.term, voters), { config } = log.prefix(before.configIndex);
+    const configIndex = core.configIndex <= log.length ? core.configIndex : before.configIndex; // Perhaps just fetched.
+    const next = cluster.grow(log, core.last, core.term, voters), { config } = log.prefix(configIndex);
     if (!state.leader(node)) this.step('BecomeLeader', [node, ...core.electors], config, next);
     else if (name === 'change') this.step('ChangeMembers', config, next);
     else this.step('Propose', next);
