@@ -17,7 +17,8 @@
  *   R13  A follower commits what the message itself has verified, and no more, except by R6.
  *   R14  Only a voter leads. The newest configuration in its log is the one that a node follows.
  *   R15  What is said of a log in a term stays true in it, over a restart too, until that term's leader has
- *        it cut. Nor does a candidate cut its log: it compared those of its voters with it.
+ *        it cut. Nor does a candidate cut its log: it compared those of its voters with it. One that
+ *        has timed out may, but then does not lead that term.
  *   R16  A disk's log has no gaps.
  *   R17  A read covers all that any replica had committed when it was asked, and is itself committed.
  *   R18  What a snapshot holds is committed.
@@ -147,8 +148,9 @@ static bool is_needed(const struct fl_world *world, uint32_t n, fl_index index, 
 
 static void check_reliance(struct fl_world *world, uint32_t n, fl_index from)
 {
-    const struct fl_world_node *node = &world->nodes[n];
+    struct fl_world_node *node = &world->nodes[n];
     struct fl__facts facts = {.node = n, .term = fl_world_status(world, n).term, .index = from};
+    node->cut_term = node->seen_term;
     fl__judge_check(world, facts.term > node->told_term, "R15",
                     "{node} truncates its log at {index}, after it reported those entries to others in term "
                     "{term}.",
@@ -206,6 +208,9 @@ static void look_at_leader(struct fl_world *world, uint32_t n, fl_term term)
         enum fl_member_kind kind = fl_world_kind(&members, n);
         fl__judge_check(world, kind != FL_WORLD_OUTSIDE && kind != FL_LEARNER, "R14",
                         "{node} leads term {term}, but has no vote.", facts);
+        fl__judge_check(world, term > node->cut_term, "R15",
+                        "{node} leads term {term}, although it truncated its log after it asked for votes.",
+                        facts);
         check_complete(world, n, term);
         (void)fl__ghost_crown(world, term, n);
         return;

@@ -213,6 +213,7 @@ struct fl_world_node {
     fl_term seen_term;
     enum fl_role seen_role;
     fl_term told_term;         /* The latest in which it told others what its log holds; outlives a crash. */
+    fl_term cut_term;          /* The latest in which it cut its log for fetched entries. */
     fl_time_us lease_heard_at; /* When its leader last asked for a promise, by its clock. */
     fl_time_us promised_until; /* The end of its promises not to vote, by its clock; outlives a crash. */
 };
