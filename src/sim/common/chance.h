@@ -61,6 +61,7 @@ enum fl__chance_stream {
     FL__STREAM_MISUSE,
     FL__STREAM_REPLICAS,
     FL__STREAM_PROGRAMS,
+    FL__STREAM_STEERING,
 };
 
 /* Choices made by somebody else, a fuzzer: bytes that stand for numbers, the next one first. */

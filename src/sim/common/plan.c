@@ -198,14 +198,49 @@ static void draw_repeated_damage(struct fl__core_plan *plan, uint32_t without)
     plan->fault_every = fl__chance_octave(&dice, 4, 64) * FL__MILLISECOND;
 }
 
+/* A steered run spends its events on elections and changes. These follow each other within a few trips of a
+ * message, and do not wait for time-outs. Only with more than three voters can a candidate have another's
+ * vote, and yet no majority. */
+static void draw_steering(struct fl__core_plan *plan, uint32_t without)
+{
+    struct fl__chance dice = fl__chance_begin(plan->seed, FL__STREAM_STEERING);
+    struct fl_raft_config *raft = &plan->world.raft;
+    plan->is_steered = fl__chance_is(&dice, plan->voters > 3 ? 550 : 100);
+    if (!plan->is_steered)
+        return;
+    const bool may_hold = !(without & (1u << FL_SIM_LATE | 1u << FL_SIM_REORDER | 1u << FL_SIM_LOSS));
+    plan->hold_chance = may_hold * (uint32_t)fl__chance_from(&dice, 200, 700);
+    plan->shelter_chance = may_hold * (uint32_t)fl__chance_from(&dice, 300, 1000);
+    plan->campaign_chance = (uint32_t)fl__chance_from(&dice, 600, 1000);
+    plan->aim_chance = (uint32_t)fl__chance_from(&dice, 0, 500);
+    if (fl__chance_is(&dice, 700)) { /* Voters answer a candidate although they have a leader. */
+        raft->check_quorum = plan->are_leases_mixed = false;
+        raft->lease_us = 0;
+    }
+    if (fl__chance_is(&dice, 600) && plan->damaged < 0) /* All nodes stay up and connected. */
+        plan->fault_every = plan->loss_chance = 0;
+    raft->outline_runs_max = (uint32_t)draw_limit(&dice, 300, 2, raft->outline_runs_max);
+    const fl_time_us trip_us = raft->heartbeat_us / fl__chance_octave(&dice, 8, 64);
+    plan->delay_min = 1;
+    plan->delay_max = plan->disturb_every = trip_us;
+    plan->forces_campaigns = true;
+    plan->disk_max = plan->disk_max > 0 ? 1 + plan->disk_max % (4 * trip_us) : 0;
+    plan->hold_max = fl__chance_octave(&dice, 8, 64) * trip_us;
+    plan->write_every = fl__chance_octave(&dice, 2, 32) * trip_us;
+    plan->read_every = fl__chance_octave(&dice, 16, 128) * trip_us;
+    plan->change_every = plan->change_every > 0 ? fl__chance_octave(&dice, 1, 4) * trip_us : 0;
+}
+
 void fl__plan_draw_for(struct fl__core_plan *plan, const struct fl_sim_options *options)
 {
     fl__plan_draw(plan, options->seed, options->without);
     plan->strikes = &options->strikes;
-    if (options->lasting_faults)
+    if (options->lasting_faults) {
         plan->world.raft.pre_vote = plan->world.raft.check_quorum = true;
-    else
+    } else {
         draw_repeated_damage(plan, options->without);
+        draw_steering(plan, options->without);
+    }
     if (options->lease_drift_percent == 0)
         return;
     plan->allowed |= FL_ALLOW_LEASES;

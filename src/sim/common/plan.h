@@ -44,6 +44,11 @@ struct fl__core_plan {
     uint32_t suspend_chance; /* For each pause: the node's clock stands still too. */
     bool loses_log;          /* The damaged node's disk loses the end of its log instead. */
 
+    bool is_steered; /* See cores/steering.h. */
+    uint32_t hold_chance, shelter_chance, campaign_chance,
+        aim_chance;      /* For each state that a node enters. */
+    fl_time_us hold_max; /* Messages are held back up to this long. */
+
     const struct fl_sim_strikes *strikes; /* NULL: all. */
     fl_time_us fault_every;
     uint32_t weights[FL_SIM_FAULTS]; /* Of each class of fault that strikes at such a moment. */

@@ -10,6 +10,9 @@
 
 #include <string.h>
 
+#define HELD_MAX                                                                                             \
+    4 /* A link with so many packets loses those that it would hold back: long queues are slow. */
+
 static fl_time_us earlier(fl_time_us a, fl_time_us b)
 {
     return a < b ? a : b;
@@ -76,6 +79,7 @@ void fl__cores_open(struct fl__cores *cores, const struct fl__core_plan *plan, s
     cores->fault_at = plan->fault_every ? after(cores, &cores->faults, plan->fault_every) : FL__NEVER;
     cores->clocks = fl__chance_begin(plan->seed ^ 1, FL__STREAM_CLOCKS);
     cores->waiting = fl__chance_begin(plan->seed ^ 1, FL__STREAM_BURSTS);
+    cores->steering.dice = fl__chance_begin(plan->seed ^ 1, FL__STREAM_STEERING);
     cores->disturb_at = plan->disturb_every ? after(cores, &cores->clocks, plan->disturb_every) : FL__NEVER;
     fl__leases_begin(cores);
 }
@@ -160,7 +164,9 @@ static bool give_fate(struct fl__cores *cores, uint32_t at)
         put_into_museum(cores, at);
     if (fl__chance_is(&cores->network, plan->museum_chance) && !cores->is_healed)
         replay_something(cores);
-    if (!fl__chance_is(&cores->network, plan->loss_chance))
+    const bool overflows = fl__steering_held_until(&cores->steering, packet) > packet->due &&
+                           on_packet(cores, FL__ACT_DROP, at).a >= HELD_MAX;
+    if (!fl__chance_is(&cores->network, plan->loss_chance) && !overflows)
         return true;
     (void)act(cores, on_packet(cores, FL__ACT_DROP, at));
     return false;
@@ -185,6 +191,9 @@ static fl_time_us first_packet(const struct fl__cores *cores, uint32_t *at)
     fl_time_us first = FL__NEVER;
     for (uint32_t k = 0; k < flying->count; k++) {
         fl_time_us due = later(flying->list[k]->due, cores->pause_until[flying->list[k]->to]);
+        if (due >= first)
+            continue;
+        due = later(due, fl__steering_held_until(&cores->steering, flying->list[k]));
         if (due < first && !cores->world->nodes[flying->list[k]->to].is_paused) {
             first = due;
             *at = k;
@@ -343,6 +352,7 @@ static void strike(struct fl__cores *cores, enum fl_sim_fault fault)
 {
     uint32_t n = (uint32_t)fl__chance_below(&cores->faults, cores->world->count);
     uint32_t peer = (uint32_t)fl__chance_below(&cores->faults, cores->world->count);
+    n = fl__steering_aim(&cores->steering, n);
     switch (fault) {
     case FL_SIM_CUT:
         set_link(cores, n, peer, false);
@@ -410,6 +420,7 @@ void fl__cores_heal(struct fl__cores *cores, uint32_t nodes)
     cores->is_healed = true;
     cores->healthy = nodes & ((1u << count) - 1);
     cores->world->settings.slow_reads = 0;
+    cores->steering = (struct fl__steering){0};
     cores->fault_at = cores->write_at = cores->read_at = cores->transfer_at = FL__NEVER;
     cores->compact_at = cores->disturb_at = FL__NEVER;
     heal_links(cores, nodes);
@@ -429,8 +440,11 @@ void fl__cores_heal_all(struct fl__cores *cores)
 
 /* -------------------------------------------------------------------------------------------------- steps */
 
+/* An aimed request goes to its target, which must refuse it unless it leads. */
 static int pick_leader(struct fl__cores *cores, struct fl__chance *chance)
 {
+    if (cores->steering.is_aimed && is_alive(cores, cores->steering.target))
+        return (int)cores->steering.target;
     uint32_t from = (uint32_t)fl__chance_below(chance, cores->world->count);
     for (uint32_t k = 0; k < cores->world->count; k++) {
         uint32_t n = (from + k) % cores->world->count;
@@ -447,7 +461,7 @@ static void maybe_hurry(struct fl__cores *cores, uint32_t leader)
         return;
     uint32_t peer = (uint32_t)fl__chance_below(&cores->waiting, cores->world->count);
     fl_index index = cores->world->nodes[leader].log.last;
-    if (fl__chance_is(&cores->waiting, 200))
+    if (fl__chance_is(&cores->waiting, 200) && index > 0)
         index -= fl__chance_octave(&cores->waiting, 1, index) - 1;
     (void)act(cores,
               (struct fl__act){.kind = FL__ACT_HURRY, .node = leader, .peer = peer, .a = (uint32_t)index});
@@ -458,6 +472,7 @@ static void do_read(struct fl__cores *cores)
 {
     if (cores->burst_left == 0) {
         cores->burst_node = (uint32_t)fl__chance_below(&cores->workload, cores->world->count);
+        cores->burst_node = fl__steering_aim(&cores->steering, cores->burst_node);
         bool is_burst = cores->plan.burst_max > 0 && fl__chance_is(&cores->waiting, 100);
         cores->burst_left =
             is_burst ? (uint32_t)fl__chance_from(&cores->waiting, 1, cores->plan.burst_max) : 1;
@@ -494,7 +509,7 @@ static void do_transfer(struct fl__cores *cores)
 static void do_compact(struct fl__cores *cores)
 {
     struct fl__chance *chance = &cores->snapshots;
-    uint32_t n = (uint32_t)fl__chance_below(chance, cores->world->count);
+    uint32_t n = fl__steering_aim(&cores->steering, (uint32_t)fl__chance_below(chance, cores->world->count));
     fl_index applied = cores->world->nodes[n].applied;
     uint32_t some = (uint32_t)fl__chance_below(chance, applied + 1);
     bool is_change = fl__chance_is(chance, 150), are_all = fl__chance_is(chance, 600);
@@ -539,6 +554,7 @@ static void do_clients(struct fl__cores *cores)
         if (fl__strikes_has(cores->plan.strikes, cores->strikes++))
             make_trouble(cores);
     }
+    cores->steering.is_aimed = false;
 }
 
 static fl_time_us draw_sync_time(struct fl__cores *cores, uint32_t n)
@@ -610,6 +626,8 @@ bool fl__cores_step(struct fl__cores *cores, fl_time_us end)
 {
     struct fl_world *world = cores->world;
     uint32_t packet = 0, node = 0;
+    if (cores->plan.is_steered && !cores->is_healed)
+        fl__steering_look(cores);
     give_fates(cores);
     fl_time_us clients =
         earlier(earlier(cores->write_at, cores->read_at), earlier(cores->fault_at, cores->transfer_at));

@@ -9,12 +9,14 @@
 #include "sim/common/chance.h"
 #include "sim/common/plan.h"
 #include "sim/cores/acts.h"
+#include "sim/cores/steering.h"
 
 struct fl__cores {
     struct fl__core_plan plan;
     struct fl__stage stage;
     struct fl_world *world; /* The stage's. */
     struct fl__chance network, disk, faults, workload, moves, snapshots, members, clocks, waiting;
+    struct fl__steering steering;
     bool is_healed;
     uint64_t steps; /* That were made. */
     uint32_t strikes;

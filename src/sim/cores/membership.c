@@ -63,6 +63,27 @@ static uint64_t choose_change(struct fl__cores *cores, const struct fl_members *
     return becomes;
 }
 
+/* After a split vote, the leader's own voters leave, so that the losers are a majority. Otherwise a small
+ * group grows, so that votes can split. 0: neither applies. */
+static uint64_t choose_steered(const struct fl_world *world, const struct fl_members *members,
+                               uint32_t leader)
+{
+    const struct fl_world_disk *own = &world->nodes[leader].disk;
+    uint64_t shrinks = 0, grows = 0;
+    uint32_t voters = 0, losers = 0;
+    for (uint32_t n = 0; n < world->count; n++) {
+        const struct fl_world_disk *disk = &world->nodes[n].disk;
+        voters += fl_world_kind(members, n) == FL_VOTER;
+        if (fl_world_kind(members, n) != FL_VOTER)
+            grows |= fl_world_becomes(n, FL_JOINING);
+        else if (disk->term == own->term && disk->has_vote && disk->vote != own->vote)
+            losers++;
+        else if (n != leader)
+            shrinks |= fl_world_becomes(n, FL_LEAVING);
+    }
+    return losers > 1 ? shrinks : voters < 5 ? grows : 0;
+}
+
 /* The last step of a change. Who leaves stays as a learner for a while, or is gone at once. */
 static uint64_t choose_end(struct fl__cores *cores, const struct fl_members *members)
 {
@@ -111,12 +132,19 @@ void fl__membership_act(struct fl__cores *cores)
     if (leader < 0 || cores->pause_until[leader] > cores->world->now)
         return;
     const struct fl_members members = fl_world_members(cores->world, (uint32_t)leader);
-    if (is_joint(&members) && fl_world_kind(&members, (uint32_t)leader) == FL_LEAVING) {
+    const bool is_steered = cores->plan.is_steered && !cores->is_healed;
+    if (is_steered && fl__chance_is(&cores->members, 50)) { /* Any step at any time: most are refused. */
+        const bool ends = fl__chance_is(&cores->members, 500);
+        (void)change(cores, (uint32_t)leader,
+                     ends ? choose_end(cores, &members) : choose_change(cores, &members));
+    } else if (is_joint(&members) && fl_world_kind(&members, (uint32_t)leader) == FL_LEAVING) {
         hand_over(cores, (uint32_t)leader, &members);
     } else if (is_joint(&members)) {
         (void)change(cores, (uint32_t)leader, choose_end(cores, &members));
     } else if (!cores->is_healed) {
-        uint64_t becomes = choose_change(cores, &members);
+        uint64_t becomes = is_steered ? choose_steered(cores->world, &members, (uint32_t)leader) : 0;
+        if (becomes == 0)
+            becomes = choose_change(cores, &members);
         if (is_wise(cores, &members, becomes) || fl__chance_is(&cores->members, 50))
             (void)change(cores, (uint32_t)leader, becomes);
     }
