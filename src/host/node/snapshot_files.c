@@ -37,7 +37,7 @@ fl_term fl__snapshot_files_term_at(void *context, fl_index index)
 {
     const struct fl_node *node = context;
     const struct fl__snapshot_state *snapshots = &node->snapshots;
-    if (index > snapshots->installed.index)
+    if (index > snapshots->installed.index || !snapshots->runs)
         return fl__wal_term_at(node->wal, index);
     uint32_t low = 0, high = snapshots->run_count;
     while (low + 1 < high) {
@@ -50,17 +50,16 @@ fl_term fl__snapshot_files_term_at(void *context, fl_index index)
     return snapshots->runs[low].term;
 }
 
-static void drop_installed(struct fl__snapshot_state *snapshots)
+static void drop_runs(struct fl__snapshot_state *snapshots)
 {
     free(snapshots->runs);
     snapshots->runs = NULL;
     snapshots->run_count = 0;
-    snapshots->installed = (struct fl__snapshot_id){0};
 }
 
 void fl__snapshot_files_taken(struct fl_node *node)
 {
-    drop_installed(&node->snapshots);
+    drop_runs(&node->snapshots);
 }
 
 /* ----------------------------------------------------------------------------------------------- removing */
@@ -210,7 +209,7 @@ static void follow(struct fl_node *node, const struct fl__snapshot_id *snapshot,
                    const struct fl__snapshot_head *head, struct fl_run *runs)
 {
     struct fl__snapshot_state *snapshots = &node->snapshots;
-    drop_installed(snapshots);
+    drop_runs(snapshots);
     snapshots->installed = *snapshot;
     snapshots->runs = runs;
     snapshots->run_count = head->run_count;
@@ -367,6 +366,8 @@ void fl__snapshot_files_look(struct fl_node *node)
     const fl_index first = node->owner.first, gone = fl__wal_compacted(node->wal);
     /* The entries of a predecessor cluster are never sent, so the core must consider them compacted. */
     const fl_index compacted = first > gone && first <= node->status.commit ? first : gone;
+    if (!snapshots->runs && gone >= snapshots->installed.index)
+        snapshots->installed.index = 0;
     if (!snapshots->is_started || snapshots->wants_sweep || snapshots->swept_older != find_older(node)) {
         snapshots->is_started = true;
         sweep(node);
@@ -379,7 +380,7 @@ void fl__snapshot_files_look(struct fl_node *node)
 
 void fl__snapshot_files_release(struct fl_node *node)
 {
-    drop_installed(&node->snapshots);
+    drop_runs(&node->snapshots);
     fl__entry_release(node->snapshots.configuration);
     fl__entry_release(node->snapshots.found[0]);
     fl__entry_release(node->snapshots.found[1]);

@@ -88,8 +88,8 @@ struct fl__snapshot_state {
     fl_index failed_transfer; /* The entry of the last state that this node could not receive. */
 
     /* The files. */
-    struct fl__snapshot_id installed; /* It has replaced the log, but the log's writer does not know yet. */
-    struct fl_run *runs;              /* The terms of `installed`. */
+    struct fl__snapshot_id installed; /* It has replaced the log, whose void entries are still on disk. */
+    struct fl_run *runs;              /* The terms of `installed`, until the log's writer has them. */
     uint32_t run_count;
     bool is_noting;              /* The log is recording a new snapshot. */
     struct fl__snapshot_id next; /* To be recorded after that; index 0: none. */

@@ -615,7 +615,8 @@ static bool is_settled(void *context)
         if (!fl__life_counts(&life->nodes[n]))
             continue;
         const struct fl_node *node = life->nodes[n].node;
-        if (run->processes[n]->fix_at != 0 || node->machine_report.is_in_doubt)
+        if (run->processes[n]->fix_at != 0 || node->machine_report.is_in_doubt ||
+            fl__outbox_owes_record(&run->processes[n]->dispatcher.outbox))
             return false;
         wrong_count += run->processes[n]->state.program.taint == FL__TAINT_WRONG;
         may_ask |= node->snapshots.mismatch.is_harmless;

@@ -468,6 +468,31 @@ TEST(test_a_member_whose_load_fails_votes_and_stores_the_log_but_does_not_lead)
     }
 }
 
+/* The load fails before the slow disk has recorded that the snapshot replaces the log. The old entries
+ * are still readable, but the node has forgotten their dates. */
+TEST(test_a_failed_load_does_not_apply_the_log_that_the_snapshot_has_replaced)
+{
+    struct nodes nodes;
+    set_up(&nodes, 3, 1);
+    nodes.padding = 0;
+    nodes_open_all(&nodes);
+    write_many(&nodes, 5);
+    const uint32_t n = nodes_await_leader(&nodes);
+    nodes_close(&nodes, n);
+    cut_logs(&nodes);
+    nodes.hosts[n].load_error = FL_ENOMEM;
+    assert_int_equal(nodes_open(&nodes, n), FL_OK);
+    fl__memory_slow_syncs(nodes.hosts[n].io, NODES_SECOND / 4);
+    for (int k = 0; k < 500; k++) {
+        nodes_run(&nodes, NODES_SECOND / 100);
+        assert_true(nodes.hosts[n].failed_loads == 0 || nodes.hosts[n].count == 0);
+    }
+    assert_true(nodes.hosts[n].failed_loads > 0);
+    nodes.hosts[n].load_error = FL_OK;
+    fl__memory_slow_syncs(nodes.hosts[n].io, 0);
+    check_repaired(&nodes, n);
+}
+
 TEST(test_a_single_member_serves_again_when_load_works)
 {
     struct nodes nodes;
