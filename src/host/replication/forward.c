@@ -303,11 +303,16 @@ int fl__forward_on_refused(struct fl_node *node, const struct fl__frame *frame)
 
 /* ------------------------------------------------------------------------------------- from other members */
 
-static void refuse(struct fl_node *node, struct fl__slot *slot, fl_term term, uint64_t sequence, int error)
+static void refuse(struct fl_node *node, fl_id origin, uint64_t boot, uint64_t sequence, int error)
 {
+    const struct fl__slot *slot = fl__transport_slot(&node->transport, origin);
     struct fl__buffer *control = slot && slot->channel ? fl__channel_control(slot->channel) : NULL;
-    const struct fl__forward_refused refused = {
-        .term = term, .boot = slot ? slot->boot : 0, .first = sequence, .last = sequence, .error = error};
+    const struct fl__forward_refused refused = {.term = node->commands->incoming_term,
+                                                .boot = boot,
+                                                .first = sequence,
+                                                .last = sequence,
+                                                .error = error};
+    fl__forward_dedup_note_refusal(&node->commands->dedup, &refused, origin);
     if (control)
         fl__frame_put_forward_refused(control, &refused);
     node->refused_count++;
@@ -377,11 +382,11 @@ int fl__forward_take(struct fl_node *node, struct fl__slot *slot, const struct f
         uint32_t size;
         if (fl__frame_get_command(&forward, &sequence, &data, &size) != FL_OK)
             return FL_EMESSAGE;
-        if (!fl__forward_dedup_take(&node->commands->dedup, node, slot, sequence))
-            continue; /* Sent again over a new connection. */
-        int result = accept_command(node, slot, sequence, data, size);
+        const int result = fl__forward_dedup_take(&commands->dedup, node, slot, sequence)
+                               ? accept_command(node, slot, sequence, data, size)
+                               : fl__forward_dedup_find_refusal(&commands->dedup, slot, sequence);
         if (result != FL_OK)
-            refuse(node, slot, forward.term, sequence, result);
+            refuse(node, slot->member.id, slot->boot, sequence, result);
     }
     return FL_OK;
 }
@@ -436,8 +441,7 @@ static void gather_incoming(struct fl_node *node)
             add_to_batch(batch, entry);
             continue;
         }
-        struct fl__slot *slot = fl__transport_slot(&node->transport, entry->origin);
-        refuse(node, slot, commands->incoming_term, entry->sequence, room);
+        refuse(node, entry->origin, entry->boot, entry->sequence, room);
         fl__entry_release(entry);
     }
 }
@@ -542,8 +546,7 @@ static void give_up_batch(struct fl_node *node)
     for (uint32_t k = 0; k < batch->count; k++) {
         struct fl__entry *entry = batch->entries[k];
         if (entry->origin != node->identity.incarnation)
-            refuse(node, fl__transport_slot(&node->transport, entry->origin), node->commands->incoming_term,
-                   entry->sequence, FL_EFULL);
+            refuse(node, entry->origin, entry->boot, entry->sequence, FL_EFULL);
         fl__entry_release(entry);
     }
 }

@@ -5,7 +5,10 @@
  * come and go with changes of members and addresses while the commands stay the same.
  *
  * An origin is forgotten only when it can send nothing more in this term: it is no member, and has no
- * slot. */
+ * slot.
+ *
+ * A refusal may be lost with its connection. If no later command is appended, the log does not tell the origin
+ * either. So the latest refusals are repeated for duplicates. */
 #include "host/replication/forward_dedup.h"
 
 #include "host/node/host.h"
@@ -46,4 +49,32 @@ bool fl__forward_dedup_take(struct fl__forward_dedup *dedup, struct fl_node *nod
         return false;
     origin->last = sequence;
     return true;
+}
+
+static struct fl__forward_origin *find_process(struct fl__forward_dedup *dedup, fl_id id, uint64_t boot)
+{
+    for (uint32_t k = 0; k < dedup->count; k++)
+        if (dedup->list[k].id == id && dedup->list[k].boot == boot)
+            return &dedup->list[k];
+    return NULL;
+}
+
+void fl__forward_dedup_note_refusal(struct fl__forward_dedup *dedup,
+                                    const struct fl__forward_refused *refused, fl_id id)
+{
+    struct fl__forward_origin *origin = find_process(dedup, id, refused->boot);
+    if (!origin || refused->term != dedup->term || refused->first <= origin->refused_last)
+        return;
+    if (refused->first != origin->refused_last + 1 || origin->error == FL_OK)
+        origin->refused_first = refused->first;
+    origin->refused_last = refused->last;
+    origin->error = refused->error;
+}
+
+int fl__forward_dedup_find_refusal(struct fl__forward_dedup *dedup, const struct fl__slot *slot,
+                                   uint64_t sequence)
+{
+    const struct fl__forward_origin *origin = find_process(dedup, slot->member.id, slot->boot);
+    return origin && sequence >= origin->refused_first && sequence <= origin->refused_last ? origin->error
+                                                                                           : FL_OK;
 }

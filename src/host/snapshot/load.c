@@ -255,6 +255,7 @@ static void open_next(struct fl_node *node)
         }
         forget_failure(node);
         fl__apply_restart(node, 0, 0);
+        node->snapshots.resync = (struct fl__resync){0};
         node->snapshots.must_load = false;
         return;
     }

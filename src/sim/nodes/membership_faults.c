@@ -116,7 +116,7 @@ static bool is_left_out(const struct fl_sim_life *life, const struct fl_node_sta
         if (!is_on(&life->nodes[n]))
             return false;
         const struct fl_node_status leader = fl__node_status_of(&life->nodes[n]);
-        bool is_member = status->members >= leader.members || lists(&leader, status->id);
+        bool is_member = status->members > leader.members || lists(&leader, status->id);
         if (!is_member && leads_all(life, &leader))
             return true;
     }

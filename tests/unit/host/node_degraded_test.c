@@ -353,6 +353,27 @@ TEST(test_a_leader_with_a_full_log_hands_over)
     end(&nodes);
 }
 
+TEST(test_a_refusal_that_is_lost_with_its_connection_is_repeated)
+{
+    struct nodes nodes;
+    nodes_init(&nodes, 3, 165);
+    nodes.options.segment_size = 1 << 20;
+    nodes.options.log_size_max = 4 << 20;
+    nodes.saves = false;
+    nodes.command_size = 256 << 10;
+    nodes_open_all(&nodes);
+    const uint32_t leader = nodes_await_leader(&nodes), follower = (leader + 1) % 3;
+    for (int k = 0; k < 40 && await_outcome(&nodes, nodes_propose(&nodes, follower)) == FL_OK; k++)
+        continue;
+    nodes_link(&nodes, leader, follower, false);
+    const struct nodes_ask *ask = nodes_propose(&nodes, follower);
+    nodes_run(&nodes, SECOND / 10);
+    nodes_reset(&nodes, leader, follower);
+    nodes_link(&nodes, leader, follower, true);
+    assert_int_equal(await_outcome(&nodes, ask), FL_ELOGFULL);
+    nodes_release(&nodes);
+}
+
 /* One node is down, so the leader needs the follower that forwards. */
 TEST(test_a_large_value_in_a_links_buffer_costs_no_election)
 {

@@ -243,6 +243,19 @@ TEST(test_with_the_option_a_member_answers_nothing_until_it_has_the_majoritys_st
     }
 }
 
+TEST(test_a_resync_that_cannot_load_its_snapshot_ends_with_one_replay_of_the_whole_log)
+{
+    struct disk_nodes cluster;
+    struct nodes *nodes = &cluster.nodes;
+    const uint32_t wrong = (begin(&cluster, IN_MEMORY, 3, 4, true) + 1) % 3;
+    nodes->hosts[wrong].load_error = FL_ENOMEM;
+    assert_int_equal(fl_node_resync(nodes->hosts[wrong].node), FL_OK);
+    nodes_run(nodes, 5 * NODES_SECOND);
+    assert_int_equal(nodes->hosts[wrong].failed_loads, 1);
+    assert_all_good(&cluster);
+    disk_end(&cluster);
+}
+
 /* The leader has no checksum, so it may be wrong too. */
 TEST(test_the_new_state_comes_from_the_majority_and_not_from_any_leader)
 {
