@@ -240,9 +240,11 @@ static fl_index draw_damage(struct fl__cores *cores, uint32_t n)
     fl_index last = cores->world->nodes[n].disk.log.last;
     if ((int)n != cores->plan.damaged || last == 0)
         return 0;
-    if (!cores->plan.loses_log)
+    if (!cores->plan.loses_log && !cores->plan.is_steered)
         return fl__chance_from(&cores->disk, 1, last);
-    fl_index from = last + 1 - fl__chance_octave(&cores->disk, 1, last);
+    fl_index from = last + 1 - fl__chance_octave(&cores->disk, 1, last); /* Often an uncommitted entry. */
+    if (!cores->plan.loses_log)
+        return from;
     (void)act(cores, (struct fl__act){.kind = FL__ACT_LOSE, .node = n, .a = (uint32_t)from});
     return 0;
 }
