@@ -4,10 +4,11 @@ import json
 import math
 import os
 import re
-import resource
 import signal
 import subprocess
 import tempfile
+import time
+from concurrent.futures import Executor
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -16,43 +17,50 @@ from mutation.build import Build
 SIMULATOR = "fairlead"
 CASE_LIMIT_S = 3  # A case that needs more CPU time is left out.
 BLOCKED_LIMIT_S = 300  # Wall time, for a case that waits without using the CPU.
-TIME_OUTS = (-signal.SIGXCPU, -signal.SIGALRM)
+TIME_OUTS = (-signal.SIGXCPU, 124)  # The second is the status of timeout(1).
 
 
 @dataclass(frozen=True)
 class Case:
     program: str
     name: str  # Of a cmocka case; for the simulator, its arguments.
-    seconds: float
+    cpu_s: float
+    wall_s: float
     reached: dict[str, str]  # By file: a hexadecimal number with one bit for each line.
 
     def reaches(self, path: str, line: int) -> bool:
         return bool(int(self.reached.get(path, "0"), 16) >> line & 1)
 
 
-def cpu_seconds() -> float:
-    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return usage.ru_utime + usage.ru_stime
+def execute(build: Build, variant: Path, case: Case, counters: str = "") -> tuple[int, float, float]:
+    """The status, the CPU time and the wall time of one case. Real sockets get a network of their own."""
+    arguments = ["sim", "replay", *case.name.split()] if case.program == SIMULATOR else []
+    cpu_s = CASE_LIMIT_S if counters else math.ceil(4 * case.cpu_s + 1)
+    wall_s = BLOCKED_LIMIT_S if counters else 2 * case.wall_s + 20
+    network = ["unshare", "-rn", "sh", "-c", 'ip link set lo up && exec "$@"', "-"] if build.is_real else []
+    limits = ["timeout", str(wall_s), "prlimit", f"--cpu={cpu_s}:", "--core=0", f"--data={8 << 30}"]
+    with tempfile.TemporaryDirectory() as temporary, tempfile.TemporaryFile() as output:
+        variables = {"LD_LIBRARY_PATH": str(variant), "FL_CASE": case.name, "FL_TEST_BRIEF": "1",
+                     "CMOCKA_TEST_ABORT": "1", "TMPDIR": temporary}
+        if counters:
+            variables |= {"GCOV_PREFIX": counters, "GCOV_PREFIX_STRIP": str(len(variant.parts) - 1),
+                          "LSAN_OPTIONS": "detect_leaks=0"}  # A child that ends by exit() frees nothing.
+        begun = time.monotonic()
+        child = subprocess.Popen([*network, *limits, str(build.directory / case.program), *arguments], cwd=build.root,
+                                 env=os.environ | variables, stdout=output, stderr=output)
+        _, status, usage = os.wait4(child.pid, 0)
+        child.returncode = os.waitstatus_to_exitcode(status)
+        if variant in (build.plain, build.covered) and child.returncode not in (0, -signal.SIGXCPU):
+            print(os.pread(output.fileno(), 4000, 0).decode(errors="replace"))
+        return child.returncode, usage.ru_utime + usage.ru_stime, time.monotonic() - begun
 
 
-def execute(build: Build, variant: Path, program: str, name: str, limit_s: float) -> int:
-    """The status of one case, with a limit on its CPU time."""
-    arguments = ["sim", "replay", *name.split()] if program == SIMULATOR else []
-    limits = ["prlimit", f"--cpu={math.ceil(limit_s)}:", "--core=0", f"--as={8 << 30}"]
-    with tempfile.TemporaryDirectory() as temporary:
-        variables = {"LD_LIBRARY_PATH": str(variant), "FL_CASE": name, "FL_TEST_BRIEF": "1", "CMOCKA_TEST_ABORT": "1",
-                     "TMPDIR": temporary}
-        try:
-            return subprocess.run([*limits, str(build.directory / program), *arguments], cwd=build.root, check=False,
-                                  env=os.environ | variables, capture_output=True, timeout=BLOCKED_LIMIT_S).returncode
-        except subprocess.TimeoutExpired:
-            return -signal.SIGALRM
-
-
-def read_coverage(build: Build) -> dict[str, str]:
+def read_coverage(build: Build, counters: Path) -> dict[str, str]:
     """gcov has no count for some lines of a statement. Such a line is reached if a counted line next to it is."""
     reached = {}
-    listing = subprocess.run(["gcov", "--stdout", *build.covered.glob("*.gcda")], cwd=build.directory, check=True,
+    for notes in build.covered.glob("*.gcno"):
+        (counters / notes.name).symlink_to(notes)
+    listing = subprocess.run(["gcov", "--stdout", *counters.glob("*.gcda")], cwd=build.directory, check=True,
                              capture_output=True, text=True).stdout
     if "#####" not in listing:
         raise SystemExit("gcov lists no source lines; it must have the version of the compiler")
@@ -70,16 +78,14 @@ def read_coverage(build: Build) -> dict[str, str]:
 
 
 def control(build: Build, program: str, name: str) -> Case:
-    for counters in build.covered.glob("*.gcda"):
-        counters.unlink()
-    begun = cpu_seconds()
-    status = execute(build, build.covered, program, name, CASE_LIMIT_S)
-    if status not in (0, -signal.SIGXCPU):
-        raise SystemExit(f"{program} {name} does not pass on the unchanged code: status {status}")
-    return Case(program, name, cpu_seconds() - begun, read_coverage(build) if status == 0 else {})
+    with tempfile.TemporaryDirectory() as counters:
+        status, cpu_s, wall_s = execute(build, build.covered, Case(program, name, 0, 0, {}), counters)
+        if status not in (0, -signal.SIGXCPU):
+            raise SystemExit(f"{program} {name} does not pass on the unchanged code: status {status}")
+        return Case(program, name, cpu_s, wall_s, read_coverage(build, Path(counters)) if status == 0 else {})
 
 
-def cases_of(build: Build, program: str, seeds: list[str]) -> list[Case]:
+def cases_of(build: Build, program: str, seeds: list[str], pool: Executor) -> list[Case]:
     """The control runs are repeated only if the program or the mutated files have changed."""
     executable = build.directory / program
     listing = ("env", f"LD_LIBRARY_PATH={build.plain}", executable)
@@ -87,5 +93,5 @@ def cases_of(build: Build, program: str, seeds: list[str]) -> list[Case]:
     digest = hashlib.sha256(executable.read_bytes() + repr((build.texts, names)).encode()).hexdigest()
     saved = build.directory / f"{program}-{digest[:16]}.json"
     if not saved.exists():
-        saved.write_text(json.dumps([vars(control(build, program, name)) for name in names]))
+        saved.write_text(json.dumps(list(pool.map(lambda name: vars(control(build, program, name)), names))))
     return [Case(**fields) for fields in json.loads(saved.read_text())]

@@ -1,5 +1,5 @@
 /* one_case.c - makes any cmocka program run only the case that FL_CASE names. Without that variable, the
- * program lists its cases. Link with --wrap=_cmocka_run_group_tests. */
+ * program lists its cases. Link with --wrap=_cmocka_run_group_tests and --wrap=_exit. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -26,4 +26,15 @@ int run_one(const char *group, const struct CMUnitTest *tests, size_t count, CMF
             return run_all(group, &tests[k], 1, set_up, tear_down);
     }
     return name != NULL;
+}
+
+void end_at_once(int status) __asm__("__real__exit");
+void end_child(int status) __asm__("__wrap__exit");
+
+/* Only exit() writes the counters that tell which lines a test's child process has reached. */
+void end_child(int status)
+{
+    if (getenv("GCOV_PREFIX"))
+        exit(status);
+    end_at_once(status);
 }
