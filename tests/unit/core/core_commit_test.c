@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "support/single.h"
+#include "support/votes.h"
 
 #define HEARTBEAT 100000u
 #define VOTERS_MAX 9
@@ -284,6 +285,58 @@ static void test_whoever_hurries_is_not_told_before_its_entry_is_committed(void 
     single_release(&single);
 }
 
+static void test_each_waiter_is_told_once_in_whatever_order_they_hurry(void **state)
+{
+    struct single single;
+    (void)state;
+    lead(&single, 3);
+    propose(&single, 3);
+    fl_raft_hurry(single.raft, 2, 5);
+    fl_raft_hurry(single.raft, 2, 4);
+    for (fl_index index = 4; index <= 6; index++) {
+        single_clear(&single);
+        ack(&single, 2, index);
+        const struct fl_message *append = single_sent(&single, FL_MSG_APPEND, 2, 0);
+        assert_int_equal(append ? append->commit : 0, index <= 5 ? index : 0);
+    }
+    single_release(&single);
+}
+
+static void test_a_former_leader_tells_nobody_who_hurries(void **state)
+{
+    const struct fl_message append = single_append(3, 7, 3, 6, 3);
+    struct single single;
+    (void)state;
+    lead(&single, 3);
+    ack(&single, 2, 3);
+    assert_int_equal(single_receive(&single, &append), FL_OK);
+    single_clear(&single);
+    fl_raft_hurry(single.raft, 2, 3);
+    single_take(&single);
+    assert_int_equal(single.count, 0);
+    single_release(&single);
+}
+
+static void test_one_commit_of_a_higher_term_refuses_the_proposals_of_all_earlier_leaderships(void **state)
+{
+    struct fl_message append = single_append(3, 9, 2, 2, 3);
+    struct single single;
+    (void)state;
+    lead(&single, 3);
+    propose(&single, 1);
+    votes_answer(&single, FL_MSG_VOTE_REPLY, 2, 7, false);
+    single_win(&single, NULL);
+    propose(&single, 1);
+    append.last = 3;
+    append.runs = &(struct fl_run){.term = 9, .first = 3};
+    append.run_count = 1;
+    single_clear(&single);
+    assert_int_equal(single_receive(&single, &append), FL_OK);
+    assert_int_equal(single_count(&single, FL_WORK_ANSWER), 2);
+    assert_int_equal(single_last(&single, FL_WORK_ANSWER)->answer.outcome, FL_EREFUSED);
+    single_release(&single);
+}
+
 /* ---------------------------------------------------------- the follower: paper Figure 2, AppendEntries 5 */
 
 static fl_index commit_after(struct single *single, fl_index prev, fl_index last, fl_index commit)
@@ -379,6 +432,9 @@ int main(void)
         cmocka_unit_test(test_the_next_heartbeat_tells_what_is_committed),
         cmocka_unit_test(test_whoever_hurries_is_told_at_once_and_not_before_it_can_use_it),
         cmocka_unit_test(test_whoever_hurries_is_not_told_before_its_entry_is_committed),
+        cmocka_unit_test(test_each_waiter_is_told_once_in_whatever_order_they_hurry),
+        cmocka_unit_test(test_a_former_leader_tells_nobody_who_hurries),
+        cmocka_unit_test(test_one_commit_of_a_higher_term_refuses_the_proposals_of_all_earlier_leaderships),
         cmocka_unit_test(test_b04_a_follower_commits_no_further_than_what_was_compared),
         cmocka_unit_test(test_a_rejected_append_commits_nothing),
         cmocka_unit_test(test_a_followers_commit_index_never_falls),
