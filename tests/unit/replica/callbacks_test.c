@@ -133,6 +133,7 @@ TEST(test_a_load_of_the_empty_state_that_fails_stops_no_process)
     faulty_start(0);
     provoke(0, FL__CALLBACK_RESET, TROUBLE_FAILS);
     AWAIT(has_logged(0, "load() returned false for the empty state"));
+    AWAIT(has_logged(0, "No write is lost: it tries again by itself")); /* No entry is blamed. */
     assert_int_not_equal(faulty_skip(0, FL_SKIP_FORCED), FL_OK);
     assert_recovers(0, FL__CALLBACK_RESET, 1);
     faulty_end();

@@ -28,6 +28,7 @@ static struct world {
     int outcomes[CALLS_MAX + 1];
     bool is_applied[CALLS_MAX + 1];
     uint64_t seeds[CALLS_MAX + 1];
+    struct fl_command last_command;
     struct copy copies[COPIES_MAX];
 } world;
 
@@ -42,6 +43,7 @@ static void apply(void *state, const struct fl_command *command, struct fl_outpu
     world.last_applied = serial;
     world.is_applied[serial] = true;
     world.seeds[serial] = command->seed;
+    world.last_command = *command;
     fl_output_write(result, &serial, sizeof serial);
     for (size_t k = 0; k < world.padding; k += sizeof zeros)
         fl_output_write(result, zeros, sizeof zeros);
@@ -109,6 +111,8 @@ static void apply_entry(const struct copy *copy, bool is_skipped, fl_id self)
     const struct fl_entry entry = {.index = ++world.index,
                                    .origin = SELF,
                                    .level = world.level,
+                                   .time_us = world.now,
+                                   .wall_us = 2 * world.now,
                                    .data = is_skipped ? NULL : copy->bytes.data,
                                    .size = is_skipped ? 0 : copy->bytes.size};
     fl__sessions_apply(&world.sessions, &application, &entry,
@@ -598,5 +602,124 @@ TEST(test_the_stored_bytes_of_level_16_stay)
             fl__sessions_load(&world.sessions, &(struct fl_input){.at = saved.data, .left = size}),
             FL_EVERSION);
     fl__buffer_release(&saved);
+    end();
+}
+
+TEST(test_a_command_has_the_index_and_the_times_of_its_entry)
+{
+    begin();
+    pass(500);
+    call(100);
+    commit(send_one());
+    assert_int_equal(world.last_command.index, world.index);
+    assert_int_equal(world.last_command.time_us, 500);
+    assert_int_equal(world.last_command.wall_us, 1000);
+    end();
+}
+
+static void register_with_version(uint32_t version)
+{
+    end_process();
+    begin_process(1 + version);
+    world.outbox.version = version;
+    deliver();
+    commit(send_one());
+}
+
+static uint32_t lowest_version_of_a_command(void)
+{
+    call(100);
+    commit(send_one());
+    return world.last_command.lowest_version;
+}
+
+TEST(test_the_lowest_version_is_at_most_the_senders_and_stays_while_a_member_has_no_session)
+{
+    begin_with_digests();
+    register_with_version(3);
+    assert_int_equal(lowest_version_of_a_command(), 3); /* The sender is no member. */
+    world.sessions.members = (struct fl__member_ids){1, {SELF}};
+    register_with_version(4);
+    world.sessions.members = (struct fl__member_ids){2, {SELF, SELF + 1}};
+    register_with_version(5);
+    assert_int_equal(lowest_version_of_a_command(), 4);
+    end();
+}
+
+TEST(test_a_digest_for_a_pack_that_was_never_applied_is_not_compared)
+{
+    const struct fl__pack_head head = {
+        .kind = FL__PACK_DIGESTS, .session = 1, .floor = FL__PACK_WINDOW + 1, .digest_count = 1};
+    uint8_t bytes[FL__PACK_HEAD_SIZE + FL__PACK_DIGEST_SIZE];
+    begin_with_digests();
+    call(100);
+    commit(send_one()); /* Its record has the same place in the window. */
+    fl__pack_put_head(bytes, &head);
+    fl__store32(bytes + FL__PACK_HEAD_SIZE, world.sessions.list[0].records[0].outcome.digest ^ 4);
+    apply_entry(&(struct copy){.bytes = {.data = bytes, .size = sizeof bytes}}, false, SELF);
+    assert_int_equal(world.sessions.list[0].floor, head.floor);
+    assert_int_equal(world.sessions.check.difference.index, 0);
+    end();
+}
+
+TEST(test_a_table_with_more_records_than_the_window_is_refused)
+{
+    for (uint64_t count = FL__PACK_WINDOW; count <= FL__PACK_WINDOW + 1; count++) {
+        struct fl__buffer table = {0};
+        begin();
+        world.sessions.list[0].next = count;
+        fl__sessions_save(&world.sessions, &table);
+        assert_int_equal(
+            fl__sessions_load(&world.sessions, &(struct fl_input){.at = table.data, .left = table.size}),
+            count == FL__PACK_WINDOW ? FL_OK : FL_EVERSION);
+        fl__buffer_release(&table);
+        end();
+    }
+}
+
+TEST(test_nothing_is_sent_while_the_node_does_not_serve_so_the_outcome_is_definite)
+{
+    begin();
+    world.outbox.node_error = FL_EDAMAGED;
+    call(100);
+    assert_null(send_one());
+    pass(100);
+    assert_int_equal(world.outcomes[1], FL_EDAMAGED);
+    end();
+}
+
+TEST(test_a_close_also_ends_the_calls_that_were_sent)
+{
+    begin();
+    call(100);
+    assert_non_null(send_one());
+    fl__outbox_close(&world.outbox, FL_ESTOPPED);
+    pass(0);
+    assert_int_equal(world.outcomes[1], FL_EUNKNOWN);
+    end();
+}
+
+TEST(test_no_digests_are_sent_without_a_session)
+{
+    begin_with_digests();
+    call(100);
+    commit(send_one());
+    world.outbox.session = 0; /* As when the node is reopened. */
+    assert_int_equal(count_digests(send_one()), 0);
+    assert_null(send_record());
+    end();
+}
+
+TEST(test_a_call_that_is_refused_for_lack_of_memory_leaves_its_pack_as_it_was)
+{
+    const uint32_t serial = CALLS_MAX;
+    begin();
+    call(100);
+    world.outbox.writes.last->calls.failed = true; /* As if it could not grow. */
+    assert_int_equal(fl__outbox_add(&world.outbox, false, &serial, sizeof serial, (struct fl__open_call){0}),
+                     FL_ENOMEM);
+    call(100);
+    commit(send_one());
+    assert_int_equal(world.outcomes[1] | world.outcomes[2], FL_OK);
     end();
 }

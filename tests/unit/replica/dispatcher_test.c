@@ -1,0 +1,294 @@
+/* dispatcher_test.c - snapshots, wake-ups and suspensions of a dispatcher. The test is its driver and its
+ * node, on one thread. */
+#include "host/node/host.h"
+#include "host/replication/batch.h"
+#include "replica/supervisor.h"
+#include "replica/transfer.h"
+#include "support/test.h"
+
+#include <string.h>
+
+#define SELF 7
+#define OPEN 1 /* No outcome yet. */
+#define SECOND ((fl_time_us)1000000)
+
+static struct world {
+    struct fl__dispatcher dispatcher;
+    struct fl_node node; /* Only for its clock and its report. */
+    struct fl_snapshots snapshots;
+    struct fl__buffer snapshot;
+    bool is_locked, refuses_load;
+    void (*on_wait)(void), (*after_load)(void);
+    int applier_wakes, view_count, outcome;
+    uint8_t state;
+} world;
+
+/* --------------------------------------------------------------------------------------------- the driver */
+
+static void lock(struct fl__actor_driver *driver)
+{
+    (void)driver;
+    assert_false(world.is_locked);
+    world.is_locked = true;
+}
+
+static void unlock(struct fl__actor_driver *driver)
+{
+    (void)driver;
+    assert_true(world.is_locked);
+    world.is_locked = false;
+}
+
+static fl_time_us now(struct fl__actor_driver *driver)
+{
+    (void)driver;
+    return world.node.now;
+}
+
+static void wake(struct fl__actor_driver *driver, enum fl__actor actor)
+{
+    (void)driver;
+    world.applier_wakes += actor == FL__APPLIER;
+}
+
+static void wait_for_node(struct fl__actor_driver *driver, enum fl__actor actor, fl_time_us until)
+{
+    (void)actor, (void)until;
+    unlock(driver);
+    world.on_wait();
+    lock(driver);
+}
+
+static struct fl__actor_driver driver = {
+    .lock = lock, .unlock = unlock, .now = now, .wake = wake, .wait = wait_for_node};
+
+static void run_applier(void)
+{
+    lock(&driver);
+    while (fl__dispatcher_work(&world.dispatcher))
+        continue;
+    unlock(&driver);
+}
+
+/* ---------------------------------------------------------------------------------------- the application */
+
+static void apply(void *state, const struct fl_command *command, struct fl_output *result)
+{
+    (void)state, (void)command, (void)result;
+}
+
+static void query(void *state, const void *data, size_t size, struct fl_output *result)
+{
+    (void)state, (void)data, (void)size, (void)result;
+}
+
+static bool save(void *state, struct fl_output *out)
+{
+    return fl_output_write(out, state, 1);
+}
+
+static bool load(void *state, struct fl_input *in)
+{
+    const bool is_read = fl_input_read(in, state, 1) == 1;
+    if (world.after_load)
+        world.after_load();
+    return is_read && !world.refuses_load;
+}
+
+static void *take_view(void *state)
+{
+    world.view_count++;
+    return state;
+}
+
+static const struct fl_application application = {
+    .name = "byte", .state = &world.state, .apply = apply, .query = query, .save = save, .load = load};
+
+/* ----------------------------------------------------------------------------------------------- the node */
+
+static void begin(void)
+{
+    memset(&world, 0, sizeof world);
+    assert_int_equal(fl__dispatcher_init(&world.dispatcher, &driver, &application, (struct fl__logger){0}, 0,
+                                         &(struct fl_error_report){0}),
+                     FL_OK);
+    world.dispatcher.node = &world.node;
+    world.dispatcher.self = SELF;
+    world.dispatcher.outbox.node_error = FL_OK;
+    world.snapshots = fl__transfer_functions(&world.dispatcher);
+}
+
+static void end(void)
+{
+    fl__dispatcher_close(&world.dispatcher, FL_ESTOPPED);
+    fl__transfer_cancel_load(&world.dispatcher);
+    run_applier();
+    fl__dispatcher_release(&world.dispatcher);
+    fl__buffer_release(&world.snapshot);
+}
+
+static void done(void *context, int outcome, const void *result, size_t size)
+{
+    (void)context, (void)result, (void)size;
+    world.outcome = outcome;
+}
+
+static void call(fl_time_us deadline)
+{
+    const struct fl__open_call call = {.done = done, .deadline = deadline};
+    world.outcome = OPEN;
+    assert_int_equal(fl__dispatcher_call(&world.dispatcher, false, "+", 1, call, false), FL_OK);
+}
+
+/* Fills world.snapshot. Returns 0, or the error. */
+static int64_t take_snapshot(void)
+{
+    uint8_t bytes[64];
+    int64_t size;
+    void *picture = world.snapshots.take(&world.dispatcher);
+    run_applier();
+    world.snapshot.size = 0;
+    while ((size = world.snapshots.read(&world.dispatcher, picture, bytes, sizeof bytes)) > 0)
+        fl__buffer_put(&world.snapshot, bytes, (size_t)size);
+    world.snapshots.release(&world.dispatcher, picture);
+    return size;
+}
+
+static int give(size_t from, size_t size)
+{
+    return world.snapshots.load(&world.dispatcher, world.snapshot.data + from, size);
+}
+
+static int load_snapshot(void)
+{
+    assert_int_equal(give(0, world.snapshot.size), FL_OK);
+    assert_int_equal(give(0, 0), FL_EBUSY);
+    run_applier();
+    return give(0, 0);
+}
+
+/* -------------------------------------------------------------------------------------------------- tests */
+
+TEST(test_an_application_without_load_is_refused)
+{
+    struct fl_application without = application;
+    struct fl_error_report report = {0};
+    memset(&world, 0, sizeof world);
+    without.load = NULL;
+    assert_int_equal(
+        fl__dispatcher_init(&world.dispatcher, &driver, &without, (struct fl__logger){0}, 0, &report),
+        FL_EINVAL);
+    assert_non_null(strstr(report.text, "has no load()"));
+}
+
+TEST(test_a_call_wakes_the_applier_only_if_its_deadline_is_the_earliest)
+{
+    begin();
+    call(200);
+    call(300);
+    assert_int_equal(world.applier_wakes, 1);
+    call(100);
+    assert_int_equal(world.applier_wakes, 2);
+    end();
+}
+
+TEST(test_a_second_snapshot_is_loaded_like_the_first)
+{
+    begin();
+    for (uint8_t value = 1; value <= 2; value++) {
+        world.state = value;
+        assert_int_equal(take_snapshot(), 0);
+        world.state = 0;
+        assert_int_equal(load_snapshot(), FL_OK);
+        assert_int_equal(world.state, value);
+    }
+    end();
+}
+
+/* The entry reaches the table without any delivery, as on another member. */
+static void apply_next_attempt(fl_index index)
+{
+    struct fl__dispatcher *dispatcher = &world.dispatcher;
+    struct fl__attempt attempt;
+    assert_true(fl__outbox_next_attempt(&dispatcher->outbox, SECOND, &attempt));
+    const struct fl_entry entry = {
+        .index = index, .origin = SELF, .data = attempt.data, .size = attempt.size};
+    fl__sessions_apply(&dispatcher->sessions, &application, &entry,
+                       (struct fl_io_buffer){attempt.data, attempt.size}, SELF + 1);
+    assert_null(fl__outbox_answer(&dispatcher->outbox, attempt.request, FL_EUNKNOWN, 0));
+}
+
+TEST(test_a_call_gets_its_result_only_from_a_snapshot_that_has_loaded)
+{
+    begin();
+    apply_next_attempt(1);
+    fl__dispatcher_deliver(&world.dispatcher);
+    call(SECOND);
+    apply_next_attempt(2);
+    assert_int_equal(take_snapshot(), 0);
+    world.refuses_load = true;
+    assert_int_equal(load_snapshot(), FL_ECANCELED);
+    assert_int_equal(world.outcome, OPEN);
+    world.refuses_load = false;
+    assert_int_equal(load_snapshot(), FL_OK);
+    assert_int_equal(world.outcome, FL_OK);
+    end();
+}
+
+TEST(test_no_view_is_taken_if_the_table_does_not_fit_into_memory)
+{
+    begin();
+    world.dispatcher.application.take_view = take_view;
+    struct fl__sessions *sessions = &world.dispatcher.sessions;
+    sessions->count = 1;
+    sessions->list[0].next = 1;
+    sessions->list[0].records[0].results.size = SIZE_MAX;
+    assert_int_equal(take_snapshot(), FL_ENOMEM);
+    assert_int_equal(world.view_count, 0);
+    end();
+}
+
+static bool is_stuck_after_a_long_time(void)
+{
+    fl__supervisor_watch(&world.dispatcher);
+    world.node.now += FL__STUCK_US;
+    fl__supervisor_watch(&world.dispatcher);
+    return strstr(world.node.machine_report.problem, "load() has not returned") != NULL;
+}
+
+static void give_last_byte_slowly(void)
+{
+    assert_false(is_stuck_after_a_long_time());
+    assert_int_equal(give(world.snapshot.size - 1, 1), FL_OK);
+    assert_int_equal(give(0, 0), FL_EBUSY);
+}
+
+static void hang(void)
+{
+    assert_true(is_stuck_after_a_long_time());
+}
+
+TEST(test_a_load_is_stuck_only_while_it_does_not_wait_for_the_node)
+{
+    begin();
+    assert_int_equal(take_snapshot(), 0);
+    world.on_wait = give_last_byte_slowly;
+    world.after_load = hang;
+    assert_int_equal(give(0, world.snapshot.size - 1), FL_OK);
+    run_applier();
+    assert_int_equal(give(0, 0), FL_OK);
+    end();
+}
+
+TEST(test_the_pause_of_a_crashing_callback_doubles_up_to_640_s)
+{
+    for (uint32_t count = 2; count <= 12; count++) {
+        begin();
+        fl__supervisor_note_crashes(&world.dispatcher, FL__CALLBACK_SAVE, count);
+        world.node.now = (count < 8 ? 10u << (count - 2) : 640) * SECOND - 1;
+        assert_int_equal(take_snapshot(), FL_ECANCELED);
+        world.node.now++;
+        assert_int_equal(take_snapshot(), 0);
+        end();
+    }
+}
