@@ -24,14 +24,17 @@ static void set_stall_limit(struct fl_raft *raft, fl_time_us limit_us)
 void fl__check_quorum_begin(struct fl_raft *raft)
 {
     raft->stored_at = raft->now;
+    raft->election_us = raft->now - raft->vote_since;
     set_stall_limit(raft, raft->stall_us);
 }
 
-/* A voter is silent while it saves its vote. The target of a transfer does that, and so may the voters that
- * were too slow to elect this leader. The allowance for them ends with the leader's first commit. */
+/* A voter is silent while it saves its vote, as the target of a transfer does. A new leader may also need
+ * voters that are still saving theirs, or whose links are slow. Until its first commit, it allows them as much
+ * time as its election took. */
 static bool is_heard(const struct fl_raft *raft, const struct fl__peer *peer)
 {
-    return raft->now - peer->heard_at < raft->config.election_timeout_us + fl__election_allowance_us(raft) ||
+    const fl_time_us allowance_us = raft->commit < raft->opening && peer->is_up ? raft->election_us : 0;
+    return raft->now - peer->heard_at < raft->config.election_timeout_us + allowance_us ||
            (raft->is_transferring && raft->transfer_to == peer->id);
 }
 
@@ -83,7 +86,6 @@ static void step_down(struct fl_raft *raft, fl_index unstored)
 {
     fl__note(raft, (struct fl_note){.kind = FL_NOTE_QUORUM_LOST, .index = unstored});
     fl__become_follower(raft, raft->term, false, 0);
-    fl__election_back_off(raft);
 }
 
 bool fl__check_quorum_defers(const struct fl_raft *raft)

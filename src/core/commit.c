@@ -33,8 +33,6 @@ void fl__commit_to(struct fl_raft *raft, fl_index index)
         return;
     fl_assert(index <= raft->log.last); /* I1 */
     raft->commit = index;
-    if ((raft->save_us | raft->votes_since_commit) != 0 && fl__log_term(&raft->log, index) == raft->term)
-        raft->save_us = raft->votes_since_commit = 0; /* The election has succeeded. */
     raft->work |= FL__WORK_COMMIT | (raft->proposals_count > 0 ? FL__WORK_ANSWER : 0);
     for (uint32_t k = 0; raft->role == FL_LEADER && k < raft->peer_count; k++)
         fl__commit_maybe_hurry(raft, &raft->peers[k]);

@@ -21,12 +21,14 @@ fl_time_us fl__persist_waiting_since(const struct fl_raft *raft)
 
 static bool take_vote(struct fl_raft *raft, struct fl_work *work)
 {
-    raft->vote_dirty = false;
+    const fl_ticket ticket = ++raft->ticket_issued;
+    raft->vote_ticket = raft->vote_dirty ? ticket : raft->vote_ticket;
+    raft->probe_ticket = raft->vote_dirty ? 0 : ticket;
+    raft->vote_dirty = raft->wants_probe = false;
     raft->vote_since = raft->now;
-    raft->vote_ticket = ++raft->ticket_issued;
     work->type = FL_WORK_PERSIST;
     work->persist = (struct fl_persist){
-        .ticket = raft->vote_ticket,
+        .ticket = ticket,
         .is_vote = true,
         .term = raft->term,
         .has_vote = raft->has_vote,
@@ -40,7 +42,7 @@ static bool take_vote(struct fl_raft *raft, struct fl_work *work)
 bool fl__persist_take(struct fl_raft *raft, struct fl_work *work)
 {
     /* The term first: it is durable before any entry of it. */
-    if (raft->vote_dirty)
+    if (raft->vote_dirty || raft->wants_probe)
         return take_vote(raft, work);
     raft->work &= (uint32_t)~FL__WORK_PERSIST;
     fl_index last = raft->log.last;
@@ -61,6 +63,12 @@ bool fl__persist_take(struct fl_raft *raft, struct fl_work *work)
     *persisting_at(raft, raft->persisting_count++) =
         (struct fl__persisting){.ticket = raft->ticket_issued, .last = last, .since = raft->now};
     return true;
+}
+
+void fl__persist_probe(struct fl_raft *raft)
+{
+    raft->wants_probe = raft->probe_ticket == 0;
+    raft->work |= FL__WORK_PERSIST;
 }
 
 void fl__persist_truncated(struct fl_raft *raft, fl_index from)
@@ -115,6 +123,10 @@ static void complete_votes(struct fl_raft *raft, fl_ticket ticket)
     raft->vote_completed = fl__max(raft->vote_completed, ticket);
     if (!was_term_durable && fl__persist_is_term_durable(raft))
         fl__election_on_saved(raft);
+    if (raft->probe_ticket != 0 && ticket >= raft->probe_ticket) {
+        raft->probe_ticket = 0;
+        fl__election_on_probed(raft);
+    }
 }
 
 int fl_raft_vote_persisted(struct fl_raft *raft, fl_time_us now, fl_ticket ticket)

@@ -8,12 +8,12 @@
 
 static void fill_vote_request(struct fl_raft *raft, struct fl__peer *peer)
 {
-    bool pre = raft->role == FL_PRECANDIDATE;
+    bool pre = !fl__election_asks_for_vote(raft, peer);
     struct fl_message *message = fl__message_start(raft, peer, pre ? FL_MSG_PREVOTE : FL_MSG_VOTE);
     message->term = raft->term + pre;
     message->prev = raft->log.last;
     message->prev_term = raft->log.last_term;
-    message->granted = raft->is_invited && !pre;
+    message->granted = raft->is_invited && raft->role == FL_CANDIDATE;
 }
 
 static void fill_prevote_reply(struct fl_raft *raft, struct fl__peer *peer)

@@ -6,7 +6,8 @@
  *
  * CAMPAIGN is the thesis' TimeoutNow. The leader's log does not grow during a transfer, so the target soon
  * has all of it, and wins an ordinary election. The leader repeats CAMPAIGN with each heartbeat. After an
- * election time-out and a few syncs it gives up and continues to lead, so a failed transfer costs only time.
+ * election time-out and a few of the target's syncs it gives up and continues to lead, so a failed transfer
+ * costs only time. It gives up sooner if a majority with fast disks is waiting.
  * The target ignores a delayed CAMPAIGN if its term or its last entry has changed since.
  *
  * A voter that is leaving the group is never the target, because it would have to transfer again.
@@ -16,6 +17,7 @@
 
 /* The target stores the end of the log, and then its vote, which may take a host several syncs. */
 #define TARGET_SYNCS 8
+#define FAST_MAJORITY_TIMEOUTS 4
 
 static bool stays(const struct fl__peer *peer)
 {
@@ -41,8 +43,7 @@ static void begin(struct fl_raft *raft, struct fl__peer *peer, bool leaves)
     raft->is_transferring = true;
     raft->leaves = leaves;
     raft->transfer_to = peer->id;
-    raft->transfer_until = raft->now + raft->config.election_timeout_us +
-                           TARGET_SYNCS * fl__min(peer->took_last, raft->stall_us);
+    raft->transfer_since = raft->now;
     fl__note(raft, (struct fl_note){.kind = FL_NOTE_TRANSFER, .peer = peer->id});
     fl__transfer_maybe_ask(raft, peer);
 }
@@ -88,10 +89,28 @@ static void give_up(struct fl_raft *raft)
         fl__become_follower(raft, raft->term, false, 0);
 }
 
+static bool is_majority_fast(const struct fl_raft *raft)
+{
+    struct fl__quorum fast;
+    fl__quorum_start(&fast, raft->kind, true);
+    for (const struct fl__peer *peer = raft->peers; peer < raft->peers + raft->peer_count; peer++)
+        fl__quorum_add(&fast, peer->kind,
+                       raft->now - peer->heard_at < raft->config.election_timeout_us &&
+                           peer->match == raft->log.last && !fl__is_slow(raft, peer->took_last));
+    return fl__quorum_value(&fast) > 0;
+}
+
+static bool is_overdue(const struct fl_raft *raft, const struct fl__peer *target)
+{
+    const fl_time_us timeout = raft->config.election_timeout_us, lasts_us = raft->now - raft->transfer_since;
+    return lasts_us >= timeout + TARGET_SYNCS * fl__min(target->took_last, raft->stall_us) ||
+           (lasts_us >= FAST_MAJORITY_TIMEOUTS * timeout && is_majority_fast(raft));
+}
+
 void fl__transfer_tick(struct fl_raft *raft)
 {
     struct fl__peer *peer = fl__peer_find(raft, raft->transfer_to);
-    if (!peer || !peer->is_up || raft->now >= raft->transfer_until)
+    if (!peer || !peer->is_up || is_overdue(raft, peer))
         give_up(raft);
     else
         fl__transfer_maybe_ask(raft, peer);

@@ -9,6 +9,7 @@
 #include "sim/cores/cores.h"
 #include "sim/cores/lasting.h"
 #include "sim/cores/membership.h"
+#include "sim/cores/recovery.h"
 #include "sim/durable_machine.h"
 #include "sim/machines/replica_machine.h"
 #include "sim/machines/replica_workload.h"
@@ -131,7 +132,8 @@ static uint32_t draw_healthy(struct fl__cores *cores)
 static void heal(struct fl__cores *cores, uint32_t nodes, struct fl_sim_result *result)
 {
     fl__cores_heal(cores, nodes);
-    bool agreed = fl__cores_run_to_agreement(cores, patience(cores));
+    fl__cores_check_recovery(cores, result);
+    bool agreed = result->failed || fl__cores_run_to_agreement(cores, patience(cores));
     look_at_judge(cores, result);
     if (!agreed)
         fail(result, "V1", "V1: no agreement long after the faults of a majority ended.");
@@ -144,7 +146,10 @@ static void run_lasting(struct fl__cores *cores, struct fl_sim_result *result)
         heal(cores, UINT32_MAX, result);
     if (result->failed)
         return;
-    const enum fl__lasting_outcome outcome = fl__cores_run_lasting(cores);
+    uint32_t whole;
+    const enum fl__lasting_outcome outcome = fl__cores_run_lasting(cores, &whole);
+    if (outcome == FL__LASTING_SERVED)
+        fl__cores_check_recovery_from_stall(cores, whole, result);
     look_at_judge(cores, result);
     if (outcome == FL__LASTING_NO_COMMIT)
         fail(result, "A1",

@@ -17,7 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { JOBS_MAX = 256 };
+enum { JOBS_MAX = 256, RECOVERY_TIMEOUTS = 10 };
 
 /* What a job says: that a life begins, or how it was. Shorter than PIPE_BUF, so it is written at once. */
 struct report {
@@ -43,6 +43,7 @@ struct campaign {
     uint64_t lives, events, checks, hash;
     struct fl_sim_result reached; /* Has the marks of all runs, and nothing else. */
     fl_time_us lived_us;
+    uint64_t recovered[RECOVERY_TIMEOUTS + 1]; /* Runs that did within so many election time-outs; 0: all. */
     bool is_quiet, failed;
     struct report failure; /* Of the lowest seed that failed. */
     int signal;            /* That ended it; 0: none. */
@@ -168,6 +169,8 @@ static void take(struct campaign *campaign, struct job *job, const struct report
     campaign->events += result->events;
     campaign->checks += result->checks;
     campaign->lived_us += result->time_us;
+    for (unsigned k = 0; k <= RECOVERY_TIMEOUTS && result->recovery_percent > 0; k++)
+        campaign->recovered[k] += k == 0 || result->recovery_percent <= 100 * k;
     campaign->reached.marks |= result->marks;
     for (size_t k = 0; k < sizeof result->more_marks / sizeof *result->more_marks; k++)
         campaign->reached.more_marks[k] |= result->more_marks[k];
@@ -247,6 +250,28 @@ static int judge_marks(const struct campaign *campaign)
     return has_missed ? FL__EXIT_REFUSED : FL__EXIT_OK;
 }
 
+static void show_recoveries(const struct campaign *campaign)
+{
+    static const unsigned steps[] = {1, 2, 3, 5, RECOVERY_TIMEOUTS};
+    printf("of %s recoveries, within so many election time-outs:", FL__COUNT_TEXT(campaign->recovered[0]));
+    for (size_t k = 0; k < sizeof steps / sizeof *steps; k++)
+        printf("%s %u: %s", k > 0 ? ";" : "", steps[k], FL__COUNT_TEXT(campaign->recovered[steps[k]]));
+    putchar('\n');
+}
+
+/* Fewer runs may miss the share by chance. */
+#define RECOVERIES_FOR_A_SHARE 200
+
+static bool recovers_quickly(const struct campaign *campaign)
+{
+    const uint64_t *recovered = campaign->recovered;
+    if (recovered[0] < RECOVERIES_FOR_A_SHARE || 10 * recovered[3] >= 9 * recovered[0])
+        return true;
+    fl__say_error(FL__CODE_STORY, "fewer than nine runs of ten recover within three election time-outs");
+    fl__say_fact("now", "%" PRIu64 " of %" PRIu64 " do", recovered[3], recovered[0]);
+    return false;
+}
+
 static int say_failure(const struct campaign *campaign)
 {
     const struct report *failure = &campaign->failure;
@@ -287,11 +312,15 @@ static int run(struct campaign *campaign)
     }
     listen_to_all(campaign);
     if (!campaign->is_quiet) {
+        if (campaign->recovered[0] > 0)
+            show_recoveries(campaign);
         show(campaign, stdout);
         printf("; hash %016" PRIx64 "\n", campaign->hash);
         fflush(stdout);
     }
-    return campaign->failed ? say_failure(campaign) : judge_marks(campaign);
+    if (campaign->failed)
+        return say_failure(campaign);
+    return recovers_quickly(campaign) ? judge_marks(campaign) : FL__EXIT_REFUSED;
 }
 
 static int run_sim_fuzz(const struct fl__command_line *call)
@@ -340,5 +369,5 @@ const struct fl__verb fl__verb_sim_fuzz = {
         "clients, or a state machine on disk. A checker verifies the invariants after every event.\n\n"
         "The command exits with 1 and names the seed if an invariant is violated, if clients saw results "
         "that are not linearizable, or if a majority does not converge and answer after its faults have "
-        "healed.",
+        "healed. It must accept a write within ten election time-outs, and in nine runs of ten within three.",
 };

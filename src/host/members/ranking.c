@@ -76,12 +76,31 @@ static bool restarts_in_loop(const struct fl_node *node, const struct fl__slot *
            node->now <= last + (last - before) + RESTART_MARGIN_US;
 }
 
+static bool is_fast(const struct fl_node *node, const struct fl__peer_state *state)
+{
+    return state->takes_part && state->health.sync_us < node->options.election_timeout_us / 2;
+}
+
+bool fl__ranking_is_too_slow(const struct fl_node *node, const struct fl__slot *slot)
+{
+    uint64_t are_fast[FL_MEMBERS_MAX + 1] = {0}; /* A node that is no member has the place after the last. */
+    if (is_fast(node, &slot->state))
+        return false;
+    are_fast[fl__roster_place(&node->roster, node->identity.incarnation)] =
+        is_fast(node, &node->transport.state);
+    for (const struct fl__slot *other = node->transport.slots;
+         other < node->transport.slots + node->transport.slot_count; other++)
+        if (other->used && other->is_up)
+            are_fast[fl__roster_place(&node->roster, other->member.id)] |= is_fast(node, &other->state);
+    return fl__roster_agree(&node->roster, are_fast) > 0;
+}
+
 static int rank(const struct fl_node *node, const struct fl__slot *slot)
 {
-    const bool is_fast = slot->state.health.sync_us < node->options.election_timeout_us / 2;
-    const int tier = 2 * !slot->state.health.is_unfit + !restarts_in_loop(node, slot);
-    return 4 * (tier * FL_MEMBERS_MAX + service_rank(node, &slot->state.health)) + 2 * is_fast +
-           is_favourite(node, slot);
+    const int tier = 4 * !slot->state.health.is_unfit + 2 * !fl__ranking_is_too_slow(node, slot) +
+                     !restarts_in_loop(node, slot);
+    return 4 * (tier * FL_MEMBERS_MAX + service_rank(node, &slot->state.health)) +
+           2 * is_fast(node, &slot->state) + is_favourite(node, slot);
 }
 
 const struct fl__slot *fl__ranking_best(struct fl_node *node)

@@ -3,11 +3,12 @@
  *
  *   1. A member that is down, drained, full or no voter is never chosen.
  *   2. A member that could commit and apply ranks above one that could not.
- *   3. A member that has restarted twice within two minutes ranks lower, because it may be in a loop.
- *   4. A member that is connected to more members ranks higher, because messages are not relayed.
- *   5. A member with a fast disk ranks above one with a slow disk.
- *   6. A preferred member ranks higher, once it has been healthy for long enough.
- *   7. The longer log decides. */
+ *   3. While a majority has fast disks, a member with a slow or hung disk ranks lower.
+ *   4. A member that has restarted twice within two minutes ranks lower, because it may be in a loop.
+ *   5. A member that is connected to more members ranks higher, because messages are not relayed.
+ *   6. A member with a fast disk ranks above one with a slow disk.
+ *   7. A preferred member ranks higher, once it has been healthy for long enough.
+ *   8. The longer log decides. */
 #ifndef FL_HOST_MEMBERS_RANKING_H
 #define FL_HOST_MEMBERS_RANKING_H
 
@@ -21,8 +22,10 @@ bool fl__ranking_stays(const struct fl_node *node, fl_id id);
 enum fl_eligibility fl__ranking_eligibility_of_slot(const struct fl__slot *slot);
 /* On a leader: whether this member of the configuration could take over now. */
 enum fl_eligibility fl__ranking_eligibility(struct fl_node *node, fl_id id);
-/* By rules 2 and 3 alone: above 0 if the member ranks higher than this node, and below 0 if lower. */
+/* By rules 2 and 5 alone: above 0 if the member ranks higher than this node, and below 0 if lower. */
 int fl__ranking_compare(const struct fl_node *node, const struct fl__slot *slot);
+/* Rule 3. A transfer to such a member is given up early: see core/transfer.c. */
+bool fl__ranking_is_too_slow(const struct fl_node *node, const struct fl__slot *slot);
 /* On a leader: the highest of the other members; NULL: none could take over now. */
 const struct fl__slot *fl__ranking_best(struct fl_node *node);
 

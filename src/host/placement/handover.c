@@ -129,7 +129,9 @@ static void maybe_hand_over(struct fl__handover *handover, struct fl_node *node,
     const struct fl__slot *best = fl__ranking_best(node);
     /* On a full link, the voter's report is out of date, and a transfer would take too long. */
     const bool is_current = best && best->replica->round_trip_us < node->options.election_timeout_us;
-    const int lead = is_current ? fl__ranking_compare(node, best) : -1;
+    const bool may_follow =
+        is_current && (node->transport.state.health.is_unfit || !fl__ranking_is_too_slow(node, best));
+    const int lead = may_follow ? fl__ranking_compare(node, best) : -1;
     count_outranked(handover, node, lead > 0, passed_us);
     if (lead < 0 || node->now < handover->retry_at)
         return;

@@ -7,7 +7,8 @@
  *       log that is full until the next snapshot, moves nothing. But the times in which it lacked a majority
  *       with working disks add up over minutes, because no client could write then.
  *   H2  It hands over to a voter of the same rank at once, if a majority stores much faster than it.
- *   H3  It never hands over to a lower rank, so the leadership does not circle.
+ *   H3  It never hands over to a lower rank, so the leadership does not circle. While it is fit and has a
+ *       majority with fast disks, it does not hand over to a slow disk either.
  *   H4  Each attempt doubles the pause before the next one, because a successor may fail or not last.
  *
  * A node that must refuse commands, because its disk is full or it cannot apply, also leaves elections to the

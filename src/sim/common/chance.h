@@ -61,6 +61,7 @@ enum fl__chance_stream {
     FL__STREAM_MISUSE,
     FL__STREAM_REPLICAS,
     FL__STREAM_PROGRAMS,
+    FL__STREAM_RECOVERY,
     FL__STREAM_STEERING,
 };
 

@@ -6,6 +6,9 @@
 #ifndef FL_SIM_CORES_LASTING_H
 #define FL_SIM_CORES_LASTING_H
 
+#include <stdbool.h>
+#include <stdint.h>
+
 struct fl__cores;
 
 enum fl__lasting_outcome {
@@ -14,7 +17,10 @@ enum fl__lasting_outcome {
     FL__LASTING_UNSETTLED, /* Some were, but no leadership lasted. */
 };
 
-/* All nodes must know the same members. The promise needs pre-vote and check-quorum. */
-enum fl__lasting_outcome fl__cores_run_lasting(struct fl__cores *cores);
+/* The link is neither broken nor slow. */
+bool fl__cores_link_works(const struct fl__cores *cores, uint32_t from, uint32_t to);
+/* All nodes must know the same members. The promise needs pre-vote and check-quorum. *whole gets the members
+ * whose logs are not damaged. */
+enum fl__lasting_outcome fl__cores_run_lasting(struct fl__cores *cores, uint32_t *whole);
 
 #endif

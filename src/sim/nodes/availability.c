@@ -7,6 +7,7 @@
 #include "sim/nodes/isolation.h"
 #include "sim/nodes/life.h"
 #include "sim/nodes/power.h"
+#include "sim/nodes/recovery.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -71,12 +72,25 @@ static void end_calm(struct watch *watch, const char *rule, const char *name, co
         fail(watch, rule, name, what, watch->began_at);
 }
 
+/* The nodes whose syncs take less than this part of the election time-out. */
+static uint32_t find_faster(const struct fl_sim_life *life, uint32_t part)
+{
+    uint32_t nodes = 0;
+    for (uint32_t n = 0; n < life->plan.count; n++)
+        nodes |= (uint32_t)(life->lasting.node_sync_us[n] < life->plan.election_timeout_us / part) << n;
+    return nodes;
+}
+
 /* The nodes that must serve whichever node leads. */
 static uint32_t find_always_obliged(const struct fl_sim_life *life)
 {
     const uint32_t able = life->lasting.able;
+    /* The leadership does not move from a fast majority to a slow disk. Near the limit, a disk may be either. */
+    const bool may_be_fast =
+        2 * (uint32_t)__builtin_popcount(find_faster(life, 2) & life->healthy) > life->plan.count;
+    const uint32_t leaders = may_be_fast ? able & find_faster(life, 3) : able;
     for (uint32_t n = 0; n < life->plan.count; n++)
-        if ((able >> n & 1) && (life->healthy & ~fl__lasting_faults_reach(life, n)) == 0)
+        if ((leaders >> n & 1) && (life->healthy & ~fl__lasting_faults_reach(life, n)) == 0)
             return able;
     return 0;
 }
@@ -353,6 +367,10 @@ void fl__availability_check(struct fl_sim_life *life)
         fl__group_misuse_restart(life);
         await_calm(life, true);
     }
+    if (!life->result->failed)
+        fl__life_check_recovery_from_stall(life);
     life->plan.think_us = think_us;
+    life->plan.world.timer_us_min = 0;
     fl__lasting_faults_end(life);
+    life->healthy = (1u << life->plan.count) - 1;
 }

@@ -20,6 +20,7 @@
 #include "sim/nodes/neighbors.h"
 #include "sim/nodes/power.h"
 #include "sim/nodes/promises.h"
+#include "sim/nodes/recovery.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -288,6 +289,8 @@ static void make_peace(struct fl_sim_life *life)
     life->is_peace = true;
     life->healthy = draw_healthy(life);
     heal(life, life->healthy);
+    look_after_all(life);
+    fl__life_check_recovery(life);
     life->tenant->rest(life);
     look_after_all(life);
 }
@@ -497,8 +500,10 @@ void fl__life_live(const struct fl_sim_options *options, const struct fl__life_p
         life->plan.think_us = SLOW_CLIENTS_US;
     reunite(life);
     finish_upgrade(life);
-    if (options->lasting_faults)
+    if (options->lasting_faults) {
         fl__availability_check(life);
+        reunite(life);
+    }
     come_to_verdict(life);
     life->is_over = true;
     result->events = fl__world_events(life->world);

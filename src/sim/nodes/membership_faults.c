@@ -210,10 +210,12 @@ void fl__membership_faults_begin(struct fl_sim_life *life)
     bool can_change = life->tenant->runs_servers || (!life->options->machine && life->machine.on_disk) ||
                       life->plan.has_replicas;
     const struct fl__world_settings *world = &life->plan.world;
+    /* A lost disk takes the other groups with it, which a run with lasting faults needs. */
+    can_change &= !life->options->lasting_faults || !life->plan.has_groups;
     /* Where links or disks are slow a lone voter writes what no learner keeps up with, and clients write more
      * in that long time than anybody could read in the end. */
     if (!fl__chance_is(&membership->chance, 600) || !can_change || world->link_rate > 0 ||
-        world->disk_rate > 0 || life->options->lasting_faults)
+        world->disk_rate > 0)
         return;
     begin_changes(life);
 }
@@ -222,6 +224,13 @@ fl_time_us fl__membership_faults_next(const struct fl_sim_life *life)
 {
     const struct fl__membership_faults *membership = &life->membership;
     return membership->ask_at < membership->act_at ? membership->ask_at : membership->act_at;
+}
+
+void fl__membership_faults_remove(struct fl__life_node *node, bool is_forced)
+{
+    struct fl_sim_life *life = node->life;
+    life->membership.removed_at = fl__life_now(life);
+    ask(life, &(struct fl_node_change){.what = FL_CHANGE_REMOVE, .name = node->name, .is_forced = is_forced});
 }
 
 static void act(struct fl_sim_life *life)
@@ -240,9 +249,7 @@ static void act(struct fl_sim_life *life)
         return;
     membership->has_lost = membership->has_lost && !is_whole(life);
     if (!loses_disk && !membership->has_lost) {
-        membership->removed_at = fl__life_now(life);
-        ask(life,
-            &(struct fl_node_change){.what = FL_CHANGE_REMOVE, .name = node->name, .is_forced = is_forced});
+        fl__membership_faults_remove(node, is_forced);
     } else if (loses_disk && life->plan.count >= 3 && is_whole(life) &&
                (membership->replaces_victim || fl__life_now(life) - membership->removed_at >= REMOVAL_US)) {
         membership->has_lost = true;
@@ -268,6 +275,8 @@ bool fl__membership_faults_is_done(struct fl_sim_life *life, fl_time_us since)
     if (membership->every == 0)
         return true;
     membership->act_at = FL__NEVER;
+    if (membership->ask_at == FL__NEVER && !life->member_list)
+        membership->ask_at = fl__life_now(life);
     bool may_remove = membership->removed_at > 0 && fl__life_now(life) - membership->removed_at < REMOVAL_US;
     if (is_whole(life) && !may_remove) {
         membership->ask_at = FL__NEVER;

@@ -21,7 +21,7 @@ static void become_candidate(struct single *single)
     votes_answer(single, FL_MSG_PREVOTE_REPLY, 2, single_look(single).term + 1, true);
 }
 
-TEST(test_a_candidates_timer_starts_when_its_vote_is_durable_and_allows_for_another_save)
+TEST(test_a_candidates_timer_starts_when_its_vote_is_durable)
 {
     for (fl_time_us sync_us = 5 * TIMEOUT; sync_us < 7 * TIMEOUT; sync_us += TIMEOUT / 2) {
         struct single single;
@@ -31,8 +31,10 @@ TEST(test_a_candidates_timer_starts_when_its_vote_is_durable_and_allows_for_anot
         pass(&single, sync_us);
         single_persist(&single);
         assert_non_null(single_sent(&single, FL_MSG_VOTE, 2, 0));
-        pass(&single, sync_us + TIMEOUT - HEARTBEAT);
+        pass(&single, TIMEOUT - HEARTBEAT);
         votes_check_role(&single, FL_CANDIDATE, TERM);
+        pass(&single, TIMEOUT + HEARTBEAT);
+        votes_check_role(&single, FL_PRECANDIDATE, TERM);
         single_release(&single);
     }
 }
@@ -58,57 +60,32 @@ static fl_time_us time_as_candidate(struct single *single)
     return single->now - began;
 }
 
-/* Replica 2 leads the current term, and has committed its first entry. */
-static void follow_commit(struct single *single)
-{
-    const struct fl_status status = single_look(single);
-    const struct fl_run run = {.first = status.last + 1, .term = status.term};
-    struct fl_message append = single_append(2, status.term, status.last, status.last_term, run.first);
-    append.last = run.first;
-    append.runs = &run;
-    append.run_count = 1;
-    assert_int_equal(single_receive(single, &append), FL_OK);
-    assert_int_equal(single_look(single).commit, run.first);
-}
-
-/* In election time-outs, by the number of failed elections before. */
-static const fl_time_us allowances[] = {0, 0, 0, 2, 4, 8, 16, 16};
-
-TEST(test_failed_elections_lengthen_the_timer_until_a_leader_commits_and_failed_pre_votes_do_not)
+TEST(test_failed_elections_do_not_lengthen_the_timer)
 {
     struct single single;
     votes_start_as_served(&single, 3, TERM);
-    for (int round = 0; round < 2; round++) {
-        pass(&single, 50 * TIMEOUT);
-        for (size_t k = 0; k < sizeof allowances / sizeof *allowances; k++) {
-            const fl_time_us took_us = time_as_candidate(&single);
-            assert_in_range(took_us, (1 + allowances[k]) * TIMEOUT, (2 + 3 * allowances[k]) * TIMEOUT);
-        }
-        votes_hear(&single, 2, single_look(&single).term); /* This leader commits nothing. */
-        pass(&single, 3 * TIMEOUT);
-        assert_true(time_as_candidate(&single) > 16 * TIMEOUT);
-        follow_commit(&single);
-    }
+    for (int k = 0; k < 10; k++)
+        assert_in_range(time_as_candidate(&single), TIMEOUT, 2 * TIMEOUT);
     single_release(&single);
 }
 
-TEST(test_a_voter_whose_leaderships_commit_nothing_leaves_time_for_others)
+/* Its peer may be in a loop of restarts, and the third voter slow. */
+TEST(test_a_candidate_that_has_timed_out_asks_a_peer_that_reconnects_for_its_vote)
 {
     struct single single;
-    votes_start_as_served(&single, 3, TERM);
-    for (int round = 0; round < 7; round++) {
-        become_candidate(&single);
-        votes_grant(&single, 2, single_look(&single).term);
-        assert_int_equal(single_look(&single).role, FL_LEADER);
-        for (fl_time_us led_us = 0; single_look(&single).role == FL_LEADER; led_us += HEARTBEAT) {
-            assert_true(led_us < (1 + allowances[round]) * TIMEOUT);
-            pass(&single, HEARTBEAT);
-        }
-        pass(&single, 3 * TIMEOUT);
-        if (round != 3)
-            assert_int_equal(single_look(&single).role, round < 3 ? FL_PRECANDIDATE : FL_FOLLOWER);
-        pass(&single, 50 * TIMEOUT);
-    }
+    votes_start_as_served(&single, 5, TERM - 1);
+    become_candidate(&single);
+    votes_answer(&single, FL_MSG_PREVOTE_REPLY, 3, TERM, true);
+    votes_answer(&single, FL_MSG_VOTE_REPLY, 3, TERM, false);
+    pass(&single, 2 * TIMEOUT);
+    single_clear(&single);
+    fl_raft_peer_up(single.raft, single.now, 2);
+    fl_raft_peer_up(single.raft, single.now, 3);
+    single_tick(&single, HEARTBEAT);
+    assert_null(single_sent(&single, FL_MSG_PREVOTE, 2, 0));
+    assert_int_equal(single_sent(&single, FL_MSG_VOTE, 2, 0)->term, TERM);
+    assert_non_null(single_sent(&single, FL_MSG_PREVOTE, 3, 0));
+    assert_non_null(single_sent(&single, FL_MSG_PREVOTE, 4, 0));
     single_release(&single);
 }
 
@@ -137,28 +114,80 @@ TEST(test_a_former_leader_is_not_elected_again_in_its_term)
     single_release(&single);
 }
 
-TEST(test_a_voter_that_saves_its_vote_supports_no_other_election)
+/* Replica 1 votes for replica 2, and the save takes so long. */
+static void vote_slowly(struct single *single, fl_time_us save_us)
+{
+    const struct fl_message vote = single_vote(2, TERM, 0, 0), prevote = votes_prevote(3, TERM + 1, 0, 0);
+    votes_start_as_served(single, 3, TERM - 1);
+    single->persist_at_once = false;
+    assert_int_equal(single_receive(single, &vote), FL_OK);
+    pass(single, save_us);
+    assert_int_equal(single_receive(single, &prevote), FL_OK);
+    single_persist(single);
+    votes_check_role(single, FL_FOLLOWER, TERM);
+    assert_true(single_sent(single, FL_MSG_VOTE_REPLY, 2, 0)->granted);
+    assert_null(single_sent(single, FL_MSG_PREVOTE_REPLY, 3, 0));
+}
+
+/* Replica 3 asks for a pre-vote in vain, and the voter saves its vote again in so much time. */
+static void probe(struct single *single, fl_time_us save_us)
+{
+    const struct fl_message prevote = votes_prevote(3, TERM + 1, 0, 0);
+    const fl_ticket before = single->ticket;
+    assert_null(votes_ask(single, &prevote));
+    const struct fl_persist *persist = &single_last(single, FL_WORK_PERSIST)->persist;
+    assert_true(persist->is_vote && persist->term == TERM && persist->vote == 2);
+    pass(single, save_us);
+    assert_null(votes_ask(single, &prevote));
+    assert_int_equal(single->ticket, before + 1);
+    single_persist(single);
+}
+
+static bool grants_prevote(struct single *single)
+{
+    const struct fl_message prevote = votes_prevote(3, TERM + 1, 0, 0);
+    return votes_is_granted(single, &prevote);
+}
+
+TEST(test_a_voter_that_saves_its_vote_quickly_supports_the_next_election_at_once)
 {
     struct single single;
-    const struct fl_message vote = single_vote(2, TERM, 0, 0), prevote = votes_prevote(3, TERM + 1, 0, 0);
-    votes_start_as_served(&single, 3, TERM - 1);
-    single.persist_at_once = false;
-    assert_int_equal(single_receive(&single, &vote), FL_OK);
-    pass(&single, 5 * TIMEOUT);
-    assert_int_equal(single_receive(&single, &prevote), FL_OK);
-    single_persist(&single);
-    votes_check_role(&single, FL_FOLLOWER, TERM);
-    assert_true(single_sent(&single, FL_MSG_VOTE_REPLY, 2, 0)->granted);
-    assert_null(single_sent(&single, FL_MSG_PREVOTE_REPLY, 3, 0));
-    fl_raft_peer_up(single.raft, single.now, 3); /* It has restarted. */
-    pass(&single, 9 * TIMEOUT);
+    vote_slowly(&single, TIMEOUT / 2 - HEARTBEAT);
+    assert_true(grants_prevote(&single));
+    single_release(&single);
+}
+
+TEST(test_after_a_slow_save_a_voter_waits_as_long_as_its_disk_needs_now)
+{
+    for (fl_time_us probe_us = 0; probe_us <= 5 * TIMEOUT; probe_us += 5 * TIMEOUT) {
+        struct single single;
+        const struct fl_message prevote = votes_prevote(3, TERM + 1, 0, 0);
+        vote_slowly(&single, 30 * TIMEOUT);
+        pass(&single, TIMEOUT - HEARTBEAT);
+        assert_null(votes_ask(&single, &prevote));
+        assert_int_equal(single_count(&single, FL_WORK_PERSIST), 0); /* The winner may be about to write. */
+        pass(&single, HEARTBEAT);
+        probe(&single, probe_us);
+        assert_true(grants_prevote(&single));
+        fl_raft_peer_up(single.raft, single.now + 1, 3); /* It may have restarted. */
+        if (probe_us > 0)
+            probe(&single, probe_us);
+        assert_true(grants_prevote(&single));
+        single_release(&single);
+    }
+}
+
+TEST(test_a_probe_holds_back_no_message_and_a_leader_ends_the_wait)
+{
+    struct single single;
+    const struct fl_message prevote = votes_prevote(3, TERM + 1, 0, 0);
+    vote_slowly(&single, 5 * TIMEOUT);
+    pass(&single, TIMEOUT);
     assert_null(votes_ask(&single, &prevote));
+    votes_hear(&single, 2, TERM);
+    assert_non_null(single_sent(&single, FL_MSG_APPEND_REPLY, 2, 0));
     pass(&single, TIMEOUT);
-    assert_true(votes_is_granted(&single, &prevote));
-    votes_hear(&single, 2, TERM); /* The next failover does not wait because of that slow save. */
-    fl_raft_peer_up(single.raft, single.now, 3);
-    pass(&single, TIMEOUT);
-    assert_true(votes_is_granted(&single, &prevote));
+    assert_true(grants_prevote(&single));
     single_release(&single);
 }
 
@@ -235,6 +264,50 @@ TEST(test_a_new_leader_waits_for_a_voter_that_saves_its_vote_but_only_until_its_
     pass(&single, TIMEOUT);
     votes_check_role(&single, FL_FOLLOWER, TERM);
     single_release(&single);
+}
+
+/* Otherwise it would raise the term again and again, and a slow voter with better links could never win. */
+TEST(test_a_leader_that_has_won_through_a_slow_link_waits_for_the_first_answer)
+{
+    for (int is_connected = 0; is_connected <= 1; is_connected++) {
+        struct single single;
+        votes_start_as_served(&single, 3, TERM - 1);
+        become_candidate(&single);
+        pass(&single, 3 * TIMEOUT);
+        votes_grant(&single, 2, TERM);
+        for (fl_id id = 2; id <= 3 && !is_connected; id++)
+            fl_raft_peer_down(single.raft, single.now, id);
+        pass(&single, is_connected ? 4 * TIMEOUT - HEARTBEAT : TIMEOUT - HEARTBEAT);
+        votes_check_role(&single, FL_LEADER, TERM);
+        pass(&single, HEARTBEAT);
+        votes_check_role(&single, FL_FOLLOWER, TERM);
+        single_release(&single);
+    }
+}
+
+/* Replica 2 is the target, and needs three seconds for an entry. Replica 3 needs as long, or no time. */
+TEST(test_a_transfer_to_a_slow_voter_is_given_up_early_if_a_fast_majority_waits)
+{
+    for (int is_fast = 0; is_fast <= 1; is_fast++) {
+        struct single single;
+        votes_start_as_served(&single, 3, TERM - 1);
+        become_candidate(&single);
+        votes_grant(&single, 2, TERM);
+        for (fl_time_us led_us = 0; led_us <= 3 * TIMEOUT; led_us += HEARTBEAT) {
+            acknowledge(&single, 2, led_us == 3 * TIMEOUT, led_us > 0);
+            acknowledge(&single, 3, led_us == 3 * TIMEOUT || (is_fast && led_us > 0), led_us > 0);
+            pass(&single, HEARTBEAT);
+        }
+        assert_int_equal(fl_raft_transfer(single.raft, single.now, 2), FL_OK);
+        const fl_time_us began = single.now;
+        while (single_look(&single).is_transferring) {
+            acknowledge(&single, 3, 1, 1);
+            pass(&single, HEARTBEAT);
+        }
+        assert_int_equal(single.now - began, is_fast ? 4 * TIMEOUT : 25 * TIMEOUT);
+        votes_check_role(&single, FL_LEADER, TERM);
+        single_release(&single);
+    }
 }
 
 TEST(test_a_leader_hands_over_only_to_a_much_faster_majority)

@@ -138,6 +138,44 @@ TEST(test_a_transfer_to_a_slow_voter_that_the_leader_needs_succeeds_under_writes
     end(&nodes);
 }
 
+TEST(test_a_slow_voter_is_no_successor_and_a_forced_move_to_it_is_given_up_early)
+{
+    struct nodes nodes;
+    begin(&nodes, 5, 116);
+    const fl_term term = term_of(&nodes, 0);
+    slow_down(&nodes, 2, 4 * SECOND);
+    expect_service(&nodes);
+    for (uint32_t n = 0; n <= 3; n++) /* Only the slow voter reaches all members. */
+        set_link(&nodes, n, 4, n == 1);
+    nodes_run(&nodes, 90 * SECOND);
+    assert_int_equal(term_of(&nodes, 0), term);
+    (void)nodes_propose(&nodes, 0);
+    assert_int_equal(fl_node_transfer(nodes.hosts[0].node, "n1"), FL_OK);
+    const struct nodes_ask *write = nodes_propose(&nodes, 2);
+    nodes_run(&nodes, 5 * SECOND);
+    assert_true(write->answers == 1 && write->outcome == FL_OK);
+    nodes_run(&nodes, 60 * SECOND);
+    nodes_release(&nodes);
+}
+
+TEST(test_two_disks_of_three_that_recover_from_a_stall_serve_within_three_time_outs)
+{
+    struct nodes nodes;
+    begin(&nodes, 3, 118);
+    for (uint32_t n = 0; n < 3; n++)
+        fl__memory_hang(nodes.hosts[n].io, UINT64_MAX / 2);
+    (void)nodes_propose(&nodes, 1);
+    nodes_run(&nodes, 30 * SECOND);
+    fl__memory_hang(nodes.hosts[1].io, 0);
+    fl__memory_hang(nodes.hosts[2].io, 0);
+    nodes_reset(&nodes, 1, 2);
+    const struct nodes_ask *write = nodes_propose(&nodes, 1);
+    nodes_run(&nodes, 3 * SECOND);
+    assert_true(write->answers == 1 && write->outcome == FL_OK);
+    fl__memory_hang(nodes.hosts[0].io, 0);
+    end(&nodes);
+}
+
 TEST(test_a_follower_waits_for_a_slow_member_that_only_the_leader_reaches)
 {
     struct nodes nodes;

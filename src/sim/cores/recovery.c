@@ -1,0 +1,193 @@
+/* recovery.c - applies the rules of common/outage.h to bare cores: see recovery.h. */
+#include "sim/cores/recovery.h"
+
+#include "core/core.h"
+#include "sim/common/outage.h"
+#include "sim/cores/cores.h"
+#include "sim/cores/lasting.h"
+
+#define DELAY_PART 50 /* A working link delays a message by this part of the election time-out. */
+#define STALL_TIMEOUTS_MAX 40
+#define WATCH_TIMEOUTS 25
+
+struct recovery {
+    struct fl__cores *cores;
+    struct fl__chance dice;
+    fl_time_us links_work_at;                 /* Late messages hold up their links until then. */
+    fl_index backlog;                         /* The longest log at the beginning. */
+    struct fl_run writes[FL_WORLD_NODES_MAX]; /* The open write at each leader. */
+};
+
+static void act(struct fl__cores *cores, struct fl__act act)
+{
+    (void)fl__stage_act(&cores->stage, &act);
+}
+
+static bool is_healthy(const struct fl__cores *cores, uint32_t n)
+{
+    return cores->healthy >> n & 1;
+}
+
+/* Returns whether the node's previous write has succeeded. */
+static bool write_at(struct recovery *recovery, uint32_t n)
+{
+    struct fl__cores *cores = recovery->cores;
+    struct fl_run *write = &recovery->writes[n];
+    const struct fl_status status = fl_world_status(cores->world, n);
+    const bool is_open = write->first != 0 && write->term == status.term;
+    if (status.role != FL_LEADER || cores->pause_until[n] > cores->world->now ||
+        cores->world->nodes[n].is_paused || (is_open && status.commit < write->first))
+        return false;
+    act(cores, (struct fl__act){.kind = FL__ACT_WRITE, .node = n, .a = 1});
+    const bool is_taken = cores->world->nodes[n].log.last > status.last;
+    *write = (struct fl_run){.term = status.term, .first = is_taken ? status.last + 1 : 0};
+    return is_open;
+}
+
+/* Such a leader waits for the slow disks that it reaches, and its followers elect no other. A core does not
+ * know which of them has better links. */
+static bool lacks_healthy_majority(const struct fl__cores *cores, uint32_t leader)
+{
+    const struct fl_members members = fl_world_members(cores->world, leader);
+    uint64_t is_reached[FL_WORLD_NODES_MAX];
+    for (uint32_t k = 0; k < members.count; k++) {
+        const uint32_t n = (uint32_t)members.list[k].id;
+        is_reached[k] = is_healthy(cores, n) && fl__cores_link_works(cores, leader, n) &&
+                        fl__cores_link_works(cores, n, leader);
+    }
+    return fl_members_agree(&members, is_reached) == 0;
+}
+
+static uint64_t measure_copies(const struct recovery *recovery, uint32_t n)
+{
+    const struct fl_world_node *node = &recovery->cores->world->nodes[n];
+    uint64_t sum = is_healthy(recovery->cores, n) ? fl__min(node->log.last, recovery->backlog) : 0;
+    struct fl_peer_status peer;
+    for (uint32_t k = 0; node->is_alive && fl_raft_peer(node->raft, k, &peer); k++)
+        sum += is_healthy(recovery->cores, (uint32_t)peer.id) ? peer.rejections : 0;
+    return sum;
+}
+
+static struct fl__outage_step run(void *context, fl_time_us duration_us)
+{
+    struct recovery *recovery = context;
+    struct fl__cores *cores = recovery->cores;
+    struct fl__outage_step step = {.is_excused = cores->world->now < recovery->links_work_at ||
+                                                 cores->world->judge.trip_count > 0 ||
+                                                 cores->world->error != FL_OK};
+    for (uint32_t n = 0; n < cores->world->count; n++) {
+        const struct fl_status status = fl_world_status(cores->world, n);
+        step.has_written |= write_at(recovery, n);
+        step.is_transferring |= status.is_transferring;
+        step.is_excused |=
+            status.role == FL_LEADER && !is_healthy(cores, n) && lacks_healthy_majority(cores, n);
+        step.caught_up += measure_copies(recovery, n);
+    }
+    fl__cores_run(cores, duration_us);
+    return step;
+}
+
+static void transfer(void *context)
+{
+    struct recovery *recovery = context;
+    struct fl__cores *cores = recovery->cores;
+    const int leader = fl_world_leader(cores->world);
+    const uint32_t to = (uint32_t)fl__chance_below(&recovery->dice, cores->world->count);
+    if (leader >= 0 && !cores->world->nodes[leader].is_paused)
+        act(cores, (struct fl__act){.kind = FL__ACT_TRANSFER, .node = (uint32_t)leader, .peer = to});
+}
+
+static void check(struct fl__cores *cores, uint32_t watch_timeouts, struct fl_sim_result *result)
+{
+    const struct fl_raft_config *raft = &cores->plan.world.raft;
+    const fl_time_us delay_max = cores->plan.delay_max, install_max = cores->plan.install_max;
+    struct recovery recovery = {.cores = cores,
+                                .dice = fl__chance_begin(cores->plan.seed, FL__STREAM_RECOVERY)};
+    if (!raft->pre_vote || !raft->check_quorum)
+        return;
+    for (uint32_t a = 0; a < cores->world->count; a++) {
+        recovery.backlog = fl__max(recovery.backlog, cores->world->nodes[a].log.last);
+        for (uint32_t b = 0; b < cores->world->count && is_healthy(cores, a); b++)
+            if (is_healthy(cores, b))
+                recovery.links_work_at = fl__max(recovery.links_work_at, cores->latest[a][b]);
+    }
+    cores->plan.delay_max =
+        fl__min(delay_max, fl__max(cores->plan.delay_min, raft->election_timeout_us / DELAY_PART));
+    cores->plan.install_max = fl__min(install_max, raft->heartbeat_us);
+    fl__outage_check(&(struct fl__outage_cluster){.context = &recovery,
+                                                  .timeout_us = raft->election_timeout_us,
+                                                  .watch_us = watch_timeouts * raft->election_timeout_us,
+                                                  .run = run,
+                                                  .transfer = transfer},
+                     result);
+    cores->plan.delay_max = delay_max;
+    cores->plan.install_max = install_max;
+}
+
+void fl__cores_check_recovery(struct fl__cores *cores, struct fl_sim_result *result)
+{
+    check(cores, 1, result);
+}
+
+/* ------------------------------------------------------------------------------------------------ a stall */
+
+static void set_sync_time(struct fl__cores *cores, uint32_t n, fl_time_us sync_us)
+{
+    cores->sync_us[n] = sync_us;
+    cores->disk_at[n] = 0;
+    if (sync_us != 0)
+        act(cores, (struct fl__act){.kind = FL__ACT_DISK, .node = n, .a = 1});
+}
+
+/* The fewest of these nodes that are a majority. */
+static uint32_t draw_majority(const struct fl__cores *cores, struct fl__chance *dice, uint32_t whole)
+{
+    uint32_t nodes = 0;
+    while (!fl_world_may_elect(cores->world, nodes) && nodes != whole)
+        nodes |= whole & 1u << fl__chance_below(dice, cores->world->count);
+    return nodes;
+}
+
+/* The healed nodes remain a majority, because the member is none of them. */
+static void maybe_remove_member(struct fl__cores *cores, struct fl__chance *dice, uint32_t healed)
+{
+    const int leader = fl_world_leader(cores->world);
+    const uint32_t n = (uint32_t)fl__chance_below(dice, cores->world->count);
+    if (leader < 0 || cores->plan.change_every == 0 || (healed >> n & 1))
+        return;
+    const uint64_t becomes = fl_world_becomes(n, FL_LEAVING);
+    act(cores, (struct fl__act){.kind = FL__ACT_CHANGE,
+                                .node = (uint32_t)leader,
+                                .a = (uint32_t)becomes,
+                                .b = (uint32_t)(becomes >> 32)});
+}
+
+void fl__cores_check_recovery_from_stall(struct fl__cores *cores, uint32_t whole,
+                                         struct fl_sim_result *result)
+{
+    struct fl__chance dice = fl__chance_begin(~cores->plan.seed, FL__STREAM_RECOVERY);
+    const uint32_t count = cores->world->count, healed = draw_majority(cores, &dice, whole);
+    const fl_time_us timeout_us = cores->plan.world.raft.election_timeout_us;
+    const bool stalls = fl__chance_is(&dice, 600), renews = fl__chance_is(&dice, 500);
+    struct recovery client = {.cores = cores};
+    fl_time_us before_us[FL_WORLD_NODES_MAX];
+    memcpy(before_us, cores->sync_us, sizeof before_us);
+    for (uint32_t n = 0; n < count && stalls; n++)
+        set_sync_time(cores, n, FL__DURATION_MAX);
+    maybe_remove_member(cores, &dice, healed);
+    const int leader = fl_world_leader(cores->world);
+    if (leader >= 0 && fl__chance_is(&dice, 300))
+        fl__cores_crash(cores, (uint32_t)leader);
+    for (uint64_t left = fl__chance_from(&dice, 1, STALL_TIMEOUTS_MAX); left > 0; left--)
+        (void)run(&client, timeout_us);
+    for (uint32_t n = 0; n < count; n++) {
+        if ((healed >> n & 1) || (stalls && fl__chance_is(&dice, 500)))
+            set_sync_time(cores, n, healed >> n & 1 ? 0 : before_us[n] + 1);
+        for (uint32_t peer = 0; peer < count && (healed >> n & 1); peer++) {
+            cores->link_us[n][peer] = healed >> peer & 1 ? 0 : cores->link_us[n][peer];
+            cores->down[n][peer] |= renews && peer != n && (healed >> peer & 1);
+        }
+    }
+    fl__cores_heal(cores, healed);
+    check(cores, WATCH_TIMEOUTS, result);
+}
