@@ -10,6 +10,7 @@
 #include "cli/common/shared_options.h"
 #include "cli/common/value.h"
 #include "cli/common/verb.h"
+#include "cli/doctor/doctor.h"
 #include "cli/query/remedy.h"
 #include "cli/query/request.h"
 #include "cli/query/survey.h"
@@ -67,16 +68,34 @@ static bool has_moved(const struct fl__survey *survey, const struct move *move)
                                                   : strcmp(leader->name, move->from) != 0);
 }
 
-/* False: the leader refuses, and will do so again. */
-static bool request_transfer(const struct fl__asker *asker, const struct fl__view *leader, struct move *move)
+static bool has_slow_disk(const struct fl__view *view)
 {
+    return view->answers && fl__disk_delay_us(view) >= view->vitals.election_timeout_us / 2;
+}
+
+/* The leader then gives up after four election time-outs: see core/transfer.c. */
+static bool is_too_slow(const struct fl__survey *survey, const struct fl__view *to)
+{
+    unsigned fast_count = 0;
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
+        fast_count += view->voter && view->answers && !has_slow_disk(view);
+    return to != NULL && has_slow_disk(to) && 2 * fast_count > survey->voters;
+}
+
+/* False: the leader refuses, and will do so again. */
+static bool request_transfer(const struct fl__survey *survey, const struct fl__asker *asker,
+                             struct move *move)
+{
+    const struct fl__view *leader = fl__survey_leader(survey);
+    const fl_time_us timeout_us = leader->vitals.election_timeout_us;
     struct fl__ask ask = {.words = {"FAIRLEAD", "TRANSFER", move->to[0] != '\0' ? move->to : NULL}};
     const bool has_begun = fl__request(asker, leader, &ask) || fl__request_is_unknown(&ask);
     const bool goes_on = has_begun || fl__request_may_pass(&ask);
     move->refusal = ask.problem;
     move->term = has_begun ? leader->term : 0;
-    move->lapses_at =
-        fl__now() + 2 * leader->vitals.election_timeout_us + leader->vitals.deadline_extension_us;
+    move->lapses_at = fl__now() + (is_too_slow(survey, fl__member_find(survey, move->to))
+                                       ? 5 * timeout_us
+                                       : 2 * timeout_us + leader->vitals.deadline_extension_us);
     fl__ask_release(&ask, 1);
     return goes_on;
 }
@@ -89,7 +108,7 @@ static void transfer(struct fl__survey *survey, const struct fl__asker *asker, s
     do {
         const struct fl__view *leader = fl__survey_leader(survey);
         if (has_moved(survey, move) ||
-            (leader != NULL && leader->term != move->term && !request_transfer(asker, leader, move)))
+            (leader != NULL && leader->term != move->term && !request_transfer(survey, asker, move)))
             return;
         if (leader != NULL && move->term != 0 && surveyed_at > move->lapses_at) {
             move->term = 0;
@@ -117,6 +136,13 @@ static int say_not_moved(const struct fl__survey *survey, const struct move *mov
         fl__say_fact("now", "%s %s", to->name,
                      to->answers ? "is drained" : "accepts no clients, as after a drain");
         fl__say_fact("do", "first: fairlead drain %s --undo%s", to->name, options);
+        return FL__EXIT_REFUSED;
+    }
+    if (is_too_slow(survey, to)) {
+        fl__say_fact("now", "a sync on %s takes %s, and the other voters do not wait for it", to->name,
+                     FL__TIME_TEXT(fl__disk_delay_us(to)));
+        fl__say_fact("then", "if it has begun its election and no write comes first, it still takes over");
+        fl__say_fact("do", "choose a voter with a fast disk: fairlead leader move%s", options);
         return FL__EXIT_REFUSED;
     }
     fl__say_fact("now", "%s", survey->voters < 2 ? "it is the only voter" : move->refusal.text);

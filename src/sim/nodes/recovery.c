@@ -43,11 +43,11 @@ static bool are_connected(const struct recovery *recovery)
     return true;
 }
 
-/* The promise needs a state machine that works, and room in the log. */
+/* The promise needs state machines that work, and room in the log. */
 static bool can_serve(const struct fl_node *node)
 {
     return !fl__fitness_is_damaged(node) && !fl__fitness_is_log_full(node) &&
-           !node->machine_report.is_in_doubt;
+           !node->machine_report.is_in_doubt && !node->snapshots.must_load;
 }
 
 static void look_at(struct recovery *recovery, struct fl__life_node *node, struct fl__outage_step *step)
@@ -57,9 +57,10 @@ static void look_at(struct recovery *recovery, struct fl__life_node *node, struc
     step->has_written |=
         status.committed > recovery->committed[node->number] && status.applied > recovery->backlog;
     recovery->committed[node->number] = status.committed;
+    step->is_excused |= !can_serve(node->node);
     step->caught_up += fl__min(status.last, recovery->backlog) + fl__min(status.applied, recovery->backlog);
     for (const struct fl_node_job *job = status.jobs; job < status.jobs + FL_JOBS_MAX; job++)
-        step->caught_up += job->kind == FL_JOB_GET || job->kind == FL_JOB_LOAD ? job->done : 0;
+        step->caught_up += job->kind == FL_JOB_GET ? job->done : 0;
     if (tenant->probe_state(node) != FL__PROBE_WAITS)
         tenant->probe(node, WRITE_SIZE, true);
 }
@@ -71,15 +72,11 @@ static struct fl__outage_step run(void *context, fl_time_us duration_us)
     const fl_time_us now = fl__life_now(life);
     struct fl__outage_step step = {.is_excused = now < recovery->links_work_at ||
                                                  (now < recovery->connected_by && !are_connected(recovery))};
-    bool can_any_serve = false;
     for (struct fl__life_node *node = life->nodes; node < life->nodes + life->plan.count; node++) {
         step.is_transferring |= node->power == FL__POWER_ON && node->node->status.is_transferring;
-        if (!is_healed(recovery, node))
-            continue;
-        can_any_serve |= can_serve(node->node);
-        look_at(recovery, node, &step);
+        if (is_healed(recovery, node))
+            look_at(recovery, node, &step);
     }
-    step.is_excused |= !can_any_serve;
     fl__life_run(life, now + duration_us, UINT64_MAX);
     return step;
 }
