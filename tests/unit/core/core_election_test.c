@@ -578,6 +578,160 @@ static void test_who_yields_leads_if_nobody_else_does(void **state)
     single_release(&single);
 }
 
+/* ------------------------------------------------------------------- repeated, late and marked messages */
+
+static void refuse_for_log(struct single *single, enum fl_message_type type, fl_id from, fl_term term)
+{
+    const struct fl_message reply = {.type = type, .from = from, .to = 1, .term = term, .rejected = true};
+    assert_int_equal(single_receive(single, &reply), FL_OK);
+}
+
+static void test_a_refusal_takes_back_no_grant_and_asks_for_no_entries(void **state)
+{
+    struct single single;
+    (void)state;
+    votes_start_as_served(&single, 5, 4);
+    single_campaign(&single);
+    for (int is_pre = 1; is_pre >= 0; is_pre--) {
+        const enum fl_message_type type = is_pre ? FL_MSG_PREVOTE_REPLY : FL_MSG_VOTE_REPLY;
+        votes_answer(&single, type, 2, 5, true);
+        votes_answer(&single, type, 2, is_pre ? 4 : 5, false);
+        votes_answer(&single, type, 4, is_pre ? 4 : 5, false);
+        votes_answer(&single, type, 3, 5, true);
+        votes_check_role(&single, is_pre ? FL_CANDIDATE : FL_LEADER, 5);
+    }
+    assert_null(single_sent(&single, FL_MSG_FETCH, 4, 0));
+    single_release(&single);
+}
+
+static void test_a_follower_fetches_nothing_after_a_late_refusal(void **state)
+{
+    struct single single;
+    (void)state;
+    single_init(&single, 3, 4, NULL, 0, 0);
+    single_campaign(&single);
+    votes_hear(&single, 3, 5);
+    refuse_for_log(&single, FL_MSG_PREVOTE_REPLY, 2, 5);
+    refuse_for_log(&single, FL_MSG_VOTE_REPLY, 2, 5);
+    assert_null(single_sent(&single, FL_MSG_FETCH, 2, 0));
+    single_release(&single);
+}
+
+static void test_a_rival_of_the_leaders_term_is_answered_and_no_pre_vote_counts_as_invited(void **state)
+{
+    const struct fl_message vote = single_vote(3, 4, 0, 0);
+    struct fl_message prevote = votes_prevote(3, 5, 0, 0);
+    struct single single;
+    (void)state;
+    votes_start_as_served(&single, 3, 4);
+    votes_hear(&single, 2, 4);
+    assert_false(votes_is_granted(&single, &vote));
+    prevote.granted = true;
+    assert_false(votes_is_granted(&single, &prevote));
+    single_release(&single);
+}
+
+static void test_a_stalled_leader_does_not_give_way_to_a_voter_that_only_repeats_its_refusal(void **state)
+{
+    struct single single;
+    (void)state;
+    votes_start_as_served(&single, 3, 4);
+    single_campaign(&single);
+    votes_answer(&single, FL_MSG_PREVOTE_REPLY, 2, 5, true);
+    votes_grant(&single, 2, 5);
+    while (single_look(&single).role == FL_LEADER) { /* Replica 2 is heard, but stores nothing. */
+        single_clear(&single);
+        fl_raft_hear(single.raft, single.now, 2);
+        single_tick(&single, HEARTBEAT);
+    }
+    single_campaign(&single);
+    for (int k = 0; k < 2; k++) {
+        votes_answer(&single, FL_MSG_PREVOTE_REPLY, 2, 5, false);
+        refuse_for_log(&single, FL_MSG_PREVOTE_REPLY, 3, 5);
+    }
+    votes_check_role(&single, FL_PRECANDIDATE, 5);
+    votes_answer(&single, FL_MSG_PREVOTE_REPLY, 2, 6, true); /* Now it has lost its leader. */
+    votes_check_role(&single, FL_FOLLOWER, 5);
+    single_release(&single);
+}
+
+static void test_a_slow_save_delays_pre_votes_only_after_a_vote_in_an_open_election(void **state)
+{
+    const struct fl_message prevote = votes_prevote(3, 6, 0, 0), vote = single_vote(2, 5, 0, 0);
+    (void)state;
+    for (int has_voted = 0; has_voted <= 1; has_voted++) {
+        struct single single;
+        single_init(&single, 3, 4, NULL, 0, 0);
+        single.persist_at_once = false;
+        if (has_voted) {
+            assert_null(votes_ask(&single, &vote));
+            votes_hear(&single, 2, 5);
+        } else {
+            votes_answer(&single, FL_MSG_VOTE_REPLY, 2, 5, false);
+        }
+        single_tick(&single, TIMEOUT - HEARTBEAT);
+        single_persist(&single);
+        assert_true(votes_is_granted(&single, &prevote));
+        single_release(&single);
+    }
+}
+
+static uint32_t count_notes(const struct single *single, enum fl_note_kind kind)
+{
+    uint32_t count = 0;
+    for (uint32_t k = 0; k < single->count; k++)
+        count += single->list[k].work.type == FL_WORK_NOTE && single->list[k].work.note.kind == kind;
+    return count;
+}
+
+static void test_of_the_losses_that_leaders_report_the_greatest_is_saved_and_the_first_is_noted(void **state)
+{
+    static const struct {
+        fl_index index, saved;
+        fl_term term;
+    } reports[] = {{5, 5, 2}, {7, 7, 2}, {6, 0, 2}, {7, 0, 2}, {7, 7, 3}};
+    struct single single;
+    (void)state;
+    single_init(&single, 3, 4, NULL, 0, 0);
+    for (size_t k = 0; k < sizeof reports / sizeof *reports; k++) {
+        struct fl_message append = single_append(2, 4, reports[k].index, reports[k].term, 0);
+        append.held = append.prev;
+        single_clear(&single);
+        assert_int_equal(single_receive(&single, &append), FL_OK);
+        const struct fl_work *work = single_last(&single, FL_WORK_PERSIST);
+        assert_int_equal(work ? work->persist.lost : 0, reports[k].saved);
+        assert_int_equal(count_notes(&single, FL_NOTE_DATA_LOSS), k == 0);
+    }
+    single_release(&single);
+}
+
+static void test_a_follower_that_yields_keeps_its_leader_and_campaigns_after_four_time_outs(void **state)
+{
+    struct single single;
+    (void)state;
+    single_init(&single, 3, 4, NULL, 0, 0);
+    votes_hear(&single, 2, 4);
+    fl_raft_yield(single.raft, single.now, true);
+    assert_true(single_look(&single).has_leader);
+    single.now += 4 * (fl_time_us)TIMEOUT;
+    assert_int_equal(fl_raft_campaign(single.raft, single.now - 1), FL_EREFUSED);
+    single_campaign(&single);
+    single_release(&single);
+}
+
+static void test_a_candidate_that_yields_gives_up_and_reports_no_handover(void **state)
+{
+    struct single single;
+    (void)state;
+    single_init(&single, 3, 4, NULL, 0, 0);
+    single_campaign(&single);
+    fl_raft_yield(single.raft, single.now, true);
+    votes_grant(&single, 2, 5);
+    votes_check_role(&single, FL_FOLLOWER, 5);
+    assert_int_equal(count_notes(&single, FL_NOTE_YIELDED), 0);
+    single_release(&single);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -612,6 +766,14 @@ int main(void)
         cmocka_unit_test(test_a_leader_that_yields_hands_over_first),
         cmocka_unit_test(test_a_leader_that_yields_steps_down_and_leaves_elections_to_the_others),
         cmocka_unit_test(test_who_yields_leads_if_nobody_else_does),
+        cmocka_unit_test(test_a_refusal_takes_back_no_grant_and_asks_for_no_entries),
+        cmocka_unit_test(test_a_follower_fetches_nothing_after_a_late_refusal),
+        cmocka_unit_test(test_a_rival_of_the_leaders_term_is_answered_and_no_pre_vote_counts_as_invited),
+        cmocka_unit_test(test_a_stalled_leader_does_not_give_way_to_a_voter_that_only_repeats_its_refusal),
+        cmocka_unit_test(test_a_slow_save_delays_pre_votes_only_after_a_vote_in_an_open_election),
+        cmocka_unit_test(test_of_the_losses_that_leaders_report_the_greatest_is_saved_and_the_first_is_noted),
+        cmocka_unit_test(test_a_follower_that_yields_keeps_its_leader_and_campaigns_after_four_time_outs),
+        cmocka_unit_test(test_a_candidate_that_yields_gives_up_and_reports_no_handover),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

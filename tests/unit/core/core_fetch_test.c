@@ -3,7 +3,7 @@
 #include "support/test.h"
 #include "support/votes.h"
 
-#define TERM 5
+#define TERM 10
 
 static const struct fl_run run = {.term = 1, .first = 1};
 
@@ -251,5 +251,24 @@ TEST(test_a_precandidate_without_promises_cuts_its_log_in_its_term_and_goes_on_c
     assert_int_equal(answer(&single, 2, offer), FL_OK);
     assert_int_equal(single_look(&single).last, 3);
     votes_check_role(&single, FL_PRECANDIDATE, TERM);
+    single_release(&single);
+}
+
+TEST(test_a_candidate_does_not_lead_if_fetched_entries_have_left_no_room_for_its_term)
+{
+    static const struct fl_run runs[] = {{1, 1}, {2, 2}, {3, 3}, {4, 4}, {5, 5}, {6, 6}, {7, 7}};
+    const struct offer offer = {.prev = 7, .prev_term = 7, .last = 8, .term = 8, .last_term = 8};
+    struct votes_setup setup;
+    struct single single;
+    votes_set_up(&setup, 3, TERM - 1);
+    setup.config.runs_max = setup.config.outline_runs_max = 8;
+    setup.start.runs = runs;
+    setup.start.last = setup.start.run_count = 7;
+    votes_start(&single, &setup);
+    single_campaign(&single);
+    refuse(&single, 2);
+    assert_int_equal(answer(&single, 2, offer), FL_OK);
+    votes_grant(&single, 3, TERM);
+    votes_check_role(&single, FL_CANDIDATE, TERM);
     single_release(&single);
 }

@@ -157,3 +157,135 @@ TEST(test_a_request_without_a_last_entry_is_malformed)
     votes_check_role(&single, FL_LEADER, 5);
     single_release(&single);
 }
+
+TEST(test_a_replica_that_yields_or_has_another_last_term_does_not_take_over)
+{
+    const struct fl_message campaign = {
+        .type = FL_MSG_CAMPAIGN, .from = 2, .to = 1, .term = 5, .prev = 3, .prev_term = 5};
+    for (int yields = 0; yields <= 1; yields++) {
+        struct single single;
+        single_init(&single, 3, 5, &(struct fl_run){yields ? 5 : 4, 1}, 1, 3);
+        votes_hear(&single, 2, 5);
+        fl_raft_yield(single.raft, single.now, yields);
+        assert_int_equal(single_receive(&single, &campaign), FL_OK);
+        votes_check_role(&single, FL_FOLLOWER, 5);
+        single_release(&single);
+    }
+}
+
+/* ---------------------------------------------------------------------------------- the choice of a target */
+
+#define WINDOW 4
+#define LAST (WINDOW + 2)
+
+static void acknowledge(struct single *single, fl_id from, fl_index last)
+{
+    const struct fl_message reply = {.type = FL_MSG_APPEND_REPLY,
+                                     .from = from,
+                                     .to = 1,
+                                     .term = 5,
+                                     .boot = from,
+                                     .last = last,
+                                     .held = last,
+                                     .number = 1};
+    assert_int_equal(single_receive(single, &reply), FL_OK);
+}
+
+/* Replica 1 leads term 5 with a log up to LAST. Replicas 2 to 4 vote, 5 is a learner, and all hold entry 1. */
+static void lead_five(struct single *single)
+{
+    struct votes_setup setup;
+    fl_index first;
+    votes_set_up(&setup, 5, 4);
+    setup.list[4].kind = FL_LEARNER;
+    setup.config.window_entries = WINDOW;
+    votes_start(single, &setup);
+    single_win(single, NULL);
+    for (fl_id id = 2; id <= 5; id++)
+        acknowledge(single, id, 1);
+    assert_int_equal(single_propose(single, LAST - 1, &first), FL_OK);
+    single_clear(single);
+}
+
+TEST(test_a_target_votes_was_heard_lately_and_lacks_at_most_a_window)
+{
+    struct single single;
+    lead_five(&single);
+    acknowledge(&single, 5, LAST);
+    assert_int_equal(transfer(&single, 5), FL_EINVAL);
+    assert_int_equal(transfer(&single, 2), FL_EREFUSED);
+    acknowledge(&single, 3, LAST);
+    single_tick(&single, TIMEOUT);
+    assert_int_equal(transfer(&single, 3), FL_EREFUSED);
+    acknowledge(&single, 2, LAST - WINDOW);
+    assert_int_equal(transfer(&single, 2), FL_OK);
+    single_release(&single);
+}
+
+TEST(test_a_leader_that_yields_chooses_the_voter_with_the_longest_log)
+{
+    struct single single;
+    lead_five(&single);
+    for (fl_id id = 2; id <= 5; id++)
+        acknowledge(&single, id, id == 5 ? LAST : id == 3 ? LAST - 1 : LAST - 2);
+    fl_raft_yield(single.raft, single.now, true);
+    acknowledge(&single, 3, LAST);
+    assert_non_null(single_sent(&single, FL_MSG_CAMPAIGN, 3, 0));
+    single_release(&single);
+}
+
+TEST(test_only_the_target_is_invited_also_if_the_leader_then_yields)
+{
+    struct single single;
+    lead_five(&single);
+    acknowledge(&single, 2, LAST - 1);
+    assert_int_equal(transfer(&single, 2), FL_OK);
+    acknowledge(&single, 3, LAST);
+    fl_raft_yield(single.raft, single.now, true);
+    acknowledge(&single, 2, LAST);
+    assert_non_null(single_sent(&single, FL_MSG_CAMPAIGN, 2, 0));
+    assert_null(single_sent(&single, FL_MSG_CAMPAIGN, 3, 0));
+    single_release(&single);
+}
+
+TEST(test_a_voter_that_is_silent_or_behind_is_no_reason_to_give_up_a_slow_target_early)
+{
+    for (int is_silent = 0; is_silent <= 1; is_silent++) {
+        struct single single;
+        lead_five(&single);
+        acknowledge(&single, 3, LAST);
+        acknowledge(&single, 4, is_silent ? LAST : 1);
+        single_tick(&single, 3 * (fl_time_us)TIMEOUT);
+        acknowledge(&single, 2, LAST);
+        assert_int_equal(transfer(&single, 2), FL_OK);
+        single.now += 5 * (fl_time_us)TIMEOUT;
+        fl_raft_hear(single.raft, single.now, 3);
+        if (!is_silent)
+            fl_raft_hear(single.raft, single.now, 4);
+        single_tick(&single, 0);
+        assert_true(single_look(&single).is_transferring);
+        single_release(&single);
+    }
+}
+
+/* Replica 1 leads, learns from a later leader that 3 is gone, and leads again within an election time-out. */
+TEST(test_a_removed_voter_is_neither_asked_for_its_vote_nor_chosen_as_a_target)
+{
+    static const struct fl_member two[] = {{1, FL_VOTER}, {2, FL_VOTER}};
+    struct fl_message append = single_append(2, 6, 1, 5, 2);
+    struct single single;
+    lead(&single);
+    acknowledge(&single, 3, 1);
+    append.last = 2;
+    append.runs = &(struct fl_run){.term = 6, .first = 2};
+    append.configs = &(struct fl_members){.index = 2, .count = 2, .list = two};
+    append.run_count = append.config_count = 1;
+    assert_int_equal(single_receive(&single, &append), FL_OK);
+    single_clear(&single);
+    single_win(&single, NULL);
+    assert_null(single_sent(&single, FL_MSG_VOTE, 3, 0));
+    fl_raft_peer_down(single.raft, single.now, 2);
+    fl_raft_yield(single.raft, single.now, true);
+    votes_check_role(&single, FL_FOLLOWER, 7);
+    single_release(&single);
+}
