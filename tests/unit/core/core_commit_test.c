@@ -291,6 +291,7 @@ static void test_each_waiter_is_told_once_in_whatever_order_they_hurry(void **st
     (void)state;
     lead(&single, 3);
     propose(&single, 3);
+    fl_raft_hurry(single.raft, 9, 4); /* A stranger. */
     fl_raft_hurry(single.raft, 2, 5);
     fl_raft_hurry(single.raft, 2, 4);
     for (fl_index index = 4; index <= 6; index++) {

@@ -594,13 +594,15 @@ static void test_a_refusal_takes_back_no_grant_and_asks_for_no_entries(void **st
     single_campaign(&single);
     for (int is_pre = 1; is_pre >= 0; is_pre--) {
         const enum fl_message_type type = is_pre ? FL_MSG_PREVOTE_REPLY : FL_MSG_VOTE_REPLY;
+        votes_answer(&single, type, 9, 5, true); /* A stranger. */
         votes_answer(&single, type, 2, 5, true);
         votes_answer(&single, type, 2, is_pre ? 4 : 5, false);
         votes_answer(&single, type, 4, is_pre ? 4 : 5, false);
         votes_answer(&single, type, 3, 5, true);
         votes_check_role(&single, is_pre ? FL_CANDIDATE : FL_LEADER, 5);
     }
-    assert_null(single_sent(&single, FL_MSG_FETCH, 4, 0));
+    for (fl_id id = 2; id <= 4; id++)
+        assert_null(single_sent(&single, FL_MSG_FETCH, id, 0));
     single_release(&single);
 }
 

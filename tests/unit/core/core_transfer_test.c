@@ -173,7 +173,7 @@ TEST(test_a_replica_that_yields_or_has_another_last_term_does_not_take_over)
     }
 }
 
-/* ---------------------------------------------------------------------------------- the choice of a target */
+/* --------------------------------------------------------------------------------- the choice of a target */
 
 #define WINDOW 4
 #define LAST (WINDOW + 2)
@@ -191,7 +191,7 @@ static void acknowledge(struct single *single, fl_id from, fl_index last)
     assert_int_equal(single_receive(single, &reply), FL_OK);
 }
 
-/* Replica 1 leads term 5 with a log up to LAST. Replicas 2 to 4 vote, 5 is a learner, and all hold entry 1. */
+/* Replica 1 leads term 5 with a log up to LAST. Replicas 2 to 4 vote, 5 is a learner; all hold entry 1. */
 static void lead_five(struct single *single)
 {
     struct votes_setup setup;
