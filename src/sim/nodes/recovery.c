@@ -3,6 +3,7 @@
 
 #include "core/core.h"
 #include "host/node/host.h"
+#include "host/node/peer_state.h"
 #include "host/placement/fitness.h"
 #include "sim/common/outage.h"
 #include "sim/common/sim.h"
@@ -43,10 +44,10 @@ static bool are_connected(const struct recovery *recovery)
     return true;
 }
 
-/* The promise needs state machines that work, and room in the log. */
+/* The promise needs state machines that work, and room in the log and on the disk. */
 static bool can_serve(const struct fl_node *node)
 {
-    return !fl__fitness_is_damaged(node) && !fl__fitness_is_log_full(node) &&
+    return !fl__fitness_is_damaged(node) && !fl__fitness_is_log_full(node) && !fl__peer_state_is_full(node) &&
            !node->machine_report.is_in_doubt && !node->snapshots.must_load;
 }
 
@@ -57,8 +58,8 @@ static void look_at(struct recovery *recovery, struct fl__life_node *node, struc
     step->has_written |=
         status.committed > recovery->committed[node->number] && status.applied > recovery->backlog;
     recovery->committed[node->number] = status.committed;
-    step->is_excused |= !can_serve(node->node);
-    step->caught_up += fl__min(status.last, recovery->backlog) + fl__min(status.applied, recovery->backlog);
+    step->is_excused |= !can_serve(node->node) || status.applied < fl__min(status.commit, recovery->backlog);
+    step->caught_up += fl__min(status.last, recovery->backlog);
     for (const struct fl_node_job *job = status.jobs; job < status.jobs + FL_JOBS_MAX; job++)
         step->caught_up += job->kind == FL_JOB_GET ? job->done : 0;
     if (tenant->probe_state(node) != FL__PROBE_WAITS)
