@@ -69,8 +69,7 @@ static void truncate(struct fl_raft *raft, fl_index from)
         raft->damaged = 0;
 }
 
-int fl__append_entries(struct fl_raft *raft, const struct fl_message *message, bool may_truncate,
-                       struct fl_accepted *accepted)
+int fl__append_entries(struct fl_raft *raft, const struct fl_message *message, struct fl_accepted *accepted)
 {
     struct fl__log *log = &raft->log;
     /* Nearly always a message continues the log within its last term. */
@@ -91,7 +90,7 @@ int fl__append_entries(struct fl_raft *raft, const struct fl_message *message, b
         return FL_EMESSAGE;
     }
     /* A leader does not contradict what it sent before in its term (Leader Append-Only, paper §5.3). */
-    if (conflict && (!may_truncate || first <= raft->held))
+    if (conflict && first <= raft->held)
         return FL_EMESSAGE;
     fl_index last = find_end(raft, message, first);
     if (last < first)
@@ -146,7 +145,7 @@ static int receive_current(struct fl_raft *raft, const struct fl_message *messag
         return FL_OK;
     }
     raft->held = fl__max(raft->held, message->prev);
-    int result = fl__append_entries(raft, message, true, accepted);
+    int result = fl__append_entries(raft, message, accepted);
     if (result != FL_OK)
         return result;
     fl_index last = accepted->first ? accepted->last : message->last;
@@ -170,7 +169,6 @@ int fl__append_receive(struct fl_raft *raft, const struct fl_message *message, s
     }
     if (message->term != raft->term || raft->role != FL_FOLLOWER || !raft->has_leader)
         fl__become_follower(raft, message->term, true, message->from);
-    raft->leader_heard = true;
     raft->heard_at = raft->now;
     raft->election_at = raft->now + raft->timeout_us;
     raft->log_promised = true;

@@ -44,11 +44,12 @@ static bool are_connected(const struct recovery *recovery)
     return true;
 }
 
-/* The promise needs state machines that work, and room in the log and on the disk. */
+/* The promise needs state machines that keep up, and room in the log and on the disk. */
 static bool can_serve(const struct fl_node *node)
 {
-    return !fl__fitness_is_damaged(node) && !fl__fitness_is_log_full(node) && !fl__peer_state_is_full(node) &&
-           !node->machine_report.is_in_doubt && !node->snapshots.must_load;
+    const bool is_machine_busy = node->snapshots.must_load || node->applier.batch_count > 0;
+    return !is_machine_busy && !fl__fitness_is_damaged(node) && !node->machine_report.is_in_doubt &&
+           !fl__fitness_is_log_full(node) && !fl__peer_state_is_full(node);
 }
 
 static void look_at(struct recovery *recovery, struct fl__life_node *node, struct fl__outage_step *step)
