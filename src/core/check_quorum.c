@@ -29,8 +29,8 @@ void fl__check_quorum_begin(struct fl_raft *raft)
 }
 
 /* A voter is silent while it saves its vote, as the target of a transfer does. A new leader may also need
- * voters that are still saving theirs, or whose links are slow. Until its first commit, it allows them as much
- * time as its election took. */
+ * voters that are still saving theirs, or whose links are slow. Until its first commit, it allows them as
+ * much time as its election took. */
 static bool is_heard(const struct fl_raft *raft, const struct fl__peer *peer)
 {
     const fl_time_us allowance_us = raft->commit < raft->opening && peer->is_up ? raft->election_us : 0;

@@ -7,8 +7,8 @@
  * An origin is forgotten only when it can send nothing more in this term: it is no member, and has no
  * slot.
  *
- * A refusal may be lost with its connection. If no later command is appended, the log does not tell the origin
- * either. So the latest refusals are repeated for duplicates. */
+ * A refusal may be lost with its connection. If no later command is appended, the log does not tell the
+ * origin either. So the latest refusals are repeated for duplicates. */
 #include "host/replication/forward_dedup.h"
 
 #include "host/node/host.h"

@@ -1,13 +1,17 @@
-/* availability.c - checks that a cluster serves in spite of lasting faults: see availability.h. */
+/* availability.c - checks that a cluster serves during faults, and soon after them: see availability.h. */
 #include "sim/nodes/availability.h"
 
+#include "core/core.h"
 #include "host/net/channel.h"
 #include "host/node/host.h"
+#include "host/node/peer_state.h"
+#include "host/placement/fitness.h"
+#include "sim/common/outage.h"
 #include "sim/common/sim.h"
+#include "sim/nodes/harm.h"
 #include "sim/nodes/isolation.h"
 #include "sim/nodes/life.h"
 #include "sim/nodes/power.h"
-#include "sim/nodes/recovery.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -21,6 +25,13 @@
 #define ROUND_SIZE 4096 /* Bytes that the probes of all nodes write together. */
 /* A node polls a busy state machine each millisecond, which would be most of a run's events. */
 #define TIMER_US_MIN (40 * FL__MILLISECOND)
+
+#define WRITE_SIZE 16
+#define CONNECT_US                                                                                           \
+    (4 * FL__SECOND) /* An attempt that began before the link was healed, a pause, a greeting. */
+#define THINK_PART 4 /* Clients pause for this part of the election time-out, also before they reconnect. */
+#define STALL_TIMEOUTS_MAX 40
+#define WATCH_TIMEOUTS 25
 
 /* When each rule last held for a node. */
 struct member {
@@ -85,7 +96,7 @@ static uint32_t find_faster(const struct fl_sim_life *life, uint32_t part)
 static uint32_t find_always_obliged(const struct fl_sim_life *life)
 {
     const uint32_t able = life->lasting.able;
-    /* The leadership does not move from a fast majority to a slow disk. Near the limit, a disk may be either. */
+    /* The leadership does not move from a fast majority to a slow disk. Near the limit, either holds. */
     const bool may_be_fast =
         2 * (uint32_t)__builtin_popcount(find_faster(life, 2) & life->healthy) > life->plan.count;
     const uint32_t leaders = may_be_fast ? able & find_faster(life, 3) : able;
@@ -332,6 +343,172 @@ static void await_calm(struct fl_sim_life *life, bool follows_deaths)
     }
 }
 
+/* ----------------------------------------------------------------------------------------------- recovery */
+
+struct recovery {
+    struct fl_sim_life *life;
+    struct fl__chance dice;
+    uint32_t healed;
+    fl_time_us links_work_at, connected_by;
+    fl_index backlog;                       /* The longest log at the beginning. */
+    uint64_t committed[FL__LIFE_NODES_MAX]; /* Requests, by the previous step. */
+};
+
+static bool is_healed(const struct recovery *recovery, const struct fl__life_node *node)
+{
+    return (recovery->healed >> node->number & 1) && node->power == FL__POWER_ON;
+}
+
+static bool are_connected(const struct recovery *recovery)
+{
+    struct fl__life_node *nodes = recovery->life->nodes, *end = nodes + recovery->life->plan.count;
+    for (const struct fl__life_node *node = nodes; node < end; node++)
+        for (const struct fl__life_node *peer = nodes; peer < node && is_healed(recovery, node); peer++) {
+            const struct fl__slot *slot = fl__transport_named(&node->node->transport, peer->name);
+            if (is_healed(recovery, peer) && !(slot && slot->is_up))
+                return false;
+        }
+    return true;
+}
+
+/* The promise needs state machines that keep up, and room in the log and on the disk. */
+static bool can_serve(const struct fl_node *node)
+{
+    const bool is_machine_busy = node->snapshots.must_load || node->applier.batch_count > 0;
+    return !is_machine_busy && !fl__fitness_is_damaged(node) && !node->machine_report.is_in_doubt &&
+           !fl__fitness_is_log_full(node) && !fl__peer_state_is_full(node);
+}
+
+static void write_at(struct recovery *recovery, struct fl__life_node *node, struct fl__outage_step *step)
+{
+    const struct fl_node_status status = fl__node_status_of(node);
+    const struct fl__tenant *tenant = node->life->tenant;
+    step->has_written |=
+        status.committed > recovery->committed[node->number] && status.applied > recovery->backlog;
+    recovery->committed[node->number] = status.committed;
+    step->is_excused |= !can_serve(node->node) || status.applied < fl__min(status.commit, recovery->backlog);
+    step->caught_up += fl__min(status.last, recovery->backlog);
+    for (const struct fl_node_job *job = status.jobs; job < status.jobs + FL_JOBS_MAX; job++)
+        step->caught_up += job->kind == FL_JOB_GET ? job->done : 0;
+    if (tenant->probe_state(node) != FL__PROBE_WAITS)
+        tenant->probe(node, WRITE_SIZE, true);
+}
+
+static struct fl__outage_step run_writes(void *context, fl_time_us duration_us)
+{
+    struct recovery *recovery = context;
+    struct fl_sim_life *life = recovery->life;
+    const fl_time_us now = fl__life_now(life);
+    struct fl__outage_step step = {.is_excused = now < recovery->links_work_at ||
+                                                 (now < recovery->connected_by && !are_connected(recovery))};
+    for (struct fl__life_node *node = life->nodes; node < life->nodes + life->plan.count; node++) {
+        step.is_transferring |= node->power == FL__POWER_ON && node->node->status.is_transferring;
+        if (is_healed(recovery, node))
+            write_at(recovery, node, &step);
+    }
+    fl__life_run(life, now + duration_us, UINT64_MAX);
+    return step;
+}
+
+/* Without a name, the leader chooses as it does for a drain. */
+static void ask_for_transfer(void *context)
+{
+    struct recovery *recovery = context;
+    struct fl_sim_life *life = recovery->life;
+    const int leader = fl__life_leader(life);
+    const uint64_t to = fl__chance_below(&recovery->dice, life->plan.count + 1);
+    if (leader >= 0 && fl_node_transfer(life->nodes[leader].node,
+                                        to < life->plan.count ? life->nodes[to].name : NULL) == FL_OK)
+        fl__life_tell(&life->nodes[leader], "transfer", false, "is asked to transfer its leadership");
+}
+
+static void check_outages(struct fl_sim_life *life, uint32_t healed, uint32_t watch_timeouts)
+{
+    const struct fl__life_plan *plan = &life->plan;
+    const fl_time_us now = fl__life_now(life), timeout_us = plan->election_timeout_us,
+                     think_us = plan->think_us;
+    struct recovery recovery = {.life = life,
+                                .dice = fl__chance_begin(plan->seed, FL__STREAM_RECOVERY),
+                                .healed = healed,
+                                .links_work_at =
+                                    now + (plan->world.late_chance > 0 ? plan->world.late_us_max : 0),
+                                .connected_by = timeout_us < FL__SECOND ? now + CONNECT_US : 0};
+    for (struct fl__life_node *node = life->nodes; node < life->nodes + plan->count; node++)
+        if (node->power == FL__POWER_ON)
+            recovery.backlog = fl__max(recovery.backlog, node->node->status.last);
+    life->plan.think_us = timeout_us / THINK_PART;
+    fl__outage_check(&(struct fl__outage_cluster){.context = &recovery,
+                                                  .timeout_us = timeout_us,
+                                                  .watch_us = watch_timeouts * timeout_us,
+                                                  .run = run_writes,
+                                                  .transfer = ask_for_transfer},
+                     life->result);
+    life->plan.think_us = think_us;
+}
+
+/* Where all disks or all links are slow for the whole run, no majority is fast. */
+void fl__availability_check_recovery(struct fl_sim_life *life)
+{
+    const struct fl__world_settings *world = &life->plan.world;
+    if (life->is_founded && world->disk_rate == 0 && world->link_rate == 0 && !life->options->lasting_faults)
+        check_outages(life, life->healthy, 1);
+}
+
+static void heal_majority(struct fl_sim_life *life, struct fl__chance *dice, uint32_t healed,
+                          bool has_stalled)
+{
+    struct fl__world_settings settings = life->world->settings;
+    const bool renews = fl__chance_is(dice, 500);
+    settings.slow_places &= ~(healed << 1);
+    fl__world_set(life->world, &settings);
+    fl__harm_heal_links(life, healed);
+    for (struct fl__life_node *node = life->nodes; node < life->nodes + life->plan.count; node++) {
+        const bool is_in = healed >> node->number & 1;
+        if (is_in) {
+            life->lasting.node_sync_us[node->number] = 0;
+            fl__life_tell(node, "healed", false, "is healed");
+        }
+        if (!fl__node_runs(node) || !(is_in || (has_stalled && fl__chance_is(dice, 500))))
+            continue;
+        fl__memory_hang(node->io, FL__NEVER / 2); /* The end of a hang also ends the running syncs. */
+        fl__memory_hang(node->io, 0);
+        fl__lasting_faults_opened(node);
+        if (renews)
+            (void)fl__memory_reset_one(node->io, fl__chance_below(dice, 1000));
+    }
+}
+
+/* All disks may stall for a while, during which a member may be removed. Then a majority of the able nodes is
+ * healed. */
+static void check_recovery_from_stall(struct fl_sim_life *life)
+{
+    struct fl__chance dice = fl__chance_begin(~life->plan.seed, FL__STREAM_RECOVERY);
+    const uint32_t count = life->plan.count;
+    struct recovery client = {
+        .life = life, .healed = fl__chance_majority(&dice, count, ~life->lasting.able & ((1u << count) - 1))};
+    const bool stalls = fl__chance_is(&dice, 600);
+    const fl_time_us paused_until = fl__life_now(life) + 2 * life->plan.think_us;
+    life->plan.think_us = life->plan.election_timeout_us / THINK_PART;
+    fl__life_run(life, paused_until, UINT64_MAX);
+    const int leader = fl__life_leader(life);
+    const uint32_t leaving = (uint32_t)fl__chance_below(&dice, count);
+    for (struct fl__life_node *node = life->nodes; node < life->nodes + count && stalls; node++) {
+        if (fl__node_runs(node))
+            fl__memory_hang(node->io, FL__NEVER / 2);
+        fl__life_tell(node, "disk", false, "its disk stalls");
+    }
+    if (life->membership.every > 0 && !(client.healed >> leaving & 1))
+        fl__membership_faults_remove(&life->nodes[leaving], true);
+    if (leader >= 0 && !stalls && fl__chance_is(&dice, 500))
+        fl__node_die(&life->nodes[leader], true);
+    for (uint64_t left = fl__chance_from(&dice, 1, STALL_TIMEOUTS_MAX); left > 0; left--)
+        (void)run_writes(&client, life->plan.election_timeout_us);
+    heal_majority(life, &dice, client.healed, stalls);
+    check_outages(life, client.healed, WATCH_TIMEOUTS);
+}
+
+/* ------------------------------------------------------------------------------------------------ the run */
+
 /* The bootstrap needs all members, so the faults wait for it. Most runs also wait for a leader to aim at. */
 static bool may_begin(const struct fl_sim_life *life)
 {
@@ -368,7 +545,7 @@ void fl__availability_check(struct fl_sim_life *life)
         await_calm(life, true);
     }
     if (!life->result->failed)
-        fl__life_check_recovery_from_stall(life);
+        check_recovery_from_stall(life);
     life->plan.think_us = think_us;
     life->plan.world.timer_us_min = 0;
     fl__lasting_faults_end(life);

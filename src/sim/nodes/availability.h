@@ -10,7 +10,10 @@
  *   A5  On these nodes, the memory for entries and messages levels off.
  *
  * The cluster must get through a *calm period*: one term without a failed probe, in which the logs are
- * compacted several times. Then its leader is killed, and it must get through another. */
+ * compacted several times. Then its leader is killed, and it must get through another.
+ *
+ * Once a majority is healed, the rules of common/outage.h apply. A write counts there if a healed node has
+ * answered it, so it has been forwarded, committed and applied. */
 #ifndef FL_SIM_NODES_AVAILABILITY_H
 #define FL_SIM_NODES_AVAILABILITY_H
 
@@ -18,5 +21,7 @@ struct fl_sim_life;
 
 /* Runs the cluster with lasting faults, and ends them. Call it after the usual faults. */
 void fl__availability_check(struct fl_sim_life *life);
+/* For the usual faults. Call it right after the nodes of life->healthy were healed. */
+void fl__availability_check_recovery(struct fl_sim_life *life);
 
 #endif

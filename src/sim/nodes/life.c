@@ -20,7 +20,6 @@
 #include "sim/nodes/neighbors.h"
 #include "sim/nodes/power.h"
 #include "sim/nodes/promises.h"
-#include "sim/nodes/recovery.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -290,7 +289,7 @@ static void make_peace(struct fl_sim_life *life)
     life->healthy = draw_healthy(life);
     heal(life, life->healthy);
     look_after_all(life);
-    fl__life_check_recovery(life);
+    fl__availability_check_recovery(life);
     life->tenant->rest(life);
     look_after_all(life);
 }
