@@ -14,6 +14,7 @@
 #define STALL_DECAY 8  /* It shrinks by this fraction of the time that passes. */
 #define DEFER_PART 4   /* After a stall, a replica does not campaign for this fraction of the limit. */
 #define OUTPACED_FACTOR 4
+#define ELECTION_TIMEOUTS_MAX 6 /* An election may also have lasted through a stall or a partition. */
 
 static void set_stall_limit(struct fl_raft *raft, fl_time_us limit_us)
 {
@@ -24,7 +25,8 @@ static void set_stall_limit(struct fl_raft *raft, fl_time_us limit_us)
 void fl__check_quorum_begin(struct fl_raft *raft)
 {
     raft->stored_at = raft->now;
-    raft->election_us = raft->now - raft->vote_since;
+    raft->election_us =
+        fl__min(raft->now - raft->vote_since, ELECTION_TIMEOUTS_MAX * raft->config.election_timeout_us);
     set_stall_limit(raft, raft->stall_us);
 }
 

@@ -6,9 +6,8 @@
  * check stands here, once for all. */
 #include "core.h"
 
-static void fill_vote_request(struct fl_raft *raft, struct fl__peer *peer)
+static void fill_vote_request(struct fl_raft *raft, struct fl__peer *peer, bool pre)
 {
-    bool pre = !fl__election_asks_for_vote(raft, peer);
     struct fl_message *message = fl__message_start(raft, peer, pre ? FL_MSG_PREVOTE : FL_MSG_VOTE);
     message->term = raft->term + pre;
     message->prev = raft->log.last;
@@ -62,8 +61,10 @@ static bool take_rare_message(struct fl_raft *raft, struct fl__peer *peer, struc
         fill_read(raft, peer);
     else if (take_bit(peer, FL__DO_READ_REPLY))
         fl__read_fill_reply(raft, peer);
+    else if (take_bit(peer, FL__DO_LATE_VOTE))
+        fill_vote_request(raft, peer, false);
     else if (take_bit(peer, FL__DO_VOTE))
-        fill_vote_request(raft, peer);
+        fill_vote_request(raft, peer, raft->role == FL_PRECANDIDATE);
     else if (take_bit(peer, FL__DO_FETCH))
         fl__fetch_fill_request(raft, peer);
     else if (take_bit(peer, FL__DO_FETCH_REPLY))

@@ -74,12 +74,12 @@ static bool has_slow_disk(const struct fl__view *view)
 }
 
 /* The leader then gives up after four election time-outs: see core/transfer.c. */
-static bool is_too_slow(const struct fl__survey *survey, const struct fl__view *to)
+static bool is_majority_fast(const struct fl__survey *survey)
 {
     unsigned fast_count = 0;
     for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
         fast_count += view->voter && view->answers && !has_slow_disk(view);
-    return to != NULL && has_slow_disk(to) && 2 * fast_count > survey->voters;
+    return 2 * fast_count > survey->voters;
 }
 
 /* False: the leader refuses, and will do so again. */
@@ -93,9 +93,10 @@ static bool request_transfer(const struct fl__survey *survey, const struct fl__a
     const bool goes_on = has_begun || fl__request_may_pass(&ask);
     move->refusal = ask.problem;
     move->term = has_begun ? leader->term : 0;
-    move->lapses_at = fl__now() + (is_too_slow(survey, fl__member_find(survey, move->to))
-                                       ? 5 * timeout_us
-                                       : 2 * timeout_us + leader->vitals.deadline_extension_us);
+    const fl_time_us extension_us = leader->vitals.deadline_extension_us;
+    move->lapses_at =
+        fl__now() + 2 * timeout_us +
+        (extension_us > 3 * timeout_us && is_majority_fast(survey) ? 3 * timeout_us : extension_us);
     fl__ask_release(&ask, 1);
     return goes_on;
 }
@@ -138,10 +139,12 @@ static int say_not_moved(const struct fl__survey *survey, const struct move *mov
         fl__say_fact("do", "first: fairlead drain %s --undo%s", to->name, options);
         return FL__EXIT_REFUSED;
     }
-    if (is_too_slow(survey, to)) {
-        fl__say_fact("now", "a sync on %s takes %s, and the other voters do not wait for it", to->name,
+    if (to != NULL && has_slow_disk(to) && is_majority_fast(survey)) {
+        fl__say_fact("now", "a sync on %s takes %s or more, and writes do not wait that long", to->name,
                      FL__TIME_TEXT(fl__disk_delay_us(to)));
-        fl__say_fact("then", "if it has begun its election and no write comes first, it still takes over");
+        if (move->refusal.cause == FL__CAUSE_SILENT)
+            fl__say_fact("then", "%s may still start an election, so the leader may change once more",
+                         to->name);
         fl__say_fact("do", "choose a voter with a fast disk: fairlead leader move%s", options);
         return FL__EXIT_REFUSED;
     }
@@ -216,7 +219,8 @@ const struct fl__verb fl__verb_leader = {
     .notes =
         "Prints the name, address and term of the leader. With `move`, the leader transfers its leadership "
         "to the node NAME, or without NAME to the most suitable voter. This takes a few milliseconds. "
-        "Commands wait meanwhile, and none is lost.\n\n"
+        "Commands wait meanwhile, and none is lost. A voter with a slow disk takes several of its syncs; if a "
+        "majority has fast disks, the leader gives up after four election time-outs.\n\n"
         "A leader that is being stopped transfers its leadership automatically.\n\n"
         "`prefer NAME...` or `prefer --zone NAME` sets which voters should lead, for the whole cluster. "
         "`prefer` alone shows the preference, and `prefer --clear` removes it. The leadership returns to a "

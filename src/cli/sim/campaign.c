@@ -253,9 +253,10 @@ static int judge_marks(const struct campaign *campaign)
 static void show_recoveries(const struct campaign *campaign)
 {
     static const unsigned steps[] = {1, 2, 3, 5, RECOVERY_TIMEOUTS};
-    printf("of %s recoveries, within so many election time-outs:", FL__COUNT_TEXT(campaign->recovered[0]));
+    printf("after the faults of %s runs, a write succeeded", FL__COUNT_TEXT(campaign->recovered[0]));
     for (size_t k = 0; k < sizeof steps / sizeof *steps; k++)
-        printf("%s %u: %s", k > 0 ? ";" : "", steps[k], FL__COUNT_TEXT(campaign->recovered[steps[k]]));
+        printf("%s in %s within %u%s", k > 0 ? "," : "", FL__COUNT_TEXT(campaign->recovered[steps[k]]),
+               steps[k], k > 0 ? "" : " election time-out");
     putchar('\n');
 }
 

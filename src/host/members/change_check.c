@@ -48,6 +48,13 @@ static bool will_vote(const struct fl__roster *roster, uint32_t k)
     return will_stay(roster, k) && (roster->kinds[k] != FL_LEARNER || roster->wants_vote[k]);
 }
 
+/* A voter whose disk hangs still answers heartbeats, and commits nothing. */
+static bool is_up(struct fl_node *node, fl_id id)
+{
+    const struct fl__slot *slot = fl__transport_slot(&node->transport, id);
+    return fl__change_hears(node, id) && !(slot && slot->state.health.is_hung);
+}
+
 /* Fills in the outcome's counts. Returns the number of new voters, which will be up when they begin to
  * vote. */
 static uint32_t count(struct fl_node *node, const struct fl__roster *now, const struct fl__roster *next,
@@ -59,7 +66,7 @@ static uint32_t count(struct fl_node *node, const struct fl__roster *now, const 
         if (now->kinds[k] != FL_VOTER)
             continue;
         out->voters_now++;
-        out->up_now += fl__change_hears(node, now->members[k].id);
+        out->up_now += is_up(node, now->members[k].id);
     }
     for (uint32_t k = 0; k < next->count; k++) {
         if (!will_vote(next, k))
@@ -67,7 +74,7 @@ static uint32_t count(struct fl_node *node, const struct fl__roster *now, const 
         fl_id id = next->members[k].id;
         bool votes_now = fl__roster_is_voter(now, id);
         out->voters_then++;
-        out->up_then += votes_now && fl__change_hears(node, id);
+        out->up_then += votes_now && is_up(node, id);
         added += !votes_now;
     }
     out->needed_now = out->voters_now / 2 + 1;
@@ -129,7 +136,7 @@ static bool has_quorum(struct fl_node *node, const struct fl__roster *next)
 {
     uint64_t is_heard[FL_MEMBERS_MAX];
     for (uint32_t k = 0; k < next->count; k++)
-        is_heard[k] = fl__change_hears(node, next->members[k].id);
+        is_heard[k] = is_up(node, next->members[k].id);
     return fl__roster_agree(next, is_heard) > 0;
 }
 

@@ -24,6 +24,15 @@ static bool find_named(const struct fl_node *node, const char *name, fl_id *out)
     return true;
 }
 
+/* An unfit successor would refuse writes until it has handed the leadership back. */
+static enum fl_eligibility judge_fitness(struct fl_node *node, fl_id id)
+{
+    const struct fl__slot *slot = fl__transport_slot(&node->transport, id);
+    if (!slot || !slot->state.health.is_unfit || node->transport.state.health.is_unfit)
+        return FL_ELIGIBLE;
+    return slot->state.health.is_hung ? FL_INELIGIBLE_DISK_SLOW : FL_INELIGIBLE_UNFIT;
+}
+
 static int begin(struct fl_node *node, fl_id to)
 {
     int result = fl_raft_transfer(node->raft, fl__node_now(node), to);
@@ -47,7 +56,8 @@ int fl_node_transfer(struct fl_node *node, const char *name)
         if (!find_named(node, name, &to))
             return FL_EINVAL;
         if (to != node->identity.incarnation &&
-            fl__ranking_eligibility_of_slot(fl__transport_slot(&node->transport, to)) != FL_ELIGIBLE)
+            (fl__ranking_eligibility_of_slot(fl__transport_slot(&node->transport, to)) != FL_ELIGIBLE ||
+             judge_fitness(node, to) != FL_ELIGIBLE))
             return FL_EREFUSED;
         return begin(node, to);
     }
@@ -84,5 +94,8 @@ enum fl_eligibility fl_node_eligibility(struct fl_node *node, const char *name)
     fl__thread_check(node->io, __func__);
     if (!name)
         return eligibility_of_self(node);
-    return find_named(node, name, &id) ? fl__ranking_eligibility(node, id) : FL_INELIGIBLE_NO_MEMBER;
+    if (!find_named(node, name, &id))
+        return FL_INELIGIBLE_NO_MEMBER;
+    const enum fl_eligibility eligibility = fl__ranking_eligibility(node, id);
+    return eligibility != FL_ELIGIBLE ? eligibility : judge_fitness(node, id);
 }

@@ -60,6 +60,7 @@ struct fl__early {
 struct fl__result_mismatch {
     struct fl__difference difference; /* The latest one. */
     fl_index withheld; /* At this marker, the last one, a member in doubt only compared its state; 0: none. */
+    fl_index incomplete; /* The latest comparison for which a voter's report has not come in time. */
     fl_time_us waits_since, request_at, pause_us;
     bool is_strict, is_harmless, is_asking;
 };

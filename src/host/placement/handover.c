@@ -133,7 +133,8 @@ static void maybe_hand_over(struct fl__handover *handover, struct fl_node *node,
         is_current && (node->transport.state.health.is_unfit || !fl__ranking_is_too_slow(node, best));
     const int lead = may_follow ? fl__ranking_compare(node, best) : -1;
     count_outranked(handover, node, lead > 0, passed_us);
-    if (lead < 0 || node->now < handover->retry_at)
+    const bool is_urgent = lead > 0 && node->transport.state.health.is_unfit && !best->state.health.is_unfit;
+    if (lead < 0 || (node->now < handover->retry_at && !is_urgent))
         return;
     const fl_time_us sync_us = best->state.health.sync_us;
     const fl_time_us wait_us = WAIT_TIMEOUTS * node->options.election_timeout_us + WAIT_SYNCS * sync_us;
@@ -144,7 +145,7 @@ static void maybe_hand_over(struct fl__handover *handover, struct fl_node *node,
     if (!(is_faster || is_better) || fl_raft_transfer(node->raft, node->now, best->member.id) != FL_OK)
         return;
     tell_reason(handover, node, best);
-    if (node->now - handover->retry_at >= CALM_WAITS * wait_us)
+    if (node->now >= handover->retry_at + CALM_WAITS * wait_us)
         handover->attempts = 0;
     handover->retry_at = node->now + (wait_us << handover->attempts);
     handover->attempts += handover->attempts < DOUBLINGS_MAX;

@@ -10,6 +10,7 @@
  *   H3  It never hands over to a lower rank, so the leadership does not circle. While it is fit and has a
  *       majority with fast disks, it does not hand over to a slow disk either.
  *   H4  Each attempt doubles the pause before the next one, because a successor may fail or not last.
+ *       An unfit leader does not pause before a fit successor, because no client can write meanwhile.
  *
  * A node that must refuse commands, because its disk is full or it cannot apply, also leaves elections to the
  * others: fl_raft_yield(). The driver owns the state, which is valid when zeroed. */

@@ -63,7 +63,11 @@ void fl__forward_dedup_note_refusal(struct fl__forward_dedup *dedup,
                                     const struct fl__forward_refused *refused, fl_id id)
 {
     struct fl__forward_origin *origin = find_process(dedup, id, refused->boot);
-    if (!origin || refused->term != dedup->term || refused->first <= origin->refused_last)
+    if (!origin || refused->term != dedup->term)
+        return;
+    if (refused->last + 1 == origin->refused_first) /* It has waited for room, and a later one did not. */
+        origin->refused_first = refused->first;
+    if (refused->first <= origin->refused_last)
         return;
     if (refused->first != origin->refused_last + 1 || origin->error == FL_OK)
         origin->refused_first = refused->first;

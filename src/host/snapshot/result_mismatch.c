@@ -127,7 +127,7 @@ static bool can_decide(const struct fl_node *node, const struct fl__result_poll 
 
 static void decide(struct fl_node *node, const struct fl__result_poll *poll)
 {
-    const struct fl__result_mismatch *mismatch = &node->snapshots.mismatch;
+    struct fl__result_mismatch *mismatch = &node->snapshots.mismatch;
     const bool is_over =
         poll->is_complete || node->now >= mismatch->waits_since + fl__sync_time_stretch(node, PATIENCE_US);
     if (poll->is_equal ? is_over || poll->is_contradicted || poll->has_dissent : poll->is_shared && is_over)
@@ -136,6 +136,11 @@ static void decide(struct fl_node *node, const struct fl__result_poll *poll)
         stop(node);
     else if (is_over && node->machine_report.is_in_doubt)
         serve_undecided(node, poll);
+    /* A voter that was away passes an old comparison, so only another one can have its report. */
+    if (is_over && !poll->is_complete && poll->index != mismatch->incomplete) {
+        mismatch->incomplete = poll->index;
+        schedule_request(mismatch, node->now);
+    }
 }
 
 void fl__mismatch_look(struct fl_node *node)
@@ -146,8 +151,8 @@ void fl__mismatch_look(struct fl_node *node)
         const struct fl__result_poll poll = fl__compare_poll_results(node, mismatch->difference.noticed);
         if (can_decide(node, &poll)) {
             decide(node, &poll);
-            asks = poll.index == 0 && node->now >= mismatch->request_at &&
-                   node->machine_report.snapshot_failed == 0;
+            asks = (poll.index == 0 || poll.index == mismatch->incomplete) &&
+                   node->now >= mismatch->request_at && node->machine_report.snapshot_failed == 0;
         } else {
             mismatch->waits_since = node->now;
         }

@@ -12,8 +12,8 @@
  *     Equal states alone do not show that, because all members may have changed alike since the call.
  *   - The results of a majority match the log: a strict member stops, unless that majority has its state.
  *   - The results of a majority differ too: the member goes on, and reports that the caller was overruled.
- *   - All voters have reported, or ten seconds have passed: the member goes on, and keeps its report. A later
- *     comparison may still decide. */
+ *   - All voters have reported, or ten seconds have passed: the member goes on, and keeps its report. While a
+ *     voter's report is missing, it asks for further comparisons, after growing pauses. */
 #ifndef FL_HOST_SNAPSHOT_RESULT_MISMATCH_H
 #define FL_HOST_SNAPSHOT_RESULT_MISMATCH_H
 

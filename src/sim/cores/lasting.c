@@ -33,7 +33,7 @@ static bool is_majority(const struct lasting *lasting, uint32_t nodes)
     return fl_members_agree(&lasting->members, is_in) > 0;
 }
 
-bool fl__cores_link_works(const struct fl__cores *cores, uint32_t from, uint32_t to)
+static bool link_works(const struct fl__cores *cores, uint32_t from, uint32_t to)
 {
     return !fl_world_is_cut(cores->world, from, to) && cores->link_us[from][to] == 0;
 }
@@ -43,8 +43,7 @@ static bool is_hub(const struct lasting *lasting, uint32_t able, uint32_t hub)
     const struct fl__cores *cores = lasting->cores;
     uint32_t reached = 0;
     for (uint32_t n = 0; n < cores->world->count; n++)
-        reached |= (uint32_t)(fl__cores_link_works(cores, hub, n) && fl__cores_link_works(cores, n, hub))
-                   << n;
+        reached |= (uint32_t)(link_works(cores, hub, n) && link_works(cores, n, hub)) << n;
     return (able >> hub & 1) && fl_world_kind(&lasting->members, hub) == FL_VOTER &&
            is_majority(lasting, reached & able);
 }

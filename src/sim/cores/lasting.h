@@ -6,7 +6,6 @@
 #ifndef FL_SIM_CORES_LASTING_H
 #define FL_SIM_CORES_LASTING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct fl__cores;
@@ -17,8 +16,6 @@ enum fl__lasting_outcome {
     FL__LASTING_UNSETTLED, /* Some were, but no leadership lasted. */
 };
 
-/* The link is neither broken nor slow. */
-bool fl__cores_link_works(const struct fl__cores *cores, uint32_t from, uint32_t to);
 /* All nodes must know the same members. The promise needs pre-vote and check-quorum. *whole gets the members
  * whose logs are not damaged. */
 enum fl__lasting_outcome fl__cores_run_lasting(struct fl__cores *cores, uint32_t *whole);

@@ -4,7 +4,6 @@
 #include "core/core.h"
 #include "sim/common/outage.h"
 #include "sim/cores/cores.h"
-#include "sim/cores/lasting.h"
 
 #define DELAY_PART 50 /* A working link delays a message by this part of the election time-out. */
 #define STALL_TIMEOUTS_MAX 40
@@ -44,18 +43,22 @@ static bool write_at(struct recovery *recovery, uint32_t n)
     return is_open;
 }
 
-/* Such a leader waits for the slow disks that it reaches, and its followers elect no other. A core does not
- * know which of them has better links. */
-static bool lacks_healthy_majority(const struct fl__cores *cores, uint32_t leader)
+/* Whether the leader reaches a majority only with members or links that are not healed. It then waits for
+ * those, and its followers elect no other. A core does not know which of them has better links. */
+static bool needs_sick_members(const struct fl__cores *cores, uint32_t leader)
 {
-    const struct fl_members members = fl_world_members(cores->world, leader);
-    uint64_t is_reached[FL_WORLD_NODES_MAX];
+    const struct fl_world *world = cores->world;
+    const struct fl_members members = fl_world_members(world, leader);
+    uint64_t reach[FL_WORLD_NODES_MAX]; /* 0: not at all, 1: slowly, 2: well. */
     for (uint32_t k = 0; k < members.count; k++) {
         const uint32_t n = (uint32_t)members.list[k].id;
-        is_reached[k] = is_healthy(cores, n) && fl__cores_link_works(cores, leader, n) &&
-                        fl__cores_link_works(cores, n, leader);
+        const bool is_linked = world->nodes[n].is_alive && !fl_world_is_cut(world, leader, n) &&
+                               !fl_world_is_cut(world, n, leader);
+        const bool is_fast =
+            is_healthy(cores, n) && cores->link_us[leader][n] + cores->link_us[n][leader] == 0;
+        reach[k] = is_linked ? 1u + is_fast : 0;
     }
-    return fl_members_agree(&members, is_reached) == 0;
+    return fl_members_agree(&members, reach) == 1;
 }
 
 static uint64_t measure_copies(const struct recovery *recovery, uint32_t n)
@@ -79,8 +82,8 @@ static struct fl__outage_step run(void *context, fl_time_us duration_us)
         const struct fl_status status = fl_world_status(cores->world, n);
         step.has_written |= write_at(recovery, n);
         step.is_transferring |= status.is_transferring;
-        step.is_excused |=
-            status.role == FL_LEADER && !is_healthy(cores, n) && lacks_healthy_majority(cores, n);
+        step.is_excused |= status.role == FL_LEADER && !is_healthy(cores, n) && needs_sick_members(cores, n);
+        step.is_excused |= is_healthy(cores, n) && cores->world->nodes[n].offered.last > 0; /* A snapshot. */
         step.caught_up += measure_copies(recovery, n);
     }
     fl__cores_run(cores, duration_us);

@@ -82,10 +82,12 @@ TEST(test_a_candidate_that_has_timed_out_asks_a_peer_that_reconnects_for_its_vot
     fl_raft_peer_up(single.raft, single.now, 2);
     fl_raft_peer_up(single.raft, single.now, 3);
     single_tick(&single, HEARTBEAT);
-    assert_null(single_sent(&single, FL_MSG_PREVOTE, 2, 0));
-    assert_int_equal(single_sent(&single, FL_MSG_VOTE, 2, 0)->term, TERM);
-    assert_non_null(single_sent(&single, FL_MSG_PREVOTE, 3, 0));
-    assert_non_null(single_sent(&single, FL_MSG_PREVOTE, 4, 0));
+    const struct fl_message *vote = single_sent(&single, FL_MSG_VOTE, 2, 0);
+    assert_true(vote && vote->term == TERM && vote < single_sent(&single, FL_MSG_PREVOTE, 2, 0));
+    for (fl_id id = 3; id <= 4; id++) {
+        assert_null(single_sent(&single, FL_MSG_VOTE, id, 0));
+        assert_non_null(single_sent(&single, FL_MSG_PREVOTE, id, 0));
+    }
     single_release(&single);
 }
 

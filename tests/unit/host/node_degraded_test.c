@@ -1,5 +1,6 @@
 /* node_degraded_test.c - clusters with default settings serve with slow disks, broken links and a sick
  * leader. */
+#include <fairlead/inspect.h>
 #include <fairlead/placement.h>
 
 #include "host/node/peer_state.h"
@@ -388,6 +389,33 @@ TEST(test_a_leader_with_a_full_log_hands_over)
     assert_int_equal(outcome, FL_ELOGFULL);
     nodes_run(&nodes, 7 * SECOND);
     assert_int_equal(await_outcome(&nodes, nodes_propose(&nodes, 0)), FL_OK);
+    struct fl_node *leader = nodes.hosts[nodes_await_leader(&nodes)].node;
+    assert_int_equal(fl_node_transfer(leader, "n2"), FL_EREFUSED);
+    assert_int_equal(fl_node_eligibility(leader, "n2"), FL_INELIGIBLE_UNFIT);
+    end(&nodes);
+}
+
+static void on_changed(void *context, const struct fl_change_outcome *outcome)
+{
+    *(struct fl_change_outcome *)context = *outcome;
+}
+
+TEST(test_a_voter_with_a_hung_disk_gets_no_leadership_and_does_not_count_for_a_removal)
+{
+    struct nodes nodes;
+    struct fl_change_outcome outcome = {0};
+    const struct fl_node_change removal = {.what = FL_CHANGE_REMOVE, .name = "n2", .is_forced = true};
+    begin(&nodes, 3, 162);
+    fl__memory_hang(nodes.hosts[1].io, UINT64_MAX / 2);
+    assert_int_equal(await_outcome(&nodes, nodes_propose(&nodes, 0)), FL_OK);
+    nodes_run(&nodes, 10 * SECOND);
+    assert_int_equal(fl_node_transfer(nodes.hosts[0].node, "n1"), FL_EREFUSED);
+    assert_int_equal(fl_node_eligibility(nodes.hosts[0].node, "n1"), FL_INELIGIBLE_DISK_SLOW);
+    assert_int_equal(fl_node_change(nodes.hosts[0].node, &removal, on_changed, &outcome), FL_OK);
+    nodes_run(&nodes, SECOND);
+    assert_true(outcome.result == FL_EREFUSED && outcome.up_now == 2);
+    assert_int_equal(await_outcome(&nodes, nodes_propose(&nodes, 0)), FL_OK);
+    fl__memory_hang(nodes.hosts[1].io, 0);
     end(&nodes);
 }
 

@@ -252,6 +252,21 @@ TEST(test_without_a_majority_for_either_side_a_member_warns_and_goes_on)
     faulty_end();
 }
 
+TEST(test_a_voter_that_returns_decides_about_a_difference_without_another_write)
+{
+    begin(3, true, true);
+    faulty_stop(2);
+    faulty[1].step = 5;
+    write_and_await_check(0, 0);
+    AWAIT(has_logged(1, "although no majority has decided"));
+    faulty_start(2);
+    AWAIT(has_logged(1, "quarantines its state"));
+    faulty[1].step = 1;
+    AWAIT(look(1)->report.differs == 0);
+    assert_int_equal(faulty_read(1), 1);
+    faulty_end();
+}
+
 TEST(test_the_majority_wins_over_the_member_that_has_answered_and_reports_that)
 {
     begin(3, true, true);
