@@ -80,6 +80,7 @@ static void refresh_peers(struct fl_raft *raft)
             k++;
         } else {
             raft->peers[k].todo = 0;
+            raft->removed_number = fl__max(raft->removed_number, raft->peers[k].number);
             /* Places change: look everywhere. */
             raft->send_mask = UINT64_MAX >> (63 - raft->config.members_max);
             swap_peers(&raft->peers[k], &raft->peers[--raft->peer_count]);
