@@ -6,7 +6,6 @@
 #include "host/node/host.h"
 #include "host/node/peer_state.h"
 #include "host/placement/fitness.h"
-#include "host/snapshot/free_space.h"
 #include "sim/common/outage.h"
 #include "sim/common/sim.h"
 #include "sim/nodes/harm.h"
@@ -30,7 +29,6 @@
 #define WRITE_SIZE 16
 #define CONNECT_US                                                                                           \
     (4 * FL__SECOND) /* An attempt that began before the link was healed, a pause, a greeting. */
-#define FIND_SPACE_US (5 * FL__SECOND)
 #define THINK_PART 4 /* Clients pause for this part of the election time-out, also before they reconnect. */
 #define STALL_TIMEOUTS_MAX 40
 #define WATCH_TIMEOUTS 25
@@ -351,9 +349,9 @@ struct recovery {
     struct fl_sim_life *life;
     struct fl__chance dice;
     uint32_t healed;
-    fl_time_us links_work_at, connected_by, finds_space_by;
-    fl_index backlog;                       /* The longest log at the beginning. */
-    uint64_t committed[FL__LIFE_NODES_MAX]; /* Requests, by the previous step. */
+    fl_time_us links_work_at, connected_by;
+    fl_index backlog; /* The longest log at the beginning. */
+    uint64_t committed[FL__LIFE_NODES_MAX], refused[FL__LIFE_NODES_MAX]; /* Requests, by the previous step. */
 };
 
 static bool is_healed(const struct recovery *recovery, const struct fl__life_node *node)
@@ -390,8 +388,9 @@ static void write_at(struct recovery *recovery, struct fl__life_node *node, stru
         status.committed > recovery->committed[node->number] && status.applied > recovery->backlog;
     recovery->committed[node->number] = status.committed;
     step->is_excused |= !can_serve(node->node) || status.applied < fl__min(status.commit, recovery->backlog);
-    step->is_excused |=
-        fl__free_space_is_short(node->node) && fl__life_now(node->life) < recovery->finds_space_by;
+    /* A healed leader that refuses commands has room only for smaller ones. */
+    step->is_excused |= status.role == FL_LEADER && status.refused > recovery->refused[node->number];
+    recovery->refused[node->number] = status.refused;
     step->caught_up += fl__min(status.last, recovery->backlog);
     for (const struct fl_node_job *job = status.jobs; job < status.jobs + FL_JOBS_MAX; job++)
         step->caught_up += job->kind == FL_JOB_GET ? job->done : 0;
@@ -437,7 +436,6 @@ static void check_outages(struct fl_sim_life *life, uint32_t healed, uint32_t wa
                                 .healed = healed,
                                 .links_work_at =
                                     now + (plan->world.late_chance > 0 ? plan->world.late_us_max : 0),
-                                .finds_space_by = now + FIND_SPACE_US,
                                 .connected_by = timeout_us < FL__SECOND ? now + CONNECT_US : 0};
     for (struct fl__life_node *node = life->nodes; node < life->nodes + plan->count; node++)
         if (node->power == FL__POWER_ON)
