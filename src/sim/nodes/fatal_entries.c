@@ -17,6 +17,7 @@
 #include "sim/common/chance.h"
 #include "sim/common/sim.h"
 #include "sim/nodes/life.h"
+#include "sim/nodes/power.h"
 
 #include <stdlib.h>
 
@@ -209,6 +210,15 @@ static enum fl_skip choose_way(struct fl_sim_life *life)
     return fatal_entries->immune == NOBODY ? FL_SKIP_FORCED : FL_SKIP_EVERYWHERE;
 }
 
+/* A member whose disk hangs for good never reaches the entry, and the leader refuses a skip while it may. */
+static void stop_hung_members(struct fl_sim_life *life)
+{
+    for (struct fl__life_node *node = life->nodes; node < life->nodes + life->plan.count; node++)
+        if (life->is_peace && !(life->healthy >> node->number & 1) && node->power == FL__POWER_ON &&
+            node->node->transport.state.health.is_hung)
+            fl__node_die(node, true);
+}
+
 void fl__fatal_entries_act(struct fl_sim_life *life)
 {
     struct fl__fatal_entries *fatal_entries = life->fatal_entries;
@@ -221,7 +231,10 @@ void fl__fatal_entries_act(struct fl_sim_life *life)
         const fl_index index = node->power == FL__POWER_ON ? node->node->fatal.halt.index : 0;
         const bool must_skip = fatal_entries->is_cured && !is_cured(fatal_entries, index);
         const enum fl_skip how = must_skip ? FL_SKIP_FORCED : chosen;
-        if (index == 0 || fl_node_skip(node->node, index, how, &report) != FL_OK)
+        const int result = index != 0 ? fl_node_skip(node->node, index, how, &report) : FL_EINVAL;
+        if (result == FL_EREFUSED && must_skip)
+            stop_hung_members(life);
+        if (result != FL_OK)
             continue;
         if (how == FL_SKIP_FORCED && !life->tenant->runs_servers && index > fatal_entries->incurable_until)
             fatal_entries->incurable_until = index;
