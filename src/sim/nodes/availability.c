@@ -6,6 +6,7 @@
 #include "host/node/host.h"
 #include "host/node/peer_state.h"
 #include "host/placement/fitness.h"
+#include "host/replication/forward.h"
 #include "sim/common/outage.h"
 #include "sim/common/sim.h"
 #include "sim/nodes/harm.h"
@@ -351,6 +352,7 @@ struct recovery {
     uint32_t healed;
     fl_time_us links_work_at, connected_by;
     fl_index backlog; /* The longest log at the beginning. */
+    fl_index commit;  /* The leader's, at the previous step. */
     uint64_t committed[FL__LIFE_NODES_MAX], refused[FL__LIFE_NODES_MAX]; /* Requests, by the previous step. */
 };
 
@@ -398,6 +400,18 @@ static void write_at(struct recovery *recovery, struct fl__life_node *node, stru
         tenant->probe(node, WRITE_SIZE, true);
 }
 
+/* The leader commits, and new writes wait behind earlier commands that its log has not taken yet. */
+static bool works_off_queue(struct recovery *recovery)
+{
+    const int leader = fl__life_leader(recovery->life);
+    if (leader < 0)
+        return false;
+    const struct fl_node *node = recovery->life->nodes[leader].node;
+    const bool has_committed = node->status.commit > recovery->commit;
+    recovery->commit = node->status.commit;
+    return has_committed && fl__forward_incoming(node) > 0;
+}
+
 static struct fl__outage_step run_writes(void *context, fl_time_us duration_us)
 {
     struct recovery *recovery = context;
@@ -410,6 +424,7 @@ static struct fl__outage_step run_writes(void *context, fl_time_us duration_us)
         if (is_healed(recovery, node))
             write_at(recovery, node, &step);
     }
+    step.is_excused |= works_off_queue(recovery);
     fl__life_run(life, now + duration_us, UINT64_MAX);
     return step;
 }
