@@ -24,13 +24,16 @@ static bool find_named(const struct fl_node *node, const char *name, fl_id *out)
     return true;
 }
 
-/* An unfit successor would refuse writes until it has handed the leadership back. */
+/* An unfit successor would refuse writes until it has handed the leadership back. The first report on a
+ * connection was made without that connection, so it often says that the member reaches no majority. */
 static enum fl_eligibility judge_fitness(struct fl_node *node, fl_id id)
 {
     const struct fl__slot *slot = fl__transport_slot(&node->transport, id);
     if (!slot || !slot->state.health.is_unfit || node->transport.state.health.is_unfit)
         return FL_ELIGIBLE;
-    return slot->state.health.is_hung ? FL_INELIGIBLE_DISK_SLOW : FL_INELIGIBLE_UNFIT;
+    if (slot->state.health.is_hung)
+        return FL_INELIGIBLE_DISK_SLOW;
+    return node->now < slot->up_at + node->options.election_timeout_us ? FL_ELIGIBLE : FL_INELIGIBLE_UNFIT;
 }
 
 static int begin(struct fl_node *node, fl_id to)
