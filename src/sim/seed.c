@@ -299,6 +299,7 @@ void fl_sim_run(const struct fl_sim_options *options, struct fl_sim_result *resu
             fl__lasting_faults_plan(&whole);
         whole.has_replicas =
             options->machine ? fl__is_replica_machine(options->machine) : fl__seed_has_replicas(options);
+        whole.has_users_machine = options->machine && options->machine->context != &fl__replica_workload;
         live_whole(options, &whole, result);
         return;
     }

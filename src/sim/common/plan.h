@@ -75,9 +75,10 @@ struct fl__life_plan {
     fl_time_us think_us; /* Between a client's commands; a mean. */
     fl_time_us fault_every;
     uint32_t weights[FL_SIM_FAULTS];
-    uint32_t victim;   /* The one node whose disk is damaged, or fails. */
-    bool has_groups;   /* Each node is one of several groups of its process: nodes/group_process.h. */
-    bool has_replicas; /* The machine is from fl_sim_replica_machine(). */
+    uint32_t victim;        /* The one node whose disk is damaged, or fails. */
+    bool has_groups;        /* Each node is one of several groups of its process: nodes/group_process.h. */
+    bool has_replicas;      /* The machine is from fl_sim_replica_machine(). */
+    bool has_users_machine; /* It may have no commands, or take any time for one. */
 };
 
 void fl__plan_draw_life(struct fl__life_plan *plan, uint64_t seed, uint32_t without);

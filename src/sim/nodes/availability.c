@@ -469,7 +469,8 @@ static void check_outages(struct fl_sim_life *life, uint32_t healed, uint32_t wa
 void fl__availability_check_recovery(struct fl_sim_life *life)
 {
     const struct fl__world_settings *world = &life->plan.world;
-    if (life->is_founded && world->disk_rate == 0 && world->link_rate == 0 && !life->options->lasting_faults)
+    if (life->is_founded && world->disk_rate == 0 && world->link_rate == 0 &&
+        !life->options->lasting_faults && !life->plan.has_users_machine)
         check_outages(life, life->healthy, 1);
 }
 
@@ -563,7 +564,7 @@ void fl__availability_check(struct fl_sim_life *life)
         fl__group_misuse_restart(life);
         await_calm(life, true);
     }
-    if (!life->result->failed)
+    if (!life->result->failed && !life->plan.has_users_machine)
         check_recovery_from_stall(life);
     life->plan.think_us = think_us;
     life->plan.world.timer_us_min = 0;
