@@ -32,8 +32,8 @@ def _enum_class(cls: Any, name: str) -> StoredClass:
     """Members are stored by their names, because the values of auto() change with their order."""
     def member(stored: str) -> Any:
         if stored not in members:
-            raise StateError(f"{cls.__qualname__} has no member {stored}. Restart with it, or with an alias: "
-                             f"`{stored} = NEW`")
+            raise StateError(f"{cls.__qualname__} has no member {stored}",
+                             f"Restart with it, or with an alias: `{stored} = NEW`")
         return cls[stored]
 
     def name_of(value: Any) -> Any:
@@ -153,8 +153,8 @@ class Classes(dict[type | str, StoredClass]):
 
     def __missing__(self, key: type | str) -> StoredClass:
         if isinstance(key, str):
-            raise StateError(f"the stored class {key} is {'ambiguous' if key in self._rivals else 'unknown'}. Add it "
-                             f'{REMEDY}; if it was renamed, as fairlead.Stored(NEW, name="{key}"). Then restart')
+            raise StateError(f"the stored class {key} is {'ambiguous' if key in self._rivals else 'unknown'}",
+                             f'Add it {REMEDY}; if it was renamed, as fairlead.Stored(NEW, name="{key}"). Then restart')
         name = key.__qualname__
         if any(key in rivals for rivals in self._rivals.values()):
             raise TypeError(f"has the type {key.__module__}.{name}, and another class has that name too. Add it "

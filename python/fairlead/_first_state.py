@@ -7,6 +7,7 @@ import contextlib
 import os
 from pathlib import Path
 
+from ._records import cause_of
 from ._state import Attributes, Converted
 
 
@@ -14,20 +15,28 @@ class FirstState:
     def __init__(self, directory: Path, state: Attributes | Converted) -> None:
         """Gives the state the recorded values. Attributes that were added since then keep their own."""
         self._path = directory / "python-first-state"
-        self._recorded = b""
+        self._recorded: bytes | None = b""  # None: the file cannot be loaded, and must stay.
         self._data, checksum = state.save(2), state.checksum
+        self.warning = ""
         try:
             self._recorded = self._path.read_bytes()
             state.load(self._recorded)
             self._data = state.save(2)
-        except Exception:  # There is no file, or it has another form of __getstate__().
+        except FileNotFoundError:
+            return
+        except Exception as error:
+            self._recorded = None
             state.load(self._data)
-        self.differs = state.checksum != checksum  # From what __init__() has set.
+            self.warning = (f"cannot load {self._path}: {cause_of(error)}. Unless it has a snapshot, it replays its "
+                            "log from the values that __init__() sets now. If those have changed, restart with the "
+                            "earlier ones; then delete the file")
+        if state.checksum != checksum and not self.warning:
+            self.warning = "keeps the state's values, although __init__() now sets others. Change them with a write"
 
     def record(self) -> None:
         """Before the first write. A full disk must not stop that write."""
         with contextlib.suppress(OSError):
-            if self._data != self._recorded:
+            if self._recorded not in (self._data, None):
                 new = self._path.with_suffix(".new")
                 with open(new, "wb", opener=lambda name, flags: os.open(name, flags, 0o600)) as file:
                     file.write(self._data)

@@ -18,10 +18,14 @@ Fields = dict[str, Any]  # For each name one of these two, or a function that ge
 class StateError(TypeError):
     """Its message has the cause and the remedy, so it needs no traceback."""
 
+    def __init__(self, cause: str, remedy: str = "") -> None:
+        super().__init__(f"{cause}. {remedy}" if remedy else cause)
+        self.cause = cause
+
 
 def cause_of(error: Exception) -> str:
     """The message without a StateError's remedy, which is meant for stored data and not for a call."""
-    return str(error).partition(". ")[0] if isinstance(error, StateError) else str(error)
+    return error.cause if isinstance(error, StateError) else str(error)
 
 
 def class_attributes(cls: type) -> dict[str, Any]:
@@ -110,12 +114,12 @@ class Record:
         if lost := [name for name in content if name[0] != "." and name not in self._names and not self._is_plain and
                     missing and name not in self._renamed] or [
                 name for name in values.keys() - self._names - self._slots if not self._cls.__dictoffset__]:
-            raise StateError(f"{self._cls.__qualname__} has no place for its stored fields {lost}. Restart with "
-                             f"`__fairlead_renamed__ = {dict.fromkeys(lost, 'NEW')}` in that class's body. NEW is the "
-                             "new name, or None to drop the field")
+            raise StateError(f"{self._cls.__qualname__} has no place for its stored fields {lost}",
+                             f"Restart with `__fairlead_renamed__ = {dict.fromkeys(lost, 'NEW')}` in that class's "
+                             "body. NEW is the new name, or None to drop the field")
         if required := [name for name in missing if self._fields[name] is REQUIRED]:
-            raise StateError(f"a stored {self._cls.__qualname__} lacks the fields {required}. Restart with a default "
-                             "for each")
+            raise StateError(f"a stored {self._cls.__qualname__} lacks the fields {required}",
+                             "Restart with a default for each")
         return values
 
     def _set(self, record: object, name: str, value: object) -> None:

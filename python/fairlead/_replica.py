@@ -145,8 +145,8 @@ class Replica(Generic[T]):
             self._forward_log(0)
             self._machine = self._make_machine()  # The attempt may have loaded a state.
             raise OpenError(os.fsdecode(cause), _native.describe(code)[0])
-        if first_state.differs:
-            self._log.warning("keeps the state's values, although __init__() now sets others. Change them with a write")
+        if first_state.warning:
+            self._log.warning("%s", first_state.warning)
         return handle
 
     def _after_predecessor(self, attempt: Callable[..., R], *args: object) -> R:

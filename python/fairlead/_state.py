@@ -58,7 +58,7 @@ class State:
     def check_class(self) -> None:
         if changed := self.class_data.find_changed():
             raise StateError(f"the class attribute {', '.join(sorted(changed))} has changed, and a snapshot holds only "
-                             "the instance. Set it in __init__(); if it is no state, list it in "
+                             "the instance", "Set it in __init__(); if it is no state, list it in "
                              "`__fairlead_local__`. Then restart")
 
     def _save(self, parts: list[Any], form: int = 2, is_ordered: bool = True) -> bytes:
@@ -67,11 +67,10 @@ class State:
                                                               names=("", "", "the state"), is_ordered=is_ordered)
             return data
         except _codec.LevelError as error:
-            raise StateError(error) from None
+            raise StateError(str(error)) from None
         except TypeError as error:
-            problem, _, remedy = str(error).partition(". To store that")
-            raise StateError(f"{problem}. If the attribute is no state, list its name in `__fairlead_local__ = [...]` "
-                             f"in the class's body{remedy and '. To store it'}{remedy}") from None
+            raise StateError(str(error), "If the attribute is no state, list its name in `__fairlead_local__ = [...]` "
+                             "in the class's body") from None
 
     def _read(self, data: bytes) -> tuple[set[str], set[str], list[int] | None, Any]:
         self.instance = None  # Frees the old state first.
@@ -114,7 +113,7 @@ class Attributes(State):
         """Another version of the class may have saved it. Attributes that it lacked get their initial values."""
         declared, unchanged, form, state = self._read(data)
         if form and form[0] or type(state) is not dict:
-            raise StateError("it holds the result of __getstate__(), and this class has no __setstate__() to read it. "
+            raise StateError("it holds the result of __getstate__(), and this class has no __setstate__() to read it",
                              "Restart with a class that has")
         if not form and not declared and self._names:  # Version 0.8.0 stored a dict of __getstate__() alike.
             declared = set(state)
@@ -130,9 +129,9 @@ class Attributes(State):
                 lost.append(old)
             loaded[new] = old
         if lost:
-            raise StateError(f"it has data in the attributes {lost}, and this class has no place for them. Restart "
-                             f"with `__fairlead_renamed__ = {dict.fromkeys(lost, 'NEW')}` in the class's body. NEW is "
-                             "the new name, the same name to keep the attribute, or None to drop it")
+            raise StateError(f"it has data in the attributes {lost}, and this class has no place for them",
+                             f"Restart with `__fairlead_renamed__ = {dict.fromkeys(lost, 'NEW')}` in the class's body. "
+                             "NEW is the new name, the same name to keep the attribute, or None to drop it")
         deleted = {self._renamed.get(name, name) for name in declared}
         self.instance = self.class_data.new_instance()
         self.instance.__dict__ = (
@@ -192,7 +191,7 @@ class Converted(State):
         version = form[0] if form else 0 if declared else 1
         held = f"version {version} of the state" if version else f"a dict of the attributes {list(state)}"
         if form and form != self._form and not (self._takes_version and version < self._form[0]):
-            raise StateError(f"it holds {held}, and __getstate__() now returns another form. Restart with `def "
+            raise StateError(f"it holds {held}, and __getstate__() now returns another form", "Restart with `def "
                              f"__setstate__(self, state, state_version={max(version + 1, self._form[0])})`, which "
                              "reads both forms, or with the class that has saved it")
         if version == 0 and not self._takes_version:  # Programs for version 0.8.0 were told to expect this.

@@ -235,6 +235,22 @@ def test_a_replay_begins_with_the_values_with_which_the_log_began(open_one, capl
             assert store.look(action(vars)) == {"price": 9, "count": 9, "tax": 1}
 
 
+def test_a_first_state_that_cannot_be_loaded_is_named_and_kept(open_one, tmp_path, caplog):
+    path = tmp_path / "data" / "python-first-state"
+    with open_one(Store) as store:
+        store.add()
+    assert not caplog.text
+    path.write_bytes(damaged := path.read_bytes()[:-1])
+    with open_one(Store) as store:
+        assert store.add() == 2
+    assert f"cannot load {path}: " in caplog.text and path.read_bytes() == damaged
+    path.unlink()
+    caplog.clear()
+    with open_one(Store) as store:
+        assert store.add() == 3
+    assert not caplog.text and path.read_bytes()[:-1] == damaged
+
+
 def test_a_member_that_has_waited_for_its_predecessor_replays_from_the_first_state(open_one, caplog):
     class Priced(Store):
         def __init__(self, price):
