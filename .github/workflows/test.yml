@@ -33,7 +33,7 @@ jobs:
           apt-get update
           apt-get install -y --no-install-recommends bzip2 ca-certificates git
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # The analyzer chooses its files from the history.
           persist-credentials: false
@@ -51,7 +51,7 @@ jobs:
       image: debian:13
       options: --init --security-opt seccomp=unconfined # Docker's own profile forbids io_uring.
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
       - run: ./run && build/fairlead down
