@@ -224,6 +224,22 @@ static void run_schedule(struct options *options, struct connection *connections
     counts->processor_us += processor_us(options);
 }
 
+/* A replica of Valkey may hold back its acknowledgment until the primary sends more, or for the 40 ms of a
+ * delayed TCP ACK. Under a steady load the next writes release it. At the end of a turn, this does. */
+static void release_acknowledgments(const struct options *options)
+{
+    static struct connection silent;
+    struct fl__draft *draft = &silent.talk.draft;
+    if (silent.sent == 0) {
+        open_connection(options, &silent, 0);
+        fl__draft_command(draft, (const struct fl__word[]){{"CLIENT", 6}, {"REPLY", 5}, {"OFF", 3}}, 3);
+    }
+    fl__draft_command(draft, (const struct fl__word[]){{"PUBLISH", 7}, {"turn", 4}, {"", 0}}, 3);
+    silent.sent = fl__now();
+    if (fl__talk_flush(&silent.talk, UINT64_MAX) != FL__READ_WHOLE)
+        die("send");
+}
+
 /* Returns when all that was sent before `end` has been answered. */
 static void take_turn(const struct options *options, struct connection *connections, struct counts *counts,
                       const char *value, int poll, fl_time_us end)
@@ -245,6 +261,8 @@ static void take_turn(const struct options *options, struct connection *connecti
             else
                 send_batch(options, connection, value);
         }
+        if (options->waits && busy > 0 && busy < options->clients)
+            release_acknowledgments(options);
     }
 }
 
