@@ -138,19 +138,25 @@ static void restart_looping_members(struct lasting *lasting)
 
 /* ------------------------------------------------------------------------------------------------- checks */
 
+static fl_index longest_log(const struct fl_world *world)
+{
+    fl_index longest = 0;
+    for (uint32_t n = 0; n < world->count; n++)
+        longest = fl__max(longest, world->nodes[n].log.last);
+    return longest;
+}
+
 /* An election may be won by a voter that cannot commit, which then waits for the stall limit. An election and
  * a lasting leadership each take a few syncs. With the smallest windows, each entry that a needed voter lacks
  * takes a sync and a round trip. */
 static fl_time_us bound_us(const struct lasting *lasting)
 {
     const struct fl_world *world = lasting->cores->world;
-    fl_index longest = 0, shortest = UINT64_MAX;
-    for (uint32_t n = 0; n < world->count; n++) {
-        longest = fl__max(longest, world->nodes[n].log.last);
+    fl_index shortest = UINT64_MAX;
+    for (uint32_t n = 0; n < world->count; n++)
         if (lasting->able >> n & 1)
             shortest = fl__min(shortest, world->nodes[n].applied);
-    }
-    return ((uint64_t)ELECTIONS * FL__STALL_TIMEOUTS + longest - shortest) *
+    return ((uint64_t)ELECTIONS * FL__STALL_TIMEOUTS + longest_log(world) - shortest) *
            (lasting->timeout_us + lasting->slowest_sync_us);
 }
 
@@ -196,14 +202,24 @@ static bool run_client(struct lasting *lasting, struct client *client, uint32_t 
 static enum fl__lasting_outcome serve(struct lasting *lasting)
 {
     const struct fl_world *world = lasting->cores->world;
-    const fl_time_us end = world->now + bound_us(lasting);
+    fl_time_us end = world->now + bound_us(lasting);
+    const fl_index backlog = longest_log(world);
+    fl_index commit = 0;
     enum fl__lasting_outcome outcome = FL__LASTING_NO_COMMIT;
     struct client client = {0};
     while (world->now < end && world->judge.trip_count == 0) {
         fl__cores_run(lasting->cores, lasting->timeout_us / 2);
         restart_looping_members(lasting);
         const int leader = fl_world_leader(world);
-        if (leader < 0 || !run_client(lasting, &client, (uint32_t)leader))
+        if (leader < 0)
+            continue;
+        const bool is_served = run_client(lasting, &client, (uint32_t)leader);
+        /* A member that restarts sets the pace at which such a leader commits the entries from before. */
+        const fl_index reached = fl__min(fl_world_status(world, (uint32_t)leader).commit, backlog);
+        if (client.may_fall && reached > commit)
+            end = world->now + bound_us(lasting);
+        commit = fl__max(commit, reached);
+        if (!is_served)
             continue;
         if (client.served >= STABLE_REQUESTS &&
             world->now - client.served_since >= STABLE_TIMEOUTS * lasting->timeout_us)
