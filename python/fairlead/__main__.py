@@ -43,7 +43,7 @@ def _parser() -> argparse.ArgumentParser:
     add("--never-bootstraps", action="store_true", help="with an empty directory, only joins an existing cluster")
     add("--learner", action="store_true", help="joins as a learner, which does not vote")
     add("--never-polls", action="store_true", help="turns busy polling off")
-    add("--no-stop-if-results-differ", dest="stop_if_results_differ", action="store_false",
+    add("--no-stops-if-results-differ", dest="stops_if_results_differ", action="store_false",
         help="only reports a write that raises differently than it did for its caller")
     add("--log-level", choices=("error", "warning", "info", "debug"), default="info", help="the default is info")
     return parser

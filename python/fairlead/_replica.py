@@ -74,7 +74,7 @@ class Replica(Generic[T]):
                  admin: str | None = None, listen: str | None = None, tls: TLS | None = None, insecure: bool = False,
                  timeout: float | None = 30.0, version: int = 1, application: str | None = None,
                  election_timeout: float = 1.0, bootstrap_delay: float | None = None, log_size_max: int = 16 << 30,
-                 queue_size_max: int = 256 << 20, stop_if_results_differ: bool = True,
+                 queue_size_max: int = 256 << 20, stops_if_results_differ: bool = True,
                  never_bootstraps: bool = False, learner: bool = False, args: Sequence[object] = (),
                  kwargs: Mapping[str, object] | None = None, socket: PathText | None = None,
                  socket_group: str | int | None = None, open_timeout: float = 10.0, never_polls: bool = False) -> None:
@@ -112,7 +112,7 @@ class Replica(Generic[T]):
         self._is_closing = False
         self._closed = threading.Event()
         self._opened: Future[Connection] = Future()
-        options = ((application, version, machine.state.checksum_format, stop_if_results_differ,
+        options = ((application, version, machine.state.checksum_format, stops_if_results_differ,
                     bool(machine.timer_methods)),
                    (self._lines, 3 if self._log.isEnabledFor(logging.DEBUG) else 2),
                    (os.fsencode(directory), name, members, listen, admin, insecure, never_bootstraps, learner),

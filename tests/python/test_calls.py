@@ -235,6 +235,16 @@ def test_a_replay_begins_with_the_values_with_which_the_log_began(open_one, capl
             assert store.look(action(vars)) == {"price": 9, "count": 9, "tax": 1}
 
 
+def test_a_member_that_does_not_stop_reports_a_replay_that_raises(open_one, caplog):
+    with open_one(Store) as store:
+        store.run(name := action(lambda self: None))
+        store.add()
+    ACTIONS[name] = lambda self: 1 / 0
+    with open_one(Store, stops_if_results_differ=False) as store:
+        assert store.add() == 2
+        wait_for(lambda: "ZeroDivisionError" in caplog.text)
+
+
 def test_a_first_state_that_cannot_be_loaded_is_named_and_kept(open_one, tmp_path, caplog):
     path = tmp_path / "data" / "python-first-state"
     with open_one(Store) as store:
