@@ -222,6 +222,7 @@ static int check_options(const struct fl_groups_options *options, struct fl_erro
     const struct fl_node_options port = {.name = options->name,
                                          .listen = options->listen,
                                          .advertise = options->advertise,
+                                         .admin = options->admin,
                                          .insecure = options->insecure,
                                          .network = options->network};
     if (!options->directory || options->directory[0] == '\0')

@@ -205,6 +205,10 @@ int fl__options_check_peer_port(const struct fl_node_options *options, struct fl
                           FL_NAME_MAX - 1);
     if (fl_address_split(options->listen, NULL, NULL) == 0)
         return fl__report(report, FL_EINVAL, "the peer port's address must be host:port");
+    if (options->admin && strcmp(options->admin, options->listen) == 0)
+        return fl__report(report, FL_EINVAL,
+                          "the admin port and the peer port are both %s\n  do     give each its own port",
+                          options->listen);
     if ((options->advertise && fl_address_split(options->advertise, NULL, NULL) == 0) ||
         (options->client && fl_address_split(options->client, NULL, NULL) == 0))
         return fl__report(report, FL_EINVAL, "an advertised address must be host:port");

@@ -508,6 +508,9 @@ TEST(test_mistakes_are_reported_before_any_wait)
     options->advertise = "127.0.0.1:1";
     assert_refused(THREE, FL_EINVAL, "advertises 127.0.0.1:1");
     options->advertise = NULL;
+    options->admin = "127.0.0.1:7000";
+    assert_refused("n0=127.0.0.1:7000", FL_EINVAL, "the admin port and the peer port are both");
+    options->admin = NULL;
     options->cluster_id = (const uint8_t *)"sixteen bytes id";
     assert_refused(THREE, FL_EINVAL, "leave them NULL");
     options->cluster_id = NULL;
