@@ -107,7 +107,8 @@ async function refuseStrangers() {
     commands.map((words) => assert.rejects(send(name, words), `${name}: ${words}`))));
   for (const name of strangers) {
     const login = name === undefined ? '' : name.includes('/') ? loginAs(name) : '--tls-ca tls/ca.crt';
-    await expect(`member remove node-5 --node ${address} ${login}`, 4, /\n {2}(do|or) .*(--tls-ca|--tls-cert)/);
+    await expect(`member remove node-5 --node ${address} ${login}`, 4,
+      name === 'no certificate' ? /\n {2}do .*--tls-cert/ : /\n {2}(do|or) .*(--tls-ca|--tls-cert)/);
   }
   assert.deepEqual(await memberIds(), before);
   assert.ok((await ask('status')).nodes.every(({ drained }) => !drained));

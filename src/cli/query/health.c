@@ -364,8 +364,8 @@ static void judge_unavailable(struct fl__survey *survey, const struct tally *tal
         snprintf(survey->verdict, sizeof survey->verdict, "unknown: no node %sanswers",
                  guest != NULL ? "that votes " : "");
     } else if (tally->running == 0) {
-        snprintf(survey->verdict, sizeof survey->verdict,
-                 "unavailable: %s is waiting to be added to a cluster", guest->name);
+        snprintf(survey->verdict, sizeof survey->verdict, "unavailable: %s is not a member of a cluster yet",
+                 guest->name);
     } else if (is_new(survey)) {
         survey->is_new = true;
         judge_new(survey);

@@ -24,8 +24,7 @@ bool fl__survey_has_cause(const struct fl__survey *survey, enum fl__cause cause)
 /* Whether something listens there that closed the connection, or answered as no Redis server does. */
 static bool is_no_redis_port(const struct fl__view *view)
 {
-    return view->problem.cause == FL__CAUSE_CLOSED || view->problem.cause == FL__CAUSE_NOT_REDIS ||
-           view->problem.tls == FL__TLS_OWN_MISSING; /* A peer port or an admin port does. */
+    return view->problem.cause == FL__CAUSE_CLOSED || view->problem.cause == FL__CAUSE_NOT_REDIS;
 }
 
 /* Says which port was reached; returns the address of the Redis port, if that is known. */
@@ -97,6 +96,11 @@ static void say_how_to_reach(const struct fl__survey *survey)
     }
     if (fl__survey_has_cause(survey, FL__CAUSE_ADMIN_CERTIFICATE)) {
         fl__say_fact("do", "from the directory of this cluster's certificates, give " ADMIN_LOGIN);
+        return;
+    }
+    if (faults >> FL__TLS_OWN_MISSING & 1) { /* A Redis port answers with an error instead. */
+        fl__say_fact("do", "if this is the admin port of an embedded node, give " ADMIN_LOGIN);
+        fl__say_fact("or", "if it is a peer port, name the node's Redis port or admin port instead");
         return;
     }
     if (fl__survey_has_cause(survey, FL__CAUSE_NEEDS_TLS)) {
