@@ -71,7 +71,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} finds that two clusters of the same nodes both serve."
           description: >-
-            `fairlead recover` has made a new cluster of one member, but the old cluster still has a leader. Both take writes,
+            A recovery or a restore has made a new cluster, but another one still has a leader. Both take writes,
             and their data diverges. Decide which one continues, and stop the other. Run `fairlead doctor`.
 
       - alert: FairleadStatesDiffer
