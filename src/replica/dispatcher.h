@@ -91,6 +91,7 @@ struct fl__dispatcher {
 
     /* The engine's. */
     struct fl_node *node;              /* NULL: it is not a member yet, or it is closing. */
+    struct fl_node *opened;            /* The same from its opening on: it takes snapshots while it joins. */
     bool has_notice;                   /* The node's status must be read again. */
     uint32_t first_batch, batch_count; /* The open ones in `batches`. */
     struct fl__transfer *loading;
@@ -125,7 +126,7 @@ FL_MUST_USE int fl__dispatcher_call(struct fl__dispatcher *dispatcher, enum fl__
                                     const void *data, size_t size, struct fl__open_call call,
                                     bool is_applier);
 
-/* The engine. The node is opened with this machine, and with fl__transfer_functions(). */
+/* The engine. The node is opened with this machine and fl__transfer_functions(), and put into `opened`. */
 struct fl_machine fl__dispatcher_machine(struct fl__dispatcher *dispatcher);
 void fl__dispatcher_start(struct fl__dispatcher *dispatcher, struct fl_node *node); /* It is a member now. */
 /* Ends batches, and sends packs. Returns the time until its next call; UINT64_MAX: until a wake(). */

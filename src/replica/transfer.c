@@ -215,7 +215,7 @@ static void *on_take(void *state)
 {
     struct fl__dispatcher *dispatcher = state;
     return begin(dispatcher, (struct fl__applier_task){.is_ready = has_no_view, .run = run_save},
-                 fl__level_at(dispatcher->node, dispatcher->node->applier.applied));
+                 fl__level_at(dispatcher->opened, dispatcher->opened->applier.applied));
 }
 
 static int64_t on_read(void *state, void *picture, void *out, size_t size)

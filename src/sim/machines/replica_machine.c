@@ -302,9 +302,21 @@ static void look_after(struct process *process)
         maybe_resume(process);
 }
 
+/* As with fl_member_open(), a node that joins runs for a while before its replica may use it. */
+static void start_if_added(struct process *process)
+{
+    struct fl_node *node = process->dispatcher.opened;
+    if (process->state.member->joins && !fl__roster_find(&node->roster, node->identity.incarnation))
+        schedule(process, FL__ENGINE, now(&process->driver) + REST_US);
+    else
+        fl__dispatcher_start(&process->dispatcher, node);
+}
+
 static void run_engine(struct process *process)
 {
     struct run *run = process->run;
+    if (process->dispatcher.opened && !process->dispatcher.node)
+        start_if_added(process);
     if (process->dispatcher.node)
         process->dispatcher.node->options.request_timeout_us =
             has_faults(run) ? run->request_timeout_us : run->history.life->plan.request_timeout_us;
@@ -599,7 +611,8 @@ static void opened(void *context, struct fl_sim_life *life, uint32_t n, struct f
         process->actors[FL__ENGINE].busy_until = now(&process->driver) + 3 * FL__SECOND;
     fl__upgrade_set_version(&life->nodes[n]);
     fl__coordination_open(&process->state, node);
-    fl__dispatcher_start(state, node);
+    process->dispatcher.opened = node;
+    start_if_added(process);
 }
 
 /* A process that dies ends as a replica that stops, so each of its calls gets an outcome to check. */
@@ -663,7 +676,7 @@ static bool is_settled(void *context)
     run->probe_at = time + FL__SECOND;
     struct process *process = run->processes[fl__chance_below(&programs->chance, life->plan.count)];
     submit(process, false, false);
-    if (may_ask && fl_node_ask_snapshot(process->dispatcher.node) == FL_OK)
+    if (may_ask && fl_node_ask_snapshot(process->dispatcher.opened) == FL_OK)
         fl__life_tell(process->state.member, "user", true, "is asked to compare its state");
     return false;
 }

@@ -114,7 +114,7 @@ static void begin(void)
     assert_int_equal(fl__dispatcher_init(&world.dispatcher, &driver, &application, (struct fl__logger){0}, 0,
                                          &(struct fl_error_report){0}),
                      FL_OK);
-    world.dispatcher.node = &world.node;
+    world.dispatcher.node = world.dispatcher.opened = &world.node;
     world.dispatcher.self = SELF;
     world.dispatcher.outbox.node_error = FL_OK;
     world.snapshots = fl__transfer_functions(&world.dispatcher);
