@@ -18,18 +18,17 @@
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
 #include "sim/machines/replica_log.h"
+#include "sim/machines/replica_plan.h"
 #include "sim/nodes/fatal_entries.h"
 #include "sim/nodes/harm.h"
 
 #include <stdlib.h>
 
 #define ACTORS (FL__SAVER + 1)
-#define ENTRY_SIZE_MAX (96 << 10) /* More than a full pack. The log must have room for one. */
 #define REST_US (50 * FL__MILLISECOND)
 #define CALLS_MAX 200  /* Open ones of a process. */
 #define WAITING_MAX 16 /* With so many waiting reads, a process only writes. */
 #define DIFFERS_MAX_US (120 * FL__SECOND)
-#define CRAWL_US (35 * FL__SECOND) /* After the faults. It is more than a callback may take. */
 
 struct process;
 
@@ -38,16 +37,10 @@ struct run {
     struct fl_snapshots snapshots;
     struct process *processes[FL__LIFE_NODES_MAX];
     struct fl__sessions sessions; /* For replica_log.h. It is not used after a restore. */
-    fl_time_us delay_max_us[ACTORS];
-    fl_time_us request_timeout_us; /* Of the nodes, until the faults end. A short one causes duplicates. */
-    fl_time_us rest_until;         /* After the faults, clients come less often. */
+    struct fl__replica_plan plan;
+    fl_time_us rest_until;              /* After the faults, clients come less often. */
     fl_time_us differs_since, probe_at; /* See is_settled(). */
-    fl_time_us crawl_until;             /* Each callback of the victim takes seconds; 0: not in this run. */
-    uint64_t queue_size_max, padding_max;
-    uint32_t stall_chance, burst_chance, hurry_chance, loss_chance, slow_chance; /* In a thousand. */
-    struct fl__chance promises; /* Draws which processes promise never to block. */
-    bool has_promises;
-    bool may_isolate, has_lasted, has_fibers, resumes_packs;
+    bool has_lasted;
     bool is_reported; /* In peace, a member has reported a difference. */
 };
 
@@ -120,9 +113,10 @@ static void schedule(struct process *process, enum fl__actor which, fl_time_us a
     at = at > actor->busy_until ? at : actor->busy_until;
     if (!process->io || at >= actor->due_at)
         return;
-    const fl_time_us delay_max_us = !has_faults(run)                           ? 100
-                                    : fl__chance_is(chance, run->stall_chance) ? FL__SECOND
-                                                                               : run->delay_max_us[which];
+    const fl_time_us delay_max_us = !has_faults(run) ? 100
+                                    : fl__chance_is(chance, run->plan.stall_chance)
+                                        ? FL__SECOND
+                                        : run->plan.delay_max_us[which];
     at += fl__chance_from(chance, 1, delay_max_us);
     if (at >= actor->due_at)
         return;
@@ -179,12 +173,13 @@ static void take_time(const struct fl__replica_state *state)
     struct fl__chance *chance = &run->history.chance;
     const enum fl__actor which = state->origin ? FL__SAVER : FL__APPLIER;
     const fl_time_us time = fl__life_now(run->history.life);
-    if (run->crawl_until > 0 && has_faults(run))
-        run->crawl_until = time + CRAWL_US;
-    const bool crawls = time < run->crawl_until && state->member->number == run->history.life->plan.victim;
+    if (run->plan.crawl_until > 0 && has_faults(run))
+        run->plan.crawl_until = time + FL__CRAWL_US;
+    const bool crawls =
+        time < run->plan.crawl_until && state->member->number == run->history.life->plan.victim;
     if (which == FL__APPLIER && process->dispatcher.direct.worker == FL__WORKER_ENGINE)
         return; /* The engine cannot wait. */
-    if (!process->io || !(crawls || (has_faults(run) && fl__chance_is(chance, run->slow_chance))))
+    if (!process->io || !(crawls || (has_faults(run) && fl__chance_is(chance, run->plan.slow_chance))))
         return;
     fl__mark(run->history.life->result, FL__MARK_CALLBACK_SLOW);
     const fl_time_us until =
@@ -200,7 +195,8 @@ static void maybe_isolate(struct process *process)
     struct run *run = process->run;
     struct fl_sim_life *life = run->history.life;
     const struct fl__life_node *member = process->state.member;
-    const int leader = run->may_isolate && has_faults(run) && life->is_founded ? fl__life_leader(life) : -1;
+    const int leader =
+        run->plan.may_isolate && has_faults(run) && life->is_founded ? fl__life_leader(life) : -1;
     const struct fl__pack *pack = process->dispatcher.outbox.writes.first;
     if (leader < 0 || (uint32_t)leader == member->number || !member->node || !pack || !pack->is_sent)
         return;
@@ -208,7 +204,7 @@ static void maybe_isolate(struct process *process)
     const struct fl__entry *last = fl__cache_get(node->cache, node->status.last, node->status.term);
     if (!last || last->origin != process->dispatcher.self || member->node->status.last >= last->index)
         return;
-    run->may_isolate = false;
+    run->plan.may_isolate = false;
     fl__harm_isolate(life, member->number);
     for (uint32_t k = 0; k < life->plan.count; k++) /* A cut link only delays what it holds. */
         (void)fl__memory_reset_one(member->io, 0);
@@ -262,7 +258,7 @@ static void maybe_resume(struct process *process)
     struct fl_node *node = process->dispatcher.node;
     const bool differs = node->machine_report.has_stopped;
     struct fl_error_report report;
-    if (!differs && !run->resumes_packs)
+    if (!differs && !run->plan.resumes_packs)
         return;
     const bool is_wrong = process->state.program.taint != FL__TAINT_NONE;
     const enum fl_skip how = fl__chance_is(chance, differs && is_wrong ? 900 : 300) ? FL_SKIP_COPY
@@ -319,14 +315,14 @@ static void run_engine(struct process *process)
         start_if_added(process);
     if (process->dispatcher.node)
         process->dispatcher.node->options.request_timeout_us =
-            has_faults(run) ? run->request_timeout_us : run->history.life->plan.request_timeout_us;
+            has_faults(run) ? run->plan.request_timeout_us : run->history.life->plan.request_timeout_us;
     if (fl__direct_may_work(&process->dispatcher)) {
         const bool was_idle = process->state.observer.is_applier_idle;
         fl__coordination_begin_work(&process->state);
         process->state.observer.is_applier_idle = was_idle;
         fl__mark(run->history.life->result, FL__MARK_CALLBACK_DIRECT);
     }
-    const fl_time_us idle_us = has_faults(run) && fl__chance_is(&run->history.chance, run->loss_chance)
+    const fl_time_us idle_us = has_faults(run) && fl__chance_is(&run->history.chance, run->plan.loss_chance)
                                    ? turn_and_lose_a_pack(process)
                                    : fl__dispatcher_turn(&process->dispatcher);
     fl__coordination_check_process(&process->state);
@@ -387,7 +383,7 @@ static void on_timer(struct fl_io_op *op)
         return;
     }
     actor->due_at = FL__NEVER;
-    for (uint32_t n = 0; process->run->may_isolate && n < process->run->history.life->plan.count; n++)
+    for (uint32_t n = 0; process->run->plan.may_isolate && n < process->run->history.life->plan.count; n++)
         if (process->run->history.life->nodes[n].power == FL__POWER_ON)
             maybe_isolate(process->run->processes[n]);
     if (actor == &process->actors[FL__ENGINE])
@@ -434,7 +430,7 @@ static fl_time_us draw_deadline(struct process *process)
     struct fl__chance *chance = &run->history.chance;
     const struct fl_sim_life *life = run->history.life;
     const fl_time_us time = now(&process->driver);
-    if (has_faults(run) && fl__chance_is(chance, run->hurry_chance))
+    if (has_faults(run) && fl__chance_is(chance, run->plan.hurry_chance))
         return time + fl__chance_octave(chance, 100, life->plan.request_timeout_us);
     run->has_lasted |= life->lasting.is_active;
     if (life->options->lasting_faults && (!run->has_lasted || life->lasting.is_active))
@@ -449,7 +445,7 @@ static void submit(struct process *process, bool is_read, bool is_applier)
     struct fl_output out = {.size_max = FL_REPLICA_COMMAND_MAX};
     size_t padding_size = run->history.life->padding_size;
     if (has_faults(run) && fl__chance_is(chance, 50))
-        padding_size = (size_t)fl__chance_octave(chance, 1, run->padding_max);
+        padding_size = (size_t)fl__chance_octave(chance, 1, run->plan.padding_max);
     if (!has_faults(run) && process->state.observer.waiting_count > 0) /* Waits may fill a small queue. */
         process->dispatcher.outbox.size_max = UINT64_MAX;
     is_read &= process->state.observer.waiting_count < WAITING_MAX;
@@ -483,7 +479,7 @@ static void work(void *context, struct fl_sim_life *life, uint32_t n, struct fl_
     if (!has_faults(run))
         run->rest_until = fl__life_now(life) + REST_US;
     submit(process, random % 3 == 0 && life->padding_size == 0, false);
-    if (!has_faults(run) || !fl__chance_is(chance, run->burst_chance))
+    if (!has_faults(run) || !fl__chance_is(chance, run->plan.burst_chance))
         return;
     const uint32_t turn_chance = (uint32_t)fl__chance_below(chance, 3) * 500;
     for (uint64_t left = fl__chance_octave(chance, 4, (uint64_t)2 * FL__PACK_WINDOW); left > 0; left--) {
@@ -525,8 +521,8 @@ static void on_event(void *state, const struct fl_node_event *event)
 {
     const struct process *process = state;
     const struct fl_node *node = process->dispatcher.node;
-    if (event->kind == FL_NODE_DAMAGED && process->run->crawl_until > 0 && node && node->applier.stuck[0] &&
-        node->fatal.halt.index == 0)
+    if (event->kind == FL_NODE_DAMAGED && process->run->plan.crawl_until > 0 && node &&
+        node->applier.stuck[0] && node->fatal.halt.index == 0)
         fl__replica_state_fail(&process->state, "stuck", node->applier.stuck);
     if (event->kind == FL_NODE_OUTVOTED)
         fl__mark(process->run->history.life->result, FL__MARK_REPLICA_OUTVOTED);
@@ -570,7 +566,7 @@ static void start(void *context, struct fl_sim_life *life, uint32_t n, struct fl
     process->io = life->nodes[n].io;
     for (int actor = 0; actor < ACTORS; actor++)
         process->actors[actor].due_at = FL__NEVER;
-    if (run->has_fibers)
+    if (run->plan.has_fibers)
         give_fibers(process);
     fl__replica_state_init(&process->state, &run->history, n);
     process->state.owner = process;
@@ -579,14 +575,14 @@ static void start(void *context, struct fl_sim_life *life, uint32_t n, struct fl
         fl__replica_programs_start(&run->history.programs, &life->nodes[n], run->history.position_count == 1);
     application.version += process->state.program.version;
     application.state = &process->state;
-    application.never_blocks = run->has_promises && fl__chance_is(&run->promises, 800);
+    application.never_blocks = run->plan.has_promises && fl__chance_is(&run->plan.promises, 800);
     if (fl__dispatcher_init(&process->dispatcher, &process->driver, &application,
-                            (struct fl__logger){on_line, &life->nodes[n]}, run->queue_size_max,
+                            (struct fl__logger){on_line, &life->nodes[n]}, run->plan.queue_size_max,
                             &report) != FL_OK)
         fl__replica_state_fail(&process->state, "snapshot", report.text);
     process->state.may_fail = true;
     run->snapshots = fl__transfer_functions(&process->dispatcher);
-    if (run->has_fibers)
+    if (run->plan.has_fibers)
         run->snapshots.load = load_slowly;
     *machine = fl__dispatcher_machine(&process->dispatcher);
     machine->apply_batch = on_batch;
@@ -656,7 +652,7 @@ static bool is_settled(void *context)
         if (run->processes[n]->fix_at != 0 || node->machine_report.is_in_doubt ||
             fl__outbox_owes_record(&run->processes[n]->dispatcher.outbox))
             return false;
-        if (time < run->crawl_until || !fl__coordination_is_settled(&run->processes[n]->state))
+        if (time < run->plan.crawl_until || !fl__coordination_is_settled(&run->processes[n]->state))
             return false;
         wrong_count += run->processes[n]->state.program.taint == FL__TAINT_WRONG;
         may_ask |= node->snapshots.mismatch.is_harmless;
@@ -706,45 +702,6 @@ static void end(void *context)
     free(run);
 }
 
-/* The isolated member's calls must stay open, and its links cut, until the leader has compacted its log. */
-static void plan_isolation(struct run *run)
-{
-    struct fl_sim_life *life = run->history.life;
-    run->may_isolate = true;
-    run->hurry_chance = run->burst_chance = 0;
-    life->plan.segment_size = 4096;
-    life->plan.think_us = 10 * FL__MILLISECOND;
-    life->plan.fault_every = 2 * FL__SECOND;
-    life->save_at = life->save_every = 100 * FL__MILLISECOND;
-}
-
-static void plan_callbacks(struct run *run, bool may_crawl)
-{
-    struct fl__chance *chance = &run->history.chance;
-    run->has_fibers = fl__chance_is(chance, 600);
-    if (!run->has_fibers)
-        return;
-    run->history.take_time = take_time;
-    run->slow_chance = fl__chance_is(chance, 500) ? (uint32_t)fl__chance_octave(chance, 1, 32) : 0;
-    run->crawl_until = may_crawl && fl__chance_is(chance, 80) ? CRAWL_US : 0;
-}
-
-static void plan_passing_faults(struct run *run, bool is_slow)
-{
-    struct fl_sim_life *life = run->history.life;
-    struct fl__chance *chance = &run->history.chance;
-    run->resumes_packs =
-        fl__chance_is(chance, 500) || run->crawl_until > 0; /* A slow replay earns a long pause. */
-    if (fl__chance_is(chance, 500) && !is_slow)
-        run->request_timeout_us = fl__chance_octave(chance, 200, 50 * FL__MILLISECOND);
-    run->loss_chance = fl__chance_is(chance, 500) ? (uint32_t)fl__chance_octave(chance, 16, 256) : 0;
-    if (fl__chance_is(chance, 250) && !(life->options->without >> FL_SIM_ISOLATE & 1))
-        plan_isolation(run);
-    fl__fatal_entries_draw_for_batches(life);
-    if (!life->fatal_entries && fl__chance_is(chance, 700)) /* That operator would skip acknowledged packs. */
-        run->history.pack_failure_chance = (uint32_t)fl__chance_octave(chance, 1, 16);
-}
-
 /* A backup is restored. */
 static void go_back(void *context, fl_index index)
 {
@@ -761,35 +718,15 @@ static void begin(void *context, struct fl_sim_life *life)
     if (!fl__replica_history_accepts(life, context))
         return;
     struct run *run = life->machine.context = fl__memory_take(sizeof *run);
-    struct fl__chance *chance = &run->history.chance;
     life->machine.snapshots = &run->snapshots;
     life->end_machine = end;
     life->restore_machine = go_back;
     life->is_machine_settled = is_settled;
     life->replaces_outvoted = true;
     fl__replica_history_init(&run->history, life, context);
-    run->delay_max_us[FL__ENGINE] = fl__chance_octave(chance, 1, 10 * FL__MILLISECOND);
-    run->delay_max_us[FL__APPLIER] = fl__chance_octave(chance, 1, 50 * FL__MILLISECOND);
-    run->delay_max_us[FL__SAVER] = fl__chance_octave(chance, 100, FL__SECOND);
-    run->stall_chance = fl__chance_is(chance, 500) ? (uint32_t)fl__chance_octave(chance, 1, 16) : 0;
-    run->burst_chance = fl__chance_is(chance, 700) ? (uint32_t)fl__chance_octave(chance, 4, 128) : 0;
-    run->hurry_chance = (uint32_t)fl__chance_octave(chance, 30, 1000);
-    run->queue_size_max = fl__chance_is(chance, 200) ? fl__chance_octave(chance, 64, 16384) : 0;
-    /* Slow links and disks would need minutes for large commands, or for the copies after short time-outs. */
-    const bool is_slow = life->plan.world.link_rate > 0 || life->plan.world.disk_rate > 0;
-    run->padding_max = fl__chance_octave(chance, 16, is_slow ? 4096 : ENTRY_SIZE_MAX - 8192);
-    run->request_timeout_us = life->plan.request_timeout_us;
-    if (life->plan.log_size_max < 2 * life->plan.segment_size + ENTRY_SIZE_MAX)
-        life->plan.log_size_max = 2 * life->plan.segment_size + ENTRY_SIZE_MAX;
-    plan_callbacks(run, !is_slow && !life->options->lasting_faults);
-    run->promises = fl__chance_begin(life->plan.seed, FL__STREAM_NEVER_BLOCKS);
-    run->has_promises = run->crawl_until == 0 && fl__chance_is(&run->promises, 400);
-    if (!life->options->lasting_faults)
-        plan_passing_faults(run, is_slow);
-    fl__replica_programs_draw(&run->history.programs, life, &run->history.wrapper);
-    /* A pack without results is unchecked, so the rule `replay` would not hold. */
-    if (run->history.programs.flaw < FL__FLAW_REPLAY && fl__chance_is(chance, 300))
-        run->history.result_loss_chance = 20;
+    fl__replica_plan_draw(&run->plan, &run->history);
+    if (run->plan.has_fibers)
+        run->history.take_time = take_time;
 }
 
 void fl_sim_replica_machine(struct fl_sim_machine *machine, const struct fl_sim_replica *replica)
