@@ -154,6 +154,12 @@ void fl__read_execute(void *pending)
     fl__pending_end(p);
 }
 
+/* Why no tick will come; FL_OK if one may. */
+static int tick_obstacle(const struct fl_server *server)
+{
+    return server->tick->is_open ? FL_OK : fl__server_obstacle(server);
+}
+
 static void wait_for_tick(struct fl__client *client)
 {
     struct fl_server *server = client->server;
@@ -195,8 +201,13 @@ void fl__read_advance(struct fl__client *client)
             return;
         }
         if (needs_tick(p)) {
-            wait_for_tick(client);
-            return;
+            const int obstacle = tick_obstacle(client->server);
+            if (obstacle == FL_OK) {
+                wait_for_tick(client);
+                return;
+            }
+            fl__pending_fail(p, obstacle);
+            continue;
         }
         task->client = client;
         if (is_quick(p))
@@ -239,6 +250,8 @@ void fl__read_retry(struct fl__client *client)
     const fl_time_us since = p->started > server->task.paused_at ? p->started : server->task.paused_at;
     if (server->now - since >= fl__server_request_timeout(server))
         expire_read(p);
+    else if (tick_obstacle(server) != FL_OK)
+        fl__read_advance(client);
     else
         wait_for_tick(client);
 }

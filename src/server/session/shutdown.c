@@ -22,6 +22,7 @@ static void on_node_closed(void *context)
 {
     struct fl_server *server = context;
     server->node = NULL;
+    server->availability.extension_us = 0; /* No reply waits for a disk any more. */
     for (struct fl__link *link = server->clients.all.next; link != &server->clients.all; link = link->next) {
         struct fl__client *client = fl__container(link, struct fl__client, all);
         fl__client_finish(client);

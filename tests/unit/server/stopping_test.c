@@ -19,6 +19,22 @@ TEST(test_closing_answers_what_is_open)
     world_free(world);
 }
 
+TEST(test_closing_answers_reads_that_wait_for_a_tick)
+{
+    struct world *world = world_create();
+    struct fl_io_stream *client = client_connect(world);
+    world->node->holds_proposals = true;
+    world->node->clock_us += 2000000;
+    client_send(client, "TIME\r\nTIME\r\n");
+    expect_text(client, "");
+    fl_server_close(world->server, world_on_closed, world);
+    world_wait(world, 3000000);
+    assert_true(world->server_closed);
+    expect_text(client, "-CLUSTERDOWN n1 is stopping; not read, safe to retry [FL3002]\r\n"
+                        "-CLUSTERDOWN n1 is stopping; not read, safe to retry [FL3002]\r\n");
+    world_free(world);
+}
+
 /* So that clients have somewhere to go. */
 static void add_others(struct world *world)
 {
