@@ -45,12 +45,25 @@ static void check_leader(const struct fl__isolation *isolation, struct fl__neigh
     member->led_term = !isolation->follows_deaths || member->served_at >= isolation->began_at ? term : 0;
 }
 
+/* A member whose log has no room keeps what its leader has sent, up to a window. That is not counted. */
+static uint64_t count_cached(const struct fl_node *node)
+{
+    const bool is_full = node->raft && node->wal && fl__wal_may_block(node->wal);
+    uint64_t waiting = 0;
+    for (fl_index index = node->status.synced + 1;
+         is_full && index <= node->status.last && waiting < node->options.limits.window_size; index++) {
+        const struct fl__entry *entry = fl__cache_get(node->cache, index, fl_raft_term_at(node->raft, index));
+        waiting += entry ? entry->size : 0;
+    }
+    return fl__cache_size(node->cache) - waiting;
+}
+
 static fl_time_us check_memory(struct fl__isolation *isolation, const struct fl__life_node *node)
 {
     uint64_t size = fl__cache_size(node->node->cache);
     for (uint32_t id = 1; id <= fl__neighbors_count(node->life); id++)
         if (fl__neighbor_on(node, id)->node)
-            size += fl__cache_size(fl__neighbor_on(node, id)->node->cache);
+            size += count_cached(fl__neighbor_on(node, id)->node);
     const bool is_lean = size <= 2 * node->life->plan.cache_size + IN_FLIGHT_SIZE;
     if (is_lean && fl__memory_open_files(node->io) <= FL__NEIGHBORS_DESCRIPTORS_MAX)
         isolation->lean_at[node->number] = fl__life_now(node->life);
