@@ -179,6 +179,30 @@ TEST(test_after_a_slow_save_a_voter_waits_as_long_as_its_disk_needs_now)
     }
 }
 
+/* Three rivals among four voters would otherwise all campaign when the fourth answers, in every term. */
+TEST(test_a_slow_replica_gives_up_the_pre_vote_of_a_rival_that_it_supports)
+{
+    struct single single;
+    const struct fl_message vote = single_vote(2, TERM, 0, 0);
+    votes_start_as_served(&single, 4, TERM - 1);
+    single.persist_at_once = false;
+    assert_int_equal(single_receive(&single, &vote), FL_OK);
+    pass(&single, 5 * TIMEOUT);
+    single_persist(&single);
+    pass(&single, 2 * TIMEOUT);
+    votes_answer(&single, FL_MSG_PREVOTE_REPLY, 3, TERM + 1, true);
+    probe(&single, 5 * TIMEOUT);
+    votes_answer(&single, FL_MSG_PREVOTE_REPLY, 3, TERM + 1, true);
+    assert_true(grants_prevote(&single));
+    votes_answer(&single, FL_MSG_PREVOTE_REPLY, 4, TERM + 1, true);
+    votes_check_role(&single, FL_PRECANDIDATE, TERM);
+    pass(&single, HEARTBEAT);
+    assert_non_null(single_sent(&single, FL_MSG_PREVOTE, 3, 0));
+    votes_answer(&single, FL_MSG_PREVOTE_REPLY, 3, TERM + 1, true);
+    votes_check_role(&single, FL_CANDIDATE, TERM + 1);
+    single_release(&single);
+}
+
 TEST(test_a_probe_holds_back_no_message_and_a_leader_ends_the_wait)
 {
     struct single single;
