@@ -314,7 +314,7 @@ foreach(document ${documents})
     string(REGEX REPLACE "[^/]+$" "" up ${up}) # From the document's folder to docs.
     string(REPLACE "](${up}../examples" "](${up}examples" text "${text}")
     string(REPLACE "](${up}../include/fairlead/" "](${up}${headers}/" text "${text}")
-    string(REGEX REPLACE "\\[([^]]*)\\]\\((\\.\\./)*(bench|contrib|proof/|python/|src|tests|tools|web/|en/|zh/|pictures|[A-Z]+\\.md)[^)]*\\)" "\\1"
+    string(REGEX REPLACE "\\[([^]]*)\\]\\((\\.\\./)*(bench|contrib|proof/|python/|src|tests|tools|web/|(learn/)?(en|zh)/|pictures|[A-Z]+\\.md)[^)]*\\)" "\\1"
            text "${text}")
     file(WRITE ${PROJECT_BINARY_DIR}/documents/${document} "${text}")
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS docs/${document})
