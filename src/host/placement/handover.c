@@ -25,15 +25,13 @@
 
 /* ------------------------------------------------------------------------------------- this node's health */
 
-/* Why this node is unfit to lead; NULL: it is fit. */
-static const char *find_defect(const struct fl__handover *handover, const struct fl_node *node)
+/* Why this node cannot serve as the leader; NULL: it can. */
+static const char *find_blocking_defect(const struct fl__handover *handover, const struct fl_node *node)
 {
     if (node->transport.state.health.is_hung)
         return "its disk does not respond";
     if (node->transport.state.is_full)
         return "its disk is full";
-    if (fl__free_space_is_short(node))
-        return "its disk is short of space";
     if (fl__fitness_is_log_full(node))
         return "its log is full";
     if (node->snapshots.quarantine.outvoted != 0)
@@ -42,6 +40,14 @@ static const char *find_defect(const struct fl__handover *handover, const struct
         node->now - handover->applied_at > APPLY_TIMEOUTS * node->options.election_timeout_us)
         return "it does not apply committed entries";
     return fl__peer_state_reaches_quorum(node) ? NULL : "it reaches no majority with working disks";
+}
+
+/* Why this node is unfit to lead; NULL: it is fit. */
+static const char *find_defect(const struct fl__handover *handover, const struct fl_node *node)
+{
+    const bool can_write = !node->transport.state.health.is_hung && !node->transport.state.is_full;
+    return can_write && fl__free_space_is_short(node) ? "its disk is short of space"
+                                                      : find_blocking_defect(handover, node);
 }
 
 /* A member that closes each new connection, as one with a contradicting log does, would do so to any
@@ -129,17 +135,22 @@ static void maybe_hand_over(struct fl__handover *handover, struct fl_node *node,
     const struct fl__slot *best = fl__ranking_best(node);
     /* On a full link, the voter's report is out of date, and a transfer would take too long. */
     const bool is_current = best && best->replica->round_trip_us < node->options.election_timeout_us;
+    /* A leader that is only short of space still serves. It keeps the role from a voter that reaches fewer
+     * members, and pauses between its attempts: the successor may lose each election. */
+    const struct fl__peer_health *health = &node->transport.state.health;
+    const bool is_blocked = find_blocking_defect(handover, node) != NULL;
     const bool may_follow =
-        is_current && (node->transport.state.health.is_unfit || !fl__ranking_is_too_slow(node, best));
+        is_current && (health->is_unfit ? is_blocked || best->state.health.reach >= health->reach
+                                        : !fl__ranking_is_too_slow(node, best));
     const int lead = may_follow ? fl__ranking_compare(node, best) : -1;
     count_outranked(handover, node, lead > 0, passed_us);
-    const bool is_urgent = lead > 0 && node->transport.state.health.is_unfit && !best->state.health.is_unfit;
+    const bool is_urgent = lead > 0 && is_blocked && !best->state.health.is_unfit;
     if (lead < 0 || (node->now < handover->retry_at && !is_urgent))
         return;
     const fl_time_us sync_us = best->state.health.sync_us;
     const fl_time_us wait_us = WAIT_TIMEOUTS * node->options.election_timeout_us + WAIT_SYNCS * sync_us;
-    const bool is_faster = node->status.is_outpaced && 2 * sync_us <= node->transport.state.health.sync_us;
-    const bool is_hung = node->transport.state.health.is_hung; /* That takes a longer wait itself. */
+    const bool is_faster = node->status.is_outpaced && 2 * sync_us <= health->sync_us;
+    const bool is_hung = health->is_hung; /* That takes a longer wait itself. */
     const bool is_better =
         lead > 0 && handover->outranked_us >= (is_hung ? node->options.election_timeout_us : wait_us);
     if (!(is_faster || is_better) || fl_raft_transfer(node->raft, node->now, best->member.id) != FL_OK)

@@ -47,6 +47,19 @@ TEST(test_clusters_serve_with_each_lasting_fault)
     assert_true(fl_sim_has_mark(&reached, FL__MARK_SERVED_ALL)); /* Servers were among them. */
 }
 
+/* The best successor needs the vote of a member with a slow disk, and the leader would win again before. */
+TEST(test_a_leader_that_is_short_of_space_does_not_hand_over_in_vain)
+{
+    struct fl_sim_options options;
+    struct fl_sim_result result;
+    fl_sim_options_init(&options);
+    options.lasting_faults = true;
+    options.seed = 1798831105;
+    fl_sim_run(&options, &result);
+    if (result.failed)
+        fail_msg("%s", result.text);
+}
+
 TEST(test_a_seed_gives_the_same_run_again)
 {
     struct fl_sim_result first, second;
