@@ -1,4 +1,5 @@
 /* coordination_test.c - the status, waiting reads, local reads and timers of replicas on real threads. */
+#include "replica/threads.h"
 #include "support/faulty_replicas.h"
 #include "support/tsan_close.h"
 
@@ -134,10 +135,20 @@ TEST(test_a_member_that_was_removed_while_it_was_down_says_so)
 
 /* ------------------------------------------------------------------------------------------ waiting reads */
 
+static bool has_session(int n)
+{
+    const struct fl__dispatcher *dispatcher = &faulty[n].replica->dispatcher;
+    fl__dispatcher_lock(dispatcher);
+    const bool is_registered = dispatcher->outbox.session != 0;
+    fl__dispatcher_unlock(dispatcher);
+    return is_registered;
+}
+
 TEST(test_waiting_reads_write_nothing_and_each_ends_with_its_own_value)
 {
     static struct call calls[WAITERS];
     begin(3);
+    AWAIT(has_session(0) && has_session(1) && has_session(2)); /* Each takes a log entry. */
     const int leader = find_leader(0), follower = (leader + 1) % 3;
     for (int k = 0; k < WAITERS; k++)
         await_value(follower, 1 + (uint64_t)k % 3, UINT64_MAX, &calls[k]);
