@@ -130,6 +130,14 @@ static void count_outranked(struct fl__handover *handover, const struct fl_node 
     handover->outranked_us -= forgotten_us < handover->outranked_us ? forgotten_us : handover->outranked_us;
 }
 
+/* A hung disk is noticed only after a long wait. A full one stores nothing, however slow the successor is. */
+static fl_time_us find_patience_us(const struct fl_node *node, fl_time_us usual_us)
+{
+    if (node->transport.state.health.is_hung)
+        return node->options.election_timeout_us;
+    return node->transport.state.is_full ? WAIT_TIMEOUTS * node->options.election_timeout_us : usual_us;
+}
+
 static void maybe_hand_over(struct fl__handover *handover, struct fl_node *node, fl_time_us passed_us)
 {
     const struct fl__slot *best = fl__ranking_best(node);
@@ -150,9 +158,7 @@ static void maybe_hand_over(struct fl__handover *handover, struct fl_node *node,
     const fl_time_us sync_us = best->state.health.sync_us;
     const fl_time_us wait_us = WAIT_TIMEOUTS * node->options.election_timeout_us + WAIT_SYNCS * sync_us;
     const bool is_faster = node->status.is_outpaced && 2 * sync_us <= health->sync_us;
-    const bool is_hung = health->is_hung; /* That takes a longer wait itself. */
-    const bool is_better =
-        lead > 0 && handover->outranked_us >= (is_hung ? node->options.election_timeout_us : wait_us);
+    const bool is_better = lead > 0 && handover->outranked_us >= find_patience_us(node, wait_us);
     if (!(is_faster || is_better) || fl_raft_transfer(node->raft, node->now, best->member.id) != FL_OK)
         return;
     tell_reason(handover, node, best);

@@ -47,17 +47,28 @@ TEST(test_clusters_serve_with_each_lasting_fault)
     assert_true(fl_sim_has_mark(&reached, FL__MARK_SERVED_ALL)); /* Servers were among them. */
 }
 
-/* The best successor needs the vote of a member with a slow disk, and the leader would win again before. */
-TEST(test_a_leader_that_is_short_of_space_does_not_hand_over_in_vain)
+static void expect_success(uint64_t seed)
 {
     struct fl_sim_options options;
     struct fl_sim_result result;
     fl_sim_options_init(&options);
     options.lasting_faults = true;
-    options.seed = 1798831105;
+    options.seed = seed;
     fl_sim_run(&options, &result);
     if (result.failed)
         fail_msg("%s", result.text);
+}
+
+/* The best successor needs the vote of a member with a slow disk, and the leader would win again before. */
+TEST(test_a_leader_that_is_short_of_space_does_not_hand_over_in_vain)
+{
+    expect_success(1798831105);
+}
+
+/* The successor's disk has recovered, but it has written nothing since, and still reports slow syncs. */
+TEST(test_a_leader_with_a_full_disk_does_not_wait_longer_for_a_slow_successor)
+{
+    expect_success(1798832320);
 }
 
 TEST(test_a_seed_gives_the_same_run_again)
