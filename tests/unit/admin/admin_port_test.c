@@ -233,9 +233,12 @@ TEST(test_a_port_beyond_loopback_needs_tls_and_a_failed_opening_frees_it)
     nodes.options.admin = "0.0.0.0:7900";
     assert_int_equal(nodes_open(&nodes, 0), FL_EINVAL);
     assert_has(nodes.hosts[0].report.text, "fl_tls_create()");
-    nodes.options.admin = "127.0.0.1:7000"; /* The peer port. */
-    assert_int_equal(nodes_open(&nodes, 0), FL_EADDR);
+    nodes.options.admin = "127.0.0.1:7000"; /* The first node's peer port. */
+    assert_int_equal(nodes_open(&nodes, 0), FL_EINVAL);
+    assert_int_equal(nodes_open(&nodes, 1), FL_OK);
     nodes.options.admin = addresses[0];
+    assert_int_equal(nodes_open(&nodes, 0), FL_EADDR);
+    nodes_close(&nodes, 1);
     assert_int_equal(nodes_open(&nodes, 0), FL_OK);
     assert_int_equal(nodes_open(&nodes, 1), FL_EADDR);
     assert_has(nodes.hosts[1].report.text, "the admin port");
