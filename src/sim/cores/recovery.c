@@ -15,6 +15,8 @@ struct recovery {
     fl_time_us links_work_at;                 /* Late messages hold up their links until then. */
     fl_index backlog;                         /* The longest log at the beginning. */
     struct fl_run writes[FL_WORLD_NODES_MAX]; /* The open write at each leader. */
+    uint64_t caught_up;                       /* Of the previous step. */
+    fl_time_us caught_up_at;                  /* When that has last risen; 0: never. */
 };
 
 static void act(struct fl__cores *cores, struct fl__act act)
@@ -77,6 +79,20 @@ static uint64_t measure_copies(const struct recovery *recovery, uint32_t n)
     return sum;
 }
 
+/* A leader that is not healed loses messages. Repeating them is part of the time for copying entries, as long
+ * as one arrives in each election time-out. */
+static bool copies_through_loss(struct recovery *recovery, uint64_t caught_up)
+{
+    const struct fl__cores *cores = recovery->cores;
+    const int leader = fl_world_leader(cores->world);
+    if (caught_up > recovery->caught_up && recovery->caught_up > 0)
+        recovery->caught_up_at = cores->world->now;
+    recovery->caught_up = caught_up;
+    return leader >= 0 && !is_healthy(cores, (uint32_t)leader) && cores->plan.loss_chance > 0 &&
+           recovery->caught_up_at != 0 &&
+           cores->world->now - recovery->caught_up_at < cores->plan.world.raft.election_timeout_us;
+}
+
 static struct fl__outage_step run(void *context, fl_time_us duration_us)
 {
     struct recovery *recovery = context;
@@ -92,6 +108,7 @@ static struct fl__outage_step run(void *context, fl_time_us duration_us)
         step.is_excused |= is_healthy(cores, n) && cores->world->nodes[n].offered.last > 0; /* A snapshot. */
         step.caught_up += measure_copies(recovery, n);
     }
+    step.is_excused |= copies_through_loss(recovery, step.caught_up);
     fl__cores_run(cores, duration_us);
     return step;
 }
