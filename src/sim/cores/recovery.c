@@ -5,7 +5,8 @@
 #include "sim/common/outage.h"
 #include "sim/cores/cores.h"
 
-#define DELAY_PART 50 /* A working link delays a message by this part of the election time-out. */
+#define DELAY_PART 50  /* A working link delays a message by this part of the election time-out. */
+#define HEAVY_LOSS 300 /* Of 1,000 messages. Half of the round trips fail then. */
 #define STALL_TIMEOUTS_MAX 40
 #define WATCH_TIMEOUTS 25
 
@@ -15,8 +16,6 @@ struct recovery {
     fl_time_us links_work_at;                 /* Late messages hold up their links until then. */
     fl_index backlog;                         /* The longest log at the beginning. */
     struct fl_run writes[FL_WORLD_NODES_MAX]; /* The open write at each leader. */
-    uint64_t caught_up;                       /* Of the previous step. */
-    fl_time_us caught_up_at;                  /* When that has last risen; 0: never. */
 };
 
 static void act(struct fl__cores *cores, struct fl__act act)
@@ -45,10 +44,11 @@ static bool write_at(struct recovery *recovery, uint32_t n)
     return is_open;
 }
 
-/* A link is slow for good, or because a late message holds up those after it. */
+/* A link that is not healed is slow for good, or because it loses many messages, or because a late message
+ * holds up those after it. */
 static bool is_slow(const struct fl__cores *cores, uint32_t from, uint32_t to)
 {
-    return cores->link_us[from][to] > 0 ||
+    return cores->link_us[from][to] > 0 || cores->plan.loss_chance >= HEAVY_LOSS ||
            cores->latest[from][to] > cores->world->now + cores->plan.world.raft.election_timeout_us / 2;
 }
 
@@ -79,20 +79,6 @@ static uint64_t measure_copies(const struct recovery *recovery, uint32_t n)
     return sum;
 }
 
-/* A leader that is not healed loses messages. Repeating them is part of the time for copying entries, as long
- * as one arrives in each election time-out. */
-static bool copies_through_loss(struct recovery *recovery, uint64_t caught_up)
-{
-    const struct fl__cores *cores = recovery->cores;
-    const int leader = fl_world_leader(cores->world);
-    if (caught_up > recovery->caught_up && recovery->caught_up > 0)
-        recovery->caught_up_at = cores->world->now;
-    recovery->caught_up = caught_up;
-    return leader >= 0 && !is_healthy(cores, (uint32_t)leader) && cores->plan.loss_chance > 0 &&
-           recovery->caught_up_at != 0 &&
-           cores->world->now - recovery->caught_up_at < cores->plan.world.raft.election_timeout_us;
-}
-
 static struct fl__outage_step run(void *context, fl_time_us duration_us)
 {
     struct recovery *recovery = context;
@@ -108,7 +94,6 @@ static struct fl__outage_step run(void *context, fl_time_us duration_us)
         step.is_excused |= is_healthy(cores, n) && cores->world->nodes[n].offered.last > 0; /* A snapshot. */
         step.caught_up += measure_copies(recovery, n);
     }
-    step.is_excused |= copies_through_loss(recovery, step.caught_up);
     fl__cores_run(cores, duration_us);
     return step;
 }

@@ -218,7 +218,7 @@ static void test_slow_links_of_the_leader_are_not_blamed_on_a_transfer(void **st
 {
     (void)state;
     assert_false(live(3851).failed);
-    assert_false(live(3839467761).failed); /* Such a leader loses most messages, and copies 2,350 entries. */
+    assert_false(live(3839467761).failed); /* Most round trips of such a leader are lost. */
 }
 
 static void test_cores_serve_with_lasting_faults(void **state)
