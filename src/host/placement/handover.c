@@ -5,6 +5,7 @@
 #include "host/node/core_status.h"
 #include "host/node/host.h"
 #include "host/node/peer_state.h"
+#include "host/node/sync_time.h"
 #include "host/placement/fitness.h"
 #include "host/replication/fatal.h"
 #include "host/replication/sender.h"
@@ -144,7 +145,7 @@ static void maybe_hand_over(struct fl__handover *handover, struct fl_node *node,
     /* On a full link, the voter's report is out of date, and a transfer would take too long. */
     const bool is_current = best && best->replica->round_trip_us < node->options.election_timeout_us;
     /* A leader that is only short of space still serves. It keeps the role from a voter that reaches fewer
-     * members, and pauses between its attempts: the successor may lose each election. */
+     * members, which would soon pass it on, and pauses between its attempts. */
     const struct fl__peer_health *health = &node->transport.state.health;
     const bool is_blocked = find_blocking_defect(handover, node) != NULL;
     const bool may_follow =
@@ -166,7 +167,21 @@ static void maybe_hand_over(struct fl__handover *handover, struct fl_node *node,
         handover->attempts = 0;
     handover->retry_at = node->now + (wait_us << handover->attempts);
     handover->attempts += handover->attempts < DOUBLINGS_MAX;
+    handover->left_at = is_urgent ? node->now : 0;
     fl__core_status_update(node);
+}
+
+/* H5. The core leaves an election to the others for only a few time-outs, so each look starts them anew. */
+static void await_successor(struct fl__handover *handover, struct fl_node *node)
+{
+    if (handover->left_at == 0 || node->status.is_transferring)
+        return;
+    const bool waits = !node->status.has_leader && node->now < fl__sync_time_stretch(node, handover->left_at);
+    if (waits)
+        fl_raft_yield(node->raft, node->now, false);
+    else
+        handover->left_at = 0;
+    fl_raft_yield(node->raft, node->now, waits || handover->yields);
 }
 
 /* Whether this node's disk is full, and a majority has had space for a while. */
@@ -214,6 +229,7 @@ void fl__handover_look(struct fl__handover *handover, struct fl_node *node)
         return;
     handover->looked_at = node->now;
     report_health(handover, node);
+    await_successor(handover, node);
     /* After a pause of the process, the reports of the others are out of date. */
     if (status->role != FL_LEADER || status->is_transferring || passed_us > 2 * timeout_us)
         handover->outranked_us = 0;

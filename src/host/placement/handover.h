@@ -10,7 +10,9 @@
  *   H3  It never hands over to a lower rank, so the leadership does not circle. While it is fit and has a
  *       majority with fast disks, it does not hand over to a slow disk either.
  *   H4  Each attempt doubles the pause before the next one, because a successor may fail or not last.
- *       An unfit leader does not pause before a fit successor, because no client can write meanwhile.
+ *       A leader that cannot serve does not pause before a fit successor.
+ *   H5  Such a leader then leaves the election to the others, for as long as slow disks need. Otherwise it
+ *       would win again before a slow voter has saved its vote for the successor.
  *
  * A node that must refuse commands, because its disk is full or it cannot apply, also leaves elections to the
  * others: fl_raft_yield(). The driver owns the state, which is valid when zeroed. */
@@ -29,6 +31,7 @@ struct fl__handover {
     bool lacked_quorum;      /* During a part of outranked_us. */
     uint32_t attempts;
     fl_time_us retry_at;
+    fl_time_us left_at;           /* When the handover of H5 began; 0: this node waits for no successor. */
     bool yields;                  /* As the core was told. */
     fl_time_us others_full_until; /* Without this node no majority had space then. */
 };

@@ -59,7 +59,13 @@ static void expect_success(uint64_t seed)
         fail_msg("%s", result.text);
 }
 
-/* The best successor needs the vote of a member with a slow disk, and the leader would win again before. */
+/* The successor needs the vote of a member with a slow disk, and the leader would win again before. */
+TEST(test_a_leader_that_cannot_serve_waits_for_the_election_of_its_successor)
+{
+    expect_success(1798836380);
+}
+
+/* The best successor reaches fewer members, so the leadership would circle back to this leader. */
 TEST(test_a_leader_that_is_short_of_space_does_not_hand_over_in_vain)
 {
     expect_success(1798831105);
