@@ -69,6 +69,15 @@ static bool needs_sick_members(const struct fl__cores *cores, uint32_t leader)
     return fl_members_agree(&members, reach) == 1;
 }
 
+/* A leader writes nothing during a transfer, so it does not see that a disk has recovered. */
+static bool remembers_slow_disk(const struct fl__cores *cores, const struct fl_raft *raft)
+{
+    for (const struct fl__peer *peer = raft->peers; peer < raft->peers + raft->peer_count; peer++)
+        if (is_healthy(cores, (uint32_t)peer->id) && fl__is_slow(raft, peer->took_last))
+            return true;
+    return false;
+}
+
 static uint64_t measure_copies(const struct recovery *recovery, uint32_t n)
 {
     const struct fl_world_node *node = &recovery->cores->world->nodes[n];
@@ -90,6 +99,7 @@ static struct fl__outage_step run(void *context, fl_time_us duration_us)
         const struct fl_status status = fl_world_status(cores->world, n);
         step.has_written |= write_at(recovery, n);
         step.is_transferring |= status.is_transferring;
+        step.is_excused |= status.is_transferring && remembers_slow_disk(cores, cores->world->nodes[n].raft);
         step.is_excused |= status.role == FL_LEADER && !is_healthy(cores, n) && needs_sick_members(cores, n);
         step.is_excused |= is_healthy(cores, n) && cores->world->nodes[n].offered.last > 0; /* A snapshot. */
         step.caught_up += measure_copies(recovery, n);

@@ -24,6 +24,7 @@
 // cmocka wants the four headers above before its own.
 #include <cmocka.h>
 
+#include "support/lasting_seed.h"
 #include "support/seeds.h"
 
 static uint64_t current_seed; /* For the handler below. */
@@ -240,15 +241,14 @@ static void test_cores_serve_with_lasting_faults(void **state)
 /* The leader has 872 entries to commit, and needs a member that takes two of them in each of its starts. */
 static void test_a_backlog_that_needs_a_restarting_member_is_no_outage(void **state)
 {
-    struct fl_sim_options options;
-    struct fl_sim_result result;
     (void)state;
-    fl_sim_options_init(&options);
-    options.mode = FL_SIM_CORES;
-    options.lasting_faults = true;
-    options.seed = current_seed = 1798809719;
-    fl_sim_run(&options, &result);
-    assert_false(result.failed);
+    expect_lasting_seed_passes(current_seed = 1798809719);
+}
+
+static void test_a_transfer_that_began_with_slow_disks_may_outlast_their_recovery(void **state)
+{
+    (void)state;
+    expect_lasting_seed_passes(current_seed = 1798839166);
 }
 
 int main(void)
@@ -257,6 +257,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_cores_serve_with_lasting_faults),
         cmocka_unit_test(test_a_backlog_that_needs_a_restarting_member_is_no_outage),
+        cmocka_unit_test(test_a_transfer_that_began_with_slow_disks_may_outlast_their_recovery),
         cmocka_unit_test(test_random_clusters_keep_every_invariant_and_agree_when_a_majority_heals),
         cmocka_unit_test(test_slow_links_of_the_leader_are_not_blamed_on_a_transfer),
         cmocka_unit_test(test_lives_that_failed_once_end_well),

@@ -7,6 +7,7 @@
 
 #include <inttypes.h>
 
+#include "support/lasting_seed.h"
 #include "support/seeds.h"
 #include "support/test.h"
 
@@ -46,25 +47,13 @@ TEST(test_the_other_groups_serve_beside_each_misuse)
         run_misuse(mark);
 }
 
-static void expect_success(uint64_t seed)
-{
-    struct fl_sim_result result;
-    struct fl_sim_options options;
-    fl_sim_options_init(&options);
-    options.seed = seed;
-    options.lasting_faults = true;
-    fl_sim_run(&options, &result);
-    if (result.failed)
-        fail_msg("%s", result.text);
-}
-
 /* The mutant failing-transfers-extend-time-outs shows whether this seed still has the case. */
 TEST(test_a_command_times_out_on_a_slow_member_whose_transfers_fail)
 {
-    expect_success(3458099800);
+    expect_lasting_seed_passes(3458099800);
 }
 
 TEST(test_entries_that_wait_for_room_in_a_full_log_may_stay_in_memory)
 {
-    expect_success(1798825830);
+    expect_lasting_seed_passes(1798825830);
 }
