@@ -184,6 +184,16 @@ static void release(void *context, void *memory)
     free(memory);
 }
 
+/* A member in a restart loop may die before each of its elections ends. If it campaigned soon after each
+ * start, it would always come before the others, whose timers begin anew with each vote. */
+static bool has_ended_as_candidate(const struct fl_node *node)
+{
+    const struct fl__wal_recovered *found = &node->found;
+    const fl_term last_term = found->run_count > 0 ? found->runs[found->run_count - 1].term : 0;
+    return node->roster.count > 1 && node->found_vote.has_vote &&
+           node->found_vote.vote == node->identity.incarnation && node->found_vote.term > last_term;
+}
+
 static void fill_config(struct fl_node *node, struct fl_raft_config *config)
 {
     const struct fl_node_limits *limits = &node->options.limits;
@@ -206,7 +216,7 @@ static void fill_config(struct fl_node *node, struct fl_raft_config *config)
     config->uncommitted_entries_max = FL__UNCOMMITTED_MAX;
     config->term_at = fl__snapshot_files_term_at;
     config->term_at_context = node;
-    config->campaigns_soon = true;
+    config->campaigns_soon = !has_ended_as_candidate(node);
     config->manual_handover = true; /* See placement/handover.h. */
 }
 

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "support/lasting_seed.h"
 #include "support/seeds.h"
 #include "support/test.h"
 
@@ -47,34 +48,28 @@ TEST(test_clusters_serve_with_each_lasting_fault)
     assert_true(fl_sim_has_mark(&reached, FL__MARK_SERVED_ALL)); /* Servers were among them. */
 }
 
-static void expect_success(uint64_t seed)
-{
-    struct fl_sim_options options;
-    struct fl_sim_result result;
-    fl_sim_options_init(&options);
-    options.lasting_faults = true;
-    options.seed = seed;
-    fl_sim_run(&options, &result);
-    if (result.failed)
-        fail_msg("%s", result.text);
-}
-
 /* The successor needs the vote of a member with a slow disk, and the leader would win again before. */
 TEST(test_a_leader_that_cannot_serve_waits_for_the_election_of_its_successor)
 {
-    expect_success(1798836380);
+    expect_lasting_seed_passes(1798836380);
 }
 
 /* The best successor reaches fewer members, so the leadership would circle back to this leader. */
 TEST(test_a_leader_that_is_short_of_space_does_not_hand_over_in_vain)
 {
-    expect_success(1798831105);
+    expect_lasting_seed_passes(1798831105);
 }
 
 /* The successor's disk has recovered, but it has written nothing since, and still reports slow syncs. */
 TEST(test_a_leader_with_a_full_disk_does_not_wait_longer_for_a_slow_successor)
 {
-    expect_success(1798832320);
+    expect_lasting_seed_passes(1798832320);
+}
+
+/* The member lives for one election time-out, and an election with these disks takes a little longer. */
+TEST(test_a_member_that_dies_in_each_of_its_elections_does_not_block_the_others)
+{
+    expect_lasting_seed_passes(1798838815);
 }
 
 TEST(test_a_seed_gives_the_same_run_again)
