@@ -401,6 +401,18 @@ static void test_the_leaders_reset_connection_starts_a_pre_vote_soon(void **stat
     single_release(&single);
 }
 
+/* A replica that joins or lags behind follows a leader that its configuration does not list yet. */
+static void test_an_unlisted_leader_is_lost_with_its_connection(void **state)
+{
+    struct single single;
+    (void)state;
+    votes_start_as_served(&single, 3, 4);
+    votes_hear(&single, 9, 4);
+    fl_raft_peer_down(single.raft, single.now, 9);
+    assert_false(single_look(&single).has_leader);
+    single_release(&single);
+}
+
 static void test_whose_leader_is_gone_grants_at_once(void **state)
 {
     struct single single;
@@ -527,6 +539,7 @@ int main(void)
         cmocka_unit_test(test_a_learner_a_stranger_and_a_damaged_replica_never_campaign),
         cmocka_unit_test(test_who_leads_already_does_not_campaign),
         cmocka_unit_test(test_the_leaders_reset_connection_starts_a_pre_vote_soon),
+        cmocka_unit_test(test_an_unlisted_leader_is_lost_with_its_connection),
         cmocka_unit_test(test_whose_leader_is_gone_grants_at_once),
         cmocka_unit_test(test_who_fetches_a_configuration_without_its_vote_campaigns_no_more),
     };
