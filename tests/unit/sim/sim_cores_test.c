@@ -243,6 +243,7 @@ static void test_a_backlog_that_needs_a_restarting_member_is_no_outage(void **st
 {
     (void)state;
     expect_lasting_seed_passes(current_seed = 1798809719);
+    expect_lasting_seed_passes(current_seed = 1798851978); /* That member must first catch up. */
 }
 
 static void test_a_transfer_that_began_with_slow_disks_may_outlast_their_recovery(void **state)
