@@ -199,24 +199,12 @@ static bool run_client(struct lasting *lasting, struct client *client, uint32_t 
     return is_served;
 }
 
-/* How far the leader has come with the entries from before: it copies them to the members that restart, and
- * then commits them. */
-static uint64_t measure_progress(const struct lasting *lasting, uint32_t leader, fl_index backlog)
-{
-    const struct fl_world *world = lasting->cores->world;
-    uint64_t sum = fl__min(fl_world_status(world, leader).commit, backlog);
-    struct fl_peer_status peer;
-    for (uint32_t k = 0; fl_raft_peer(world->nodes[leader].raft, k, &peer); k++)
-        sum += lasting->looping >> peer.id & 1 ? fl__min(peer.match, backlog) : 0;
-    return sum;
-}
-
 static enum fl__lasting_outcome serve(struct lasting *lasting)
 {
     const struct fl_world *world = lasting->cores->world;
     fl_time_us end = world->now + bound_us(lasting);
     const fl_index backlog = longest_log(world);
-    uint64_t progress = 0;
+    fl_index commit = 0;
     enum fl__lasting_outcome outcome = FL__LASTING_NO_COMMIT;
     struct client client = {0};
     while (world->now < end && world->judge.trip_count == 0) {
@@ -226,10 +214,11 @@ static enum fl__lasting_outcome serve(struct lasting *lasting)
         if (leader < 0)
             continue;
         const bool is_served = run_client(lasting, &client, (uint32_t)leader);
-        const uint64_t reached = measure_progress(lasting, (uint32_t)leader, backlog);
-        if (client.may_fall && reached > progress) /* A member that restarts sets the pace. */
+        /* A member that restarts sets the pace at which such a leader commits the entries from before. */
+        const fl_index reached = fl__min(fl_world_status(world, (uint32_t)leader).commit, backlog);
+        if (client.may_fall && reached > commit)
             end = world->now + bound_us(lasting);
-        progress = fl__max(progress, reached);
+        commit = fl__max(commit, reached);
         if (!is_served)
             continue;
         if (client.served >= STABLE_REQUESTS &&

@@ -243,7 +243,13 @@ static void test_a_backlog_that_needs_a_restarting_member_is_no_outage(void **st
 {
     (void)state;
     expect_lasting_seed_passes(current_seed = 1798809719);
-    expect_lasting_seed_passes(current_seed = 1798851978); /* That member must first catch up. */
+}
+
+/* The leader needs a member whose disk loses acknowledged entries at each restart. Others could commit. */
+static void test_storing_lost_entries_again_and_again_is_no_progress(void **state)
+{
+    (void)state;
+    expect_lasting_seed_passes(current_seed = 1798851978);
 }
 
 static void test_a_transfer_that_began_with_slow_disks_may_outlast_their_recovery(void **state)
@@ -258,6 +264,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_cores_serve_with_lasting_faults),
         cmocka_unit_test(test_a_backlog_that_needs_a_restarting_member_is_no_outage),
+        cmocka_unit_test(test_storing_lost_entries_again_and_again_is_no_progress),
         cmocka_unit_test(test_a_transfer_that_began_with_slow_disks_may_outlast_their_recovery),
         cmocka_unit_test(test_random_clusters_keep_every_invariant_and_agree_when_a_majority_heals),
         cmocka_unit_test(test_slow_links_of_the_leader_are_not_blamed_on_a_transfer),
