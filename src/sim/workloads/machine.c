@@ -9,6 +9,7 @@
 #include "core/core.h"
 #include "host/node/host.h"
 #include "host/replication/apply.h"
+#include "host/replication/forward.h"
 #include "sim/common/history.h"
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
@@ -46,7 +47,6 @@ struct lodging {
     struct applied offered; /* That, but for the state after it. */
     struct fl_batch *withheld[FL_BATCHES_MAX]; /* A lasting fault keeps them from the machine. */
     uint32_t withheld_count;
-    bool is_probed;
     struct fl_request probe_read;
     enum fl__probe_state probe; /* FL__PROBE_SERVED until a request fails. */
 };
@@ -539,7 +539,6 @@ static void probe(struct fl__life_node *node, uint32_t size, bool is_alone)
     const struct fl_sim_machine *user = lodging->home->user;
     const struct fl_node_status status = fl__node_status_of(node);
     lodging->probe = FL__PROBE_SERVED;
-    lodging->is_probed = true;
     if ((status.role == FL_LEADER && status.log_room != FL_OK) ||
         (!is_alone && fl_node_read(node->node, &lodging->probe_read) != FL_OK))
         lodging->probe = FL__PROBE_FAILED;
@@ -551,12 +550,13 @@ static void probe(struct fl__life_node *node, uint32_t size, bool is_alone)
     }
 }
 
-/* Each process of a replica begins with a request of its own, which registers its session. */
+/* A replica has commands of its own, such as the one that registers its session. It repeats them for ever, so
+ * only its calls count, and the probe's read. */
 static enum fl__probe_state probe_state(const struct fl__life_node *node)
 {
     const struct lodging *lodging = &home_of(node->life)->lodgings[node->number];
-    const bool is_asked = lodging->is_probed || !node->life->plan.has_replicas;
-    if (node->call_count > 0 || (is_asked && fl__node_status_of(node).pending > 0))
+    const uint64_t own = node->life->plan.has_replicas && node->node ? fl__forward_pending(node->node) : 0;
+    if (node->call_count > 0 || fl__node_status_of(node).pending > own)
         return FL__PROBE_WAITS;
     return lodging->probe;
 }

@@ -72,6 +72,11 @@ TEST(test_a_member_that_dies_in_each_of_its_elections_does_not_block_the_others)
     expect_lasting_seed_passes(1798838815);
 }
 
+TEST(test_a_replica_whose_disk_hangs_may_repeat_its_own_command)
+{
+    expect_lasting_seed_passes(1798851160);
+}
+
 TEST(test_a_seed_gives_the_same_run_again)
 {
     struct fl_sim_result first, second;
