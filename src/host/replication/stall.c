@@ -8,7 +8,7 @@
  *     the leader's disk, or MOVING from a follower --MOVING--> members with commands at the leader
  *
  * On each node, the time-outs of commands count from the last progress. Three rules keep a real stall from
- * being hidden. A follower's disk counts only while it has entries to write. A member hears of the leader's
+ * being hidden. A follower's disk counts only while the leader waits for it. A member hears of the leader's
  * log only while the leader has one of its commands, so a command that was lost on the way still times out.
  * And a leader whose followers make no progress steps down.
  *
@@ -72,6 +72,13 @@ static bool waits_for_commit(const struct fl_node *node, const struct fl__slot *
            peer.next > node->status.commit;
 }
 
+/* Entries, a vote, or a snapshot that has replaced the log. */
+static bool has_unsynced_work(const struct fl_node *node)
+{
+    return fl__tickets_unsynced(node) > 0 || fl__tickets_durable_term(node) < node->status.term ||
+           node->status.synced < node->status.last;
+}
+
 void fl__stall_look(struct fl__stall *stall, struct fl_node *node)
 {
     if (node->now - stall->looked_at < node->options.heartbeat_us)
@@ -81,8 +88,7 @@ void fl__stall_look(struct fl__stall *stall, struct fl_node *node)
         node->machine_report.watch(node->machine_report.watch_context);
     const struct fl_status *status = &node->status;
     bool disk_moved = fl__sync_time_measure(node), log_moved = disk_moved || stall->others_moved;
-    bool stores =
-        disk_moved && (fl__tickets_unsynced(node) > 0 || fl__tickets_durable_term(node) < status->term);
+    const bool stores = disk_moved && has_unsynced_work(node);
     stall->others_moved = false;
     if (disk_moved)
         fl_raft_moving(node->raft, node->now, node->identity.incarnation);

@@ -77,6 +77,11 @@ TEST(test_a_replica_whose_disk_hangs_may_repeat_its_own_command)
     expect_lasting_seed_passes(1798851160);
 }
 
+TEST(test_a_leader_stays_while_a_slow_voter_replaces_its_log_with_a_snapshot)
+{
+    expect_lasting_seed_passes(1798867730);
+}
+
 TEST(test_a_seed_gives_the_same_run_again)
 {
     struct fl_sim_result first, second;
