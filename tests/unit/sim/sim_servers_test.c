@@ -74,7 +74,7 @@ static void test_servers_lose_nothing_and_answer_when_a_majority_heals(void **st
     assert_true(only || fl_sim_has_mark(&reached, FL__MARK_SERVED_ALL)); /* Histories were judged. */
     if (seeds_are_brief()) /* The run without a sanitizer waits for all marks. */
         return;
-    for (uint64_t seed = count + 1; !only && missing(&reached) < FL__MARK_COUNT && seed <= 1000; seed++)
+    for (uint64_t seed = count + 1; !only && missing(&reached) < FL__MARK_COUNT && seed <= 4000; seed++)
         if (!needs_machine(missing(&reached)) || seed % FL__DURABLE_MACHINE_EVERY == 0) {
             const struct fl_sim_result result = live(seed);
             fl__marks_add(&reached, &result);
