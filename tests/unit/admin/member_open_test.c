@@ -346,6 +346,7 @@ TEST(test_a_restored_node_waits_for_a_cluster_with_a_leader_but_not_for_its_rema
     assert_waits(0, "another cluster, which has a leader");
     assert_int_equal(status_of(1).succession, FL_SUCCESSION_RIVAL_WAITS);
     stop(2); /* The restart costs the old cluster its leader for a moment. */
+    AWAIT(!status_of(1).has_leader);
     run(SECOND);
     start(2, THREE);
     run(10 * SECOND);

@@ -169,7 +169,7 @@ static void test_a_call_that_a_wait_leaves_behind_makes_the_descriptor_readable(
         (void)fl_io_uv_turn(io);
     io->vtable->timer(io, &op, 0);
     assert_int_equal(io->vtable->wait(io, &op), FL_OK);
-    assert_int_equal(poll(&readable, 1, 30000), 1);
+    assert_int_equal(poll(&readable, 1, 10000), 1);
 }
 
 /* Without a leak, which the address sanitizer would tell. */

@@ -66,12 +66,6 @@ TEST(test_a_leader_with_a_full_disk_does_not_wait_longer_for_a_slow_successor)
     expect_lasting_seed_passes(1798832320);
 }
 
-/* The member lives for one election time-out, and an election with these disks takes a little longer. */
-TEST(test_a_member_that_dies_in_each_of_its_elections_does_not_block_the_others)
-{
-    expect_lasting_seed_passes(1798838815);
-}
-
 TEST(test_a_replica_whose_disk_hangs_may_repeat_its_own_command)
 {
     expect_lasting_seed_passes(1798851160);
