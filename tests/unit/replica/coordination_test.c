@@ -1,4 +1,5 @@
 /* coordination_test.c - the status, waiting reads, local reads and timers of replicas on real threads. */
+#include "host/node/host.h"
 #include "replica/threads.h"
 #include "support/faulty_replicas.h"
 #include "support/tsan_close.h"
@@ -286,6 +287,26 @@ TEST(test_a_timer_runs_once_on_all_members_although_its_leader_stops)
         for (int n = 0; n < 3; n++)
             assert_int_equal(faulty_read(n), value);
     }
+    faulty_end();
+}
+
+/* As while the members compare their states, because this one has computed other results. */
+static void put_in_doubt(void *context, struct fl_node *node)
+{
+    struct fl_replica *replica = context;
+    node->machine_report.is_in_doubt = true;
+    fl__dispatcher_machine(&replica->dispatcher).notice(replica, node);
+}
+
+TEST(test_a_leader_in_doubt_writes_the_entry_of_a_timer)
+{
+    begin(3);
+    const int leader = find_leader(0), follower = (leader + 1) % 3;
+    assert_int_equal(fl_replica_with_node(faulty[leader].replica, put_in_doubt, faulty[leader].replica),
+                     FL_OK);
+    await_readiness(leader, false);
+    set_timer(follower, 0);
+    AWAIT(faulty[follower].calls[FL__CALLBACK_TIMER] == 1);
     faulty_end();
 }
 

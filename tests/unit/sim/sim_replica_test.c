@@ -99,12 +99,6 @@ TEST(test_a_slow_leader_does_not_repeat_the_entry_of_a_timer)
     expect_success(1429);
 }
 
-/* The leader waits for a comparison of the states, and the other member serves. */
-TEST(test_a_leader_in_doubt_writes_the_entry_of_a_timer)
-{
-    expect_success(20497);
-}
-
 /* A damaged log ends before the newest snapshot, and before an entry that has changed the date. */
 TEST(test_a_log_that_ends_before_its_snapshot_keeps_the_date)
 {
