@@ -1,5 +1,5 @@
 /* node_restart_test.c - whole nodes once something is over: a process, a leadership, a founding that came to
- * nothing. Whatever was counted or remembered for it must not weigh on what comes after. So each test ends in
+ * nothing. Whatever was counted or remembered for it must not weigh on what comes after. So most tests end in
  * calm, where every node has to do a write at once.
  *
  * FL_TEST_CASES sets the number of random runs, FL_TEST_LONG=1 makes it many, FL_TEST_SEED runs one. */
@@ -176,4 +176,57 @@ TEST(test_whatever_befell_them_all_nodes_write_in_calm)
         }
         end(&nodes);
     }
+}
+
+/* Otherwise a member that dies in each of its elections would always come before the others. */
+TEST(test_a_node_that_died_as_a_candidate_lets_another_one_campaign_first)
+{
+    for (uint64_t seed = 1; seed <= 12; seed++) {
+        struct nodes nodes;
+        nodes_init(&nodes, COUNT, seed);
+        nodes_open_all(&nodes);
+        const uint32_t leader = nodes_await_leader(&nodes);
+        uint32_t candidate = (leader + 1) % COUNT;
+        nodes_must_settle(&nodes, 20 * NODES_SECOND);
+        nodes_kill(&nodes, leader);
+        for (; nodes_status(&nodes, candidate).role != FL_CANDIDATE; candidate = 3 - leader - candidate)
+            nodes_run(&nodes, 50);
+        const uint32_t voter = 3 - leader - candidate;
+        nodes_link(&nodes, voter, candidate, false);
+        nodes_run(&nodes, NODES_SECOND / 20);
+        const bool has_voted = nodes_status(&nodes, voter).role == FL_FOLLOWER; /* Or the vote was split. */
+        nodes_kill(&nodes, candidate);
+        nodes_kill(&nodes, voter);
+        nodes_link(&nodes, voter, candidate, true);
+        assert_int_equal(nodes_open(&nodes, candidate), FL_OK);
+        assert_int_equal(nodes_open(&nodes, voter), FL_OK);
+        assert_true(nodes_await_leader(&nodes) == voter || !has_voted);
+        nodes_end(&nodes);
+    }
+}
+
+/* The leader cannot repeat its refusals, and the next leader delivers the commands that came behind them. */
+TEST(test_a_refusal_that_is_lost_with_its_leader_gives_nobody_anothers_answer)
+{
+    struct nodes nodes;
+    nodes_init(&nodes, COUNT, 32);
+    nodes.options.pending_size_max = 64;
+    nodes_open_all(&nodes);
+    for (uint32_t round = 0; round < 60; round++) {
+        const uint32_t leader = nodes_await_leader(&nodes), deaf = (leader + 1) % COUNT;
+        nodes_must_settle(&nodes, 20 * NODES_SECOND);
+        nodes_link(&nodes, leader, deaf, false);
+        for (uint32_t k = 0; k < 2; k++) { /* The first commands of both followers may be too many. */
+            for (uint32_t n = 0; n < (k == 0 ? 12 : 1) * COUNT; n++)
+                (void)nodes_propose(&nodes, n % COUNT);
+            nodes_run(&nodes, NODES_SECOND / 20);
+        }
+        nodes_reset(&nodes, leader, deaf);
+        nodes_kill(&nodes, leader);
+        nodes_link(&nodes, leader, deaf, true);
+        nodes_await_leader(&nodes);
+        assert_int_equal(nodes_open(&nodes, leader), FL_OK);
+    }
+    nodes_must_settle(&nodes, 20 * NODES_SECOND);
+    nodes_end(&nodes);
 }

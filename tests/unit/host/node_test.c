@@ -426,33 +426,6 @@ static void test_a_node_may_stand_for_election_and_wins_only_without_a_leader(vo
     nodes_end(&nodes);
 }
 
-/* Otherwise a member that dies in each of its elections would always come before the others. */
-static void test_a_node_that_died_as_a_candidate_lets_another_one_campaign_first(void **state)
-{
-    (void)state;
-    for (uint64_t seed = 1; seed <= 12; seed++) {
-        struct nodes nodes;
-        begin(&nodes, 3, seed);
-        const uint32_t leader = nodes_await_leader(&nodes);
-        uint32_t candidate = other(&nodes, leader);
-        nodes_must_settle(&nodes, 20 * NODES_SECOND);
-        nodes_kill(&nodes, leader);
-        for (; nodes_status(&nodes, candidate).role != FL_CANDIDATE; candidate = 3 - leader - candidate)
-            nodes_run(&nodes, 50);
-        const uint32_t voter = 3 - leader - candidate;
-        nodes_link(&nodes, voter, candidate, false);
-        nodes_run(&nodes, NODES_SECOND / 20);
-        const bool has_voted = nodes_status(&nodes, voter).role == FL_FOLLOWER; /* Or the vote was split. */
-        nodes_kill(&nodes, candidate);
-        nodes_kill(&nodes, voter);
-        nodes_link(&nodes, voter, candidate, true);
-        assert_int_equal(nodes_open(&nodes, candidate), FL_OK);
-        assert_int_equal(nodes_open(&nodes, voter), FL_OK);
-        assert_true(nodes_await_leader(&nodes) == voter || !has_voted);
-        nodes_end(&nodes);
-    }
-}
-
 /* ---------------------------------------------------------------------------------- disks and directories */
 
 static void test_a_wiped_node_is_not_let_in_under_its_old_name(void **state)
@@ -705,32 +678,6 @@ static void test_a_refusal_that_is_lost_gives_nobody_anothers_answer(void **stat
     nodes_end(&nodes);
 }
 
-/* The leader cannot repeat its refusals, and the next leader delivers the commands that came behind them. */
-static void test_a_refusal_that_is_lost_with_its_leader_gives_nobody_anothers_answer(void **state)
-{
-    struct nodes nodes;
-    (void)state;
-    nodes_init(&nodes, 3, 32);
-    nodes.options.pending_size_max = 64;
-    nodes_open_all(&nodes);
-    for (uint32_t round = 0; round < 60; round++) {
-        const uint32_t leader = nodes_await_leader(&nodes), deaf = other(&nodes, leader);
-        nodes_must_settle(&nodes, 20 * NODES_SECOND);
-        nodes_link(&nodes, leader, deaf, false);
-        for (uint32_t k = 0; k < 2; k++) { /* The first commands of both followers may be too many. */
-            propose_everywhere(&nodes, k == 0 ? 12 : 1);
-            nodes_run(&nodes, NODES_SECOND / 20);
-        }
-        nodes_reset(&nodes, leader, deaf);
-        nodes_kill(&nodes, leader);
-        nodes_link(&nodes, leader, deaf, true);
-        nodes_await_leader(&nodes);
-        assert_int_equal(nodes_open(&nodes, leader), FL_OK);
-    }
-    nodes_must_settle(&nodes, 20 * NODES_SECOND);
-    nodes_end(&nodes);
-}
-
 /* ---------------------------------------------------------------------------------------------- at random */
 
 static void trouble(struct nodes *nodes)
@@ -825,7 +772,6 @@ int main(void)
         cmocka_unit_test(test_a_call_that_fails_once_costs_one_restart_and_nothing_acknowledged),
         cmocka_unit_test(test_without_a_quorum_each_command_is_refused_or_unknown_once),
         cmocka_unit_test(test_a_node_may_stand_for_election_and_wins_only_without_a_leader),
-        cmocka_unit_test(test_a_node_that_died_as_a_candidate_lets_another_one_campaign_first),
         cmocka_unit_test(test_a_wiped_node_is_not_let_in_under_its_old_name),
         cmocka_unit_test(test_a_node_of_another_cluster_is_kept_out),
         cmocka_unit_test(test_a_failed_sync_ends_a_nodes_part_and_nothing_acknowledged_is_lost),
@@ -835,7 +781,6 @@ int main(void)
         cmocka_unit_test(test_a_full_log_and_a_full_disk_refuse_commands_and_go_on_reading),
         cmocka_unit_test(test_a_log_larger_than_its_limit_is_opened_and_read),
         cmocka_unit_test(test_a_refusal_that_is_lost_gives_nobody_anothers_answer),
-        cmocka_unit_test(test_a_refusal_that_is_lost_with_its_leader_gives_nobody_anothers_answer),
         cmocka_unit_test(test_random_crashes_lose_nothing_repeat_nothing_and_refuse_only_what_never_happened),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
