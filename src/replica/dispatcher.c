@@ -366,6 +366,17 @@ static void on_watch(void *state)
         on_notice(dispatcher, dispatcher->node);
 }
 
+/* What a member receives while it joins is not the log that it started with: see Q1 in queries.h. */
+void fl__dispatcher_note_opened(struct fl__dispatcher *dispatcher, struct fl_node *node)
+{
+    dispatcher->opened = node;
+    const fl_index commit = node->raft ? node->status.commit : node->found.commit;
+    fl__dispatcher_lock(dispatcher);
+    if (dispatcher->queries.least_applied < commit)
+        dispatcher->queries.least_applied = commit;
+    fl__dispatcher_unlock(dispatcher);
+}
+
 void fl__dispatcher_start(struct fl__dispatcher *dispatcher, struct fl_node *node)
 {
     dispatcher->node = node;
@@ -373,11 +384,6 @@ void fl__dispatcher_start(struct fl__dispatcher *dispatcher, struct fl_node *nod
     node->machine_report.watch_context = dispatcher;
     node->machine_report.has_version = true;
     node->machine_report.version = dispatcher->application.version;
-    const fl_index commit = node->raft ? node->status.commit : node->found.commit;
-    fl__dispatcher_lock(dispatcher);
-    if (dispatcher->queries.least_applied < commit)
-        dispatcher->queries.least_applied = commit;
-    fl__dispatcher_unlock(dispatcher);
     on_notice(dispatcher, node);
 }
 

@@ -126,8 +126,9 @@ FL_MUST_USE int fl__dispatcher_call(struct fl__dispatcher *dispatcher, enum fl__
                                     const void *data, size_t size, struct fl__open_call call,
                                     bool is_applier);
 
-/* The engine. The node is opened with this machine and fl__transfer_functions(), and put into `opened`. */
+/* The engine. The node is opened with this machine and fl__transfer_functions(). */
 struct fl_machine fl__dispatcher_machine(struct fl__dispatcher *dispatcher);
+void fl__dispatcher_note_opened(struct fl__dispatcher *dispatcher, struct fl_node *node);
 void fl__dispatcher_start(struct fl__dispatcher *dispatcher, struct fl_node *node); /* It is a member now. */
 /* Ends batches, and sends packs. Returns the time until its next call; UINT64_MAX: until a wake(). */
 fl_time_us fl__dispatcher_turn(struct fl__dispatcher *dispatcher);

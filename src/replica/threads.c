@@ -235,7 +235,7 @@ static int on_opened(void *state, struct fl_node *node, struct fl_error_report *
 {
     struct fl_replica *replica = state;
     (void)report;
-    replica->dispatcher.opened = node;
+    fl__dispatcher_note_opened(&replica->dispatcher, node);
     check_certificate(replica, node);
     open_crash_file(replica);
     return replica->is_reopening ? fl__reopen_reset(replica, node) : FL_OK;

@@ -607,7 +607,7 @@ static void opened(void *context, struct fl_sim_life *life, uint32_t n, struct f
         process->actors[FL__ENGINE].busy_until = now(&process->driver) + 3 * FL__SECOND;
     fl__upgrade_set_version(&life->nodes[n]);
     fl__coordination_open(&process->state, node);
-    process->dispatcher.opened = node;
+    fl__dispatcher_note_opened(&process->dispatcher, node);
     start_if_added(process);
 }
 

@@ -114,6 +114,15 @@ TEST(test_the_age_of_a_state_may_miss_a_clock_that_stood_still)
     run_next_seed(&options, &(struct fl_sim_result){0});
 }
 
+/* A member with an empty disk joins through an old snapshot, and a local read is waiting. */
+TEST(test_a_member_that_has_joined_shows_no_state_before_it_is_ready)
+{
+    struct fl_sim_options options;
+    fl_sim_options_init(&options);
+    options.seed = 37340640 - 1;
+    run_next_seed(&options, &(struct fl_sim_result){0});
+}
+
 TEST(test_replicas_serve_with_lasting_faults)
 {
     struct fl_sim_result reached = {0};
