@@ -413,6 +413,26 @@ static void test_an_unlisted_leader_is_lost_with_its_connection(void **state)
     single_release(&single);
 }
 
+/* A leader that steps down keeps its connections, and a learner starts no election that would replace it. */
+static void test_a_replica_that_may_not_campaign_loses_a_silent_leader(void **state)
+{
+    struct votes_setup setup;
+    struct single single;
+    (void)state;
+    votes_set_up(&setup, 3, 4);
+    setup.list[0].kind = FL_LEARNER;
+    votes_start(&single, &setup);
+    votes_hear(&single, 2, 4);
+    assert_int_equal(fl_raft_campaign(single.raft, single.now), FL_EREFUSED);
+    single_tick(&single, TIMEOUT - 1);
+    assert_true(single_look(&single).has_leader);
+    single_tick(&single, TIMEOUT + 1);
+    assert_false(single_look(&single).has_leader);
+    votes_hear(&single, 2, 4);
+    assert_true(single_look(&single).has_leader);
+    single_release(&single);
+}
+
 static void test_whose_leader_is_gone_grants_at_once(void **state)
 {
     struct single single;
@@ -540,6 +560,7 @@ int main(void)
         cmocka_unit_test(test_who_leads_already_does_not_campaign),
         cmocka_unit_test(test_the_leaders_reset_connection_starts_a_pre_vote_soon),
         cmocka_unit_test(test_an_unlisted_leader_is_lost_with_its_connection),
+        cmocka_unit_test(test_a_replica_that_may_not_campaign_loses_a_silent_leader),
         cmocka_unit_test(test_whose_leader_is_gone_grants_at_once),
         cmocka_unit_test(test_who_fetches_a_configuration_without_its_vote_campaigns_no_more),
     };
