@@ -9,7 +9,8 @@
  * The receiver stays with its source across broken connections and elections. If the source refuses, is gone
  * or stalls, the transfer begins again with the next member. Each stall doubles the time that a source gets,
  * so a view that is slow to open succeeds in the end. Each failure after the first byte doubles the pause
- * before the next attempt. */
+ * before the next attempt. The first pause is an election time-out, unless the machine has reported an
+ * error. */
 #include "host/on_disk/view_receive.h"
 
 #include "host/common/backoff.h"
@@ -36,7 +37,6 @@
 #include <string.h>
 
 #define STALLS_MAX 8
-#define SOURCE_RETRY_US ((fl_time_us)1000000) /* The first pause, unless the machine has reported an error. */
 
 struct transfer {
     struct fl__view_ask ask; /* As last sent; `transfer` 0: none runs. */
@@ -110,11 +110,11 @@ static void give_up(struct fl_node *node, const char *why, fl_time_us pause_us)
     const char *peer = transfer->source->member.name;
     if (transfer->view != 0 || pause_us > 0)
         pause_us = receiver->pause_us =
-            fl__backoff(receiver->pause_us, pause_us > 0 ? pause_us : SOURCE_RETRY_US);
+            fl__backoff(receiver->pause_us, pause_us > 0 ? pause_us : node->options.election_timeout_us);
     fl__tell(node, FL_LOG_WARN,
              &(struct fl_node_event){
                  .kind = FL_NODE_SNAPSHOT_FAILED, .peer = peer, .index = transfer->position.index},
-             "did not get the state of %s: %s; tries again in %" PRIu64 " s", peer, why, pause_us / 1000000);
+             "did not get the state of %s: %s; tries again in %" PRIu64 " ms", peer, why, pause_us / 1000);
     if (transfer->view != 0)
         node->snapshots.failed_transfer = transfer->position.index;
     receiver->next_at = node->now + pause_us;

@@ -390,9 +390,6 @@ static void write_at(struct recovery *recovery, struct fl__life_node *node, stru
         status.committed > recovery->committed[node->number] && status.applied > recovery->backlog;
     recovery->committed[node->number] = status.committed;
     step->is_excused |= !can_serve(node->node) || status.applied < fl__min(status.commit, recovery->backlog);
-    /* The pause after a failed transfer does not shrink with the election time-out. */
-    step->is_excused |= node->node->status.commit < node->node->snapshots.failed_transfer &&
-                        node->life->plan.election_timeout_us < FL__SECOND;
     /* A healed leader that refuses commands has room only for smaller ones. */
     step->is_excused |= status.role == FL_LEADER && status.refused > recovery->refused[node->number];
     recovery->refused[node->number] = status.refused;

@@ -107,7 +107,7 @@ static void test_a_provisional_login_that_fails_does_not_break_rule_v12(void **s
     situation_reach(&(struct situation){.report = "ends a provisional login", .steer = end_login});
 }
 
-/* The election time-out is an eighth of that pause. */
+/* The election time-out is an eighth of a second, and the sender of a state dies. */
 static void test_the_pause_after_a_failed_transfer_is_no_outage(void **state)
 {
     (void)state;
