@@ -366,7 +366,6 @@ static void on_watch(void *state)
         on_notice(dispatcher, dispatcher->node);
 }
 
-/* What a member receives while it joins is not the log that it started with: see Q1 in queries.h. */
 void fl__dispatcher_note_opened(struct fl__dispatcher *dispatcher, struct fl_node *node)
 {
     dispatcher->opened = node;

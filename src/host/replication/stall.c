@@ -8,7 +8,7 @@
  *     the leader's disk, or MOVING from a follower --MOVING--> members with commands at the leader
  *
  * On each node, the time-outs of commands count from the last progress. Three rules keep a real stall from
- * being hidden. A follower's disk counts only while the leader waits for it. A member hears of the leader's
+ * being hidden. A follower's disk counts only while it has something to sync. A member hears of the leader's
  * log only while the leader has one of its commands, so a command that was lost on the way still times out.
  * And a leader whose followers make no progress steps down.
  *

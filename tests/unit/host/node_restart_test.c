@@ -181,6 +181,7 @@ TEST(test_whatever_befell_them_all_nodes_write_in_calm)
 /* Otherwise a member that dies in each of its elections would always come before the others. */
 TEST(test_a_node_that_died_as_a_candidate_lets_another_one_campaign_first)
 {
+    uint32_t reached = 0;
     for (uint64_t seed = 1; seed <= 12; seed++) {
         struct nodes nodes;
         nodes_init(&nodes, COUNT, seed);
@@ -201,8 +202,10 @@ TEST(test_a_node_that_died_as_a_candidate_lets_another_one_campaign_first)
         assert_int_equal(nodes_open(&nodes, candidate), FL_OK);
         assert_int_equal(nodes_open(&nodes, voter), FL_OK);
         assert_true(nodes_await_leader(&nodes) == voter || !has_voted);
+        reached += has_voted;
         nodes_end(&nodes);
     }
+    assert_true(reached >= 6);
 }
 
 /* The leader cannot repeat its refusals, and the next leader delivers the commands that came behind them. */
@@ -228,5 +231,9 @@ TEST(test_a_refusal_that_is_lost_with_its_leader_gives_nobody_anothers_answer)
         assert_int_equal(nodes_open(&nodes, leader), FL_OK);
     }
     nodes_must_settle(&nodes, 20 * NODES_SECOND);
+    uint32_t refused = 0;
+    for (const struct nodes_ask *ask = nodes.asks; ask; ask = ask->next)
+        refused += ask->outcome == FL_EUNAVAILABLE;
+    assert_true(refused > 10);
     nodes_end(&nodes);
 }

@@ -66,6 +66,16 @@ TEST(test_imperfect_programs_are_noticed_and_correct_ones_are_left_alone)
     }
 }
 
+/* The seed draws the machine, as it does for `fairlead sim replay`. */
+static void expect_success_as_drawn(uint64_t seed)
+{
+    struct fl_sim_options options;
+    fl_sim_options_init(&options);
+    options.seed = seed - 1;
+    run_next_seed(&options, &(struct fl_sim_result){0});
+    assert_int_equal(options.seed, seed);
+}
+
 static void expect_success(uint64_t seed)
 {
     struct fl_sim_machine machine;
@@ -108,19 +118,13 @@ TEST(test_a_log_that_ends_before_its_snapshot_keeps_the_date)
 /* The clock of a leader with a lease stands still, and a read follows. */
 TEST(test_the_age_of_a_state_may_miss_a_clock_that_stood_still)
 {
-    struct fl_sim_options options;
-    fl_sim_options_init(&options);
-    options.seed = 5290 - 1;
-    run_next_seed(&options, &(struct fl_sim_result){0});
+    expect_success_as_drawn(5290);
 }
 
 /* A member with an empty disk joins through an old snapshot, and a local read is waiting. */
 TEST(test_a_member_that_has_joined_shows_no_state_before_it_is_ready)
 {
-    struct fl_sim_options options;
-    fl_sim_options_init(&options);
-    options.seed = 37340640 - 1;
-    run_next_seed(&options, &(struct fl_sim_result){0});
+    expect_success_as_drawn(37340640);
 }
 
 TEST(test_replicas_serve_with_lasting_faults)
