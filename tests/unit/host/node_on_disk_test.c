@@ -174,9 +174,15 @@ TEST(test_a_transfer_begins_again_with_another_member_if_its_source_dies)
     struct disk_nodes cluster;
     const uint32_t late = begin_with_straggler(&cluster, 5, SLOW_RATE),
                    source = nodes_await_leader(&cluster.nodes);
+    cluster.nodes.options.election_timeout_us = NODES_SECOND / 2;
     nodes_open_all(&cluster.nodes);
     nodes_run(&cluster.nodes, 3 * NODES_SECOND);
     nodes_kill(&cluster.nodes, source);
+    for (int k = 0; k < 1000 && cluster.hosts[late].discards == 0; k++)
+        nodes_run(&cluster.nodes, NODES_SECOND / 20);
+    assert_int_equal(count_views(&cluster), 1);
+    nodes_run(&cluster.nodes, 3 * NODES_SECOND / 4); /* The pause is one election time-out. */
+    assert_int_equal(count_views(&cluster), 2);
     expect_caught_up(&cluster, late);
     assert_true(cluster.hosts[late].discards == 1 && cluster.hosts[late].installs == 1);
     disk_end(&cluster);
