@@ -392,6 +392,12 @@ fl_time_us fl__view_receive_look(struct fl_node *node, const struct fl__view_nee
     return receiver->next_at > node->now ? receiver->next_at : UINT64_MAX;
 }
 
+bool fl__view_receive_is_paused(const struct fl_node *node)
+{
+    const struct fl__view_receiver *receiver = node->on_disk_tasks->receiver;
+    return receiver->pause_us > 0 && node->now < receiver->next_at;
+}
+
 bool fl__view_receive_is_installing(const struct fl_node *node)
 {
     const struct transfer *transfer = &node->on_disk_tasks->receiver->transfer;

@@ -24,6 +24,7 @@ FL_MUST_USE int fl__view_receive_take(struct fl_node *node, struct fl__slot *slo
 fl_time_us fl__view_receive_look(struct fl_node *node, const struct fl__view_need *need);
 void fl__view_receive_end(struct fl_node *node);
 bool fl__view_receive_is_installing(const struct fl_node *node);
+bool fl__view_receive_is_paused(const struct fl_node *node); /* After a transfer that has failed. */
 /* Since the need began, all connected members have been tried in vain. */
 bool fl__view_receive_found_none(const struct fl_node *node);
 /* False: no transfer runs. */

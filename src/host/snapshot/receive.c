@@ -278,7 +278,7 @@ int fl__snapshot_receive_offered(struct fl_node *node, struct fl__slot *slot, co
     if (fl__snapshot_frame_get_offer(frame, &offer) != FL_OK)
         return FL_EMESSAGE;
     if (!node->raft || receiver->step != IDLE || !node->snapshots.is_given ||
-        node->now < receiver->fails_until || !is_needed(node, offer.snapshot.index))
+        fl__snapshot_receive_is_paused(node) || !is_needed(node, offer.snapshot.index))
         return FL_OK;
     /* The leader goes on offering until the last snapshot is recorded here, and acknowledged. */
     if (node->status.synced < node->status.compacted)
@@ -292,7 +292,7 @@ int fl__snapshot_receive_offered(struct fl_node *node, struct fl__slot *slot, co
 void fl__snapshot_receive_for_repair(struct fl_node *node, struct fl__slot *slot,
                                      const struct fl__snapshot_id *snapshot)
 {
-    if (node->now >= node->snapshot_tasks->receiver->fails_until)
+    if (!fl__snapshot_receive_is_paused(node))
         begin(node, slot, &(struct fl__offer){.snapshot = *snapshot, .head_size = HEAD_SIZE_MIN}, true);
 }
 
@@ -613,6 +613,11 @@ void fl__snapshot_receive_end(struct fl_node *node)
 bool fl__snapshot_receive_is_busy(const struct fl_node *node)
 {
     return node->snapshot_tasks->receiver->step != IDLE;
+}
+
+bool fl__snapshot_receive_is_paused(const struct fl_node *node)
+{
+    return node->now < node->snapshot_tasks->receiver->fails_until;
 }
 
 fl_index fl__snapshot_receive_index(const struct fl_node *node)

@@ -29,6 +29,7 @@ fl_index fl__snapshot_receive_index(const struct fl_node *node);
 fl_time_us fl__snapshot_receive_look(struct fl_node *node); /* Once a turn; returns when to come again. */
 void fl__snapshot_receive_end(struct fl_node *node);
 bool fl__snapshot_receive_is_busy(const struct fl_node *node);
+bool fl__snapshot_receive_is_paused(const struct fl_node *node); /* After a transfer that has failed. */
 void fl__snapshot_receive_fill_job(const struct fl_node *node, struct fl_node_job *out);
 
 #endif

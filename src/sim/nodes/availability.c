@@ -5,8 +5,10 @@
 #include "host/net/channel.h"
 #include "host/node/host.h"
 #include "host/node/peer_state.h"
+#include "host/on_disk/view_receive.h"
 #include "host/placement/fitness.h"
 #include "host/replication/forward.h"
+#include "host/snapshot/receive.h"
 #include "sim/common/outage.h"
 #include "sim/common/sim.h"
 #include "sim/nodes/harm.h"
@@ -382,6 +384,11 @@ static bool can_serve(const struct fl_node *node)
            !fl__fitness_is_log_full(node) && !fl__peer_state_is_full(node);
 }
 
+static bool waits_to_repeat_transfer(const struct fl_node *node)
+{
+    return fl__snapshot_receive_is_paused(node) || (node->on_disk_tasks && fl__view_receive_is_paused(node));
+}
+
 static void write_at(struct recovery *recovery, struct fl__life_node *node, struct fl__outage_step *step)
 {
     const struct fl_node_status status = fl__node_status_of(node);
@@ -390,6 +397,7 @@ static void write_at(struct recovery *recovery, struct fl__life_node *node, stru
         status.committed > recovery->committed[node->number] && status.applied > recovery->backlog;
     recovery->committed[node->number] = status.committed;
     step->is_excused |= !can_serve(node->node) || status.applied < fl__min(status.commit, recovery->backlog);
+    step->is_excused |= waits_to_repeat_transfer(node->node);
     /* A healed leader that refuses commands has room only for smaller ones. */
     step->is_excused |= status.role == FL_LEADER && status.refused > recovery->refused[node->number];
     recovery->refused[node->number] = status.refused;

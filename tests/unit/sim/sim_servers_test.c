@@ -107,6 +107,14 @@ static void test_a_provisional_login_that_fails_does_not_break_rule_v12(void **s
     situation_reach(&(struct situation){.report = "ends a provisional login", .steer = end_login});
 }
 
+/* A member of the healed majority had no space for a snapshot, and tries again after 30 election
+ * time-outs. */
+static void test_the_pause_after_a_failed_transfer_is_no_outage(void **state)
+{
+    (void)state;
+    assert_false(live(1798843915).failed);
+}
+
 static void test_a_servers_life_follows_from_its_seed(void **state)
 {
     (void)state;
@@ -120,6 +128,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_servers_lose_nothing_and_answer_when_a_majority_heals),
         cmocka_unit_test(test_a_provisional_login_that_fails_does_not_break_rule_v12),
+        cmocka_unit_test(test_the_pause_after_a_failed_transfer_is_no_outage),
         cmocka_unit_test(test_a_servers_life_follows_from_its_seed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
