@@ -567,6 +567,15 @@ TEST(test_random_logs_read_back_from_each_form)
 
 #define SAMPLE_SIZE 4096
 
+/* Random terms may look like indexes, as in "5 (x=101), 6 (x=102)". The reader then asks for the field. */
+static bool needs_term_field(const char *text)
+{
+    struct fl_logs logs;
+    struct fl_scenario_result refusal;
+    return fl_logs_read(&logs, fl_word_of(text), 0, FL_ENGLISH, &refusal) != FL_OK &&
+           fl_logs_read(&logs, fl_word_of(text), 1, FL_ENGLISH, &refusal) == FL_OK;
+}
+
 /* One of the texts above, or random logs in one of the forms. */
 static void draw_sample(char *text, uint64_t *random)
 {
@@ -575,7 +584,7 @@ static void draw_sample(char *text, uint64_t *random)
     const uint32_t longest = draw_logs(&logs, pick, 4);
     if (kind == 0)
         print_in_form(text, &forms[pick / 3 % (sizeof forms / sizeof *forms)], &logs, longest);
-    else
+    if (kind != 0 || needs_term_field(text))
         snprintf(text, SAMPLE_SIZE, "%s",
                  kind == 1 ? readings[pick % (sizeof readings / sizeof *readings)][0]
                            : texts[pick % (sizeof texts / sizeof *texts)]);
