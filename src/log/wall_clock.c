@@ -8,7 +8,8 @@
  *     1  8  the offset in microseconds, signed, little-endian
  *
  * Before the first such entry, the offset is 0. It is stored as runs: (first index, offset). Most leaders
- * repeat the previous offset, which adds no run, so a log has few of them.
+ * repeat the previous offset, which adds no run, so a log has few of them. The first date that is read always
+ * adds one, even for the offset 0, because compacted entries may have set another.
  *
  * Invariant: the runs are sorted by index. Adjacent runs may have the same offset after a snapshot, or if the
  * log has unreadable entries (has_gaps), because one of those may have set another offset in between. */
@@ -85,8 +86,9 @@ int fl__wall_learn(struct fl__wall *wall, fl_index index, int64_t ahead_us)
     bool has_run = false;
     for (uint32_t k = 0; k < wall->count; k++)
         has_run |= wall->runs[k].first == index;
-    /* An earlier entry that is repaired later must not change the offset here. */
-    if (ahead_us == fl__wall_at(wall, index) && (has_run || !wall->has_gaps))
+    /* An offset that becomes known later, from a snapshot or a repaired entry, must not change this one. */
+    const bool knows_previous = !wall->has_gaps && wall->count > 0 && wall->runs[0].first < index;
+    if (ahead_us == fl__wall_at(wall, index) && (has_run || knows_previous))
         return FL_OK;
     if (add(wall, index, ahead_us) != FL_OK)
         return FL_ENOMEM;

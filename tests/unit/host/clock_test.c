@@ -376,6 +376,29 @@ TEST(test_durations_are_true_and_dates_are_a_majoritys_whatever_wall_clocks_do)
         live(only ? strtoull(only, NULL, 10) : k);
 }
 
+/* A start reads the log from any entry on, and only then learns the offset at its snapshot. */
+TEST(test_each_suffix_of_a_log_and_a_snapshot_give_the_dates_of_the_whole_log)
+{
+    enum { LAST = 12 };
+    uint64_t random = 1;
+    for (uint32_t round = 0; round < 2000; round++) {
+        const fl_index compacted = draw(&random, LAST),
+                       snapshot = compacted + draw(&random, LAST - compacted);
+        struct fl__wall wall = {0};
+        int64_t offsets[LAST + 1] = {0};
+        for (fl_index index = 1; index <= LAST; index++) {
+            const bool is_date = draw(&random, 3) == 0;
+            offsets[index] = is_date ? (int64_t)draw(&random, 3) : offsets[index - 1];
+            if (is_date && index > compacted)
+                assert_int_equal(fl__wall_learn(&wall, index, offsets[index]), FL_OK);
+        }
+        assert_int_equal(fl__wall_begin(&wall, snapshot, offsets[snapshot]), FL_OK);
+        for (fl_index index = snapshot; index <= LAST; index++)
+            assert_int_equal(fl__wall_at(&wall, index), offsets[index]);
+        fl__wall_release(&wall);
+    }
+}
+
 TEST(test_dates_that_are_repaired_out_of_order_keep_their_places)
 {
     struct fl__wall wall = {.has_gaps = true};

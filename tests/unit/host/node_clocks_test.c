@@ -273,6 +273,36 @@ TEST(test_a_replay_from_the_first_entry_gets_the_same_dates_beside_a_snapshot)
     free(book);
 }
 
+/* The only date that compaction has left in the log sets the offset back to 0. */
+TEST(test_a_restart_keeps_a_date_that_has_returned_to_the_logs_clock)
+{
+    struct nodes nodes;
+    struct book *book = open_book = calloc(1, sizeof *book);
+    nodes_init(&nodes, 1, 5);
+    nodes.saves = true;
+    nodes.holds = write_down;
+    nodes_open_all(&nodes);
+    (void)write_one(&nodes);
+    jump(&nodes, 0, HOUR);
+    nodes_run(&nodes, 3 * NODES_SECOND);
+    const fl_index jumped = nodes_status(&nodes, 0).last;
+    nodes.command_size = 16 << 10;
+    while (nodes_status(&nodes, 0).compacted <= jumped) {
+        for (int k = 0; k < 8; k++)
+            (void)write_one(&nodes);
+        nodes_snapshot(&nodes);
+    }
+    jump(&nodes, 0, -HOUR);
+    nodes_run(&nodes, 3 * NODES_SECOND);
+    const struct seen *returned = write_one(&nodes);
+    assert_int_equal(returned->wall_us, returned->time_us);
+    nodes_close(&nodes, 0);
+    assert_int_equal(nodes_open(&nodes, 0), FL_OK);
+    (void)write_one(&nodes); /* write_down() compares. */
+    nodes_end(&nodes);
+    free(book);
+}
+
 /* ------------------------------------------------------------------------------------------------- random */
 
 static void start(struct nodes *nodes, uint32_t n)
