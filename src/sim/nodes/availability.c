@@ -8,6 +8,7 @@
 #include "host/on_disk/view_receive.h"
 #include "host/placement/fitness.h"
 #include "host/replication/forward.h"
+#include "host/snapshot/free_space.h"
 #include "host/snapshot/receive.h"
 #include "sim/common/outage.h"
 #include "sim/common/sim.h"
@@ -112,7 +113,10 @@ static uint32_t find_always_obliged(const struct fl_sim_life *life)
 static uint32_t find_obliged(const struct fl_sim_life *life, int leader)
 {
     const uint32_t reached = leader < 0 ? UINT32_MAX : fl__lasting_faults_reach(life, (uint32_t)leader);
-    return find_always_obliged(life) | (life->lasting.able & reached);
+    const uint32_t obliged = find_always_obliged(life) | (life->lasting.able & reached);
+    /* A leader that is short of space retains no log for a transfer, so a slow disk may never catch up. */
+    const uint32_t fast = obliged & find_faster(life, 1);
+    return leader >= 0 && fast != 0 && fl__free_space_is_short(life->nodes[leader].node) ? fast : obliged;
 }
 
 static void check_leader(struct watch *watch, int leader)

@@ -71,6 +71,12 @@ TEST(test_a_replica_whose_disk_hangs_may_repeat_its_own_command)
     expect_lasting_seed_passes(1798851160);
 }
 
+/* The member needs 28 s for a transfer, and the leader must drop its log every 20 s. */
+TEST(test_a_slow_member_need_not_catch_up_with_a_leader_that_is_short_of_space)
+{
+    expect_lasting_seed_passes(1798906355);
+}
+
 TEST(test_a_leader_stays_while_a_slow_voter_replaces_its_log_with_a_snapshot)
 {
     expect_lasting_seed_passes(1798867730);
