@@ -128,7 +128,7 @@ FL_MUST_USE int fl__dispatcher_call(struct fl__dispatcher *dispatcher, enum fl__
 
 /* The engine. The node is opened with this machine and fl__transfer_functions(). */
 struct fl_machine fl__dispatcher_machine(struct fl__dispatcher *dispatcher);
-/* Fixes the least index that reads need (Q1 in queries.h), before a member that joins receives anything. */
+/* Sets the least index that reads need (Q1 in queries.h), before a member that joins receives anything. */
 void fl__dispatcher_note_opened(struct fl__dispatcher *dispatcher, struct fl_node *node);
 void fl__dispatcher_start(struct fl__dispatcher *dispatcher, struct fl_node *node); /* It is a member now. */
 /* Ends batches, and sends packs. Returns the time until its next call; UINT64_MAX: until a wake(). */

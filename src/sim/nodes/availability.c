@@ -54,6 +54,7 @@ struct watch {
     bool needs_sick_member; /* That leader must step down when the member stops storing. */
     bool has_sent_large;
     fl_time_us blocked_until; /* Other requests may time out behind the large command, in a link's buffer. */
+    uint32_t left_behind;     /* These nodes need not serve: see find_left_behind(). */
     uint32_t laps;
     fl_index lap_index; /* The lap ends when this entry is compacted. */
     struct member members[FL__LIFE_NODES_MAX];
@@ -110,13 +111,28 @@ static uint32_t find_always_obliged(const struct fl_sim_life *life)
     return 0;
 }
 
-static uint32_t find_obliged(const struct fl_sim_life *life, int leader)
+/* A leader that is short of space retains no log for a transfer. So a member that has needed one may never
+ * catch up, if its syncs are slow by the nodes' own measure (ranking.c). */
+static uint32_t find_left_behind(const struct watch *watch, int leader)
 {
+    const struct fl_sim_life *life = watch->life;
+    if (leader < 0 || !fl__free_space_is_short(life->nodes[leader].node))
+        return 0;
+    const fl_index compacted = fl__node_status_of(&life->nodes[leader]).compacted;
+    uint32_t behind = watch->left_behind;
+    for (uint32_t n = 0; n < life->plan.count; n++)
+        if (life->nodes[n].power == FL__POWER_ON && life->nodes[n].node->status.last < compacted)
+            behind |= 1u << n;
+    return behind & ~find_faster(life, 2);
+}
+
+static uint32_t find_obliged(const struct watch *watch, int leader)
+{
+    const struct fl_sim_life *life = watch->life;
     const uint32_t reached = leader < 0 ? UINT32_MAX : fl__lasting_faults_reach(life, (uint32_t)leader);
     const uint32_t obliged = find_always_obliged(life) | (life->lasting.able & reached);
-    /* A leader that is short of space retains no log for a transfer, so a slow disk may never catch up. */
-    const uint32_t fast = obliged & find_faster(life, 1);
-    return leader >= 0 && fast != 0 && fl__free_space_is_short(life->nodes[leader].node) ? fast : obliged;
+    const uint32_t current = obliged & ~watch->left_behind;
+    return current != 0 ? current : obliged;
 }
 
 static void check_leader(struct watch *watch, int leader)
@@ -255,7 +271,8 @@ static bool look(struct watch *watch, uint32_t laps)
     struct fl_sim_life *life = watch->life;
     const fl_time_us now = fl__life_now(life);
     const int leader = fl__life_leader(life);
-    const uint32_t obliged = find_obliged(life, leader);
+    watch->left_behind = find_left_behind(watch, leader);
+    const uint32_t obliged = find_obliged(watch, leader);
     bool have_served = obliged != 0, have_lapped = true;
     check_leader(watch, leader);
     for (uint32_t n = 0; n < life->plan.count; n++)

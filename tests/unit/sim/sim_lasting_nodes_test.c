@@ -71,10 +71,11 @@ TEST(test_a_replica_whose_disk_hangs_may_repeat_its_own_command)
     expect_lasting_seed_passes(1798851160);
 }
 
-/* The member needs 28 s for a transfer, and the leader must drop its log every 20 s. */
+/* The leader must drop its log every 20 s, or every 6 s, and a transfer takes longer. */
 TEST(test_a_slow_member_need_not_catch_up_with_a_leader_that_is_short_of_space)
 {
     expect_lasting_seed_passes(1798906355);
+    expect_lasting_seed_passes(1798908740); /* Its syncs take a little less than a time-out. */
 }
 
 TEST(test_a_leader_stays_while_a_slow_voter_replaces_its_log_with_a_snapshot)
