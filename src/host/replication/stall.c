@@ -15,6 +15,10 @@
  * A link may have a buffer in which a heartbeat cannot overtake a value, as a proxy has. So a payload from
  * the leader counts as a heartbeat, and a follower's MOVING or commands count as its answer.
  *
+ * A follower answers no heartbeat until it has saved the leader's term. If its disk is slow, it sends MOVING
+ * meanwhile, or a leader that needs it would step down. Its own commands get no more time for that, because
+ * one term can follow another for ever.
+ *
  * Progress is checked once per heartbeat interval, which is often enough for any time-out. */
 #include "host/replication/stall.h"
 
@@ -72,11 +76,18 @@ static bool waits_for_commit(const struct fl_node *node, const struct fl__slot *
            peer.next > node->status.commit;
 }
 
-/* Entries, a vote, or a snapshot that has replaced the log. */
-static bool has_unsynced_work(const struct fl_node *node)
+/* Entries, or a snapshot that has replaced the log. */
+static bool has_unsynced_log(const struct fl_node *node)
 {
-    return fl__tickets_unsynced(node) > 0 || fl__tickets_durable_term(node) < node->status.term ||
-           node->status.synced < node->status.last;
+    return fl__tickets_unsynced(node) > 0 || node->status.synced < node->status.last;
+}
+
+/* The running sync is as slow as the one before it, and not overdue. */
+static bool is_in_slow_sync(const struct fl_node *node)
+{
+    const struct fl__disk_time disk = fl__wal_disk_time(node->wal);
+    return disk.is_waiting && disk.took_us >= node->options.election_timeout_us / 2 &&
+           node->now < disk.began_at + 2 * disk.took_us;
 }
 
 void fl__stall_look(struct fl__stall *stall, struct fl_node *node)
@@ -88,13 +99,15 @@ void fl__stall_look(struct fl__stall *stall, struct fl_node *node)
         node->machine_report.watch(node->machine_report.watch_context);
     const struct fl_status *status = &node->status;
     bool disk_moved = fl__sync_time_measure(node), log_moved = disk_moved || stall->others_moved;
-    const bool stores = disk_moved && has_unsynced_work(node);
+    const bool saves_term = fl__tickets_durable_term(node) < status->term;
+    const bool stores =
+        saves_term ? disk_moved || is_in_slow_sync(node) : disk_moved && has_unsynced_log(node);
     stall->others_moved = false;
     if (disk_moved)
         fl_raft_moving(node->raft, node->now, node->identity.incarnation);
     stall->applies = node->applier.applied != stall->applied || node->applier.applied >= node->applier.commit;
     stall->applied = node->applier.applied;
-    if (status->role == FL_LEADER ? log_moved : stores)
+    if (status->role == FL_LEADER ? log_moved : stores && !saves_term)
         restart_command_timeouts(stall, node);
     for (uint32_t k = 0; k < node->transport.slot_count; k++) {
         struct fl__slot *slot = &node->transport.slots[k];

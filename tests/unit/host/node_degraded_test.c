@@ -139,6 +139,38 @@ TEST(test_a_transfer_to_a_slow_voter_that_the_leader_needs_succeeds_under_writes
     end(&nodes);
 }
 
+TEST(test_a_new_leader_that_loses_a_fast_voter_waits_for_a_slow_one_that_saves_the_term)
+{
+    struct nodes nodes;
+    begin(&nodes, 3, 113);
+    const fl_term term = term_of(&nodes, 0);
+    slow_down(&nodes, 4, 4 * SECOND);
+    expect_service(&nodes);
+    assert_int_equal(fl_node_transfer(nodes.hosts[0].node, "n1"), FL_OK);
+    nodes_run(&nodes, SECOND / 2);
+    nodes_kill(&nodes, 0);
+    expect_service(&nodes);
+    assert_int_equal(nodes_told(&nodes, 1, FL_NODE_QUORUM_LOST), 0);
+    assert_int_equal(term_of(&nodes, 1), term + 1);
+    end(&nodes);
+}
+
+TEST(test_a_command_times_out_on_a_slow_member_that_saves_one_term_after_another)
+{
+    struct nodes nodes;
+    begin(&nodes, 3, 114);
+    slow_down(&nodes, 4, 4 * SECOND);
+    expect_service(&nodes);
+    const struct nodes_ask *write = NULL;
+    for (uint32_t k = 0; k < 40; k++) {
+        assert_int_equal(fl_node_transfer(nodes.hosts[k % 2].node, k % 2 ? "n0" : "n1"), FL_OK);
+        nodes_run(&nodes, 2 * SECOND);
+        write = write ? write : nodes_propose(&nodes, 2);
+    }
+    assert_int_equal(write->answers, 1);
+    end(&nodes);
+}
+
 TEST(test_a_slow_voter_is_no_successor_and_a_forced_move_to_it_is_given_up_early)
 {
     struct nodes nodes;

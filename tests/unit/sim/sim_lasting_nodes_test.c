@@ -83,6 +83,12 @@ TEST(test_a_leader_stays_while_a_slow_voter_replaces_its_log_with_a_snapshot)
     expect_lasting_seed_passes(1798867730);
 }
 
+/* A member that restarts in a loop elects the leader, which then needs the slow voter. */
+TEST(test_a_leader_stays_while_a_slow_voter_saves_its_term)
+{
+    expect_lasting_seed_passes(1798930585);
+}
+
 TEST(test_a_seed_gives_the_same_run_again)
 {
     struct fl_sim_result first, second;
