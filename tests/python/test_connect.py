@@ -201,7 +201,12 @@ def test_only_a_stale_socket_is_replaced_and_its_permissions_are_narrow(open_one
 
 @pytest.mark.parametrize("held", ["directory", "port", "socket"])
 def test_a_member_waits_for_its_predecessor(open_one, path, counter, threads, caplog, held):
-    with {"directory": lambda: open_one(Counter), "port": lambda: socket.create_server(("127.0.0.1", PORT)),
+    def start_predecessor():
+        predecessor = open_one(Counter)
+        predecessor.proxy.reach(0)  # A new member locks its directory only once it has found or created its cluster.
+        return predecessor
+
+    with {"directory": start_predecessor, "port": lambda: socket.create_server(("127.0.0.1", PORT)),
           "socket": lambda: socket.create_server(str(path), family=socket.AF_UNIX)}[held]():
         opening = threads.submit(open_one, Counter, socket=path, open_timeout=PATIENCE)
         wait_for(lambda: "for a predecessor" in caplog.text)
