@@ -4,7 +4,7 @@ set -eu
 root=$(cd "$(dirname "$0")/../.." && pwd)
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
-for tool in python3 git patch; do
+for tool in python3 git; do
     command -v $tool >/dev/null || { echo "skipped: $tool is not installed" && exit 77; }
 done
 
@@ -37,12 +37,15 @@ mutant() {
         printf '%s\n' "A fault." "$@"
         sed "$script" "$file" | diff -u --label "a/$file" --label "b/$file" "$file" - || true
     } >"tests/mutants/$name.patch"
+    tools/mutants --trim "$name"
 }
+
+python3 "$root/tests/tools/stored_mutants.py"
 
 mkdir -p "$scratch/project"
 cd "$scratch/project"
 mkdir -p tools include src tests/mutants
-cp "$root/tools/mutants" tools
+cp -R "$root/tools/mutants" "$root/tools/mutation" tools
 unset GIT_DIR GIT_WORK_TREE GIT_INDEX_FILE
 git init -q .
 cat >CMakeLists.txt <<'END'
@@ -91,7 +94,7 @@ says '^seeds +killed .* seeds 1\.\.'
 says '^program +killed .* program_test'
 says '^unnoticed +SURVIVED'
 says '^syntax +DOES NOT BUILD .*error'
-says '^stale +DOES NOT APPLY'
+says '^stale +DOES NOT APPLY .*no longer has the lines at .int five'
 says '^control +FAILED .* broken_test does not pass on the unchanged code'
 says '^uncontrolled +CONTROL FAILED'
 says 'killed 5, timed out 0, survived 1, does not apply 1, does not build 1, control failed 1$'

@@ -1,1 +1,1 @@
-"""The parts of tools/random-mutants."""
+"""The parts of tools/mutants (stored, changed) and of tools/random-mutants (the others)."""
