@@ -155,6 +155,30 @@ TEST(test_a_new_leader_that_loses_a_fast_voter_waits_for_a_slow_one_that_saves_t
     end(&nodes);
 }
 
+TEST(test_a_slow_voter_whose_save_of_the_term_hangs_stops_counting_as_slow)
+{
+    struct nodes nodes;
+    begin(&nodes, 3, 115);
+    const fl_time_us usual_timeout_us = nodes_status(&nodes, 1).request_timeout_us;
+    slow_down(&nodes, 4, 4 * SECOND);
+    expect_service(&nodes);
+    fl__memory_hang(nodes.hosts[2].io, UINT64_MAX / 2);
+    assert_int_equal(fl_node_transfer(nodes.hosts[0].node, "n1"), FL_OK);
+    nodes_run(&nodes, SECOND / 2);
+    nodes_kill(&nodes, 0);
+    nodes_run(&nodes, 4 * SECOND);
+    assert_int_equal(nodes_status(&nodes, 1).role, FL_LEADER);
+    assert_true(nodes_status(&nodes, 1).request_timeout_us > usual_timeout_us);
+    nodes_run(&nodes, 6 * SECOND); /* The save is overdue after twice the time of the last sync. */
+    assert_int_equal(nodes_told(&nodes, 1, FL_NODE_QUORUM_LOST), 1);
+
+    assert_int_equal(nodes_open(&nodes, 0), FL_OK);
+    nodes_run(&nodes, 20 * SECOND);
+    assert_int_equal(nodes_status(&nodes, nodes_await_leader(&nodes)).request_timeout_us, usual_timeout_us);
+    fl__memory_hang(nodes.hosts[2].io, 0);
+    end(&nodes);
+}
+
 TEST(test_a_command_times_out_on_a_slow_member_that_saves_one_term_after_another)
 {
     struct nodes nodes;
@@ -452,18 +476,25 @@ TEST(test_a_voter_with_a_hung_disk_gets_no_leadership_and_does_not_count_for_a_r
     end(&nodes);
 }
 
+/* Returns the leader. Its log has no room for another command of nodes->command_size bytes. */
+static uint32_t begin_with_full_log(struct nodes *nodes)
+{
+    nodes_init(nodes, 3, 165);
+    nodes->options.segment_size = 1 << 20;
+    nodes->options.log_size_max = 4 << 20;
+    nodes->saves = false;
+    nodes->command_size = 256 << 10;
+    nodes_open_all(nodes);
+    const uint32_t leader = nodes_await_leader(nodes);
+    for (int k = 0; k < 40 && await_outcome(nodes, nodes_propose(nodes, (leader + 1) % 3)) == FL_OK; k++)
+        continue;
+    return leader;
+}
+
 TEST(test_a_refusal_that_is_lost_with_its_connection_is_repeated)
 {
     struct nodes nodes;
-    nodes_init(&nodes, 3, 165);
-    nodes.options.segment_size = 1 << 20;
-    nodes.options.log_size_max = 4 << 20;
-    nodes.saves = false;
-    nodes.command_size = 256 << 10;
-    nodes_open_all(&nodes);
-    const uint32_t leader = nodes_await_leader(&nodes), follower = (leader + 1) % 3;
-    for (int k = 0; k < 40 && await_outcome(&nodes, nodes_propose(&nodes, follower)) == FL_OK; k++)
-        continue;
+    const uint32_t leader = begin_with_full_log(&nodes), follower = (leader + 1) % 3;
     nodes_link(&nodes, leader, follower, false);
     const struct nodes_ask *ask = nodes_propose(&nodes, follower);
     nodes_run(&nodes, SECOND / 10);
@@ -471,6 +502,42 @@ TEST(test_a_refusal_that_is_lost_with_its_connection_is_repeated)
     nodes_link(&nodes, leader, follower, true);
     assert_int_equal(await_outcome(&nodes, ask), FL_ELOGFULL);
     nodes_release(&nodes);
+}
+
+TEST(test_a_refusal_for_an_earlier_process_does_not_end_a_command_of_the_restarted_member)
+{
+    struct nodes nodes;
+    const uint32_t leader = begin_with_full_log(&nodes);
+    const uint32_t target = (leader + 1) % 3, member = (leader + 2) % 3;
+    const struct fl_node_status before = nodes_status(&nodes, leader);
+
+    /* A transfer that cannot succeed keeps the commands of both processes waiting in the leader. */
+    set_link(&nodes, leader, target, false);
+    assert_int_equal(fl_node_transfer(nodes.hosts[leader].node, nodes_status(&nodes, target).name), FL_OK);
+    const struct nodes_ask *large = nodes_propose(&nodes, member);
+    nodes_run(&nodes, SECOND / 10);
+    assert_int_equal(large->answers, 0);
+    nodes_kill(&nodes, member);
+    assert_int_equal(nodes_open(&nodes, member), FL_OK);
+    nodes.command_size = 4;
+    const struct nodes_ask *small = nodes_propose(&nodes, member);
+    nodes_run(&nodes, SECOND / 2);
+    assert_int_equal(small->request.sequence, large->request.sequence);
+    assert_int_equal(nodes_status(&nodes, leader).last, before.last);
+
+    /* The leader refuses the large command and appends the small one, which cannot commit yet. */
+    fl__memory_hang(nodes.hosts[member].io, UINT64_MAX / 2);
+    nodes_run(&nodes, 2 * SECOND);
+    assert_int_equal(nodes_status(&nodes, leader).last, before.last + 1);
+    assert_int_equal(small->answers, 0);
+
+    /* The member forwards its command again over a new connection. */
+    nodes_reset(&nodes, leader, member);
+    nodes_run(&nodes, SECOND);
+    fl__memory_hang(nodes.hosts[member].io, 0);
+    assert_int_equal(await_outcome(&nodes, small), FL_OK);
+    assert_int_equal(term_of(&nodes, leader), before.term);
+    nodes_end(&nodes);
 }
 
 /* One node is down, so the leader needs the follower that forwards. */

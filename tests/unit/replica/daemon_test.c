@@ -36,7 +36,7 @@ struct member {
     uint8_t counts[WRITES_MAX]; /* First: the state's address is the member's. */
     struct fl_replica *replica;
     char name[8];
-    atomic_int loads, obstacles, reopenings, failed_attempts, losses, returns;
+    atomic_int loads, obstacles, reopenings, failed_attempts, losses, returns, refused_bootstraps;
 };
 
 static struct place place;
@@ -44,7 +44,7 @@ static struct member members[3];
 static atomic_int outcomes[WRITES_MAX], ended_count;
 static uint32_t write_count;
 static uint64_t program_id;
-static atomic_bool do_syncs_fail, do_syncs_fail_at_reopening;
+static atomic_bool do_syncs_fail, do_syncs_fail_at_reopening, do_files_vanish_at_reopening;
 
 /* Takes the place of the C library's. */
 int fdatasync(int file)
@@ -99,9 +99,12 @@ static void log_line(void *context, int level, const char *line)
     member->losses += strstr(line, "was deleted, moved or replaced") != NULL;
     member->returns += strstr(line, "its files are back, so it reopens") != NULL;
     member->failed_attempts += strstr(line, "tries each second") != NULL;
+    member->refused_bootstraps += strstr(line, "may not create a cluster") != NULL;
     if (strstr(line, "its disk works again")) {
         if (do_syncs_fail_at_reopening)
             do_syncs_fail = true;
+        if (do_files_vanish_at_reopening)
+            assert_int_equal(rename(member->name, "away"), 0);
         member->reopenings++;
     }
 }
@@ -438,6 +441,27 @@ static void lose_a_file_with_the_disk(void)
 TEST(test_a_state_whose_files_are_gone_is_kept)
 {
     run_story(lose_a_file_with_the_disk);
+}
+
+/* The directory vanishes after the probe has found it intact. */
+static void lose_the_directory_while_reopening(void)
+{
+    (void)forbid_io_uring();
+    start(0, ONE);
+    write_to(0);
+    const int loads = members[0].loads;
+    fail_disk(0);
+    do_files_vanish_at_reopening = true;
+    do_syncs_fail = false;
+    AWAIT(members[0].refused_bootstraps > 0 || members[0].loads > loads);
+    fl_replica_stop(members[0].replica);
+    assert_int_equal(access("n0/identity", F_OK), -1);
+    assert_int_equal(members[0].counts[0], 1);
+}
+
+TEST(test_a_reopened_replica_does_not_bootstrap_an_empty_cluster)
+{
+    run_story(lose_the_directory_while_reopening);
 }
 
 static void move_the_directory_and_back(void)
