@@ -204,6 +204,8 @@ const PATHS = {
   'start on the data of 0.6.0': { verbs: [], take: () => upgradeFrom('level-14.tar.xz') },
   'upgrade from 0.6.0': { verbs: [], take: finishUpgrade },
   'start on the data of 0.8.0': { verbs: [], take: () => upgradeFrom('level-15.tar.xz') },
+  'upgrade from 0.8.0': { verbs: [], take: finishUpgrade },
+  'start on the data of 0.9.0': { verbs: [], take: () => upgradeFrom('level-16.tar.xz') },
 };
 
 // ----------------------------------------------------------------------------------- nothing stays out of the tables
