@@ -7,7 +7,7 @@
 #
 # With OLD_HEADERS=1 the programs are compiled with their release's headers, like binaries that were built then.
 # The file PASSED_PROGRAMS lists the programs that have run. One that is the same, byte for byte, does not run again.
-# tests/python/test_examples.py runs the Python programs.
+# tests/python/test_examples.py and test_web.py run the Python programs.
 set -eu
 release=$(cd "$1" && pwd)
 port=${2:-22340}
@@ -101,6 +101,15 @@ if is_due replica_counter fairlead-tls; then
         echo '+ + - ?' | "$scratch/replica_counter" "$scratch/replica" n1 "n1=127.0.0.1:$port" >"$scratch/log" 2>&1 &&
             [ "$(tail -n 1 "$scratch/log")" = $sum ] || fail "does not count to $sum: replica_counter: $(cat "$scratch/log")"
     done
+fi
+if is_due replica_scheduler fairlead-tls; then
+    # The program ends with its input, so the input stays open until the job is done, or for a minute.
+    : >"$scratch/log"
+    {
+        echo 1
+        timeout 60 sh -c 'until grep -q "^finished job 1" "$0"; do sleep 0.1; done' "$scratch/log"
+    } | "$scratch/replica_scheduler" "$scratch/scheduler" n1 "n1=127.0.0.1:$port" >"$scratch/log" 2>&1 &&
+        grep -q "^finished job 1" "$scratch/log" || fail "does not finish a job: replica_scheduler: $(cat "$scratch/log")"
 fi
 # The data is of the same release: api-N is of 0.N.0.
 open_data() { # KIND PROGRAM

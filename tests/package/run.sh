@@ -102,7 +102,9 @@ export PASSED_PROGRAMS="$scratch/passed"
 for release in "$here"/api-*; do
     sh "$here/api.sh" "$release" || fail "see above"
 done
-OLD_HEADERS=1 sh "$here/api.sh" "$here/api-8" || fail "see above"
+for release in api-8 api-9; do
+    OLD_HEADERS=1 sh "$here/api.sh" "$here/$release" || fail "see above"
+done
 rm "$(pkg-config --variable=libdir fairlead)"/libfairlead.so*
 cc -o "$scratch/static" "$here/stranger.c" $(pkg-config --static --cflags --libs fairlead)
 expect "$wanted" "$scratch/static"

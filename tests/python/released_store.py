@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The class whose replicas are in tests/states/examples-0.8.0.tar.xz, for tests/tools/released_data.mjs.
+"""The class whose replicas are python-* in tests/states/examples-*.tar.xz, for tests/tools/released_data.mjs.
 
 It takes the arguments and the commands of examples/replica_kv.c, but stores value(K) under the key keyK."""
 import functools

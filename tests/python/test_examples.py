@@ -1,4 +1,4 @@
-"""The Python examples of today and of release 0.8.0, as three processes each, and with the program `fairlead`."""
+"""The Python examples of today and of past releases, as three processes each, and with the program `fairlead`."""
 import contextlib
 import importlib
 import os
@@ -18,7 +18,8 @@ MEMBERS = ",".join(f"n{n}=127.0.0.1:{PORT + n}" for n in (1, 2, 3))
 ADMIN = {f"n{n}": f"127.0.0.1:{PORT + 3 + n}" for n in (1, 2, 3)}
 
 
-@pytest.fixture(params=[EXAMPLES, ROOT / "tests/package/api-8"], ids=["today", "0.8.0"])
+@pytest.fixture(params=[EXAMPLES, ROOT / "tests/package/api-8", ROOT / "tests/package/api-9"],
+                ids=["today", "0.8.0", "0.9.0"])
 def start(tmp_path, request):
     started = []
 

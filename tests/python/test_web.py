@@ -39,7 +39,6 @@ def needs(*modules):
 def python(tmp_path):
     """Starts an interpreter in a process group of its own."""
     (tmp_path / "counting.py").write_text(COUNTING)
-    (tmp_path / "seats.py").symlink_to(ROOT / "examples/python/seats.py")
     started = []
 
     def start(*words, **options):
@@ -66,8 +65,10 @@ def fetch(port, method, path):
 
 
 @needs("flask", "gunicorn", "gevent")
-@pytest.mark.parametrize("flags", [["--preload"], ["--worker-class", "gevent"]], ids=["preload", "gevent"])
-def test_the_flask_example_serves_through_a_reload_and_a_kill_of_its_member(python, tmp_path, flags):
+@pytest.mark.parametrize("folder, flags", [
+    ("examples/python", ["--preload"]), ("examples/python", ["--worker-class", "gevent"]), ("tests/package/api-9", []),
+], ids=["preload", "gevent", "0.9.0"])
+def test_the_flask_example_serves_through_a_reload_and_a_kill_of_its_member(python, tmp_path, folder, flags):
     def book(seats):
         with ThreadPoolExecutor(4) as pool:
             for seat in seats:
@@ -83,6 +84,7 @@ def test_the_flask_example_serves_through_a_reload_and_a_kill_of_its_member(pyth
         wait_for(lambda: "is ready" in (tmp_path / "member.log").read_text())
         return process
 
+    (tmp_path / "seats.py").symlink_to(ROOT / folder / "seats.py")
     guests, log = {}, tmp_path / "gunicorn.log"
     with socket.create_server(("127.0.0.1", 0)) as listener:
         port = listener.getsockname()[1]

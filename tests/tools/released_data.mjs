@@ -1,13 +1,14 @@
 // released_data.mjs - an example opens the data that it stored in an earlier release.
 //
 //   node released_data.mjs shards|queue PROGRAM RELEASE
-//   node released_data.mjs kv|python PROGRAM RELEASE FAIRLEAD
+//   node released_data.mjs kv|python|typed PROGRAM RELEASE FAIRLEAD
 //
 // Each archive has the directories of five processes of examples/shards.c, and three of examples/queue.c. They were
 // killed, so the journals of the groups must be replayed, and the states on disk must catch up with their logs.
 //
 // From 0.8.0 on, it also has three killed replicas each of examples/replica_kv.c and tests/python/released_store.py,
 // with a snapshot and entries after it. NAME.expected has their answers, and NAME.backup the first keys.
+// From 0.9.0 on, it has the same for tests/python/released_shop.py, under the name "typed".
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -22,7 +23,7 @@ import { until } from '../process/until.mjs';
 
 needPackages('xz-utils');
 
-const KEYS = 2000, BATCH = 200, JOBS = 500, REPLICA_KEYS = 300, BACKUP_KEYS = 151;
+const KEYS = 2000, BATCH = 200, JOBS = 500, REPLICA_KEYS = 300, BACKUP_KEYS = 151, BACKUP_ORDERS = 101;
 const [example, program, release, fairlead] = process.argv.slice(2);
 const archive = fileURLToPath(new URL(`../states/examples-${release}.tar.xz`, import.meta.url));
 const home = mkdtempSync(join(tmpdir(), 'fairlead-released-'));
@@ -77,33 +78,66 @@ async function checkQueue() {
   }, { explain, pauseMs: 0 });
 }
 
-// Three replicas in the directories PREFIX-n1 and so on answer each key as expect(number, answer) wants, and take a
-// write.
+// Starts three replicas in the directories PREFIX-n1 and so on.
+function startReplicas(prefix, firstPort) {
+  const names = ['n1', 'n2', 'n3'];
+  const members = names.map((name, k) => `${name}=127.0.0.1:${firstPort + k}`).join(',');
+  for (const name of names) startProcess(join(home, `${prefix}-${name}`), name, members);
+}
+
+const stopReplicas = () => Promise.all(processes.splice(0).map((one) => one.stop()));
+
+// The other two members will join the restored one, and get its snapshot.
+function restoreBackup() {
+  const backup = join(home, `${example}.backup`);
+  execFileSync(fairlead, ['backup', 'restore', backup, '--dir', join(home, 'restored-n1'), '--name', 'n1']);
+}
+
+// Three replicas answer each key as expect(number, answer) wants, and take a write.
 async function checkMembers(prefix, expect) {
-  const members = 'n1=127.0.0.1:25721,n2=127.0.0.1:25722,n3=127.0.0.1:25723';
-  for (const name of ['n1', 'n2', 'n3']) startProcess(join(home, `${prefix}-${name}`), name, members);
+  startReplicas(prefix, 25721);
   await Promise.all(processes.map(async (one) => {
     for (let k = 0; k < REPLICA_KEYS; k++) expect(k, await ask(one, `get key${k}`));
   }));
   assert.equal(await ask(processes[1], 'set key999 v999'), 'ok');
   assert.match(await ask(processes[2], 'get key999'), /^value v999\b/);
-  await Promise.all(processes.splice(0).map((one) => one.stop()));
+  await stopReplicas();
 }
 
 async function checkReplicas() {
   const expected = readFileSync(join(home, `${example}.expected`), 'utf8').split('\n');
   await checkMembers(example, (k, answer) => assert.equal(answer, expected[k]));
-
-  // The other two members join the restored one, and get its snapshot.
-  const backup = join(home, `${example}.backup`);
-  execFileSync(fairlead, ['backup', 'restore', backup, '--dir', join(home, 'restored-n1'), '--name', 'n1']);
+  restoreBackup();
   await checkMembers('restored', (k, answer) =>
     assert.match(answer, k < BACKUP_KEYS ? new RegExp(`^value v${k}($| ${BACKUP_KEYS} )`) : /^missing$/));
 }
 
+const ordersIn = (state) => state.split('], deque(')[0].split(', Order(');
+
+// Three replicas have a state that expect(state) accepts, and their timer expires a new order.
+async function checkShops(prefix, expect) {
+  startReplicas(prefix, 25741);
+  const awaitExpiry = (one, number) => until(`order ${number} has expired`,
+    async () => ordersIn(await ask(one, ''))[number - 1].includes('EXPIRED'), { explain });
+  await awaitExpiry(processes[0], BACKUP_ORDERS); // The backup may be older than the timer of its last order.
+  for (const one of processes) expect(await ask(one, ''));
+  await awaitExpiry(processes[2], ordersIn(await ask(processes[1], 'add')).length);
+  await stopReplicas();
+}
+
+async function checkTyped() {
+  const expected = readFileSync(join(home, 'typed.expected'), 'utf8');
+  await checkShops('typed', (state) => assert.equal(state, expected));
+  restoreBackup();
+  const saved = ordersIn(expected).slice(0, BACKUP_ORDERS);
+  await checkShops('restored', (state) => assert.deepEqual(ordersIn(state), saved));
+}
+
+const CHECKS = { shards: checkShards, queue: checkQueue, kv: checkReplicas, python: checkReplicas, typed: checkTyped };
+
 try {
   execFileSync('tar', ['-xf', archive, '-C', home, '--no-same-owner', '--wildcards', `${example}[-.]*`]);
-  await { shards: checkShards, queue: checkQueue, kv: checkReplicas, python: checkReplicas }[example]();
+  await CHECKS[example]();
   console.log(`${example} has all its data of ${release}`);
 } finally {
   await stopAll();
