@@ -5,7 +5,7 @@ BUILD = cmake --build build -j$(JOBS)
 .DEFAULT_GOAL = all
 BENCHMARKS = $(addprefix bench-,timed counted server distance failover degraded polling tls types feed snapshot sqlite save library waiting python \
         groups members core memory repair lua work costs)
-.PHONY: all run figures test test-all unit test-long asan tsan fuzz mutants proof check check-long bench $(BENCHMARKS) \
+.PHONY: all run figures test test-all unit seeds test-long asan tsan fuzz mutants proof check check-long bench $(BENCHMARKS) \
         amalgamation optimized deb test-deb static test-static install uninstall clean
 
 all: build/compile_commands.json
@@ -34,6 +34,10 @@ test-all:
 # One unit test or one folder of them, without sanitizers: `make unit T=list`, `make unit T=keyspace`. Without T, all.
 unit:
 	@JOBS=$(JOBS) tools/test --unit "$(T)"
+
+# 10,000 fresh seeds of the simulator, 8,000 of them with lasting faults. `make seeds FIRST_SEED=N` repeats a range.
+seeds:
+	@JOBS=$(JOBS) tools/seeds 8000 2000
 
 # The release check, which takes hours. `make test-long PARTS="deb static"` runs some parts; tools/release-check --help lists them.
 test-long:

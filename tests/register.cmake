@@ -67,6 +67,7 @@ set(failing_outputs
 #
 #   SLOW           `./test` leaves it out; `./test all` and `ctest` run it
 #   CI             only `ctest -C ci` runs it, because it needs more tools or other build directories
+#   DEFERRED       like SLOW, but CI leaves it to the release check
 #   WAITS          it mostly waits, for example for elections, and must get a processor at once when it wakes
 #   ALONE          it waits, but starts dozens of processes: no other waiting test runs beside it
 #   COUNTS         it must print "N passed, 0 failed"
@@ -78,7 +79,7 @@ set(failing_outputs
 #   PART name      its part of .ci/run, if that is not the value of the variable `part`; tools/testing/parts.py lists them
 #   LABELS ..., ENVIRONMENT NAME=VALUE..., DIRECTORY path
 function(fl_test name)
-    cmake_parse_arguments(PARSE_ARGV 1 arg "SLOW;CI;WAITS;ALONE;COUNTS;BARE" "PRINTS;COST;DIRECTORY;PART"
+    cmake_parse_arguments(PARSE_ARGV 1 arg "SLOW;CI;DEFERRED;WAITS;ALONE;COUNTS;BARE" "PRINTS;COST;DIRECTORY;PART"
                           "NEEDS;LOCKS;LABELS;ENVIRONMENT;COMMAND")
     if(arg_UNPARSED_ARGUMENTS)
         message(FATAL_ERROR "fl_test(${name}) has no option ${arg_UNPARSED_ARGUMENTS}")
@@ -101,10 +102,13 @@ function(fl_test name)
         set(configurations CONFIGURATIONS ci)
         list(APPEND arg_LABELS ci)
     endif()
-    if(arg_SLOW)
+    if(arg_SLOW OR arg_DEFERRED)
         list(APPEND arg_LABELS slow)
     endif()
-    if(variant MATCHES "tsan|fuzz")
+    if(arg_DEFERRED)
+        list(APPEND arg_LABELS deferred)
+        set(arg_PART "")
+    elseif(variant MATCHES "tsan|fuzz")
         set(arg_PART ${variant})
     elseif(NOT arg_PART)
         set(arg_PART ${part})

@@ -43,6 +43,26 @@ jobs:
           init-shell: none
       - run: .ci/run ${{ matrix.part }}
 
+  deferred:
+    name: ./test deferred and make seeds on Debian 12
+    if: github.event_name == 'workflow_dispatch' # Otherwise they are left to the release check.
+    runs-on: ubuntu-24.04
+    timeout-minutes: 40
+    container:
+      image: debian:12
+      options: --privileged --init
+    steps:
+      - name: Install what the actions need
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates git
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: ./test deferred
+      - run: make seeds
+
   everyday:
     name: ./run and ./test on Debian 13
     runs-on: ubuntu-24.04

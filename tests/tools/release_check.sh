@@ -7,9 +7,9 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 cd "$scratch"
 
-mkdir -p bench bin build tools/check tests/package
-cp "$root/tools/release-check" tools
-for program in test tools/test tools/install-packages tools/install-conda-tools tools/tree tools/check/all tools/mutants tools/redis-suite \
+mkdir -p bench bin build tools tests/package
+(cd "$root/tools" && cp -r release-check seeds progress testing "$scratch/tools")
+for program in test tools/test tools/install-packages tools/install-conda-tools tools/tree tools/mutants tools/redis-suite \
     bench/costs.sh tools/core-conditions tools/platform tools/debian13 tests/package/deb.sh tests/package/static.sh build/fairlead bin/make bin/apt-get; do
     case $program in bin/* | build/*) ;; *) [ -f "$root/$program" ] || { echo "FAILED: there is no $program" && exit 1; } ;; esac
     cat >"$program" <<'END'
@@ -19,11 +19,8 @@ echo "${0##*/} $* long=${FL_TEST_LONG:-} jobs=${FL_TEST_JOBS:-}" >>calls
 END
     chmod +x "$program"
 done
-cat >bin/git <<'END'
-#!/bin/sh
-cat "git-$1" 2>/dev/null
-END
-chmod +x bin/git
+git init --quiet
+printf '%s\n' /build __pycache__ calls said 'ending-*' >.gitignore
 unset FL_TEST_LONG FL_TEST_JOBS DEB_OLDER JOBS
 export PATH="$scratch/bin:$PATH" REDIS_SOURCE="/a source" FIRST_SEED=11
 
@@ -46,14 +43,15 @@ has() { # FILE PATTERN
     grep -q -- "$2" "$1" || fail "$1 lacks \"$2\""
 }
 
-ends_with "19 passed, 0 failed" 0
+ends_with "17 passed, 0 failed" 0
 has calls "^costs.sh "
 has calls "^debian13 user "
-for suite in plain asan tsan fuzz; do
+for suite in "plain --beyond-ci" "asan --beyond-ci" "proof --beyond-ci" fuzz; do
     has calls "^test $suite long=1"
 done
-has calls "^all  long=1"
-has calls "^test proof long=1"
+has calls "^mutants --changed"
+[ "$(head -n 2 build/release-check/minutes.tsv | cut -f 3,4 | xargs)" = "passed lasting passed campaign" ] ||
+    fail "the seeds do not come first in minutes.tsv"
 has calls "stream_applications long= jobs=100000"
 has calls "^fairlead sim fuzz --seeds 11..30010"
 has calls "^fairlead sim fuzz --lasting --seeds 11..50010"
@@ -71,7 +69,7 @@ echo 'echo "skipped: this needs root"; exit 77' >ending-deb.sh
 echo 'echo "9 passed, 0 failed, 2 skipped"' >ending-test
 echo '[ "$1" != i386 ] || { echo "skipped: no such programs run here"; exit 77; }' >ending-platform
 REDIS_SOURCE=
-ends_with "10 passed, 0 failed, 9 skipped" 77
+ends_with "9 passed, 0 failed, 8 skipped" 77
 has said "^skipped  i386 .* no such programs run here"
 has said "^skipped  deb .* this needs root"
 has said "^skipped  tests .* 2 skipped"
@@ -79,21 +77,50 @@ has said "^skipped  redis .* REDIS_SOURCE"
 
 echo 'echo "a mutant survived"; exit 1' >ending-mutants
 echo 'exit 2' >ending-make
-ends_with "8 passed, 3 failed, 8 skipped" 1
+ends_with "7 passed, 3 failed, 7 skipped" 1
 has said "^failed   mutants"
 has said "^passed   campaign"
 has build/release-check/mutants.log "a mutant survived"
 ! grep -q "^deb.sh" calls || fail "a package was tested although its build failed"
 
-echo aaaaaaaa >git-rev-parse
-ends_with "1 passed, 1 failed" 1 --continue musl mutants
-has said "^passed   musl .* on aaaaaaaa$"
+# A failure has removed the earlier pass.
 ends_with "1 passed, 1 failed" 1 --continue musl mutants
 has said "^passed   musl .* in an earlier run"
 has calls "^mutants"
 ! grep -q "^platform" calls || fail "a part that had passed has run again"
-for change in "echo bbbbbbbb >git-rev-parse" "echo M file >git-status" true; do
-    eval "$change"
-    ends_with "1 passed, 0 failed" 0 --continue musl
-    has calls "^platform musl"
-done
+rm ending-*
+
+voids() { # FILE PARTS
+    mkdir -p "$(dirname "$1")"
+    echo 'open("docs/comparison.md");' >>"$1"
+    ends_with "3 passed, 0 failed" 0 --continue lasting coverage musl
+    [ "$(awk '$1 == "passed" && !/earlier run/ { print $2 }' said | xargs)" = "$2" ] || fail "$1 does not void exactly \"$2\""
+}
+voids docs/comparison.md ""
+voids tests/unit/log/wal_test.c musl
+voids docs/comparison.md musl
+voids docs/changelog-archive.md ""
+for file in src/core/log.c tests/unit/tests.cmake unknown/file.md; do voids $file "lasting coverage musl"; done
+FIRST_SEED=12
+voids docs/changelog-archive.md lasting
+ends_with "1 passed, 0 failed" 0 --continue tests
+has calls "^test plain --beyond-ci --continue "
+
+# An edit during a run matters only if the part depends on the file.
+echo 'echo >>docs/changelog-archive.md' >ending-platform
+ends_with "1 passed, 0 failed" 0 musl
+voids docs/changelog-archive.md ""
+echo 'touch src/core/log.c' >ending-platform
+ends_with "1 passed, 0 failed" 0 musl
+has said "not recorded, because a file changed"
+voids docs/changelog-archive.md musl
+
+# tools/seeds gives each seed one run, draws a new range each time, and stops at a failure.
+tools/seeds 8 2 >said
+has calls "^fairlead sim fuzz --lasting --seeds 12..19 "
+has calls "^fairlead sim fuzz --seeds 20..21 "
+has said "^Seeds 12..19 .* sim replay SEED --lasting$"
+unset FIRST_SEED
+[ "$(tools/seeds 1 0 | grep ^Seeds)" != "$(tools/seeds 1 0 | grep ^Seeds)" ] || fail "two runs have the same seeds"
+echo '[ "$3" != --lasting ]' >ending-fairlead
+! tools/seeds 8 2 >said || fail "a failed seed has passed"

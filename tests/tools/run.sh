@@ -231,9 +231,55 @@ says "a file changed during the run"
 ! .ci/run nothing >"$scratch/said" 2>&1 || fail "an unknown part has passed"
 says "there is no part nothing"
 
+# A document voids only the passes of the checks, and of the tests whose code names it. Here, that code is two files away.
+mkdir -p docs tests/unit src/core src/host
+echo 'sh note reader # unit/outer.h' >tests/unit/reader.sh
+echo '/* docs/changelog-archive.md */' >tests/unit/outer.h
+echo 'open("docs/comparison.md"); getenv("FL_TEST_LONG");' >tests/unit/outer.c
+printf '%s\n' 'TEXT = """' '"""' 'open(folder / "guarantees.md")' 'MORE = """FL_TEST_BRIEF"""' >tests/unit/joiner.py
+cat >more.cmake <<'END'
+fl_test(use-reader COMMAND sh tests/unit/reader.sh)
+fl_test(use-joiner COMMAND sh -c "sh note joiner" tests/unit/joiner.py)
+fl_test(use-check LABELS check COMMAND sh note check)
+fl_test(use-prover LABELS proof COMMAND sh note prover)
+END
+voids() { # FILE TESTS
+    echo >>"$1"
+    : >notes
+    ends_with "4 passed, 0 failed" 0 tools/test --continue --only use-
+    [ "$(sort notes | xargs)" = "$2" ] || fail "after a change of $1, these ran: $(xargs <notes)"
+}
+voids src/core/log.c "check joiner prover reader"
+voids docs/changelog-archive.md check
+voids docs/comparison.md "check reader"
+voids docs/guarantees.md "check joiner"
+voids src/host/node.c "check joiner reader"
+for file in src/core/log.c docs/unknown.txt tests/unit/tests.cmake; do voids $file "check joiner prover reader"; done
+ends_with "7 passed, 0 failed" 0 .ci/run tsan
+echo >>docs/comparison.md
+has_passed tsan || fail "a document has voided the pass of a part"
+grep -q "	[0-9.]*	Passed	use-reader$" build/test-logs/seconds.tsv || fail "the seconds of a test are not kept"
+
+# CI leaves out a deferred test. --beyond-ci runs that, the tests that CI lacks, and those that grow.
+cat >>more.cmake <<'END'
+fl_test(use-later DEFERRED COMMAND sh note later)
+if(is_long)
+    fl_test(use-long COMMAND sh note long)
+endif()
+END
+ends_with "4 passed, 0 failed" 0 .ci/run unit --only use-
+ran_not later
+ends_with "1 passed, 0 failed" 0 tools/test deferred
+rm notes
+ends_with "3 passed, 0 failed" 0 env FL_TEST_LONG=1 tools/test plain --beyond-ci
+for line in later long reader; do ran $line; done
+echo 'fl_test(sized COMMAND sh note tests/unit/joiner.py)' >>CMakeLists.txt
+[ "$(FL_TEST_LONG=1 tools/test asan --beyond-ci --list)" = "sized (asan)" ] || fail "it does not find what grows with a sanitizer"
+sed -i '$d' CMakeLists.txt
+
 # No part runs while a test is in no part, in two, or in one that would not find it.
 for test in 'add_test(NAME odd COMMAND true)' 'fl_test(odd PART nothing COMMAND true)' 'fl_test(odd PART asan COMMAND true)' \
-    'fl_test(odd LABELS part-lint COMMAND true)'; do
+    'fl_test(odd LABELS part-lint COMMAND true)' 'fl_test(odd CI DEFERRED COMMAND true)'; do
     echo "$test" >more.cmake
     ends_with "0 passed, 1 failed" 1 .ci/run lint
     says "the test odd "

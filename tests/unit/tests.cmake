@@ -62,7 +62,7 @@ endif()
 
 include(tests/unit/layers.cmake)
 
-function(fl_unit_program test source folder)
+function(fl_unit_program test source folder group)
     set(layers base io ${layers_of_${folder}} ${layers_of_${test}})
     set(libraries fl_test_support)
     foreach(library ${fl_floors}) # FL_LIBRARY_ONLY builds only some of them.
@@ -77,12 +77,12 @@ function(fl_unit_program test source folder)
     target_link_options(${test} PRIVATE ${test_linker})
     # What is tested is optimized, as the preset says; the tests themselves are compiled in half the time.
     target_compile_options(${test} PRIVATE -O0)
-    if(NOT TARGET unit-${folder})
-        add_custom_target(unit-${folder})
-        add_dependencies(unit-tests unit-${folder})
-        fl_build_fixture(unit-${folder} 900 unit-${folder})
+    if(NOT TARGET unit-${group})
+        add_custom_target(unit-${group})
+        add_dependencies(unit-tests unit-${group})
+        fl_build_fixture(unit-${group} 900 unit-${group})
     endif()
-    add_dependencies(unit-${folder} ${test})
+    add_dependencies(unit-${group} ${test})
 endfunction()
 
 foreach(source ${test_sources})
@@ -113,20 +113,26 @@ foreach(source ${test_sources})
     if(variant STREQUAL asan AND (name IN_LIST simulating_tests OR name MATCHES "^sim_"))
         list(APPEND options ENVIRONMENT ASAN_OPTIONS=${asan_options}:detect_stack_use_after_return=0)
     endif()
+    set(group ${folder}) # The tests of a group are built together.
+    # CI runs the slow simulations only without a sanitizer. tests/lives gives the address sanitizer 200 seeds instead.
+    if(variant STREQUAL asan AND name IN_LIST slow_tests AND (name IN_LIST simulating_tests OR folder STREQUAL sim))
+        list(APPEND options DEFERRED)
+        set(group deferred)
+    endif()
 
     if(NOT cmocka_FOUND)
         fl_skipped_test(${name}_test "libcmocka-dev is not installed" ${options})
     elseif(name IN_LIST sqlite_tests AND NOT sqlite3_FOUND)
         fl_skipped_test(${name}_test "libsqlite3-dev is not installed" ${options})
     else()
-        fl_unit_program(${name}_test ${source} ${folder})
+        fl_unit_program(${name}_test ${source} ${folder} ${group})
         if(name IN_LIST sqlite_tests)
             target_link_libraries(${name}_test PRIVATE PkgConfig::sqlite3)
         endif()
-        fl_test(${name}_test ${options} NEEDS build/unit-${folder}
+        fl_test(${name}_test ${options} NEEDS build/unit-${group}
                 COMMAND ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:${name}_test>)
         if(name IN_LIST never_blocking_tests)
-            fl_test(${name}_never_blocks_test ${options} ENVIRONMENT FL_TEST_NEVER_BLOCKS=1 NEEDS build/unit-${folder}
+            fl_test(${name}_never_blocks_test ${options} ENVIRONMENT FL_TEST_NEVER_BLOCKS=1 NEEDS build/unit-${group}
                     COMMAND ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:${name}_test>)
         endif()
     endif()

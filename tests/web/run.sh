@@ -15,6 +15,5 @@ command -v node >/dev/null && [ -f "$(dirname "$0")/node_modules/.installed" ] |
 CHROMIUM_SHELL=${CHROMIUM:-$(command -v chromium-headless-shell || true)} # See launch() in browser.mjs.
 CHROMIUM=${CHROMIUM:-$(command -v chromium)} || skip "Chromium is not installed; install it, or set CHROMIUM=PATH"
 export CHROMIUM CHROMIUM_SHELL="${CHROMIUM_SHELL:-$CHROMIUM}"
-[ "${FL_TEST_LONG:-0}" = 1 ] || export FAIRLEAD_SEGMENT_SIZE=4MiB # New nodes fill their log files with zeros.
 unset NODE_EXTRA_CA_CERTS # Node.js would parse these certificates at each start. The tests use only their own.
 exec node "$1" "$(realpath "$2")"

@@ -2,6 +2,9 @@
 fl_npm_fixture(tests/web)
 
 function(fl_browser_test name)
+    if(NOT is_long) # New nodes fill their log files with zeros.
+        list(APPEND ARGN ENVIRONMENT FAIRLEAD_SEGMENT_SIZE=4MiB)
+    endif()
     fl_test(web/${name} ${ARGN} COUNTS LABELS web NEEDS build/program npm/tests/web
             COMMAND sh tests/web/run.sh tests/web/${name}.mjs $<TARGET_FILE:fairlead>)
 endfunction()

@@ -29,6 +29,7 @@ class Test:
     name: str
     labels: set[str]
     fixtures: list[str]
+    command: list[str]
 
 
 @dataclass
@@ -55,14 +56,15 @@ def list_tests(directory: str) -> list[Test]:
         properties = {one["name"]: one["value"] for one in test["properties"]}
         if "FIXTURES_SETUP" not in properties:
             labels = set(properties.get("LABELS", []))
-            tests.append(Test(number, test["name"], labels, properties.get("FIXTURES_REQUIRED", [])))
+            fixtures = properties.get("FIXTURES_REQUIRED", [])
+            tests.append(Test(number, test["name"], labels, fixtures, test.get("command", [])))
     return tests
 
 
-def configure(presets: list[str]) -> list[Test]:
-    """Returns the tests of the preset `release` and of these."""
+def configure(presets: list[str], *settings: str) -> list[Test]:
+    """Returns the tests of the preset `release` and of these. CMake gets the settings NAME=VALUE as variables."""
     for preset in ["release", *presets]:
-        output_of("tools/tree", preset)
+        output_of("env", *settings, "tools/tree", preset)
     LOGS.mkdir(exist_ok=True)
     trees = ["build", *(f"build-{preset}" for preset in presets)]
     (LOGS / "CTestTestfile.cmake").write_text("".join(f"subdirs([[{ROOT / tree}]])\n" for tree in trees))

@@ -4,6 +4,7 @@ from dataclasses import dataclass
 from .ctest import Test
 
 LABEL = "part-"
+DEFERRED = "deferred"  # The label of the tests that are in no part, because CI leaves them to the release check.
 
 
 @dataclass
@@ -22,7 +23,7 @@ PARTS = {
     "clients": Part("Redis' clients and data, Python and the web page"),
     "packages": Part("what is installed, programs of earlier releases, and Debian 13"),
     "asan": Part("the address sanitizer on the library's unit tests", "asan"),
-    "asan-server": Part("the address sanitizer on the other unit tests, and on real clusters", "asan"),
+    "asan-server": Part("the address sanitizer on the other unit tests, 200 seeds and real clusters", "asan"),
     "tsan": Part("the thread sanitizer", "tsan"),
     "fuzz": Part("the fuzzers", "fuzz"),
 }
@@ -37,11 +38,15 @@ def tests_of(name: str, tests: list[Test]) -> list[Test]:
 
 
 def find_problems(tests: list[Test]) -> list[str]:
-    """Empty if each test is in exactly one part, and that part configures the test's build directory."""
+    """Empty if each test is deferred, or is in exactly one part that configures the test's build directory."""
     problems = []
     for test in tests:
         names = sorted(label.removeprefix(LABEL) for label in test.labels if label.startswith(LABEL))
-        if len(names) != 1 or names[0] not in PARTS:
+        if DEFERRED in test.labels:
+            if names or "ci" in test.labels or not test.labels & {"plain", "asan"}:
+                problems.append(f"the test {test.name} is deferred, so it must be in the suite plain or asan, "
+                                "and have neither a part nor the option CI")
+        elif len(names) != 1 or names[0] not in PARTS:
             problems.append(f"the test {test.name} must be in exactly one of the parts in tools/testing/parts.py, "
                             f"but is in {' and '.join(names) or 'none'}")
         elif (PARTS[names[0]].preset or "plain") not in test.labels:

@@ -1,68 +1,80 @@
-"""Remembers which tests have passed on the present code. A record of other code counts as empty."""
+"""Remembers passes, each in a file with the hash of its inputs. A pass counts while that hash stays the same."""
 import hashlib
 import json
 import os
 import subprocess
-from dataclasses import asdict, dataclass
+from dataclasses import asdict
 from pathlib import Path
+from typing import Any, NamedTuple
+from urllib.parse import quote
 
-from .ctest import LOGS, ROOT
-from .result import Result
-
-SAVED = LOGS / "passed.json"
+from .ctest import ROOT
+from .inputs import Inputs, matches
 
 
-@dataclass(frozen=True)
+class State(NamedTuple):
+    digest: str  # Of names, modes and contents.
+    changed_ns: int  # The time of the latest change. It also reveals an edit that was undone.
+
+
 class Tree:
-    """The state of the files that git does not ignore, whether committed or not."""
-    digest: str  # Of their names, modes and contents, and of the settings that change what a test does.
-    changed_ns: int  # The latest change of one of them. It also reveals an edit that was undone.
+    """The files that git does not ignore, whether committed or not, at one moment. It is empty outside a clone."""
 
+    def __init__(self) -> None:
+        self.files: dict[str, State] = {}
+        self.states: dict[Inputs, State] = {}
+        try:
+            listed = subprocess.check_output(["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
+                                             cwd=ROOT, stderr=subprocess.DEVNULL)
+        except (OSError, subprocess.CalledProcessError):
+            return
+        for name in sorted(set(os.fsdecode(listed).split("\0"))):
+            if (path := Path(ROOT, name)).is_file():
+                status, contents = path.stat(), hashlib.sha256(path.read_bytes()).hexdigest()
+                self.files[name] = State(f"{name} {status.st_mode & 0o100} {contents}", status.st_mtime_ns)
 
-def read_tree() -> Tree | None:
-    """None outside a clone of git."""
-    try:
-        listed = subprocess.check_output(["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
-                                         cwd=ROOT, stderr=subprocess.DEVNULL)
-    except (OSError, subprocess.CalledProcessError):
-        return None
-    state = [f"{name}={value}" for name, value in sorted(os.environ.items()) if name.startswith("FL_TEST_")]
-    changed_ns = 0
-    for name in sorted(set(os.fsdecode(listed).split("\0"))):
-        if (path := Path(ROOT, name)).is_file():
-            status = path.stat()
-            changed_ns = max(changed_ns, status.st_mtime_ns)
-            state.append(f"{name} {status.st_mode & 0o100} {hashlib.sha256(path.read_bytes()).hexdigest()}")
-    return Tree(hashlib.sha256(ascii(state).encode()).hexdigest(), changed_ns) if changed_ns else None
+    def state_of(self, inputs: Inputs) -> State:
+        if inputs not in self.states:
+            files = [state for name, state in self.files.items() if inputs.has(name)]
+            settings = sorted(pair for pair in os.environ.items() if matches(pair[0], ("FL_TEST_*", *inputs.variables)))
+            digest = hashlib.sha256(ascii((settings, [file.digest for file in files])).encode()).hexdigest()
+            self.states[inputs] = State(digest, max((file.changed_ns for file in files), default=0))
+        return self.states[inputs]
 
 
 class Record:
-    def __init__(self) -> None:
-        self.tree = read_tree()
-        self.passed: dict[str, Result] = {}
-        self.parts: dict[str, list[str]] = {}  # The names of the tests of each part that a run has listed.
+    """Create it before the run whose passes it saves."""
+
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory
+        self.tree = Tree()
+
+    def path_of(self, name: str) -> Path:
+        return self.directory / f"{quote(name, safe=' ()')}.json"
+
+    def find(self, name: str) -> Any:
+        """The value that was saved under this name, or None if its inputs have changed."""
         try:
-            saved = json.loads(SAVED.read_text())
-        except (OSError, ValueError):
-            return
-        if self.tree and saved["tree"] == self.tree.digest:
-            self.passed = {fields["name"]: Result(**fields) for fields in saved["passed"]}
-            self.parts = saved["parts"]
+            saved = json.loads(self.path_of(name).read_text())
+            # The saved patterns are still right if the hash is, because it covers the files that they came from.
+            inputs = Inputs(**{key: tuple(patterns) for key, patterns in saved["inputs"].items()})
+            return saved["value"] if saved["digest"] == self.tree.state_of(inputs).digest else None
+        except (OSError, ValueError, KeyError, TypeError):
+            return None
 
-    def has_passed(self, part: str) -> bool:
-        return bool(self.parts.get(part)) and all(name in self.passed for name in self.parts[part])
+    def forget(self, name: str) -> None:
+        self.path_of(name).unlink(missing_ok=True)
 
-    def save(self, chosen: list[str], passes: list[Result]) -> str:
-        """A chosen test that is not among the passes loses its earlier pass. Returns why if nothing was saved."""
-        if not self.tree:
+    def save(self, passes: dict[str, tuple[Inputs, Any]]) -> str:
+        """Saves a value for each name. Returns the reason if it leaves some out."""
+        if not self.tree.files:
             return "this is no clone of git"
-        if read_tree() != self.tree:
-            SAVED.unlink(missing_ok=True)
-            return "a file changed during the run"
-        for name in chosen:
-            self.passed.pop(name, None)
-        self.passed |= {result.name: result for result in passes if result.name in chosen}
-        passed = [asdict(result) | {"output": ""} for result in self.passed.values()]
-        SAVED.parent.mkdir(parents=True, exist_ok=True)
-        SAVED.write_text(json.dumps({"tree": self.tree.digest, "passed": passed, "parts": self.parts}, indent=1))
-        return ""
+        now, reason = Tree(), ""
+        self.directory.mkdir(parents=True, exist_ok=True)
+        for name, (inputs, value) in passes.items():
+            if (state := now.state_of(inputs)) == self.tree.state_of(inputs):
+                saved = {"value": value, "digest": state.digest, "inputs": asdict(inputs)}
+                self.path_of(name).write_text(json.dumps(saved))
+            else:
+                reason = "a file changed during the run"
+        return reason

@@ -86,6 +86,8 @@ class Report:
         if self.is_strict:
             refuse_skips(result)
         log_of(run.name).write_text(result.output + "\n")
+        with (LOGS / "seconds.tsv").open("a") as file:
+            print(time.strftime("%F %T"), run.seconds, run.verdict, run.name, sep="\t", file=file)
         self.results.append(result)
         if result.failed:
             self.say(f"FAILED: {result.name}")
