@@ -19,12 +19,9 @@ settings_of() { # BUILD_DIRECTORY: the entries of CMake's cache that change the 
         "$1/CMakeCache.txt" | sed 's/:[A-Z]*=/=/'
 }
 
-# The first commit after a release raises the version.
 build_last_release() {
     root=$(source_of "$tree")
-    raised=$(git -C "$root" log -1 --format=%H -G'define FL_VERSION_(MAJOR|MINOR|PATCH) ' -- include/fairlead/raft.h) || raised=
-    release=$(git -C "$root" rev-parse --quiet --verify --short=8 "$raised^") ||
-        fail "the last release is not in Git's history here; fetch the whole history, or set BENCH_BEFORE to a build of it"
+    release=$("$root/tools/last-release") || fail "without that history, set BENCH_BEFORE to a build of the last release"
     from=$tree/last-release/$release
     if [ ! -d "$from" ]; then
         rm -rf "$tree/last-release"
