@@ -73,7 +73,7 @@ static bool take_rare_message(struct fl_raft *raft, struct fl__peer *peer, struc
         fl__transfer_fill_request(raft, peer);
     else if (take_bit(peer, FL__DO_SNAPSHOT))
         fl__install_fill_offer(raft, peer);
-    else if (take_bit(peer, FL__DO_LEASE))
+    else if (take_bit(peer, FL__DO_LEASE) && (raft->allowed & FL_ALLOW_LEASES))
         fl__lease_fill_request(raft, peer);
     else if (take_bit(peer, FL__DO_LEASE_REPLY))
         fl__lease_fill_reply(raft, peer);
@@ -130,7 +130,8 @@ static bool take_note(struct fl_raft *raft, struct fl_note *out)
 /* What happens seldom: kept out of the way of what happens with every entry. */
 static bool take_rare(struct fl_raft *raft, struct fl_work *work)
 {
-    if (raft->work & FL__WORK_START_READ)
+    /* An answer covers all earlier tickets, so no read starts while an earlier one's refusal is not taken. */
+    if ((raft->work & FL__WORK_START_READ) && !raft->read_failed)
         fl__read_maybe_start(raft);
     work->type = FL_WORK_NOTE;
     if ((raft->work & FL__WORK_NOTE) && take_note(raft, &work->note))
