@@ -1,7 +1,8 @@
 /* disk.c - what is durable: writes, crashes, restarts.
  *
- * Writes complete in the order they were handed out. A crash keeps those that completed, and as many of the
- * others as the caller says: a disk may well have written what it never confirmed. */
+ * Writes complete in the order they were handed out, but a vote may overtake log writes. A crash keeps those
+ * that completed, and as many of the others as the caller says: a disk may well have written what it never
+ * confirmed. */
 #include "scenario_internal.h"
 
 void fl__disk_forget_writes(struct fl_world *world, uint32_t n)
@@ -58,26 +59,50 @@ static void perform(struct fl_world *world, uint32_t n, const struct fl_world_wr
     fl__snapshot_note(&world->nodes[n]);
 }
 
-/* The oldest write reaches the disk; it is the caller who tells. Returns its ticket. */
-static fl_ticket perform_oldest(struct fl_world *world, uint32_t n)
+/* The k-th oldest write reaches the disk; it is the caller who tells. Returns its ticket. */
+static fl_ticket perform_at(struct fl_world *world, uint32_t n, uint32_t k)
 {
     struct fl_world_disk *disk = &world->nodes[n].disk;
-    struct fl_world_write write = disk->writes[0];
+    struct fl_world_write write = disk->writes[k];
     perform(world, n, &write);
     fl__world_release(world, write.entries);
     disk->write_count--;
-    memmove(disk->writes, disk->writes + 1, disk->write_count * sizeof *disk->writes);
+    memmove(disk->writes + k, disk->writes + k + 1, (disk->write_count - k) * sizeof *disk->writes);
     return write.persist.ticket;
 }
 
-static void confirm(struct fl_world *world, uint32_t n, fl_ticket ticket)
+static void on_confirmed(struct fl_world *world, uint32_t n, fl_ticket ticket, int result)
 {
-    int result = fl_raft_persisted(world->nodes[n].raft, fl_world_clock(world, n), ticket);
     if (result != FL_OK)
         fl__judge_trip(world, "I8", "{node} does not know the ticket {index} that it handed out.",
                        (struct fl__facts){.node = n, .index = ticket});
     fl__world_emit(world, (struct fl_event){.type = FL_EVENT_PERSISTED, .node = n, .index = ticket});
     fl__world_look(world, n);
+}
+
+static void confirm(struct fl_world *world, uint32_t n, fl_ticket ticket)
+{
+    struct fl_world_node *node = &world->nodes[n];
+    node->disk.confirmed = fl__higher(node->disk.confirmed, ticket);
+    on_confirmed(world, n, ticket, fl_raft_persisted(node->raft, fl_world_clock(world, n), ticket));
+}
+
+void fl__disk_confirm_again(struct fl_world *world, uint32_t n, uint64_t age)
+{
+    if (age < world->nodes[n].disk.confirmed)
+        confirm(world, n, world->nodes[n].disk.confirmed - age);
+}
+
+void fl__disk_sync_vote(struct fl_world *world, uint32_t n)
+{
+    const struct fl_world_node *node = &world->nodes[n];
+    uint32_t k = 0;
+    while (k < node->disk.write_count && !node->disk.writes[k].persist.is_vote)
+        k++;
+    if (k == node->disk.write_count)
+        return;
+    const fl_ticket ticket = perform_at(world, n, k);
+    on_confirmed(world, n, ticket, fl_raft_vote_persisted(node->raft, fl_world_clock(world, n), ticket));
 }
 
 static bool add_write(struct fl_world *world, struct fl_world_node *node, const struct fl_persist *persist)
@@ -116,7 +141,7 @@ void fl__disk_take(struct fl_world *world, uint32_t n, const struct fl_persist *
                                             .index = persist->first,
                                             .other = persist->last});
     if (!node->disk.by_hand)
-        confirm(world, n, perform_oldest(world, n));
+        confirm(world, n, perform_at(world, n, 0));
 }
 
 void fl_world_sync(struct fl_world *world, uint32_t n, uint32_t count)
@@ -127,7 +152,7 @@ void fl_world_sync(struct fl_world *world, uint32_t n, uint32_t count)
         return;
     fl_ticket ticket = 0;
     for (uint32_t k = 0; k < count; k++)
-        ticket = perform_oldest(world, n);
+        ticket = perform_at(world, n, 0);
     confirm(world, n, ticket);
     fl__world_drain(world, n);
 }
@@ -151,7 +176,7 @@ void fl_world_crash(struct fl_world *world, uint32_t n, uint32_t kept, uint32_t 
     if (!node->is_alive || !fl__world_begin(world))
         return;
     for (uint32_t k = 0; k < kept && node->disk.write_count > 0; k++)
-        (void)perform_oldest(world, n);
+        (void)perform_at(world, n, 0);
     tear(world, n, torn);
     uint32_t lost = node->disk.write_count;
     fl__disk_forget_writes(world, n);

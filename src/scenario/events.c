@@ -445,6 +445,23 @@ static bool play_connection(struct fl_player *player, struct fl__words words)
     return true;
 }
 
+/* VERB NAME [NUMBER|NAME]: one of fl_world_calls. */
+static bool play_call(struct fl_player *player, struct fl__words words, enum fl_call_kind kind)
+{
+    const enum fl_argument_kind argument = fl_world_calls[kind].argument;
+    const uint32_t count = argument == FL_ARGUMENT_NONE ? 2 : 3;
+    uint32_t node, peer = 0;
+    if (!fl__events_count_words(player, words, count, count) ||
+        !fl__player_node(player, words.list[1], &node) ||
+        (argument == FL_ARGUMENT_NODE && !fl__player_node(player, words.list[2], &peer)))
+        return false;
+    uint64_t number = peer;
+    if (argument == FL_ARGUMENT_NUMBER && !fl__word_number(words.list[2], &number))
+        return fl__player_misunderstand(player, "{word} is not a number", words.list[2]);
+    fl_world_call(player->world, node, kind, number);
+    return true;
+}
+
 static const struct verb {
     const char *name;
     bool (*play)(struct fl_player *player, struct fl__words words);
@@ -499,5 +516,8 @@ bool fl__events_play(struct fl_player *player, struct fl__words words)
     for (size_t k = 0; k < sizeof verbs / sizeof *verbs; k++)
         if (fl_word_is(words.list[0], verbs[k].name))
             return (verbs[k].is_one && !fl__world_begin(player->world)) || verbs[k].play(player, words);
+    for (enum fl_call_kind kind = 0; kind < FL_CALLS; kind++)
+        if (fl_word_is(words.list[0], fl_world_calls[kind].verb))
+            return play_call(player, words, kind);
     return fl__player_misunderstand(player, "no such event: {word}", words.list[0]);
 }

@@ -82,8 +82,7 @@ static void check_steps(struct fl_world *world, uint32_t n, const struct fl_memb
 
 void fl__judge_members(struct fl_world *world, uint32_t n)
 {
-    const struct fl_world_log *log = &world->nodes[n].log;
-    const struct fl_members newest = fl__members_newest(world, n, log, log->last);
+    const struct fl_members newest = fl__members_known(world, n, world->nodes[n].log.last);
     const struct fl_status status = fl_world_status(world, n);
     fl__judge_check(
         world, are_equal(&status.members, &newest), "R14",
@@ -227,26 +226,6 @@ static void look_at_leader(struct fl_world *world, uint32_t n, fl_term term)
     fl__ghost_extend(world, leader, &node->log);
 }
 
-void fl__judge_look(struct fl_world *world, uint32_t n)
-{
-    const struct fl_world_node *node = &world->nodes[n];
-    struct fl_status status;
-    fl_raft_status(node->raft, &status);
-    struct fl__facts facts = {.node = n, .term = status.term, .index = status.commit, .other = status.last};
-    fl__judge_check(world, status.term >= node->disk.term, "R8",
-                    "{node} is at term {term}, below the one on its disk.", facts);
-    fl__judge_check(world, status.commit >= node->applied && status.commit <= status.last, "R7",
-                    "{node}'s commit index {index} fell, or is beyond its last entry {other}.", facts);
-    fl__judge_check(
-        world, status.last == node->log.last && status.last_term == fl__chain_term(&node->log, status.last),
-        "R3", "{node}'s core and host disagree on its last entry, {other}.", facts);
-    if (status.role != FL_LEADER)
-        return;
-    look_at_leader(world, n, status.term);
-    if (world->error == FL_OK)
-        fl__judge_lease(world, n, &status);
-}
-
 /* ------------------------------------------------------------------------------------------------- commit */
 
 /* An entry may be committed after a leader of a later term was elected. That leader must hold it, too. */
@@ -290,16 +269,14 @@ static uint32_t check_counting(struct fl_world *world, uint32_t n, fl_index inde
     return roster;
 }
 
-void fl__judge_committing(struct fl_world *world, uint32_t n, fl_index index)
+/* A commit is checked when the core decides it. When the host takes it, the term may be another. */
+static void check_commit(struct fl_world *world, uint32_t n, fl_index index)
 {
-    const struct fl_world_node *node = &world->nodes[n];
+    struct fl_world_node *node = &world->nodes[n];
     const struct fl_judge *judge = &world->judge;
-    struct fl__facts facts = {.node = n, .index = index, .other = node->applied};
-    if (!fl__judge_check(world, index > node->applied && index <= node->log.last, "R7",
-                         "{node} commits {index} after {other}, or beyond its log.", facts))
-        return;
     fl_index common = fl__lower(index, judge->committed);
-    facts.index = common;
+    struct fl__facts facts = {.node = n, .index = common};
+    node->seen_commit = index;
     fl__judge_check(world,
                     common == 0 || fl__chain_at(&node->log, common) == judge->commits[common - 1].chain, "R5",
                     "{node} applies entry {index}, but another entry was committed there.", facts);
@@ -307,6 +284,37 @@ void fl__judge_committing(struct fl_world *world, uint32_t n, fl_index index)
         return;
     uint32_t roster = check_counting(world, n, index);
     fl__ghost_commit(world, &node->log, index, fl_world_status(world, n).term, roster);
+}
+
+void fl__judge_look(struct fl_world *world, uint32_t n)
+{
+    const struct fl_world_node *node = &world->nodes[n];
+    struct fl_status status;
+    fl_raft_status(node->raft, &status);
+    struct fl__facts facts = {.node = n, .term = status.term, .index = status.commit, .other = status.last};
+    fl__judge_check(world, status.term >= node->disk.term, "R8",
+                    "{node} is at term {term}, below the one on its disk.", facts);
+    fl__judge_check(world, status.commit >= node->seen_commit && status.commit <= status.last, "R7",
+                    "{node}'s commit index {index} fell, or is beyond its last entry {other}.", facts);
+    fl__judge_check(
+        world, status.last == node->log.last && status.last_term == fl__chain_term(&node->log, status.last),
+        "R3", "{node}'s core and host disagree on its last entry, {other}.", facts);
+    if (status.role == FL_LEADER)
+        look_at_leader(world, n, status.term);
+    if (world->error != FL_OK)
+        return;
+    if (status.role == FL_LEADER)
+        fl__judge_lease(world, n, &status);
+    if (status.commit > node->seen_commit && status.commit <= node->log.last)
+        check_commit(world, n, status.commit);
+}
+
+void fl__judge_applying(struct fl_world *world, uint32_t n, fl_index index)
+{
+    const struct fl_world_node *node = &world->nodes[n];
+    fl__judge_check(world, index > node->applied && index <= node->seen_commit, "R7",
+                    "{node} applies {index} after {other}, or beyond its commit index.",
+                    (struct fl__facts){.node = n, .index = index, .other = node->applied});
 }
 
 void fl__judge_given_commit(struct fl_world *world, uint32_t n, fl_index commit)

@@ -41,6 +41,20 @@ struct fl_members fl__members_newest(const struct fl_world *world, uint32_t n, c
     return members_at(world, n, log, last);
 }
 
+bool fl__members_is_hidden(const struct fl_world_node *node, fl_index index)
+{
+    return index > 0 && index == node->unread && index == node->kept.damaged;
+}
+
+struct fl_members fl__members_known(const struct fl_world *world, uint32_t n, fl_index last)
+{
+    const struct fl_world_node *node = &world->nodes[n];
+    const struct fl_members newest = fl__members_newest(world, n, &node->log, last);
+    if (!fl__members_is_hidden(node, newest.index))
+        return newest;
+    return fl__members_newest(world, n, &node->log, newest.index - 1);
+}
+
 struct fl_members fl_world_members(const struct fl_world *world, uint32_t n)
 {
     const struct fl_world_node *node = &world->nodes[n];

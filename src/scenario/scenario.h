@@ -18,6 +18,7 @@
  *   disk.c     what is durable: writes, crashes, restarts
  *   snapshot.c payloads that are gone, and snapshots in their place
  *   members.c  configurations, and how one follows from another
+ *   calls.c    calls whose time the host chooses: bursts of inputs, reports on disks and links
  *   client.c   writes and reads, and their answers
  *   chain.c    a log whose entries carry chains
  *   ghost.c    what the judge remembers: who ever led and voted, what was ever committed
@@ -91,6 +92,7 @@ struct fl_world_disk {
     struct fl_world_write *writes; /* Oldest first. */
     uint32_t write_count;
     size_t write_capacity;
+    fl_ticket confirmed; /* The highest ticket that fl_raft_persisted() has reported since the start. */
 };
 
 /* ------------------------------------------------------------------------------------------------ members */
@@ -188,6 +190,8 @@ struct fl_world_node {
     enum fl_member_kind kind; /* At the start. */
     bool is_alive;
     bool is_paused;              /* A stopped process: it is told nothing, and messages to it wait. */
+    bool defers_work;            /* The host does not take the core's work after each input. */
+    fl_index unread;             /* The host could not read this entry at the start; 0 if none. */
     uint64_t boot;               /* Of this life; 0 before the first. */
     struct fl_raft *raft;        /* NULL if not alive. */
     struct fl_world_log log;     /* What the host has in memory, durable or not. */
@@ -210,6 +214,7 @@ struct fl_world_node {
     fl_time_us booted_at;     /* and its start, by the node's clock. */
 
     /* The judge's last look. */
+    fl_index seen_commit;
     fl_term seen_term;
     enum fl_role seen_role;
     fl_term told_term;         /* The latest in which it told others what its log holds; outlives a crash. */
@@ -420,6 +425,33 @@ void fl_world_campaign(struct fl_world *world, uint32_t node);
 /* See fl_raft_transfer(); refusals are ignored. */
 void fl_world_transfer(struct fl_world *world, uint32_t node, uint32_t to);
 void fl_world_peer(struct fl_world *world, uint32_t node, uint32_t peer, bool up);
+
+/* Calls whose time the host chooses. docs/reference/scenarios.md describes them, by their verbs. */
+enum fl_call_kind {
+    FL_CALL_DEFER,
+    FL_CALL_TAKE,
+    FL_CALL_DRAIN,
+    FL_CALL_SYNC_VOTE,
+    FL_CALL_SYNC_AGAIN,
+    FL_CALL_HEAR,
+    FL_CALL_MOVING,
+    FL_CALL_YIELD,
+    FL_CALL_DAMAGE,
+    FL_CALL_REPAIR,
+    FL_CALLS
+};
+
+enum fl_argument_kind { FL_ARGUMENT_NONE, FL_ARGUMENT_NUMBER, FL_ARGUMENT_NODE };
+
+struct fl_world_call {
+    const char *verb;
+    enum fl_argument_kind argument;
+    void (*make)(struct fl_world *world, uint32_t node, uint64_t argument);
+};
+
+extern const struct fl_world_call fl_world_calls[FL_CALLS];
+/* Does nothing on a node that is down or paused. */
+void fl_world_call(struct fl_world *world, uint32_t node, enum fl_call_kind kind, uint64_t argument);
 
 /* Network: `at` is a position in world->flying. What is delivered to a paused node stays in flight. */
 void fl_world_deliver(struct fl_world *world, uint32_t at);

@@ -76,6 +76,10 @@ uint32_t fl__roster_at(const struct fl_world *world, const struct fl_world_log *
  * founders (index 0) for each of them, and for others there is none. */
 struct fl_members fl__members_newest(const struct fl_world *world, uint32_t node,
                                      const struct fl_world_log *log, fl_index last);
+/* Whether damage has kept the node from reading the configuration at `index` since its start. */
+bool fl__members_is_hidden(const struct fl_world_node *node, fl_index index);
+/* The newest configuration up to `last` in the node's log that is not hidden. */
+struct fl_members fl__members_known(const struct fl_world *world, uint32_t node, fl_index last);
 /* Whether these nodes, a bit for each, are a majority of each set of voters. */
 bool fl__roster_is_majority(const struct fl_members *members, uint32_t nodes);
 /* Whoever joins learns from the log who takes part: it begins with that. */
@@ -93,7 +97,9 @@ void fl__world_emit(struct fl_world *world, struct fl_event event);
 /* After each call of a core that may have changed it, before its work is taken: brings the host's log up to
  * date, and has the judge look. */
 void fl__world_look(struct fl_world *world, uint32_t node);
-/* Takes and carries out all work. */
+/* Takes and carries out at most `count` pieces of work. */
+void fl__world_take(struct fl_world *world, uint32_t node, uint64_t count);
+/* Takes and carries out all work, unless the node defers it. */
 void fl__world_drain(struct fl_world *world, uint32_t node);
 /* Alive, and not paused. */
 static inline bool fl__world_is_usable(const struct fl_world *world, uint32_t node)
@@ -129,6 +135,10 @@ void fl__packets_free(struct fl_world *world, struct fl_packets *packets);
 /* ------------------------------------------------------------------------------------------------- disk.c */
 
 void fl__disk_take(struct fl_world *world, uint32_t node, const struct fl_persist *persist);
+/* The oldest vote that waits becomes durable, before the log writes in front of it. */
+void fl__disk_sync_vote(struct fl_world *world, uint32_t node);
+/* Reports the ticket that lies `age` below the highest one reported. */
+void fl__disk_confirm_again(struct fl_world *world, uint32_t node, uint64_t age);
 /* Whether the log is still less up to date than it was before the disk lost its end. */
 bool fl__disk_has_loss(const struct fl_world_disk *disk);
 void fl__disk_forget_writes(struct fl_world *world, uint32_t node);
@@ -183,7 +193,7 @@ void fl__judge_appended(struct fl_world *world, uint32_t node, fl_index index);
 void fl__judge_cutting(struct fl_world *world, uint32_t node, fl_index from);
 void fl__judge_truncating(struct fl_world *world, uint32_t node, fl_index from,
                           const struct fl_packet *packet);
-void fl__judge_committing(struct fl_world *world, uint32_t node, fl_index index);
+void fl__judge_applying(struct fl_world *world, uint32_t node, fl_index index);
 void fl__judge_sending(struct fl_world *world, uint32_t node, const struct fl_message *message);
 void fl__judge_before(struct fl_world *world, uint32_t node, const struct fl_packet *packet,
                       struct fl__before *before);

@@ -1,8 +1,8 @@
 /* world.c - nodes, time, and the work that cores hand out.
  *
  * Every call of a core is followed by the same two steps: the host's log is brought up to date (a leader's
- * opening entry appears there) and the judge looks; then all work is taken and carried out. So between two
- * calls of this folder's functions no core has work left, and the host's log is the core's. */
+ * opening entry appears there) and the judge looks; then all work is taken and carried out, unless the node
+ * defers it (calls.c). Between two calls of this folder's functions, the host's log is the core's. */
 #include "scenario_internal.h"
 
 #define DRAIN_MAX 1000000 /* More pieces of work after one event mean that a core never comes to rest. */
@@ -233,7 +233,9 @@ int fl__world_boot(struct fl_world *world, uint32_t n, fl_index commit, fl_index
     fl__chain_copy(world, &node->log, &node->disk.log);
     node->disk.kept.damaged = damaged;
     node->kept = node->disk.kept;
-    node->installed = 0;
+    node->installed = node->disk.confirmed = 0;
+    node->unread = damaged;
+    node->defers_work = false;
     begin_life(node, fl_world_clock(world, n));
     struct fl_raft_start start = {
         .term = node->disk.term,
@@ -244,10 +246,10 @@ int fl__world_boot(struct fl_world *world, uint32_t n, fl_index commit, fl_index
         .damaged = damaged,
         .compacted = node->kept.compacted,
         .promised_us = node->promised_us,
-        .members = fl__members_newest(world, n, &node->log, node->log.last),
+        .members = fl__members_known(world, n, node->log.last),
     };
     if (start.members.index > 0)
-        start.previous = fl__members_newest(world, n, &node->log, start.members.index - 1);
+        start.previous = fl__members_known(world, n, start.members.index - 1);
     if (fl__disk_has_loss(&node->disk)) {
         start.lost = node->disk.had.last;
         start.lost_term = fl__chain_term(&node->disk.had, start.lost);
@@ -257,7 +259,7 @@ int fl__world_boot(struct fl_world *world, uint32_t n, fl_index commit, fl_index
         return result;
     fl_raft_allow(node->raft, node->allowed);
     node->is_alive = true;
-    node->applied = commit;
+    node->applied = node->seen_commit = commit;
     node->seen_term = 0;
     node->seen_role = FL_FOLLOWER;
     if (node->log.last > 0)
@@ -336,7 +338,7 @@ static void do_work(struct fl_world *world, uint32_t n, const struct fl_work *wo
         fl__network_send(world, n, &work->send);
         break;
     case FL_WORK_COMMIT:
-        fl__judge_committing(world, n, work->commit);
+        fl__judge_applying(world, n, work->commit);
         node->applied = work->commit;
         fl__world_emit(world,
                        (struct fl_event){.type = FL_EVENT_COMMITTED, .node = n, .index = work->commit});
@@ -353,18 +355,24 @@ static void do_work(struct fl_world *world, uint32_t n, const struct fl_work *wo
     }
 }
 
-void fl__world_drain(struct fl_world *world, uint32_t n)
+void fl__world_take(struct fl_world *world, uint32_t n, uint64_t count)
 {
     struct fl_work work;
-    uint32_t count = 0;
-    while (world->error == FL_OK && fl_raft_take(world->nodes[n].raft, &work)) {
+    uint32_t taken = 0;
+    while (taken < count && world->error == FL_OK && fl_raft_take(world->nodes[n].raft, &work)) {
         do_work(world, n, &work);
-        if (++count == DRAIN_MAX) {
+        if (++taken == DRAIN_MAX) {
             fl__judge_trip(world, "V2", "{node} never runs out of work after one event.",
                            (struct fl__facts){.node = n});
             world->error = FL_EFULL;
         }
     }
+}
+
+void fl__world_drain(struct fl_world *world, uint32_t n)
+{
+    if (!world->nodes[n].defers_work)
+        fl__world_take(world, n, UINT64_MAX);
 }
 
 /* --------------------------------------------------------------------------------------------------- time */

@@ -65,6 +65,7 @@ enum fl__chance_stream {
     FL__STREAM_STEERING,
     FL__STREAM_COORDINATION,
     FL__STREAM_NEVER_BLOCKS,
+    FL__STREAM_ORDERS,
 };
 
 /* Choices made by somebody else, a fuzzer: bytes that stand for numbers, the next one first. */

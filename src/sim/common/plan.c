@@ -38,6 +38,7 @@ static const char *const fault_names[FL_SIM_FAULTS] = {
     [FL_SIM_DISCOVERY] = "discovery",
     [FL_SIM_LEASE] = "lease",
     [FL_SIM_SUSPEND] = "suspend",
+    [FL_SIM_BURST] = "burst",
 };
 
 const char *fl_sim_fault_name(enum fl_sim_fault fault)
@@ -231,6 +232,26 @@ static void draw_steering(struct fl__core_plan *plan, uint32_t without)
     plan->change_every = plan->change_every > 0 ? fl__chance_octave(&dice, 1, 4) * trip_us : 0;
 }
 
+/* Bursts are frequent and as short as a message's trip, or rarer and up to two election time-outs long. */
+static void draw_orders(struct fl__core_plan *plan, uint32_t without)
+{
+    struct fl__chance dice = fl__chance_begin(plan->seed, FL__STREAM_ORDERS);
+    if (draw_rate(&dice, without, FL_SIM_BURST, 1) == 0)
+        return;
+    const bool are_short = fl__chance_is(&dice, 500);
+    const fl_time_us longest_us = are_short ? 2 * plan->delay_max : 2 * plan->world.raft.election_timeout_us;
+    plan->defer_max = fl__chance_octave(&dice, plan->delay_max, longest_us);
+    plan->defer_chance = (uint32_t)fl__chance_octave(&dice, are_short ? 256 : 16, 1000);
+    plan->extra_call_chance = (uint32_t)fl__chance_octave(&dice, 4, 500);
+    if (plan->disk_max == 0 || fl__chance_is(&dice, 600))
+        return;
+    /* Elections are slow, and a burst spans the repeated requests of candidates. */
+    plan->late_vote_chance = (uint32_t)fl__chance_from(&dice, 400, 700);
+    plan->world.raft.pre_vote = plan->forces_campaigns = true;
+    plan->defer_chance = 900;
+    plan->defer_max = fl__chance_from(&dice, 1, 3) * plan->world.raft.heartbeat_us;
+}
+
 void fl__plan_draw_for(struct fl__core_plan *plan, const struct fl_sim_options *options)
 {
     fl__plan_draw(plan, options->seed, options->without);
@@ -241,6 +262,7 @@ void fl__plan_draw_for(struct fl__core_plan *plan, const struct fl_sim_options *
         draw_repeated_damage(plan, options->without);
         draw_steering(plan, options->without);
     }
+    draw_orders(plan, options->without);
     if (options->lease_drift_percent == 0)
         return;
     plan->allowed |= FL_ALLOW_LEASES;

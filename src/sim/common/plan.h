@@ -49,6 +49,10 @@ struct fl__core_plan {
         aim_chance;      /* For each state that a node enters. */
     fl_time_us hold_max; /* Messages are held back up to this long. */
 
+    uint32_t defer_chance, extra_call_chance; /* For each input of a node: see cores/orders.h. */
+    uint32_t late_vote_chance;                /* For each write of a vote. */
+    fl_time_us defer_max;                     /* A node takes its work at most this much later. */
+
     const struct fl_sim_strikes *strikes; /* NULL: all. */
     fl_time_us fault_every;
     uint32_t weights[FL_SIM_FAULTS]; /* Of each class of fault that strikes at such a moment. */

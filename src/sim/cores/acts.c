@@ -216,6 +216,9 @@ static bool perform(struct fl__stage *stage, const struct fl__act *act)
     case FL__ACT_TRANSFER:
         fl_world_transfer(world, act->node, act->peer);
         return world->nodes[act->node].is_alive;
+    case FL__ACT_CALL:
+        fl_world_call(world, act->node, act->b, act->a);
+        return world->nodes[act->node].is_alive;
     case FL__ACT_CHANGE:
         return fl_world_change(world, act->node, (uint64_t)act->b << 32 | act->a) > 0;
     case FL__ACT_DELIVER:

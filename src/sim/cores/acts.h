@@ -37,6 +37,7 @@ enum fl__act_kind {
     FL__ACT_RATE,     /* node's clock runs at a thousandths of the true rate */
     FL__ACT_SUSPEND,  /* node's machine is suspended if a is 1, else resumed */
     FL__ACT_LOSE,     /* the disk of node, which is down, loses its log from a on */
+    FL__ACT_CALL,     /* node's host makes the call fl_world_calls[b], with the argument a */
 };
 
 struct fl__act {

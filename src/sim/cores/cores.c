@@ -7,6 +7,7 @@
 #include "sim/common/sim.h"
 #include "sim/cores/leases.h"
 #include "sim/cores/membership.h"
+#include "sim/cores/orders.h"
 
 #include <string.h>
 
@@ -79,6 +80,7 @@ void fl__cores_open(struct fl__cores *cores, const struct fl__core_plan *plan, s
     cores->fault_at = plan->fault_every ? after(cores, &cores->faults, plan->fault_every) : FL__NEVER;
     cores->clocks = fl__chance_begin(plan->seed ^ 1, FL__STREAM_CLOCKS);
     cores->waiting = fl__chance_begin(plan->seed ^ 1, FL__STREAM_BURSTS);
+    cores->orders = fl__chance_begin(plan->seed ^ 1, FL__STREAM_ORDERS);
     cores->steering.dice = fl__chance_begin(plan->seed ^ 1, FL__STREAM_STEERING);
     cores->disturb_at = plan->disturb_every ? after(cores, &cores->clocks, plan->disturb_every) : FL__NEVER;
     fl__leases_begin(cores);
@@ -426,6 +428,10 @@ void fl__cores_heal(struct fl__cores *cores, uint32_t nodes)
     cores->fault_at = cores->write_at = cores->read_at = cores->transfer_at = FL__NEVER;
     cores->compact_at = cores->disturb_at = FL__NEVER;
     heal_links(cores, nodes);
+    for (uint32_t n = 0; n < count && cores->plan.defer_chance > 0; n++) {
+        resume(cores, n);
+        fl__orders_heal(cores, n);
+    }
     for (uint32_t n = 0; n < count; n++)
         if (is_healthy(cores, n))
             settle_node(cores, n);
@@ -582,6 +588,7 @@ static fl_time_us node_time(struct fl__cores *cores, uint32_t n)
     if (node->offered.last > 0 && cores->install_at[n] == 0)
         cores->install_at[n] = now + 1 + fl__chance_below(&cores->snapshots, cores->plan.install_max);
     fl_time_us at = fl_world_deadline_of(cores->world, n);
+    at = node->defers_work ? earlier(at, cores->take_at[n]) : at;
     at = cores->install_at[n] ? earlier(at, cores->install_at[n]) : at;
     at = cores->disk_at[n] ? earlier(at, cores->disk_at[n]) : at;
     at = cores->load_at[n] ? earlier(at, cores->load_at[n]) : at;
@@ -593,6 +600,7 @@ static void do_node(struct fl__cores *cores, uint32_t n)
     const struct fl_world_node *node = &cores->world->nodes[n];
     fl_time_us now = cores->world->now;
     resume(cores, n);
+    fl__orders_before_input(cores, n);
     if (cores->disk_at[n] && cores->disk_at[n] <= now) {
         uint32_t count = (uint32_t)fl__chance_below(&cores->disk, node->disk.write_count) + 1;
         cores->disk_at[n] = 0;
@@ -609,6 +617,8 @@ static void do_node(struct fl__cores *cores, uint32_t n)
     }
     if (fl_world_deadline_of(cores->world, n) <= now)
         (void)act(cores, (struct fl__act){.kind = FL__ACT_TICK, .node = n});
+    if (node->defers_work && cores->take_at[n] <= now)
+        fl__orders_take(cores, n);
 }
 
 static fl_time_us first_node(struct fl__cores *cores, uint32_t *node)
@@ -642,12 +652,14 @@ bool fl__cores_step(struct fl__cores *cores, fl_time_us end)
     }
     world->now = later(next, world->now);
     cores->steps++;
-    if (clients == next)
+    if (clients == next) {
         do_clients(cores);
-    else if (packets == next)
+    } else if (packets == next) {
+        fl__orders_before_input(cores, world->flying.list[packet]->to);
         (void)act(cores, on_packet(cores, FL__ACT_DELIVER, packet));
-    else
+    } else {
         do_node(cores, node);
+    }
     return true;
 }
 

@@ -15,7 +15,7 @@ struct fl__cores {
     struct fl__core_plan plan;
     struct fl__stage stage;
     struct fl_world *world; /* The stage's. */
-    struct fl__chance network, disk, faults, workload, moves, snapshots, members, clocks, waiting;
+    struct fl__chance network, disk, faults, workload, moves, snapshots, members, clocks, waiting, orders;
     struct fl__steering steering;
     bool is_healed;
     uint64_t steps; /* That were made. */
@@ -27,6 +27,7 @@ struct fl__cores {
     uint32_t burst_node, burst_left; /* The node that gets reads in quick succession, and how many more. */
     fl_time_us disk_at[FL_WORLD_NODES_MAX], load_at[FL_WORLD_NODES_MAX], pause_until[FL_WORLD_NODES_MAX];
     fl_time_us install_at[FL_WORLD_NODES_MAX];
+    fl_time_us take_at[FL_WORLD_NODES_MAX]; /* When a node that defers its work takes some. */
     fl_time_us latest[FL_WORLD_NODES_MAX][FL_WORLD_NODES_MAX]; /* When the latest packet of a link arrives. */
     /* [a][b]: a was told that its connection to b is down. */
     bool down[FL_WORLD_NODES_MAX][FL_WORLD_NODES_MAX];

@@ -159,6 +159,16 @@ static bool write_lease(FILE *out, const struct fl__act *act)
     return true;
 }
 
+static void write_call(FILE *out, const struct fl__act *act)
+{
+    const struct fl_world_call *call = &fl_world_calls[act->b];
+    fprintf(out, "%s %s", call->verb, fl__stage_name(act->node));
+    if (call->argument == FL_ARGUMENT_NODE)
+        fprintf(out, " %s", fl__stage_name(act->a));
+    else if (call->argument == FL_ARGUMENT_NUMBER)
+        fprintf(out, " %" PRIu32, act->a);
+}
+
 static void write_act(FILE *out, const struct fl__acts *acts, size_t k)
 {
     const struct fl__act *act = &acts->list[k];
@@ -219,6 +229,9 @@ static void write_act(FILE *out, const struct fl__acts *acts, size_t k)
         break;
     case FL__ACT_LOSE:
         fprintf(out, "lose %s from %" PRIu32, node, act->a);
+        break;
+    case FL__ACT_CALL:
+        write_call(out, act);
         break;
     default:
         if (!write_lease(out, act))

@@ -576,7 +576,7 @@ static void test_a_life_is_named_with_all_that_makes_it(void **state)
     options.without = (1u << FL_SIM_FAULTS) - 1;
     fl__sim_words(&options, words);
     assert_non_null(strstr(words, " --what cores --without loss,"));
-    assert_string_equal(words + strlen(words) - strlen(",suspend"), ",suspend"); /* Nothing is cut. */
+    assert_string_equal(words + strlen(words) - strlen(",burst"), ",burst"); /* Nothing is cut. */
 }
 
 /* As fl_node_open() takes them: what it refuses is no value of the setting. */

@@ -39,15 +39,21 @@ static void on_abort(int signal)
         _exit(2);
 }
 
-static struct fl_sim_result live(uint64_t seed)
+static struct fl_sim_result run_without(uint64_t seed, uint32_t without)
 {
     struct fl_sim_options options;
     struct fl_sim_result result;
     fl_sim_options_init(&options);
     options.mode = FL_SIM_CORES;
     options.seed = current_seed = seed;
+    options.without = without;
     fl_sim_run(&options, &result);
     return result;
+}
+
+static struct fl_sim_result live(uint64_t seed)
+{
+    return run_without(seed, 0);
 }
 
 static void test_random_clusters_keep_every_invariant_and_agree_when_a_majority_heals(void **state)
@@ -218,8 +224,9 @@ static void test_a_class_of_faults_can_be_left_out(void **state)
 static void test_slow_links_of_the_leader_are_not_blamed_on_a_transfer(void **state)
 {
     (void)state;
-    assert_false(live(3851).failed);
-    assert_false(live(3839467761).failed); /* Most round trips of such a leader are lost. */
+    assert_false(run_without(3851, 1u << FL_SIM_BURST).failed);
+    /* Most round trips of such a leader are lost. */
+    assert_false(run_without(3839467761, 1u << FL_SIM_BURST).failed);
 }
 
 static void test_cores_serve_with_lasting_faults(void **state)
