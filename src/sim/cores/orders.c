@@ -101,6 +101,6 @@ void fl__orders_heal(struct fl__cores *cores, uint32_t n)
 {
     call(cores, n, FL_CALL_DRAIN, 0);
     call(cores, n, FL_CALL_YIELD, false);
-    if (fl_world_status(cores->world, n).role == FL_LEADER)
+    if (cores->world->nodes[n].unread == 0)
         call(cores, n, FL_CALL_REPAIR, 0);
 }

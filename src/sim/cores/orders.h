@@ -21,7 +21,8 @@ struct fl__cores;
 void fl__orders_before_input(struct fl__cores *cores, uint32_t node);
 /* The node's `take_at` has come: it takes a part of its work, or all. */
 void fl__orders_take(struct fl__cores *cores, uint32_t node);
-/* Ends the node's burst and its yield. A leader repairs its log, because it could not send the entries. */
+/* Ends the node's burst and its yield, and repairs damage that it has found since its start. With that
+ * damage, a leader could not send its entries, and a former leader could not answer its proposals. */
 void fl__orders_heal(struct fl__cores *cores, uint32_t node);
 
 #endif
