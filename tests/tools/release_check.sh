@@ -96,10 +96,8 @@ voids() { # FILE PARTS
     ends_with "3 passed, 0 failed" 0 --continue lasting coverage musl
     [ "$(awk '$1 == "passed" && !/earlier run/ { print $2 }' said | xargs)" = "$2" ] || fail "$1 does not void exactly \"$2\""
 }
-voids docs/comparison.md ""
 voids tests/unit/log/wal_test.c musl
-voids docs/comparison.md musl
-voids docs/changelog-archive.md ""
+voids docs/comparison.md "" # Although that test now opens it.
 for file in src/core/log.c tests/unit/tests.cmake unknown/file.md; do voids $file "lasting coverage musl"; done
 FIRST_SEED=12
 voids docs/changelog-archive.md lasting
@@ -124,3 +122,12 @@ unset FIRST_SEED
 [ "$(tools/seeds 1 0 | grep ^Seeds)" != "$(tools/seeds 1 0 | grep ^Seeds)" ] || fail "two runs have the same seeds"
 echo '[ "$3" != --lasting ]' >ending-fairlead
 ! tools/seeds 8 2 >said || fail "a failed seed has passed"
+
+# A failed range comes again until it passes, even if another range has passed since.
+failed=$(grep ^Seeds said)
+rm ending-fairlead
+FIRST_SEED=1 tools/seeds 8 2 >said
+tools/seeds 8 2 >said
+has said "$failed"
+tools/seeds 8 2 >said
+! grep -q "$failed" said || fail "a range that has passed came again"

@@ -213,10 +213,12 @@ ran "web_test plain"
 for absent in tsan long_test; do ran_not $absent; done
 git add . && git -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit --quiet --message "The same code"
 has_passed tsan unit lint || fail "the passes of several runs do not add up, or do not survive a commit"
-! FL_TEST_LONG=1 .ci/run --status lint >"$scratch/said" || fail "a pass counts for other settings"
+for setting in FL_TEST_LONG=1 FL_TEST_SEED=4711 FAIRLEAD_SEGMENT_SIZE=5MiB; do
+    ! env $setting .ci/run --status lint >"$scratch/said" || fail "a pass counts with $setting"
+done
 ends_with "0 passed, 1 failed" 1 env BROKEN=linter .ci/run lint
 ! has_passed lint || fail "a pass counts after a failure"
-for change in "echo >>note" "echo >new-file" "chmod +x new-file" "rm new-file"; do
+for change in "echo >>note" "echo >new-file" "chmod +x new-file" "rm new-file" "ln -s tools link"; do
     ends_with "1 passed, 0 failed" 0 .ci/run --continue lint
     eval "$change"
     ! has_passed lint || fail "a pass counts after: $change"

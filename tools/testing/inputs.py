@@ -11,6 +11,7 @@ from .ctest import Test
 DOCUMENTS = ("ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "README.md", "SECURITY.md", "STYLE.md",
              "bench/README.md", "src/README.md", "docs/*.md", "docs/pictures/*.png")
 BUILD_FILES = ("*.cmake", "*CMakeLists.txt")  # Each of them can change any target or test.
+VARIABLES = ("FL_TEST_*", "FAIRLEAD_*")  # The tests read the first kind, and their nodes inherit the second.
 
 
 def folders(parent: str, names: str) -> tuple[str, ...]:
@@ -31,7 +32,7 @@ UNUSED_BY_PROVERS = (*UNUSED_BY_PROOF, "tests/mutants/*",
 class Inputs:
     documents: tuple[str, ...] = ()  # The documents that count.
     unused: tuple[str, ...] = ()  # The other files that do not count.
-    variables: tuple[str, ...] = ()  # The environment variables that count, besides FL_TEST_*.
+    variables: tuple[str, ...] = ()  # The environment variables that count, besides VARIABLES.
 
     def has(self, path: str) -> bool:
         if matches(path, DOCUMENTS):

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 from urllib.parse import quote
 
 from .ctest import ROOT
-from .inputs import Inputs, matches
+from .inputs import VARIABLES, Inputs, matches
 
 
 class State(NamedTuple):
@@ -29,14 +29,16 @@ class Tree:
         except (OSError, subprocess.CalledProcessError):
             return
         for name in sorted(set(os.fsdecode(listed).split("\0"))):
-            if (path := Path(ROOT, name)).is_file():
+            if (path := Path(ROOT, name)).is_symlink():
+                self.files[name] = State(f"{name} -> {path.readlink()}", path.lstat().st_mtime_ns)
+            elif path.is_file():
                 status, contents = path.stat(), hashlib.sha256(path.read_bytes()).hexdigest()
                 self.files[name] = State(f"{name} {status.st_mode & 0o100} {contents}", status.st_mtime_ns)
 
     def state_of(self, inputs: Inputs) -> State:
         if inputs not in self.states:
             files = [state for name, state in self.files.items() if inputs.has(name)]
-            settings = sorted(pair for pair in os.environ.items() if matches(pair[0], ("FL_TEST_*", *inputs.variables)))
+            settings = sorted(pair for pair in os.environ.items() if matches(pair[0], VARIABLES + inputs.variables))
             digest = hashlib.sha256(ascii((settings, [file.digest for file in files])).encode()).hexdigest()
             self.states[inputs] = State(digest, max((file.changed_ns for file in files), default=0))
         return self.states[inputs]

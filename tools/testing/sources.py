@@ -85,11 +85,6 @@ def documents_in(path: str) -> set[str]:
     return named | {pattern for words, pattern in INDIRECT_DOCUMENTS.items() if re.search(words, code)}
 
 
-def forget() -> None:
-    for clear in (code_of.cache_clear, names_in.cache_clear, all_files.cache_clear, documents_in.cache_clear):
-        clear()
-
-
 def grows(test: Test) -> bool:
     """Whether FL_TEST_LONG=1 changes what the test does. For a sanitizer, it only takes away FL_TEST_BRIEF=1."""
     variable = "FL_TEST_LONG" if "plain" in test.labels else "FL_TEST_BRIEF"
