@@ -145,7 +145,7 @@ static bool is_full(const struct fl_node *node)
 }
 
 /* A log that refuses commands does not grow, and its last marker may have freed nothing, as when the save
- * failed. So markers follow, with pauses, until both snapshots cover the log as it was at the refusal. */
+ * failed. So markers follow until both snapshots cover the log as it was at the refusal. */
 static bool needs_room(const struct fl_node *node)
 {
     struct fl__snapshot_id kept[2];
@@ -153,6 +153,16 @@ static bool needs_room(const struct fl_node *node)
         return false;
     fl__wal_snapshots(node->wal, kept);
     return kept[1].index < node->snapshots.full_at;
+}
+
+/* The log is kept from the older snapshot on, so it takes two snapshots to free it. No pause is needed while
+ * the saves succeed, the log is still full, and it holds more than the last marker. */
+static bool may_free_log_now(const struct fl_node *node)
+{
+    struct fl__snapshot_id kept[2];
+    fl__wal_snapshots(node->wal, kept);
+    return kept[0].index >= node->snapshots.marker && node->status.last > kept[1].index + 1 &&
+           fl__wal_room(node->wal, 1, node->snapshots.refused_size) == FL_ELOGFULL;
 }
 
 /* A member that is not connected may be short of space. */
@@ -213,7 +223,8 @@ static void maybe_mark(struct fl_node *node)
     if (node->status.role != FL_LEADER || !node->snapshots.is_given ||
         fl__node_level(node) < FL__LEVEL_SNAPSHOTS || is_saving(node))
         return;
-    const bool retries = needs_room(node) && node->now >= node->snapshots.hasty_until;
+    const bool retries =
+        needs_room(node) && (node->now >= node->snapshots.hasty_until || may_free_log_now(node));
     if (fl__snapshot_request_is_pending(node) ||
         (applies_markers(node) &&
          (is_full(node) || retries || needs_first_snapshot(node) || is_marker_due(node))))

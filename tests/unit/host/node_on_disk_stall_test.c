@@ -71,6 +71,43 @@ TEST(test_a_full_log_is_compacted_when_a_snapshot_file_can_be_written_again)
     fill_the_log_during(FILE_FAILS);
 }
 
+TEST(test_a_full_log_gets_its_second_snapshot_without_a_pause)
+{
+    struct nodes nodes;
+    nodes_init(&nodes, 1, 7);
+    nodes.saves = true;
+    nodes.options.log_size_max = 1 << 20;
+    nodes.command_size = 2000;
+    nodes_open_all(&nodes);
+    nodes_await_leader(&nodes);
+    fail_snapshot_files(&nodes, 0, 100000);
+    write_without_waiting(&nodes, 0, 80);
+    assert_int_equal(try_write(&nodes, 0), FL_ELOGFULL);
+    fail_snapshot_files(&nodes, 0, 0);
+    assert_int_equal(fl_node_snapshot(nodes.hosts[0].node), FL_OK);
+    nodes_run(&nodes, NODES_SECOND);
+    assert_int_equal(try_write(&nodes, 0), FL_OK);
+    nodes_end(&nodes);
+}
+
+TEST(test_commands_that_never_fit_do_not_cause_a_snapshot_each)
+{
+    struct nodes nodes;
+    nodes_init(&nodes, 1, 7);
+    nodes.saves = true;
+    nodes.options.log_size_max = 1 << 20;
+    nodes_open_all(&nodes);
+    nodes_await_leader(&nodes);
+    for (uint32_t k = 0; k < 20; k++) {
+        nodes.command_size = k % 2 ? 1 << 20 : 100;
+        const struct nodes_ask *ask = nodes_propose(&nodes, 0);
+        nodes_run(&nodes, NODES_SECOND / 4);
+        assert_int_equal(ask->outcome, k % 2 ? FL_ELOGFULL : FL_OK);
+    }
+    assert_int_equal(nodes_told(&nodes, 0, FL_NODE_SNAPSHOT), 1);
+    nodes_end(&nodes);
+}
+
 TEST(test_a_follower_whose_disk_has_filled_catches_up_when_space_is_freed)
 {
     struct disk_nodes cluster;
