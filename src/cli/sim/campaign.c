@@ -17,7 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { JOBS_MAX = 256, RECOVERY_TIMEOUTS = 10 };
+enum { JOBS_MAX = 256, RECOVERY_TIMEOUTS = 100 };
 
 /* What a job says: that a life begins, or how it was. Shorter than PIPE_BUF, so it is written at once. */
 struct report {
@@ -46,6 +46,9 @@ struct campaign {
     uint64_t measured; /* Runs that measured the time until a write succeeded. */
     uint64_t
         recovered[RECOVERY_TIMEOUTS + 1]; /* Those in which it took at most so many election time-outs. */
+    uint64_t quick;                       /* At most three, without the delays. */
+    uint32_t slowest_percent;
+    struct report longest; /* Of the lowest seed with the longest outage. */
     bool is_quiet, failed;
     struct report failure; /* Of the lowest seed that failed. */
     int signal;            /* That ended it; 0: none. */
@@ -173,7 +176,14 @@ static void take(struct campaign *campaign, struct job *job, const struct report
     campaign->lived_us += result->time_us;
     campaign->measured += result->recovery_percent > 0;
     for (unsigned k = 1; k <= RECOVERY_TIMEOUTS && result->recovery_percent > 0; k++)
-        campaign->recovered[k] += result->recovery_percent <= 100 * k;
+        campaign->recovered[k] += result->whole_recovery_percent <= 100 * k;
+    campaign->quick += result->recovery_percent > 0 && result->recovery_percent <= 300;
+    if (result->whole_recovery_percent > campaign->slowest_percent)
+        campaign->slowest_percent = result->whole_recovery_percent;
+    const uint32_t longest = campaign->longest.result.outage_percent;
+    if (result->outage_percent > longest ||
+        (result->outage_percent == longest && report->seed < campaign->longest.seed))
+        campaign->longest = *report;
     campaign->reached.marks |= result->marks;
     for (size_t k = 0; k < sizeof result->more_marks / sizeof *result->more_marks; k++)
         campaign->reached.more_marks[k] |= result->more_marks[k];
@@ -255,12 +265,14 @@ static int judge_marks(const struct campaign *campaign)
 
 static void show_recoveries(const struct campaign *campaign)
 {
-    static const unsigned steps[] = {1, 2, 3, 5, RECOVERY_TIMEOUTS};
+    static const unsigned steps[] = {1, 2, 3, 5, 10, 30, RECOVERY_TIMEOUTS};
     printf("after the faults of %s runs, a write succeeded", FL__COUNT_TEXT(campaign->measured));
     for (size_t k = 0; k < sizeof steps / sizeof *steps; k++)
         printf("%s in %s within %u%s", k > 0 ? "," : "", FL__COUNT_TEXT(campaign->recovered[steps[k]]),
                steps[k], k > 0 ? "" : " election time-out");
-    putchar('\n');
+    printf(", in all within %.1f\n", campaign->slowest_percent / 100.0);
+    printf("the longest outage, with transfers included, took %.1f election time-outs: seed %" PRIu64 "\n",
+           campaign->longest.result.outage_percent / 100.0, campaign->longest.seed);
 }
 
 /* Fewer runs may miss the share by chance. */
@@ -268,11 +280,10 @@ static void show_recoveries(const struct campaign *campaign)
 
 static bool recovers_quickly(const struct campaign *campaign)
 {
-    const uint64_t *recovered = campaign->recovered;
-    if (campaign->measured < RECOVERIES_FOR_A_SHARE || 10 * recovered[3] >= 9 * campaign->measured)
+    if (campaign->measured < RECOVERIES_FOR_A_SHARE || 10 * campaign->quick >= 9 * campaign->measured)
         return true;
     fl__say_error(FL__CODE_STORY, "fewer than nine runs of ten recover within three election time-outs");
-    fl__say_fact("now", "%" PRIu64 " of %" PRIu64 " do", recovered[3], campaign->measured);
+    fl__say_fact("now", "%" PRIu64 " of %" PRIu64 " do", campaign->quick, campaign->measured);
     return false;
 }
 
@@ -373,5 +384,6 @@ const struct fl__verb fl__verb_sim_fuzz = {
         "clients, or a state machine on disk. A checker verifies the invariants after every event.\n\n"
         "The command exits with 1 and names the seed if an invariant is violated, if clients saw results "
         "that are not linearizable, or if a majority does not converge and answer after its faults have "
-        "healed. It must accept a write within ten election time-outs, and in nine runs of ten within three.",
+        "healed. It must accept a write within ten election time-outs, and in nine runs of ten within three, "
+        "plus the delays that its faults explain. The printed times include those delays.",
 };

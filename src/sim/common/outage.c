@@ -1,77 +1,99 @@
 /* outage.c - checks how soon a cluster accepts writes: see outage.h. */
 #include "sim/common/outage.h"
 
+#include "core/core.h"
+
+#include <inttypes.h>
 #include <stdio.h>
 
 #define RECOVERY_TIMEOUTS 10
 #define TRANSFER_TIMEOUTS 8
-#define EXCUSED_TIMEOUTS 2000 /* After so long, the rules about the end of the run take over. */
-#define COPY_PAUSE_TIMEOUTS 2 /* A longer pause between two steps of a copy counts as an outage. */
+#define COPY_PAUSE_TIMEOUTS 2 /* A longer pause between two steps of a copy is not part of the copy. */
 #define TRANSFERS 2
 
-struct watch {
-    const struct fl__outage_cluster *cluster;
-    struct fl_sim_result *result;
-    fl_time_us now, copied_at; /* From the beginning of the check. */
+struct outage {
+    fl_time_us whole_us, net_us; /* With and without the delays. */
+    fl_time_us spent_us[FL__DELAY_COUNT];
+    fl_time_us copy_until, net_at_copy_us; /* Set at each step of a copy. */
     uint64_t caught_up;
-    bool has_recovered;
 };
 
-static void fail(const struct watch *watch, const char *rule, const char *text)
+/* Moves the net time beyond `since_net_us` to the delay, as far as its budget allows. */
+static void charge(struct outage *outage, const struct fl__outage_cluster *cluster, enum fl__delay delay,
+                   fl_time_us since_net_us)
 {
-    struct fl_sim_result *result = watch->result;
-    result->failed = true;
-    (void)snprintf(result->rule, sizeof result->rule, "%s", rule);
-    (void)snprintf(result->text, sizeof result->text,
-                   "%s: %s, although a majority has fast disks and working links", rule, text);
+    const fl_time_us charged_us =
+        fl__min(outage->net_us - since_net_us, cluster->budgets_us[delay] - outage->spent_us[delay]);
+    outage->spent_us[delay] += charged_us;
+    outage->net_us -= charged_us;
 }
 
-/* Returns the time since the copy's previous step, if this is another one. */
-static fl_time_us note_copy(struct watch *watch, uint64_t caught_up)
+static void add_step(struct outage *outage, const struct fl__outage_cluster *cluster,
+                     const struct fl__outage_step *step, fl_time_us step_us)
 {
-    const bool has_risen = caught_up > watch->caught_up;
-    const fl_time_us pause_us = watch->copied_at != 0 ? watch->now - watch->copied_at : UINT64_MAX;
-    watch->caught_up = caught_up;
-    watch->copied_at = has_risen ? watch->now : watch->copied_at;
-    return has_risen && pause_us <= COPY_PAUSE_TIMEOUTS * watch->cluster->timeout_us ? pause_us : 0;
-}
-
-/* Returns the length of the outage; 0: no write has succeeded. */
-static fl_time_us await_write(struct watch *watch)
-{
-    const struct fl__outage_cluster *cluster = watch->cluster;
-    const fl_time_us timeout_us = cluster->timeout_us, step_us = timeout_us / (watch->has_recovered ? 4 : 10);
-    const fl_time_us end = watch->now + EXCUSED_TIMEOUTS * timeout_us;
-    bool has_transfer = false;
-    for (fl_time_us outage_us = 0; watch->now < end && !watch->result->failed;) {
-        const struct fl__outage_step step = cluster->run(cluster->context, step_us);
-        watch->now += step_us;
-        outage_us += step.is_excused ? 0 : step_us;
-        const fl_time_us copy_us = note_copy(watch, step.caught_up);
-        outage_us -= copy_us < outage_us ? copy_us : outage_us;
-        has_transfer |= step.is_transferring && watch->has_recovered;
-        if (step.has_written || watch->result->failed)
-            return step.has_written ? outage_us + (outage_us == 0) : 0;
-        if (has_transfer && outage_us > TRANSFER_TIMEOUTS * timeout_us)
-            fail(watch, "A7", "a transfer has stopped the writes for eight election time-outs");
-        else if (outage_us > RECOVERY_TIMEOUTS * timeout_us)
-            fail(watch, "A6", "no write has succeeded for ten election time-outs");
+    const fl_time_us net_us = outage->net_us;
+    outage->whole_us += step_us;
+    outage->net_us += step_us;
+    for (enum fl__delay delay = 0; delay < FL__DELAY_COUNT; delay++)
+        if (step->is_delayed[delay])
+            charge(outage, cluster, delay, net_us);
+    if (step->caught_up > outage->caught_up) {
+        if (outage->whole_us <= outage->copy_until)
+            charge(outage, cluster, FL__DELAY_BACKLOG, outage->net_at_copy_us);
+        outage->copy_until = outage->whole_us + COPY_PAUSE_TIMEOUTS * cluster->timeout_us;
+        outage->net_at_copy_us = outage->net_us;
     }
+    outage->caught_up = step->caught_up;
+}
+
+/* A run may recover more than once, and reports its longest times. 0 would mean that none was measured. */
+static uint32_t raise_percent(uint32_t percent, fl_time_us time_us, fl_time_us timeout_us)
+{
+    return (uint32_t)fl__max(fl__max(percent, 1), (100 * time_us + timeout_us - 1) / timeout_us);
+}
+
+/* Returns the whole length of the outage; 0: the run has failed. */
+static fl_time_us await_write(const struct fl__outage_cluster *cluster, bool is_first,
+                              struct fl_sim_result *result)
+{
+    const fl_time_us timeout_us = cluster->timeout_us, step_us = timeout_us / (is_first ? 10 : 4);
+    struct outage outage = {.caught_up = UINT64_MAX};
+    bool has_transfer = false;
+    while (outage.net_us <= (has_transfer ? TRANSFER_TIMEOUTS : RECOVERY_TIMEOUTS) * timeout_us) {
+        const struct fl__outage_step step = cluster->run(cluster->context, step_us);
+        if (step.has_failed || result->failed)
+            return 0;
+        add_step(&outage, cluster, &step, step_us);
+        has_transfer |= step.is_transferring && !is_first;
+        if (!step.has_written)
+            continue;
+        result->outage_percent = raise_percent(result->outage_percent, outage.whole_us, timeout_us);
+        if (is_first) {
+            result->recovery_percent =
+                (uint16_t)raise_percent(result->recovery_percent, outage.net_us, timeout_us);
+            result->whole_recovery_percent =
+                raise_percent(result->whole_recovery_percent, outage.whole_us, timeout_us);
+        }
+        return outage.whole_us;
+    }
+    result->failed = true;
+    (void)snprintf(result->rule, sizeof result->rule, "%s", has_transfer ? "A7" : "A6");
+    (void)snprintf(
+        result->text, sizeof result->text,
+        "%s: %s for %" PRIu64 " election time-outs, although a majority has fast disks and working "
+        "links; the faults explain %" PRIu64,
+        result->rule, has_transfer ? "a transfer has stopped the writes" : "no write has succeeded",
+        outage.whole_us / timeout_us, (outage.whole_us - outage.net_us) / timeout_us);
     return 0;
 }
 
 void fl__outage_check(const struct fl__outage_cluster *cluster, struct fl_sim_result *result)
 {
-    struct watch watch = {.cluster = cluster, .result = result, .caught_up = UINT64_MAX};
-    const fl_time_us recovery_us = await_write(&watch);
-    const uint64_t percent = (100 * recovery_us + cluster->timeout_us - 1) / cluster->timeout_us;
-    if (percent > result->recovery_percent)
-        result->recovery_percent = (uint16_t)percent;
-    watch.has_recovered = recovery_us != 0;
-    for (uint32_t k = 0; k < TRANSFERS && watch.has_recovered; k++) {
-        const fl_time_us end = watch.now + cluster->watch_us;
+    fl_time_us outage_us = await_write(cluster, true, result);
+    for (uint32_t k = 0; k < TRANSFERS && outage_us != 0; k++) {
         cluster->transfer(cluster->context);
-        while (watch.now < end && watch.has_recovered)
-            watch.has_recovered = await_write(&watch) != 0;
+        for (fl_time_us watched_us = 0; watched_us < cluster->watch_us && outage_us != 0;
+             watched_us += outage_us)
+            outage_us = await_write(cluster, false, result);
     }
 }

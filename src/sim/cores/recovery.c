@@ -9,6 +9,12 @@
 #define HEAVY_LOSS 300 /* Of 1,000 messages. Half of the round trips fail then. */
 #define STALL_TIMEOUTS_MAX 40
 #define WATCH_TIMEOUTS 25
+#define ENTRY_TRIPS 4 /* One round trip finds a missing entry and one copies it, under each of two leaders. */
+#define NEW_ENTRIES 4 /* A leader's first entry, two of a membership change, and the write. */
+
+/* The limits of docs/guarantees.md. A wrong constant of the core must not raise its own budget. */
+#define STALL_LIMIT_TIMEOUTS 256
+#define TRANSFER_SYNCS 8
 
 struct recovery {
     struct fl__cores *cores;
@@ -16,6 +22,7 @@ struct recovery {
     fl_time_us links_work_at;                 /* Late messages hold up their links until then. */
     fl_index backlog;                         /* The longest log at the beginning. */
     struct fl_run writes[FL_WORLD_NODES_MAX]; /* The open write at each leader. */
+    fl_time_us budgets_us[FL__DELAY_COUNT];
 };
 
 static void act(struct fl__cores *cores, struct fl__act act)
@@ -92,16 +99,21 @@ static struct fl__outage_step run(void *context, fl_time_us duration_us)
 {
     struct recovery *recovery = context;
     struct fl__cores *cores = recovery->cores;
-    struct fl__outage_step step = {.is_excused = cores->world->now < recovery->links_work_at ||
-                                                 cores->world->judge.trip_count > 0 ||
-                                                 cores->world->error != FL_OK};
+    struct fl__outage_step step = {.has_failed =
+                                       cores->world->judge.trip_count > 0 || cores->world->error != FL_OK};
+    step.is_delayed[FL__DELAY_LINKS] = cores->world->now < recovery->links_work_at;
     for (uint32_t n = 0; n < cores->world->count; n++) {
         const struct fl_status status = fl_world_status(cores->world, n);
         step.has_written |= write_at(recovery, n);
         step.is_transferring |= status.is_transferring;
-        step.is_excused |= status.is_transferring && remembers_slow_disk(cores, cores->world->nodes[n].raft);
-        step.is_excused |= status.role == FL_LEADER && !is_healthy(cores, n) && needs_sick_members(cores, n);
-        step.is_excused |= is_healthy(cores, n) && cores->world->nodes[n].offered.last > 0; /* A snapshot. */
+        step.is_delayed[FL__DELAY_TRANSFER] |=
+            status.is_transferring && remembers_slow_disk(cores, cores->world->nodes[n].raft);
+        step.is_delayed[FL__DELAY_SNAPSHOT] |=
+            is_healthy(cores, n) && cores->world->nodes[n].offered.last > 0;
+        if (status.role == FL_LEADER && !is_healthy(cores, n)) { /* Its copies use faulty links too. */
+            step.is_delayed[FL__DELAY_LEADER] |= needs_sick_members(cores, n);
+            recovery->budgets_us[FL__DELAY_BACKLOG] = recovery->budgets_us[FL__DELAY_LEADER];
+        }
         step.caught_up += measure_copies(recovery, n);
     }
     fl__cores_run(cores, duration_us);
@@ -116,6 +128,33 @@ static void transfer(void *context)
     const uint32_t to = (uint32_t)fl__chance_below(&recovery->dice, cores->world->count);
     if (leader >= 0 && !cores->world->nodes[leader].is_paused)
         act(cores, (struct fl__act){.kind = FL__ACT_TRANSFER, .node = (uint32_t)leader, .peer = to});
+}
+
+static void set_budgets(struct recovery *recovery)
+{
+    const struct fl__cores *cores = recovery->cores;
+    const struct fl__core_plan *plan = &cores->plan;
+    const struct fl_raft_config *raft = &plan->world.raft;
+    const fl_time_us now = cores->world->now, stall_us = STALL_LIMIT_TIMEOUTS * raft->election_timeout_us;
+    fl_time_us sync_us = plan->disk_max, link_us = 0, *budgets_us = recovery->budgets_us;
+    bool may_stall = plan->damaged >= 0;
+    for (uint32_t a = 0; a < cores->world->count; a++) {
+        may_stall |= cores->sync_us[a] >= FL__DURATION_MAX;
+        sync_us = fl__max(sync_us, cores->sync_us[a] < FL__DURATION_MAX ? cores->sync_us[a] : 0);
+        for (uint32_t b = 0; b < cores->world->count; b++)
+            link_us = fl__max(link_us, cores->link_us[a][b]);
+    }
+    link_us += plan->delay_max + (plan->late_chance > 0 ? plan->late_max : 0);
+    /* On a lossy link, a heartbeat, its answer and the entry must all arrive. */
+    const uint64_t arrive = 1000 - plan->loss_chance, trips = ENTRY_TRIPS * (recovery->backlog + NEW_ENTRIES);
+    const fl_time_us faulty_trip_us =
+        (raft->heartbeat_us + 2 * link_us + sync_us) * 1000000000 / (arrive * arrive * arrive);
+    budgets_us[FL__DELAY_LINKS] = fl__max(recovery->links_work_at, now) - now;
+    budgets_us[FL__DELAY_SNAPSHOT] = plan->install_max + cores->world->count * raft->heartbeat_us;
+    /* The target's last entry may have waited for as long as the faults lasted. */
+    budgets_us[FL__DELAY_TRANSFER] = TRANSFER_SYNCS * fl__min(now + faulty_trip_us, stall_us);
+    budgets_us[FL__DELAY_LEADER] = trips * faulty_trip_us + (may_stall ? stall_us : 0);
+    budgets_us[FL__DELAY_BACKLOG] = trips * 2 * plan->delay_max;
 }
 
 static void check(struct fl__cores *cores, uint32_t watch_timeouts, struct fl_sim_result *result)
@@ -134,10 +173,12 @@ static void check(struct fl__cores *cores, uint32_t watch_timeouts, struct fl_si
     }
     cores->plan.delay_max =
         fl__min(delay_max, fl__max(cores->plan.delay_min, raft->election_timeout_us / DELAY_PART));
+    set_budgets(&recovery);
     cores->plan.install_max = fl__min(install_max, raft->heartbeat_us);
     fl__outage_check(&(struct fl__outage_cluster){.context = &recovery,
                                                   .timeout_us = raft->election_timeout_us,
                                                   .watch_us = watch_timeouts * raft->election_timeout_us,
+                                                  .budgets_us = recovery.budgets_us,
                                                   .run = run,
                                                   .transfer = transfer},
                      result);

@@ -37,6 +37,23 @@
 #define STALL_TIMEOUTS_MAX 40
 #define WATCH_TIMEOUTS 25
 
+/* The limits of docs/guarantees.md, on a clock that is a tenth slow. The product's own constants are
+ * not used, because a wrong one would raise its own budget. */
+#define SLOW_SECOND (FL__SECOND * 10 / 9)
+#define FULL_DISK_US ((5 + 10) * SLOW_SECOND)
+#define FULL_LOG_US (2 * (10 * SLOW_SECOND))
+#define SOURCE_STALL_US (30 * SLOW_SECOND)
+#define FIRST_RETRY_US (12 * SLOW_SECOND)
+#define LAST_RETRY_US (60 * SLOW_SECOND)
+#define COMPARISON_US (10 * SLOW_SECOND)
+
+/* The limits of the simulator's faults and workloads. */
+#define CALLBACK_US (2 * SLOW_SECOND)
+#define CLOSE_US (10 * FL__SECOND)
+#define WAITING_COMMANDS 200 /* On each node. */
+#define PIPE_SIZE_MIN 4096
+#define AMPLE_LOG_SIZE (1u << 30)
+
 /* When each rule last held for a node. */
 struct member {
     fl_time_us served_at, answered_at, compacted_at, lean_at;
@@ -112,17 +129,21 @@ static uint32_t find_always_obliged(const struct fl_sim_life *life)
 }
 
 /* A leader that is short of space retains no log for a transfer. So a member that has needed one may never
- * catch up, if its syncs are slow by the nodes' own measure (ranking.c). */
+ * catch up, if its syncs are slow by the nodes' own measure (ranking.c). It is exempt until it has. */
 static uint32_t find_left_behind(const struct watch *watch, int leader)
 {
     const struct fl_sim_life *life = watch->life;
     if (leader < 0 || !fl__free_space_is_short(life->nodes[leader].node))
         return 0;
-    const fl_index compacted = fl__node_status_of(&life->nodes[leader]).compacted;
+    const struct fl_node_status leading = fl__node_status_of(&life->nodes[leader]);
     uint32_t behind = watch->left_behind;
-    for (uint32_t n = 0; n < life->plan.count; n++)
-        if (life->nodes[n].power == FL__POWER_ON && life->nodes[n].node->status.last < compacted)
+    for (uint32_t n = 0; n < life->plan.count; n++) {
+        const struct fl_node *node = life->nodes[n].node;
+        if (node && node->status.last < leading.compacted)
             behind |= 1u << n;
+        else if (node && node->applier.applied >= leading.commit)
+            behind &= ~(1u << n);
+    }
     return behind & ~find_faster(life, 2);
 }
 
@@ -374,8 +395,9 @@ struct recovery {
     struct fl__chance dice;
     uint32_t healed;
     fl_time_us links_work_at, connected_by;
-    fl_index backlog; /* The longest log at the beginning. */
-    fl_index commit;  /* The leader's, at the previous step. */
+    fl_index backlog;       /* The longest log at the beginning. */
+    fl_index transfer_last; /* The leader's last entry when the latest transfer was asked for. */
+    fl_index commit;        /* The leader's, at the previous step. */
     uint64_t committed[FL__LIFE_NODES_MAX], refused[FL__LIFE_NODES_MAX]; /* Requests, by the previous step. */
 };
 
@@ -396,18 +418,14 @@ static bool are_connected(const struct recovery *recovery)
     return true;
 }
 
-/* The promise needs state machines that keep up, and room in the log and on the disk. */
-static bool can_serve(const struct fl_node *node)
+static void find_delays(const struct fl_node *node, bool *is_delayed)
 {
-    const bool is_machine_busy = node->snapshots.must_load || node->applier.batch_count > 0 ||
-                                 node->applier.applying != FL__APPLYING_NOTHING;
-    return !is_machine_busy && !fl__fitness_is_damaged(node) && !node->machine_report.is_in_doubt &&
-           !fl__fitness_is_log_full(node) && !fl__peer_state_is_full(node);
-}
-
-static bool waits_to_repeat_transfer(const struct fl_node *node)
-{
-    return fl__snapshot_receive_is_paused(node) || (node->on_disk_tasks && fl__view_receive_is_paused(node));
+    is_delayed[FL__DELAY_SNAPSHOT] |= node->snapshots.must_load || fl__snapshot_receive_is_paused(node) ||
+                                      (node->on_disk_tasks && fl__view_receive_is_paused(node));
+    is_delayed[FL__DELAY_MACHINE] |= node->applier.batch_count > 0 ||
+                                     node->applier.applying != FL__APPLYING_NOTHING ||
+                                     fl__fitness_is_damaged(node) || node->machine_report.is_in_doubt;
+    is_delayed[FL__DELAY_SPACE] |= fl__fitness_is_log_full(node) || fl__peer_state_is_full(node);
 }
 
 static void write_at(struct recovery *recovery, struct fl__life_node *node, struct fl__outage_step *step)
@@ -417,12 +435,13 @@ static void write_at(struct recovery *recovery, struct fl__life_node *node, stru
     step->has_written |=
         status.committed > recovery->committed[node->number] && status.applied > recovery->backlog;
     recovery->committed[node->number] = status.committed;
-    step->is_excused |= !can_serve(node->node) || status.applied < fl__min(status.commit, recovery->backlog);
-    step->is_excused |= waits_to_repeat_transfer(node->node);
+    find_delays(node->node, step->is_delayed);
+    step->is_delayed[FL__DELAY_BACKLOG] |= status.applied < fl__min(status.commit, recovery->backlog);
     /* A healed leader that refuses commands has room only for smaller ones. */
-    step->is_excused |= status.role == FL_LEADER && status.refused > recovery->refused[node->number];
+    step->is_delayed[FL__DELAY_SPACE] |=
+        status.role == FL_LEADER && status.refused > recovery->refused[node->number];
     recovery->refused[node->number] = status.refused;
-    step->caught_up += fl__min(status.last, recovery->backlog);
+    step->caught_up += fl__min(status.last, fl__max(recovery->backlog, recovery->transfer_last));
     for (const struct fl_node_job *job = status.jobs; job < status.jobs + FL_JOBS_MAX; job++)
         step->caught_up += job->kind == FL_JOB_GET ? job->done : 0;
     if (tenant->probe_state(node) != FL__PROBE_WAITS)
@@ -431,15 +450,13 @@ static void write_at(struct recovery *recovery, struct fl__life_node *node, stru
 
 /* New writes wait behind earlier commands that the leader's log has not taken: the log has no room for one
  * of them, or the leader still commits others. */
-static bool waits_for_log(struct recovery *recovery)
+static void watch_leader(struct recovery *recovery, const struct fl_node *node, bool *is_delayed)
 {
-    const int leader = fl__life_leader(recovery->life);
-    if (leader < 0)
-        return false;
-    const struct fl_node *node = recovery->life->nodes[leader].node;
-    const bool has_committed = node->status.commit > recovery->commit;
+    is_delayed[FL__DELAY_SPACE] |= node->snapshots.full_at == node->status.last;
+    is_delayed[FL__DELAY_BACKLOG] |= node->status.commit > recovery->commit && fl__forward_incoming(node) > 0;
     recovery->commit = node->status.commit;
-    return node->snapshots.full_at == node->status.last || (has_committed && fl__forward_incoming(node) > 0);
+    if (fl_raft_term_at(node->raft, node->status.commit) == node->status.term) /* Longer logs are stale. */
+        recovery->backlog = fl__min(recovery->backlog, node->status.last);
 }
 
 static struct fl__outage_step run_writes(void *context, fl_time_us duration_us)
@@ -447,14 +464,17 @@ static struct fl__outage_step run_writes(void *context, fl_time_us duration_us)
     struct recovery *recovery = context;
     struct fl_sim_life *life = recovery->life;
     const fl_time_us now = fl__life_now(life);
-    struct fl__outage_step step = {.is_excused = now < recovery->links_work_at ||
-                                                 (now < recovery->connected_by && !are_connected(recovery))};
+    const int leader = fl__life_leader(life);
+    struct fl__outage_step step = {0};
+    step.is_delayed[FL__DELAY_LINKS] =
+        now < recovery->links_work_at || (now < recovery->connected_by && !are_connected(recovery));
     for (struct fl__life_node *node = life->nodes; node < life->nodes + life->plan.count; node++) {
         step.is_transferring |= node->power == FL__POWER_ON && node->node->status.is_transferring;
         if (is_healed(recovery, node))
             write_at(recovery, node, &step);
     }
-    step.is_excused |= waits_for_log(recovery);
+    if (leader >= 0)
+        watch_leader(recovery, life->nodes[leader].node, step.is_delayed);
     fl__life_run(life, now + duration_us, UINT64_MAX);
     return step;
 }
@@ -466,13 +486,61 @@ static void ask_for_transfer(void *context)
     struct fl_sim_life *life = recovery->life;
     const int leader = fl__life_leader(life);
     const uint64_t to = fl__chance_below(&recovery->dice, life->plan.count + 1);
-    if (leader >= 0 && fl_node_transfer(life->nodes[leader].node,
-                                        to < life->plan.count ? life->nodes[to].name : NULL) == FL_OK)
+    if (leader < 0)
+        return;
+    recovery->transfer_last = life->nodes[leader].node->status.last;
+    if (fl_node_transfer(life->nodes[leader].node, to < life->plan.count ? life->nodes[to].name : NULL) ==
+        FL_OK)
         fl__life_tell(&life->nodes[leader], "transfer", false, "is asked to transfer its leadership");
+}
+
+static void set_budgets(const struct fl_sim_life *life, fl_index backlog, fl_time_us *budgets_us)
+{
+    const struct fl__life_plan *plan = &life->plan;
+    const struct fl__world_settings *world = &life->world->settings;
+    /* A pause that doubles is at most as long as all earlier ones, plus the first. */
+    const fl_time_us retry_us = fl__min(fl__life_now(life) + FIRST_RETRY_US, LAST_RETRY_US);
+    bool may_stop = plan->has_replicas || life->fatal_entries;
+    uint64_t size = 0;
+    for (const struct fl__life_node *node = life->nodes; node < life->nodes + plan->count; node++) {
+        may_stop |= node->had_wrong_state;
+        size = fl__max(size, fl__disk_used(node->disk));
+    }
+    budgets_us[FL__DELAY_LINKS] = fl__max(world->late_us_max, CONNECT_US);
+    budgets_us[FL__DELAY_SNAPSHOT] = retry_us + (life->machine.on_disk ? SOURCE_STALL_US : 0);
+    /* The longest pause also covers a replica's callbacks that stay slow for FL__CRAWL_US. */
+    budgets_us[FL__DELAY_MACHINE] = CALLBACK_US + (may_stop ? LAST_RETRY_US + COMPARISON_US : 0);
+    if (plan->weights[FL_SIM_DISK_FULL] > 0 || life->options->lasting_faults)
+        budgets_us[FL__DELAY_SPACE] = FULL_DISK_US;
+    /* Each member may take over with a full log. */
+    if (plan->log_size_max < AMPLE_LOG_SIZE || plan->has_groups)
+        budgets_us[FL__DELAY_SPACE] += plan->count * FULL_LOG_US;
+    if (budgets_us[FL__DELAY_SPACE] > 0 && (plan->has_replicas || life->machine.on_disk))
+        budgets_us[FL__DELAY_SPACE] += LAST_RETRY_US; /* The simulator lets their saves and syncs fail. */
+    /* With the smallest windows, each entry or piece takes a round trip, four file operations and a poll. */
+    budgets_us[FL__DELAY_BACKLOG] =
+        (backlog + (uint64_t)plan->count * WAITING_COMMANDS + size / PIPE_SIZE_MIN) *
+        (2 * world->network_time_us_max + 4 * world->file_time_us_max +
+         fl__max(world->timer_us_min, FL__MILLISECOND));
+}
+
+/* The simulator restarts a crashed node only after its old process has closed, which may take seconds. */
+static void await_majority(struct fl_sim_life *life, uint32_t healed)
+{
+    const fl_time_us end = fl__life_now(life) + CLOSE_US;
+    while (fl__life_now(life) < end && !life->result->failed) {
+        uint32_t started = healed;
+        for (uint32_t n = 0; n < life->plan.count; n++)
+            started &= ~((uint32_t)(life->nodes[n].power == FL__POWER_DYING) << n);
+        if (2 * (uint32_t)__builtin_popcount(started) > life->plan.count)
+            return;
+        fl__life_run(life, fl__life_now(life) + FL__MILLISECOND, UINT64_MAX);
+    }
 }
 
 static void check_outages(struct fl_sim_life *life, uint32_t healed, uint32_t watch_timeouts)
 {
+    await_majority(life, healed);
     const struct fl__life_plan *plan = &life->plan;
     const fl_time_us now = fl__life_now(life), timeout_us = plan->election_timeout_us,
                      think_us = plan->think_us;
@@ -485,22 +553,27 @@ static void check_outages(struct fl_sim_life *life, uint32_t healed, uint32_t wa
     for (struct fl__life_node *node = life->nodes; node < life->nodes + plan->count; node++)
         if (node->power == FL__POWER_ON)
             recovery.backlog = fl__max(recovery.backlog, node->node->status.last);
+    fl_time_us budgets_us[FL__DELAY_COUNT] = {0};
+    set_budgets(life, recovery.backlog, budgets_us);
     life->plan.think_us = timeout_us / THINK_PART;
     fl__outage_check(&(struct fl__outage_cluster){.context = &recovery,
                                                   .timeout_us = timeout_us,
                                                   .watch_us = watch_timeouts * timeout_us,
+                                                  .budgets_us = budgets_us,
                                                   .run = run_writes,
                                                   .transfer = ask_for_transfer},
                      life->result);
     life->plan.think_us = think_us;
 }
 
-/* Where all disks or all links are slow for the whole run, no majority is fast. */
+/* Where all disks or all links are slow for the whole run, no majority is fast. A small log that
+ * is never compacted stays full. */
 void fl__availability_check_recovery(struct fl_sim_life *life)
 {
     const struct fl__world_settings *world = &life->plan.world;
     if (life->is_founded && world->disk_rate == 0 && world->link_rate == 0 &&
-        !life->options->lasting_faults && !life->plan.has_users_machine)
+        !life->options->lasting_faults && !life->plan.has_users_machine &&
+        (fl__life_compacts(life) || life->plan.log_size_max >= AMPLE_LOG_SIZE))
         check_outages(life, life->healthy, 1);
 }
 
