@@ -75,10 +75,22 @@ for setting in NO_COLOR=1 TERM=dumb; do
     cmp -s "$scratch/said" "$scratch/plain" || fail "it has colors with $setting"
 done
 
+# The reader leaves, as `head` does, while the player is still being compiled. `cat` waits for that compiler.
+cat >"$scratch/bin/slow-cc" <<END
+#!/bin/sh
+case \$PWD in */player) $(command -v sleep) 1 ;; esac
+exec cc "\$@"
+END
+chmod +x "$scratch/bin/slow-cc"
+mkdir "$scratch/tmp"
+(env -i --default-signal=PIPE PATH="$scratch/bin" CC=slow-cc TMPDIR="$scratch/tmp" "$scratch/a clone/run" figures | head -n 0) 2>&1 |
+    cat >"$scratch/said"
+[ ! -s "$scratch/said" ] && rmdir "$scratch/tmp" || fail "a closed pipe causes errors, or leaves files"
+
 ! figures CC=no-such-compiler || fail "it passed without a compiler"
 says_once '`no-such-compiler` does not work'
 
 echo "expect leader S4 term 9" >>"$scratch/a clone/tools/figure-8-unsafe.txt"
 ! figures || fail "it passed although the core did not do what the scenario expects"
 says_once "the scenario failed at line"
-echo "6 passed, 0 failed"
+echo "7 passed, 0 failed"

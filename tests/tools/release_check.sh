@@ -120,6 +120,10 @@ has calls "^fairlead sim fuzz --seeds 20..21 "
 has said "^Seeds 12..19 .* sim replay SEED --lasting$"
 unset FIRST_SEED
 [ "$(tools/seeds 1 0 | grep ^Seeds)" != "$(tools/seeds 1 0 | grep ^Seeds)" ] || fail "two runs have the same seeds"
+for count in 10k 010 -1 99999999999999999999; do
+    ! tools/seeds 1 $count >said 2>&1 || fail "tools/seeds accepts the count $count"
+    has said "^ORDINARY must be a number"
+done
 echo '[ "$3" != --lasting ]' >ending-fairlead
 ! tools/seeds 8 2 >said || fail "a failed seed has passed"
 
