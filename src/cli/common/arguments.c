@@ -61,7 +61,7 @@ static bool names_database(const struct fl__command_line *call, int left, char *
 static bool check_letter(const struct fl__command_line *call, const struct fl__option *option,
                          const char *given, const char *value)
 {
-    char allowed[256] = "";
+    char allowed[FL__ALLOWED_SIZE] = "";
     const bool may_be_database =
         strcmp(option->name, "node") == 0 && fl__settings_find(&call->settings, "database") != NULL;
     if (given[1] == '-' || fl__value_check(option, value, allowed, sizeof allowed))

@@ -101,7 +101,7 @@ static char *add_line(const char *lines, const char *text)
 bool fl__settings_put(struct fl__settings *settings, const struct fl__option *option, const char *text,
                       enum fl__origin origin, unsigned line)
 {
-    char allowed[256] = "", name[512];
+    char allowed[FL__ALLOWED_SIZE] = "", name[512];
     unsigned place = (unsigned)(option - settings->options);
     if (!fl__value_check(option, text, allowed, sizeof allowed)) {
         name_as_given(settings, option, origin, line, name, sizeof name);

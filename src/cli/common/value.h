@@ -65,6 +65,7 @@ struct fl__option {
 /* How help calls the option's value: as the row says, or else as its kind is usually called. Empty for a
  * flag. */
 const char *fl__option_value(const struct fl__option *option);
+#define FL__ALLOWED_SIZE 512
 /* Whether `text` is a value for the option; if not, says in `allowed` what would be. */
 bool fl__value_check(const struct fl__option *option, const char *text, char *allowed, size_t size);
 /* A value that was let through as it is kept: words in small letters, however they were written. To be freed;

@@ -57,7 +57,7 @@ void fl__start_note(const struct fl__settings *settings)
 /* A line that this version does not understand is left out. */
 static void recall_line(struct fl__start *start, char *line)
 {
-    char allowed[256];
+    char allowed[FL__ALLOWED_SIZE];
     struct fl__settings *settings = &start->serve.settings;
     const char *origin = strsep(&line, " "), *name = strsep(&line, " ");
     const struct fl__option *option = line != NULL ? fl__settings_find(settings, name) : NULL;

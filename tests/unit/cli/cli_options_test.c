@@ -241,7 +241,7 @@ static void test_misspelt_words_find_their_neighbour(void **state)
 static void test_every_table_is_sound(void **state)
 {
     (void)state;
-    char allowed[256];
+    char allowed[FL__ALLOWED_SIZE];
     for (const struct fl__verb *verb = fl__verb_first(); verb != NULL; verb = fl__verb_next(verb)) {
         unsigned count = 0;
         assert_non_null(verb->run);
@@ -577,6 +577,9 @@ static void test_a_life_is_named_with_all_that_makes_it(void **state)
     fl__sim_words(&options, words);
     assert_non_null(strstr(words, " --what cores --without loss,"));
     assert_string_equal(words + strlen(words) - strlen(",burst"), ",burst"); /* Nothing is cut. */
+    char allowed[FL__ALLOWED_SIZE];
+    assert_false(fl__value_check(&(struct fl__option){.kind = FL__FAULTS}, "typo", allowed, sizeof allowed));
+    assert_non_null(strstr(allowed, fl_sim_fault_name(FL_SIM_FAULTS - 1)));
 }
 
 /* As fl_node_open() takes them: what it refuses is no value of the setting. */
