@@ -69,7 +69,7 @@ static bool take_rare_message(struct fl_raft *raft, struct fl__peer *peer, struc
         fl__fetch_fill_request(raft, peer);
     else if (take_bit(peer, FL__DO_FETCH_REPLY))
         fl__fetch_fill_reply(raft, peer, out);
-    else if (take_bit(peer, FL__DO_CAMPAIGN))
+    else if (take_bit(peer, FL__DO_CAMPAIGN) && raft->is_transferring && raft->transfer_to == peer->id)
         fl__transfer_fill_request(raft, peer);
     else if (take_bit(peer, FL__DO_SNAPSHOT))
         fl__install_fill_offer(raft, peer);
@@ -100,7 +100,7 @@ static bool take_send(struct fl_raft *raft, struct fl_work *work)
 {
     if (!fl__persist_is_term_durable(raft))
         return false;
-    for (uint32_t k = 0; raft->send_mask >> k; k++) {
+    for (uint32_t k = 0; k < 64 && raft->send_mask >> k; k++) {
         struct fl__peer *peer = &raft->peers[k];
         if (!peer->todo)
             continue;

@@ -212,10 +212,28 @@ static void test_a_term_that_leaps_is_refused_and_changes_nothing(void **state)
     single_release(&single);
 }
 
+/* With 63 members and a stranger, each bit of a mask of peers is in use. */
+static void test_a_member_is_removed_with_the_largest_members_max(void **state)
+{
+    struct fl__cores cluster;
+    struct fl__core_plan plan;
+    (void)state;
+    fl__plan_calm(&plan, 1, 63);
+    plan.learners = 1;
+    plan.world.raft.members_max = 63;
+    cluster_open(&cluster, &plan);
+    assert_int_equal(fl__cores_run_to_leader(&cluster, SECOND), 0);
+    assert_true(fl_world_change(cluster.world, 0, fl_world_becomes(1, FL_WORLD_GONE)) > 0);
+    assert_true(fl__cores_write(&cluster, 1, SECOND));
+    cluster_check(&cluster);
+    fl__cores_close(&cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_b54_after_100000_proposals_and_400_leaders_all_of_every_limit_is_free),
+        cmocka_unit_test(test_a_member_is_removed_with_the_largest_members_max),
         cmocka_unit_test(test_b63_indexes_and_terms_cross_every_width),
         cmocka_unit_test(test_what_is_not_durable_is_not_folded_away),
         cmocka_unit_test(test_a_term_that_leaps_is_refused_and_changes_nothing),
