@@ -14,12 +14,6 @@ static void drain(struct fl_world *world, uint32_t n, uint64_t unused)
     world->nodes[n].defers_work = false;
 }
 
-static void sync_vote(struct fl_world *world, uint32_t n, uint64_t unused)
-{
-    (void)unused;
-    fl__disk_sync_vote(world, n);
-}
-
 static void hear(struct fl_world *world, uint32_t n, uint64_t peer)
 {
     fl_raft_hear(world->nodes[n].raft, fl_world_clock(world, n), world->nodes[peer].id);
@@ -35,46 +29,48 @@ static void yield(struct fl_world *world, uint32_t n, uint64_t yields)
     fl_raft_yield(world->nodes[n].raft, fl_world_clock(world, n), yields != 0);
 }
 
-static void set_damaged(struct fl_world *world, uint32_t n, fl_index first)
+static void find_configuration(struct fl_world *world, uint32_t n, uint64_t unused)
 {
     struct fl_world_node *node = &world->nodes[n];
-    node->kept.damaged = node->disk.kept.damaged = first;
-    node->unread = 0;
-    fl_raft_damaged(node->raft, fl_world_clock(world, n), first);
-    fl__judge_members(world, n);
-}
-
-static void damage(struct fl_world *world, uint32_t n, fl_index first)
-{
-    const struct fl_world_node *node = &world->nodes[n];
-    if (node->kept.damaged == 0 && node->disk.kept.damaged == 0 && first > node->kept.snapshot &&
-        first <= fl_world_status(world, n).synced)
-        set_damaged(world, n, first);
-}
-
-static void repair(struct fl_world *world, uint32_t n, uint64_t unused)
-{
-    const struct fl_world_node *node = &world->nodes[n];
     (void)unused;
-    if (node->kept.damaged == 0)
-        return;
     const struct fl_members members = fl__members_newest(world, n, &node->log, node->kept.damaged);
     if (fl__members_is_hidden(node, members.index))
         fl_raft_found(node->raft, fl_world_clock(world, n), &members);
-    set_damaged(world, n, 0);
+    node->unread = 0;
+    fl__judge_members(world, n);
+}
+
+/* The disk and the memory differ in their damage while a truncation waits for the disk. */
+static void damage(struct fl_world *world, uint32_t n, fl_index first)
+{
+    struct fl_world_node *node = &world->nodes[n];
+    const bool is_stored = first > node->kept.snapshot && first <= fl_world_status(world, n).synced &&
+                           node->kept.damaged == node->disk.kept.damaged;
+    if (first != 0 && !is_stored)
+        return;
+    find_configuration(world, n, 0);
+    node->kept.damaged = node->disk.kept.damaged = first;
+    fl_raft_damaged(node->raft, fl_world_clock(world, n), first);
+}
+
+static void compact_early(struct fl_world *world, uint32_t n, fl_index index)
+{
+    if (world->nodes[n].kept.damaged == 0)
+        (void)fl__snapshot_compact(world, n, index, world->nodes[n].applied);
 }
 
 const struct fl_world_call fl_world_calls[FL_CALLS] = {
     [FL_CALL_DEFER] = {"defer", FL_ARGUMENT_NONE, defer},
     [FL_CALL_TAKE] = {"take", FL_ARGUMENT_NUMBER, fl__world_take},
     [FL_CALL_DRAIN] = {"drain", FL_ARGUMENT_NONE, drain},
-    [FL_CALL_SYNC_VOTE] = {"sync-vote", FL_ARGUMENT_NONE, sync_vote},
+    [FL_CALL_SYNC_VOTE] = {"sync-vote", FL_ARGUMENT_NUMBER, fl__disk_sync_votes},
     [FL_CALL_SYNC_AGAIN] = {"sync-again", FL_ARGUMENT_NUMBER, fl__disk_confirm_again},
     [FL_CALL_HEAR] = {"hear", FL_ARGUMENT_NODE, hear},
     [FL_CALL_MOVING] = {"moving", FL_ARGUMENT_NODE, report_moving},
     [FL_CALL_YIELD] = {"yield", FL_ARGUMENT_NUMBER, yield},
     [FL_CALL_DAMAGE] = {"damage", FL_ARGUMENT_NUMBER, damage},
-    [FL_CALL_REPAIR] = {"repair", FL_ARGUMENT_NONE, repair},
+    [FL_CALL_FIND] = {"find", FL_ARGUMENT_NONE, find_configuration},
+    [FL_CALL_COMPACT_EARLY] = {"compact-early", FL_ARGUMENT_NUMBER, compact_early},
 };
 
 void fl_world_call(struct fl_world *world, uint32_t node, enum fl_call_kind kind, uint64_t argument)

@@ -49,6 +49,7 @@ static void perform(struct fl_world *world, uint32_t n, const struct fl_world_wr
     struct fl_world_disk *disk = &world->nodes[n].disk;
     fl__judge_writing(world, n, write);
     if (write->persist.is_vote) {
+        disk->voted = write->persist.ticket;
         disk->term = write->persist.term;
         disk->has_vote = write->persist.has_vote;
         disk->vote = write->persist.has_vote ? write->persist.vote : 0;
@@ -93,16 +94,20 @@ void fl__disk_confirm_again(struct fl_world *world, uint32_t n, uint64_t age)
         confirm(world, n, world->nodes[n].disk.confirmed - age);
 }
 
-void fl__disk_sync_vote(struct fl_world *world, uint32_t n)
+void fl__disk_sync_votes(struct fl_world *world, uint32_t n, uint64_t count)
 {
-    const struct fl_world_node *node = &world->nodes[n];
-    uint32_t k = 0;
-    while (k < node->disk.write_count && !node->disk.writes[k].persist.is_vote)
-        k++;
-    if (k == node->disk.write_count)
-        return;
-    const fl_ticket ticket = perform_at(world, n, k);
-    on_confirmed(world, n, ticket, fl_raft_vote_persisted(node->raft, fl_world_clock(world, n), ticket));
+    const struct fl_world_disk *disk = &world->nodes[n].disk;
+    for (uint32_t k = 0; k < disk->write_count && count > 0;) {
+        if (disk->writes[k].persist.is_vote) {
+            (void)perform_at(world, n, k);
+            count--;
+        } else {
+            k++;
+        }
+    }
+    if (disk->voted != 0)
+        on_confirmed(world, n, disk->voted,
+                     fl_raft_vote_persisted(world->nodes[n].raft, fl_world_clock(world, n), disk->voted));
 }
 
 static bool add_write(struct fl_world *world, struct fl_world_node *node, const struct fl_persist *persist)

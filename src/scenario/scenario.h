@@ -93,6 +93,7 @@ struct fl_world_disk {
     uint32_t write_count;
     size_t write_capacity;
     fl_ticket confirmed; /* The highest ticket that fl_raft_persisted() has reported since the start. */
+    fl_ticket voted;     /* The ticket of the newest vote that has reached the disk since then. */
 };
 
 /* ------------------------------------------------------------------------------------------------ members */
@@ -437,7 +438,8 @@ enum fl_call_kind {
     FL_CALL_MOVING,
     FL_CALL_YIELD,
     FL_CALL_DAMAGE,
-    FL_CALL_REPAIR,
+    FL_CALL_FIND,
+    FL_CALL_COMPACT_EARLY,
     FL_CALLS
 };
 

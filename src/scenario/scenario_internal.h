@@ -135,8 +135,8 @@ void fl__packets_free(struct fl_world *world, struct fl_packets *packets);
 /* ------------------------------------------------------------------------------------------------- disk.c */
 
 void fl__disk_take(struct fl_world *world, uint32_t node, const struct fl_persist *persist);
-/* The oldest vote that waits becomes durable, before the log writes in front of it. */
-void fl__disk_sync_vote(struct fl_world *world, uint32_t node);
+/* The oldest `count` votes that wait overtake the log's writes. Reports the newest durable vote. */
+void fl__disk_sync_votes(struct fl_world *world, uint32_t node, uint64_t count);
 /* Reports the ticket that lies `age` below the highest one reported. */
 void fl__disk_confirm_again(struct fl_world *world, uint32_t node, uint64_t age);
 /* Whether the log is still less up to date than it was before the disk lost its end. */
@@ -145,6 +145,8 @@ void fl__disk_forget_writes(struct fl_world *world, uint32_t node);
 
 /* --------------------------------------------------------------------------------------------- snapshot.c */
 
+/* As fl_world_compact(), with a snapshot up to `here`. */
+bool fl__snapshot_compact(struct fl_world *world, uint32_t node, fl_index index, fl_index here);
 /* The offer has arrived, and the core knows its term. */
 void fl__snapshot_offer(struct fl_world *world, uint32_t node, const struct fl_packet *packet);
 /* The disk's log has changed: it may hold now what the newest snapshot goes with. */

@@ -27,12 +27,9 @@ void fl__snapshot_note(struct fl_world_node *node)
     mend(noted, index, log->last);
 }
 
-bool fl_world_compact(struct fl_world *world, uint32_t n, fl_index index)
+bool fl__snapshot_compact(struct fl_world *world, uint32_t n, fl_index index, fl_index here)
 {
-    if (!fl__world_is_usable(world, n) || !fl__world_begin(world))
-        return false;
     struct fl_world_node *node = &world->nodes[n];
-    fl_index here = fl__lower(node->applied, fl_world_status(world, n).durable);
     fl_index snapshot = fl__higher(node->disk.kept.snapshot, here);
     index = fl__lower(index, snapshot);
     if (index <= node->kept.compacted)
@@ -48,6 +45,14 @@ bool fl_world_compact(struct fl_world *world, uint32_t n, fl_index index)
     fl__world_look(world, n);
     fl__world_drain(world, n);
     return true;
+}
+
+bool fl_world_compact(struct fl_world *world, uint32_t n, fl_index index)
+{
+    if (!fl__world_is_usable(world, n) || !fl__world_begin(world))
+        return false;
+    const fl_index here = fl__lower(world->nodes[n].applied, fl_world_status(world, n).durable);
+    return fl__snapshot_compact(world, n, index, here);
 }
 
 /* The log is the snapshot's alone. Returns the first entry that conflicted with it; 0: none did. */

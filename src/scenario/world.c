@@ -233,7 +233,7 @@ int fl__world_boot(struct fl_world *world, uint32_t n, fl_index commit, fl_index
     fl__chain_copy(world, &node->log, &node->disk.log);
     node->disk.kept.damaged = damaged;
     node->kept = node->disk.kept;
-    node->installed = node->disk.confirmed = 0;
+    node->installed = node->disk.confirmed = node->disk.voted = 0;
     node->unread = damaged;
     node->defers_work = false;
     begin_life(node, fl_world_clock(world, n));

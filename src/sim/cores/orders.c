@@ -22,8 +22,8 @@ static void draw_take_time(struct fl__cores *cores, uint32_t n)
 static void damage_or_repair(struct fl__cores *cores, uint32_t n)
 {
     const fl_index synced = fl_world_status(cores->world, n).synced;
-    if (cores->world->nodes[n].kept.damaged != 0)
-        call(cores, n, FL_CALL_REPAIR, 0);
+    if (cores->world->nodes[n].kept.damaged != 0 && fl__chance_is(&cores->orders, 800))
+        call(cores, n, fl__chance_is(&cores->orders, 250) ? FL_CALL_FIND : FL_CALL_DAMAGE, 0);
     else if (!cores->plan.loses_log && synced > 0)
         call(cores, n, FL_CALL_DAMAGE, synced + 1 - fl__chance_octave(&cores->orders, 1, synced));
 }
@@ -32,7 +32,8 @@ static void make_extra_call(struct fl__cores *cores, uint32_t n)
 {
     struct fl__chance *dice = &cores->orders;
     const uint32_t peer = (uint32_t)fl__chance_below(dice, cores->world->count);
-    switch (fl__chance_below(dice, 6)) {
+    const fl_index applied = cores->world->nodes[n].applied;
+    switch (fl__chance_below(dice, 7)) {
     case 0:
         call(cores, n, FL_CALL_SYNC_AGAIN, fl__chance_below(dice, 3));
         break;
@@ -48,6 +49,10 @@ static void make_extra_call(struct fl__cores *cores, uint32_t n)
         break;
     case 4:
         call(cores, n, FL_CALL_MOVING, peer);
+        break;
+    case 5:
+        if (cores->plan.compact_every > 0 && applied > fl_world_status(cores->world, n).durable)
+            call(cores, n, FL_CALL_COMPACT_EARLY, applied);
         break;
     default:
         call(cores, n, FL_CALL_YIELD, fl__chance_is(dice, 100));
@@ -82,7 +87,7 @@ void fl__orders_before_input(struct fl__cores *cores, uint32_t n)
     /* Few inputs allow the other orders, so each has a draw of its own. */
     maybe_report_vote_late(cores, n);
     if (node->disk.write_count > 1 && fl__chance_is(&cores->orders, cores->plan.extra_call_chance))
-        call(cores, n, FL_CALL_SYNC_VOTE, 0);
+        call(cores, n, FL_CALL_SYNC_VOTE, fl__chance_below(&cores->orders, 3));
     if ((int)n == cores->plan.damaged && fl__chance_is(&cores->orders, cores->plan.extra_call_chance))
         damage_or_repair(cores, n);
 }
@@ -102,5 +107,5 @@ void fl__orders_heal(struct fl__cores *cores, uint32_t n)
     call(cores, n, FL_CALL_DRAIN, 0);
     call(cores, n, FL_CALL_YIELD, false);
     if (cores->world->nodes[n].unread == 0)
-        call(cores, n, FL_CALL_REPAIR, 0);
+        call(cores, n, FL_CALL_DAMAGE, 0);
 }

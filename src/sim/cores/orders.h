@@ -6,7 +6,8 @@
  *   - The host reports a ticket late, twice, or after a later one.
  *   - A tick comes before its deadline, and a connection comes up although it was not reported down.
  *   - fl_raft_hear(), fl_raft_moving() and fl_raft_yield() come in any role.
- *   - The host finds or repairs damage while the node runs.
+ *   - The host finds or repairs damage while the node runs, also in several steps.
+ *   - The host compacts committed entries that its own log has not stored yet.
  *
  * These calls precede a node's other inputs, so they are most frequent where the most happens. After the
  * healing, only bursts of simultaneous inputs remain. Those take no time, so the bounds of recovery hold. */
