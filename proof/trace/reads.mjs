@@ -68,7 +68,7 @@ export class Reads {
   #receive(replica, { type, peer, term, number }, before) {
     const { core } = replica;
     if (type === MESSAGE.LEASE && core.lease > 0 && term === core.term && peer === core.leader) {
-      replica.passTime();
+      replica.passTime(core.lease);
       replica.step('Promise');
     }
     if (type === MESSAGE.LEASE_REPLY && core.leaseEnds.some((end, place) => end > before.leaseEnds[place]))

@@ -48,9 +48,12 @@ export class Replica {
     this.cluster.step(action, this.node, ...args);
   }
 
-  /** @returns {number} The present instant, at which the model's clock shows what the core was last told. */
-  passTime() {
-    const time = this.#time, { clock, lease } = this.core;
+  /**
+   * @param {number} lease The length of a promise that the node makes now, if it makes one.
+   * @returns {number} The present instant, at which the model's clock shows what the core was last told.
+   */
+  passTime(lease = 0) {
+    const time = this.#time, { clock } = this.core;
     time.offset = Math.max(time.offset, time.clock - clock);
     time.clock = clock + time.offset;
     const instant = this.cluster.instant({ node: this.node, clock: time.clock, lease, stops: time.stops });
@@ -80,7 +83,7 @@ export class Replica {
     const log = cluster.entry(core.last, core.lastTerm), committed = log.prefix(core.commit);
     cluster.reachTerm(node, core.term);
     cluster.save(node, core.term, core.vote);
-    this.passTime();
+    this.passTime(core.term > 0 ? core.lease : 0);
     this.step('Restart', log, cluster.entry(core.lost, core.lostTerm), committed, cluster.commitOf(committed));
   }
 
