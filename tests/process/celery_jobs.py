@@ -8,15 +8,18 @@ import sys
 
 from celery import Celery
 from redis import ConnectionError as Disconnected
-from redis.connection import BaseParser
+from redis.backoff import NoBackoff
+from redis.connection import DefaultParser
+from redis.retry import Retry
 
 # A worker connects again after these; after any other error it would end.
-BaseParser.EXCEPTION_CLASSES.update(dict.fromkeys(["CLUSTERDOWN", "TRYAGAIN", "TIMEOUT"], Disconnected))
+DefaultParser.EXCEPTION_CLASSES.update(dict.fromkeys(["CLUSTERDOWN", "TRYAGAIN", "TIMEOUT"], Disconnected))
 
 app = Celery("celery_jobs", broker=os.environ["BROKER"])
 app.conf.update(
     broker_transport_options={
         "master_name": "mymaster",
+        "sentinel_kwargs": {"socket_timeout": 6, "retry": Retry(NoBackoff(), 0)},
         "socket_timeout": 6,
         "socket_connect_timeout": 1,
         "visibility_timeout": 5,  # A job that was taken and not done comes again so much later: longer than any takes.

@@ -3,8 +3,8 @@
 //   node node_clients.mjs RUN PORT[,PORT...] NAME...
 //
 // One application for each NAME, "ioredis/sentinel" for instance, until standard input ends. Each try becomes a line of
-// JSON: whose, when it was answered (milliseconds since 1970), and how. The functions that connect are those of
-// docs/server/clients.md, but for CONNECT_MS.
+// JSON: whose, when it was answered (milliseconds since 1970), and how. These clients survive only faults that reset
+// connections. Applications should copy docs/server/clients.md, which recipes.mjs tests.
 import { randomUUID } from 'node:crypto';
 import Redis from 'ioredis';
 import { createClient, createCluster, createSentinel } from 'redis';

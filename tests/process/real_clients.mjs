@@ -161,7 +161,7 @@ const libraryChecks = {
   },
 };
 
-// As docs/server/clients.md has it for each library: the second time nothing is done.
+// A transaction that is repeated with the same token is not executed again.
 const TRANSACTION = `
 import sys, redis
 pipeline = redis.Redis(port=int(sys.argv[1])).pipeline(transaction=False)
@@ -288,7 +288,8 @@ const mayForget = (name) => name === 'redis/sentinel';
 const isDropped = (error) => error.includes('Disconnects client');
 // redis-py leaves out the word LOADING.
 const DEFINITE = /^(\w+Error: )?(CLUSTERDOWN|TRYAGAIN|LOADING|n\d \w+ its log)/;
-const isDefinite = (error) => DEFINITE.test(error);
+const NOT_SENT = /^(MasterNotFoundError|ConnectionError: Error 111 connecting)/; // These errors are redis-py's.
+const isDefinite = (error) => DEFINITE.test(error) || NOT_SENT.test(error);
 // An application that gave up by itself, as on a busy machine, does not know what the node answered.
 const GIVEN_UP = /^Command timed out/;
 

@@ -3,8 +3,8 @@
 real_clients.py RUN PORT[,PORT...] NAME...
 
 One application for each NAME, "redis-py/sentinel" for instance, in a thread of its own, until standard input ends. Each try
-becomes a line of JSON: whose, when it was answered (milliseconds since 1970), and how. The functions that connect are those of
-docs/server/clients.md.
+becomes a line of JSON: whose, when it was answered (milliseconds since 1970), and how.
+This code is only for Debian's version. Applications should copy docs/server/clients.md, which recipes.mjs tests.
 """
 import json
 import logging
@@ -14,28 +14,26 @@ import time
 import uuid
 
 import redis
-from redis.backoff import ConstantBackoff
+from redis.backoff import NoBackoff
 from redis.cluster import ClusterNode, RedisCluster
-from redis.exceptions import RedisClusterException, ResponseError
+from redis.exceptions import ClusterDownError, RedisClusterException, ResponseError, TryAgainError
 from redis.retry import Retry
-from redis.sentinel import MasterNotFoundError, Sentinel
+from redis.sentinel import Sentinel
 
 PAUSE = 0.005
 # Longer than the server's own limit of 4 s, so that it always speaks first.
 LIMITS = {"socket_timeout": 6, "socket_connect_timeout": 1}
-# Repeats attempts to connect, but no command: these errors occur only before a command is sent.
-NOT_SENT = (ConnectionRefusedError, MasterNotFoundError)
-PATIENCE = {"retry": Retry(ConstantBackoff(0.1), 100, NOT_SENT), "retry_on_error": [ConnectionRefusedError]}
+NO_RETRY = Retry(NoBackoff(), 0)
 
 
 def standalone(addresses, name):
     host, port = addresses[-1]
-    return redis.Redis(host, port, client_name=name, **LIMITS, **PATIENCE)
+    return redis.Redis(host, port, client_name=name, retry=NO_RETRY, **LIMITS)
 
 
 def sentinel(addresses, name):
-    sentinels = Sentinel(addresses, **LIMITS)
-    return sentinels.master_for("mymaster", client_name=name, **LIMITS, **PATIENCE)
+    sentinels = Sentinel(addresses, sentinel_kwargs={"retry": NO_RETRY, **LIMITS})
+    return sentinels.master_for("mymaster", client_name=name, retry=NO_RETRY, **LIMITS)
 
 
 def cluster(addresses, name):
@@ -55,7 +53,7 @@ def once(client, *command):
     while True:
         try:
             return client.execute_command("ONCE", token, *command)
-        except (redis.ConnectionError, redis.TimeoutError):
+        except (redis.ConnectionError, redis.TimeoutError, ClusterDownError, TryAgainError):
             if time.monotonic() > end:
                 raise
         except ResponseError as error:

@@ -53,7 +53,7 @@ set(counter ${PROJECT_BINARY_DIR}/tests/hiredis_counter)
 set(next_port 11000) # The range is in tests/ports.
 set(last_port 17999)
 # The scripts whose names match belong to the part `clients` of .ci/run.
-set(client_scripts "applications|caching|clients|compare|coordination|eviction|feeds|import|jobs|proxies|queues|workers")
+set(client_scripts "applications|caching|clients|compare|coordination|eviction|feeds|import|jobs|proxies|queues|recipes|workers")
 
 # fl_process_test(SCRIPT ARGUMENTS... [options]) runs the script with its arguments, and with --port and the first of 100 ports.
 #
@@ -163,6 +163,13 @@ foreach(script cli_test rolling long_entry script_reservation memory_room member
         backup_pipe rewrite machine jobs import import_sources import_breaks import_files import_check applications
         stream_applications alerts proxies explicit_defaults zones leases backup_incidents full_queues route port_forward)
     fl_process_test(${script}.mjs ${fairlead})
+endforeach()
+set(recipe_faults short-pause vanish)
+if(is_long)
+    list(APPEND recipe_faults kill pause no-majority)
+endif()
+foreach(fault ${recipe_faults})
+    fl_process_test(recipes.mjs ${fairlead} ${fault} OWN_PORTS)
 endforeach()
 fl_process_test(coordination.py ${fairlead})
 fl_process_test(formats.mjs ${faulty} OWN_PORTS WITH COST 60)

@@ -1,0 +1,116 @@
+// recipes.mjs BINARY FAULT - runs the code blocks of docs/server/clients.md through one of the FAULTS, with the oldest
+// and the newest version of each client. Every reply must be right, and every application must work again.
+//
+// The test has its own namespaces, so its ports and packet filter affect nothing else, and no process outlives it.
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+
+import { Cluster } from './cluster.mjs';
+import { PROGRAMS } from './recipe_programs.mjs';
+import { start } from './start.mjs';
+import { until } from './until.mjs';
+
+const FILTER = 'add table ip faults; add chain ip faults input { type filter hook input priority 0; }';
+
+// The fault ends in the middle of the call that follows a client's first time-out.
+async function stall(...nodes) {
+  for (const { pid } of nodes) process.kill(pid, 'SIGSTOP');
+  await sleep(9000);
+  for (const { pid } of nodes) process.kill(pid, 'SIGCONT');
+}
+
+// Each gets the nodes. The first one is the leader, and also the first in each client's list.
+const FAULTS = {
+  kill: ([leader]) => process.kill(leader.pid, 'SIGKILL'),
+  pause: ([leader]) => process.kill(leader.pid, 'SIGSTOP'),
+  'short-pause': ([leader]) => stall(leader),
+  'no-majority': ([, ...followers]) => stall(...followers),
+  vanish([leader]) {
+    process.kill(leader.pid, 'SIGSTOP'); // A kill would reset the connections that the leader has opened.
+    for (const end of ['sport', 'dport']) execFileSync('nft', [`add rule ip faults input tcp ${end} 7600-7609 drop`]);
+  },
+};
+
+// Returns the program's applications. Each collects its lines in `calls`.
+function launch({ version, source, file, command: [program, ...words], names, needs }, directory) {
+  if (needs && !existsSync(needs)) {
+    console.log(`skipped: the ${version} ${names[0]}, because ${needs} is not installed`);
+    return [];
+  }
+  const path = join(directory, `${version}_${file}`);
+  writeFileSync(path, source);
+  const job = start(program, [...words, path], { cwd: directory });
+  const applications = names.map((name) => ({ name, version, job, calls: [] }));
+  createInterface(job.child.stdout).on('line', (line) => {
+    if (!line.startsWith('{')) return;
+    const call = { ...JSON.parse(line), ended: Date.now() };
+    applications.find(({ name }) => name === call.name)?.calls.push(call);
+  });
+  return applications;
+}
+
+function check({ name, version, job, calls }) {
+  if (!job.isRunning()) assert.fail(`the ${version} ${name} has ended:\n${job.stderr}`);
+  const wrong = calls.find(({ sent, value, error }) => (error ? name.endsWith(' once') : value !== sent));
+  assert(!wrong, `the ${version} ${name} got a wrong result: ${JSON.stringify(wrong)}`);
+}
+
+const servedSince = ({ calls }, time) => calls.filter(({ sent, error }) => sent > time && !error);
+
+// Waits until each application has completed several new calls.
+function awaitService(what, applications) {
+  const now = Date.now();
+  const waiting = () => applications.filter((application) => servedSince(application, now).length < 4);
+  return until(what, () => waiting().length === 0, {
+    timeoutMs: 300000,
+    pauseMs: 250,
+    guard: () => applications.forEach(check),
+    explain: () => waiting().map(({ name, version, job, calls }) =>
+      `the ${version} ${name} waits after ${JSON.stringify(calls.at(-1))}\n${job.stderr.slice(-2000)}`).join('\n'),
+  });
+}
+
+async function test(binary, fault, directory) {
+  symlinkSync(fileURLToPath(new URL('node_modules', import.meta.url)), join(directory, 'node_modules'));
+  const cluster = new Cluster({ binary, directory: join(directory, 'data'), size: 3, port: 7600 });
+  await cluster.up();
+  await until('n1 leads', async () => {
+    await cluster.command('leader', 'move', 'n1', '--dir', cluster.directory);
+    return (await cluster.leader())?.name === 'n1';
+  });
+  const applications = PROGRAMS.flatMap((program) => launch(program, directory));
+  await awaitService('all applications work', applications);
+
+  await FAULTS[fault](await cluster.status());
+  const since = Date.now();
+  await awaitService('all applications work again', applications);
+  for (const application of applications) {
+    const seconds = (servedSince(application, since)[0].ended - since) / 1000;
+    console.log(`ok: the ${application.version} ${application.name} works again after ${seconds.toFixed(1)} s`);
+  }
+}
+
+// Runs this script again in new namespaces, with a directory as its third argument. Resolves to the exit code.
+async function runApart() {
+  const env = { ...process.env, PATH: `${process.env.PATH}:/usr/sbin:/sbin`, FAIRLEAD_BUSY_POLL: 'off' };
+  const words = ['--map-root-user', '--net', '--pid', '--mount-proc', '--kill-child',
+    'sh', '-c', 'ip link set lo up && nft "$0" && exec "$@"', FILTER];
+  if (spawnSync('unshare', [...words, 'true'], { env }).status !== 0) {
+    console.log('skipped: the whole test, because `unshare`, `ip` or `nft` does not work here');
+    return 77;
+  }
+  const directory = mkdtempSync(join(tmpdir(), 'fairlead-recipes-'));
+  process.on('exit', () => rmSync(directory, { recursive: true, maxRetries: 5 }));
+  return (await start('unshare', [...words, ...process.argv, directory], { env, stdio: 'inherit' }).ended) ?? 1;
+}
+
+const [binary, fault, directory] = process.argv.slice(2);
+assert(fault in FAULTS, `FAULT is one of: ${Object.keys(FAULTS).join(', ')}`);
+if (directory) await test(binary, fault, directory);
+process.exit(directory ? 0 : await runApart());
