@@ -457,7 +457,7 @@ static bool play_call(struct fl_player *player, struct fl__words words, enum fl_
         return false;
     uint64_t number = peer;
     if (argument == FL_ARGUMENT_NUMBER && !fl__word_number(words.list[2], &number))
-        return fl__player_misunderstand(player, "{word} is not a number", words.list[2]);
+        return fl__player_misunderstand(player, "a number is missing after {word}", words.list[1]);
     fl_world_call(player->world, node, kind, number);
     return true;
 }
