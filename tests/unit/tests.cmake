@@ -18,8 +18,8 @@ set(never_blocking_tests coordination daemon replica)
 # Simulated runs take nearly twice as long with detect_stack_use_after_return: these, and sim_*. The other tests check the same
 # code with it.
 set(simulating_tests core_repair node node_change node_clocks node_compare node_hold node_level node_repair node_restart node_resume
-    node_retention node_slow node_snapshot node_snapshot_repair node_space pipelined_reads playground
-    playground_memory scarcity)
+    node_on_disk node_quarantine node_reclaim node_retention node_sick_member node_slow node_snapshot node_snapshot_repair node_space
+    pipelined_reads playground playground_memory scarcity)
 # These start the program.
 set(program_tests cli_accept cli_cluster cli_peer_join cli_tls different_states)
 set(sqlite_tests queue_example sqlite_example)
@@ -110,13 +110,10 @@ foreach(source ${test_sources})
     if(variant STREQUAL asan AND folder MATCHES "^(admin|base|core|groups|host|io|log|replica|resp|tls)$")
         list(APPEND options PART asan)
     endif()
-    if(variant STREQUAL asan AND (name IN_LIST simulating_tests OR name MATCHES "^sim_"))
-        list(APPEND options ENVIRONMENT ASAN_OPTIONS=${asan_options}:detect_stack_use_after_return=0)
-    endif()
     set(group ${folder}) # The tests of a group are built together.
     # CI runs the slow simulations only without a sanitizer. tests/lives gives the address sanitizer 200 seeds instead.
-    if(variant STREQUAL asan AND name IN_LIST slow_tests AND (name IN_LIST simulating_tests OR folder STREQUAL sim))
-        list(APPEND options DEFERRED)
+    if(variant STREQUAL asan AND (name IN_LIST simulating_tests OR name MATCHES "^sim_"))
+        list(APPEND options DEFERRED ENVIRONMENT ASAN_OPTIONS=${asan_options}:detect_stack_use_after_return=0)
         set(group deferred)
     endif()
 
