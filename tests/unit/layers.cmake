@@ -27,6 +27,7 @@ set(layers_of_tls core client tls)
 set(layers_of_web ${web_layers})
 
 set(layers_of_core_limits_test host)
+set(layers_of_core_loss_test host)
 set(layers_of_group_members_test client tls)
 set(layers_of_groups_test client tls)
 set(layers_of_io_names_test ${node_layers})

@@ -7,6 +7,7 @@
 #include "sim/cores/acts.h"
 
 #include "base/array.h"
+#include "core/core.h"
 #include "scenario/scenario.h"
 #include "sim/common/chance.h"
 #include "sim/common/plan.h"
@@ -123,6 +124,15 @@ static void keep(struct fl__stage *stage, const struct fl_packet *packet, uint32
     stage->museum[place] = copy_of(stage->world, packet);
 }
 
+/* A core checks its own invariants only with FL_CHECK_INVARIANTS, and such builds run few seeds. */
+static void deliver(struct fl_world *world, uint32_t at)
+{
+    const struct fl_world_node *node = &world->nodes[world->flying.list[at]->to];
+    fl_world_deliver(world, at);
+    if (node->is_alive && world->judge.trip_count == 0)
+        fl__check_invariants(node->raft);
+}
+
 static bool act_on_packet(struct fl__stage *stage, const struct fl__act *act)
 {
     struct fl_world *world = stage->world;
@@ -130,7 +140,7 @@ static bool act_on_packet(struct fl__stage *stage, const struct fl__act *act)
     if (at < 0)
         return false;
     if (act->kind == FL__ACT_DELIVER)
-        fl_world_deliver(world, (uint32_t)at);
+        deliver(world, (uint32_t)at);
     else if (act->kind == FL__ACT_DROP)
         fl_world_drop(world, (uint32_t)at);
     else if (act->kind == FL__ACT_COPY)

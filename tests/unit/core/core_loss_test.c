@@ -3,6 +3,7 @@
  * leader has brought it as far again. */
 #include <stdint.h>
 
+#include "support/cluster.h"
 #include "support/test.h"
 #include "support/votes.h"
 
@@ -221,4 +222,35 @@ TEST(test_a_reported_loss_is_durable_before_the_answer_leaves)
         assert_int_equal(single_last(&single, FL_WORK_PERSIST)->persist.lost, last < 7 ? 7 : 0);
     }
     single_release(&single);
+}
+
+/* Damage lowers the durable index of a rejection, as a loss at the last restart would. */
+TEST(test_later_damage_does_not_move_next_below_match)
+{
+    struct fl__cores cluster;
+    struct fl__core_plan plan;
+    struct fl_peer_status peer;
+    fl__plan_calm(&plan, 3, 1);
+    cluster_open(&cluster, &plan);
+    struct fl_world *world = cluster.world;
+    assert_true(fl__cores_write(&cluster, 3, 10 * SECOND));
+    const uint32_t leader = (uint32_t)fl_world_leader(world);
+    assert_true(fl_raft_peer(world->nodes[leader].raft, 0, &peer));
+    const uint32_t follower = (uint32_t)peer.id;
+    fl__cores_crash(&cluster, follower);
+    fl__cores_restart(&cluster, follower);
+    assert_true(fl__cores_write(&cluster, 3, 10 * SECOND));
+    fl_world_settle(world);
+
+    fl_world_call(world, follower, FL_CALL_DAMAGE, 1);
+    assert_true(fl_world_propose(world, leader, 1) > 0);
+    fl_world_drop_all(world);
+    fl_world_peer(world, leader, follower, true); /* The follower rejects this probe. */
+    while (world->flying.count > 0) {
+        fl_world_deliver(world, 0);
+        assert_true(fl_raft_peer(world->nodes[leader].raft, 0, &peer));
+        assert_true(peer.match < peer.next);
+    }
+    assert_int_equal(peer.rejections, 1);
+    fl__cores_close(&cluster);
 }
