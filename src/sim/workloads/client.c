@@ -456,7 +456,7 @@ static bool knows_another(const struct fl_node_status *status)
     return false;
 }
 
-/* A node that serves nobody, still, tells some address, and not its own if it knows another. */
+/* A damaged node that knows another member must not name itself. After nil, clients ask the next node. */
 static void judge_who_leads(struct fl__sim_client *client, const struct fl__answer *answer)
 {
     struct fl_sim_life *life = client->redis->life;
@@ -471,9 +471,9 @@ static void judge_who_leads(struct fl__sim_client *client, const struct fl__answ
     snprintf(told, sizeof told, "%s:%s", is_address ? fl__text_at(answer, 1) : "nil",
              is_address ? fl__text_at(answer, 2) : "");
     bool is_self = strcmp(told, node->client) == 0;
-    if (is_address && !is_self)
+    if (!is_self)
         fl__mark(life->result, FL__MARK_SENT_ON);
-    if (is_address && !(is_self && knows_another(&status)))
+    if (!is_self || !knows_another(&status))
         return;
     snprintf(text, sizeof text, "V11: %s accepts no clients, and names as the leader %s", node->name, told);
     fl__life_fail(life, "V11", text);
