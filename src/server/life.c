@@ -72,17 +72,15 @@
 
 #define CLIENTS_MAX_DEFAULT 10000
 #define OUTPUT_MAX_DEFAULT (256u << 20)
-#define CHECK_ROUNDS 10  /* Clients' budgets of time are looked at once in so many rounds. */
-#define STAY_US 1000000u /* For clients of a node that has stopped serving. */
+#define CHECK_ROUNDS 10 /* Clients' budgets of time are looked at once in so many rounds. */
 
 struct fl__server_life {
     struct fl_io_listener *listener;
     struct fl_io_op round;
     bool round_is_set;
     uint32_t rounds;
-    uint64_t id_seed;        /* For the ids of clients. */
-    bool listens;            /* The node was told that clients wait for what others write. */
-    fl_time_us send_away_at; /* The clients, because it serves nobody any more; 0: they may stay. */
+    uint64_t id_seed; /* For the ids of clients. */
+    bool listens;     /* The node was told that clients wait for what others write. */
     struct fl__sentinel sentinel;
     struct fl__server_resync resync;
 
@@ -188,29 +186,20 @@ static void tend_store(struct fl_server *server)
     fl__figures_keep(server);
 }
 
-/* Clients that listen for +switch-master leave by themselves. After a moment the others have their replies,
- * and then find another node as they found this one. */
-static void maybe_send_away(struct fl_server *server, bool was_out)
-{
-    if (server->availability.is_out != was_out)
-        server->life->send_away_at = server->availability.is_out ? server->now + STAY_US : 0;
-    if (server->life->send_away_at == 0 || server->now < server->life->send_away_at)
-        return;
-    const fl_time_us stopped_at = server->life->send_away_at - STAY_US;
-    server->life->send_away_at = 0;
-    fl__drain_send_away(server, stopped_at);
-}
-
 static void follow_node(struct fl_server *server)
 {
-    struct fl_node_status status;
-    const bool was_out = server->availability.is_out;
-    if (server->node == NULL)
+    struct fl_node_status status = {.ready = false};
+    const fl_time_us unavailable_since = server->availability.unavailable_since;
+    if (server->node == NULL && server->stopping)
         return;
-    fl_node_status(server->node, &status);
+    if (server->node != NULL) {
+        fl_node_status(server->node, &status);
+        fl__restarts_update(&server->stats->restarts, &status, server->now);
+    }
     fl__availability_update(server, &status);
-    fl__restarts_update(&server->stats->restarts, &status, server->now);
-    maybe_send_away(server, was_out);
+    if (server->availability.unavailable_since != unavailable_since)
+        fl__sentinel_notice(&server->life->sentinel, server, &status);
+    fl__drain_unserved(server, &status);
 }
 
 static void on_round(struct fl_io_op *op)

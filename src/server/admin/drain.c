@@ -238,19 +238,37 @@ void fl__server_drain(struct fl__admin_call *call, const struct fl__bytes *args,
         begin(server, call);
 }
 
-/* A client that was connected when this node stopped serving would get only errors, and no messages. A later
- * connection is left alone, and so is an operator's: `fairlead status`, `doctor` and `skip` run just then. */
-static bool must_leave(const struct fl__client *client, fl_time_us stopped_at)
+/* ------------------------------------------------------------------------------------ an unavailable node */
+
+/* An unused connection from before the fault probably waits in a pool. A later one may be an operator's. */
+static bool is_unserved(const struct fl__client *client, bool reads_stale)
 {
-    const bool listens = client->subscriber != NULL || client->tracker != NULL;
-    return client->created <= stopped_at && (listens || !fl__drain_is_operator(client));
+    const bool is_blocked = client->first != NULL && client->first->waiter != NULL;
+    if (client->use == FL__USE_CLUSTER || is_blocked || client->subscriber != NULL || client->tracker != NULL)
+        return true;
+    if (client->use == FL__USE_ADMIN || reads_stale)
+        return false;
+    return client->use == FL__USE_READS || client->created < client->server->availability.unready_since;
 }
 
-void fl__drain_send_away(struct fl_server *server, fl_time_us stopped_at)
+/* In the first second, clients that listen for +switch-master leave by themselves. Each new connection also
+ * gets a second, so a client that knows only this node does not reconnect in a tight loop. */
+void fl__drain_unserved(struct fl_server *server, const struct fl_node_status *node)
 {
+    const fl_time_us since = server->availability.unavailable_since;
+    if (since == 0 || server->now < since + SERVE_US)
+        return;
+    const bool reads_stale = fl__server_reads_stale(server, node);
     for (struct fl__link *link = server->clients.all.next; link != &server->clients.all; link = link->next) {
         struct fl__client *client = fl__container(link, struct fl__client, all);
-        if (must_leave(client, stopped_at))
-            fl__client_finish(client);
+        if (client->is_closed || server->now < client->created + SERVE_US ||
+            !is_unserved(client, reads_stale))
+            continue;
+        if (client->unserved_since < since)
+            client->unserved_since = server->now;
+        /* A call that has not started yet gets its reply too. But a busy client may always have one. */
+        if (client->query_size == 0 ||
+            server->now > client->unserved_since + fl__server_request_timeout(server) + SERVE_US)
+            send_away(client);
     }
 }

@@ -24,8 +24,8 @@ void fl__drain_complain(struct fl__client *client);
 /* Sends away the clients whose time is over. Also runs fl__validity_round(). */
 void fl__drain_round(struct fl_server *server);
 void fl__drain_kick(struct fl_server *server); /* Sends away those who were just refused. */
-/* The node has been out of service since that time: closes the connections that it had then. */
-void fl__drain_send_away(struct fl_server *server, fl_time_us stopped_at);
+/* If the node is unavailable, closes the connections that it cannot serve, after their pending replies. */
+void fl__drain_unserved(struct fl_server *server, const struct fl_node_status *node);
 /* The node's status has changed: it may be on its way out of the cluster. */
 void fl__drain_notice(struct fl_server *server, const struct fl_node_status *node);
 

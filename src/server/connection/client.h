@@ -31,6 +31,9 @@ enum fl__flight_kind {
     FL__FLIGHT_ALONE
 };
 
+/* What a connection was last used for. Commands such as PING, AUTH and INFO do not change it. */
+enum fl__client_use { FL__USE_UNKNOWN, FL__USE_ADMIN, FL__USE_READS, FL__USE_CLUSTER };
+
 /* What WATCH noted: the conditions of the next EXEC, written as the entry will have them. */
 struct fl__watched {
     char *conditions; /* From malloc. */
@@ -111,6 +114,8 @@ struct fl__client {
     bool ended;                  /* The other side has shut down its half. */
     bool closing;                /* Takes no more calls; is closed once everything is sent. */
     bool is_shutdown, is_closed; /* Everything is sent and the other side told; only the memory is left. */
+    enum fl__client_use use;
+    fl_time_us unserved_since; /* admin/drain.c: when an unavailable node first wanted to close it. */
     fl_time_us close_by;
     size_t memory; /* As counted in clients_memory. */
 };

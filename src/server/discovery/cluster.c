@@ -7,7 +7,7 @@
  *
  * A member that this node does not reach is told as failed; the leader, until another one is elected, as
  * suspected ("fail?"): so clients keep their map, and do not read from replicas that are down. A node that
- * serves nobody and has hung up on all others suspects them all, and is the one that failed. */
+ * has no master to offer only suspects the others, because the fault may be its own. */
 #include "keyspace/commands/slot.h"
 #include "server/connection/client.h"
 #include "server/discovery/places.h"
@@ -47,6 +47,11 @@ void fl__local_cluster_slots(struct fl__client *client, struct fl__reply *reply,
     if (fl__role_refuses_cluster(client, reply))
         return;
     fl__places_take(client->server, &places);
+    /* This map has no flags. After an error, a client keeps its own map and asks another node. */
+    if (places.lacks_master && !places.list[places.self].is_healthy) {
+        fl__places_complain(client->server, reply);
+        return;
+    }
     fl__reply_array(reply, 1);
     fl__reply_array(reply, 3 + fl__places_replicas(&places));
     fl__reply_integer(reply, 0);
@@ -67,7 +72,7 @@ static void put_shard_node(struct fl__reply *reply, const struct fl__places *pla
     fl__reply_named_text(reply, "endpoint", place->host);
     fl__reply_named_text(reply, "role", k == places->leader ? "master" : "replica");
     fl__reply_named_integer(reply, "replication-offset", place->offset);
-    fl__reply_named_text(reply, "health", place->up ? "online" : "fail");
+    fl__reply_named_text(reply, "health", place->is_healthy ? "online" : "fail");
 }
 
 void fl__local_cluster_shards(struct fl__client *client, struct fl__reply *reply,
@@ -97,12 +102,12 @@ static void print_node(struct fl__reply *text, const struct fl__places *places, 
 {
     const struct fl__place *place = &places->list[k];
     bool is_master = k == places->leader;
-    bool is_suspected = is_master || (places->is_blind && !place->self);
-    const char *failed = place->up ? "" : is_suspected ? ",fail?" : ",fail";
+    bool is_suspected = is_master || (places->lacks_master && !place->self);
+    const char *failed = place->is_healthy ? "" : is_suspected ? ",fail?" : ",fail";
     fl__reply_print(text, "%s %s:%u@%u %s%s%s %s 0 0 %" PRIu64 " %s", place->id, place->host,
                     (unsigned)place->port, (unsigned)place->peer_port, place->self ? "myself," : "",
                     is_master ? "master" : "slave", failed, is_master ? "-" : fl__places_leader(places)->id,
-                    is_master ? places->term : 0, place->up ? "connected" : "disconnected");
+                    is_master ? places->term : 0, place->is_healthy ? "connected" : "disconnected");
     if (is_master)
         fl__reply_print(text, " 0-%d", FL__SLOT_COUNT - 1);
 }
@@ -161,16 +166,6 @@ void fl__local_cluster_replicas(struct fl__client *client, struct fl__reply *rep
 
 /* ------------------------------------------------------------------------------------------- single facts */
 
-/* A node that takes no commands says so; one that waits for a leader holds them meanwhile, which is ok. */
-static bool is_failed(const struct fl_server *server)
-{
-    struct fl_node_status status;
-    if (server->node == NULL)
-        return true;
-    fl_node_status(server->node, &status);
-    return fl__server_is_away(server, &status);
-}
-
 void fl__local_cluster_info(struct fl__client *client, struct fl__reply *reply, const struct fl__bytes *args,
                             uint32_t arg_count)
 {
@@ -181,7 +176,9 @@ void fl__local_cluster_info(struct fl__client *client, struct fl__reply *reply, 
         return;
     fl__places_take(client->server, &places);
     fl__reply_init(&text, 2, FL__CLIENT_OUTPUT_MIN);
-    fl__reply_print(&text, "cluster_state:%s\r\n", is_failed(client->server) ? "fail" : "ok");
+    /* The state is also ok during an election, because the node holds commands meanwhile. */
+    const struct fl__place *self = &places.list[places.self];
+    fl__reply_print(&text, "cluster_state:%s\r\n", self->up || self->is_healthy ? "ok" : "fail");
     fl__reply_print(&text, "cluster_slots_assigned:%d\r\ncluster_slots_ok:%d\r\n", FL__SLOT_COUNT,
                     FL__SLOT_COUNT);
     fl__reply_print(&text, "cluster_slots_pfail:0\r\ncluster_slots_fail:0\r\n");

@@ -6,14 +6,12 @@
  *                never heard of has none, and is left out. Who listens on all interfaces and advertises
  *                nothing has announced no host: it is told as being where its peers find it.
  *     leader     the one that leads now; while none does, the one that did last; this node if it knows of
- *                none. So there is always one to be told, and to whom nobody is told as nil.
+ *                none.
  *     up         whether this node reaches it, and it takes clients.
  *
- * A node that serves nobody until somebody acts (its disk failed, the others refuse it, its keyspace cannot
- * follow, it was told to take no clients) is not up, and never tells itself as long as it knows of another
- * member: clients would come, and stay. If it led last, it tells who is likely to lead next. That may be
- * wrong, and is told with the flags of a member that is not reached; but it is a member that works, or sends
- * clients on.
+ * A node that is away (availability.h) is not up, and names itself only if it knows no other member. If it
+ * led last, it names the member that is likely to lead next. A node that cannot serve does not offer such a
+ * guess, or a former leader, as a healthy master: clients would never ask a node that knows better.
  *
  * It is this node's view, and asks nobody.
  *
@@ -96,6 +94,8 @@ static void add_place(struct fl__places *places, const struct fl_server *server,
         .offset = offset_of(server, node, peer),
         .match = peer->match,
     };
+    place->is_healthy =
+        place->up || (peer->self && !peer->is_drained && fl__server_reads_stale(server, node));
     if (!(peer->self || peer->member.id_known) || !fl__places_locate(client, peer->member.address, place))
         return;
     print_id(node, id, place->id);
@@ -124,12 +124,12 @@ static uint32_t find_likely(const struct fl__places *places)
     return found;
 }
 
-static bool reaches_nobody(const struct fl__places *places)
+static bool lacks_master(const struct fl__places *places, bool is_away)
 {
-    uint32_t others = 0;
-    for (uint32_t k = 0; k < places->count; k++)
-        others += k != places->self && places->list[k].up;
-    return others == 0;
+    const struct fl__place *leader = fl__places_leader(places);
+    if (leader->self)
+        return is_away || !(places->leads || places->is_ready);
+    return (is_away && !leader->up) || (places->is_unavailable && !places->has_leader);
 }
 
 void fl__places_of(const struct fl_server *server, const struct fl_node_status *node, struct fl__places *out)
@@ -141,6 +141,7 @@ void fl__places_of(const struct fl_server *server, const struct fl_node_status *
         .leads = does_lead(server, node),
         .has_leader = node->has_leader && !(is_away && node->leader == node->id),
         .is_ready = node->ready,
+        .is_unavailable = fl__server_is_unavailable(server, node),
         .term = node->term,
     };
     for (uint32_t k = 0; k < node->peer_count; k++)
@@ -157,7 +158,14 @@ void fl__places_of(const struct fl_server *server, const struct fl_node_status *
         out->leader = out->self;
     if (is_away && out->leader == out->self)
         out->leader = find_likely(out);
-    out->is_blind = is_away && reaches_nobody(out);
+    out->lacks_master = lacks_master(out, is_away);
+    out->list[out->leader].is_healthy &= !out->lacks_master;
+}
+
+void fl__places_complain(const struct fl_server *server, struct fl__reply *reply)
+{
+    fl__error(reply, server->availability.is_out ? FL__CODE_DAMAGED : FL__CODE_NO_QUORUM,
+              "%s reaches no leader that serves clients; ask another node", server->settings.name);
 }
 
 void fl__places_take(const struct fl_server *server, struct fl__places *out)
@@ -175,7 +183,7 @@ const struct fl__place *fl__places_leader(const struct fl__places *places)
 
 bool fl__places_is_replica(const struct fl__places *places, uint32_t k)
 {
-    return k != places->leader && (places->list[k].up || (places->is_blind && !places->list[k].self));
+    return k != places->leader && places->list[k].is_healthy;
 }
 
 uint32_t fl__places_replicas(const struct fl__places *places)
@@ -210,7 +218,7 @@ void fl__places_keep_self(struct fl__places *places)
     places->list[0] = places->list[places->self];
     places->count = 1;
     places->self = places->leader = 0;
-    places->leads = places->has_leader = true;
+    places->leads = places->has_leader = !places->is_unavailable;
 }
 
 bool fl__places_hold(const struct fl__client *client, const struct fl__command *command)

@@ -10,6 +10,7 @@
 struct fl__client;
 struct fl__command;
 struct fl__last_leader;
+struct fl__reply;
 struct fl_server;
 
 #define FL__PLACE_ID_SIZE 41
@@ -20,19 +21,21 @@ struct fl__place {
     char host[FL_ADDRESS_MAX];  /* An IPv6 address without its brackets. */
     uint16_t port, peer_port;
     bool self, up, is_voter;
+    bool is_healthy; /* Clients may use it in the role in which it is listed. */
     fl_index offset; /* The last entry that it is known to hold; 0: not known here. */
     fl_index match;  /* The same, as this node knew it when it led last. */
 };
 
 struct fl__places {
     struct fl__place list[FL_MEMBERS_MAX];
-    uint32_t count;  /* At least one: this node. */
-    uint32_t self;   /* Which one is this node, */
-    uint32_t leader; /* and which one leads or did; see places.c. */
-    bool has_leader; /* Somebody leads, */
-    bool leads;      /* this node does. */
-    bool is_ready;   /* As in struct fl_node_status. */
-    bool is_blind;   /* This node serves nobody, and reaches nobody: who else is up it cannot say. */
+    uint32_t count;      /* At least one: this node. */
+    uint32_t self;       /* Which one is this node, */
+    uint32_t leader;     /* and which one leads or did; see places.c. */
+    bool has_leader;     /* Somebody leads, */
+    bool leads;          /* this node does. */
+    bool is_ready;       /* As in struct fl_node_status. */
+    bool is_unavailable; /* This node is: see availability.h. */
+    bool lacks_master;   /* This node has no master to offer, so clients should ask another node. */
     fl_term term;
 };
 
@@ -46,9 +49,11 @@ void fl__places_take(const struct fl_server *server, struct fl__places *out);
 /* The places by a status that the caller has. */
 void fl__places_of(const struct fl_server *server, const struct fl_node_status *node, struct fl__places *out);
 const struct fl__place *fl__places_leader(const struct fl__places *places);
-/* Whether member k is listed as a replica: it does not lead, and is reached, or this node is blind. */
+/* Whether member k is listed as a replica: it does not lead, and is healthy. */
 bool fl__places_is_replica(const struct fl__places *places, uint32_t k);
 uint32_t fl__places_replicas(const struct fl__places *places); /* How many there are of those. */
+/* The error for a client that asks for the master, with `lacks_master`. */
+void fl__places_complain(const struct fl_server *server, struct fl__reply *reply);
 /* What the node noticed: remembers who leads. */
 void fl__places_notice(struct fl_server *server, const struct fl_node_status *node, struct fl__places *out);
 bool fl__places_has_known_leader(const struct fl_server *server); /* At any time since its start. */

@@ -2,10 +2,9 @@
  *
  * Clients that are given a list of Sentinels ask any of them for the master's address, and subscribe to hear
  * when it changes. The addresses of the members are such a list. The master has one name, by which events
- * name it as well (--sentinel-name); asked for another one, a node knows no such master. Asked for the right
- * one it always tells an address, see places.c: flags say if that member is not reached. Only what a node
- * that serves nobody guesses is no MASTER: some clients stay with the first Sentinel that describes one, and
- * ask the next only after an error.
+ * name it as well (--sentinel-name); asked for another one, a node knows no such master. A node that has no
+ * master to offer (places.c) gives the reply after which clients ask the next Sentinel. That is a null for
+ * GET-MASTER-ADDR-BY-NAME, the flag s_down for MASTERS, and an error for MASTER.
  *
  * Events are messages on channels, for subscribers of this node; nobody else publishes them here:
  *
@@ -112,8 +111,8 @@ static void put_common(struct fl__reply *reply, const struct fl_server *server, 
                        const char *name, const char *kind)
 {
     char flags[64];
-    snprintf(flags, sizeof flags, "%s%s%s", place->up ? "" : "s_down,", kind,
-             place->up ? "" : ",disconnected");
+    snprintf(flags, sizeof flags, "%s%s%s", place->is_healthy ? "" : "s_down,", kind,
+             place->is_healthy ? "" : ",disconnected");
     fl__reply_named_text(reply, "name", name);
     fl__reply_named_text(reply, "ip", place->host);
     put_number(reply, "port", place->port);
@@ -167,7 +166,7 @@ static void put_replica(struct fl__reply *reply, const struct fl_server *server,
     fl__reply_named_text(reply, "role-reported", "slave");
     put_number(reply, "role-reported-time", 0);
     put_number(reply, "master-link-down-time", 0);
-    fl__reply_named_text(reply, "master-link-status", places->has_leader && place->up ? "ok" : "err");
+    fl__reply_named_text(reply, "master-link-status", places->has_leader && place->is_healthy ? "ok" : "err");
     fl__reply_named_text(reply, "master-host", leader->host);
     put_number(reply, "master-port", leader->port);
     put_number(reply, "slave-priority", 100);
@@ -201,11 +200,12 @@ void fl__local_sentinel_address(struct fl__client *client, struct fl__reply *rep
 {
     struct fl__places places;
     (void)arg_count;
-    if (!fl__bytes_equal(args[2], fl__bytes_of(client->server->options.sentinel_name))) {
+    fl__places_take(client->server, &places);
+    if (places.lacks_master ||
+        !fl__bytes_equal(args[2], fl__bytes_of(client->server->options.sentinel_name))) {
         fl__reply_null_array(reply);
         return;
     }
-    fl__places_take(client->server, &places);
     const struct fl__place *leader = fl__places_leader(&places);
     char port[8];
     snprintf(port, sizeof port, "%u", (unsigned)leader->port);
@@ -231,12 +231,8 @@ void fl__local_sentinel_master(struct fl__client *client, struct fl__reply *repl
     if (!check_name(client, args[2], reply))
         return;
     fl__places_take(client->server, &places);
-    if (places.is_blind)
-        fl__error(reply, FL__CODE_DAMAGED, "%s %s, and reaches no other member; ask another Sentinel",
-                  client->server->settings.name,
-                  client->server->availability.is_drained || client->server->availability.validity.steps_aside
-                      ? "accepts no clients"
-                      : "is out of service");
+    if (places.lacks_master)
+        fl__places_complain(client->server, reply);
     else
         put_master(reply, client->server, &places);
 }

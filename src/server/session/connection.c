@@ -181,7 +181,9 @@ void fl__local_hello(struct fl__client *client, struct fl__reply *reply, const s
     fl__reply_text(reply, "mode");
     fl__reply_text(reply, is_standalone ? "standalone" : "cluster");
     fl__reply_text(reply, "role");
-    fl__reply_text(reply, is_standalone || client->server->availability.is_leader ? "master" : "replica");
+    const struct fl__availability *state = &client->server->availability;
+    fl__reply_text(reply, state->is_leader || (is_standalone && state->unavailable_since == 0) ? "master"
+                                                                                               : "replica");
     fl__reply_text(reply, "modules");
     fl__reply_array(reply, 0);
 }

@@ -522,6 +522,21 @@ static bool start_observed(struct fl__client *client, const struct fl__command *
     return is_started;
 }
 
+static void note_use(struct fl__client *client, const struct fl__command *command,
+                     const struct fl__bytes *args, uint32_t arg_count)
+{
+    const bool reads = command->class == FL__CLASS_READ || (command->marks & FL__NOTES_KEYS) ||
+                       fl__command_only_reads(command, args, arg_count);
+    if ((command->flags & FL__ADMIN) || (command->marks & FL__FOR_OPERATORS))
+        client->use = FL__USE_ADMIN;
+    else if (!reads && (command->class == FL__CLASS_LOCAL || command->class == FL__CLASS_TRANSACTION))
+        return;
+    else if (!reads || fl__once_is_set(&client->once))
+        client->use = FL__USE_CLUSTER;
+    else if (client->use != FL__USE_CLUSTER || client->server->availability.unready_since == 0)
+        client->use = FL__USE_READS; /* A stale read must not hide that the client's writes fail. */
+}
+
 static bool try_call(struct fl__client *client, const struct fl__bytes *args, uint32_t arg_count)
 {
     struct fl_server *server = client->server;
@@ -533,6 +548,8 @@ static bool try_call(struct fl__client *client, const struct fl__bytes *args, ui
         return true;
     const struct fl__command *once = fl__once_open(client, command, &args, &arg_count);
     command = once != NULL ? once : command;
+    if (command != NULL)
+        note_use(client, command, args, arg_count);
     if (server->task.is_paused && fl__admit_holds(client, command))
         return false;
     const enum fl__confirmation confirmation =

@@ -1,14 +1,35 @@
 /* availability.c - whether this node can serve clients now: see availability.h. */
 #include "server/state/availability.h"
 
+#include "server/state/loading.h"
 #include "server/state/server.h"
+
+#define ELECTION_TIMEOUTS 3    /* Enough for an election with a split vote. */
+#define LONG_WORK_US 10000000u /* The default limit on the work of one entry. */
+
+/* How long a healthy node may be unready. After an election, all nodes may have to finish a long entry. */
+static fl_time_us grace_period(const struct fl_server *server, const struct fl_node_status *node)
+{
+    const bool has_worked = node->has_leader && server->task.worked_at > server->availability.unready_since;
+    return ELECTION_TIMEOUTS * server->options.node.election_timeout_us + server->availability.extension_us +
+           (has_worked ? LONG_WORK_US : 0);
+}
 
 void fl__availability_update(struct fl_server *server, const struct fl_node_status *node)
 {
     const fl_time_us set_us = server->options.node.request_timeout_us;
-    server->availability.is_out = fl__server_is_out(server, node);
-    server->availability.extension_us =
-        node->request_timeout_us > set_us ? node->request_timeout_us - set_us : 0;
+    struct fl__availability *state = &server->availability;
+    state->is_out = fl__server_is_out(server, node);
+    state->extension_us = node->request_timeout_us > set_us ? node->request_timeout_us - set_us : 0;
+    if (node->ready && !state->is_out) {
+        state->unready_since = state->unavailable_since = 0;
+        return;
+    }
+    if (state->unready_since == 0)
+        state->unready_since = server->now;
+    if (state->unavailable_since == 0 &&
+        (state->is_out || server->now >= state->unready_since + grace_period(server, node)))
+        state->unavailable_since = server->now;
 }
 
 fl_time_us fl__server_request_timeout(const struct fl_server *server)
@@ -21,10 +42,21 @@ bool fl__server_is_out(const struct fl_server *server, const struct fl_node_stat
     return server->availability.broken || node->damaged;
 }
 
+bool fl__server_is_unavailable(const struct fl_server *server, const struct fl_node_status *node)
+{
+    return fl__server_is_out(server, node) || (!node->ready && server->availability.unavailable_since != 0);
+}
+
+bool fl__server_reads_stale(const struct fl_server *server, const struct fl_node_status *node)
+{
+    return server->options.reads == FL_READS_STALE && !fl__server_is_out(server, node) && !node->is_asking &&
+           !server->loading->is_loading;
+}
+
 bool fl__server_is_away(const struct fl_server *server, const struct fl_node_status *node)
 {
     return server->availability.is_drained || server->availability.validity.steps_aside ||
-           fl__server_is_out(server, node);
+           fl__server_is_unavailable(server, node);
 }
 
 bool fl__server_refuses(const struct fl_server *server)

@@ -1,8 +1,9 @@
 /* availability.h - whether this node can serve clients now, and whether they have another node to go to.
  *
- * There are three reasons not to serve. A node is *out* if it is damaged, or its keyspace cannot follow the
- * log. It is *away* if it is out, is drained, or steps aside because of its certificate: the cluster then
- * sends clients elsewhere. And a node that is stopping *refuses* commands after a moment.
+ * A node is *out* if it is damaged, or its keyspace cannot follow the log. It is *unavailable* if it is out,
+ * or has not been ready for longer than an election takes. It is *away* if it is unavailable, is drained, or
+ * steps aside because of its certificate: it then sends clients elsewhere. And a node that is stopping
+ * *refuses* commands after a moment.
  *
  * Each part of the struct is written by the file that its comment names. All folders may read it. */
 #ifndef FL_SERVER_STATE_AVAILABILITY_H
@@ -33,6 +34,8 @@ struct fl__availability {
     fl_time_us reads_wait_since; /* replica/read.c: since when no read barrier has passed; 0: none waits. */
     struct fl__validity validity;
     fl_time_us extension_us; /* What slow disks add to the deadline of a request, as of the last round. */
+    /* The rounds since which the node is not ready, and is unavailable; 0: that is not the case. */
+    fl_time_us unready_since, unavailable_since;
 
     /* admin/drain.c: */
     bool is_drained;       /* The node takes no clients, */
@@ -52,13 +55,16 @@ struct fl__availability {
     fl_time_us leaderless_since; /* else since when it does not. */
 };
 
-/* Sets `is_out` and `extension_us`. */
+/* Sets `is_out`, `extension_us`, `unready_since` and `unavailable_since`. */
 void fl__availability_update(struct fl_server *server, const struct fl_node_status *node);
 /* The node's request time-out, with the extension for slow disks. */
 fl_time_us fl__server_request_timeout(const struct fl_server *server);
 /* It serves nobody until somebody acts: its node is damaged, or its keyspace cannot follow. */
 bool fl__server_is_out(const struct fl_server *server, const struct fl_node_status *node);
-/* It serves no clients: it is out, or was told to take none. */
+bool fl__server_is_unavailable(const struct fl_server *server, const struct fl_node_status *node);
+/* Whether the node answers reads from its own state, so that they need no leader. */
+bool fl__server_reads_stale(const struct fl_server *server, const struct fl_node_status *node);
+/* The node is unavailable, or was told to take no clients. */
 bool fl__server_is_away(const struct fl_server *server, const struct fl_node_status *node);
 bool fl__server_refuses(const struct fl_server *server); /* It stops, and does no command any more. */
 /* Why nothing can be asked of the node; FL_OK if it can. */

@@ -21,7 +21,7 @@
            "SENTINEL FLUSHCONFIG is not needed: there is nothing to save; the members stand in the log",
            "O(1)")},
     {COMMAND("sentinel|get-master-addr-by-name", 3, LOCAL), .local = fl__local_sentinel_address,
-     .marks = FL__NEEDS_LOG | FL__ASKS_LEADER | FL__PUBLIC,
+     .marks = FL__ASKS_LEADER | FL__PUBLIC,
      FLAGS(FL__ADMIN, 0),
      ABOUT("sentinel", "2.8.4", "Return the host and port at which clients reach the leader",
            "O(N) for N members of the cluster"),

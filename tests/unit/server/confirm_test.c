@@ -217,6 +217,7 @@ TEST(test_a_client_that_disconnects_before_its_call_starts_does_not_block)
 TEST(test_a_barrier_that_fails_confirms_nothing)
 {
     struct world *world = begin_lagging(NULL, FL_READS_LINEAR);
+    world->server->options.node.election_timeout_us = 10000000; /* The node keeps its clients longer. */
     struct fl_io_stream *client = client_connect(world);
     client_send(client, "SET b 1\r\nSET b 2\r\nGET a\r\n");
     node_answer(world->node, ASK_READ, FL_EUNAVAILABLE);
@@ -468,6 +469,7 @@ TEST(test_an_exec_that_could_not_be_confirmed_ends_its_transaction)
     static const char *const ends[] = {"EXEC\r\n", "ONCE t EXEC\r\n", "ONCE t PX x EXEC\r\n"};
     for (size_t k = 0; k < sizeof ends / sizeof *ends; k++) {
         struct world *world = begin_lagging("old", FL_READS_LINEAR);
+        world->server->options.node.election_timeout_us = 10000000; /* The node keeps its clients longer. */
         lose_quorum(world);
         append(world, REVOKE); /* The password fits the end of the log, and not the applied state. */
         struct fl_io_stream *client = client_connect(world);

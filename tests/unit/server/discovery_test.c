@@ -51,7 +51,7 @@ static void test_the_last_leader_is_told_while_there_is_none(void **state)
     world_destroy(world);
 }
 
-static void test_a_node_that_never_knew_a_leader_tells_itself(void **state)
+static void test_a_ready_node_that_cannot_name_a_leader_names_itself(void **state)
 {
     (void)state;
     struct world *world = world_create();
@@ -305,16 +305,16 @@ static void test_a_leader_that_stopped_taking_part_is_master_no_more(void **stat
     struct fl_io_stream *client = client_connect(world);
     world->node->status.durable = 40;
     let_fail(world);
+    world_wait(world, FL__ROUND_US);
     expect(client, "ROLE", "*5\r\n$5\r\nslave\r\n$8\r\n10.0.0.2\r\n:7600\r\n$7\r\nconnect\r\n:40\r\n");
     expect_part(client, "INFO replication",
                 "role:slave\r\nmaster_host:10.0.0.2\r\nmaster_port:7600\r\nmaster_link_status:down\r\n");
     expect_part(client, "HELLO", "$4\r\nrole\r\n$7\r\nreplica\r\n");
-    expect(client, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", "*2\r\n$8\r\n10.0.0.2\r\n$4\r\n7600\r\n");
+    expect(client, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", "*-1\r\n");
     expect_part(client, "SENTINEL MASTERS", "$2\r\nip\r\n$8\r\n10.0.0.2\r\n");
     expect_part(client, "SENTINEL MASTERS", "$26\r\ns_down,master,disconnected\r\n");
-    expect(
-        client, "SENTINEL MASTER mymaster",
-        "-CLUSTERDOWN n1 is out of service, and reaches no other member; ask another Sentinel [FL3008]\r\n");
+    expect(client, "SENTINEL MASTER mymaster",
+           "-CLUSTERDOWN n1 reaches no leader that serves clients; ask another node [FL3008]\r\n");
     expect_part(client, "SENTINEL REPLICAS mymaster",
                 "$14\r\n127.0.0.1:7600\r\n$2\r\nip\r\n$9\r\n127.0.0.1\r\n$4\r\nport\r\n$4\r\n7600\r\n"
                 "$5\r\nrunid\r\n$40\r\n" ID_1 "\r\n$5\r\nflags\r\n$25\r\ns_down,slave,disconnected\r\n");
@@ -325,16 +325,15 @@ static void test_a_leader_that_stopped_taking_part_is_master_no_more(void **stat
     world_destroy(world);
 }
 
-/* It cannot say which of the others are up; who comes from here must find one of them. */
-static void test_who_stopped_taking_part_lists_all_others_and_not_itself(void **state)
+static void test_a_damaged_node_gives_a_map_only_if_it_reaches_the_leader(void **state)
 {
     (void)state;
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
     let_fail(world);
-    expect(client, "CLUSTER SLOTS", "*1\r\n*4\r\n" SLOTS NODE_2 NODE_3);
-    world->node->status.peers[2].up = true; /* Damaged, and still connected: it can say. */
-    expect(client, "CLUSTER SLOTS", "*1\r\n*3\r\n" SLOTS NODE_3);
+    expect_part(client, "CLUSTER SLOTS", "-CLUSTERDOWN ");
+    world->node->status.peers[1].up = world->node->status.peers[2].up = true;
+    expect_part(client, "CLUSTER SLOTS", "-CLUSTERDOWN ");
     let_lead(world, 2);
     expect(client, "CLUSTER SLOTS", "*1\r\n*4\r\n" SLOTS NODE_2 NODE_3);
     expect_part(client, "ROLE", "$5\r\nslave\r\n$8\r\n10.0.0.2\r\n:7600\r\n$9\r\nconnected\r\n");
@@ -351,12 +350,12 @@ static void test_who_stopped_taking_part_names_who_is_likely_to_lead_next(void *
     peers[1].match = 39;
     peers[2].match = 41;
     let_fail(world);
-    expect(client, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", "*2\r\n$7\r\nfd00::3\r\n$4\r\n7630\r\n");
+    expect_part(client, "ROLE", "fd00::3");
     peers[2].voter = false; /* It cannot lead. */
-    expect(client, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", "*2\r\n$8\r\n10.0.0.2\r\n$4\r\n7600\r\n");
+    expect_part(client, "ROLE", "10.0.0.2");
     peers[2].voter = true;
     peers[1].up = true;
-    expect(client, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", "*2\r\n$8\r\n10.0.0.2\r\n$4\r\n7600\r\n");
+    expect_part(client, "ROLE", "10.0.0.2");
     world_destroy(world);
 }
 
@@ -368,21 +367,20 @@ static void test_a_follower_that_stopped_taking_part_names_its_last_leader(void 
     let_lead(world, 3);
     let_fail(world);
     let_nobody_lead(world);
-    expect(client, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", "*2\r\n$7\r\nfd00::3\r\n$4\r\n7630\r\n");
+    expect_part(client, "ROLE", "fd00::3");
     world_destroy(world);
 }
 
-/* Nobody is told nil: who knows no other member's address has only its own to tell. */
 static void test_who_stopped_taking_part_and_knows_nobody_tells_itself_and_that_it_is_down(void **state)
 {
     (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     let_fail(world);
-    expect(client, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", "*2\r\n$9\r\n127.0.0.1\r\n$4\r\n7600\r\n");
+    expect(client, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", "*-1\r\n");
     expect_part(client, "SENTINEL MASTERS", "$26\r\ns_down,master,disconnected\r\n");
     expect_part(client, "ROLE", "$5\r\nslave\r\n");
-    expect(client, "CLUSTER SLOTS", "*1\r\n*3\r\n" SLOTS NODE_1);
+    expect_part(client, "CLUSTER SLOTS", "-CLUSTERDOWN ");
     world_destroy(world);
 }
 
@@ -400,7 +398,7 @@ static void test_a_leader_whose_keyspace_cannot_follow_is_master_no_more(void **
 }
 
 /* They would stay, get nothing but errors, and hear of nothing any more. */
-static void test_clients_of_a_node_that_stops_taking_part_are_sent_away_once(void **state)
+static void test_clients_of_a_node_that_stops_taking_part_are_sent_away(void **state)
 {
     (void)state;
     struct world *world = create_world();
@@ -640,7 +638,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_one_shard_has_all_slots_and_its_master_is_who_leads),
         cmocka_unit_test(test_the_last_leader_is_told_while_there_is_none),
-        cmocka_unit_test(test_a_node_that_never_knew_a_leader_tells_itself),
+        cmocka_unit_test(test_a_ready_node_that_cannot_name_a_leader_names_itself),
         cmocka_unit_test(test_who_was_never_heard_of_is_left_out),
         cmocka_unit_test(test_who_listens_on_all_interfaces_is_where_its_peers_find_it),
         cmocka_unit_test(test_a_node_tells_the_address_that_it_advertises),
@@ -654,12 +652,12 @@ int main(void)
         cmocka_unit_test(test_role_info_and_hello_tell_one_truth),
         cmocka_unit_test(test_clients_are_told_that_this_is_a_cluster),
         cmocka_unit_test(test_a_leader_that_stopped_taking_part_is_master_no_more),
-        cmocka_unit_test(test_who_stopped_taking_part_lists_all_others_and_not_itself),
+        cmocka_unit_test(test_a_damaged_node_gives_a_map_only_if_it_reaches_the_leader),
         cmocka_unit_test(test_who_stopped_taking_part_names_who_is_likely_to_lead_next),
         cmocka_unit_test(test_a_follower_that_stopped_taking_part_names_its_last_leader),
         cmocka_unit_test(test_who_stopped_taking_part_and_knows_nobody_tells_itself_and_that_it_is_down),
         cmocka_unit_test(test_a_leader_whose_keyspace_cannot_follow_is_master_no_more),
-        cmocka_unit_test(test_clients_of_a_node_that_stops_taking_part_are_sent_away_once),
+        cmocka_unit_test(test_clients_of_a_node_that_stops_taking_part_are_sent_away),
         cmocka_unit_test(test_a_node_that_stops_taking_part_keeps_operators_and_new_connections),
         cmocka_unit_test(test_who_stopped_taking_part_sends_nobody_to_a_leader_that_it_guesses),
         cmocka_unit_test(test_a_follower_answers_like_the_leader_unless_told_otherwise),

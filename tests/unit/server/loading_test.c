@@ -18,7 +18,8 @@ static void come_early(struct world *world, const struct fl_machine *machine)
                 "-LOADING n1 reads its log: 3 of 100 MiB; not done, safe to retry [FL3016]\r\n");
     expect_part(client, "INFO server", "redis_version");
     expect_part(client, "FAIRLEAD STATUS", "\"name\":\"n1\"");
-    expect_part(client, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", "-LOADING ");
+    expect(client, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", "*-1\r\n");
+    expect_part(client, "SENTINEL MASTERS", "-LOADING ");
     /* Who has sent all that it may is still connected once the node is open. */
     struct fl_io_stream *eager = client_connect(world);
     char *much = malloc(FL__CREDIT + 1);

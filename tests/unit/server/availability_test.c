@@ -1,0 +1,219 @@
+/* availability_test.c - a node that is not ready for long sends its clients on. It is n1 of three. */
+#include "server/state/server.h"
+#include "support/places_world.h"
+#include "support/test.h"
+
+#define ELECTION_US 2900000 /* Less than the grace period. */
+#define OUTAGE_US 4500000   /* More than the grace period and the second after it. */
+#define ASK_MASTER "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster"
+
+static void lose_leader(struct world *world)
+{
+    world->node->status.ready = false;
+    let_nobody_lead(world);
+}
+
+static void recover(struct world *world, uint32_t leader)
+{
+    world->node->status.ready = true;
+    let_lead(world, leader);
+}
+
+static struct fl_io_stream *client_after(struct world *world, const char *commands)
+{
+    struct fl_io_stream *client = client_connect(world);
+    client_send(client, commands);
+    client_take(client);
+    return client;
+}
+
+static bool is_open(const struct fl_io_stream *client)
+{
+    return !client->was_shutdown && !client->closed;
+}
+
+static void expect_no_master(struct world *world)
+{
+    struct fl_io_stream *client = client_connect(world);
+    expect(client, ASK_MASTER, "*-1\r\n");
+    expect_part(client, "SENTINEL MASTERS", "s_down,master");
+    expect_part(client, "SENTINEL MASTER mymaster", "-CLUSTERDOWN ");
+    expect_part(client, "CLUSTER SLOTS", "-CLUSTERDOWN ");
+    expect_part(client, "CLUSTER NODES", "master,fail?");
+    expect_part(client, "ROLE", "slave");
+    expect_part(client, "INFO replication", "role:slave");
+    expect_part(client, "HELLO", "replica");
+}
+
+TEST(test_an_unready_node_closes_all_kinds_of_clients_but_operators)
+{
+    static const struct {
+        const char *commands;
+        bool stays, stays_with_stale_reads;
+    } kinds[] = {
+        {"PING\r\n", false, true},
+        {"GET a\r\n", false, true},
+        {"SET a 1\r\nGET a\r\n", false, true},
+        {"SET a 1\r\nPING\r\n", false, false},
+        {"ONCE token GET a\r\n", false, false},
+        {"SUBSCRIBE news\r\n", false, false},
+        {"BLPOP jobs 0\r\n", false, false},
+        {"XREAD BLOCK 0 STREAMS events $\r\n", false, false},
+        {"SET a 1\r\nWAIT 5 0\r\n", false, false},
+        {"HELLO 3\r\nCLIENT TRACKING ON\r\nGET a\r\n", false, false},
+        {"GET a\r\nFAIRLEAD STATUS\r\nINFO\r\n", true, true},
+        {"CONFIG GET reads\r\n", true, true},
+    };
+    for (size_t k = 0; k < 2 * (sizeof kinds / sizeof *kinds); k++) {
+        const bool is_stale = k % 2;
+        struct world *world = create_world();
+        world->node->status.level = UINT32_MAX;
+        let_lead(world, 2);
+        if (is_stale)
+            expect_part(client_connect(world), "CONFIG SET reads stale", "+OK\r\n");
+        struct fl_io_stream *client = client_after(world, kinds[k / 2].commands);
+        world->node->status.ready = false;
+        world_wait(world, ELECTION_US);
+        assert_true(is_open(client));
+        world_wait(world, OUTAGE_US - ELECTION_US);
+        if (is_open(client) != (is_stale ? kinds[k / 2].stays_with_stale_reads : kinds[k / 2].stays))
+            fail_msg("stale reads: %d, after %s", is_stale, kinds[k / 2].commands);
+        expect_part(client_connect(world), ASK_MASTER, "10.0.0.2");
+        expect_part(client_connect(world), "CLUSTER NODES", is_stale ? "myself,slave " : "myself,slave,fail");
+        world_destroy(world);
+    }
+}
+
+TEST(test_elections_close_no_connection_even_with_slow_disks)
+{
+    struct world *world = create_world();
+    struct fl_io_stream *client = client_after(world, "SUBSCRIBE news\r\n");
+    for (fl_time_us extension_us = 0; extension_us <= 12000000; extension_us += 6000000) {
+        world->node->status.request_timeout_us = 4000000 + extension_us;
+        lose_leader(world);
+        world_wait(world, ELECTION_US + extension_us);
+        expect_part(client_connect(world), "CLUSTER INFO", "cluster_state:ok");
+        recover(world, 2);
+        world_wait(world, 200000);
+    }
+    world->node->status.request_timeout_us = 4000000;
+    world_wait(world, OUTAGE_US);
+    assert_true(is_open(client));
+    world_destroy(world);
+}
+
+TEST(test_long_work_extends_the_grace_period_but_not_for_ever)
+{
+    struct world *world = create_world();
+    struct fl_io_stream *client = client_after(world, "GET a\r\n");
+    world->node->status.ready = false;
+    for (int seconds = 0; seconds < 15; seconds++) {
+        assert_true(is_open(client));
+        world->server->task.worked_at = world->now;
+        world_wait(world, 1000000);
+    }
+    assert_false(is_open(client));
+    world_destroy(world);
+}
+
+TEST(test_a_pending_write_is_answered_before_the_close)
+{
+    struct world *world = create_world();
+    world->node->holds_proposals = true;
+    struct fl_io_stream *client = client_after(world, "SET a 1\r\n");
+    lose_leader(world);
+    world_wait(world, OUTAGE_US);
+    assert_true(is_open(client));
+    node_answer(world->node, ASK_PROPOSE, FL_EUNKNOWN);
+    world_run(world);
+    assert_non_null(strstr(client_take(client), "-TIMEOUT "));
+    assert_false(is_open(client));
+    world_destroy(world);
+}
+
+TEST(test_a_new_connection_stays_until_a_command_for_keys_has_its_reply)
+{
+    struct world *world = create_world();
+    world->node->holds_reads = world->node->holds_logins = true;
+    lose_leader(world);
+    world_wait(world, OUTAGE_US);
+    struct fl_io_stream *client = client_after(world, "INFO\r\n");
+    world_wait(world, OUTAGE_US);
+    client_send(client, "GET a\r\n");
+    world_wait(world, OUTAGE_US);
+    assert_non_null(strstr(client_take(client), "not read, safe to retry"));
+    assert_false(is_open(client));
+    world_destroy(world);
+}
+
+TEST(test_a_client_that_always_has_more_input_is_closed_too)
+{
+    struct world *world = create_world();
+    struct fl_io_stream *client = client_after(world, "GET a\r\nGET");
+    lose_leader(world);
+    for (int seconds = 0; seconds < 10 && is_open(client); seconds++) {
+        client_send(client, " a\r\nGET");
+        world_wait(world, 1000000);
+    }
+    assert_false(is_open(client));
+    world_destroy(world);
+}
+
+TEST(test_a_new_writer_is_closed_after_a_second_although_its_stale_reads_work)
+{
+    struct world *world = create_world();
+    expect_part(client_connect(world), "CONFIG SET reads stale", "+OK\r\n");
+    world->node->refuse_propose = FL_ENOSPC;
+    lose_leader(world);
+    world_wait(world, OUTAGE_US);
+    struct fl_io_stream *client = client_after(world, "SET a 1\r\nGET a\r\n");
+    world_wait(world, 900000);
+    assert_true(is_open(client));
+    world_wait(world, 300000);
+    assert_false(is_open(client));
+    world_destroy(world);
+}
+
+TEST(test_a_node_without_a_leader_does_not_offer_itself_even_at_first)
+{
+    struct world *started = world_create(), *deposed = create_world();
+    lose_leader(started);
+    expect_no_master(started);
+    lose_leader(deposed);
+    world_wait(deposed, PATIENCE_US);
+    expect_no_master(deposed);
+    world_destroy(started);
+    world_destroy(deposed);
+}
+
+/* In a minority of two, the former leader is still connected. */
+TEST(test_a_former_leader_is_offered_only_for_the_time_of_an_election)
+{
+    struct world *world = create_world();
+    let_lead(world, 2);
+    lose_leader(world);
+    world_wait(world, ELECTION_US);
+    expect_part(client_connect(world), ASK_MASTER, "10.0.0.2");
+    world_wait(world, OUTAGE_US);
+    expect_no_master(world);
+    expect_part(client_connect(world), "CLUSTER INFO", "cluster_state:fail");
+    world_destroy(world);
+}
+
+TEST(test_an_unready_leader_is_no_master_until_it_is_ready_again)
+{
+    struct world *world = create_world();
+    world->node->status.ready = false;
+    world_wait(world, OUTAGE_US);
+    expect_no_master(world);
+    world->server->options.is_standalone = true;
+    expect_part(client_connect(world), "ROLE", "slave");
+    expect_part(client_connect(world), "HELLO", "replica");
+    recover(world, 1);
+    struct fl_io_stream *client = client_after(world, "SET a 1\r\n");
+    expect_part(client, ASK_MASTER, "127.0.0.1");
+    expect_part(client, "HELLO", "master");
+    world_wait(world, OUTAGE_US);
+    assert_true(is_open(client));
+    world_destroy(world);
+}
