@@ -44,11 +44,15 @@ NODE(char[16], role, "role", fl__role_text(node->role))
 NODE(uint64_t, term, "term", node->term)
 NODE(char[FL_NAME_MAX], leader, "leader", fl__overview_leader(node))
 NODE(bool, founded, "founded", node->founded)
-NODE(bool, ready, "ready", node->ready && !node->damaged)
+NODE(bool, ready, "ready", node->ready)
+/* The words of its faults (faults.inc), and why it is not ready. */
+NODE(char[256], fault_words, "faults", fl__faults_print(node->faults, (char[FL__FAULT_WORDS_SIZE]){0}))
+WHEN(!node->ready)
+    NODE(char[64], unready, "unready", fl__overview_why_unready(overview))
 NODE(bool, damaged, "damaged", node->damaged)
 NODE(char[256], damage, "damage", node->damage)
 /* The cause of "damaged" is that its log or its snapshots are damaged or incomplete. */
-WHEN(overview->is_data_damaged)
+WHEN(fl__faults_first(node->faults, FL__SHOW_STATE) == fl__fault_row(FL__NODE_FAULT_DATA_DAMAGED))
     NODE(bool, is_data_damaged, "data_damaged", true)
 WHEN(node->log_mismatch != 0)
     NODE(uint64_t, log_mismatch, "log_mismatch", node->log_mismatch)
@@ -108,7 +112,7 @@ NODE(uint64_t, snapshots_failed, "snapshots_failed", overview->events.counts[FL_
 /* The operation and the error of the last failure to save or receive a snapshot, until a later success. */
 WHEN(overview->events.snapshot_failure[0] != '\0')
     NODE(char[192], snapshot_failure, "snapshot_failure", overview->events.snapshot_failure)
-/* What the node knows of its state machine: see host/node/machine_report.h. */
+/* What the node knows of its state machine: see host/common/machine_report.h. */
 WHEN(overview->machine.has_version)
     NODE(uint64_t, application_version, "application_version", overview->machine.version)
 WHEN(overview->machine.snapshot_failed != 0)
@@ -136,7 +140,7 @@ WHEN(overview->machine.has_stopped)
 WHEN(overview->machine.overruled != 0)
     NODE(uint64_t, overruled, "overruled", overview->machine.overruled)
 /* The node refuses requests because of "machine_problem" or "in_doubt". It votes, and its disk is sound. */
-WHEN(overview->is_suspended)
+WHEN(fl__faults_is_suspended(node->faults))
     NODE(bool, is_suspended, "suspended", true)
 /* Why the node does not use newer certificate files. */
 NODE(char[768], certificate_refused, "certificate_refused", overview->certificate_refused)

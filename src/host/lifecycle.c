@@ -26,7 +26,7 @@
 #include "host/node/configuration.h"
 #include "host/node/core_status.h"
 #include "host/node/events.h"
-#include "host/node/host.h"
+#include "host/node/faults.h"
 #include "host/node/lease.h"
 #include "host/node/lease_record.h"
 #include "host/node/leaving.h"
@@ -585,23 +585,20 @@ int fl__node_open(struct fl_node **out, struct fl_io *io, const struct fl_node_o
 
 /* ----------------------------------------------------------------------------------------------- requests */
 
-/* A node that cannot read its log applies nothing beyond the damage, so it could answer no request. */
 static int refused(const struct fl_node *node)
 {
-    return node->is_closing                                             ? FL_ESTOPPED
-           : node->is_failed || node->damaged != 0 || node->is_excluded ? FL_EDAMAGED
-                                                                        : FL_OK;
+    return node->is_closing ? FL_ESTOPPED : fl__node_may(node, FL__USE_LOG) ? FL_OK : FL_EDAMAGED;
 }
 
-/* Commands and reads are also refused while the state machine is stuck, and on a removed member. A retry
- * inside apply() is exempt: it may succeed, and submit the next request at once. */
+/* A retry inside apply() may succeed, and submit the next request at once. */
 static int refused_requests(const struct fl_node *node)
 {
-    int result = refused(node);
-    bool is_stuck = fl__node_is_stuck(node) && node->applier.applying != FL__APPLYING_NOW;
-    return result == FL_OK && (is_stuck || fl__node_is_set_aside(node) || fl__leaving_is_over(node))
-               ? FL_EUNAVAILABLE
-               : result;
+    if (!node->is_closing && fl__node_may(node, FL__TAKE_REQUESTS))
+        return FL_OK;
+    const int result = refused(node);
+    const bool retries = node->applier.applying == FL__APPLYING_NOW &&
+                         fl__node_faults(node, FL__TAKE_REQUESTS) == FL__FAULT(CANNOT_APPLY);
+    return result == FL_OK && !retries ? FL_EUNAVAILABLE : result;
 }
 
 /* An error code would tell the caller that the request is its own again, and that its command is not done. */

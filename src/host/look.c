@@ -9,7 +9,7 @@
 #include "host/members/change.h"
 #include "host/node/clock_sync.h"
 #include "host/node/events.h"
-#include "host/node/host.h"
+#include "host/node/faults.h"
 #include "host/node/lease.h"
 #include "host/node/leaving.h"
 #include "host/node/level.h"
@@ -24,7 +24,6 @@
 #include "host/replication/log_matching.h"
 #include "host/snapshot/compare.h"
 #include "host/snapshot/load.h"
-#include "host/snapshot/quarantine.h"
 #include "host/snapshot/receive.h"
 #include "host/snapshot/repair.h"
 #include "host/snapshot/save.h"
@@ -215,13 +214,13 @@ static void fill_members(const struct fl_node *node, struct fl_node_status *out)
     out->is_changing = fl__change_is_under_way(roster);
     out->peer_count = roster->count;
     for (uint32_t k = 0; k < out->peer_count; k++) {
+        const struct fl__slot *slot = find_slot(node, &roster->members[k]);
         fill_peer(node, k, &out->peers[k]);
+        out->unfit_peers |= (uint64_t)(slot && slot->is_up && slot->state.health.reaches_fit_voter) << k;
         complete_client(node, &out->peers[k].member);
         out->is_changing |= roster->wants_vote[k] || roster->replaces[k] != 0;
     }
 }
-
-#define USUAL_SIZE 1024 /* Smaller commands may still fit into a log that counts as full. */
 
 static void fill_log(const struct fl_node *node, struct fl_node_status *out)
 {
@@ -240,7 +239,7 @@ static void fill_log(const struct fl_node *node, struct fl_node_status *out)
     out->applied = node->applier.applied;
     out->log_size = node->wal ? fl__wal_size(node->wal) : 0;
     out->log_used = node->wal ? fl__wal_used(node->wal) : 0;
-    out->log_room = node->wal ? fl__wal_room(node->wal, 1, USUAL_SIZE) : FL_OK;
+    out->log_room = node->wal ? fl__wal_room(node->wal, 1, FL__USUAL_ENTRY_SIZE) : FL_OK;
     if (out->log_room == FL_EFULL)
         out->log_room = FL_OK; /* As far as it knows. */
     if (out->log_room == FL_OK && out->role == FL_LEADER && fl__peer_state_others_are_full(node))
@@ -250,29 +249,43 @@ static void fill_log(const struct fl_node *node, struct fl_node_status *out)
     out->truncated_entries = status->truncated_entries;
 }
 
-/* A node whose disk failed, whose log has a hole, whose machine cannot go on, or whom the others refuse: of
- * no use until somebody acts. */
-static void fill_damage(const struct fl_node *node, struct fl_node_status *out)
+/* The particulars of the fault for which the node is `damaged`. */
+static void describe_damage(const struct fl_node *node, const struct fl__fault_row *fault, char *out,
+                            size_t size)
 {
-    bool is_refused = fl__transport_is_refused(&node->transport);
-    bool is_stuck = fl__node_is_stuck(node);
+    const fl_index halt = node->fatal.halt.index;
+    if (node->is_failed || node->damaged > 0)
+        snprintf(out, size, "%s", node->damage);
+    else if (fl__node_is_stuck(node))
+        snprintf(out, size, "entry %llu cannot be applied: %s",
+                 (unsigned long long)(halt ? halt : node->applier.applied + 1), node->applier.stuck);
+    else if (fault == fl__fault_row(FL__NODE_FAULT_REFUSED))
+        snprintf(out, size, "%s: %s%s", fault->cause, node->transport.refusal, node->transport.remedy);
+    else if (fault == fl__fault_row(FL__NODE_FAULT_QUARANTINED))
+        snprintf(
+            out, size,
+            "its state differs from that of a majority after entry %llu; it serves again when it has fetched the majority's state",
+            (unsigned long long)node->snapshots.quarantine.outvoted);
+    else
+        snprintf(out, size, "%s", fault->cause);
+}
+
+static void fill_faults(const struct fl_node *node, struct fl_node_status *out)
+{
+    out->faults = fl__node_faults(node, FL__ANY_ACTION);
+    const struct fl__fault_row *damage = fl__faults_first(out->faults, FL__SHOW_STATE);
     const struct fl__halt *halt = &node->fatal.halt;
+    out->ready = !fl__faults_first(out->faults, FL__SERVE);
+    out->damaged = damage != NULL;
+    out->is_refused = damage == fl__fault_row(FL__NODE_FAULT_REFUSED);
     out->fatal = halt->index;
     out->disk_error = node->disk_error;
     out->fatal_was_applied = halt->was_applied;
     out->fatal_is_tick = halt->is_tick;
     out->skipped = node->roster.skip_count;
-    out->damaged = node->is_failed || node->damaged > 0 || is_refused || is_stuck;
-    out->is_refused = is_refused && !node->is_failed && node->damaged == 0 && !is_stuck;
-    if (node->is_failed || node->damaged > 0)
-        memcpy(out->damage, node->damage, sizeof out->damage);
-    else if (is_stuck)
-        snprintf(out->damage, sizeof out->damage, "entry %llu cannot be applied: %s",
-                 (unsigned long long)(halt->index ? halt->index : node->applier.applied + 1),
-                 node->applier.stuck);
-    else if (is_refused)
-        snprintf(out->damage, sizeof out->damage, "the other members refuse it: %s%s",
-                 node->transport.refusal, node->transport.remedy);
+    out->outvoted = node->snapshots.quarantine.outvoted;
+    if (damage)
+        describe_damage(node, damage, out->damage, sizeof out->damage);
 }
 
 void fl__look_machine(const struct fl_node *node, struct fl__machine_report *out)
@@ -290,20 +303,6 @@ void fl__look_machine(const struct fl_node *node, struct fl__machine_report *out
         (void)snprintf(out->problem, sizeof out->problem, "it %s", fl__load_failure(node));
     if (fl__node_is_stuck(node) && node->fatal.halt.index == 0 && out->problem[0] == '\0')
         (void)snprintf(out->problem, sizeof out->problem, "%s", node->applier.stuck);
-}
-
-bool fl__look_is_suspended(const struct fl_node *node)
-{
-    if (node->is_failed || node->is_excluded || node->fatal.halt.index != 0)
-        return false;
-    if (fl__load_failure(node))
-        return node->damaged <= 1;
-    return node->damaged == 0 && (node->machine_report.is_in_doubt || fl__node_is_stuck(node));
-}
-
-bool fl__look_is_data_damaged(const struct fl_node *node)
-{
-    return node->damaged != 0 && !node->is_failed && !fl__look_is_suspended(node);
 }
 
 int fl__look_dial_error(const struct fl_node *node, const struct fl_node_member *member)
@@ -354,7 +353,7 @@ static void fill_scrubs(const struct fl_node *node, struct fl_node_status *out)
     out->unusable_snapshot = fl__load_damaged(node);
     out->is_scrubbing = scrubbed.is_under_way;
     out->mended = scrubbed.repaired + fl__repair_count(node);
-    out->unreadable = fl__repair_first(node);
+    out->unreadable = node->snapshots.first_hole;
 }
 
 /* A node that had lost its snapshots may know no configuration but that of the one which it loads. */
@@ -394,9 +393,7 @@ void fl_node_status(const struct fl_node *node, struct fl_node_status *out)
     fill_members(node, out);
     out->founded = fl__node_is_founded(node);
     out->is_leaving = fl__leaving_is_told(node);
-    out->ready = fl__reads_is_ready(node) && !node->is_failed && !fl__node_is_stuck(node);
-    fill_damage(node, out);
-    fl__quarantine_fill_status(node, out);
+    fill_faults(node, out);
     fl__log_matching_fill_status(node, out);
     fl__succession_fill_status(node, out);
     fl__rivals_fill_status(node, out);

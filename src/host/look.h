@@ -13,10 +13,6 @@ struct fl_node_member;
 
 /* The node's report about its state machine, with a failure to load or to apply as its problem. */
 void fl__look_machine(const struct fl_node *node, struct fl__machine_report *out);
-/* Whether the node refuses requests only because of what that report says. It votes and stores the log. */
-bool fl__look_is_suspended(const struct fl_node *node);
-/* Whether the node is out of service because its log or its snapshots are damaged or incomplete. */
-bool fl__look_is_data_damaged(const struct fl_node *node);
 /* The error of the last attempt to connect to this member; FL_OK: none has failed since it was connected. */
 int fl__look_dial_error(const struct fl_node *node, const struct fl_node_member *member);
 void fl__look_destroy(struct fl_node *node);

@@ -3,7 +3,7 @@
  * No function of the node and no callback of the application is called with the lock held. */
 #include "replica/dispatcher.h"
 
-#include "host/node/host.h"
+#include "host/node/faults.h"
 #include "host/node/leaving.h"
 #include "host/replication/batch.h"
 #include "host/replication/fatal.h"
@@ -341,7 +341,7 @@ static void on_notice(void *state, struct fl_node *node)
     struct fl__dispatcher *dispatcher = state;
     dispatcher->has_notice = true;
     fl__dispatcher_lock(dispatcher);
-    dispatcher->queries.is_visible &= fl__node_is_sure(node) && !fl__node_is_set_aside(node);
+    dispatcher->queries.is_visible &= fl__node_is_sure(node) && fl__node_may(node, FL__SHOW_STATE);
     fl__dispatcher_unlock_and_wake(dispatcher);
 }
 
@@ -443,7 +443,7 @@ static void report_difference(struct fl__dispatcher *dispatcher, struct fl_node 
 static void publish_status(struct fl__dispatcher *dispatcher, const struct fl_node_status *node)
 {
     struct fl_replica_status *now = &dispatcher->status;
-    const bool is_ready = node && dispatcher->outbox.node_error == FL_OK;
+    const bool is_ready = node && node->ready && dispatcher->outbox.node_error == FL_OK;
     struct fl_replica_status next = {.change = now->change + 1,
                                      .term = node ? node->term : now->term,
                                      .is_leader = is_ready && node->role == FL_LEADER,
@@ -470,7 +470,8 @@ static bool is_refused_as_removed(const struct fl_node_status *status)
     return false;
 }
 
-/* Without a leader nothing is proposed, so a call that expires meanwhile gets a definite error. */
+/* Without a leader nothing is proposed, so a call that expires meanwhile gets a definite error. A member
+ * that is only late still tries: its callers have no other member to go to. */
 static void read_status(struct fl__dispatcher *dispatcher)
 {
     const struct fl_node *node = dispatcher->node;
@@ -478,15 +479,16 @@ static void read_status(struct fl__dispatcher *dispatcher)
     struct fl_node_status status;
     fl_node_status(node, &status);
     const bool is_removed = is_refused_as_removed(&status) || fl__leaving_is_over(node);
+    const bool takes_calls = fl__reads_is_ready(node) && fl__node_may(node, FL__TAKE_REQUESTS);
     fl__dispatcher_lock(dispatcher);
     dispatcher->self = status.id;
     outbox->nonce = status.boot;
     outbox->is_removed = is_removed;
-    outbox->node_error = is_removed                                           ? FL_EREMOVED
-                         : status.damaged || node->machine_report.is_in_doubt ? FL_EDAMAGED
-                         : status.ready                                       ? FL_OK
-                                                                              : FL_EUNAVAILABLE;
-    dispatcher->timer.is_ready = status.ready && !is_removed;
+    outbox->node_error = is_removed       ? FL_EREMOVED
+                         : status.damaged ? FL_EDAMAGED
+                         : takes_calls    ? FL_OK
+                                          : FL_EUNAVAILABLE;
+    dispatcher->timer.is_ready = takes_calls && !is_removed;
     const bool ends_calls = is_removed && fl__outbox_is_stalled(outbox);
     if (ends_calls)
         fl__outbox_end_unsent(outbox, FL_EREMOVED);

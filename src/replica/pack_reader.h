@@ -2,7 +2,7 @@
 #ifndef FL_REPLICA_PACK_READER_H
 #define FL_REPLICA_PACK_READER_H
 
-#include "host/node/machine_report.h"
+#include "host/common/machine_report.h"
 #include "replica/activity.h"
 #include "replica/stream.h"
 

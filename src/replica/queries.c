@@ -139,7 +139,7 @@ static bool is_visible(const struct fl__dispatcher *dispatcher, const struct fl_
     const bool is_checked =
         !dispatcher->application.stops_if_results_differ ||
         (dispatcher->difference.index == 0 &&
-         (status->ready || node->applier.applied >= node->fatal.crashes->agreement.agreed));
+         (fl__reads_is_ready(node) || node->applier.applied >= node->fatal.crashes->agreement.agreed));
     const int error = dispatcher->outbox.node_error;
     return (error == FL_OK || error == FL_EUNAVAILABLE) && fl__node_is_sure(node) && !dispatcher->loading &&
            !status->is_asking && status->succession != FL_SUCCESSION_STOPPED && least != 0 &&
@@ -153,7 +153,7 @@ bool fl__queries_take_status(struct fl__dispatcher *dispatcher, const struct fl_
     const bool was_visible = queries->is_visible;
     const fl_time_us patience_us =
         outbox->is_removed ? 0 : CUT_OFF_TIMEOUTS * dispatcher->node->options.election_timeout_us;
-    if (queries->least_applied == 0 && status->ready)
+    if (queries->least_applied == 0 && fl__reads_is_ready(dispatcher->node))
         queries->least_applied = status->applied;
     take_clocks(dispatcher);
     queries->is_visible = is_visible(dispatcher, status);

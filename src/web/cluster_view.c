@@ -39,6 +39,7 @@
  *   vitals            memory_max and disk_max; 0: no limit. With a web port also its clients' commands in
  *                     the last second: writes, writes_p50_us, writes_p99_us, and the same for reads.
  *   health, damage    As in /status.json.
+ *   fault, remedy     Why the node is not ready, apart from an election, and what helps; else absent.
  *   founded, drained  All initial members have met; the node accepts no clients.
  *   leaderless_us     How long it has known no leader, at most since its start; 0 if it knows one.
  *   election_timeout_us, version, uptime_us
@@ -233,7 +234,7 @@ static char *make_down(const char *view)
     cJSON *json = fl__json_parse(view);
     if (json == NULL)
         return NULL;
-    static const char *const changing[] = {"up", "role", "peers", "health", "jobs"};
+    static const char *const changing[] = {"up", "role", "peers", "health", "jobs", "fault", "remedy"};
     for (size_t k = 0; k < sizeof changing / sizeof changing[0]; k++)
         cJSON_DeleteItemFromObjectCaseSensitive(json, changing[k]);
     cJSON_AddFalseToObject(json, "up");

@@ -48,10 +48,10 @@ static void add_check(struct fl__page *page, bool verbose, bool is_fine, const c
 static void show_readyz(const struct fl__publication *latest, bool verbose, struct fl__page *page)
 {
     const struct fl_node_status *node = &latest->overview.common.node;
-    char behind[96], drained[FL_NAME_MAX + 64];
+    char behind[160], drained[FL_NAME_MAX + 64];
     snprintf(drained, sizeof drained, "it is drained; fairlead drain %s --undo ends that", node->name);
-    snprintf(behind, sizeof behind, "applied %llu of %llu committed", (unsigned long long)node->applied,
-             (unsigned long long)node->commit);
+    snprintf(behind, sizeof behind, "applied %llu of %llu committed; %s", (unsigned long long)node->applied,
+             (unsigned long long)node->commit, fl__overview_why_unready(&latest->overview.common));
     add_check(page, verbose, fl__web_now_s() - latest->moved_s < STUCK_S, "alive",
               "the server's thread makes no progress");
     add_check(page, verbose, latest->overview.loading[0] == '\0', "loaded", latest->overview.loading);
@@ -59,8 +59,7 @@ static void show_readyz(const struct fl__publication *latest, bool verbose, stru
         add_check(page, verbose, false, "member", latest->overview.common.waiting);
     add_check(page, verbose, node->founded, "founded", "the bootstrap is waiting for members");
     add_check(page, verbose, node->has_leader, "leader", "none is known; see fairlead status");
-    add_check(page, verbose, node->ready, "caught up",
-              latest->overview.behind[0] != '\0' ? latest->overview.behind : behind);
+    add_check(page, verbose, node->ready, "caught up", behind);
     add_check(page, verbose, !latest->overview.common.is_drained, "accepts clients",
               node->is_leaving
                   ? "the cluster removes it; stop it once fairlead member list no longer shows it"

@@ -247,6 +247,8 @@ static bool is_view(const cJSON *view)
         {"snapshot_size", FL__JSON_NUMBER, true},
         {"jobs", cJSON_Array, true},
         {"drained", cJSON_True | cJSON_False, true},
+        {"fault", cJSON_String, true},
+        {"remedy", cJSON_String, true},
         {"zone", cJSON_String, true},
         {"preferred", cJSON_True | cJSON_False, true},
     };

@@ -4,7 +4,7 @@
 
 #include <fairlead/replica.h>
 
-#include "host/node/machine_report.h"
+#include "host/common/machine_report.h"
 #include "replica/activity.h"
 #include "support/place.h"
 #include "support/test.h"

@@ -5,8 +5,8 @@
 
 #include <fairlead/placement.h>
 
+#include "host/common/machine_report.h"
 #include "host/look.h"
-#include "host/node/machine_report.h"
 
 int fl_node_transfer(struct fl_node *node, const char *name)
 {
@@ -154,22 +154,10 @@ void fl__look_machine(const struct fl_node *node, struct fl__machine_report *out
     *out = (struct fl__machine_report){0};
 }
 
-bool fl__look_is_data_damaged(const struct fl_node *node)
-{
-    (void)node;
-    return false;
-}
-
 int fl__look_dial_error(const struct fl_node *node, const struct fl_node_member *member)
 {
     (void)node, (void)member;
     return FL_OK;
-}
-
-bool fl__look_is_suspended(const struct fl_node *node)
-{
-    (void)node;
-    return false;
 }
 
 #endif

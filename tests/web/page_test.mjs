@@ -363,6 +363,12 @@ test('the term is the one that the leader leads, and without one the highest', (
   assert.equal(judge({ ...VIEW, nodes: nodes.map((one) => ({ ...one, role: 'follower' })) }).term, 9);
 });
 
+test('a follower that is not ready makes the cluster degraded', () => {
+  const nodes = (more) => [node('A', [1], { role: 'leader', health: 'healthy' }), node('B', [1]), node('C', [1], more)];
+  assert.equal(judge({ nodes: nodes({}), cut: [] }).health, 'healthy');
+  assert.equal(judge({ nodes: nodes({ fault: 'its disk is full' }), cut: [] }).health, 'degraded');
+});
+
 test('in a partition those count who reach the leader, or without one the most who reach each other', () => {
   const counts = ({ up, parted, health }) => [up, parted, health];
   assert.deepEqual(counts(judge({ ...VIEW, cut: [['B', 'A']] })), [1, true, 'unavailable']);

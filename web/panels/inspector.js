@@ -16,6 +16,8 @@ function factsOf(page, node) {
   return [
     { label: 'role', value: page.t(`inspector.role.${node.paused ? 'paused' : node.role}`) },
     node.problem ? { label: 'problem', value: node.problem } : null,
+    node.fault ? { label: 'fault', value: node.fault } : null,
+    node.remedy ? { label: 'remedy', value: node.remedy } : null,
     { label: 'term', value: number(page, node.term) },
     { label: 'vote', value: node.vote || none },
     { label: 'leader', value: node.leader || none },

@@ -236,8 +236,7 @@ static void add_process(struct fl__reply *out, const struct fl__node_overview *o
                       fl__placement_status_is_preferred(&overview->placement, &overview->node),
                       "Whether the node is a preferred leader.");
     fl__metrics_gauge(out, "ready",
-                      overview->node.ready && !overview->node.damaged && !overview->is_drained &&
-                          !overview->has_unfit_certificate,
+                      overview->node.ready && !overview->is_drained && !overview->has_unfit_certificate,
                       "Whether the node is ready to serve; /readyz reports the same.");
     fl__metrics_gauge(out, "drained", overview->is_drained, "Whether the node is drained.");
     fl__metrics_counter(out, "quarantines_total", overview->events.counts[FL_NODE_OUTVOTED],
@@ -263,6 +262,14 @@ static void add_process(struct fl__reply *out, const struct fl__node_overview *o
                       "The earliest expiry in the node's certificate chains, as Unix time; 0: it has none.");
 }
 
+static void add_faults(struct fl__reply *out, uint64_t faults)
+{
+    fl__metrics_head(out, "fault", "gauge", "Whether the node has this fault; see docs/reference/faults.md.");
+    for (enum fl__fault_id id = 0; id < FL__NODE_FAULT_COUNT; id++)
+        fl__reply_print(out, "fairlead_fault{fault=\"%s\"} %d\n", fl__fault_row(id)->word,
+                        (int)(faults >> id & 1));
+}
+
 static void add_events(struct fl__reply *out, const uint64_t counts[FL_NODE_EVENT_KINDS])
 {
     fl__metrics_head(out, "events_total", "counter",
@@ -275,6 +282,7 @@ static void add_events(struct fl__reply *out, const uint64_t counts[FL_NODE_EVEN
 void fl__metrics_write_node(struct fl__reply *out, const struct fl__node_overview *overview)
 {
     add_process(out, overview);
+    add_faults(out, overview->node.faults);
     add_raft(out, &overview->node);
     add_snapshots(out, &overview->node);
     add_peers(out, &overview->node);

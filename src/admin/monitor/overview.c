@@ -19,8 +19,6 @@ void fl__overview_of_node(const struct fl_node *node, struct fl__node_overview *
     fl_node_placement(node, &out->placement);
     out->events = fl__admin_of(node)->events.totals;
     fl__look_machine(node, &out->machine);
-    out->is_suspended = fl__look_is_suspended(node);
-    out->is_data_damaged = fl__look_is_data_damaged(node);
     for (uint32_t k = 0; k < out->node.peer_count; k++)
         out->dial_errors[k] = fl__look_dial_error(node, &out->node.peers[k].member);
 }
@@ -108,6 +106,7 @@ void fl__overview_health(const struct fl_node_status *node, const struct fl__mac
                          char *out, size_t out_size)
 {
     const char *trouble = fl__overview_state_trouble(node, machine);
+    const struct fl__fault_row *fault = fl__faults_why_unready(node->faults & ~FL__FAULT(CATCHING_UP));
     uint32_t voters, up;
     fl__overview_voters(node, &voters, &up);
     uint32_t needed = voters / 2 + 1;
@@ -126,11 +125,19 @@ void fl__overview_health(const struct fl_node_status *node, const struct fl__mac
         snprintf(out, out_size, "degraded: the disk of %s hangs", node->name);
     else if (trouble != NULL)
         snprintf(out, out_size, "degraded: %s %s", node->name, trouble);
+    else if (fault != NULL)
+        snprintf(out, out_size, "degraded: %s is not ready: %s", node->name, fault->cause);
     else if (up == voters)
         snprintf(out, out_size, "healthy");
     else
         snprintf(out, out_size, "degraded: %u of %u up, tolerates %u more", (unsigned)up, (unsigned)voters,
                  (unsigned)(up - needed));
+}
+
+const char *fl__overview_why_unready(const struct fl__node_overview *overview)
+{
+    const struct fl__fault_row *fault = fl__faults_why_unready(overview->node.faults);
+    return overview->is_stopping ? "it is stopping" : fault != NULL ? fault->cause : "it is starting";
 }
 
 const char *fl__overview_leader(const struct fl_node_status *node)

@@ -10,7 +10,8 @@
 
 #include "admin/state/events.h"
 #include "admin/state/restarts.h"
-#include "host/node/machine_report.h"
+#include "base/faults.h"
+#include "host/common/machine_report.h"
 
 struct fl__admin;
 
@@ -28,8 +29,7 @@ struct fl__node_overview {
     uint64_t wall_us;   /* This machine's clock. */
     fl_time_us uptime_us, election_timeout_us, heartbeat_us, deadline_extension_us;
     bool is_drained;               /* The node was told to take no clients. */
-    bool is_suspended;             /* See fl__look_is_suspended(). */
-    bool is_data_damaged;          /* See fl__look_is_data_damaged(). */
+    bool is_stopping;              /* A server that shuts down. */
     bool has_unfit_certificate;    /* No client can connect. */
     bool hides_clients;            /* As in struct fl__admin. */
     char state_kind[8];            /* As in struct fl__node_facts; empty on a server. */
@@ -56,6 +56,8 @@ void fl__overview_health(const struct fl_node_status *node, const struct fl__mac
 /* What is wrong with the node's state, as words that follow its name; NULL: nothing. */
 const char *fl__overview_state_trouble(const struct fl_node_status *node,
                                        const struct fl__machine_report *machine);
+const char *fl__overview_why_unready(
+    const struct fl__node_overview *overview);                      /* Of a node that is not ready. */
 const char *fl__overview_leader(const struct fl_node_status *node); /* Its name; "" if there is none. */
 const char *fl__role_text(enum fl_role role);
 

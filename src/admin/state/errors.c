@@ -5,9 +5,9 @@
 #include "admin/state/errors.h"
 
 #include "admin/state/voters.h"
+#include "host/common/machine_report.h"
 #include "host/look.h"
 #include "host/members/rivals.h"
-#include "host/node/machine_report.h"
 #include "resp/reply.h"
 
 #include <inttypes.h>

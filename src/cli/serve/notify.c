@@ -5,6 +5,8 @@
  * systemd, all of this does nothing. */
 #include "cli/serve/notify.h"
 
+#include "base/faults.h"
+
 #include <fairlead/server.h>
 
 #include <inttypes.h>
@@ -46,12 +48,15 @@ static int sd_notify(int unset_environment, const char *state)
 
 void fl__notify_status(const struct fl_node_status *status, char *out, size_t size)
 {
+    const struct fl__fault_row *fault = fl__faults_why_unready(status->faults);
     if (status->damaged)
         snprintf(out, size, "out of service: %s", status->damage);
     else if (!status->founded)
         snprintf(out, size, "bootstrapping: waiting for all members");
     else if (!status->has_leader)
         snprintf(out, size, "no leader in term %" PRIu64, status->term);
+    else if (fault != NULL && !(status->faults & FL__FAULT(CATCHING_UP)))
+        snprintf(out, size, "not ready: %s", fault->cause);
     else if (!status->ready)
         snprintf(out, size, "catching up: applied %" PRIu64 " of %" PRIu64, status->applied, status->commit);
     else
@@ -89,7 +94,7 @@ static void look(struct fl__notify *notify)
     if (notify->observe != NULL)
         notify->observe(notify->context, &status);
     fl__notify_status(&status, text, sizeof text);
-    bool is_ready = status.ready && !status.damaged;
+    bool is_ready = status.ready;
     if (strcmp(text, notify->said) == 0 && is_ready <= notify->was_ready)
         return;
     snprintf(message, sizeof message, "%sSTATUS=%s", is_ready && !notify->was_ready ? "READY=1\n" : "", text);

@@ -16,7 +16,7 @@
 #include "host/members/change.h"
 #include "host/members/change_check.h"
 #include "host/node/configuration.h"
-#include "host/node/host.h"
+#include "host/node/faults.h"
 #include "host/node/level.h"
 
 #include <stdio.h>
@@ -245,7 +245,7 @@ int fl_node_change(struct fl_node *node, const struct fl_node_change *change,
     fl__thread_check(node->io, __func__);
     if (node->is_closing)
         return FL_ESTOPPED;
-    if (node->is_failed || node->damaged != 0)
+    if (!fl__node_may(node, FL__USE_LOG))
         return FL_EDAMAGED;
     if (!fl__change_request_is_valid(change))
         return FL_EINVAL;

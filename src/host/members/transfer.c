@@ -3,10 +3,9 @@
 #include "host/common/thread_check.h"
 #include "host/members/ranking.h"
 #include "host/node/core_status.h"
-#include "host/node/host.h"
+#include "host/node/faults.h"
 #include "host/node/leaving.h"
 #include "host/node/peer_state.h"
-#include "log/log.h"
 
 #include <string.h>
 
@@ -79,8 +78,7 @@ static enum fl_eligibility eligibility_of_self(const struct fl_node *node)
         return FL_INELIGIBLE_NO_MEMBER;
     if (!fl__ranking_stays(node, node->identity.incarnation))
         return fl__leaving_is_told(node) ? FL_INELIGIBLE_LEAVING : FL_INELIGIBLE_LEARNER;
-    if (node->damaged != 0 || node->fatal.halt.index != 0 || fl__node_is_stuck(node) ||
-        (node->wal && fl__wal_hole(node->wal, 0)))
+    if (fl__node_obstacle(node) == FL_OBSTACLE_DAMAGED)
         return FL_INELIGIBLE_DAMAGED;
     if (!fl__peer_state_can_lead(node))
         return FL_INELIGIBLE_DISK_FULL;

@@ -10,7 +10,7 @@
  * and again, is told of once. docs/reference/events.md has the table. */
 #include "host/node/events.h"
 
-#include "host/node/host.h"
+#include "host/node/faults.h"
 #include "host/node/reads.h"
 
 #include <stdio.h>
@@ -27,7 +27,7 @@ typedef unsigned long long ull;
 struct fl__noticed {
     enum fl_role role;
     fl_term term;
-    bool has_leader, ready, founded, damaged;
+    bool has_leader, ready, is_caught_up, founded, damaged;
     fl_id leader;
     fl_index members;
 };
@@ -246,8 +246,10 @@ void fl__events_received(struct fl_node *node, struct fl__slot *slot, const stru
 {
     if (message->type == FL_MSG_APPEND_REPLY && node->status.role == FL_LEADER)
         maybe_tell_repair(node, slot);
-    else if (message->type == FL_MSG_APPEND && message->term == node->status.term)
-        maybe_tell_catching_up(node, message);
+    if (message->type != FL_MSG_APPEND || message->term != node->status.term)
+        return;
+    node->health.leader_commit = message->commit;
+    maybe_tell_catching_up(node, message);
 }
 
 /* -------------------------------------------------------------------------------------------------- roles */
@@ -441,6 +443,13 @@ static void tell_transfer(struct fl_node *node, enum fl_node_event_kind kind, co
         fl__tell(node, FL_LOG_INFO, &event, "transfers the leadership to %s", event.peer);
 }
 
+static void tell_yielding(struct fl_node *node, const struct fl_note *note)
+{
+    const struct fl__fault_row *fault = fl__node_fault(node, FL__LEAD);
+    fl__tell(node, FL_LOG_WARN, &(struct fl_node_event){.kind = FL_NODE_YIELDED, .term = note->term},
+             "steps down: %s, and another member may lead", fault ? fault->cause : "it could not serve");
+}
+
 void fl__events_note(struct fl_node *node, const struct fl_note *note)
 {
     switch (note->kind) {
@@ -459,14 +468,7 @@ void fl__events_note(struct fl_node *node, const struct fl_note *note)
         tell_loss(node, note);
         break;
     case FL_NOTE_YIELDED:
-        fl__tell(
-            node, FL_LOG_WARN, &(struct fl_node_event){.kind = FL_NODE_YIELDED, .term = note->term}, "%s",
-            fl__node_is_stuck(node) || node->damaged != 0
-                ? "steps down: it cannot apply committed entries, and another member may lead"
-            : node->snapshots.quarantine.outvoted != 0 ? "steps down: its state is outvoted"
-            : !node->transport.state.is_full
-                ? "steps down: it cannot read entries from its log; check the disk"
-                : "steps down: its disk is full, and without it there is still a majority with free space");
+        tell_yielding(node, note);
         break;
     case FL_NOTE_TRANSFER:
         tell_transfer(node, FL_NODE_TRANSFER, note);
@@ -581,6 +583,11 @@ static void tell_readiness(struct fl_node *node, bool is_ready)
 {
     struct fl__teller *teller = &node->events->teller;
     bool news = is_ready && !teller->is_ready;
+    /* Elections and damage have their own lines. */
+    if (teller->is_ready && !is_ready && fl__reads_is_ready(node) &&
+        fl__node_may(node, FL__SHOW_STATE | FL__TAKE_REQUESTS))
+        fl__say(&node->log, FL_LOG_WARN, "is not ready: %s",
+                fl__faults_why_unready(fl__node_faults(node, FL__ANY_ACTION))->cause);
     teller->is_ready = is_ready;
     if (!news)
         return;
@@ -604,22 +611,23 @@ static void tell_turn(struct fl_node *node, bool is_ready)
 void fl__events_notice(struct fl_node *node)
 {
     const struct fl_status *status = &node->status;
+    const bool is_ready = fl__node_may(node, FL__SERVE);
     struct fl__noticed now = {
         .role = status->role,
         .term = status->term,
         .has_leader = status->has_leader,
-        .ready = fl__reads_is_ready(node) && !node->is_failed && !fl__node_is_stuck(node) &&
-                 !fl__node_is_set_aside(node),
+        .ready = is_ready,
+        .is_caught_up = fl__reads_is_ready(node),
         .founded = fl__node_is_founded(node),
-        .damaged = node->is_failed || node->damaged > 0 || fl__transport_is_refused(&node->transport) ||
-                   fl__node_is_stuck(node) || fl__node_is_set_aside(node) || node->is_excluded,
+        .damaged = !is_ready && !fl__node_may(node, FL__SHOW_STATE),
         .leader = status->leader,
         .members = node->roster.index,
     };
     const struct fl__noticed *then = &node->events->noticed;
     bool same = now.role == then->role && now.term == then->term && now.has_leader == then->has_leader &&
                 now.ready == then->ready && now.founded == then->founded && now.damaged == then->damaged &&
-                now.leader == then->leader && now.members == then->members;
+                now.leader == then->leader && now.members == then->members &&
+                now.is_caught_up == then->is_caught_up;
     tell_turn(node, now.ready);
     node->events->noticed = now;
     if (!same && node->machine.notice)

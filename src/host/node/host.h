@@ -15,6 +15,8 @@
 
 #include <fairlead/node.h>
 
+#include "host/common/health_state.h"
+#include "host/common/machine_report.h"
 #include "host/common/observer.h"
 #include "host/common/report.h"
 #include "host/net/peer.h"
@@ -23,7 +25,6 @@
 #include "host/node/budget.h"
 #include "host/node/clock.h"
 #include "host/node/fatal_state.h"
-#include "host/node/machine_report.h"
 #include "host/node/replica.h"
 #include "host/node/roster.h"
 #include "host/node/snapshot_state.h"
@@ -152,6 +153,7 @@ struct fl_node {
     struct fl__fatal fatal;
     struct fl__machine_report machine_report;
     struct fl__sync_time sync_time;
+    struct fl__node_health health;
     struct fl__snapshot_state snapshots;
     uint64_t committed_count, refused_count, unknown_count; /* Requests, by their outcome. */
     fl_time_us leaving_since; /* When its configuration first marked it for removal; 0: not marked. */
@@ -188,11 +190,17 @@ bool fl__node_is_founded(const struct fl_node *node);
 /* Whether the state machine's state is known to match this log. Until then, no client may see it. */
 bool fl__node_is_sure(const struct fl_node *node);
 /* The same, but a leader need not have committed the state's last entry again: that may need the receiver. */
-bool fl__node_may_send_state(const struct fl_node *node);
+bool fl__node_has_state_to_send(const struct fl_node *node);
 /* The machine has said that it cannot apply an entry, and has not applied it since. */
-bool fl__node_is_stuck(const struct fl_node *node);
+static inline bool fl__node_is_stuck(const struct fl_node *node)
+{
+    return node->applier.stuck[0] != '\0';
+}
 /* The state is outvoted, and no client may see it: options.replace_outvoted_state. */
-bool fl__node_is_set_aside(const struct fl_node *node);
+static inline bool fl__node_is_set_aside(const struct fl_node *node)
+{
+    return node->snapshots.quarantine.outvoted != 0 && node->options.replace_outvoted_state;
+}
 /* Whether the read has failed in a way that no repair will fix. */
 bool fl__node_has_lost(const struct fl_node *node, const struct fl__wal_read *read);
 /* The entry at `index` as the core has it now, from the cache; NULL if it is not there. Borrowed. */

@@ -101,22 +101,12 @@ bool fl__node_is_sure(const struct fl_node *node)
     return node->applier.resumed == 0 && has_whole_state(node);
 }
 
-bool fl__node_may_send_state(const struct fl_node *node)
+bool fl__node_has_state_to_send(const struct fl_node *node)
 {
     const fl_index resumed = node->applier.resumed;
     return has_whole_state(node) &&
            (resumed == 0 || (node->status.role == FL_LEADER &&
                              fl_raft_term_at(node->raft, resumed) == node->applier.resume.position.term));
-}
-
-bool fl__node_is_stuck(const struct fl_node *node)
-{
-    return node->applier.stuck[0] != '\0';
-}
-
-bool fl__node_is_set_aside(const struct fl_node *node)
-{
-    return node->snapshots.quarantine.outvoted != 0 && node->options.replace_outvoted_state;
 }
 
 bool fl__node_has_lost(const struct fl_node *node, const struct fl__wal_read *read)

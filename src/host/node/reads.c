@@ -10,8 +10,8 @@
  * heartbeat has passed. What a leader counted is true of the log that it leads: a later leader may have had
  * entries overwritten that an earlier one counted (Figure 8), so with the leader goes what it knew.
  *
- * Ready means: everything that was committed when the present leader was met is applied. That is a read of
- * the node's own. Repeated, that read also tells how old the state may be. */
+ * A node can be ready only once it has applied everything that was committed when it met the present leader.
+ * That is a read of the node's own. Repeated, that read also tells how old the state may be. */
 #include "host/node/reads.h"
 
 #include "host/common/request_queue.h"
@@ -112,6 +112,7 @@ void fl__reads_pump(struct fl_node *node)
     fl_ticket ticket;
     if (!wants || node->is_failed || fl_raft_read(node->raft, node->now, &ticket) != FL_OK)
         return;
+    node->health.read_asked = ticket;
     if (reads->is_wanted && !reads->is_asked) {
         reads->is_asked = true;
         reads->ticket = ticket;
@@ -144,6 +145,8 @@ void fl__reads_confirmed(struct fl_node *node, const struct fl_read *read)
     struct fl__reads *reads = node->reads;
     struct fl__queue again = {0};
     uint64_t time_us = 0;
+    if (read->ticket > node->health.read_done)
+        node->health.read_done = read->ticket;
     confirm_own(node, read);
     struct fl_request *request;
     while ((request = reads->asked.head) && request->sequence <= read->ticket) {

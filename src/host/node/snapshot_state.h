@@ -10,7 +10,7 @@
 #include <fairlead/on_disk.h>
 #include <fairlead/raft.h>
 
-#include "host/node/machine_report.h"
+#include "host/common/machine_report.h"
 #include "log/log.h"
 
 /* The search for a replacement of a snapshot that cannot be read: see snapshot/replace_unreadable.c. */
@@ -109,6 +109,8 @@ struct fl__snapshot_state {
     struct fl__entry *configuration; /* The last one that the state has seen; NULL: none is known. */
     struct fl__entry *found[2];      /* The newest two configurations that the log had at the start. */
     bool must_load;                  /* Nothing is applied or read before a snapshot is loaded. */
+    bool has_load_failed;            /* The machine has refused the snapshots: fl__load_failure(). */
+    fl_index first_hole;             /* The first entry that cannot be read; 0: none. */
     fl_index lacks;                  /* A hole up to this entry needs a snapshot; 0: none does. */
     /* The only usable snapshot is damaged, and loading is tried again at this time. 0: it is not so. */
     fl_time_us reload_at;

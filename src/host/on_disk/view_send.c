@@ -10,7 +10,7 @@
 #include "host/common/options.h"
 #include "host/net/channel.h"
 #include "host/net/view_frames.h"
-#include "host/node/host.h"
+#include "host/node/faults.h"
 #include "host/node/sync_time.h"
 #include "host/on_disk/tasks.h"
 #include "host/on_disk/window.h"
@@ -66,8 +66,8 @@ static bool begin(struct fl_node *node, struct fl__view_sender *sender, const st
 {
     const size_t capacity = fl__window_capacity(fl__options_part_size(&node->options));
     stop(node, sender);
-    if (ask->offset != 0 || !fl__node_may_send_state(node) || node->applier.applied < ask->least ||
-        node->is_excluded || node->snapshots.quarantine.outvoted != 0)
+    if (ask->offset != 0 || !fl__node_has_state_to_send(node) || node->applier.applied < ask->least ||
+        !fl__node_may(node, FL__SEND_STATE))
         return false;
     sender->window = (struct fl__window){.bytes = malloc(capacity), .capacity = capacity};
     sender->began_at = sender->progress_at = node->now;
@@ -209,7 +209,7 @@ static bool is_disk_filling(struct fl_node *node, struct fl__view_sender *sender
 
 static int poll_machine(struct fl_node *node, struct fl__view_sender *sender)
 {
-    if (node->snapshots.quarantine.outvoted != 0)
+    if (!fl__node_may(node, FL__SEND_STATE))
         return FL_EREFUSED;
     if (sender->view && is_disk_filling(node, sender))
         return FL_ENOSPC;
@@ -227,12 +227,13 @@ static fl_time_us advance(struct fl_node *node, struct fl__view_sender *sender, 
 {
     const int result = is_abandoned(node, sender, slot) ? FL_ECANCELED : poll_machine(node, sender);
     if (result != FL_OK) {
+        const struct fl__fault_row *fault = fl__node_fault(node, FL__SEND_STATE);
         fl__say(&node->log, FL_LOG_WARN, "stops sending its state to %s: %s", slot->member.name,
-                node->snapshots.quarantine.outvoted != 0 ? "that state is outvoted"
-                : result == FL_ECANCELED                 ? "that member makes no progress"
-                : result == FL_ENOSPC                    ? "its own disk is running short of space"
-                : result == FL_ESTALE                    ? "the view has an older position than the state"
-                                                         : fl_error_text(result));
+                fault                    ? fault->cause
+                : result == FL_ECANCELED ? "that member makes no progress"
+                : result == FL_ENOSPC    ? "its own disk is running short of space"
+                : result == FL_ESTALE    ? "the view has an older position than the state"
+                                         : fl_error_text(result));
         if (slot->member.id == sender->receiver)
             refuse(slot, sender->ask.transfer);
         stop(node, sender);

@@ -4,35 +4,10 @@
 #include "host/common/options.h"
 #include "host/members/change.h"
 #include "host/members/ranking.h"
-#include "host/node/host.h"
-#include "host/node/peer_state.h"
-#include "host/node/reads.h"
+#include "host/node/faults.h"
 #include "host/node/snapshot_files.h"
-#include "host/snapshot/free_space.h"
-#include "host/snapshot/load.h"
-#include "host/snapshot/receive.h"
-#include "host/snapshot/repair.h"
 
-#define APPLY_TIMEOUTS 4 /* A long entry delays all members alike, so applying has more time than storing. */
 #define SPARE_SEGMENTS 2
-#define USUAL_ENTRY_SIZE 1024
-
-bool fl__fitness_is_damaged(const struct fl_node *node)
-{
-    return node->damaged != 0 || node->fatal.halt.index != 0 || fl__node_is_stuck(node) ||
-           fl__repair_first(node) != 0 || node->snapshots.quarantine.outvoted != 0;
-}
-
-bool fl__fitness_is_log_full(const struct fl_node *node)
-{
-    return fl__wal_room(node->wal, 1, USUAL_ENTRY_SIZE + node->snapshots.refused_size) == FL_ELOGFULL;
-}
-
-bool fl__fitness_is_full(const struct fl_node *node)
-{
-    return fl__peer_state_is_full(node) || fl__fitness_is_log_full(node) ||
-           fl__peer_state_others_are_full(node);
-}
 
 /* The disk has no space for the next snapshot and the next files of the log. */
 static bool has_little_space(const struct fl_node *node)
@@ -43,26 +18,10 @@ static bool has_little_space(const struct fl_node *node)
                                              SPARE_SEGMENTS * fl__options_segment_size(&node->options);
 }
 
-static bool applies_in_time(struct fl__fitness *fitness, const struct fl_node *node)
+enum fl_obstacle fl__fitness_of_self(const struct fl_node *node)
 {
-    if (node->applier.applied >= fitness->commit)
-        *fitness = (struct fl__fitness){.commit = node->status.commit, .since = node->now};
-    return node->now - fitness->since <= APPLY_TIMEOUTS * node->options.election_timeout_us;
-}
-
-enum fl_obstacle fl__fitness_of_self(struct fl__fitness *fitness, const struct fl_node *node)
-{
-    const bool is_in_time = applies_in_time(fitness, node);
-    if (fl__fitness_is_damaged(node))
-        return FL_OBSTACLE_DAMAGED;
-    if (fl__load_is_busy(node) || fl__snapshot_receive_is_busy(node) ||
-        node->snapshots.on_disk.receiving != 0)
-        return FL_OBSTACLE_LOADING;
-    if (!fl__peer_state_is_full(node) && !fl__peer_state_reaches_quorum(node))
-        return FL_OBSTACLE_NO_QUORUM;
-    if (fl__fitness_is_full(node) || has_little_space(node) || fl__free_space_is_short(node))
-        return FL_OBSTACLE_DISK;
-    return is_in_time && fl__reads_is_ready(node) ? FL_OBSTACLE_NONE : FL_OBSTACLE_BEHIND;
+    const enum fl_obstacle obstacle = fl__node_obstacle(node);
+    return obstacle == FL_OBSTACLE_NONE && has_little_space(node) ? FL_OBSTACLE_DISK : obstacle;
 }
 
 static bool stays_voter(const struct fl__roster *roster, uint32_t place)

@@ -3,13 +3,12 @@
 
 #include "host/members/ranking.h"
 #include "host/node/core_status.h"
-#include "host/node/host.h"
+#include "host/node/faults.h"
 #include "host/node/peer_state.h"
 #include "host/node/sync_time.h"
-#include "host/placement/fitness.h"
+#include "host/placement/health.h"
 #include "host/replication/fatal.h"
 #include "host/replication/sender.h"
-#include "host/snapshot/free_space.h"
 #include "host/snapshot/repair.h"
 
 #define WAIT_TIMEOUTS 5
@@ -19,96 +18,21 @@
 #define FORGET_REFUSALS_DIVISOR 16 /* So lacking a majority for a 17th of the time leads to a handover. */
 #define DOUBLINGS_MAX 6
 #define CALM_WAITS 12 /* After so many waiting times without an attempt, the next one counts as the first. */
-#define APPLY_TIMEOUTS 4
-#define RECONNECT_US 2000000 /* Above the transport's longest pause. */
 /* When space is freed on all disks at once, each node needs up to this time to notice. */
 #define FREED_US 10000000
 
-/* ------------------------------------------------------------------------------------- this node's health */
-
-/* Why this node cannot serve as the leader; NULL: it can. */
-static const char *find_blocking_defect(const struct fl__handover *handover, const struct fl_node *node)
+static void tell_reason(struct fl_node *node, const struct fl__slot *to)
 {
-    if (node->transport.state.health.is_hung)
-        return "its disk does not respond";
-    if (node->transport.state.is_full)
-        return "its disk is full";
-    if (fl__fitness_is_log_full(node))
-        return "its log is full";
-    if (node->snapshots.quarantine.outvoted != 0)
-        return "its state is outvoted";
-    if (fl__fitness_is_damaged(node) || handover->yields ||
-        node->now - handover->applied_at > APPLY_TIMEOUTS * node->options.election_timeout_us)
-        return "it does not apply committed entries";
-    return fl__peer_state_reaches_quorum(node) ? NULL : "it reaches no majority with working disks";
-}
-
-/* Why this node is unfit to lead; NULL: it is fit. */
-static const char *find_defect(const struct fl__handover *handover, const struct fl_node *node)
-{
-    const bool can_write = !node->transport.state.health.is_hung && !node->transport.state.is_full;
-    return can_write && fl__free_space_is_short(node) ? "its disk is short of space"
-                                                      : find_blocking_defect(handover, node);
-}
-
-/* A member that closes each new connection, as one with a contradicting log does, would do so to any
- * leader. */
-static uint32_t count_reach(const struct fl_node *node)
-{
-    uint32_t reach = 1;
-    for (uint32_t k = 0; k < node->transport.slot_count; k++) {
-        const struct fl__slot *slot = &node->transport.slots[k];
-        const bool reconnects = !slot->is_up && slot->up_at != 0 && node->now < slot->up_at + RECONNECT_US;
-        reach += slot->used && slot->is_listed && (slot->state.takes_part || reconnects);
-    }
-    return reach;
-}
-
-static bool reaches_fit_voter(const struct fl_node *node)
-{
-    for (uint32_t k = 0; k < node->transport.slot_count; k++) {
-        const struct fl__slot *slot = &node->transport.slots[k];
-        if (slot->used && slot->state.takes_part && !slot->state.health.is_unfit &&
-            fl__ranking_stays(node, slot->member.id))
-            return true;
-    }
-    return false;
-}
-
-static void report_health(struct fl__handover *handover, struct fl_node *node)
-{
-    struct fl__peer_health *health = &node->transport.state.health;
-    if (node->applier.applied != handover->applied || node->applier.applied >= node->applier.commit)
-        handover->applied_at = node->now;
-    handover->applied = node->applier.applied;
-    const uint32_t reach = count_reach(node);
-    const bool is_unfit = find_defect(handover, node) != NULL;
-    const bool cannot_catch_up =
-        node->snapshots.on_disk.is_stalled || node->status.commit < node->snapshots.failed_transfer;
-    const bool can_pass_on = is_unfit && reaches_fit_voter(node);
-    if (reach == health->reach && can_pass_on == health->reaches_fit_voter &&
-        cannot_catch_up == health->cannot_catch_up && is_unfit == health->is_unfit)
-        return;
-    health->reach = reach;
-    health->reaches_fit_voter = can_pass_on;
-    health->cannot_catch_up = cannot_catch_up;
-    health->is_unfit = is_unfit;
-    fl__peer_state_tell(node);
-}
-
-/* ------------------------------------------------------------------------------------------- handing over */
-
-static void tell_reason(const struct fl__handover *handover, struct fl_node *node, const struct fl__slot *to)
-{
-    const char *defect =
-        to->state.health.is_unfit && !to->state.health.reaches_fit_voter ? NULL : find_defect(handover, node);
+    const struct fl__fault_row *fault = to->state.health.is_unfit && !to->state.health.reaches_fit_voter
+                                            ? NULL
+                                            : fl__node_fault(node, FL__LEAD);
     const struct fl_node_event event = {
         .kind = node->status.is_outpaced ? FL_NODE_SLOW_DISK : FL_NODE_YIELDED, .peer = to->member.name};
     if (node->status.is_outpaced)
         fl__tell(node, FL_LOG_WARN, &event,
                  "steps down: its disk does not respond in time, and the others can work without it");
-    else if (defect)
-        fl__tell(node, FL_LOG_WARN, &event, "steps down: %s, and %s %s", defect, event.peer,
+    else if (fault)
+        fl__tell(node, FL_LOG_WARN, &event, "steps down: %s, and %s %s", fault->cause, event.peer,
                  to->state.health.is_unfit ? "reaches a member that can lead" : "can lead");
     else
         fl__tell(node, FL_LOG_WARN, &event,
@@ -147,7 +71,7 @@ static void maybe_hand_over(struct fl__handover *handover, struct fl_node *node,
     /* A leader that is only short of space still serves. It keeps the role from a voter that reaches fewer
      * members, which would soon pass it on, and pauses between its attempts. */
     const struct fl__peer_health *health = &node->transport.state.health;
-    const bool is_blocked = find_blocking_defect(handover, node) != NULL;
+    const bool is_blocked = fl__health_is_blocked(node);
     const bool may_follow =
         is_current && (health->is_unfit ? is_blocked || best->state.health.reach >= health->reach
                                         : !fl__ranking_is_too_slow(node, best));
@@ -162,7 +86,7 @@ static void maybe_hand_over(struct fl__handover *handover, struct fl_node *node,
     const bool is_better = lead > 0 && handover->outranked_us >= find_patience_us(node, wait_us);
     if (!(is_faster || is_better) || fl_raft_transfer(node->raft, node->now, best->member.id) != FL_OK)
         return;
-    tell_reason(handover, node, best);
+    tell_reason(node, best);
     if (node->now >= handover->retry_at + CALM_WAITS * wait_us)
         handover->attempts = 0;
     handover->retry_at = node->now + (wait_us << handover->attempts);
@@ -192,19 +116,18 @@ static bool is_full_alone(struct fl__handover *handover, const struct fl_node *n
     return !fl__peer_state_can_lead(node) && node->now - handover->others_full_until >= FREED_US;
 }
 
-/* A node yields if its disk is full and a majority has space. It also yields if it cannot apply entries, read
- * them for others, or get lost ones back, and if its state is outvoted. If all have stopped at a fatal
- * entry, one of them must lead. */
+/* A node yields if a fault forbids it to campaign, and if its disk is full while a majority has space. If all
+ * have stopped at a fatal entry, one of them must lead. */
 static void maybe_yield(struct fl__handover *handover, struct fl_node *node, bool is_due)
 {
     /* A node with space only has to follow the others' space, and once in a heartbeat is enough for that. */
     const bool checks_space = is_due || node->transport.state.is_full || handover->yields;
     bool yields = checks_space && is_full_alone(handover, node);
+    node->health.cannot_read_log = fl__sender_is_stuck(node) || fl__repair_is_stuck(node);
     if (node->fatal.halt.index != 0)
         yields = fl__fatal_has_better_leader(node);
-    else if (fl__node_is_stuck(node) || fl__sender_is_stuck(node) || fl__repair_is_stuck(node) ||
-             node->snapshots.quarantine.outvoted != 0)
-        yields = handover->yields || count_reach(node) > 1;
+    else if (!fl__node_may(node, FL__CAMPAIGN))
+        yields = handover->yields || fl__health_reach(node) > 1;
     if (yields == handover->yields)
         return;
     handover->yields = yields;
@@ -219,16 +142,14 @@ void fl__handover_look(struct fl__handover *handover, struct fl_node *node)
     const struct fl_status *status = &node->status;
     const fl_time_us timeout_us = node->options.election_timeout_us;
     fl_time_us passed_us = node->now - handover->looked_at;
-    if (node->is_asleep && passed_us > timeout_us) { /* A sleep is no pause, and leaves nothing to apply. */
+    if (node->is_asleep && passed_us > timeout_us) /* A sleep is no pause. */
         passed_us = node->options.heartbeat_us;
-        handover->applied_at = node->now;
-    }
     const bool is_due = passed_us >= node->options.heartbeat_us || status->is_outpaced;
     maybe_yield(handover, node, is_due);
     if (!is_due)
         return;
     handover->looked_at = node->now;
-    report_health(handover, node);
+    fl__health_look(&handover->probe, node);
     await_successor(handover, node);
     /* After a pause of the process, the reports of the others are out of date. */
     if (status->role != FL_LEADER || status->is_transferring || passed_us > 2 * timeout_us)

@@ -19,14 +19,13 @@
 #ifndef FL_HOST_PLACEMENT_HANDOVER_H
 #define FL_HOST_PLACEMENT_HANDOVER_H
 
-#include <fairlead/raft.h>
+#include "host/placement/health.h"
 
 struct fl_node;
 
 struct fl__handover {
     fl_time_us looked_at;
-    fl_index applied;        /* At the last look. */
-    fl_time_us applied_at;   /* When the node last applied an entry, or had none to apply. */
+    struct fl__health_probe probe;
     fl_time_us outranked_us; /* Rises while another voter ranks higher, and falls otherwise. */
     bool lacked_quorum;      /* During a part of outranked_us. */
     uint32_t attempts;

@@ -10,10 +10,11 @@
 #include "host/members/change.h"
 #include "host/members/change_request.h"
 #include "host/net/channel.h"
-#include "host/node/host.h"
+#include "host/node/faults.h"
 #include "host/node/level.h"
 #include "host/node/peer_state.h"
 #include "host/placement/fitness.h"
+#include "host/placement/health.h"
 #include "host/placement/return_policy.h"
 
 #include <stdio.h>
@@ -33,7 +34,6 @@ struct request {
 struct fl__placement {
     fl_time_us next_at; /* Of the next examination. */
     bool is_held;       /* At the last one. */
-    struct fl__fitness fitness;
     struct fl__return_policy policy;
     struct request request;
 };
@@ -181,7 +181,7 @@ int fl_node_prefer(struct fl_node *node, const struct fl_preference *preference,
     fl__thread_check(node->io, __func__);
     if (node->is_closing)
         return FL_ESTOPPED;
-    if (node->is_failed || node->damaged != 0)
+    if (!fl__node_may(node, FL__USE_LOG))
         return FL_EDAMAGED;
     if (!done || !fl__preference_is_valid(preference))
         return FL_EINVAL;
@@ -229,8 +229,7 @@ static bool do_members_change(struct fl_node *node)
 static bool is_held(struct fl_node *node)
 {
     return !node->status.leader_ready || node->status.is_transferring || node->transport.state.is_drained ||
-           node->placement->request.done || do_members_change(node) || fl__fitness_is_damaged(node) ||
-           fl__fitness_is_full(node);
+           node->placement->request.done || do_members_change(node) || fl__health_is_blocked(node);
 }
 
 static void take_view(struct fl_node *node, struct fl__return_view *view)
@@ -301,16 +300,15 @@ static void lead(struct fl_node *node)
         record_attempts(node, node->identity.incarnation, 0);
     else if (step.action == FL__RETURN_TRANSFER)
         transfer(node, &step);
-    else if (!are_zones_recorded(node) && !fl__fitness_is_damaged(node) && !fl__fitness_is_full(node))
+    else if (!are_zones_recorded(node) && !fl__health_is_blocked(node))
         (void)append(node, copy_roster_with_zones(node));
 }
 
 static void report_fitness(struct fl_node *node)
 {
     const uint32_t own = fl__roster_place(&node->roster, node->identity.incarnation);
-    const enum fl_obstacle obstacle = is_preferred(&node->roster, own)
-                                          ? fl__fitness_of_self(&node->placement->fitness, node)
-                                          : FL_OBSTACLE_UNKNOWN;
+    const enum fl_obstacle obstacle =
+        is_preferred(&node->roster, own) ? fl__fitness_of_self(node) : FL_OBSTACLE_UNKNOWN;
     if (obstacle == node->transport.state.obstacle)
         return;
     node->transport.state.obstacle = obstacle;

@@ -3,7 +3,7 @@
 
 #include "host/net/channel.h"
 #include "host/node/core_status.h"
-#include "host/node/host.h"
+#include "host/node/faults.h"
 #include "host/replication/log_summary.h"
 
 #include <inttypes.h>
@@ -171,9 +171,9 @@ void fl__log_matching_fill_status(const struct fl_node *node, struct fl_node_sta
             out->peers[place].log_differs = true;
             out->peers[place].up = false;
         }
-        if (!node->is_excluded || !match->is_led || out->damaged)
+        if (!match->is_led ||
+            fl__faults_first(out->faults, FL__SHOW_STATE) != fl__fault_row(FL__NODE_FAULT_LOG_DIFFERS))
             continue;
-        out->damaged = true;
         (void)snprintf(out->damage, sizeof out->damage,
                        "its log differs from the cluster's at entry %" PRIu64 ": " CAUSE
                        ". This node may have "

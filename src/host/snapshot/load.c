@@ -184,6 +184,7 @@ static void pause_after_failure(struct fl_node *node)
 {
     struct fl__loading *loading = node->snapshot_tasks->loading;
     (void)snprintf(loading->failure, sizeof loading->failure, "cannot restore its state: %s", loading->cause);
+    node->snapshots.has_load_failed = true;
     if (node->fatal.halt.index == 0)
         (void)snprintf(node->applier.stuck, sizeof node->applier.stuck, "%s", loading->failure);
     loading->pause_us = fl__backoff(loading->pause_us, node->options.election_timeout_us);
@@ -201,6 +202,7 @@ static void forget_failure(struct fl_node *node)
     if (loading->failure[0] != '\0' && node->fatal.halt.index == 0)
         node->applier.stuck[0] = '\0';
     loading->failure[0] = '\0';
+    node->snapshots.has_load_failed = false;
     loading->pause_us = loading->retry_at = 0;
 }
 

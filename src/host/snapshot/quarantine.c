@@ -230,17 +230,3 @@ fl_time_us fl__quarantine_look(struct fl_node *node)
     report_state(node);
     return quarantine->outvoted != 0 ? node->now + node->options.election_timeout_us : UINT64_MAX;
 }
-
-void fl__quarantine_fill_status(const struct fl_node *node, struct fl_node_status *out)
-{
-    out->outvoted = node->snapshots.quarantine.outvoted;
-    if (!fl__node_is_set_aside(node))
-        return;
-    if (!out->damaged)
-        (void)snprintf(out->damage, sizeof out->damage,
-                       "its state differs from that of a majority after entry %" PRIu64
-                       "; it serves again when it has fetched the majority's state",
-                       out->outvoted);
-    out->damaged = true;
-    out->ready = false;
-}

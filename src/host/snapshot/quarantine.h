@@ -22,7 +22,5 @@ void fl__quarantine_loaded(struct fl_node *node, fl_index index);
 /* The machine has installed another member's on-disk state, which reaches this entry. */
 void fl__quarantine_installed(struct fl_node *node, fl_index index);
 fl_time_us fl__quarantine_look(struct fl_node *node); /* Once a turn; returns when to come again. */
-/* Sets `outvoted`, and overrides `ready` and `damaged` if the node refuses requests. */
-void fl__quarantine_fill_status(const struct fl_node *node, struct fl_node_status *out);
 
 #endif

@@ -60,7 +60,6 @@ struct responder {
 };
 
 struct fl__repair {
-    fl_index first;     /* The first hole, as the core was told; 0: there is none. */
     fl_time_us since;   /* Since when the log has had a hole. */
     uint64_t installs;  /* Snapshots that had been installed when the core was told. */
     uint32_t from;      /* The slot of the member that is being asked. */
@@ -270,7 +269,7 @@ int fl__repair_take(struct fl_node *node, const struct fl__frame *frame)
     int error;
     if (get_have(frame, &have) != FL_OK)
         return FL_EMESSAGE;
-    if (!node->raft || repair->first == 0)
+    if (!node->raft || node->snapshots.first_hole == 0)
         return FL_OK;
     if (have.size == 0) { /* Ask the next member soon. */
         repair->refusals++;
@@ -433,15 +432,16 @@ static const struct fl__log_hole *find_first(const struct fl_node *node, fl_inde
 static void tell(struct fl_node *node, const struct fl__log_hole *hole)
 {
     struct fl__repair *repair = node->snapshot_tasks->repair;
-    if (hole && repair->first == 0 && node->damaged == 0)
+    if (hole && node->snapshots.first_hole == 0 && node->damaged == 0)
         fl__tell(node, FL_LOG_WARN, &(struct fl_node_event){.kind = FL_NODE_DAMAGED, .index = hole->index},
                  "finds damage in its log: entry %llu of term %llu cannot be read; fetches it from another "
                  "member",
                  (unsigned long long)hole->index, (unsigned long long)hole->term);
-    if (!hole && repair->first != 0) {
+    if (!hole && node->snapshots.first_hole != 0) {
         fl__tell(node, FL_LOG_INFO,
-                 &(struct fl_node_event){
-                     .kind = FL_NODE_MENDED, .index = repair->first, .entries = repair->returned},
+                 &(struct fl_node_event){.kind = FL_NODE_MENDED,
+                                         .index = node->snapshots.first_hole,
+                                         .entries = repair->returned},
                  "has repaired its log; entries fetched: %llu", (unsigned long long)repair->returned);
         repair->returned = 0;
     }
@@ -458,7 +458,7 @@ static void find_lacking(struct fl_node *node)
         (void)snprintf(node->damage, sizeof node->damage,
                        "entry %llu of term %llu cannot be read; it is requested from the other members",
                        (unsigned long long)hole->index, (unsigned long long)hole->term);
-    } else if (node->snapshot_tasks->repair->first != 0) {
+    } else if (node->snapshots.first_hole != 0) {
         node->damaged = 0;
     }
 }
@@ -468,12 +468,12 @@ static void find_lacking(struct fl_node *node)
 static void tell_core(struct fl_node *node, fl_index first)
 {
     struct fl__repair *repair = node->snapshot_tasks->repair;
-    if (first == repair->first && repair->installs == node->snapshots.installs)
+    if (first == node->snapshots.first_hole && repair->installs == node->snapshots.installs)
         return;
-    if (repair->first == 0)
+    if (node->snapshots.first_hole == 0)
         repair->since = repair->next_at = node->now;
     repair->installs = node->snapshots.installs;
-    repair->first = first;
+    node->snapshots.first_hole = first;
     fl_raft_damaged(node->raft, node->now, first);
     fl__core_status_update(node);
 }
@@ -484,7 +484,7 @@ fl_time_us fl__repair_look(struct fl_node *node)
     for (uint32_t k = 0; repair->responders && k < node->transport.slot_count; k++)
         if (repair->responders[k].count > 0)
             give(&repair->responders[k]);
-    const bool is_whole = !fl__wal_hole(node->wal, 0) && repair->first == 0;
+    const bool is_whole = !fl__wal_hole(node->wal, 0) && node->snapshots.first_hole == 0;
     if (!node->raft || (is_whole && repair->installs == node->snapshots.installs))
         return UINT64_MAX;
     const struct fl__log_hole *hole = find_first(node, 0);
@@ -505,15 +505,10 @@ bool fl__repair_is_stuck(const struct fl_node *node)
     const struct fl__repair *repair = node->snapshot_tasks->repair;
     if (node->snapshots.reload_at != 0) /* It has no state until a snapshot is repaired. */
         return true;
-    return repair->first != 0 && node->now - repair->since >= node->options.election_timeout_us;
+    return node->snapshots.first_hole != 0 && node->now - repair->since >= node->options.election_timeout_us;
 }
 
 uint64_t fl__repair_count(const struct fl_node *node)
 {
     return node->snapshot_tasks->repair->total;
-}
-
-fl_index fl__repair_first(const struct fl_node *node)
-{
-    return node->snapshot_tasks->repair->first;
 }

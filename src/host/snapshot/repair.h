@@ -33,6 +33,5 @@ fl_time_us fl__repair_look(struct fl_node *node); /* Once a turn; returns when t
 /* As a leader: it has lacked an entry for so long that another member should lead. */
 bool fl__repair_is_stuck(const struct fl_node *node);
 uint64_t fl__repair_count(const struct fl_node *node); /* Entries that were repaired since the start. */
-fl_index fl__repair_first(const struct fl_node *node); /* The first entry that cannot be read; 0: none. */
 
 #endif

@@ -9,7 +9,7 @@
 #include "host/snapshot/request.h"
 
 #include "host/common/thread_check.h"
-#include "host/node/host.h"
+#include "host/node/faults.h"
 #include "host/node/level.h"
 #include "host/node/peer_state.h"
 #include "host/node/snapshot_files.h"
@@ -73,7 +73,7 @@ int fl_node_ask_snapshot(struct fl_node *node)
     fl__thread_check(node->io, __func__);
     if (node->is_closing)
         return FL_ESTOPPED;
-    if (node->is_failed || node->damaged != 0)
+    if (!fl__node_may(node, FL__USE_LOG))
         return FL_EDAMAGED;
     if (!node->raft || !node->status.has_leader)
         return FL_ENOLEADER;

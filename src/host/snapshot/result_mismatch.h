@@ -17,7 +17,7 @@
 #ifndef FL_HOST_SNAPSHOT_RESULT_MISMATCH_H
 #define FL_HOST_SNAPSHOT_RESULT_MISMATCH_H
 
-#include "host/node/machine_report.h"
+#include "host/common/machine_report.h"
 
 struct fl_node;
 

@@ -12,7 +12,7 @@
 #include "host/common/thread_check.h"
 #include "host/net/channel.h"
 #include "host/net/snapshot_frames.h"
-#include "host/node/host.h"
+#include "host/node/faults.h"
 #include "host/node/snapshot_files.h"
 #include "host/node/sync_time.h"
 #include "host/replication/log_matching.h"
@@ -110,7 +110,7 @@ static void open_file(struct sender *sender, const struct fl__snapshot_id *id)
 /* The heads of an on-disk state hold nothing of that state. */
 static bool is_withheld(const struct fl_node *node)
 {
-    return node->snapshots.quarantine.outvoted != 0 && !node->snapshots.is_on_disk;
+    return !fl__node_may(node, FL__SEND_STATE) && !node->snapshots.is_on_disk;
 }
 
 /* ----------------------------------------------------------------------------------------------- offering */

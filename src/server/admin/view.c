@@ -100,6 +100,11 @@ static void add_who(struct fl__reply *out, const struct fl__overview *overview)
     fl__json_text(out, health);
     fl__reply_print(out, ",\"damage\":");
     fl__json_text(out, node->damaged ? node->damage : "");
+    /* Each election brings these two faults, and the page shows elections in its own way. */
+    const struct fl__fault_row *fault =
+        fl__faults_why_unready(node->faults & ~(FL__FAULT(NO_LEADER) | FL__FAULT(CATCHING_UP)));
+    if (fault != NULL)
+        fl__reply_print(out, ",\"fault\":\"%s\",\"remedy\":\"%s\"", fault->cause, fault->remedy);
     fl__reply_print(out, ",\"founded\":%s,\"leaderless_us\":%" PRIu64 ",\"election_timeout_us\":%" PRIu64,
                     node->founded ? "true" : "false", overview->leaderless_us,
                     overview->common.election_timeout_us);

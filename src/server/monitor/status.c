@@ -3,7 +3,6 @@
  * FAIRLEAD STATUS, /status.json, /readyz and /metrics all come from it, so they agree. */
 #include "server/monitor/status.h"
 
-#include "admin/monitor/jobs.h"
 #include "keyspace/acl/acl.h"
 #include "keyspace/keyspace.h"
 #include "keyspace/store/cluster_settings.h"
@@ -19,36 +18,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define READ_LATE_US 1000000u /* A node whose reads wait longer, and longer than an election, is not ready. */
-
 static void copy_text(char *out, size_t out_size, const char *text)
 {
     snprintf(out, out_size, "%s", text);
-}
-
-/* A node that has caught up once may fall behind under the same leader, or be cut off and not know it yet.
- * Its read barriers show that: see fl__confirm_round(). */
-static void check_readiness(const struct fl_server *server, struct fl__overview *out)
-{
-    const struct fl_node_job *get = fl__job_find(&out->common.node, FL_JOB_GET);
-    const fl_time_us election_us = server->options.node.election_timeout_us;
-    const fl_time_us late_us =
-        (election_us > READ_LATE_US ? election_us : READ_LATE_US) + server->availability.extension_us;
-    /* All nodes apply a long entry at the same time, so the time that it takes does not count. */
-    const fl_time_us since = server->availability.reads_wait_since > server->task.worked_at
-                                 ? server->availability.reads_wait_since
-                                 : server->task.worked_at;
-    const fl_time_us waited_us = server->availability.reads_wait_since != 0 ? server->now - since : 0;
-    if (server->stopping)
-        snprintf(out->behind, sizeof out->behind, "it is stopping");
-    else if (out->common.node.is_disk_hung)
-        snprintf(out->behind, sizeof out->behind, "its disk hangs");
-    else if ((get != NULL && get->index > out->common.node.applied) ||
-             fl__job_find(&out->common.node, FL_JOB_LOAD) != NULL)
-        snprintf(out->behind, sizeof out->behind, "it installs a snapshot");
-    else if (out->common.node.ready && waited_us > late_us)
-        snprintf(out->behind, sizeof out->behind, "a read has waited for %" PRIu64 " ms", waited_us / 1000);
-    out->common.node.ready = out->common.node.ready && out->behind[0] == '\0';
 }
 
 /* Adds what only the server knows: the way past a fatal entry, and a keyspace that ran out of memory. */
@@ -61,6 +33,8 @@ static void describe_damage(struct fl_server *server, struct fl__overview *out)
     }
     if (server->availability.broken && !out->common.node.damaged) {
         out->common.node.damaged = true;
+        out->common.node.ready = false;
+        out->common.node.faults |= FL__FAULT(CANNOT_APPLY);
         snprintf(out->common.node.damage, sizeof out->common.node.damage,
                  "keyspace: memory ran out while entry %" PRIu64 " was applied; restart this node",
                  fl__figures_index(server));
@@ -159,7 +133,8 @@ void fl__overview_take(struct fl_server *server, struct fl__overview *out)
     out->clients_left = server->availability.clients_left;
     out->users = server->users->count;
     fl__password_status_fill(server, out);
-    check_readiness(server, out);
+    out->common.is_stopping = server->stopping;
+    out->common.node.ready &= !server->stopping;
     describe_start(server, out);
     if (server->node == NULL) /* So that people see whose it is. */
         copy_text(out->common.node.name, sizeof out->common.node.name, server->settings.name);

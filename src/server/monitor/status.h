@@ -47,7 +47,6 @@ struct fl__overview {
         char own_tag[17], tags[12 * 17 + 1];
     } passwords;           /* password_status.h */
     uint32_t clients_left; /* Of a drained node: those who are still to be sent away. */
-    char behind[96];       /* Why node.ready is false although the node had caught up; else empty. */
     char loading[96];      /* What it does before it can serve; empty: it is ready to. */
     char unlisted[512];    /* See fl_server_set_unlisted(). */
     char web[FL_ADDRESS_MAX];

@@ -3,10 +3,10 @@
 
 #include "core/core.h"
 #include "host/net/channel.h"
+#include "host/node/faults.h"
 #include "host/node/host.h"
 #include "host/node/peer_state.h"
 #include "host/on_disk/view_receive.h"
-#include "host/placement/fitness.h"
 #include "host/replication/forward.h"
 #include "host/snapshot/free_space.h"
 #include "host/snapshot/receive.h"
@@ -422,10 +422,11 @@ static void find_delays(const struct fl_node *node, bool *is_delayed)
 {
     is_delayed[FL__DELAY_SNAPSHOT] |= node->snapshots.must_load || fl__snapshot_receive_is_paused(node) ||
                                       (node->on_disk_tasks && fl__view_receive_is_paused(node));
-    is_delayed[FL__DELAY_MACHINE] |= node->applier.batch_count > 0 ||
-                                     node->applier.applying != FL__APPLYING_NOTHING ||
-                                     fl__fitness_is_damaged(node) || node->machine_report.is_in_doubt;
-    is_delayed[FL__DELAY_SPACE] |= fl__fitness_is_log_full(node) || fl__peer_state_is_full(node);
+    is_delayed[FL__DELAY_MACHINE] |=
+        node->applier.batch_count > 0 || node->applier.applying != FL__APPLYING_NOTHING ||
+        fl__node_obstacle(node) == FL_OBSTACLE_DAMAGED || node->machine_report.is_in_doubt;
+    is_delayed[FL__DELAY_SPACE] |=
+        (fl__node_faults(node, FL__LEAD) & FL__FAULT(LOG_FULL)) || fl__peer_state_is_full(node);
 }
 
 static void write_at(struct recovery *recovery, struct fl__life_node *node, struct fl__outage_step *step)

@@ -91,6 +91,7 @@ TEST(test_a_callback_that_hangs_is_named_until_it_returns)
         (void)snprintf(line, sizeof line, "is stuck: %s has not returned", fl__callback_name(callback));
         AWAIT(has_logged(n, line) && is_named(n, callback));
         assert_int_equal(look(n)->status.fatal, 0);
+        assert_false(callback == FL__CALLBACK_QUERY && look(n)->status.ready); /* It has no open batch. */
         assert_recovers(n, callback, first_values[n] + 1);
     }
     faulty_end();

@@ -595,31 +595,6 @@ static void keep_overview(void *context, const struct fl__overview *overview)
     *(struct fl__overview *)context = *overview;
 }
 
-TEST(test_a_node_is_not_ready_while_its_reads_wait_or_it_installs_a_snapshot)
-{
-    struct fl__overview seen;
-    struct world *world = begin_lagging(NULL, FL_READS_LINEAR);
-    catch_up(world);
-    fl__server_watch(world->server, keep_overview, &seen);
-    world_wait(world, 3000000);
-    assert_true(seen.common.node.ready);
-    world->node->holds_reads = true;
-    world_wait(world, 1800000);
-    assert_false(seen.common.node.ready);
-    assert_non_null(strstr(seen.behind, "a read has waited for "));
-    node_answer(world->node, ASK_READ, FL_EUNAVAILABLE);
-    world_wait(world, 300000);
-    assert_false(seen.common.node.ready);
-    catch_up(world);
-    world_wait(world, 100000);
-    assert_true(seen.common.node.ready);
-    world->node->status.jobs[0] = (struct fl_node_job){.kind = FL_JOB_GET, .index = 100};
-    world_wait(world, 100000);
-    assert_false(seen.common.node.ready);
-    assert_string_equal(seen.behind, "it installs a snapshot");
-    world_destroy(world);
-}
-
 /* A probe would be a lease read, after which the leader announces no entries to its followers. */
 TEST(test_a_leader_with_a_lease_needs_no_probe)
 {
@@ -647,7 +622,7 @@ TEST(test_a_leader_with_a_lease_needs_no_probe)
     node->status.lease_left_us = 0; /* The leader is cut off. */
     node->holds_reads = true;
     world_wait(world, 1800000);
-    assert_false(seen.common.node.ready || fl__confirm_is_recent(world->server));
+    assert_false(fl__confirm_is_recent(world->server));
     node->status.lease_left_us = 400000; /* Only a real barrier ends the wait after one that failed. */
     node_answer(node, ASK_READ, FL_EUNAVAILABLE);
     catch_up(world);

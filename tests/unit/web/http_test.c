@@ -1,5 +1,6 @@
 /* http_test.c - the web port: what its pages say, and that its thread and the server's stay out of each
  * other's way (this test is also run under the thread sanitizer). */
+#include "base/faults.h"
 #include "support/abort_on_failure.h"
 #include "support/browser.h"
 #include "support/server_world.h"
@@ -64,11 +65,14 @@ static void test_readyz_says_why_not(void **state)
     struct fl_node_status *status = &site.world->node->status;
     expect_page(&site, "/readyz", 200, "\r\n\r\nok\n");
     expect_page(&site, "/readyz?verbose", 200, "[+] leader ok\n");
-    site.world->node->holds_reads = true;
-    world_wait(site.world, 2000000);
-    expect_page(&site, "/readyz?verbose", 503, "[-] caught up: a read has waited for ");
+    status->ready = false;
+    status->faults = FL__FAULT(READS_WAIT);
+    world_wait(site.world, 200000);
+    expect_page(&site, "/readyz?verbose", 503, " committed; the leader does not confirm its reads\n");
+    expect_page(&site, "/metrics", 200, "\nfairlead_fault{fault=\"reads_wait\"} 1\n");
     expect_page(&site, "/metrics", 200, "\nfairlead_ready 0\n");
-    site.world->node->holds_reads = false;
+    status->ready = true;
+    status->faults = 0;
     world_wait(site.world, 200000);
     expect_page(&site, "/readyz", 200, "\r\n\r\nok\n");
     status->has_leader = status->ready = false;

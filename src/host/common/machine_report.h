@@ -1,8 +1,8 @@
 /* machine_report.h - what a node knows about the health of the program above its log.
  *
  * Only a replica (src/replica) fills in most of it. src/admin shows it in the status. */
-#ifndef FL_HOST_NODE_MACHINE_REPORT_H
-#define FL_HOST_NODE_MACHINE_REPORT_H
+#ifndef FL_HOST_COMMON_MACHINE_REPORT_H
+#define FL_HOST_COMMON_MACHINE_REPORT_H
 
 #include <fairlead/raft.h>
 
@@ -32,6 +32,7 @@ struct fl__machine_report {
     /* The callback that commands and queries wait for, and for how long it has made no progress; 0: none. */
     char callback[16];
     fl_time_us callback_us;
+    bool is_stuck; /* That time has reached FL__STUCK_US. */
 
     /* Only in a copy from fl__look_machine(). Equal states may give different snapshots; and the newest
      * snapshot's checksum, as "VERSION:CHECKSUM", or empty if this process has not computed one. */

@@ -1,0 +1,24 @@
+/* health_state.h - what a node has observed about itself, for the tests in base/faults.inc.
+ *
+ * placement/health.c keeps it up to date. It is valid when zeroed. */
+#ifndef FL_HOST_COMMON_HEALTH_STATE_H
+#define FL_HOST_COMMON_HEALTH_STATE_H
+
+#include <fairlead/raft.h>
+
+/* Measures how long one counter takes to reach the value that another one had. */
+struct fl__lateness {
+    uint64_t goal;
+    fl_time_us since;
+    bool is_late;
+};
+
+struct fl__node_health {
+    fl_index leader_commit;          /* From the leader's last append. The node's own ends with its log. */
+    fl_ticket read_asked, read_done; /* The core's last read, and the last one that it has answered. */
+    struct fl__lateness receiving, confirming, applying;
+    fl_time_us worse_since; /* Since when a fit voter would serve better; 0: none would. */
+    bool is_passed_over, is_short_of_space, cannot_read_log;
+};
+
+#endif
