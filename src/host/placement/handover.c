@@ -146,10 +146,11 @@ void fl__handover_look(struct fl__handover *handover, struct fl_node *node)
         passed_us = node->options.heartbeat_us;
     const bool is_due = passed_us >= node->options.heartbeat_us || status->is_outpaced;
     maybe_yield(handover, node, is_due);
+    if (is_due || node->health.is_passed_over) /* A node that has caught up is ready at once. */
+        fl__health_look(&handover->probe, node);
     if (!is_due)
         return;
     handover->looked_at = node->now;
-    fl__health_look(&handover->probe, node);
     await_successor(handover, node);
     /* After a pause of the process, the reports of the others are out of date. */
     if (status->role != FL_LEADER || status->is_transferring || passed_us > 2 * timeout_us)

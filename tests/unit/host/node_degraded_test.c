@@ -139,13 +139,21 @@ TEST(test_a_transfer_to_a_slow_voter_that_the_leader_needs_succeeds_under_writes
     end(&nodes);
 }
 
+/* Node 2 knows that its disk is slow only once a sync has ended. */
+static void make_known_as_slow(struct nodes *nodes)
+{
+    slow_down(nodes, 4, 4 * SECOND);
+    expect_service(nodes);
+    nodes_run(nodes, 30 * SECOND);
+    assert_true(nodes_status(nodes, 2).sync_us >= 4 * SECOND);
+}
+
 TEST(test_a_new_leader_that_loses_a_fast_voter_waits_for_a_slow_one_that_saves_the_term)
 {
     struct nodes nodes;
     begin(&nodes, 3, 113);
     const fl_term term = term_of(&nodes, 0);
-    slow_down(&nodes, 4, 4 * SECOND);
-    expect_service(&nodes);
+    make_known_as_slow(&nodes);
     assert_int_equal(fl_node_transfer(nodes.hosts[0].node, "n1"), FL_OK);
     nodes_run(&nodes, SECOND / 2);
     nodes_kill(&nodes, 0);
@@ -160,8 +168,7 @@ TEST(test_a_slow_voter_whose_save_of_the_term_hangs_stops_counting_as_slow)
     struct nodes nodes;
     begin(&nodes, 3, 115);
     const fl_time_us usual_timeout_us = nodes_status(&nodes, 1).request_timeout_us;
-    slow_down(&nodes, 4, 4 * SECOND);
-    expect_service(&nodes);
+    make_known_as_slow(&nodes);
     fl__memory_hang(nodes.hosts[2].io, UINT64_MAX / 2);
     assert_int_equal(fl_node_transfer(nodes.hosts[0].node, "n1"), FL_OK);
     nodes_run(&nodes, SECOND / 2);
