@@ -16,7 +16,7 @@ class Status(NamedTuple):
     term: int
     leader: str | None  # Its name. None: no leader is known.
     is_leader: bool  # This member leads, and is ready.
-    is_ready: bool  # It has a leader, and has applied what was committed before.
+    is_ready: bool  # Its state was recently current, and no method is stuck.
     is_removed: bool
 
 
