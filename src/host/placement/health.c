@@ -85,7 +85,10 @@ static void compare_with_others(struct fl_node *node, fl_time_us timeout_us)
                            (node->transport.state.is_full && fl__peer_state_reaches_quorum(node)));
     if (!is_worse || health->worse_since == 0)
         health->worse_since = is_worse ? node->now : 0;
-    health->is_passed_over = is_worse && node->now - health->worse_since >= timeout_us;
+    /* Members that are equally slow notice that up to one measurement apart. */
+    const fl_time_us measuring_us =
+        node->transport.state.is_full ? 0 : APPLY_TIMEOUTS * node->options.election_timeout_us;
+    health->is_passed_over = is_worse && node->now - health->worse_since >= timeout_us + measuring_us;
 }
 
 static void report(struct fl_node *node)

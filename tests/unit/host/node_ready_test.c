@@ -17,10 +17,10 @@ static bool holds(struct nodes_host *host, const struct fl_entry *entry, const c
     return bit != 0;
 }
 
-static uint32_t begin(struct nodes *nodes)
+static uint32_t begin(struct nodes *nodes, uint64_t seed)
 {
     slow_set = held_set = 0;
-    nodes_init(nodes, 3, 5);
+    nodes_init(nodes, 3, seed);
     nodes->holds = holds;
     nodes_open_all(nodes);
     nodes_await_leader(nodes);
@@ -82,10 +82,10 @@ static void slow_down_link(struct nodes *nodes, uint32_t n, uint32_t rate)
 TEST(test_a_follower_that_applies_too_slowly_is_not_ready)
 {
     struct nodes nodes;
-    const uint32_t leader = begin(&nodes), slow = (leader + 1) % 3;
+    const uint32_t leader = begin(&nodes, 5), slow = (leader + 1) % 3;
     for (int round = 0; round < 2; round++) {
         slow_set = 1u << slow;
-        run_load(&nodes, leader, 4, 12, ALL ^ slow_set, 0);
+        run_load(&nodes, leader, 4, 15, ALL ^ slow_set, 0);
         run_load(&nodes, leader, 1, 60, ALL ^ slow_set, slow_set);
         expect_cause(&nodes, slow, "applies_late");
         assert_false(nodes_status(&nodes, slow).damaged);
@@ -98,7 +98,7 @@ TEST(test_a_follower_that_applies_too_slowly_is_not_ready)
 TEST(test_a_leader_that_applies_too_slowly_hands_over)
 {
     struct nodes nodes;
-    const uint32_t leader = begin(&nodes);
+    const uint32_t leader = begin(&nodes, 5);
     slow_set = 1u << leader;
     run_load(&nodes, (leader + 1) % 3, 4, 20, 0, 0);
     assert_int_equal(find_ready(&nodes), ALL ^ slow_set);
@@ -107,10 +107,10 @@ TEST(test_a_leader_that_applies_too_slowly_hands_over)
     nodes_end(&nodes);
 }
 
-TEST(test_a_load_that_slows_all_members_leaves_them_ready_and_the_leader_in_place)
+static void slow_down_all(uint64_t seed)
 {
     struct nodes nodes;
-    const uint32_t leader = begin(&nodes);
+    const uint32_t leader = begin(&nodes, seed);
     const fl_term term = nodes_status(&nodes, leader).term;
     slow_set = ALL;
     run_load(&nodes, leader, 2, 30, ALL, 0);
@@ -122,10 +122,16 @@ TEST(test_a_load_that_slows_all_members_leaves_them_ready_and_the_leader_in_plac
     nodes_end(&nodes);
 }
 
+TEST(test_a_load_that_slows_all_members_leaves_them_ready_and_the_leader_in_place)
+{
+    for (uint64_t seed = 1; seed <= 20; seed++)
+        slow_down_all(seed);
+}
+
 TEST(test_a_slow_member_stays_ready_if_the_others_are_drained)
 {
     struct nodes nodes;
-    const uint32_t leader = begin(&nodes), slow = (leader + 1) % 3;
+    const uint32_t leader = begin(&nodes, 5), slow = (leader + 1) % 3;
     slow_set = 1u << slow;
     for (uint32_t n = 0; n < 3; n++)
         assert_int_equal(fl_node_drain(nodes.hosts[n].node, n != slow), FL_OK);
@@ -137,7 +143,7 @@ TEST(test_a_slow_member_stays_ready_if_the_others_are_drained)
 TEST(test_a_follower_whose_link_is_too_narrow_is_not_ready)
 {
     struct nodes nodes;
-    const uint32_t leader = begin(&nodes), far = (leader + 1) % 3;
+    const uint32_t leader = begin(&nodes, 5), far = (leader + 1) % 3;
     nodes.command_size = 4000;
     slow_down_link(&nodes, far, 10000);
     run_load(&nodes, leader, 1, 20, ALL ^ 1u << far, 0);
@@ -151,7 +157,7 @@ TEST(test_a_follower_whose_link_is_too_narrow_is_not_ready)
 TEST(test_a_follower_that_cannot_store_new_entries_is_lagging)
 {
     struct nodes nodes;
-    const uint32_t leader = begin(&nodes), full = (leader + 1) % 3;
+    const uint32_t leader = begin(&nodes, 5), full = (leader + 1) % 3;
     nodes.command_size = 64 << 10;
     fl__disk_set_capacity(nodes.hosts[full].disk, 0);
     run_load(&nodes, leader, 1, 30, ALL ^ 1u << full, 0);
@@ -166,7 +172,7 @@ TEST(test_a_full_disk_ends_readiness_only_while_a_majority_has_space)
 {
     for (uint32_t count = 1; count <= 3; count += 2) {
         struct nodes nodes;
-        const uint32_t leader = begin(&nodes);
+        const uint32_t leader = begin(&nodes, 5);
         nodes.command_size = 1000;
         for (uint32_t k = 0; k < count; k++)
             fl__disk_set_capacity(nodes.hosts[(leader + k) % 3].disk, 0);
