@@ -1,5 +1,6 @@
 // recipes.mjs BINARY FAULT - runs the code blocks of docs/server/clients.md through one of the FAULTS, with the oldest
 // and the newest version of each client. Every reply must be right, and every application must work again.
+// The faults cut, full-disk and hung-disk need fairlead_faulty (machine_fault.c) as BINARY.
 //
 // The test has its own namespaces, so its ports and packet filter affect nothing else, and no process outlives it.
 import assert from 'node:assert/strict';
@@ -10,6 +11,8 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+
+import Redis from 'ioredis';
 
 import { Cluster } from './cluster.mjs';
 import { PROGRAMS } from './recipe_programs.mjs';
@@ -25,7 +28,17 @@ async function stall(...nodes) {
   for (const { pid } of nodes) process.kill(pid, 'SIGCONT');
 }
 
-// Each gets the nodes. The first one is the leader, and also the first in each client's list.
+function dropPackets(ports) {
+  for (const end of ['sport', 'dport']) execFileSync('nft', [`add rule ip faults input tcp ${end} { ${ports} } drop`]);
+}
+
+// A leader with a bad disk may serve for a while, which must not count as a recovery.
+async function awaitUnready(cluster) {
+  await until('n1 is not ready', async () => (await cluster.node('n1'))?.ready === false, { pauseMs: 500 });
+}
+
+// Each gets the nodes and their cluster. The first node is the leader, and also the first in each client's list.
+// The waits of the applications count from the end of this function.
 const FAULTS = {
   kill: ([leader]) => process.kill(leader.pid, 'SIGKILL'),
   pause: ([leader]) => process.kill(leader.pid, 'SIGSTOP'),
@@ -33,8 +46,25 @@ const FAULTS = {
   'no-majority': ([, ...followers]) => stall(...followers),
   vanish([leader]) {
     process.kill(leader.pid, 'SIGSTOP'); // A kill would reset the connections that the leader has opened.
-    for (const end of ['sport', 'dport']) execFileSync('nft', [`add rule ip faults input tcp ${end} 7600-7609 drop`]);
+    dropPackets('7600-7609');
   },
+  cut([leader], { directory }) {
+    writeFileSync(join(directory, 'n1.cut'), '127.0.0.1:7611 127.0.0.1:7621');
+    const dialled = execFileSync('ss', ['-Htnp', 'dport = 7611 or dport = 7621'], { encoding: 'utf8' }).split('\n')
+      .filter((line) => line.includes(`pid=${leader.pid},`)).map((line) => line.match(/:(\d+)/)[1]);
+    dropPackets([7601, ...dialled]);
+  },
+  async 'full-disk'(_, { directory }) {
+    writeFileSync(join(directory, 'n1.full'), '');
+    const client = new Redis(7610, '127.0.0.1');
+    // The node notices the fault when it has used up the log files that it has.
+    await until('n1 no longer leads', async () => {
+      await client.set('filler', Buffer.alloc(100000)).catch(() => {});
+      return (await client.sentinel('get-master-addr-by-name', 'mymaster'))?.[1] !== '7600';
+    }, { pauseMs: 10 });
+    client.disconnect();
+  },
+  'hung-disk': (_, { directory }) => writeFileSync(join(directory, 'n1.stuck'), ''),
 };
 
 // Returns the program's applications. Each collects its lines in `calls`.
@@ -87,11 +117,13 @@ async function test(binary, fault, directory) {
   const applications = PROGRAMS.flatMap((program) => launch(program, directory));
   await awaitService('all applications work', applications);
 
-  await FAULTS[fault](await cluster.status());
+  await FAULTS[fault](await cluster.status(), cluster);
   const since = Date.now();
+  if (fault.endsWith('-disk')) await awaitUnready(cluster);
   await awaitService('all applications work again', applications);
   for (const application of applications) {
-    const seconds = (servedSince(application, since)[0].ended - since) / 1000;
+    const ends = servedSince(application, since).map(({ ended }) => ended);
+    const seconds = Math.max(...ends.map((ended, k) => ended - (ends[k - 1] ?? since))) / 1000;
     console.log(`ok: the ${application.version} ${application.name} works again after ${seconds.toFixed(1)} s`);
   }
 }
