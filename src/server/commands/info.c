@@ -313,7 +313,7 @@ static void add_raft(struct info *info)
     add(info, "raft_term:%" PRIu64, node->term);
     add(info, "raft_leader:%s", fl__overview_leader(&overview->common.node));
     add(info, "raft_health:%s", health);
-    add(info, "raft_ready:%d", node->ready && !node->damaged);
+    add(info, "raft_ready:%d", node->ready);
     add(info, "raft_has_lease:%d", node->lease_left_us > 0);
     add(info, "raft_lease_reads:%" PRIu64, node->lease_reads);
     add(info, "raft_last_index:%" PRIu64, node->last);

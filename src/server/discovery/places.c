@@ -90,6 +90,7 @@ static void add_place(struct fl__places *places, const struct fl_server *server,
     *place = (struct fl__place){
         .self = peer->self,
         .up = peer->self ? !fl__server_is_away(server, node) : peer->up && !peer->is_drained,
+        .is_unfit = !peer->self && (node->unfit_peers >> (peer - node->peers) & 1),
         .is_voter = peer->voter,
         .offset = offset_of(server, node, peer),
         .match = peer->match,
@@ -132,6 +133,16 @@ static bool lacks_master(const struct fl__places *places, bool is_away)
     return (is_away && !leader->up) || (places->is_unavailable && !places->has_leader);
 }
 
+/* A member with a fault may still serve. So it stays in the list if clients would have no other replica. */
+static void hide_unfit_replicas(struct fl__places *places)
+{
+    bool has_fit = false;
+    for (uint32_t k = 0; k < places->count; k++)
+        has_fit |= fl__places_is_replica(places, k) && !places->list[k].is_unfit;
+    for (uint32_t k = 0; has_fit && k < places->count; k++)
+        places->list[k].is_healthy &= k == places->leader || !places->list[k].is_unfit;
+}
+
 void fl__places_of(const struct fl_server *server, const struct fl_node_status *node, struct fl__places *out)
 {
     bool is_away = fl__server_is_away(server, node);
@@ -160,6 +171,7 @@ void fl__places_of(const struct fl_server *server, const struct fl_node_status *
         out->leader = find_likely(out);
     out->lacks_master = lacks_master(out, is_away);
     out->list[out->leader].is_healthy &= !out->lacks_master;
+    hide_unfit_replicas(out);
 }
 
 void fl__places_complain(const struct fl_server *server, struct fl__reply *reply)

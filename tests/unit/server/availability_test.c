@@ -217,3 +217,18 @@ TEST(test_an_unready_leader_is_no_master_until_it_is_ready_again)
     assert_true(is_open(client));
     world_destroy(world);
 }
+
+TEST(test_a_replica_with_a_fault_is_listed_only_if_there_is_no_other)
+{
+    struct world *world = create_world();
+    struct fl_io_stream *client = client_connect(world);
+    world->node->status.unfit_peers = 1 << 1;
+    expect(client, "CLUSTER SLOTS", "*1\r\n*4\r\n" SLOTS NODE_1 NODE_3);
+    expect_part(client, "SENTINEL REPLICAS mymaster", "s_down,slave");
+    world->node->status.unfit_peers |= 1 << 2;
+    expect(client, "CLUSTER SLOTS", "*1\r\n*5\r\n" SLOTS NODE_1 NODE_2 NODE_3);
+    let_lead(world, 2);
+    expect(client, "CLUSTER SLOTS", "*1\r\n*4\r\n" SLOTS NODE_2 NODE_1);
+    expect_part(client, "CLUSTER NODES", " master - ");
+    world_destroy(world);
+}
