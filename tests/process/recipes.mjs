@@ -32,9 +32,11 @@ function dropPackets(ports) {
   for (const end of ['sport', 'dport']) execFileSync('nft', [`add rule ip faults input tcp ${end} { ${ports} } drop`]);
 }
 
-// A leader with a bad disk may serve for a while, which must not count as a recovery.
-async function awaitUnready(cluster) {
-  await until('n1 is not ready', async () => (await cluster.node('n1'))?.ready === false, { pauseMs: 500 });
+// A node with a bad disk serves until its log files or its buffers are full. That must not count as a recovery.
+async function writeUntilFailure() {
+  const client = new Redis(7600, '127.0.0.1', { retryStrategy: null, commandTimeout: 6000 }).on('error', () => {});
+  await until('a write through n1 fails', () => client.set('filler', Buffer.alloc(100000)).then(() => false, Boolean));
+  client.disconnect();
 }
 
 // Each gets the nodes and their cluster. The first node is the leader, and also the first in each client's list.
@@ -54,16 +56,7 @@ const FAULTS = {
       .filter((line) => line.includes(`pid=${leader.pid},`)).map((line) => line.match(/:(\d+)/)[1]);
     dropPackets([7601, ...dialled]);
   },
-  async 'full-disk'(_, { directory }) {
-    writeFileSync(join(directory, 'n1.full'), '');
-    const client = new Redis(7610, '127.0.0.1');
-    // The node notices the fault when it has used up the log files that it has.
-    await until('n1 no longer leads', async () => {
-      await client.set('filler', Buffer.alloc(100000)).catch(() => {});
-      return (await client.sentinel('get-master-addr-by-name', 'mymaster'))?.[1] !== '7600';
-    }, { pauseMs: 10 });
-    client.disconnect();
-  },
+  'full-disk': (_, { directory }) => writeFileSync(join(directory, 'n1.full'), ''),
   'hung-disk': (_, { directory }) => writeFileSync(join(directory, 'n1.stuck'), ''),
 };
 
@@ -119,7 +112,7 @@ async function test(binary, fault, directory) {
 
   await FAULTS[fault](await cluster.status(), cluster);
   const since = Date.now();
-  if (fault.endsWith('-disk')) await awaitUnready(cluster);
+  if (fault.endsWith('-disk')) await writeUntilFailure();
   await awaitService('all applications work again', applications);
   for (const application of applications) {
     const ends = servedSince(application, since).map(({ ended }) => ended);
