@@ -293,7 +293,7 @@ static void explain_skip(const struct skipping *skipping)
         printf("         the cluster moves to level %d, and refuses version 0.1.0 from then on\n",
                FL__SKIP_LEVEL);
     if (entry->had_applied[0] != '\0')
-        printf("  risk   %s applied it before a restart\n", entry->had_applied);
+        printf("  risk   %s may have applied it before a restart\n", entry->had_applied);
     if (entry->away[0] != '\0')
         printf("  risk   it may have been applied on %s (no answer, or out of service)\n", entry->away);
     if (is_risky(entry))
@@ -492,7 +492,7 @@ const struct fl__verb fl__verb_skip = {
         "If another node has applied the entry, the stopped nodes copy its state, and no write is lost. If "
         "none has, all nodes skip the entry permanently. The command shows which it will do, and asks for "
         "confirmation.\n\n"
-        "Skipping needs --force if a node does not answer, or had applied the entry before a restart: then "
+        "Skipping needs --force if a node does not answer, or may have applied the entry before a restart: then "
         "the write may have been acknowledged to its client. Use --retry if the nodes were only killed, or "
         "have more memory now.\n\n"
         "A replica of the library can also stop because its program computes other results than callers got. Such "

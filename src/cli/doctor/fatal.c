@@ -117,7 +117,8 @@ void fl__fatal_entry_print(const struct fl__survey *survey, const char *program,
     if (fl__embedded_find(survey) != NULL)
         fprintf(out, "  " NEWER_PROGRAM "\n");
     if (entry.had_applied[0] != '\0' && entry.passed[0] == '\0') {
-        fprintf(out, "  %s applied it before a restart, so skipping it may lose an acknowledged write\n",
+        fprintf(out,
+                "  %s may have applied it before a restart, so skipping it may lose an acknowledged write\n",
                 entry.had_applied);
         fprintf(out, "  to try it again, use %s skip %" PRIu64 " --retry%s\n", program, index, options);
         return;

@@ -51,6 +51,7 @@ struct fl__crashes {
     } suspects[FL__SUSPECTS_MAX]; /* The oldest first. */
     fl_index alone_until;         /* A process has died in a batch that ended with this entry. */
     struct fl__agreement agreement;
+    uint64_t is_stale; /* The owner has lost the last changes of this record, so `reached` may be too low. */
 };
 
 struct fl__fatal {

@@ -34,6 +34,11 @@ uint64_t fl__crashes_count(const struct fl__crashes *crashes, uint64_t mark)
     return k < crashes->suspect_count ? crashes->suspects[k].deaths : 0;
 }
 
+bool fl__crashes_may_have_applied(const struct fl__crashes *crashes, fl_index index)
+{
+    return crashes->reached >= index || crashes->is_stale;
+}
+
 void fl__crashes_add(struct fl__crashes *crashes, uint64_t mark)
 {
     const uint64_t k = find(crashes, mark);

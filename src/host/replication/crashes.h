@@ -12,6 +12,7 @@ struct fl_node;
 
 void fl__crashes_open(struct fl_node *node); /* Counts the death of the last process, if it left a mark. */
 uint64_t fl__crashes_count(const struct fl__crashes *crashes, uint64_t mark);
+bool fl__crashes_may_have_applied(const struct fl__crashes *crashes, fl_index index);
 void fl__crashes_add(struct fl__crashes *crashes, uint64_t mark);
 void fl__crashes_allow_one(struct fl__crashes *crashes, fl_index index); /* One more try at this entry. */
 void fl__crashes_pass(struct fl__crashes *crashes, fl_index index);      /* This entry is applied. */

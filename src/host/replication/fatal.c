@@ -28,7 +28,7 @@ void fl__fatal_halt(struct fl_node *node, const struct fl__entry *entry, bool is
     struct fl__fatal *fatal = &node->fatal;
     struct fl_node_event event = {.kind = FL_NODE_FATAL_ENTRY, .index = entry->index};
     fatal->halt = (struct fl__halt){.index = entry->index,
-                                    .was_applied = fatal->crashes->reached >= entry->index,
+                                    .was_applied = fl__crashes_may_have_applied(fatal->crashes, entry->index),
                                     .is_tick = is_skipped || entry->kind != FL_ENTRY_COMMAND};
     why = why && why[0] ? why : "the state machine has failed";
     (void)snprintf(node->applier.stuck, sizeof node->applier.stuck, "%s", why);
@@ -44,8 +44,10 @@ void fl__fatal_halt(struct fl_node *node, const struct fl__entry *entry, bool is
 void fl__fatal_stop(struct fl_node *node, fl_index index, const char *why, const char *remedy)
 {
     node->fatal.is_ruined = true;
-    node->fatal.halt = (struct fl__halt){
-        .index = index, .was_applied = node->fatal.crashes->reached >= index, .is_tick = true};
+    node->fatal.halt =
+        (struct fl__halt){.index = index,
+                          .was_applied = fl__crashes_may_have_applied(node->fatal.crashes, index),
+                          .is_tick = true};
     (void)snprintf(node->applier.stuck, sizeof node->applier.stuck, "%s", why);
     fl__tell(node, FL_LOG_ERROR, &(struct fl_node_event){.kind = FL_NODE_FATAL_ENTRY, .index = index},
              "has stopped at entry %" PRIu64

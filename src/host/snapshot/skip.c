@@ -182,7 +182,7 @@ static int check_skip(struct fl_node *node, fl_index index, bool is_forced, stru
                           index);
     if (census.applied && !is_forced)
         return fl__report(report, FL_EREFUSED,
-                          "%s had applied entry %" PRIu64 " before, so its client may have got a reply",
+                          "%s may have applied entry %" PRIu64 " before, so its client may have got a reply",
                           census.applied, index);
     if ((census.away || census.repairing) && !is_forced)
         return fl__report(report, FL_EREFUSED, "%s is %s, and may have applied entry %" PRIu64,

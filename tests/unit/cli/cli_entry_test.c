@@ -88,7 +88,7 @@ static void test_an_entry_that_was_applied_before_is_to_be_tried_again(void **st
 {
     (void)state;
     stop_all(true, 8);
-    assert_has(take_notes(), "n1, n2, n3 applied it before a restart");
+    assert_has(take_notes(), "n1, n2, n3 may have applied it before a restart");
     assert_has(notes, "fairlead skip 12 --retry" OPTIONS "\n");
     assert_null(strstr(notes, "fairlead skip 12" OPTIONS));
 }
