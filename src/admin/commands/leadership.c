@@ -139,7 +139,7 @@ void fl__admin_drain(struct fl__admin_call *call, const struct fl__bytes *args, 
     if (arg_count > 2 && !ends) {
         fl__reply_error(&call->reply, "ERR FAIRLEAD DRAIN takes no argument, or UNDO");
     } else if (ends ? fl_node_drain(call->admin->node, false) == FL_OK : fl__admin_begin_drain(call)) {
-        call->admin->is_drained = !ends;
+        call->admin->observer.is_drained = !ends;
         fl__reply_ok(&call->reply);
     } else if (ends) {
         fl__admin_call_fail(call, FL_ESTOPPED, false);

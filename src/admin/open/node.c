@@ -38,11 +38,11 @@ static void look(struct fl__observer *observer, fl_time_us now)
     struct fl__admin *admin = admin_of(observer);
     struct fl_node *node = admin->node;
     struct fl_node_status status;
-    if ((!admin->port && !admin->is_drained) || now < admin->look_at)
+    if ((!admin->port && !observer->is_drained) || now < admin->look_at)
         return;
     admin->look_at = now + LOOK_US;
-    admin->is_drained &= fl__node_facts(node).is_drained;
-    if (admin->is_drained)
+    observer->is_drained &= fl__node_facts(node).is_drained;
+    if (observer->is_drained)
         (void)!fl_node_transfer(node, NULL);
     fl_node_status(node, &status);
     fl__restarts_update(&admin->restarts, &status, now);

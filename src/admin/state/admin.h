@@ -34,7 +34,6 @@ struct fl__admin {
     struct fl__events events;
     struct fl__restarts restarts;
     fl_time_us started_at, look_at;
-    bool is_drained;    /* By an operator. */
     bool hides_clients; /* The members' client addresses are the application's, and no admin ports. */
     bool is_group;
     bool has_cluster_id; /* The options have named this one. It counts until the node is open. */

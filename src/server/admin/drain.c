@@ -185,6 +185,22 @@ static const char *why_last(const struct fl_server *server)
                                  : "this node is the only member: its clients";
 }
 
+bool fl_server_is_drained(const struct fl_server *server)
+{
+    return server->availability.is_drained && !server->drain->has_left;
+}
+
+void fl_server_drain(struct fl_server *server)
+{
+    (void)!fl_node_drain(server->node, true);
+    server->availability.is_drained = true;
+    server->availability.drained_at = server->now;
+    server->availability.clients_left = count_left(server);
+    server->publisher->is_due = true;
+    fl__server_log(server, FL_LOG_INFO,
+                   "is drained: it accepts no clients until the drain is undone or it is restarted");
+}
+
 static void begin(struct fl_server *server, struct fl__admin_call *call)
 {
     struct fl__reply *reply = &call->reply;
@@ -195,12 +211,7 @@ static void begin(struct fl_server *server, struct fl__admin_call *call)
     }
     if (!fl__admin_begin_drain(call))
         return;
-    server->availability.is_drained = true;
-    server->availability.drained_at = server->now;
-    server->availability.clients_left = count_left(server);
-    server->publisher->is_due = true;
-    fl__server_log(server, FL_LOG_INFO,
-                   "is drained: it accepts no clients until the drain is undone or it is restarted");
+    fl_server_drain(server);
     fl__reply_ok(reply);
 }
 
