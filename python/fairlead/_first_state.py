@@ -5,10 +5,13 @@ replay would give old writes another effect. So it begins from the recorded stat
 """
 import contextlib
 import os
+import threading
 from pathlib import Path
 
 from ._records import cause_of
 from ._state import Attributes, Converted
+
+DISK_WAIT_S = 1.0
 
 
 class FirstState:
@@ -34,12 +37,21 @@ class FirstState:
             self.warning = "keeps the state's values, although __init__() now sets others. Change them with a write"
 
     def record(self) -> None:
-        """Before the first write. A full disk must not stop that write."""
+        """Before the first write. Neither a full nor a hung disk may stop that write."""
+        if self._recorded in (self._data, None):
+            return
+        writer = threading.Thread(target=self._write, name="fairlead-first-state", daemon=False)
+        try:
+            writer.start()
+            writer.join(DISK_WAIT_S)
+        except RuntimeError:  # The process can start no more threads.
+            self._write()
+
+    def _write(self) -> None:
         with contextlib.suppress(OSError):
-            if self._recorded not in (self._data, None):
-                new = self._path.with_suffix(".new")
-                with open(new, "wb", opener=lambda name, flags: os.open(name, flags, 0o600)) as file:
-                    file.write(self._data)
-                    file.flush()
-                    os.fsync(file.fileno())
-                new.replace(self._path)
+            new = self._path.with_suffix(".new")
+            with open(new, "wb", opener=lambda name, flags: os.open(name, flags, 0o600)) as file:
+                file.write(self._data)
+                file.flush()
+                os.fsync(file.fileno())
+            new.replace(self._path)

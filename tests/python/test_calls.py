@@ -261,6 +261,17 @@ def test_a_first_state_that_cannot_be_loaded_is_named_and_kept(open_one, tmp_pat
     assert not caplog.text and path.read_bytes()[:-1] == damaged
 
 
+def test_the_first_write_does_not_wait_for_a_hung_disk(open_one, tmp_path, monkeypatch):
+    thawed = threading.Event()
+    monkeypatch.setattr(os, "fsync", lambda file: thawed.wait())
+    with open_one(Store) as store:
+        try:
+            assert store.add() == 1
+        finally:
+            thawed.set()
+        wait_for((tmp_path / "data" / "python-first-state").exists)
+
+
 def test_a_member_that_has_waited_for_its_predecessor_replays_from_the_first_state(open_one, caplog):
     class Priced(Store):
         def __init__(self, price):
