@@ -1,21 +1,21 @@
 /* crash_file.h - the file "crashes" of a replica: the node's crash record, and the last applied entry.
  *
  * A command that ends the process does so again in each replay, before the new session is registered. So the
- * engine writes the record only until then, and later never waits for this file. The applier keeps the last
- * applied entry current, so that a skip knows which entries may have been acknowledged. It follows the record
- * as 8 bytes in the machine's order, and after it comes the struct fl__agreement.
+ * engine writes the record only until then. The applier keeps the last applied entry current, so that a skip
+ * knows which entries may have been acknowledged. It follows the record as 8 bytes in the machine's order,
+ * and after it comes the struct fl__agreement.
  *
  * Last come the callbacks other than apply() that the applier and the saver are in. A process that ends in
  * one of these is not counted against an entry. Frequent callbacks are noted only during the replay.
  *
- * The file is never synced. The server maps its file instead, but that needs a handler for SIGBUS, which is
- * not a library's to install. */
+ * All writes go to a crash store (io/crash_store.h), so none waits for a hung disk. */
 #ifndef FL_REPLICA_CRASH_FILE_H
 #define FL_REPLICA_CRASH_FILE_H
 
 #include <fairlead/node.h>
 
 #include "host/node/fatal_state.h"
+#include "io/crash_store.h"
 #include "replica/activity.h"
 
 struct fl__applier_progress {
@@ -30,21 +30,23 @@ struct fl__callback_crashes {
 };
 
 struct fl__crash_file {
-    _Atomic int file; /* -1: it is closed. Then, or after a failed write, nothing is recorded. */
+    struct fl__crash_store store;
+    bool was_stale;       /* The last process's shared memory was lost, so this one's may be too. */
+    _Atomic bool is_open; /* Otherwise nothing is recorded. */
     _Atomic bool is_replaying;
-    struct fl__applier_progress progress; /* The applier's, once the file is open. */
-    uint8_t noted[2];                     /* `running` as it is in the file. Each thread has its own. */
+    uint8_t noted[2];                  /* `running` as it is in the file. Each thread has its own. */
     struct fl__callback_crashes found; /* running[0] is where the last process ended. Constant once open. */
     /* The engine's. */
-    struct fl_crash_record record, written;
+    struct fl_crash_record record;
 };
 
-/* The node is about to open: reads the file, if it exists, and sets the options. */
-void fl__replica_crash_file_read(struct fl__crash_file *crashes, struct fl_node_options *options);
-/* The node has locked the directory. */
-void fl__replica_crash_file_open(struct fl__crash_file *crashes, const char *directory);
+/* The node is about to open: reads the file, if it exists, and sets the options. False: no memory. */
+bool fl__replica_crash_file_read(struct fl__crash_file *crashes, struct fl_node_options *options);
+/* The node has locked the directory. Only the first call takes a descriptor of the file. */
+void fl__replica_crash_file_open(struct fl__crash_file *crashes, int file);
 /* Writes the record, if it has changed during the replay. */
 void fl__replica_crash_file_update(struct fl__crash_file *crashes);
+void fl__replica_crash_file_end_replay(struct fl__crash_file *crashes);
 /* For the applier. */
 void fl__replica_crash_file_note_applied(struct fl__crash_file *crashes, fl_index index,
                                          const struct fl__agreement *agreement);

@@ -110,7 +110,7 @@ struct fl__dispatcher {
     struct fl__transfer *view;        /* The transfer whose view is not released yet. */
     struct fl__difference difference; /* That the node does not know yet. */
     struct fl__applier_task delivery; /* After a fence; it is queued if it has an owner. */
-    bool is_engine_woken;
+    bool is_engine_woken, is_disk_hung;
 };
 
 /* Checks the application, and saves and loads its empty state. Errors, with a report: FL_EINVAL,

@@ -63,7 +63,8 @@ static int set_options(struct fl_replica *replica)
     node->log = log_line;
     node->log_context = replica;
     replica->member_options.list = options->members;
-    fl__replica_crash_file_read(&replica->crashes, node);
+    if (!fl__replica_crash_file_read(&replica->crashes, node))
+        return FL_ENOMEM;
     node->program_id += fl__program_libraries_id(); /* The callbacks, or what they call, may be in one. */
     if (options->tune)
         options->tune(options->context, node, &replica->member_options);
@@ -120,6 +121,7 @@ void fl_replica_free(struct fl_replica *replica)
     fl_replica_stop(replica);
     fl__replica_threads_release(replica);
     fl__dispatcher_release(&replica->dispatcher);
+    fl__replica_crash_file_close(&replica->crashes);
     free(replica->texts);
     free(replica);
 }

@@ -1,6 +1,7 @@
 /* reopen.c - a replica opens its node again after a disk error: see reopen.h. */
 #include "replica/reopen.h"
 
+#include "host/node/host.h"
 #include "io/disk_probe.h"
 #include "replica/threads.h"
 #include "replica/transfer.h"
@@ -25,10 +26,11 @@ void fl__reopen_pause(struct fl_io *io, fl_time_us pause_us)
 static void on_watch(struct fl_io_op *timer)
 {
     struct watch *watch = timer->owner;
-    const struct fl__dispatcher *dispatcher = &watch->replica->dispatcher;
+    struct fl__dispatcher *dispatcher = &watch->replica->dispatcher;
     struct fl__disk_probe *probe = &watch->probe;
     struct fl_node_status status;
     fl_node_status(dispatcher->node, &status);
+    fl__transfer_note_disk(dispatcher, status.is_disk_hung);
     const bool has_news = fl__disk_probe_poll(probe, status.disk_error, status.snapshot);
     if (probe->is_recovered) {
         fl__say(&dispatcher->log, FL_LOG_WARN, "%s, so it reopens %s",
@@ -51,9 +53,14 @@ void fl__reopen_run_node(struct fl_replica *replica)
         .replica = replica,
         .timer = {.done = on_watch, .owner = &watch},
         .probe = {.io = io, .directory = options->directory, .segment_size = options->segment_size}};
+    struct fl_node *node = replica->dispatcher.node;
     replica->reopen_attempts = 0;
+    if (replica->was_drained && fl_node_drain(node, true) == FL_OK)
+        node->observer->is_drained = replica->was_drained_by_operator;
     io->vtable->timer(io, &watch.timer, io->vtable->now(io) + WATCH_US);
     fl_io_uv_run(io);
+    replica->was_drained = node->transport.state.is_drained;
+    replica->was_drained_by_operator = node->observer->is_drained;
     watch.timer.done = NULL;
     io->vtable->cancel(io, &watch.timer);
     (void)io->vtable->wait(io, &watch.timer);

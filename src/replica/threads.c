@@ -132,7 +132,8 @@ static void turn(void *context)
     const bool has_replayed = dispatcher->outbox.session != 0 && dispatcher->batch_count == 0;
     pthread_mutex_unlock(&replica->lock);
     fl__replica_crash_file_update(&replica->crashes);
-    replica->crashes.is_replaying = !has_replayed;
+    if (has_replayed)
+        fl__replica_crash_file_end_replay(&replica->crashes);
 }
 
 static void on_timer(struct fl_io_op *op)
@@ -220,13 +221,14 @@ static void open_crash_file(struct fl_replica *replica)
 {
     const char *directory = replica->node_options.directory;
     const struct fl__callback_crashes *found = &replica->crashes.found;
-    const bool is_first = replica->crashes.file < 0;
+    const bool is_first = !replica->crashes.is_open;
+    int file = -1;
     char path[PATH_MAX];
     if (is_first && (size_t)snprintf(path, sizeof path, "%s/crashes", directory) < sizeof path)
-        replica->crashes.file = openat(fl__anchor_descriptor(engine_of(replica->io)->base), path,
-                                       O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
-    fl__fork_withhold(engine_of(replica->io), replica->crashes.file);
-    fl__replica_crash_file_open(&replica->crashes, directory);
+        file = openat(fl__anchor_descriptor(engine_of(replica->io)->base), path,
+                      O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
+    fl__fork_withhold(engine_of(replica->io), file);
+    fl__replica_crash_file_open(&replica->crashes, file);
     if (is_first && found->running[0] != FL__CALLBACK_NONE)
         fl__supervisor_note_crashes(&replica->dispatcher, found->crashed, found->count);
 }
@@ -453,7 +455,6 @@ void fl__replica_threads_init(struct fl_replica *replica)
 {
     replica->driver = (struct fl__actor_driver){on_lock, on_unlock,  on_now,    on_wake,
                                                 on_wait, on_applied, on_enters, on_announce};
-    replica->crashes.file = -1;
     pthread_mutex_init(&replica->lock, NULL);
     pthread_mutex_init(&replica->spin_lock, NULL);
     for (int actor = 0; actor < FL__ACTORS; actor++)

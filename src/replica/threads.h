@@ -36,8 +36,9 @@ struct fl_replica {
     struct fl_io_op timer;
     bool is_timer_set;
     fl_time_us timer_at;
-    bool is_reopening;        /* An earlier node may have filled the state. */
-    uint32_t reopen_attempts; /* That have failed since the last node served. */
+    bool is_reopening;                         /* An earlier node may have filled the state. */
+    uint32_t reopen_attempts;                  /* That have failed since the last node served. */
+    bool was_drained, was_drained_by_operator; /* Of the last node. */
     struct fl__crash_file crashes;
 
     pthread_mutex_t spin_lock; /* No thread waits for it. */

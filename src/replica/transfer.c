@@ -32,7 +32,7 @@ struct fl__transfer {
     enum fl__actor actor; /* That runs the callback. */
     uint32_t references;  /* The node's, and the applier's. */
     bool is_complete;     /* The node has given the last bytes of a load. */
-    bool is_canceled;     /* The node has lost interest. */
+    bool is_canceled;     /* The node has lost interest, or its disk hangs. */
     int result;           /* Of the callback; FL_EBUSY until it has returned. */
 };
 
@@ -114,14 +114,27 @@ static bool flush(void *context)
     if (dispatcher->application.is_canonical)
         transfer->checksum = XXH3_64bits_withSeed(block->data, block->size, transfer->checksum);
     fl__dispatcher_lock(dispatcher);
-    while (is_full(transfer) && !transfer->is_canceled)
-        fl__dispatcher_wait(dispatcher, transfer->actor);
+    while (is_full(transfer) && !transfer->is_canceled) {
+        if (dispatcher->is_disk_hung && transfer->actor == FL__APPLIER)
+            transfer->is_canceled = true; /* Local reads and time-outs need this thread. */
+        else
+            fl__dispatcher_wait(dispatcher, transfer->actor);
+    }
     if (!transfer->is_canceled && block->size > 0)
         fl__buffer_put(&transfer->shared, block->data, block->size);
     const bool is_taken = !transfer->is_canceled && !transfer->shared.failed;
     fl__dispatcher_unlock(dispatcher);
     block->size = 0;
     return is_taken;
+}
+
+void fl__transfer_note_disk(struct fl__dispatcher *dispatcher, bool is_hung)
+{
+    if (is_hung == dispatcher->is_disk_hung)
+        return;
+    fl__dispatcher_lock(dispatcher);
+    dispatcher->is_disk_hung = is_hung;
+    unlock_and_wake(dispatcher, FL__APPLIER);
 }
 
 static void save_state(struct fl__transfer *transfer, void *state)
@@ -225,7 +238,9 @@ static int64_t on_read(void *state, void *picture, void *out, size_t size)
     if (transfer->input.left > 0)
         return (int64_t)fl_input_read(&transfer->input, out, size);
     fl__dispatcher_lock(dispatcher);
-    const int result = transfer->shared.failed ? FL_ENOMEM : transfer->result;
+    const int result = transfer->is_canceled     ? FL_ETIMEOUT
+                       : transfer->shared.failed ? FL_ENOMEM
+                                                 : transfer->result;
     if (transfer->shared.size == 0 || (result != FL_OK && result != FL_EBUSY)) {
         fl__dispatcher_unlock(dispatcher);
         if (result != FL_EBUSY)

@@ -1,7 +1,7 @@
 // An entry that kills every node that applies it: fatal.mjs FAULTY_BINARY --port N
 // The binary is fairlead_faulty (fatal_fault.c). The cluster is a local one with TLS and a password.
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Cluster } from './cluster.mjs';
@@ -34,13 +34,16 @@ async function expect(code, pattern, verb, ...words) {
 }
 
 // Starts nodes that have died, as a service manager would, until these have stopped at an entry. Returns its index.
-function supervise(names) {
+function supervise(names, beforeStart = () => {}) {
   return until('the nodes stop at the entry', async () => {
     const nodes = await cluster.status();
     const stopped = nodes.filter((node) => node.fatal > 0);
     if (names.every((name) => stopped.some((node) => node.name === name))) return stopped[0].fatal;
     const down = cluster.names.filter((name) => !nodes.some((node) => node.name === name && node.up));
-    for (const name of down) await run('start', name, '--timeout', '300ms');
+    for (const name of down) {
+      beforeStart(name);
+      await run('start', name, '--timeout', '300ms');
+    }
   }, cluster.waiting(120, 50));
 }
 
@@ -99,9 +102,23 @@ async function copiesFromTheNodeThatSurvived() {
   await expectEqualStates();
 }
 
-// A store into the mapped file then raises SIGBUS, as it does on a full file system that copies on write.
+function loseSharedMemory(name) {
+  const { dev, ino } = statSync(join(directory, name, 'crashes'), { bigint: true });
+  rmSync(`/dev/shm/fairlead-${process.geteuid()}-${dev.toString(16)}-${ino.toString(16)}`, { force: true });
+}
+
+// Each process gets an empty /dev/shm, as in a new container.
 async function survivesTheLossOfItsRecord() {
-  for (const name of cluster.names) truncateSync(join(directory, name, 'crashes'));
+  await cluster.must('stop', 'n2', '--dir', directory);
+  rmSync(join(directory, 'n2', 'immune'));
+  await cluster.start('n2');
+  await cluster.settle();
+  await run('cli', '--timeout', '10s', 'set', 'fatal-entry', '3');
+  const index = await supervise(cluster.names, loseSharedMemory);
+  await expect(1, /may have applied it[^]*--force/, 'skip', String(index), '--yes');
+  // A store into the mapped file then raises SIGBUS, as it does on a full file system that copies on write.
+  truncateSync(join(directory, 'n1', 'crashes'));
+  await expect(0, /done/, 'skip', String(index), '--yes', '--force');
   await cli('set', 'after', '1');
   await expectEqualStates();
 }

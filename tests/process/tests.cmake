@@ -157,6 +157,7 @@ fl_process_test(replica_skip.mjs ${fairlead} $<TARGET_FILE:replica_member> OWN_P
 fl_process_test(successor.mjs ${fairlead} OWN_PORTS)
 fl_process_test(second_cluster.mjs ${fairlead})
 fl_process_test(ownership.mjs ${fairlead} OWN_PORTS)
+fl_process_test(disk_returns.mjs ${fairlead} OWN_PORTS)
 fl_process_test(watch.mjs ${fairlead} OWN_PORTS)
 fl_process_test(stored_logs.sh ${fairlead} OWN_PORTS)
 foreach(script cli_test rolling long_entry script_reservation memory_room members member_list passwords workers backup_replace

@@ -86,10 +86,14 @@ static void on_posted(void *context)
 {
     struct fl__password_file *file = context;
     struct fl_server *server = *file->server;
-    if (server != NULL && fl_server_change_password(server, file->next, file->was_unfinished) != FL_OK)
+    if (server != NULL && fl_server_change_password(server, file->next, file->was_unfinished) != FL_OK) {
         fl__serve_log(file->log, FL_LOG_ERROR, "keeps its password: the one in %s has more than 512 bytes",
                       fl__settings_text(file->settings, "password-file"));
-    free(file->next);
+        free(file->next);
+    } else {
+        free(file->current);
+        file->current = file->next;
+    }
     file->next = NULL;
     __atomic_store_n(&file->is_posted, false, __ATOMIC_RELEASE);
 }

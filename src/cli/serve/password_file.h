@@ -17,6 +17,8 @@ struct fl__password_file {
     uint64_t seen, unreadable; /* Fingerprints of the file: when it was last read, and last reported. */
     uint64_t unfinished;       /* The inode of the file, if its password had no line end then; else 0. */
 
+    char *current; /* The last password that the server has accepted, or NULL. The owner frees it. */
+
     /* The node's thread owns the rest while is_posted, which is atomic. */
     bool is_posted, was_unfinished;
     char *next;

@@ -44,8 +44,16 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+/* What one run of the node leaves to the next in the same process. */
+struct sequel {
+    bool starts_again, is_drained;
+    bool has_reopened; /* So it creates no cluster: its files may have vanished once more. */
+    char *password;    /* The last one in use. */
+};
+
 /* Everything that lives as long as the node. */
 struct serving {
+    struct sequel *sequel;
     const struct fl__settings *settings;
     struct fl_server_options options;
     struct fl_node_member members[FL_MEMBERS_MAX];
@@ -72,7 +80,6 @@ struct serving {
     sigset_t signals;
     pthread_t waiter;
     bool reopens;        /* Lost files are back, so the process starts its node again. */
-    bool has_reopened;   /* So it creates no cluster: its files may have vanished once more. */
     bool is_told_to_end; /* By a signal. */
     bool ending;         /* Set before the waiter is woken for the last time. */
     bool loading;        /* The log is being read: whoever stops the node need not wait for that. */
@@ -125,7 +132,7 @@ static void set_founding(struct serving *serving)
 {
     const char *id = fl__settings_text(serving->settings, "cluster-id");
     struct fl_node_options *node = &serving->options.node;
-    if (id == NULL || serving->has_reopened || !fl__value_cluster_id(id, serving->cluster_id))
+    if (id == NULL || serving->sequel->has_reopened || !fl__value_cluster_id(id, serving->cluster_id))
         return;
     node->member_count = fl__addresses_read(serving->settings, "bootstrap", serving->members);
     node->members = serving->members;
@@ -221,6 +228,13 @@ static void take_rows(struct serving *serving)
     serving->options.setting_count = count;
 }
 
+/* A later run keeps its password if the file is a pipe or unreadable, as a running node does. */
+static char *read_password(const char *file, const char *last)
+{
+    char *password = last == NULL ? fl__read_password(file) : fl__reread_password(file);
+    return password == NULL && last != NULL ? strdup(last) : password;
+}
+
 static bool set_options(struct serving *serving)
 {
     const struct fl__settings *settings = serving->settings;
@@ -248,7 +262,7 @@ static bool set_options(struct serving *serving)
     take_rows(serving);
     if (!fl__memory_room_check(&serving->room))
         return false;
-    if (file != NULL && (serving->password = fl__read_password(file)) == NULL)
+    if (file != NULL && (serving->password = read_password(file, serving->sequel->password)) == NULL)
         return false;
     options->password = serving->password;
     options->password_overlap_us = file != NULL ? fl__settings_number(settings, "password-overlap") : 0;
@@ -520,6 +534,8 @@ static void on_status(void *context, const struct fl_node_status *status)
     struct serving *serving = context;
     struct fl__disk_probe *disk = &serving->disk;
     const bool has_news = fl__disk_probe_poll(disk, status->disk_error, status->snapshot);
+    if (status->ready)
+        fl__crash_file_note_ready();
     serving->reopens |= has_news && disk->is_recovered && status->disk_error == FL_ESTALE;
     if (has_news && serving->reopens)
         fl__serve_log(&serving->log, FL_LOG_WARN, "reopens %s", disk->directory);
@@ -563,6 +579,8 @@ static int run(struct serving *serving)
         fl__encryption_attach(&serving->encryption);
         fl__start_note(serving->settings);
         say_start(serving);
+        if (serving->sequel->is_drained)
+            fl_server_drain(serving->server);
         warn_of_other_successor(serving);
         serving->password_file = (struct fl__password_file){.settings = serving->settings,
                                                             .log = &serving->log,
@@ -577,6 +595,7 @@ static int run(struct serving *serving)
         fl__new_addresses_give(fl_server_node(serving->server), serving->settings, serving->name,
                                &serving->log);
         fl_io_uv_run(serving->io);
+        serving->sequel->is_drained = fl_server_is_drained(serving->server);
         fl__member_list_stop(&serving->list);
         fl__join_stop(serving->joiner);
         serving->notify.starts_again = will_start_again(serving);
@@ -659,11 +678,6 @@ static int check(struct serving *serving)
     return report.error == FL_OK ? FL__EXIT_OK : say_open_failed(serving->settings, &report);
 }
 
-/* What one run of the node leaves to the next in the same process. */
-struct sequel {
-    bool starts_again, has_reopened;
-};
-
 static int serve_once(const struct fl__command_line *call, struct sequel *sequel)
 {
     struct serving *serving = calloc(1, sizeof *serving);
@@ -671,7 +685,8 @@ static int serve_once(const struct fl__command_line *call, struct sequel *sequel
     if (serving == NULL)
         return FL__EXIT_REFUSED;
     serving->settings = &call->settings;
-    serving->list.listed.never_bootstraps = serving->has_reopened = sequel->has_reopened;
+    serving->sequel = sequel;
+    serving->list.listed.never_bootstraps = sequel->has_reopened;
     if (!find_name(serving))
         code = FL__EXIT_USAGE;
     else if (fl__settings_flag(&call->settings, "check"))
@@ -686,7 +701,11 @@ static int serve_once(const struct fl__command_line *call, struct sequel *sequel
     }
     sequel->has_reopened |= serving->reopens;
     sequel->starts_again = will_start_again(serving) && !serving->is_told_to_end;
-    free(serving->password);
+    free(sequel->password);
+    sequel->password =
+        serving->password_file.current != NULL ? serving->password_file.current : serving->password;
+    if (sequel->password != serving->password)
+        free(serving->password);
     free(serving->config_file);
     free(serving);
     return code;
@@ -714,6 +733,7 @@ static int run_serve(const struct fl__command_line *call)
     int code = serve_once(call, &sequel);
     while (sequel.starts_again && code == FL__EXIT_OK)
         code = serve_again(call, &sequel);
+    free(sequel.password);
     return code;
 }
 

@@ -2,6 +2,7 @@
  * disk for a while. Each story runs in a process of its own, because such steps cannot be undone. */
 #include <fairlead/replica.h>
 
+#include "host/node/host.h"
 #include "support/abort_on_failure.h"
 #include "support/forbidden.h"
 #include "support/place.h"
@@ -464,16 +465,30 @@ TEST(test_a_reopened_replica_does_not_bootstrap_an_empty_cluster)
     run_story(lose_the_directory_while_reopening);
 }
 
+static void drain(void *context, struct fl_node *node)
+{
+    (void)context;
+    node->observer->is_drained = fl_node_drain(node, true) == FL_OK;
+}
+
+static void expect_drain(void *context, struct fl_node *node)
+{
+    (void)context;
+    assert_true(node->observer->is_drained && node->transport.state.is_drained);
+}
+
 static void move_the_directory_and_back(void)
 {
     start(0, ONE);
     write_to(0);
+    assert_int_equal(fl_replica_with_node(members[0].replica, drain, NULL), FL_OK);
     assert_int_equal(rename("n0", "away"), 0);
     write_to(0);
     AWAIT(members[0].losses == 1);
     assert_int_equal(rename("away", "n0"), 0);
     AWAIT(members[0].returns == 1);
     check_state(0);
+    assert_int_equal(fl_replica_with_node(members[0].replica, expect_drain, NULL), FL_OK);
     write_to(0);
     check_state(0);
 }

@@ -3,6 +3,10 @@
 #include "support/place.h"
 #include "support/test.h"
 
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 static struct place place;
@@ -13,20 +17,27 @@ static struct fl__crashes *record(void)
     return (struct fl__crashes *)&crashes.record;
 }
 
+static int open_file(void)
+{
+    char path[200];
+    (void)snprintf(path, sizeof path, "%s/crashes", place.path);
+    return open(path, O_RDWR | O_CREAT, 0600);
+}
+
 /* The process ends wherever it is, and the next one opens the file. */
 static void restart(void)
 {
     struct fl_node_options options = {.directory = place.path};
     fl__replica_crash_file_close(&crashes);
-    crashes = (struct fl__crash_file){.file = -1};
-    fl__replica_crash_file_read(&crashes, &options);
-    fl__replica_crash_file_open(&crashes, place.path);
+    crashes = (struct fl__crash_file){0};
+    assert_true(fl__replica_crash_file_read(&crashes, &options));
+    fl__replica_crash_file_open(&crashes, open_file());
 }
 
 static void begin(void)
 {
     place_make(&place);
-    crashes = (struct fl__crash_file){.file = -1};
+    crashes = (struct fl__crash_file){0};
     restart();
 }
 
@@ -90,4 +101,78 @@ TEST(test_a_daemon_without_standard_input_reads_the_file_too)
     end();
     (void)dup2(input, STDIN_FILENO);
     (void)close(input);
+}
+
+/* Another process applies the entries before `index`, and is killed in that one. */
+static void kill_in(fl_index index)
+{
+    int status;
+    fl__replica_crash_file_close(&crashes);
+    const pid_t child = fork();
+    if (child == 0) {
+        restart();
+        fl__replica_crash_file_note_applied(&crashes, index - 1,
+                                            &(struct fl__agreement){.agreed = index - 2});
+        record()->mark = index;
+        fl__replica_crash_file_update(&crashes);
+        while (*(volatile bool *)&crashes.store.is_overdue) /* The machine is busy. */
+            usleep(1000);
+        (void)raise(SIGKILL);
+    }
+    assert_true(waitpid(child, &status, 0) == child && WTERMSIG(status) == SIGKILL);
+}
+
+TEST(test_a_killed_process_leaves_an_exact_record)
+{
+    begin();
+    kill_in(9);
+    restart();
+    assert_true(record()->mark == 9 && record()->reached == 8 && record()->agreement.agreed == 7);
+    assert_false(record()->is_stale);
+    end();
+    assert_int_equal(access(crashes.store.shared_path, F_OK), -1);
+}
+
+TEST(test_without_the_shared_memory_the_record_is_stale_and_the_next_crash_counts)
+{
+    begin();
+    for (int k = 0; k < 2; k++) {
+        kill_in(9);
+        assert_int_equal(unlink(crashes.store.shared_path), 0);
+        restart();
+        assert_true(record()->is_stale);
+        assert_int_equal(record()->mark, k == 0 ? 0 : 9);
+    }
+    fl__replica_crash_file_end_replay(&crashes);
+    restart();
+    assert_false(record()->is_stale);
+    end();
+}
+
+/* The directory was in use on another machine, or by an earlier version. */
+TEST(test_shared_memory_that_is_older_than_the_file_is_ignored)
+{
+    const off_t places[] = {offsetof(union fl__crash_content, nonce),
+                            offsetof(union fl__crash_content, program)};
+    for (int k = 0; k < 2; k++) {
+        begin();
+        kill_in(9);
+        const int file = open_file();
+        assert_int_equal(pwrite(file, "another", 8, places[k]), 8);
+        (void)close(file);
+        restart();
+        assert_true(record()->is_stale);
+        end();
+    }
+}
+
+TEST(test_the_file_follows_without_a_flush)
+{
+    fl_index applied = 0;
+    begin();
+    fl__replica_crash_file_note_applied(&crashes, 9, &(struct fl__agreement){0});
+    for (int tries = 0; applied != 9 && tries < 10000; tries++, usleep(5000))
+        assert_int_equal(pread(crashes.store.file, &applied, 8, sizeof crashes.record), 8);
+    assert_int_equal(applied, 9);
+    end();
 }
