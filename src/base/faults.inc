@@ -69,8 +69,17 @@ FAULT(DISK_HUNG, "disk_hung", DISK, FL__SERVE | FL__LEAD,
 FAULT(LOG_UNREADABLE, "log_unreadable", DISK, FL__LEAD | FL__CAMPAIGN,
       node->health.cannot_read_log,
       "it cannot read entries from its log", "check the disk")
+FAULT(NO_DESCRIPTORS, "no_descriptors", DISK, FL__SERVE_BESIDE_FIT | FL__LEAD,
+      fl__peer_state_lacks(node, FL_RESOURCE_DESCRIPTORS),
+      "it has no free file descriptor", "close connections or files, or raise the limit (prlimit --nofile, LimitNOFILE=)")
+FAULT(NO_INODES, "no_inodes", DISK, FL__SERVE_BESIDE_FIT | FL__LEAD,
+      fl__peer_state_lacks(node, FL_RESOURCE_INODES),
+      "it gets no inode, although its disk has space", "check df -i and the quotas. Delete files on that disk, but none in the data directory")
+FAULT(NO_PERMISSION, "no_permission", DISK, FL__SERVE_BESIDE_FIT | FL__LEAD,
+      fl__peer_state_lacks(node, FL_RESOURCE_PERMISSION),
+      "it has no permission to write in its data directory", "correct the owner and the mode of that directory (chown, chmod)")
 FAULT(DISK_FULL, "disk_full", DISK, FL__SERVE_BESIDE_FIT | FL__LEAD,
-      fl__peer_state_is_full(node),
+      fl__peer_state_lacks(node, FL_RESOURCE_SPACE),
       "its disk is full", "free space on that disk, but delete nothing in the data directory")
 FAULT(LOG_FULL, "log_full", DISK, FL__LEAD,
       node->wal && fl__wal_room(node->wal, 1, FL__USUAL_ENTRY_SIZE + node->snapshots.refused_size) == FL_ELOGFULL,

@@ -73,30 +73,31 @@ static void on_log_failed(void *context, int error, const char *text)
     struct fl_node *node = context;
     if (error == FL_ENOENT)
         fl__deleted_files_stop(node, "a log file", node->directory, FL__WAS_DELETED);
-    if (!node->is_failed && error != FL_ENOMEM)
+    if (!node->is_failed && error != FL_ENOMEM && error != FL_ENOTHREAD)
         node->disk_error = error;
     fl__node_fail(node, "%s", text);
 }
 
-#define MIB ((uint64_t)1 << 20)
-
 static void on_log_space(void *context, bool is_full)
 {
     struct fl_node *node = context;
-    const uint64_t needed = node->wal ? fl__wal_next_size(node->wal) : 1;
-    if (is_full && node->wal && fl__wal_is_over_budget(node->wal))
+    const enum fl_resource lacks = node->wal ? fl__wal_lacks(node->wal) : FL_RESOURCE_SPACE;
+    if (lacks != FL_RESOURCE_SPACE)
+        fl__tell(node, FL_LOG_ERROR, &(struct fl_node_event){.kind = FL_NODE_DISK_FULL},
+                 "cannot create a log file in %s, and soon refuses writes: %s; %s", node->directory,
+                 fl__fault_of_lack(lacks)->cause, fl__fault_of_lack(lacks)->remedy);
+    else if (is_full && node->wal && fl__wal_is_over_budget(node->wal))
         fl__tell(
             node, FL_LOG_ERROR, &(struct fl_node_event){.kind = FL_NODE_DISK_FULL},
             "has used up its part of the budget for all logs: writes are refused until a snapshot compacts %s; if it takes none, free disk space, or raise log_size_max of fl_groups_options if that is set",
             node->directory);
     else if (is_full)
-        fl__tell(
-            node, FL_LOG_ERROR, &(struct fl_node_event){.kind = FL_NODE_DISK_FULL},
-            "finds that the disk of %s is full: soon writes are refused, until at least %llu MiB are free",
-            node->directory, (unsigned long long)((needed + MIB - 1) / MIB));
+        fl__tell(node, FL_LOG_ERROR, &(struct fl_node_event){.kind = FL_NODE_DISK_FULL},
+                 "finds that the disk of %s is full: soon writes are refused, until its next log file fits",
+                 node->directory);
     else
         fl__tell(node, FL_LOG_INFO, &(struct fl_node_event){.kind = FL_NODE_DISK_FREE},
-                 "finds free space again on the disk of %s", node->directory);
+                 "can extend its log in %s again", node->directory);
 }
 
 static void on_log_reading(void *context, uint64_t read_size, uint64_t log_size)

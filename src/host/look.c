@@ -87,6 +87,7 @@ static void fill_self(const struct fl_node *node, struct fl_node_peer *out)
     out->up = !node->is_failed;
     out->is_drained = node->transport.state.is_drained;
     out->is_full = fl__peer_state_is_full(node);
+    out->lacks = (uint8_t)node->transport.state.lacks;
     out->level_known = fl__level_known(node);
     out->pass = node->options.pass;
     out->match = node->status.durable;
@@ -139,6 +140,7 @@ static void fill_peer(const struct fl_node *node, uint32_t k, struct fl_node_pee
         out->is_silent = slot->is_up && is_silent(node, slot);
         out->is_drained = slot->is_up && slot->state.is_drained;
         out->is_full = slot->is_up && slot->state.is_full;
+        out->lacks = (uint8_t)slot->state.lacks;
         out->conflicts_total = slot->replica->conflicts_total;
         out->round_trip_us = slot->replica->round_trip_us;
         out->level_known = slot->level;

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #define CHECK_US 1000000u
+#define FIRST_FILE_PART 64 /* The smallest log file has this fraction of the full size. */
 #define PROBE_FILE "disk-probe"
 
 /* Records the obstacle, with the text of errno. Returns false. */
@@ -78,7 +79,8 @@ static bool has_room(struct fl__disk_probe *probe, int directory)
     errno = ENOSPC;
     const int result =
         engine_of(probe->io)->base ? fstatvfs(directory, &disk) : statvfs(probe->directory, &disk);
-    return (result == 0 && (uint64_t)disk.f_bavail * disk.f_frsize >= probe->segment_size) ||
+    return (result == 0 &&
+            (uint64_t)disk.f_bavail * disk.f_frsize >= probe->segment_size / FIRST_FILE_PART) ||
            refuse(probe, "the next log file");
 }
 

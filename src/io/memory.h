@@ -171,6 +171,10 @@ void fl__memory_crash_at(struct fl_io *io, uint64_t k);
 void fl__memory_crash(struct fl_io *io);
 bool fl__memory_is_crashed(const struct fl_io *io);
 
+/* A shortage on this engine, until it is set to FL_OK. FL_ENOSPC, for inodes: no file can be created.
+ * FL_EACCES: no file can be created, renamed or deleted. FL_EMFILE: no file or directory can be opened. */
+void fl__memory_set_shortage(struct fl_io *io, int error);
+
 /* Of the calls of this kind (on paths that contain `path`, if it is not NULL), `count` fail with `error`
  * after `skip` succeeded; at most one such rule per engine, the latest; count 0 removes it. A failed write
  * may have written any part. After a failed sync what was to be saved may be lost or not, and later syncs do
@@ -362,6 +366,7 @@ struct fl__memory {
     uint64_t wall_base_us; /* Wall clock less world's time. */
     bool is_crashed;
     uint64_t call_count, crash_at;
+    int shortage;
     struct fl__memory_failure failure;
     uint64_t written;      /* Parts of large writes, at the disk's rate: those of the completed ones, */
     uint64_t written_told; /* and all of them when somebody asked last. */

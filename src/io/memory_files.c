@@ -322,6 +322,20 @@ void fl__memory_slow_syncs(struct fl_io *io, fl_time_us sync_us)
     fl__memory_of(io)->sync_us = sync_us;
 }
 
+void fl__memory_set_shortage(struct fl_io *io, int error)
+{
+    fl__memory_of(io)->shortage = error;
+}
+
+static bool is_short(const struct fl__request *request, int shortage)
+{
+    const enum fl__memory_call call = request->call;
+    if (shortage == FL_EMFILE)
+        return call == FL__CALL_OPEN || call == FL__CALL_LIST || call == FL__CALL_SYNC_DIRECTORY;
+    return (call == FL__CALL_OPEN && request->flags & FL_IO_CREATE) ||
+           (shortage == FL_EACCES && (call == FL__CALL_RENAME || call == FL__CALL_UNLINK));
+}
+
 static void submit(struct fl__request *request, const char *path)
 {
     struct fl__memory *engine = request->event.engine;
@@ -341,6 +355,8 @@ static void submit(struct fl__request *request, const char *path)
                                                   settings->file_time_us_max));
     if (request->error && engine->failure.hangs)
         fl__request_post(request, UINT64_MAX / 2);
+    if (!request->error && is_short(request, engine->shortage))
+        request->error = engine->shortage;
     if (engine->call_count == engine->crash_at)
         fl__memory_crash(&engine->io);
 }

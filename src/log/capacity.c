@@ -19,6 +19,8 @@
 #define SPARE_EXCESS 4  /* A spare segment is at most so many times as large as a new one would be. */
 #define WRITES_MIN 32   /* A new segment holds so many writes of the usual size. */
 
+_Static_assert(FL__ENTRY_OVERHEAD == 2 * FL__RECORD_COPY + 8, "a record has a head, a tail and padding");
+
 /* The segment being written. NULL: there is none, or a snapshot is about to replace all segments. */
 static const struct fl__segment *find_current(const struct fl__wal *wal)
 {
@@ -90,20 +92,21 @@ void fl__wal_limit_spares(struct fl__wal *wal, uint64_t size)
     wal->spare_limit = size;
 }
 
-void fl__room_prepare(struct fl__wal *wal, uint64_t size, bool falls_back)
+void fl__room_prepare(struct fl__wal *wal, uint64_t least, bool falls_back)
 {
+    const uint64_t usual = fl__wal_next_size(wal), size = least > usual ? least : usual;
     const struct fl__segment *next = fl__prepare_ready(&wal->preparer);
     uint64_t all = measure_all(wal) + (next ? size - next->size : 0);
     uint32_t surplus = 0;
     while (next && surplus < wal->spares.count && all > wal->options.log_size_max)
         all -= wal->spares.list[surplus++].size;
-    fl__prepare_start(&wal->preparer, size, falls_back, surplus);
+    fl__prepare_start(&wal->preparer, size, least, falls_back, surplus);
 }
 
 /* An upper bound on the bytes to write: the queue, `count` more entries, and a sync mark. */
 static uint64_t measure_more(const struct fl__wal *wal, uint32_t count, uint64_t size)
 {
-    return wal->queued_size + size + count * (fl__record_size(0) + 8) + fl__record_size(FL__MARK_SIZE);
+    return wal->queued_size + size + (uint64_t)count * FL__ENTRY_OVERHEAD + fl__record_size(FL__MARK_SIZE);
 }
 
 /* Whether a recent attempt to enlarge the prepared segment failed for lack of disk space. */
@@ -125,14 +128,30 @@ static bool has_room(const struct fl__segment *segment, uint64_t more)
     return segment->end + more + segment->size / RESERVE_PART <= segment->size;
 }
 
-/* The size of a new segment for these entries. Only a single large entry makes it exceed segment_size. */
-static uint64_t file_size(const struct fl__wal *wal, uint32_t count, uint64_t size)
+static uint64_t free_size(const struct fl__segment *segment)
+{
+    return segment && has_room(segment, 0) ? segment->size - segment->size / RESERVE_PART - segment->end : 0;
+}
+
+/* An entry cannot span two segments, so their free bytes do not add up. */
+uint64_t fl__wal_free_size(const struct fl__wal *wal)
+{
+    const uint64_t current = wal->must_roll ? 0 : free_size(find_current(wal));
+    const uint64_t next = free_size(fl__prepare_ready(&wal->preparer));
+    return current > next ? current : next;
+}
+
+/* The smallest segment for these entries. Only a single large entry makes it exceed segment_size. */
+static uint64_t least_size(const struct fl__wal *wal, uint32_t count, uint64_t size)
 {
     uint64_t need = FL__SEGMENT_HEADER + measure_more(wal, count, size);
     need += need / (RESERVE_PART - 1) + 1;
-    if (!is_alone(wal, count) && need > wal->options.segment_size)
-        need = wal->options.segment_size;
-    const uint64_t usual = fl__wal_next_size(wal);
+    return !is_alone(wal, count) && need > wal->options.segment_size ? wal->options.segment_size : need;
+}
+
+static uint64_t file_size(const struct fl__wal *wal, uint32_t count, uint64_t size)
+{
+    const uint64_t need = least_size(wal, count, size), usual = fl__wal_next_size(wal);
     return need > usual ? need : usual;
 }
 
@@ -176,7 +195,7 @@ static uint64_t slack_for(const struct fl__wal *wal, uint64_t need)
 void fl__wal_make_room(struct fl__wal *wal, uint32_t count, uint64_t size)
 {
     const struct fl__segment *next = fl__prepare_ready(&wal->preparer);
-    const uint64_t need = file_size(wal, count, size);
+    const uint64_t need = least_size(wal, count, size);
     if (wal->is_closing || wal->is_failed)
         return;
     if (fl__prepare_is_idle(&wal->preparer) || (next && next->size < need && !is_refused(wal)))
@@ -184,9 +203,19 @@ void fl__wal_make_room(struct fl__wal *wal, uint32_t count, uint64_t size)
     fl__prepare_hurry(&wal->preparer);
 }
 
-bool fl__wal_lacks_space(const struct fl__wal *wal)
+bool fl__wal_is_short(const struct fl__wal *wal)
 {
     return wal->preparer.is_full;
+}
+
+enum fl_resource fl__wal_lacks(const struct fl__wal *wal)
+{
+    return wal->preparer.lacks;
+}
+
+bool fl__wal_lacks_space(const struct fl__wal *wal)
+{
+    return wal->preparer.is_full && wal->preparer.lacks <= FL_RESOURCE_INODES;
 }
 
 bool fl__wal_may_block(const struct fl__wal *wal)

@@ -287,7 +287,8 @@ struct fl__wal_options {
     void (*on_durable)(void *context, fl_ticket ticket);
     /* The log is beyond use: a write or a sync failed. Called once; nothing is durable from here on. */
     void (*on_failed)(void *context, int error, const char *text);
-    /* The disk has no space for the log's next file; or has it again. May be NULL. */
+    /* The disk has no space for the log's next file, or has it again; or fl__wal_lacks() has changed. May be
+     * NULL. */
     void (*on_space)(void *context, bool is_full);
     /* While it is opened: so much of the log has been read. May be NULL. */
     void (*on_reading)(void *context, uint64_t read_size, uint64_t log_size);
@@ -383,11 +384,19 @@ void fl__wal_put_off(struct fl__wal *wal);
  * FL_OK (there is space for them on the disk), FL_ELOGFULL (log_size_max), FL_ENOSPC (the disk is full),
  * FL_EFULL (not known yet: hold them, and ask again when something has happened). */
 FL_MUST_USE int fl__wal_room(const struct fl__wal *wal, uint32_t count, uint64_t size);
+/* Entries fit into the existing files if they take at most so many bytes, each with FL__ENTRY_OVERHEAD. The
+ * queued ones count among them. */
+uint64_t fl__wal_free_size(const struct fl__wal *wal);
+#define FL__ENTRY_OVERHEAD 120
 /* They are held: finds out soon whether there is space for them. */
 void fl__wal_make_room(struct fl__wal *wal, uint32_t count, uint64_t size);
 /* Somebody else finds no space on the disk: from now on the log keeps no files to use them again. */
 void fl__wal_give_way(struct fl__wal *wal);
-bool fl__wal_lacks_space(const struct fl__wal *wal); /* The disk has refused the next file, or a write. */
+bool fl__wal_is_short(const struct fl__wal *wal); /* The next file, or a write, waits for a resource. */
+enum fl_resource fl__wal_lacks(const struct fl__wal *wal); /* That resource; otherwise FL_RESOURCE_SPACE. */
+bool fl__wal_lacks_space(const struct fl__wal *wal);       /* It is short, and deleting files would help. */
+/* Whether the error is a lack of descriptors or of a permission. It says nothing about the disk. */
+bool fl__is_access_error(int64_t error);
 /* Whether entries may have to wait for disk space: it is lacking, or those queued have no file yet. */
 bool fl__wal_may_block(const struct fl__wal *wal);
 /* Whether a compaction up to this entry would release a file. */

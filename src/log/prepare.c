@@ -18,7 +18,10 @@
  *
  * Where the disk has no space for it, what was made of it is removed, and it is tried again every few
  * seconds: the current file lies on the disk whole, so what fits there can still be written. If even removing
- * fails, the next try empties the file first: what a sync without space has left of it is not known. Any
+ * fails, the next try empties the file first: what a sync without space has left of it is not known. The
+ * usual size is only a preference: before the log runs out of room, the smallest useful file is tried.
+ *
+ * A step that lacks a descriptor or a permission has changed nothing, and is repeated every few seconds. Any
  * other failure is final. */
 #include "records.h"
 #include <stdio.h>
@@ -29,8 +32,9 @@
 #define PIECE_MIN ((uint64_t)4 << 10)
 #define PIECE_MAX ((uint64_t)256 << 10)
 #define LARGE_WRITE ((uint64_t)128 << 10)
-#define PAUSE_PART 3 /* A pause is so many times as long as the piece before it took. */
-#define LEAD 2       /* Beside a busy log, the next file fills so many times as fast as the current one. */
+#define AMPLE_SPACE ((int64_t)1 << 20) /* To create an empty file. */
+#define PAUSE_PART 3                   /* A pause is so many times as long as the piece before it took. */
+#define LEAD 2 /* Beside a busy log, the next file fills so many times as fast as the current one. */
 
 enum step {
     NOTHING,
@@ -46,6 +50,7 @@ enum step {
     SYNCING_DIRECTORY,
     READY,
     SHRINKING,
+    MEASURING, /* The free space, because the file could not be created. */
     CLOSING,
     REMOVING,
     WAITING,
@@ -59,9 +64,17 @@ static void wait_for_space(struct fl__preparer *preparer)
     io->vtable->timer(io, &preparer->op, io->vtable->now(io) + RETRY_US);
 }
 
-static void begin(struct fl__preparer *preparer)
+static void open_file(struct fl__preparer *preparer)
 {
     char path[FL__PATH_MAX];
+    preparer->step = OPENING;
+    fl__segment_path(preparer->options->directory, preparer->name, path, sizeof path);
+    preparer->io->vtable->open(preparer->io, &preparer->op, path,
+                               FL_IO_READ | FL_IO_WRITE | (preparer->is_used_again ? 0 : FL_IO_CREATE));
+}
+
+static void begin(struct fl__preparer *preparer)
+{
     if (preparer->is_paused && preparer->spares->count == 0 && !preparer->is_closing) {
         wait_for_space(preparer);
         return;
@@ -71,10 +84,7 @@ static void begin(struct fl__preparer *preparer)
     preparer->is_used_again = preparer->name != 0;
     if (preparer->is_used_again)
         preparer->next.size = spare.size;
-    preparer->step = OPENING;
-    fl__segment_path(preparer->options->directory, preparer->name, path, sizeof path);
-    preparer->io->vtable->open(preparer->io, &preparer->op, path,
-                               FL_IO_READ | FL_IO_WRITE | (preparer->is_used_again ? 0 : FL_IO_CREATE));
+    open_file(preparer);
 }
 
 static void end(struct fl__preparer *preparer, enum step step, int error)
@@ -83,26 +93,27 @@ static void end(struct fl__preparer *preparer, enum step step, int error)
     preparer->changed(preparer->context, error);
 }
 
-static void tell_space(struct fl__preparer *preparer)
+static void tell_space(struct fl__preparer *preparer, enum fl_resource lacks)
 {
     bool is_full = preparer->lacks_space || preparer->is_blocked;
-    if (preparer->is_full == is_full)
+    if (preparer->is_full == is_full && preparer->lacks == lacks)
         return;
+    preparer->lacks = lacks;
     preparer->is_full = is_full;
     if (preparer->options->on_space)
         preparer->options->on_space(preparer->options->context, is_full);
 }
 
-static void set_full(struct fl__preparer *preparer, bool lacks_space)
+static void set_full(struct fl__preparer *preparer, bool lacks_space, enum fl_resource lacks)
 {
     preparer->lacks_space = lacks_space;
-    tell_space(preparer);
+    tell_space(preparer, lacks);
 }
 
 void fl__prepare_blocked(struct fl__preparer *preparer, bool is_blocked)
 {
     preparer->is_blocked = is_blocked;
-    tell_space(preparer);
+    tell_space(preparer, preparer->lacks);
 }
 
 static void close_file(struct fl__preparer *preparer)
@@ -119,10 +130,34 @@ static void remove_file(struct fl__preparer *preparer)
     preparer->io->vtable->unlink(preparer->io, &preparer->op, path);
 }
 
+/* Whether to try the smallest file at once. While the current file has much room, the first refusal is
+ * reported instead, so that the node compacts its log before writes have to wait. */
+static bool may_reduce(const struct fl__preparer *preparer)
+{
+    const bool must_stay_whole = preparer->name != 0 && preparer->size_before == 0;
+    return preparer->step == FILLING && preparer->op.result == FL_ENOSPC && !must_stay_whole &&
+           preparer->next.size > preparer->least_size &&
+           (preparer->lacks_space || preparer->is_hurried ||
+            preparer->log_file_size - preparer->log_end <= preparer->options->segment_size / 2);
+}
+
 /* The step that failed, or one of those that clean up behind it. */
 static void give_up(struct fl__preparer *preparer)
 {
     const struct fl_io_vtable *io = preparer->io->vtable;
+    if (may_reduce(preparer)) {
+        preparer->step = EMPTYING;
+        preparer->is_reduced = preparer->is_hurried = true;
+        preparer->next.size = preparer->least_size;
+        preparer->filled = preparer->size_before;
+        io->truncate(preparer->io, &preparer->op, preparer->next.file, preparer->filled);
+        return;
+    }
+    if (preparer->step == OPENING && io->free_space) {
+        preparer->step = MEASURING;
+        io->free_space(preparer->io, &preparer->op, preparer->options->directory);
+        return;
+    }
     if (preparer->step == FILLING && preparer->size_before > 0) { /* It was ready, and will be again. */
         preparer->step = SHRINKING;
         preparer->next.size = preparer->filled = preparer->size_before;
@@ -148,12 +183,13 @@ static void give_up(struct fl__preparer *preparer)
         wait_for_space(preparer);
         break;
     case OPENING:
-        set_full(preparer, true);
+    case MEASURING: /* The kernel has one error for a lack of blocks and a lack of inodes. */
+        set_full(preparer, true, preparer->op.result >= AMPLE_SPACE ? FL_RESOURCE_INODES : FL_RESOURCE_SPACE);
         remove_file(preparer);
         break;
     default:
         if (!preparer->is_used_again)
-            set_full(preparer, true);
+            set_full(preparer, true, FL_RESOURCE_SPACE);
         close_file(preparer);
         break;
     }
@@ -231,6 +267,39 @@ static void give_name(struct fl__preparer *preparer)
     preparer->io->vtable->rename(preparer->io, &preparer->op, from, to);
 }
 
+static void sync_directory(struct fl__preparer *preparer)
+{
+    preparer->step = SYNCING_DIRECTORY;
+    preparer->io->vtable->sync_directory(preparer->io, &preparer->op, preparer->options->directory);
+}
+
+bool fl__is_access_error(int64_t error)
+{
+    return error == FL_EMFILE || error == FL_EACCES || error == FL_EPERM;
+}
+
+/* A directory's sync is repeated only if the directory could not be opened: any other error may come from
+ * fsync(). A spare file that may not be opened is passed over. */
+static bool is_repeatable(const struct fl__preparer *preparer)
+{
+    if (preparer->step == SYNCING_DIRECTORY || (preparer->step == OPENING && preparer->is_used_again))
+        return preparer->op.result == FL_EMFILE;
+    return (preparer->step == OPENING || preparer->step == NAMING) &&
+           fl__is_access_error(preparer->op.result);
+}
+
+static void repeat_step(struct fl__preparer *preparer)
+{
+    const int step = preparer->refused_step;
+    preparer->refused_step = NOTHING;
+    if (step == OPENING)
+        open_file(preparer);
+    else if (step == NAMING)
+        give_name(preparer);
+    else
+        sync_directory(preparer);
+}
+
 static void go_on(struct fl__preparer *preparer)
 {
     struct fl_io *io = preparer->io;
@@ -277,11 +346,10 @@ static void go_on(struct fl__preparer *preparer)
         break;
     case NAMING:
         preparer->name = preparer->next.number;
-        preparer->step = SYNCING_DIRECTORY;
-        io->vtable->sync_directory(io, &preparer->op, preparer->options->directory);
+        sync_directory(preparer);
         break;
     default:
-        set_full(preparer, false);
+        set_full(preparer, false, FL_RESOURCE_SPACE);
         end(preparer, READY, FL_OK);
         break;
     }
@@ -294,7 +362,14 @@ static void on_step(struct fl_io_op *op)
     if (preparer->step == SETTLING || preparer->step == SYNCING || preparer->step == SYNCING_DIRECTORY)
         preparer->synced_at = preparer->step_began_at;
     preparer->was_refused |= op->result == FL_ENOSPC;
-    if (preparer->step == WAITING || preparer->step == RETRYING) {
+    if (preparer->refused_step != NOTHING) {
+        repeat_step(preparer);
+    } else if (is_repeatable(preparer) && !preparer->is_closing) {
+        preparer->refused_step = preparer->step;
+        preparer->is_hurried = true;
+        set_full(preparer, true, op->result == FL_EMFILE ? FL_RESOURCE_DESCRIPTORS : FL_RESOURCE_PERMISSION);
+        wait_for_space(preparer);
+    } else if (preparer->step == WAITING || preparer->step == RETRYING) {
         preparer->is_hurried = true; /* The disk counts as full until the file is ready. */
         if (preparer->falls_back)
             preparer->next.size = preparer->options->first_segment_size;
@@ -314,7 +389,8 @@ static void on_step(struct fl_io_op *op)
             remove_spare(preparer);
         else
             fill(preparer);
-    } else if (preparer->step == CLOSING || preparer->step == REMOVING || op->result == FL_ENOSPC) {
+    } else if (preparer->step == CLOSING || preparer->step == REMOVING || preparer->step == MEASURING ||
+               op->result == FL_ENOSPC) {
         give_up(preparer);
     } else if (op->result < 0) {
         preparer->failure = preparer->step == OPENING && preparer->is_used_again ? FL_OK : (int)op->result;
@@ -329,14 +405,18 @@ static void on_step(struct fl_io_op *op)
     }
 }
 
-void fl__prepare_start(struct fl__preparer *preparer, uint64_t size, bool falls_back, uint32_t surplus)
+void fl__prepare_start(struct fl__preparer *preparer, uint64_t size, uint64_t least, bool falls_back,
+                       uint32_t surplus)
 {
+    const uint64_t first_size = preparer->options->first_segment_size;
     bool is_ready = preparer->step == READY;
     preparer->step_began_at = preparer->io->vtable->now(preparer->io);
     preparer->falls_back = falls_back;
     preparer->size_before = is_ready && falls_back ? preparer->next.size : 0;
     preparer->op = (struct fl_io_op){.done = on_step, .owner = preparer};
-    preparer->is_hurried = false;
+    preparer->least_size = least > first_size ? least : first_size;
+    preparer->is_hurried = preparer->is_reduced; /* Otherwise zeros would slowly fill the disk again. */
+    preparer->is_reduced = false;
     preparer->is_enlarged = is_ready;
     if (is_ready) { /* It is there, but a large write needs more. */
         preparer->next.size = size;

@@ -195,11 +195,17 @@ struct fl__preparer {
     struct fl_io_buffer beginning[2]; /* The header, and zeros. */
     bool was_refused; /* The disk has had no space for a file, at some time since the start. */
     bool is_paused;   /* See fl__wal_pause_growth(). */
+    bool is_reduced;  /* The preferred size did not fit, so the file has `least_size`. */
+    uint64_t least_size;
+    enum fl_resource lacks; /* While `lacks_space` is set. */
+    int refused_step;       /* The step to repeat after the wait; 0: the file is begun again. */
 };
 /* Begins to make the next file, or, if it is ready, to make it larger: then so many spare ones are removed
- * first. If there is no space for it and it falls back, one of first_segment_size will do, or the one that
- * was ready. Where there is a spare one, that is the next file, and keeps its size at first. */
-void fl__prepare_start(struct fl__preparer *preparer, uint64_t size, bool falls_back, uint32_t surplus);
+ * first. If `size` bytes do not fit, it tries `least`. If those do not fit either and it falls back, one of
+ * first_segment_size will do, or the one that was ready.
+ * Where there is a spare one, that is the next file, and keeps its size at first. */
+void fl__prepare_start(struct fl__preparer *preparer, uint64_t size, uint64_t least, bool falls_back,
+                       uint32_t surplus);
 void fl__prepare_hurry(struct fl__preparer *preparer);            /* Somebody waits for it. */
 void fl__prepare_retry(struct fl__preparer *preparer);            /* Space has become free. */
 bool fl__prepare_is_waiting(const struct fl__preparer *preparer); /* For space. */
@@ -482,8 +488,9 @@ FL_MUST_USE bool fl__wal_add_item(struct fl__wal *wal,
 /* Whether the next file can be made within the limit before anybody needs it. */
 bool fl__room_for_next(const struct fl__wal *wal);
 bool fl__room_for_spare(void *wal); /* Whether a file that leaves the log is kept. */
-/* Begins to make the next file, or to make it larger; what is spare gives way to that. */
-void fl__room_prepare(struct fl__wal *wal, uint64_t size, bool falls_back);
+/* Begins to make the next file, or to make it larger; what is spare gives way to that. The file gets
+ * the usual size if that fits on the disk, and at least `least` bytes. */
+void fl__room_prepare(struct fl__wal *wal, uint64_t least, bool falls_back);
 
 /* ------------------------------------------------------------------------------------------- log_budget.c */
 void fl__log_budget_join(struct fl__wal *wal);

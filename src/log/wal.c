@@ -41,7 +41,8 @@ static void fail(struct fl__wal *wal, int64_t error, const char *what)
     char text[512];
     wal->is_failed = wal->noter.is_stopped = true;
     snprintf(text, sizeof text, "the log in %s is unusable: %s: %s; %sstart the node again", wal->directory,
-             what, fl_error_text((int)error), error == FL_EFBIG ? "then " : "check the disk, then ");
+             what, fl_error_text((int)error),
+             error == FL_EFBIG || fl__is_access_error(error) ? "then " : "check the disk, then ");
     wal->options.on_failed(wal->options.context, (int)error, text);
 }
 
@@ -51,11 +52,13 @@ static void on_prepared(void *context, int error)
 {
     struct fl__wal *wal = context;
     bool is_needed = wal->queued.count > 0 || wal->wants_mark;
+    /* A shortage ends the preparation only when the log is closed. */
+    const bool is_shortage = error == FL_ENOSPC || (wal->is_closing && fl__is_access_error(error));
     fl__log_budget_count(wal);
     if (error == FL_OK || error == FL_ECANCELED) { /* What is queued may need it after all. */
         start_batch(wal);
         fl__wal_fill_some(wal);
-    } else if (error != FL_ENOSPC || is_needed) /* Without space it ends only when the log is closed. */
+    } else if (!is_shortage || is_needed)
         fail(wal, error, "its next segment could not be created");
     advance_close(wal);
 }
@@ -93,14 +96,12 @@ static bool find_segment(struct fl__wal *wal, uint64_t need, bool can_split)
     const struct fl__segment *segment = fl__layout_current(&wal->layout);
     if (segment && segment->end + need <= segment->size && !is_left(wal, need))
         return true;
-    const uint64_t usual = fl__wal_next_size(wal);
-    const uint64_t size = need + FL__SEGMENT_HEADER > usual ? need + FL__SEGMENT_HEADER : usual;
     const struct fl__segment *next = fl__prepare_ready(&wal->preparer);
     const bool is_idle = fl__prepare_is_idle(&wal->preparer);
     if (is_idle && wal->layout.leaving_count > 0 && !fl__room_for_next(wal))
         return false; /* One that leaves will be spare. */
     if (is_idle || (next && next->size < need + FL__SEGMENT_HEADER))
-        fl__room_prepare(wal, size, can_split && (next || size > usual));
+        fl__room_prepare(wal, need + FL__SEGMENT_HEADER, can_split);
     next = fl__prepare_ready(&wal->preparer);
     if (!next) {
         fl__prepare_hurry(&wal->preparer);
@@ -402,7 +403,7 @@ static void start_batch(struct fl__wal *wal)
     const bool is_quiet = wal->options.budget && fl__wal_written(wal) < wal->options.first_segment_size / 8 &&
                           !wal->is_behind_marker && !wal->may_need_space;
     if (!is_quiet && fl__prepare_is_idle(&wal->preparer) && !wal->is_closing && fl__room_for_next(wal))
-        fl__room_prepare(wal, fl__wal_next_size(wal), false);
+        fl__room_prepare(wal, 0, false);
     if (wal->may_need_space)
         fl__prepare_hurry(&wal->preparer);
 }

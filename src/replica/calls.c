@@ -291,7 +291,7 @@ const char *fl_replica_error_text(int outcome)
     case FL_ETIMEOUT:
         return "the change that the call has waited for did not come in time";
     case FL_ENOSPC:
-        return "the disks of the leader or of a majority are full; nothing was done";
+        return "the leader or a majority lacks disk space, or cannot create a log file; nothing was done";
     case FL_EDAMAGED:
         return "this member is out of service, and its log says why; nothing was done";
     case FL_ESTOPPED:

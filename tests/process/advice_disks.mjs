@@ -45,6 +45,7 @@ async function logIsNotCut(site) {
   const advice = await site.finding(4005, /the log of n1 has[^]*permission denied[^]*run this twice/);
   assert.match(await site.paste(await site.expect(1, /taken no snapshot/, 'snapshot'), 'events'), /permission denied/);
   await site.finding(4057, /the last snapshot of n1 has failed[^]*permission denied[^]*take a snapshot/, [4008]);
+  await site.expect(1, /taken no snapshot[^]*--from-memory/, 'backup', 'save', site.path('a.backup'));
   site.mend('n1', 'unsaved');
   for (const round of [1, 2]) assert.match(await site.paste(advice, 'snapshot'), /snapshot of entry/, `round ${round}`);
   await site.healthy(4005, 4057);
@@ -133,7 +134,7 @@ async function staysUntilItCanStart(site) {
   site.fault('n1', 'free', 8192);
   await site.awaitLine('n1', /the next log file: No space/);
   site.mend('n1', 'broken');
-  let undo = () => site.mend('n1', 'free');
+  let undo = () => site.fault('n1', 'free', 2 << 20); // Enough for the smallest log file.
   const files = readdirSync(site.path('n1')).sort();
   for (const prefix of ['snapshot-', 'log-0', 'vote-2', 'identity']) {
     const file = files.find((name) => name.startsWith(prefix));

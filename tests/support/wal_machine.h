@@ -22,6 +22,7 @@ struct machine {
     struct fl_io *io;
     struct fl__vote *vote;
     struct fl__wal *wal;
+    enum fl_resource lacks;
     fl_ticket durable;
     bool failed, closed, full;
     uint64_t segment_size, log_size_max;
@@ -47,7 +48,8 @@ static inline void on_failed(void *context, int error, const char *text)
 static inline void on_space(void *context, bool is_full)
 {
     struct machine *machine = context;
-    assert_int_not_equal(machine->full, is_full);
+    assert_true(machine->full != is_full || (is_full && machine->lacks != fl__wal_lacks(machine->wal)));
+    machine->lacks = fl__wal_lacks(machine->wal);
     machine->full = is_full;
 }
 

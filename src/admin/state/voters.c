@@ -1,6 +1,8 @@
 /* voters.c - see voters.h. */
 #include "admin/state/voters.h"
 
+#include "host/node/faults.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -34,8 +36,14 @@ void fl__overview_full_disks(const struct fl_node_status *status, char out[FL__F
         const struct fl_node_peer *peer = &status->peers[k];
         const size_t used = strlen(names);
         /* The full disk of another follower stops no write while a majority has space. */
-        if (peer->is_full && (peer->self || peer == leader || (peer->voter && with_space <= voters / 2)))
-            snprintf(names + used, sizeof names - used, "%s%s", count++ > 0 ? ", " : "", peer->member.name);
+        if (!peer->is_full || !(peer->self || peer == leader || (peer->voter && with_space <= voters / 2)))
+            continue;
+        if (peer->lacks != FL_RESOURCE_SPACE) {
+            snprintf(out, FL__FULL_DISKS_SIZE, "%s cannot create a log file: %s", peer->member.name,
+                     fl__fault_of_lack(peer->lacks)->cause);
+            return;
+        }
+        snprintf(names + used, sizeof names - used, "%s%s", count++ > 0 ? ", " : "", peer->member.name);
     }
     if (count == 0) /* The leader has space for small entries only, or has not reported its disk yet. */
         snprintf(out, FL__FULL_DISKS_SIZE, "the disk of %s has no space for the write",

@@ -168,6 +168,8 @@ static int take(struct waiting *waiting, bool needs_leader)
             fprintf(stderr, "warning: %s has taken no snapshot, others have\n", name);
         }
         fl__say_fact("do", "see why: fairlead events %s%s", name, options);
+        if (is_error && !needs_leader) /* Only a backup does without a leader. */
+            fl__say_fact("or", "use `backup save FILE --from-memory`, which needs no space on the nodes");
         if (is_error)
             return FL__EXIT_REFUSED;
     }

@@ -436,8 +436,8 @@ static void say_line(const struct fl__settings *settings, const char *text)
 /* What the system said, if the text does not, and what to do about a permission. */
 static void say_system(const struct fl__settings *settings, int error, const char *text)
 {
-    static const int of_system[] = {FL_EACCES, FL_EPERM,  FL_EROFS,  FL_EBUSY, FL_EISDIR,      FL_ELOOP,
-                                    FL_EIO,    FL_ENOSPC, FL_EMFILE, FL_EFBIG, FL_ENAMETOOLONG};
+    static const int of_system[] = {FL_EACCES, FL_EPERM,  FL_EROFS,  FL_EBUSY, FL_EISDIR,       FL_ELOOP,
+                                    FL_EIO,    FL_ENOSPC, FL_EMFILE, FL_EFBIG, FL_ENAMETOOLONG, FL_ENOTHREAD};
     for (size_t k = 0; k < sizeof of_system / sizeof of_system[0]; k++)
         if (of_system[k] == error && strstr(text, fl_error_text(error)) == NULL)
             fl__say_fact("now", "%s", fl_error_text(error));

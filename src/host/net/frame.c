@@ -67,6 +67,9 @@
  *     -  1  the number of members that it reaches, itself included
  *     -  4  the time of a sync on its disk, in milliseconds; 0: that disk is fast
  *     -  4  if it leads, the longest such time that its peers report; else 0
+ *     -  4  the bytes of entries that its log has room for; 0: no limit. From here on absent up to 0.9.0
+ *     -  4  if it leads, the room that a waiting command needs; else 0
+ *     -  1  enum fl_resource: what it lacks, if its disk counts as full
  *
  * PING has no meta: an idle connection shows that it lives.
  *
@@ -462,6 +465,9 @@ void fl__frame_put_state(struct fl__buffer *out, const struct fl__peer_state *st
     fl__buffer_number(out, standing->health.reach, 1);
     fl__buffer_number(out, standing->health.sync_us / 1000, 4);
     fl__buffer_number(out, standing->health.peer_sync_us / 1000, 4);
+    fl__buffer_number(out, standing->room, 4);
+    fl__buffer_number(out, standing->wanted_room, 4);
+    fl__buffer_number(out, standing->lacks, 1);
     (void)fl__frame_end(out, begin, 0);
 }
 
@@ -508,6 +514,12 @@ int fl__frame_get_state(const struct fl__frame *frame, struct fl__peer_state *ou
         out->health.reach = (uint32_t)fl__cursor_number(&cursor, 1);
         out->health.sync_us = fl__cursor_number(&cursor, 4) * 1000;
         out->health.peer_sync_us = fl__cursor_number(&cursor, 4) * 1000;
+    }
+    if (cursor.left > 0) {
+        out->room = (uint32_t)fl__cursor_number(&cursor, 4);
+        out->wanted_room = (uint32_t)fl__cursor_number(&cursor, 4);
+        const uint64_t lacks = fl__cursor_number(&cursor, 1);
+        out->lacks = lacks <= FL_RESOURCE_PERMISSION ? (enum fl_resource)lacks : FL_RESOURCE_SPACE;
     }
     return cursor.failed ? FL_EMESSAGE : FL_OK;
 }

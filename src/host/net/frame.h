@@ -183,6 +183,8 @@ struct fl__peer_state {
     char zone[FL_NAME_MAX];    /* Empty: it has none. */
     enum fl_obstacle obstacle; /* Of a preferred member: see placement/fitness.h. */
     struct fl__peer_health health;
+    uint32_t room, wanted_room; /* See node/peer_state.h. */
+    enum fl_resource lacks;     /* With `is_full`. */
 };
 void fl__frame_put_state(struct fl__buffer *out, const struct fl__peer_state *state);
 FL_MUST_USE int fl__frame_get_state(const struct fl__frame *frame, struct fl__peer_state *out);

@@ -51,4 +51,13 @@ static inline enum fl_obstacle fl__node_obstacle(const struct fl_node *node)
     return FL_OBSTACLE_NONE;
 }
 
+/* The row for the lack of this enum fl_resource. */
+static inline const struct fl__fault_row *fl__fault_of_lack(unsigned resource)
+{
+    return fl__fault_row(resource == FL_RESOURCE_INODES        ? FL__NODE_FAULT_NO_INODES
+                         : resource == FL_RESOURCE_DESCRIPTORS ? FL__NODE_FAULT_NO_DESCRIPTORS
+                         : resource == FL_RESOURCE_PERMISSION  ? FL__NODE_FAULT_NO_PERMISSION
+                                                               : FL__NODE_FAULT_DISK_FULL);
+}
+
 #endif

@@ -1,7 +1,7 @@
 /* peer_state.c - sends this node's state to the other members, and finds out whether a quorum has disk space.
  *
- * Five fields exist only in the transport's copy of the state: is_drained, listens, zone, obstacle and
- * health. */
+ * Six fields exist only in the transport's copy of the state: is_drained, listens, zone, obstacle, health
+ * and wanted_room. */
 #include "host/node/peer_state.h"
 
 #include "host/common/thread_check.h"
@@ -15,15 +15,53 @@
  * report that their disks are full too. */
 #define ROOM_PART 4 /* The thresholds, as fractions of a log file. */
 #define LEAVE_PART 8
+#define ROOM_BITS 3 /* The reported room is rounded down to so many significant bits, so it seldom changes. */
 
 static bool has_no_space(const struct fl_node *node, uint32_t part)
 {
     return node->wal && fl__wal_room(node->wal, 1, node->options.segment_size / part) == FL_ENOSPC;
 }
 
+/* The room that this node's leader waits for; 0: none. */
+static uint32_t find_wanted_room(const struct fl_node *node)
+{
+    for (uint32_t k = 0; node->wal && node->status.has_leader && k < node->transport.slot_count; k++) {
+        const struct fl__slot *slot = &node->transport.slots[k];
+        if (slot->used && slot->is_up && slot->member.id == node->status.leader &&
+            slot->state.wanted_room <= FL_COMMAND_MAX + FL__ENVELOPE_SIZE + FL__ENTRY_OVERHEAD)
+            return slot->state.wanted_room;
+    }
+    return 0;
+}
+
 bool fl__peer_state_is_full(const struct fl_node *node)
 {
-    return has_no_space(node, ROOM_PART);
+    const uint32_t wanted = find_wanted_room(node);
+    return has_no_space(node, ROOM_PART) || (wanted > 0 && fl__wal_room(node->wal, 1, wanted) == FL_ENOSPC);
+}
+
+bool fl__peer_state_lacks(const struct fl_node *node, enum fl_resource resource)
+{
+    return node->wal && fl__wal_lacks(node->wal) == resource && fl__peer_state_is_full(node);
+}
+
+/* 0 stands for no limit. A quiet group and a log at log_size_max prepare no file before entries need it. */
+static uint32_t measure_room(const struct fl_node *node)
+{
+    if (!node->wal || node->is_group || node->is_failed)
+        return 0;
+    const uint64_t size = fl__wal_free_size(node->wal) | 1, wanted = find_wanted_room(node);
+    if (size > UINT32_MAX || fl__wal_room(node->wal, 1, size > wanted ? size : wanted) == FL_ELOGFULL)
+        return 0;
+    const int shift = 64 - __builtin_clzll(size >> ROOM_BITS | 1);
+    const uint64_t rounded = size >> shift << shift | 1;
+    return (uint32_t)(rounded < wanted && wanted <= size ? wanted : rounded);
+}
+
+bool fl__peer_state_room_is_awaited(const struct fl_node *node)
+{
+    const struct fl__peer_state *told = &node->transport.state;
+    return told->room != 0 && told->room < find_wanted_room(node) && !told->is_full;
 }
 
 bool fl__peer_state_can_lead(const struct fl_node *node)
@@ -45,6 +83,9 @@ static void tell(struct fl_node *node, bool is_drained, bool listens)
         .takes_part = node->raft != NULL,
         .founded = fl__node_has_members(node),
         .is_full = fl__peer_state_is_full(node),
+        .lacks = node->wal ? fl__wal_lacks(node->wal) : FL_RESOURCE_SPACE,
+        .room = measure_room(node),
+        .wanted_room = node->transport.state.wanted_room,
         .is_drained = is_drained,
         .wants_snapshot = node->snapshots.is_requested,
         .wants_comparison = node->snapshots.mismatch.is_asking,
@@ -65,6 +106,24 @@ static void tell(struct fl_node *node, bool is_drained, bool listens)
 void fl__peer_state_tell(struct fl_node *node)
 {
     tell(node, node->transport.state.is_drained, node->transport.state.listens);
+}
+
+void fl__peer_state_look(struct fl_node *node)
+{
+    const struct fl__peer_state *told = &node->transport.state;
+    if (node->transport.state_is_due || fl__peer_state_is_full(node) != told->is_full ||
+        measure_room(node) != told->room || (told->is_full && fl__wal_lacks(node->wal) != told->lacks))
+        fl__peer_state_tell(node);
+    if (fl__peer_state_room_is_awaited(node))
+        fl__wal_make_room(node->wal, 1, find_wanted_room(node));
+}
+
+void fl__peer_state_want_room(struct fl_node *node, uint32_t size)
+{
+    if (size == node->transport.state.wanted_room || node->is_group)
+        return;
+    node->transport.state.wanted_room = size;
+    fl__peer_state_tell(node);
 }
 
 int fl_node_drain(struct fl_node *node, bool drains)
@@ -135,6 +194,27 @@ bool fl__peer_state_reaches_quorum(const struct fl_node *node)
             is_reached[fl__roster_place(&node->roster, slot->member.id)] = 1;
     }
     return fl__roster_agree(&node->roster, is_reached) > 0;
+}
+
+/* A member that lacks committed entries needs its room for those, and does not count. If a majority is
+ * missing for other reasons than room, there is no limit: the core must see the stall to step down. */
+uint64_t fl__peer_state_quorum_room(const struct fl_node *node)
+{
+    uint64_t room[FL_MEMBERS_MAX + 1] = {0};
+    room[fl__roster_place(&node->roster, node->identity.incarnation)] = UINT64_MAX;
+    for (uint32_t k = 0; k < node->transport.slot_count; k++) {
+        const struct fl__slot *slot = &node->transport.slots[k];
+        struct fl_peer_status peer;
+        if (!slot->used || !slot->is_up || !fl__node_peer(node, slot->member.id, &peer) ||
+            peer.match < node->status.commit)
+            continue;
+        const uint64_t told = slot->state.room != 0 ? slot->state.room : UINT64_MAX;
+        room[fl__roster_place(&node->roster, slot->member.id)] = slot->state.is_full    ? 1
+                                                                 : stores(&slot->state) ? told
+                                                                                        : 0;
+    }
+    const uint64_t agreed = fl__roster_agree(&node->roster, room);
+    return agreed > 0 ? agreed : UINT64_MAX;
 }
 
 bool fl__peer_state_others_have_space(const struct fl_node *node)

@@ -2,17 +2,27 @@
  *
  * struct fl__peer_state says whether a member takes part, has free disk space, is drained, or has stopped at
  * an entry. It is sent on each new connection and after each change. A leader uses it to refuse writes that
- * could not be committed, and to decide whether another member should lead. */
+ * could not be committed, and to decide whether another member should lead.
+ *
+ * A leader accepts only the commands that a majority has room for. Each member reports its `room`: the bytes
+ * of entries that fit into its existing log files, after the entries that it has acknowledged. If a command
+ * has to wait, the leader reports its size as `wanted_room`. Each follower then prepares a file for it, and
+ * reports either that room or a full disk. */
 #ifndef FL_HOST_NODE_PEER_STATE_H
 #define FL_HOST_NODE_PEER_STATE_H
 
-#include <stdbool.h>
-
-struct fl_node;
+#include <fairlead/node.h>
 
 bool fl__peer_state_is_full(const struct fl_node *node);  /* This node's disk is nearly full. */
 bool fl__peer_state_can_lead(const struct fl_node *node); /* It has the space that a leader needs. */
 void fl__peer_state_tell(struct fl_node *node);           /* Sends the present state to all peers. */
+void fl__peer_state_look(struct fl_node *node); /* Makes the wanted room, and reports changes of room. */
+bool fl__peer_state_room_is_awaited(const struct fl_node *node);    /* The leader wants more than it has. */
+void fl__peer_state_want_room(struct fl_node *node, uint32_t size); /* 0: no command waits. */
+/* Whether the disk counts as full for lack of this resource. */
+bool fl__peer_state_lacks(const struct fl_node *node, enum fl_resource resource);
+/* As a leader: the bytes of uncommitted entries that a majority has room for. */
+uint64_t fl__peer_state_quorum_room(const struct fl_node *node);
 /* As a leader: the disks of so many members are full that nothing more could be committed. */
 bool fl__peer_state_others_are_full(const struct fl_node *node);
 /* The others alone are a majority with space on their disks. */

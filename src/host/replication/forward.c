@@ -49,6 +49,7 @@ struct batch {
     uint64_t size;
     uint64_t room_size;   /* The log is known to have room for a batch of this size. */
     bool others_are_full; /* As when it was begun. */
+    uint64_t quorum_room; /* The part of a majority's room that earlier entries leave to this batch. */
 };
 
 struct fl__commands {
@@ -71,8 +72,12 @@ struct fl__commands {
     struct fl__forward_dedup dedup;
 
     struct batch batch;
-    bool has_more;  /* The last batch left something for another turn of the loop. */
-    bool own_waits; /* The oldest own command waits for room in the log. */
+    bool has_more;        /* The last batch left something for another turn of the loop. */
+    bool own_waits;       /* The oldest own command waits for room in the log. */
+    uint32_t wanted_room; /* Of the command that waits; 0: none does. */
+    /* The room that uncommitted commands take at most: those up to `older_last`, and the later ones. */
+    uint64_t older_size, newer_size;
+    fl_index older_last;
 };
 
 /* ----------------------------------------------------------------------------------------- making, ending */
@@ -402,10 +407,8 @@ int fl__forward_take(struct fl_node *node, struct fl__slot *slot, const struct f
 /* ------------------------------------------------------------------------------------- proposing, leading */
 
 /* FL_EFULL: whether there is space on the disk is not known yet; what comes waits for that. */
-static int room_for(struct fl_node *node, struct batch *batch, uint64_t size)
+static int own_room_for(struct fl_node *node, struct batch *batch, uint64_t size)
 {
-    if (batch->others_are_full)
-        return FL_ENOSPC;
     if (batch->count == 1 && fl__wal_room(node->wal, FL__BATCH_MAX, USUAL_BATCH_SIZE) == FL_OK)
         batch->room_size = USUAL_BATCH_SIZE;
     if (batch->size + size <= batch->room_size)
@@ -424,6 +427,36 @@ static int room_for(struct fl_node *node, struct batch *batch, uint64_t size)
     if (!fl__wal_lacks_space(node->wal)) /* Smaller commands still fit. */
         fl__events_log_full(node);
     return FL_ELOGFULL;
+}
+
+static uint64_t stored_size(const struct batch *batch)
+{
+    return batch->size + (uint64_t)batch->count * FL__ENTRY_OVERHEAD;
+}
+
+/* Like own_room_for(), for this log and those of a majority. */
+static int room_for(struct fl_node *node, struct batch *batch, uint64_t size)
+{
+    int result = batch->others_are_full ? FL_ENOSPC : own_room_for(node, batch, size);
+    if (result == FL_OK && stored_size(batch) + size + FL__ENTRY_OVERHEAD > batch->quorum_room)
+        result = FL_EFULL;
+    if (result == FL_EFULL)
+        node->commands->wanted_room = (uint32_t)size + FL__ENTRY_OVERHEAD;
+    return result;
+}
+
+static uint64_t find_quorum_room(struct fl_node *node)
+{
+    struct fl__commands *commands = node->commands;
+    const bool is_all_committed = node->status.commit == node->status.last;
+    if (is_all_committed || node->status.commit >= commands->older_last) {
+        commands->older_size = is_all_committed ? 0 : commands->newer_size;
+        commands->newer_size = 0;
+        commands->older_last = node->status.last;
+    }
+    const uint64_t room = fl__peer_state_quorum_room(node),
+                   taken = commands->older_size + commands->newer_size;
+    return room > taken ? room - taken : 0;
 }
 
 /* What is copied at once keeps heartbeats waiting. */
@@ -576,6 +609,7 @@ static bool propose_batch(struct fl_node *node)
     if (commands->incoming_count == 0 && !commands->unhanded)
         return false;
     batch->others_are_full = fl__peer_state_others_are_full(node);
+    batch->quorum_room = find_quorum_room(node);
     bool is_told = !has_handed(commands) || commands->handed_term == node->status.term;
     bool may_hand = is_told && fl__node_is_sure(node) && !fl__node_is_stuck(node);
     /* A large command gets room only when the log's queue is empty, so no other command may overtake it. */
@@ -593,6 +627,7 @@ static bool propose_batch(struct fl_node *node)
         give_up_batch(node);
         return false;
     }
+    commands->newer_size += stored_size(batch);
     mark_handed(node, own, first + batch->count - own, term);
     keep_batch(node, first, term);
     for (uint32_t k = 0; k < batch->count; k++)
@@ -721,6 +756,7 @@ void fl__forward_pump(struct fl_node *node)
         (node->status.role != FL_LEADER || commands->incoming_term != node->status.term))
         drop_incoming(commands); /* Their origins learn it from the log. */
     commands->has_more = false;
+    commands->wanted_room = 0;
     if (node->status.role == FL_LEADER) {
         while (can_propose(node) && propose_batch(node))
             continue;
@@ -728,4 +764,5 @@ void fl__forward_pump(struct fl_node *node)
         refuse_what_has_no_place(node);
         forward_to_leader(node);
     }
+    fl__peer_state_want_room(node, commands->wanted_room);
 }

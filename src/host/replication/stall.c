@@ -24,6 +24,7 @@
 
 #include "host/net/channel.h"
 #include "host/node/host.h"
+#include "host/node/peer_state.h"
 #include "host/replication/forward.h"
 #include "host/replication/tickets.h"
 
@@ -63,7 +64,7 @@ static void tell(const struct fl_node *node, struct fl__slot *slot)
  * snapshot transfers fail. */
 static void restart_command_timeouts(const struct fl__stall *stall, struct fl_node *node)
 {
-    if (stall->applies && node->status.has_leader && !fl__wal_lacks_space(node->wal) &&
+    if (stall->applies && node->status.has_leader && !fl__wal_is_short(node->wal) &&
         !node->transport.state.health.cannot_catch_up)
         fl__forward_moved(node);
 }
@@ -76,10 +77,11 @@ static bool waits_for_commit(const struct fl_node *node, const struct fl__slot *
            peer.next > node->status.commit;
 }
 
-/* Entries, or a snapshot that has replaced the log. */
+/* Entries, a snapshot that has replaced the log, or a file that the leader waits for. */
 static bool has_unsynced_log(const struct fl_node *node)
 {
-    return fl__tickets_unsynced(node) > 0 || node->status.synced < node->status.last;
+    return fl__tickets_unsynced(node) > 0 || node->status.synced < node->status.last ||
+           fl__peer_state_room_is_awaited(node);
 }
 
 /* The running sync is as slow as the one before it, and not overdue. */

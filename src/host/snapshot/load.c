@@ -289,7 +289,7 @@ static void reject(struct fl_node *node, int error)
     else if (node->snapshots.reload_at == 0 && loading->pause_us == 0)
         fl__say(&node->log, FL_LOG_ERROR, "cannot use its snapshot of entry %llu: %s",
                 (unsigned long long)index, loading->is_refused ? loading->cause : fl_error_text(error));
-    if (!loading->is_refused && (error == FL_ENOMEM || error == FL_EVERSION))
+    if (!loading->is_refused && (error == FL_ENOMEM || error == FL_EVERSION || fl__is_access_error(error)))
         (void)snprintf(loading->cause, sizeof loading->cause, "%s", fl_error_text(error));
     if (index == fl__snapshot_files_newest(node).index) {
         node->snapshots.repair_chunk = loading->at / FL__CHUNK_SIZE;

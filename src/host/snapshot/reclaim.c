@@ -120,8 +120,9 @@ fl_time_us fl__reclaim_look(struct fl_node *node)
 {
     struct fl__disk_reclaim *reclaim = &node->snapshot_tasks->reclaim;
     const fl_index newest = fl__snapshot_files_newest(node).index;
-    const bool has_state =
-        node->raft && !node->is_closing && fl__node_is_sure(node) && node->fatal.halt.index == 0;
+    /* A member in doubt keeps no snapshot, and its log must grow until a comparison has decided. */
+    const bool has_state = node->raft && !node->is_closing && fl__node_is_sure(node) &&
+                           node->fatal.halt.index == 0 && !fl__save_is_withheld(node);
     if (newest != reclaim->newest)
         *reclaim = (struct fl__disk_reclaim){.newest = newest};
     /* Without a newer entry there can be no newer snapshot. */

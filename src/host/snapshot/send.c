@@ -333,7 +333,7 @@ static void on_step(struct fl_io_op *op)
     enum step step = sender->step;
     fl__node_now(node);
     fl__node_wake(node);
-    if (step == OPENING && op->result < 0)
+    if (step == OPENING && op->result < 0 && op->result != FL_EMFILE)
         note_unreadable(sender);
     if (step == CLOSING || (step == OPENING && op->result < 0)) {
         become_idle(sender, step == CLOSING && sender->slot->is_up && !node->is_closing);

@@ -259,6 +259,7 @@ static void heal(struct fl_sim_life *life, uint32_t nodes)
             continue;
         fl__disk_set_capacity(node->disk, UINT64_MAX);
         if (node->io) {
+            fl__memory_set_shortage(node->io, FL_OK);
             fl__memory_crash_at(node->io, 0);
             fl__memory_pause(node->io, 0);
             fl__memory_hang(node->io, 0);

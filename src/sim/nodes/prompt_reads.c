@@ -80,7 +80,7 @@ static bool any_waits_for_log_file(const struct fl_sim_life *life)
 {
     for (const struct fl__life_node *node = life->nodes; node < life->nodes + life->plan.count; node++)
         if (works(node) &&
-            (fl__wal_room(node->node->wal, 1, 0) == FL_EFULL || fl__wal_lacks_space(node->node->wal)))
+            (fl__wal_room(node->node->wal, 1, 0) == FL_EFULL || fl__wal_is_short(node->node->wal)))
             return true;
     return false;
 }

@@ -300,6 +300,17 @@ void fl__rot_fill(struct fl__life_node *node)
 {
     struct fl__chance *dice = &node->life->disk;
     bool is_full = fl__chance_is(dice, 500);
+    static const int shortages[] = {FL_ENOSPC, FL_EMFILE, FL_EACCES};
+    static const char *const texts[] = {"has no free inode", "has no free descriptor",
+                                        "may not write to its directory"};
+    const uint64_t kind = fl__chance_below(dice, 9);
+    const bool is_short = is_full && kind < 3 && node->power == FL__POWER_ON && !node->life->plan.has_groups;
+    if (node->io)
+        fl__memory_set_shortage(node->io, is_short ? shortages[kind] : FL_OK);
+    if (is_short) {
+        fl__life_tell(node, "disk", false, texts[kind]);
+        return;
+    }
     fl__disk_set_capacity(node->disk,
                           is_full ? fl__disk_used(node->disk) + fl__chance_below(dice, 8192) : UINT64_MAX);
     fl__life_tell(node, "disk", false,

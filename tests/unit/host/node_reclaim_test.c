@@ -141,3 +141,20 @@ TEST(test_a_single_node_keeps_both_snapshot_files)
     assert_true(nodes_status(&cluster.nodes, 0).snapshots_size / 2 >= STATE_SIZE);
     disk_end(&cluster);
 }
+
+/* Only further entries can end the doubt. */
+TEST(test_the_log_does_not_wait_for_the_snapshot_of_a_member_in_doubt)
+{
+    struct disk_nodes cluster;
+    struct nodes *nodes = &cluster.nodes;
+    const uint32_t follower = begin(&cluster, 3, true);
+    nodes->hosts[follower].node->machine_report.is_in_doubt = true;
+    fill_disk(nodes, follower);
+    write_some(nodes, 400);
+    fl__disk_set_capacity(nodes->hosts[follower].disk, UINT64_MAX);
+    write_some(nodes, 500);
+    nodes_run(nodes, NODES_SECOND);
+    assert_int_equal(nodes_status(nodes, follower).durable,
+                     nodes_status(nodes, nodes_await_leader(nodes)).last);
+    end_without_a_transfer(&cluster, follower);
+}
